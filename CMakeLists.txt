@@ -15,19 +15,28 @@ if(CHRONOS_TESTS)
   enable_testing() # before the first folder that adds a test
 endif()
 add_subdirectory(sdk)
-set(CHRONOS_MODULES "" CACHE STRING "Folders of core/ to build, for work on one of them; empty: all")
-set(modules ${CHRONOS_MODULES})
-if(NOT modules)
-  set(modules base sandbox tls yaml auth oidc config secrets raft schedule cron options plugin isolation state values transport log applier snapshot consensus forward membership lease cluster scheduler backup trace execute run link hub http web job history index search api agent daemon ctl)
-endif()
+set(module_folders
+  lib/base lib/sandbox lib/tls lib/yaml lib/auth lib/oidc lib/secrets lib/schedule lib/crontab lib/options lib/plugin lib/transport lib/http
+  state state/values state/scheduler
+  replication/raft replication/log replication/applier replication/snapshot replication/consensus replication/forward replication/membership
+  replication/lease replication/cluster
+  exec/isolation exec/trace exec/attempt exec/agent_protocol
+  node/config node/backup node/runner node/agent_server node/web node/job node/views node/index node/search node/api
+  agent node/daemon ctl)
+set(CHRONOS_MODULES "" CACHE STRING "Names of the modules to build, for work on one of them; empty: all")
 if("${CHRONOS_PLUGINS}" STREQUAL "storage_lmdb;storage_sqlite;executor_shell;executor_http")
   unset(CHRONOS_PLUGINS CACHE) # a build folder of 0.1.0; the daemon loads executor_smtp, too
 elseif("${CHRONOS_PLUGINS}" STREQUAL "storage_lmdb;storage_sqlite;executor_shell;executor_http;executor_smtp;executor_sql;executor_mqtt;executor_container")
   unset(CHRONOS_PLUGINS CACHE) # the default of an older build folder
 endif()
 set(CHRONOS_PLUGINS storage_lmdb storage_sqlite executor_shell executor_http executor_smtp executor_sql executor_mqtt executor_container executor_kubernetes CACHE STRING "Folders of plugins/ to build")
-foreach(module ${modules})
-  add_subdirectory(core/${module})
+set(modules "")
+foreach(folder ${module_folders})
+  get_filename_component(module ${folder} NAME)
+  if(NOT CHRONOS_MODULES OR module IN_LIST CHRONOS_MODULES)
+    list(APPEND modules ${module})
+    add_subdirectory(core/${folder})
+  endif()
 endforeach()
 if(TARGET chronos_plugin)
   add_subdirectory(sdk/check)

@@ -1,4 +1,4 @@
-# The defaults that are built into the program (core/config/). No program reads this file. To change a value, write it into your
+# The defaults that are built into the program (core/node/config/). No program reads this file. To change a value, write it into your
 # chronos.yaml: configs/chronos.yaml is a sample, docs/reference/configuration.md explains every key.
 #
 # These defaults depend on the machine or on other keys: cluster.node_id (the host's name), cluster.raft.advertise (its address),

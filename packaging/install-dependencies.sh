@@ -15,7 +15,7 @@
 set -eu
 here=$(cd "$(dirname "$0")" && pwd)
 what=${1:-build}
-# core/web/CMakeLists.txt looks here first.
+# core/node/web/CMakeLists.txt looks here first.
 WEB_PREFIX=/usr/local/lib/chronos-web
 
 stop() {

@@ -1,7 +1,7 @@
 #include "agent/arguments.h"
 
 #include "agent/text.h"
-#include "base/json.h"
+#include "lib/base/json.h"
 
 const char agent_usage[] =
     "Usage: chronos agent COMMAND [--data-dir DIR]\n"

@@ -3,7 +3,7 @@
 #define CHRONOS_AGENT_ARGUMENTS_H
 
 #include "agent/settings.h"
-#include "link/token.h"
+#include "exec/agent_protocol/token.h"
 
 enum agent_command {
     AGENT_HELP,

@@ -10,7 +10,7 @@
 #include "agent/dial.h"
 #include "agent/keeper.h"
 #include "agent/sockets.h"
-#include "base/system_clock.h"
+#include "lib/base/system_clock.h"
 
 enum { REQUEST_MS = 5000, ANSWER_MS = 20 * 1000, ANSWER_MAX = 64 << 10, BACKLOG = 16, RUNS_SHOWN = 10 };
 

@@ -6,7 +6,7 @@
 #include <poll.h>
 
 #include "agent/paths.h"
-#include "base/json.h"
+#include "lib/base/json.h"
 
 struct keeper;
 

@@ -12,8 +12,8 @@
 
 #include "agent/proxy.h"
 #include "agent/sockets.h"
-#include "base/id.h"
-#include "base/system_clock.h"
+#include "lib/base/id.h"
+#include "lib/base/system_clock.h"
 
 enum { ADDRESSES_MAX = 16, CONNECT_MIN_MS = 1500 /* for each address: one SYN may be lost */ };
 

@@ -4,7 +4,7 @@
 
 #include <stdint.h>
 
-#include "base/error.h"
+#include "lib/base/error.h"
 
 /* Returns a nonblocking socket to `target`, host:port. Resolves the name at each call, and tries its addresses from a
  * random one on. `proxy_url` "": directly. The message of an error says what to check. */

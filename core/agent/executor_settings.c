@@ -2,8 +2,8 @@
 
 #include <stdlib.h>
 
-#include "base/json.h"
-#include "yaml/schema.h"
+#include "lib/base/json.h"
+#include "lib/yaml/schema.h"
 
 static void write_scalar(const struct tree *tree, struct json_writer *w)
 {

@@ -3,8 +3,8 @@
 #ifndef CHRONOS_AGENT_EXECUTOR_SETTINGS_H
 #define CHRONOS_AGENT_EXECUTOR_SETTINGS_H
 
-#include "base/error.h"
-#include "yaml/tree.h"
+#include "lib/base/error.h"
+#include "lib/yaml/tree.h"
 
 enum { EXECUTOR_SETTINGS_SIZE = 8192 };
 

@@ -4,7 +4,7 @@
 #include <stdio.h>
 
 #include "agent/text.h"
-#include "base/error.h"
+#include "lib/base/error.h"
 
 int complain(int code, const char *format, ...)
 {

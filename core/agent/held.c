@@ -7,7 +7,7 @@
 #include "agent/keeper.h"
 #include "agent/sockets.h"
 #include "agent/supervisor/supervisor.h"
-#include "base/system_clock.h"
+#include "lib/base/system_clock.h"
 
 /* A short run ends before the first look, and costs one report. A silent one is looked at less and less. */
 enum { LOOK_FIRST_MS = 50, LOOK_MAX_MS = 1000 };

@@ -7,7 +7,7 @@
 
 #include "agent/journal.h"
 #include "agent/supervisor/supervisor.h"
-#include "link/message.h"
+#include "exec/agent_protocol/message.h"
 
 struct keeper;
 

@@ -8,7 +8,7 @@
 #include "agent/keeper.h"
 #include "agent/supervisor/supervisor.h"
 #include "agent/text.h"
-#include "base/system_clock.h"
+#include "lib/base/system_clock.h"
 
 /* Slots are made ahead of need, so that so many runs start on a full disk. */
 enum { SPARE_SLOTS = 8, SLOTS_MAX = 2 * LINK_OPEN_MAX };

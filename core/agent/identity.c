@@ -3,8 +3,8 @@
 #include "agent/machine.h"
 #include "agent/sockets.h"
 #include "agent/text.h"
-#include "base/encoding.h"
-#include "base/file.h"
+#include "lib/base/encoding.h"
+#include "lib/base/file.h"
 
 enum { IDENTITY_FILE_MAX = 16 << 10 };
 

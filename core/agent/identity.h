@@ -3,7 +3,7 @@
 #define CHRONOS_AGENT_IDENTITY_H
 
 #include "agent/machine.h"
-#include "link/message.h"
+#include "exec/agent_protocol/message.h"
 
 enum { IDENTITY_SOCKET_SIZE = 108 };
 

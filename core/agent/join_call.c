@@ -6,7 +6,7 @@
 #include "agent/exit.h"
 #include "agent/sockets.h"
 #include "agent/text.h"
-#include "base/system_clock.h"
+#include "lib/base/system_clock.h"
 
 enum { CONNECT_MS = 5000, HANDSHAKE_MS = 10 * 1000, CALL_MS = 60 * 1000 };
 

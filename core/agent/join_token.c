@@ -5,7 +5,7 @@
 #include <fcntl.h>
 #include <unistd.h>
 
-#include "base/encoding.h"
+#include "lib/base/encoding.h"
 
 #define PREFIX "chronos1_"
 enum { TOKEN_INPUT_MAX = 16 << 10 };

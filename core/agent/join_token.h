@@ -2,7 +2,7 @@
 #ifndef CHRONOS_AGENT_JOIN_TOKEN_H
 #define CHRONOS_AGENT_JOIN_TOKEN_H
 
-#include "link/token.h"
+#include "exec/agent_protocol/token.h"
 
 /* Finds the token in a text: it may have quotes around it, line breaks in it, or be the whole line that chronosctl
  * prints. Messages never quote the text. */

@@ -6,8 +6,8 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "base/codec.h"
-#include "base/file.h"
+#include "lib/base/codec.h"
+#include "lib/base/file.h"
 
 enum {
     JOURNAL_MAGIC = 0x4c4e4a43, /* "CJNL" */

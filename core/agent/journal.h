@@ -9,8 +9,8 @@
 #ifndef CHRONOS_AGENT_JOURNAL_H
 #define CHRONOS_AGENT_JOURNAL_H
 
-#include "base/error.h"
-#include "base/id.h"
+#include "lib/base/error.h"
+#include "lib/base/id.h"
 
 enum {
     JOURNAL_BLOCK_SIZE = 512,

@@ -12,8 +12,8 @@
 #include "agent/machine.h"
 #include "agent/sockets.h"
 #include "agent/text.h"
-#include "base/service_manager.h"
-#include "base/system_clock.h"
+#include "lib/base/service_manager.h"
+#include "lib/base/system_clock.h"
 
 enum { AT_SIGNALS, AT_LINK, AT_INVENTORY, AT_CONTROL, AT_HELD };
 

@@ -5,8 +5,8 @@
 #include <unistd.h>
 
 #include "agent/text.h"
-#include "base/encoding.h"
-#include "base/id.h"
+#include "lib/base/encoding.h"
+#include "lib/base/id.h"
 
 /* The beginning of a file; "" if it cannot be read. */
 static void read_text(const char *path, char *out, size_t out_size)

@@ -14,8 +14,8 @@
 #include "agent/sockets.h"
 #include "agent/text.h"
 #include "agent/user.h"
-#include "base/system_clock.h"
-#include "link/session.h"
+#include "exec/agent_protocol/session.h"
+#include "lib/base/system_clock.h"
 
 enum { PIECE_SIZE = 16 << 10, BUFFER_MAX = 256 << 10, FLUSH_MS = 5000 };
 

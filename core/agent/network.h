@@ -7,7 +7,7 @@
 #define CHRONOS_AGENT_NETWORK_H
 
 #include "agent/proxy.h"
-#include "link/keys.h"
+#include "exec/agent_protocol/keys.h"
 
 enum { NETWORK_TARGET_SIZE = ADDRESS_HOST_SIZE + 8 };
 

@@ -2,7 +2,7 @@
 #ifndef CHRONOS_AGENT_PATHS_H
 #define CHRONOS_AGENT_PATHS_H
 
-#include "base/file.h"
+#include "lib/base/file.h"
 
 enum { AGENT_PATH_SIZE = 1024 };
 

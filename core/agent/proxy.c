@@ -6,7 +6,7 @@
 #include <strings.h>
 
 #include "agent/text.h"
-#include "base/encoding.h"
+#include "lib/base/encoding.h"
 
 static void percent_decode(const char *at, const char *end, char *out)
 {

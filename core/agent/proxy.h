@@ -2,9 +2,9 @@
 #ifndef CHRONOS_AGENT_PROXY_H
 #define CHRONOS_AGENT_PROXY_H
 
-#include "base/address.h"
-#include "base/buffer.h"
-#include "base/error.h"
+#include "lib/base/address.h"
+#include "lib/base/buffer.h"
+#include "lib/base/error.h"
 
 enum { PROXY_URL_SIZE = 1024, PROXY_ANSWER_MAX = 8192 };
 

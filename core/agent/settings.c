@@ -6,9 +6,9 @@
 
 #include "agent/text.h"
 #include "agent/user.h"
-#include "base/file.h"
-#include "base/nearest.h"
-#include "yaml/read.h"
+#include "lib/base/file.h"
+#include "lib/base/nearest.h"
+#include "lib/yaml/read.h"
 
 #define NAME_CHARACTERS "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789_.-@$"
 

@@ -4,7 +4,7 @@
 
 #include "agent/executor_settings.h"
 #include "agent/proxy.h"
-#include "base/logging.h"
+#include "lib/base/logging.h"
 
 enum {
     ALLOWED_MAX = 32, /* users, and executors */

@@ -5,7 +5,7 @@
 #include <sys/socket.h>
 #include <unistd.h>
 
-#include "base/system_clock.h"
+#include "lib/base/system_clock.h"
 
 bool fd_wait(int fd, short events, int64_t deadline_ms)
 {

@@ -5,7 +5,7 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-#include "base/buffer.h"
+#include "lib/base/buffer.h"
 
 /* Waits for poll(2) events until `deadline_ms` of clock_boot_ms. False: the time is over. */
 bool fd_wait(int fd, short events, int64_t deadline_ms);

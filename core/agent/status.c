@@ -10,7 +10,7 @@
 #include "agent/settings.h"
 #include "agent/sockets.h"
 #include "agent/text.h"
-#include "base/clock.h"
+#include "lib/base/clock.h"
 
 enum { CLOCK_SKEW_SHOWN_MS = 5000 };
 

@@ -2,7 +2,7 @@
 
 #include <string.h>
 
-#include "base/encoding.h"
+#include "lib/base/encoding.h"
 
 void text_copy(char *out, size_t out_size, const char *text)
 {

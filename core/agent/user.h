@@ -4,7 +4,7 @@
 
 #include <stddef.h>
 
-#include "base/error.h"
+#include "lib/base/error.h"
 
 #define AGENT_NETWORK_USER "chronos-agent"
 #define AGENT_JOBS_USER "chronos-jobs"

@@ -1,33 +1,39 @@
 # This code limits no figure of the benchmarks, and -Os makes it smaller (packaging/README.md, "Measured").
 set(chronos_cold_sources
-  "(auth|backup|cluster|config|cron|history|isolation|membership|oidc|sandbox|secrets|tls|trace)/"
+  "(auth|backup|cluster|config|crontab|views|isolation|membership|oidc|sandbox|secrets|tls|trace)/"
   "api/(access|calls|cluster|cron|hosts|monitoring|openapi|resources|rounds|runs)/"
   "api/jobs/(audit|backfill|delegate|explain|finished|overview|ping|replay|schedules|upcoming|versions)"
   "daemon/(crash|daemon|drill|job_review|main|options|plugins|references|reload|service|shutdown|start|store|twin|warnings|zone)"
   "api/search/"
   "search/(part|search|stream|targets)"
-  "execute/(crash_notes|message)"
+  "attempt/(crash_notes|message)"
   "job/(advice|autonomous|calls|field_errors|notifier|ping|reference_users|resource)"
-  "run/(copies|drain|instances|node_sandbox|reattach|strikes|trial)"
+  "runner/(copies|drain|instances|node_sandbox|reattach|strikes|trial)"
   "api/trends/"
-  "state/trends/(change|sweep)"
+  "state/trends/(change|apply/sweep)"
   "(job|scheduler|state)/deadline"
-  "state/(check|inventory|pause|restores)"
+  "state/(check|inventory|nodes/apply|ping|resources/(apply|pause)|restore)"
   "state/unusual/words"
-  "state/apply/(approval|backfill|credential|drain|level|pause|ping|removed|resources|restore|rewind|strikes|upgrade)"
-  "state/apply/(pipelines/(cancel|people|resume)|rounds/(alerts|message))")
+  "state/apply/(credential|level|rewind|upgrade)"
+  "state/(runs/apply/(approval|backfill)|jobs/apply/strikes|rounds/apply/(cancel|people|resume)|health/apply/(alerts|message))")
 
 # chronos_module(<name> [EXCEPT <file>...] [GENERATED <file>...] [USES <module or library>...])
-# One static library for each folder of core/, of all C files in and below it. USES names the modules that it may include (core/README.md).
+# One static library of all C files in and below the folder, without those of other modules there.
+# USES names the modules that it may include (core/README.md).
 function(chronos_module name)
   cmake_parse_arguments(arg "" "" "EXCEPT;GENERATED;USES" ${ARGN})
   file(GLOB_RECURSE sources CONFIGURE_DEPENDS RELATIVE ${CMAKE_CURRENT_SOURCE_DIR} *.c)
   list(REMOVE_ITEM sources ${arg_EXCEPT} "")
+  file(GLOB inner_modules RELATIVE ${CMAKE_CURRENT_SOURCE_DIR} */CMakeLists.txt)
+  foreach(inner ${inner_modules})
+    get_filename_component(inner ${inner} DIRECTORY)
+    list(FILTER sources EXCLUDE REGEX "^${inner}/")
+  endforeach()
   add_library(chronos_${name} STATIC ${sources} ${arg_GENERATED})
   target_include_directories(chronos_${name} PUBLIC ${PROJECT_SOURCE_DIR}/core)
   target_link_libraries(chronos_${name} PRIVATE chronos_flags PUBLIC ${arg_USES})
   # The tests spend little time in these large modules, and sanitized code compiles in a third of the time without optimisation.
-  if(CHRONOS_SANITIZE AND name MATCHES "^(agent|api|backup|config|cron|ctl|history|job|membership|oidc)$")
+  if(CHRONOS_SANITIZE AND name MATCHES "^(agent|api|backup|config|crontab|ctl|job|membership|oidc|views)$")
     target_compile_options(chronos_${name} PRIVATE -O0)
   endif()
   foreach(source ${sources})

@@ -1,7 +1,7 @@
 # A library with everything except main, so that tests can link it.
-chronos_module(ctl EXCEPT main.c USES chronos_sandbox chronos_base chronos_auth chronos_schedule chronos_cron chronos_yaml chronos_state PkgConfig::YAML PkgConfig::CURL)
+chronos_module(ctl EXCEPT main.c USES chronos_sandbox chronos_base chronos_auth chronos_schedule chronos_crontab chronos_yaml chronos_state PkgConfig::YAML PkgConfig::CURL)
 # Two tables of the server, without the rest of their modules.
-target_sources(chronos_ctl PRIVATE ../job/fields.c ../options/forms.c)
+target_sources(chronos_ctl PRIVATE ../node/job/fields.c ../lib/options/forms.c)
 if(ICAL_FOUND)
   set_source_files_properties(calendar/icalendar_rule.c PROPERTIES COMPILE_DEFINITIONS CHRONOS_HAS_LIBICAL INCLUDE_DIRECTORIES "${ICAL_INCLUDE_DIRS}")
   target_link_libraries(chronos_ctl PUBLIC ${CMAKE_DL_LIBS})

@@ -2,10 +2,10 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "base/buffer.h"
 #include "ctl/client/invocation.h"
 #include "ctl/commands/commands.h"
 #include "ctl/terminal/text.h"
+#include "lib/base/buffer.h"
 
 #define RUN_STATES "pending running success failed timeout cancelled lost skipped"
 #define HOST_STATES "up lost draining paused"

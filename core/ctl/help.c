@@ -2,8 +2,8 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "base/buffer.h"
 #include "ctl/arguments/lookup.h"
+#include "lib/base/buffer.h"
 
 enum { LEFT_WIDTH = 28, LEFT_SIZE = 96 };
 

@@ -4,9 +4,9 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "base/clock.h"
-#include "base/limits.h"
-#include "base/system_clock.h"
+#include "lib/base/clock.h"
+#include "lib/base/limits.h"
+#include "lib/base/system_clock.h"
 #include "ctl/client/context.h"
 #include "ctl/client/invocation.h"
 #include "ctl/client/session_file.h"

@@ -1,11 +1,11 @@
 /* version and help: work without a server. */
 #include <string.h>
 
-#include "base/json.h"
 #include "ctl/client/invocation.h"
 #include "ctl/commands/commands.h"
 #include "ctl/terminal/show.h"
 #include "ctl/terminal/text.h"
+#include "lib/base/json.h"
 
 static int append_versions(struct invocation *invocation, const char *server, const char *version)
 {

@@ -6,7 +6,7 @@
 #include "state/calls/rows_internal.h"
 #include "state/copies/keys_internal.h"
 #include "state/hosts/keys_internal.h"
-#include "state/rows/audit.h"
+#include "state/audit/rows.h"
 #include "state/state_internal.h"
 #include "state/trends/row.h"
 #include "state/inventory/keys_internal.h"

@@ -65,7 +65,7 @@ enum command_type {
     COMMAND_INVENTORY = 47,
     COMMAND_CALLS = 48, /* this one and the next: state/calls/calls.h */
     COMMAND_CALLS_TAKE = 49,
-    COMMAND_APPROVE = 50,      /* state/approval.h */
+    COMMAND_APPROVE = 50,      /* state/runs/approval.h */
     COMMAND_ROUND_CANCEL = 51, /* this one and the next: state/rounds/resume.h */
     COMMAND_ROUND_RESUME = 52,
     COMMAND_DEADLINE = 53, /* state/deadlines/deadlines.h */
@@ -286,7 +286,7 @@ struct trigger_cause {
         struct event_key key;
         bool is_last;
     } * events;
-    /* Level 3: lists of values (state/rows/values.h), each of at most RUN_PARAMS_BYTES_MAX; borrowed. */
+    /* Level 3: lists of values (state/rounds/values.h), each of at most RUN_PARAMS_BYTES_MAX; borrowed. */
     struct bytes params;   /* that the trigger gives; REPLAY: execution_row.params of the run */
     struct bytes defaults; /* of inherited parameters: they count last, and do not prevent a repair */
     struct bytes outputs;  /* that the trigger gives for ancestors, named "job_ID.name" */
@@ -339,8 +339,9 @@ struct run_report {
     uint64_t output_bytes;                       /* of the whole output */
     bool output_truncated;                       /* head and tail do not cover the whole output */
     uint8_t output_digest[32];                   /* SHA-256 of the captured output; zero: none */
-    /* Level 3, of a success: a valid list of values (state/rows/values.h) of at most RUN_OUTPUTS_BYTES_MAX. An attempt
-     * that ends with one of skip_exit_codes is reported as it is, or as a success: apply looks at `exit_code`. */
+    /* Level 3, of a success: a valid list of values (state/rounds/values.h) of at most RUN_OUTPUTS_BYTES_MAX. An
+     * attempt that ends with one of skip_exit_codes is reported as it is, or as a success: apply looks at `exit_code`.
+     */
     struct bytes outputs;
     /* Level 3; all zero below it. A report with another `attachment` than the run's attachment.number is void, unless
      * it is FINISHED. REPORT_STARTED after an attach keeps the start time. */

@@ -2,11 +2,11 @@
 
 #include <string.h>
 
-#include "state/offers.h"
+#include "state/rounds/offers.h"
 
 #include "state/rows/fields.h"
 #include "state/rows/record_internal.h"
-#include "state/rows/values.h"
+#include "state/rounds/values.h"
 #include "state/calls/calls.h"
 
 /* Encoded sizes of the elements that put_slot and put_range write (command.c). */

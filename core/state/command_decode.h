@@ -5,7 +5,7 @@
 #ifndef CHRONOS_STATE_COMMAND_DECODE_H
 #define CHRONOS_STATE_COMMAND_DECODE_H
 
-#include "base/codec.h"
+#include "lib/base/codec.h"
 #include "state/command.h"
 
 /* A decision whose due times and ranges are still encoded: take them one by one. */

@@ -4,11 +4,11 @@
  *   level   new with it
  *   1       the release 0.1
  *   2       commands with the leader's wall clock and tagged fields (command.h); names of removed nodes (DRAIN)
- *   3       rounds, health and alerts (state/rows/rounds.h, state/rows/health.h, state/rows/alerts.h)
+ *   3       rounds, health and alerts (state/rounds/rows.h, state/health/rows.h, state/health/alerts.h)
  *           pings with a period, a rid and a new key (state/apply/ping*.c); runs that retention keeps (history.h)
- *           reasons for what a restore drops (restores.h); fencing numbers (state/apply/fencing.c)
+ *           reasons for what a restore drops (restores.h); fencing numbers (state/runs/apply/fencing.c)
  *           runs that wait for a connection or for their team (REPORT_WAITS); hosts (state/hosts/rows.h)
- *           attempts that outlive their node, and causes (state/apply/detach.h)
+ *           attempts that outlive their node, and causes (state/runs/apply/detach.h)
  *
  * For a new type of entry, a changed meaning of one, or a new format of a row: add a level above and raise
  * FEATURE_LEVEL. Write it only once that level is in force; read it always. */
@@ -17,7 +17,7 @@
 
 #include <stdint.h>
 
-#include "base/error.h"
+#include "lib/base/error.h"
 
 enum { FEATURE_LEVEL = 3, LEVEL_ROUNDS = 3 };
 

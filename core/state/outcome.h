@@ -10,8 +10,8 @@ enum proposal_class {
     PROPOSE_REPORT,   /* a report on a run: accepted while there is space */
 };
 
-/* A range that begins here asks for the marks of the output (execute/output_marks.h), which come in one part. Nodes of
- * 0.1.0 take it for an offset past the end. */
+/* A range that begins here asks for the marks of the output (exec/attempt/output_marks.h), which come in one part.
+ * Nodes of 0.1.0 take it for an offset past the end. */
 #define OUTPUT_MARKS_AT ((uint64_t)1 << 62)
 
 /* A part of the output of an attempt, and the size of all of it. */

@@ -5,9 +5,9 @@
 #ifndef CHRONOS_STATE_STATE_H
 #define CHRONOS_STATE_STATE_H
 
-#include "plugin/store.h"
+#include "lib/plugin/store.h"
 #include "state/command.h"
-#include "state/rows/rounds.h"
+#include "state/rounds/rows.h"
 
 struct state;
 
@@ -244,7 +244,7 @@ enum state_table {
     STATE_EVENTS,
     STATE_HOLDERS,
     STATE_BACKFILLS,
-    STATE_AUDIT, /* state/rows/audit.h */
+    STATE_AUDIT, /* state/audit/rows.h */
     STATE_STRIKES,
     /* Feature level 3 */
     STATE_HEALTH,

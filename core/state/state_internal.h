@@ -3,7 +3,7 @@
 #define CHRONOS_STATE_STATE_INTERNAL_H
 
 #include "state/command_decode.h"
-#include "state/restores.h"
+#include "state/restore/rows.h"
 #include "state/rows/record_internal.h"
 #include "state/state.h"
 #include "state/tables.h"

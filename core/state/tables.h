@@ -2,7 +2,7 @@
 #ifndef CHRONOS_STATE_TABLES_H
 #define CHRONOS_STATE_TABLES_H
 
-#include "plugin/store.h"
+#include "lib/plugin/store.h"
 #include "state/state.h"
 
 /* Creates missing tables. */

@@ -51,7 +51,7 @@ says "limits.processes: 5" /tmp/processes
 run cpu 'while :; do :; done' '  limits: {cpu: 1s}'
 says "limits.cpu: 1 s" /tmp/cpu
 
-# chronosctl warns about the sandbox from the list in core/sandbox/sandbox.c: each path behaves as stated there. HIDDEN/dev means the devices that
+# chronosctl warns about the sandbox from the list in core/lib/sandbox/sandbox.c: each path behaves as stated there. HIDDEN/dev means the devices that
 # the list does not name.
 touch /home/file /tmp/file /srv/file
 run sandbox 'while read -r access path; do

@@ -7,7 +7,7 @@ in_machine() {
     machine=$work/machine/root
     mkdir "$machine/share" && cp "$1" "$machine/share/script" && cp "$packages"/*.deb "$machine/share" && rm -f "$machine"/share/*_0older_* &&
         mount --bind /dev "$machine/dev" || return 1
-    sed -n 's/^    {"\(.*\)", SANDBOX_\(.*\)},$/\2 \1/p' core/sandbox/sandbox.c >"$machine/share/sandbox"
+    sed -n 's/^    {"\(.*\)", SANDBOX_\(.*\)},$/\2 \1/p' core/lib/sandbox/sandbox.c >"$machine/share/sandbox"
     # systemd does not run yet, so this enables the service but does not start it.
     chroot "$machine" sh -c 'DEBIAN_FRONTEND=noninteractive dpkg -i /share/chronos_*.deb /share/chronosctl_*.deb /share/chronos-common_*.deb \
         /share/chronos-agent_*.deb' >"$work/machine.log" 2>&1 || {

@@ -7,7 +7,7 @@
 
 #include <chronos/plugin.h>
 
-/* X(symbol, name, writer in form.c, caveat). core/options/forms.c has the flag and the label of a service. */
+/* X(symbol, name, writer in form.c, caveat). core/lib/options/forms.c has the flag and the label of a service. */
 #define FORM_TABLE(X)                                                                                                  \
     X(JSON, "json", write_json, NULL)                                                                                  \
     X(SLACK, "slack", write_slack, NULL)                                                                               \

@@ -1,4 +1,4 @@
-# The conformance program of the installed SDK. It sees the public headers, and the daemon's rules for options (core/options/schema.h).
+# The conformance program of the installed SDK. It sees the public headers, and the daemon's rules for options (core/lib/options/schema.h).
 add_executable(chronos_plugin_check
   bench.c call_note.c cases_common.c cases_executor.c cases_executor_cancel.c cases_executor_detach.c cases_executor_end.c cases_executor_output.c cases_life.c
   cases_storage.c cases_storage_checkpoint.c cases_storage_damage.c cases_storage_faults.c cases_storage_random.c driver.c elf_file.c executor.c failing_malloc.c host.c

@@ -5,8 +5,8 @@
 
 #include "elf_file.h"
 #include "kit.h"
-#include "options/schema.h"
-#include "plugin/abi_sizes.h"
+#include "lib/options/schema.h"
+#include "lib/plugin/abi_sizes.h"
 
 static void check_file(struct kit *kit)
 {

@@ -1,6 +1,6 @@
 /* The minimal host: loads a plugin and provides the functions that the plugin calls. */
 #include "kit.h"
-#include "plugin/abi_sizes.h"
+#include "lib/plugin/abi_sizes.h"
 
 #include <dlfcn.h>
 #include <stdio.h>

@@ -3,7 +3,7 @@
 #define CHECK_JOB_H
 
 #include "kit.h"
-#include "options/schema.h"
+#include "lib/options/schema.h"
 
 struct job {
     bool is_given;              /* false: the config is {}, because there is no --job */

@@ -11,7 +11,7 @@
 
 #include <chronos/plugin.h>
 
-#include "plugin/extensions.h"
+#include "lib/plugin/extensions.h"
 
 enum { KIT_MAX_OPTIONS = 64, KIT_PATH_SIZE = 1024, KIT_MESSAGE_SIZE = 1024 };
 

@@ -15,9 +15,9 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
-#include "base/process_start.h"
 #include "call_note.h"
 #include "kit.h"
+#include "lib/base/process_start.h"
 
 enum { MAX_OVERRIDES = 32, TIMEOUT_FACTOR_MAX = 100 };
 

@@ -6,7 +6,7 @@
 #include <sys/resource.h>
 #include <unistd.h>
 
-#include "base/system_clock.h"
+#include "lib/base/system_clock.h"
 #include "stepped.h"
 
 static const char usage[] =

@@ -2,9 +2,9 @@
 #ifndef CHRONOS_TESTS_SWARM_H
 #define CHRONOS_TESTS_SWARM_H
 
-#include "base/heap.h"
-#include "link/message.h"
-#include "link/session.h"
+#include "exec/agent_protocol/message.h"
+#include "exec/agent_protocol/session.h"
+#include "lib/base/heap.h"
 
 struct held_attempt {
     struct link_attempt attempt;

@@ -4,9 +4,9 @@
 #include <stdio.h>
 #include <stdlib.h>
 
-#include "base/clock.h"
-#include "cron/inventory.h"
-#include "execute/job_copy.h"
+#include "exec/attempt/job_copy.h"
+#include "lib/base/clock.h"
+#include "lib/crontab/inventory.h"
 #include "state/results/report.h"
 
 struct swarm_copy {

@@ -11,8 +11,8 @@
 #include <sys/un.h>
 #include <unistd.h>
 
-#include "base/address.h"
-#include "base/clock.h"
+#include "lib/base/address.h"
+#include "lib/base/clock.h"
 
 enum { RETRY_MS = 100, RETRY_DOUBLINGS = 5, FLOOD_AT_ONCE = 200 };
 

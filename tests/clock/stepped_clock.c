@@ -1,4 +1,4 @@
-/* Replaces core/base/system_clock.c. */
+/* Replaces core/lib/base/system_clock.c. */
 #include <fcntl.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -7,7 +7,7 @@
 #include <time.h>
 #include <unistd.h>
 
-#include "base/system_clock.h"
+#include "lib/base/system_clock.h"
 #include "stepped.h"
 
 enum { NS_PER_MS = 1000000, NS_PER_SECOND = 1000000000 };

@@ -1,7 +1,7 @@
-/* Replaces core/base/timer.c. libuv keeps the machine's time, so a step shortens each timer that is set. */
+/* Replaces core/lib/base/timer.c. libuv keeps the machine's time, so a step shortens each timer that is set. */
 #include <stdlib.h>
 
-#include "base/timer.h"
+#include "lib/base/timer.h"
 #include "stepped.h"
 
 enum { TIMERS_MAX = 256 };

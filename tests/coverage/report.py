@@ -2,6 +2,7 @@
 
 import argparse
 import functools
+import functools
 import json
 import os
 import re
@@ -127,12 +128,19 @@ def export(build: Path, profiles: list[Path], objects: list[Path]) -> Any:
     return json.loads(done.stdout)["data"][0]["functions"]
 
 
+@functools.cache
+def module_of(path: str) -> str:
+    """The innermost folder with a CMakeLists.txt; "" if that is the root."""
+    folder = next(folder for folder in (Path(path), *Path(path).parents) if (ROOT / folder / "CMakeLists.txt").exists())
+    return "" if folder == Path() else str(folder)
+
+
 def measure(build: Path, prefix: str) -> dict[Branch, bool]:
     """Reads object files, not programs, so that a file which nothing links counts, too."""
     profiles = sorted(build.glob("profiles/*.profraw"))
     if not profiles:
         sys.exit(f"{build}/profiles has no counters; run tests/coverage/run.sh first")
-    module = "/".join(prefix.split("/")[:2]) if prefix.startswith("core/") and not prefix.endswith(".h") else ""
+    module = module_of(prefix) if prefix.startswith("core/") and not prefix.endswith(".h") else ""
     commands = json.loads((build / "compile_commands.json").read_text())
     commands = [command for command in commands if relative(command["file"]).startswith(module or ("core/", "plugins/"))]
     objects = [build / command["command"].split(" -o ")[1].split()[0] for command in commands]
@@ -159,8 +167,7 @@ def print_row(name: str, taken: Iterable[bool]) -> None:
 def print_table(taken: dict[Branch, bool]) -> None:
     modules = defaultdict(list)
     for branch, is_taken in taken.items():
-        folders = Path(branch.spans[0].path).parent.parts[:2]
-        modules["/".join(folders) if len(folders) == 2 else "plugins (shared files)"].append(is_taken)
+        modules[module_of(branch.spans[0].path) or "plugins (shared files)"].append(is_taken)
     print(f"{'':<30} {'branches':>8} {'missed':>8} {'taken':>9}")
     for name in sorted(modules):
         print_row(name, modules[name])

@@ -3,7 +3,7 @@
 #
 #   sh tests/coverage/run.sh                          the tests of the gate
 #   sh tests/coverage/run.sh '^unit\.raft|^sim\.kept' those of them that match this regular expression of ctest
-#   sh tests/coverage/run.sh --missed core/raft/log.c the branches of this file or folder that the last run did not take; runs no test
+#   sh tests/coverage/run.sh --missed core/replication/raft/log.c the branches of this file or folder that the last run did not take; runs no test
 #
 # The exit status is that of the tests.
 set -eu

@@ -1,8 +1,8 @@
 /* Any bytes as an assignment, which a host gets from a node, and as an output stream, which a node gets from a host. */
 #include "check.h"
-#include "execute/capture.h"
-#include "execute/output_stream.h"
-#include "execute/variable_values.h"
+#include "exec/attempt/capture.h"
+#include "exec/attempt/output_stream.h"
+#include "exec/attempt/variable_values.h"
 
 enum { TEXT_MAX = 200 };
 

@@ -1,6 +1,6 @@
 /* Heartbeats and responses to them from a faulty or malicious node. The first byte selects one of the two. */
 #include "check.h"
-#include "lease/lease_internal.h"
+#include "replication/lease/lease_internal.h"
 
 static uint32_t leases, overs;
 

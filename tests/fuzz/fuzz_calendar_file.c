@@ -2,12 +2,12 @@
  * iCalendar file gives. Rules give each 400th day, because libical is not instrumented and can search without end. */
 #include <string.h>
 
-#include "base/encoding.h"
 #include "check.h"
 #include "ctl/calendar/calendar.h"
 #include "ctl/calendar/entries.h"
 #include "ctl/calendar/icalendar_file.h"
-#include "schedule/calendar.h"
+#include "lib/base/encoding.h"
+#include "lib/schedule/calendar.h"
 
 static enum status expand(const struct ics_rule *rule, struct buffer *out_days, struct error *err)
 {

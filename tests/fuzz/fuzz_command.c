@@ -2,11 +2,11 @@
  * each after its length in two bytes; the state is empty at first. */
 #include <string.h>
 
-#include "base/clock.h"
-#include "base/codec.h"
 #include "check.h"
-#include "plugin/registry.h"
-#include "plugin/store.h"
+#include "lib/base/clock.h"
+#include "lib/base/codec.h"
+#include "lib/plugin/registry.h"
+#include "lib/plugin/store.h"
 #include "state/state.h"
 
 enum { COMMANDS_MAX = 64 };

@@ -6,9 +6,9 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "base/limits.h"
 #include "check.h"
-#include "schedule/schedule.h"
+#include "lib/base/limits.h"
+#include "lib/schedule/schedule.h"
 
 static const int64_t now_ms = INT64_C(1718000000000);
 

@@ -3,7 +3,7 @@
 
 #include "check.h"
 
-#include "../unit/cron/laws.h"
+#include "../unit/crontab/laws.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {

@@ -5,10 +5,10 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "base/limits.h"
 #include "check.h"
-#include "transport/frame.h"
-#include "transport/hello.h"
+#include "lib/base/limits.h"
+#include "lib/transport/frame.h"
+#include "lib/transport/hello.h"
 
 static void check_frame(const struct frame *frame, struct bytes whole)
 {

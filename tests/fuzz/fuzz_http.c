@@ -3,14 +3,14 @@
  * reading is cut; the rest is the input. By hand:
  *
  *   clang -fsanitize=fuzzer,address,undefined -D_GNU_SOURCE -DLLHTTP_STRICT_MODE=1 -Icore -I/usr/share/include/llhttp
- *       tests/fuzz/fuzz_http.c core/http/{request,body,query}.c core/base/{buffer,status,error}.c
+ *       tests/fuzz/fuzz_http.c core/lib/http/{request,body,query}.c core/lib/base/{buffer,status,error}.c
  *       /usr/share/llhttp/{api,http,llhttp}.c */
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
 #include "check.h"
-#include "http/request.h"
+#include "lib/http/request.h"
 
 enum { BODY_LIMIT = 64 * 1024, TRACE_LIMIT = 64 << 20 };
 

@@ -2,9 +2,9 @@
 #include <stdlib.h>
 
 #include "agent/autonomous/copies_internal.h"
-#include "base/codec.h"
-#include "base/logging.h"
 #include "check.h"
+#include "lib/base/codec.h"
+#include "lib/base/logging.h"
 
 static bool is_paused(void *arg)
 {

@@ -5,15 +5,15 @@
  *       -DCMAKE_BUILD_TYPE=Debug && cmake --build build-fuzz
  *   clang -fsanitize=fuzzer,address,undefined -D_GNU_SOURCE -Icore -Isdk/include
  *       -DPLUGIN_DIRECTORY=\"<build without sanitizers>/lib/chronos/plugins\" tests/fuzz/fuzz_job_json.c
- *       build-fuzz/core/{api,run,scheduler,cluster,state,http,config,plugin,schedule,base}/lib*.a
+ *       $(find build-fuzz/core -name 'lib*.a')
  *       -luv -lcjson -lyaml -lcrypto -ldl -lpthread */
 #include <stdint.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
-#include "base/zoneinfo.h"
-#include "job/document.h"
+#include "lib/base/zoneinfo.h"
+#include "node/job/document.h"
 #include "state/level.h"
 #include "check.h"
 

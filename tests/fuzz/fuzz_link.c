@@ -3,9 +3,9 @@
  *
  * The input is a token. It is also a type and a payload, in a frame with the right checksum. */
 #include "check.h"
-#include "execute/job_copy.h"
-#include "link/message.h"
-#include "transport/frame.h"
+#include "exec/agent_protocol/message.h"
+#include "exec/attempt/job_copy.h"
+#include "lib/transport/frame.h"
 
 /* What the receivers rely on. */
 static void check_content(const struct link_message *message)

@@ -4,7 +4,7 @@
 #include <string.h>
 
 #include "check.h"
-#include "consensus/message.h"
+#include "replication/consensus/message.h"
 
 static void check_same(const struct raft_message *a, const struct raft_message *b)
 {

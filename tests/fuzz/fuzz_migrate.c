@@ -1,10 +1,10 @@
 /* Crontabs, timers, manifests and jobs of dkron from any source: nothing crashes, and the resulting file can be read.
  * The first byte selects the reader. */
-#include "base/error.h"
 #include "check.h"
 #include "ctl/manifest/manifest.h"
 #include "ctl/migrate/migrate.h"
 #include "ctl/migrate/systemd.h"
+#include "lib/base/error.h"
 
 static void check_file(struct migration *migration)
 {

@@ -2,11 +2,11 @@
  * which is never accepted, because nobody has signed it. */
 #include <string.h>
 
-#include "base/json.h"
 #include "check.h"
-#include "oidc/id_token.h"
-#include "oidc/keys.h"
-#include "oidc/metadata.h"
+#include "lib/base/json.h"
+#include "lib/oidc/id_token.h"
+#include "lib/oidc/keys.h"
+#include "lib/oidc/metadata.h"
 
 /* A key of RFC 7517, appendix A.1, whose private part is not in the corpus. */
 static const char one_key[] =

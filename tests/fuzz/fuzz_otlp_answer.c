@@ -1,6 +1,6 @@
 /* Any data as the answer of a collector. The message that is read lies within it. */
 #include "check.h"
-#include "trace/otlp_answer.h"
+#include "exec/trace/otlp_answer.h"
 
 static void check_answer(struct otlp_answer answer, const uint8_t *data, size_t size)
 {

@@ -2,9 +2,9 @@
  * limits and can be written again unchanged. The first byte selects one of the two. */
 #include <string.h>
 
-#include "base/limits.h"
 #include "check.h"
-#include "forward/output_message.h"
+#include "lib/base/limits.h"
+#include "replication/forward/output_message.h"
 
 /* Every field has only one encoding, so the bytes must be equal too. */
 static void check_written(const struct buffer *written, struct bytes read)

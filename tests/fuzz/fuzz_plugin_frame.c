@@ -1,7 +1,7 @@
 /* Messages between the node and the process of a plugin, from a plugin that has overwritten memory. What is accepted
  * can be used without a crash, and written again gives the same bytes. The first byte selects the message. */
 #include "check.h"
-#include "isolation/wire.h"
+#include "exec/isolation/wire.h"
 
 static struct buffer again;
 

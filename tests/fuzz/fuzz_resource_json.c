@@ -5,9 +5,9 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "base/zoneinfo.h"
-#include "job/notifier_document.h"
-#include "job/resource_document.h"
+#include "lib/base/zoneinfo.h"
+#include "node/job/notifier_document.h"
+#include "node/job/resource_document.h"
 #include "state/level.h"
 #include "check.h"
 

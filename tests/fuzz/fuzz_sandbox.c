@@ -1,7 +1,7 @@
 /* Any text as mounts, as a command and as output: each obstacle that is found has a sentence. */
 #include <string.h>
 
-#include "sandbox/obstacles.h"
+#include "lib/sandbox/obstacles.h"
 #include "check.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)

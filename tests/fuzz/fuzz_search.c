@@ -1,7 +1,7 @@
 /* The input is a request for a part of a search, an answer to one, and an output whose first line is the text to find.
  */
 #include "check.h"
-#include "search/part.h"
+#include "node/search/part.h"
 
 static enum status read_input(void *arg, uint32_t index, uint64_t offset, size_t max, struct buffer *out,
                               bool *ret_is_cut)

@@ -4,7 +4,7 @@
 #include <string.h>
 
 #include "check.h"
-#include "options/secret_text.h"
+#include "lib/options/secret_text.h"
 
 enum { SHOWN_MAX = 64 << 20 };
 

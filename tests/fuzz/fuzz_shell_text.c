@@ -5,10 +5,10 @@
 
 #include <chronos/secret_reference.h>
 
-#include "base/limits.h"
-#include "base/secret_reference.h"
 #include "check.h"
 #include "command_text.h"
+#include "lib/base/limits.h"
+#include "lib/base/secret_reference.h"
 
 static void check_interpreter(const char *text)
 {

@@ -3,9 +3,9 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "auth/tokens.h"
-#include "base/limits.h"
 #include "check.h"
+#include "lib/auth/tokens.h"
+#include "lib/base/limits.h"
 
 /* Checks every sequence of 64 digits that the parser could have accepted: a token with this digest has a valid name. */
 static uint32_t count_found(const struct tokens *tokens, const char *text, size_t size)

@@ -2,7 +2,7 @@
 #include <string.h>
 
 #include "check.h"
-#include "trace/context.h"
+#include "exec/trace/context.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {

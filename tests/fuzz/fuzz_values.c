@@ -1,10 +1,10 @@
 /* Declarations, patterns, values and references: the normal form of declarations is stable, a value that a request may
  * give is accepted at the start, and references lie within their text. The input is [declarations, values]. */
-#include "base/limits.h"
-#include "base/value_reference.h"
 #include "check.h"
-#include "state/rows/values.h"
-#include "values/params.h"
+#include "lib/base/limits.h"
+#include "lib/base/value_reference.h"
+#include "state/rounds/values.h"
+#include "state/values/params.h"
 
 static void write_normal(const struct params *params, struct buffer *out)
 {

@@ -2,9 +2,9 @@
  * and a row gives a value or a message with its name. */
 #include <string.h>
 
-#include "base/limits.h"
 #include "check.h"
-#include "secrets/variable.h"
+#include "lib/base/limits.h"
+#include "lib/secrets/variable.h"
 
 static void check_keys(const struct keyring *keyring, struct bytes text)
 {

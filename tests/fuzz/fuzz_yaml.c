@@ -4,11 +4,11 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "base/buffer.h"
-#include "base/limits.h"
-#include "config/loader.h"
-#include "config/warnings.h"
-#include "yaml/read.h"
+#include "lib/base/buffer.h"
+#include "lib/base/limits.h"
+#include "lib/yaml/read.h"
+#include "node/config/loader.h"
+#include "node/config/warnings.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 

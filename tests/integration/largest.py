@@ -1,4 +1,4 @@
-"""The largest input that each route of core/api takes, from an administrator and with a token for some jobs.
+"""The largest input that each route of core/node/api takes, from an administrator and with a token for some jobs.
 
 CHRONOS_TEST_SCALE=full fills the node with 100,000 jobs, 1,000,000 runs and each resource up to its limit.
 """
@@ -16,8 +16,8 @@ from harness import BUILD, ROOT, Answer, Node, rfc3339, wait_for
 
 IS_FULL = os.environ.get("CHRONOS_TEST_SCALE") == "full"
 DEADLINE_S = 1500 if IS_FULL else 120
-LIMITS = {name: int(value) for name, value in re.findall(r"(\w+) = (\d+),", (ROOT / "core/base/limits.h").read_text())}
-ROUTES = [route for path in sorted((ROOT / "core/api").rglob("*.c")) for route in re.findall(r'\{METHOD_(\w+),\s+"([^"]+)"', path.read_text())]
+LIMITS = {name: int(value) for name, value in re.findall(r"(\w+) = (\d+),", (ROOT / "core/lib/base/limits.h").read_text())}
+ROUTES = [route for path in sorted((ROOT / "core/node/api").rglob("*.c")) for route in re.findall(r'\{METHOD_(\w+),\s+"([^"]+)"', path.read_text())]
 BODY_MAX = 1 << 20  # server.http.max_body_bytes
 JOBS, RUNS = (100000, 1000000) if IS_FULL else (2000, 2000)
 PARENTS = min(JOBS // 2, LIMITS["DEPENDS_ON_MAX"])

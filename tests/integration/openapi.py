@@ -1,5 +1,5 @@
 """Compares the answers of nodes with the document of GET /api/v1/openapi.json. It is stricter than clients should be: each status and each
-field of an answer must be in the document. harness.py calls check() for each request, so every test finds what core/api/openapi/openapi.yaml lacks."""
+field of an answer must be in the document. harness.py calls check() for each request, so every test finds what core/node/api/openapi/openapi.yaml lacks."""
 import functools
 import json
 import re
@@ -119,7 +119,7 @@ class Document:
 @functools.cache
 def load(program):
     """The document as the program chronos-openapi prints it; None: it is not built, or not from the present sources."""
-    sources = Path(__file__).resolve().parents[2] / "core" / "api"
+    sources = Path(__file__).resolve().parents[2] / "core/node/api"
     if not program.exists() or program.stat().st_mtime < max(source.stat().st_mtime for source in sources.rglob("*")):
         return None
     return Document(json.loads(subprocess.run([program], capture_output=True, check=True).stdout))
@@ -133,4 +133,4 @@ def check(program, method, path, answer):
     path, media = path.split("?")[0], (answer.headers["Content-Type"] or "").split(";")[0]
     value = answer.json if media.endswith("json") and not media.endswith("ndjson") and answer.body else None
     problems = document.problems(method, path, answer.status, media, value)
-    assert not problems, f"{method} {path}, status {answer.status}, does not match core/api/openapi/openapi.yaml: " + "; ".join(problems[:10])
+    assert not problems, f"{method} {path}, status {answer.status}, does not match core/node/api/openapi/openapi.yaml: " + "; ".join(problems[:10])

@@ -7,8 +7,8 @@ import unittest
 from harness import Node, TestCase, wait_for
 
 JOBS = "/api/v1/jobs"
-IMPORT_NAMELESS_MAX = 10000  # core/base/limits.h
-JOB_IMPORTS_MAX = 4  # core/base/limits.h
+IMPORT_NAMELESS_MAX = 10000  # core/lib/base/limits.h
+JOB_IMPORTS_MAX = 4  # core/lib/base/limits.h
 
 
 def lines_of(body):

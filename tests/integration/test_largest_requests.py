@@ -1,5 +1,5 @@
 # ctest: once release long timeout=3600
-"""Each route of core/api answers the largest input that it takes. A new route needs a case in largest.py."""
+"""Each route of core/node/api answers the largest input that it takes. A new route needs a case in largest.py."""
 import unittest
 
 from harness import TestCase

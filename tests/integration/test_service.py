@@ -15,7 +15,7 @@ from harness import DEADLINE_S, Node, TestCase, wait_for
 from members import free_port
 
 WATCHDOG_MS = 300
-READY_WAIT_S = TELL_S = 5  # core/daemon/service.h
+READY_WAIT_S = TELL_S = 5  # core/node/daemon/service.h
 
 
 class Manager:

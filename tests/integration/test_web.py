@@ -63,7 +63,7 @@ class Files(TestCase):
                         command="set -e\necho \"${HOME}\" 'ü' | tr a-z A-Z\n", env={"PORT": "8080", "N": "no", "EMPTY": ""}, tags={"team": "null", "on": "1.10"},
                         placement={"tags": {"zone": "b"}}, retry_policy={"max_attempts": 3})
             node.create(name="b", schedule="@manually", webhook={"url": "http://127.0.0.1:1/", "headers": {"X-A": "1"}, "body": "{}"}, depends_on=["a"])
-            pages = ROOT / "core/web/page"
+            pages = ROOT / "core/node/web/page"
             script = (f"import {{asFile}} from '{pages}/document.js'; import {{yaml}} from '{pages}/yaml.js';"
                       "process.stdout.write(JSON.parse(process.argv[1]).map((job) => yaml(asFile(job))).join('\\n---\\n') + '\\n')")
             jobs = node.get("/api/v1/jobs").body.decode()

@@ -3,8 +3,8 @@
  *   chronos-write-snapshot PLUGIN STATE_DIRECTORY FILE      PLUGIN: .../storage_lmdb.so */
 #include <stdio.h>
 
-#include "base/clock.h"
-#include "plugin/registry.h"
+#include "lib/base/clock.h"
+#include "lib/plugin/registry.h"
 #include "state/snapshot/snapshot.h"
 
 static enum status write_it(const struct state *state, const char *path, struct error *err)

@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Checks the calls between the files of core/api: there must be no cycle, and of the files that change a job only jobs/edit_driver.c may
+"""Checks the calls between the files of core/node/api: there must be no cycle, and of the files that change a job only jobs/edit_driver.c may
 send responses: not the other files jobs/edit_*.c, which must not call each other, nor the files that they use (SILENT).
 `tests/lib/api_calls_check.py NM OBJECTS`, with ";" between the object files; exits with 1 if a call violates this."""
 import collections

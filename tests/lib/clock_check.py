@@ -1,4 +1,4 @@
-"""Node and agent read the time, and wait for it, only through base/system_clock.h and base/timer.h, so that tests can step it.
+"""Node and agent read the time, and wait for it, only through lib/base/system_clock.h and lib/base/timer.h, so that tests can step it.
 The released programs do not have the clock of the tests.
 
     clock_check.py ROOT PROGRAM...
@@ -12,11 +12,11 @@ WAITS = re.compile(r"\b(uv_timer_start|uv_timer_again|uv_run|timerfd_create|pthr
                    r"|\bpoll\((?![^;{]*, (0|-1)\))")
 COMMENT = re.compile(r"/\*.*?\*/", re.DOTALL)
 ALLOWED = {
-    "base/system_clock.c": "is the interface",
-    "base/timer.c": "is the interface",
-    "base/turn.c": "measures the processor time of turns",
-    "base/process_cgroup.c": "waits for the kernel to remove killed processes",
-    "plugin/loop.c": "has the timers of plugins",
+    "lib/base/system_clock.c": "is the interface",
+    "lib/base/timer.c": "is the interface",
+    "lib/base/turn.c": "measures the processor time of turns",
+    "lib/base/process_cgroup.c": "waits for the kernel to remove killed processes",
+    "lib/plugin/loop.c": "has the timers of plugins",
 }
 
 
@@ -28,7 +28,7 @@ def problems(core: Path) -> list[str]:
             continue
         code = COMMENT.sub("", path.read_text())
         patterns = [READS] if name.startswith("ctl/") else [READS, WAITS]  # chronosctl waits for a server or a terminal
-        found += [f"core/{name} calls {match[0]}...): use base/system_clock.h or base/timer.h"
+        found += [f"core/{name} calls {match[0]}...): use lib/base/system_clock.h or lib/base/timer.h"
                   for pattern in patterns for match in pattern.finditer(code)]
     return found
 

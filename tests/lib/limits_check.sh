@@ -1,12 +1,12 @@
 #!/bin/sh
-# Checks that a module uses every constant of core/base/limits.h, and that a test names it: the test that reaches the limit, or a comment
+# Checks that a module uses every constant of core/lib/base/limits.h, and that a test names it: the test that reaches the limit, or a comment
 # beside a test that must write the number itself (Python, tables of text). Only a reviewer can see whether the test really reaches the
 # limit.
 #
 #   sh tests/lib/limits_check.sh [ROOT]
 set -u
 cd "${1:-$(dirname "$0")/../..}" || exit 1
-header=core/base/limits.h
+header=core/lib/base/limits.h
 failed=0
 names=$(sed -n 's/^    \([A-Z][A-Z0-9_]*\) = .*/\1/p' $header)
 if [ "$(echo "$names" | wc -l)" -ne "$(grep -cE '^ +[A-Za-z0-9_]+ *=' $header)" ]; then

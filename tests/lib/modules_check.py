@@ -1,6 +1,6 @@
 """The modules of core/ include each other as core/README.md says, without a cycle, and never each other's private headers.
 Every include of a header of core/ is a path from core/, and the files that core/README.md names exist.
-The folders of core/api keep the order of that file, and no folder of core/ or plugins/ has more than 40 C files.
+The folders of core/node/api keep the order of that file, and no folder of core/ or plugins/ has more than 40 C files.
 
     modules_check.py ROOT [--print]
 
@@ -12,8 +12,8 @@ from collections import Counter, defaultdict
 from pathlib import Path
 
 INCLUDE = re.compile(r'^\s*#\s*include\s+"([^"]*)"', re.MULTILINE)
-ROW = re.compile(r"^\| `([a-z]+)` \|.*\|([^|\n]*)\|$", re.MULTILINE)
-API_ROW = re.compile(r"^\| `(api/[a-z]+)/` \|", re.MULTILINE)
+ROW = re.compile(r"^\| `([a-z_]+)` \|.*\|([^|\n]*)\|$", re.MULTILINE)
+API_ROW = re.compile(r"^\| `(node/api/[a-z]+)/` \|", re.MULTILINE)
 C_FILES_MAX = 40
 
 
@@ -22,13 +22,18 @@ def all_includes(core):
     return [(path.relative_to(core), Path(name)) for path in sorted(core.rglob("*.[ch]")) for name in INCLUDE.findall(path.read_text())]
 
 
+def module_of(core, path):
+    """The name of the innermost folder with a CMakeLists.txt; None: the path is in no module."""
+    return next((folder.name for folder in path.parents if (core / folder / "CMakeLists.txt").exists()), None)
+
+
 def includes(core):
     """{module: {other: [files that include its headers]}}, and the includes that are not allowed anywhere."""
     found, wrong = defaultdict(lambda: defaultdict(list)), []
     for path, header in all_includes(core):
-        module, other = path.parts[0], header.parts[0]
-        if len(header.parts) < 2 or ".." in header.parts:
-            wrong.append(f'{path} includes "{header}": write "module/header.h"')
+        module, other = module_of(core, path), module_of(core, header)
+        if other is None or ".." in header.parts:
+            wrong.append(f'{path} includes "{header}": write its path from core/')
         elif other != module:
             found[module][other].append(str(path))
             if header.name.endswith("_internal.h"):
@@ -37,12 +42,12 @@ def includes(core):
 
 
 def api_problems(core):
-    """A folder of api includes only api/api.h and the folders above it in the table, and none of their private headers."""
-    order = [Path(name) for name in API_ROW.findall((core / "README.md").read_text())] + [Path("api")]
-    folders = {path.parent.relative_to(core) for path in (core / "api").rglob("*.[ch]")}
+    """A folder of api includes only node/api/api.h and the folders above it in the table, and none of their private headers."""
+    order = [Path(name) for name in API_ROW.findall((core / "README.md").read_text())] + [Path("node/api")]
+    folders = {path.parent.relative_to(core) for path in (core / "node/api").rglob("*.[ch]")}
     lines = [f"core/README.md has no row for {folder}/" for folder in sorted(folders - set(order))]
     for path, header in all_includes(core):
-        if path.parent not in order or header.parent not in order or header.parent == path.parent or header == Path("api/api.h"):
+        if path.parent not in order or header.parent not in order or header.parent == path.parent or header == Path("node/api/api.h"):
             continue
         if order.index(header.parent) > order.index(path.parent):
             lines.append(f"{path} includes {header}, against the order in core/README.md")
@@ -60,7 +65,7 @@ def allowed(readme, modules):
     """{module: modules that it may include}; `base` is always allowed."""
     table = {}
     for name, cell in ROW.findall(readme.read_text()):
-        words = set(re.findall(r"[a-z]+", cell))
+        words = set(re.findall(r"[a-z_]+", cell))
         table[name] = set(modules) - {name} if words == {"all"} else words & set(modules) | ({"base"} - {name})
     return table
 
@@ -87,7 +92,7 @@ def cycle(graph):
 
 def problems(root):
     core = root / "core"
-    modules = {p.name for p in core.iterdir() if any(p.rglob("*.c"))}
+    modules = {path.parent.name for path in core.rglob("CMakeLists.txt")}
     found, wrong = includes(core)
     table = allowed(core / "README.md", modules)
     lines = wrong + api_problems(core) + large_folders(root)

@@ -2,15 +2,15 @@
  * nodes. */
 #include <stdio.h>
 
-#include "api/openapi/openapi.h"
-#include "api/request/answer.h"
-#include "api/routes.h"
+#include "node/api/openapi/openapi.h"
+#include "node/api/request/answer.h"
+#include "node/api/routes.h"
 
 static void report(void *arg, const char *problem)
 {
     bool *is_wrong = arg;
     *is_wrong = true;
-    (void)fprintf(stderr, "core/api/openapi/openapi.yaml: %s\n", problem);
+    (void)fprintf(stderr, "core/node/api/openapi/openapi.yaml: %s\n", problem);
 }
 
 int main(void)

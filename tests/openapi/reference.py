@@ -11,7 +11,7 @@ from pathlib import Path
 REFERENCE = Path(__file__).resolve().parents[2] / "docs" / "reference"
 HEAD = """# REST API
 
-<!-- generated from core/api/openapi/openapi.yaml: CHRONOS_TEST_WRITE_DOCS=1 ctest -R _docs -->
+<!-- generated from core/node/api/openapi/openapi.yaml: CHRONOS_TEST_WRITE_DOCS=1 ctest -R _docs -->
 
 ```sh
 curl http://127.0.0.1:8080/api/v1/jobs -H "Authorization: Bearer $TOKEN"

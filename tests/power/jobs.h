@@ -2,7 +2,7 @@
 #ifndef CHRONOS_TESTS_POWER_JOBS_H
 #define CHRONOS_TESTS_POWER_JOBS_H
 
-#include "base/buffer.h"
+#include "lib/base/buffer.h"
 #include "promises.h"
 #include "state/state.h"
 

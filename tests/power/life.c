@@ -7,13 +7,13 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "base/clock.h"
-#include "base/limits.h"
-#include "base/logging.h"
 #include "chance.h"
-#include "cluster/cluster_internal.h"
-#include "cluster/store_check.h"
 #include "jobs.h"
+#include "lib/base/clock.h"
+#include "lib/base/limits.h"
+#include "lib/base/logging.h"
+#include "replication/cluster/cluster_internal.h"
+#include "replication/cluster/store_check.h"
 #include "threads.h"
 
 enum {

@@ -2,7 +2,7 @@
 #ifndef CHRONOS_TESTS_POWER_LIFE_H
 #define CHRONOS_TESTS_POWER_LIFE_H
 
-#include "plugin/registry.h"
+#include "lib/plugin/registry.h"
 #include "promises.h"
 
 struct life_plan {

@@ -12,10 +12,10 @@
 #include <time.h>
 #include <unistd.h>
 
-#include "base/file.h"
-#include "base/logging.h"
 #include "chance.h"
 #include "disk.h"
+#include "lib/base/file.h"
+#include "lib/base/logging.h"
 #include "life.h"
 #include "released.h"
 

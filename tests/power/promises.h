@@ -7,7 +7,7 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-#include "base/id.h"
+#include "lib/base/id.h"
 
 enum { JOBS = 24, ASKED_MAX = 16384 };
 

@@ -3,14 +3,14 @@
 #include <stdio.h>
 #include <unistd.h>
 
-#include "applier/state_store.h"
-#include "base/clock.h"
-#include "base/codec.h"
-#include "base/file.h"
-#include "base/limits.h"
 #include "chance.h"
 #include "jobs.h"
-#include "log/format.h"
+#include "lib/base/clock.h"
+#include "lib/base/codec.h"
+#include "lib/base/file.h"
+#include "lib/base/limits.h"
+#include "replication/applier/state_store.h"
+#include "replication/log/format.h"
 #include "threads.h"
 
 enum { ENTRIES_MAX = 400, TERM = 3 };

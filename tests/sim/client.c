@@ -4,7 +4,7 @@
 
 #include <string.h>
 
-#include "base/codec.h"
+#include "lib/base/codec.h"
 
 enum { BURST_MAX = 200, BACKLOG_MAX = 300, APPLY_BACKLOG_MAX = 1000, APPLY_BACKLOG_CALM = 50 };
 

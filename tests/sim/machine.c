@@ -3,7 +3,7 @@
 
 #include <string.h>
 
-#include "base/codec.h"
+#include "lib/base/codec.h"
 
 void machine_apply(struct sim *sim, struct machine *machine, const struct blob *blob)
 {

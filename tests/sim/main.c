@@ -7,8 +7,8 @@
 #include <stdlib.h>
 #include <time.h>
 
-#include "base/id.h"
 #include "explore.h"
+#include "lib/base/id.h"
 #include "stack.h"
 
 static const char usage[] = "usage: chronos-sim --seed N [--quiet]            one run, with its trace\n"

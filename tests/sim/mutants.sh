@@ -2,7 +2,7 @@
 # Puts known bugs into the sources: the tests must find each of them. Prints one line per mutant, and fails if one survives.
 #
 #   mutants.sh [NAME...]            all, or these
-#   mutants.sh --scripts [NAME...]  those of core/raft, with the scripted tests of tests/unit/raft
+#   mutants.sh --scripts [NAME...]  those of core/replication/raft, with the scripted tests of tests/unit/raft
 #   mutants.sh --check              only checks that the patches apply; builds nothing
 #
 # A mutant is a patch in mutants/. Its head describes the bug, the command to run, and the text that this must print; "scripts: none"
@@ -144,7 +144,7 @@ case ${1:-} in
 --scripts)
     shift
     run=run_scripted
-    known=$(for name in $known; do files_of "$name" | grep -qv '^core/raft/' || echo "$name"; done)
+    known=$(for name in $known; do files_of "$name" | grep -qv '^core/replication/raft/' || echo "$name"; done)
     ;;
 esac
 chosen=${*:-$known}

@@ -4,7 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "base/codec.h"
+#include "lib/base/codec.h"
 
 enum { BLOB_BUCKETS = 1 << 14 };
 

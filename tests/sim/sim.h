@@ -9,8 +9,8 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-#include "base/id.h"
-#include "raft/raft.h"
+#include "lib/base/id.h"
+#include "replication/raft/raft.h"
 
 enum {
     NODES_MAX = 9,

@@ -5,7 +5,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "base/codec.h"
+#include "lib/base/codec.h"
 
 enum { ARENA_BLOCK = 1 << 20 };
 

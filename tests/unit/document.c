@@ -9,7 +9,7 @@
 
 #include <cmocka.h>
 
-#include "base/file.h"
+#include "lib/base/file.h"
 
 enum { PAGE_SIZE_MAX = 1 << 20, MARK_SIZE = 64, PAGE_MODE = 0644 };
 

@@ -5,7 +5,7 @@
 #ifndef CHRONOS_TESTS_DOCUMENT_H
 #define CHRONOS_TESTS_DOCUMENT_H
 
-#include "base/buffer.h"
+#include "lib/base/buffer.h"
 
 /* Fails if the section of `page`, a path below docs/, differs from `present`. If CHRONOS_TEST_WRITE_DOCS is set, writes
  * the section instead. Frees `present`. */

@@ -2,8 +2,8 @@ import assert from "node:assert/strict";
 import {readdirSync, readFileSync} from "node:fs";
 import {test} from "node:test";
 import {fileURLToPath} from "node:url";
-import {asFile, mergePatch} from "../../core/web/page/document.js";
-import {yaml} from "../../core/web/page/yaml.js";
+import {asFile, mergePatch} from "../../core/node/web/page/document.js";
+import {yaml} from "../../core/node/web/page/yaml.js";
 
 test("a job for a file", () => {
   const job = {id: "job_1", name: "a", schedule: "@daily", timezone: "UTC", executor: "shell", config: {command: "make"}, tags: {}, enabled: true, version: 3, running: 1};
@@ -24,7 +24,7 @@ test("YAML keeps text as text", () => {
 });
 
 test("text reaches the page as text only", () => {
-  const folder = fileURLToPath(new URL("../../core/web/page/", import.meta.url));
+  const folder = fileURLToPath(new URL("../../core/node/web/page/", import.meta.url));
   for (const name of readdirSync(folder, {recursive: true}).filter((one) => one.endsWith(".js"))) {
     assert.doesNotMatch(readFileSync(folder + name, "utf8"), /innerHTML|outerHTML|insertAdjacentHTML|document\.write|\beval\b|new Function/, name);
   }

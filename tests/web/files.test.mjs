@@ -1,9 +1,9 @@
 // YAML as chronosctl reads it, and what files of jobs hold.
 import assert from "node:assert/strict";
 import {test} from "node:test";
-import {readItems, toJson, without} from "../../core/web/page/files.js";
-import {readYaml} from "../../core/web/page/read-yaml.js";
-import {yaml} from "../../core/web/page/yaml.js";
+import {readItems, toJson, without} from "../../core/node/web/page/files.js";
+import {readYaml} from "../../core/node/web/page/read-yaml.js";
+import {yaml} from "../../core/node/web/page/yaml.js";
 
 const items = (...texts) => readItems(texts.map((text, i) => ({name: `${i}.yaml`, text})));
 const READ = [

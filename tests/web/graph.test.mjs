@@ -2,9 +2,9 @@
 import assert from "node:assert/strict";
 import {spawnSync} from "node:child_process";
 import {test} from "node:test";
-import {outputLines, readDeclarations, readOutputs, writeDeclarations} from "../../core/web/page/declarations.js";
-import {BOXES_MAX, commonName, fold, SPANS_MAX} from "../../core/web/page/graph/fold.js";
-import {brief, keyIn, outcome, outputsAbove, roundWords, tally, tallyWords} from "../../core/web/page/graph/steps.js";
+import {outputLines, readDeclarations, readOutputs, writeDeclarations} from "../../core/node/web/page/declarations.js";
+import {BOXES_MAX, commonName, fold, SPANS_MAX} from "../../core/node/web/page/graph/fold.js";
+import {brief, keyIn, outcome, outputsAbove, roundWords, tally, tallyWords} from "../../core/node/web/page/graph/steps.js";
 
 const range = (n, from = 0) => Array.from({length: n}, (_, i) => from + i);
 const stepsOf = (parents) => parents.map((one) => ({parents: one}));
@@ -58,7 +58,7 @@ test("dagre places boxes with the stand-in as with lodash", () => {
     });`;
   const graphs = JSON.stringify([[[]], [[], [], [0, 1]], random(12, 4, 1), random(25, 10, 2)]);
   const NODE_PATH = "/usr/local/lib/chronos-web/node_modules:/usr/share/nodejs";
-  const {status, stderr} = spawnSync(process.execPath, ["-e", script, new URL("../../core/web/page/graph/lodash.js", import.meta.url).href, graphs], {env: {NODE_PATH}, encoding: "utf8"});
+  const {status, stderr} = spawnSync(process.execPath, ["-e", script, new URL("../../core/node/web/page/graph/lodash.js", import.meta.url).href, graphs], {env: {NODE_PATH}, encoding: "utf8"});
   assert.equal(status, 0, stderr);
 });
 

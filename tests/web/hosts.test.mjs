@@ -1,9 +1,9 @@
 import assert from "node:assert/strict";
 import {test} from "node:test";
-import {difference, lines, named, stage, TO_ADOPT} from "../../core/web/page/cron.js";
-import {readPlacement, withOption, writePlacement} from "../../core/web/page/document.js";
-import {columnsOf, move, paths, STATES} from "../../core/web/page/grid.js";
-import {hostResult, kind, pattern, place, placement, result, rollout, sentence} from "../../core/web/page/words.js";
+import {difference, lines, named, stage, TO_ADOPT} from "../../core/node/web/page/cron.js";
+import {readPlacement, withOption, writePlacement} from "../../core/node/web/page/document.js";
+import {columnsOf, move, paths, STATES} from "../../core/node/web/page/grid.js";
+import {hostResult, kind, pattern, place, placement, result, rollout, sentence} from "../../core/node/web/page/words.js";
 
 test("a placement on hosts passes through the form unchanged", () => {
   for (const one of [{hosts: ["db-1"]}, {hosts: ["a-*", "b"], tags: {role: "web"}, all: true, for: {team: "web"}}]) assert.deepEqual(writePlacement(readPlacement(one)), one);

@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
 import {test} from "node:test";
-import {cloned} from "../../core/web/page/document.js";
-import {address, childrenOf, countStates, deletion, grouped, readView, request, sorted} from "../../core/web/page/job-list.js";
-import {returnsTo} from "../../core/web/page/versions.js";
+import {cloned} from "../../core/node/web/page/document.js";
+import {address, childrenOf, countStates, deletion, grouped, readView, request, sorted} from "../../core/node/web/page/job-list.js";
+import {returnsTo} from "../../core/node/web/page/versions.js";
 
 const view = (text) => readView(new URLSearchParams(text));
 const job = (name, state, more) => ({name, health: {state}, tags: {}, running: 0, next_run: null, last_run: null, typical_ms: null, ...more});

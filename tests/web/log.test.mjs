@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
 import {test} from "node:test";
-import {paint, strip} from "../../core/web/page/ansi.js";
-import {Finder, highlight, isError, LINE_MAX, Log, markAt, MATCHES_MAX, patternOf, ROWS_MAX} from "../../core/web/page/log.js";
-import {ceiling, ticks} from "../../core/web/page/scale.js";
+import {paint, strip} from "../../core/node/web/page/ansi.js";
+import {Finder, highlight, isError, LINE_MAX, Log, markAt, MATCHES_MAX, patternOf, ROWS_MAX} from "../../core/node/web/page/log.js";
+import {ceiling, ticks} from "../../core/node/web/page/scale.js";
 
 const bytes = (text) => new TextEncoder().encode(text);
 const logOf = (text) => new Log().add(bytes(text));

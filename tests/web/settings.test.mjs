@@ -1,10 +1,10 @@
 import assert from "node:assert/strict";
 import {test} from "node:test";
-import {describe} from "../../core/web/page/audit-entries.js";
-import {differences, labelLines, parentLines, readLabels, readParents, readPlacement, writePlacement} from "../../core/web/page/document.js";
-import {filled, notifierType, receiver, TYPES} from "../../core/web/page/notifier-types.js";
-import {chooseZone, editable, readTime, stamp} from "../../core/web/page/words.js";
-import {fromLines, lastDate, toLines} from "../../core/web/page/calendar.js";
+import {describe} from "../../core/node/web/page/audit-entries.js";
+import {differences, labelLines, parentLines, readLabels, readParents, readPlacement, writePlacement} from "../../core/node/web/page/document.js";
+import {filled, notifierType, receiver, TYPES} from "../../core/node/web/page/notifier-types.js";
+import {chooseZone, editable, readTime, stamp} from "../../core/node/web/page/words.js";
+import {fromLines, lastDate, toLines} from "../../core/node/web/page/calendar.js";
 
 chooseZone("UTC");
 

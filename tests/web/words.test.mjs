@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import {test} from "node:test";
-import {after, arePaused, beyondExit, chooseZone, distance, duration, elsewhere, exactly, field, healthMark, healthWords, plain, readTime, result, sentence, setAway, when} from "../../core/web/page/words.js";
+import {after, arePaused, beyondExit, chooseZone, distance, duration, elsewhere, exactly, field, healthMark, healthWords, plain, readTime, result, sentence, setAway, when} from "../../core/node/web/page/words.js";
 
 const NOW = Date.parse("2026-12-24T10:30:00Z");
 const at = (text) => Date.parse(text);

@@ -11,7 +11,7 @@ target_include_directories(world_threads PUBLIC ../clock)
 target_link_libraries(world_threads PRIVATE chronos_flags)
 target_compile_options(world_threads PRIVATE -U_FORTIFY_SOURCE -fvisibility=default)
 
-set(node_main ${PROJECT_SOURCE_DIR}/core/daemon/main.c)
+set(node_main ${PROJECT_SOURCE_DIR}/core/node/daemon/main.c)
 set(agent_main ${PROJECT_SOURCE_DIR}/core/agent/main.c)
 set_source_files_properties(${node_main} PROPERTIES COMPILE_OPTIONS "-Dmain=node_main;-Wno-missing-prototypes")
 set_source_files_properties(${agent_main} PROPERTIES COMPILE_OPTIONS "-Dmain=agent_main;-Wno-missing-prototypes;-fvisibility=default")

@@ -2,8 +2,8 @@
 
 #include "agent/cron/adoptions.h"
 #include "agent/keeper.h"
-#include "base/system_clock.h"
-#include "base/zoneinfo.h"
+#include "lib/base/system_clock.h"
+#include "lib/base/zoneinfo.h"
 
 /* --- the machine --- */
 

@@ -5,7 +5,7 @@
 #include "agent/autonomous/copies_internal.h"
 #include "agent/sockets.h"
 #include "agent/text.h"
-#include "base/logging.h"
+#include "lib/base/logging.h"
 
 /* No timer follows a step of the wall clock or a suspend, so the keeper looks at the clock this often. */
 enum { CLOCK_LOOK_MS = 1000 };

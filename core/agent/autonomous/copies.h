@@ -15,9 +15,9 @@
 
 #include "agent/machine.h"
 #include "agent/supervisor/supervisor.h"
-#include "execute/job_copy.h"
-#include "link/message.h"
-#include "schedule/zone.h"
+#include "exec/agent_protocol/message.h"
+#include "exec/attempt/job_copy.h"
+#include "lib/schedule/zone.h"
 
 enum {
     COPIES_RUNNING_MAX = 512,    /* attempts of all copies */

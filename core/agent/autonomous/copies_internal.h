@@ -4,7 +4,7 @@
 
 #include "agent/autonomous/copies.h"
 #include "agent/paths.h"
-#include "schedule/calendar.h"
+#include "lib/schedule/calendar.h"
 
 enum {
     RECORD_SIZE = 28 << 10,

@@ -1,10 +1,10 @@
-/* Turns the due times of a copy into runs and ranges, by the rules that the leader has, too (schedule/walk.h). */
+/* Turns the due times of a copy into runs and ranges, by the rules that the leader has, too (lib/schedule/walk.h). */
 #include <stdlib.h>
 
 #include "agent/autonomous/copies_internal.h"
-#include "base/logging.h"
-#include "schedule/walk.h"
-#include "state/rows/missed.h"
+#include "lib/base/logging.h"
+#include "lib/schedule/walk.h"
+#include "state/jobs/missed.h"
 
 enum {
     DECISION_RUNS_MAX = COPY_RUNS_MAX / 2,

@@ -3,7 +3,7 @@
 #include <stdlib.h>
 
 #include "agent/autonomous/copies_internal.h"
-#include "base/codec.h"
+#include "lib/base/codec.h"
 
 enum { HEADER_SIZE = 8, RECORD_VERSION = 1, FIXED_MAX = 1024, RUN_SIZE = 36, RESULT_MAX = 61 };
 static_assert(FIXED_MAX + COPY_RUNS_MAX * RUN_SIZE + BACKLOG_RESULTS_MAX * RESULT_MAX <= RECORD_SIZE, "a record fits");

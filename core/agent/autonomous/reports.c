@@ -2,9 +2,9 @@
 #include "agent/autonomous/copies_internal.h"
 #include "agent/sockets.h"
 #include "agent/text.h"
-#include "base/codec.h"
-#include "base/logging.h"
-#include "link/keys.h"
+#include "exec/agent_protocol/keys.h"
+#include "lib/base/codec.h"
+#include "lib/base/logging.h"
 #include "state/results/report.h"
 
 enum {

@@ -5,7 +5,7 @@
 
 #include "agent/autonomous/copies_internal.h"
 #include "agent/sockets.h"
-#include "base/logging.h"
+#include "lib/base/logging.h"
 #include "state/results/report.h"
 
 enum {

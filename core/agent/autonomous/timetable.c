@@ -1,7 +1,7 @@
 /* The compiled schedule and calendars of a copy, by the host's zone data. */
 #include "agent/autonomous/copies_internal.h"
 #include "agent/text.h"
-#include "base/logging.h"
+#include "lib/base/logging.h"
 
 enum { ZONES_LOOK_MS = 60 * 1000 };
 

@@ -6,7 +6,7 @@
 #include "agent/cron/release.h"
 #include "agent/cron/replace.h"
 #include "agent/text.h"
-#include "base/logging.h"
+#include "lib/base/logging.h"
 
 enum {
     /* Orders arrive one by one, and those of a file should share a rename. */

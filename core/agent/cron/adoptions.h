@@ -8,8 +8,8 @@
 
 #include "agent/cron/inventory.h"
 #include "agent/settings.h"
-#include "base/clock.h"
-#include "execute/assignment.h"
+#include "exec/attempt/assignment.h"
+#include "lib/base/clock.h"
 
 enum { ADOPTION_TEXT_SIZE = 256 };
 

@@ -6,8 +6,8 @@
 
 #include "agent/cron/replace.h"
 #include "agent/text.h"
-#include "base/file.h"
-#include "base/system_clock.h"
+#include "lib/base/file.h"
+#include "lib/base/system_clock.h"
 
 enum {
     LINES_MAX = 2 * CRON_INVENTORY_ENTRIES_MAX,

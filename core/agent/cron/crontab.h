@@ -2,8 +2,8 @@
 #ifndef CHRONOS_AGENT_CRON_CRONTAB_H
 #define CHRONOS_AGENT_CRON_CRONTAB_H
 
-#include "base/clock.h"
-#include "cron/table.h"
+#include "lib/base/clock.h"
+#include "lib/crontab/table.h"
 
 struct crontab_line {
     size_t begin; /* offset in the text */

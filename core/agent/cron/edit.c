@@ -2,7 +2,7 @@
 #include "agent/cron/adoptions_internal.h"
 
 #include "agent/cron/handover.h"
-#include "base/logging.h"
+#include "lib/base/logging.h"
 
 struct edit {
     struct adoptions *adoptions;

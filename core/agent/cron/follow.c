@@ -6,7 +6,7 @@
 
 #include "agent/cron/secrets.h"
 #include "agent/text.h"
-#include "base/logging.h"
+#include "lib/base/logging.h"
 
 /* NULL: the file or the line is missing. Valid until the next find_place. */
 struct place {

@@ -10,7 +10,7 @@
 
 #include "agent/keeper.h"
 #include "agent/sockets.h"
-#include "base/system_clock.h"
+#include "lib/base/system_clock.h"
 
 enum {
     READ_EVERY_MS = 60 * 60 * 1000, /* the stamp does not cover users from the network, or the database of rpm */

@@ -6,15 +6,15 @@
 #include <poll.h>
 #include <sys/types.h>
 
-#include "cron/scan.h"
-#include "link/message.h"
+#include "exec/agent_protocol/message.h"
+#include "lib/crontab/scan.h"
 
 enum { INVENTORY_LOOK_MS = 30 * 1000 };
 
 struct keeper;
 
 struct inventory {
-    struct buffer bytes; /* cron/inventory.h; empty with `inventory: false` */
+    struct buffer bytes; /* lib/crontab/inventory.h; empty with `inventory: false` */
     uint8_t digest[LINK_DIGEST_SIZE];
     bool is_known; /* the first scan has ended */
     bool is_told;  /* the node of this link has the digest */

@@ -1,6 +1,6 @@
 #include "agent/cron/ledger.h"
 
-#include "base/logging.h"
+#include "lib/base/logging.h"
 
 enum { FILE_SIZE_MAX = LEDGER_RECORDS_MAX * 2048, CHECKSUM_SIZE = 4 };
 

@@ -5,8 +5,8 @@
 #define CHRONOS_AGENT_CRON_LEDGER_H
 
 #include "agent/cron/adoptions.h"
-#include "base/file.h"
-#include "cron/inventory.h"
+#include "lib/base/file.h"
+#include "lib/crontab/inventory.h"
 
 enum { LEDGER_RECORDS_MAX = 4096 };
 

@@ -8,7 +8,7 @@
 #include "agent/exit.h"
 #include "agent/settings.h"
 #include "agent/sockets.h"
-#include "base/system_clock.h"
+#include "lib/base/system_clock.h"
 
 enum { RETRY_MS = 200, COMMAND_MAX_MS = 3 * HANDOVER_MINUTE_MS };
 

@@ -2,8 +2,8 @@
 #ifndef CHRONOS_AGENT_CRON_REPLACE_H
 #define CHRONOS_AGENT_CRON_REPLACE_H
 
-#include "base/clock.h"
-#include "cron/system.h"
+#include "lib/base/clock.h"
+#include "lib/crontab/system.h"
 
 struct replacement {
     const char *root, *path; /* as for cron_file_read */

@@ -2,8 +2,8 @@
 
 #include <stdio.h>
 
-#include "base/json.h"
-#include "cron/masks.h"
+#include "lib/base/json.h"
+#include "lib/crontab/masks.h"
 
 #define MASK_BEGIN "${cron:"
 #define VARIABLE_NAME "_chronos_cron_%u" /* the names of a crontab may have any character */

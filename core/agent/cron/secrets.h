@@ -2,7 +2,7 @@
 #ifndef CHRONOS_AGENT_CRON_SECRETS_H
 #define CHRONOS_AGENT_CRON_SECRETS_H
 
-#include "execute/assignment.h"
+#include "exec/attempt/assignment.h"
 
 /* Turns each ${cron:NAME} of the config into a reference to a secret variable, so that the output masks its value.
  * `secrets`: as the values of struct cron_masks. The assignment then points into `memory`, which is empty at first.

@@ -7,8 +7,8 @@
 #include <sys/prctl.h>
 #include <unistd.h>
 
-#include "options/reference_guard.h"
-#include "options/schema.h"
+#include "lib/options/reference_guard.h"
+#include "lib/options/schema.h"
 
 /* --- choosing --- */
 

@@ -11,9 +11,9 @@
 #include <unistd.h>
 
 #include "agent/supervisor/session.h"
-#include "base/logging.h"
-#include "base/secret_reference.h"
-#include "cron/system.h"
+#include "lib/base/logging.h"
+#include "lib/base/secret_reference.h"
+#include "lib/crontab/system.h"
 
 #define SENDMAIL "/usr/sbin/sendmail"
 #define ADDRESS_CHARACTERS "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789@!:%-.,_+=/ "

@@ -3,7 +3,7 @@
 #ifndef CHRONOS_AGENT_SUPERVISOR_SESSION_H
 #define CHRONOS_AGENT_SUPERVISOR_SESSION_H
 
-#include "base/error.h"
+#include "lib/base/error.h"
 
 /* Checks the account, opens the session, and adds its variables to the environment of this process. Does nothing on a
  * machine without libpam. FORBIDDEN, with the reason of PAM. */

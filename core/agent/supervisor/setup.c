@@ -7,11 +7,11 @@
 #include "agent/supervisor/account.h"
 #include "agent/supervisor/as_cron.h"
 #include "agent/supervisor/session.h"
-#include "base/limits.h"
-#include "base/process_start.h"
-#include "base/secret_reference.h"
-#include "execute/params.h"
-#include "isolation/isolated.h"
+#include "exec/attempt/params.h"
+#include "exec/isolation/isolated.h"
+#include "lib/base/limits.h"
+#include "lib/base/process_start.h"
+#include "lib/base/secret_reference.h"
 
 static enum status no_memory(struct error *err)
 {

@@ -3,7 +3,7 @@
 #define CHRONOS_AGENT_SUPERVISOR_SETUP_H
 
 #include "agent/supervisor/supervisor.h"
-#include "plugin/registry.h"
+#include "lib/plugin/registry.h"
 
 /* Lives as long as the process. */
 struct setup {

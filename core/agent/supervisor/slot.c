@@ -9,7 +9,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "base/codec.h"
+#include "lib/base/codec.h"
 
 enum { NAME_SIZE = 32, RESULT_AT = 512, RECORD_HEADER_SIZE = 8, ORDER_SIZE = 16 };
 static_assert(2 * RESULT_AT + RUN_ERROR_MAX + SUPERVISOR_REPORT_OUTPUT_MAX <= SUPERVISOR_RESULT_SIZE, "a result fits");

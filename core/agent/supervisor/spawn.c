@@ -16,9 +16,9 @@
 #include <unistd.h>
 
 #include "agent/supervisor/supervise.h"
-#include "base/file.h"
-#include "base/logging.h"
-#include "base/process_start.h"
+#include "lib/base/file.h"
+#include "lib/base/logging.h"
+#include "lib/base/process_start.h"
 
 enum { FIRST_FILE = 3, FILE_COUNT = 3, CGROUP_LIST_MAX = 16 * 1024 };
 

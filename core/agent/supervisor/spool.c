@@ -2,8 +2,8 @@
 
 #include <unistd.h>
 
-#include "execute/output_marks.h"
-#include "execute/output_stream.h"
+#include "exec/attempt/output_marks.h"
+#include "exec/attempt/output_stream.h"
 
 enum { PIECE_MAX = 256 * 1024, PENDING_MAX = PIECE_MAX + (OUTPUT_MARKS_MAX + 3) * OUTPUT_STREAM_HEADER_SIZE };
 

@@ -2,7 +2,7 @@
 #ifndef CHRONOS_AGENT_SUPERVISOR_SPOOL_H
 #define CHRONOS_AGENT_SUPERVISOR_SPOOL_H
 
-#include "execute/capture.h"
+#include "exec/attempt/capture.h"
 
 struct spool {
     int fd;

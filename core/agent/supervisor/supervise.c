@@ -13,13 +13,13 @@
 #include "agent/supervisor/session.h"
 #include "agent/supervisor/setup.h"
 #include "agent/supervisor/spool.h"
-#include "base/limits.h"
-#include "base/logging.h"
-#include "base/system_clock.h"
-#include "execute/dispatcher.h"
-#include "execute/job.h"
-#include "execute/run_values.h"
-#include "execute/verdict.h"
+#include "exec/attempt/dispatcher.h"
+#include "exec/attempt/job.h"
+#include "exec/attempt/run_values.h"
+#include "exec/attempt/verdict.h"
+#include "lib/base/limits.h"
+#include "lib/base/logging.h"
+#include "lib/base/system_clock.h"
 
 enum {
     SETUP_MAX_S = 120,    /* for PAM, the user database and the plugin; then SIGALRM ends the supervisor */

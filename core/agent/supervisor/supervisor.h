@@ -4,7 +4,7 @@
  *
  * A slot is the place of one attempt: three files in a folder that only the keeper's user may enter.
  *   N.result   start and result; preallocated, so that it can be written on a full disk
- *   N.output   the output stream (execute/output_stream.h); on a full disk it ends early
+ *   N.output   the output stream (exec/attempt/output_stream.h); on a full disk it ends early
  *   N.control  a FIFO that the supervisor holds open until its result is durable
  * So a keeper needs only the number of the slot, also after a restart or upgrade. These formats only grow.
  *
@@ -12,10 +12,10 @@
 #ifndef CHRONOS_AGENT_SUPERVISOR_SUPERVISOR_H
 #define CHRONOS_AGENT_SUPERVISOR_SUPERVISOR_H
 
-#include "base/json.h"
-#include "execute/assignment.h"
+#include "exec/attempt/assignment.h"
+#include "lib/base/json.h"
 #include "state/command.h"
-#include "state/rows/values.h"
+#include "state/rounds/values.h"
 
 enum {
     SUPERVISOR_RESULT_SIZE = 12 * 1024,                                     /* of N.result */

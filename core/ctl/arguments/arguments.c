@@ -4,9 +4,9 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "base/clock.h"
-#include "base/json.h"
 #include "ctl/arguments/lookup.h"
+#include "lib/base/clock.h"
+#include "lib/base/json.h"
 
 /* Parses the words twice: first to find the command, then, knowing its flags, all of them. */
 struct scan {

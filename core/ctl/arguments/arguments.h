@@ -15,7 +15,7 @@
 #include <stddef.h>
 #include <stdint.h>
 
-#include "base/error.h"
+#include "lib/base/error.h"
 
 enum {
     ARGUMENTS_MAX = 65536, /* words of one command line */

@@ -3,7 +3,7 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "base/json.h"
+#include "lib/base/json.h"
 
 enum { WORDS_MAX = 128 };
 

@@ -6,10 +6,10 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "base/clock.h"
-#include "base/file.h"
-#include "base/zoneinfo.h"
-#include "schedule/local_time.h"
+#include "lib/base/clock.h"
+#include "lib/base/file.h"
+#include "lib/base/zoneinfo.h"
+#include "lib/schedule/local_time.h"
 
 enum { DAY_S = 86400, WEEK_DAYS = 7, TEXT_MAX = 64, EPOCH_WEEKDAY = 4, LEAP_YEAR = 2000, YEARS_TRIED = 9 };
 

@@ -6,8 +6,8 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-#include "base/error.h"
-#include "schedule/zone.h"
+#include "lib/base/error.h"
+#include "lib/schedule/zone.h"
 
 enum when_side { WHEN_PAST, WHEN_FUTURE }; /* whether an incomplete time is in the past or the future: "18:00", "2h" */
 

@@ -4,9 +4,9 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "base/clock.h"
-#include "base/limits.h"
 #include "ctl/arguments/when.h"
+#include "lib/base/clock.h"
+#include "lib/base/limits.h"
 
 enum { TEXT_SIZE = 64, DATE_SIZE = 10 };
 

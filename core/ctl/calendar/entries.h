@@ -12,7 +12,7 @@
 
 #include <cjson/cJSON.h>
 
-#include "base/error.h"
+#include "lib/base/error.h"
 
 struct calendar_words {
     const char *const *list;

@@ -5,11 +5,11 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "base/clock.h"
-#include "base/encoding.h"
-#include "base/limits.h"
 #include "ctl/calendar/icalendar_file.h"
 #include "ctl/manifest/yaml_to_json.h"
+#include "lib/base/clock.h"
+#include "lib/base/encoding.h"
+#include "lib/base/limits.h"
 
 enum { DATE_SIZE = 10, YEARLY_SIZE = 5, LINE_SIZE = 512 };
 enum { WORDS_MAX = CALENDAR_DAYS_MAX + CALENDAR_WEEKLY_MAX + CALENDAR_PERIODS_MAX };

@@ -4,9 +4,9 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "base/clock.h"
-#include "base/limits.h"
-#include "base/zoneinfo.h"
+#include "lib/base/clock.h"
+#include "lib/base/limits.h"
+#include "lib/base/zoneinfo.h"
 
 #define DAY_MS (INT64_C(1000) * ICS_DAY_SECONDS)
 

@@ -5,9 +5,9 @@
 #include <string.h>
 #include <strings.h>
 
-#include "base/clock.h"
-#include "base/limits.h"
-#include "schedule/local_time.h"
+#include "lib/base/clock.h"
+#include "lib/base/limits.h"
+#include "lib/schedule/local_time.h"
 
 struct moment {
     struct ics_time time;

@@ -4,7 +4,7 @@
 #include <string.h>
 #include <strings.h>
 
-#include "base/limits.h"
+#include "lib/base/limits.h"
 
 enum { DEPTH_MAX = 8 }; /* RFC 5545 and its extensions nest four components */
 

@@ -5,8 +5,8 @@
 #ifndef CHRONOS_CTL_CALENDAR_ICALENDAR_FILE_H
 #define CHRONOS_CTL_CALENDAR_ICALENDAR_FILE_H
 
-#include "base/buffer.h"
-#include "base/error.h"
+#include "lib/base/buffer.h"
+#include "lib/base/error.h"
 
 struct ics_property {
     const char *name, *value;

@@ -2,11 +2,11 @@
 #ifndef CHRONOS_CTL_CALENDAR_ICALENDAR_INTERNAL_H
 #define CHRONOS_CTL_CALENDAR_ICALENDAR_INTERNAL_H
 
-#include "base/map.h"
 #include "ctl/calendar/calendar.h"
 #include "ctl/calendar/icalendar_file.h"
 #include "ctl/calendar/icalendar_time.h"
-#include "schedule/zone.h"
+#include "lib/base/map.h"
+#include "lib/schedule/zone.h"
 
 enum ics_note {
     NOTE_EXPANDED,

@@ -6,8 +6,8 @@
 #include <sys/time.h>
 #include <unistd.h>
 
-#include "base/limits.h"
 #include "ctl/terminal/problem.h"
+#include "lib/base/limits.h"
 
 /* --- the timer --- */
 
@@ -55,7 +55,7 @@ enum status ics_rule_expand(const struct ics_rule *rule, struct buffer *out_days
 
 #include <libical/ical.h>
 
-#include "base/clock.h"
+#include "lib/base/clock.h"
 
 static struct {
     struct icalrecurrencetype (*parse)(const char *text);

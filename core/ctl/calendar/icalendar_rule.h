@@ -3,8 +3,8 @@
 #ifndef CHRONOS_CTL_CALENDAR_ICALENDAR_RULE_H
 #define CHRONOS_CTL_CALENDAR_ICALENDAR_RULE_H
 
-#include "base/buffer.h"
-#include "base/error.h"
+#include "lib/base/buffer.h"
+#include "lib/base/error.h"
 
 struct ics_rule {
     const char *text;  /* FREQ=YEARLY;BYMONTH=11;BYDAY=4TH */

@@ -4,7 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "base/clock.h"
+#include "lib/base/clock.h"
 
 bool ics_time_parse(const char *text, size_t size, struct ics_time *ret)
 {

@@ -1,13 +1,13 @@
 /* Time zones that a file defines itself (VTIMEZONE, RFC 5545, 3.6.5), as Outlook does. Their changes are written as
- * TZif (RFC 8536), which schedule/zone.h reads. */
+ * TZif (RFC 8536), which lib/schedule/zone.h reads. */
 #include "ctl/calendar/icalendar_internal.h"
 
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
-#include "base/clock.h"
-#include "base/limits.h"
+#include "lib/base/clock.h"
+#include "lib/base/limits.h"
 
 enum { FIRST_YEAR = 1969, DAYS_AHEAD = 100 * 366 }; /* of rules; Outlook's begin in 1601 */
 

@@ -11,10 +11,10 @@
 #include <curl/curl.h>
 #include <openssl/x509_vfy.h>
 
-#include "base/clock.h"
-#include "base/id.h"
-#include "base/system_clock.h"
 #include "ctl/client/servers.h"
+#include "lib/base/clock.h"
+#include "lib/base/id.h"
+#include "lib/base/system_clock.h"
 
 static const char key_name[] = "Idempotency-Key: ";
 enum { KEY_RANDOM_SIZE = 16, KEY_HEADER_SIZE = sizeof key_name + 2 * KEY_RANDOM_SIZE };

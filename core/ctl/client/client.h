@@ -6,9 +6,9 @@
 #include <stdint.h>
 #include <sys/types.h>
 
-#include "base/buffer.h"
-#include "base/error.h"
-#include "base/file.h"
+#include "lib/base/buffer.h"
+#include "lib/base/error.h"
+#include "lib/base/file.h"
 
 enum {
     CLIENT_SERVERS_MAX = 16,

@@ -7,13 +7,13 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "base/json.h"
-#include "base/names.h"
 #include "ctl/client/invocation.h"
 #include "ctl/client/servers.h"
 #include "ctl/commands/commands.h"
 #include "ctl/manifest/yaml_to_json.h"
 #include "ctl/terminal/show.h"
+#include "lib/base/json.h"
+#include "lib/base/names.h"
 
 enum { CHOICE_MODE = 0600 };
 

@@ -3,9 +3,9 @@
 #ifndef CHRONOS_CTL_CLIENT_CONTEXT_H
 #define CHRONOS_CTL_CLIENT_CONTEXT_H
 
-#include "base/error.h"
-#include "base/file.h"
 #include "ctl/arguments/arguments.h"
+#include "lib/base/error.h"
+#include "lib/base/file.h"
 
 enum { CONTEXT_NAME_SIZE = 128, CONTEXT_URL_SIZE = 512, CONTEXT_SERVERS_SIZE = 8192, CONTEXT_FILE_MAX = 1 << 20 };
 enum { CONTEXT_TOKEN_FILE, CONTEXT_CA_FILE, CONTEXT_CERT_FILE, CONTEXT_FILES };

@@ -3,9 +3,9 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "base/id.h"
 #include "ctl/client/rest.h"
 #include "ctl/terminal/show.h"
+#include "lib/base/id.h"
 
 /* A kind of resource that has ids. */
 struct id_kind {

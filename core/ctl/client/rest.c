@@ -4,8 +4,8 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "base/json.h"
 #include "ctl/terminal/show.h"
+#include "lib/base/json.h"
 
 int rest_call(struct invocation *invocation, const char *prefix, const struct request *request, struct response *ret)
 {

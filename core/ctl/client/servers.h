@@ -7,8 +7,8 @@
 #include <stdint.h>
 #include <sys/types.h>
 
-#include "base/error.h"
 #include "ctl/client/client.h"
+#include "lib/base/error.h"
 
 enum { SERVER_TEXT_SIZE = 512, SERVER_PORT_DEFAULT = 8080 };
 

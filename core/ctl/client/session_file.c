@@ -3,11 +3,11 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "auth/token.h"
-#include "base/json.h"
 #include "ctl/client/context.h"
 #include "ctl/terminal/problem.h"
 #include "ctl/terminal/show.h"
+#include "lib/auth/token.h"
+#include "lib/base/json.h"
 
 enum { SESSIONS_FILE_MAX = 1 << 20, FILE_MODE = 0600, FOLDER_MODE = 0700 };
 static const char file_name[] = "sessions.json";

@@ -9,11 +9,11 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "auth/token.h"
-#include "base/encoding.h"
-#include "base/file.h"
-#include "base/limits.h"
 #include "ctl/terminal/problem.h"
+#include "lib/auth/token.h"
+#include "lib/base/encoding.h"
+#include "lib/base/file.h"
+#include "lib/base/limits.h"
 
 /* --- a text that holds one token --- */
 

@@ -4,9 +4,9 @@
 
 #include <sys/types.h>
 
-#include "base/buffer.h"
 #include "ctl/arguments/arguments.h"
 #include "ctl/client/client.h"
+#include "lib/base/buffer.h"
 
 enum { TOKEN_FILE_MAX = 64 * 1024 };
 

@@ -3,7 +3,6 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "base/clock.h"
 #include "ctl/client/resolve.h"
 #include "ctl/client/rest.h"
 #include "ctl/commands/commands.h"
@@ -12,6 +11,7 @@
 #include "ctl/commands/job/jobs.h"
 #include "ctl/commands/job/times.h"
 #include "ctl/terminal/show.h"
+#include "lib/base/clock.h"
 
 enum { SLOTS_SHOWN = 20 };
 

@@ -3,13 +3,13 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "base/file.h"
 #include "ctl/calendar/calendar.h"
 #include "ctl/calendar/entries.h"
 #include "ctl/commands/commands.h"
 #include "ctl/commands/resource_set.h"
 #include "ctl/commands/resources.h"
 #include "ctl/terminal/show.h"
+#include "lib/base/file.h"
 
 enum { MORE_SIZE = 128, CALENDAR_FILE_SIZE_MAX = 16 << 20 };
 

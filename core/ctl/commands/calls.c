@@ -5,9 +5,6 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "base/clock.h"
-#include "base/json.h"
-#include "base/limits.h"
 #include "ctl/arguments/when.h"
 #include "ctl/client/resolve.h"
 #include "ctl/client/rest.h"
@@ -15,6 +12,9 @@
 #include "ctl/commands/host/copies.h"
 #include "ctl/commands/selection.h"
 #include "ctl/terminal/show.h"
+#include "lib/base/clock.h"
+#include "lib/base/json.h"
+#include "lib/base/limits.h"
 
 enum { SHOWN_DEFAULT = 50, BATCH_BYTES = 48 * 1024, BODY_MAX = 1 << 20 };
 

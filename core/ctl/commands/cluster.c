@@ -2,9 +2,6 @@
 #include <inttypes.h>
 #include <string.h>
 
-#include "base/file.h"
-#include "base/json.h"
-#include "base/progress.h"
 #include "ctl/client/invocation.h"
 #include "ctl/client/rest.h"
 #include "ctl/commands/commands.h"
@@ -12,6 +9,9 @@
 #include "ctl/terminal/show.h"
 #include "ctl/terminal/terminal.h"
 #include "ctl/terminal/text.h"
+#include "lib/base/file.h"
+#include "lib/base/json.h"
+#include "lib/base/progress.h"
 
 enum { BODY_MAX = 4096, CELL_MAX = 64 * 1024, SNAPSHOT_MODE = 0600 /* all jobs with their secrets */ };
 

@@ -3,15 +3,15 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "base/clock.h"
-#include "base/file.h"
-#include "base/limits.h"
 #include "ctl/client/invocation.h"
 #include "ctl/client/rest.h"
 #include "ctl/commands/commands.h"
 #include "ctl/manifest/json.h"
 #include "ctl/terminal/show.h"
 #include "ctl/terminal/terminal.h"
+#include "lib/base/clock.h"
+#include "lib/base/file.h"
+#include "lib/base/limits.h"
 
 enum { TAR_BLOCK = 512, TAR_NAME_SIZE = 100, BUNDLE_MAX = 512 << 20, BUNDLE_MODE = 0600, NAME_SIZE = 64 };
 

@@ -6,8 +6,8 @@
 #include <string.h>
 #include <time.h>
 
-#include "base/clock.h"
-#include "base/json.h"
+#include "lib/base/clock.h"
+#include "lib/base/json.h"
 #include "ctl/arguments/when.h"
 #include "ctl/client/resolve.h"
 #include "ctl/client/rest.h"

@@ -1,12 +1,12 @@
 /* Commands for executors: the list, and the options of one. */
 #include <string.h>
 
-#include "base/json.h"
 #include "ctl/client/rest.h"
 #include "ctl/commands/commands.h"
 #include "ctl/commands/job/jobs.h"
 #include "ctl/terminal/show.h"
 #include "ctl/terminal/text.h"
+#include "lib/base/json.h"
 
 enum { VALUE_MAX = 64 * 1024 };
 

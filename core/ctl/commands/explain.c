@@ -2,7 +2,6 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "base/clock.h"
 #include "ctl/client/resolve.h"
 #include "ctl/client/rest.h"
 #include "ctl/commands/commands.h"
@@ -12,6 +11,7 @@
 #include "ctl/commands/job/times.h"
 #include "ctl/terminal/show.h"
 #include "ctl/terminal/text.h"
+#include "lib/base/clock.h"
 #include "state/rows/record.h"
 
 enum { TEXT_MAX = 64 * 1024, WORDS_SIZE = 128, RUNS_NAMED = 3, NEAR_MS = 5000 };

@@ -5,13 +5,13 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "base/json.h"
 #include "ctl/client/rest.h"
 #include "ctl/client/session_file.h"
 #include "ctl/commands/commands.h"
 #include "ctl/commands/job/jobs.h"
 #include "ctl/terminal/show.h"
 #include "ctl/terminal/terminal.h"
+#include "lib/base/json.h"
 
 enum { BODY_MAX = 8192, PROMPT_TEXT_SIZE = 1024 };
 static const char path[] = "/api/v1/session";

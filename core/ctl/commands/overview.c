@@ -4,8 +4,8 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "base/clock.h"
-#include "base/system_clock.h"
+#include "lib/base/clock.h"
+#include "lib/base/system_clock.h"
 #include "ctl/client/rest.h"
 #include "ctl/commands/host/copies.h"
 #include "ctl/commands/job/jobs.h"

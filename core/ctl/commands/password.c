@@ -3,13 +3,13 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "auth/caller.h"
-#include "auth/password.h"
-#include "auth/token.h"
-#include "base/limits.h"
 #include "ctl/client/invocation.h"
 #include "ctl/commands/commands.h"
 #include "ctl/terminal/terminal.h"
+#include "lib/auth/caller.h"
+#include "lib/auth/password.h"
+#include "lib/auth/token.h"
+#include "lib/base/limits.h"
 
 /* Counts characters of UTF-8. */
 static bool is_long_enough(const char *password)

@@ -2,8 +2,6 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "base/clock.h"
-#include "base/json.h"
 #include "ctl/arguments/when.h"
 #include "ctl/client/resolve.h"
 #include "ctl/client/rest.h"
@@ -13,6 +11,8 @@
 #include "ctl/commands/job/jobs.h"
 #include "ctl/commands/resources.h"
 #include "ctl/terminal/show.h"
+#include "lib/base/clock.h"
+#include "lib/base/json.h"
 
 static int no_memory(void)
 {

@@ -5,9 +5,9 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "base/file.h"
 #include "ctl/client/invocation.h"
 #include "ctl/commands/commands.h"
+#include "lib/base/file.h"
 
 static const char program[] = "chronos-plugin-check";
 

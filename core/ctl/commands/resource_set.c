@@ -13,7 +13,7 @@
 #include "ctl/commands/resources.h"
 #include "ctl/manifest/job_match.h"
 #include "ctl/terminal/show.h"
-#include "options/forms.h"
+#include "lib/options/forms.h"
 #include "ctl/client/resolve.h"
 
 enum { MORE_SIZE = 128 };

@@ -5,7 +5,6 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "base/json.h"
 #include "ctl/calendar/entries.h"
 #include "ctl/client/resolve.h"
 #include "ctl/client/rest.h"
@@ -14,6 +13,7 @@
 #include "ctl/commands/job/jobs.h"
 #include "ctl/terminal/show.h"
 #include "ctl/terminal/text.h"
+#include "lib/base/json.h"
 
 enum { BODY_MAX = 4 << 20, CELL_WIDTH_MAX = 60, MESSAGES_SHOWN = 5 };
 

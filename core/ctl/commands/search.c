@@ -2,9 +2,6 @@
 #include <inttypes.h>
 #include <stdio.h>
 
-#include "base/id.h"
-#include "base/json.h"
-#include "base/limits.h"
 #include "ctl/client/rest.h"
 #include "ctl/commands/commands.h"
 #include "ctl/commands/executions.h"
@@ -12,6 +9,9 @@
 #include "ctl/commands/selection.h"
 #include "ctl/terminal/show.h"
 #include "ctl/terminal/text.h"
+#include "lib/base/id.h"
+#include "lib/base/json.h"
+#include "lib/base/limits.h"
 
 enum { UNREAD_MAX = 1 << 20 };
 

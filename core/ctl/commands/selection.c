@@ -4,12 +4,12 @@
 #include <stdlib.h>
 #include <unistd.h>
 
-#include "base/jobs/job_graph.h"
 #include "ctl/client/newest_run.h"
 #include "ctl/client/rest.h"
 #include "ctl/commands/job/jobs.h"
 #include "ctl/terminal/show.h"
 #include "ctl/terminal/terminal.h"
+#include "lib/base/jobs/job_graph.h"
 
 enum { NAMES_SHOWN = 100 };
 

@@ -1,12 +1,12 @@
 /* session list and end: the sessions of all users, for administrators. login.c has the caller's own. */
 #include <string.h>
 
-#include "base/json.h"
 #include "ctl/client/rest.h"
 #include "ctl/commands/commands.h"
 #include "ctl/commands/job/jobs.h"
 #include "ctl/commands/resources.h"
 #include "ctl/terminal/show.h"
+#include "lib/base/json.h"
 
 enum { ID_SHOWN = 12 };
 

@@ -3,8 +3,6 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "base/clock.h"
-#include "base/json.h"
 #include "ctl/client/rest.h"
 #include "ctl/client/token_file.h"
 #include "ctl/commands/commands.h"
@@ -12,6 +10,8 @@
 #include "ctl/commands/job/jobs.h"
 #include "ctl/commands/resources.h"
 #include "ctl/terminal/show.h"
+#include "lib/base/clock.h"
+#include "lib/base/json.h"
 
 static const char collection[] = "tokens";
 

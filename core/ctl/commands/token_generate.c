@@ -2,11 +2,11 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "auth/token.h"
-#include "base/file.h"
-#include "base/limits.h"
 #include "ctl/client/token_file.h"
 #include "ctl/commands/commands.h"
+#include "lib/auth/token.h"
+#include "lib/base/file.h"
+#include "lib/base/limits.h"
 
 #define SHOWN_ONCE "The token, which is shown only once; it gives full access:\n\n  %s\n\n"
 

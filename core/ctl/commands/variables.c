@@ -5,14 +5,14 @@
 #include <termios.h>
 #include <unistd.h>
 
-#include "base/file.h"
-#include "base/json.h"
-#include "base/limits.h"
 #include "ctl/client/rest.h"
 #include "ctl/commands/commands.h"
 #include "ctl/commands/job/jobs.h"
 #include "ctl/commands/resources.h"
 #include "ctl/terminal/show.h"
+#include "lib/base/file.h"
+#include "lib/base/json.h"
+#include "lib/base/limits.h"
 
 enum { READ_MAX = PLUGIN_SECRET_MAX + 2 }; /* with the end of its line */
 static const char mask[] = "********";

@@ -4,9 +4,9 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "base/json.h"
 #include "ctl/terminal/show.h"
-#include "state/selection.h"
+#include "lib/base/json.h"
+#include "state/jobs/selection.h"
 
 struct batch {
     struct invocation *invocation;

@@ -2,8 +2,8 @@
 
 #include <string.h>
 
-#include "base/json_members.h"
-#include "base/secret_reference.h"
+#include "lib/base/json_members.h"
+#include "lib/base/secret_reference.h"
 
 /* The server shows this instead of a secret. */
 static const char mask[] = "********";

@@ -6,7 +6,7 @@
 
 #include <cjson/cJSON.h>
 
-#include "base/buffer.h"
+#include "lib/base/buffer.h"
 
 /* Removes the members that only the server sets; `job apply` and `job import` accept the rest. */
 void job_strip(cJSON *job);

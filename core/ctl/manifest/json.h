@@ -7,8 +7,8 @@
 
 #include <cjson/cJSON.h>
 
-#include "base/buffer.h"
-#include "base/error.h"
+#include "lib/base/buffer.h"
+#include "lib/base/error.h"
 
 /* --- json_size.c --- */
 

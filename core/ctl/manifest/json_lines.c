@@ -3,8 +3,8 @@
 #include <stdint.h>
 #include <string.h>
 
-#include "base/json.h"
 #include "ctl/manifest/yaml_to_json.h"
+#include "lib/base/json.h"
 
 static bool is_blank(const char *text, size_t size)
 {

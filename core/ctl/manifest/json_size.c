@@ -2,7 +2,7 @@
 
 #include <string.h>
 
-#include "base/limits.h"
+#include "lib/base/limits.h"
 
 /* The position of the closing quote; `size` or more if there is none. */
 static size_t string_end(const char *text, size_t size, size_t at)

@@ -4,10 +4,10 @@
 
 #include <yaml.h>
 
-#include "base/json.h"
-#include "base/lookalike.h"
 #include "ctl/terminal/text.h"
-#include "yaml/schema.h"
+#include "lib/base/json.h"
+#include "lib/base/lookalike.h"
+#include "lib/yaml/schema.h"
 
 /* A chunk has whole characters. Unsafe ones stand between double quotes: see emit_string. */
 static int write_chunk(void *arg, unsigned char *data, size_t size)

@@ -7,16 +7,16 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "base/encoding.h"
-#include "base/file.h"
-#include "base/json.h"
-#include "base/limits.h"
-#include "base/map.h"
-#include "base/scalar.h"
 #include "ctl/manifest/json.h"
 #include "ctl/manifest/yaml_to_json.h"
 #include "ctl/terminal/show.h"
-#include "yaml/read.h"
+#include "lib/base/encoding.h"
+#include "lib/base/file.h"
+#include "lib/base/json.h"
+#include "lib/base/limits.h"
+#include "lib/base/map.h"
+#include "lib/base/scalar.h"
+#include "lib/yaml/read.h"
 
 enum { READ_SIZE = 64 * 1024, ARENA_VALUES_MIN = 100000 };
 

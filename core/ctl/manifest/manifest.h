@@ -7,10 +7,10 @@
 
 #include <cjson/cJSON.h>
 
-#include "base/error.h"
-#include "base/map.h"
 #include "ctl/arguments/arguments.h"
 #include "ctl/manifest/kinds.h"
+#include "lib/base/error.h"
+#include "lib/base/map.h"
 
 enum {
     MANIFEST_JOBS_MAX = 100000,

@@ -6,7 +6,7 @@
 
 #include <cjson/cJSON.h>
 
-#include "base/map.h"
+#include "lib/base/map.h"
 
 /* `{.object = empty}` is a new index. Change the object only through it. */
 struct object_index {

@@ -2,11 +2,11 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "base/jobs/job_file.h"
-#include "base/jobs/job_graph.h"
-#include "base/limits.h"
 #include "ctl/manifest/manifest.h"
 #include "ctl/terminal/show.h"
+#include "lib/base/jobs/job_file.h"
+#include "lib/base/jobs/job_graph.h"
+#include "lib/base/limits.h"
 
 enum { CYCLE_NAMES_SHOWN = 8 };
 

@@ -2,12 +2,12 @@
 
 #include <string.h>
 
-#include "base/jobs/job_file.h"
-#include "base/jobs/job_file_values.h"
-#include "base/json.h"
 #include "ctl/client/rest.h"
 #include "ctl/terminal/problem.h"
 #include "ctl/terminal/show.h"
+#include "lib/base/jobs/job_file.h"
+#include "lib/base/jobs/job_file_values.h"
+#include "lib/base/json.h"
 
 enum { BODY_BYTES_MAX = PATH_BYTES_MAX * 256 };
 

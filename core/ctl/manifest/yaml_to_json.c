@@ -4,12 +4,12 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "base/buffer.h"
-#include "base/scalar.h"
 #include "ctl/terminal/problem.h"
 #include "ctl/terminal/text.h"
-#include "yaml/read.h"
-#include "yaml/schema.h"
+#include "lib/base/buffer.h"
+#include "lib/base/scalar.h"
+#include "lib/yaml/read.h"
+#include "lib/yaml/schema.h"
 
 enum { NUMBER_SIZE_MAX = 63 };
 

@@ -1,6 +1,6 @@
-/* Converts files of jobs from YAML (yaml/read.h) to JSON values. Plain scalars have the meaning of YAML 1.2's core
- * schema and keep the text as written (base/scalar.h); quoted and block scalars are always text. Error messages have
- * file:line:column. Warnings go to standard error. */
+/* Converts files of jobs from YAML (lib/yaml/read.h) to JSON values. Plain scalars have the meaning of YAML 1.2's core
+ * schema and keep the text as written (lib/base/scalar.h); quoted and block scalars are always text. Error messages
+ * have file:line:column. Warnings go to standard error. */
 #ifndef CHRONOS_CTL_MANIFEST_YAML_TO_JSON_H
 #define CHRONOS_CTL_MANIFEST_YAML_TO_JSON_H
 
@@ -9,7 +9,7 @@
 
 #include <cjson/cJSON.h>
 
-#include "base/error.h"
+#include "lib/base/error.h"
 
 /* *ret is an array with one element for each document that is not empty. `label` names the file in messages. Free *ret
  * with cJSON_Delete. MALFORMED, TOO_LARGE or NO_MEMORY. */

@@ -4,7 +4,7 @@
 
 #include <stdbool.h>
 
-#include "base/buffer.h"
+#include "lib/base/buffer.h"
 
 /* True if a variable with this name and value contains a password or another secret. */
 bool command_is_secret(const char *name, const char *value);

@@ -2,10 +2,10 @@
 
 #include <string.h>
 
-#include "base/secret_reference.h"
 #include "ctl/manifest/object_index.h"
 #include "ctl/migrate/source.h"
-#include "yaml/shown.h"
+#include "lib/base/secret_reference.h"
+#include "lib/yaml/shown.h"
 
 enum { TEXT_MAX = MIGRATE_READ_BYTES_MAX, OBJECT_NAME_MAX = 253 };
 

@@ -3,19 +3,19 @@
 #include <pwd.h>
 #include <string.h>
 
-#include "base/clock.h"
-#include "base/limits.h"
-#include "base/system_clock.h"
-#include "cron/command_name.h"
-#include "cron/lines.h"
-#include "cron/system.h"
 #include "ctl/manifest/object_index.h"
 #include "ctl/migrate/command.h"
 #include "ctl/migrate/crontab_users.h"
 #include "ctl/migrate/schedules.h"
 #include "ctl/migrate/shell.h"
 #include "ctl/terminal/show.h"
-#include "sandbox/obstacles.h"
+#include "lib/base/clock.h"
+#include "lib/base/limits.h"
+#include "lib/base/system_clock.h"
+#include "lib/crontab/command_name.h"
+#include "lib/crontab/lines.h"
+#include "lib/crontab/system.h"
+#include "lib/sandbox/obstacles.h"
 
 enum { TEXT_MAX = MIGRATE_TEXT_MAX, CRON_COMMAND_MAX = 998, USER_MAX = 63 };
 

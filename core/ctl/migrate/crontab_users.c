@@ -7,10 +7,10 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "base/file.h"
-#include "cron/lines.h"
-#include "cron/system.h"
 #include "ctl/migrate/schedules.h"
+#include "lib/base/file.h"
+#include "lib/crontab/lines.h"
+#include "lib/crontab/system.h"
 
 enum { USER_SIZE = 64, VALUE_MAX = 1 << 20, FOLDERS_MAX = 32 /* of a PATH that are searched */ };
 

@@ -3,12 +3,12 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "base/clock.h"
-#include "base/json.h"
-#include "base/system_clock.h"
 #include "ctl/manifest/json.h"
 #include "ctl/migrate/dkron_job.h"
 #include "ctl/terminal/show.h"
+#include "lib/base/clock.h"
+#include "lib/base/json.h"
+#include "lib/base/system_clock.h"
 
 /* A job of the file, and the job of Chronos that it became. */
 struct entry {

@@ -4,12 +4,12 @@
 #include <string.h>
 #include <strings.h>
 
-#include "base/json.h"
-#include "base/limits.h"
 #include "ctl/manifest/json.h"
 #include "ctl/manifest/object_index.h"
 #include "ctl/migrate/dkron_job.h"
 #include "ctl/migrate/dkron_text.h"
+#include "lib/base/json.h"
+#include "lib/base/limits.h"
 
 enum {
     DEFAULT_TIMEOUT_S = 30,

@@ -2,9 +2,9 @@
 
 #include <stdio.h>
 
-#include "base/clock.h"
 #include "ctl/migrate/dkron_text.h"
 #include "ctl/migrate/shell.h"
+#include "lib/base/clock.h"
 
 enum { TIMEOUT_MIN_MS = 100 };
 

@@ -5,7 +5,7 @@
 
 #include "ctl/migrate/jobs.h"
 #include "ctl/migrate/source.h"
-#include "yaml/shown.h"
+#include "lib/yaml/shown.h"
 
 #define DKRON_MASK "********" /* a node refuses it in a new job */
 #define DKRON_TIMEOUT_MAX_MS (INT64_C(365) * 86400 * 1000)

@@ -1,11 +1,11 @@
 /* When dkron starts a job: the schedule with seconds, its time zone, and its first and last time. */
 #include <string.h>
 
-#include "base/clock.h"
-#include "base/limits.h"
 #include "ctl/migrate/dkron_job.h"
 #include "ctl/migrate/dkron_text.h"
 #include "ctl/migrate/schedules.h"
+#include "lib/base/clock.h"
+#include "lib/base/limits.h"
 
 enum { TEXT_MAX = 16 * JOB_SCHEDULE_TEXT_MAX };
 

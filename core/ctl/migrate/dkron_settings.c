@@ -2,9 +2,9 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "base/limits.h"
 #include "ctl/migrate/dkron_job.h"
 #include "ctl/migrate/dkron_text.h"
+#include "lib/base/limits.h"
 
 enum { ATTEMPTS_LIMIT = 100 };
 

@@ -4,7 +4,7 @@
 
 #include <cjson/cJSON.h>
 
-#include "base/buffer.h"
+#include "lib/base/buffer.h"
 
 /* "1h30m", "1.5s", "250ms". Cuts to milliseconds, but not to 0. False: no duration, negative, or over ten years. */
 bool go_duration_read(const char *text, int64_t *ret_ms);

@@ -5,8 +5,8 @@
 #include <string.h>
 #include <strings.h>
 
-#include "base/encoding.h"
 #include "ctl/migrate/dkron_job.h"
+#include "lib/base/encoding.h"
 
 #define ALPHANUMERIC "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789"
 #define KEPT_IN_PATH ALPHANUMERIC "-._~$&+,/:;=@"

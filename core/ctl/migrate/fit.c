@@ -2,11 +2,11 @@
  * `migrate` asks no server; tests/integration/test_migrate_kubernetes.py checks them against a node. */
 #include <string.h>
 
-#include "base/json.h"
-#include "base/limits.h"
 #include "ctl/manifest/json.h"
 #include "ctl/migrate/jobs.h"
-#include "yaml/shown.h"
+#include "lib/base/json.h"
+#include "lib/base/limits.h"
+#include "lib/yaml/shown.h"
 
 enum {
     ENTRY_MAX = 131071, /* bytes of a command, an argument, or NAME=value */

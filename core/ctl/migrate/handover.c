@@ -4,13 +4,13 @@
 
 #include <string.h>
 
-#include "base/clock.h"
-#include "base/json.h"
 #include "ctl/client/rest.h"
 #include "ctl/migrate/kube_internal.h"
 #include "ctl/migrate/kubectl.h"
 #include "ctl/migrate/source.h"
 #include "ctl/terminal/show.h"
+#include "lib/base/clock.h"
+#include "lib/base/json.h"
 
 enum {
     START_MS = 20000,    /* Kubernetes has started a due time by then, or holds it back */

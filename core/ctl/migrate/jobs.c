@@ -4,12 +4,12 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "base/clock.h"
-#include "base/limits.h"
-#include "base/zoneinfo.h"
 #include "ctl/manifest/json.h"
 #include "ctl/terminal/show.h"
 #include "ctl/terminal/text.h"
+#include "lib/base/clock.h"
+#include "lib/base/limits.h"
+#include "lib/base/zoneinfo.h"
 
 enum { NOTES_MAX = MIGRATED_BYTES_MAX, NAME_KEPT = 60, HASH_DIGITS = 4, SUGGESTIONS_MAX = 100 };
 

@@ -5,12 +5,12 @@
 
 #include <cjson/cJSON.h>
 
-#include "base/buffer.h"
-#include "base/error.h"
-#include "base/map.h"
 #include "ctl/client/invocation.h"
 #include "ctl/migrate/schedules.h"
-#include "schedule/schedule.h"
+#include "lib/base/buffer.h"
+#include "lib/base/error.h"
+#include "lib/base/map.h"
+#include "lib/schedule/schedule.h"
 
 /* A small file can have a huge result, because each job repeats variables and aliases. */
 enum migrate_limit {

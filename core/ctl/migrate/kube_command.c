@@ -2,11 +2,11 @@
 
 #include <string.h>
 
-#include "base/limits.h"
 #include "ctl/migrate/jobs.h"
 #include "ctl/migrate/shell.h"
-#include "sandbox/command_uses.h"
-#include "yaml/shown.h"
+#include "lib/base/limits.h"
+#include "lib/sandbox/command_uses.h"
+#include "lib/yaml/shown.h"
 
 #define NAME_START "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ_"
 #define NAME_REST NAME_START "0123456789"

@@ -4,9 +4,9 @@
 
 #include <cjson/cJSON.h>
 
-#include "base/buffer.h"
 #include "ctl/manifest/object_index.h"
 #include "ctl/migrate/jobs.h"
+#include "lib/base/buffer.h"
 
 /* Tags of a job: NAMESPACE/NAME of its CronJob, and the UID if the manifest has one. */
 #define KUBE_TAG "kubernetes-cronjob"

@@ -4,7 +4,7 @@
 
 #include <string.h>
 
-#include "base/limits.h"
+#include "lib/base/limits.h"
 
 struct field_rule {
     const char *name;

@@ -3,12 +3,12 @@
 #include <math.h>
 #include <string.h>
 
-#include "base/limits.h"
-#include "base/secret_reference.h"
-#include "base/value_reference.h"
 #include "ctl/migrate/source.h"
 #include "ctl/terminal/show.h"
-#include "yaml/shown.h"
+#include "lib/base/limits.h"
+#include "lib/base/secret_reference.h"
+#include "lib/base/value_reference.h"
+#include "lib/yaml/shown.h"
 
 enum { DEPTH_MAX = YAML_DEPTH_MAX - 4 }; /* above it in an exported file: the file, jobs, the job, config */
 

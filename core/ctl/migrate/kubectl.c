@@ -9,7 +9,7 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
-#include "base/buffer.h"
+#include "lib/base/buffer.h"
 
 enum { MESSAGE_SIZE = 400, CHUNK_SIZE = 16384 };
 

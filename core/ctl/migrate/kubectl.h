@@ -4,7 +4,7 @@
 
 #include <cjson/cJSON.h>
 
-#include "base/error.h"
+#include "lib/base/error.h"
 
 enum { KUBECTL_WORDS_MAX = 12, KUBECTL_ANSWER_MAX = 256 << 20 };
 

@@ -3,13 +3,13 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "base/clock.h"
 #include "ctl/manifest/yaml_to_json.h"
 #include "ctl/migrate/kube_internal.h"
 #include "ctl/migrate/schedules.h"
 #include "ctl/migrate/source.h"
 #include "ctl/terminal/show.h"
-#include "yaml/shown.h"
+#include "lib/base/clock.h"
+#include "lib/yaml/shown.h"
 
 enum {
     TEXT_MAX = 1 << 20,

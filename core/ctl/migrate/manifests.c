@@ -7,8 +7,8 @@
 #include "ctl/manifest/object_index.h"
 #include "ctl/manifest/yaml_to_json.h"
 #include "ctl/migrate/source.h"
-#include "yaml/input.h"
-#include "yaml/schema.h"
+#include "lib/yaml/input.h"
+#include "lib/yaml/schema.h"
 
 enum {
     VALUES_MAX = 1 << 18, /* of one document */

@@ -4,11 +4,11 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "base/clock.h"
-#include "base/file.h"
+#include "lib/base/clock.h"
+#include "lib/base/file.h"
 #include "ctl/arguments/when.h"
 #include "ctl/commands/commands.h"
-#include "cron/system.h"
+#include "lib/crontab/system.h"
 #include "ctl/migrate/kube_internal.h"
 #include "ctl/migrate/migrate.h"
 #include "ctl/migrate/systemd.h"

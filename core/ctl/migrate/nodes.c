@@ -3,7 +3,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "yaml/input.h"
+#include "lib/yaml/input.h"
 
 struct anchor {
     struct anchor *next;

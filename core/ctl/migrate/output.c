@@ -2,12 +2,12 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "base/clock.h"
-#include "base/limits.h"
 #include "ctl/commands/job/flags.h"
 #include "ctl/manifest/json.h"
 #include "ctl/migrate/jobs.h"
 #include "ctl/terminal/show.h"
+#include "lib/base/clock.h"
+#include "lib/base/limits.h"
 
 enum {
     COLUMNS_COMPARED = 6,

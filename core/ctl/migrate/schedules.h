@@ -5,8 +5,8 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-#include "base/buffer.h"
-#include "cron/fields.h"
+#include "lib/base/buffer.h"
+#include "lib/crontab/fields.h"
 
 /* --- kube_schedule.c --- */
 

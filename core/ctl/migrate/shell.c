@@ -3,11 +3,11 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "base/limits.h"
-#include "base/secret_reference.h"
 #include "ctl/migrate/jobs.h"
-#include "sandbox/command_uses.h"
-#include "yaml/shown.h"
+#include "lib/base/limits.h"
+#include "lib/base/secret_reference.h"
+#include "lib/sandbox/command_uses.h"
+#include "lib/yaml/shown.h"
 
 enum { NAME_SIZE = 128 };
 

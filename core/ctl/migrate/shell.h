@@ -2,8 +2,8 @@
 #ifndef CHRONOS_CTL_MIGRATE_SHELL_H
 #define CHRONOS_CTL_MIGRATE_SHELL_H
 
-#include "base/buffer.h"
 #include "ctl/manifest/object_index.h"
+#include "lib/base/buffer.h"
 
 /* A JSON string in which nothing is a reference to a secret. NULL: out of memory. */
 cJSON *shell_literal(const char *text);

@@ -2,9 +2,9 @@
 
 #include <string.h>
 
-#include "base/json.h"
 #include "ctl/migrate/jobs.h"
-#include "yaml/shown.h"
+#include "lib/base/json.h"
+#include "lib/yaml/shown.h"
 
 enum { MARK_SHIFT = 12, MARK_BITS = 0xf << MARK_SHIFT }; /* cJSON uses the lowest 10 bits of `type` */
 

@@ -11,7 +11,7 @@
 
 #include <cjson/cJSON.h>
 
-#include "base/buffer.h"
+#include "lib/base/buffer.h"
 
 enum source_mark {
     SOURCE_UNREAD,   /* reported, and disables the job: its effect on the command is unknown */

@@ -3,8 +3,6 @@
 #include <string.h>
 #include <time.h>
 
-#include "base/clock.h"
-#include "base/system_clock.h"
 #include "ctl/client/rest.h"
 #include "ctl/commands/commands.h"
 #include "ctl/migrate/kube_internal.h"
@@ -12,6 +10,8 @@
 #include "ctl/migrate/source.h"
 #include "ctl/migrate/suspend_internal.h"
 #include "ctl/terminal/show.h"
+#include "lib/base/clock.h"
+#include "lib/base/system_clock.h"
 
 enum {
     WAIT_DEFAULT_MS = 15 * 60 * 1000,

@@ -3,8 +3,8 @@
 #include <stdio.h>
 #include <stdlib.h>
 
-#include "base/clock.h"
-#include "base/system_clock.h"
+#include "lib/base/clock.h"
+#include "lib/base/system_clock.h"
 
 #define DAY_MS (INT64_C(24) * 60 * 60 * 1000)
 

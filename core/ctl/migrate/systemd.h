@@ -2,8 +2,8 @@
 #ifndef CHRONOS_CTL_MIGRATE_SYSTEMD_H
 #define CHRONOS_CTL_MIGRATE_SYSTEMD_H
 
-#include "cron/systemd/timers.h"
 #include "ctl/migrate/jobs.h"
+#include "lib/crontab/systemd/timers.h"
 
 /* --- systemd.c --- */
 

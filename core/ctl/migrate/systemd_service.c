@@ -3,10 +3,10 @@
 #include <stdio.h>
 #include <stdlib.h>
 
-#include "base/clock.h"
 #include "ctl/manifest/object_index.h"
 #include "ctl/migrate/shell.h"
 #include "ctl/migrate/systemd.h"
+#include "lib/base/clock.h"
 
 #define SYSTEMD_PATH "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin"
 #define TIMEOUT_MAX_MS (INT64_C(365) * 24 * 60 * 60 * 1000)

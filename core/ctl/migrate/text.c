@@ -2,7 +2,7 @@
 
 #include <string.h>
 
-#include "base/file.h"
+#include "lib/base/file.h"
 
 static void append_code(struct buffer *out, uint32_t code)
 {

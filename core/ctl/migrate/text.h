@@ -4,8 +4,8 @@
 
 #include <stdbool.h>
 
-#include "base/buffer.h"
-#include "base/error.h"
+#include "lib/base/buffer.h"
+#include "lib/base/error.h"
 
 struct migrate_text {
     struct buffer text;   /* UTF-8, lines end in "\n" */

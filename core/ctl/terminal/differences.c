@@ -2,9 +2,9 @@
 
 #include <stdio.h>
 
-#include "base/json.h"
-#include "base/json_members.h"
 #include "ctl/terminal/show.h"
+#include "lib/base/json.h"
+#include "lib/base/json_members.h"
 
 enum { FIELD_SIZE = 256 };
 

@@ -7,7 +7,7 @@
 
 #include <cjson/cJSON.h>
 
-#include "base/buffer.h"
+#include "lib/base/buffer.h"
 
 /* Goes into objects that both documents have. `field` is their JSON pointer, "" for the whole; NULL stands for an
  * absent value. False: out of memory. */

@@ -8,8 +8,8 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
-#include "base/clock.h"
-#include "base/system_clock.h"
+#include "lib/base/clock.h"
+#include "lib/base/system_clock.h"
 
 enum { TEXT_MODE = 0600, COMMAND_SIZE = 4096, NOT_FOUND_CODE = 127, SIGNAL_CODE = 128 };
 

@@ -5,9 +5,9 @@
 
 #include <stdbool.h>
 
-#include "base/buffer.h"
-#include "base/error.h"
-#include "base/file.h"
+#include "lib/base/buffer.h"
+#include "lib/base/error.h"
+#include "lib/base/file.h"
 
 enum { EDITOR_QUICK_MS = 1000 }; /* a faster exit without a change means that the editor does not wait */
 

@@ -4,8 +4,8 @@
 
 #include <cjson/cJSON.h>
 
-#include "base/buffer.h"
-#include "base/error.h"
+#include "lib/base/buffer.h"
+#include "lib/base/error.h"
 
 enum { NAME_RANGES_NAMES_MAX = 100000 };
 

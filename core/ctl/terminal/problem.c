@@ -5,12 +5,12 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "base/json.h"
-#include "base/lookalike.h"
 #include "ctl/client/token_file.h"
 #include "ctl/commands/job/flags.h"
 #include "ctl/terminal/repeats.h"
 #include "ctl/terminal/text.h"
+#include "lib/base/json.h"
+#include "lib/base/lookalike.h"
 
 enum { PROBLEM_TEXT_MAX = 1 << 20, USAGE_TEXT_MAX = 16384, BODY_SHOWN = 200 };
 

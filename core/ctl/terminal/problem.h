@@ -2,9 +2,9 @@
 #ifndef CHRONOS_CTL_TERMINAL_PROBLEM_H
 #define CHRONOS_CTL_TERMINAL_PROBLEM_H
 
-#include "base/error.h"
 #include "ctl/arguments/arguments.h"
 #include "ctl/client/client.h"
+#include "lib/base/error.h"
 
 enum exit_code {
     EXIT_CODE_OK = 0,

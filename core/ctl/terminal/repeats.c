@@ -4,7 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "base/map.h"
+#include "lib/base/map.h"
 
 struct repeat {
     struct repeat *next;

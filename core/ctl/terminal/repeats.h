@@ -2,7 +2,7 @@
 #ifndef CHRONOS_CTL_TERMINAL_REPEATS_H
 #define CHRONOS_CTL_TERMINAL_REPEATS_H
 
-#include "base/buffer.h"
+#include "lib/base/buffer.h"
 
 enum { REPEATS_SHOWN = 5 };
 

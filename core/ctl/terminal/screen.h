@@ -4,7 +4,7 @@
 
 #include <stdbool.h>
 
-#include "base/buffer.h"
+#include "lib/base/buffer.h"
 
 /* Other keys have the code of their character. */
 enum screen_key {

@@ -5,9 +5,9 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "base/clock.h"
-#include "base/json.h"
 #include "ctl/terminal/text.h"
+#include "lib/base/clock.h"
+#include "lib/base/json.h"
 
 enum { INDENT = 2, SCALAR_MAX = 64 << 20 };
 

@@ -7,8 +7,8 @@
 
 #include <cjson/cJSON.h>
 
-#include "base/buffer.h"
 #include "ctl/terminal/table.h"
+#include "lib/base/buffer.h"
 
 enum { RELATIVE_TEXT_SIZE = 24 };
 /* "in 3m", "2h ago", "now": rounded down to the largest unit of which there are at least two. */

@@ -6,7 +6,7 @@
 #include <stdbool.h>
 #include <stddef.h>
 
-#include "base/buffer.h"
+#include "lib/base/buffer.h"
 
 enum { TABLE_COLUMNS_MAX = 16, CELL_TEXT_MAX = 1 << 20, TABLE_BYTES_MAX = 256 << 20 };
 

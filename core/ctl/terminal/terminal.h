@@ -4,8 +4,8 @@
 
 #include <stdbool.h>
 
-#include "base/file.h"
-#include "base/limits.h"
+#include "lib/base/file.h"
+#include "lib/base/limits.h"
 
 /* --- prompt.c --- */
 
@@ -25,7 +25,7 @@ bool prompt_confirm(const char *format, ...) __attribute__((format(printf, 1, 2)
 /* A file that a command writes. */
 
 /* Opens it before a server does any work, so that a wrong path or a missing permission is noticed first. Reports an
- * error and returns an exit code. End the draft as base/file.h says. */
+ * error and returns an exit code. End the draft as lib/base/file.h says. */
 int target_open(const char *path, struct file_draft *ret);
 
 #endif

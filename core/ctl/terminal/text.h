@@ -7,7 +7,7 @@
 #include <stddef.h>
 #include <stdint.h>
 
-#include "base/buffer.h"
+#include "lib/base/buffer.h"
 
 enum text_keep {
     TEXT_ONE_LINE,   /* escapes newlines and tabs too */

@@ -5,10 +5,10 @@
 #include <string.h>
 
 #include "state/apply/apply_internal.h"
-#include "state/apply/approval.h"
-#include "state/apply/copies/copies.h"
+#include "state/runs/apply/approval.h"
+#include "state/copies/apply/copies.h"
 #include "state/calls/apply_internal.h"
-#include "state/apply/pipelines/pipelines.h"
+#include "state/rounds/apply/pipelines.h"
 #include "state/deadlines/apply_internal.h"
 #include "state/level.h"
 #include "state/inventory/apply_internal.h"

@@ -262,7 +262,7 @@ must_use enum status note_missed(struct apply *a, const struct job_spec *spec, c
 /* Whether all events that a TRIGGER answers are still there. */
 must_use enum status events_are_there(struct apply *a, const struct trigger_cause *cause, bool *ret);
 
-/* --- state/apply/rounds/message.c --- */
+/* --- state/health/apply/message.c --- */
 
 /* Takes the events of a TRIGGER into the context of a notification. */
 must_use enum status take_message(struct apply *a, const struct trigger_cause *cause, const struct job_spec *notifier,

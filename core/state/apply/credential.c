@@ -3,7 +3,7 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "base/encoding.h"
+#include "lib/base/encoding.h"
 #include "state/apply/apply_internal.h"
 
 enum { DIGEST_TEXT_SIZE = 2 * COMMAND_DIGEST_SIZE + 1 };

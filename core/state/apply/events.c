@@ -2,7 +2,7 @@
  * so a new leader continues where the old one stopped. */
 #include <string.h>
 
-#include "state/apply/rounds/rounds_internal.h"
+#include "state/rounds/apply/rounds_internal.h"
 #include "state/rows/members.h"
 
 /* --- rows --- */

@@ -1,8 +1,8 @@
 /* Raises the feature level of the cluster. */
 #include <string.h>
 
-#include "state/apply/rounds/rounds_internal.h"
 #include "state/level.h"
+#include "state/rounds/apply/rounds_internal.h"
 
 enum status raise_feature_level(struct apply *a, uint32_t level)
 {

@@ -2,7 +2,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "state/apply/rounds/rounds_internal.h"
+#include "state/rounds/apply/rounds_internal.h"
 
 enum status apply_buffer_failed(struct apply *a, const struct buffer *buffer, const char *what)
 {

@@ -3,9 +3,9 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "base/json.h"
-#include "state/apply/rounds/rounds_internal.h"
-#include "state/history.h"
+#include "lib/base/json.h"
+#include "state/retention/history.h"
+#include "state/rounds/apply/rounds_internal.h"
 #include "state/rows/members.h"
 
 enum { RUNS_READ_MAX = 100 };

@@ -2,8 +2,8 @@
 #ifndef CHRONOS_STATE_CALLS_APPLY_INTERNAL_H
 #define CHRONOS_STATE_CALLS_APPLY_INTERNAL_H
 
-#include "state/apply/rounds/rounds_internal.h"
 #include "state/calls/rows_internal.h"
+#include "state/rounds/apply/rounds_internal.h"
 
 must_use enum status apply_calls(struct apply *a);
 must_use enum status apply_calls_take(struct apply *a);
@@ -28,7 +28,7 @@ static inline int64_t calls_now_us(const struct apply *a)
     return (a->wall_ms > most_ms ? most_ms : a->wall_ms < -most_ms ? -most_ms : a->wall_ms) * 1000;
 }
 
-/* --- state/apply/rounds/health.c --- */
+/* --- state/health/apply/health.c --- */
 
 /* The job has so many failed calls now. `failure`: the run of the one that was added; NULL: there are fewer. */
 must_use enum status health_count_calls(struct apply *a, uint64_t serial, const struct job_marks *marks, int64_t failed,

@@ -6,7 +6,7 @@
 #ifndef CHRONOS_STATE_CALLS_CALLS_H
 #define CHRONOS_STATE_CALLS_CALLS_H
 
-#include "base/json.h"
+#include "lib/base/json.h"
 #include "state/state.h"
 
 #define CALL_ID_PREFIX "call_"
@@ -18,7 +18,7 @@ struct call {
     char key[CALL_KEY_MAX + 1];
     char group[CALL_GROUP_MAX + 1]; /* "": the group of the calls that name none */
     int64_t at_ms;
-    struct bytes params; /* values (state/rows/values.h); borrowed */
+    struct bytes params; /* values (state/rounds/values.h); borrowed */
     int64_t losses;      /* runs that were lost */
     struct id execution; /* its newest run; zero: none. A call that has had a run is not changed by its key */
     int64_t attempts;    /* of that run */

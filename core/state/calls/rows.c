@@ -5,8 +5,8 @@
 #include <stdio.h>
 
 #include "state/hosts/keys_internal.h"
+#include "state/rounds/values.h"
 #include "state/rows/members.h"
-#include "state/rows/values.h"
 
 /* --- keys --- */
 

@@ -1,8 +1,8 @@
 /* Opens, closes and deletes the rows of deadlines. */
 #include "state/deadlines/apply_internal.h"
 
-#include "state/apply/pipelines/pipelines.h"
 #include "state/deadlines/outlook.h"
+#include "state/rounds/apply/pipelines.h"
 
 /* --- rows --- */
 

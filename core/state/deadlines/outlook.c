@@ -3,10 +3,10 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "base/codec.h"
-#include "base/map.h"
+#include "lib/base/codec.h"
+#include "lib/base/map.h"
+#include "state/jobs/selection.h"
 #include "state/rounds/read.h"
-#include "state/selection.h"
 #include "state/trends/trends.h"
 
 enum {

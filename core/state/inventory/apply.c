@@ -1,7 +1,7 @@
 /* INVENTORY, and the entries of removed hosts. */
 #include "state/inventory/apply_internal.h"
 
-#include "state/apply/hosts/hosts_internal.h"
+#include "state/hosts/apply/hosts_internal.h"
 #include "state/inventory/keys_internal.h"
 
 static enum status put_bytes(struct apply *a, struct fleet_key key, struct bytes front, struct bytes bytes)

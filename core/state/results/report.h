@@ -2,7 +2,7 @@
 #ifndef CHRONOS_STATE_RESULTS_REPORT_H
 #define CHRONOS_STATE_RESULTS_REPORT_H
 
-#include "base/codec.h"
+#include "lib/base/codec.h"
 #include "state/command.h"
 
 /* The id of the run of this due time, on the leader and on each agent. Its time is the due time. */

@@ -1,9 +1,9 @@
 /* The plan of a resume: the steps that it begins with, and all that are below them. */
 #include <stdlib.h>
 
-#include "base/map.h"
+#include "lib/base/map.h"
+#include "state/jobs/selection.h"
 #include "state/rounds/resume.h"
-#include "state/selection.h"
 #include "state/state_internal.h"
 
 enum { LINKS_READ_MAX = 20 * RESUME_STEPS_MAX };

@@ -2,8 +2,8 @@
 
 #include <stdio.h>
 
-#include "base/clock.h"
-#include "state/selection.h"
+#include "lib/base/clock.h"
+#include "state/jobs/selection.h"
 #include "state/state_internal.h"
 
 static enum status get(struct state_view *view, struct round_key key, struct bytes *ret, struct error *err)

@@ -1,8 +1,8 @@
-/* Reads rounds, their steps and their values (state/rows/rounds.h). Conventions: state/state.h. */
+/* Reads rounds, their steps and their values (state/rounds/rows.h). Conventions: state/state.h. */
 #ifndef CHRONOS_STATE_ROUNDS_READ_H
 #define CHRONOS_STATE_ROUNDS_READ_H
 
-#include "state/rows/values.h"
+#include "state/rounds/values.h"
 #include "state/state.h"
 
 /* NOT_FOUND: the round has no rows. */

@@ -7,7 +7,7 @@
 #ifndef CHRONOS_STATE_ROWS_FIELDS_H
 #define CHRONOS_STATE_ROWS_FIELDS_H
 
-#include "base/codec.h"
+#include "lib/base/codec.h"
 
 size_t fields_begin(const struct buffer *out); /* returns the argument for fields_end */
 void put_field(struct buffer *out, uint16_t tag, struct bytes value);

@@ -2,7 +2,7 @@
 
 #include <string.h>
 
-#include "base/id.h"
+#include "lib/base/id.h"
 
 static const void *place(const void *from, const struct member_field *field)
 {

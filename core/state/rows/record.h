@@ -6,10 +6,10 @@
 #ifndef CHRONOS_STATE_ROWS_RECORD_H
 #define CHRONOS_STATE_ROWS_RECORD_H
 
-#include "base/buffer.h"
-#include "base/error.h"
-#include "base/id.h"
-#include "base/limits.h"
+#include "lib/base/buffer.h"
+#include "lib/base/error.h"
+#include "lib/base/id.h"
+#include "lib/base/limits.h"
 #include "state/rows/rules.h"
 
 #define JOB_ID_PREFIX "job_"

@@ -4,7 +4,7 @@
 
 #include <assert.h>
 
-#include "base/codec.h"
+#include "lib/base/codec.h"
 #include "state/rows/members.h"
 #include "state/rows/record.h"
 

@@ -3,14 +3,14 @@
 #ifndef CHRONOS_STATE_ROWS_RULES_H
 #define CHRONOS_STATE_ROWS_RULES_H
 
-#include "base/buffer.h"
-#include "base/error.h"
-#include "base/id.h"
-#include "base/limits.h"
+#include "lib/base/buffer.h"
+#include "lib/base/error.h"
+#include "lib/base/id.h"
+#include "lib/base/limits.h"
 
 /* Notifiers are jobs, whose names users can't give: runs, retries and history come with that. */
 #define NOTIFIER_PREFIX "notifier:"
-/* The job of the scheduled backups (backup/job.h), which no user can change. */
+/* The job of the scheduled backups (node/backup/job.h), which no user can change. */
 #define BACKUP_JOB "chronos:backup"
 
 /* What follows the job's last due time or run. */

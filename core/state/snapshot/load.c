@@ -5,7 +5,7 @@
 #include <pthread.h>
 #include <string.h>
 
-#include "base/relay.h"
+#include "lib/base/relay.h"
 #include "state/snapshot/format.h"
 
 struct loader {

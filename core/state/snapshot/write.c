@@ -4,8 +4,8 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "base/file.h"
-#include "base/relay.h"
+#include "lib/base/file.h"
+#include "lib/base/relay.h"
 #include "state/snapshot/format.h"
 
 enum { FILE_MODE = 0600 }; /* the file has the same secrets as the data directory */

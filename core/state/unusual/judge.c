@@ -4,7 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "base/clock.h"
+#include "lib/base/clock.h"
 
 enum {
     DOUBLE = 1024, /* the distance of a factor of 2 */

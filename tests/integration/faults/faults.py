@@ -271,7 +271,7 @@ def filling_disk(cluster, rng):
     node.size_disk()
 
 
-# For this time after a clock was set back, the others count it as ahead (core/cluster/clocks.h). Two such clocks of three are a majority.
+# For this time after a clock was set back, the others count it as ahead (core/replication/cluster/clocks.h). Two such clocks of three are a majority.
 CLOCK_SEEN_S = 10
 
 

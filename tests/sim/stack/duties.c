@@ -7,8 +7,8 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "base/clock.h"
-#include "base/codec.h"
+#include "lib/base/clock.h"
+#include "lib/base/codec.h"
 
 static const char lock_name[] = "disk";
 

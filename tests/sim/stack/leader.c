@@ -4,8 +4,8 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "schedule/schedule.h"
-#include "scheduler/offers.h"
+#include "lib/schedule/schedule.h"
+#include "state/scheduler/offers.h"
 
 enum {
     CALLS_MAX = 64,

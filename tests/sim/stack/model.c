@@ -5,7 +5,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "schedule/schedule.h"
+#include "lib/schedule/schedule.h"
 
 struct model_job *model_job_of(struct sim *sim, uint64_t serial)
 {

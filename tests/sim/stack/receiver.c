@@ -6,8 +6,8 @@
 
 #include <chronos/executor.h>
 
-#include "base/json.h"
-#include "state/rows/health.h"
+#include "lib/base/json.h"
+#include "state/health/rows.h"
 
 enum { HTTP_OK = 200, HTTP_BAD_REQUEST = 400, HTTP_UNAVAILABLE = 503, NO_RESPONSE = -1 };
 

@@ -5,8 +5,8 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "base/json.h"
-#include "state/rows/rounds.h"
+#include "lib/base/json.h"
+#include "state/rounds/rows.h"
 
 struct turn {
     const struct model_job *job;

@@ -5,7 +5,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "base/codec.h"
+#include "lib/base/codec.h"
 #include "state/state_internal.h"
 
 const bool stack_built = true;

@@ -2,11 +2,11 @@
 #ifndef CHRONOS_TESTS_SIM_STACK_INTERNAL_H
 #define CHRONOS_TESTS_SIM_STACK_INTERNAL_H
 
-#include "base/map.h"
-#include "scheduler/scheduler.h"
+#include "lib/base/map.h"
 #include "stack.h"
 #include "state/level.h"
 #include "state/rows/members.h"
+#include "state/scheduler/scheduler.h"
 #include "state_check.h"
 
 #define WALL_START INT64_C(1800000000000) /* 2027-01-15T08:00:00Z; here a unit of simulated time is a millisecond */
@@ -58,7 +58,7 @@ struct stack {
         follows_match[NODES_MAX]; /* by slot: when that node last got more of the log, or had all of it */
     struct pending pending[PENDING_MAX];
     uint32_t pending_count;
-    int64_t stamp_ms; /* the newest stamp that this node has seen, and when; see core/consensus/stamps.c */
+    int64_t stamp_ms; /* the newest stamp that this node has seen, and when; see core/replication/consensus/stamps.c */
     uint64_t stamped_at;
     uint64_t session, up_sent_at;
     bool session_known;

@@ -1,5 +1,6 @@
-/* A planned stop, in the order of core/run/drain.c and core/daemon/shutdown_handover.c: the node announces that it
- * accepts no runs, gives back those that have not started, transfers leadership, and stops once its runs have ended. */
+/* A planned stop, in the order of core/node/runner/drain.c and core/node/daemon/shutdown_handover.c: the node announces
+ * that it accepts no runs, gives back those that have not started, transfers leadership, and stops once its runs have
+ * ended. */
 #include "stack_internal.h"
 
 enum { GIVE_UP_AFTER = 60000, AWAY_MAX = 1500 /* shorter than any lease */ };

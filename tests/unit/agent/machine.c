@@ -7,9 +7,9 @@
 #include <unistd.h>
 
 #include "agent/autonomous/copies_internal.h"
-#include "base/codec.h"
-#include "base/logging.h"
-#include "base/zoneinfo.h"
+#include "lib/base/codec.h"
+#include "lib/base/logging.h"
+#include "lib/base/zoneinfo.h"
 
 struct simulated machine;
 static struct buffer durable; /* the records at their last sync */

@@ -16,7 +16,7 @@
 #include <unistd.h>
 
 #include "../seeds.h"
-#include "base/codec.h"
+#include "lib/base/codec.h"
 #include "agent/cron/handover.h"
 #include "agent/cron/ledger.h"
 #include "agent/supervisor/as_cron.h"

@@ -5,9 +5,9 @@
 #include <unistd.h>
 
 #include "../seeds.h"
-#include "base/file.h"
-#include "base/json.h"
-#include "base/logging.h"
+#include "lib/base/file.h"
+#include "lib/base/json.h"
+#include "lib/base/logging.h"
 #include "machine.h"
 #include "state/results/report.h"
 

@@ -12,7 +12,7 @@
 #include "agent/join_token.h"
 #include "agent/redial.h"
 #include "agent/settings.h"
-#include "base/file.h"
+#include "lib/base/file.h"
 
 #define COUNT(array) (sizeof(array) / sizeof *(array))
 

@@ -9,8 +9,8 @@
 #include <cmocka.h>
 
 #include "agent/keeper.h"
-#include "base/file.h"
-#include "base/zoneinfo.h"
+#include "lib/base/file.h"
+#include "lib/base/zoneinfo.h"
 
 static char root[64];
 static struct buffer inventory, listing;

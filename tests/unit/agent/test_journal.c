@@ -13,8 +13,8 @@
 #include <unistd.h>
 
 #include "agent/journal.h"
-#include "base/codec.h"
-#include "base/file.h"
+#include "lib/base/codec.h"
+#include "lib/base/file.h"
 
 static char folder[64], path[128], copy[128];
 static struct journal journal;

@@ -8,7 +8,7 @@
 
 #include <cmocka.h>
 
-#include "base/zoneinfo.h"
+#include "lib/base/zoneinfo.h"
 #include "state/level.h"
 
 int support_setup(void **state)

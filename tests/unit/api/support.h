@@ -2,7 +2,7 @@
 #ifndef CHRONOS_TESTS_API_SUPPORT_H
 #define CHRONOS_TESTS_API_SUPPORT_H
 
-#include "job/document.h"
+#include "node/job/document.h"
 
 /* 2026-06-10T00:00:00Z, a Wednesday. */
 #define SUPPORT_NOW_MS INT64_C(1781049600000)

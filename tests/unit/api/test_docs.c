@@ -8,9 +8,9 @@
 
 #include <cmocka.h>
 
-#include "api/jobs/explain.h"
-#include "api/routes.h"
-#include "base/file.h"
+#include "lib/base/file.h"
+#include "node/api/jobs/explain.h"
+#include "node/api/routes.h"
 
 static struct buffer page; /* api.md, which is generated, then the pages that are written by hand */
 static const char *by_hand;

@@ -7,8 +7,8 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "api/request/context.h"
-#include "base/limits.h"
+#include "lib/base/limits.h"
+#include "node/api/request/context.h"
 
 static uint64_t compared, searched;
 

@@ -7,9 +7,9 @@
 
 #include <cmocka.h>
 
-#include "api/request/context.h"
-#include "api/request/route.h"
-#include "api/routes.h"
+#include "node/api/request/context.h"
+#include "node/api/request/route.h"
+#include "node/api/routes.h"
 
 static enum status load_with(const char *path)
 {

@@ -4,7 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "http/router.h"
+#include "lib/http/router.h"
 #include "state/level.h"
 
 enum { PENDING_MAX = 8 };

@@ -4,7 +4,7 @@
 #define CHRONOS_TESTS_API_WORLD_H
 
 #include "../state/fixture.h"
-#include "api/api.h"
+#include "node/api/api.h"
 #include "support.h"
 
 enum { WORLD_COMMANDS_MAX = 32, WORLD_BODY_MAX = 16384 };

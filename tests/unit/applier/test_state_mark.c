@@ -1,5 +1,5 @@
 /* When a state counts as lost. */
-#include "applier/state_mark.h"
+#include "replication/applier/state_mark.h"
 
 #include <sched.h>
 #include <signal.h>
@@ -9,7 +9,7 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
-#include "base/file.h"
+#include "lib/base/file.h"
 #include "stores.h"
 
 enum { NODE = 7, OTHER = 8 };

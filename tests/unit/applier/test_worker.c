@@ -1,12 +1,12 @@
 /* How the applier divides batches of entries into transactions. */
-#include "applier/worker.h"
+#include "replication/applier/worker.h"
 
 #include <stdlib.h>
 #include <string.h>
 
-#include "base/limits.h"
-#include "base/wake.h"
 #include "jobs.h"
+#include "lib/base/limits.h"
+#include "lib/base/wake.h"
 #include "stores.h"
 
 struct applying {

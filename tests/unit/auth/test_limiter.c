@@ -7,7 +7,7 @@
 
 #include <cmocka.h>
 
-#include "auth/limiter.h"
+#include "lib/auth/limiter.h"
 
 #define SECOND UINT64_C(1000000000)
 #define START (1000 * SECOND)

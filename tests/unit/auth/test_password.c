@@ -7,7 +7,7 @@
 
 #include <cmocka.h>
 
-#include "auth/password.h"
+#include "lib/auth/password.h"
 
 static const char bcrypt[] = "$2a$05$CCCCCCCCCCCCCCCCCCCCC.E5YPO9kmyuRGyh0XouQYb4YMJKvyOeW"; /* of "U*U" */
 static const char yescrypt[] = "$y$j9T$OjFsfbA5sQLKo1eY7/ARM/$q0JbcX80/dKvZTnev8Q6e7hvy1dYURtmsMAoEFNG6OB"; /* "x" */

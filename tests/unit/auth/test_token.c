@@ -7,8 +7,8 @@
 
 #include <cmocka.h>
 
-#include "auth/token.h"
-#include "base/limits.h"
+#include "lib/auth/token.h"
+#include "lib/base/limits.h"
 
 static struct bytes text_of(const char *text)
 {

@@ -11,8 +11,8 @@
 
 #include <cmocka.h>
 
-#include "auth/tokens.h"
-#include "base/limits.h"
+#include "lib/auth/tokens.h"
+#include "lib/base/limits.h"
 
 #define A "aaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaa"
 #define B "BBBBBBBBBBBBBBBBBBBBBBBBBBBBBBBBBBBBBBBBBBBBBBBBBBBBBBBBBBBBBBBB"

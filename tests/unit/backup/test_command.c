@@ -11,7 +11,7 @@
 
 #include <cmocka.h>
 
-#include "backup/command.h"
+#include "node/backup/command.h"
 
 struct fixture {
     char file[64];

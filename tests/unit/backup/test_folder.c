@@ -13,7 +13,7 @@
 
 #include <cmocka.h>
 
-#include "backup/folder.h"
+#include "node/backup/folder.h"
 
 enum { DAY_MS = 24 * 60 * 60 * 1000 };
 

@@ -1,6 +1,6 @@
 /* The leader's look at the job of the backups, over a real state. */
 #include "../state/fixture.h"
-#include "backup/job.h"
+#include "node/backup/job.h"
 
 static struct fixture *fixture;
 static uint32_t looks;

@@ -1,5 +1,5 @@
-#include "base/buffer.h"
-#include "base/limits.h"
+#include "lib/base/buffer.h"
+#include "lib/base/limits.h"
 
 #include <stdlib.h>
 

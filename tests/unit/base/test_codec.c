@@ -1,9 +1,9 @@
-#include "base/codec.h"
+#include "lib/base/codec.h"
 
 #include <stdlib.h>
 
-#include "base/id.h"
 #include "check.h"
+#include "lib/base/id.h"
 
 static void fixed_width_layout(void **state)
 {

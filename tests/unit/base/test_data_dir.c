@@ -1,5 +1,5 @@
 /* A data directory belongs to one process, one backend and one format. */
-#include "base/data_dir.h"
+#include "lib/base/data_dir.h"
 
 #include <fcntl.h>
 #include <stdio.h>

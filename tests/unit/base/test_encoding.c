@@ -1,9 +1,9 @@
 /* Hexadecimal and base64. */
 #include <string.h>
 
-#include "base/encoding.h"
-#include "base/id.h"
 #include "check.h"
+#include "lib/base/encoding.h"
+#include "lib/base/id.h"
 
 static struct bytes bytes_of(const char *text)
 {

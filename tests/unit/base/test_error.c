@@ -1,9 +1,9 @@
-#include "base/error.h"
+#include "lib/base/error.h"
 
 #include <errno.h>
 
-#include "base/buffer.h"
 #include "check.h"
+#include "lib/base/buffer.h"
 
 static void set_fills_and_clears(void **state)
 {

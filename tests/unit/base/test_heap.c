@@ -1,7 +1,7 @@
-#include "base/heap.h"
+#include "lib/base/heap.h"
 
-#include "base/id.h"
 #include "check.h"
+#include "lib/base/id.h"
 
 enum { NODES = 500 };
 

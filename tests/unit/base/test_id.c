@@ -1,4 +1,4 @@
-#include "base/id.h"
+#include "lib/base/id.h"
 
 #include <stdlib.h>
 

@@ -1,4 +1,4 @@
-#include "base/jobs/job_graph.h"
+#include "lib/base/jobs/job_graph.h"
 
 #include <setjmp.h>
 #include <stdarg.h>

@@ -1,11 +1,11 @@
-#include "base/json.h"
+#include "lib/base/json.h"
 
 #include <locale.h>
 #include <stdio.h>
 #include <stdlib.h>
 
-#include "base/limits.h"
 #include "check.h"
+#include "lib/base/limits.h"
 
 /* Parses a copy with exactly this size, so that a sanitizer detects reads beyond it. */
 static enum status parse(const char *text, size_t size, cJSON **ret, struct error *err)

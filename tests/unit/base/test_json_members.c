@@ -1,9 +1,9 @@
-#include "base/json_members.h"
+#include "lib/base/json_members.h"
 
 #include <stdio.h>
 
-#include "base/json.h"
 #include "check.h"
+#include "lib/base/json.h"
 
 static cJSON *parse(const char *text)
 {

@@ -1,11 +1,11 @@
-#include "base/json.h"
+#include "lib/base/json.h"
 
 #include <float.h>
 #include <math.h>
 #include <stdlib.h>
 
-#include "base/id.h"
 #include "check.h"
+#include "lib/base/id.h"
 
 static struct buffer out;
 

@@ -1,4 +1,4 @@
-#include "base/logging.h"
+#include "lib/base/logging.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -8,10 +8,10 @@
 #include <stdlib.h>
 #include <sys/stat.h>
 
-#include "base/clock.h"
-#include "base/json.h"
-#include "base/limits.h"
 #include "check.h"
+#include "lib/base/clock.h"
+#include "lib/base/json.h"
+#include "lib/base/limits.h"
 
 static int ends[2]; /* the logger writes to ends[1] */
 static char read_text[1 << 16];

@@ -1,7 +1,7 @@
-#include "base/map.h"
+#include "lib/base/map.h"
 
-#include "base/id.h"
 #include "check.h"
+#include "lib/base/id.h"
 
 enum { KEYS = 1000 };
 static uint32_t keys[KEYS];

@@ -2,12 +2,12 @@
  * stays valid. */
 #include <stdlib.h>
 
-#include "base/buffer.h"
-#include "base/codec.h"
-#include "base/heap.h"
-#include "base/json.h"
-#include "base/map.h"
 #include "check.h"
+#include "lib/base/buffer.h"
+#include "lib/base/codec.h"
+#include "lib/base/heap.h"
+#include "lib/base/json.h"
+#include "lib/base/map.h"
 
 /* number of allocations before one fails; negative: none fails */
 static int until_failure = -1;

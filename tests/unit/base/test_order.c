@@ -8,7 +8,7 @@
 
 #include <cmocka.h>
 
-#include "base/order.h"
+#include "lib/base/order.h"
 
 enum { ITEMS_MAX = 4000 };
 

@@ -7,7 +7,7 @@
 
 #include <cmocka.h>
 
-#include "base/relay.h"
+#include "lib/base/relay.h"
 
 enum { BLOCKS = 20000, BLOCK_MAX = 64 };
 

@@ -1,11 +1,11 @@
-#include "base/scalar.h"
+#include "lib/base/scalar.h"
 
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
-#include "base/json.h"
 #include "check.h"
+#include "lib/base/json.h"
 
 static cJSON *read_json(const char *text)
 {

@@ -1,13 +1,13 @@
-#include "base/secret_reference.h"
+#include "lib/base/secret_reference.h"
 
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
 
-#include "base/buffer.h"
-#include "base/limits.h"
 #include "check.h"
+#include "lib/base/buffer.h"
+#include "lib/base/limits.h"
 
 enum { LARGE = 1 << 20, TRIES = 20000 };
 

@@ -1,12 +1,12 @@
-#include "base/turn.h"
+#include "lib/base/turn.h"
 
 #include <stdio.h>
 #include <string.h>
 
-#include "base/buffer.h"
-#include "base/limits.h"
-#include "base/logging.h"
 #include "check.h"
+#include "lib/base/buffer.h"
+#include "lib/base/limits.h"
+#include "lib/base/logging.h"
 
 static uint64_t now_us, used_us, readings;
 static struct turn_stats stats;

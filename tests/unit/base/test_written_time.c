@@ -1,10 +1,10 @@
-#include "base/written_time.h"
+#include "lib/base/written_time.h"
 
 #include <stdio.h>
 #include <time.h>
 
-#include "base/clock.h"
 #include "check.h"
+#include "lib/base/clock.h"
 
 static uint32_t next_random(uint64_t *seed)
 {

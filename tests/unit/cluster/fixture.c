@@ -1,5 +1,5 @@
-#include "cluster/node.h"
 #include "fixture.h"
+#include "replication/cluster/node.h"
 
 #include <stdatomic.h>
 #include <stdio.h>

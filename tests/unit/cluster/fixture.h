@@ -5,9 +5,9 @@
 #include "jobs.h"
 #include "stores.h"
 
-#include "base/limits.h"
-#include "cluster/cluster.h"
-#include "cluster/node.h"
+#include "lib/base/limits.h"
+#include "replication/cluster/cluster.h"
+#include "replication/cluster/node.h"
 
 struct noted {
     uint32_t calls;

@@ -4,13 +4,13 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "applier/state_store.h"
-#include "base/codec.h"
-#include "base/data_dir.h"
-#include "base/file.h"
-#include "base/limits.h"
 #include "jobs.h"
-#include "log/format.h"
+#include "lib/base/codec.h"
+#include "lib/base/data_dir.h"
+#include "lib/base/file.h"
+#include "lib/base/limits.h"
+#include "replication/applier/state_store.h"
+#include "replication/log/format.h"
 #include "state/state.h"
 #include "stores.h"
 

@@ -2,7 +2,7 @@
 #ifndef CHRONOS_TESTS_CLUSTER_RELEASED_H
 #define CHRONOS_TESTS_CLUSTER_RELEASED_H
 
-#include "log/entry.h"
+#include "replication/log/entry.h"
 
 struct released_data {
     const char *backend, *data_dir, *log_dir; /* log_dir NULL: the log is in data_dir */

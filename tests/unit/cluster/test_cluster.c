@@ -7,11 +7,11 @@
 #include <string.h>
 #include <sys/stat.h>
 
-#include "applier/state_mark.h"
-#include "base/file.h"
-#include "cluster/node.h"
-#include "log/record.h"
-#include "log/store.h"
+#include "lib/base/file.h"
+#include "replication/applier/state_mark.h"
+#include "replication/cluster/node.h"
+#include "replication/log/record.h"
+#include "replication/log/store.h"
 
 static const char *backend = "lmdb";
 

@@ -11,11 +11,11 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
-#include "base/file.h"
-#include "cluster/members.h"
-#include "cluster/node.h"
-#include "log/store.h"
-#include "snapshot/snapshots.h"
+#include "lib/base/file.h"
+#include "replication/cluster/members.h"
+#include "replication/cluster/node.h"
+#include "replication/log/store.h"
+#include "replication/snapshot/snapshots.h"
 #include "state/snapshot/snapshot.h"
 
 static const char *backend = "lmdb";

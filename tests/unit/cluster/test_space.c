@@ -8,9 +8,9 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
-#include "base/fatal.h"
-#include "base/file.h"
-#include "base/logging.h"
+#include "lib/base/fatal.h"
+#include "lib/base/file.h"
+#include "lib/base/logging.h"
 
 static const char *backend = "lmdb";
 

@@ -7,12 +7,12 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "base/codec.h"
-#include "base/data_dir.h"
-#include "base/file.h"
-#include "cluster/store_check.h"
-#include "log/record.h"
-#include "log/store.h"
+#include "lib/base/codec.h"
+#include "lib/base/data_dir.h"
+#include "lib/base/file.h"
+#include "replication/cluster/store_check.h"
+#include "replication/log/record.h"
+#include "replication/log/store.h"
 
 static const char *backend = "lmdb";
 

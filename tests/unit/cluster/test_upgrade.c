@@ -9,12 +9,12 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
-#include "base/data_dir.h"
-#include "base/file.h"
-#include "cluster/store_check.h"
-#include "cluster/store_repair.h"
-#include "log/store.h"
+#include "lib/base/data_dir.h"
+#include "lib/base/file.h"
 #include "released.h"
+#include "replication/cluster/store_check.h"
+#include "replication/cluster/store_repair.h"
+#include "replication/log/store.h"
 
 enum { JOBS = 9, LAST = JOBS + 1 };
 

@@ -9,9 +9,9 @@
 
 #include <cmocka.h>
 
-#include "base/buffer.h"
-#include "base/limits.h"
-#include "config/loader.h"
+#include "lib/base/buffer.h"
+#include "lib/base/limits.h"
+#include "node/config/loader.h"
 
 struct outcome {
     enum status status;

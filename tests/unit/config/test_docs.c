@@ -6,8 +6,8 @@
 #include <string.h>
 
 #include "../document.h"
-#include "base/clock.h"
-#include "base/file.h"
+#include "lib/base/clock.h"
+#include "lib/base/file.h"
 
 enum { VALUE_SIZE = 256, SECTION_SIZE_MAX = 1 << 20 };
 

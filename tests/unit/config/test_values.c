@@ -6,8 +6,8 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "base/clock.h"
-#include "base/json.h"
+#include "lib/base/clock.h"
+#include "lib/base/json.h"
 
 #define COUNT(array) (sizeof(array) / sizeof *(array))
 

@@ -5,8 +5,8 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "config/warnings.h"
-#include "yaml/read.h"
+#include "lib/yaml/read.h"
+#include "node/config/warnings.h"
 
 #define COUNT(array) (sizeof(array) / sizeof *(array))
 

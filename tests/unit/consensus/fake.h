@@ -5,7 +5,7 @@
 
 #include <string.h>
 
-#include "consensus/consensus.h"
+#include "replication/consensus/consensus.h"
 
 static void fill(struct raft_status *ret);
 

@@ -1,11 +1,11 @@
 /* What a node concludes from its links and from the time without a leader. The linker replaces the core and the
  * links. */
-#include "consensus/contact.h"
+#include "replication/consensus/contact.h"
 
 #include <stdlib.h>
 
 #include "../base/check.h"
-#include "consensus/consensus_internal.h"
+#include "replication/consensus/consensus_internal.h"
 
 enum { SELF = 1, ELECTION_MS = 1000 };
 #define MS_NS UINT64_C(1000000)

@@ -1,11 +1,11 @@
-#include "consensus/message.h"
+#include "replication/consensus/message.h"
 
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
 #include "../base/check.h"
-#include "base/id.h"
+#include "lib/base/id.h"
 
 enum { ENTRIES = 5, ROUNDS = 20000 };
 

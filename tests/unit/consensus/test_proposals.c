@@ -1,11 +1,11 @@
 /* The ring of waiting proposals. */
-#include "consensus/proposals.h"
+#include "replication/consensus/proposals.h"
 
 #include <stdlib.h>
 #include <string.h>
 
 #include "../base/check.h"
-#include "base/limits.h"
+#include "lib/base/limits.h"
 
 static struct error failure;
 #define OK(expression) assert_int_equal(expression, STATUS_OK)

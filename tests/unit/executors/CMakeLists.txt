@@ -57,13 +57,13 @@ target_include_directories(test_executor_mqtt_tls PRIVATE ${PROJECT_SOURCE_DIR}/
 chronos_unit_test(executor_progress SOURCES test_progress.c ${PROJECT_SOURCE_DIR}/plugins/progress.c USES chronos_base chronos_sdk)
 target_include_directories(test_executor_progress PRIVATE ${PROJECT_SOURCE_DIR}/plugins)
 # These get real messages from the runner.
-if(TARGET executor_http AND TARGET executor_smtp AND TARGET chronos_run)
+if(TARGET executor_http AND TARGET executor_smtp AND TARGET chronos_runner)
   chronos_unit_test(executor_http_forms SOURCES test_http_forms.c notification.c http_world.c fake_host.c http_server.c
-    USES chronos_run chronos_sdk PkgConfig::SSL PkgConfig::CRYPTO Threads::Threads ${CMAKE_DL_LIBS})
+    USES chronos_runner chronos_sdk PkgConfig::SSL PkgConfig::CRYPTO Threads::Threads ${CMAKE_DL_LIBS})
   target_compile_definitions(test_executor_http_forms PRIVATE PLUGIN_PATH="$<TARGET_FILE:executor_http>")
   add_dependencies(test_executor_http_forms executor_http)
   chronos_unit_test(executor_smtp SOURCES test_smtp.c notification.c fake_host.c
-    USES chronos_run chronos_sdk Threads::Threads ${CMAKE_DL_LIBS})
+    USES chronos_runner chronos_sdk Threads::Threads ${CMAKE_DL_LIBS})
   target_compile_definitions(test_executor_smtp PRIVATE PLUGIN_PATH="$<TARGET_FILE:executor_smtp>"
     SERVER="${CMAKE_CURRENT_SOURCE_DIR}/smtp_server.py")
   target_sources(test_executor_smtp PRIVATE ${PROJECT_SOURCE_DIR}/plugins/executor_smtp/helo.c)

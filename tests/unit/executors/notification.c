@@ -7,8 +7,8 @@
 
 #include <cmocka.h>
 
-#include "base/limits.h"
-#include "execute/attempts.h"
+#include "exec/attempt/attempts.h"
+#include "lib/base/limits.h"
 
 static void add_event(struct json_writer *w, const char *kind, const char *prefix, int number, const char *error)
 {

@@ -3,7 +3,7 @@
 #define TESTS_EXECUTORS_NOTIFICATION_H
 
 #include "fake_host.h"
-#include "execute/message.h"
+#include "exec/attempt/message.h"
 
 /* `failed` jobs (job-0...) with this error, and `recovered` others (good-0...). Free it with run_message_deinit. */
 struct run_message notification(int failed, int recovered, const char *error);

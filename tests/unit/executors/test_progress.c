@@ -8,7 +8,7 @@
 
 #include <string.h>
 
-#include "base/limits.h"
+#include "lib/base/limits.h"
 #include "progress.h"
 
 static struct progress read_text(const char *text, size_t count)

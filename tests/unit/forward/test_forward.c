@@ -1,14 +1,14 @@
 /* Requests to the leader and their answers. The linker replaces the modules around them by functions of this test. */
-#include "forward/forward_internal.h"
+#include "replication/forward/forward_internal.h"
 
 #include <stdio.h>
 #include <stdlib.h>
 
 #include "../base/check.h"
 #include "../consensus/fake.h"
-#include "consensus/open_edits.h"
-#include "base/codec.h"
-#include "base/limits.h"
+#include "replication/consensus/open_edits.h"
+#include "lib/base/codec.h"
+#include "lib/base/limits.h"
 
 enum { SELF = 1, LEADER = 2, OTHER = 3 };
 

@@ -1,14 +1,14 @@
 /* Output of runs on other nodes: the two messages, asking, and answering. The linker replaces the core and the
  * links. */
-#include "forward/forward_internal.h"
+#include "replication/forward/forward_internal.h"
 
 #include <stdio.h>
 #include <stdlib.h>
 
 #include "../base/check.h"
 #include "../consensus/fake.h"
-#include "base/codec.h"
-#include "forward/output_message.h"
+#include "lib/base/codec.h"
+#include "replication/forward/output_message.h"
 
 enum { SELF = 1, OTHER = 2, THIRD = 3 };
 

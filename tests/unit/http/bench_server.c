@@ -6,7 +6,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "http/http.h"
+#include "lib/http/http.h"
 
 static struct http_server *server;
 static char document[401];

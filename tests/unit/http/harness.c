@@ -16,8 +16,8 @@
 #include <unistd.h>
 
 #include "../tls/certificates.h"
-#include "base/limits.h"
-#include "tls/tls.h"
+#include "lib/base/limits.h"
+#include "lib/tls/tls.h"
 
 uint64_t now_ms(void)
 {

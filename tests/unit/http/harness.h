@@ -14,7 +14,7 @@
 
 #include <openssl/ssl.h>
 
-#include "http/http.h"
+#include "lib/http/http.h"
 
 #ifndef HARNESS_TLS
 #define HARNESS_TLS false

@@ -5,8 +5,8 @@
 
 #include <zlib.h>
 
-#include "base/limits.h"
 #include "harness.h"
+#include "lib/base/limits.h"
 
 /* The response of the hook. */
 static struct {

@@ -10,8 +10,8 @@
 #include <sys/socket.h>
 #include <unistd.h>
 
-#include "base/limits.h"
 #include "harness.h"
+#include "lib/base/limits.h"
 
 #define HOOK "GET /hook HTTP/1.1\r\nHost: a\r\n\r\n"
 #define TAIL "GET /tail HTTP/1.1\r\nHost: a\r\n\r\n"

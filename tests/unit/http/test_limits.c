@@ -8,8 +8,8 @@
 #include <sys/socket.h>
 #include <unistd.h>
 
-#include "base/limits.h"
 #include "harness.h"
+#include "lib/base/limits.h"
 #include "stepped.h"
 
 enum { TIMEOUT_MS = 5000 };

@@ -11,8 +11,8 @@
 #include <sys/un.h>
 #include <unistd.h>
 
-#include "base/logging.h"
 #include "harness.h"
+#include "lib/base/logging.h"
 
 static const char request[] = "GET / HTTP/1.1\r\nHost: a\r\n\r\n";
 

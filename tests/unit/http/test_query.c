@@ -6,7 +6,7 @@
 #include <cmocka.h>
 #include <string.h>
 
-#include "http/http.h"
+#include "lib/http/http.h"
 
 static struct http_request with_query(const char *query)
 {

@@ -7,7 +7,7 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "http/router.h"
+#include "lib/http/router.h"
 
 static void handle(void *arg, const struct http_request *request, const struct route_match *match)
 {

@@ -10,8 +10,8 @@
 #include <unistd.h>
 
 #include "../tls/certificates.h"
-#include "base/limits.h"
 #include "harness.h"
+#include "lib/base/limits.h"
 
 #define OK_TAIL "GET /tail HTTP/1.1\r\nHost: a\r\n\r\n"
 

@@ -4,8 +4,8 @@
 #include <string.h>
 #include <sys/socket.h>
 
-#include "base/limits.h"
 #include "harness.h"
+#include "lib/base/limits.h"
 
 #define HOOK "GET /hook HTTP/1.1\r\nHost: a\r\n\r\n"
 #define TAIL "GET /tail HTTP/1.1\r\nHost: a\r\n\r\n"

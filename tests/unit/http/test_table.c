@@ -3,8 +3,8 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "base/limits.h"
 #include "harness.h"
+#include "lib/base/limits.h"
 
 /* --- requests and their responses --- */
 

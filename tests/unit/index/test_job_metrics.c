@@ -2,7 +2,7 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "index/job_metrics.h"
+#include "node/index/job_metrics.h"
 #include "../api/world.h"
 
 static uint32_t decoded;

@@ -2,10 +2,10 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "base/codec.h"
-#include "index/last_runs.h"
+#include "lib/base/codec.h"
+#include "node/index/last_runs.h"
 #include "../api/world.h"
-#include "api/request/context.h"
+#include "node/api/request/context.h"
 
 static void publish(void)
 {

@@ -9,7 +9,7 @@
 
 #include <cmocka.h>
 
-#include "index/search_blocks.h"
+#include "node/index/search_blocks.h"
 #include "state/rows/members.h"
 
 enum { JOBS = 3000, CHANGES = 20000, PAGE = 50 };

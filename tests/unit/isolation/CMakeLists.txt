@@ -1,6 +1,6 @@
 chronos_unit_test(isolation_wire SOURCES test_wire.c USES chronos_isolation)
 
-chronos_unit_test(isolation_link SOURCES test_link.c ${PROJECT_SOURCE_DIR}/core/isolation/host_link.c USES chronos_isolation)
+chronos_unit_test(isolation_link SOURCES test_link.c ${PROJECT_SOURCE_DIR}/core/exec/isolation/process_messages.c USES chronos_isolation)
 
 # Starts chronos-plugin-host with the plugins of tests/abi.
 if(NOT TARGET abi_fixtures)

@@ -9,7 +9,7 @@
 
 #include <cmocka.h>
 
-#include "isolation/host_link.h"
+#include "exec/isolation/process_messages.h"
 
 enum { PIECE = 4096, PIECES = 1024 };
 

@@ -8,11 +8,11 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "base/process_cgroup.h"
-#include "base/wake.h"
+#include "exec/isolation/isolated.h"
 #include "fixture.h"
-#include "isolation/isolated.h"
-#include "plugin/instance.h"
+#include "lib/base/process_cgroup.h"
+#include "lib/base/wake.h"
+#include "lib/plugin/instance.h"
 
 enum { WAIT_MS = 20000 };
 

@@ -10,7 +10,7 @@
 
 #include <cmocka.h>
 
-#include "isolation/wire.h"
+#include "exec/isolation/wire.h"
 
 static struct buffer frame;
 

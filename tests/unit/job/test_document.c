@@ -9,8 +9,8 @@
 
 #include <cmocka.h>
 
-#include "base/limits.h"
-#include "options/schema_internal.h"
+#include "lib/base/limits.h"
+#include "lib/options/schema_internal.h"
 #include "../api/support.h"
 
 #define MINIMAL "\"name\":\"n\",\"schedule\":\"@daily\",\"executor\":\"shell\",\"config\":{\"command\":\"true\"}"

@@ -1,5 +1,5 @@
 /* The references of job fields and plugin options in docs/reference/jobs.md, docs/reference/configuration.md and
- * chronos.yaml(5), and the tables of the web page in core/web/page/fields.js. */
+ * chronos.yaml(5), and the tables of the web page in core/node/web/page/fields.js. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -10,9 +10,9 @@
 #include <cmocka.h>
 
 #include "../document.h"
-#include "base/clock.h"
-#include "job/fields.h"
-#include "options/forms.h"
+#include "lib/base/clock.h"
+#include "node/job/fields.h"
+#include "lib/options/forms.h"
 #include "../api/support.h"
 
 enum { VALUE_SIZE = 256, SECTION_SIZE_MAX = 1 << 20 };
@@ -207,7 +207,7 @@ static void test_web_tables(void **state)
     for (size_t i = 0; i < notifier_form_count; i++)
         append_form(&out, &notifier_forms[i]);
     buffer_append_string(&out, "];\n");
-    document_check("../core/web/page/fields.js", "tables", &out);
+    document_check("../core/node/web/page/fields.js", "tables", &out);
 }
 
 /* The http executor has a writer for each form of the table. */

@@ -7,7 +7,7 @@
 
 #include <cmocka.h>
 
-#include "job/masks.h"
+#include "node/job/masks.h"
 #include "../api/support.h"
 
 static struct bytes text_of(const char *text)

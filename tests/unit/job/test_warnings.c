@@ -7,7 +7,7 @@
 
 #include <cmocka.h>
 
-#include "job/warnings.h"
+#include "node/job/warnings.h"
 
 static void expect_object(const struct job_warnings *warnings, const char *before, const char *after)
 {

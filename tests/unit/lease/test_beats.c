@@ -1,13 +1,13 @@
 /* Beats and their answers between two nodes. The linker replaces the core, the links and the reads. */
-#include "lease/beats.h"
+#include "replication/lease/beats.h"
 
 #include <stdlib.h>
 #include <string.h>
 
 #include "../base/check.h"
 #include "../consensus/fake.h"
-#include "base/codec.h"
-#include "lease/lease_internal.h"
+#include "lib/base/codec.h"
+#include "replication/lease/lease_internal.h"
 
 enum { LEADER = 1, FOLLOWER = 2, LEASE_MS = 30000, SESSION = 77, FRAMES = 400 };
 /* The fields at the end of a beat that older nodes do not send: the time, the disk, and whether the session is

@@ -1,5 +1,5 @@
 /* Whether a node's clock is right, compared with the reported ones. */
-#include "lease/clocks.h"
+#include "replication/lease/clocks.h"
 
 #include <string.h>
 

@@ -1,10 +1,10 @@
 /* Whose disk has space: reports, what a node reports, and to whom a leader transfers leadership. The linker replaces
  * the core and the clocks. */
-#include "lease/disks.h"
+#include "replication/lease/disks.h"
 
 #include "../base/check.h"
 #include "../consensus/fake.h"
-#include "lease/lease_internal.h"
+#include "replication/lease/lease_internal.h"
 
 enum { SELF = 1 };
 

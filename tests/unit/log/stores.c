@@ -11,7 +11,7 @@
 #include <sys/uio.h>
 #include <unistd.h>
 
-#include "base/logging.h"
+#include "lib/base/logging.h"
 
 struct error failure;
 

@@ -9,7 +9,7 @@
 
 #include <cmocka.h>
 
-#include "plugin/store.h"
+#include "lib/plugin/store.h"
 
 extern struct error failure; /* the `err` argument of calls in OK() */
 #define OK(expression)                                                                                                 \

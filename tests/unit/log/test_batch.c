@@ -1,10 +1,10 @@
 /* Batches of entries and their queue. */
-#include "log/batch.h"
+#include "replication/log/batch.h"
 
 #include <stdlib.h>
 #include <string.h>
 
-#include "base/limits.h"
+#include "lib/base/limits.h"
 #include "stores.h"
 
 static enum status add_entry(struct entry_batch *batch, uint64_t index, uint64_t term, enum log_entry_type type,

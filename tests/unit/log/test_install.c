@@ -1,5 +1,5 @@
 /* A snapshot replaces the whole log or nothing, also if the process ends during the write. */
-#include "log/store.h"
+#include "replication/log/store.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -7,7 +7,7 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
-#include "base/limits.h"
+#include "lib/base/limits.h"
 #include "stores.h"
 
 enum { ENTRIES = 5000, BASE = 50000 };

@@ -1,5 +1,5 @@
 /* Records of the log's files: what is written is read, and nothing else is. */
-#include "log/record.h"
+#include "replication/log/record.h"
 
 #include <setjmp.h>
 #include <stdarg.h>

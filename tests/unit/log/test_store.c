@@ -1,5 +1,5 @@
 /* The log on disk: it returns what was appended, names damaged entries, and cuts what it may. */
-#include "log/store.h"
+#include "replication/log/store.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -8,11 +8,11 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "base/codec.h"
-#include "base/limits.h"
-#include "log/format.h"
-#include "log/released.h"
-#include "log/store_internal.h"
+#include "lib/base/codec.h"
+#include "lib/base/limits.h"
+#include "replication/log/format.h"
+#include "replication/log/released.h"
+#include "replication/log/store_internal.h"
 #include "stores.h"
 
 struct log_fixture {

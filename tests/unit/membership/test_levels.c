@@ -1,14 +1,14 @@
 /* When the leader raises the feature level, and which nodes are too old to be admitted. The linker replaces the core
  * and the state. */
-#include "membership/levels.h"
+#include "replication/membership/levels.h"
 
 #include <stdlib.h>
 #include <string.h>
 
 #include "../base/check.h"
 #include "../consensus/fake.h"
-#include "base/codec.h"
-#include "membership/membership_internal.h"
+#include "lib/base/codec.h"
+#include "replication/membership/membership_internal.h"
 
 enum { SELF = 1 };
 

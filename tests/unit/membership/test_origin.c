@@ -1,5 +1,5 @@
 /* Which of two clusters of one origin holds its jobs. The linker replaces consensus. */
-#include "membership/membership_internal.h"
+#include "replication/membership/membership_internal.h"
 
 #include "../base/check.h"
 #include "../consensus/fake.h"

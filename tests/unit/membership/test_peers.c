@@ -1,11 +1,11 @@
 /* Which nodes a node connects to. The linker replaces the core and the transport. */
-#include "membership/membership_internal.h"
+#include "replication/membership/membership_internal.h"
 
 #include <string.h>
 
 #include "../base/check.h"
 #include "../consensus/fake.h"
-#include "membership/membership_internal.h"
+#include "replication/membership/membership_internal.h"
 
 enum { SELF = 1, LISTED_MAX = 64 };
 

@@ -1,13 +1,13 @@
 /* Removal of members. The linker replaces the core, the state and the other nodes. */
-#include "membership/removal.h"
+#include "replication/membership/removal.h"
 
 #include <stdlib.h>
 #include <string.h>
 
 #include "../base/check.h"
 #include "../consensus/fake.h"
-#include "base/codec.h"
-#include "membership/membership_internal.h"
+#include "lib/base/codec.h"
+#include "replication/membership/membership_internal.h"
 #include "state/command_decode.h"
 
 enum { SELF = 1, LEASE_MS = 30000 };

@@ -1,9 +1,9 @@
 /* When the warning about an even number of voters is logged. The linker replaces the core. */
-#include "membership/voters.h"
+#include "replication/membership/voters.h"
 
 #include "../base/check.h"
 #include "../consensus/fake.h"
-#include "membership/membership_internal.h"
+#include "replication/membership/membership_internal.h"
 
 static struct {
     struct raft_conf conf;

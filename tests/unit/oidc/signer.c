@@ -6,7 +6,7 @@
 #include <openssl/ec.h>
 #include <openssl/rsa.h>
 
-#include "base/encoding.h"
+#include "lib/base/encoding.h"
 
 struct signer signer_new(unsigned rsa_bits)
 {

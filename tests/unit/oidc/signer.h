@@ -12,7 +12,7 @@
 #include <cjson/cJSON.h>
 #include <openssl/evp.h>
 
-#include "base/buffer.h"
+#include "lib/base/buffer.h"
 
 struct signer {
     EVP_PKEY *key;

@@ -3,7 +3,7 @@
 
 #include <string.h>
 
-#include "oidc/flow.h"
+#include "lib/oidc/flow.h"
 
 static const uint8_t key[FLOW_KEY_SIZE] = {1, 2, 3}, other_key[FLOW_KEY_SIZE] = {1, 2, 4};
 

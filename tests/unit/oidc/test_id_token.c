@@ -4,9 +4,9 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "base/id.h"
-#include "oidc/id_token.h"
-#include "oidc/keys.h"
+#include "lib/base/id.h"
+#include "lib/oidc/id_token.h"
+#include "lib/oidc/keys.h"
 
 #define NOW 1800000000
 #define GOOD                                                                                                           \

@@ -3,8 +3,8 @@
 
 #include <string.h>
 
-#include "base/json.h"
-#include "oidc/sign_in.h"
+#include "lib/base/json.h"
+#include "lib/oidc/sign_in.h"
 
 #define ISSUER "https://id.example.org/a"
 #define ENDS                                                                                                           \

@@ -11,8 +11,8 @@
 
 #include <cmocka.h>
 
-#include "base/limits.h"
-#include "options/schema.h"
+#include "lib/base/limits.h"
+#include "lib/options/schema.h"
 
 enum { JOB = CHRONOS_OPTION_PER_JOB };
 

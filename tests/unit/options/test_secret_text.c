@@ -8,8 +8,8 @@
 
 #include <cmocka.h>
 
-#include "options/secret_name.h"
-#include "options/secret_text.h"
+#include "lib/options/secret_name.h"
+#include "lib/options/secret_text.h"
 
 enum { TEXT_MAX = 64 << 20 };
 

@@ -6,7 +6,7 @@
 
 #include <cmocka.h>
 
-#include "options/value_places.h"
+#include "lib/options/value_places.h"
 
 #define TEXT(name, flags)                                                                                              \
     {                                                                                                                  \

@@ -9,7 +9,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "base/logging.h"
+#include "lib/base/logging.h"
 
 char *folder_new(void)
 {

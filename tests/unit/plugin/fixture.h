@@ -9,9 +9,9 @@
 
 #include <cmocka.h>
 
-#include "base/clock.h"
-#include "options/schema.h"
-#include "plugin/registry.h"
+#include "lib/base/clock.h"
+#include "lib/options/schema.h"
+#include "lib/plugin/registry.h"
 
 /* Creates an empty directory (mode 0700) below /tmp, independent of the umask and the build directory's owner. */
 char *folder_new(void);

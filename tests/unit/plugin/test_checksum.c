@@ -5,9 +5,9 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "base/id.h"
-#include "base/limits.h"
-#include "plugin/store.h"
+#include "lib/base/id.h"
+#include "lib/base/limits.h"
+#include "lib/plugin/store.h"
 
 enum { ROWS = 400, TABLES = 2, CHECKSUM_SIZE = 4, SEED = 20261224 };
 

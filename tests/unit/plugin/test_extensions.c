@@ -9,9 +9,9 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "base/process_start.h"
-#include "plugin/instance.h"
-#include "plugin/thread.h"
+#include "lib/base/process_start.h"
+#include "lib/plugin/instance.h"
+#include "lib/plugin/thread.h"
 
 static const struct chronos_host *host;
 static const struct chronos_loop *loop;

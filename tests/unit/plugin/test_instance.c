@@ -10,11 +10,11 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
-#include "base/fatal.h"
-#include "base/limits.h"
-#include "base/logging.h"
-#include "base/process_start.h"
-#include "plugin/instance.h"
+#include "lib/base/fatal.h"
+#include "lib/base/limits.h"
+#include "lib/base/logging.h"
+#include "lib/base/process_start.h"
+#include "lib/plugin/instance.h"
 
 /* -- a component of the test --------------------------------------------------------------------------------------- */
 

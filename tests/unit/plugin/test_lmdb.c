@@ -11,9 +11,9 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
-#include "base/file.h"
-#include "base/logging.h"
-#include "plugin/store.h"
+#include "lib/base/file.h"
+#include "lib/base/logging.h"
+#include "lib/plugin/store.h"
 
 enum { ROWS = 400, ROW_SIZE = 200, PAGE_SIZE = 4096, EXIT_DATA = 65 };
 

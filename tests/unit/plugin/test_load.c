@@ -9,8 +9,8 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "base/limits.h"
-#include "plugin/plugin_internal.h"
+#include "lib/base/limits.h"
+#include "lib/plugin/plugin_internal.h"
 
 struct place {
     char *folder;

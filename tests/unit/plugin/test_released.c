@@ -6,7 +6,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "plugin/store.h"
+#include "lib/plugin/store.h"
 
 struct ended {
     pthread_mutex_t lock;

@@ -6,9 +6,9 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "base/id.h"
-#include "base/limits.h"
-#include "plugin/store.h"
+#include "lib/base/id.h"
+#include "lib/base/limits.h"
+#include "lib/plugin/store.h"
 
 struct place {
     struct loaded loaded;

@@ -4,8 +4,8 @@
 
 #include <stdbool.h>
 
-#include "base/id.h"
-#include "raft/raft.h"
+#include "lib/base/id.h"
+#include "replication/raft/raft.h"
 
 enum { SENT_MAX = 2048 };
 

@@ -1,9 +1,9 @@
 /* Encoding and decoding configurations, and every kind of damage. */
-#include "raft/conf.h"
+#include "replication/raft/conf.h"
 
 #include <stdio.h>
 
-#include "base/id.h"
+#include "lib/base/id.h"
 
 #include "check.h"
 

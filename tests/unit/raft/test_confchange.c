@@ -1,6 +1,6 @@
 /* Changes of membership. "v1 l2 r3 u4" means voter, learner, remove, update; a configuration is
  * "voters|outgoing|learners|learners_next", as in "1 2|||". */
-#include "raft/conf.h"
+#include "replication/raft/conf.h"
 
 #include <stdio.h>
 

@@ -1,5 +1,5 @@
 /* Reaches every limit of the core once: the core refuses or delays what exceeds it, and loses nothing. */
-#include "raft/raft.h"
+#include "replication/raft/raft.h"
 
 #include "core.h"
 

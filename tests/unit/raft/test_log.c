@@ -1,7 +1,7 @@
 /* Compares the log with a plain array by random operations, then tests its edge cases. */
-#include "raft/log.h"
+#include "replication/raft/log.h"
 
-#include "base/id.h"
+#include "lib/base/id.h"
 
 #include "check.h"
 

@@ -1,4 +1,4 @@
-#include "raft/progress.h"
+#include "replication/raft/progress.h"
 
 #include "check.h"
 

@@ -1,6 +1,6 @@
 /* Situations that the scenarios with normal disks do not reach: an install that fails, a disk that hangs, reads
  * without anybody left to answer. */
-#include "raft/raft.h"
+#include "replication/raft/raft.h"
 
 #include "core.h"
 

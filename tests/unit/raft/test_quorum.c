@@ -1,5 +1,5 @@
 /* Majorities from a table, and compared with a simple count for all small configurations. */
-#include "raft/quorum.h"
+#include "replication/raft/quorum.h"
 
 #include "check.h"
 

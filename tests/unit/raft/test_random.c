@@ -7,7 +7,7 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "base/id.h"
+#include "lib/base/id.h"
 #include "../seeds.h"
 
 #include "world.h"

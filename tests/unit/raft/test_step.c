@@ -1,5 +1,5 @@
 /* Messages from the network: the core refuses malformed ones unchanged, and survives all others. */
-#include "raft/raft.h"
+#include "replication/raft/raft.h"
 
 #include "core.h"
 

@@ -6,7 +6,7 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-#include "raft/raft.h"
+#include "replication/raft/raft.h"
 
 enum { NODES_MAX = 24, INDEX_MAX = 8192, READS_MAX = 64 };
 

@@ -1,9 +1,9 @@
-#include "sandbox/sandbox.h"
+#include "lib/sandbox/sandbox.h"
 
 #include <string.h>
 
-#include "sandbox/command_uses.h"
-#include "sandbox/obstacles.h"
+#include "lib/sandbox/command_uses.h"
+#include "lib/sandbox/obstacles.h"
 #include "../base/check.h"
 
 static void test_access(void **state)

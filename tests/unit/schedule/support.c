@@ -3,8 +3,8 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "base/clock.h"
-#include "base/zoneinfo.h"
+#include "lib/base/clock.h"
+#include "lib/base/zoneinfo.h"
 
 const struct schedule_options defaults = {.dst_gap = DST_GAP_FIRE};
 

@@ -9,7 +9,7 @@
 
 #include <cmocka.h>
 
-#include "schedule/schedule.h"
+#include "lib/schedule/schedule.h"
 
 /* Reads /usr/share/zoneinfo; valid until support_release. */
 const struct zone *zone_of(const char *name);

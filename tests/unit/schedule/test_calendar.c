@@ -2,8 +2,8 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "base/clock.h"
-#include "schedule/calendar.h"
+#include "lib/base/clock.h"
+#include "lib/schedule/calendar.h"
 #include "support.h"
 
 static struct calendar *calendar_of(const char *json, const char *zone)

@@ -3,8 +3,8 @@
 
 #include <string.h>
 
-#include "base/limits.h"
-#include "schedule/schedule_internal.h"
+#include "lib/base/limits.h"
+#include "lib/schedule/schedule_internal.h"
 
 static struct cron parsed(const char *text)
 {

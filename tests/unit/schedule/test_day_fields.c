@@ -7,7 +7,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "base/id.h"
+#include "lib/base/id.h"
 
 /* The time that schedule_next searches at least: eight years without leap days. */
 #define SEARCHED_MS (INT64_C(8 * 365) * 86400 * 1000)

@@ -1,5 +1,5 @@
 /* H: values that are picked for a job. */
-#include "base/codec.h"
+#include "lib/base/codec.h"
 #include "support.h"
 
 static struct id id_of(uint64_t n)

@@ -3,8 +3,8 @@
 
 #include <string.h>
 
-#include "base/clock.h"
-#include "base/limits.h"
+#include "lib/base/clock.h"
+#include "lib/base/limits.h"
 
 static void assert_never(const char *text, const char *zone, struct schedule_options options, const char *from)
 {

@@ -8,10 +8,10 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "base/clock.h"
-#include "base/id.h"
-#include "schedule/schedule_internal.h"
-#include "schedule/zone_internal.h"
+#include "lib/base/clock.h"
+#include "lib/base/id.h"
+#include "lib/schedule/schedule_internal.h"
+#include "lib/schedule/zone_internal.h"
 
 enum { DAY_MINUTES = 1440, CASES_MINUTES = 100, CASES_SECONDS = 50 };
 

@@ -8,12 +8,12 @@
 #include <string.h>
 #include <time.h>
 
-#include "base/clock.h"
-#include "base/file.h"
-#include "base/id.h"
-#include "base/limits.h"
-#include "base/zoneinfo.h"
-#include "schedule/zone_internal.h"
+#include "lib/base/clock.h"
+#include "lib/base/file.h"
+#include "lib/base/id.h"
+#include "lib/base/limits.h"
+#include "lib/base/zoneinfo.h"
+#include "lib/schedule/zone_internal.h"
 
 static int64_t libc_offset(int64_t unix_s)
 {

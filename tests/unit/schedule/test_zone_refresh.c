@@ -4,7 +4,7 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "schedule/zone.h"
+#include "lib/schedule/zone.h"
 
 /* Makes a version 2 file without transitions, with the rule in its footer. */
 static void zone_file(const char *rule, struct buffer *out)

@@ -6,10 +6,10 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "base/file.h"
-#include "base/limits.h"
-#include "base/nearest.h"
-#include "base/zoneinfo.h"
+#include "lib/base/file.h"
+#include "lib/base/limits.h"
+#include "lib/base/nearest.h"
+#include "lib/base/zoneinfo.h"
 
 static char directory[] = "/tmp/chronos-zoneinfo-XXXXXX";
 

@@ -5,10 +5,10 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "base/clock.h"
-#include "base/codec.h"
-#include "base/json.h"
-#include "schedule/calendar.h"
+#include "lib/base/clock.h"
+#include "lib/base/codec.h"
+#include "lib/base/json.h"
+#include "lib/schedule/calendar.h"
 #include "state/rows/members.h"
 
 /* --- resources --- */

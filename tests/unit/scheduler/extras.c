@@ -4,7 +4,7 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "base/json.h"
+#include "lib/base/json.h"
 
 static struct buffer command_buffer(void)
 {

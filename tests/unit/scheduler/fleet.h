@@ -4,8 +4,8 @@
 #define CHRONOS_TESTS_SCHEDULER_FLEET_H
 
 #include "../state/fixture.h"
-#include "scheduler/scheduler.h"
 #include "state/hosts/read.h"
+#include "state/scheduler/scheduler.h"
 
 enum { SECOND = 1000, MINUTE = 60 * SECOND, HOUR = 60 * MINUTE, ROUNDS_MAX = 2048, JOBS_KNOWN = 16 };
 

@@ -1,5 +1,5 @@
 #include "host_cases.h"
-#include "state/rows/health.h"
+#include "state/health/rows.h"
 
 int setup(void **state)
 {

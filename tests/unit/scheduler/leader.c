@@ -1,7 +1,7 @@
 #include "leader.h"
 
 #include "../state/faults.h"
-#include "scheduler/scheduler_internal.h"
+#include "state/scheduler/scheduler_internal.h"
 
 struct load {
     struct scheduler *scheduler;

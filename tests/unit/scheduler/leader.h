@@ -2,7 +2,7 @@
 #ifndef CHRONOS_TESTS_SCHEDULER_LEADER_H
 #define CHRONOS_TESTS_SCHEDULER_LEADER_H
 
-#include "scheduler/scheduler.h"
+#include "state/scheduler/scheduler.h"
 
 /* scheduler_load from the newest state, after loads that have failed at each new place (../state/faults.h). No
  * allocation fails, because the scheduler then ends the process. */

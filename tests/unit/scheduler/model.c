@@ -3,8 +3,8 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "base/clock.h"
-#include "base/codec.h"
+#include "lib/base/clock.h"
+#include "lib/base/codec.h"
 #include "sim.h"
 
 static struct sim_job *job_of(struct sim *sim, uint64_t serial)

@@ -3,9 +3,9 @@
 #define CHRONOS_TESTS_SCHEDULER_REPORT_CASES_H
 
 #include "copy_cases.h"
+#include "state/health/rows.h"
 #include "state/results/ledger.h"
 #include "state/results/report.h"
-#include "state/rows/health.h"
 
 /* Due times have numbers, from 1. */
 struct scene {

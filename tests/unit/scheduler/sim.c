@@ -4,16 +4,16 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "scheduler/offers.h"
+#include "state/scheduler/offers.h"
 
 #include <chronos/executor.h>
 
 #include "../state/faults.h"
 #include "leader.h"
-#include "base/zoneinfo.h"
+#include "lib/base/zoneinfo.h"
 #include "state/command_decode.h"
 #include "state/rows/members.h"
-#include "state/selection.h"
+#include "state/jobs/selection.h"
 
 struct error failure;
 
@@ -159,7 +159,7 @@ static uint64_t below(struct sim *sim, uint64_t bound)
     return random_below(&sim->random, bound);
 }
 
-/* As core/consensus/stamps.c. */
+/* As core/replication/consensus/stamps.c. */
 static int64_t stamp_now(const struct sim *sim)
 {
     int64_t continued = sim->stamp_ms + sim->real_ms - sim->stamped_ms, now = sim_now(sim);
@@ -772,7 +772,7 @@ static void compare_stats(const struct sim *sim, const struct scheduler *other)
 }
 
 /* A run that is past its window, but had a node to wait for at the last check, is checked again within ten seconds
- * (scheduler/expiry.c). A new leader checks it at once. */
+ * (state/scheduler/expiry.c). A new leader checks it at once. */
 static bool is_looked_at_later(const struct sim *sim, struct bytes command)
 {
     enum { RECHECK_MS = 10000 };

@@ -21,9 +21,9 @@
 
 #include <cmocka.h>
 
-#include "base/heap.h"
-#include "base/map.h"
-#include "scheduler/scheduler.h"
+#include "lib/base/heap.h"
+#include "lib/base/map.h"
+#include "state/scheduler/scheduler.h"
 #include "state_check.h"
 
 #define SECOND INT64_C(1000)
@@ -220,7 +220,7 @@ void sim_node_up_tagged(struct sim *sim, const char *name, uint32_t capacity, co
 void sim_node_withdraw(struct sim *sim, const char *name);
 
 /* --- rules of feature level 2 (extras.c) --- */
-/* Documents as core/api writes them; "" deletes it. */
+/* Documents as core/node/api writes them; "" deletes it. */
 enum status sim_put(struct sim *sim, enum resource_kind kind, const char *name, const char *document);
 /* A job that depends on others. */
 struct sim_job *sim_depend(struct sim *sim, const struct job_spec *spec, const struct sim_job *const *parents,

@@ -1,6 +1,6 @@
 /* The leader and runs with approval, over hours. */
 #include "host_cases.h"
-#include "state/approval.h"
+#include "state/runs/approval.h"
 
 static struct job_spec asking(const char *name, bool on_all)
 {

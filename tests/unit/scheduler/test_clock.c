@@ -5,7 +5,7 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "base/zoneinfo.h"
+#include "lib/base/zoneinfo.h"
 
 static int setup(void **state)
 {

@@ -3,7 +3,7 @@
 #include <stdlib.h>
 
 #include "copy_cases.h"
-#include "state/rows/health.h"
+#include "state/health/rows.h"
 
 #define assert_stage(w, job, host, expected) assert_int_equal(copy_of(w, &(job).id, host).stage, expected)
 

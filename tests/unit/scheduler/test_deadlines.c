@@ -3,9 +3,9 @@
 #include <string.h>
 
 #include "../state/pipelines/pipeline.h"
-#include "base/zoneinfo.h"
-#include "scheduler/deadlines.h"
+#include "lib/base/zoneinfo.h"
 #include "state/deadlines/outlook.h"
+#include "state/scheduler/deadlines.h"
 
 #define MINUTE INT64_C(60000)
 #define DAY (24 * 60 * MINUTE)

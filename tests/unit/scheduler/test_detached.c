@@ -3,7 +3,7 @@
 
 #include <string.h>
 
-#include "base/json.h"
+#include "lib/base/json.h"
 #include "state/rows/members.h"
 
 #define TIMEOUT HOUR

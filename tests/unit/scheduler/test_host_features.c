@@ -1,9 +1,9 @@
 /* Runs on hosts together with locks, edits, pauses, catch-up, teams and dependent jobs. */
 #include <stdio.h>
 
-#include "base/clock.h"
 #include "host_cases.h"
-#include "state/rows/health.h"
+#include "lib/base/clock.h"
+#include "state/health/rows.h"
 
 static double fencing_number_of(struct world *w, const struct id *run)
 {

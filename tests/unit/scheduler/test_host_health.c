@@ -2,7 +2,7 @@
 #include <stdlib.h>
 
 #include "host_cases.h"
-#include "state/rows/health.h"
+#include "state/health/rows.h"
 
 static uint64_t create_notifier(struct world *w)
 {

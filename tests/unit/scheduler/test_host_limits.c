@@ -2,8 +2,8 @@
 #include <stdio.h>
 #include <stdlib.h>
 
-#include "base/codec.h"
 #include "host_cases.h"
+#include "lib/base/codec.h"
 #include "state/hosts/match.h"
 
 /* CHRONOS_TEST_HOSTS sets the number of hosts, at least 601. */

@@ -1,7 +1,7 @@
 /* Hosts and rollouts, through the scheduler and the state. */
 #include "host_cases.h"
+#include "state/health/rows.h"
 #include "state/hosts/match.h"
-#include "state/rows/health.h"
 #include "state/trends/trends.h"
 
 static void patterns_and_scopes(void **state)

@@ -7,7 +7,7 @@
 
 #include <cmocka.h>
 
-#include "scheduler/scheduler_internal.h"
+#include "state/scheduler/scheduler_internal.h"
 
 enum { SERIALS = 5000, CHANGES = 200000 };
 

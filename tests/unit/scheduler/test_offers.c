@@ -5,7 +5,7 @@
 #include <string.h>
 
 #include "state/level.h"
-#include "state/offers.h"
+#include "state/rounds/offers.h"
 
 enum { COMMIT_MS = 50, RUN_MS = 1000 };
 

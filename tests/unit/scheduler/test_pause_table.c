@@ -10,8 +10,8 @@
 
 #include "../seeds.h"
 #include "../state/faults.h"
-#include "base/clock.h"
-#include "scheduler/pause_table.h"
+#include "lib/base/clock.h"
+#include "state/scheduler/pause_table.h"
 
 /* Jobs have a letter as their name, and tags are numbered. Times are seconds from 0 to END. */
 enum { PAUSES = 6, NAMES = 4, TAGS = 3, END = 12, STEPS = 60 };

@@ -3,7 +3,7 @@
 #include <string.h>
 
 #include "../state/fixture.h"
-#include "scheduler/scheduler.h"
+#include "state/scheduler/scheduler.h"
 
 #define DAY INT64_C(86400000)
 

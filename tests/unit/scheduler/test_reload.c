@@ -4,7 +4,7 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "scheduler/scheduler_internal.h"
+#include "state/scheduler/scheduler_internal.h"
 
 static int setup(void **state)
 {

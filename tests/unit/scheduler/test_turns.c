@@ -5,7 +5,7 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "scheduler/scheduler_internal.h"
+#include "state/scheduler/scheduler_internal.h"
 
 static struct buffer command_buffer(void)
 {

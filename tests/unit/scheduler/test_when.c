@@ -4,7 +4,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 
-#include "base/codec.h"
+#include "lib/base/codec.h"
 
 /* SIM_START is 08:00. */
 #define AT(minutes) (SIM_START + (minutes)*MINUTE)

@@ -2,8 +2,8 @@
 #include <string.h>
 
 #include "../state/fixture.h"
-#include "base/zoneinfo.h"
-#include "scheduler/scheduler.h"
+#include "lib/base/zoneinfo.h"
+#include "state/scheduler/scheduler.h"
 
 #define HOUR INT64_C(3600000)
 #define MIDNIGHT (START_MS - 8 * HOUR) /* UTC, in January */

@@ -7,7 +7,7 @@
 
 #include <cmocka.h>
 
-#include "search/part.h"
+#include "node/search/part.h"
 
 enum { OUTPUT_MAX = 4 << 20, WINDOW = 256 * 1024 };
 

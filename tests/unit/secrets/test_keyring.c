@@ -9,8 +9,8 @@
 
 #include <cmocka.h>
 
-#include "base/limits.h"
-#include "secrets/keyring.h"
+#include "lib/base/limits.h"
+#include "lib/secrets/keyring.h"
 
 #define ONE "0123456789abcdef0123456789abcdef0123456789abcdef0123456789abcdef"
 #define TWO "FEDCBA9876543210fedcba9876543210fedcba9876543210fedcba9876543210"

@@ -7,8 +7,8 @@
 
 #include <cmocka.h>
 
-#include "base/limits.h"
-#include "secrets/variable.h"
+#include "lib/base/limits.h"
+#include "lib/secrets/variable.h"
 
 static const char keys[] = "0123456789abcdef0123456789abcdef0123456789abcdef0123456789abcdef";
 static struct error err;

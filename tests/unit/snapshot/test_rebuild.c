@@ -1,5 +1,5 @@
 /* A lost state comes back from the newest snapshot that is whole and that the log continues, or is refused by name. */
-#include "snapshot/rebuild.h"
+#include "replication/snapshot/rebuild.h"
 
 #include <errno.h>
 #include <stdio.h>
@@ -8,10 +8,10 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
-#include "applier/state_mark.h"
-#include "base/file.h"
-#include "base/limits.h"
 #include "jobs.h"
+#include "lib/base/file.h"
+#include "lib/base/limits.h"
+#include "replication/applier/state_mark.h"
 #include "stores.h"
 
 /* Entry 1 is the configuration, and entry n creates job n. */

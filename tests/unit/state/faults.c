@@ -6,7 +6,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "base/map.h"
+#include "lib/base/map.h"
 #include "state/check.h"
 #include "state/state_internal.h"
 

@@ -14,7 +14,7 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-#include "base/error.h"
+#include "lib/base/error.h"
 
 /* Runs the trials for another call that can be repeated, then the real call; returns the status of that one. */
 enum status faults_try(const char *name, bool may_lack_memory, enum status (*call)(void *arg, struct error *err),

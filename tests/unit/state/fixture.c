@@ -8,7 +8,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "base/codec.h"
+#include "lib/base/codec.h"
 
 const char *fixture_backend = "lmdb";
 

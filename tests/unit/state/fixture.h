@@ -10,7 +10,7 @@
 
 #include <cmocka.h>
 
-#include "base/json.h"
+#include "lib/base/json.h"
 #include "state/state.h"
 #include "state_check.h"
 

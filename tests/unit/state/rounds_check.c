@@ -2,8 +2,8 @@
 #include <inttypes.h>
 #include <string.h>
 
-#include "base/codec.h"
-#include "state/rows/alerts.h"
+#include "lib/base/codec.h"
+#include "state/health/alerts.h"
 #include "state_check.h"
 
 #define BROKEN(...) error_set(err, STATUS_CORRUPT, __VA_ARGS__)

@@ -4,10 +4,10 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "base/codec.h"
-#include "base/json.h"
+#include "lib/base/codec.h"
+#include "lib/base/json.h"
+#include "state/audit/rows.h"
 #include "state/hosts/keys_internal.h"
-#include "state/rows/audit.h"
 
 /* --- tables in memory --- */
 

@@ -4,7 +4,7 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "base/codec.h"
+#include "lib/base/codec.h"
 #include "state/check.h"
 
 static struct error err;

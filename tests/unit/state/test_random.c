@@ -8,10 +8,10 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "state/approval.h"
 #include "state/check.h"
-#include "state/offers.h"
+#include "state/rounds/offers.h"
 #include "state/rows/members.h"
+#include "state/runs/approval.h"
 #include "state/snapshot/snapshot.h"
 
 enum { JOBS = 6, NOTIFIER = JOBS - 1 /* its place among the jobs, from level 2 on */, NODES = 3, SLOTS_MAX = 4 };

@@ -9,7 +9,7 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
-#include "base/codec.h"
+#include "lib/base/codec.h"
 #include "state/level.h"
 
 static void reopening_goes_on(void **state)

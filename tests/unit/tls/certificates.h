@@ -2,7 +2,7 @@
 #ifndef CHRONOS_TESTS_UNIT_TLS_CERTIFICATES_H
 #define CHRONOS_TESTS_UNIT_TLS_CERTIFICATES_H
 
-#include "tls/tls.h"
+#include "lib/tls/tls.h"
 
 enum { CERTIFICATE_PATH_SIZE = 256 };
 

@@ -1,4 +1,4 @@
-#include "tls/tls.h"
+#include "lib/tls/tls.h"
 
 #include <openssl/ssl.h>
 #include <stdlib.h>

@@ -8,7 +8,7 @@
 
 #include <string.h>
 
-#include "trace/context.h"
+#include "exec/trace/context.h"
 
 #define TRACE "0af7651916cd43dd8448eb211c80319c"
 #define SPAN "b7ad6b7169203331"

@@ -13,8 +13,8 @@
 #include <sys/socket.h>
 #include <unistd.h>
 
-#include "base/limits.h"
-#include "trace/exporter.h"
+#include "exec/trace/exporter.h"
+#include "lib/base/limits.h"
 
 /* Returns a listening socket on loopback. */
 static int listen_silently(char *url, size_t size)

@@ -3,7 +3,7 @@
 #ifndef CHRONOS_TESTS_UNIT_TRANSPORT_HARNESS_H
 #define CHRONOS_TESTS_UNIT_TRANSPORT_HARNESS_H
 
-#include "transport/transport.h"
+#include "lib/transport/transport.h"
 
 #include "../base/check.h"
 

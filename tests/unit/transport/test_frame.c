@@ -1,10 +1,10 @@
-#include "transport/frame.h"
+#include "lib/transport/frame.h"
 
 #include <string.h>
 
 #include "../base/check.h"
-#include "base/codec.h"
-#include "base/limits.h"
+#include "lib/base/codec.h"
+#include "lib/base/limits.h"
 
 static const uint64_t FROM = 0x1122334455667788;
 

@@ -1,9 +1,9 @@
-#include "transport/hello.h"
+#include "lib/transport/hello.h"
 
 #include <string.h>
 
 #include "../base/check.h"
-#include "base/codec.h"
+#include "lib/base/codec.h"
 
 static struct hello sample(void)
 {

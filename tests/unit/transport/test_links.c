@@ -3,10 +3,10 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "base/limits.h"
+#include "lib/base/limits.h"
 #include "../tls/certificates.h"
 #include "harness.h"
-#include "transport/transport_internal.h"
+#include "lib/transport/transport_internal.h"
 
 static struct certificate_files files[2], foreign;
 static const struct tls_files *with_tls; /* of the current run; NULL: no TLS */

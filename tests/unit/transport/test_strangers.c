@@ -5,10 +5,10 @@
 #include <stdio.h>
 #include <sys/socket.h>
 
-#include "base/limits.h"
+#include "lib/base/limits.h"
 #include "../tls/certificates.h"
 #include "harness.h"
-#include "transport/frame.h"
+#include "lib/transport/frame.h"
 
 /* --- a client that sends any bytes --- */
 

@@ -10,11 +10,11 @@
 #include <stdlib.h>
 #include <time.h>
 
-#include "base/limits.h"
+#include "lib/base/limits.h"
+#include "state/rounds/values.h"
 #include "state/rows/members.h"
-#include "state/rows/values.h"
-#include "values/outputs.h"
-#include "values/params.h"
+#include "state/values/outputs.h"
+#include "state/values/params.h"
 
 static void replace(char *text, char from, char to)
 {

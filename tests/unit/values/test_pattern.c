@@ -11,8 +11,8 @@
 #include <stdlib.h>
 #include <time.h>
 
-#include "base/limits.h"
-#include "values/pattern.h"
+#include "lib/base/limits.h"
+#include "state/values/pattern.h"
 
 static bool matches(const char *text, const char *value)
 {

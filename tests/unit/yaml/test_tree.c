@@ -8,8 +8,8 @@
 
 #include <cmocka.h>
 
-#include "base/buffer.h"
-#include "yaml/read.h"
+#include "lib/base/buffer.h"
+#include "lib/yaml/read.h"
 
 static void keep_first(void *arg, const struct yaml_fault *fault)
 {

@@ -3,8 +3,8 @@
 #ifndef CHRONOS_CTL_COMMANDS_CRON_CRON_H
 #define CHRONOS_CTL_COMMANDS_CRON_CRON_H
 
-#include "base/map.h"
 #include "ctl/client/invocation.h"
+#include "lib/base/map.h"
 
 /* clang-format off */
 #define CRON_HOSTS_FLAG {"hosts", 0, FLAG_LIST, "HOSTS", "only on these hosts, such as 'web-*'; repeatable"}

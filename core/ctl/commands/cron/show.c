@@ -5,10 +5,10 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "cron/entry.h"
 #include "ctl/terminal/name_ranges.h"
 #include "ctl/terminal/show.h"
 #include "ctl/terminal/text.h"
+#include "lib/crontab/entry.h"
 
 enum { HOSTS_WIDTH_MAX = 32 };
 

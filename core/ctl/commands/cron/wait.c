@@ -4,11 +4,11 @@
 #include <inttypes.h>
 #include <string.h>
 
-#include "base/system_clock.h"
 #include "ctl/client/rest.h"
 #include "ctl/commands/executions.h"
 #include "ctl/commands/host/host.h"
 #include "ctl/terminal/show.h"
+#include "lib/base/system_clock.h"
 
 enum { WAIT_DEFAULT_MS = 60000, EXPLAIN_AFTER_MS = 1000 };
 

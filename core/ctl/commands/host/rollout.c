@@ -6,8 +6,6 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "base/clock.h"
-#include "base/system_clock.h"
 #include "ctl/client/rest.h"
 #include "ctl/commands/executions.h"
 #include "ctl/commands/host/host.h"
@@ -15,6 +13,8 @@
 #include "ctl/terminal/name_ranges.h"
 #include "ctl/terminal/show.h"
 #include "ctl/terminal/text.h"
+#include "lib/base/clock.h"
+#include "lib/base/system_clock.h"
 
 enum { LINE_BYTES_MAX = 1024, LOOK_MS = 1000, QUIET_LOOK_MS = 5000, BLOCK = 10, LABEL_WIDTH_MAX = 40 };
 enum { OPEN_READ_MAX = 100 };

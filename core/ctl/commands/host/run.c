@@ -3,9 +3,6 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "base/id.h"
-#include "base/json.h"
-#include "base/limits.h"
 #include "ctl/client/rest.h"
 #include "ctl/commands/commands.h"
 #include "ctl/commands/executions.h"
@@ -14,6 +11,9 @@
 #include "ctl/commands/job/flags.h"
 #include "ctl/commands/job/jobs.h"
 #include "ctl/terminal/show.h"
+#include "lib/base/id.h"
+#include "lib/base/json.h"
+#include "lib/base/limits.h"
 #include "state/hosts/match.h"
 
 enum { COMMAND_BYTES_MAX = 1 << 20, LINE_BYTES_MAX = 1024, PROGRAM_BYTES_MAX = 20 };

@@ -10,8 +10,8 @@
 #include "ctl/terminal/name_ranges.h"
 #include "ctl/terminal/show.h"
 #include "ctl/terminal/text.h"
-#include "job/node_refusal.h"
-#include "sandbox/obstacles.h"
+#include "lib/sandbox/obstacles.h"
+#include "node/job/node_refusal.h"
 
 enum { LINE_BYTES_MAX = 64 * 1024 };
 

@@ -2,9 +2,6 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "base/clock.h"
-#include "base/json.h"
-#include "base/limits.h"
 #include "ctl/client/resolve.h"
 #include "ctl/client/rest.h"
 #include "ctl/commands/commands.h"
@@ -15,6 +12,9 @@
 #include "ctl/commands/job/jobs.h"
 #include "ctl/commands/job/times.h"
 #include "ctl/terminal/show.h"
+#include "lib/base/clock.h"
+#include "lib/base/json.h"
+#include "lib/base/limits.h"
 
 enum { BODY_MAX = 4 << 20 };
 

@@ -4,7 +4,6 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "base/json.h"
 #include "ctl/client/resolve.h"
 #include "ctl/client/rest.h"
 #include "ctl/commands/commands.h"
@@ -15,7 +14,8 @@
 #include "ctl/terminal/editor.h"
 #include "ctl/terminal/show.h"
 #include "ctl/terminal/text.h"
-#include "yaml/read.h"
+#include "lib/base/json.h"
+#include "lib/yaml/read.h"
 
 enum {
     TEXT_MAX = YAML_FILE_SIZE_MAX,

@@ -4,18 +4,18 @@
 #include <string.h>
 #include <sys/stat.h>
 
-#include "base/file.h"
-#include "base/jobs/job_file.h"
-#include "base/jobs/job_graph.h"
-#include "base/json.h"
-#include "base/limits.h"
 #include "ctl/client/rest.h"
 #include "ctl/commands/commands.h"
 #include "ctl/commands/job/jobs.h"
 #include "ctl/manifest/job_match.h"
 #include "ctl/terminal/show.h"
 #include "ctl/terminal/text.h"
-#include "yaml/read.h"
+#include "lib/base/file.h"
+#include "lib/base/jobs/job_file.h"
+#include "lib/base/jobs/job_graph.h"
+#include "lib/base/json.h"
+#include "lib/base/limits.h"
+#include "lib/yaml/read.h"
 
 enum {
     MASKED_TEXT_MAX = 64 * 1024, /* the places in one job */

@@ -5,8 +5,8 @@
 
 #include "ctl/commands/commands.h"
 #include "ctl/commands/job/flags.h"
-#include "job/fields.h"
-#include "options/forms.h"
+#include "lib/options/forms.h"
+#include "node/job/fields.h"
 
 /* Stands for the flag of a job field, and for those of the rows after it, up to the next row that has a FROM. */
 /* clang-format off */

@@ -4,10 +4,10 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "base/buffer.h"
-#include "base/json.h"
 #include "ctl/terminal/show.h"
-#include "job/fields.h"
+#include "lib/base/buffer.h"
+#include "lib/base/json.h"
+#include "node/job/fields.h"
 #include "state/rows/rules.h"
 
 enum { KEY_SIZE = 256 };

@@ -6,13 +6,13 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "base/jobs/job_file.h"
-#include "base/json.h"
 #include "ctl/client/rest.h"
 #include "ctl/commands/commands.h"
 #include "ctl/manifest/send.h"
 #include "ctl/terminal/repeats.h"
 #include "ctl/terminal/show.h"
+#include "lib/base/jobs/job_file.h"
+#include "lib/base/json.h"
 
 enum {
     IMPORT_TRIES = 3, /* attempts after edits by others, and after unknown outcomes */

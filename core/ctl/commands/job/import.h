@@ -2,9 +2,9 @@
 #ifndef CHRONOS_CTL_COMMANDS_JOB_IMPORT_H
 #define CHRONOS_CTL_COMMANDS_JOB_IMPORT_H
 
-#include "base/progress.h"
 #include "ctl/commands/job/jobs.h"
 #include "ctl/manifest/batch.h"
+#include "lib/base/progress.h"
 
 enum on_conflict { ON_CONFLICT_FAIL, ON_CONFLICT_SKIP, ON_CONFLICT_REPLACE };
 

@@ -2,8 +2,8 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "base/buffer.h"
 #include "ctl/commands/job/flags.h"
+#include "lib/base/buffer.h"
 
 enum { NAME_SIZE = 128 };
 

@@ -3,8 +3,8 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "base/limits.h"
-#include "sandbox/command_uses.h"
+#include "lib/base/limits.h"
+#include "lib/sandbox/command_uses.h"
 
 /* Stand for the two folders that only the node knows. */
 #define HOME_MARK "/\001"

@@ -4,13 +4,13 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "base/scalar.h"
 #include "ctl/client/rest.h"
 #include "ctl/commands/host/copies.h"
 #include "ctl/commands/job/apply.h"
 #include "ctl/terminal/show.h"
 #include "ctl/terminal/terminal.h"
 #include "ctl/terminal/text.h"
+#include "lib/base/scalar.h"
 
 /* --- which jobs --- */
 

@@ -3,10 +3,10 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "base/clock.h"
 #include "ctl/client/rest.h"
 #include "ctl/terminal/show.h"
 #include "ctl/terminal/text.h"
+#include "lib/base/clock.h"
 
 enum { LINE_MAX_SIZE = 64 * 1024 };
 

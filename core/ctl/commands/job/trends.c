@@ -3,12 +3,12 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "base/clock.h"
 #include "ctl/client/resolve.h"
 #include "ctl/client/rest.h"
 #include "ctl/commands/commands.h"
 #include "ctl/commands/executions.h"
 #include "ctl/terminal/show.h"
+#include "lib/base/clock.h"
 
 enum { BAR_WIDTH = 16, DAY_TEXT_LENGTH = 10, NOTES_SIZE_MAX = 1024 };
 

@@ -9,8 +9,8 @@
 #include <time.h>
 #include <unistd.h>
 
-#include "base/clock.h"
-#include "base/system_clock.h"
+#include "lib/base/clock.h"
+#include "lib/base/system_clock.h"
 
 enum { AFTER_CHANGE_MS = 1000, QUIET_MS = 5000, EVENT_MAX = 1 << 20 };
 

@@ -3,8 +3,8 @@
 #include <limits.h>
 #include <string.h>
 
-#include "base/clock.h"
 #include "ctl/terminal/output.h"
+#include "lib/base/clock.h"
 
 enum { OWN_LINES = 2, SIDE_STEP = 20, LEFT_MAX = 100000, FAR = INT_MAX / 4, SCREEN_MAX = 1 << 20 };
 

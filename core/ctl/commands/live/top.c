@@ -3,11 +3,11 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "base/clock.h"
-#include "base/system_clock.h"
 #include "ctl/client/newest_run.h"
 #include "ctl/commands/commands.h"
 #include "ctl/commands/live/live.h"
+#include "lib/base/clock.h"
+#include "lib/base/system_clock.h"
 
 #define KEYS                                                                                                           \
     "  Up, Down, k, j    select a row, or scroll; also Page Up, Page Down, Home and End\n"                             \

@@ -3,8 +3,8 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "base/clock.h"
-#include "base/system_clock.h"
+#include "lib/base/clock.h"
+#include "lib/base/system_clock.h"
 
 enum { TITLE_SIZE = 256 };
 

@@ -4,7 +4,7 @@
 
 #include <cjson/cJSON.h>
 
-#include "base/buffer.h"
+#include "lib/base/buffer.h"
 
 struct round_drawing {
     int64_t now_ms;

@@ -3,9 +3,6 @@
 #include <sys/ioctl.h>
 #include <unistd.h>
 
-#include "base/clock.h"
-#include "base/map.h"
-#include "base/system_clock.h"
 #include "ctl/client/rest.h"
 #include "ctl/commands/executions.h"
 #include "ctl/commands/round/draw.h"
@@ -14,6 +11,9 @@
 #include "ctl/terminal/screen.h"
 #include "ctl/terminal/show.h"
 #include "ctl/terminal/text.h"
+#include "lib/base/clock.h"
+#include "lib/base/map.h"
+#include "lib/base/system_clock.h"
 
 enum { REDRAW_MS = 250, REDRAW_LARGE_MS = 1000, NEWS_MAX = 20 /* lines about one answer */ };
 

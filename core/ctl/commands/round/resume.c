@@ -1,12 +1,12 @@
 /* round resume. */
 #include <stdio.h>
 
-#include "base/json.h"
 #include "ctl/client/rest.h"
 #include "ctl/commands/commands.h"
 #include "ctl/commands/round/round.h"
 #include "ctl/commands/round/steps.h"
 #include "ctl/terminal/show.h"
+#include "lib/base/json.h"
 
 enum { BODY_MAX = 1 << 20 };
 

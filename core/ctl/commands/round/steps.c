@@ -3,8 +3,8 @@
 #include <inttypes.h>
 #include <stdlib.h>
 
-#include "base/json.h"
 #include "ctl/terminal/show.h"
+#include "lib/base/json.h"
 
 enum { FOLD_MIN = 3, NOTABLE_MAX = 8, SIBLINGS_KEPT = 2, ENDS_KEPT = 5, CRITICAL_KEPT = 12 };
 

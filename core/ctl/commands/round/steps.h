@@ -4,8 +4,8 @@
 
 #include <cjson/cJSON.h>
 
-#include "base/buffer.h"
-#include "base/error.h"
+#include "lib/base/buffer.h"
+#include "lib/base/error.h"
 
 struct step_list {
     uint32_t *items; /* indexes of steps, ascending */

@@ -2,12 +2,12 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "state/rows/audit.h"
+#include "state/audit/rows.h"
 #include "../world.h"
-#include "api/request/operation.h"
-#include "api/request/refusals.h"
-#include "api/request/route.h"
-#include "api/routes.h"
+#include "node/api/request/operation.h"
+#include "node/api/request/refusals.h"
+#include "node/api/request/route.h"
+#include "node/api/routes.h"
 
 /* The log is read on the thread pool. */
 static void read_log(const char *path)

@@ -10,7 +10,7 @@
 
 #include "../world.h"
 
-#include "api/request/context.h"
+#include "node/api/request/context.h"
 
 #define HOUR_MS INT64_C(3600000)
 

@@ -3,9 +3,9 @@
 
 #include <stdio.h>
 
-#include "api/jobs/edit.h"
-#include "api/request/context.h"
-#include "api/request/request_internal.h"
+#include "node/api/jobs/edit.h"
+#include "node/api/request/context.h"
+#include "node/api/request/request_internal.h"
 
 #define PATH "/api/v1/jobs/a"
 

@@ -7,7 +7,7 @@
 
 #include <cmocka.h>
 
-#include "api/jobs/jobs.h"
+#include "node/api/jobs/jobs.h"
 
 static void test_tags(void **state)
 {

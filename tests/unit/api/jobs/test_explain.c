@@ -4,9 +4,9 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "api/jobs/explain.h"
-#include "base/clock.h"
-#include "base/zoneinfo.h"
+#include "lib/base/clock.h"
+#include "lib/base/zoneinfo.h"
+#include "node/api/jobs/explain.h"
 
 static int64_t ms_of(const char *time)
 {

@@ -3,7 +3,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "base/codec.h"
+#include "lib/base/codec.h"
 #include "../world.h"
 
 #define MINUTE_MS INT64_C(60000)

@@ -4,13 +4,13 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "api/monitoring/events.h"
-#include "base/limits.h"
-#include "index/event_ring.h"
-#include "job/json_slice.h"
+#include "node/api/monitoring/events.h"
+#include "lib/base/limits.h"
+#include "node/index/event_ring.h"
+#include "node/job/json_slice.h"
 #include "../world.h"
-#include "api/monitoring/monitoring_internal.h"
-#include "api/request/context.h"
+#include "node/api/monitoring/monitoring_internal.h"
+#include "node/api/request/context.h"
 #include "stepped.h"
 
 #define EVENTS "/api/v1/events"

@@ -2,13 +2,13 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "api/runs/output.h"
-#include "index/minutes.h"
-#include "job/json_slice.h"
+#include "node/api/runs/output.h"
+#include "node/index/minutes.h"
+#include "node/job/json_slice.h"
 #include "state/rows/rules.h"
 #include "../world.h"
-#include "api/request/context.h"
-#include "index/timeline.h"
+#include "node/api/request/context.h"
+#include "node/index/timeline.h"
 
 #define MINUTE_MS INT64_C(60000)
 #define HOUR_MS (60 * MINUTE_MS)

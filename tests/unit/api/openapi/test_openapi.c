@@ -1,5 +1,6 @@
 /* The document of GET /api/v1/openapi.json has every route, query parameter, field of a body and code that the program
- * has, and nothing that docs/reference/api.md does not have. A failure names what core/api/openapi/openapi.yaml lacks.
+ * has, and nothing that docs/reference/api.md does not have. A failure names what core/node/api/openapi/openapi.yaml
+ * lacks.
  */
 #include <setjmp.h>
 #include <stdarg.h>
@@ -13,11 +14,11 @@
 
 #include "../world.h"
 
-#include "api/openapi/type.h"
-#include "api/request/route.h"
-#include "api/routes.h"
-#include "base/file.h"
-#include "job/read_member.h"
+#include "lib/base/file.h"
+#include "node/api/openapi/type.h"
+#include "node/api/request/route.h"
+#include "node/api/routes.h"
+#include "node/job/read_member.h"
 
 enum { PATH_MAX_SIZE = 256, MISSING_MAX = 16384 };
 
@@ -101,7 +102,7 @@ static int setup(void **state)
     const struct openapi_node node = {api_routes()->items, api_routes()->count, world.support->registry};
     buffer_init(&text, 4 << 20);
     assert_int_equal(openapi_write(&node, add_missing, NULL, &text, &err), STATUS_OK);
-    expect_nothing_missing("core/api/openapi/openapi.yaml");
+    expect_nothing_missing("core/node/api/openapi/openapi.yaml");
     if (json_parse(text.data, text.size, &document, &err) != STATUS_OK)
         fail_msg("%s", err.message);
     buffer_deinit(&text);
@@ -177,7 +178,7 @@ static void every_route_is_there(void **state)
             string_of(operation, "summary")[0] == '\0')
             lacks("%s %s", http_method_name(api_routes()->items[i].method), api_routes()->items[i].pattern);
     }
-    expect_nothing_missing("core/api/openapi/openapi.yaml lacks a route, its id or its summary");
+    expect_nothing_missing("core/node/api/openapi/openapi.yaml lacks a route, its id or its summary");
 }
 
 static void ids_are_unique(void **state)
@@ -190,7 +191,7 @@ static void ids_are_unique(void **state)
                 cJSON_ArrayForEach(other, other_path)
                     if (other != operation &&
                         strcmp(string_of(other, "operationId"), string_of(operation, "operationId")) == 0)
-                        fail_msg("core/api/openapi/openapi.yaml has two routes with the id %s",
+                        fail_msg("core/node/api/openapi/openapi.yaml has two routes with the id %s",
                                  string_of(other, "operationId"));
 }
 
@@ -259,7 +260,7 @@ static void query_parameters_are_those_of_the_handlers(void **state)
                       string_of(parameter, "name"));
         }
     }
-    expect_nothing_missing("core/api/openapi/openapi.yaml");
+    expect_nothing_missing("core/node/api/openapi/openapi.yaml");
 }
 
 /* --- fields of requests --- */
@@ -295,7 +296,7 @@ static void fields_of_requests_are_there(void **state)
             if (cJSON_GetObjectItemCaseSensitive(properties, *known) == NULL)
                 lacks("%s %s: the document lacks the field %s", http_method_name(route->method), path, *known);
     }
-    expect_nothing_missing("core/api/openapi/openapi.yaml");
+    expect_nothing_missing("core/node/api/openapi/openapi.yaml");
 }
 
 static void options_of_executors_are_types(void **state)
@@ -332,7 +333,8 @@ static void every_status_has_an_answer(void **state)
         cJSON_ArrayForEach(response, responses)
             found = found || strstr(string_of(response, "description"), mark) != NULL;
         if (!found)
-            lacks("%s, status %d: core/api/openapi/status.c has no such status", mark, status_http((enum status)i));
+            lacks("%s, status %d: core/node/api/openapi/status.c has no such status", mark,
+                  status_http((enum status)i));
     }
     expect_nothing_missing("codes without an answer in the document");
 }
@@ -429,7 +431,7 @@ static void the_document_has_the_names_of_the_examples(void **state)
     }
     assert_true(count > 100);
     buffer_deinit(&page);
-    expect_nothing_missing("core/api/openapi/openapi.yaml lacks fields of examples in docs/reference/api*.md");
+    expect_nothing_missing("core/node/api/openapi/openapi.yaml lacks fields of examples in docs/reference/api*.md");
 }
 
 int main(void)

@@ -7,10 +7,10 @@
 
 #include <cmocka.h>
 
-#include "api/request/bearer.h"
-#include "api/request/route.h"
-#include "api/routes.h"
-#include "base/limits.h"
+#include "lib/base/limits.h"
+#include "node/api/request/bearer.h"
+#include "node/api/request/route.h"
+#include "node/api/routes.h"
 
 #define GOOD "chr_0123456789abcdef0123456789abcdef0123456789abcdef0123456789abcdef"
 #define OTHER "chr_0123456789abcdef0123456789abcdef0123456789abcdef0123456789abcdee"

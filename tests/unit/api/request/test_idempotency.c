@@ -4,8 +4,8 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "auth/tokens.h"
-#include "base/json.h"
+#include "lib/auth/tokens.h"
+#include "lib/base/json.h"
 
 #define BODY(name)                                                                                                     \
     "{\"name\":\"" name "\",\"schedule\":\"@manually\",\"executor\":\"shell\",\"config\":{\"command\":\"true\"}}"

@@ -9,7 +9,7 @@
 
 #include <cmocka.h>
 
-#include "api/request/origin_check.h"
+#include "node/api/request/origin_check.h"
 
 static struct bytes text_of(const char *text)
 {

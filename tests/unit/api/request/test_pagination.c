@@ -8,9 +8,9 @@
 
 #include <cmocka.h>
 
-#include "api/request/context.h"
-#include "api/request/pagination.h"
-#include "api/request/query.h"
+#include "node/api/request/context.h"
+#include "node/api/request/pagination.h"
+#include "node/api/request/query.h"
 
 static struct http_request with_query(const char *query)
 {

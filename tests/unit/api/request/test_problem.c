@@ -7,9 +7,9 @@
 
 #include <cmocka.h>
 
-#include "api/request/context.h"
-#include "api/request/problem.h"
-#include "job/field_errors.h"
+#include "node/api/request/context.h"
+#include "node/api/request/problem.h"
+#include "node/job/field_errors.h"
 
 static void check(enum status code, const char *detail, const struct field_errors *errors, const char *expected)
 {

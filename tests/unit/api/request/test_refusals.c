@@ -3,8 +3,8 @@
 
 #include <stdio.h>
 
-#include "api/jobs/edit.h"
-#include "api/request/operation.h"
+#include "node/api/jobs/edit.h"
+#include "node/api/request/operation.h"
 
 #define DESCRIBED "{\"description\":\"mine\"}"
 

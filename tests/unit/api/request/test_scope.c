@@ -10,9 +10,9 @@
 
 #include "../world.h"
 
-#include "api/request/context.h"
-#include "api/request/route.h"
-#include "api/routes.h"
+#include "node/api/request/context.h"
+#include "node/api/request/route.h"
+#include "node/api/routes.h"
 
 enum { HEADER_SIZE = sizeof "Bearer " + TOKEN_TEXT_SIZE, PATH_MAX_SIZE = 256 };
 

@@ -3,9 +3,9 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "secrets/keyring.h"
+#include "lib/secrets/keyring.h"
 #include "../world.h"
-#include "api/request/context.h"
+#include "node/api/request/context.h"
 
 #define ONE "0123456789abcdef0123456789abcdef0123456789abcdef0123456789abcdef"
 #define TWO "fedcba9876543210fedcba9876543210fedcba9876543210fedcba9876543210"

@@ -6,7 +6,7 @@
 
 #include <cmocka.h>
 
-#include "history/rounds/graph.h"
+#include "node/views/rounds/graph.h"
 
 static void a_full_graph_says_so(void **state)
 {

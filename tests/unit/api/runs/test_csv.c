@@ -8,9 +8,9 @@
 
 #include <cmocka.h>
 
-#include "api/runs/csv.h"
-#include "base/json.h"
-#include "history/run_member.h"
+#include "lib/base/json.h"
+#include "node/api/runs/csv.h"
+#include "node/views/run_member.h"
 
 /* The cell `error`, which is the last one. */
 static void expect_cell(const char *text, const char *cell)

@@ -1,8 +1,8 @@
 #include "ctl/arguments/arguments.h"
 
 #include "../check.h"
-#include "base/buffer.h"
 #include "ctl/commands/commands.h"
+#include "lib/base/buffer.h"
 
 enum { WORDS_MAX = 32 };
 

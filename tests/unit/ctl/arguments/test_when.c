@@ -1,7 +1,7 @@
 #include "ctl/arguments/when.h"
 
 #include "../check.h"
-#include "base/clock.h"
+#include "lib/base/clock.h"
 
 /* A Wednesday: 16:30 in Berlin. */
 static const char now_text[] = "2026-12-23T15:30:00Z";

@@ -1,8 +1,8 @@
 #include "ctl/calendar/entries.h"
 
 #include "../check.h"
-#include "base/buffer.h"
-#include "base/json.h"
+#include "lib/base/buffer.h"
+#include "lib/base/json.h"
 
 enum { WORDS_MAX = 8 };
 

@@ -10,12 +10,12 @@
 
 #include <cmocka.h>
 
-#include "base/clock.h"
-#include "base/id.h"
-#include "base/limits.h"
 #include "ctl/calendar/calendar.h"
 #include "ctl/terminal/problem.h"
-#include "schedule/calendar.h"
+#include "lib/base/clock.h"
+#include "lib/base/id.h"
+#include "lib/base/limits.h"
+#include "lib/schedule/calendar.h"
 
 #define BEGIN "BEGIN:VCALENDAR\nBEGIN:VEVENT\nUID:a\n" /* the event begins on line 2, its properties on line 4 */
 #define NEXT "\nEND:VEVENT\nBEGIN:VEVENT\nUID:a\n"

@@ -1,7 +1,7 @@
 #include "ctl/manifest/job_match.h"
 
 #include "../check.h"
-#include "base/json.h"
+#include "lib/base/json.h"
 
 static cJSON *parsed(const char *text)
 {

@@ -3,9 +3,9 @@
 #include <stdio.h>
 
 #include "../check.h"
-#include "base/id.h"
-#include "base/json.h"
 #include "ctl/manifest/yaml_to_json.h"
+#include "lib/base/id.h"
+#include "lib/base/json.h"
 
 static void to_yaml(const cJSON *value, struct buffer *out)
 {

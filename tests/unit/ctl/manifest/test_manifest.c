@@ -4,9 +4,9 @@
 #include <unistd.h>
 
 #include "../check.h"
-#include "base/json.h"
 #include "ctl/commands/commands.h"
 #include "ctl/commands/job/flags.h"
+#include "lib/base/json.h"
 
 static void assert_jobs(const char *label, const char *text, size_t count, const char *first_label)
 {

@@ -2,11 +2,11 @@
 #include <stdio.h>
 
 #include "../check.h"
-#include "base/json.h"
-#include "base/json_members.h"
-#include "base/limits.h"
 #include "ctl/manifest/yaml_to_json.h"
-#include "yaml/read.h"
+#include "lib/base/json.h"
+#include "lib/base/json_members.h"
+#include "lib/base/limits.h"
+#include "lib/yaml/read.h"
 
 static cJSON *read_valid(const char *text)
 {

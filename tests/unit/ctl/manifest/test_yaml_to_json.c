@@ -3,9 +3,9 @@
 #include <stdio.h>
 
 #include "../check.h"
-#include "base/json.h"
-#include "base/limits.h"
-#include "yaml/read.h"
+#include "lib/base/json.h"
+#include "lib/base/limits.h"
+#include "lib/yaml/read.h"
 
 /* Uses a copy with exactly this size, so that a sanitizer detects reads beyond it. */
 static enum status convert(const char *text, size_t size, cJSON **ret, struct error *err)

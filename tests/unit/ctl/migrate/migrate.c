@@ -1,6 +1,6 @@
 #include "migrate.h"
 
-#include "base/json.h"
+#include "lib/base/json.h"
 
 static struct migration begin(const char *text, struct migrate_text *ret_text)
 {

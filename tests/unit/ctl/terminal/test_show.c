@@ -3,9 +3,9 @@
 #include <stdio.h>
 
 #include "../check.h"
-#include "base/json.h"
 #include "ctl/commands/commands.h"
 #include "ctl/terminal/problem.h"
+#include "lib/base/json.h"
 
 static const int64_t second = 1000, minute = 60000, hour = 3600000, day = 86400000;
 

@@ -3,7 +3,7 @@
 #include <string.h>
 
 #include "../fixture.h"
-#include "state/approval.h"
+#include "state/runs/approval.h"
 
 enum { OPERATOR = 2, HOUR_MS = 3600000 };
 

@@ -4,9 +4,9 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "base/codec.h"
+#include "lib/base/codec.h"
+#include "state/audit/rows.h"
 #include "state/check.h"
-#include "state/rows/audit.h"
 
 #define TEXT(text) ((struct bytes){(text), strlen(text)})
 

@@ -5,7 +5,7 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "base/codec.h"
+#include "lib/base/codec.h"
 
 static const int64_t kept_ms = INT64_C(3600000) * IDEMPOTENCY_KEPT_HOURS;
 

@@ -3,7 +3,7 @@
 #include <stdlib.h>
 
 #include "../fixture.h"
-#include "base/codec.h"
+#include "lib/base/codec.h"
 #include "state/hosts/read.h"
 #include "state/inventory/inventory.h"
 #include "state/inventory/keys_internal.h"

@@ -4,7 +4,7 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "base/codec.h"
+#include "lib/base/codec.h"
 
 static struct decision no_slots(uint64_t serial, uint32_t version, int64_t from, int64_t to)
 {

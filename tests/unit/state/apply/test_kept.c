@@ -1,7 +1,7 @@
 /* Feature level 3: what only a race or a long time shows of ping keys and of runs that retention keeps. */
 #include "../fixture.h"
 
-#include "state/history.h"
+#include "state/retention/history.h"
 #include "state/rows/members.h"
 
 static struct fixture *at_level_3(void **state)

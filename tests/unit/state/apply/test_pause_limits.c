@@ -3,7 +3,7 @@
 #include <string.h>
 
 #include "../fixture.h"
-#include "state/selection.h"
+#include "state/jobs/selection.h"
 
 #define OWNER(team) "\"owner\":{\"is_administrator\":false,\"tags\":{\"team\":\"" team "\"}}"
 #define ADMINISTRATOR "\"owner\":{\"is_administrator\":true}"

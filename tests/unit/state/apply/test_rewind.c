@@ -3,7 +3,7 @@
 
 #include <string.h>
 
-#include "base/codec.h"
+#include "lib/base/codec.h"
 #include "state/command.h"
 
 enum { SECOND = 1000, HOUR = 3600 * SECOND };

@@ -6,7 +6,7 @@
 
 #include <cmocka.h>
 
-#include "state/rows/values.h"
+#include "state/rounds/values.h"
 
 #define LIST(text) ((struct bytes){text, sizeof text})
 

@@ -10,8 +10,8 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "base/codec.h"
-#include "base/file.h"
+#include "lib/base/codec.h"
+#include "lib/base/file.h"
 #include "state/calls/calls.h"
 #include "state/hosts/commands.h"
 #include "state/copies/commands.h"

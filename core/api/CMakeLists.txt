@@ -1,9 +1,0 @@
-set(OPENAPI_SOURCE ${CMAKE_CURRENT_BINARY_DIR}/openapi_source.c)
-add_custom_command(OUTPUT ${OPENAPI_SOURCE}
-  COMMAND ${CMAKE_COMMAND} -DINPUT=${CMAKE_CURRENT_SOURCE_DIR}/openapi/openapi.yaml -DOUTPUT=${OPENAPI_SOURCE} -DNAME=openapi_source
-    -P ${PROJECT_SOURCE_DIR}/core/config/embed.cmake
-  DEPENDS ${CMAKE_CURRENT_SOURCE_DIR}/openapi/openapi.yaml ${PROJECT_SOURCE_DIR}/core/config/embed.cmake
-  COMMENT "Embedding core/api/openapi/openapi.yaml" VERBATIM)
-chronos_module(api GENERATED ${OPENAPI_SOURCE} USES chronos_cron chronos_job chronos_history chronos_index chronos_search chronos_sandbox chronos_base chronos_yaml chronos_auth chronos_config chronos_http chronos_plugin chronos_schedule chronos_state chronos_cluster
-    chronos_scheduler chronos_run chronos_hub chronos_trace PkgConfig::CRYPTO
-    chronos_secrets chronos_oidc chronos_web)

@@ -1,1 +1,0 @@
-chronos_module(cron USES chronos_base chronos_options chronos_schedule PkgConfig::CRYPTO)

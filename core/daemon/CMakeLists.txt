@@ -1,9 +1,0 @@
-# A library with everything except main, so that tests can link it.
-chronos_module(daemon EXCEPT main.c USES chronos_api chronos_auth chronos_http chronos_run chronos_hub chronos_trace chronos_scheduler
-  chronos_backup chronos_cluster chronos_config chronos_isolation chronos_plugin)
-
-add_executable(chronos main.c)
-target_link_libraries(chronos PRIVATE chronos_flags chronos_daemon)
-set_target_properties(chronos PROPERTIES LINK_FLAGS "-pie")
-add_dependencies(chronos chronos-plugin-host)
-install(TARGETS chronos RUNTIME DESTINATION ${CMAKE_INSTALL_BINDIR})

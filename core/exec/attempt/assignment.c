@@ -1,0 +1,110 @@
+#include "exec/attempt/assignment.h"
+
+#include "exec/attempt/run_values.h"
+#include "lib/base/codec.h"
+#include "lib/base/limits.h"
+
+enum { FLAG_ON_ALL = 1, FLAG_OUTLIVES_LEASE = 2 };
+
+/* In nanoseconds, these fit into 64 bits. */
+static const int64_t TIME_MAX_MS = INT64_MAX / 1000000;
+
+void run_assignment_add_variable(struct buffer *variables, const char *name, enum assigned_variable kind,
+                                 const char *value)
+{
+    buffer_append(variables, name, strlen(name) + 1);
+    buffer_append_char(variables, (char)kind);
+    buffer_append(variables, value, strlen(value) + 1);
+}
+
+void run_assignment_encode(const struct run_assignment *a, struct buffer *out)
+{
+    buffer_append(out, a->execution.bytes, sizeof a->execution.bytes);
+    buffer_append(out, a->job_id.bytes, sizeof a->job_id.bytes);
+    put_u32(out, a->attempt);
+    put_u32(out, a->max_attempts);
+    put_u32(out, a->job_version);
+    put_u8(out, (uint8_t)a->trigger);
+    put_u8(out, (uint8_t)((a->is_on_all ? FLAG_ON_ALL : 0) | (a->outlives_lease ? FLAG_OUTLIVES_LEASE : 0)));
+    put_i64(out, a->scheduled_ms);
+    put_u64(out, a->fencing_number);
+    if (a->trigger == TRIGGER_CALL || a->trigger == TRIGGER_REPLAY)
+        buffer_append(out, a->call_id.bytes, sizeof a->call_id.bytes);
+    put_i64(out, a->timeout_ms);
+    put_i64(out, a->grace_ms);
+    put_i64(out, a->lease_grace_ms);
+    put_u32(out, a->replicated_output_bytes);
+    put_u32(out, a->captured_output_bytes);
+    put_u32(out, a->trace_sample_rate);
+    put_string(out, a->job_name);
+    put_string(out, a->executor);
+    put_string(out, a->team);
+    put_string(out, a->team_user);
+    put_blob(out, a->config.data, a->config.size);
+    put_blob(out, a->overrides.data, a->overrides.size);
+    put_blob(out, a->variables.data, a->variables.size);
+    put_blob(out, a->values.data, a->values.size);
+    buffer_append(out, a->round.bytes, sizeof a->round.bytes);
+}
+
+static bool are_variables(struct bytes variables)
+{
+    const char *text = variables.data;
+    size_t count = 0;
+    for (size_t i = 0; i < variables.size; i++)
+        count += text[i] == '\0';
+    return variables.size == 0 || (text[variables.size - 1] == '\0' && count % 2 == 0);
+}
+
+static bool is_duration(int64_t ms)
+{
+    return ms >= 0 && ms <= TIME_MAX_MS;
+}
+
+static bool is_valid(const struct run_assignment *a)
+{
+    return a->attempt > 0 && a->executor[0] != '\0' && a->scheduled_ms >= -TIME_MAX_MS &&
+           a->scheduled_ms <= TIME_MAX_MS && is_duration(a->timeout_ms) && is_duration(a->grace_ms) &&
+           is_duration(a->lease_grace_ms) && a->replicated_output_bytes <= REPLICATED_OUTPUT_MAX &&
+           a->captured_output_bytes <= CAPTURED_OUTPUT_MAX && are_variables(a->variables) &&
+           run_values_are_valid(a->values);
+}
+
+enum status run_assignment_decode(struct bytes encoded, struct run_assignment *ret, struct error *err)
+{
+    struct reader r = reader_of(encoded.data, encoded.size);
+    struct run_assignment a = {.attempt = 0};
+    take_raw(&r, a.execution.bytes, sizeof a.execution.bytes);
+    take_raw(&r, a.job_id.bytes, sizeof a.job_id.bytes);
+    a.attempt = take_u32(&r);
+    a.max_attempts = take_u32(&r);
+    a.job_version = take_u32(&r);
+    const uint8_t trigger = take_u8(&r);
+    const uint8_t flags = take_u8(&r);
+    a.trigger = trigger < RUN_TRIGGER_COUNT ? (enum run_trigger)trigger : TRIGGER_MANUAL; /* of a later version */
+    a.is_on_all = (flags & FLAG_ON_ALL) != 0;
+    a.outlives_lease = (flags & FLAG_OUTLIVES_LEASE) != 0;
+    a.scheduled_ms = take_i64(&r);
+    a.fencing_number = take_u64(&r);
+    if (a.trigger == TRIGGER_CALL || a.trigger == TRIGGER_REPLAY)
+        take_raw(&r, a.call_id.bytes, sizeof a.call_id.bytes);
+    a.timeout_ms = take_i64(&r);
+    a.grace_ms = take_i64(&r);
+    a.lease_grace_ms = take_i64(&r);
+    a.replicated_output_bytes = take_u32(&r);
+    a.captured_output_bytes = take_u32(&r);
+    a.trace_sample_rate = take_u32(&r);
+    take_string(&r, a.job_name, sizeof a.job_name);
+    take_string(&r, a.executor, sizeof a.executor);
+    take_string(&r, a.team, sizeof a.team);
+    take_string(&r, a.team_user, sizeof a.team_user);
+    a.config = take_blob(&r);
+    a.overrides = take_blob(&r);
+    a.variables = take_blob(&r);
+    a.values = take_blob(&r);
+    take_raw(&r, a.round.bytes, sizeof a.round.bytes);
+    if (r.failed || encoded.size > RUN_ASSIGNMENT_MAX || !is_valid(&a))
+        return error_set(err, STATUS_INVALID, "the assignment of a run is damaged");
+    *ret = a;
+    return STATUS_OK;
+}

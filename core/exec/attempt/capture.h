@@ -1,0 +1,57 @@
+/* The output of one attempt: a text, the number of all bytes, and a digest of the text. Of long output, the text has
+ * the first and the last part, with a line "... N bytes left out ..." between them.
+ *
+ * Threads share a capture: the plugin's write it, the loop reads it live, the local writer stores it. The last
+ * reference frees it. */
+#ifndef CHRONOS_EXEC_ATTEMPT_CAPTURE_H
+#define CHRONOS_EXEC_ATTEMPT_CAPTURE_H
+
+#include <stdatomic.h>
+
+#include "lib/base/buffer.h"
+#include "lib/base/error.h"
+#include "state/command.h"
+
+struct capture;
+
+enum { CAPTURE_GAP_LINE_MAX = 48 }; /* a text may be longer than the limit by so many bytes */
+
+/* The memory of all captures on a node, and statistics about the output of plugins. */
+struct capture_budget {
+    int64_t limit_bytes;
+    atomic_int_least64_t kept_bytes;
+    atomic_uint_least64_t total_bytes, dropped_bytes; /* counters since the start */
+    atomic_int_least64_t marks;                       /* memory for marks, in marks */
+};
+
+/* Makes a capture that keeps `limit_bytes`, half from the start and half from the end of the output. If the budget
+ * is used up, the last part is shorter, but at least `tail_bytes`. */
+must_use enum status capture_new(struct capture_budget *budget, size_t limit_bytes, size_t tail_bytes,
+                                 struct capture **ret, struct error *err);
+struct capture *capture_ref(struct capture *capture);
+void capture_unref(struct capture *capture); /* accepts NULL */
+
+/* Adds output, written at that wall clock time (0: unknown) to `stream` (output_marks.h). TOO_LARGE: a part in the
+ * middle is left out, but all bytes are counted. NOT_FOUND: the capture is closed. [any] */
+must_use enum status capture_append(struct capture *capture, int64_t at_ms, int32_t stream, const void *data,
+                                    size_t size);
+/* Ends the output and makes the text and its digest, which takes milliseconds for long output. [any] */
+void capture_close(struct capture *capture);
+/* Appends at most `max` bytes of the text from `offset` on to `out`. Returns the current length of the text; before
+ * the close it only has the first part. [any] */
+uint64_t capture_read(struct capture *capture, uint64_t offset, size_t max, struct buffer *out);
+/* Appends the encoded marks of that text, at most OUTPUT_MARKS_ENCODED_MAX bytes. [any] */
+void capture_marks(struct capture *capture, struct buffer *out);
+
+/* The text; only after the close. */
+struct bytes capture_kept(const struct capture *capture);
+uint64_t capture_total(const struct capture *capture);
+/* Sets the output fields of a report: together at most `replicated` bytes of head and tail, borrowed from the
+ * capture. `stored` false: nothing else can be read later, so the digest stays zero. */
+void capture_report(const struct capture *capture, size_t replicated, bool stored, struct run_report *report);
+/* Whether the output is longer than `replicated` bytes. */
+bool capture_exceeds(const struct capture *capture, size_t replicated);
+/* Whether the text is UTF-8 without NUL, so that JSON can hold it unchanged. */
+bool capture_is_text(const struct capture *capture);
+
+#endif

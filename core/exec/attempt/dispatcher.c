@@ -1,0 +1,764 @@
+#include "exec/attempt/dispatcher.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include <chronos/ext/draft/reattach.h>
+#include <chronos/plugin_error.h>
+
+#include "lib/base/limits.h"
+#include "lib/base/logging.h"
+#include "lib/base/wake.h"
+#include "lib/plugin/call.h"
+#include "lib/plugin/thread.h"
+#include "exec/attempt/crash_notes.h"
+#include "exec/attempt/params.h"
+#include "exec/attempt/progress.h"
+#include "exec/attempt/run_values.h"
+
+/* The end of an isolated plugin has the deadline of the call, and some time to collect its processes. */
+enum { FREE_WAIT_MS = 5000, DESTROY_WAIT_MS = 8000, NS_PER_MS = 1000000 };
+
+struct found_run {
+    uint32_t version;
+    size_t size;
+    char data[];
+};
+
+enum call_kind { CALL_DRAIN, CALL_CANCEL, CALL_DISCARD, CALL_COMMITTED, CALL_DETACH, CALL_RELEASE };
+static const char *const call_names[] = {"drain", "cancel", "discard", "committed", "detach", "release"};
+
+struct short_call {
+    enum call_kind kind;
+    uint64_t token, grace_ms;
+    int32_t reason;
+    struct found_run *found; /* instead of the token; NULL: none */
+};
+
+struct dispatcher {
+    struct dispatcher_config config;
+    struct plugin_instance *instance;
+    int loop_fd; /* see plugin_instance_loop_fd */
+    const struct chronos_executor_ops *ops;
+    const struct chronos_detach *detach; /* of a plugin in this process; NULL: none */
+    pthread_t thread;
+    struct wake wake;
+    /* Protected by the mutex. */
+    struct attempt *head, *tail; /* attempts to start */
+    uint32_t queued;
+    struct short_call *cancels; /* handled before starts */
+    uint32_t cancel_first, cancel_count, cancel_capacity;
+    bool drain_wanted, draining, stopping;
+    bool is_abandoned, is_destroying, exited;
+    uint64_t drain_grace_ms;
+    uint64_t busy_since_ns; /* 0: no call is running */
+    const char *call;
+    uint64_t starting;       /* token; 0: none */
+    bool is_down, has_ended; /* the process of an isolated plugin */
+    struct dispatcher_end end;
+    bool failed;
+    char failed_message[ERROR_TEXT_SIZE];
+};
+
+static uint64_t now_ns(const struct dispatcher *dispatcher)
+{
+    return dispatcher->config.clock->monotonic_ns(dispatcher->config.clock->arg);
+}
+
+/* --- calls --- */
+
+static void refuse(struct dispatcher *dispatcher, struct attempt *attempt, enum chronos_retry retry,
+                   const char *message)
+{
+    if (attempts_call_failed(dispatcher->config.attempts, attempt, retry, message))
+        LOG_WARN("plugin misbehaviour", LOG_STRING("executor", dispatcher->config.component->id),
+                 LOG_STRING("reason", "start() failed for a run that was completed; the completion counts"));
+}
+
+const struct chronos_reattach *dispatcher_reattach(const struct dispatcher *dispatcher)
+{
+    const struct plugin_component *component = dispatcher->config.component;
+    if (component->isolated != NULL || component->get_extension == NULL)
+        return NULL;
+    return component->get_extension(dispatcher->instance->self, CHRONOS_REATTACH);
+}
+
+static const struct chronos_detach *detach_table(const struct dispatcher *dispatcher)
+{
+    return dispatcher->config.component->isolated != NULL ? plugin_instance_detach(dispatcher->instance)
+                                                          : dispatcher->detach;
+}
+
+bool dispatcher_detaches(const struct dispatcher *dispatcher)
+{
+    return detach_table(dispatcher) != NULL;
+}
+
+static bool attaches(const struct attempt *attempt)
+{
+    return attempt->detaching != NULL && attempt->detaching->attaches;
+}
+
+static int32_t start_or_find(const struct dispatcher *dispatcher, const struct attempt *attempt,
+                             const struct chronos_run *run, struct chronos_error *err)
+{
+    void *self = dispatcher->instance->self;
+    const struct chronos_bytes data = {attempt->found.data, attempt->found.size};
+    if (attaches(attempt))
+        return detach_table(dispatcher)->attach(self, run, attempt->found_version, &data, err);
+    return attempt->is_found ? dispatcher_reattach(dispatcher)->reattach(self, run, attempt->found_version, &data, err)
+                             : dispatcher->ops->start(self, run, err);
+}
+
+/* The process of an isolated plugin cannot end this one. */
+static int32_t start_noted(const struct dispatcher *dispatcher, const struct attempt *attempt,
+                           const struct chronos_run *run, struct chronos_error *err)
+{
+    if (dispatcher->config.component->isolated != NULL)
+        return start_or_find(dispatcher, attempt, run, err);
+    const uint64_t token = attempt->token;
+    struct plugin_call call = {.component = dispatcher->config.component,
+                               .function = attaches(attempt)   ? "attach"
+                                           : attempt->is_found ? "reattach"
+                                                               : "start",
+                               .job = attempt->job_name,
+                               .execution = attempt->execution};
+    if (call.component->isolated == NULL)
+        crash_notes_begin(call.component, token, &attempt->execution);
+    plugin_call_begin(&call);
+    int32_t code = start_or_find(dispatcher, attempt, run, err);
+    plugin_call_end(&call);
+    if (code != CHRONOS_OK || attempt->detaching != NULL) /* a later crash only detaches such an attempt */
+        crash_notes_end(token);
+    return code;
+}
+
+static int32_t start_with_values(const struct dispatcher *dispatcher, const struct attempt *attempt,
+                                 struct chronos_run *run, struct chronos_error *err)
+{
+    const struct run_values values = run_values_of(buffer_bytes(&attempt->values));
+    struct chronos_kv *pairs;
+    if (!run_values_give(&values, run, &pairs))
+        return plugin_error_retryable(err, CHRONOS_NOMEM, 0, "out of memory");
+    const int32_t code = start_noted(dispatcher, attempt, run, err);
+    free(pairs);
+    return code;
+}
+
+static void discard(const struct dispatcher *dispatcher, uint32_t version, struct bytes data)
+{
+    const struct chronos_bytes bytes = {data.data, data.size};
+    struct plugin_call call = {.component = dispatcher->config.component, .function = "discard", .job = ""};
+    plugin_call_begin(&call);
+    dispatcher_reattach(dispatcher)->discard(dispatcher->instance->self, version, &bytes);
+    plugin_call_end(&call);
+}
+
+static enum status check_detaching(const struct dispatcher *dispatcher, const struct attempt *attempt,
+                                   struct error *err)
+{
+    const char *id = dispatcher->config.component->id;
+    if (dispatcher_detaches(dispatcher) == (attempt->detaching != NULL))
+        return STATUS_OK;
+    return attempt->detaching != NULL
+               ? error_set(err, STATUS_INVALID, "this node's executor \"%s\" cannot attach", id)
+               : error_set(err, STATUS_INVALID, "the executor \"%s\" runs only jobs on nodes, at feature level 3", id);
+}
+
+static void call_start(struct dispatcher *dispatcher, struct attempt *attempt)
+{
+    struct attempts *attempts = dispatcher->config.attempts;
+    struct plugin_params params;
+    struct run_message message;
+    struct error err;
+    if (check_detaching(dispatcher, attempt, &err) != STATUS_OK) {
+        refuse(dispatcher, attempt, CHRONOS_RETRY_NO, err.message);
+        return;
+    }
+    enum status status = run_message_init(&message, attempt, dispatcher->config.public_url, &err);
+    if (status == STATUS_OK)
+        status = run_progress_add(&message, attempt, &err);
+    if (status == STATUS_OK)
+        status = run_params(dispatcher->config.component, attempt, dispatcher->config.keys, &params, &err);
+    if (status != STATUS_OK && attempt->is_found) {
+        run_message_deinit(&message);
+        discard(dispatcher, attempt->found_version, buffer_bytes(&attempt->found));
+        attempts_call_given_back(attempts, attempt); /* the attempt may be freed from here on */
+        return;
+    }
+    if (status != STATUS_OK) {
+        run_message_deinit(&message);
+        refuse(dispatcher, attempt, status == STATUS_INVALID ? CHRONOS_RETRY_NO : CHRONOS_RETRY_BY_OUTCOME,
+               err.message);
+        return;
+    }
+    struct run_environment env;
+    run_environment_fill(&env, attempt, &params, &message, dispatcher->config.node_id, dispatcher->config.output_limit,
+                         dispatcher->config.trace_sample_rate);
+    env.run.team = attempt->has_teams ? attempt->team : NULL;
+    env.run.places = attempt->places;
+    struct chronos_error from = {.struct_size = sizeof from};
+    attempts_call_begins(attempts, attempt);
+    int32_t code = start_with_values(dispatcher, attempt, &env.run, &from);
+    if (code == CHRONOS_OK) {
+        attempts_call_ended(attempts, attempt); /* the attempt may be freed from here on */
+    } else if (attempt->is_found || (code == CHRONOS_SHUTDOWN && dispatcher->config.component->isolated != NULL)) {
+        attempts_call_given_back(attempts, attempt); /* as above */
+    } else {
+        (void)plugin_status(code, &from, &err); /* any failure; only the message is needed */
+        refuse(dispatcher, attempt, from.flags & CHRONOS_ERROR_RETRYABLE ? CHRONOS_RETRY_YES : CHRONOS_RETRY_NO,
+               err.message);
+    }
+    plugin_params_deinit(&params);
+    run_message_deinit(&message);
+}
+
+static void make_short_call(struct dispatcher *dispatcher, const struct short_call *wanted)
+{
+    void *self = dispatcher->instance->self;
+    const struct found_run *found = wanted->found;
+    struct plugin_call call = {
+        .component = dispatcher->config.component, .function = call_names[wanted->kind], .job = ""};
+    if (wanted->kind == CALL_DISCARD) {
+        discard(dispatcher, found->version, (struct bytes){found->data, found->size});
+        return;
+    }
+    if (wanted->token != 0)
+        (void)crash_notes_find(wanted->token, &call.execution); /* false: it has just ended */
+    plugin_call_begin(&call);
+    if (wanted->kind == CALL_CANCEL)
+        dispatcher->ops->cancel(self, wanted->token, wanted->reason, wanted->grace_ms);
+    else if (wanted->kind == CALL_COMMITTED)
+        detach_table(dispatcher)->committed(self, wanted->token);
+    else if (wanted->kind == CALL_DETACH)
+        detach_table(dispatcher)->detach(self, wanted->token);
+    else
+        detach_table(dispatcher)->release(self, found->version, &(struct chronos_bytes){found->data, found->size});
+    plugin_call_end(&call);
+}
+
+static void call_drain(struct dispatcher *dispatcher, uint64_t grace_ms)
+{
+    struct plugin_call call = {.component = dispatcher->config.component, .function = "drain", .job = ""};
+    if (dispatcher->ops->drain == NULL)
+        return;
+    plugin_call_begin(&call);
+    dispatcher->ops->drain(dispatcher->instance->self, grace_ms);
+    plugin_call_end(&call);
+}
+
+/* --- the thread --- */
+
+static void unlink_attempt(struct dispatcher *dispatcher, struct attempt *attempt)
+{
+    *(attempt->queue_previous != NULL ? &attempt->queue_previous->queue_next : &dispatcher->head) = attempt->queue_next;
+    *(attempt->queue_next != NULL ? &attempt->queue_next->queue_previous : &dispatcher->tail) = attempt->queue_previous;
+    attempt->queue_next = attempt->queue_previous = NULL;
+    attempt->is_queued = false;
+    dispatcher->queued--;
+}
+
+static bool has_work(const struct dispatcher *dispatcher)
+{
+    return dispatcher->cancel_count > 0 || dispatcher->drain_wanted ||
+           (dispatcher->head != NULL && !dispatcher->is_down);
+}
+
+/* Both are called with the mutex held; it is not held during the call. */
+static uint64_t call_begins(struct dispatcher *dispatcher, const char *call, uint64_t starting)
+{
+    uint64_t began = now_ns(dispatcher);
+    dispatcher->starting = starting;
+    dispatcher->call = call;
+    dispatcher->busy_since_ns = began;
+    wake_unlock(&dispatcher->wake);
+    return began;
+}
+
+static void call_ends(struct dispatcher *dispatcher, const char *job, uint64_t began)
+{
+    int64_t took_ms = (int64_t)((now_ns(dispatcher) - began) / NS_PER_MS);
+    if (took_ms > SLOW_CALL_MS)
+        LOG_WARN("slow plugin call", LOG_STRING("executor", dispatcher->config.component->id),
+                 LOG_STRING("call", dispatcher->call), LOG_STRING("job", job),
+                 LOG_STRING("plugin", dispatcher->config.component->plugin_name), LOG_MS("took", took_ms));
+    wake_lock(&dispatcher->wake);
+    dispatcher->busy_since_ns = 0;
+    dispatcher->starting = 0;
+}
+
+/* Makes one callback of the plugin's loop. If it crashes, each run of the plugin may be the reason, as in a thread of
+ * the plugin: so it is noted without a function. */
+static void call_back(struct dispatcher *dispatcher)
+{
+    struct plugin_call call = {.component = dispatcher->config.component, .function = "", .job = ""};
+    uint64_t began = call_begins(dispatcher, "callback", 0);
+    plugin_call_begin(&call);
+    plugin_instance_run_loop(dispatcher->instance);
+    plugin_call_end(&call);
+    call_ends(dispatcher, "", began);
+}
+
+/* Makes one call. */
+static void work(struct dispatcher *dispatcher)
+{
+    struct short_call cancel = {0};
+    struct attempt *attempt = NULL;
+    if (dispatcher->cancel_count > 0) {
+        cancel = dispatcher->cancels[dispatcher->cancel_first++];
+        if (--dispatcher->cancel_count == 0)
+            dispatcher->cancel_first = 0;
+    } else if (dispatcher->drain_wanted) {
+        dispatcher->drain_wanted = false;
+    } else {
+        attempt = dispatcher->head;
+        unlink_attempt(dispatcher, attempt);
+    }
+    uint64_t drain_grace_ms = dispatcher->drain_grace_ms;
+    const char *call = attempt == NULL ? call_names[cancel.kind] : attaches(attempt) ? "attach" : "start";
+    char job[JOB_NAME_TEXT_SIZE] = "";
+    if (attempt != NULL) /* it may be freed before the call returns */
+        memcpy(job, attempt->job_name, sizeof job);
+    uint64_t began = call_begins(dispatcher, call, attempt != NULL ? attempt->token : 0);
+    plugin_thread = CHRONOS_THREAD_EXECUTOR;
+    if (attempt != NULL)
+        call_start(dispatcher, attempt);
+    else if (cancel.kind != CALL_DRAIN)
+        make_short_call(dispatcher, &cancel);
+    else
+        call_drain(dispatcher, drain_grace_ms);
+    free(cancel.found);
+    call_ends(dispatcher, job, began);
+    if (dispatcher->draining && !has_work(dispatcher))
+        attempts_wake(dispatcher->config.attempts); /* the loop waits for this */
+}
+
+static void *run(void *arg)
+{
+    struct dispatcher *dispatcher = arg;
+    (void)pthread_setname_np(pthread_self(), "dispatcher"); /* a name for debugging tools */
+    wake_lock(&dispatcher->wake);
+    while (!dispatcher->stopping) {
+        bool works = has_work(dispatcher);
+        if (works)
+            work(dispatcher);
+        if (dispatcher->loop_fd < 0 && !works)
+            wake_wait(&dispatcher->wake, -1);
+        else if (dispatcher->loop_fd >= 0 && wake_wait_or_read(&dispatcher->wake, dispatcher->loop_fd, works ? 0 : -1))
+            call_back(dispatcher);
+    }
+    bool is_wanted = !dispatcher->is_abandoned;
+    dispatcher->is_destroying = true;
+    wake_signal(&dispatcher->wake);
+    wake_unlock(&dispatcher->wake);
+    if (is_wanted) /* here, because destroy() may hang, and the node must continue */
+        plugin_instance_free(dispatcher->instance);
+    wake_lock(&dispatcher->wake);
+    dispatcher->exited = true;
+    wake_signal(&dispatcher->wake);
+    wake_unlock(&dispatcher->wake);
+    return NULL;
+}
+
+/* --- calls of the plugin --- */
+
+static int32_t sink_complete(void *arg, uint64_t token, const struct chronos_result *result)
+{
+    struct dispatcher *dispatcher = arg;
+    int32_t code = attempts_complete(dispatcher->config.attempts, dispatcher, token, result);
+    if (code != CHRONOS_MISUSE)
+        crash_notes_end(token);
+    return code;
+}
+
+static int32_t sink_output(void *arg, uint64_t token, int32_t stream, const void *data, uint64_t size)
+{
+    struct dispatcher *dispatcher = arg;
+    return attempts_output(dispatcher->config.attempts, dispatcher, token, stream, data, size);
+}
+
+static int32_t sink_mask(void *arg, uint64_t token, int32_t stream, const struct bytes *data, struct buffer *out)
+{
+    const struct dispatcher *dispatcher = arg;
+    return attempts_mask(dispatcher->config.attempts, dispatcher, token, stream, data, out);
+}
+
+static void sink_clean(void *arg, char *text, size_t capacity)
+{
+    const struct dispatcher *dispatcher = arg;
+    attempts_clean(dispatcher->config.attempts, dispatcher, text, capacity);
+}
+
+static void sink_defer(void *arg, uint64_t token, bool waits)
+{
+    struct dispatcher *dispatcher = arg;
+    if (attempts_defer(dispatcher->config.attempts, dispatcher, token, waits) == CHRONOS_MISUSE)
+        LOG_WARN("plugin misbehaviour", LOG_STRING("executor", dispatcher->config.component->id),
+                 LOG_STRING("reason", "defer() was called outside of start()"));
+}
+
+static int32_t sink_commit(void *arg, uint64_t token, uint32_t version, struct bytes handle)
+{
+    const struct dispatcher *dispatcher = arg;
+    return attempts_commit(dispatcher->config.attempts, dispatcher, token, version, handle);
+}
+
+static int32_t sink_waits(void *arg, uint64_t token, const char *why)
+{
+    const struct dispatcher *dispatcher = arg;
+    return attempts_waits(dispatcher->config.attempts, dispatcher, token, why);
+}
+
+static int32_t sink_keep(void *arg, uint64_t token, uint32_t version, const struct chronos_bytes *data)
+{
+    struct dispatcher *dispatcher = arg;
+    return dispatcher->config.keep(dispatcher, token, version, (struct bytes){data->data, (size_t)data->size});
+}
+
+/* Call it with the lock held. */
+static void set_failed_message(struct dispatcher *dispatcher, const char *text)
+{
+    size_t size = utf8_cut(text, strlen(text), sizeof dispatcher->failed_message - 1);
+    memcpy(dispatcher->failed_message, text, size);
+    dispatcher->failed_message[size] = '\0';
+}
+
+static void sink_failed(void *arg, const struct chronos_error *err)
+{
+    struct dispatcher *dispatcher = arg;
+    wake_lock(&dispatcher->wake);
+    dispatcher->failed = true;
+    set_failed_message(dispatcher, err->msg);
+    wake_unlock(&dispatcher->wake);
+    attempts_wake(dispatcher->config.attempts);
+}
+
+/* The loop must know of the end when it handles the lost runs, so the lock is held meanwhile. */
+static void sink_ended(void *arg, const struct plugin_end *end)
+{
+    struct dispatcher *dispatcher = arg;
+    bool is_of_run = end->function == NULL || end->run_token != 0;
+    struct id *suspects;
+    wake_lock(&dispatcher->wake);
+    uint32_t count = attempts_lose(dispatcher->config.attempts, dispatcher, end->run_token, end->message, &suspects);
+    free(dispatcher->end.suspects);
+    dispatcher->end = (struct dispatcher_end){.suspects = suspects, .count = end->is_fault && is_of_run ? count : 0};
+    (void)snprintf(dispatcher->end.function, sizeof dispatcher->end.function, "%s",
+                   end->function != NULL ? end->function : "");
+    set_failed_message(dispatcher, end->message);
+    dispatcher->is_down = dispatcher->has_ended = true;
+    wake_unlock(&dispatcher->wake);
+    attempts_wake(dispatcher->config.attempts);
+}
+
+static void sink_resumed(void *arg)
+{
+    struct dispatcher *dispatcher = arg;
+    wake_lock(&dispatcher->wake);
+    dispatcher->is_down = false;
+    wake_signal(&dispatcher->wake);
+    wake_unlock(&dispatcher->wake);
+    attempts_wake(dispatcher->config.attempts);
+}
+
+static void sink_name_job(void *arg, uint64_t token, char *out, size_t out_size)
+{
+    const struct dispatcher *dispatcher = arg;
+    attempts_name_job(dispatcher->config.attempts, token, out, out_size);
+}
+
+/* --- creation and end --- */
+
+enum status dispatcher_new(const struct dispatcher_config *config, struct dispatcher **ret, struct error *err)
+{
+    struct dispatcher *dispatcher = calloc(1, sizeof *dispatcher);
+    if (dispatcher == NULL)
+        return error_set(err, STATUS_NO_MEMORY, "out of memory");
+    if (config->component->kind != CHRONOS_KIND_EXECUTOR) {
+        free(dispatcher);
+        return error_set(err, STATUS_MISUSE, "component \"%s\" is not an executor", config->component->id);
+    }
+    dispatcher->config = *config;
+    dispatcher->ops = &config->component->ops.executor;
+    wake_init(&dispatcher->wake);
+    dispatcher->is_down = config->component->isolated != NULL; /* until its process works */
+    const struct plugin_sink sink = {
+        .complete = sink_complete,
+        .output = sink_output,
+        .failed = sink_failed,
+        .arg = dispatcher,
+        .keep = config->component->isolated == NULL && config->keep != NULL ? sink_keep : NULL,
+        .defer = sink_defer,
+        .commit = sink_commit,
+        .waits = sink_waits,
+        .ended = sink_ended,
+        .resumed = sink_resumed,
+        .mask = sink_mask,
+        .clean = sink_clean,
+        .name_job = sink_name_job};
+    enum status status = plugin_instance_new(config->component, config->component->id, config->options, config->clock,
+                                             &sink, &dispatcher->instance, err);
+    if (status == STATUS_OK) {
+        dispatcher->loop_fd = plugin_instance_loop_fd(dispatcher->instance);
+        dispatcher->detach = plugin_instance_detach(dispatcher->instance);
+        int failed = pthread_create(&dispatcher->thread, NULL, run, dispatcher);
+        if (failed != 0)
+            status =
+                error_set_errno(err, STATUS_NO_MEMORY, failed, "start the dispatcher of \"%s\"", config->component->id);
+    }
+    if (status != STATUS_OK) {
+        plugin_instance_free(dispatcher->instance);
+        wake_deinit(&dispatcher->wake);
+        free(dispatcher);
+        return status;
+    }
+    *ret = dispatcher;
+    return STATUS_OK;
+}
+
+/* Waits for a flag that the thread sets, with the lock held. */
+static bool wait_for(struct dispatcher *dispatcher, const bool *flag, int64_t ms)
+{
+    uint64_t began = now_ns(dispatcher);
+    for (;;) {
+        int64_t waited_ms = (int64_t)((now_ns(dispatcher) - began) / NS_PER_MS);
+        if (*flag || waited_ms >= ms)
+            return *flag;
+        wake_wait(&dispatcher->wake, ms - waited_ms);
+    }
+}
+
+/* Returns the function that does not return; NULL: the thread has ended. */
+static const char *wait_for_exit(struct dispatcher *dispatcher)
+{
+    const char *hung = NULL;
+    wake_lock(&dispatcher->wake);
+    dispatcher->stopping = true;
+    wake_signal(&dispatcher->wake);
+    if (!wait_for(dispatcher, &dispatcher->is_destroying, FREE_WAIT_MS))
+        hung = dispatcher->call;
+    else if (!wait_for(dispatcher, &dispatcher->exited, DESTROY_WAIT_MS))
+        hung = "destroy";
+    dispatcher->is_abandoned = hung != NULL;
+    wake_unlock(&dispatcher->wake);
+    return hung;
+}
+
+bool dispatcher_free(struct dispatcher *dispatcher)
+{
+    if (dispatcher == NULL)
+        return true;
+    const char *hung = wait_for_exit(dispatcher);
+    if (hung != NULL) {
+        LOG_ERROR("a call into a plugin does not return; the thread is abandoned",
+                  LOG_STRING("executor", dispatcher->config.component->id),
+                  LOG_STRING("plugin", dispatcher->config.component->plugin_name), LOG_STRING("function", hung));
+        return false;
+    }
+    (void)pthread_join(dispatcher->thread, NULL); /* cannot fail: the thread is joined only here */
+    wake_deinit(&dispatcher->wake);
+    free(dispatcher->end.suspects);
+    for (uint32_t i = 0; i < dispatcher->cancel_count; i++)
+        free(dispatcher->cancels[dispatcher->cancel_first + i].found);
+    free(dispatcher->cancels);
+    free(dispatcher);
+    return true;
+}
+
+const struct plugin_component *dispatcher_component(const struct dispatcher *dispatcher)
+{
+    return dispatcher->config.component;
+}
+
+const struct dispatcher_config *dispatcher_config(const struct dispatcher *dispatcher)
+{
+    return &dispatcher->config;
+}
+
+const struct plugin_instance *dispatcher_instance(const struct dispatcher *dispatcher)
+{
+    return dispatcher->instance;
+}
+
+/* --- calls of the loop --- */
+
+bool dispatcher_start(struct dispatcher *dispatcher, struct attempt *attempt)
+{
+    wake_lock(&dispatcher->wake);
+    bool fits = dispatcher->queued < RUN_QUEUE_MAX;
+    if (fits) {
+        attempt->queue_previous = dispatcher->tail;
+        *(dispatcher->tail != NULL ? &dispatcher->tail->queue_next : &dispatcher->head) = attempt;
+        dispatcher->tail = attempt;
+        attempt->is_queued = true;
+        dispatcher->queued++;
+        wake_signal(&dispatcher->wake);
+    }
+    wake_unlock(&dispatcher->wake);
+    return fits;
+}
+
+/* The plugin was not asked for a run that survived the restart. */
+static void discard_found(struct dispatcher *dispatcher, const struct attempt *attempt)
+{
+    if (attempt->is_found)
+        dispatcher_discard(dispatcher, attempt->found_version, buffer_bytes(&attempt->found));
+}
+
+bool dispatcher_take_back(struct dispatcher *dispatcher, struct attempt *attempt)
+{
+    wake_lock(&dispatcher->wake);
+    bool queued = attempt->is_queued;
+    if (queued)
+        unlink_attempt(dispatcher, attempt);
+    wake_unlock(&dispatcher->wake);
+    if (queued)
+        discard_found(dispatcher, attempt);
+    return queued;
+}
+
+struct attempt *dispatcher_take_back_any(struct dispatcher *dispatcher)
+{
+    wake_lock(&dispatcher->wake);
+    struct attempt *attempt = dispatcher->head;
+    if (attempt != NULL)
+        unlink_attempt(dispatcher, attempt);
+    wake_unlock(&dispatcher->wake);
+    if (attempt != NULL)
+        discard_found(dispatcher, attempt);
+    return attempt;
+}
+
+/* Reserves space for one more cancel. An attempt is cancelled only a few times, which limits their number. */
+static bool reserve_cancel(struct dispatcher *dispatcher)
+{
+    uint32_t used = dispatcher->cancel_first + dispatcher->cancel_count;
+    if (used < dispatcher->cancel_capacity)
+        return true;
+    if (dispatcher->cancel_first > used / 2) { /* moves the rest to the start, because the first ones are done */
+        memmove(dispatcher->cancels, dispatcher->cancels + dispatcher->cancel_first,
+                dispatcher->cancel_count * sizeof *dispatcher->cancels);
+        dispatcher->cancel_first = 0;
+        return true;
+    }
+    uint32_t capacity = dispatcher->cancel_capacity == 0 ? 16 : dispatcher->cancel_capacity * 2;
+    struct short_call *cancels = reallocarray(dispatcher->cancels, capacity, sizeof *cancels);
+    if (cancels == NULL)
+        return false;
+    dispatcher->cancels = cancels;
+    dispatcher->cancel_capacity = capacity;
+    return true;
+}
+
+/* Takes ownership of call->found. */
+static void queue_call(struct dispatcher *dispatcher, const struct short_call *call)
+{
+    wake_lock(&dispatcher->wake);
+    bool fits = (call->token != 0 || call->found != NULL) && reserve_cancel(dispatcher);
+    if (fits) {
+        dispatcher->cancels[dispatcher->cancel_first + dispatcher->cancel_count++] = *call;
+        wake_signal(&dispatcher->wake);
+    }
+    wake_unlock(&dispatcher->wake);
+    if (fits)
+        return;
+    free(call->found);
+    LOG_ERROR("out of memory: a call into the executor is not made",
+              LOG_STRING("executor", dispatcher->config.component->id), LOG_STRING("function", call_names[call->kind]));
+}
+
+static void queue_with_data(struct dispatcher *dispatcher, enum call_kind kind, uint32_t version, struct bytes data)
+{
+    struct found_run *found = calloc(1, sizeof *found + data.size);
+    if (found != NULL)
+        *found = (struct found_run){.version = version, .size = data.size};
+    if (found != NULL && data.size > 0)
+        memcpy(found->data, data.data, data.size);
+    queue_call(dispatcher, &(struct short_call){.kind = kind, .found = found});
+}
+
+void dispatcher_discard(struct dispatcher *dispatcher, uint32_t version, struct bytes data)
+{
+    queue_with_data(dispatcher, CALL_DISCARD, version, data);
+}
+
+void dispatcher_cancel(struct dispatcher *dispatcher, uint64_t token, enum chronos_cancel_reason reason,
+                       int64_t grace_ms)
+{
+    queue_call(dispatcher,
+               &(struct short_call){
+                   .kind = CALL_CANCEL, .token = token, .grace_ms = (uint64_t)grace_ms, .reason = (int32_t)reason});
+}
+
+void dispatcher_committed(struct dispatcher *dispatcher, uint64_t token)
+{
+    queue_call(dispatcher, &(struct short_call){.kind = CALL_COMMITTED, .token = token});
+}
+
+void dispatcher_detach(struct dispatcher *dispatcher, uint64_t token)
+{
+    queue_call(dispatcher, &(struct short_call){.kind = CALL_DETACH, .token = token});
+}
+
+void dispatcher_release(struct dispatcher *dispatcher, const struct run_handle *handle)
+{
+    queue_with_data(dispatcher, CALL_RELEASE, handle->version, (struct bytes){handle->data, handle->size});
+}
+
+void dispatcher_drain(struct dispatcher *dispatcher, int64_t grace_ms)
+{
+    wake_lock(&dispatcher->wake);
+    dispatcher->drain_wanted = dispatcher->draining = true;
+    dispatcher->drain_grace_ms = (uint64_t)grace_ms;
+    wake_signal(&dispatcher->wake);
+    wake_unlock(&dispatcher->wake);
+}
+
+struct dispatcher_look dispatcher_look(struct dispatcher *dispatcher)
+{
+    uint64_t now = now_ns(dispatcher);
+    wake_lock(&dispatcher->wake);
+    uint64_t since = dispatcher->busy_since_ns;
+    struct dispatcher_look look = {
+        .busy_ns = since == 0    ? 0
+                   : now > since ? now - since
+                                 : 1,
+        .call = dispatcher->call,
+        .starting = dispatcher->starting,
+        .queued = dispatcher->queued,
+        .idle = since == 0 && !has_work(dispatcher),
+    };
+    wake_unlock(&dispatcher->wake);
+    return look;
+}
+
+bool dispatcher_failed(struct dispatcher *dispatcher, char message[ERROR_TEXT_SIZE])
+{
+    wake_lock(&dispatcher->wake);
+    bool failed = dispatcher->failed;
+    memcpy(message, dispatcher->failed_message, ERROR_TEXT_SIZE);
+    wake_unlock(&dispatcher->wake);
+    return failed;
+}
+
+bool dispatcher_is_down(struct dispatcher *dispatcher)
+{
+    wake_lock(&dispatcher->wake);
+    bool is_down = dispatcher->is_down;
+    wake_unlock(&dispatcher->wake);
+    return is_down;
+}
+
+bool dispatcher_take_end(struct dispatcher *dispatcher, struct dispatcher_end *ret)
+{
+    wake_lock(&dispatcher->wake);
+    bool has_ended = dispatcher->has_ended;
+    if (has_ended) {
+        *ret = dispatcher->end;
+        dispatcher->end = (struct dispatcher_end){.count = 0};
+    }
+    dispatcher->has_ended = false;
+    wake_unlock(&dispatcher->wake);
+    return has_ended;
+}

@@ -1,0 +1,78 @@
+/* One thread per executor instance, which makes all calls to start, cancel and drain runs, so that the loop never
+ * waits for a plugin (docs/reference/plugins.md, "Threads"). */
+#ifndef CHRONOS_EXEC_ATTEMPT_DISPATCHER_H
+#define CHRONOS_EXEC_ATTEMPT_DISPATCHER_H
+
+#include "lib/plugin/instance.h"
+#include "exec/attempt/attempts.h"
+
+enum { SLOW_CALL_MS = 50 }; /* slower calls into a plugin are logged */
+
+struct dispatcher;
+
+struct dispatcher_config {
+    const struct plugin_component *component;
+    const cJSON *options;
+    const struct clock *clock;
+    const char *node_id;
+    struct bytes public_url;
+    uint64_t output_limit;
+    uint32_t trace_sample_rate; /* see trace_is_sampled */
+    const struct keyring *keys; /* of secret variables; NULL: none */
+    struct attempts *attempts;
+    /* [any] Keeps data that finds a run after a restart; returns an ABI status code. NULL: runs are not found again. */
+    int32_t (*keep)(struct dispatcher *dispatcher, uint64_t token, uint32_t version, struct bytes data);
+    void *keep_arg;
+};
+
+must_use enum status dispatcher_new(const struct dispatcher_config *config, struct dispatcher **ret, struct error *err);
+/* Ends the thread and the instance. False: a call into the plugin does not return, and the log names it; then
+ * everything that it can reach must stay, including the table of attempts. Accepts NULL. */
+bool dispatcher_free(struct dispatcher *dispatcher);
+
+const struct plugin_component *dispatcher_component(const struct dispatcher *dispatcher);
+const struct dispatcher_config *dispatcher_config(const struct dispatcher *dispatcher);
+const struct chronos_reattach *dispatcher_reattach(const struct dispatcher *dispatcher); /* NULL: it does not */
+/* The executor has CHRONOS_DETACH. Of an isolated one it is known once its process has worked. */
+bool dispatcher_detaches(const struct dispatcher *dispatcher);
+const struct plugin_instance *dispatcher_instance(const struct dispatcher *dispatcher);
+
+/* Loop thread. */
+bool dispatcher_start(struct dispatcher *dispatcher, struct attempt *attempt); /* false: the queue is full */
+/* False: start() was or is being called. */
+bool dispatcher_take_back(struct dispatcher *dispatcher, struct attempt *attempt);
+/* Takes back any waiting attempt; NULL: none. */
+struct attempt *dispatcher_take_back_any(struct dispatcher *dispatcher);
+void dispatcher_cancel(struct dispatcher *dispatcher, uint64_t token, enum chronos_cancel_reason reason,
+                       int64_t grace_ms);
+/* Ends a run that survived a restart of this node (CHRONOS_REATTACH). Copies the data. */
+void dispatcher_discard(struct dispatcher *dispatcher, uint32_t version, struct bytes data);
+/* The calls of CHRONOS_DETACH, in order with the cancels. */
+void dispatcher_committed(struct dispatcher *dispatcher, uint64_t token);
+void dispatcher_detach(struct dispatcher *dispatcher, uint64_t token);
+void dispatcher_release(struct dispatcher *dispatcher, const struct run_handle *handle); /* copies it */
+void dispatcher_drain(struct dispatcher *dispatcher, int64_t grace_ms);
+
+struct dispatcher_look {
+    uint64_t busy_ns;  /* duration of the current call; 0: none */
+    const char *call;  /* the function that is running: "start" */
+    uint64_t starting; /* token of the attempt that is being started; 0: none */
+    uint32_t queued;   /* number of waiting starts */
+    bool idle;         /* nothing waits, and no call is running */
+};
+struct dispatcher_look dispatcher_look(struct dispatcher *dispatcher);
+/* The plugin has reported that the instance has failed permanently. `message` gets the reason, also for the end of its
+ * last process. */
+bool dispatcher_failed(struct dispatcher *dispatcher, char message[ERROR_TEXT_SIZE]);
+
+/* For isolated plugins. Down: the process has ended, or has not started yet; the dispatcher starts no run. */
+bool dispatcher_is_down(struct dispatcher *dispatcher);
+struct dispatcher_end {
+    char function[16];   /* that has ended the process; "": not known */
+    struct id *suspects; /* runs that may have caused the end; free() */
+    uint32_t count;
+};
+/* True if the process has ended since the last call. */
+bool dispatcher_take_end(struct dispatcher *dispatcher, struct dispatcher_end *ret);
+
+#endif

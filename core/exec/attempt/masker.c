@@ -1,0 +1,272 @@
+#include "exec/attempt/masker.h"
+
+#include <assert.h>
+#include <pthread.h>
+#include <stdatomic.h>
+#include <stdlib.h>
+
+#include "lib/base/limits.h"
+#include "lib/options/schema.h"
+
+/* Positions count the bytes of the stream. */
+struct span {
+    uint64_t begin, end;
+};
+
+struct stream {
+    struct text_state state; /* its text is what is held back */
+    uint64_t size, written;  /* a mask can stand for bytes that are held back, too */
+    struct buffer spans;     /* secrets that may turn out to be within a longer one; in order, without overlaps */
+    size_t first;            /* bytes at the front of `spans` that are done */
+};
+
+struct masker {
+    atomic_uint references;
+    atomic_bool is_over_limit;
+    pthread_mutex_t lock;
+    struct text_set secrets;
+    struct stream streams[MASKER_STREAMS];
+};
+
+static void stream_init(struct stream *stream)
+{
+    *stream = (struct stream){.size = 0};
+    buffer_init(&stream->spans, RUN_SECRETS_BYTES_MAX * sizeof(struct span));
+}
+
+enum status masker_new(struct text_set *secrets, struct masker **ret, struct error *err)
+{
+    const enum status status = secrets->failed;
+    if (status == STATUS_OK && secrets->count == 0) {
+        *ret = NULL;
+        return STATUS_OK;
+    }
+    struct masker *masker = status == STATUS_OK ? malloc(sizeof *masker) : NULL;
+    if (masker == NULL) {
+        text_set_deinit(secrets);
+        return status == STATUS_TOO_LARGE
+                   ? error_set(err, status, "the secrets have more than %d MiB in all their encodings; use fewer",
+                               RUN_SECRETS_BYTES_MAX >> 20)
+                   : error_set(err, STATUS_NO_MEMORY, "out of memory");
+    }
+    text_set_seal(secrets);
+    masker->secrets = *secrets;
+    *secrets = (struct text_set){.count = 0};
+    atomic_init(&masker->references, 1);
+    atomic_init(&masker->is_over_limit, false);
+    (void)pthread_mutex_init(&masker->lock, NULL); /* needs no resource that could run out */
+    for (size_t i = 0; i < MASKER_STREAMS; i++)
+        stream_init(&masker->streams[i]);
+    *ret = masker;
+    return STATUS_OK;
+}
+
+struct masker *masker_ref(struct masker *masker)
+{
+    if (masker != NULL)
+        atomic_fetch_add(&masker->references, 1);
+    return masker;
+}
+
+void masker_unref(struct masker *masker)
+{
+    if (masker == NULL || atomic_fetch_sub(&masker->references, 1) != 1)
+        return;
+    for (size_t i = 0; i < MASKER_STREAMS; i++)
+        buffer_deinit(&masker->streams[i].spans);
+    text_set_deinit(&masker->secrets);
+    (void)pthread_mutex_destroy(&masker->lock);
+    free(masker);
+}
+
+/* --- one pass over new bytes --- */
+
+struct pass {
+    struct text_set *secrets;
+    struct stream *stream;
+    struct bytes held, data; /* before and from `start` */
+    uint64_t start;
+    struct buffer *out;
+};
+
+static struct pass pass_of(struct masker *masker, struct stream *stream, struct bytes data, struct buffer *out)
+{
+    return (struct pass){.secrets = &masker->secrets,
+                         .stream = stream,
+                         .held = text_set_begun(&masker->secrets, stream->state),
+                         .data = data,
+                         .start = stream->size,
+                         .out = out};
+}
+
+static void write_plain(const struct pass *pass, uint64_t end)
+{
+    uint64_t at = pass->stream->written;
+    if (at >= end)
+        return;
+    if (at < pass->start) {
+        size_t size = (size_t)((end < pass->start ? end : pass->start) - at);
+        buffer_append(pass->out, (const char *)pass->held.data + (pass->held.size - (pass->start - at)), size);
+        at += size;
+    }
+    if (at < end)
+        buffer_append(pass->out, (const char *)pass->data.data + (at - pass->start), (size_t)(end - at));
+    pass->stream->written = end;
+}
+
+static struct span span_at(const struct stream *stream, size_t offset)
+{
+    struct span span;
+    memcpy(&span, stream->spans.data + offset, sizeof span);
+    return span;
+}
+
+/* The last `size` bytes of the stream are a secret. */
+static void add_span(const struct pass *pass, uint32_t size)
+{
+    struct stream *stream = pass->stream;
+    struct span span = {stream->size - size, stream->size};
+    for (; stream->spans.size > stream->first; stream->spans.size -= sizeof span) {
+        struct span last = span_at(stream, stream->spans.size - sizeof span);
+        if (last.end <= span.begin)
+            break;
+        span.begin = last.begin < span.begin ? last.begin : span.begin;
+    }
+    buffer_append(&stream->spans, &span, sizeof span);
+    if (stream->spans.failed != STATUS_OK)
+        pass->secrets->failed = STATUS_NO_MEMORY;
+}
+
+/* Writes what is certain: no further secret begins before the bytes that are held back. */
+static void release(const struct pass *pass)
+{
+    struct stream *stream = pass->stream;
+    const uint64_t certain = stream->size - stream->state.size;
+    if (pass->secrets->failed != STATUS_OK) {
+        pass->out->failed = pass->secrets->failed;
+        return;
+    }
+    for (; stream->first < stream->spans.size; stream->first += sizeof(struct span)) {
+        struct span span = span_at(stream, stream->first);
+        if (span.begin > certain)
+            break;
+        write_plain(pass, span.begin);
+        if (span.begin == stream->written) /* otherwise it overlaps the last mask */
+            buffer_append_string(pass->out, PLUGIN_SECRET_MASK);
+        stream->written = span.end;
+    }
+    write_plain(pass, certain);
+    if (stream->first > stream->spans.size / 2) {
+        buffer_consume(&stream->spans, stream->first);
+        stream->first = 0;
+    }
+}
+
+/* Takes the bytes of the pass before `end`. */
+static void scan(const struct pass *pass, size_t end)
+{
+    struct stream *stream = pass->stream;
+    const uint8_t *data = pass->data.data;
+    for (size_t at = (size_t)(stream->size - pass->start); at < end; at++) {
+        if (stream->state.size == 0 && !pass->secrets->begins[data[at]])
+            continue;
+        uint32_t found = text_set_step(pass->secrets, &stream->state, data[at]);
+        if (found == 0)
+            continue;
+        stream->size = pass->start + at + 1;
+        add_span(pass, found);
+        release(pass);
+    }
+    stream->size = pass->start + end;
+    release(pass);
+}
+
+static void mask_cut(const struct pass *pass)
+{
+    if (pass->stream->state.size >= RUN_SECRET_MIN)
+        add_span(pass, pass->stream->state.size);
+}
+
+static void finish(const struct pass *pass, bool is_cut)
+{
+    if (is_cut)
+        mask_cut(pass);
+    pass->stream->state = (struct text_state){0, 0};
+    release(pass);
+}
+
+/* --- output and messages --- */
+
+void masker_write(struct masker *masker, uint32_t stream, struct bytes data, struct buffer *out)
+{
+    assert(stream < MASKER_STREAMS);
+    (void)pthread_mutex_lock(&masker->lock);
+    const struct pass pass = pass_of(masker, &masker->streams[stream], data, out);
+    scan(&pass, data.size);
+    (void)pthread_mutex_unlock(&masker->lock);
+}
+
+void masker_note_limit(struct masker *masker)
+{
+    atomic_store(&masker->is_over_limit, true);
+}
+
+void masker_end(struct masker *masker, uint32_t stream, bool is_cut, struct buffer *out)
+{
+    assert(stream < MASKER_STREAMS);
+    (void)pthread_mutex_lock(&masker->lock);
+    const struct pass pass = pass_of(masker, &masker->streams[stream], (struct bytes){"", 0}, out);
+    finish(&pass, is_cut || atomic_load(&masker->is_over_limit));
+    (void)pthread_mutex_unlock(&masker->lock);
+}
+
+static bool may_follow_cut(const char *text)
+{
+    return text[0] == '"' || text[0] == '\'' || strncmp(text, "...", 3) == 0 || strncmp(text, " (", 2) == 0;
+}
+
+static void mask_message(struct masker *masker, const char *text, struct buffer *out)
+{
+    struct stream stream;
+    stream_init(&stream);
+    (void)pthread_mutex_lock(&masker->lock);
+    const struct pass pass = pass_of(masker, &stream, (struct bytes){text, strlen(text)}, out);
+    for (size_t at = 0; at < pass.data.size; at++) {
+        if (!may_follow_cut(text + at))
+            continue;
+        scan(&pass, at);
+        mask_cut(&pass);
+    }
+    scan(&pass, pass.data.size);
+    finish(&pass, true);
+    (void)pthread_mutex_unlock(&masker->lock);
+    buffer_deinit(&stream.spans);
+}
+
+void masker_clean(struct masker *masker, char *text, size_t capacity)
+{
+    struct buffer out;
+    if (masker == NULL || text[0] == '\0')
+        return;
+    buffer_init(&out, capacity * sizeof PLUGIN_SECRET_MASK);
+    mask_message(masker, text, &out);
+    const char *masked = out.failed == STATUS_OK ? out.data : PLUGIN_SECRET_MASK;
+    size_t size = utf8_cut(masked, strlen(masked), capacity - 1);
+    memset(text, 0, capacity);
+    memcpy(text, masked, size);
+    buffer_deinit(&out);
+}
+
+bool masker_finds(struct masker *masker, struct bytes text)
+{
+    struct text_state state = {0, 0};
+    bool is_found = false;
+    if (masker == NULL)
+        return false;
+    (void)pthread_mutex_lock(&masker->lock);
+    for (size_t at = 0; at < text.size && !is_found; at++)
+        is_found = text_set_step(&masker->secrets, &state, ((const uint8_t *)text.data)[at]) != 0;
+    is_found = is_found || masker->secrets.failed != STATUS_OK;
+    (void)pthread_mutex_unlock(&masker->lock);
+    return is_found;
+}

@@ -1,0 +1,502 @@
+/* Words and order of a message. Many events must stay readable: one line each, the serious ones first. */
+#include "exec/attempt/message.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "exec/attempt/attempts.h"
+#include "lib/base/clock.h"
+#include "lib/base/limits.h"
+#include "lib/base/scalar.h"
+#include "lib/sandbox/obstacles.h"
+#include "state/rows/record.h"
+#include "state/rows/rules.h"
+
+enum {
+    TEXT_BYTES_MAX = 512 * 1024,
+    JSON_BYTES_MAX = 4 << 20,
+    ERROR_SHOWN_MAX = 200, /* bytes of a run's error in a line of the text */
+    WHOLE_ITEMS = 5,       /* subject, text, total, json, notifier */
+};
+
+/* In the order in which a message lists them. */
+static const struct {
+    const char *name;
+    const char *one, *many; /* behind a number */
+} kinds[] = {
+    {"failed", "run failed", "runs failed"},
+    {"deadline_missed", "deadline was missed", "deadlines were missed"},
+    {"deadline_at_risk", "deadline is at risk", "deadlines are at risk"},
+    {"held", "job is held", "jobs are held"},
+    {"blocked", "job is blocked", "jobs are blocked"},
+    {"missed", "job missed runs", "jobs missed runs"},
+    {"silent", "job had no success for too long", "jobs had no success for too long"},
+    {"running_too_long", "run takes too long", "runs take too long"},
+    {"approval", "run waits for approval", "runs wait for approval"},
+    {"unusual", "run was unusual", "runs were unusual"},
+    {"recovered", "job recovered", "jobs recovered"},
+    {"deleted", "job was deleted", "jobs were deleted"},
+};
+enum { KIND_COUNT = sizeof kinds / sizeof kinds[0] };
+
+static const char *text_of(const cJSON *object, const char *name)
+{
+    const char *text = cJSON_GetStringValue(cJSON_GetObjectItemCaseSensitive(object, name));
+    return text != NULL ? text : "";
+}
+
+static int number_of(const cJSON *object, const char *name)
+{
+    const cJSON *number = cJSON_GetObjectItemCaseSensitive(object, name);
+    return cJSON_IsNumber(number) ? number->valueint : 0;
+}
+
+/* --- words --- */
+
+/* One line: control characters and blanks become one blank. */
+static void append_line(struct buffer *out, const char *text, size_t max)
+{
+    size_t size = utf8_cut(text, strlen(text), max);
+    bool blank = false;
+    for (size_t i = 0; i < size; i++) {
+        unsigned char c = (unsigned char)text[i];
+        if (c <= ' ' || c == 0x7f) {
+            blank = true;
+            continue;
+        }
+        if (blank)
+            buffer_append_char(out, ' ');
+        blank = false;
+        buffer_append_char(out, (char)c);
+    }
+    if (text[size] != '\0')
+        buffer_append_string(out, "...");
+}
+
+/* "2026-12-24T02:00:00.000Z" as "2026-12-24 02:00:00 UTC". */
+static void append_time(struct buffer *out, const char *time)
+{
+    if (strlen(time) < 19)
+        buffer_append_string(out, time);
+    else
+        buffer_appendf(out, "%.10s %.8s UTC", time, time + 11);
+}
+
+/* Nodes or hosts. */
+static void append_places(struct buffer *out, const cJSON *event)
+{
+    const char *separator = " on ";
+    const cJSON *node;
+    cJSON_ArrayForEach(node, cJSON_GetObjectItemCaseSensitive(event, "nodes")) {
+        buffer_append_string(out, separator);
+        append_line(out, cJSON_IsString(node) ? node->valuestring : "", HOST_NAME_BYTES_MAX);
+        separator = ", ";
+    }
+}
+
+static const char *loss_words(const char *reason)
+{
+    if (strncmp(reason, "host_", strlen("host_")) == 0)
+        return " was lost with its host";
+    return strncmp(reason, "node_", strlen("node_")) == 0 ? " was lost with its node" : " was lost";
+}
+
+static void append_failure(struct buffer *out, const cJSON *event)
+{
+    const char *status = text_of(event, "status");
+    int count = number_of(event, "count");
+    if (strcmp(text_of(event, "reason"), reason_name(REASON_QUARANTINED)) == 0) {
+        buffer_append_string(out, " is quarantined");
+        return;
+    }
+    const bool is_restored = strcmp(text_of(event, "reason"), reason_name(REASON_RESTORED)) == 0;
+    buffer_append_string(out, strcmp(status, "timeout") == 0 ? " timed out"
+                              : is_restored                  ? " was lost in a restore"
+                              : strcmp(status, "lost") == 0  ? loss_words(text_of(event, "reason"))
+                                                             : " failed");
+    append_places(out, event);
+    if (count > 1)
+        buffer_appendf(out, " (%d runs in a row)", count);
+}
+
+static bool is_about_hosts(const cJSON *event)
+{
+    return strncmp(text_of(event, "event"), "hosts_", strlen("hosts_")) == 0;
+}
+
+static bool is_about_deadline(const cJSON *event)
+{
+    return strncmp(text_of(event, "event"), "deadline_", strlen("deadline_")) == 0;
+}
+
+static void append_miss(struct buffer *out, const cJSON *event)
+{
+    const char *reason = text_of(event, "reason");
+    const int count = number_of(event, "count");
+    if (count > 1)
+        buffer_appendf(out, " missed %d runs", count);
+    else
+        buffer_append_string(out, " missed a run");
+    if (strncmp(reason, "host_", strlen("host_")) == 0 || strcmp(reason, reason_name(REASON_NOT_REPORTED)) == 0)
+        append_places(out, event);
+}
+
+/* Appends the event without the reason: "backup failed". */
+static void append_sentence(struct buffer *out, const cJSON *event)
+{
+    const char *kind = text_of(event, "event");
+    if (is_about_hosts(event)) {
+        buffer_append_string(out, strcmp(kind, "hosts_lost") == 0 ? "Hosts are lost" : "The hosts are back");
+        return;
+    }
+    append_line(out, text_of(event, "job"), JOB_NAME_MAX);
+    if (strcmp(kind, "failed") == 0) {
+        append_failure(out, event);
+    } else if (strcmp(kind, "recovered") == 0) {
+        buffer_append_string(out, text_of(event, "execution")[0] != '\0' ? " succeeded again" : " is ok again");
+    } else if (strcmp(kind, "held") == 0 || strcmp(kind, "blocked") == 0) {
+        buffer_appendf(out, " is %s", kind);
+    } else if (strcmp(kind, "approval") == 0) {
+        buffer_append_string(out, " waits for approval");
+    } else if (strcmp(kind, "unusual") == 0) {
+        buffer_append_string(out, " had an unusual run");
+        append_places(out, event);
+    } else if (is_about_deadline(event)) {
+        buffer_appendf(out, " %s its deadline", strcmp(kind, "deadline_missed") == 0 ? "missed" : "may miss");
+    } else if (strcmp(kind, "deleted") == 0) {
+        buffer_append_string(out, " was deleted");
+    } else if (strcmp(kind, "missed") == 0) {
+        append_miss(out, event);
+    } else if (strcmp(kind, "running_too_long") == 0) {
+        buffer_append_string(out, " is still running");
+    } else if (strcmp(kind, "silent") == 0) {
+        buffer_append_string(out, " had no success since ");
+        append_time(out, text_of(event, "scheduled_time"));
+    } else {
+        buffer_appendf(out, ": %s", kind);
+    }
+}
+
+/* The sentence for a reason's name; a name that this version does not know stays. */
+static const char *explain(const char *name)
+{
+    for (int reason = REASON_NONE + 1; reason < REASON_COUNT; reason++)
+        if (strcmp(reason_name((enum reason)reason), name) == 0)
+            return reason_sentence((enum reason)reason);
+    return name;
+}
+
+/* The error of a backlog begins with the host, which the sentence may have named. */
+static const char *error_of(const cJSON *event)
+{
+    const char *error = text_of(event, "error");
+    const char *host = cJSON_GetStringValue(cJSON_GetArrayItem(cJSON_GetObjectItemCaseSensitive(event, "nodes"), 0));
+    const size_t size = host != NULL ? strlen(host) : 0;
+    return size > 0 && strncmp(error, host, size) == 0 && strncmp(error + size, ": ", 2) == 0 ? error + size + 2
+                                                                                              : error;
+}
+
+static void append_cause(struct buffer *out, const cJSON *event)
+{
+    const char *error = error_of(event), *reason = explain(text_of(event, "reason"));
+    if (error[0] == '\0' && reason[0] == '\0')
+        return;
+    buffer_append_string(out, ": ");
+    bool ends_with_remedy = strstr(error, SANDBOX_WORDS) != NULL;
+    append_line(out, error[0] != '\0' ? error : reason, ends_with_remedy ? RUN_ERROR_MAX : ERROR_SHOWN_MAX);
+}
+
+/* "backup failed: exit code 2", as the member `summary` of each event. */
+static bool add_summaries(cJSON *events)
+{
+    struct buffer line;
+    cJSON *event;
+    bool is_whole = true;
+    buffer_init(&line, TEXT_BYTES_MAX);
+    cJSON_ArrayForEach(event, events) {
+        buffer_clear(&line);
+        append_sentence(&line, event);
+        append_cause(&line, event);
+        is_whole = is_whole && !line.failed && cJSON_AddStringToObject(event, "summary", line.data) != NULL;
+    }
+    buffer_deinit(&line);
+    return is_whole;
+}
+
+/* A link to the run on the web page, or else to the job. */
+static bool add_urls(cJSON *events, struct bytes base)
+{
+    char url[PUBLIC_URL_MAX + sizeof "/#/jobs/" + JOB_NAME_MAX];
+    cJSON *event;
+    cJSON_ArrayForEach(event, events) {
+        const char *run = text_of(event, "execution");
+        if (base.size == 0 || strcmp(text_of(event, "event"), "deleted") == 0)
+            continue;
+        (void)snprintf(url, sizeof url, "%.*s/#/%s/%s", (int)base.size, (const char *)base.data,
+                       run[0] != '\0' ? "runs" : "jobs",
+                       run[0] != '\0' ? run : text_of(event, "job")); /* names need no encoding */
+        if (cJSON_AddStringToObject(event, "url", url) == NULL)
+            return false;
+    }
+    return true;
+}
+
+/* Each line after `indent`, without control characters. */
+static void append_output(struct buffer *out, const cJSON *event, const char *indent)
+{
+    bool begins_line = true;
+    for (const char *at = text_of(event, "output"); *at != '\0'; at++) {
+        if (begins_line)
+            buffer_append_string(out, indent);
+        begins_line = *at == '\n';
+        if (begins_line || *at == '\t' || ((unsigned char)*at >= ' ' && *at != 0x7f))
+            buffer_append_char(out, *at);
+    }
+    if (!begins_line)
+        buffer_append_char(out, '\n');
+}
+
+/* --- one event --- */
+
+static void append_fact(struct buffer *out, const char *name, const cJSON *event, const char *member)
+{
+    const char *text = text_of(event, member);
+    if (text[0] == '\0')
+        return;
+    buffer_append_string(out, name);
+    if (strstr(member, "time") != NULL || strcmp(member, "at") == 0)
+        append_time(out, text);
+    else
+        append_line(out, text, ERROR_SHOWN_MAX);
+    buffer_append_char(out, '\n');
+}
+
+static void write_single(struct run_message *message, const cJSON *event)
+{
+    struct buffer *out = &message->text;
+    int attempts = number_of(event, "attempts");
+    append_sentence(&message->subject, event);
+    buffer_append_string(out, text_of(event, "summary"));
+    buffer_append_string(out, "\n\n");
+    if (!is_about_hosts(event))
+        append_fact(out, "Job: ", event, "job");
+    if (text_of(event, "execution")[0] != '\0' || strcmp(text_of(event, "event"), "missed") == 0)
+        append_fact(out, "Scheduled: ", event, "scheduled_time");
+    append_fact(out, "Noticed: ", event, "at");
+    if (attempts > 0)
+        buffer_appendf(out, "Attempts: %d\n", attempts);
+    append_fact(out, "Cause: ", event, "cause");
+    append_fact(out, "Execution: ", event, "execution");
+    if (text_of(event, "url")[0] != '\0')
+        buffer_appendf(out, "Link: %s\n", text_of(event, "url"));
+    if (text_of(event, "output")[0] != '\0')
+        buffer_append_string(out, "\nLast lines of output:\n");
+    append_output(out, event, "  ");
+    const bool has_not_run =
+        strcmp(text_of(event, "event"), "missed") == 0 || strcmp(text_of(event, "status"), "skipped") == 0;
+    if (strcmp(text_of(event, "event"), "approval") == 0)
+        buffer_appendf(out, "\nTo decide: chronosctl run approve %s (or refuse)\n", text_of(event, "execution"));
+    else if (is_about_deadline(event) && text_of(event, "execution")[0] != '\0')
+        buffer_appendf(out, "\nTo see the round: chronosctl round get %s\n", text_of(event, "execution"));
+    else if (text_of(event, "execution")[0] != '\0')
+        buffer_appendf(out, "\nTo see %s %s\n",
+                       has_not_run ? "the run: chronosctl run get" : "its output: chronosctl run output",
+                       text_of(event, "execution"));
+}
+
+/* --- several events --- */
+
+static int kind_of(const cJSON *event)
+{
+    int kind = 0;
+    while (kind < KIND_COUNT && strcmp(kinds[kind].name, text_of(event, "event")) != 0)
+        kind++;
+    return kind;
+}
+
+static void append_heading(struct buffer *out, int kind, int count)
+{
+    buffer_appendf(out, "%d %s", count, count == 1 ? kinds[kind].one : kinds[kind].many);
+}
+
+static void write_group(struct run_message *message, const cJSON *events, int kind, int count)
+{
+    const cJSON *event;
+    if (message->subject.size > 0)
+        buffer_append_string(&message->subject, ", ");
+    append_heading(&message->subject, kind, count);
+    if (message->text.size > 0)
+        buffer_append_char(&message->text, '\n');
+    append_heading(&message->text, kind, count);
+    buffer_append_string(&message->text, ":\n");
+    cJSON_ArrayForEach(event, events) {
+        if (kind_of(event) != kind)
+            continue;
+        buffer_append_string(&message->text, "- ");
+        buffer_append_string(&message->text, text_of(event, "summary"));
+        buffer_append_char(&message->text, '\n');
+        if (text_of(event, "url")[0] != '\0')
+            buffer_appendf(&message->text, "  %s\n", text_of(event, "url"));
+        append_output(&message->text, event, "    ");
+    }
+}
+
+/* `counts` has all events, `events` only the listed ones. */
+static void write_several(struct run_message *message, const cJSON *events, const cJSON *counts, int total)
+{
+    int listed = cJSON_GetArraySize(events);
+    for (int kind = 0; kind < KIND_COUNT; kind++) {
+        int count = number_of(counts, kinds[kind].name);
+        if (count > 0)
+            write_group(message, events, kind, count);
+    }
+    if (total > listed)
+        buffer_appendf(&message->text, "\n%d more are not listed.\n", total - listed);
+    if (number_of(counts, "approval") > 0)
+        buffer_append_string(&message->text, "\nTo see what waits for approval: chronosctl run approvals\n");
+    buffer_append_string(&message->text, "\nTo see the runs of a job: chronosctl run list --job NAME\n");
+}
+
+/* --- the items --- */
+
+static struct chronos_bytes bytes_of(const char *text)
+{
+    return (struct chronos_bytes){text, strlen(text)};
+}
+
+static void add(struct run_message *message, const char *key, const char *value)
+{
+    message->items[message->count++] = (struct chronos_kv){bytes_of(key), bytes_of(value)};
+}
+
+static bool is_followed(const cJSON *event)
+{
+    const char *key = text_of(event, "alert_key");
+    for (const cJSON *later = event->next; later != NULL && key[0] != '\0'; later = later->next)
+        if (strcmp(text_of(later, "alert_key"), key) == 0)
+            return true;
+    return false;
+}
+
+static void count_down(cJSON *object, const char *name)
+{
+    cJSON *number = cJSON_GetObjectItemCaseSensitive(object, name);
+    if (cJSON_IsNumber(number))
+        (void)cJSON_SetNumberHelper(number, number->valuedouble - 1); /* returns the number */
+}
+
+/* Recoveries are listed last, so one would have the last word about a job that has failed again since. */
+static void drop_outdated(cJSON *tree, cJSON *events)
+{
+    for (cJSON *event = events->child, *next; event != NULL; event = next) {
+        next = event->next;
+        if (strcmp(text_of(event, "event"), "recovered") != 0 || !is_followed(event))
+            continue;
+        cJSON_Delete(cJSON_DetachItemViaPointer(events, event));
+        count_down(tree, "total");
+        count_down(cJSON_GetObjectItemCaseSensitive(tree, "counts"), "recovered");
+    }
+}
+
+/* The most serious ones first. */
+static bool sort_events(cJSON *events)
+{
+    cJSON *sorted = cJSON_CreateArray(), *event, *next;
+    for (int kind = 0; sorted != NULL && kind <= KIND_COUNT; kind++)
+        for (event = events->child; event != NULL; event = next) {
+            next = event->next;
+            if (kind_of(event) == kind)
+                (void)cJSON_AddItemToArray(sorted, cJSON_DetachItemViaPointer(events, event)); /* neither is NULL */
+        }
+    if (sorted == NULL)
+        return false;
+    events->child = sorted->child;
+    sorted->child = NULL;
+    cJSON_Delete(sorted);
+    return true;
+}
+
+static void write_json(struct run_message *message, const char *notifier, const cJSON *events, int total)
+{
+    struct json_writer w = json_writer_on(&message->json);
+    json_object_begin(&w);
+    json_member_string(&w, "notifier", notifier);
+    json_member_string(&w, "subject", message->subject.data);
+    json_member_string(&w, "text", message->text.data);
+    json_member_int(&w, "total", total);
+    json_key(&w, "events");
+    json_tree(&w, events);
+    json_object_end(&w);
+}
+
+static bool list_items(struct run_message *message, const char *notifier, cJSON *events)
+{
+    size_t count = WHOLE_ITEMS;
+    cJSON *event, *member, *total = cJSON_GetObjectItemCaseSensitive(message->tree, "total");
+    cJSON_ArrayForEach(event, events)
+        count += (size_t)cJSON_GetArraySize(event);
+    message->items = calloc(count, sizeof *message->items);
+    if (message->items == NULL || !scalar_make_text(total))
+        return false;
+    add(message, "subject", message->subject.data);
+    add(message, "text", message->text.data);
+    add(message, "total", total->valuestring);
+    add(message, "json", message->json.data);
+    add(message, "notifier", notifier);
+    cJSON_ArrayForEach(event, events)
+        cJSON_ArrayForEach(member, event) {
+            if (!scalar_make_text(member))
+                return false;
+            if (cJSON_IsString(member))
+                add(message, member->string, member->valuestring);
+        }
+    return true;
+}
+
+static enum status fill(struct run_message *message, const char *notifier, struct bytes public_url, struct error *err)
+{
+    cJSON *events = cJSON_GetObjectItemCaseSensitive(message->tree, "events");
+    if (!cJSON_IsArray(events) || events->child == NULL || number_of(message->tree, "total") <= 0)
+        return error_set(err, STATUS_CORRUPT, "the message of this run has no events");
+    drop_outdated(message->tree, events);
+    const int total = number_of(message->tree, "total");
+    bool is_whole = sort_events(events) && add_summaries(events) && add_urls(events, public_url);
+    if (is_whole && total <= 1)
+        write_single(message, events->child);
+    else if (is_whole)
+        write_several(message, events, cJSON_GetObjectItemCaseSensitive(message->tree, "counts"), total);
+    if (is_whole && !message->subject.failed && !message->text.failed)
+        write_json(message, notifier, events, total);
+    is_whole = is_whole && message->json.size > 0 && !message->json.failed && list_items(message, notifier, events);
+    return is_whole ? STATUS_OK : error_set(err, STATUS_NO_MEMORY, "out of memory for a message");
+}
+
+enum status run_message_init(struct run_message *message, const struct attempt *attempt, struct bytes public_url,
+                             struct error *err)
+{
+    size_t prefix = sizeof NOTIFIER_PREFIX - 1;
+    bool is_notifier = strncmp(attempt->job_name, NOTIFIER_PREFIX, prefix) == 0;
+    *message = (struct run_message){.items = NULL};
+    if (attempt->context == NULL)
+        return STATUS_OK;
+    buffer_init(&message->subject, TEXT_BYTES_MAX);
+    buffer_init(&message->text, TEXT_BYTES_MAX);
+    buffer_init(&message->json, JSON_BYTES_MAX);
+    enum status status = json_parse(attempt->context, attempt->context_size, &message->tree, err);
+    if (status == STATUS_OK)
+        status = fill(message, attempt->job_name + (is_notifier ? prefix : 0), public_url, err);
+    if (status != STATUS_OK)
+        run_message_deinit(message);
+    return status == STATUS_OK ? status : error_wrap(err, "the message of this run");
+}
+
+void run_message_deinit(struct run_message *message)
+{
+    free(message->items);
+    cJSON_Delete(message->tree);
+    buffer_deinit(&message->subject);
+    buffer_deinit(&message->text);
+    buffer_deinit(&message->json);
+    *message = (struct run_message){.items = NULL};
+}

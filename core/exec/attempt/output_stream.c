@@ -1,0 +1,77 @@
+#include "exec/attempt/output_stream.h"
+
+#include <chronos/host.h>
+
+#include "exec/attempt/capture.h"
+#include "exec/attempt/output_marks.h"
+#include "lib/base/codec.h"
+
+enum { TIME_AT = 4, STREAM_AT = 12, STREAM_MAX = CHRONOS_STREAM_STDOUT | CHRONOS_STREAM_STDERR };
+
+/* --- writing --- */
+
+/* Without memory there are none, and the text has no times. */
+static void read_marks(struct capture *capture, struct output_marks *ret)
+{
+    struct buffer encoded;
+    buffer_init(&encoded, OUTPUT_MARKS_ENCODED_MAX);
+    capture_marks(capture, &encoded);
+    if (encoded.failed != STATUS_OK || !output_marks_decode(buffer_bytes(&encoded), ret))
+        *ret = (struct output_marks){.count = 0};
+    buffer_deinit(&encoded);
+}
+
+void output_stream_write(struct capture *capture, uint64_t *offset, size_t max, struct buffer *out)
+{
+    struct output_marks marks = {.count = 0};
+    struct output_mark mark = {.offset = 0};
+    uint64_t end = capture_read(capture, *offset, 0, out);
+    if (end <= *offset)
+        return;
+    end = end - *offset > max ? *offset + max : end;
+    read_marks(capture, &marks);
+    for (uint32_t next = 0; *offset < end;) {
+        while (next < marks.count && marks.items[next].offset <= *offset)
+            mark = marks.items[next++];
+        const uint64_t to = next < marks.count && marks.items[next].offset < end ? marks.items[next].offset : end;
+        put_u32(out, (uint32_t)(to - *offset));
+        put_i64(out, mark.at_ms);
+        put_u8(out, mark.stream);
+        (void)capture_read(capture, *offset, (size_t)(to - *offset), out);
+        *offset = to;
+    }
+    output_marks_deinit(&marks);
+}
+
+/* --- reading --- */
+
+static bool begin_record(struct output_stream_reader *reader, uint64_t text_max)
+{
+    static const uint64_t time_max_ms = UINT64_C(253402300799999); /* the year 9999 */
+    reader->left = load_le32(reader->header);
+    reader->text_size += reader->left;
+    reader->header_size = 0;
+    return reader->left > 0 && reader->text_size <= text_max && load_le64(reader->header + TIME_AT) <= time_max_ms &&
+           reader->header[STREAM_AT] <= STREAM_MAX;
+}
+
+enum status output_stream_read(struct output_stream_reader *reader, struct bytes data, uint64_t text_max,
+                               struct capture *capture, struct error *err)
+{
+    const uint8_t *bytes = data.data;
+    for (size_t at = 0; at < data.size;) {
+        if (reader->left == 0) {
+            reader->header[reader->header_size++] = bytes[at++];
+            if (reader->header_size == OUTPUT_STREAM_HEADER_SIZE && !begin_record(reader, text_max))
+                return error_set(err, STATUS_INVALID, "the output of a run is damaged or too long");
+            continue;
+        }
+        const size_t size = data.size - at < reader->left ? data.size - at : reader->left;
+        const enum status status = capture_append(capture, (int64_t)load_le64(reader->header + TIME_AT),
+                                                  reader->header[STREAM_AT], bytes + at, size);
+        (void)status; /* the text says what is left out */
+        reader->left -= (uint32_t)size;
+        at += size;
+    }
+    return STATUS_OK;
+}

@@ -1,0 +1,171 @@
+#include "exec/attempt/run_values.h"
+
+#include <assert.h>
+#include <ctype.h>
+#include <stdio.h>
+#include <stdlib.h>
+
+#include <openssl/evp.h>
+
+#include "exec/attempt/expectation.h"
+#include "lib/base/codec.h"
+#include "lib/base/limits.h"
+#include "state/rounds/values.h"
+
+static_assert(CHRONOS_OUTPUTS_MAX == RUN_OUTPUTS_BYTES_MAX, "plugins know the limit");
+
+/* --- encoding --- */
+
+void run_values_encode(const struct run_values *values, struct buffer *out)
+{
+    put_blob(out, values->params.data, values->params.size);
+    put_blob(out, values->used.data, values->used.size);
+    put_blob(out, values->declared.data, values->declared.size);
+    put_blob(out, values->skip_exit_codes.data, values->skip_exit_codes.size);
+    put_u8(out, values->are_references_live);
+    if (values->params_digest != 0 || values->expect.size > 0)
+        put_u64(out, values->params_digest);
+    if (values->expect.size > 0)
+        put_blob(out, values->expect.data, values->expect.size);
+}
+
+static bool decode(struct bytes encoded, struct run_values *ret)
+{
+    *ret = (struct run_values){.are_references_live = false};
+    if (encoded.size == 0)
+        return true;
+    struct reader r = reader_of(encoded.data, encoded.size);
+    ret->params = take_blob(&r);
+    ret->used = take_blob(&r);
+    ret->declared = take_blob(&r);
+    ret->skip_exit_codes = take_blob(&r);
+    ret->are_references_live = take_u8(&r) != 0;
+    ret->params_digest = reader_done(&r) ? 0 : take_u64(&r);
+    if (!reader_done(&r))
+        ret->expect = take_blob(&r);
+    return !r.failed;
+}
+
+bool run_values_are_valid(struct bytes encoded)
+{
+    struct run_values v;
+    return encoded.size <= RUN_VALUES_MAX && decode(encoded, &v) && values_are_valid(v.params) &&
+           values_are_valid(v.used) && values_are_valid(v.declared) && expectation_is_valid(v.expect);
+}
+
+struct run_values run_values_of(struct bytes encoded)
+{
+    struct run_values values;
+    (void)decode(encoded, &values); /* they are valid */
+    return values;
+}
+
+/* Receivers store the result, so the hashed bytes must never change. */
+bool run_values_digest(struct bytes params, struct bytes defaults, uint64_t *ret)
+{
+    uint8_t digest[EVP_MAX_MD_SIZE] = {0};
+    struct buffer text;
+    buffer_init(&text, RUN_VALUES_MAX);
+    for (struct value value = {.name = NULL}, usual; values_next(params, &value);) {
+        if (values_find(defaults, value.name, &usual) && strcmp(value.text, usual.text) == 0)
+            continue;
+        for (const char *at = value.name; *at != '\0'; at++)
+            buffer_append_char(&text, (char)tolower((unsigned char)*at));
+        buffer_append_char(&text, '=');
+        buffer_append(&text, value.text, strlen(value.text) + 1);
+    }
+    const bool is_done = text.failed == STATUS_OK &&
+                         (text.size == 0 || EVP_Digest(text.data, text.size, digest, NULL, EVP_sha256(), NULL) == 1);
+    buffer_deinit(&text);
+    *ret = load_be64(digest);
+    return is_done;
+}
+
+/* --- to the executor --- */
+
+const char *run_values_find(const struct run_values *values, const struct value_reference *reference, bool *ret_is_json)
+{
+    char key[JOB_NAME_MAX + VALUE_REFERENCE_NAME_MAX + 2];
+    struct value value;
+    (void)snprintf(key, sizeof key, "%.*s", (int)reference->key.size, (const char *)reference->key.data); /* fits */
+    if (!values_find(reference->job.size > 0 ? values->used : values->params, key, &value))
+        return NULL;
+    *ret_is_json = value.kind == VALUE_JSON;
+    return value.text;
+}
+
+/* Returns their number; `pairs` NULL: only counts. */
+static size_t write_pairs(struct bytes list, struct chronos_kv *pairs)
+{
+    size_t count = 0;
+    for (struct value value = {.name = NULL}; values_next(list, &value); count++)
+        if (pairs != NULL)
+            pairs[count] = (struct chronos_kv){{value.name, strlen(value.name)}, {value.text, strlen(value.text)}};
+    return count;
+}
+
+bool run_values_give(const struct run_values *values, struct chronos_run *run, struct chronos_kv **ret_memory)
+{
+    const size_t count = write_pairs(values->params, NULL) + write_pairs(values->declared, NULL);
+    struct chronos_kv *pairs = *ret_memory = count > 0 ? calloc(count, sizeof *pairs) : NULL;
+    if (pairs == NULL)
+        return count == 0;
+    run->parameters = pairs;
+    run->n_parameters = write_pairs(values->params, pairs);
+    run->outputs = pairs + run->n_parameters;
+    run->n_outputs = write_pairs(values->declared, pairs + run->n_parameters);
+    return true;
+}
+
+/* --- from the executor --- */
+
+static const struct chronos_bytes *find_attribute(const struct chronos_result *result, const char *name)
+{
+    for (uint64_t i = result->n_attributes; i-- > 0;) {
+        const struct chronos_kv *pair = &result->attributes[i];
+        if (pair->key.size > 0 && pair->key.size == strlen(name) && memcmp(pair->key.data, name, strlen(name)) == 0)
+            return &pair->value;
+    }
+    return NULL;
+}
+
+/* NULL, or what is wrong with it. The names come in order. */
+static const char *add_output(const char *name, const struct chronos_bytes *given, struct masker *masker,
+                              struct buffer *out)
+{
+    if (given == NULL)
+        return "is missing: the job declares it, but the run has not set it";
+    const struct bytes text = {given->size > 0 ? given->data : "", (size_t)given->size};
+    if (out->size + strlen(name) + text.size + 3 > RUN_OUTPUTS_BYTES_MAX)
+        return "makes the outputs larger than 16 KiB together; pass the name of a file instead";
+    if (memchr(text.data, '\0', text.size) != NULL || !utf8_valid(text.data, text.size, NULL))
+        return "is not UTF-8 text, or has a NUL byte";
+    if (masker_finds(masker, text))
+        return "contains a secret of this run, and every viewer could read it; give the secret to the next job itself";
+    buffer_append(out, name, strlen(name) + 1);
+    buffer_append_char(out, VALUE_TEXT);
+    buffer_append(out, text.data, text.size);
+    buffer_append_char(out, '\0');
+    return NULL;
+}
+
+enum status run_values_take_outputs(struct bytes declared, const struct chronos_result *result, struct masker *masker,
+                                    struct buffer *out, struct error *err)
+{
+    enum status status = STATUS_OK;
+    buffer_init(out, RUN_VALUES_MAX);
+    for (struct value wanted = {.name = NULL}; status == STATUS_OK && values_next(declared, &wanted);) {
+        const char *problem = add_output(wanted.name, find_attribute(result, wanted.name), masker, out);
+        if (problem != NULL)
+            status = error_set(err, STATUS_INVALID, "the output %s %s", wanted.name, problem);
+        else if (out->failed != STATUS_OK)
+            status = error_set(err, STATUS_NO_MEMORY, "out of memory for the outputs");
+    }
+    if (status != STATUS_OK)
+        buffer_deinit(out);
+    if (status != STATUS_OK && result->retry == CHRONOS_RETRY_NO) {
+        const struct error cause = *err;
+        return error_set(err, status, "the work is committed, so the run is not retried: %s", cause.message);
+    }
+    return status;
+}

@@ -1,0 +1,42 @@
+/* The parameters, outputs and expectations of one attempt. A node collects them from the state (node/runner/values.h);
+ * the attempt and the assignment of a host carry them encoded. A job that uses none has no bytes. Pure; any thread. */
+#ifndef CHRONOS_EXEC_ATTEMPT_RUN_VALUES_H
+#define CHRONOS_EXEC_ATTEMPT_RUN_VALUES_H
+
+#include <chronos/executor.h>
+
+#include "exec/attempt/masker.h"
+#include "lib/base/value_reference.h"
+
+enum { RUN_VALUES_MAX = 512 * 1024 }; /* encoded bytes, with the outputs that the config refers to */
+
+/* Borrowed. The first three are lists of values (state/rounds/values.h). */
+struct run_values {
+    struct bytes params;
+    struct bytes used;            /* outputs of jobs above, named as the config refers to them */
+    struct bytes declared;        /* the job's own outputs; the text says where the executor finds one */
+    struct bytes skip_exit_codes; /* a byte for each */
+    bool are_references_live;
+    uint64_t params_digest; /* of a backfill, for the idempotency key; 0: none */
+    struct bytes expect;    /* rules (expectation.h) */
+};
+
+void run_values_encode(const struct run_values *values, struct buffer *out); /* check out->failed */
+bool run_values_are_valid(struct bytes encoded);                             /* for untrusted bytes */
+struct run_values run_values_of(struct bytes encoded);                       /* of valid bytes */
+
+/* The digest of the parameters that differ from their defaults; 0 if none does. False: out of memory. */
+must_use bool run_values_digest(struct bytes params, struct bytes defaults, uint64_t *ret);
+
+/* NULL: the run has no such value. */
+const char *run_values_find(const struct run_values *values, const struct value_reference *reference,
+                            bool *ret_is_json);
+/* Sets `parameters` and `outputs` of the run. They borrow from `values` and from *ret_memory, which the caller frees.
+ * False: out of memory. */
+must_use bool run_values_give(const struct run_values *values, struct chronos_run *run, struct chronos_kv **ret_memory);
+/* Initialises `out`, and writes the declared outputs of a result to it, as a list of values. `masker` may be NULL.
+ * INVALID names an output that is missing, too large, no text, or has a secret; NO_MEMORY. `out` is then empty. */
+must_use enum status run_values_take_outputs(struct bytes declared, const struct chronos_result *result,
+                                             struct masker *masker, struct buffer *out, struct error *err);
+
+#endif

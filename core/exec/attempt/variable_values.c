@@ -1,0 +1,94 @@
+#include "exec/attempt/variable_values.h"
+
+#include <string.h>
+
+#include "lib/base/limits.h"
+#include "lib/secrets/variable.h"
+
+static const char *next_text(const char *text)
+{
+    return text + strlen(text) + 1;
+}
+
+/* "": there is none. */
+static const char *find_row(struct bytes rows, const char *wanted)
+{
+    for (size_t at = 0; at < rows.size;) {
+        const char *name = (const char *)rows.data + at, *row = next_text(name);
+        if (strcmp(name, wanted) == 0)
+            return row;
+        at += (size_t)(next_text(row) - name);
+    }
+    return "";
+}
+
+static enum status read_row(const struct keyring *keys, const char *name, const char *row, struct buffer *out,
+                            struct error *err)
+{
+    struct variable ignored;
+    switch (row[0]) {
+    case '\0':
+        return error_set(err, STATUS_NOT_FOUND, "there is no variable \"%.128s\"", name);
+    case ASSIGNED_WITHHELD:
+        return error_set(err, STATUS_FORBIDDEN, "the variable \"%.128s\" serves only jobs that have its tags", name);
+    case ASSIGNED_UNREADABLE:
+        return error_set(err, STATUS_NOT_FOUND, "%s", row + 1);
+    case ASSIGNED_PLAIN:
+    case ASSIGNED_SECRET:
+        buffer_append_string(out, row + 1);
+        return out->failed == STATUS_OK ? STATUS_OK : error_set(err, out->failed, "a variable does not fit");
+    default:
+        return variable_read(keys, name, (struct bytes){row, strlen(row)}, &ignored, out, err);
+    }
+}
+
+static enum status resolve(void *arg, const char *kind, const char *name, struct buffer *out, struct error *err)
+{
+    const struct variables *variables = arg;
+    if (strcmp(kind, "var") != 0)
+        return plugin_secret_resolver_jobs.resolve(plugin_secret_resolver_jobs.arg, kind, name, out, err);
+    return read_row(variables->keys, name, find_row(variables->rows, name), out, err);
+}
+
+struct plugin_secret_resolver variables_resolver(struct variables *variables)
+{
+    return (struct plugin_secret_resolver){.resolve = resolve, .arg = variables};
+}
+
+bool variables_is_secret(const struct variables *variables, const char *name)
+{
+    const char *row = find_row(variables->rows, name);
+    struct variable variable;
+    struct error ignored; /* the resolver reports it */
+    if (row[0] != '{')
+        return row[0] != ASSIGNED_PLAIN;
+    return variable_look(name, (struct bytes){row, strlen(row)}, &variable, &ignored) != STATUS_OK ||
+           variable.is_secret;
+}
+
+static void assign(const struct keyring *keys, const char *name, const char *row, struct buffer *out)
+{
+    struct variable variable;
+    struct buffer value;
+    struct error err;
+    buffer_init(&value, PLUGIN_PARAMS_BYTES_MAX);
+    if (row[0] == ASSIGNED_WITHHELD)
+        run_assignment_add_variable(out, name, ASSIGNED_WITHHELD, "");
+    else if (variable_read(keys, name, (struct bytes){row, strlen(row)}, &variable, &value, &err) != STATUS_OK)
+        run_assignment_add_variable(out, name, ASSIGNED_UNREADABLE, err.message);
+    else
+        run_assignment_add_variable(out, name, variable.is_secret ? ASSIGNED_SECRET : ASSIGNED_PLAIN,
+                                    value.size > 0 ? value.data : "");
+    if (value.size > 0)
+        explicit_bzero(value.data, value.size);
+    buffer_deinit(&value);
+}
+
+void variables_assign(const struct variables *variables, struct buffer *out)
+{
+    for (size_t at = 0; at < variables->rows.size;) {
+        const char *name = (const char *)variables->rows.data + at, *row = next_text(name);
+        assign(variables->keys, name, row, out);
+        at += (size_t)(next_text(row) - name);
+    }
+}

@@ -1,0 +1,178 @@
+#include "exec/attempt/verdict.h"
+
+#include <stdio.h>
+#include <string.h>
+
+#include "exec/attempt/dispatcher.h"
+#include "exec/attempt/expectation.h"
+#include "exec/attempt/progress.h"
+#include "exec/attempt/run_values.h"
+#include "lib/base/logging.h"
+
+enum { NS_PER_MS = 1000000 };
+
+void verdict_set_error(struct attempt *attempt, const char *text)
+{
+    size_t size = utf8_cut(text, strlen(text), sizeof attempt->message - 1);
+    memmove(attempt->message, text, size);
+    attempt->message[size] = '\0';
+}
+
+static enum run_status outcome_of(int32_t outcome)
+{
+    switch (outcome) {
+    case CHRONOS_OUTCOME_SUCCESS:
+        return RUN_SUCCESS;
+    case CHRONOS_OUTCOME_CANCELLED:
+        return RUN_CANCELLED;
+    case CHRONOS_OUTCOME_TIMEOUT:
+        return RUN_TIMEOUT;
+    case CHRONOS_OUTCOME_LOST:
+        return RUN_LOST;
+    default:
+        return RUN_FAILED;
+    }
+}
+
+/* The end of a plugin's process has a message, and a line in the log. */
+static void say_lost(struct attempt *attempt)
+{
+    const struct plugin_component *component = dispatcher_component(attempt->dispatcher);
+    if (attempt->message[0] != '\0')
+        return;
+    verdict_set_error(attempt, "the executor does not know how the run ended");
+    LOG_WARN("an executor has lost a run", LOG_STRING("job", attempt->job_name), LOG_STRING("executor", component->id),
+             LOG_STRING("plugin", component->plugin_name), LOG_STRING("function", "complete"));
+}
+
+/* The process must have ended by itself. */
+static bool skips_rest(const struct attempt *attempt)
+{
+    const struct chronos_result *result = &attempt->result;
+    const struct bytes codes = run_values_of(buffer_bytes(&attempt->values)).skip_exit_codes;
+    return codes.size > 0 && result->exit_code >= 0 && result->exit_code <= UINT8_MAX && result->term_signal == 0 &&
+           (result->outcome == CHRONOS_OUTCOME_SUCCESS || result->outcome == CHRONOS_OUTCOME_FAILED) &&
+           memchr(codes.data, result->exit_code, codes.size) != NULL;
+}
+
+/* The timeout had passed when this node attached, but the work had failed by itself, or is missing. */
+static bool has_ended_unwatched(const struct attempt *attempt)
+{
+    return attempt->detaching != NULL && attempt->detaching->before_ms >= attempt->timeout_ms &&
+           (attempt->report.outcome == RUN_FAILED || attempt->report.outcome == RUN_LOST);
+}
+
+/* Combines the executor's result with what it was asked to do. A success stays one, even if a cancel was in flight. */
+static void judge(struct attempt *attempt)
+{
+    struct run_report *report = &attempt->report;
+    report->outcome = outcome_of(attempt->result.outcome);
+    report->outputs = buffer_bytes(&attempt->outputs);
+    if (skips_rest(attempt)) {
+        report->outcome = RUN_SUCCESS;
+        report->reason = REASON_SKIPS_REST;
+        attempt->message[0] = '\0';
+    }
+    if (report->outcome == RUN_SUCCESS)
+        return;
+    if (attempt->cancel == REASON_TIMEOUT && has_ended_unwatched(attempt))
+        attempt->cancel = REASON_NONE;
+    if (attempt->cancel == REASON_TIMEOUT) {
+        char text[DURATION_TEXT_SIZE], error[ERROR_TEXT_SIZE + DURATION_TEXT_SIZE + 48];
+        duration_format(attempt->timeout_ms, text);
+        const size_t progress = run_progress_size(attempt->message);
+        /* Such an executor can tell what the attempt was waiting for. */
+        const char *detail = attempt->detaching != NULL ? attempt->message + progress : "";
+        if (snprintf(error, sizeof error, "%.*stimed out after %s (timeout of the job)%s%s", (int)progress,
+                     attempt->message, text, detail[0] != '\0' ? "; " : "", detail) < 0)
+            error[0] = '\0';
+        report->outcome = RUN_TIMEOUT;
+        report->reason = REASON_TIMEOUT;
+        verdict_set_error(attempt, error);
+    } else if (attempt->cancel != REASON_NONE) {
+        report->outcome = RUN_CANCELLED;
+        report->reason = attempt->cancel;
+    } else if (report->outcome == RUN_CANCELLED) {
+        report->outcome = RUN_FAILED;
+        verdict_set_error(attempt, "the executor ended the run as cancelled, but the node had not cancelled it");
+    } else if (report->outcome == RUN_TIMEOUT) {
+        report->reason = REASON_TIMEOUT;
+    } else if (report->outcome == RUN_LOST) {
+        const bool is_work_lost = attempt->detaching != NULL && attempt->cause[0] != '\0';
+        report->reason = is_work_lost ? REASON_NONE : REASON_EXECUTOR_FAILED;
+        say_lost(attempt);
+    }
+}
+
+static int64_t duration_ms(uint64_t from_ns, uint64_t to_ns)
+{
+    return to_ns > from_ns ? (int64_t)((to_ns - from_ns) / NS_PER_MS) : 0;
+}
+
+static void check_expectations(struct attempt *attempt)
+{
+    struct run_report *report = &attempt->report;
+    if (attempt->values.size == 0 || report->outcome != RUN_SUCCESS || report->reason == REASON_SKIPS_REST)
+        return;
+    const struct attempt_facts facts = {
+        .duration_ms = report->duration_ms + (attempt->detaching != NULL ? attempt->detaching->before_ms : 0),
+        .watch = attempt->watch,
+        .is_output_lost = report->is_output_lost || attempt->has_dropped_output};
+    if (!expectation_is_broken(run_values_of(buffer_bytes(&attempt->values)).expect, &facts, attempt->message))
+        return;
+    report->outcome = RUN_FAILED;
+    report->outputs = (struct bytes){NULL, 0};
+    memcpy(attempt->cause, EXPECTATION_CAUSE, sizeof EXPECTATION_CAUSE);
+}
+
+static struct run_usage usage_of(const struct chronos_result *result)
+{
+    return (struct run_usage){
+        .cpu_ms = (int64_t)(result->cpu_ns / NS_PER_MS + (result->cpu_ns % NS_PER_MS != 0)),
+        .peak_memory_bytes = result->peak_memory_bytes <= INT64_MAX ? (int64_t)result->peak_memory_bytes : 0};
+}
+
+void verdict_of_result(struct attempt *attempt, const struct attempt_times *times)
+{
+    const struct chronos_result *result = &attempt->result;
+    attempt->report.started_ms = times->called ? times->started_ms : 0;
+    attempt->report.duration_ms = times->called ? duration_ms(times->started_ns, times->ended_ns) : 0;
+    attempt->report.retry = (uint8_t)result->retry;
+    attempt->report.retry_after_ms = result->retry_after_ms;
+    attempt->report.exit_code = result->exit_code;
+    attempt->report.term_signal = result->term_signal;
+    attempt->report.status_code = result->status_code;
+    attempt->report.is_output_lost = (result->flags & CHRONOS_RESULT_OUTPUT_LOST) != 0;
+    attempt->report.usage = usage_of(result);
+    judge(attempt);
+    check_expectations(attempt);
+    attempt->report.cause = (struct bytes){attempt->cause, strlen(attempt->cause)};
+}
+
+void verdict_without_result(struct attempt *attempt, const struct attempt_times *times, uint64_t now_ns,
+                            enum run_status outcome, enum reason reason, const char *error)
+{
+    attempt->report.outcome = outcome;
+    attempt->report.reason = reason;
+    attempt->report.started_ms = times->called ? times->started_ms : 0;
+    attempt->report.duration_ms = times->called ? duration_ms(times->started_ns, now_ns) : 0;
+    verdict_set_error(attempt, error);
+}
+
+enum chronos_cancel_reason verdict_cancel_reason(enum reason reason)
+{
+    switch (reason) {
+    case REASON_TIMEOUT:
+        return CHRONOS_CANCEL_TIMEOUT;
+    case REASON_REPLACED:
+        return CHRONOS_CANCEL_REPLACED;
+    case REASON_JOB_DELETED:
+        return CHRONOS_CANCEL_DELETED;
+    case REASON_SHUTDOWN:
+        return CHRONOS_CANCEL_SHUTDOWN;
+    case REASON_NODE_LOSS:
+        return CHRONOS_CANCEL_LEASE;
+    default:
+        return CHRONOS_CANCEL_USER;
+    }
+}

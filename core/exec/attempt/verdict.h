@@ -1,0 +1,20 @@
+/* How an attempt has ended: fills in attempt->report, except its identity and output. The error is in
+ * attempt->message. Loop thread. */
+#ifndef CHRONOS_EXEC_ATTEMPT_VERDICT_H
+#define CHRONOS_EXEC_ATTEMPT_VERDICT_H
+
+#include "exec/attempt/attempts.h"
+
+enum { WRITE_OFF_MS = 5000 }; /* time after the grace period in which an executor must end a cancelled run */
+#define VERDICT_NOT_ENDED "the executor did not end the run in time"
+
+/* From the executor's result, from what the executor was asked to do, and from the job's `expect`. Also sets the
+ * members of feature level 3. */
+void verdict_of_result(struct attempt *attempt, const struct attempt_times *times);
+/* After attempts_write_off. */
+void verdict_without_result(struct attempt *attempt, const struct attempt_times *times, uint64_t now_ns,
+                            enum run_status outcome, enum reason reason, const char *error);
+void verdict_set_error(struct attempt *attempt, const char *text); /* cuts it */
+enum chronos_cancel_reason verdict_cancel_reason(enum reason reason);
+
+#endif

@@ -1,0 +1,248 @@
+#include "exec/isolation/plugin_process.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <limits.h>
+#include <poll.h>
+#include <signal.h>
+#include <spawn.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <sys/socket.h>
+#include <sys/syscall.h>
+#include <sys/wait.h>
+#include <unistd.h>
+
+#include "lib/base/clock.h"
+#include "lib/base/system_clock.h"
+#include "lib/options/secret_name.h"
+#include "lib/options/secret_text.h"
+
+enum { SOCKET_IN_HOST = 3, NS_PER_MS = 1000000, PRINTED_AT_ONCE = 4096 };
+
+extern char **environ;
+
+/* --- start --- */
+
+/* chronos-plugin-host lies in ../lib/chronos of this program. */
+static enum status find_program(char out[PATH_MAX], struct error *err)
+{
+    static const char below[] = "/../lib/chronos/chronos-plugin-host", library[] = "/lib/chronos";
+    ssize_t size = readlink("/proc/self/exe", out, PATH_MAX - sizeof below);
+    if (size <= 0)
+        return error_set_errno(err, STATUS_IO, errno, "find the directory of this program");
+    out[size] = '\0';
+    char *slash = strrchr(out, '/');
+    const size_t tail = strlen(library);
+    if (slash != NULL && (size_t)(slash - out) >= tail && memcmp(slash - tail, library, tail) == 0)
+        memcpy(slash - tail, below + strlen("/.."), sizeof below - strlen("/..")); /* the agent is beside it */
+    else
+        memcpy(slash != NULL ? slash : out, below, sizeof below);
+    return STATUS_OK;
+}
+
+static bool is_for_plugins(const char *variable)
+{
+    static const char *const others[] = {
+        "CHRONOS_", "NOTIFY_SOCKET=", "WATCHDOG_", "LISTEN_", "MAINPID=", "JOURNAL_STREAM=", "CREDENTIALS_DIRECTORY="};
+    for (size_t i = 0; i < sizeof others / sizeof others[0]; i++)
+        if (strncmp(variable, others[i], strlen(others[i])) == 0)
+            return false;
+    size_t size = strcspn(variable, "=");
+    return variable[size] == '=' && !secret_name(variable, size) && !secret_text_has_credentials(variable + size + 1);
+}
+
+/* NULL: out of memory. The texts are borrowed. */
+static char **make_environment(void)
+{
+    size_t count = 0, kept = 0;
+    while (environ[count] != NULL)
+        count++;
+    char **list = calloc(count + 1, sizeof *list);
+    for (size_t i = 0; list != NULL && i < count; i++)
+        if (is_for_plugins(environ[i]))
+            list[kept++] = environ[i];
+    return list;
+}
+
+/* The process is the leader of its own group, so that the signals of a terminal do not reach it. */
+static int spawn(const char *program, const char *name, int socket, int printed, pid_t *ret)
+{
+    char *const arguments[] = {(char *)"chronos-plugin-host", (char *)name, NULL};
+    char **environment = make_environment();
+    posix_spawn_file_actions_t files;
+    posix_spawnattr_t attributes;
+    sigset_t none, all;
+    (void)sigemptyset(&none);
+    (void)sigfillset(&all);
+    int failed = environment == NULL ? ENOMEM : posix_spawn_file_actions_init(&files);
+    if (failed != 0) {
+        free(environment);
+        return failed;
+    }
+    (void)posix_spawnattr_init(&attributes); /* these fail only for invalid arguments */
+    (void)posix_spawnattr_setflags(&attributes, POSIX_SPAWN_SETPGROUP | POSIX_SPAWN_SETSIGDEF | POSIX_SPAWN_SETSIGMASK);
+    (void)posix_spawnattr_setsigmask(&attributes, &none);
+    (void)posix_spawnattr_setsigdefault(&attributes, &all);
+    failed = posix_spawn_file_actions_addopen(&files, STDIN_FILENO, "/dev/null", O_RDONLY, 0);
+    failed = failed != 0 ? failed : posix_spawn_file_actions_adddup2(&files, printed, STDOUT_FILENO);
+    failed = failed != 0 ? failed : posix_spawn_file_actions_adddup2(&files, printed, STDERR_FILENO);
+    failed = failed != 0 ? failed : posix_spawn_file_actions_adddup2(&files, socket, SOCKET_IN_HOST);
+    failed = failed != 0 ? failed : posix_spawn(ret, program, &files, &attributes, arguments, environment);
+    (void)posix_spawn_file_actions_destroy(&files);
+    (void)posix_spawnattr_destroy(&attributes);
+    free(environment);
+    return failed;
+}
+
+static void close_all(const int *fds, size_t count)
+{
+    for (size_t i = 0; i < count; i++)
+        if (fds[i] >= 0)
+            (void)close(fds[i]);
+}
+
+enum status host_process_start(const char *name, struct host_process *ret, struct error *err)
+{
+    char program[PATH_MAX];
+    int fds[4] = {-1, -1, -1, -1}; /* the node's socket, the process's socket; the pipe's ends for both */
+    pid_t pid = 0;
+    enum status status = find_program(program, err);
+    if (status != STATUS_OK)
+        return status;
+    if (socketpair(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0, fds) != 0 || pipe2(fds + 2, O_CLOEXEC) != 0) {
+        int failed = errno;
+        close_all(fds, 4);
+        return error_set_errno(err, STATUS_IO, failed, "make a socket for a plugin's process");
+    }
+    int failed = spawn(program, name, fds[1], fds[3], &pid);
+    (void)close(fds[1]);
+    (void)close(fds[3]);
+    if (failed != 0) {
+        close_all((const int[]){fds[0], fds[2]}, 2);
+        return error_set_errno(err, STATUS_IO, failed, "start %s", program);
+    }
+    (void)fcntl(fds[2], F_SETFL, O_NONBLOCK); /* cannot fail for a pipe */
+    *ret = (struct host_process){
+        .pid = pid, .pidfd = (int)syscall(SYS_pidfd_open, pid, 0), .socket = fds[0], .printed = fds[2]};
+    wire_stream_init(&ret->stream);
+    (void)process_cgroup_new(&ret->cgroup, pid); /* false: the process group must do */
+    return STATUS_OK;
+}
+
+/* --- watching --- */
+
+static void end_line(struct host_process *process, const struct host_watcher *watcher)
+{
+    process->line[process->line_size] = '\0';
+    if (process->line_size > 0)
+        watcher->line(watcher->arg, process->line);
+    process->line_size = 0;
+}
+
+/* Reads what the process has printed. False: the pipe is empty or closed. */
+static bool read_printed(struct host_process *process, const struct host_watcher *watcher)
+{
+    char text[PRINTED_AT_ONCE];
+    ssize_t size = process->printed >= 0 ? read(process->printed, text, sizeof text) : -1;
+    for (ssize_t i = 0; i < size; i++) {
+        if (text[i] == '\n' || process->line_size == PRINTED_LINE_MAX)
+            end_line(process, watcher);
+        if (text[i] != '\n')
+            process->line[process->line_size++] = text[i];
+    }
+    if (size == 0) {
+        (void)close(process->printed);
+        process->printed = -1;
+    }
+    return size > 0;
+}
+
+/* True: there may be more to read. */
+static bool read_frames(struct host_process *process, const struct host_watcher *watcher, enum host_state *ret_state)
+{
+    struct wire_frame frame;
+    bool is_broken = false;
+    int got = wire_receive(&process->stream, process->socket, MSG_DONTWAIT);
+    if (got <= 0) {
+        *ret_state = got == -1 ? HOST_RUNS : HOST_ENDED;
+        return false;
+    }
+    while (!is_broken && wire_next(&process->stream, &frame, &is_broken))
+        is_broken = !watcher->frame(watcher->arg, &frame);
+    *ret_state = is_broken ? HOST_BROKE_PROTOCOL : HOST_RUNS;
+    return !is_broken;
+}
+
+enum host_state host_process_watch(struct host_process *process, int64_t timeout_ms, const struct host_watcher *watcher)
+{
+    struct pollfd ready[] = {{.fd = process->socket, .events = POLLIN},
+                             {.fd = process->printed, .events = POLLIN},
+                             {.fd = process->pidfd, .events = POLLIN}};
+    enum host_state state = HOST_RUNS;
+    if (clock_poll(ready, 3, timeout_ms) <= 0)
+        return HOST_RUNS;
+    if (ready[1].revents != 0)
+        (void)read_printed(process, watcher);
+    if (ready[0].revents != 0)
+        (void)read_frames(process, watcher, &state);
+    if (ready[2].revents == 0 || state == HOST_BROKE_PROTOCOL)
+        return state;
+    while (read_frames(process, watcher, &state)) /* what the process has written before its end */
+        ;
+    return HOST_ENDED;
+}
+
+/* --- end --- */
+
+int host_process_end(struct host_process *process, const struct host_watcher *watcher)
+{
+    int status = 0;
+    process_cgroup_kill(&process->cgroup);
+    (void)kill(-process->pid, SIGKILL); /* fails if all of them have ended */
+    while (waitpid(process->pid, &status, 0) < 0 && errno == EINTR)
+        ;
+    while (read_printed(process, watcher))
+        ;
+    end_line(process, watcher);
+    return status;
+}
+
+void host_process_deinit(struct host_process *process)
+{
+    close_all((const int[]){process->pidfd, process->socket, process->printed}, 3);
+    wire_stream_deinit(&process->stream);
+    process_cgroup_end(&process->cgroup);
+    *process = (struct host_process){.pidfd = -1, .socket = -1, .printed = -1, .cgroup = {.parent = -1, .folder = -1}};
+}
+
+void host_status_write(int status, char *out, size_t size)
+{
+    if (WIFSIGNALED(status))
+        (void)snprintf(out, size, "signal %d (%s)", WTERMSIG(status), strsignal(WTERMSIG(status)));
+    else
+        (void)snprintf(out, size, "exit(%d)", WEXITSTATUS(status));
+}
+
+/* --- sending --- */
+
+bool host_process_send(int socket, const struct buffer *frame, int64_t timeout_ms)
+{
+    uint64_t until_ns = clock_monotonic_ns() + (uint64_t)timeout_ms * NS_PER_MS;
+    size_t sent = 0;
+    while (sent < frame->size) {
+        ssize_t size = send(socket, frame->data + sent, frame->size - sent, MSG_DONTWAIT | MSG_NOSIGNAL);
+        if (size >= 0) {
+            sent += (size_t)size;
+            continue;
+        }
+        if (errno != EAGAIN && errno != EWOULDBLOCK && errno != EINTR)
+            return false;
+        uint64_t now_ns = clock_monotonic_ns();
+        struct pollfd ready = {.fd = socket, .events = POLLOUT};
+        if (now_ns >= until_ns)
+            return false;
+        (void)clock_poll(&ready, 1, (int64_t)((until_ns - now_ns) / NS_PER_MS) + 1);
+    }
+    return true;
+}

@@ -1,1 +1,0 @@
-chronos_module(execute USES chronos_base chronos_plugin chronos_sandbox chronos_secrets chronos_state chronos_trace chronos_values PkgConfig::CRYPTO)

@@ -1,2 +1,0 @@
-chronos_module(history USES chronos_base chronos_auth chronos_job chronos_options chronos_plugin chronos_schedule chronos_scheduler
-    chronos_state)

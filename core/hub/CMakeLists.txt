@@ -1,1 +1,0 @@
-chronos_module(hub USES chronos_base chronos_link chronos_execute chronos_run chronos_cluster chronos_cron chronos_state chronos_secrets PkgConfig::UV)

@@ -1,2 +1,0 @@
-chronos_module(job USES chronos_base chronos_auth chronos_config chronos_options chronos_plugin chronos_run chronos_sandbox
-    chronos_schedule chronos_scheduler chronos_secrets chronos_state chronos_values)

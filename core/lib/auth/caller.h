@@ -1,0 +1,30 @@
+/* The sender of a request, and its permissions (docs/reference/roles.md). */
+#ifndef CHRONOS_LIB_AUTH_CALLER_H
+#define CHRONOS_LIB_AUTH_CALLER_H
+
+#include <stdbool.h>
+#include <stdint.h>
+
+#include "lib/auth/token.h"
+#include "lib/base/limits.h"
+#include "lib/base/scope.h"
+
+/* Each role includes the weaker ones before it. */
+enum role { ROLE_NONE, ROLE_VIEWER, ROLE_OPERATOR, ROLE_EDITOR, ROLE_ADMINISTRATOR, ROLE_COUNT };
+const char *role_name(enum role role);             /* "viewer"; ROLE_NONE: "none" */
+bool role_parse(const char *text, enum role *ret); /* false: no role has this name */
+
+struct caller {
+    char name[TOKEN_NAME_MAX + 1]; /* of the token or person; "": the caller sent none, or none is needed */
+    enum role role;
+    bool is_wrong;                     /* the caller sent an unknown token, and has no identity */
+    bool is_issued;                    /* the token was made over the API */
+    bool is_session;                   /* the caller signed in; neither: the token is one of auth.tokens_file */
+    uint8_t digest[TOKEN_DIGEST_SIZE]; /* of the token, if the state has it; otherwise zero */
+    /* chronosctl 0.1 or 0.2, whose `apply` and `diff` mistake each unknown member of a job, lock or notifier for a
+     * change */
+    bool is_old_chronosctl;
+    struct scope scope; /* the jobs that the role is for */
+};
+
+#endif

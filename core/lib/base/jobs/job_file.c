@@ -1,0 +1,136 @@
+#include "lib/base/jobs/job_file.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+#include "lib/base/map.h"
+#include "lib/base/scalar.h"
+
+static const char *text_of(const cJSON *object, const char *member)
+{
+    return cJSON_GetStringValue(cJSON_GetObjectItemCaseSensitive(object, member));
+}
+
+const char *job_file_reference_name(const cJSON *reference)
+{
+    return cJSON_IsString(reference) ? reference->valuestring : text_of(reference, "job");
+}
+
+/* --- cutting references --- */
+
+static bool is_condition(const cJSON *on)
+{
+    const char *word = cJSON_IsString(on) ? on->valuestring : "";
+    return cJSON_IsNull(on) || strcmp(word, "success") == 0 || strcmp(word, "failed") == 0 || strcmp(word, "any") == 0;
+}
+
+static bool is_well_formed(const cJSON *reference, bool is_dependency)
+{
+    const cJSON *on = cJSON_GetObjectItemCaseSensitive(reference, "on");
+    if (cJSON_IsString(reference))
+        return true;
+    return is_dependency && text_of(reference, "job") != NULL &&
+           cJSON_GetArraySize(reference) == (on != NULL ? 2 : 1) && (on == NULL || is_condition(on));
+}
+
+/* Moves the references from `list` to `cut`, which keeps their names alive for the search of repeated ones. */
+static bool move_references(cJSON *list, bool is_dependency, job_file_test is_cut, const void *arg, cJSON *cut)
+{
+    struct map seen;
+    bool done = true;
+    map_init(&seen);
+    for (cJSON *at = list->child, *next; at != NULL && done; at = next) {
+        const char *name = job_file_reference_name(at);
+        next = at->next;
+        if (is_well_formed(at, is_dependency) && map_get(&seen, name, strlen(name)) == NULL && is_cut(arg, name))
+            done = cJSON_AddItemToArray(cut, cJSON_DetachItemViaPointer(list, at)) &&
+                   map_put(&seen, name, strlen(name), at, NULL) == STATUS_OK;
+    }
+    map_deinit(&seen);
+    return done;
+}
+
+static bool add_manual_schedule(cJSON *job)
+{
+    const cJSON *schedule = cJSON_GetObjectItemCaseSensitive(job, "schedule");
+    const cJSON *every = cJSON_GetObjectItemCaseSensitive(cJSON_GetObjectItemCaseSensitive(job, "ping"), "every");
+    if ((schedule != NULL && !cJSON_IsNull(schedule)) || (every != NULL && !cJSON_IsNull(every)))
+        return true;
+    cJSON_DeleteItemFromObjectCaseSensitive(job, "schedule");
+    return cJSON_AddStringToObject(job, "schedule", "@manually") != NULL;
+}
+
+bool job_file_cut(cJSON *job, const char *member, job_file_test is_cut, const void *arg, bool *is_changed)
+{
+    const bool is_dependency = strcmp(member, "depends_on") == 0;
+    cJSON *value = cJSON_GetObjectItemCaseSensitive(job, member), cut = {.type = cJSON_Array};
+    bool done = true, is_empty;
+    if (cJSON_IsArray(value)) {
+        done = move_references(value, is_dependency, is_cut, arg, &cut);
+        is_empty = cut.child != NULL && value->child == NULL;
+    } else {
+        is_empty = is_well_formed(value, is_dependency) && is_cut(arg, job_file_reference_name(value));
+    }
+    *is_changed |= is_empty || cut.child != NULL;
+    cJSON_Delete(cut.child);
+    if (!done || !is_empty)
+        return done;
+    cJSON_DeleteItemFromObjectCaseSensitive(job, member);
+    return !is_dependency || add_manual_schedule(job);
+}
+
+/* --- other members --- */
+
+void job_file_drop_enabled(cJSON *job)
+{
+    cJSON *enabled = cJSON_GetObjectItemCaseSensitive(job, "enabled");
+    scalar_make_bool(enabled);
+    if (cJSON_IsTrue(enabled))
+        cJSON_Delete(cJSON_DetachItemViaPointer(job, enabled));
+}
+
+static int compare_references(const void *a, const void *b)
+{
+    const char *x = job_file_reference_name(*(cJSON *const *)a), *y = job_file_reference_name(*(cJSON *const *)b);
+    return strcmp(x != NULL ? x : "", y != NULL ? y : "");
+}
+
+bool job_file_sort_depends(cJSON *job)
+{
+    cJSON *list = cJSON_GetObjectItemCaseSensitive(job, "depends_on");
+    const size_t count = cJSON_IsArray(list) ? (size_t)cJSON_GetArraySize(list) : 0;
+    if (count < 2)
+        return true;
+    cJSON **references = calloc(count, sizeof *references);
+    if (references == NULL)
+        return false;
+    for (size_t i = 0; i < count; i++)
+        references[i] = cJSON_DetachItemViaPointer(list, list->child);
+    qsort(references, count, sizeof *references, compare_references);
+    for (size_t i = 0; i < count; i++)
+        (void)cJSON_AddItemToArray(list, references[i]); /* allocates nothing */
+    free(references);
+    return true;
+}
+
+/* --- answers --- */
+
+bool job_file_is_cycle(const cJSON *problem)
+{
+    const cJSON *first = cJSON_GetArrayItem(cJSON_GetObjectItemCaseSensitive(problem, "errors"), 0);
+    const char *field = text_of(first, "field"), *message = text_of(first, "message");
+    return field != NULL && message != NULL && strcmp(field, "/depends_on") == 0 &&
+           strncmp(message, JOB_FILE_CYCLE, sizeof JOB_FILE_CYCLE - 1) == 0;
+}
+
+static const char *key_of(const char *url)
+{
+    const char *slash = strrchr(url, '/');
+    return slash != NULL ? slash + 1 : url;
+}
+
+const char *job_file_new_ping_url(const cJSON *answer, const char *before)
+{
+    const char *url = text_of(answer, "ping_url");
+    return url != NULL && (before == NULL || strcmp(key_of(url), key_of(before)) != 0) ? url : NULL;
+}

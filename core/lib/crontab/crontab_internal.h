@@ -1,0 +1,87 @@
+/* Shared by the files of this module. */
+#ifndef CHRONOS_LIB_CRONTAB_CRONTAB_INTERNAL_H
+#define CHRONOS_LIB_CRONTAB_CRONTAB_INTERNAL_H
+
+#include "lib/base/codec.h"
+#include "lib/base/file.h"
+#include "lib/crontab/fields.h"
+#include "lib/crontab/scan.h"
+
+/* A text with its NUL, so that a reader can point to it. */
+void cron_put_text(struct buffer *out, const char *text);
+/* "" and `failed` unless a UTF-8 text of at most `max` bytes follows. */
+const char *cron_take_text(struct reader *reader, size_t max);
+/* Appends the text with "?" for each byte that is not UTF-8. */
+void cron_append_utf8(struct buffer *out, const char *text, size_t size);
+/* The first 16 bytes of the SHA-256. */
+void cron_hash(struct bytes bytes, uint8_t out[16]);
+
+/* --- secrets.c --- */
+
+/* Sets marks[i] for each byte of the text that belongs to a secret. */
+void cron_secrets_find(const char *text, bool *marks);
+bool cron_name_is_secret(const char *name, size_t size);
+
+/* --- syntax.c --- */
+
+enum { CRON_DEBIAN_LINE_MAX = 998 }; /* of a command, and of the line of a variable */
+
+/* What cron sees in a line. */
+struct cron_syntax {
+    enum { CRON_SYNTAX_NOTHING, CRON_SYNTAX_VARIABLE, CRON_SYNTAX_ENTRY, CRON_SYNTAX_REFUSED } kind;
+    struct buffer text;        /* the line */
+    struct buffer name, value; /* VARIABLE */
+    struct cron_fields fields; /* ENTRY, as all below */
+    struct buffer written, user;
+    const char *command; /* in `text`; with its "%" */
+    enum cron_obstacle obstacle;
+};
+/* `owner`: of the crontab; NULL: the line names its user. False: out of memory. Deinit *ret in any case. */
+must_use bool cron_syntax_read(enum cron_flavour flavour, const char *owner, struct bytes line,
+                               struct cron_syntax *ret);
+void cron_syntax_deinit(struct cron_syntax *syntax);
+/* The line at *at without its newline; moves *at behind that. False at the end. */
+bool cron_next_line(struct bytes text, size_t *at, struct bytes *ret);
+
+static inline const char *cron_text_of(const struct buffer *buffer)
+{
+    return buffer->size > 0 ? buffer->data : "";
+}
+
+/* --- paths.c --- */
+
+extern const char *const cron_spools[], *const cron_script_folders[]; /* each ended by NULL */
+/* False: too long. */
+bool cron_rooted(const char *root, const char *path, char out[FILE_PATH_SIZE]);
+bool cron_name_is_ignored(enum cron_flavour flavour, const char *name);
+
+/* --- packages.c --- */
+
+/* Appends each path below /etc/cron.d, and /etc/crontab, that a package owns, with a newline before and after it.
+ * `paths` has those of interest, each with a NUL. Returns NULL, or the database that it cannot read. */
+const char *cron_packages_list(const char *root, struct bytes paths, struct buffer *out);
+
+/* --- scan.c, scan_others.c --- */
+
+enum { CRON_SCRIPT_FOLDERS = 5 };
+
+struct cron_scan {
+    const struct cron_scan_options *options;
+    struct cron_system system;
+    struct cron_inventory_writer writer;
+    struct buffer packaged; /* cron_packages_list */
+    bool has_anacron, failed;
+    struct {
+        char schedule[64]; /* of the line that runs the folder; "": none */
+        bool vixie;
+    } folders[CRON_SCRIPT_FOLDERS];
+};
+void cron_scan_note(struct cron_scan *scan, enum cron_note_kind kind, const char *path, uint32_t line);
+/* Appends the sorted paths of the files in a folder, each with a NUL. */
+void cron_scan_list(struct cron_scan *scan, const char *folder, struct buffer *out);
+/* False, with a note unless the file is missing. Deinit *ret in any case. */
+bool cron_scan_read(struct cron_scan *scan, const char *path, struct cron_file *ret);
+/* Scripts, anacron's table and timers. */
+void cron_scan_others(struct cron_scan *scan);
+
+#endif

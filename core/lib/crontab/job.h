@@ -1,0 +1,22 @@
+/* The job that does what cron does with an entry. Pure; any thread. */
+#ifndef CHRONOS_LIB_CRONTAB_JOB_H
+#define CHRONOS_LIB_CRONTAB_JOB_H
+
+#include <cjson/cJSON.h>
+
+#include "lib/crontab/entry.h"
+
+enum { CRON_JOB_NAME_SIZE = 64 };
+
+/* A valid name of a job from the command and the id, such as "backup-7k2m9q". */
+void cron_job_name(const struct cron_entry *entry, const struct id *id, char out[CRON_JOB_NAME_SIZE]);
+
+/* The document as a client would send it, with `name`, `cron_entry`, `autonomous` and `placement`, and with the masks
+ * of the entry. It has `cwd` only if the file sets HOME: the host starts it in the user's home. NULL: out of memory, or
+ * the entry is not of a crontab or has no schedule. Free it with cJSON_Delete. */
+cJSON *cron_job_document(const struct cron_entry *entry, const struct id *id, const char *name);
+
+/* True if `command` of a job gives this script to /bin/sh unchanged. Other scripts need `argv`. */
+bool cron_command_is_plain(const char *script);
+
+#endif

@@ -1,0 +1,23 @@
+/* Finds all that is scheduled on a machine: users' crontabs, /etc/crontab, /etc/cron.d, the folders of run-parts,
+ * anacron's table and the timers of systemd. Blocks, and changes nothing. */
+#ifndef CHRONOS_LIB_CRONTAB_SCAN_H
+#define CHRONOS_LIB_CRONTAB_SCAN_H
+
+#include "lib/crontab/table.h"
+
+struct cron_scan_options {
+    const char *root;           /* as in struct cron_system */
+    uint8_t key[CRON_KEY_SIZE]; /* a secret of the host, for cron_table_digest */
+    bool allows_adoption;
+    bool (*allows_user)(const void *arg, const char *user);
+    const void *arg;
+};
+
+/* Appends the inventory (lib/crontab/inventory.h) to the empty `out`. A file that cannot be read gives a note. Fails
+ * only with NO_MEMORY. */
+must_use enum status cron_scan(const struct cron_scan_options *options, struct buffer *out);
+
+/* A number that changes with the files that a scan reads. It reads only directories and inodes. */
+uint64_t cron_scan_stamp(const char *root);
+
+#endif

@@ -1,0 +1,127 @@
+/* What cron accepts as a line. The rules for Debian were tried with cron 3.0pl1-162. */
+#include "lib/crontab/crontab_internal.h"
+#include "lib/crontab/lines.h"
+
+#define BLANKS " \t"
+
+bool cron_next_line(struct bytes text, size_t *at, struct bytes *ret)
+{
+    if (*at >= text.size)
+        return false;
+    const char *begin = (const char *)text.data + *at, *end = memchr(begin, '\n', text.size - *at);
+    *ret = (struct bytes){begin, end != NULL ? (size_t)(end - begin) : text.size - *at};
+    *at += ret->size + 1;
+    return true;
+}
+
+/* Appends the words of the schedule with one blank between them, and returns the text after them. */
+static const char *take_written(const char *at, struct buffer *out)
+{
+    for (int words = *at == '@' ? 1 : 5; words > 0; words--) {
+        const size_t size = strcspn(at, BLANKS);
+        buffer_append(out, at, size);
+        buffer_append(out, " ", words > 1);
+        at += size + strspn(at + size, BLANKS);
+    }
+    return at;
+}
+
+/* False: cron refuses it. */
+static bool take_schedule(bool is_cronie, const char *at, struct cron_syntax *syntax)
+{
+    struct cron_fields *fields = &syntax->fields;
+    const bool is_read = cron_fields_read(at, fields) != NULL;
+    syntax->command = take_written(at, &syntax->written);
+    const char *written = cron_text_of(&syntax->written), *remarks = cron_text_of(&fields->remarks);
+    if (is_cronie && strchr(written, '~') != NULL && strchr("0123456789*~", *written) != NULL)
+        syntax->obstacle = CRON_OBSTACLE_RANDOM;
+    else if (!is_read)
+        return false;
+    else if (is_cronie && (strstr(remarks, "cron ignores") != NULL || strstr(remarks, "no values") != NULL))
+        syntax->obstacle = CRON_OBSTACLE_DIALECT;
+    else if (fields->never || (!fields->at_boot && !cron_reading_ever_starts(&fields->reading)))
+        syntax->obstacle = CRON_OBSTACLE_NEVER;
+    else if (fields->schedule.size > JOB_SCHEDULE_TEXT_MAX || fields->schedule.failed != STATUS_OK)
+        syntax->obstacle = CRON_OBSTACLE_SIZE;
+    return true;
+}
+
+static bool take_entry(bool is_cronie, const char *owner, const char *at, struct cron_syntax *syntax)
+{
+    at += is_cronie && *at == '-' && (owner == NULL || strcmp(owner, "root") == 0);
+    if (!take_schedule(is_cronie, at, syntax) || *syntax->command == '\0' || *syntax->command == '*')
+        return false;
+    if (owner != NULL) {
+        buffer_append_string(&syntax->user, owner);
+    } else {
+        const size_t size = strcspn(syntax->command, BLANKS);
+        buffer_append(&syntax->user, syntax->command, size);
+        if (syntax->command[size] == '\0')
+            return false;
+        syntax->command += size + strspn(syntax->command + size, BLANKS);
+    }
+    return is_cronie || strlen(syntax->command) <= CRON_DEBIAN_LINE_MAX;
+}
+
+static bool lacks_value(const char *line)
+{
+    const char *value = strchr(line, '=') + 1;
+    return value[strspn(value, BLANKS "\r")] == '\0';
+}
+
+/* Debian's cron trims the text between the quotes again; cronie does not. */
+static void keep_quoted(const char *line, struct buffer *value)
+{
+    const char *at = strchr(line, '=') + 1;
+    at += strspn(at, BLANKS);
+    const char *end = *at == '"' || *at == '\'' ? strchr(at + 1, *at) : NULL;
+    if (end == NULL)
+        return;
+    buffer_clear(value);
+    buffer_append(value, at + 1, (size_t)(end - at - 1));
+}
+
+static void classify(bool is_cronie, const char *owner, struct cron_syntax *syntax)
+{
+    const char *text = cron_text_of(&syntax->text), *at = text + strspn(text, BLANKS);
+    if (*at == '#' || at == text + syntax->text.size)
+        return;
+    syntax->kind = CRON_SYNTAX_REFUSED;
+    if (strlen(text) < syntax->text.size)
+        return;
+    if (!crontab_take_variable(at, &syntax->name, &syntax->value)) {
+        if (take_entry(is_cronie, owner, at, syntax))
+            syntax->kind = CRON_SYNTAX_ENTRY;
+    } else if (is_cronie || !lacks_value(at)) {
+        syntax->kind = CRON_SYNTAX_VARIABLE;
+        if (is_cronie)
+            keep_quoted(at, &syntax->value);
+        if (!is_cronie && strlen(at) > CRON_DEBIAN_LINE_MAX) /* cron cuts it */
+            syntax->obstacle = CRON_OBSTACLE_SIZE;
+    }
+}
+
+bool cron_syntax_read(enum cron_flavour flavour, const char *owner, struct bytes line, struct cron_syntax *ret)
+{
+    struct buffer *const texts[] = {&ret->text, &ret->name, &ret->value, &ret->written, &ret->user};
+    bool is_whole = true;
+    *ret = (struct cron_syntax){.kind = CRON_SYNTAX_NOTHING};
+    for (size_t i = 0; i < sizeof texts / sizeof *texts; i++)
+        buffer_init(texts[i], line.size + FILE_PATH_SIZE);
+    buffer_append(&ret->text, line.data, line.size);
+    classify(flavour == CRON_FLAVOUR_CRONIE, owner, ret);
+    for (size_t i = 0; i < sizeof texts / sizeof *texts; i++)
+        is_whole &= texts[i]->failed == STATUS_OK;
+    return is_whole;
+}
+
+void cron_syntax_deinit(struct cron_syntax *syntax)
+{
+    struct buffer *const texts[] = {&syntax->text, &syntax->name, &syntax->value, &syntax->written, &syntax->user};
+    for (size_t i = 0; i < sizeof texts / sizeof *texts; i++) {
+        if (texts[i]->size > 0)
+            explicit_bzero(texts[i]->data, texts[i]->size);
+        buffer_deinit(texts[i]);
+    }
+    cron_fields_deinit(&syntax->fields);
+}

@@ -1,0 +1,218 @@
+#include "lib/crontab/system.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <pwd.h>
+#include <stdio.h>
+#include <unistd.h>
+
+#include "lib/base/zoneinfo.h"
+#include "lib/crontab/crontab_internal.h"
+
+/* --- files --- */
+
+static enum status refuse(struct cron_file *file, enum cron_note_kind note, const char *path, struct error *err)
+{
+    file->note = note;
+    if (note != CRON_NOTE_UNREADABLE)
+        return error_set(err, STATUS_IO, "%s: %s", path, cron_note_text(note));
+    return error_set_errno(err, errno == ENOENT || errno == ENOTDIR ? STATUS_NOT_FOUND : STATUS_IO, errno, "read %s",
+                           path);
+}
+
+static enum status check_kind(struct cron_file *file, const char *path, struct error *err)
+{
+    if (!S_ISREG(file->status.st_mode))
+        return refuse(file, S_ISLNK(file->status.st_mode) ? CRON_NOTE_LINK : CRON_NOTE_SPECIAL, path, err);
+    return file->status.st_size > CRON_FILE_SIZE_MAX ? refuse(file, CRON_NOTE_HUGE, path, err) : STATUS_OK;
+}
+
+static enum status read_open(int fd, struct cron_file *file, const char *path, struct error *err)
+{
+    char piece[16 << 10];
+    ssize_t size;
+    if (fstat(fd, &file->status) != 0)
+        return refuse(file, CRON_NOTE_UNREADABLE, path, err);
+    if (check_kind(file, path, err) != STATUS_OK)
+        return err->code;
+    buffer_expect(&file->text, (size_t)file->status.st_size);
+    while ((size = read(fd, piece, sizeof piece)) > 0 && file->text.failed == STATUS_OK)
+        buffer_append(&file->text, piece, (size_t)size);
+    if (size < 0 || file->text.failed != STATUS_OK)
+        return refuse(file, file->text.failed == STATUS_TOO_LARGE ? CRON_NOTE_HUGE : CRON_NOTE_UNREADABLE, path, err);
+    return STATUS_OK;
+}
+
+enum status cron_file_read(const char *root, const char *path, struct cron_file *ret, struct error *err)
+{
+    char full[FILE_PATH_SIZE];
+    *ret = (struct cron_file){.note = CRON_NOTE_UNREADABLE};
+    buffer_init(&ret->text, CRON_FILE_SIZE_MAX);
+    errno = ENAMETOOLONG;
+    if (!cron_rooted(root, path, full) || lstat(full, &ret->status) != 0)
+        return refuse(ret, CRON_NOTE_UNREADABLE, path, err);
+    if (check_kind(ret, path, err) != STATUS_OK)
+        return err->code;
+    const int fd = open(full, O_RDONLY | O_NOFOLLOW | O_NONBLOCK | O_NOCTTY | O_CLOEXEC);
+    if (fd < 0)
+        return refuse(ret, CRON_NOTE_UNREADABLE, path, err);
+    const enum status status = read_open(fd, ret, path, err);
+    close(fd);
+    return status;
+}
+
+void cron_file_deinit(struct cron_file *file)
+{
+    if (file->text.size > 0)
+        explicit_bzero(file->text.data, file->text.size);
+    buffer_deinit(&file->text);
+}
+
+static bool has_text(const struct cron_file *file, const char *text)
+{
+    return file->text.size > 0 && memmem(file->text.data, file->text.size, text, strlen(text)) != NULL;
+}
+
+/* --- the zone --- */
+
+/* Takes the zone's name out of "../usr/share/zoneinfo/Europe/Berlin". */
+static bool zone_from_link(const char *path, char *out, size_t out_size)
+{
+    char target[FILE_PATH_SIZE];
+    ssize_t size = readlink(path, target, sizeof target - 1);
+    if (size <= 0)
+        return false;
+    target[size] = '\0';
+    const char *name = strstr(target, "/zoneinfo/");
+    if (name == NULL)
+        return false;
+    (void)snprintf(out, out_size, "%s", name + strlen("/zoneinfo/"));
+    return true;
+}
+
+static bool zone_from_file(const char *root, char *out, size_t out_size)
+{
+    struct cron_file file;
+    struct error ignored;
+    const bool found = cron_file_read(root, "/etc/timezone", &file, &ignored) == STATUS_OK && file.text.size > 0;
+    if (found)
+        (void)snprintf(out, out_size, "%.*s", (int)strcspn(file.text.data, " \t\r\n"), file.text.data);
+    cron_file_deinit(&file);
+    return found && *out != '\0';
+}
+
+bool cron_machine_zone(const char *root, char *out, size_t out_size)
+{
+    char path[FILE_PATH_SIZE];
+    (void)cron_rooted(root, "/etc/localtime", path);
+    if (zone_from_link(path, out, out_size) || zone_from_file(root, out, out_size))
+        return true;
+    (void)snprintf(out, out_size, "UTC");
+    return access(path, F_OK) != 0; /* without the file, the C library uses UTC */
+}
+
+/* Cron goes by /etc/localtime. If that is a copy, /etc/timezone may name another zone; and a job needs the zone's data.
+ */
+static bool is_zone_of_cron(const char *root, const char *name)
+{
+    struct cron_file local;
+    struct buffer data;
+    struct error ignored;
+    buffer_init(&data, CRON_FILE_SIZE_MAX);
+    const bool is_copy = cron_file_read(root, "/etc/localtime", &local, &ignored) == STATUS_OK && local.text.size > 0;
+    const bool is_right =
+        zoneinfo_load(NULL, name, &data, &ignored) != STATUS_OK
+            ? !is_copy && (strcmp(name, "UTC") == 0 || strcmp(name, "Etc/UTC") == 0)
+            : !is_copy || (data.size == local.text.size && memcmp(data.data, local.text.data, data.size) == 0);
+    cron_file_deinit(&local);
+    buffer_deinit(&data);
+    return is_right;
+}
+
+/* --- the program --- */
+
+/* The builds of cronie differ in spool and PATH, and no option prints them. */
+static void take_cronie(const struct cron_file *program, struct cron_system *system)
+{
+    static const char longer[] = "/usr/bin:/bin:/usr/sbin:/sbin";
+    const char *const *spool = cron_spools;
+    while (spool[1] != NULL && !has_text(program, *spool))
+        spool++;
+    system->flavour = CRON_FLAVOUR_CRONIE;
+    system->spool = *spool;
+    if (has_text(program, longer))
+        strcpy(system->default_path, longer);
+}
+
+static void find_program(struct cron_system *system)
+{
+    static const char *const programs[] = {"/usr/sbin/cron", "/usr/sbin/crond", "/usr/bin/crond"};
+    for (size_t i = 0; i < sizeof programs / sizeof *programs && !system->is_installed; i++) {
+        struct cron_file file;
+        struct error ignored;
+        if (cron_file_read(system->root, programs[i], &file, &ignored) == STATUS_OK) {
+            if (has_text(&file, "CRON_TZ"))
+                take_cronie(&file, system);
+            system->is_installed =
+                system->flavour == CRON_FLAVOUR_CRONIE || has_text(&file, "this crontab file will be ignored");
+        }
+        cron_file_deinit(&file);
+    }
+    system->is_installed |= *system->root != '\0';
+}
+
+static void take_environment(struct cron_system *system)
+{
+    struct cron_file file;
+    struct error ignored;
+    struct bytes line;
+    strcpy(system->default_path, "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin"); /* of systemd */
+    const bool is_read = cron_file_read(system->root, "/etc/environment", &file, &ignored) == STATUS_OK;
+    for (size_t at = 0; is_read && cron_next_line(buffer_bytes(&file.text), &at, &line);) {
+        struct cron_syntax syntax;
+        if (cron_syntax_read(CRON_FLAVOUR_CRONIE, NULL, line, &syntax) && syntax.kind == CRON_SYNTAX_VARIABLE &&
+            strcmp(cron_text_of(&syntax.name), "PATH") == 0 && syntax.value.size < sizeof system->default_path)
+            strcpy(system->default_path, cron_text_of(&syntax.value));
+        cron_syntax_deinit(&syntax);
+    }
+    cron_file_deinit(&file);
+}
+
+/* Ubuntu starts cron with -P: it sets no PATH, so that of PAM or of systemd counts. */
+static void find_inherited_path(struct cron_system *system)
+{
+    struct cron_file unit;
+    struct error ignored;
+    if (cron_file_read(system->root, "/lib/systemd/system/cron.service", &unit, &ignored) == STATUS_OK &&
+        has_text(&unit, "/cron -f -P"))
+        take_environment(system);
+    cron_file_deinit(&unit);
+}
+
+void cron_system_read(const char *root, struct cron_system *ret)
+{
+    *ret = (struct cron_system){
+        .root = root, .flavour = CRON_FLAVOUR_DEBIAN, .spool = cron_spools[0], .default_path = "/usr/bin:/bin"};
+    if (!cron_machine_zone(root, ret->zone, sizeof ret->zone) || !utf8_valid(ret->zone, strlen(ret->zone), NULL) ||
+        !is_zone_of_cron(root, ret->zone))
+        ret->zone[0] = '\0';
+    find_program(ret);
+    find_inherited_path(ret);
+}
+
+bool cron_system_has_user(const struct cron_system *system, const char *name, uid_t *ret_uid)
+{
+    char path[FILE_PATH_SIZE], memory[16 << 10];
+    struct passwd user, *found = NULL;
+    FILE *list = *system->root != '\0' && cron_rooted(system->root, "/etc/passwd", path) ? fopen(path, "re") : NULL;
+    if (list == NULL) {
+        (void)getpwnam_r(name, &user, memory, sizeof memory, &found);
+    } else {
+        while ((found = fgetpwent(list)) != NULL && strcmp(found->pw_name, name) != 0)
+            continue;
+        (void)fclose(list);
+    }
+    if (found != NULL && ret_uid != NULL)
+        *ret_uid = found->pw_uid;
+    return found != NULL;
+}

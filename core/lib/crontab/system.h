@@ -1,0 +1,54 @@
+/* The cron of a machine, and its files. All functions block, and change nothing. Paths are those on the host, without
+ * the root. */
+#ifndef CHRONOS_LIB_CRONTAB_SYSTEM_H
+#define CHRONOS_LIB_CRONTAB_SYSTEM_H
+
+#include <sys/stat.h>
+
+#include "lib/base/error.h"
+#include "lib/crontab/entry.h"
+#include "lib/crontab/obstacle.h"
+
+enum { CRON_FILE_SIZE_MAX = 4 << 20, CRON_DEFAULT_PATH_SIZE = 256 };
+
+struct cron_system {
+    /* "" for this machine; borrowed. Another folder is for tests: it has Debian's cron unless it has a program of cron,
+     * its files may belong to the caller in place of any user, and users are those of its etc/passwd, if it has one. */
+    const char *root;
+    bool is_installed;
+    enum cron_flavour flavour;
+    const char *spool;            /* the folder of users' crontabs that this cron reads */
+    char zone[CRON_ZONE_MAX + 1]; /* "": no name is known to have the rules that cron uses */
+    char default_path[CRON_DEFAULT_PATH_SIZE];
+};
+void cron_system_read(const char *root, struct cron_system *ret);
+
+/* The IANA name of the machine's time zone; not checked. False, and "UTC", if it is unknown. */
+bool cron_machine_zone(const char *root, char *out, size_t out_size);
+
+/* True for /etc/crontab, and for a file directly in /etc/cron.d or in a spool of users' crontabs. */
+bool cron_path_is_crontab(const char *path);
+/* The owner of a user's crontab: "ann" for /var/spool/cron/crontabs/ann. Points into `path`; NULL for other files. */
+const char *cron_path_owner(const char *path);
+
+/* True for a file of /etc/cron.d that this cron ignores because of its name, such as "backup.sh" or "x.dpkg-old". */
+bool cron_path_is_passed_over(enum cron_flavour flavour, const char *path);
+
+struct cron_file {
+    struct buffer text;
+    struct stat status;       /* of the descriptor that was read */
+    enum cron_note_kind note; /* after a failure: UNREADABLE, HUGE, LINK or SPECIAL */
+};
+/* Reads a regular file. Follows no link in the last part of the path, and opens no FIFO or device. NOT_FOUND: there is
+ * no such file; IO: see `note`. Call cron_file_deinit in any case. */
+must_use enum status cron_file_read(const char *root, const char *path, struct cron_file *ret, struct error *err);
+void cron_file_deinit(struct cron_file *file); /* erases the text */
+
+/* Why cron ignores this whole crontab, or NONE. Asks for users, which can be slow. *ret_line: the line that causes it,
+ * or 0. */
+enum cron_obstacle cron_file_obstacle(const struct cron_system *system, const char *path, const struct cron_file *file,
+                                      uint32_t *ret_line);
+/* False also if the lookup fails. `ret_uid` may be NULL. */
+bool cron_system_has_user(const struct cron_system *system, const char *name, uid_t *ret_uid);
+
+#endif

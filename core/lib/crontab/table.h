@@ -1,0 +1,40 @@
+/* Reads the entries of a crontab as the host's cron does, and those that a marker has turned into comments:
+ *
+ *   #chronos:job_01jq8z...: 17 * * * * root command
+ *
+ * A marker changes neither the entry nor its id. Reads no file but zone files, for CRON_TZ. Any thread. */
+#ifndef CHRONOS_LIB_CRONTAB_TABLE_H
+#define CHRONOS_LIB_CRONTAB_TABLE_H
+
+#include "lib/crontab/inventory.h"
+#include "lib/crontab/masks.h"
+#include "lib/crontab/system.h"
+
+enum { CRON_MARKER_SIZE = 41 /* without a NUL */, CRON_KEY_SIZE = 32 };
+
+void cron_marker_format(const struct id *job, char out[CRON_MARKER_SIZE + 1]);
+/* True if the text begins with a marker. */
+bool cron_marker_parse(struct bytes text, struct id *ret_job);
+/* An HMAC of the file without the markers at the beginning of its lines. */
+void cron_table_digest(struct bytes text, const uint8_t key[CRON_KEY_SIZE], uint8_t out[CRON_DIGEST_SIZE]);
+
+/* A line that is neither empty, a comment nor a valid variable. Pointers are valid during the call of the visitor. */
+struct cron_line {
+    uint32_t number;   /* from 1 */
+    size_t begin, end; /* offsets of its first byte, where a marker is or belongs, and of its newline */
+    struct id job;     /* of the marker, which has CRON_MARKER_SIZE bytes; zero: there is none */
+    bool is_refused;   /* cron finds an error in it; the members below are not set. Never with a marker */
+    /* Only what follows from this line and the variables above it; see also cron_file_obstacle. */
+    enum cron_obstacle obstacle;
+    struct id id;
+    struct bytes encoded;
+    struct cron_entry entry;
+    const struct cron_masks *masks;
+};
+
+/* Calls `visit` for each such line, until it returns false. `path` tells whether the lines name users. Fails only with
+ * NO_MEMORY. */
+must_use enum status cron_table_read(const struct cron_system *system, const char *path, struct bytes text,
+                                     bool (*visit)(void *arg, const struct cron_line *line), void *arg);
+
+#endif

@@ -1,0 +1,12 @@
+/* Decides by a value's name whether the value is secret; docs/reference/api-behaviour.md "Secrets" has the rule. Pure;
+ * any thread. */
+#ifndef CHRONOS_LIB_OPTIONS_SECRET_NAME_H
+#define CHRONOS_LIB_OPTIONS_SECRET_NAME_H
+
+#include <stdbool.h>
+#include <stddef.h>
+
+/* True for DB_PASSWORD, X-Api-Key, apiKey and PGPASSWORD; false for monkey, KEYBOARD and PASSWORD_FILE. */
+bool secret_name(const char *name, size_t size);
+
+#endif

@@ -1,0 +1,439 @@
+#include "lib/sandbox/command_uses.h"
+
+#include <stdio.h>
+#include <string.h>
+
+#include "lib/sandbox/command_words.h"
+
+enum { PATH_SIZE = 2 * COMMAND_WORD_SIZE, NESTING_MAX = 3 };
+
+/* Lists of words, each between blanks. */
+static const char shells[] = " sh bash dash zsh ksh ash ";
+static const char interpreters[] = " sh bash dash zsh ksh python python2 python3 perl php ruby ";
+static const char keywords[] = " if then elif else fi while until do done ! { } time ";
+static const char wrappers[] = " env exec nice ionice nohup setsid timeout flock chronic stdbuf xargs ";
+/* After these, the text does not show which programs run, or where the shell finds them. */
+static const char branches[] = " . source eval export alias function test [ [[ command type which hash for case exit ";
+/* Their arguments are text, scratch files, or files of another machine or container. */
+static const char without_files[] = " echo printf logger mktemp case ssh docker podman kubectl lxc aws gsutil ";
+static const char with_pattern[] = " grep egrep fgrep zgrep sed awk gawk mawk pgrep pkill ";
+/* Behind these, an argument may be a program that gets further operands. */
+static const char runners[] = " xargs -exec -execdir -ok -okdir ";
+static const char changers[] = " rm rmdir unlink shred mv cp truncate chmod chown chgrp touch tee gzip ";
+static const char excluding_options[] = " --exclude --exclude-dir -path -wholename -name -regex ";
+static const char output_options[] = " of --output --output-document --output-file --result-file --log-file ";
+
+/* How programs treat their operands. */
+static const struct {
+    const char *programs;
+    enum use_kind first, others, last;
+    const char *output_option;
+} manners[] = {
+    {" tee touch ", USE_WRITTEN, USE_WRITTEN, USE_WRITTEN, NULL},
+    {" mkdir truncate ", USE_CHANGED, USE_CHANGED, USE_CHANGED, NULL},
+    {" chmod chown chgrp ", USE_NAMED, USE_CHANGED, USE_CHANGED, NULL},
+    {" rm rmdir ", USE_REMOVED, USE_REMOVED, USE_REMOVED, NULL},
+    {" mv ", USE_REMOVED, USE_REMOVED, USE_CHANGED, NULL},
+    {" cp ln install ", USE_NAMED, USE_NAMED, USE_CHANGED, "-t"},
+    {" rsync scp ", USE_NAMED, USE_NAMED, USE_CHANGED, NULL},
+    {" zip ", USE_WRITTEN, USE_NAMED, USE_NAMED, NULL},
+    {" curl sort gpg ", USE_NAMED, USE_NAMED, USE_NAMED, "-o"},
+    {" wget ", USE_NAMED, USE_NAMED, USE_NAMED, "-O"},
+    {" pg_dump pg_dumpall ", USE_NAMED, USE_NAMED, USE_NAMED, "-f"},
+    {"", USE_NAMED, USE_NAMED, USE_NAMED, NULL},
+};
+
+struct reading {
+    const struct command_reader *reader;
+    char cwd[PATH_SIZE]; /* "": not known */
+    int words_left, nesting;
+    bool is_first;    /* no command has ended, except cd */
+    bool is_straight; /* no branch has come */
+};
+
+/* A program with its arguments. */
+struct call {
+    char program[COMMAND_WORD_SIZE]; /* without its folder; "": it has not come yet */
+    char option[COMMAND_WORD_SIZE];  /* the word before, if that is an option */
+    bool is_wrapped, is_lock_next, is_archive_next, creates_archive, has_target, has_runner;
+    size_t manner, argument_count, operand_count;
+    struct command_word held; /* the newest operand, which may be the last */
+};
+
+static void read_text(struct reading *r, const char *text);
+
+bool command_is_among(const char *word, const char *list)
+{
+    size_t size = strlen(word);
+    for (const char *at = list; size > 0 && (at = strstr(at, word)) != NULL; at++)
+        if (at > list && at[-1] == ' ' && at[size] == ' ' && strchr(word, ' ') == NULL)
+            return true;
+    return false;
+}
+
+static const char *base_name(const char *path)
+{
+    const char *slash = strrchr(path, '/');
+    return slash != NULL ? slash + 1 : path;
+}
+
+static void miss(const struct reading *r, enum command_gap gap)
+{
+    if (r->reader->missed != NULL)
+        r->reader->missed(r->reader->arg, gap);
+}
+
+static void read_inner_script(struct reading *r, const struct command_word *word)
+{
+    if (word->is_cut)
+        miss(r, GAP_UNREAD);
+    else
+        read_text(r, word->text);
+}
+
+/* --- paths --- */
+
+void command_normalise_path(char *path)
+{
+    char *to = path;
+    for (const char *at = path; *(at += strspn(at, "/")) != '\0';) {
+        size_t size = strcspn(at, "/");
+        if (size == 2 && at[0] == '.' && at[1] == '.') {
+            while (to > path && *--to != '/')
+                continue;
+        } else if (size > 1 || at[0] != '.') {
+            *to++ = '/';
+            memmove(to, at, size);
+            to += size;
+        }
+        at += size;
+    }
+    to += to == path;
+    *to = '\0';
+}
+
+/* False: the path is not known. "~ann" counts as a folder in /home. */
+static bool resolve(const struct reading *r, const struct command_word *word, char out[PATH_SIZE])
+{
+    const char *text = word->text + word->has_tilde, *folder = text[0] == '/' ? "/" : r->cwd;
+    if (word->has_tilde)
+        folder = text[0] == '\0' || text[0] == '/' ? r->reader->home : "/home";
+    if (folder == NULL || folder[0] != '/' ||
+        (word->text[0] == '\0' && !(word->is_pattern && r->reader->wants_relative)))
+        return false;
+    int size = (int)(word->is_cut ? (size_t)(base_name(text) - text) : strlen(text));
+    if (snprintf(out, PATH_SIZE, "%s/%.*s", folder, size, text) >= PATH_SIZE)
+        return false;
+    command_normalise_path(out);
+    return true;
+}
+
+static void report(struct reading *r, enum use_kind kind, const struct command_word *word)
+{
+    char path[PATH_SIZE];
+    bool is_name = kind == USE_PROGRAM && strchr(word->text, '/') == NULL,
+         is_known = !is_name && resolve(r, word, path);
+    bool is_file = kind == USE_REMOVED || ((kind == USE_WRITTEN || kind == USE_CHANGED) &&
+                                           strcmp(word->text, "-") != 0 && strchr(word->text, ':') == NULL);
+    if (is_file && (!is_known || (word->is_cut && !word->is_pattern)))
+        miss(r, GAP_TARGET);
+    bool is_wanted = r->reader->wants_relative && !word->has_tilde && (word->text[0] != '\0' || word->is_pattern);
+    if (!is_known && !is_wanted && (kind != USE_PROGRAM || word->is_cut || word->has_tilde))
+        return;
+    const struct command_use use = {.kind = kind,
+                                    .path = is_known ? path : word->text,
+                                    .text = word->text,
+                                    .is_folder = word->is_cut,
+                                    .is_pattern = word->is_pattern,
+                                    .is_needed = r->is_straight && (r->is_first || is_name)};
+    r->reader->found(r->reader->arg, &use);
+}
+
+/* A word that may as well be no path counts only if it is absolute. It may be a list, as in PATH. */
+static void report_value(struct reading *r, enum use_kind kind, const struct command_word *word, const char *value)
+{
+    struct command_word part = *word;
+    part.has_tilde = value == word->text ? word->has_tilde : value[0] == '~' && value[1] == '/';
+    if (r->reader->wants_relative && value[0] != '/' && !part.has_tilde) {
+        memcpy(part.text, value, strlen(value) + 1);
+        report(r, kind, &part);
+        return;
+    }
+    while (value[0] == '/' || part.has_tilde) {
+        size_t size = kind == USE_NAMED ? strcspn(value, ":") : strlen(value);
+        memcpy(part.text, value, size);
+        part.text[size] = '\0';
+        part.is_cut = word->is_cut && value[size] == '\0';
+        report(r, kind, &part);
+        value += size + (value[size] != '\0');
+        part.has_tilde = false;
+        if (value[0] == '/' && r->words_left-- <= 0) /* each further part counts as a word */
+            return;
+    }
+}
+
+/* The value is known to be a file, so a relative one counts, too. */
+static void report_output(struct reading *r, const struct command_word *word)
+{
+    if (strcmp(word->text, "-") != 0 && (word->text[0] == '/' || strchr(word->text, ':') == NULL))
+        report(r, USE_WRITTEN, word);
+}
+
+/* --- arguments --- */
+
+static void report_held(struct reading *r, struct call *call, bool is_last)
+{
+    enum use_kind kind = is_last                    ? manners[call->manner].last
+                         : call->operand_count == 1 ? manners[call->manner].first
+                                                    : manners[call->manner].others;
+    if (call->operand_count > 0 && (call->operand_count > 1 || !command_is_among(call->program, with_pattern)))
+        report_value(r, call->has_target ? USE_NAMED : kind, &call->held, call->held.text);
+}
+
+/* "czf FILE", "-c -f FILE". True: the word has such letters. */
+static bool read_tar_letters(struct call *call, const char *text)
+{
+    bool are_letters = text[0] == '-' ? text[1] != '-' : call->argument_count == 1;
+    call->creates_archive |= are_letters ? strpbrk(text, "cru") != NULL : strcmp(text, "--create") == 0;
+    call->is_archive_next = are_letters ? strchr(text, 'f') != NULL : strcmp(text, "--file") == 0;
+    return are_letters;
+}
+
+static bool is_output_option(const struct call *call, const char *option)
+{
+    const char *own = manners[call->manner].output_option;
+    return command_is_among(option, output_options) || (own != NULL && strcmp(option, own) == 0) ||
+           (strcmp(option, "--file") == 0 && (call->creates_archive || strncmp(call->program, "pg_dump", 7) == 0));
+}
+
+static void read_option_value(struct reading *r, struct call *call, const char *option, const struct command_word *word,
+                              const char *value)
+{
+    call->has_target |= strcmp(option, "-t") == 0;
+    const char *own = manners[call->manner].output_option;
+    if (own != NULL && strcmp(option, own) == 0 && value == word->text && !r->reader->wants_relative)
+        report_output(r, word);
+    else if (!command_is_among(option, excluding_options))
+        report_value(r, is_output_option(call, option) ? USE_WRITTEN : USE_NAMED, word, value);
+}
+
+static void change_folder(struct reading *r, const struct command_word *word)
+{
+    char path[PATH_SIZE];
+    bool is_option = word->text[0] == '-', is_known = !word->is_cut && !is_option && resolve(r, word, path);
+    if (!is_option)
+        report(r, USE_FOLDER, word);
+    (void)snprintf(r->cwd, sizeof r->cwd, "%s", is_known ? path : "");
+    r->is_first = r->is_first && is_known;
+}
+
+static void read_argument(struct reading *r, struct call *call, const struct command_word *word)
+{
+    const char *text = word->text, *equals = text[0] != '/' ? strchr(text, '=') : NULL;
+    bool is_archive = call->is_archive_next, is_option = text[0] == '-';
+    call->is_archive_next = false;
+    call->argument_count++;
+    if (command_is_among(call->program, without_files)) {
+        if (strcmp(call->program, "ssh") == 0 && strcmp(call->option, "-i") == 0)
+            report_value(r, USE_NAMED, word, text);
+    } else if (strcmp(call->program, "cd") == 0) {
+        change_folder(r, word);
+    } else if (command_is_among(call->program, shells) && command_is_among(call->option, " -c -ec -lc ")) {
+        r->is_straight = r->is_straight && strcmp(call->option, "-lc") != 0 && !word->is_cut;
+        read_inner_script(r, word);
+    } else if (command_is_among(call->program, interpreters) && call->argument_count == 1 && !is_option &&
+               text[0] != '+') {
+        report(r, USE_SCRIPT, word);
+    } else if (is_archive && call->creates_archive && !r->reader->wants_relative) {
+        report_output(r, word);
+    } else if (is_archive) {
+        report_value(r, call->creates_archive ? USE_WRITTEN : USE_NAMED, word, text);
+    } else if (equals != NULL) {
+        (void)snprintf(call->option, sizeof call->option, "%.*s", (int)(equals - text), text);
+        read_option_value(r, call, call->option, word, equals + 1);
+        is_option = false;
+    } else if (strcmp(call->program, "tar") == 0) {
+        if (!read_tar_letters(call, text))
+            read_option_value(r, call, call->option, word, text);
+    } else if (is_output_option(call, call->option) || command_is_among(call->option, excluding_options)) {
+        read_option_value(r, call, call->option, word, text);
+    } else if (strcmp(call->program, "find") == 0 && strcmp(text, "-delete") == 0) {
+        report_value(r, USE_REMOVED, &call->held, call->held.text);
+    } else if (!is_option && strcmp(call->program, "find") == 0 && call->operand_count > 0) {
+        if (text[0] == '/' || word->has_tilde)
+            report_value(r, USE_NAMED, word, text); /* the folder stays held for -delete */
+    } else if (!is_option) {
+        report_held(r, call, false);
+        call->held = *word;
+        call->operand_count++;
+    }
+    (void)snprintf(call->option, sizeof call->option, "%s", is_option ? text : "");
+}
+
+/* --- commands --- */
+
+static void read_program(struct reading *r, struct call *call, const struct command_word *word)
+{
+    const char *name = word->is_cut || base_name(word->text)[0] == '\0' ? "?" : base_name(word->text);
+    report(r, USE_PROGRAM, word);
+    r->is_straight = r->is_straight && !command_is_among(name, branches);
+    call->is_wrapped = command_is_among(name, wrappers);
+    call->is_lock_next = strcmp(name, "flock") == 0;
+    if (call->is_wrapped)
+        return;
+    (void)snprintf(call->program, sizeof call->program, "%s", name);
+    while (manners[call->manner].programs[0] != '\0' && !command_is_among(name, manners[call->manner].programs))
+        call->manner++;
+}
+
+/* "19", "1.5h" */
+static bool is_number(const char *text)
+{
+    size_t size = strspn(text, "0123456789.");
+    return size > 0 && (text[size] == '\0' || command_is_among(text + size, " s m h d "));
+}
+
+/* A word before the program, or the program. */
+static void read_front(struct reading *r, struct call *call, const struct command_word *word)
+{
+    const char *text = word->text;
+    size_t name_size = strcspn(text, "=/ ");
+    if (text[name_size] == '=' && text[0] != '-') {
+        r->is_straight = r->is_straight && strncmp(text, "PATH=", 5) != 0;
+        report_value(r, USE_NAMED, word, text + name_size + 1);
+    } else if (command_is_among(text, keywords)) {
+        r->is_straight = false;
+    } else if (call->is_wrapped && (text[0] == '-' || is_number(text))) {
+        /* The value of another option could be taken for the program. */
+        r->is_straight = r->is_straight && (text[0] != '-' || command_is_among(text, " -n -w ") ||
+                                            (text[1] != '\0' && is_number(text + 2)));
+    } else if (call->is_lock_next) {
+        call->is_lock_next = false;
+    } else if (call->is_wrapped && strchr(text, ' ') != NULL) { /* flock -c */
+        read_inner_script(r, word);
+    } else {
+        read_program(r, call, word);
+    }
+}
+
+static void end_call(struct reading *r, struct call *call, enum word_kind end)
+{
+    report_held(r, call, true);
+    if (end != WORD_PIPE && end != WORD_END && call->program[0] != '\0' &&
+        !command_is_among(call->program, " cd set umask "))
+        r->is_first = false;
+    if (end == WORD_ELSE || end == WORD_GROUP)
+        r->is_straight = false;
+    /* A cd in a group ends with it. */
+    if (end == WORD_GROUP || command_is_among(call->program, call->argument_count == 0 ? " cd popd " : " pushd "))
+        r->cwd[0] = '\0';
+    *call = (struct call){.manner = 0};
+}
+
+/* "name()" defines a function. */
+static bool is_definition(const struct command_words *words)
+{
+    return words->at[strspn(words->at, " \t")] == '(';
+}
+
+/* "xargs rm", "-exec rm {} +", "-exec sh -c 'rm $1'" */
+static void look_behind_runner(struct reading *r, struct call *call, const struct command_word *word)
+{
+    if (call->has_runner && command_is_among(base_name(word->text), changers))
+        miss(r, GAP_TARGET);
+    else if (call->has_runner && strcmp(call->option, "-c") == 0 && !command_is_among(call->program, shells))
+        read_inner_script(r, word);
+    call->has_runner |= command_is_among(base_name(word->text), runners);
+}
+
+static void read_range(struct reading *r, const char *at, const char *end);
+
+static void read_substitution(void *arg, const char *at, const char *end)
+{
+    struct reading *r = arg, inner = *r; /* a cd in it ends with it */
+    inner.is_straight = false;
+    read_range(&inner, at, end);
+    r->words_left = inner.words_left;
+}
+
+static void read_range(struct reading *r, const char *at, const char *end)
+{
+    const bool is_thorough = r->reader->missed != NULL;
+    struct command_words words = {
+        .at = at, .end = end, .substitution = is_thorough ? read_substitution : NULL, .arg = r};
+    struct command_word word = {.kind = WORD_PLAIN};
+    struct call call = {.manner = 0};
+    r->nesting++;
+    while (word.kind != WORD_END && r->nesting <= NESTING_MAX && r->words_left-- > 0) {
+        command_words_next(&words, &word);
+        if (is_thorough && word.kind == WORD_PLAIN)
+            look_behind_runner(r, &call, &word);
+        if (word.kind == WORD_INPUT || word.kind == WORD_OUTPUT)
+            report(r, word.kind == WORD_INPUT ? USE_NAMED : USE_WRITTEN, &word);
+        else if (word.kind != WORD_PLAIN)
+            end_call(r, &call, word.kind);
+        else if (call.program[0] != '\0')
+            read_argument(r, &call, &word);
+        else if (words.at == end || (!is_definition(&words) && *words.at != ')')) /* nor a pattern of `case` */
+            read_front(r, &call, &word);
+    }
+    if (word.kind != WORD_END)
+        miss(r, GAP_UNREAD);
+    r->nesting--;
+}
+
+static void read_text(struct reading *r, const char *text)
+{
+    read_range(r, text, text + strlen(text));
+}
+
+/* Reads the line "#!/usr/bin/env bash". True: it names a shell. */
+static bool read_interpreter(struct reading *r, const char *line)
+{
+    struct command_words words = {.at = line, .end = line + strcspn(line, "\n")};
+    struct command_word word = {.kind = WORD_PLAIN};
+    struct call call = {.manner = 0};
+    while (call.program[0] == '\0' && word.kind == WORD_PLAIN && r->words_left-- > 0) {
+        command_words_next(&words, &word);
+        if (word.kind == WORD_PLAIN)
+            read_front(r, &call, &word);
+    }
+    return command_is_among(call.program, shells);
+}
+
+void command_uses_find(const char *command, const struct command_reader *reader)
+{
+    struct reading r = {.reader = reader, .words_left = COMMAND_WORDS_MAX, .is_first = true, .is_straight = true};
+    if (reader->cwd != NULL && strlen(reader->cwd) < sizeof r.cwd)
+        memcpy(r.cwd, reader->cwd, strlen(reader->cwd) + 1);
+    if (strncmp(command, "\xEF\xBB\xBF", 3) == 0)
+        command += 3;
+    if (strncmp(command, "#!", 2) != 0 || read_interpreter(&r, command + 2))
+        read_text(&r, command);
+}
+
+/* --- the command of a job --- */
+
+void command_append_quoted(struct buffer *out, const char *text)
+{
+    buffer_append_char(out, '\'');
+    for (; *text != '\0'; text++)
+        if (*text == '\'')
+            buffer_append_string(out, "'\\''");
+        else
+            buffer_append_char(out, *text);
+    buffer_append_char(out, '\'');
+}
+
+void command_of_config(const cJSON *config, struct buffer *out)
+{
+    const cJSON *command = cJSON_GetObjectItemCaseSensitive(config, "command"), *argument;
+    if (cJSON_IsString(command)) {
+        buffer_append_string(out, command->valuestring);
+        return;
+    }
+    cJSON_ArrayForEach(argument, cJSON_GetObjectItemCaseSensitive(config, "argv")) {
+        command_append_quoted(out, cJSON_IsString(argument) ? argument->valuestring : "");
+        buffer_append_char(out, ' ');
+    }
+}

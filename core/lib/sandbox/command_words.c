@@ -1,0 +1,173 @@
+#include "lib/sandbox/command_words.h"
+
+#include <string.h>
+
+static bool is_at(const struct command_words *words, const char *set)
+{
+    return words->at < words->end && *words->at != '\0' && strchr(set, *words->at) != NULL;
+}
+
+static bool take(struct command_words *words, const char *text)
+{
+    size_t size = strlen(text);
+    bool is_there = (size_t)(words->end - words->at) >= size && memcmp(words->at, text, size) == 0;
+    words->at += is_there ? size : 0;
+    return is_there;
+}
+
+static void skip_to(struct command_words *words, char c)
+{
+    const char *found = memchr(words->at, c, (size_t)(words->end - words->at));
+    words->at = found != NULL ? found : words->end;
+}
+
+static void skip_blanks(struct command_words *words)
+{
+    while (take(words, " ") || take(words, "\t") || take(words, "\r") || take(words, "\\\n"))
+        continue;
+}
+
+/* --- one word --- */
+
+static void add(struct command_word *word, char c)
+{
+    size_t size = word->is_cut ? 0 : strlen(word->text);
+    word->is_cut = word->is_cut || size + 1 == sizeof word->text;
+    if (!word->is_cut) {
+        word->text[size] = c;
+        word->text[size + 1] = '\0';
+    }
+}
+
+static void skip_nested(struct command_words *words, char open, char close)
+{
+    for (int depth = 1; depth > 0 && words->at < words->end; words->at++)
+        depth += (*words->at == open) - (*words->at == close);
+}
+
+static bool take_home(struct command_words *words)
+{
+    struct command_words after = {.at = words->at, .end = words->end};
+    if (!take(&after, "${HOME}") && !(take(&after, "$HOME") && (after.at == after.end || is_at(&after, "/\" \t\n;&|"))))
+        return false;
+    words->at = after.at;
+    return true;
+}
+
+/* False: no variable or command begins here. */
+static bool read_expansion(struct command_words *words, struct command_word *word)
+{
+    if (word->text[0] == '\0' && !word->is_cut && take_home(words)) {
+        add(word, '~');
+        word->has_tilde = true;
+        return true;
+    }
+    const char *begin = words->at;
+    if (take(words, "$(")) {
+        const bool is_arithmetic = is_at(words, "(");
+        skip_nested(words, '(', ')');
+        if (words->substitution != NULL && !is_arithmetic)
+            words->substitution(words->arg, begin + 2, words->at - (words->at[-1] == ')'));
+    } else if (take(words, "${")) {
+        skip_nested(words, '{', '}');
+    } else if (take(words, "`")) {
+        skip_to(words, '`');
+        if (words->substitution != NULL)
+            words->substitution(words->arg, begin + 1, words->at);
+        (void)take(words, "`");
+    } else if (!take(words, "$")) {
+        return false;
+    }
+    word->is_cut = true;
+    return true;
+}
+
+static void read_word(struct command_words *words, struct command_word *word)
+{
+    char quote = '\0';
+    word->text[0] = '\0';
+    word->is_cut = word->is_pattern = false;
+    word->has_tilde = is_at(words, "~");
+    while (words->at < words->end && (quote != '\0' || !is_at(words, " \t\r\n;&|()<>"))) {
+        if (quote != '\'' && (take(words, "\\\n") || read_expansion(words, word)))
+            continue;
+        char c = *words->at++;
+        if (quote != '\0' ? c == quote : c == '"' || c == '\'')
+            quote = quote != '\0' ? '\0' : c;
+        else if (c == '\\' && quote != '\'' && words->at < words->end && (quote == '\0' || is_at(words, "\"\\$`")))
+            add(word, *words->at++);
+        else if (quote == '\0' && !word->is_cut &&
+                 strchr(word->text[0] != '\0' && strcmp(word->text, "[") != 0 ? "*?[{" : "*?", c) != NULL)
+            word->is_cut = word->is_pattern = true;
+        else
+            add(word, c);
+    }
+}
+
+/* --- operators --- */
+
+static void skip_here_document(struct command_words *words)
+{
+    while (words->here_end[0] != '\0' && words->at < words->end) {
+        skip_blanks(words);
+        if (take(words, words->here_end) && (words->at == words->end || is_at(words, "\r\n")))
+            words->here_end[0] = '\0';
+        skip_to(words, '\n');
+        (void)take(words, "\n");
+    }
+}
+
+/* False: it names no file. */
+static bool read_redirection(struct command_words *words, struct command_word *word)
+{
+    bool is_text = take(words, "<<<"), is_here = !is_text && (take(words, "<<-") || take(words, "<<"));
+    bool is_copy = !is_text && !is_here && (take(words, ">&") || take(words, "<&"));
+    word->kind = is_at(words, "<") ? WORD_INPUT : WORD_OUTPUT;
+    if (!is_text && !is_here && !is_copy && !take(words, ">>") && !take(words, ">|"))
+        words->at++;
+    skip_blanks(words);
+    read_word(words, word);
+    if (is_here)
+        memcpy(words->here_end, word->text, strlen(word->text) + 1);
+    return !is_text && !is_here && !is_copy;
+}
+
+static bool take_descriptor(struct command_words *words)
+{
+    if (words->end - words->at > 1 && is_at(words, "0123456789&") && (words->at[1] == '>' || words->at[1] == '<'))
+        words->at++;
+    return is_at(words, "<>");
+}
+
+static enum word_kind take_operator(struct command_words *words)
+{
+    if (words->at == words->end)
+        return WORD_END;
+    if (take(words, "\n")) {
+        skip_here_document(words);
+        return WORD_THEN;
+    }
+    if (take(words, "||"))
+        return WORD_ELSE;
+    if (take(words, "|"))
+        return WORD_PIPE;
+    if (take(words, "&&") || take(words, "&") || take(words, ";"))
+        return WORD_THEN;
+    return take(words, "(") || take(words, ")") ? WORD_GROUP : WORD_PLAIN;
+}
+
+void command_words_next(struct command_words *words, struct command_word *ret)
+{
+    for (;;) {
+        skip_blanks(words);
+        if (is_at(words, "#"))
+            skip_to(words, '\n');
+        if (!take_descriptor(words))
+            break;
+        if (read_redirection(words, ret))
+            return;
+    }
+    ret->kind = take_operator(words);
+    if (ret->kind == WORD_PLAIN)
+        read_word(words, ret);
+}

@@ -1,0 +1,39 @@
+/* Splits the text of a shell command into words and operators. Pure. */
+#ifndef CHRONOS_LIB_SANDBOX_COMMAND_WORDS_H
+#define CHRONOS_LIB_SANDBOX_COMMAND_WORDS_H
+
+#include <stdbool.h>
+#include <stddef.h>
+
+#include "lib/base/limits.h"
+
+enum word_kind {
+    WORD_END,
+    WORD_PLAIN,
+    WORD_INPUT,  /* after < */
+    WORD_OUTPUT, /* after > */
+    WORD_PIPE,
+    WORD_THEN,  /* ; & && and the end of a line */
+    WORD_ELSE,  /* || */
+    WORD_GROUP, /* ( and ) */
+};
+
+struct command_word {
+    enum word_kind kind;
+    char text[COMMAND_WORD_SIZE]; /* without quotes; "$HOME" at its beginning is "~" */
+    bool is_cut;                  /* `text` ends before a variable, a pattern, or at its limit */
+    bool is_pattern;              /* a pattern has cut it */
+    bool has_tilde;               /* the shell expands the "~" at its beginning */
+};
+
+struct command_words {
+    const char *at, *end;
+    char here_end[COMMAND_WORD_SIZE]; /* ends the here-document that begins with the next line; "": none */
+    void (*substitution)(void *arg, const char *at, const char *end); /* gets the text in $(...) and `...`; optional */
+    void *arg;
+};
+
+/* Skips comments, here-documents and copies of descriptors (2>&1). */
+void command_words_next(struct command_words *words, struct command_word *ret);
+
+#endif

@@ -1,0 +1,175 @@
+#include "lib/schedule/calendar_internal.h"
+
+#include <stdlib.h>
+
+#include "lib/base/clock.h"
+#include "lib/base/limits.h"
+#include "lib/schedule/schedule_internal.h"
+#include "lib/schedule/zone_internal.h"
+
+#define SEARCH_MS ((int64_t)SCHEDULE_YEARS_MAX * 366 * DAY_SECONDS * 1000)
+
+static int64_t floor_div(int64_t a, int64_t b)
+{
+    return a / b - (a % b < 0);
+}
+
+/* Local seconds until the answer may change; shortened by whoever knows an earlier change. */
+static void at_most(int64_t *left_s, int64_t seconds)
+{
+    if (seconds > 0 && seconds < *left_s)
+        *left_s = seconds;
+}
+
+/* *left_s: to the end of the range. */
+static bool in_days(const struct calendar *calendar, int64_t day, int64_t second, int64_t *left_s)
+{
+    uint32_t low = 0, high = calendar->day_count;
+    while (low < high) {
+        uint32_t middle = low + (high - low) / 2;
+        if (calendar->days[middle].last < day)
+            low = middle + 1;
+        else
+            high = middle;
+    }
+    if (low == calendar->day_count || calendar->days[low].first > day)
+        return false;
+    *left_s = (calendar->days[low].last + INT64_C(1) - day) * DAY_SECONDS - second;
+    return true;
+}
+
+static bool in_year(const struct calendar *calendar, int64_t day)
+{
+    int64_t year;
+    int month, day_of_month;
+    civil_from_days(day, &year, &month, &day_of_month);
+    return (calendar->each_year[month] >> day_of_month & 1) != 0;
+}
+
+static bool in_periods(const struct period *periods, uint32_t count, int64_t at_ms, int64_t *ret_until_ms)
+{
+    uint32_t low = 0, high = count;
+    while (low < high) { /* the first that ends later */
+        uint32_t middle = low + (high - low) / 2;
+        if (periods[middle].to_ms <= at_ms)
+            low = middle + 1;
+        else
+            high = middle;
+    }
+    *ret_until_ms = INT64_MAX;
+    if (low == count)
+        return false;
+    bool inside = periods[low].from_ms <= at_ms;
+    *ret_until_ms = inside ? periods[low].to_ms : periods[low].from_ms;
+    return inside;
+}
+
+static bool in_weekly(const struct calendar *calendar, int64_t day, int64_t second, int64_t *left_s)
+{
+    const int64_t weekday = (day % 7 + 11) % 7; /* 1970-01-01 was a Thursday */
+    const int64_t of_week = weekday * DAY_SECONDS + second;
+    int64_t until_ms;
+    bool inside = in_periods(calendar->weekly, calendar->weekly_count, of_week * 1000, &until_ms);
+    at_most(left_s, until_ms / 1000 - of_week);
+    return inside;
+}
+
+/* Applies the rules that use local time, within the span of one offset. */
+static bool in_local(const struct calendar *calendar, const struct zone *zone, int64_t at_ms, int64_t *ret_until_ms)
+{
+    int64_t second = floor_div(at_ms, 1000), folded = second - zone_fold(zone, second);
+    uint32_t span = zone_span_at(zone, folded);
+    int64_t local = second + zone->offsets[span], day = floor_div(local, DAY_SECONDS);
+    int64_t of_day = local - day * DAY_SECONDS, left_s = DAY_SECONDS - of_day;
+    bool inside = in_weekly(calendar, day, of_day, &left_s);
+    inside = (calendar->day_count > 0 && in_days(calendar, day, of_day, &left_s)) || inside;
+    inside = in_year(calendar, day) || inside;
+    at_most(&left_s, zone_span_end(zone, span) - folded);
+    *ret_until_ms = (second + left_s) * 1000;
+    return inside;
+}
+
+bool calendar_contains(const struct calendar *calendar, const struct zone *job_zone, int64_t at_ms,
+                       int64_t *ret_until_ms)
+{
+    int64_t until_ms;
+    const struct zone *zone = calendar->zone != NULL ? calendar->zone : job_zone;
+    if (in_periods(calendar->periods, calendar->period_count, at_ms, ret_until_ms))
+        return true;
+    bool inside = in_local(calendar, zone, at_ms, &until_ms);
+    if (inside || until_ms < *ret_until_ms)
+        *ret_until_ms = until_ms;
+    return inside;
+}
+
+void calendar_rezone(struct calendar *calendar, const struct zone *before, const struct zone *after)
+{
+    if (calendar->zone == before)
+        calendar->zone = after;
+}
+
+bool calendar_has_yearly_range(const struct calendar *calendar)
+{
+    return calendar->has_yearly_range;
+}
+
+void calendar_free(struct calendar *calendar)
+{
+    if (calendar == NULL)
+        return;
+    free(calendar->days);
+    free(calendar->weekly);
+    free(calendar->periods);
+    free(calendar);
+}
+
+int calendar_rules_refuse(const struct calendar_rules *rules, const struct zone *job_zone, int64_t at_ms,
+                          int64_t *ret_until_ms)
+{
+    int64_t until_ms, earliest_ms = INT64_MAX;
+    for (uint32_t i = 0; i < rules->exclude_count; i++) {
+        if (calendar_contains(rules->exclude[i], job_zone, at_ms, ret_until_ms))
+            return (int)i;
+        earliest_ms = *ret_until_ms < earliest_ms ? *ret_until_ms : earliest_ms;
+    }
+    bool allowed = rules->only_count == 0;
+    int64_t only_ms = INT64_MAX;
+    for (uint32_t i = 0; i < rules->only_count && !allowed; i++) {
+        allowed = calendar_contains(rules->only[i], job_zone, at_ms, &until_ms);
+        only_ms = until_ms < only_ms ? until_ms : only_ms;
+    }
+    *ret_until_ms = allowed && earliest_ms < only_ms ? earliest_ms : only_ms;
+    return allowed ? -1 : (int)rules->exclude_count;
+}
+
+enum slot_search schedule_search_allowed(struct schedule_cursor *cursor, const struct calendar_rules *rules,
+                                         int64_t from_ms, int64_t *ret_ms)
+{
+    int64_t until_ms;
+    /* The years count from the first slot, which @at and R/ can put anywhere. */
+    bool has_slot = schedule_cursor_next(cursor, from_ms, ret_ms);
+    const int64_t first_ms = has_slot ? *ret_ms : from_ms;
+    const int64_t limit_ms = first_ms < INSTANT_MS_MAX - SEARCH_MS ? first_ms + SEARCH_MS : INSTANT_MS_MAX;
+    for (; has_slot && *ret_ms <= limit_ms; has_slot = schedule_cursor_next(cursor, from_ms, ret_ms)) {
+        const int refused = calendar_rules_refuse(rules, schedule_zone(cursor->schedule), *ret_ms, &until_ms);
+        if (refused < 0)
+            return SLOT_FOUND;
+        cursor->steps += (uint32_t)refused + ((uint32_t)refused < rules->exclude_count ? 1 : rules->only_count);
+        if (cursor->steps >= SLOT_SEARCH_STEPS_MAX)
+            return SLOT_UNKNOWN;
+        from_ms = until_ms - 1 > *ret_ms ? until_ms - 1 : *ret_ms;
+    }
+    *ret_ms = limit_ms;
+    return SLOT_NONE;
+}
+
+bool schedule_next_allowed(const struct schedule *schedule, const struct calendar_rules *rules, int64_t from_ms,
+                           int64_t *ret_ms)
+{
+    struct schedule_cursor cursor = schedule_cursor_of(schedule);
+    int64_t slot_ms;
+    if (schedule_search_allowed(&cursor, rules, from_ms, &slot_ms) == SLOT_NONE)
+        return false;
+    *ret_ms = slot_ms;
+    return true;
+}

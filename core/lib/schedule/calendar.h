@@ -1,0 +1,54 @@
+/* Calendars: sets of instants that jobs exclude, or are restricted to. Days and hours count on a local clock.
+ *
+ * Pure and immutable after parsing: any thread may read one. */
+#ifndef CHRONOS_LIB_SCHEDULE_CALENDAR_H
+#define CHRONOS_LIB_SCHEDULE_CALENDAR_H
+
+#include <cjson/cJSON.h>
+
+#include "lib/schedule/schedule.h"
+
+struct calendar;
+
+/* An object with `days`, `weekly` and `periods` (docs/reference/api-behaviour.md, "Calendars"); other members are the
+ * caller's to check. INVALID: err->field is the JSON pointer of what is wrong. `zone` is borrowed; NULL: each job's
+ * own. */
+must_use enum status calendar_parse(const cJSON *document, const struct zone *zone, struct calendar **ret,
+                                    struct error *err);
+/* The rules of its zone have changed. */
+void calendar_rezone(struct calendar *calendar, const struct zone *before, const struct zone *after);
+void calendar_free(struct calendar *calendar); /* accepts NULL */
+/* Whether `days` has an entry such as 12-24/01-02. Nodes of version 0.2 would ignore the whole calendar. */
+bool calendar_has_yearly_range(const struct calendar *calendar);
+
+/* Whether the instant is inside. The answer stays the same until *ret_until_ms, which is later than at_ms, but may be
+ * earlier than the next change. `job_zone` counts where the calendar has no zone of its own. */
+bool calendar_contains(const struct calendar *calendar, const struct zone *job_zone, int64_t at_ms,
+                       int64_t *ret_until_ms);
+
+/* Which slots of a schedule a job takes: none of `exclude` contains them, and, where there are any, one of `only` does.
+ * Borrowed. */
+struct calendar_rules {
+    const struct calendar *const *exclude, *const *only;
+    uint32_t exclude_count, only_count;
+};
+/* -1: taken. Else the index of the calendar that decides: of `exclude`, or exclude_count plus that of the first of
+ * `only`. */
+int calendar_rules_refuse(const struct calendar_rules *rules, const struct zone *job_zone, int64_t at_ms,
+                          int64_t *ret_until_ms);
+
+enum slot_search {
+    SLOT_FOUND,
+    SLOT_NONE,    /* within SCHEDULE_YEARS_MAX years of the first slot */
+    SLOT_UNKNOWN, /* the cursor has reached SLOT_SEARCH_STEPS_MAX */
+};
+/* The first slot after from_ms that the rules allow; it skips refused periods in one step. Without one,
+ * *ret_ms tells how far the search came. */
+enum slot_search schedule_search_allowed(struct schedule_cursor *cursor, const struct calendar_rules *rules,
+                                         int64_t from_ms, int64_t *ret_ms);
+/* The same for the check of a job, which must not refuse what it cannot disprove. False: SLOT_NONE. Otherwise no slot
+ * before *ret_ms is allowed. */
+bool schedule_next_allowed(const struct schedule *schedule, const struct calendar_rules *rules, int64_t from_ms,
+                           int64_t *ret_ms);
+
+#endif

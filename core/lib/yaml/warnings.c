@@ -1,0 +1,110 @@
+/* Plain scalars that are valid YAML, but probably not what their writer meant. */
+#include "lib/yaml/read_internal.h"
+
+#include <string.h>
+
+#include "lib/base/lookalike.h"
+
+/* --- a comment inside quotes --- */
+
+static bool is_letter(char c)
+{
+    return (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z');
+}
+
+/* The quote that is open at the end of the text, as a shell reads it; '\0': none. An apostrophe opens none. */
+static char open_quote(const char *text)
+{
+    char open = '\0';
+    for (const char *at = text; *at != '\0'; at++) {
+        const bool is_apostrophe = *at == '\'' && at > text && is_letter(at[-1]) && is_letter(at[1]);
+        if (*at == '\\' && open != '\'' && at[1] != '\0')
+            at++;
+        else if (*at == open)
+            open = '\0';
+        else if (open == '\0' && (*at == '"' || *at == '\'') && !is_apostrophe)
+            open = *at;
+    }
+    return open;
+}
+
+/* Moves the cursor to the mark. Marks come in order, so all calls together pass the text once. */
+static void seek(struct reader *reader, const yaml_mark_t *mark)
+{
+    yaml_mark_t *cursor = &reader->cursor;
+    while (cursor->index < reader->size) {
+        const char *at = reader->text + cursor->index;
+        if (cursor->line >= mark->line && (cursor->column >= mark->column || *at == '\n'))
+            break;
+        cursor->line += *at == '\n';
+        cursor->column = *at == '\n' ? 0 : cursor->column + 1;
+        cursor->index += utf8_sequence_size(at, reader->size - cursor->index); /* the text is valid */
+    }
+}
+
+/* Moves the cursor over the characters that are in `set`, or that are not. Returns the next one; '\0' at the end. */
+static char pass(struct reader *reader, const char *set, bool is_in_set)
+{
+    yaml_mark_t *cursor = &reader->cursor;
+    for (; cursor->index < reader->size; cursor->index++, cursor->column++)
+        if ((strchr(set, reader->text[cursor->index]) != NULL) != is_in_set)
+            return reader->text[cursor->index];
+    return '\0';
+}
+
+static bool comment_has(struct reader *reader, const yaml_mark_t *mark, char quote)
+{
+    const char ends[] = {quote, '\r', '\n', '\0'};
+    seek(reader, mark);
+    return pass(reader, " \t", true) == '#' && pass(reader, ends, false) == quote;
+}
+
+/* --- characters that look like syntax --- */
+
+static const struct lookalike *space_at(const char *at, const char *end)
+{
+    const struct lookalike *found = lookalike_at(at, (size_t)(end - at));
+    return found != NULL && (found->ascii == ' ' || found->ascii == '\0') ? found : NULL;
+}
+
+const struct lookalike *yaml_find_false_space(const char *text, size_t size, size_t *ret_offset)
+{
+    const char *end = text + size, *at = text;
+    while (at < end && (*at == ' ' || *at == '-'))
+        at++;
+    const struct lookalike *found = space_at(at, end);
+    const char *colon = found == NULL ? memchr(at, ':', (size_t)(end - at)) : NULL;
+    if (colon != NULL && memchr(at, ' ', (size_t)(colon - at)) == NULL)
+        found = space_at(at = colon + 1, end);
+    *ret_offset = (size_t)(at - text);
+    return found;
+}
+
+static const struct lookalike *enclosing_quote(const char *text, size_t size)
+{
+    enum { QUOTE_SIZE = 3 };
+    const struct lookalike *first = lookalike_at(text, size);
+    if (first == NULL || (first->ascii != '"' && first->ascii != '\'') || size < 2 * QUOTE_SIZE)
+        return NULL;
+    const struct lookalike *last = lookalike_at(text + size - QUOTE_SIZE, QUOTE_SIZE);
+    return last != NULL && last->ascii == first->ascii ? first : NULL;
+}
+
+void yaml_check_plain(struct reader *reader, const yaml_event_t *event)
+{
+    const char *text = (const char *)event->data.scalar.value;
+    const size_t size = event->data.scalar.length;
+    size_t offset;
+    if (event->data.scalar.style != YAML_PLAIN_SCALAR_STYLE)
+        return;
+    const char quote = open_quote(text);
+    const struct lookalike *space = yaml_find_false_space(text, size, &offset), *curly = enclosing_quote(text, size);
+    if (quote != '\0' && comment_has(reader, &event->end_mark, quote))
+        yaml_warn(reader, &event->end_mark,
+                  "\" #\" begins a comment, so the value ends inside an open quote; put the whole value in quotes, or "
+                  "on the next line after |");
+    if (space != NULL)
+        yaml_warn(reader, &event->start_mark, "YAML takes %s as text; %s", space->name, space->advice);
+    if (curly != NULL)
+        yaml_warn(reader, &event->start_mark, "YAML takes %s as text; %s", curly->name, curly->advice);
+}

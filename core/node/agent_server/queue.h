@@ -1,0 +1,23 @@
+/* An intrusive queue from which a member can leave in constant time. Zeroed: empty, or in no queue. */
+#ifndef CHRONOS_NODE_AGENT_SERVER_QUEUE_H
+#define CHRONOS_NODE_AGENT_SERVER_QUEUE_H
+
+#include <stddef.h>
+#include <stdint.h>
+
+struct hub_place {
+    struct hub_place *next, *previous;
+    struct hub_queue *queue;
+};
+struct hub_queue {
+    struct hub_place *first, *last;
+    uint32_t count;
+};
+
+/* Appends the place, and takes it from another queue. It keeps its position if it is in this one. */
+void hub_queue_add(struct hub_queue *queue, struct hub_place *place);
+void hub_queue_leave(struct hub_place *place); /* no effect if it is in none */
+
+#define OWNER_OF(place, type, member) ((struct type *)(void *)((char *)(place)-offsetof(struct type, member)))
+
+#endif

@@ -1,0 +1,301 @@
+/* Shared by the files of this module. Loop thread; times are monotonic unless their name says otherwise. */
+#ifndef CHRONOS_NODE_AGENT_SERVER_SERVER_INTERNAL_H
+#define CHRONOS_NODE_AGENT_SERVER_SERVER_INTERNAL_H
+
+#include "lib/base/map.h"
+#include "node/agent_server/channel.h"
+#include "node/agent_server/node.h"
+#include "state/hosts/read.h"
+
+enum {
+    HUB_TICK_MS = 250,
+    HUB_LEADERLESS_MS = 5000, /* then the node sends its agents elsewhere */
+    HUB_AWAY_MS = 2000,       /* after the end of its link a host gets no new runs; a restart is quicker */
+    HUB_PROBE_MS = 3000,      /* for the answer of a link whose host also calls with another boot id */
+    HUB_COMPARE_MS = 60000,   /* between the questions whether an agent still has its attempts */
+    HUB_CALLERS_MAX = 2048,   /* connections that are not judged yet, or are joining */
+    /* Log entries that one host can cause by hellos and facts: a burst, then one in so many ms. */
+    HUB_CHANGES_BURST = 20,
+    HUB_CHANGE_EVERY_MS = 2000,
+    HUB_INCARNATION_BOOT_SIZE = 8, /* an incarnation begins with a digest of the boot id alone */
+};
+
+enum agent_stage {
+    AGENT_NEW,        /* its JOIN or HELLO is to be judged */
+    AGENT_CONFIRMING, /* that has failed; it is judged again when this node's state is current */
+    AGENT_JOINING,    /* the join is proposed */
+    AGENT_JOINED,     /* its HELLO may follow */
+    AGENT_ANNOUNCING, /* `up` is proposed */
+    AGENT_SERVED,
+    AGENT_GONE, /* without a channel; it stays until its host is lost, or has another link */
+};
+
+struct agent_copies {
+    struct map by_job;      /* struct known_copy */
+    struct hub_queue stale; /* those that must be compared with the state */
+    uint32_t listed;        /* of which the agent has a record */
+    struct id walked;       /* the last row that the walk has read */
+    int64_t recheck_ms;     /* then all are compared again; 0: no */
+    bool is_listed, is_compared, needs_walk, is_drained;
+};
+
+struct agent_transfers {
+    struct hub_place place; /* among the wishes */
+    struct transfer *current;
+    struct id document;               /* that the state wants; zero: none */
+    uint8_t digest[LINK_DIGEST_SIZE]; /* of the inventory, as `size` */
+    uint32_t size;
+    bool is_inventory_stale; /* the state may have another one */
+};
+
+/* One link of an agent. */
+struct agent {
+    struct hub_place all, place; /* `place`: in a lane */
+    struct hub_place due;        /* agent_work has something to do */
+    struct channel *channel;     /* NULL: GONE */
+    enum agent_stage stage;
+    uint32_t serial;  /* of its host; 0: not known yet */
+    int64_t number;   /* `link` in the host's row */
+    int64_t previous; /* `link` in the row that admitted it */
+    int64_t heard_ms, closed_ms;
+    int64_t sent_until_ms;   /* a stamp: when the newest attempt that it has sent was assigned */
+    int64_t unsent_after_ms; /* a stamp: earlier links have sent no attempt that was assigned later */
+    int64_t old_leases_ms;   /* by then the leases of earlier links have ended */
+    int64_t probed_ms;       /* of a probe that no beat has answered; 0: none */
+    int64_t compared_ms;     /* see attempts_probe; 0: never */
+    int64_t leaves_ms;       /* then it is sent elsewhere, because this node cannot store its output; 0: no */
+    struct {
+        int64_t changes_ms, confirmations_ms, reports_ms, inventories_ms;
+    } spent; /* see hub_may_spend; the host's next link on this node inherits them */
+    struct link_beat beat;
+    struct hub_queue attempts;
+    uint32_t decided; /* of `attempts`: those with is_decided */
+    struct agent_copies copies;
+    struct agent_transfers transfers;
+    struct buffer open; /* of its HELLO, until that is accepted: a stranger must not cost the work on them */
+    uint32_t welcome_version;
+    bool is_join, is_confirmed; /* of the JOIN or HELLO that is being judged */
+    bool is_up;                 /* the state has had its number */
+    bool is_away;               /* the state knows that it has ended */
+    bool is_new_facts;
+    bool needs_walk;  /* the state may have attempts that `attempts` lacks */
+    bool has_waiting; /* work that is to be looked at again within a second */
+    bool is_storing;  /* the output of one attempt */
+    uint32_t outputs; /* open in the runner */
+    uint32_t level;
+    struct id incarnation;
+    struct host_join identity;
+    struct link_facts facts;
+};
+
+enum attempt_stage {
+    HELD_OPEN,
+    HELD_FETCHING, /* it has a result, and its output is missing or not stored */
+    HELD_STORING,
+    HELD_UNSTORED,  /* that has failed; the agent keeps result and output for its next link */
+    HELD_REPORTING, /* its result is in the lane */
+    HELD_DONE,
+};
+
+/* As in link_report and link_range. */
+struct held_due {
+    struct id job;
+    uint32_t job_version;
+    int64_t due_ms, after_ms, retry_at_ms;
+    int64_t last_ms, count, failed, skipped; /* count 0: it is no range */
+    bool is_catchup, is_backlog, has_more;
+};
+
+/* An attempt that the agent has, or is to get; or a range that it reports. */
+struct held {
+    struct hub_place of_agent, place; /* `place`: in the lane of reports */
+    struct agent *agent;
+    struct link_attempt id;
+    enum attempt_stage stage;
+    bool is_stale;   /* it must be compared with the state */
+    bool is_known;   /* the agent has it */
+    bool is_granted; /* the state says that it is this host's */
+    bool is_started; /* this link has reported it, so the state knows where its output is */
+    bool is_cancelled;
+    bool is_decided;  /* by the agent; only then `due` counts */
+    bool is_deferred; /* its report waits, for the limit of reports, an earlier result, or the row of the copy */
+    struct held_due due;
+    bool has_output, is_output_broken; /* has_output: open in the runner, or stored */
+    bool is_overdue;                   /* its result has waited too long for a node that stores the output */
+    uint64_t output_size, stream_size;
+    int64_t assigned_stamp_ms; /* as cluster_now_ms; 0: not known */
+    int64_t progress_ms;       /* while FETCHING */
+    struct run_report report;
+    char *texts; /* of `report` */
+};
+
+/* Work that goes to the leader in batches, one at a time: the busier the cluster, the larger the batch. */
+enum lane_kind {
+    LANE_READ,
+    LANE_JOIN,
+    LANE_PRESENCE,
+    LANE_REPORT,
+    LANE_SETUP,
+    LANE_COPY,
+    LANE_DECIDED,
+    LANE_BACKLOG,
+    LANE_COUNT
+};
+struct lane {
+    struct hub_queue waiting, sent;
+    enum { LANE_IDLE, LANE_SENT, LANE_ANSWERED } stage;
+    bool has_failed, is_void; /* is_void: apply has refused all of it */
+    uint64_t index;           /* this node must have applied it before the batch is settled */
+    bool is_needless;         /* set by the encoder: the batch is settled without a command */
+    int64_t sent_ms, retry_ms;
+};
+
+/* The encoded assignment that was sent last, kept for one step of work. */
+struct cached_assignment {
+    struct link_attempt id;
+    struct buffer bytes;
+    int64_t lease_grace_ms;
+};
+
+struct hub {
+    struct hub_config config;
+    struct runner_ops runner;
+    uv_async_t wakeup;
+    uv_idle_t work;
+    uv_timer_t tick, pause; /* pause: between two batches of backlogs */
+    uv_poll_t poll;
+    struct acceptor *acceptor; /* NULL: it does not listen */
+    int listeners[ACCEPTOR_LISTENERS_MAX];
+    struct channels channels;
+    bool is_stopped;
+
+    struct hub_queue agents, due;
+    struct map by_number, by_serial; /* by_serial: the newest link of each host */
+    uint32_t strangers, links;       /* CONFIRMING or JOINED; ANNOUNCING or SERVED */
+    uint64_t applied_index;          /* up to which the hub has seen the changes */
+    struct lane lanes[LANE_COUNT];
+    struct cached_assignment assignment;
+    struct state_view view; /* open during a step of work */
+    int64_t now_ms, ticked_ms;
+    int64_t led_ms;           /* when this node last had a leader */
+    int64_t judges_from_ms;   /* after a stall of this node, unread beats may wait */
+    int64_t lease_until_ms;   /* of this node; 0: none */
+    int64_t started_stamp_ms; /* links of earlier sessions have sent no attempt that was assigned later */
+
+    /* copies.c */
+    struct map copied_jobs;
+    struct hub_queue stale_jobs; /* their stamps must be computed again */
+
+    /* transfers.c */
+    struct hub_queue transfers, document_wishes, inventory_wishes;
+    size_t transfer_bytes;
+    uint64_t transfers_begun;
+
+    /* setup.c */
+    struct hub_place setup; /* in its lane: the state may lack something */
+    bool is_setup_stale, has_complained;
+    bool is_published;                      /* the state has had the key and the addresses of this node */
+    int64_t first_led_ms;                   /* 0: no leader yet */
+    int64_t context_version;                /* of the key that the acceptor has; 0: none */
+    char own_addresses[HOST_ADDRESSES_MAX]; /* with commas */
+    struct link_welcome welcome;
+    uint32_t welcome_version;
+
+    struct hub_stats stats;
+    int64_t refusal_logged_ms, inventory_logged_ms; /* see hub_may_log */
+};
+
+/* hub.c */
+void hub_wake(struct hub *hub);              /* a step of work follows in the next turn */
+uint64_t hub_session(const struct hub *hub); /* 0: not announced */
+/* Why this node serves no agent now; 0: it does. */
+enum link_refusal_code hub_obstacle(struct hub *hub, int64_t leaderless_ms, const char **ret_text);
+/* A token bucket: allows `burst` events, then one in `every_ms`. Counts the event. */
+bool hub_may_spend(const struct hub *hub, int64_t *spent_until_ms, int64_t burst, int64_t every_ms);
+bool hub_may_log(const struct hub *hub, int64_t *logged_ms); /* a line that an agent causes; counts it */
+
+/* agents.c */
+void agent_received(void *hub, struct channel *channel, const struct link_message *message);
+void agent_closed(void *hub, struct channel *channel);
+void agent_drained(void *hub, struct channel *channel);
+void agent_set_stage(struct hub *hub, struct agent *agent, enum agent_stage stage);
+void agent_send(struct hub *hub, struct agent *agent, enum link_type type, const void *body);
+void agent_send_welcome(struct hub *hub, struct agent *agent, enum link_type type);
+/* Ends the link. The agent is GONE afterwards, and stays valid until the next tick. */
+void agent_refuse(struct hub *hub, struct agent *agent, enum link_refusal_code code, const char *text);
+void agent_wake(struct hub *hub, struct agent *agent);
+void agent_work(struct hub *hub, struct agent *agent);
+bool agent_may_change(const struct hub *hub, struct agent *agent);        /* counts the change */
+int64_t agent_lease_ms(const struct hub *hub, const struct agent *agent); /* after its last beat; 0: none */
+void agent_follow_row(struct hub *hub, struct agent *agent, const struct host_row *row); /* NULL: it is removed */
+void agents_host_changed(struct hub *hub, uint32_t serial, struct bytes row);
+void agents_refuse_all(struct hub *hub, enum link_refusal_code code, const char *text);
+void agents_tick(struct hub *hub);
+void agent_free(struct hub *hub, struct agent *agent);
+
+/* admission.c */
+void admission_begin(struct hub *hub, struct agent *agent, const struct link_message *message);
+void admission_judge(struct hub *hub, struct agent *agent);
+
+/* attempts.c */
+struct held *held_find(const struct agent *agent, const struct link_attempt *id);
+struct held *held_add(struct agent *agent, const struct link_attempt *id); /* finds it, too; NULL: too many */
+struct held *held_new(struct agent *agent, const struct link_attempt *id); /* NULL: out of memory */
+void held_free(struct hub *hub, struct held *held);
+void attempts_changed(struct hub *hub, const struct state_change *change);
+void attempts_work(struct hub *hub, struct agent *agent);
+void attempts_probe(struct hub *hub, struct agent *agent); /* after a beat */
+void attempts_forget_assignment(struct hub *hub);
+
+/* reports.c */
+void reports_take_output(struct hub *hub, struct agent *agent, const struct link_output *output);
+void reports_take(struct hub *hub, struct agent *agent, const struct link_report *message);
+/* Reports for the agent, which does not have the attempt. `error` NULL: RELEASED. */
+void reports_make(struct hub *hub, struct held *held, enum run_status outcome, const char *error);
+void reports_store(struct hub *hub, struct held *held); /* a FETCHING one goes on if it can */
+void reports_drop_output(struct hub *hub, struct held *held);
+void reports_encode(struct hub *hub, struct lane *lane, struct buffer *out);
+void reports_settle(struct hub *hub, struct hub_place *place, bool has_failed);
+
+/* decided.c */
+void decided_take_report(struct hub *hub, struct agent *agent, const struct link_report *message);
+void decided_take_range(struct hub *hub, struct agent *agent, const struct link_range *range);
+void decided_propose(struct hub *hub, struct held *held); /* or defers it */
+/* Frees a report that waits, if the cluster does not know its copy. The agent sends it again after an import. */
+bool decided_give_back(struct hub *hub, struct held *held);
+void decided_encode(struct hub *hub, struct lane *lane, struct buffer *out);
+void decided_settle(struct hub *hub, struct hub_place *place, bool has_failed);
+
+/* copies.c */
+void copies_take(struct hub *hub, struct agent *agent, const struct link_copy *said);
+void copies_changed(struct hub *hub, const struct state_change *change);     /* any change */
+bool copies_is_unconfirmed(const struct agent *agent, const struct id *job); /* the agent lists it; the state may not */
+bool copies_is_unknown(const struct agent *agent, const struct id *job); /* when it was last compared; reads no row */
+void copies_mark_all(struct hub *hub, struct agent *agent);
+void copies_refresh_jobs(struct hub *hub, struct turn_slice slice);
+void copies_work(struct hub *hub, struct agent *agent);
+void copies_forget(struct hub *hub, struct agent *agent); /* its link has ended */
+void confirmations_encode(struct hub *hub, struct lane *lane, struct buffer *out);
+void confirmations_settle(struct hub *hub, struct hub_place *place, bool has_failed);
+
+/* transfers.c */
+void transfers_take_inventory(struct hub *hub, struct agent *agent, const struct link_piece *inventory);
+void transfers_take_piece(struct hub *hub, struct agent *agent, const struct link_piece *piece);
+bool transfers_want_document(struct hub *hub, struct agent *agent, const struct id *job); /* false: not now */
+void transfers_look(struct hub *hub, struct agent *agent);     /* queues the agent if something must be fetched */
+bool transfers_work(struct hub *hub, struct turn_slice slice); /* true: call it again in the next turn */
+void transfers_forget(struct hub *hub, struct agent *agent);
+
+/* lanes.c */
+void lane_add(struct hub *hub, enum lane_kind kind, struct hub_place *place);
+struct hub_place *lane_take(struct lane *lane); /* moves the next one to `sent`; NULL: the batch is complete */
+void lanes_settle(struct hub *hub);
+void lanes_send(struct hub *hub);
+bool lanes_are_idle(const struct hub *hub);
+
+/* setup.c */
+void setup_read(struct hub *hub);
+void setup_encode(struct hub *hub, struct lane *lane, struct buffer *out);
+void setup_settle(struct hub *hub, struct hub_place *place, bool has_failed);
+
+#endif

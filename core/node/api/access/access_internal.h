@@ -1,0 +1,17 @@
+/* Private to this folder. */
+#ifndef CHRONOS_NODE_API_ACCESS_ACCESS_INTERNAL_H
+#define CHRONOS_NODE_API_ACCESS_ACCESS_INTERNAL_H
+
+#include "node/api/request/context.h"
+
+struct access {
+    int64_t users_since_ms;           /* when the configuration of the users was read */
+    struct provider_calls *providers; /* NULL: none was made yet */
+    struct {
+        struct password *waiting, **tail;
+        uint32_t waiting_count, running;
+    } passwords;
+    uint64_t tokens_forgotten_ms, sessions_forgotten_ms; /* monotonic */
+};
+
+#endif

@@ -1,0 +1,374 @@
+/* Tokens over the API. The replicated state has their digests, with role, end, author and last use. A revoked or
+ * expired token keeps its row for a day, because idempotency keys belong to its name. */
+#include <stdio.h>
+#include <string.h>
+
+#include "lib/base/clock.h"
+#include "lib/base/logging.h"
+#include "node/api/access/access.h"
+#include "node/api/access/access_internal.h"
+#include "node/api/request/answer.h"
+#include "node/api/request/bearer.h"
+#include "node/api/request/route.h"
+#include "node/api/request/users.h"
+#include "node/api/resources/resource.h"
+#include "node/job/field_errors.h"
+#include "node/job/resource_document.h"
+#include "node/job/tags.h"
+#include "state/rows/members.h"
+
+#define HOUR_MS INT64_C(3600000)
+#define NAME_KEPT_MS ((int64_t)IDEMPOTENCY_KEPT_HOURS * HOUR_MS)
+#define EXPIRES_MIN_MS INT64_C(60000)
+#define EXPIRES_MAX_MS (3650 * 24 * HOUR_MS)
+#define NS_PER_MS UINT64_C(1000000)
+
+enum {
+    NOTE_AGAIN_MS = 60000, /* if the use could not be written */
+    FORGET_EVERY_MS = 60000,
+    FORGOTTEN_AT_ONCE = 100,
+};
+
+static const uint8_t front = RESOURCE_TOKEN;
+
+/* --- a new token --- */
+
+/* INT64_MAX: it has no end. */
+static int64_t read_end(const struct fields *fields, int64_t now_ms)
+{
+    const char *text = field_string(fields, "expires_in", NULL);
+    struct error ignored;
+    int64_t ms = 0;
+    if (text == NULL)
+        return INT64_MAX;
+    if (duration_parse(text, strlen(text), &ms, &ignored) == STATUS_OK && ms >= EXPIRES_MIN_MS && ms <= EXPIRES_MAX_MS)
+        return now_ms + ms;
+    field_refuse(fields, "expires_in", "must be a duration from 1m to 3650d, such as \"90d\"");
+    return INT64_MAX;
+}
+
+static const char *read_name(const struct fields *fields)
+{
+    const char *name = field_string(fields, "name", NULL);
+    if (name == NULL && field_get(fields, "name") == NULL)
+        field_refuse(fields, "name", "is required");
+    else if (name != NULL && !token_name_is_valid((struct bytes){name, strlen(name)}))
+        field_refuse(fields, "name",
+                     "must have only letters, digits and \"-_.@+\", a letter or digit first and last, and at most %d "
+                     "bytes",
+                     TOKEN_NAME_MAX);
+    else if (name != NULL && bearer_is_local_name(name))
+        field_refuse(fields, "name", "belongs to an administrator without a token (auth.local_administrator)");
+    return name;
+}
+
+static enum role read_role(const struct fields *fields)
+{
+    const char *text = field_string(fields, "role", "");
+    enum role role = ROLE_NONE;
+    if (!role_parse(text, &role))
+        field_refuse(fields, "role", "must be viewer, operator, editor or administrator");
+    return role;
+}
+
+/* Whether teams use the key of the tag "key=value", and none has this value. */
+static bool misses_teams(const struct teams *teams, const char *tag)
+{
+    bool has_key = false;
+    for (uint32_t i = 0; i < teams->count; i++) {
+        const struct bytes tags = {teams->items[i].scope.tags, teams->items[i].scope.tags_size};
+        if (texts_have(tags, tag))
+            return false;
+        for (const char *other = NULL; (other = texts_next(tags, other)) != NULL;)
+            has_key = has_key || strncmp(other, tag, strcspn(tag, "=") + 1) == 0;
+    }
+    return has_key;
+}
+
+static void warn_of_tags(struct resource_edit *edit, const struct scope *scope)
+{
+    for (const char *tag = NULL; (tag = texts_next((struct bytes){scope->tags, scope->tags_size}, tag)) != NULL;)
+        if (misses_teams(&edit->api->indexes.teams, tag))
+            job_warnings_add(&edit->warnings, "/tags", "no team has the tag %s; compare it with chronosctl team list",
+                             tag);
+}
+
+/* False: `errors` has the reasons. */
+static bool write_document(struct resource_edit *edit, struct field_errors *errors)
+{
+    static const char *const known[] = {"name", "role", "tags", "name_prefix", "expires_in", NULL};
+    static const char *const nothing[] = {NULL};
+    const struct fields fields = {.object = edit->body, .prefix = "", .errors = errors};
+    uint8_t digest[TOKEN_DIGEST_SIZE];
+    char text[TOKEN_DIGEST_TEXT_SIZE];
+    struct scope scope;
+    struct error err;
+    fields_check_known(&fields, known, nothing);
+    const char *name = read_name(&fields);
+    enum role role = read_role(&fields);
+    int64_t end_ms = read_end(&fields, edit->now_ms);
+    struct json_writer w = json_writer_on(&edit->written);
+    json_object_begin(&w);
+    json_member_string(&w, "name", name);
+    json_member_string(&w, "role", role_name(role));
+    if (scope_fields_read(&fields, &scope, &w) && role == ROLE_ADMINISTRATOR && !scope_is_all(&scope))
+        field_refuse(&fields, "role", "an administrator has no scope; leave out tags and name_prefix");
+    if (errors->count > 0)
+        return false;
+    warn_of_tags(edit, &scope);
+    token_generate(edit->secret);
+    if (token_digest((struct bytes){edit->secret, strlen(edit->secret)}, digest, &err) != STATUS_OK) {
+        field_errors_add(errors, "", "%s", err.message);
+        return false;
+    }
+    token_digest_format(digest, text);
+    (void)snprintf(edit->name, sizeof edit->name, "%s", name);
+    json_member_string(&w, "created_by", edit->caller->name[0] != '\0' ? edit->caller->name : NULL);
+    json_member_time(&w, "expires_at", end_ms == INT64_MAX ? 0 : end_ms);
+    json_member_null(&w, "last_used_at");
+    json_member_null(&w, "withdrawn_at");
+    json_member_string(&w, "digest", text);
+    json_object_end(&w);
+    return true;
+}
+
+static enum status get_token(struct state_view *view, const char *name, struct resource *ret, struct error *err)
+{
+    return state_get_resource(view, RESOURCE_TOKEN, name, &ret->row, err);
+}
+
+static void put_token(const char *name, int64_t expected_version, struct bytes document, struct buffer *command)
+{
+    struct resource_put put = {.kind = RESOURCE_TOKEN, .expected_version = expected_version, .document = document};
+    memcpy(put.name, name, strlen(name) + 1);
+    resource_put_encode(&put, command);
+}
+
+static void build_new(struct resource_edit *edit, struct state_view *view, struct buffer *command,
+                      struct resource_next *next)
+{
+    const struct tokens *of_file = edit->api->tokens;
+    struct resource present;
+    if (!write_document(edit, &next->errors)) {
+        resource_refuse(next, STATUS_INVALID, true);
+        return;
+    }
+    enum status status = get_token(view, edit->name, &present, &next->err);
+    if (status == STATUS_OK)
+        status = error_set_field(&next->err, STATUS_NAME_TAKEN, "/name",
+                                 "there is a token \"%s\"; the name of one that has ended is free after %d hours",
+                                 edit->name, IDEMPOTENCY_KEPT_HOURS);
+    else if (status == STATUS_NOT_FOUND && of_file != NULL && tokens_have_name(of_file, edit->name))
+        status =
+            error_set_field(&next->err, STATUS_NAME_TAKEN, "/name", "auth.tokens_file has a token \"%s\"", edit->name);
+    else if (status == STATUS_NOT_FOUND && users_find(edit->api, edit->name) != NULL)
+        status = error_set_field(&next->err, STATUS_NAME_TAKEN, "/name", "auth.users has \"%s\"", edit->name);
+    if (status != STATUS_NOT_FOUND) {
+        resource_refuse(next, status, false);
+        return;
+    }
+    put_token(edit->name, RESOURCE_VERSION_NONE, buffer_bytes(&edit->written), command);
+    next->step = RESOURCE_PROPOSE;
+}
+
+/* --- changes of its document --- */
+
+/* Writes the document with the time in the member `key`; `keeps_digest` false: the token is not valid any more. EXISTS:
+ * it is revoked already. */
+static enum status write_time(struct bytes document, const char *key, int64_t ms, bool keeps_digest, struct buffer *out,
+                              struct error *err)
+{
+    cJSON *json = NULL;
+    char text[TIME_TEXT_SIZE];
+    enum status status = json_parse(document.data, document.size, &json, err);
+    if (status != STATUS_OK)
+        return error_wrap(err, "a stored token");
+    if (!cJSON_IsString(cJSON_GetObjectItemCaseSensitive(json, "digest"))) {
+        cJSON_Delete(json);
+        return error_set(err, STATUS_EXISTS, "the token is withdrawn");
+    }
+    time_format(ms, text);
+    cJSON *time = cJSON_CreateString(text);
+    if (time == NULL || !cJSON_ReplaceItemInObjectCaseSensitive(json, key, time)) {
+        cJSON_Delete(time);
+        status = error_set(err, STATUS_NO_MEMORY, "out of memory");
+    } else {
+        if (!keeps_digest)
+            cJSON_DeleteItemFromObjectCaseSensitive(json, "digest");
+        json_print(out, json);
+    }
+    cJSON_Delete(json);
+    return status;
+}
+
+static void build_token(struct resource_edit *edit, struct state_view *view, const struct resource *present,
+                        struct buffer *command, struct resource_next *next)
+{
+    if (edit->action == RESOURCE_CREATE) {
+        build_new(edit, view, command, next);
+        return;
+    }
+    enum status status =
+        write_time(present->row.document, "withdrawn_at", edit->now_ms, false, &edit->written, &next->err);
+    if (status == STATUS_EXISTS) { /* it is revoked already */
+        next->step = RESOURCE_DONE;
+        return;
+    }
+    if (status != STATUS_OK) {
+        resource_refuse(next, status, true);
+        return;
+    }
+    put_token(edit->name, edit->if_match[0] != '\0' ? present->row.version : 0, buffer_bytes(&edit->written), command);
+    next->step = RESOURCE_PROPOSE;
+}
+
+/* --- answers --- */
+
+static enum status show_token(const struct api *api, struct bytes document, enum plugin_reader reader,
+                              struct buffer *out, struct error *err)
+{
+    cJSON *json = NULL;
+    (void)api;
+    (void)reader; /* only administrators read tokens */
+    enum status status = json_parse(document.data, document.size, &json, err);
+    if (status != STATUS_OK)
+        return error_wrap(err, "a stored token");
+    cJSON_DeleteItemFromObjectCaseSensitive(json, "digest");
+    json_print(out, json);
+    cJSON_Delete(json);
+    return STATUS_OK;
+}
+
+static enum status add_state(struct json_writer *w, struct state_view *view, const char *name, struct bytes document,
+                             const struct resource_reader *reader, struct error *err)
+{
+    cJSON *json = NULL;
+    struct error ignored; /* build_new wrote the time */
+    int64_t end_ms = INT64_MAX;
+    (void)view;
+    (void)name;
+    enum status status = json_parse(document.data, document.size, &json, err);
+    if (status != STATUS_OK)
+        return error_wrap(err, "a stored token");
+    const cJSON *end = cJSON_GetObjectItemCaseSensitive(json, "expires_at");
+    const cJSON *withdrawn = cJSON_GetObjectItemCaseSensitive(json, "withdrawn_at");
+    if (cJSON_IsString(end) && time_parse(end->valuestring, strlen(end->valuestring), &end_ms, &ignored) != STATUS_OK)
+        end_ms = INT64_MAX;
+    json_member_string(w, "state",
+                       cJSON_IsString(withdrawn)  ? "withdrawn"
+                       : end_ms <= reader->now_ms ? "expired"
+                                                  : "valid");
+    cJSON_Delete(json);
+    return STATUS_OK;
+}
+
+static const struct resource_type tokens = {.noun = "token",
+                                            .list = "tokens",
+                                            .cursor = 't',
+                                            .table = STATE_RESOURCES,
+                                            .prefix = {&front, 1},
+                                            .most = ISSUED_TOKENS_MAX,
+                                            .get = get_token,
+                                            .build = build_token,
+                                            .show = show_token,
+                                            .add = add_state};
+
+/* "There is no token" would read as "it is revoked already". */
+static enum status check_not_of_file(struct api *api, struct bytes text, struct error *err)
+{
+    char name[JOB_NAME_TEXT_SIZE];
+    if (!resource_name_read(text, name) || api->tokens == NULL || !tokens_have_name(api->tokens, name) ||
+        token_table_get(&api->indexes.issued, name) != NULL)
+        return STATUS_OK;
+    return error_set(err, STATUS_NOT_FOUND,
+                     "the token \"%s\" is still valid, because it is in auth.tokens_file; on every node, delete its "
+                     "line",
+                     name);
+}
+
+static void handle_token_delete(void *arg, const struct http_request *request, const struct route_match *match)
+{
+    struct error err;
+    if (check_not_of_file(arg, match->params[0], &err) != STATUS_OK)
+        answer_error(arg, request->token, request->request_id, &err);
+    else
+        resource_delete(arg, request, match);
+}
+
+/* --- commands without a request --- */
+
+static void on_outcome(void *arg, uint64_t token, const struct outcome *outcome)
+{
+    (void)arg;
+    (void)token;
+    (void)outcome; /* if it was refused, the next use or the next minute proposes it again */
+}
+
+static void propose(struct api *api, struct buffer *command)
+{
+    struct error err;
+    if (command->failed == STATUS_OK && cluster_propose(api->config.cluster, PROPOSE_CLIENT, buffer_bytes(command),
+                                                        (struct waiter){on_outcome, api, 0}, &err) != STATUS_OK)
+        LOG_DEBUG("a token's row is not written now", LOG_ERROR_FIELD(&err));
+}
+
+static uint64_t monotonic_ms(const struct api *api)
+{
+    return api->config.clock->monotonic_ns(api->config.clock->arg) / NS_PER_MS;
+}
+
+/* The version in the command keeps a use from overwriting a revocation. */
+void token_note_use(struct api *api)
+{
+    struct issued_token *token = token_table_get(&api->indexes.issued, api->caller.name);
+    int64_t now_ms = cluster_wall_ms(api->config.cluster);
+    uint64_t clock_ms = monotonic_ms(api);
+    struct buffer document, command;
+    struct state_view view;
+    struct resource present;
+    struct error err;
+    if (token == NULL || now_ms - token->used_ms < HOUR_MS ||
+        (token->noted_ms != 0 && clock_ms - token->noted_ms < NOTE_AGAIN_MS) ||
+        state_view_begin(cluster_state(api->config.cluster), &view, &err) != STATUS_OK)
+        return;
+    token->noted_ms = clock_ms;
+    buffer_init(&document, ENTRY_SIZE_MAX);
+    buffer_init(&command, ENTRY_SIZE_MAX);
+    if (get_token(&view, api->caller.name, &present, &err) == STATUS_OK &&
+        write_time(present.row.document, "last_used_at", now_ms, true, &document, &err) == STATUS_OK) {
+        put_token(api->caller.name, token->version, buffer_bytes(&document), &command);
+        propose(api, &command);
+    }
+    buffer_deinit(&document);
+    buffer_deinit(&command);
+    state_view_end(&view);
+}
+
+void api_forget_tokens(struct api *api)
+{
+    int64_t now_ms = cluster_wall_ms(api->config.cluster);
+    uint64_t clock_ms = monotonic_ms(api);
+    const struct issued_token *token;
+    uint32_t cursor = 0, count = 0;
+    if (api->access->tokens_forgotten_ms != 0 && clock_ms - api->access->tokens_forgotten_ms < FORGET_EVERY_MS)
+        return;
+    api->access->tokens_forgotten_ms = clock_ms;
+    while (count < FORGOTTEN_AT_ONCE && (token = map_next(&api->indexes.issued.by_name, &cursor)) != NULL) {
+        struct buffer command;
+        if (token->end_ms == INT64_MAX || now_ms - token->end_ms < NAME_KEPT_MS)
+            continue;
+        buffer_init(&command, ENTRY_SIZE_MAX);
+        put_token(token->caller.name, token->version, (struct bytes){NULL, 0}, &command);
+        propose(api, &command);
+        buffer_deinit(&command);
+        count++;
+    }
+}
+
+const struct route token_routes[] = {
+    {METHOD_GET, "/api/v1/tokens", resource_list, ROLE_ADMINISTRATOR, &tokens},
+    {METHOD_POST, "/api/v1/tokens", resource_create, ROLE_ADMINISTRATOR, &tokens},
+    {METHOD_GET, "/api/v1/tokens/:token", resource_get, ROLE_ADMINISTRATOR, &tokens},
+    {METHOD_DELETE, "/api/v1/tokens/:token", handle_token_delete, ROLE_ADMINISTRATOR, &tokens},
+    {.pattern = NULL},
+};

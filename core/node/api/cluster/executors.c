@@ -1,0 +1,127 @@
+/* /executors: the executors that jobs can name on this node, and the config that each takes. Those that only notifiers
+ * use are in no list, but have a page of their own. */
+#include <stdio.h>
+
+#include "node/api/cluster/describe.h"
+#include "node/api/request/answer.h"
+#include "node/api/request/pagination.h"
+#include "node/api/request/query.h"
+#include "node/api/request/route.h"
+
+enum { EXECUTOR_ANSWER_MAX = 1 << 20, PAGE_KIND = 'x' };
+
+bool executor_is_for_jobs(const char *name)
+{
+    return __builtin_strcmp(name, "smtp") != 0; /* it sends notifications alone, and refuses jobs */
+}
+
+static void write_health(struct json_writer *w, const struct api *api, const struct plugin_component *component)
+{
+    char abi[16], reason[RUN_ERROR_MAX + 1];
+    const char *health = runner_health(api->config.runner, component->id, reason);
+    (void)snprintf(abi, sizeof abi, "%u.%u", (unsigned)component->abi_major, (unsigned)component->abi_minor);
+    json_member_string(w, "abi", abi);
+    json_member_string(w, "isolation", component->isolated != NULL ? "process" : "in_process");
+    json_member_string(w, "health", health);
+    json_member_string(w, "error", reason[0] != '\0' ? reason : NULL);
+}
+
+static void write_executor(struct json_writer *w, const struct api *api, const struct plugin_component *component,
+                           bool with_schema)
+{
+    json_object_begin(w);
+    json_member_string(w, "name", component->id);
+    json_member_string(w, "summary", component->summary);
+    json_member_string(w, "shorthand", component->shorthand);
+    json_member_string(w, "plugin", component->plugin_name);
+    json_member_string(w, "version", component->plugin_version);
+    write_health(w, api, component);
+    if (with_schema) {
+        json_key(w, "config");
+        plugin_schema_describe(component->schema, PLUGIN_SCOPE_JOB, w);
+    }
+    json_object_end(w);
+}
+
+/* The configuration may exclude a loaded executor. */
+static bool is_used(const struct api *api, const struct plugin_component *component)
+{
+    char ignored[RUN_ERROR_MAX + 1];
+    return component->kind == CHRONOS_KIND_EXECUTOR &&
+           runner_health(api->config.runner, component->id, ignored) != NULL;
+}
+
+/* The cursor is the position in the registry, which never changes while the node runs. */
+static void write_executors(struct json_writer *w, const struct api *api, const struct page *page)
+{
+    uint64_t at = page->cursor_size == sizeof at ? load_be64(page->cursor) : 0,
+             count = plugin_component_count(api->config.registry);
+    uint8_t next[sizeof at];
+    json_key(w, "executors");
+    json_array_begin(w);
+    for (uint32_t written = 0; at < count; at++) {
+        const struct plugin_component *component = plugin_component_at(api->config.registry, (size_t)at);
+        if (!executor_is_for_jobs(component->id) || !is_used(api, component))
+            continue;
+        if (written++ == page->limit)
+            break;
+        write_executor(w, api, component, false);
+    }
+    json_array_end(w);
+    store_be64(next, at);
+    pagination_write_next(w, PAGE_KIND, (struct bytes){next, at < count ? sizeof next : 0});
+}
+
+static void handle_executor_list(void *arg, const struct http_request *request, const struct route_match *match)
+{
+    static const char *const known[] = {"limit", "cursor", NULL};
+    struct api *api = arg;
+    struct error err;
+    struct page page;
+    struct buffer body;
+    (void)match;
+    if (query_check(request, known, &err) != STATUS_OK ||
+        pagination_parse(request, PAGE_KIND, &page, &err) != STATUS_OK) {
+        answer_error(api, request->token, request->request_id, &err);
+        return;
+    }
+    buffer_init(&body, EXECUTOR_ANSWER_MAX);
+    struct json_writer w = json_writer_on(&body);
+    json_object_begin(&w);
+    write_executors(&w, api, &page);
+    json_object_end(&w);
+    answer_json(api, request->token, 200, &body, NULL);
+}
+
+static void handle_executor_get(void *arg, const struct http_request *request, const struct route_match *match)
+{
+    static const char *const known[] = {NULL};
+    struct api *api = arg;
+    char name[EXECUTOR_TEXT_SIZE], detail[160];
+    struct buffer body;
+    struct error err;
+    if (query_check(request, known, &err) != STATUS_OK) {
+        answer_error(api, request->token, request->request_id, &err);
+        return;
+    }
+    struct bytes wanted = match->params[0];
+    (void)snprintf(name, sizeof name, "%.*s", (int)(wanted.size < sizeof name ? wanted.size : sizeof name - 1),
+                   (const char *)wanted.data);
+    const struct plugin_component *component =
+        wanted.size < sizeof name ? plugin_find(api->config.registry, CHRONOS_KIND_EXECUTOR, name) : NULL;
+    if (component == NULL || !is_used(api, component)) {
+        (void)snprintf(detail, sizeof detail, "no executor \"%s\" is loaded; GET /api/v1/executors lists them", name);
+        answer_problem(api, request->token, request->request_id, STATUS_NOT_FOUND, detail, NULL);
+        return;
+    }
+    buffer_init(&body, EXECUTOR_ANSWER_MAX);
+    struct json_writer w = json_writer_on(&body);
+    write_executor(&w, api, component, true);
+    answer_json(api, request->token, 200, &body, NULL);
+}
+
+const struct route executor_routes[] = {
+    {METHOD_GET, "/api/v1/executors", handle_executor_list, ROLE_VIEWER | ROUTE_OF_NODE, NULL},
+    {METHOD_GET, "/api/v1/executors/:executor", handle_executor_get, ROLE_VIEWER | ROUTE_OF_NODE, NULL},
+    {.pattern = NULL},
+};

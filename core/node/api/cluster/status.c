@@ -1,0 +1,523 @@
+/* /api/v1/cluster: members and leader. */
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "lib/base/address.h"
+#include "lib/base/limits.h"
+#include "node/api/cluster/describe.h"
+#include "node/api/cluster/warnings.h"
+#include "node/api/hosts/copies.h"
+#include "node/api/hosts/hosts.h"
+#include "node/api/request/answer.h"
+#include "node/api/request/audit_entry.h"
+#include "node/api/request/operation.h"
+#include "node/api/request/pause_reach.h"
+#include "node/api/request/query.h"
+#include "node/api/request/route.h"
+#include "node/job/field_errors.h"
+#include "node/job/read_member.h"
+
+enum { STATUS_DOCUMENT_MAX = 64 * 1024, PAUSES_SHOWN_MAX = 10 };
+
+/* The version that a member reported when its session began; null before its first session. */
+static void write_version(struct json_writer *w, struct state_view *view, const char *name)
+{
+    struct node_row node;
+    struct error ignored; /* the part of the code that needs the row reports the error */
+    json_member_string(w, "version", state_get_node(view, name, &node, &ignored) == STATUS_OK ? node.version : NULL);
+}
+
+static void write_list(struct json_writer *w, const char *key, const struct cluster_status *status,
+                       struct state_view *view)
+{
+    json_key(w, key);
+    json_array_begin(w);
+    for (uint32_t i = 0; i < status->member_count; i++) {
+        json_object_begin(w);
+        cluster_member_write(w, &status->members[i], status->is_leader);
+        write_version(w, view, status->members[i].name);
+        json_object_end(w);
+    }
+    json_array_end(w);
+}
+
+/* Writes leader_id, leader_address, and the members by name as "peers", the name that clients of version 0.1 know. */
+static void write_members(struct json_writer *w, struct cluster_status *status, struct state_view *view)
+{
+    cluster_members_sort(status);
+    json_member_string(w, "leader_id", status->leader_node);
+    json_member_string(w, "leader_address", status->leader_address);
+    write_list(w, "nodes", status, view);
+    write_list(w, "peers", status, view);
+}
+
+/* The pauses in force that a caller with this scope may see, the latest first; returns their number, of which `out`
+ * gets up to PAUSES_SHOWN_MAX. Pauses of tokens for all jobs come first, so that no other scope displaces them. */
+static uint32_t find_pauses(const struct api *api, struct state_view *view, const struct scope *scope,
+                            struct scheduler_pause out[PAUSES_SHOWN_MAX])
+{
+    const struct pause_list *all = pause_table_list(scheduler_pause_table(api->config.scheduler));
+    const int64_t now_ms = cluster_wall_ms(api->config.cluster);
+    uint32_t seen = 0, budget = PAUSE_NAMES_CHECKED;
+    for (int has_scope = 0; has_scope < 2; has_scope++)
+        for (uint32_t i = all->count; i > 0; i--) {
+            const struct pause *pause = all->items[i - 1];
+            if (scope_is_all(&pause->owner.scope) == (has_scope != 0) || !pause_is_in_force(pause, now_ms) ||
+                pause_reach(view, scope, pause, &budget) == PAUSE_OUTSIDE)
+                continue;
+            if (seen < PAUSES_SHOWN_MAX)
+                out[seen] = (struct scheduler_pause){pause->id, pause->from_ms, pause->until_ms, pause->is_of_all};
+            seen++;
+        }
+    return seen;
+}
+
+static void write_pauses(struct json_writer *w, const struct scheduler_pause *pauses, uint32_t count)
+{
+    json_key(w, "pauses");
+    json_array_begin(w);
+    for (uint32_t i = 0; i < count && i < PAUSES_SHOWN_MAX; i++) {
+        json_object_begin(w);
+        json_member_string(w, "id", pauses[i].id);
+        json_member_bool(w, "all_jobs", pauses[i].is_of_all);
+        json_member_time(w, "until", pauses[i].until_ms == INT64_MAX ? 0 : pauses[i].until_ms);
+        json_object_end(w);
+    }
+    json_array_end(w);
+}
+
+static void warn_of_pauses(struct json_writer *w, const struct scheduler_pause *pauses, uint32_t count)
+{
+    char text[200], until[TIME_TEXT_SIZE];
+    for (uint32_t i = 0; i < count && i < PAUSES_SHOWN_MAX; i++) {
+        bool has_end = pauses[i].until_ms != INT64_MAX;
+        if (has_end)
+            time_format(pauses[i].until_ms, until);
+        (void)snprintf(text, sizeof text, "%s paused %s%s (%s)", pauses[i].is_of_all ? "all jobs are" : "some jobs are",
+                       has_end ? "until " : "without end", has_end ? until : "", pauses[i].id); /* fits */
+        json_string(w, text);
+    }
+    if (count > PAUSES_SHOWN_MAX) {
+        (void)snprintf(text, sizeof text, "%u more pauses are in force", count - PAUSES_SHOWN_MAX); /* fits */
+        json_string(w, text);
+    }
+}
+
+/* Messages for people. */
+static void write_warnings(const struct api *api, struct json_writer *w, const struct cluster_status *status,
+                           const struct scheduler_pause *pauses, uint32_t pause_count)
+{
+    json_key(w, "warnings");
+    json_array_begin(w);
+    cluster_warnings_write(api, status, w);
+    warn_of_pauses(w, pauses, pause_count);
+    json_array_end(w);
+}
+
+void cluster_event_write(struct api *api, const struct scope *scope, struct buffer *out)
+{
+    struct cluster_status status;
+    struct state_view view;
+    struct scheduler_pause pauses[PAUSES_SHOWN_MAX];
+    struct error ignored; /* without a view there are no pauses: the next read of the state reports it */
+    uint32_t pause_count = 0;
+    if (state_view_begin(cluster_state(api->config.cluster), &view, &ignored) == STATUS_OK) {
+        pause_count = find_pauses(api, &view, scope, pauses);
+        state_view_end(&view);
+    }
+    struct json_writer w = json_writer_on(out);
+    cluster_status_get(api->config.cluster, &status);
+    cluster_members_sort(&status);
+    json_object_begin(&w);
+    json_member_string(&w, "topic", "cluster");
+    json_member_string(&w, "leader_id", status.leader_node);
+    json_member_int(&w, "term", (int64_t)status.term);
+    json_key(&w, "nodes");
+    json_array_begin(&w);
+    for (uint32_t i = 0; i < status.member_count; i++) {
+        json_object_begin(&w);
+        cluster_member_write(&w, &status.members[i], false);
+        json_object_end(&w);
+    }
+    json_array_end(&w);
+    write_pauses(&w, pauses, pause_count);
+    json_object_end(&w);
+}
+
+static bool has_backup_job(struct state_view *view)
+{
+    struct id id;
+    struct error ignored; /* the next read of the state reports it */
+    return state_find_job(view, BACKUP_JOB, strlen(BACKUP_JOB), &id, &ignored) == STATUS_OK;
+}
+
+static void handle_cluster_status(void *arg, const struct http_request *request, const struct route_match *match)
+{
+    static const char *const known[] = {NULL};
+    struct api *api = arg;
+    struct cluster_status status;
+    struct state_view view = {.state = NULL};
+    struct buffer body;
+    struct error err;
+    uint32_t feature_level = 0;
+    (void)match;
+    enum status read = query_check(request, known, &err);
+    if (read == STATUS_OK)
+        read = state_view_begin(cluster_state(api->config.cluster), &view, &err);
+    if (read == STATUS_OK)
+        read = state_get_feature_level(&view, &feature_level, &err);
+    if (read != STATUS_OK) {
+        state_view_end(&view);
+        answer_error(api, request->token, request->request_id, &err);
+        return;
+    }
+    struct scheduler_pause pauses[PAUSES_SHOWN_MAX];
+    uint32_t pause_count = find_pauses(api, &view, &api->caller.scope, pauses);
+    cluster_status_get(api->config.cluster, &status);
+    buffer_init(&body, STATUS_DOCUMENT_MAX);
+    struct json_writer w = json_writer_on(&body);
+    json_object_begin(&w);
+    json_member_string(&w, "node_id", cluster_node_id(api->config.cluster));
+    json_member_bool(&w, "is_leader", status.is_leader);
+    write_members(&w, &status, &view);
+    json_member_int(&w, "feature_level", feature_level);
+    json_member_bool(&w, "removed", status.is_removed);
+    json_member_int(&w, "term", (int64_t)status.term);
+    json_member_int(&w, "commit_index", (int64_t)status.commit_index);
+    json_member_int(&w, "applied_index", (int64_t)status.applied_index);
+    json_member_int(&w, "leader_contact_ms", status.leader_contact_ms);
+    write_pauses(&w, pauses, pause_count);
+    json_member_bool(&w, "has_backup_job", has_backup_job(&view));
+    write_warnings(api, &w, &status, pauses, pause_count);
+    hosts_append_counts(api, &api->caller.scope, &body);
+    copies_append_counts(api, &api->caller.scope, &body);
+    json_object_end(&w);
+    state_view_end(&view);
+    answer_json(api, request->token, 200, &body, NULL);
+}
+
+/* --- changes --- */
+
+struct change {
+    char node[NODE_NAME_MAX + 1], address[NODE_ADDRESS_MAX + 1];
+};
+
+/* Reads "node_id", and with `has_address` also "address". False: `err` says why the body as a whole is invalid. */
+static bool read_change(const struct http_request *request, bool has_address, struct change *ret,
+                        struct field_errors *errors, struct error *err)
+{
+    static const char *const with_address[] = {"node_id", "address", NULL}, *const alone[] = {"node_id", NULL},
+                             *const none[] = {NULL};
+    cJSON *body = NULL;
+    if (request->body.size == 0 && !has_address)
+        return true;
+    if (request->body.size == 0) {
+        /* The result false tells the caller. */
+        (void)error_set(err, STATUS_MALFORMED, "send {\"node_id\": ..., \"address\": ...}");
+        return false;
+    }
+    if (json_parse_request(request->body.data, request->body.size, &body, err) != STATUS_OK)
+        return false;
+    if (!cJSON_IsObject(body)) {
+        cJSON_Delete(body);
+        /* The result false tells the caller. */
+        (void)error_set(err, STATUS_MALFORMED, "the body must be a JSON object");
+        return false;
+    }
+    struct fields fields = {.object = body, .prefix = "", .errors = errors};
+    struct address parsed = {.port = 0};
+    fields_check_known(&fields, has_address ? with_address : alone, none);
+    const char *node = field_string(&fields, "node_id", ""),
+               *address = has_address ? field_string(&fields, "address", "") : "";
+    const char *wrong = has_address && address[0] != '\0' ? address_split(address, &parsed) : NULL;
+    bool is_anywhere = wrong == NULL && (strcmp(parsed.host, "0.0.0.0") == 0 || strcmp(parsed.host, "::") == 0);
+    if (node[0] != '\0' && strlen(node) <= NODE_NAME_MAX && !config_name_is_good(node))
+        field_refuse(&fields, "node_id", "is not a node name; use letters, digits, \"-\", \"_\" and \".\"");
+    if (strlen(node) > NODE_NAME_MAX || (has_address && node[0] == '\0'))
+        field_refuse(&fields, "node_id", "must be the node_id of the node, 1 to %d bytes", NODE_NAME_MAX);
+    if (has_address && (address[0] == '\0' || strlen(address) > NODE_ADDRESS_MAX))
+        field_refuse(&fields, "address", "must be where the node's link listens, as in 10.0.0.4:7000");
+    else if (is_anywhere)
+        field_refuse(&fields, "address", "is an address to listen on; write one that the other nodes can connect to");
+    else if (wrong != NULL || (has_address && !address_is_callable(&parsed)))
+        field_refuse(&fields, "address", "is not an address: %s",
+                     wrong != NULL ? wrong : "write host:port, as in 10.0.0.4:7000");
+    if (errors->count == 0) {
+        memcpy(ret->node, node, strlen(node) + 1);
+        memcpy(ret->address, address, strlen(address) + 1);
+    }
+    cJSON_Delete(body);
+    return true;
+}
+
+/* False: an answer was sent. */
+static bool take_change(struct api *api, const struct http_request *request, bool has_address, struct change *ret)
+{
+    static const char *const known[] = {NULL};
+    struct field_errors errors = {.count = 0};
+    struct error err;
+    *ret = (struct change){.node = ""};
+    if (query_check(request, known, &err) != STATUS_OK || !read_change(request, has_address, ret, &errors, &err)) {
+        answer_error(api, request->token, request->request_id, &err);
+        return false;
+    }
+    if (errors.count > 0)
+        answer_problem(api, request->token, request->request_id, STATUS_INVALID, "", &errors);
+    return errors.count == 0;
+}
+
+/* The cluster was changed; an unreadable state is a separate error. */
+static void answer_changed(struct operation *operation, int http_status,
+                           void (*write)(struct json_writer *w, struct cluster_status *status, struct state_view *view,
+                                         const struct operation *operation))
+{
+    struct api *api = operation->api;
+    struct cluster_status status;
+    struct state_view view;
+    struct buffer body;
+    struct error err;
+    if (state_view_begin(cluster_state(api->config.cluster), &view, &err) != STATUS_OK) {
+        err.code = STATUS_INTERNAL;
+        (void)error_wrap(&err, "the cluster was changed, but cannot be shown"); /* the next line sends it */
+        operation_refuse(operation, &err);
+        return;
+    }
+    cluster_status_get(api->config.cluster, &status);
+    buffer_init(&body, STATUS_DOCUMENT_MAX);
+    struct json_writer w = json_writer_on(&body);
+    write(&w, &status, &view, operation);
+    state_view_end(&view);
+    answer_json(api, operation->token, http_status, &body, NULL);
+    operation_end(operation);
+}
+
+static void write_changed(struct json_writer *w, struct cluster_status *status, struct state_view *view,
+                          const struct operation *operation)
+{
+    (void)operation;
+    json_object_begin(w);
+    write_members(w, status, view);
+    json_object_end(w);
+}
+
+/* The data of an operation. */
+struct member_change {
+    char node[NODE_NAME_MAX + 1]; /* "": any */
+    bool is_noted;                /* the audit log has it already */
+    struct error failure;         /* of such a change */
+};
+
+static const char *node_of(const struct operation *operation)
+{
+    const struct member_change *change = operation->data;
+    return change->node;
+}
+
+/* `after` may be NULL. */
+static void note(struct operation *operation, const char *action, const struct audit_side *after,
+                 const struct outcome *outcome, operation_step done)
+{
+    const char *node = node_of(operation);
+    const struct audit_target target = {"node", NULL, NULL, node[0] != '\0' ? node : NULL};
+    const struct audit_entry row = audit_describe(operation->api, action, &target, NULL, after);
+    audit_note(operation, &row, outcome, done);
+}
+
+static void answer_members(struct operation *operation, const struct outcome *outcome)
+{
+    (void)outcome;
+    answer_changed(operation, 200, write_changed);
+}
+
+static void end_change(struct operation *operation, const struct outcome *outcome, const char *action)
+{
+    struct error err;
+    if (operation_check(outcome, "the cluster was not changed", &err) == STATUS_OK)
+        note(operation, action, NULL, outcome, answer_members);
+    else
+        operation_refuse(operation, &err);
+}
+
+static void on_joined(struct operation *operation, const struct outcome *outcome)
+{
+    end_change(operation, outcome, "node.join");
+}
+
+static void on_transferred(struct operation *operation, const struct outcome *outcome)
+{
+    end_change(operation, outcome, "leader.transfer");
+}
+
+/* Such a node can propose nothing afterwards, so the audit log has the removal before it happens. */
+static bool removes_itself(const struct operation *operation)
+{
+    return strcmp(node_of(operation), cluster_node_id(operation->api->config.cluster)) == 0;
+}
+
+/* The request was accepted but is not done yet. */
+static void write_draining(struct json_writer *w, struct cluster_status *status, struct state_view *view,
+                           const struct operation *operation)
+{
+    const char *node = node_of(operation);
+    for (uint32_t i = 0; i < status->member_count; i++) {
+        if (strcmp(status->members[i].name, node) != 0)
+            continue;
+        cluster_node_write(w, &status->members[i], status->is_leader, view, operation->api->config.scheduler);
+        return;
+    }
+    json_object_begin(w); /* the member is removed already */
+    json_object_end(w);
+}
+
+/* The node leaves when its runs have ended. */
+static bool is_leaving(const struct outcome *outcome)
+{
+    return outcome->status == STATUS_OK && outcome->result.status == STATUS_BUSY;
+}
+
+static void answer_removed(struct operation *operation, const struct outcome *outcome)
+{
+    if (is_leaving(outcome)) {
+        answer_changed(operation, 202, write_draining);
+        return;
+    }
+    answer_empty(operation->api, operation->token, 204, NULL);
+    operation_end(operation);
+}
+
+static void refuse_noted(struct operation *operation, const struct outcome *outcome)
+{
+    const struct member_change *change = operation->data;
+    (void)outcome;
+    operation_refuse(operation, &change->failure);
+}
+
+/* If the audit log has the removal already, it also gets the error. After OUTCOME_UNKNOWN the node may be gone. */
+static void refuse_removal(struct operation *operation, const struct error *err)
+{
+    struct member_change *change = operation->data;
+    const struct outcome ready = {.status = STATUS_OK, .message = ""};
+    if (!change->is_noted || err->code == STATUS_OUTCOME_UNKNOWN) {
+        operation_refuse(operation, err);
+        return;
+    }
+    cJSON *object = cJSON_CreateObject();
+    (void)cJSON_AddStringToObject(object, "error", err->message); /* without memory the entry has no error */
+    struct audit_side after = audit_side_of(object);
+    change->failure = *err;
+    note(operation, "node.remove", &after, &ready, refuse_noted);
+    audit_side_deinit(&after);
+}
+
+static void on_removed(struct operation *operation, const struct outcome *outcome)
+{
+    struct error err;
+    if (!is_leaving(outcome) && operation_check(outcome, "the cluster was not changed", &err) != STATUS_OK)
+        refuse_removal(operation, &err);
+    else if (removes_itself(operation))
+        answer_removed(operation, outcome);
+    else
+        note(operation, "node.remove", NULL, outcome, answer_removed);
+}
+
+static void remove_node(struct operation *operation, const struct outcome *outcome)
+{
+    struct api *api = operation->api;
+    struct error err;
+    (void)outcome;
+    if (cluster_remove(api->config.cluster, node_of(operation),
+                       (struct waiter){operation_outcome, api, operation_token(operation)}, &err) != STATUS_OK)
+        refuse_removal(operation, &err);
+}
+
+/* NULL: an answer was sent. */
+static struct operation *begin(struct api *api, const struct http_request *request, operation_step step,
+                               const char *node)
+{
+    struct member_change *change = calloc(1, sizeof *change);
+    if (change != NULL) {
+        (void)snprintf(change->node, sizeof change->node, "%s", node); /* fits */
+        return operation_begin(api, request, step, change, free);      /* takes ownership */
+    }
+    answer_problem(api, request->token, request->request_id, STATUS_NO_MEMORY, "", NULL);
+    return NULL;
+}
+
+static void handle_cluster_join(void *arg, const struct http_request *request, const struct route_match *match)
+{
+    struct api *api = arg;
+    struct change change;
+    struct error err;
+    (void)match;
+    if (!take_change(api, request, true, &change))
+        return;
+    struct operation *operation = begin(api, request, on_joined, change.node);
+    if (operation != NULL &&
+        cluster_invite(api->config.cluster, change.node, change.address,
+                       (struct waiter){operation_outcome, api, operation_token(operation)}, &err) != STATUS_OK)
+        operation_refuse(operation, &err);
+}
+
+static void handle_cluster_transfer(void *arg, const struct http_request *request, const struct route_match *match)
+{
+    struct api *api = arg;
+    struct change change;
+    struct error err;
+    (void)match;
+    if (!take_change(api, request, false, &change))
+        return;
+    struct operation *operation = begin(api, request, on_transferred, change.node);
+    if (operation != NULL &&
+        cluster_transfer(api->config.cluster, change.node,
+                         (struct waiter){operation_outcome, api, operation_token(operation)}, &err) != STATUS_OK)
+        operation_refuse(operation, &err);
+}
+
+/* The last member cannot leave. */
+static bool is_alone(const struct api *api)
+{
+    struct cluster_status status;
+    cluster_status_get(api->config.cluster, &status);
+    return status.member_count == 1;
+}
+
+static void handle_cluster_remove(void *arg, const struct http_request *request, const struct route_match *match)
+{
+    struct api *api = arg;
+    struct bytes named = match->params[0];
+    struct change also;
+    if (!take_change(api, request, false, &also))
+        return;
+    if (also.node[0] != '\0' && (strlen(also.node) != named.size || memcmp(also.node, named.data, named.size) != 0)) {
+        struct field_errors errors = {.count = 0};
+        const struct fields body = {.prefix = "", .errors = &errors};
+        field_refuse(&body, "node_id", "names another node than the path of the request: leave it out");
+        answer_problem(api, request->token, request->request_id, STATUS_INVALID, "", &errors);
+        return;
+    }
+    if (named.size > NODE_NAME_MAX) {
+        answer_problem(api, request->token, request->request_id, STATUS_NOT_FOUND,
+                       "the name is longer than any node name", NULL);
+        return;
+    }
+    char node[NODE_NAME_MAX + 1] = "";
+    memcpy(node, named.data, named.size);
+    struct operation *operation = begin(api, request, on_removed, node);
+    const struct outcome ready = {.status = STATUS_OK, .message = ""};
+    if (operation != NULL && removes_itself(operation) && !is_alone(api)) {
+        ((struct member_change *)operation->data)->is_noted = true;
+        note(operation, "node.remove", NULL, &ready, remove_node);
+    } else if (operation != NULL) {
+        remove_node(operation, &ready);
+    }
+}
+
+const struct route cluster_routes[] = {
+    {METHOD_GET, "/api/v1/cluster/status", handle_cluster_status, ROLE_VIEWER | ROUTE_OF_NODE, NULL},
+    {METHOD_POST, "/api/v1/cluster/join", handle_cluster_join, ROLE_ADMINISTRATOR | ROUTE_DIRECT, NULL},
+    {METHOD_POST, "/api/v1/cluster/transfer-leadership", handle_cluster_transfer, ROLE_ADMINISTRATOR | ROUTE_DIRECT,
+     NULL},
+    {METHOD_DELETE, "/api/v1/cluster/nodes/:node", handle_cluster_remove, ROLE_ADMINISTRATOR | ROUTE_DIRECT, NULL},
+    {.pattern = NULL},
+};

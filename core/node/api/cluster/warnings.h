@@ -1,0 +1,10 @@
+/* The sentences in `warnings` of the cluster's status that do not depend on the caller. */
+#ifndef CHRONOS_NODE_API_CLUSTER_WARNINGS_H
+#define CHRONOS_NODE_API_CLUSTER_WARNINGS_H
+
+#include "node/api/request/context.h"
+
+/* Appends them to an array, the most urgent first. */
+void cluster_warnings_write(const struct api *api, const struct cluster_status *status, struct json_writer *w);
+
+#endif

@@ -1,0 +1,206 @@
+/* What the requests about the inventory share. Each one reads the state on the thread pool. Adopt and release then give
+ * their orders on the loop, one after the other. */
+#ifndef CHRONOS_NODE_API_CRON_CRON_INTERNAL_H
+#define CHRONOS_NODE_API_CRON_CRON_INTERNAL_H
+
+#include "lib/crontab/inventory.h"
+#include "node/api/request/audit_entry.h"
+#include "node/api/request/pagination.h"
+#include "state/copies/read.h"
+#include "state/hosts/read.h"
+#include "state/inventory/inventory.h"
+
+enum {
+    CRON_LISTED_MAX = 400000, /* different entries that a request sorts */
+    CRON_LINES_MAX = 500000,  /* lines of all hosts that one adoption looks at; further entries wait for the next */
+    CRON_NEW_JOBS_MAX = 1000, /* likewise the jobs that it creates */
+    CRON_NAMES_SHOWN = 32,    /* hosts of a group in a page */
+    CRON_WORK_BYTES_MAX = 128 << 20,
+    CRON_SEARCH_SIZE = 256,
+    CRON_PLAN_DIGEST_SIZE = 32,
+};
+
+/* A buffer as an array. */
+#define ITEM_COUNT(buffer, type) ((buffer).size / sizeof(type))
+#define ITEMS(buffer, type) ((type *)(void *)(buffer).data)
+
+struct cron_host {
+    uint32_t serial;
+    uint32_t name;  /* offset in `host_names` */
+    int32_t copies; /* live and planned ones; -1: not counted yet */
+    bool is_selected, is_away;
+};
+
+/* An adoption orders the first three. */
+enum line_status {
+    LINE_ADOPTABLE,
+    LINE_FAILED,
+    LINE_STOOD_DOWN,
+    LINE_ADOPTING,
+    LINE_ADOPTED,
+    LINE_RELEASING,
+    LINE_BLOCKED,
+};
+
+/* An entry, or an adopted job, on one host. */
+struct line {
+    struct cron_host *host;
+    enum line_status status;
+    const char *reason, *detail, *remedy; /* static, or NULL */
+    uint32_t text, path;                  /* offsets in `line_texts`; `text` replaces `detail` */
+    uint32_t number;
+    bool is_stopped; /* its job is disabled, so nothing runs it */
+    uint8_t digest[CRON_DIGEST_SIZE];
+    const struct cron_request *request; /* for qsort */
+};
+
+/* The hosts of one command. */
+struct cron_order {
+    struct id job;         /* zero: `document` creates it; further orders of the entry then get the id */
+    struct id entry;       /* adopt */
+    uint32_t name;         /* this and the next: offsets in `order_texts` */
+    uint32_t document;     /* 0: none */
+    uint32_t first, count; /* in `order_lines`; a release without lines is for all hosts */
+};
+struct ordered_line {
+    uint32_t host, name, path; /* the serial; offsets in `host_names` and `order_texts` */
+    uint32_t number;
+    uint8_t digest[CRON_DIGEST_SIZE];
+};
+struct refused_job {
+    struct id entry;
+    char text[ERROR_TEXT_SIZE];
+};
+
+struct cron_request {
+    const struct cron_route *route;
+    struct api *api; /* for the loop only */
+    struct zone_loader loader;
+    int64_t now_ms;
+    /* What the client asks for: */
+    struct buffer patterns, names; /* texts: hosts; entries or jobs. Empty: all */
+    char user[CRON_USER_MAX + 2], kind[16], search[CRON_SEARCH_SIZE], digest[2 * CRON_PLAN_DIGEST_SIZE + 2];
+    char reasons[64]; /* with commas */
+    bool has_adoptable, is_adoptable, is_dry;
+    struct page page;
+    uint8_t peer[16];
+    bool has_peer;
+    /* While it reads: */
+    struct state_view *view;
+    struct error *err;
+    struct zone_table *zones;
+    struct buffer hosts, host_names; /* struct cron_host, by serial; texts */
+    struct buffer lines, line_texts; /* struct line of the present entry or job; texts */
+    struct buffer entry_bytes;
+    struct cron_entry entry; /* the present one */
+    struct id entry_id;
+    struct id job, marked_job; /* that has its id; that a host has adopted it as. Zero: none */
+    int64_t job_updated_ms;    /* of `job` */
+    bool is_job_disabled;
+    struct id compared_job; /* with the present entry; zero: none yet */
+    uint32_t job_line;      /* offset in `line_texts`: what that job runs; 0: the same as the entry */
+    struct buffer listed;   /* of the route */
+    struct buffer out;
+    struct json_writer w;
+    /* Its orders: */
+    struct buffer orders, order_lines, order_texts, refused_jobs;
+    uint32_t order_at;
+    bool has_ordered; /* it reads for the second time */
+    bool is_creating; /* `creation` is in use */
+    struct http_token creation;
+    struct error failure; /* of the creation */
+};
+
+struct cron_route {
+    const char *const *query;
+    const char *list; /* member of the body that has the names; NULL: no body */
+    const char *const *fields;
+    char cursor;
+    enum status (*read)(struct cron_request *r);
+    /* Of the orders: */
+    const char *action;
+    void (*encode)(const struct cron_request *r, const struct cron_order *order, struct buffer *out);
+    bool reads_again; /* the answer has the state afterwards */
+    bool adopts;
+};
+extern const struct cron_route cron_list, cron_get, cron_notes, cron_jobs, cron_adopt, cron_release;
+
+/* Functions with a status put their error into r->err. After out of memory they go on with less, and the request
+ * fails at its end. */
+
+static inline enum status or_none(enum status status)
+{
+    return status == STATUS_NOT_FOUND ? STATUS_OK : status;
+}
+
+/* Returns its offset; 0 stands for "". */
+static inline uint32_t cron_keep_text(struct buffer *texts, const char *text)
+{
+    if (texts->size == 0)
+        buffer_append_char(texts, '\0');
+    const size_t offset = texts->size;
+    buffer_append(texts, text, strlen(text) + 1);
+    return texts->failed == STATUS_OK ? (uint32_t)offset : 0;
+}
+
+static inline const char *cron_text_at(const struct buffer *texts, uint32_t offset)
+{
+    return offset != 0 ? texts->data + offset : "";
+}
+
+/* --- work.c --- */
+
+void cron_work_init(struct cron_request *r);
+void cron_work_free(void *request);
+/* For scan_for: writes the answer, and collects the orders. */
+must_use enum status cron_work_read(void *request, struct state_view *view, struct buffer *unused, struct error *err);
+
+/* --- lines.c --- */
+
+must_use enum status cron_load_hosts(struct cron_request *r);     /* NOT_FOUND: a pattern of a body matches no host */
+must_use enum status cron_lines_of_entry(struct cron_request *r); /* also sets the two jobs */
+/* *ret_is_all: the job has no further copies. */
+must_use enum status cron_lines_of_job(struct cron_request *r, const struct id *job, char ret_name[JOB_NAME_TEXT_SIZE],
+                                       bool *ret_is_all);
+void cron_block_line(struct line *line, const char *reason, const char *detail, const char *remedy);
+/* Sorts the lines, and writes "groups" with at most `names_max` hosts each. */
+void cron_write_groups(struct cron_request *r, size_t names_max);
+
+/* --- edits.c --- */
+
+/* Gives an adopted line of the present entry a reason if its job runs something else. */
+must_use enum status cron_judge_edits(struct cron_request *r, const struct id *job, struct line *line);
+
+/* --- entries.c --- */
+
+/* Makes it the present entry. NOT_FOUND without a message, also if this version cannot read it. */
+must_use enum status cron_load_entry(struct cron_request *r, const struct id *id);
+/* By its id or the beginning of it. NOT_FOUND, CONFLICT. */
+must_use enum status cron_find_entry(struct cron_request *r, const char *text, struct id *ret);
+bool cron_entry_is_wanted(const struct cron_request *r); /* by user, kind and search */
+/* These write members of the present entry, whose lines are loaded. */
+void cron_write_entry(struct cron_request *r, size_t names_max);
+must_use enum status cron_job_name_of(struct cron_request *r, const struct id *job, char out[JOB_NAME_TEXT_SIZE]);
+must_use enum status cron_write_job(struct cron_request *r); /* that exists, or null */
+
+/* --- list.c --- */
+
+struct listed_entry {
+    uint8_t key[48]; /* kind, the beginning of the command, fewer hosts later */
+    struct id id;
+    uint64_t likeness[2]; /* hashes that twins share */
+    uint32_t hosts;
+    bool is_wanted;
+};
+/* Fills r->listed, in the order of the list. Those that are not wanted are only there as twins. */
+must_use enum status cron_list_entries(struct cron_request *r);
+
+/* --- orders.c --- */
+
+/* Adds orders for the present lines whose status is at most `last`. */
+void cron_add_orders(struct cron_request *r, struct cron_order order, enum line_status last);
+/* Reads the state, gives the orders if there are any, and answers. */
+void cron_read(struct operation *operation);
+void cron_on_ordered(struct operation *operation, const struct outcome *outcome);
+
+#endif

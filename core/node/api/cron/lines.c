@@ -1,0 +1,334 @@
+/* What an entry or an adopted job is on each host. */
+#include "node/api/cron/cron_internal.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+#include "state/hosts/match.h"
+#include "state/rows/members.h"
+
+static const char *const status_words[] = {"adoptable", "failed",    "stood_down", "adopting",
+                                           "adopted",   "releasing", "blocked"};
+
+/* --- hosts --- */
+
+static bool add_host(void *arg, const struct host_row *row)
+{
+    struct cron_request *r = arg;
+    const struct cron_host host = {row->serial, cron_keep_text(&r->host_names, row->name), -1, r->patterns.size == 0,
+                                   !row->is_up || row->is_away};
+    buffer_append(&r->hosts, &host, sizeof host);
+    return true;
+}
+
+static int by_serial(const void *key, const void *host)
+{
+    const uint32_t a = *(const uint32_t *)key, b = ((const struct cron_host *)host)->serial;
+    return (a > b) - (a < b);
+}
+
+static struct cron_host *host_of(const struct cron_request *r, uint32_t serial)
+{
+    const size_t count = ITEM_COUNT(r->hosts, struct cron_host);
+    return count > 0 ? bsearch(&serial, r->hosts.data, count, sizeof(struct cron_host), by_serial) : NULL;
+}
+
+static enum status select_hosts(struct cron_request *r, const char *pattern)
+{
+    struct cron_host *hosts = ITEMS(r->hosts, struct cron_host), *end = hosts + ITEM_COUNT(r->hosts, struct cron_host);
+    struct host_row row;
+    enum status status = STATUS_NOT_FOUND;
+    if (host_name_is_valid(pattern)) {
+        status = state_find_host(r->view, pattern, &row, r->err);
+        hosts = status == STATUS_OK ? host_of(r, row.serial) : NULL;
+        end = hosts != NULL ? hosts + 1 : NULL;
+    }
+    for (struct cron_host *host = hosts; host != end; host++)
+        if (host_pattern_matches(pattern, cron_text_at(&r->host_names, host->name))) {
+            host->is_selected = true;
+            status = STATUS_OK;
+        }
+    if (status == STATUS_NOT_FOUND && r->route->list != NULL && !r->has_ordered)
+        return error_set(r->err, status, "no host matches \"%s\"", pattern);
+    return or_none(status);
+}
+
+enum status cron_load_hosts(struct cron_request *r)
+{
+    buffer_clear(&r->hosts);
+    buffer_clear(&r->host_names);
+    if (buffer_reserve(&r->hosts, sizeof(struct cron_host)) == NULL) /* so that the array is never NULL */
+        return STATUS_NO_MEMORY;
+    enum status status = state_walk_hosts(r->view, 0, add_host, r, r->err);
+    for (const char *at = NULL; status == STATUS_OK && (at = texts_next(texts_of(&r->patterns), at)) != NULL;)
+        status = select_hosts(r, at);
+    return status;
+}
+
+/* --- the status of a line --- */
+
+static void explain(struct line *line, const char *reason, const char *detail, const char *remedy)
+{
+    line->reason = reason;
+    line->detail = detail;
+    line->remedy = remedy;
+}
+
+void cron_block_line(struct line *line, const char *reason, const char *detail, const char *remedy)
+{
+    line->status = LINE_BLOCKED;
+    explain(line, reason, detail, remedy);
+}
+
+static const char *remedy_for(enum cron_obstacle obstacle)
+{
+    switch (obstacle) {
+    case CRON_OBSTACLE_TIMER:
+        return "chronosctl migrate systemd turns a timer into a job";
+    case CRON_OBSTACLE_ANACRON:
+    case CRON_OBSTACLE_SCRIPT:
+    case CRON_OBSTACLE_PACKAGE:
+        return "to adopt one, move it to a file of your own in /etc/cron.d";
+    case CRON_OBSTACLE_DUPLICATE:
+        return "delete one of the lines, or make them differ";
+    case CRON_OBSTACLE_USER_NOT_ALLOWED:
+        return "add the user to \"users\" in the host's agent.yaml, and restart the agent";
+    case CRON_OBSTACLE_HOST_NOT_ALLOWED:
+        return "add that line to the host's agent.yaml, and restart the agent";
+    case CRON_OBSTACLE_NO_CRON:
+        return NULL;
+    default:
+        return "change that on the host";
+    }
+}
+
+static void take_copy(struct cron_request *r, const struct copy_row *copy, struct line *line)
+{
+    if (copy->stage == COPY_FAILED || copy->stage == COPY_STOOD_DOWN) {
+        line->status = copy->stage == COPY_FAILED ? LINE_FAILED : LINE_STOOD_DOWN;
+        line->text = cron_keep_text(&r->line_texts, copy->text);
+        line->remedy = "chronosctl cron adopt tries again, and cron release leaves it to cron";
+    } else if (copy->stage == COPY_PENDING || copy->stage == COPY_DROPPING) {
+        line->status = copy->stage == COPY_PENDING ? LINE_ADOPTING : LINE_RELEASING;
+        if (line->host->is_away)
+            explain(line, "host_away", "the host is away", "it gets the order when it is back");
+        else if (line->status == LINE_RELEASING)
+            line->detail = "the host has not finished the release yet";
+    } else {
+        line->status = LINE_ADOPTED;
+        if (copy->stage != COPY_ACTIVE)
+            explain(line, "unknown", "the cluster does not know the host's job", "see chronosctl host jobs --unknown");
+    }
+}
+
+/* Of several places, the one with a marker counts. NOT_FOUND: this version cannot read them. */
+static enum status read_place(struct cron_request *r, uint32_t host, struct cron_place *ret)
+{
+    struct bytes places;
+    const enum status status = state_get_entry_places(r->view, host, &r->entry_id, &places, r->err);
+    if (status != STATUS_OK)
+        return status;
+    struct reader blobs = reader_of(places.data, places.size);
+    struct cron_place other;
+    if (!cron_place_decode(take_blob(&blobs), ret))
+        return STATUS_NOT_FOUND;
+    while (id_is_zero(&ret->job) && blobs.at < blobs.end && cron_place_decode(take_blob(&blobs), &other))
+        if (!id_is_zero(&other.job))
+            *ret = other;
+    return STATUS_OK;
+}
+
+/* Any user can copy a marker into a crontab of their own. The agent follows the job's own line into a renamed file. */
+static bool is_of_other_file(const struct cron_request *r, const struct copy_row *copy, const struct cron_place *place)
+{
+    const bool is_followed = copy->stage == COPY_ACTIVE && id_compare(&place->job, &r->job) == 0;
+    return !is_followed && copy->source.path[0] != '\0' && strcmp(copy->source.path, place->path) != 0;
+}
+
+/* The host runs a job for the line, and a restore has lost that. */
+static void take_unknown(const struct cron_request *r, const struct copy_row *copy, bool is_marked, struct line *line)
+{
+    if (!is_marked || !copy->is_adopted || id_compare(&copy->job, &r->job) != 0 ||
+        copy->held.updated_ms > r->job_updated_ms) {
+        cron_block_line(
+            line, "unknown", "a job that the cluster has lost in a restore holds the line",
+            "chronosctl host import keeps that job; or host drop gives the line back to cron, and then cron adopt takes it");
+        return;
+    }
+    line->status = LINE_ADOPTABLE;
+    explain(line, "unknown",
+            "the host runs the job, but the cluster does not know that, so no change of the job reaches it",
+            "chronosctl cron adopt or host import attaches the host to the job");
+}
+
+/* An adoption would stop a line that cron runs. Lists go on showing why an earlier one has failed. */
+static void judge_disabled(const struct cron_request *r, struct line *line)
+{
+    const bool is_retry = line->status <= LINE_STOOD_DOWN && r->route->adopts;
+    if (line->reason == NULL && (line->status == LINE_ADOPTABLE || is_retry))
+        cron_block_line(line, "disabled", "the job of the line is disabled, so the line would stop running",
+                        "chronosctl job enable, and then adopt the line");
+}
+
+static enum status add_line(struct cron_request *r, struct cron_host *host)
+{
+    struct line line = {.host = host, .request = r};
+    struct cron_place place;
+    struct copy_row copy;
+    enum status status = read_place(r, host->serial, &place);
+    if (status != STATUS_OK)
+        return or_none(status);
+    const bool is_marked = !id_is_zero(&place.job);
+    const struct id *job = is_marked ? &place.job : &r->job;
+    line.path = cron_keep_text(&r->line_texts, place.path);
+    line.number = place.line;
+    memcpy(line.digest, place.file_digest, sizeof line.digest);
+    status = id_is_zero(job) ? STATUS_NOT_FOUND : state_get_copy(r->view, job, host->serial, &copy, r->err);
+    if (status == STATUS_OK && copy.stage != COPY_DROPPED && !(is_marked && is_of_other_file(r, &copy, &place))) {
+        take_copy(r, &copy, &line);
+        r->marked_job = *job;
+        line.is_stopped = copy.stage == COPY_ACTIVE && r->is_job_disabled && id_compare(job, &r->job) == 0;
+        if (copy.stage == COPY_UNKNOWN)
+            take_unknown(r, &copy, is_marked, &line);
+        if (is_marked && copy.stage == COPY_ACTIVE)
+            status = cron_judge_edits(r, job, &line);
+    } else if (is_marked) {
+        cron_block_line(&line, "comment", "the line is a comment, and no job runs in its place",
+                        "chronos agent release --all on the host restores it");
+    } else if (place.obstacle != CRON_OBSTACLE_NONE) {
+        cron_block_line(&line, cron_obstacle_word(place.obstacle), cron_obstacle_text(place.obstacle),
+                        remedy_for(place.obstacle));
+    } else if (r->entry.kind != CRON_KIND_CRONTAB || r->entry.schedule_count != 1) {
+        cron_block_line(&line, "inexact", "no job has the same schedule", NULL);
+    }
+    if (r->is_job_disabled)
+        judge_disabled(r, &line);
+    buffer_append(&r->lines, &line, sizeof line);
+    return or_none(status);
+}
+
+static void clear_lines(struct cron_request *r)
+{
+    r->lines.size = r->line_texts.size = 0; /* a failure stays */
+}
+
+static enum status load_job(struct cron_request *r)
+{
+    char id[ID_TEXT_SIZE];
+    struct job_row row;
+    id_format(CRON_ENTRY_PREFIX, &r->entry_id, id);
+    enum status status = state_find_adopted_job(r->view, id, &r->job, r->err);
+    if (status == STATUS_OK)
+        status = state_get_job(r->view, &r->job, &row, r->err);
+    r->is_job_disabled = status == STATUS_OK && !row.enabled;
+    r->job_updated_ms = status == STATUS_OK ? row.updated_ms : 0;
+    return or_none(status);
+}
+
+enum status cron_lines_of_entry(struct cron_request *r)
+{
+    uint32_t serial = 0;
+    clear_lines(r);
+    r->job = r->marked_job = r->compared_job = (struct id){{0}};
+    enum status status = load_job(r);
+    while (status == STATUS_OK &&
+           (status = state_next_host_of_entry(r->view, &r->entry_id, &serial, r->err)) == STATUS_OK) {
+        struct cron_host *host = host_of(r, serial);
+        if (host != NULL && host->is_selected)
+            status = add_line(r, host);
+    }
+    return or_none(status);
+}
+
+enum status cron_lines_of_job(struct cron_request *r, const struct id *job, char ret_name[JOB_NAME_TEXT_SIZE],
+                              bool *ret_is_all)
+{
+    struct copy_row copy = {.host = 0};
+    enum status status;
+    clear_lines(r);
+    *ret_is_all = true;
+    while ((status = state_next_copy_of_job(r->view, job, copy.host, &copy, r->err)) == STATUS_OK) {
+        struct line line = {.host = host_of(r, copy.host), .number = (uint32_t)copy.source.line, .request = r};
+        if (line.host == NULL || copy.stage == COPY_DROPPED)
+            continue;
+        *ret_is_all = *ret_is_all && (line.host->is_selected || copy.stage == COPY_DROPPING);
+        if (!line.host->is_selected)
+            continue;
+        if (ret_name[0] == '\0')
+            memcpy(ret_name, copy.name, sizeof copy.name);
+        line.path = cron_keep_text(&r->line_texts, copy.source.path);
+        take_copy(r, &copy, &line);
+        buffer_append(&r->lines, &line, sizeof line);
+    }
+    return or_none(status);
+}
+
+/* --- groups --- */
+
+static const char *detail_of(const struct line *line)
+{
+    return line->detail != NULL ? line->detail : cron_text_at(&line->request->line_texts, line->text);
+}
+
+static int compare_groups(const struct line *a, const struct line *b)
+{
+    const struct buffer *texts = &a->request->line_texts;
+    const int order = a->status != b->status ? (int)a->status - (int)b->status : strcmp(detail_of(a), detail_of(b));
+    return order != 0 ? order : strcmp(cron_text_at(texts, a->path), cron_text_at(texts, b->path));
+}
+
+static const char *name_of(const struct line *line)
+{
+    return cron_text_at(&line->request->host_names, line->host->name);
+}
+
+static int by_group(const void *a, const void *b)
+{
+    const int order = compare_groups(a, b);
+    return order != 0 ? order : strcmp(name_of(a), name_of(b));
+}
+
+static void write_text(struct json_writer *w, const char *key, const char *text)
+{
+    json_member_string(w, key, text[0] != '\0' ? text : NULL);
+}
+
+/* Returns the line after the group. */
+static const struct line *write_group(struct cron_request *r, const struct line *first, const struct line *end,
+                                      size_t names_max)
+{
+    struct json_writer *w = &r->w;
+    const struct line *line = first;
+    uint32_t number = first->number;
+    json_object_begin(w);
+    json_member_string(w, "status", status_words[first->status]);
+    json_member_string(w, "reason", first->reason);
+    write_text(w, "detail", detail_of(first));
+    json_member_string(w, "remedy", first->remedy);
+    write_text(w, "path", cron_text_at(&r->line_texts, first->path));
+    json_key(w, "hosts");
+    json_array_begin(w);
+    for (; line < end && compare_groups(first, line) == 0; line++) {
+        if ((size_t)(line - first) < names_max)
+            json_string(w, name_of(line));
+        number = line->number == number ? number : 0;
+    }
+    json_array_end(w);
+    json_member_int(w, "count", line - first);
+    json_member_int(w, "line", number);
+    json_object_end(w);
+    return line;
+}
+
+void cron_write_groups(struct cron_request *r, size_t names_max)
+{
+    const size_t count = ITEM_COUNT(r->lines, struct line);
+    json_key(&r->w, "groups");
+    json_array_begin(&r->w);
+    if (count > 0) {
+        qsort(r->lines.data, count, sizeof(struct line), by_group);
+        for (const struct line *line = ITEMS(r->lines, struct line), *end = line + count; line < end;)
+            line = write_group(r, line, end, names_max);
+    }
+    json_array_end(&r->w);
+}

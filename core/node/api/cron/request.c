@@ -1,0 +1,157 @@
+/* The routes of the inventory: reads their queries and bodies. */
+#include "node/api/cron/cron_internal.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+#include "node/api/request/answer.h"
+#include "node/api/request/consistent_read.h"
+#include "node/api/request/query.h"
+#include "node/api/request/route.h"
+#include "node/job/document.h"
+#include "node/job/read_member.h"
+#include "state/hosts/match.h"
+#include "state/rows/members.h"
+
+enum { QUERY_HOSTS_SIZE = 4200 };
+
+static bool is_kind(const char *word)
+{
+    for (int kind = 0; kind < CRON_KIND_COUNT; kind++)
+        if (strcmp(word, cron_kind_word((enum cron_kind)kind)) == 0)
+            return true;
+    return false;
+}
+
+static enum status read_query(struct cron_request *r, const struct http_request *request, struct error *err)
+{
+    char hosts[QUERY_HOSTS_SIZE] = "";
+    enum status status = query_check(request, r->route->query, err);
+    if (status == STATUS_OK)
+        status = pagination_parse(request, r->route->cursor, &r->page, err);
+    if (status == STATUS_OK)
+        status = query_text(request, "host", hosts, sizeof hosts, err);
+    if (status == STATUS_OK)
+        status = query_text(request, "user", r->user, sizeof r->user, err);
+    if (status == STATUS_OK)
+        status = query_text(request, "kind", r->kind, sizeof r->kind, err);
+    if (status == STATUS_OK)
+        status = query_text(request, "search", r->search, sizeof r->search, err);
+    if (status == STATUS_OK)
+        status = query_text(request, "reason", r->reasons, sizeof r->reasons, err);
+    if (status == STATUS_OK)
+        r->has_adoptable = query_bool(request, "adoptable", &r->is_adoptable, &status, err);
+    if (status == STATUS_OK)
+        (void)query_bool(request, "dry_run", &r->is_dry, &status, err);
+    if (status == STATUS_OK && r->kind[0] != '\0' && !is_kind(r->kind))
+        return error_set(err, STATUS_MALFORMED, "query parameter kind is crontab, timer, anacron or script");
+    for (char *rest = hosts[0] != '\0' ? hosts : NULL, *word;
+         status == STATUS_OK && (word = strsep(&rest, ",")) != NULL;) {
+        if (!host_pattern_is_valid(word))
+            return error_set(err, STATUS_MALFORMED, "query parameter host has names or patterns, such as db-1,web-*");
+        texts_add(&r->patterns, word);
+    }
+    return status;
+}
+
+/* An empty list is refused, because it would stand for all. */
+static void read_list(const struct fields *body, const char *key, bool has_patterns, struct buffer *out)
+{
+    const cJSON *list = field_get(body, key), *item;
+    bool is_valid = cJSON_IsArray(list) && list->child != NULL;
+    int patterns = 0;
+    cJSON_ArrayForEach(item, list) {
+        is_valid = is_valid && cJSON_IsString(item) && (!has_patterns || host_pattern_is_valid(item->valuestring));
+        if (!is_valid)
+            break;
+        patterns += has_patterns && !host_name_is_valid(item->valuestring);
+        texts_add(out, item->valuestring);
+    }
+    if (list != NULL && !is_valid)
+        field_refuse(body, key, "must be a list of at least one %s", has_patterns ? "name or pattern" : "text");
+    else if (patterns > HOST_PATTERNS_MAX)
+        field_refuse(body, key, "has more than %d patterns", HOST_PATTERNS_MAX);
+}
+
+static void read_text(const struct fields *body, const char *key, char *out, size_t size)
+{
+    const char *text = field_string(body, key, "");
+    if (strlen(text) < size)
+        memcpy(out, text, strlen(text) + 1);
+    else
+        field_refuse(body, key, "is too long");
+}
+
+static enum status read_body(struct cron_request *r, struct bytes text, struct field_errors *errors, struct error *err)
+{
+    cJSON *json = NULL;
+    if (cluster_feature_level(r->api->config.cluster) < 3)
+        return error_set(err, STATUS_CONFLICT, "this request " JOB_NEEDS_LEVEL_3);
+    enum status status = json_parse_request(text.data, text.size, &json, err);
+    if (status == STATUS_OK && !cJSON_IsObject(json))
+        status = error_set(err, STATUS_MALFORMED, "the body must be a JSON object");
+    if (status == STATUS_OK) {
+        const struct fields body = {.object = json, .prefix = "", .errors = errors};
+        fields_check_known(&body, r->route->fields, (const char *const[]){"all", "hosts", NULL});
+        read_list(&body, r->route->list, false, &r->names);
+        read_list(&body, "hosts", true, &r->patterns);
+        read_text(&body, "user", r->user, sizeof r->user);
+        read_text(&body, "search", r->search, sizeof r->search);
+        read_text(&body, "digest", r->digest, sizeof r->digest);
+        if (field_bool(&body, "all", false) == (field_get(&body, r->route->list) != NULL))
+            field_refuse(&body, r->route->list, "give either this list or \"all\": true");
+        if (r->route->adopts && !r->is_dry && r->digest[0] == '\0')
+            field_refuse(&body, "digest", "is required; the same request with ?dry_run=true gives it");
+    }
+    cJSON_Delete(json);
+    return status;
+}
+
+static void handle(void *arg, const struct http_request *request, const struct route_match *match)
+{
+    const struct cron_route *route = match->route->data;
+    struct field_errors errors = {.count = 0};
+    struct api *api = arg;
+    struct error err;
+    if (route->list != NULL && api_confirm(api, request))
+        return;
+    struct cron_request *r = malloc(sizeof *r);
+    if (r == NULL) {
+        answer_problem(api, request->token, request->request_id, STATUS_NO_MEMORY, "", NULL);
+        return;
+    }
+    *r = (struct cron_request){.route = route,
+                               .api = api,
+                               .loader = scheduler_zone_loader(api->config.scheduler),
+                               .now_ms = cluster_wall_ms(api->config.cluster),
+                               .has_peer = request->peer != NULL};
+    if (r->has_peer)
+        memcpy(r->peer, request->peer, sizeof r->peer);
+    cron_work_init(r);
+    struct operation *operation = operation_begin(api, request, cron_on_ordered, r, cron_work_free);
+    if (operation == NULL)
+        return;
+    if (match->param_count > 0) {
+        buffer_append(&r->names, match->params[0].data, match->params[0].size);
+        buffer_append_char(&r->names, '\0');
+    }
+    enum status status = read_query(r, request, &err);
+    if (status == STATUS_OK && route->list != NULL)
+        status = read_body(r, request->body, &errors, &err);
+    if (status != STATUS_OK)
+        operation_refuse(operation, &err);
+    else if (errors.count > 0)
+        operation_refuse_fields(operation, STATUS_INVALID, &errors);
+    else
+        cron_read(operation);
+}
+
+const struct route cron_routes[] = {
+    {METHOD_GET, "/api/v1/cron/entries", handle, ROLE_ADMINISTRATOR, &cron_list},
+    {METHOD_GET, "/api/v1/cron/entries/:entry", handle, ROLE_ADMINISTRATOR, &cron_get},
+    {METHOD_GET, "/api/v1/cron/notes", handle, ROLE_ADMINISTRATOR, &cron_notes},
+    {METHOD_GET, "/api/v1/cron/jobs", handle, ROLE_ADMINISTRATOR, &cron_jobs},
+    {METHOD_POST, "/api/v1/cron/adopt", handle, ROLE_ADMINISTRATOR, &cron_adopt},
+    {METHOD_POST, "/api/v1/cron/release", handle, ROLE_ADMINISTRATOR, &cron_release},
+    {.pattern = NULL},
+};

@@ -1,0 +1,27 @@
+/* What other requests say about hosts. Loop thread, unless noted. */
+#ifndef CHRONOS_NODE_API_HOSTS_HOSTS_H
+#define CHRONOS_NODE_API_HOSTS_HOSTS_H
+
+#include "node/api/request/context.h"
+#include "node/job/document.h"
+
+/* Appends `,"hosts":{...}` with the counts; nothing if the scope sees no host. */
+void hosts_append_counts(const struct api *api, const struct scope *scope, struct buffer *out);
+/* Appends `,"lost_hosts":[...]` likewise. Hosts that were lost together are one entry. */
+void hosts_append_lost(const struct api *api, const struct scope *scope, struct buffer *out);
+/* Appends `,"paused_hosts":[...]` with at most 10 names, if there are any. */
+void hosts_append_paused_agents(const struct api *api, const struct scope *scope, struct buffer *out);
+/* Appends `,"paused_rollouts":[...]` with the oldest 20 among the oldest SCAN_ROWS_MAX open runs; nothing if the scope
+ * sees none. Any thread. */
+must_use enum status hosts_append_paused(struct state_view *view, const struct scope *scope, struct buffer *out,
+                                         struct error *err);
+/* Warns if no host can run the job, or one of its names matches none. The caller, who has `scope`, may use its
+ * placement. `team` may be NULL. */
+void hosts_warn(const struct api *api, const struct scope *scope, const struct job_document *job,
+                const struct team *team, struct job_warnings *warnings);
+
+enum { HOST_KEY_TEXT_SIZE = sizeof "sha256:" + 2 * HOST_DIGEST_SIZE };
+/* Writes the digest of a public key, and returns `out`; NULL for a key of zeros. Any thread. */
+const char *host_key_text(const uint8_t key[HOST_KEY_SIZE], char out[HOST_KEY_TEXT_SIZE]);
+
+#endif

@@ -1,0 +1,248 @@
+/* Counts and warnings from the table of hosts in memory. */
+#include "node/api/hosts/hosts.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "state/hosts/match.h"
+#include "state/jobs/selection.h"
+#include "state/rows/members.h"
+
+enum {
+    LOST_TOGETHER_MS = 60000, /* between one loss and the next */
+    LOST_ENTRIES_MAX = 20,
+    NAMES_MAX = 10,
+    COMPARISONS_MAX = 100000, /* of names with patterns, for a warning */
+};
+
+void hosts_append_counts(const struct api *api, const struct scope *scope, struct buffer *out)
+{
+    struct json_writer w = json_writer_on(out);
+    struct host_counts counts;
+    host_table_count(&api->indexes.hosts, scope, &counts);
+    if (counts.all == 0)
+        return;
+    buffer_append_string(out, ",\"hosts\":");
+    json_object_begin(&w);
+    host_counts_write(&counts, &w);
+    json_object_end(&w);
+}
+
+/* --- lost and paused hosts --- */
+
+static int by_loss(const void *a, const void *b)
+{
+    const struct host_entry *x = *(const struct host_entry *const *)a, *y = *(const struct host_entry *const *)b;
+    return x->since_ms != y->since_ms ? (x->since_ms < y->since_ms ? 1 : -1) : strcmp(x->name, y->name);
+}
+
+static void write_lost(const struct host_entry *const *hosts, uint32_t count, struct json_writer *w)
+{
+    json_object_begin(w);
+    json_key(w, "since");
+    json_time(w, hosts[count - 1]->since_ms);
+    json_member_int(w, "count", count);
+    json_key(w, "hosts");
+    json_array_begin(w);
+    for (uint32_t i = 0; i < count && i < NAMES_MAX; i++)
+        json_string(w, hosts[i]->name);
+    json_array_end(w);
+    json_object_end(w);
+}
+
+static void write_losses(const struct host_entry **lost, uint32_t count, struct buffer *out)
+{
+    struct json_writer w = json_writer_on(out);
+    qsort(lost, count, sizeof *lost, by_loss);
+    buffer_append_string(out, ",\"lost_hosts\":");
+    json_array_begin(&w);
+    for (uint32_t first = 0, end = 1, entries = 0; first < count && entries < LOST_ENTRIES_MAX; end++) {
+        if (end < count && lost[end - 1]->since_ms - lost[end]->since_ms <= LOST_TOGETHER_MS)
+            continue;
+        write_lost(lost + first, end - first, &w);
+        first = end;
+        entries++;
+    }
+    json_array_end(&w);
+}
+
+void hosts_append_lost(const struct api *api, const struct scope *scope, struct buffer *out)
+{
+    const struct map *entries = &api->indexes.hosts.entries;
+    const struct host_entry *host, **lost = malloc((entries->count + 1) * sizeof *lost);
+    uint32_t count = 0, seen = 0;
+    if (lost == NULL) {
+        out->failed = STATUS_NO_MEMORY;
+        return;
+    }
+    for (uint32_t cursor = 0; (host = map_next(entries, &cursor)) != NULL;) {
+        if (!scope_sees_host(scope, host->scopes))
+            continue;
+        seen++;
+        if (host->state == HOST_STATE_LOST && !host->is_draining)
+            lost[count++] = host;
+    }
+    if (seen > 0)
+        write_losses(lost, count, out);
+    free(lost);
+}
+
+void hosts_append_paused_agents(const struct api *api, const struct scope *scope, struct buffer *out)
+{
+    const struct host_entry *host;
+    uint32_t count = 0;
+    for (uint32_t cursor = 0; count < NAMES_MAX && (host = map_next(&api->indexes.hosts.entries, &cursor)) != NULL;)
+        if (host->state == HOST_STATE_PAUSED && scope_sees_host(scope, host->scopes)) /* names need no escapes */
+            buffer_appendf(out, "%s\"%s\"", count++ == 0 ? ",\"paused_hosts\":[" : ",", host->name);
+    buffer_append_string(out, count > 0 ? "]" : "");
+}
+
+/* --- warnings of a job --- */
+
+/* How near the best host comes to running the job. */
+enum fit { FIT_NONE, FIT_PLACEMENT, FIT_EXECUTOR, FIT_ALL };
+
+static bool is_for(const struct job_rules *rules, struct bytes host_scopes)
+{
+    return rules->hosts_for.size == 0 || host_serves_scope(host_scopes, rules->hosts_for);
+}
+
+static bool is_cheap_to_compare(const struct host_table *table, const struct job_rules *rules)
+{
+    return (uint64_t)table->entries.count * texts_count(rules->hosts) <= COMPARISONS_MAX;
+}
+
+/* Also true if that cannot be found out. */
+static bool has_host(const struct api *api, struct state_view *view, const struct job_rules *rules, const char *pattern)
+{
+    const struct host_entry *host;
+    struct host_row row;
+    struct error ignored;
+    if (host_name_is_valid(pattern)) {
+        const enum status status = state_find_host(view, pattern, &row, &ignored);
+        return status == STATUS_OK ? is_for(rules, row.scopes) : status != STATUS_NOT_FOUND;
+    }
+    if (!is_cheap_to_compare(&api->indexes.hosts, rules))
+        return true;
+    for (uint32_t cursor = 0; (host = map_next(&api->indexes.hosts.entries, &cursor)) != NULL;)
+        if (host_pattern_matches(pattern, host->name) && is_for(rules, host->scopes))
+            return true;
+    return false;
+}
+
+/* A run would succeed without the host whose name is misspelled. True: it has warned. */
+static bool warn_of_names(const struct api *api, const struct job_rules *rules, struct job_warnings *warnings)
+{
+    struct state_view view;
+    struct error ignored; /* the change fails too, and says why */
+    const char *first = NULL;
+    char more[32] = "";
+    uint32_t count = 0;
+    if (state_view_begin(cluster_state(api->config.cluster), &view, &ignored) != STATUS_OK)
+        return false;
+    for (const char *pattern = NULL; (pattern = texts_next(rules->hosts, pattern)) != NULL;)
+        if (!has_host(api, &view, rules, pattern) && count++ == 0)
+            first = pattern;
+    state_view_end(&view);
+    if (count > 1)
+        (void)snprintf(more, sizeof more, " and %u more", count - 1);
+    if (first != NULL)
+        job_warnings_add(warnings, "/placement/hosts",
+                         "no host matches \"%s\"%s%s; compare it with chronosctl host list", first, more,
+                         rules->hosts_for.size > 0 ? " within the scope in placement.for" : "");
+    return first != NULL;
+}
+
+static bool has_tags(const struct host_entry *host, const struct job_spec *spec)
+{
+    for (uint32_t i = 0; i < spec->node_tag_count; i++)
+        if (!texts_have(host->tags, spec->node_tags[i]))
+            return false;
+    return true;
+}
+
+static enum fit fit_of(const struct host_entry *host, const struct job_spec *spec, const char *user)
+{
+    if (!host_patterns_match(spec->rules.hosts, host->name) || !is_for(&spec->rules, host->scopes) ||
+        !has_tags(host, spec))
+        return FIT_NONE;
+    if (host->executors.size > 0 && !texts_have(host->executors, spec->executor))
+        return FIT_PLACEMENT;
+    return user == NULL || host->users.size == 0 || texts_have(host->users, user) ? FIT_ALL : FIT_EXECUTOR;
+}
+
+static enum fit best_fit(const struct host_table *table, const struct job_spec *spec, const char *user)
+{
+    const struct host_entry *host;
+    enum fit best = FIT_NONE;
+    if (!is_cheap_to_compare(table, &spec->rules))
+        return FIT_ALL;
+    for (uint32_t cursor = 0; best != FIT_ALL && (host = map_next(&table->entries, &cursor)) != NULL;) {
+        const enum fit fit = fit_of(host, spec, user);
+        best = fit > best ? fit : best;
+    }
+    return best;
+}
+
+static bool has_tagged_node(const struct api *api, const struct job_spec *spec)
+{
+    struct cluster_status cluster;
+    struct state_view view;
+    struct node_row node;
+    struct error ignored; /* a node without a readable row gets no runs */
+    uint32_t found = 0;
+    cluster_status_get(api->config.cluster, &cluster);
+    if (state_view_begin(cluster_state(api->config.cluster), &view, &ignored) != STATUS_OK)
+        return true;
+    for (uint32_t m = 0; m < cluster.member_count && found < spec->node_tag_count; m++) {
+        found = 0;
+        if (state_get_node(&view, cluster.members[m].name, &node, &ignored) != STATUS_OK)
+            continue;
+        for (uint32_t i = 0; i < spec->node_tag_count; i++)
+            for (uint32_t k = 0; k < node.tag_count; k++)
+                found += strcmp(spec->node_tags[i], node.tags[k]) == 0;
+    }
+    state_view_end(&view);
+    return found >= spec->node_tag_count;
+}
+
+/* Of a job on nodes that asks for the tags of hosts. */
+static void warn_of_tags(const struct api *api, const struct scope *scope, const struct job_spec *spec,
+                         struct job_warnings *warnings)
+{
+    const struct host_entry *host;
+    if (spec->node_tag_count == 0 || api->indexes.hosts.entries.count == 0 || has_tagged_node(api, spec))
+        return;
+    for (uint32_t cursor = 0; (host = map_next(&api->indexes.hosts.entries, &cursor)) != NULL;)
+        if (has_tags(host, spec) && scope_sees_host(scope, host->scopes)) {
+            job_warnings_add(warnings, "/placement/tags",
+                             "no node has these tags, but hosts do; add \"hosts\": [\"*\"] to placement (--hosts '*')");
+            return;
+        }
+}
+
+void hosts_warn(const struct api *api, const struct scope *scope, const struct job_document *job,
+                const struct team *team, struct job_warnings *warnings)
+{
+    const struct job_spec *spec = &job->spec;
+    if (!job_runs_on_hosts(&spec->rules)) {
+        warn_of_tags(api, scope, spec, warnings);
+        return;
+    }
+    cJSON *config =
+        strcmp(spec->executor, "shell") == 0 ? document_member_parse(buffer_bytes(&job->text), "config") : NULL;
+    const char *user = cJSON_GetStringValue(cJSON_GetObjectItemCaseSensitive(config, "user"));
+    if (config != NULL && user == NULL && team != NULL && team->user[0] != '\0')
+        user = team->user;
+    const enum fit fit = best_fit(&api->indexes.hosts, spec, user);
+    if (!warn_of_names(api, &spec->rules, warnings) && fit == FIT_NONE)
+        job_warnings_add(warnings, "/placement", "no host matches; compare it with chronosctl host list");
+    else if (fit == FIT_PLACEMENT)
+        job_warnings_add(warnings, "/executor", "no matching host has \"%s\" in its agent.yaml", spec->executor);
+    else if (fit == FIT_EXECUTOR)
+        job_warnings_add(warnings, "/config/user", "no matching host allows \"%s\" in its agent.yaml", user);
+    if (team != NULL && team->node_tag_count > 0)
+        job_warnings_add(warnings, "/placement", "node_tags of the team \"%s\" have no effect on hosts", team->name);
+    cJSON_Delete(config);
+}

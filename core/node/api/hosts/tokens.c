@@ -1,0 +1,397 @@
+/* Host tokens, also for the replacement of a host, and the key that agents pin. */
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "node/api/hosts/change.h"
+#include "node/api/hosts/hosts.h"
+#include "node/api/hosts/query.h"
+#include "node/api/request/answer.h"
+#include "node/api/request/query.h"
+#include "node/api/request/route.h"
+#include "lib/base/clock.h"
+#include "state/hosts/match.h"
+#include "node/job/tags.h"
+#include "state/rows/members.h"
+
+#define EXPIRES_DEFAULT_MS INT64_C(3600000)
+#define EXPIRES_MIN_MS INT64_C(1000)
+#define EXPIRES_MAX_MS (3650 * 24 * EXPIRES_DEFAULT_MS)
+
+enum { USES_MAX = 100000, TEXTS_MAX = 256 * 1024 };
+
+static enum status token_missing(const char *name, struct error *err)
+{
+    return error_set(err, STATUS_NOT_FOUND, "there is no host token \"%s\"", name);
+}
+
+/* A unit test has no hub. */
+static enum status check_hub(const struct api *api, struct error *err)
+{
+    return api->config.hub != NULL ? STATUS_OK : error_set(err, STATUS_CONFLICT, "this node serves no agents");
+}
+
+static enum status find_token(struct state_view *view, const char *name, struct host_token *ret, struct error *err)
+{
+    const enum status status = state_find_host_token(view, name, ret, err);
+    return status == STATUS_NOT_FOUND ? token_missing(name, err) : status;
+}
+
+static void write_settings(const struct host_token *token, struct json_writer *w)
+{
+    const char *names = texts_next(token->names, NULL);
+    json_member_string(w, "name", token->name);
+    json_member_string(w, "names", names != NULL ? names : "*");
+    tag_texts_write(w, "tags", token->tags);
+    tag_texts_write(w, "for", token->scopes);
+    json_member_int(w, "uses_left", token->uses - token->used);
+    json_member_bool(w, "ephemeral", token->is_ephemeral != 0);
+    json_member_time(w, "expires_at", token->expires_ms);
+}
+
+static void write_members(const struct host_token *token, int64_t now_ms, uint32_t hosts, struct json_writer *w)
+{
+    write_settings(token, w);
+    json_member_time(w, "created_at", token->created_ms);
+    json_member_string(w, "created_by", token->created_by[0] != '\0' ? token->created_by : NULL);
+    json_member_string(w, "state",
+                       !host_token_has_ended(token, now_ms) ? "valid"
+                       : token->used >= token->uses         ? "used"
+                                                            : "expired");
+    json_member_int(w, "hosts", hosts);
+}
+
+/* --- reading --- */
+
+struct listed {
+    char name[PRINCIPAL_TEXT_SIZE]; /* first, so that strcmp compares two of these */
+    uint8_t digest[HOST_DIGEST_SIZE];
+    uint32_t hosts;
+};
+struct listing {
+    uint32_t count;
+    struct listed items[HOST_TOKENS_MAX];
+};
+
+static int by_name(const void *a, const void *b)
+{
+    return strcmp(a, b);
+}
+
+static bool add_token(void *arg, const struct host_token *token)
+{
+    struct listing *listing = arg;
+    struct listed *item = &listing->items[listing->count];
+    memcpy(item->name, token->name, sizeof item->name);
+    memcpy(item->digest, token->digest, sizeof item->digest);
+    listing->count += !token->is_revoked;
+    return listing->count < HOST_TOKENS_MAX;
+}
+
+static struct listed *find_listed(const struct listing *listing, const char *name)
+{
+    return bsearch(name, listing->items, listing->count, sizeof *listing->items, by_name);
+}
+
+static bool count_host(void *arg, const struct host_row *host)
+{
+    struct listed *item = find_listed(arg, host->token);
+    if (item != NULL)
+        item->hosts++;
+    return true;
+}
+
+static enum status write_listed(const struct host_query *query, struct state_view *view, const struct listed *item,
+                                struct json_writer *w, struct error *err)
+{
+    struct host_token token;
+    enum status status = item != NULL ? state_get_host_token(view, item->digest, &token, err) : STATUS_NOT_FOUND;
+    if (status != STATUS_OK)
+        return status == STATUS_NOT_FOUND ? token_missing(query->name, err) : status;
+    json_object_begin(w);
+    write_members(&token, query->now_ms, item->hosts, w);
+    json_object_end(w);
+    return STATUS_OK;
+}
+
+static enum status write_page(struct host_query *query, struct state_view *view, const struct listing *listing,
+                              struct json_writer *w, struct error *err)
+{
+    char from[HOST_NAME_TEXT_SIZE];
+    enum status status = STATUS_OK;
+    uint32_t at = 0;
+    host_name_copy((struct bytes){query->page.cursor, query->page.cursor_size}, from);
+    while (at < listing->count && strcmp(listing->items[at].name, from) < 0)
+        at++;
+    json_object_begin(w);
+    json_key(w, "host_tokens");
+    json_array_begin(w);
+    for (uint32_t end = at + query->page.limit; at < listing->count && at < end && status == STATUS_OK; at++)
+        status = write_listed(query, view, &listing->items[at], w, err);
+    json_array_end(w);
+    const char *next = at < listing->count ? listing->items[at].name : "";
+    host_query_write_next(query, (struct bytes){next, strlen(next)}, w);
+    json_object_end(w);
+    return status;
+}
+
+/* A page, or the token in the path. */
+static enum status read_tokens(struct host_query *query, struct state_view *view, struct json_writer *w,
+                               struct error *err)
+{
+    struct listing *listing = calloc(1, sizeof *listing);
+    if (listing == NULL)
+        return error_set(err, STATUS_NO_MEMORY, "out of memory");
+    enum status status = state_walk_host_tokens(view, add_token, listing, err);
+    qsort(listing->items, listing->count, sizeof *listing->items, by_name);
+    if (status == STATUS_OK)
+        status = state_walk_hosts(view, 0, count_host, listing, err);
+    if (status == STATUS_OK)
+        status = query->type->cursor != 0 ? write_page(query, view, listing, w, err)
+                                          : write_listed(query, view, find_listed(listing, query->name), w, err);
+    free(listing);
+    return status;
+}
+
+/* --- new tokens --- */
+
+static int64_t read_end(const struct host_change *change)
+{
+    const char *text = field_string(&change->body, "expires_in", NULL);
+    struct error ignored;
+    int64_t ms = EXPIRES_DEFAULT_MS;
+    if (text != NULL && (duration_parse(text, strlen(text), &ms, &ignored) != STATUS_OK || ms < EXPIRES_MIN_MS ||
+                         ms > EXPIRES_MAX_MS)) {
+        field_refuse(&change->body, "expires_in", "must be a duration from 1s to 3650d, such as \"1h\"");
+        return 0;
+    }
+    return cluster_wall_ms(change->api->config.cluster) + ms;
+}
+
+static int64_t read_uses(const struct fields *body)
+{
+    const cJSON *uses = field_get(body, "uses");
+    if (cJSON_IsNumber(uses) && uses->valuedouble >= 1 && uses->valuedouble <= USES_MAX &&
+        uses->valuedouble == uses->valueint)
+        return uses->valueint;
+    if (uses != NULL)
+        field_refuse(body, "uses", "must be a whole number from 1 to %d", USES_MAX);
+    return 1;
+}
+
+static enum status encode_token(struct host_change *change, struct host_token *token, const char *action,
+                                const struct audit_target *target, struct error *err)
+{
+    struct buffer after;
+    struct json_writer w = json_writer_on(&after);
+    token->expires_ms = read_end(change);
+    enum status status = check_hub(change->api, err);
+    if (status == STATUS_OK)
+        status = hub_token_new(change->api->config.hub, change->secret, token->digest, err);
+    if (status != STATUS_OK)
+        return status;
+    host_token_add_encode(token, change->command);
+    if (change->preview != NULL) {
+        struct json_writer preview = json_writer_on(change->preview);
+        json_object_begin(&preview);
+        write_members(token, cluster_wall_ms(change->api->config.cluster), 0, &preview);
+        json_object_end(&preview);
+    }
+    buffer_init(&after, TEXTS_MAX);
+    json_object_begin(&w);
+    write_settings(token, &w);
+    json_object_end(&w);
+    host_change_audit(change, action, target, NULL, &after);
+    buffer_deinit(&after);
+    memcpy(change->name, token->name, sizeof token->name);
+    return STATUS_OK;
+}
+
+static enum status read_name(const struct host_change *change, struct state_view *view, struct host_token *token,
+                             struct error *err)
+{
+    const char *name = field_string(&change->body, "name", "");
+    struct host_token other;
+    if (!token_name_is_valid((struct bytes){name, strlen(name)}))
+        return error_set_field(err, STATUS_INVALID, "/name", "must have 1 to %d letters, digits and \"-_.@+\"",
+                               TOKEN_NAME_MAX);
+    memcpy(token->name, name, strlen(name) + 1);
+    const enum status status = state_find_host_token(view, name, &other, err);
+    if (status == STATUS_OK)
+        return error_set_field(err, STATUS_NAME_TAKEN, "/name",
+                               "there is a host token \"%s\"; revoke it, or choose another name", name);
+    return status == STATUS_NOT_FOUND ? STATUS_OK : status;
+}
+
+static enum status build_token(struct host_change *change, struct state_view *view, struct error *err)
+{
+    const struct fields *body = &change->body;
+    const char *names = field_string(body, "names", "*");
+    struct host_token token = {
+        .names = texts_one(names), .uses = read_uses(body), .is_ephemeral = field_bool(body, "ephemeral", false)};
+    struct buffer tags, scopes;
+    if (!host_pattern_is_valid(names))
+        field_refuse(body, "names", "must be one name or pattern, such as \"web-*\"");
+    buffer_init(&tags, TEXTS_MAX);
+    buffer_init(&scopes, TEXTS_MAX);
+    tag_texts_read(body, "tags", HOST_TAGS_MAX, &tags);
+    scope_texts_read(body, &scopes);
+    token.tags = texts_of(&tags);
+    token.scopes = texts_of(&scopes);
+    enum status status = tags.failed == STATUS_OK && scopes.failed == STATUS_OK
+                             ? read_name(change, view, &token, err)
+                             : error_set(err, STATUS_NO_MEMORY, "out of memory");
+    if (status == STATUS_OK)
+        status = encode_token(change, &token, "host_token.create",
+                              &(struct audit_target){.type = "host_token", .name = token.name}, err);
+    buffer_deinit(&tags);
+    buffer_deinit(&scopes);
+    return status;
+}
+
+static enum status build_replacement(struct host_change *change, struct state_view *view, struct error *err)
+{
+    struct host_row host;
+    host_name_copy(change->match->params[0], change->name);
+    enum status status = host_find(view, change->name, &change->api->caller.scope, &host, err);
+    if (status != STATUS_OK)
+        return status;
+    struct host_token token = {.names = texts_one(host.name), .uses = 1, .replaces = host.serial};
+    (void)snprintf(token.name, sizeof token.name, "replace-%.30s-%llu", host.name,
+                   (unsigned long long)view->applied.index);
+    return encode_token(change, &token, "host.replace", &(struct audit_target){.type = "host", .name = host.name}, err);
+}
+
+static enum status answer_token(const struct host_change *change, struct state_view *view, struct buffer *out,
+                                struct error *err)
+{
+    char command[LINK_TOKEN_TEXT_SIZE + 32];
+    struct json_writer w = json_writer_on(out);
+    struct host_token token;
+    enum status status = find_token(view, change->name, &token, err);
+    if (status != STATUS_OK)
+        return status;
+    (void)snprintf(command, sizeof command, "sudo chronos agent join %s", change->secret); /* fits */
+    json_object_begin(&w);
+    write_members(&token, cluster_wall_ms(change->api->config.cluster), 0, &w);
+    json_member_string(&w, "token", change->secret);
+    json_member_string(&w, "command", command);
+    json_object_end(&w);
+    return STATUS_OK;
+}
+
+/* --- revoking --- */
+
+static enum status answer_revocation(const struct host_change *change, struct state_view *view, struct buffer *out,
+                                     struct error *err)
+{
+    (void)view;
+    (void)err;
+    buffer_appendf(out, "{\"removed_hosts\":%u,\"hosts\":%u}", change->removed, change->kept);
+    return STATUS_OK;
+}
+
+static enum status build_revocation(struct host_change *change, struct state_view *view, struct error *err)
+{
+    const struct host_entry *host;
+    struct host_token token;
+    struct buffer after;
+    bool removes = false;
+    enum status status;
+    host_name_copy(change->match->params[0], change->name);
+    (void)query_bool(change->request, "remove_hosts", &removes, &status, err);
+    if (status == STATUS_OK)
+        status = find_token(view, change->name, &token, err);
+    if (status != STATUS_OK)
+        return status;
+    for (uint32_t cursor = 0; (host = map_next(&change->api->indexes.hosts.entries, &cursor)) != NULL;)
+        *(removes ? &change->removed : &change->kept) += strcmp(host->token, token.name) == 0;
+    host_token_revoke_encode(token.name, removes, change->command);
+    buffer_init(&after, TEXTS_MAX);
+    buffer_appendf(&after, "{\"removed_hosts\":%u}", change->removed);
+    host_change_audit(change, "host_token.delete", &(struct audit_target){.type = "host_token", .name = token.name},
+                      NULL, &after);
+    buffer_deinit(&after);
+    return change->preview != NULL ? answer_revocation(change, view, change->preview, err) : STATUS_OK;
+}
+
+/* --- the key --- */
+
+static bool write_addresses(void *w, const char *node, struct bytes addresses)
+{
+    (void)node;
+    for (const char *address = NULL; (address = texts_next(addresses, address)) != NULL;)
+        json_string(w, address);
+    return true;
+}
+
+static enum status read_key(struct host_query *query, struct state_view *view, struct json_writer *w, struct error *err)
+{
+    char text[HOST_KEY_TEXT_SIZE];
+    struct cluster_key_row key = {.version = 0};
+    (void)query;
+    enum status status = state_get_cluster_key(view, &key, err);
+    if (status != STATUS_OK && status != STATUS_NOT_FOUND)
+        return status;
+    json_object_begin(w);
+    json_member_string(w, "digest", host_key_text(key.current.public_key, text));
+    json_member_time(w, "created_at", key.current.created_ms);
+    json_member_string(w, "previous", host_key_text(key.previous.public_key, text));
+    json_key(w, "addresses");
+    json_array_begin(w);
+    status = state_walk_node_addresses(view, write_addresses, w, err);
+    json_array_end(w);
+    json_object_end(w);
+    return status;
+}
+
+static enum status build_rotation(struct host_change *change, struct state_view *view, struct error *err)
+{
+    (void)view;
+    host_change_audit(change, "host_key.rotate", &(struct audit_target){.type = "host_key"}, NULL, NULL);
+    const enum status status = check_hub(change->api, err);
+    return status == STATUS_OK ? hub_key_command(change->api->config.hub, true, change->command, err) : status;
+}
+
+static enum status answer_key(const struct host_change *change, struct state_view *view, struct buffer *out,
+                              struct error *err)
+{
+    struct json_writer w = json_writer_on(out);
+    (void)change;
+    return read_key(NULL, view, &w, err);
+}
+
+static const struct host_query_type one = {.read = read_tokens}, key = {.read = read_key};
+static const struct host_query_type list = {
+    .known = (const char *const[]){"limit", "cursor", NULL}, .cursor = 'J', .read = read_tokens};
+static const struct host_change_type creation = {
+    .query = (const char *const[]){"dry_run", NULL},
+    .fields = (const char *const[]){"name", "names", "tags", "for", "uses", "expires_in", "ephemeral", NULL},
+    .build = build_token,
+    .answer = answer_token,
+    .http_status = 201,
+    .refusal = "the name is taken, or there are too many valid host tokens"};
+static const struct host_change_type replacement = {
+    .fields = (const char *const[]){"expires_in", NULL},
+    .build = build_replacement,
+    .answer = answer_token,
+    .http_status = 201,
+    .refusal = "the host is removed, or there are too many valid host tokens"};
+static const struct host_change_type revocation = {.query = (const char *const[]){"remove_hosts", "dry_run", NULL},
+                                                   .build = build_revocation,
+                                                   .answer = answer_revocation,
+                                                   .http_status = 200,
+                                                   .refusal = "the host token is revoked already"};
+static const struct host_change_type rotation = {
+    .build = build_rotation, .answer = answer_key, .http_status = 200, .refusal = "the key has changed meanwhile"};
+
+const struct route host_token_routes[] = {
+    {METHOD_GET, "/api/v1/host-tokens", host_query_handle, ROLE_ADMINISTRATOR, &list},
+    {METHOD_POST, "/api/v1/host-tokens", host_change_handle, ROLE_ADMINISTRATOR, &creation},
+    {METHOD_GET, "/api/v1/host-tokens/:host_token", host_query_handle, ROLE_ADMINISTRATOR, &one},
+    {METHOD_DELETE, "/api/v1/host-tokens/:host_token", host_change_handle, ROLE_ADMINISTRATOR, &revocation},
+    {METHOD_POST, "/api/v1/hosts/:host/replace", host_change_handle, ROLE_ADMINISTRATOR, &replacement},
+    {METHOD_GET, "/api/v1/host-key", host_query_handle, ROLE_ADMINISTRATOR, &key},
+    {METHOD_POST, "/api/v1/host-key/rotate", host_change_handle, ROLE_ADMINISTRATOR, &rotation},
+    {.pattern = NULL},
+};

@@ -1,0 +1,215 @@
+#include "node/api/jobs/audit.h"
+
+#include <string.h>
+
+#include "lib/base/json_members.h"
+#include "node/api/request/answer.h"
+#include "node/job/dependencies.h"
+#include "node/job/masks.h"
+#include "node/views/host_runs.h"
+#include "state/rounds/values.h"
+
+/* Writes the id into `id`. */
+static struct audit_target target_of(const struct job_change *change, char id[ID_TEXT_SIZE])
+{
+    id_format(JOB_ID_PREFIX, change->job, id);
+    return (struct audit_target){"job", id, NULL, change->name};
+}
+
+/* --- new jobs: most changes, so their text is not parsed --- */
+
+enum { REST_USUAL_SIZE = 32 };
+
+/* Appends a member list without its braces. */
+static void append_rest(const struct job_after *job, struct buffer *out)
+{
+    out->size--; /* removes the closing brace */
+    buffer_append_string(out, job->enabled ? ",\"enabled\":true" : ",\"enabled\":false");
+    cJSON *depends = job->depends.size > 0 ? depends_list(NULL, job->depends) : NULL; /* ids, which stay right */
+    if (depends != NULL) {
+        buffer_append_string(out, ",\"depends_on\":");
+        json_print(out, depends);
+    }
+    cJSON_Delete(depends);
+    buffer_append_char(out, '}');
+}
+
+bool job_audit_shows_document(const struct api *api, const struct job_after *job)
+{
+    return job->depends.size == 0 && job->document.size + REST_USUAL_SIZE <= AUDIT_VALUE_MAX &&
+           !masks_needed(api->config.registry, job->document, PLUGIN_READER_KNOWN);
+}
+
+struct audit_entry job_audit_shown(const struct job_change *change)
+{
+    char id[ID_TEXT_SIZE];
+    const struct audit_target target = target_of(change, id);
+    return audit_describe_new(change->api, change->action, &target, (struct bytes){NULL, 0});
+}
+
+static struct audit_entry describe_new(const struct job_change *change, const struct job_after *job)
+{
+    const struct plugin_registry *registry = change->api->config.registry;
+    char id[ID_TEXT_SIZE];
+    struct buffer shown;
+    struct error ignored; /* a lack of memory: the row has no document */
+    buffer_init(&shown, API_ANSWER_MAX);
+    buffer_expect(&shown, job->document.size + REST_USUAL_SIZE);
+    if (!masks_needed(registry, job->document, PLUGIN_READER_KNOWN))
+        buffer_append(&shown, job->document.data, job->document.size);
+    else if (masks_append(registry, job->document, PLUGIN_READER_KNOWN, &shown, &ignored) != STATUS_OK)
+        buffer_clear(&shown);
+    if (shown.size > 0)
+        append_rest(job, &shown);
+    const struct audit_target target = target_of(change, id);
+    struct audit_entry entry =
+        audit_describe_new(change->api, change->action, &target,
+                           shown.failed == STATUS_OK ? buffer_bytes(&shown) : (struct bytes){NULL, 0});
+    buffer_deinit(&shown);
+    return entry;
+}
+
+/* --- other changes --- */
+
+/* Adds what a stored document lacks. */
+static bool complete(cJSON *document, bool enabled, struct bytes depends)
+{
+    if (cJSON_AddBoolToObject(document, "enabled", enabled) == NULL)
+        return false;
+    cJSON *list = depends.size > 0 ? depends_list(NULL, depends) : NULL;
+    return depends.size == 0 || (list != NULL && cJSON_AddItemToObject(document, "depends_on", list));
+}
+
+/* The members of a stored document that `other` (NULL: nothing) has not, or has with another value, and the executor,
+ * whose schema says what is secret. */
+static struct audit_side side_of(const struct api *api, const cJSON *document, const cJSON *other, bool enabled,
+                                 struct bytes depends)
+{
+    struct json_finder finder;
+    cJSON *side = cJSON_CreateObject();
+    const cJSON *member;
+    bool done = side != NULL;
+    json_finder_init(&finder, other);
+    cJSON_ArrayForEach(member, document) {
+        if (strcmp(member->string, "executor") != 0 && json_equal(member, json_finder_get(&finder, member->string)))
+            continue;
+        cJSON *copy = cJSON_Duplicate(member, true);
+        done = done && copy != NULL && cJSON_AddItemToObject(side, member->string, copy);
+    }
+    json_finder_deinit(&finder);
+    if (done && complete(side, enabled, depends))
+        return audit_side_masked(api, side);
+    cJSON_Delete(side);
+    return (struct audit_side){NULL, NULL};
+}
+
+struct audit_entry job_audit_document(const struct job_change *change, const struct job_current *before,
+                                      const struct job_after *after)
+{
+    char id[ID_TEXT_SIZE];
+    struct audit_side old, new = {NULL, NULL};
+    struct error ignored; /* only a lack of memory, which leaves the side empty */
+    cJSON *json = NULL;
+    if (before == NULL)
+        return describe_new(change, after);
+    if (after != NULL && json_parse(after->document.data, after->document.size, &json, &ignored) == STATUS_OK)
+        new = side_of(change->api, json, before->document, after->enabled, after->depends);
+    old = side_of(change->api, before->document, json, before->row.enabled, buffer_bytes(&before->depends));
+    const struct audit_target target = target_of(change, id);
+    struct audit_entry entry = audit_describe(change->api, change->action, &target, &old, after != NULL ? &new : NULL);
+    cJSON_Delete(json);
+    audit_side_deinit(&old);
+    audit_side_deinit(&new);
+    return entry;
+}
+
+static struct audit_side side_of_switch(bool enabled)
+{
+    cJSON *json = cJSON_CreateObject();
+    (void)cJSON_AddBoolToObject(json, "enabled", enabled); /* without memory the side is empty */
+    return audit_side_of(json);
+}
+
+struct audit_entry job_audit_switch(const struct job_change *change, bool was_enabled, bool enabled)
+{
+    char id[ID_TEXT_SIZE];
+    struct audit_side old = side_of_switch(was_enabled), new = side_of_switch(enabled);
+    const struct audit_target target = target_of(change, id);
+    struct audit_entry entry = audit_describe(change->api, change->action, &target, &old, &new);
+    audit_side_deinit(&old);
+    audit_side_deinit(&new);
+    return entry;
+}
+
+/* An object with the values that the client gives. NULL: out of memory. */
+static cJSON *values_of_run(const struct run_request *request)
+{
+    struct buffer text;
+    if (request->params.size + request->outputs.size == 0)
+        return cJSON_CreateObject();
+    buffer_init(&text, API_ANSWER_MAX);
+    struct json_writer w = json_writer_on(&text);
+    json_object_begin(&w);
+    values_write(&w, "params", request->params);
+    values_write(&w, "outputs", request->outputs);
+    json_object_end(&w);
+    struct error ignored;
+    cJSON *json = NULL;
+    if (text.failed != STATUS_OK || json_parse(text.data, text.size, &json, &ignored) != STATUS_OK)
+        json = NULL;
+    buffer_deinit(&text);
+    return json;
+}
+
+/* The overrides with their secrets masked, which takes the name of the executor. */
+static struct audit_side side_of_run(const struct api *api, const struct run_request *request)
+{
+    char old_run[ID_TEXT_SIZE];
+    struct error ignored; /* a lack of memory */
+    cJSON *json = values_of_run(request), *config = NULL;
+    if (request->overrides.size > 0 &&
+        json_parse(request->overrides.data, request->overrides.size, &config, &ignored) == STATUS_OK) {
+        (void)cJSON_AddStringToObject(json, "executor", request->executor); /* without it every text is masked */
+        if (!cJSON_AddItemToObject(json, "config", config))
+            cJSON_Delete(config);
+    }
+    if (request->replay_of != NULL) {
+        id_format(EXECUTION_ID_PREFIX, request->replay_of, old_run);
+        (void)cJSON_AddStringToObject(json, "replay_of", old_run); /* as below: missing only without memory */
+    }
+    if (request->force)
+        (void)cJSON_AddTrueToObject(json, "force"); /* see above */
+    if (request->no_dependents)
+        (void)cJSON_AddFalseToObject(json, "dependents"); /* see above */
+    return audit_side_masked(api, json);
+}
+
+struct audit_entry job_audit_run(const struct job_change *change, const struct id *execution,
+                                 const struct run_request *request)
+{
+    char id[ID_TEXT_SIZE];
+    struct audit_side run = side_of_run(change->api, request);
+    id_format(EXECUTION_ID_PREFIX, execution, id);
+    struct audit_entry entry = audit_describe(
+        change->api, change->action, &(struct audit_target){"execution", id, change->job, change->name}, NULL, &run);
+    audit_side_deinit(&run);
+    return entry;
+}
+
+struct audit_entry job_audit_cancel(const struct job_change *change, const struct id *execution,
+                                    struct state_view *view)
+{
+    static struct open_run open; /* large; only the loop comes here */
+    struct error ignored;        /* apply refuses to cancel a run that does not exist */
+    char id[ID_TEXT_SIZE];
+    bool is_open = state_get_open(view, execution, &open, &ignored) == STATUS_OK;
+    id_format(EXECUTION_ID_PREFIX, execution, id);
+    struct audit_target target = {"execution", id, is_open ? &open.job : NULL, is_open ? open.job_name : NULL};
+    struct hosts_parent parent; /* of a run that has ended, and may still run on a lost host */
+    struct job_spec spec;
+    if (!is_open && hosts_parent_read(view, execution, &parent, &ignored) == STATUS_OK)
+        target = (struct audit_target){
+            "execution", id, state_get_spec(view, parent.serial, &spec, &ignored) == STATUS_OK ? &spec.id : NULL,
+            parent.job_name};
+    return audit_describe(change->api, change->action, &target, NULL, NULL);
+}

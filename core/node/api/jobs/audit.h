@@ -1,0 +1,44 @@
+/* The audit entry for a change of a job or run; audit_describe keeps the texts. */
+#ifndef CHRONOS_NODE_API_JOBS_AUDIT_H
+#define CHRONOS_NODE_API_JOBS_AUDIT_H
+
+#include "node/api/jobs/current.h"
+#include "node/api/request/audit_entry.h"
+
+struct job_change {
+    struct api *api;
+    const char *action; /* "job.update" */
+    const struct id *job;
+    const char *name; /* of the job */
+};
+
+/* A job after its change. */
+struct job_after {
+    struct bytes document;
+    bool enabled;
+    struct bytes depends; /* as in struct job_document */
+};
+/* `before` NULL: a new job. `after` NULL: it is deleted. */
+struct audit_entry job_audit_document(const struct job_change *change, const struct job_current *before,
+                                      const struct job_after *after);
+/* True: a new job has no secrets and is short, so that COMMAND_FIELD_SHOWN and job_audit_shown say the same with fewer
+ * bytes. */
+bool job_audit_shows_document(const struct api *api, const struct job_after *job);
+struct audit_entry job_audit_shown(const struct job_change *change);
+struct audit_entry job_audit_switch(const struct job_change *change, bool was_enabled, bool enabled);
+
+/* What a client asks of a new run. */
+struct run_request {
+    const char *executor;
+    struct bytes overrides;       /* size 0: none */
+    struct bytes params, outputs; /* lists of values that it gives */
+    const struct id *replay_of;   /* NULL: it is no replay */
+    bool force, no_dependents;
+};
+struct audit_entry job_audit_run(const struct job_change *change, const struct id *execution,
+                                 const struct run_request *request);
+/* The job is that of the run; `change` has only api and action. */
+struct audit_entry job_audit_cancel(const struct job_change *change, const struct id *execution,
+                                    struct state_view *view);
+
+#endif

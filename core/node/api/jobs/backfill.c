@@ -1,0 +1,829 @@
+/* Backfills: runs for times of the past. This file finds the slots and begins a backfill; the leader then starts the
+ * runs (state/scheduler/backfills.c). */
+#include <stdlib.h>
+#include <string.h>
+
+#include "lib/base/clock.h"
+#include "lib/base/codec.h"
+#include "lib/base/scalar.h"
+#include "node/api/hosts/copies.h"
+#include "node/api/jobs/jobs.h"
+#include "node/api/request/answer.h"
+#include "node/api/request/audit_entry.h"
+#include "node/api/request/idempotency.h"
+#include "node/api/request/job_scope.h"
+#include "node/api/request/operation.h"
+#include "node/api/request/query.h"
+#include "node/api/request/route.h"
+#include "node/api/request/scan.h"
+#include "node/job/field_errors.h"
+#include "node/job/given.h"
+#include "node/job/read_member.h"
+#include "node/views/timetable.h"
+#include "state/rounds/read.h"
+
+#define BACKFILL_ID_PREFIX "backfill_"
+
+enum {
+    COUNTED_MAX = 1000000,                              /* slots that a refusal counts */
+    BACKFILL_ROW_MAX = 1024 + 6 * RUN_PARAMS_BYTES_MAX, /* as JSON, with escapes */
+    SERIAL_SIZE = 8,
+    FAILED_ROUNDS_SHOWN = 50,
+};
+
+static const char no_backfill[] = "the job has no such backfill; a backfill is deleted when its last run has ended";
+
+/* The client's request, and the result of the search. */
+struct filling {
+    char job[JOB_REFERENCE_SIZE];
+    struct zone_loader zones;
+    struct scope scope; /* of the caller */
+    int64_t from_ms, to_ms, parallel, most_active;
+    bool with_done, no_dependents, is_on_hosts;
+    bool is_preview, is_proposed;
+    struct idempotency key;
+    bool has_key;
+    cJSON *body; /* if it has "params" */
+    /* written on the thread pool: */
+    struct given_values given;
+    struct buffer defaults, wanted; /* parameters: of the job, and of the new runs */
+    bool has_other_params;          /* than the defaults */
+    struct failed_round {
+        struct id id;
+        int64_t slot_ms;
+    } failed[FAILED_ROUNDS_SHOWN]; /* of slots that are left out; the newest first */
+    uint32_t failed_count;
+    struct id job_id, id;
+    int64_t total, left;          /* slots of the schedule; those that get a run */
+    struct buffer left_out, text; /* text: the answer to a preview */
+};
+
+static void filling_free(void *data)
+{
+    struct filling *filling = data;
+    cJSON_Delete(filling->body);
+    given_deinit(&filling->given);
+    buffer_deinit(&filling->defaults);
+    buffer_deinit(&filling->wanted);
+    buffer_deinit(&filling->left_out);
+    buffer_deinit(&filling->text);
+    free(filling);
+}
+
+/* --- the request --- */
+
+static int64_t read_time(const struct fields *fields, const char *key)
+{
+    const cJSON *value = field_get(fields, key);
+    struct error err;
+    int64_t ms = 0;
+    if (!cJSON_IsString(value) || time_parse(value->valuestring, strlen(value->valuestring), &ms, &err) != STATUS_OK)
+        field_refuse(fields, key, "must be a time such as \"2027-01-01T00:00:00Z\"");
+    return ms;
+}
+
+static int64_t read_parallel(const struct fields *fields)
+{
+    const cJSON *value = field_get(fields, "parallel");
+    if (value == NULL)
+        return 1;
+    double number = cJSON_IsNumber(value) ? value->valuedouble : 0;
+    if (cJSON_IsString(value))
+        (void)scalar_read_number(value->valuestring, &number); /* other text leaves 0 */
+    if (number >= 1 && number <= BACKFILL_PARALLEL_MAX && number == (double)(int64_t)number)
+        return (int64_t)number;
+    field_refuse(fields, "parallel", "must be a whole number from 1 to %d", BACKFILL_PARALLEL_MAX);
+    return 1;
+}
+
+static void read_fields(const cJSON *body, int64_t now_ms, struct filling *ret, struct field_errors *errors)
+{
+    static const char *const known[] = {"from", "to", "parallel", "include_done", "dependents", "params", NULL};
+    static const char *const none[] = {NULL};
+    const struct fields fields = {.object = body, .prefix = "", .errors = errors};
+    fields_check_known(&fields, known, none);
+    ret->from_ms = read_time(&fields, "from");
+    ret->to_ms = read_time(&fields, "to");
+    ret->parallel = read_parallel(&fields);
+    ret->with_done = field_bool(&fields, "include_done", false);
+    ret->no_dependents = !field_bool(&fields, "dependents", true);
+    if (errors->count > 0)
+        return;
+    if (ret->to_ms > now_ms)
+        field_refuse(&fields, "to", "is in the future");
+    else if (ret->from_ms > ret->to_ms)
+        field_refuse(&fields, "from", "is after to");
+}
+
+/* --- on the thread pool: the slots --- */
+
+struct done_slots {
+    int64_t *times; /* ascending */
+    uint32_t count, capacity;
+};
+
+static int compare_times(const void *a, const void *b)
+{
+    int64_t x = *(const int64_t *)a, y = *(const int64_t *)b;
+    return (x > y) - (x < y);
+}
+
+static bool done_slots_have(const struct done_slots *done, int64_t slot_ms)
+{
+    return done->count > 0 && bsearch(&slot_ms, done->times, done->count, sizeof *done->times, compare_times) != NULL;
+}
+
+static enum status add_done(struct done_slots *done, int64_t slot_ms, struct error *err)
+{
+    if (done->count == done->capacity) {
+        uint32_t capacity = done->capacity == 0 ? 256 : 2 * done->capacity;
+        int64_t *times = realloc(done->times, capacity * sizeof *times);
+        if (times == NULL)
+            return error_set(err, STATUS_NO_MEMORY, "out of memory");
+        done->times = times;
+        done->capacity = capacity;
+    }
+    done->times[done->count++] = slot_ms;
+    return STATUS_OK;
+}
+
+static void sort_done(struct done_slots *done)
+{
+    if (done->count > 0)
+        qsort(done->times, done->count, sizeof *done->times, compare_times);
+}
+
+static enum status find_wanted(struct filling *filling, const struct timetable *timetable, struct error *err)
+{
+    struct job_spec spec;
+    const enum status status = state_get_spec(timetable->view, timetable->spec.serial, &spec, err);
+    if (status != STATUS_OK)
+        return status;
+    buffer_init(&filling->defaults, ENTRY_SIZE_MAX);
+    buffer_init(&filling->wanted, ENTRY_SIZE_MAX);
+    buffer_append(&filling->defaults, spec.rules.params.data, spec.rules.params.size);
+    values_merge(buffer_bytes(&filling->given.params), spec.rules.params, &filling->wanted);
+    filling->has_other_params = !values_include(spec.rules.params, buffer_bytes(&filling->given.params));
+    return filling->defaults.failed == STATUS_OK && filling->wanted.failed == STATUS_OK
+               ? STATUS_OK
+               : error_set(err, STATUS_NO_MEMORY, "out of memory");
+}
+
+/* A run from before a parameter was declared counts as having its default. */
+static bool has_wanted(const struct filling *filling, struct bytes params)
+{
+    struct value had;
+    for (struct value at = {.name = NULL}; values_next(buffer_bytes(&filling->wanted), &at);)
+        if (!(values_find(params, at.name, &had) || values_find(buffer_bytes(&filling->defaults), at.name, &had)) ||
+            strcmp(had.text, at.text) != 0)
+            return false;
+    return true;
+}
+
+/* Keeps the slot in `failed` instead of `done` if a later step of its round did not succeed. */
+static enum status add_success(struct filling *filling, struct state_view *view, struct failed_round run,
+                               struct done_slots *done, struct error *err)
+{
+    struct round_row round;
+    const bool matters = !filling->no_dependents && filling->failed_count < FAILED_ROUNDS_SHOWN &&
+                         run.slot_ms >= filling->from_ms && run.slot_ms <= filling->to_ms;
+    const enum status status = matters ? state_get_round(view, &run.id, &round, err) : STATUS_NOT_FOUND;
+    if (status != STATUS_OK && status != STATUS_NOT_FOUND)
+        return status;
+    if (status != STATUS_OK || (round_status(&round) != RUN_FAILED && round_status(&round) != RUN_CANCELLED))
+        return add_done(done, run.slot_ms, err);
+    for (uint32_t i = 0; i < filling->failed_count; i++)
+        if (filling->failed[i].slot_ms == run.slot_ms)
+            return STATUS_OK;
+    filling->failed[filling->failed_count++] = run;
+    return STATUS_OK;
+}
+
+/* Drops the failed rounds whose slots have a better one. The slots of the others count as done, too. */
+static enum status settle_failed(struct filling *filling, struct done_slots *done, struct error *err)
+{
+    enum status status = STATUS_OK;
+    uint32_t kept = 0;
+    sort_done(done);
+    for (uint32_t i = 0; i < filling->failed_count; i++)
+        if (!done_slots_have(done, filling->failed[i].slot_ms))
+            filling->failed[kept++] = filling->failed[i];
+    filling->failed_count = kept;
+    for (uint32_t i = 0; i < kept && status == STATUS_OK; i++)
+        status = add_done(done, filling->failed[i].slot_ms, err);
+    return status;
+}
+
+static void write_failed(struct json_writer *w, const struct filling *filling)
+{
+    char text[ID_TEXT_SIZE];
+    if (filling == NULL || filling->failed_count == 0)
+        return;
+    json_key(w, "failed_rounds");
+    json_array_begin(w);
+    for (uint32_t i = filling->failed_count; i > 0; i--) {
+        id_format(EXECUTION_ID_PREFIX, &filling->failed[i - 1].id, text);
+        json_string(w, text);
+    }
+    json_array_end(w);
+}
+
+/* Slots with a run that has the wanted parameters, and has succeeded or not ended. */
+static enum status find_done(struct filling *filling, const struct timetable *timetable, struct done_slots *done,
+                             struct error *err)
+{
+    static _Thread_local struct open_run open;
+    struct execution_row ended;
+    struct id at = timetable->marks.newest;
+    enum status status = STATUS_OK;
+    while (status == STATUS_OK && !id_is_zero(&at)) {
+        status = state_get_open(timetable->view, &at, &open, err);
+        if (status == STATUS_OK) {
+            status = has_wanted(filling, open.extras.params) ? add_done(done, open.scheduled_ms, err) : STATUS_OK;
+            at = open.previous;
+        } else if (status == STATUS_NOT_FOUND) {
+            status = state_get_execution(timetable->view, &at, &ended, err);
+            if (status != STATUS_OK)
+                break;
+            const struct failed_round run = {id_is_zero(&ended.round) ? at : ended.round, ended.scheduled_ms};
+            at = ended.previous;
+            if (ended.status == RUN_SUCCESS && has_wanted(filling, ended.params))
+                status = add_success(filling, timetable->view, run, done, err);
+        }
+    }
+    /* NOT_FOUND: retention has deleted the rest */
+    return status == STATUS_OK || status == STATUS_NOT_FOUND ? settle_failed(filling, done, err) : status;
+}
+
+/* Adds the slots that autonomous hosts have done. Most of them have no run. */
+static enum status find_reported(const struct filling *filling, const struct timetable *timetable,
+                                 const struct era *era, struct done_slots *done, struct error *err)
+{
+    struct done_slots all = {.times = NULL};
+    enum status status = STATUS_OK;
+    for (int64_t at_ms = filling->from_ms - 1; status == STATUS_OK && all.count < BACKFILL_SLOTS_MAX &&
+                                               era_next(era, at_ms, &at_ms) && at_ms <= filling->to_ms;)
+        status = add_done(&all, at_ms, err);
+    bool *is_done = status == STATUS_OK ? calloc(all.count + 1, sizeof *is_done) : NULL;
+    status = is_done != NULL ? copies_find_done(timetable->view, &filling->job_id, timetable->spec.serial, all.times,
+                                                all.count, is_done, err)
+                             : error_set(err, STATUS_NO_MEMORY, "out of memory");
+    for (uint32_t i = 0; is_done != NULL && i < all.count && status == STATUS_OK; i++)
+        if (is_done[i])
+            status = add_done(done, all.times[i], err);
+    free(is_done);
+    free(all.times);
+    return status;
+}
+
+static enum status refuse_number(const struct filling *filling, struct error *err)
+{
+    return error_set_field(err, STATUS_INVALID, "/to",
+                           "the job has %s%lld due times in this range, and a backfill takes %d; choose a shorter one",
+                           filling->total > COUNTED_MAX ? "more than " : "",
+                           (long long)(filling->total > COUNTED_MAX ? COUNTED_MAX : filling->total),
+                           BACKFILL_SLOTS_MAX);
+}
+
+/* `list` NULL: only counts. */
+static enum status walk_slots(struct filling *filling, const struct era *era, const struct era_calendars *calendars,
+                              const struct done_slots *done, struct json_writer *list, struct error *err)
+{
+    uint8_t *bits = calloc(1, (BACKFILL_SLOTS_MAX + 7) / 8);
+    if (bits == NULL)
+        return error_set(err, STATUS_NO_MEMORY, "out of memory");
+    int64_t at_ms = filling->from_ms - 1;
+    while (filling->total <= COUNTED_MAX && era_next(era, at_ms, &at_ms) && at_ms <= filling->to_ms) {
+        int64_t position = filling->total++;
+        if (position >= BACKFILL_SLOTS_MAX)
+            continue;
+        bool is_done = !filling->with_done && done_slots_have(done, at_ms);
+        if (is_done || era_calendars_refuse(calendars, at_ms) != NULL) {
+            bits[position / 8] |= (uint8_t)(1U << position % 8);
+            continue;
+        }
+        filling->left++;
+        if (list != NULL)
+            json_time(list, at_ms);
+    }
+    if (filling->left < filling->total)
+        buffer_append(&filling->left_out, bits,
+                      (size_t)((filling->total < BACKFILL_SLOTS_MAX ? filling->total : BACKFILL_SLOTS_MAX) + 7) / 8);
+    free(bits);
+    if (filling->total > BACKFILL_SLOTS_MAX)
+        return refuse_number(filling, err);
+    return filling->left_out.failed == STATUS_OK ? STATUS_OK : error_set(err, STATUS_NO_MEMORY, "out of memory");
+}
+
+static enum status find_slots(struct filling *filling, struct state_view *view, struct json_writer *list,
+                              struct error *err)
+{
+    struct timetable timetable;
+    struct era_calendars calendars = {.zone = NULL};
+    struct done_slots done = {.times = NULL};
+    enum status status =
+        timetable_open(&timetable, view, (struct bytes){filling->job, strlen(filling->job)}, filling->zones, err);
+    if (status != STATUS_OK)
+        return status;
+    struct era *newest = &timetable.eras[timetable.era_count - 1];
+    filling->job_id = timetable.spec.id;
+    filling->is_on_hosts = timetable.spec.rules.hosts.size > 0;
+    filling->most_active = timetable.spec.max_concurrent;
+    if (timetable.spec.rules.ping_grace_ms > 0)
+        status = error_set(err, STATUS_CONFLICT, "the job runs elsewhere, so Chronos cannot run it again");
+    if (status == STATUS_OK)
+        status = era_compile(&timetable, newest, err);
+    if (status == STATUS_OK)
+        status = era_calendars_open(&timetable, newest, &calendars, err);
+    if (status == STATUS_OK)
+        status = find_wanted(filling, &timetable, err);
+    if (status == STATUS_OK && !filling->with_done)
+        status = find_done(filling, &timetable, &done, err);
+    if (status == STATUS_OK && !filling->with_done && !filling->has_other_params)
+        status = find_reported(filling, &timetable, newest, &done, err);
+    sort_done(&done);
+    if (status == STATUS_OK)
+        status = walk_slots(filling, newest, &calendars, &done, list, err);
+    free(done.times);
+    era_calendars_close(&calendars);
+    timetable_close(&timetable);
+    return status;
+}
+
+static enum status list_slots(struct filling *filling, struct state_view *view, struct error *err)
+{
+    struct json_writer w = json_writer_on(&filling->text);
+    json_object_begin(&w);
+    json_key(&w, "slots");
+    json_array_begin(&w);
+    enum status status = find_slots(filling, view, &w, err);
+    json_array_end(&w);
+    json_member_int(&w, "total", filling->left);
+    json_member_int(&w, "left_out", filling->total - filling->left);
+    write_failed(&w, filling);
+    json_object_end(&w);
+    return status;
+}
+
+static enum status read_params(struct filling *filling, struct state_view *view, const struct id *job,
+                               struct error *err)
+{
+    struct job_row row;
+    given_init(&filling->given);
+    const enum status status = state_get_job(view, job, &row, err);
+    return status == STATUS_OK
+               ? given_read(view, row.serial, &filling->scope, filling->body, false, &filling->given, err)
+               : status;
+}
+
+static enum status look(void *data, struct state_view *view, struct buffer *out, struct error *err)
+{
+    struct filling *filling = data;
+    struct id job;
+    (void)out;
+    enum status status =
+        scope_lookup(view, (struct bytes){filling->job, strlen(filling->job)}, &filling->scope, &job, err);
+    if (status == STATUS_OK && filling->body != NULL)
+        status = read_params(filling, view, &job, err);
+    if (status != STATUS_OK)
+        return status;
+    return filling->is_preview ? list_slots(filling, view, err) : find_slots(filling, view, NULL, err);
+}
+
+/* --- answers --- */
+
+static int64_t count_left_out(struct bytes bits)
+{
+    int64_t count = 0;
+    for (size_t i = 0; i < bits.size; i++)
+        count += __builtin_popcount(((const uint8_t *)bits.data)[i]);
+    return count;
+}
+
+static void write_stop(struct json_writer *w, const struct backfill_row *row)
+{
+    json_key(w, "stopped");
+    json_object_begin(w);
+    json_member_string(w, "reason", reason_name(REASON_RESTORED));
+    json_member_time(w, "at", row->stopped_ms);
+    json_member_time(w, "continue_from", row->resume_ms <= row->to_ms ? row->resume_ms : 0);
+    json_member_bool(w, "dependents", !row->no_dependents);
+    json_object_end(w);
+}
+
+/* `begun` NULL: it is not the answer to its request. */
+static void write_backfill(struct json_writer *w, const struct id *id, const struct backfill_row *row,
+                           const struct filling *begun)
+{
+    char text[ID_TEXT_SIZE];
+    id_format(BACKFILL_ID_PREFIX, id, text);
+    json_object_begin(w);
+    json_member_string(w, "id", id_is_zero(id) ? NULL : text);
+    json_member_time(w, "from", row->from_ms);
+    json_member_time(w, "to", row->to_ms);
+    json_member_int(w, "parallel", row->parallel);
+    json_member_time(w, "created_at", row->created_ms);
+    json_member_int(w, "total", row->total - count_left_out(row->left_out));
+    json_member_int(w, "active", row->active);
+    json_member_int(w, "ended", row->ended);
+    json_member_int(w, "failed", row->failed);
+    values_write(w, "params", row->params);
+    write_failed(w, begun);
+    if (row->stopped_ms != 0)
+        write_stop(w, row);
+    json_object_end(w);
+}
+
+static struct backfill_row row_of(const struct filling *filling)
+{
+    return (struct backfill_row){.from_ms = filling->from_ms,
+                                 .to_ms = filling->to_ms,
+                                 .parallel = filling->parallel,
+                                 .total = filling->total,
+                                 .cursor_ms = filling->from_ms - 1,
+                                 .no_dependents = filling->no_dependents,
+                                 .with_done = (filling->with_done || filling->has_other_params) && filling->is_on_hosts,
+                                 .most_active = filling->most_active,
+                                 .params = buffer_bytes(&filling->given.params),
+                                 .left_out = buffer_bytes(&filling->left_out)};
+}
+
+/* --- begin --- */
+
+static void answer_begun(struct operation *operation, int status, const struct id *id, bool is_repeated)
+{
+    const struct filling *filling = operation->data;
+    struct buffer body;
+    buffer_init(&body, BACKFILL_ROW_MAX);
+    if (is_repeated) {
+        answer_write_id(BACKFILL_ID_PREFIX, id, &body);
+    } else {
+        struct backfill_row row = row_of(filling);
+        struct json_writer w = json_writer_on(&body);
+        row.created_ms = cluster_wall_ms(operation->api->config.cluster);
+        write_backfill(&w, id, &row, filling);
+    }
+    answer_json(operation->api, operation->token, status, &body, is_repeated ? idempotency_replayed : NULL);
+    operation_end(operation);
+}
+
+static void on_applied(struct operation *operation, const struct apply_result *result)
+{
+    const struct filling *filling = operation->data;
+    struct error err;
+    if (result->status == STATUS_IDEMPOTENCY_KEY_REUSED || result->status == STATUS_IDEMPOTENCY_KEYS_FULL) {
+        (void)idempotency_refused(result->status, &err); /* sent below */
+        operation_refuse(operation, &err);
+    } else if (result->status == STATUS_TOO_MANY) {
+        (void)error_set(&err, result->status, "%d backfills are already running; wait until one has ended, or end one",
+                        BACKFILLS_MAX); /* sent below */
+        operation_refuse(operation, &err);
+    } else if (result->status == STATUS_CONFLICT) {
+        (void)error_set(&err, result->status,
+                        "the job is quarantined, because its runs crashed their executor; enable "
+                        "it to try again"); /* sent below */
+        operation_refuse(operation, &err);
+    } else if (result->status != STATUS_OK) {
+        (void)error_set(&err, result->status, "the job was deleted"); /* sent below */
+        operation_refuse(operation, &err);
+    } else if (result->replayed_status != 0) {
+        answer_begun(operation, result->replayed_status, &result->id, true);
+    } else {
+        answer_begun(operation, 202, &filling->id, false);
+    }
+}
+
+static struct audit_entry describe(const struct operation *operation, const char *action, const struct id *job,
+                                   const struct id *backfill, const struct backfill_row *row)
+{
+    char id[ID_TEXT_SIZE];
+    struct buffer text;
+    struct audit_side after = {NULL, NULL};
+    id_format(BACKFILL_ID_PREFIX, backfill, id);
+    if (row != NULL) {
+        buffer_init(&text, BACKFILL_ROW_MAX);
+        struct json_writer w = json_writer_on(&text);
+        json_object_begin(&w);
+        json_member_time(&w, "from", row->from_ms);
+        json_member_time(&w, "to", row->to_ms);
+        json_member_int(&w, "parallel", row->parallel);
+        json_member_int(&w, "total", row->total - count_left_out(row->left_out));
+        values_write(&w, "params", row->params);
+        json_object_end(&w);
+        after = audit_side_of_text(buffer_bytes(&text), (struct bytes){NULL, 0});
+        buffer_deinit(&text);
+    }
+    struct audit_entry entry = audit_describe(operation->api, action, &(struct audit_target){"backfill", id, job, NULL},
+                                              NULL, row != NULL ? &after : NULL);
+    audit_side_deinit(&after);
+    return entry;
+}
+
+static void propose(struct operation *operation)
+{
+    struct api *api = operation->api;
+    struct filling *filling = operation->data;
+    struct error err;
+    filling->id = scheduler_new_id(api->config.scheduler, cluster_wall_ms(api->config.cluster));
+    filling->is_proposed = true;
+    struct backfill command = {
+        .step = BACKFILL_BEGIN, .job = filling->job_id, .id = filling->id, .row = row_of(filling)};
+    struct buffer *out = api_scratch(api, ENTRY_SIZE_MAX);
+    backfill_encode(&command, out);
+    if (filling->has_key)
+        command_add_idempotency(out, &filling->key);
+    operation->origin.audit = describe(operation, "job.backfill", &command.job, &command.id, &command.row);
+    enum status status = out->failed != STATUS_OK
+                             ? error_set(&err, out->failed, "out of memory")
+                             : operation_propose(operation, PROPOSE_CLIENT, buffer_bytes(out), &err);
+    if (status != STATUS_OK)
+        operation_refuse(operation, &err);
+}
+
+static void on_looked(struct operation *operation, enum status status, const struct error *problem)
+{
+    struct filling *filling = operation->data;
+    if (status != STATUS_OK) {
+        operation_refuse(operation, problem);
+    } else if (filling->is_preview) {
+        answer_json(operation->api, operation->token, 200, &filling->text, NULL);
+        operation_end(operation);
+    } else if (filling->left == 0) { /* there is nothing to do */
+        answer_begun(operation, 200, &filling->id, false);
+    } else {
+        propose(operation);
+    }
+}
+
+/* The first outcome is that of the read index: the backfill is about the newest version of the job. */
+static void on_outcome(struct operation *operation, const struct outcome *outcome)
+{
+    const struct filling *filling = operation->data;
+    struct error err;
+    if (outcome->status != STATUS_OK) {
+        (void)error_set(&err, outcome->status, "%s", outcome->message); /* sent by the next line */
+        operation_refuse(operation, &err);
+    } else if (filling->is_proposed) {
+        on_applied(operation, &outcome->result);
+    } else {
+        scan_for(operation, look, on_looked);
+    }
+}
+
+static enum status read_request(struct api *api, const struct http_request *request, const struct route_match *match,
+                                struct filling *ret, struct field_errors *errors, struct error *err)
+{
+    cJSON *body = NULL;
+    struct bytes job = match->params[0];
+    if (job.size >= sizeof ret->job)
+        return error_set(err, STATUS_NOT_FOUND, "there is no job of this name: a name has 1 to %d bytes", JOB_NAME_MAX);
+    memcpy(ret->job, job.data, job.size);
+    enum status status = request->body.size == 0
+                             ? error_set(err, STATUS_MALFORMED, "send the times: {\"from\": ..., \"to\": ...}")
+                             : json_parse_request(request->body.data, request->body.size, &body, err);
+    if (status == STATUS_OK && !cJSON_IsObject(body))
+        status = error_set(err, STATUS_MALFORMED, "the body must be a JSON object");
+    if (status == STATUS_OK)
+        read_fields(body, cluster_wall_ms(api->config.cluster), ret, errors);
+    if (cJSON_GetObjectItemCaseSensitive(body, "params") != NULL)
+        ret->body = body;
+    else
+        cJSON_Delete(body);
+    if (status == STATUS_OK && errors->count > 0)
+        status = error_set(err, STATUS_INVALID, "%s", "");
+    if (status == STATUS_OK && cluster_feature_level(api->config.cluster) < COMMAND_FORMAT_TAGGED)
+        status = error_set(err, STATUS_INVALID, "a backfill needs feature level 2; upgrade all nodes");
+    return status;
+}
+
+/* Brings this node's state up to date; then `operation` continues. */
+static void confirm(struct operation *operation)
+{
+    struct api *api = operation->api;
+    struct error err;
+    if (cluster_read_index(api->config.cluster, (struct waiter){operation_outcome, api, operation_token(operation)},
+                           &err) != STATUS_OK)
+        operation_refuse(operation, &err);
+}
+
+static void handle_job_backfill(void *arg, const struct http_request *request, const struct route_match *match)
+{
+    static const char *const known[] = {"dry_run", NULL};
+    struct api *api = arg;
+    struct field_errors errors = {.count = 0};
+    struct error err;
+    struct filling *filling = calloc(1, sizeof *filling);
+    enum status status =
+        filling != NULL ? query_check(request, known, &err) : error_set(&err, STATUS_NO_MEMORY, "out of memory");
+    if (status == STATUS_OK)
+        (void)query_bool(request, "dry_run", &filling->is_preview, &status, &err);
+    if (status == STATUS_OK)
+        status = read_request(api, request, match, filling, &errors, &err);
+    if (status == STATUS_OK && !filling->is_preview)
+        status = idempotency_read(api, request, 202, &filling->key, &filling->has_key, &err);
+    if (status != STATUS_OK) {
+        free(filling);
+        answer_problem(api, request->token, request->request_id, err.code, err.message, &errors);
+        return;
+    }
+    buffer_init(&filling->left_out, BACKFILL_ROW_MAX);
+    buffer_init(&filling->text, API_ANSWER_MAX);
+    filling->zones = scheduler_zone_loader(api->config.scheduler);
+    filling->scope = api->caller.scope;
+    struct operation *operation = operation_begin(api, request, on_outcome, filling, filling_free);
+    if (operation == NULL)
+        return;
+    if (filling->has_key && idempotency_hold(operation, &filling->key, &err) != STATUS_OK)
+        operation_refuse(operation, &err);
+    else
+        confirm(operation);
+}
+
+/* --- list, read --- */
+
+struct backfill_list {
+    struct json_writer w;
+    struct backfill_key from;
+    bool is_one; /* only the row with this key */
+    uint32_t count;
+    enum status status;
+    struct error *err;
+};
+
+static bool write_row(void *arg, struct bytes key, struct bytes bytes)
+{
+    struct backfill_list *list = arg;
+    struct backfill_row row;
+    struct id id;
+    size_t same = list->is_one ? sizeof list->from.bytes : SERIAL_SIZE;
+    if (key.size != sizeof list->from.bytes || memcmp(key.data, list->from.bytes, same) != 0)
+        return false;
+    memcpy(id.bytes, (const uint8_t *)key.data + SERIAL_SIZE, sizeof id.bytes);
+    list->status = backfill_row_decode(bytes, &row, list->err);
+    if (list->status == STATUS_OK)
+        write_backfill(&list->w, &id, &row, NULL);
+    list->count++;
+    return list->status == STATUS_OK && !list->is_one;
+}
+
+/* `id` NULL: all of the job. */
+static enum status write_backfills(struct state_view *view, struct bytes reference, const struct id *id,
+                                   struct buffer *out, struct error *err)
+{
+    static const struct id zero;
+    struct backfill_list list = {.w = json_writer_on(out), .is_one = id != NULL, .err = err};
+    struct job_row job;
+    struct id job_id;
+    enum status status = job_lookup(view, reference, &job_id, err);
+    if (status == STATUS_OK)
+        status = state_get_job(view, &job_id, &job, err);
+    if (status != STATUS_OK)
+        return status;
+    list.from = backfill_key(job.serial, id != NULL ? id : &zero);
+    if (id == NULL) {
+        json_object_begin(&list.w);
+        json_key(&list.w, "backfills");
+        json_array_begin(&list.w);
+    }
+    status = state_walk_table(view, STATE_BACKFILLS, (struct bytes){list.from.bytes, sizeof list.from.bytes}, false,
+                              write_row, &list, err);
+    if (id == NULL) {
+        json_array_end(&list.w);
+        json_member_null(&list.w, "next_cursor");
+        json_object_end(&list.w);
+    }
+    if (status == STATUS_OK)
+        status = list.status;
+    if (status == STATUS_OK && id != NULL && list.count == 0)
+        status = error_set(err, STATUS_NOT_FOUND, "%s", no_backfill);
+    return status;
+}
+
+static enum status parse_id(const struct route_match *match, struct id *ret, struct error *err)
+{
+    struct bytes text = match->params[1];
+    return id_parse(BACKFILL_ID_PREFIX, text.data, text.size, ret)
+               ? STATUS_OK
+               : error_set(err, STATUS_NOT_FOUND,
+                           "this is not the id of a backfill: " BACKFILL_ID_PREFIX "... and 26 digits");
+}
+
+static void answer_backfills(struct api *api, const struct http_request *request, const struct route_match *match,
+                             bool is_one)
+{
+    static const char *const known[] = {NULL};
+    struct state_view view;
+    struct buffer body;
+    struct error err;
+    struct id id;
+    buffer_init(&body, API_ANSWER_MAX);
+    enum status status = query_check(request, known, &err);
+    if (status == STATUS_OK && is_one)
+        status = parse_id(match, &id, &err);
+    if (status == STATUS_OK)
+        status = state_view_begin(cluster_state(api->config.cluster), &view, &err);
+    if (status == STATUS_OK) {
+        status = write_backfills(&view, match->params[0], is_one ? &id : NULL, &body, &err);
+        state_view_end(&view);
+    }
+    if (status == STATUS_OK) {
+        answer_json(api, request->token, 200, &body, NULL);
+        return;
+    }
+    buffer_deinit(&body);
+    answer_error(api, request->token, request->request_id, &err);
+}
+
+static void handle_backfill_list(void *arg, const struct http_request *request, const struct route_match *match)
+{
+    answer_backfills(arg, request, match, false);
+}
+
+static void handle_backfill_get(void *arg, const struct http_request *request, const struct route_match *match)
+{
+    answer_backfills(arg, request, match, true);
+}
+
+/* --- end --- */
+
+struct ending {
+    char job[JOB_REFERENCE_SIZE];
+    struct id id;
+    bool is_proposed;
+};
+
+static enum status find_job(struct api *api, const char *reference, const struct scope *scope, struct id *ret,
+                            struct error *err)
+{
+    struct state_view view;
+    enum status status = state_view_begin(cluster_state(api->config.cluster), &view, err);
+    if (status != STATUS_OK)
+        return status;
+    status = scope_lookup(&view, (struct bytes){reference, strlen(reference)}, scope, ret, err);
+    state_view_end(&view);
+    return status;
+}
+
+static enum status propose_end(struct operation *operation, struct error *err)
+{
+    struct ending *ending = operation->data;
+    struct backfill command = {.step = BACKFILL_END, .id = ending->id, .row = {.parallel = 1}};
+    enum status status = find_job(operation->api, ending->job, &operation->caller.scope, &command.job, err);
+    if (status != STATUS_OK)
+        return status;
+    struct buffer *out = api_scratch(operation->api, ENTRY_SIZE_MAX);
+    backfill_encode(&command, out);
+    ending->is_proposed = true;
+    operation->origin.audit = describe(operation, "backfill.delete", &command.job, &command.id, NULL);
+    return operation_propose(operation, PROPOSE_CLIENT, buffer_bytes(out), err);
+}
+
+static void on_ending(struct operation *operation, const struct outcome *outcome)
+{
+    const struct ending *ending = operation->data;
+    struct error err;
+    bool was_proposed = ending->is_proposed;
+    enum status status = operation_check(outcome, no_backfill, &err);
+    if (status == STATUS_OK && !was_proposed)
+        status = propose_end(operation, &err);
+    if (status != STATUS_OK) {
+        operation_refuse(operation, &err);
+    } else if (was_proposed) {
+        answer_empty(operation->api, operation->token, 204, NULL);
+        operation_end(operation);
+    }
+}
+
+static void handle_backfill_end(void *arg, const struct http_request *request, const struct route_match *match)
+{
+    static const char *const known[] = {NULL};
+    struct api *api = arg;
+    struct bytes job = match->params[0];
+    struct error err;
+    struct ending *ending = calloc(1, sizeof *ending);
+    enum status status =
+        ending != NULL ? query_check(request, known, &err) : error_set(&err, STATUS_NO_MEMORY, "out of memory");
+    if (status == STATUS_OK)
+        status = body_check_empty(request, &err);
+    if (status == STATUS_OK)
+        status = parse_id(match, &ending->id, &err);
+    if (status == STATUS_OK && job.size >= sizeof ending->job)
+        status = error_set(&err, STATUS_NOT_FOUND, "%s", no_backfill);
+    if (status != STATUS_OK) {
+        free(ending);
+        answer_error(api, request->token, request->request_id, &err);
+        return;
+    }
+    memcpy(ending->job, job.data, job.size);
+    struct operation *operation = operation_begin(api, request, on_ending, ending, free);
+    if (operation != NULL)
+        confirm(operation);
+}
+
+const struct route backfill_routes[] = {
+    {METHOD_POST, "/api/v1/jobs/:job/backfill", handle_job_backfill, ROLE_OPERATOR, NULL},
+    {METHOD_GET, "/api/v1/jobs/:job/backfills", handle_backfill_list, ROLE_VIEWER, NULL},
+    {METHOD_GET, "/api/v1/jobs/:job/backfills/:backfill", handle_backfill_get, ROLE_VIEWER, NULL},
+    {METHOD_DELETE, "/api/v1/jobs/:job/backfills/:backfill", handle_backfill_end, ROLE_OPERATOR, NULL},
+    {.pattern = NULL},
+};

@@ -1,0 +1,11 @@
+/* Changes of jobs whose executor this node does not have: a member that has it checks the config, makes the change and
+ * answers, and this node hands its answer to the client. Loop thread. */
+#ifndef CHRONOS_NODE_API_JOBS_DELEGATE_H
+#define CHRONOS_NODE_API_JOBS_DELEGATE_H
+
+#include "node/api/request/context.h"
+
+/* True: an answer will follow. False: no member that can be reached has the executor. */
+must_use bool delegate_to_member(struct api *api, const struct http_request *request, const char *executor);
+
+#endif

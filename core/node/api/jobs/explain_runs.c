@@ -1,0 +1,96 @@
+/* The runs of a job within the times that explain is asked about. */
+#include <stdlib.h>
+
+#include "node/views/explain_verdict.h"
+
+enum { RUNS_AT_ONCE = 16 };
+
+enum status found_runs_add(struct found_runs *runs, const struct found_run *run, struct error *err)
+{
+    if (run->scheduled_ms < runs->from_ms || run->scheduled_ms >= runs->until_ms)
+        return STATUS_OK;
+    if (runs->count == runs->capacity) {
+        uint32_t capacity = runs->capacity == 0 ? RUNS_AT_ONCE : 2 * runs->capacity;
+        struct found_run *items = realloc(runs->items, capacity * sizeof *items);
+        if (items == NULL)
+            return error_set(err, STATUS_NO_MEMORY, "out of memory");
+        runs->items = items;
+        runs->capacity = capacity;
+    }
+    runs->items[runs->count++] = *run;
+    return STATUS_OK;
+}
+
+/* Follows the chain of the job's runs, newest first, as far as retention has kept it. */
+enum status found_runs_read(struct explain_context *e, struct found_runs *runs)
+{
+    struct state_view *view = e->timetable.view;
+    static _Thread_local struct open_run open;
+    struct execution_row ended;
+    struct id at = e->timetable.marks.newest;
+    enum status status = STATUS_OK;
+    while (!id_is_zero(&at) && status == STATUS_OK) {
+        struct found_run run = {.execution = at};
+        status = state_get_open(view, &at, &open, e->err);
+        if (status == STATUS_OK) {
+            run.status = open.phase == PHASE_RUNNING ? RUN_RUNNING : RUN_PENDING;
+            run.trigger = open.trigger;
+            run.scheduled_ms = open.scheduled_ms;
+            run.round = *run_round(&open);
+            at = open.previous;
+        } else if (status == STATUS_NOT_FOUND) {
+            status = state_get_execution(view, &at, &ended, e->err);
+            if (status == STATUS_NOT_FOUND)
+                runs->deleted_ms = id_time_ms(&at);
+            if (status != STATUS_OK)
+                return status == STATUS_NOT_FOUND ? STATUS_OK : status; /* retention has deleted the rest */
+            run.status = ended.status;
+            run.trigger = ended.trigger;
+            run.scheduled_ms = ended.scheduled_ms;
+            run.round = id_is_zero(&ended.round) ? at : ended.round;
+            at = ended.previous;
+        }
+        runs->has_calls = runs->has_calls || run.trigger == TRIGGER_CALL;
+        if (status == STATUS_OK)
+            status = found_runs_add(runs, &run, e->err);
+    }
+    return status;
+}
+
+/* A run that did its work says more than one that waits, and that more than a skipped one. */
+static int weight_of(enum run_status status)
+{
+    return status == RUN_SUCCESS                              ? 4
+           : status == RUN_RUNNING                            ? 3
+           : status == RUN_PENDING                            ? 2
+           : status == RUN_SKIPPED || status == RUN_CANCELLED ? 0
+                                                              : 1;
+}
+
+/* Under `placement: all`, one node's success does not stand for a round that failed on another. */
+static bool has_failed_sibling(const struct found_runs *runs, const struct found_run *run)
+{
+    for (const struct found_run *other = runs->items; other < runs->items + runs->count; other++)
+        if (run_status_is_failure(other->status) && other->trigger == run->trigger && run->trigger != TRIGGER_REPLAY &&
+            id_compare(&other->round, &run->round) == 0 &&
+            llabs(id_time_ms(&other->execution) - id_time_ms(&run->execution)) <= 1)
+            return true;
+    return false;
+}
+
+const struct found_run *found_runs_best(const struct found_runs *runs, int64_t slot_ms, uint32_t *ret_count)
+{
+    const struct found_run *best = NULL;
+    *ret_count = 0;
+    for (uint32_t i = 0; i < runs->count; i++) {
+        const struct found_run *run = &runs->items[i];
+        if (run->scheduled_ms != slot_ms)
+            continue;
+        (*ret_count)++;
+        if (run->status == RUN_SUCCESS && has_failed_sibling(runs, run))
+            continue;
+        if (best == NULL || weight_of(run->status) > weight_of(best->status))
+            best = run;
+    }
+    return best;
+}

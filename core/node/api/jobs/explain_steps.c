@@ -1,0 +1,222 @@
+/* Explains a time of a job that depends on others and has no run for it, by what its parents did at that time. */
+#include <stdlib.h>
+#include <string.h>
+
+#include "node/job/dependencies.h"
+#include "node/views/explain_verdict.h"
+
+/* Each parent is a context of its own. NOT_FOUND: the request has looked at enough jobs. */
+static enum status open_parent(struct explain_context *e, uint64_t serial, struct explain_context *ret)
+{
+    struct job_spec spec;
+    char id[ID_TEXT_SIZE];
+    *ret = (struct explain_context){
+        .zone = e->zone, .zones = e->zones, .now_ms = e->now_ms, .budget = e->budget, .err = e->err};
+    if (*e->budget == 0)
+        return STATUS_NOT_FOUND;
+    --*e->budget;
+    enum status status = state_get_spec(e->timetable.view, serial, &spec, e->err);
+    if (status != STATUS_OK)
+        return status;
+    id_format(JOB_ID_PREFIX, &spec.id, id);
+    return timetable_open(&ret->timetable, e->timetable.view, (struct bytes){id, strlen(id)}, e->zones, e->err);
+}
+
+static enum status list_parents(struct explain_context *e, struct link_list *ret)
+{
+    *ret = (struct link_list){.count = 0};
+    if (e->timetable.spec.rules.depends_count == 0)
+        return STATUS_OK;
+    return list_links(e->timetable.view, LINK_PARENT, e->timetable.job.serial, EXPLAIN_JOBS_MAX, ret, e->err);
+}
+
+/* --- the times at which something above the job was due --- */
+
+static enum status add_own_times(struct explain_context *e, struct found_runs *times)
+{
+    int64_t at_ms = times->from_ms - 1;
+    enum status status = found_runs_read(e, times);
+    for (int i = 0; i < EXPLAIN_ANSWERS_MAX && status == STATUS_OK && timetable_after(&e->timetable, at_ms, &at_ms) &&
+                    at_ms < times->until_ms;
+         i++)
+        status = found_runs_add(times, &(struct found_run){.scheduled_ms = at_ms}, e->err);
+    return status;
+}
+
+enum status explain_times_above(struct explain_context *e, struct found_runs *times)
+{
+    struct link_list parents;
+    enum status status = list_parents(e, &parents);
+    for (uint32_t i = 0; i < parents.count && status == STATUS_OK; i++) {
+        struct explain_context parent;
+        status = open_parent(e, parents.items[i].serial, &parent);
+        if (status == STATUS_OK)
+            status = add_own_times(&parent, times);
+        if (status == STATUS_OK)
+            status = explain_times_above(&parent, times);
+        timetable_close(&parent.timetable);
+    }
+    free(parents.items);
+    return status == STATUS_NOT_FOUND ? STATUS_OK : status;
+}
+
+/* --- what a parent did --- */
+
+/* From the least to the most telling. */
+enum lead { LEAD_NONE, LEAD_UNKNOWN, LEAD_ENDED, LEAD_FUTURE, LEAD_WAITS, LEAD_BLOCKS, LEAD_NOT_PLANNED };
+
+struct finding {
+    enum lead lead;
+    char job[JOB_NAME_TEXT_SIZE];
+    enum run_status status; /* PENDING: it had no run */
+    enum link_on on;
+    enum reason reason; /* of its step, if that is SKIPS_REST or MARKED_DONE */
+    bool is_autonomous, is_call;
+    struct verdict verdict; /* of the parent, if it had no run */
+};
+
+/* The step says more than the run if it skips the rest, or was marked as done. */
+static enum status take_run(struct explain_context *parent, const struct found_run *run, struct finding *ret)
+{
+    static const enum lead leads[] = {
+        [VERDICT_RUNS] = LEAD_ENDED, [VERDICT_NOT_PLANNED] = LEAD_NOT_PLANNED, [VERDICT_BLOCKED] = LEAD_BLOCKS};
+    struct step_end end = {.status = run->status};
+    struct step_row step;
+    const enum status status =
+        state_get_step(parent->timetable.view, &run->round, parent->timetable.job.serial, &step, parent->err);
+    if (status == STATUS_OK && (step.end.reason == REASON_SKIPS_REST || step.end.reason == REASON_MARKED_DONE))
+        end = step.end;
+    ret->status = (enum run_status)end.status;
+    ret->reason = (enum reason)end.reason;
+    ret->lead = run_status_terminal(ret->status) ? leads[step_verdict(ret->on, &end)] : LEAD_WAITS;
+    ret->is_call = run->trigger == TRIGGER_CALL;
+    if (ret->is_call)
+        ret->lead = LEAD_NOT_PLANNED;
+    return status == STATUS_NOT_FOUND ? STATUS_OK : status;
+}
+
+static enum lead lead_of_verdict(const struct verdict *verdict, enum link_on on)
+{
+    enum reason reason = reason_parse(verdict->reason);
+    if (verdict->result == EXPLAIN_FUTURE || verdict->result == EXPLAIN_WAITING)
+        return verdict->result == EXPLAIN_FUTURE ? LEAD_FUTURE : LEAD_WAITS;
+    if (verdict->result == EXPLAIN_UNKNOWN)
+        return LEAD_UNKNOWN;
+    bool is_planned = verdict->result == EXPLAIN_NOT_A_SLOT ? reason != REASON_DISABLED
+                                                            : step_end_of(0, RUN_SKIPPED, reason).is_planned;
+    return is_planned || on == LINK_ON_FAILED ? LEAD_NOT_PLANNED : LEAD_BLOCKS;
+}
+
+static enum status look_at_parent(struct explain_context *parent, int64_t at_ms, struct finding *ret)
+{
+    struct found_runs runs = {.from_ms = at_ms, .until_ms = at_ms + 1};
+    uint32_t ignored;
+    int64_t slot_ms;
+    bool is_step = false;
+    memcpy(ret->job, parent->timetable.spec.name, sizeof ret->job);
+    ret->is_autonomous = parent->timetable.spec.rules.is_autonomous != 0;
+    enum status status = found_runs_read(parent, &runs);
+    const struct found_run *run = status == STATUS_OK ? found_runs_best(&runs, at_ms, &ignored) : NULL;
+    bool is_slot = timetable_after(&parent->timetable, at_ms - 1, &slot_ms) && slot_ms == at_ms;
+    if (run != NULL) {
+        status = take_run(parent, run, ret);
+    } else if (status == STATUS_OK) {
+        status =
+            is_slot ? explain_slot(parent, at_ms, &ret->verdict) : explain_step(parent, at_ms, &ret->verdict, &is_step);
+        ret->lead = is_slot || is_step ? lead_of_verdict(&ret->verdict, ret->on) : LEAD_NONE;
+    }
+    free(runs.items);
+    return status;
+}
+
+/* Under `any`, a parent that lets the job start says more than one that does not. */
+static bool says_more(enum lead lead, enum lead than, bool is_any)
+{
+    if (is_any && than >= LEAD_ENDED && lead >= LEAD_ENDED)
+        return lead < than;
+    return lead > than;
+}
+
+static enum status find_lead(struct explain_context *e, int64_t at_ms, struct finding *ret)
+{
+    struct link_list parents;
+    enum status status = list_parents(e, &parents);
+    for (uint32_t i = 0; i < parents.count && status == STATUS_OK; i++) {
+        struct finding finding = {.on = (enum link_on)parents.items[i].on};
+        struct explain_context parent;
+        buffer_init(&finding.verdict.detail, EXPLAIN_DETAIL_MAX);
+        status = open_parent(e, parents.items[i].serial, &parent);
+        if (status == STATUS_OK)
+            status = look_at_parent(&parent, at_ms, &finding);
+        timetable_close(&parent.timetable);
+        if (says_more(finding.lead, ret->lead, e->timetable.spec.rules.depends_any != 0)) {
+            struct finding other = *ret;
+            *ret = finding;
+            finding = other;
+        }
+        buffer_deinit(&finding.verdict.detail);
+    }
+    free(parents.items);
+    if (status == STATUS_NOT_FOUND && ret->lead == LEAD_NONE)
+        ret->lead = LEAD_UNKNOWN;
+    return status == STATUS_NOT_FOUND ? STATUS_OK : status;
+}
+
+/* --- the job --- */
+
+/* The parent ended as asked, and the job has no run of that time. */
+static void say_ended(const struct explain_context *e, const struct finding *f, struct verdict *verdict)
+{
+    const struct job_rules *rules = &e->timetable.spec.rules;
+    if (rules->depends_count > 1 && !rules->depends_any) {
+        verdict_judge(verdict, EXPLAIN_NOT_A_SLOT, reason_name(REASON_PARENT));
+        verdict_say(verdict,
+                    "The job also needs its other parents, and its run has the time of the one that ends last.");
+        return;
+    }
+    verdict_judge(verdict, EXPLAIN_UNKNOWN, NULL);
+    verdict_say(verdict, "The run of %s started no dependents, or retention has deleted the run of this job.", f->job);
+    if (f->is_autonomous)
+        verdict_say(verdict, "A result that a host reports later than catchup_window starts none.");
+}
+
+static void say_lead(const struct explain_context *e, const struct finding *f, struct verdict *verdict)
+{
+    static const enum explain_result results[] = {
+        [LEAD_UNKNOWN] = EXPLAIN_UNKNOWN, [LEAD_ENDED] = EXPLAIN_UNKNOWN,  [LEAD_FUTURE] = EXPLAIN_FUTURE,
+        [LEAD_WAITS] = EXPLAIN_WAITING,   [LEAD_BLOCKS] = EXPLAIN_SKIPPED, [LEAD_NOT_PLANNED] = EXPLAIN_NOT_A_SLOT};
+    verdict_judge(verdict, results[f->lead], f->lead >= LEAD_WAITS ? reason_name(REASON_PARENT) : NULL);
+    if (f->lead == LEAD_FUTURE || f->lead == LEAD_WAITS)
+        verdict_say(verdict,
+                    f->lead == LEAD_WAITS ? "The job waits for its parent %s." : "The job runs after its parent %s.",
+                    f->job);
+    else if (f->is_call)
+        verdict_say(verdict, "The run of its parent %s was a call, and calls start no dependents.", f->job);
+    else if (f->reason == REASON_SKIPS_REST)
+        verdict_say(verdict, "Its parent %s ended with one of its skip_exit_codes, so nothing follows.", f->job);
+    else if (f->status != RUN_PENDING)
+        verdict_say(verdict, "Its parent %s %s.", f->job, step_end_words(&(struct step_end){.status = f->status}));
+    else if (f->job[0] != '\0')
+        verdict_say(verdict, "Its parent %s has no run for this time.", f->job);
+    if (f->verdict.detail.size > 0 && f->verdict.detail.size < EXPLAIN_DETAIL_MAX / 2)
+        verdict_say(verdict, "%s: %s", f->job, f->verdict.detail.data);
+    if (f->lead == LEAD_NOT_PLANNED && f->on == LINK_ON_FAILED)
+        verdict_say(verdict, "The job runs only after a failure of %s (on: failed).", f->job);
+    if (f->lead == LEAD_ENDED)
+        say_ended(e, f, verdict);
+}
+
+enum status explain_step(struct explain_context *e, int64_t at_ms, struct verdict *verdict, bool *ret_is_step)
+{
+    struct finding finding = {.lead = LEAD_NONE};
+    bool is_left_out = false;
+    buffer_init(&finding.verdict.detail, EXPLAIN_DETAIL_MAX);
+    enum status status = find_lead(e, at_ms, &finding);
+    *ret_is_step = finding.lead != LEAD_NONE;
+    if (status == STATUS_OK && *ret_is_step)
+        status = explain_left_out(e, at_ms, verdict, &is_left_out);
+    if (status == STATUS_OK && *ret_is_step && !is_left_out)
+        say_lead(e, &finding, verdict);
+    buffer_deinit(&finding.verdict.detail);
+    return status;
+}

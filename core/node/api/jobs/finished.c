@@ -1,0 +1,82 @@
+#include "node/api/jobs/finished.h"
+
+#include "lib/base/json_members.h"
+#include "node/job/field_errors.h"
+#include "state/rows/members.h"
+
+/* --- times that have passed --- */
+
+/* The parser lets a job keep times that have passed. So this is the stored job as if it had the times of `input`
+ * already. NULL: out of memory. */
+static cJSON *with_times_of(const cJSON *input, const cJSON *stored)
+{
+    static const char *const keys[] = {"schedule", "timezone", "start_at", "end_at", "exclude", "only"};
+    cJSON *job = stored != NULL ? cJSON_Duplicate(stored, true) : cJSON_CreateObject();
+    bool done = job != NULL;
+    for (size_t i = 0; done && i < sizeof keys / sizeof *keys; i++) {
+        const cJSON *value = cJSON_GetObjectItemCaseSensitive(input, keys[i]);
+        cJSON_DeleteItemFromObjectCaseSensitive(job, keys[i]);
+        cJSON *copy = value != NULL ? cJSON_Duplicate(value, true) : NULL;
+        done = value == NULL || cJSON_AddItemToObject(job, keys[i], copy);
+        if (!done)
+            cJSON_Delete(copy);
+    }
+    if (done)
+        return job;
+    cJSON_Delete(job);
+    return NULL;
+}
+
+/* The parser compares the zone that applies. False: out of memory. */
+static bool name_zone(cJSON *input, const char *default_zone)
+{
+    const cJSON *zone = cJSON_GetObjectItemCaseSensitive(input, "timezone");
+    if (zone != NULL && !cJSON_IsNull(zone))
+        return true;
+    cJSON_DeleteItemFromObjectCaseSensitive(input, "timezone");
+    return cJSON_AddStringToObject(input, "timezone", default_zone) != NULL;
+}
+
+bool job_finished_parse(cJSON *input, const cJSON *stored, const struct job_defaults *defaults,
+                        struct job_document *ret, enum status *ret_code, struct field_errors *errors)
+{
+    if (job_document_parse(input, stored, defaults, ret, ret_code, errors))
+        return true;
+    const struct field_errors passed = *errors;
+    cJSON *same_times = name_zone(input, defaults->config->scheduler.timezone) ? with_times_of(input, stored) : NULL;
+    const bool is_valid = same_times != NULL && job_document_parse(input, same_times, defaults, ret, ret_code, errors);
+    cJSON_Delete(same_times);
+    for (uint32_t i = 0; is_valid && ret->spec.enabled && i < passed.count && i < API_FIELD_ERRORS_MAX; i++)
+        job_warnings_add(&ret->warnings, passed.items[i].field, "%s", passed.items[i].message);
+    return is_valid;
+}
+
+/* --- jobs that have stopped by themselves --- */
+
+/* True also without memory for the comparison: the job then stays as it is. */
+static bool is_unchanged(const struct job_current *present, const struct job_document *job)
+{
+    struct error ignored;
+    cJSON *document = NULL;
+    if (!texts_equal(buffer_bytes(&job->depends), buffer_bytes(&present->depends)))
+        return false;
+    const bool same = json_parse(job->text.data, job->text.size, &document, &ignored) != STATUS_OK ||
+                      json_equal(document, present->document);
+    cJSON_Delete(document);
+    return same;
+}
+
+void job_finished_keep(const struct job_current *present, bool moves_slots, struct job_document *job,
+                       struct job_warnings *warnings)
+{
+    const enum disabled_reason reason = present->row.disabled_reason;
+    if (present->row.enabled || reason == DISABLED_NONE || reason == DISABLED_USER)
+        return;
+    const bool is_over = reason == DISABLED_ENDED || reason == DISABLED_MAX_RUNS;
+    const bool has_same_runs = !moves_slots && job->spec.rules.max_runs == present->spec.rules.max_runs;
+    if (is_over ? !has_same_runs : !is_unchanged(present, job))
+        return;
+    job->spec.enabled = false;
+    job_warnings_add(warnings, "/enabled", "the job stays disabled (%s); enable it to start it again",
+                     disabled_reason_name(reason));
+}

@@ -1,0 +1,663 @@
+/* GET /jobs: pages of jobs, with filters. Jobs are read, and cut to the selected fields, on the thread pool; the loop
+ * adds the next slots. By name or age, the pool also finds the jobs; by their runs, the loop does. */
+#include <stdlib.h>
+#include <string.h>
+
+#include "node/api/jobs/filter_query.h"
+#include "node/api/jobs/jobs.h"
+#include "node/api/jobs/overview.h"
+#include "node/api/request/answer.h"
+#include "node/api/request/consistent_read.h"
+#include "node/api/request/pagination.h"
+#include "node/api/request/query.h"
+#include "node/api/request/route.h"
+#include "node/api/request/scan.h"
+#include "node/index/job_catalog.h"
+#include "node/index/job_order.h"
+#include "state/rows/members.h"
+
+enum {
+    BY_NAME = 'n',
+    BY_AGE = 'a',
+    BY_LAST_RUN = 'l',
+    BY_NEXT_RUN = 'r',
+    BY_ATTENTION = 'u', /* only jobs that need attention, the most urgent first */
+    BY_RUNNING = 'g',   /* only jobs with runs under way */
+    KEYS_AT_ONCE = 256,
+    KEY_MAX = JOB_NAME_MAX + 1,
+    NEXT_TEXT_MAX = 4096, /* fields that the scheduler adds to a job */
+};
+
+/* A key of the table, and its job. */
+struct job_key {
+    uint8_t bytes[KEY_MAX];
+    size_t size;
+    struct id id;
+};
+
+struct list {
+    struct api *api;
+    enum plugin_reader reader;
+    struct page page;
+    char order;                     /* BY_NAME ... */
+    struct list_overview *overview; /* NULL: neither the order nor the answer needs it */
+    bool shows_overview;
+    struct job_filter filter;
+    struct health_reader health;
+    uint32_t wanted_health; /* a bit for each state; 0: any */
+    bool shows_health;
+    struct job_fields fields;
+    bool wants_next; /* a selected field comes from the scheduler */
+    struct buffer scratch;
+    /* from the orders in memory: the jobs to look at, and where the next page begins */
+    struct order_item *candidates, after;
+    uint32_t candidate_count;
+    bool has_more;
+    /* from the catalog: names of jobs that seem to match, as texts, and where the next page begins ("": nowhere) */
+    bool is_chosen;
+    struct buffer chosen;
+    char behind_chosen[JOB_NAME_TEXT_SIZE];
+    /* the position of the walk */
+    struct state_view *view;
+    struct job_key *keys;
+    uint32_t key_count, key_at;
+    bool exhausted;
+    struct error *err;
+    /* the result: the end of each job's text, and its serial */
+    struct found {
+        size_t end;
+        uint64_t serial;
+    } * found;
+    uint32_t found_count, finished_count;
+    struct job_key next; /* size 0: this is the last page */
+};
+
+static void discard(void *data)
+{
+    struct list *list = data;
+    list_overview_free(list->overview);
+    health_reader_deinit(&list->health);
+    free(list->candidates);
+    free(list->keys);
+    free(list->found);
+    buffer_deinit(&list->scratch);
+    buffer_deinit(&list->chosen);
+    free(list);
+}
+
+/* --- keys, in batches: rows are read between the batches, not during the walk --- */
+
+static bool collect_key(void *arg, struct bytes key, struct bytes row)
+{
+    struct list *list = arg;
+    struct job_key *into = &list->keys[list->key_count];
+    bool by_name = list->order == BY_NAME;
+    if (key.size > KEY_MAX || (by_name && !job_filter_has_prefix(&list->filter, key)) ||
+        (!by_name && key.size != sizeof into->id)) {
+        list->exhausted = true;
+        return false;
+    }
+    memcpy(into->bytes, key.data, key.size);
+    into->size = key.size;
+    /* A row of the names ends with the id. */
+    if (by_name && row.size >= sizeof into->id)
+        memcpy(&into->id, (const char *)row.data + row.size - sizeof into->id, sizeof into->id);
+    else if (!by_name)
+        memcpy(&into->id, key.data, sizeof into->id);
+    list->key_count++;
+    list->exhausted = false;
+    return list->key_count < KEYS_AT_ONCE;
+}
+
+static enum status collect(struct list *list, struct bytes from)
+{
+    list->key_count = list->key_at = 0;
+    list->exhausted = true; /* not if the walk stopped because the batch was full */
+    enum status status = state_walk_table(list->view, list->order == BY_NAME ? STATE_NAMES : STATE_JOBS, from, false,
+                                          collect_key, list, list->err);
+    if (list->key_count < KEYS_AT_ONCE)
+        list->exhausted = true;
+    return status;
+}
+
+/* The smallest key after this one: the key and a zero byte. */
+static struct bytes behind(const struct job_key *key, uint8_t out[KEY_MAX + 1])
+{
+    memcpy(out, key->bytes, key->size);
+    out[key->size] = 0;
+    return (struct bytes){out, key->size + 1};
+}
+
+/* NULL in *ret: no more keys. */
+static enum status next_key(struct list *list, const struct job_key **ret)
+{
+    uint8_t from[KEY_MAX + 1];
+    if (list->key_at == list->key_count && !list->exhausted) {
+        struct bytes start = behind(&list->keys[list->key_count - 1], from);
+        enum status status = collect(list, start);
+        if (status != STATUS_OK)
+            return status;
+    }
+    *ret = list->key_at < list->key_count ? &list->keys[list->key_at++] : NULL;
+    return STATUS_OK;
+}
+
+static enum status first_keys(struct list *list)
+{
+    if (list->page.cursor_size > 0)
+        return collect(list, (struct bytes){list->page.cursor, list->page.cursor_size});
+    size_t size = list->order == BY_NAME ? strlen(list->filter.prefix) : 0;
+    return collect(list, (struct bytes){list->filter.prefix, size});
+}
+
+/* --- the page --- */
+
+/* Writes the stored part of a job: the complete job as an open object, or the selected fields as a closed one. */
+static enum status write_stored(struct list *list, const struct job_key *key, const struct job_row *row,
+                                struct buffer *out)
+{
+    struct buffer *whole = list->fields.count > 0 ? &list->scratch : out;
+    buffer_clear(&list->scratch);
+    enum status status = job_write_stored(list->api, list->view, &key->id, row, list->reader, whole, list->err);
+    if (status == STATUS_OK && list->shows_health)
+        status = job_health_append(&list->health, list->view, row->serial, whole, list->err);
+    if (status != STATUS_OK || whole == out)
+        return status;
+    buffer_append_char(whole, '}');
+    if (whole->failed != STATUS_OK)
+        return error_set(list->err, whole->failed, "a job does not fit into memory");
+    status = job_fields_select(&list->fields, buffer_bytes(whole), out, list->err);
+    if (status == STATUS_OK && out->failed != STATUS_OK)
+        status = error_set(list->err, out->failed, "the answer is too large; ask for fewer rows with limit=");
+    return status;
+}
+
+static bool selects_runs(const struct job_filter *filter)
+{
+    return filter->statuses != 0 || filter->node[0] != '\0';
+}
+
+static enum status matches_runs(struct list *list, uint64_t serial, bool *ret)
+{
+    struct job_health health;
+    enum status status = job_filter_matches_run(&list->filter, list->view, serial, ret, list->err);
+    if (status != STATUS_OK || !*ret || list->wanted_health == 0)
+        return status;
+    status = job_health_read(&list->health, list->view, serial, &health, list->err);
+    *ret = status == STATUS_OK && (list->wanted_health >> health.state & 1) != 0;
+    return status;
+}
+
+static enum status add_job(struct list *list, const struct job_key *key, struct buffer *out)
+{
+    struct job_row row;
+    bool wanted = false;
+    enum status status = state_get_job(list->view, &key->id, &row, list->err);
+    if (status == STATUS_NOT_FOUND)
+        return error_set(list->err, STATUS_CORRUPT, "a job's name leads to no job");
+    if (status == STATUS_OK)
+        status = job_filter_matches(&list->filter, &row, &wanted, list->err);
+    if (status == STATUS_OK && wanted && (selects_runs(&list->filter) || list->wanted_health != 0)) {
+        status = matches_runs(list, row.serial, &wanted);
+        if (status == STATUS_OK)
+            status = state_get_job(list->view, &key->id, &row, list->err); /* the look has ended the loan of its text */
+    }
+    if (status != STATUS_OK || !wanted)
+        return status;
+    uint64_t serial = row.serial;
+    status = write_stored(list, key, &row, out);
+    if (status == STATUS_OK && list->shows_overview)
+        status = list_overview_append(list->overview, list->view, serial, out, list->err);
+    if (status == STATUS_OK)
+        list->found[list->found_count++] = (struct found){.end = out->size, .serial = serial};
+    return status;
+}
+
+/* A cursor has no more of the next name than it needs to come after the one before, because the next job may be outside
+ * of the caller's scope. */
+static void set_next(struct list *list, const struct job_key *before, const struct job_key *next)
+{
+    size_t same = 0;
+    list->next = *next;
+    if (list->order != BY_NAME || before->size == 0)
+        return;
+    while (same < before->size && same < next->size && before->bytes[same] == next->bytes[same])
+        same++;
+    list->next.size = same < next->size ? same + 1 : next->size;
+}
+
+static bool is_full(const struct list *list, const struct buffer *out)
+{
+    return list->found_count == list->page.limit || out->size >= API_PAGE_BYTES;
+}
+
+static enum status read_walk(struct list *list, struct buffer *out)
+{
+    const struct job_key *key = NULL;
+    struct job_key before = {.size = 0};
+    uint32_t examined = 0;
+    list->keys = calloc(KEYS_AT_ONCE, sizeof *list->keys);
+    if (list->keys == NULL)
+        return error_set(list->err, STATUS_NO_MEMORY, "out of memory");
+    enum status status = first_keys(list);
+    while (status == STATUS_OK && (status = next_key(list, &key)) == STATUS_OK && key != NULL) {
+        if (is_full(list, out) || examined == SCAN_ROWS_MAX) {
+            set_next(list, &before, key);
+            break;
+        }
+        examined++;
+        before = *key;
+        status = add_job(list, key, out);
+    }
+    return status;
+}
+
+/* --- by name, with filters --- */
+
+/* The catalog knows which jobs match, unless their last run counts. */
+static bool ask_catalog(struct list *list)
+{
+    enum { MORE = 200 /* some turn out not to match */ };
+    const struct job_filter *filter = &list->filter;
+    bool needs_rows = filter->has_enabled || filter->executor[0] != '\0' || filter->words[0] != '\0' ||
+                      filter->tag_count > 0 || !scope_is_all(&filter->scope);
+    const struct search_blocks *names = list->order == BY_NAME && needs_rows && !selects_runs(filter)
+                                            ? job_catalog_names(list->api->indexes.job_catalog)
+                                            : NULL;
+    struct job_search search;
+    list->is_chosen = names != NULL;
+    if (names == NULL)
+        return true;
+    job_search_init(&search, filter);
+    search_blocks_take(names, &search, (struct bytes){list->page.cursor, list->page.cursor_size},
+                       list->page.limit + MORE, &list->chosen, list->behind_chosen);
+    return list->chosen.failed == STATUS_OK;
+}
+
+static struct job_key key_of(const char *name)
+{
+    struct job_key key = {.size = strlen(name)};
+    memcpy(key.bytes, name, key.size);
+    return key;
+}
+
+/* The view can be newer than the catalog: jobs may be gone. */
+static enum status read_chosen(struct list *list, struct buffer *out)
+{
+    struct job_key before = {.size = 0};
+    for (const char *name = NULL; (name = texts_next(buffer_bytes(&list->chosen), name)) != NULL;) {
+        struct job_key key = key_of(name);
+        if (is_full(list, out)) {
+            set_next(list, &before, &key);
+            return STATUS_OK;
+        }
+        enum status status = state_find_job(list->view, name, key.size, &key.id, list->err);
+        if (status == STATUS_OK)
+            status = add_job(list, &key, out);
+        if (status != STATUS_OK && status != STATUS_NOT_FOUND)
+            return status;
+        before = key;
+    }
+    if (list->behind_chosen[0] != '\0') {
+        const struct job_key key = key_of(list->behind_chosen);
+        set_next(list, &before, &key);
+    }
+    return STATUS_OK;
+}
+
+/* --- by the runs of jobs --- */
+
+enum { ITEM_KEY_SIZE = 16 };
+
+/* Keys sort as numbers do. */
+static void write_item(struct order_item item, uint8_t out[ITEM_KEY_SIZE])
+{
+    store_be64(out, (uint64_t)item.key ^ UINT64_C(1) << 63);
+    store_be64(out + 8, item.number);
+}
+
+static struct order_item read_item(const uint8_t from[ITEM_KEY_SIZE])
+{
+    return (struct order_item){(int64_t)(load_be64(from) ^ UINT64_C(1) << 63), load_be64(from + 8)};
+}
+
+static void set_next_item(struct list *list, struct order_item item)
+{
+    write_item(item, list->next.bytes);
+    list->next.size = ITEM_KEY_SIZE;
+}
+
+/* The view can be newer than the orders: jobs may be gone. */
+static enum status read_found(struct list *list, struct buffer *out)
+{
+    for (uint32_t i = 0; i < list->candidate_count; i++) {
+        struct job_spec spec;
+        struct job_key key = {.size = 0};
+        if (is_full(list, out)) {
+            set_next_item(list, list->candidates[i]);
+            return STATUS_OK;
+        }
+        enum status status = state_get_spec(list->view, list->candidates[i].number, &spec, list->err);
+        if (status == STATUS_NOT_FOUND)
+            continue;
+        key.id = spec.id;
+        if (status == STATUS_OK)
+            status = add_job(list, &key, out);
+        if (status != STATUS_OK)
+            return status;
+    }
+    if (list->has_more)
+        set_next_item(list, list->after);
+    return STATUS_OK;
+}
+
+static bool is_by_run(const struct list *list)
+{
+    return list->order == BY_LAST_RUN || list->order == BY_NEXT_RUN;
+}
+
+/* Asks for more jobs than the page has if some of them may not be wanted. */
+static bool ask_order(struct list *list)
+{
+    const struct job_order_query query = {
+        .by_next = list->order == BY_NEXT_RUN,
+        .statuses = list->filter.statuses,
+        .node = list->filter.node,
+        .from = list->page.cursor_size > 0 ? read_item(list->page.cursor) : JOB_ORDER_BEGIN,
+        .most = job_filter_reads_jobs(&list->filter) || list->wanted_health != 0 ? SCAN_ROWS_MAX : list->page.limit,
+    };
+    list->candidates = calloc(query.most, sizeof *list->candidates);
+    if (list->candidates == NULL)
+        return false;
+    list->candidate_count =
+        job_order_take(list->api->indexes.job_order, &query, list->candidates, &list->after, &list->has_more);
+    list->filter.node[0] = '\0'; /* the index knows it, and the state would have to search */
+    return true;
+}
+
+/* --- by state --- */
+
+static bool is_by_state(const struct list *list)
+{
+    return list->order == BY_ATTENTION || list->order == BY_RUNNING;
+}
+
+/* The candidates of the page, from what the overview has found. */
+static enum status choose_by_state(struct list *list)
+{
+    const struct attention_scan *scan = &list->overview->scan;
+    const bool is_urgent = list->order == BY_ATTENTION;
+    const uint32_t count = is_urgent ? scan->count : scan->counts.running_jobs;
+    const struct order_item from = list->page.cursor_size > 0 ? read_item(list->page.cursor) : JOB_ORDER_BEGIN;
+    list->candidates = calloc(count + 1U, sizeof *list->candidates);
+    if (list->candidates == NULL)
+        return error_set(list->err, STATUS_NO_MEMORY, "out of memory");
+    for (uint32_t i = 0; i < count; i++) {
+        const struct order_item item =
+            is_urgent ? (struct order_item){-(int64_t)scan->candidates[i].urgency, scan->candidates[i].serial}
+                      : (struct order_item){0, scan->running[i]};
+        if (order_compare(item, from) >= 0)
+            list->candidates[list->candidate_count++] = item;
+    }
+    return STATUS_OK;
+}
+
+static enum status read_page(void *data, struct state_view *view, struct buffer *out, struct error *err)
+{
+    struct list *list = data;
+    list->view = view;
+    list->err = err;
+    list->found = calloc(list->page.limit, sizeof *list->found);
+    if (list->found == NULL)
+        return error_set(err, STATUS_NO_MEMORY, "out of memory");
+    enum status status = list->overview != NULL ? list_overview_read(list->overview, view, err) : STATUS_OK;
+    if (status == STATUS_OK && is_by_state(list))
+        status = choose_by_state(list);
+    if (status != STATUS_OK)
+        return status;
+    if (list->is_chosen)
+        return read_chosen(list, out);
+    return is_by_run(list) || is_by_state(list) ? read_found(list, out) : read_walk(list, out);
+}
+
+/* Adds the selected fields of the scheduler to a closed object. */
+static void append_selected_next(const struct list *list, struct bytes stored, uint64_t serial, struct buffer *out)
+{
+    struct error err;
+    struct buffer next, selected;
+    buffer_init(&next, NEXT_TEXT_MAX);
+    buffer_init(&selected, NEXT_TEXT_MAX);
+    job_write_next(list->api, serial, &next);
+    enum status status = next.failed;
+    if (status == STATUS_OK) {
+        next.data[0] = '{'; /* replaces the comma */
+        status = job_fields_select(&list->fields, buffer_bytes(&next), &selected, &err);
+    }
+    if (status == STATUS_OK)
+        status = selected.failed;
+    if (status != STATUS_OK) {
+        out->failed = status;
+    } else if (selected.size <= 2) {
+        buffer_append(out, stored.data, stored.size);
+    } else {
+        buffer_append(out, stored.data, stored.size - 1);
+        if (stored.size > 2)
+            buffer_append_char(out, ',');
+        buffer_append(out, selected.data + 1, selected.size - 1);
+    }
+    buffer_deinit(&selected);
+    buffer_deinit(&next);
+}
+
+static void append_job(const struct list *list, struct bytes stored, uint64_t serial, struct buffer *out)
+{
+    if (list->wants_next) {
+        append_selected_next(list, stored, serial, out);
+        return;
+    }
+    buffer_append(out, stored.data, stored.size);
+    if (list->fields.count == 0)
+        job_write_next(list->api, serial, out);
+}
+
+/* False: the slice is over. */
+static bool append_jobs(struct list *list, struct bytes read, struct buffer *out, struct turn_slice slice)
+{
+    while (list->finished_count < list->found_count) {
+        const uint32_t i = list->finished_count++;
+        const size_t begin = i > 0 ? list->found[i - 1].end : 0;
+        if (i > 0)
+            buffer_append_char(out, ',');
+        append_job(list, (struct bytes){(const char *)read.data + begin, list->found[i].end - begin},
+                   list->found[i].serial, out);
+        if (turn_slice_is_over(slice))
+            return false;
+    }
+    return true;
+}
+
+static bool finish_page(struct api *api, void *data, struct bytes read, struct buffer *out, struct turn_slice slice)
+{
+    struct list *list = data;
+    if (list->finished_count == 0)
+        buffer_append_string(out, "{\"jobs\":[");
+    if (!append_jobs(list, read, out, slice))
+        return false;
+    buffer_append_char(out, ']');
+    if (list->shows_overview)
+        list_overview_finish(list->overview, api, out);
+    struct buffer tail;
+    buffer_init(&tail, 1024);
+    struct json_writer w = json_writer_on(&tail);
+    json_object_begin(&w);
+    pagination_write_next(&w, list->order, (struct bytes){list->next.bytes, list->next.size});
+    json_object_end(&w);
+    if (tail.size > 1) {
+        buffer_append_char(out, ',');
+        buffer_append(out, tail.data + 1, tail.size - 1);
+    } else {
+        out->failed = STATUS_NO_MEMORY;
+    }
+    buffer_deinit(&tail);
+    return true;
+}
+
+/* --- the request --- */
+
+/* Of jobs that are chosen by their last run, the newest runs come first. */
+static enum status read_order(const struct http_request *request, struct list *list, struct error *err)
+{
+    static const struct {
+        const char *name;
+        char order;
+    } orders[] = {{"name", BY_NAME}, {"created_at", BY_AGE}, {"last_run", BY_LAST_RUN}, {"next_run", BY_NEXT_RUN}};
+    char text[32];
+    enum status status = query_text(request, "sort", text, sizeof text, err);
+    if (status != STATUS_OK)
+        return status;
+    list->order = selects_runs(&list->filter) ? BY_LAST_RUN : BY_NAME;
+    if (text[0] == '\0')
+        return STATUS_OK;
+    for (size_t i = 0; i < sizeof orders / sizeof orders[0]; i++)
+        if (strcmp(text, orders[i].name) == 0) {
+            list->order = orders[i].order;
+            return STATUS_OK;
+        }
+    return error_set(err, STATUS_MALFORMED, "query parameter sort is name, created_at, last_run or next_run");
+}
+
+/* `state` chooses among the jobs as they are now, and overview=true shows more of each. */
+static enum status read_overview(const struct http_request *request, struct list *list, struct error *err)
+{
+    char text[16], sort[2];
+    enum status status = query_text(request, "state", text, sizeof text, err), sorted = STATUS_OK;
+    if (status == STATUS_OK)
+        (void)query_bool(request, "overview", &list->shows_overview, &status, err);
+    if (status != STATUS_OK)
+        return status;
+    if (strcmp(text, "attention") == 0 || strcmp(text, "running") == 0) {
+        if (http_query_get(request, "sort", sort, sizeof sort, &sorted))
+            return error_set(err, STATUS_MALFORMED, "state=%s has an order of its own: leave out sort", text);
+        list->order = text[0] == 'a' ? BY_ATTENTION : BY_RUNNING;
+    } else if (strcmp(text, "disabled") == 0 || strcmp(text, "paused") == 0) { /* `paused`: its released name */
+        list->filter.has_enabled = true;
+        list->filter.enabled = false;
+    } else if (text[0] != '\0' && strcmp(text, "all") != 0) {
+        return error_set(err, STATUS_MALFORMED, "query parameter state is all, attention, running or disabled");
+    }
+    if (list->shows_overview && list->fields.count > 0)
+        return error_set(err, STATUS_MALFORMED, "overview=true and fields exclude each other");
+    if (!list->shows_overview && !is_by_state(list))
+        return STATUS_OK;
+    list->overview = list_overview_new(list->api, list->shows_overview);
+    return list->overview != NULL ? STATUS_OK : error_set(err, STATUS_NO_MEMORY, "out of memory");
+}
+
+/* The kind of a cursor tells its order. Refuses a cursor of the other order, and one with an impossible key. */
+static enum status read_page_query(const struct http_request *request, struct list *list, struct error *err)
+{
+    enum status status = pagination_parse(request, list->order, &list->page, err);
+    if (status != STATUS_OK || list->page.cursor_size == 0)
+        return status;
+    struct bytes key = {list->page.cursor, list->page.cursor_size};
+    bool fits = key.size == sizeof(struct id); /* as long as the key of an index */
+    if (list->order == BY_NAME)
+        fits = key.size <= JOB_NAME_MAX && job_filter_has_prefix(&list->filter, key);
+    if (fits)
+        return STATUS_OK;
+    return error_set(err, STATUS_MALFORMED, "this cursor belongs to another list; start without a cursor");
+}
+
+static bool selects(const struct job_fields *fields, const char *name)
+{
+    for (uint32_t i = 0; i < fields->count; i++)
+        if (strcmp(fields->names[i], name) == 0)
+            return true;
+    return false;
+}
+
+static bool selects_next(const struct job_fields *fields)
+{
+    return selects(fields, "next_run") || selects(fields, "next_scheduled_time") || selects(fields, "held");
+}
+
+static enum status read_health(const struct http_request *request, struct list *list, struct error *err)
+{
+    const struct api *api = list->api;
+    char text[FILTER_TEXT_SIZE];
+    enum status status = query_text(request, "health", text, sizeof text, err);
+    if (status == STATUS_OK && text[0] != '\0')
+        status = health_list_parse(text, &list->wanted_health, err);
+    list->shows_health = list->fields.count > 0 ? selects(&list->fields, "health") : !api->caller.is_old_chronosctl;
+    if (status == STATUS_OK && !health_reader_init(&list->health, api->config.scheduler,
+                                                   cluster_wall_ms(api->config.cluster), &list->filter.scope))
+        return error_set(err, STATUS_NO_MEMORY, "out of memory");
+    return status;
+}
+
+static bool is_order_ready(struct api *api, uint64_t with_nodes)
+{
+    return job_order_is_ready(api->indexes.job_order, with_nodes != 0);
+}
+
+static void wait_for_order(struct api *api, const struct http_request *request, bool with_nodes)
+{
+    api_wait_for(
+        api, request,
+        &(struct api_condition){is_order_ready, with_nodes,
+                                "this node still reads the last runs of all jobs; ask again in a second", false});
+}
+
+static void handle_job_list(void *arg, const struct http_request *request, const struct route_match *match)
+{
+    static const char *const known[] = {
+        "limit", "cursor", "sort", "fields", "state", "overview", "health", JOB_FILTER_PARAMETERS, NULL};
+    struct api *api = arg;
+    struct error err;
+    struct list *list = calloc(1, sizeof *list);
+    (void)match;
+    if (list == NULL) {
+        answer_problem(api, request->token, request->request_id, STATUS_NO_MEMORY, "", NULL);
+        return;
+    }
+    list->api = api;
+    list->reader = job_reader(&api->caller);
+    list->filter.scope = api->caller.scope;
+    buffer_init(&list->scratch, JOB_TEXT_MAX);
+    buffer_init(&list->chosen, (size_t)SCAN_ROWS_MAX * JOB_NAME_TEXT_SIZE);
+    enum status status = query_check(request, known, &err);
+    if (status == STATUS_OK)
+        status = job_filter_parse(request, &list->filter, &err);
+    if (status == STATUS_OK)
+        status = read_order(request, list, &err);
+    if (status == STATUS_OK)
+        status = job_fields_parse(request, &list->fields, &err);
+    if (status == STATUS_OK)
+        status = read_overview(request, list, &err);
+    if (status == STATUS_OK)
+        status = read_health(request, list, &err);
+    list->wants_next = status == STATUS_OK && selects_next(&list->fields);
+    if (status == STATUS_OK)
+        status = read_page_query(request, list, &err);
+    if (status != STATUS_OK) {
+        answer_error(api, request->token, request->request_id, &err);
+        discard(list);
+        return;
+    }
+    if (is_by_run(list) && !job_order_is_ready(api->indexes.job_order, list->filter.node[0] != '\0')) {
+        wait_for_order(api, request, list->filter.node[0] != '\0');
+        discard(list);
+        return;
+    }
+    if (is_by_run(list) ? !ask_order(list) : !ask_catalog(list)) {
+        answer_problem(api, request->token, request->request_id, STATUS_NO_MEMORY, "", NULL);
+        discard(list);
+        return;
+    }
+    scan_start_slices(api, request, read_page, finish_page, list, discard);
+}
+
+const struct route job_list_routes[] = {
+    {METHOD_GET, "/api/v1/jobs", handle_job_list, ROLE_VIEWER, NULL},
+    {.pattern = NULL},
+};

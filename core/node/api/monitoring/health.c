@@ -1,0 +1,87 @@
+/* /health (docs/operation/monitoring.md), /live, /ready, /version. */
+#include "node/agent_server/server.h"
+#include "node/api/request/answer.h"
+#include "node/api/request/route.h"
+
+enum { HEALTH_MAX = 4096 };
+
+static const char *disk_name(enum disk_state disk)
+{
+    return disk == DISK_OK ? "ok" : disk == DISK_LOW ? "low" : "critical";
+}
+
+static void handle_health(void *arg, const struct http_request *request, const struct route_match *match)
+{
+    struct api *api = arg;
+    struct cluster_status status;
+    struct buffer body;
+    (void)match;
+    cluster_status_get(api->config.cluster, &status);
+    buffer_init(&body, HEALTH_MAX);
+    struct json_writer w = json_writer_on(&body);
+    json_object_begin(&w);
+    json_member_string(&w, "status", "healthy");
+    json_member_bool(&w, "leader", status.is_leader);
+    if (!status.is_leader)
+        json_member_string(&w, "leader_address", status.leader_address);
+    json_member_string(&w, "node_id", cluster_node_id(api->config.cluster));
+    json_member_string(&w, "disk", disk_name(status.disk));
+    json_member_bool(&w, "removed", status.is_removed);
+    json_object_end(&w);
+    answer_json(api, request->token, 200, &body, NULL);
+}
+
+static void handle_live(void *arg, const struct http_request *request, const struct route_match *match)
+{
+    struct api *api = arg;
+    struct buffer body;
+    (void)match;
+    buffer_init(&body, HEALTH_MAX);
+    buffer_append_string(&body, "{\"live\":true}");
+    answer_json(api, request->token, 200, &body, NULL);
+}
+
+static void handle_ready(void *arg, const struct http_request *request, const struct route_match *match)
+{
+    struct api *api = arg;
+    struct cluster_status status;
+    struct buffer body;
+    (void)match;
+    cluster_status_get(api->config.cluster, &status);
+    if (api->draining || !status.is_ready || status.is_behind || hub_is_starting(api->config.hub)) {
+        answer_problem(api, request->token, request->request_id,
+                       api->draining ? STATUS_SHUTTING_DOWN : STATUS_NOT_READY,
+                       api->draining      ? "this node is shutting down"
+                       : !status.is_ready ? "no leader yet"
+                                          : "this node has not caught up with the cluster yet",
+                       NULL);
+        return;
+    }
+    buffer_init(&body, HEALTH_MAX);
+    buffer_append_string(&body, "{\"ready\":true}");
+    answer_json(api, request->token, 200, &body, NULL);
+}
+
+static void handle_version(void *arg, const struct http_request *request, const struct route_match *match)
+{
+    struct api *api = arg;
+    struct buffer body;
+    (void)match;
+    buffer_init(&body, HEALTH_MAX);
+    struct json_writer w = json_writer_on(&body);
+    json_object_begin(&w);
+    json_member_string(&w, "version", CHRONOS_VERSION);
+    json_member_int(&w, "plugin_abi_major", CHRONOS_ABI_MAJOR);
+    json_member_int(&w, "plugin_abi_minor", CHRONOS_ABI_MINOR);
+    json_member_string(&w, "compiler", __VERSION__);
+    json_object_end(&w);
+    answer_json(api, request->token, 200, &body, NULL);
+}
+
+const struct route health_routes[] = {
+    {METHOD_GET, "/health", handle_health, ROUTE_PUBLIC, NULL},
+    {METHOD_GET, "/live", handle_live, ROUTE_PUBLIC, NULL},
+    {METHOD_GET, "/ready", handle_ready, ROUTE_PUBLIC, NULL},
+    {METHOD_GET, "/version", handle_version, ROUTE_PUBLIC, NULL},
+    {.pattern = NULL},
+};

@@ -1,0 +1,324 @@
+/* GET /timeline: runs counted by result, and what is due, for each step of time.
+ *
+ * Two tables of minutes hold the counts for all jobs. The past one follows the changes of the state. The coming one is
+ * computed again after a job has changed. A caller for some jobs gets his own counts, from the history. */
+#include <stdlib.h>
+#include <string.h>
+
+#include "node/api/request/answer.h"
+#include "node/api/request/job_scope.h"
+#include "node/api/request/query.h"
+#include "node/api/request/route.h"
+#include "node/api/request/scan.h"
+#include "node/index/due_runs.h"
+#include "node/index/minutes.h"
+#include "state/scheduler/pause_table.h"
+#include "node/index/timeline.h"
+
+#define MINUTE_MS INT64_C(60000)
+#define DAY_MS (INT64_C(24) * 3600 * 1000)
+#define SPAN_MS (TIMELINE_DAYS * DAY_MS)
+#define DUE_AGAIN_MS (INT64_C(3600) * 1000) /* time zones can change */
+
+enum { KNOWN_JOBS = 1024 };
+
+/* --- one request --- */
+
+struct known_job {
+    uint64_t serial;
+    bool is_in_scope;
+};
+
+struct timeline_query {
+    int64_t from_ms, until_ms, step_ms, now_ms;
+    struct scope scope;
+    struct zone_loader zones;
+    bool reads_past, reads_due;
+    int64_t due_until_ms;
+    struct timeline
+        *recording; /* it keeps what ends in the meantime, until the query is discarded; NULL: it does not */
+    uint64_t generation, edits;
+    struct minutes *past, *due; /* read here; NULL: those of the node are used */
+    struct minutes *open;       /* runs that have not ended */
+    uint64_t index;             /* of the state that was read */
+    struct state_view jobs;     /* for the scope: a walk must not use its own view */
+    struct known_job known[KNOWN_JOBS];
+    enum status status;
+    struct error *err;
+};
+
+static void end_reading(struct timeline *timeline)
+{
+    if (--timeline->reading > 0)
+        return;
+    free(timeline->ended);
+    timeline->ended = NULL;
+    timeline->ended_count = timeline->ended_capacity = 0;
+    timeline->is_ended_lost = false;
+}
+
+static void discard(void *data)
+{
+    struct timeline_query *query = data;
+    if (query->recording != NULL)
+        end_reading(query->recording);
+    minutes_free(query->past);
+    minutes_free(query->due);
+    minutes_free(query->open);
+    free(query);
+}
+
+static bool is_in_scope(struct timeline_query *query, uint64_t serial)
+{
+    struct known_job *known = &query->known[serial % KNOWN_JOBS];
+    if (scope_is_all(&query->scope))
+        return true;
+    if (known->serial != serial)
+        *known = (struct known_job){serial, scope_has_job(&query->jobs, serial, &query->scope)};
+    return known->is_in_scope;
+}
+
+static bool read_ended(void *arg, struct bytes key, struct bytes bytes)
+{
+    struct timeline_query *query = arg;
+    struct execution_row row;
+    enum minute_count what;
+    (void)key;
+    query->status = execution_row_decode(bytes, &row, query->err);
+    if (query->status == STATUS_OK && row.trigger != TRIGGER_NOTIFICATION && timeline_count_of(row.status, &what) &&
+        is_in_scope(query, row.serial))
+        minutes_add(query->past, row.scheduled_ms, what, 1);
+    return query->status == STATUS_OK;
+}
+
+static bool read_range(void *arg, struct bytes key, struct bytes row)
+{
+    struct timeline_query *query = arg;
+    struct dropped_range range;
+    query->status = dropped_range_decode(key, row, &range, query->err);
+    if (query->status == STATUS_OK && timeline_is_missed(range.reason) && is_in_scope(query, range.serial))
+        minutes_spread(query->past, range.first_ms, range.last_ms, MINUTE_MISSED,
+                       range.count < UINT32_MAX ? (uint32_t)range.count : UINT32_MAX);
+    return query->status == STATUS_OK;
+}
+
+static bool read_open(void *arg, struct bytes key, struct bytes row)
+{
+    static _Thread_local struct open_run open;
+    struct timeline_query *query = arg;
+    struct id id;
+    if (key.size != sizeof id.bytes)
+        return false;
+    memcpy(id.bytes, key.data, sizeof id.bytes);
+    query->status = open_run_decode(&id, row, &open, query->err);
+    if (query->status == STATUS_OK && open.trigger != TRIGGER_NOTIFICATION && is_in_scope(query, open.serial))
+        minutes_add(query->open, open.scheduled_ms, open.phase == PHASE_RUNNING ? MINUTE_RUNNING : MINUTE_DUE, 1);
+    return query->status == STATUS_OK;
+}
+
+/* The smallest id of a run that was created then. */
+static struct id first_id(int64_t at_ms)
+{
+    struct id id = {{0}};
+    for (int i = 0; i < 6; i++)
+        id.bytes[i] = (uint8_t)((uint64_t)at_ms >> (40 - 8 * i));
+    return id;
+}
+
+static enum status walk(struct timeline_query *query, struct state_view *view, enum state_table table,
+                        struct bytes from, state_walk row)
+{
+    query->status = STATUS_OK;
+    enum status status = state_walk_table(view, table, from, false, row, query, query->err);
+    return status != STATUS_OK ? status : query->status;
+}
+
+static enum status read_past(struct timeline_query *query, struct state_view *view)
+{
+    const struct id first = first_id(query->now_ms - SPAN_MS);
+    enum status status =
+        walk(query, view, STATE_EXECUTIONS, (struct bytes){first.bytes, sizeof first.bytes}, read_ended);
+    return status == STATUS_OK ? walk(query, view, STATE_RANGES, (struct bytes){NULL, 0}, read_range) : status;
+}
+
+static bool wants_job(void *arg, uint64_t serial)
+{
+    return is_in_scope(arg, serial);
+}
+
+static enum status read_timeline(void *data, struct state_view *view, struct buffer *out, struct error *err)
+{
+    struct timeline_query *query = data;
+    query->err = err;
+    query->index = view->applied.index;
+    query->open = minutes_new();
+    query->past = query->reads_past ? minutes_new() : NULL;
+    query->due = query->reads_due ? minutes_new() : NULL;
+    (void)out; /* finish_timeline writes the answer */
+    if (query->open == NULL || (query->reads_past && query->past == NULL) || (query->reads_due && query->due == NULL))
+        return error_set(err, STATUS_NO_MEMORY, "out of memory");
+    enum status status = scope_is_all(&query->scope) ? STATUS_OK : state_view_begin(view->state, &query->jobs, err);
+    if (status != STATUS_OK)
+        return status;
+    status = walk(query, view, STATE_OPEN, (struct bytes){NULL, 0}, read_open);
+    if (status == STATUS_OK && query->reads_past)
+        status = read_past(query, view);
+    if (status == STATUS_OK && query->reads_due) {
+        const struct due_span span = {.from_ms = query->now_ms, .until_ms = query->due_until_ms};
+        status = due_runs_count(view, query->zones, &span, wants_job, query, query->due, err);
+    }
+    state_view_end(&query->jobs);
+    return status;
+}
+
+/* --- the answer --- */
+
+/* Gives the node what was read for all jobs, with what has ended in the meantime. */
+static void install(struct timeline *timeline, struct timeline_query *query)
+{
+    bool is_mine = scope_is_all(&query->scope) && query->generation == timeline->generation;
+    if (is_mine && query->reads_past && !timeline->is_ended_lost && timeline->past == NULL) {
+        for (uint32_t i = 0; i < timeline->ended_count; i++) {
+            const struct ended *ended = &timeline->ended[i];
+            if (ended->index > query->index)
+                minutes_spread(query->past, ended->slot_ms, ended->last_ms, ended->what, ended->count);
+        }
+        timeline->past = query->past;
+        timeline->past_index = query->index;
+        query->past = NULL;
+    }
+    if (is_mine && query->reads_due) {
+        minutes_free(timeline->due);
+        timeline->due = query->due;
+        timeline->due_from_ms = query->now_ms;
+        timeline->due_until_ms = query->due_until_ms;
+        timeline->due_edits = query->edits;
+        query->due = NULL;
+    }
+}
+
+/* When a pause of all jobs ends; 0: there is none. */
+static int64_t paused_until(const struct api *api, int64_t now_ms)
+{
+    const struct pause_list *all = pause_table_list(scheduler_pause_table(api->config.scheduler));
+    int64_t until_ms = 0;
+    for (uint32_t i = 0; i < all->count; i++)
+        if (all->items[i]->is_of_all && pause_is_in_force(all->items[i], now_ms) && all->items[i]->until_ms > until_ms)
+            until_ms = all->items[i]->until_ms;
+    return until_ms;
+}
+
+static void write_bucket(struct json_writer *w, const struct minutes *past, const struct minutes *due,
+                         const struct timeline_query *query, int64_t at_ms, int64_t due_from_ms)
+{
+    const int64_t end_ms = at_ms + query->step_ms, from_ms = at_ms > due_from_ms ? at_ms : due_from_ms;
+    int64_t coming = from_ms < end_ms ? minutes_sum(due, from_ms, end_ms, MINUTE_DUE) : 0;
+    json_object_begin(w);
+    json_member_time(w, "start", at_ms);
+    json_member_int(w, "success", minutes_sum(past, at_ms, end_ms, MINUTE_SUCCESS));
+    json_member_int(w, "running", minutes_sum(query->open, at_ms, end_ms, MINUTE_RUNNING));
+    json_member_int(w, "failed", minutes_sum(past, at_ms, end_ms, MINUTE_FAILED));
+    json_member_int(w, "missed", minutes_sum(past, at_ms, end_ms, MINUTE_MISSED));
+    json_member_int(w, "due", coming + minutes_sum(query->open, at_ms, end_ms, MINUTE_DUE));
+    json_object_end(w);
+}
+
+static void finish_timeline(struct api *api, void *data, struct bytes read, struct buffer *out)
+{
+    struct timeline_query *query = data;
+    struct timeline *timeline = &api->indexes.timeline;
+    struct json_writer w = json_writer_on(out);
+    (void)read;
+    install(timeline, query);
+    const struct minutes *past = query->past != NULL ? query->past : timeline->past;
+    const struct minutes *due = query->due != NULL ? query->due : timeline->due;
+    const int64_t paused_ms = paused_until(api, query->now_ms);
+    const int64_t due_from_ms = paused_ms > query->now_ms ? paused_ms : query->now_ms;
+    json_object_begin(&w);
+    json_member_time(&w, "from", query->from_ms);
+    json_member_time(&w, "until", query->until_ms);
+    json_member_int(&w, "step_ms", query->step_ms);
+    json_key(&w, "buckets");
+    json_array_begin(&w);
+    for (int64_t at_ms = query->from_ms; at_ms < query->until_ms; at_ms += query->step_ms)
+        write_bucket(&w, past, due, query, at_ms, due_from_ms);
+    json_array_end(&w);
+    json_object_end(&w);
+}
+
+/* --- the request --- */
+
+static enum status read_span(const struct http_request *request, struct timeline_query *ret, struct error *err)
+{
+    int64_t step_ms = 0;
+    enum status status = STATUS_OK;
+    bool has_from = query_time(request, "from", &ret->from_ms, &status, err);
+    bool has_until = status == STATUS_OK && query_time(request, "until", &ret->until_ms, &status, err);
+    bool has_step = status == STATUS_OK && query_int(request, "step_ms", MINUTE_MS, DAY_MS, &step_ms, &status, err);
+    if (status != STATUS_OK)
+        return status;
+    if (!has_from || !has_until || !has_step)
+        return error_set(err, STATUS_MALFORMED, "send from, until and step_ms");
+    if (step_ms % MINUTE_MS != 0)
+        return error_set(err, STATUS_MALFORMED, "step_ms is a multiple of 60000, a minute");
+    if (ret->from_ms < ret->now_ms - SPAN_MS || ret->until_ms > ret->now_ms + SPAN_MS || ret->until_ms <= ret->from_ms)
+        return error_set(err, STATUS_MALFORMED,
+                         "until must be after from, and both within %d days of the server's time", TIMELINE_DAYS);
+    if (ret->until_ms - ret->from_ms > TIMELINE_BUCKETS_MAX * step_ms)
+        return error_set(err, STATUS_MALFORMED, "this would be more than %d steps; choose a longer step_ms",
+                         TIMELINE_BUCKETS_MAX);
+    ret->from_ms -= ret->from_ms % MINUTE_MS;
+    ret->step_ms = step_ms;
+    return STATUS_OK;
+}
+
+static bool is_due_current(const struct api *api, const struct timeline_query *query)
+{
+    const struct timeline *timeline = &api->indexes.timeline;
+    return timeline->due != NULL && timeline->due_edits == api->indexes.jobs.edits &&
+           timeline->due_until_ms >= query->until_ms && query->now_ms >= timeline->due_from_ms &&
+           query->now_ms - timeline->due_from_ms < DUE_AGAIN_MS;
+}
+
+static void choose_work(struct api *api, struct timeline_query *query)
+{
+    const bool is_all = scope_is_all(&query->scope);
+    query->reads_past = !is_all || api->indexes.timeline.past == NULL;
+    query->reads_due = query->until_ms > query->now_ms && (!is_all || !is_due_current(api, query));
+    query->due_until_ms = query->until_ms > query->now_ms + DAY_MS ? query->until_ms : query->now_ms + DAY_MS;
+    query->generation = api->indexes.timeline.generation;
+    query->edits = api->indexes.jobs.edits;
+    if (!is_all || !query->reads_past)
+        return;
+    query->recording = &api->indexes.timeline;
+    api->indexes.timeline.reading++;
+}
+
+static void handle_timeline(void *arg, const struct http_request *request, const struct route_match *match)
+{
+    static const char *const known[] = {"from", "until", "step_ms", NULL};
+    struct api *api = arg;
+    struct error err;
+    struct timeline_query *query = calloc(1, sizeof *query);
+    (void)match;
+    enum status status =
+        query != NULL ? query_check(request, known, &err) : error_set(&err, STATUS_NO_MEMORY, "out of memory");
+    if (status == STATUS_OK) {
+        query->now_ms = cluster_wall_ms(api->config.cluster);
+        status = read_span(request, query, &err);
+    }
+    if (status != STATUS_OK) {
+        free(query);
+        answer_error(api, request->token, request->request_id, &err);
+        return;
+    }
+    query->scope = api->caller.scope;
+    query->zones = scheduler_zone_loader(api->config.scheduler);
+    choose_work(api, query);
+    scan_start_finish(api, request, read_timeline, finish_timeline, query, discard);
+}
+
+const struct route timeline_routes[] = {
+    {METHOD_GET, "/api/v1/timeline", handle_timeline, ROLE_VIEWER, NULL},
+    {.pattern = NULL},
+};

@@ -1,0 +1,2527 @@
+# What GET /api/v1/openapi.json says of each route, besides what the code has in tables: paths and roles (see routes.c), codes
+# (lib/base/status.h), fields of jobs (node/job/fields.c), limits (lib/base/limits.h), and words such as the status of a run.
+# The test unit.api_openapi names what is missing or wrong here.
+#
+# The document lists the routes in the order of this file. A route has an id, a summary, and:
+#   takes       names from `parameters`, with blanks between them
+#   query       parameters of this route alone
+#   body        type of the body; `body?`: it may be absent
+#   "200", "201" type of the answer; empty: it has no body; text with a "/": a media type
+#   sends       names from `headers`
+#   refuses     statuses besides those that status.c gives to every such route
+# Fields of a type: `name?` is absent in some answers or requests; `...` stands for further ones.
+# A type is text, integer, number, boolean, time, duration, any, words with "|" between them, `only WORD`, `job field` (the
+# field of a job with this name), or a name from `types`; or `list of TYPE`, `map of TYPE`, `TYPE or TYPE`, `TYPE or null`.
+# Limits: `text 1..64`, `integer 0..PAGE_MAX`, `list 1..8 of text`. Behind " - " stands a description.
+
+parameters:
+  path:
+    job: text - id or name of a job
+    execution: ExecutionId
+    round: ExecutionId - id of the round, or of any of its runs
+    version: integer 1.. - version of the job
+    backfill: BackfillId
+    call: text - key of a call
+    node: text - node_id of a member
+    snapshot: text - id of a snapshot
+    executor: text - name of an executor
+    calendar: text - name of a calendar
+    lock: text - name of a lock
+    pause: PauseId
+    notifier: text - name of a notifier
+    variable: text - name of a variable
+    token: text - name of a token
+    team: text - name of a team
+    session: text - id of a session
+    host: text - name of a host
+    host_token: text - name of a host token
+    entry: text - id of an entry, or its beginning
+    key: text - the secret part of a job's ping_url
+    result: text - start, fail, log or an exit code
+  query:
+    consistent: boolean - true shows every change that was committed before the request
+    limit: integer 1..PAGE_MAX - size of the page; default 100
+    cursor: text 1.. - next_cursor of the previous page
+    dry_run: boolean - true checks the request and stores nothing
+    allow_past: boolean - true accepts a job without future due times, as an import does
+    copy: text - job_id of an unknown or newer copy, which the job takes over; for administrators
+    stage: text - values of CopyStage, with commas
+    lagging: boolean - true lists only copies that lag
+    absent: boolean - true lists only those of hosts that are away or lost
+    fields: text - only these fields, with commas between them
+  header:
+    If-Match: text matching ^(\*|"[0-9]+")$ - ETag of the version that the request is for
+    If-None-Match: text matching ^(\*|"[0-9]+")$ - ETag that the client has; with PUT, * alone, which creates only
+    Idempotency-Key: text 1..IDEMPOTENCY_KEY_MAX matching ^[!-~]+$ - a new random text; retries of the request send the same one
+    X-Chronos-Min-Index: integer 0.. - the answer waits until this node has applied the log entry with this index
+    Last-Event-ID: text - id of the last event that the client has received
+    traceparent: text - W3C trace context of the caller, which the trace of the run links to
+
+headers:
+  ETag: text - the version, in quotes
+  Location: text - path of what was created
+  Idempotency-Replayed: only true - an earlier request with this key made the change
+  Retry-After: integer 0.. - seconds after which a retry can succeed
+  X-Chronos-Output-Total: integer 0.. - bytes that can be read so far
+  X-Chronos-Output-Complete: true|false - whether the output is complete
+  X-Chronos-Next-Cursor: text - cursor of the next page; absent on the last one
+
+routes:
+  # --- the node ---
+  GET /health:
+    id: getHealth
+    summary: Whether the process works
+    "200": Health
+  GET /live:
+    id: getLive
+    summary: Whether the process answers
+    "200": Live
+  GET /ready:
+    id: getReady
+    summary: Whether this node can take requests
+    "200": Ready
+  GET /version:
+    id: getVersion
+    summary: Version of the program
+    "200": Version
+  GET /metrics:
+    id: getMetrics
+    summary: Metrics for Prometheus
+    "200": text/plain
+    refuses: 404
+
+  # --- reports of jobs that run elsewhere ---
+  GET /ping/{key}:
+    id: ping
+    summary: Report that a job succeeded
+    query:
+      rid: text - the same in all pings of one run
+    "200": text/plain
+  POST /ping/{key}:
+    id: pingWithOutput
+    summary: Report that a job succeeded; the body is its output
+    body?: application/octet-stream - of any type
+    query:
+      rid: text - the same in all pings of one run
+    "200": text/plain
+  PUT /ping/{key}:
+    id: pingByPut
+    summary: The same as POST
+    body?: application/octet-stream - of any type
+    query:
+      rid: text - the same in all pings of one run
+    "200": text/plain
+  GET /ping/{key}/{result}:
+    id: pingResult
+    summary: Report that a job has started, or has ended with this result
+    query:
+      rid: text - the same in all pings of one run
+    "200": text/plain
+  POST /ping/{key}/{result}:
+    id: pingResultWithOutput
+    summary: Report that a job has started, or has ended with this result; the body is its output
+    body?: application/octet-stream - of any type
+    query:
+      rid: text - the same in all pings of one run
+    "200": text/plain
+  PUT /ping/{key}/{result}:
+    id: pingResultByPut
+    summary: The same as POST
+    body?: application/octet-stream - of any type
+    query:
+      rid: text - the same in all pings of one run
+    "200": text/plain
+
+  # --- the cluster ---
+  GET /api/v1/cluster/status:
+    id: getClusterStatus
+    summary: The cluster as this node sees it
+    "200": ClusterStatus
+  POST /api/v1/cluster/join:
+    id: addNode
+    summary: Add a running node, or store its new address
+    body: NewNode
+    "200": Members
+    refuses: 404 409
+  POST /api/v1/cluster/transfer-leadership:
+    id: transferLeadership
+    summary: Transfer leadership to another node
+    body?: NextLeader
+    "200": Members
+    refuses: 404 409
+  GET /api/v1/cluster/snapshots:
+    id: listSnapshots
+    summary: The snapshots of this node, newest first
+    takes: limit cursor
+    "200": SnapshotPage
+  POST /api/v1/cluster/snapshots:
+    id: createSnapshot
+    summary: Write a snapshot on this node
+    "201": Snapshot
+    refuses: 409
+  GET /api/v1/cluster/snapshots/{snapshot}:
+    id: downloadSnapshot
+    summary: Download a snapshot; it contains all secrets in jobs
+    "200": application/octet-stream
+  GET /api/v1/cluster/snapshot:
+    id: listSnapshotsOld
+    summary: As /api/v1/cluster/snapshots
+    deprecated: true
+    takes: limit cursor
+    "200": SnapshotPage
+  POST /api/v1/cluster/snapshot:
+    id: createSnapshotOld
+    summary: As /api/v1/cluster/snapshots
+    deprecated: true
+    "201": Snapshot
+    refuses: 409
+  GET /api/v1/cluster/snapshot/{snapshot}:
+    id: downloadSnapshotOld
+    summary: As /api/v1/cluster/snapshots/{snapshot}
+    deprecated: true
+    "200": application/octet-stream
+  GET /api/v1/cluster/nodes:
+    id: listNodes
+    summary: The members, with their tags and executors
+    takes: limit cursor
+    "200": NodePage
+  DELETE /api/v1/cluster/nodes/{node}:
+    id: removeNode
+    summary: Remove a member
+    "202": LeavingNode - it leaves when its runs have ended
+    "204":
+    refuses: 409
+  GET /api/v1/debug:
+    id: getDebug
+    summary: Configuration, log and metrics of this node, without secrets
+    "200": Debug
+  GET /api/v1/openapi.json:
+    id: getOpenapi
+    summary: This document
+    "200": map of any
+
+  # --- jobs ---
+  GET /api/v1/jobs:
+    id: listJobs
+    summary: List the jobs
+    takes: limit cursor fields
+    query:
+      name: text - names that begin with this text
+      q: text - text in the name or description, in any letter case
+      enabled: boolean
+      executor: text - name of the executor
+      tag.KEY: map 0..8 of text - value of a tag, such as tag.team=backend; all must match
+      last_status: text - status of the newest ended run, or several with commas; success, failed, timeout, cancelled or lost
+      node: text - name or node_id of the member that had the newest run
+      sort: name|created_at|last_run|next_run - created_at is oldest first, last_run newest first, next_run soonest first; default name, or last_run with last_status or node
+      health: text - one or more of HealthState, with commas between them
+      state: all|attention|running|disabled|paused - paused is an older name of disabled; attention (most failures first) and running take no sort; paused selects disabled jobs, as health=disabled does
+      overview: boolean - true adds recent, typical_ms, schedule_description and attention; takes no fields
+    "200": JobPage
+  POST /api/v1/jobs:
+    id: createJob
+    summary: Create a job
+    takes: dry_run allow_past copy Idempotency-Key
+    body: NewJob
+    "200": Job - with dry_run
+    "201": Job
+    sends: ETag Location Idempotency-Replayed
+    refuses: 409
+  GET /api/v1/jobs:export:
+    id: exportJobs
+    summary: The jobs as lines of JSON, the oldest first
+    query:
+      name: text - names that begin with this text
+      q: text - text in the name or description, in any letter case
+      enabled: boolean
+      executor: text - name of the executor
+      tag.KEY: map 0..8 of text - value of a tag, such as tag.team=backend; all must match
+      last_status: text - status of the newest ended run, or several with commas; success, failed, timeout, cancelled or lost
+      node: text - name or node_id of the member that had the newest run
+    "200": application/x-ndjson
+  POST /api/v1/jobs:import:
+    id: importJobs
+    summary: Create or replace the jobs of an export; the answer has a line for each job
+    takes: dry_run
+    query:
+      on_conflict: fail|skip|replace - what to do with a job that exists; default fail
+      allow_past: boolean - false refuses times that have passed; default true
+      show: boolean - true adds the job to each line
+    body: application/x-ndjson
+    "200": application/x-ndjson
+  GET /api/v1/jobs/{job}:
+    id: getJob
+    summary: Read a job
+    takes: fields If-None-Match
+    query:
+      overview: boolean - true adds recent, typical_ms, schedule_description and attention
+    "200": Job
+    sends: ETag
+  PUT /api/v1/jobs/{job}:
+    id: putJob
+    summary: Replace a job; with If-None-Match, create it
+    takes: dry_run allow_past copy If-Match If-None-Match
+    body: NewJob
+    "200": Job
+    "201": Job
+    sends: ETag Location
+    refuses: 409
+  PATCH /api/v1/jobs/{job}:
+    id: patchJob
+    summary: Change some fields of a job (JSON merge patch)
+    takes: dry_run If-Match
+    body: JobPatch
+    "200": Job
+    sends: ETag
+    refuses: 409
+  DELETE /api/v1/jobs/{job}:
+    id: deleteJob
+    summary: Delete a job
+    takes: If-Match
+    query:
+      cancel: boolean - true also cancels the runs in progress
+      keep_cron_line: boolean - true leaves the line of an adopted job a comment
+    "204":
+    refuses: 409
+  POST /api/v1/jobs/{job}/trigger:
+    id: triggerJob
+    summary: Trigger a run of a job
+    takes: If-Match Idempotency-Key traceparent
+    body?: Trigger
+    "202": StartedExecution
+    sends: Location Idempotency-Replayed
+    refuses: 409
+  POST /api/v1/jobs/{job}/enable:
+    id: enableJob
+    summary: Enable a job
+    takes: If-Match Idempotency-Key
+    "200": Job
+    sends: ETag Idempotency-Replayed
+  POST /api/v1/jobs/{job}/disable:
+    id: disableJob
+    summary: Disable a job
+    takes: If-Match Idempotency-Key
+    "200": Job
+    sends: ETag Idempotency-Replayed
+  POST /api/v1/jobs/{job}/renew-ping-url:
+    id: renewPingUrl
+    summary: Give a job another ping_url; the old one stops working
+    takes: If-Match Idempotency-Key
+    "200": Job
+    sends: ETag Idempotency-Replayed
+  GET /api/v1/jobs/{job}/upcoming:
+    id: listUpcoming
+    summary: The next due times of a job, also of a disabled one
+    query:
+      count: integer 1..UPCOMING_COUNT_MAX - default 10
+      from: time - the times begin after it; default the current time
+    "200": Upcoming
+  GET /api/v1/jobs/{job}/params:
+    id: getJobParams
+    summary: The parameters and outputs that a trigger of a job takes
+    "200": TakenValues
+  GET /api/v1/jobs/{job}/missed:
+    id: listMissed
+    summary: Due times that got no run, newest first
+    takes: limit cursor
+    "200": MissedPage
+  GET /api/v1/jobs/{job}/trends:
+    id: getJobTrends
+    summary: Results, durations and lateness of a job, day by day
+    query:
+      since: text - the first day (UTC), such as 2027-01-01, or a time on it; default 29 days before until
+      until: text - the last day; default today
+    "200": Trends
+  GET /api/v1/jobs/{job}/attention:
+    id: getJobAttention
+    summary: Whether a job needs attention, and why
+    "200": JobAttention
+  GET /api/v1/jobs/{job}/explain:
+    id: explainJob
+    summary: Whether a job was due at a time, whether it ran, and if not, why
+    query:
+      at!: text - a time with an offset, or a local time of the job such as 2026-12-23T02:00
+      host: text - the answer is about this host
+    "200": Explanation
+  GET /api/v1/jobs/{job}/versions:
+    id: listVersions
+    summary: The versions of a job, newest first, with what each has changed
+    "200": VersionPage
+  GET /api/v1/jobs/{job}/versions/{version}:
+    id: getJobVersion
+    summary: Read a version of a job
+    "200": Job
+  POST /api/v1/jobs/{job}/rollback/{version}:
+    id: rollbackJob
+    summary: Store an old version of a job as a new one
+    takes: dry_run If-Match Idempotency-Key
+    "200": Job
+    sends: ETag Idempotency-Replayed
+    refuses: 409
+  POST /api/v1/jobs/{job}/backfill:
+    id: backfillJob
+    summary: Backfill past due times of a job
+    takes: dry_run Idempotency-Key
+    body: NewBackfill
+    "200": BackfillPreview or Backfill - with dry_run, or if no time is left
+    "202": Backfill
+    sends: Idempotency-Replayed
+    refuses: 409
+  GET /api/v1/jobs/{job}/backfills:
+    id: listBackfills
+    summary: The active backfills of a job, and those that a restore has ended
+    "200": BackfillPage
+  GET /api/v1/jobs/{job}/backfills/{backfill}:
+    id: getBackfill
+    summary: Read an active backfill
+    "200": Backfill
+  DELETE /api/v1/jobs/{job}/backfills/{backfill}:
+    id: endBackfill
+    summary: Start no more runs of a backfill
+    "204":
+  POST /api/v1/jobs/{job}/calls:
+    id: addCalls
+    summary: Add calls, or change waiting ones; all or none
+    takes: Idempotency-Key
+    body: NewCall or NewCalls
+    "202": AddedCalls
+    sends: Idempotency-Replayed
+    refuses: 409
+  GET /api/v1/jobs/{job}/calls:
+    id: listCalls
+    summary: The calls of a job; waiting ones by group and time, failed ones by key
+    takes: limit cursor
+    query:
+      status: waiting|running|failed - default waiting
+      group: text
+    "200": CallPage
+  GET /api/v1/jobs/{job}/calls/{call}:
+    id: getCall
+    summary: Read the waiting call with this key, or else the running or failed one
+    "200": Call
+  DELETE /api/v1/jobs/{job}/calls/{call}:
+    id: deleteCall
+    summary: Delete the waiting and failed calls with this key
+    "204":
+    refuses: 409
+  POST /api/v1/jobs/{job}/calls/repeat:
+    id: repeatCalls
+    summary: Run failed calls again
+    body?: FailedCalls
+    "200": CallCount
+  POST /api/v1/jobs/{job}/calls/drop:
+    id: dropCalls
+    summary: Delete failed calls
+    body?: FailedCalls
+    "200": CallCount
+  GET /api/v1/jobs/{job}/executions:
+    id: listJobExecutions
+    summary: The runs of a job, newest first
+    takes: limit cursor
+    query:
+      status: text - a RunStatus, or several with commas
+      trigger: RunTrigger
+      job: text - another name for the job; the path has it already
+      since: time - scheduled_time at or after it
+      until: time - scheduled_time before it
+      reason: Reason
+      round: ExecutionId - the round of a run
+      call: text - key of a call
+      unusual: boolean - true lists only unusual runs
+      node: text - name or node_id of the member that had the newest attempt
+      tag.KEY: map 0..8 of text - value of a current tag of the job; all must match
+      overview: boolean - true adds typical_ms; not for CSV
+    "200": ExecutionPage text/csv
+    sends: X-Chronos-Next-Cursor
+  GET /api/v1/jobs/{job}/executions/{execution}:
+    id: getJobExecution
+    summary: Read a run
+    query:
+      overview: boolean - true adds typical_ms
+    "200": Execution
+  GET /api/v1/jobs/{job}/executions/{execution}/output:
+    id: getJobExecutionOutput
+    summary: Output of a run
+    query:
+      host: text - name of a host of the run
+      attempt: integer 1.. - default the newest
+      offset: integer 0.. - bytes to skip
+      limit: integer 1..4194304 - bytes; default 1 MiB
+      follow: boolean - true streams the output until the run has ended
+      format: text|lines|marks - lines answers JSON, with the output as `lines`; marks only its times and streams
+      after: integer 0.. - lines to skip, with format=lines
+    "200": OutputLines text/plain application/octet-stream
+    sends: X-Chronos-Output-Total X-Chronos-Output-Complete
+  POST /api/v1/jobs/{job}/executions/{execution}/cancel:
+    id: cancelJobExecution
+    summary: Cancel a run; one that has ended only while a host of it is `unknown`
+    takes: Idempotency-Key
+    body?: any
+    "202": StartedExecution
+    sends: Idempotency-Replayed
+
+  # --- executions ---
+  GET /api/v1/executions:
+    id: listExecutions
+    summary: The runs of all jobs, newest first
+    takes: limit cursor
+    query:
+      status: text - a RunStatus, or several with commas
+      trigger: RunTrigger
+      job: text - id or name
+      since: time - scheduled_time at or after it
+      until: time - scheduled_time before it
+      reason: Reason
+      round: ExecutionId - the round of a run
+      call: text - key of a call
+      unusual: boolean - true lists only unusual runs
+      node: text - name or node_id of the member that had the newest attempt
+      tag.KEY: map 0..8 of text - value of a current tag of the job; all must match
+      overview: boolean - true adds typical_ms; not for CSV
+    "200": ExecutionPage text/csv
+    sends: X-Chronos-Next-Cursor
+    refuses: 404
+  GET /api/v1/search:
+    id: searchOutput
+    summary: Lines of output with a text, newest run first, as server-sent events; each has a SearchMatch, SearchProgress or SearchEnd
+    query:
+      q!: text 1..SEARCH_TEXT_MAX - plain text
+      ignore_case: boolean - of A to Z
+      since: time - scheduled_time at or after it
+      until: time - scheduled_time before it
+      job: text - id or name
+      tag.KEY: map of text - value of a current tag of the job
+      node: text
+      host: text - names or patterns, with commas
+      status: text - several with commas
+      limit: integer 1..SEARCH_MATCHES_MAX - matches; default 200
+      per_output: integer 1..SEARCH_MATCHES_MAX - matches of one attempt
+    "200": text/event-stream
+    refuses: 404
+  GET /api/v1/executions/{execution}:
+    id: getExecution
+    summary: Read a run
+    query:
+      overview: boolean - true adds typical_ms
+    "200": Execution
+  GET /api/v1/executions/{execution}/output:
+    id: getExecutionOutput
+    summary: Output of a run
+    query:
+      host: text - name of a host of the run
+      attempt: integer 1.. - default the newest
+      offset: integer 0.. - bytes to skip
+      limit: integer 1..4194304 - bytes; default 1 MiB
+      follow: boolean - true streams the output until the run has ended
+      format: text|lines|marks - lines answers JSON, with the output as `lines`; marks only its times and streams
+      after: integer 0.. - lines to skip, with format=lines
+    "200": OutputLines text/plain application/octet-stream
+    sends: X-Chronos-Output-Total X-Chronos-Output-Complete
+  POST /api/v1/executions/{execution}/cancel:
+    id: cancelExecution
+    summary: Cancel a run
+    takes: Idempotency-Key
+    body?: any
+    "202": StartedExecution
+    sends: Idempotency-Replayed
+  GET /api/v1/approvals:
+    id: listApprovals
+    summary: The runs that wait for approval, oldest first; one for each decision
+    takes: limit cursor
+    query:
+      job: text - id or name
+      tag.KEY: map 0..8 of text - value of a current tag of the job; all must match
+    "200": ApprovalPage
+    refuses: 404
+  POST /api/v1/executions/{execution}/approve:
+    id: approveExecution
+    summary: Let a run start that waits for approval; needs `approval.role`
+    takes: Idempotency-Key
+    body?: Decision
+    "200": Execution
+    sends: Idempotency-Replayed
+    refuses: 409
+  POST /api/v1/executions/{execution}/refuse:
+    id: refuseExecution
+    summary: End a run that waits for approval; needs `approval.role`
+    takes: Idempotency-Key
+    body?: Decision
+    "200": Execution
+    sends: Idempotency-Replayed
+    refuses: 409
+  POST /api/v1/executions/{execution}/replay:
+    id: replayExecution
+    summary: Replay a run that has ended
+    takes: dry_run Idempotency-Key traceparent
+    body?: Replay
+    "200": ReplayPreview - with dry_run
+    "202": StartedExecution
+    sends: Location Idempotency-Replayed
+
+  # --- rounds ---
+  GET /api/v1/rounds:
+    id: listRounds
+    summary: List the rounds of pipelines, the newest first
+    takes: limit cursor
+    query:
+      job: text - name or id; lists the rounds with a step of this job, and its single runs
+      status: text - a RoundStatus, or several with commas
+      tag.KEY: map 0..8 of text - value of a current tag of the job of one step; all must match
+      steps: boolean - true adds the first 1,000 steps that each round has reached
+    "200": RoundPage
+    refuses: 404
+  GET /api/v1/rounds/{round}:
+    id: getRound
+    summary: Read a round with the graph of its steps
+    "200": Round
+  POST /api/v1/rounds/{round}/cancel:
+    id: cancelRound
+    summary: Cancel the open runs of a round, and start no further step
+    takes: Idempotency-Key
+    "200": Round
+    sends: Idempotency-Replayed
+  POST /api/v1/rounds/{round}/resume:
+    id: resumeRound
+    summary: Repeat steps of a round, and all below them
+    takes: dry_run Idempotency-Key
+    body?: Resume
+    "200": ResumePreview - with dry_run
+    "202": Round
+    sends: Idempotency-Replayed
+  GET /api/v1/jobs/{job}/pipeline:
+    id: getPipeline
+    summary: Read the graph of all jobs that dependencies connect to this one
+    "200": Pipeline
+
+  # --- hosts ---
+  GET /api/v1/hosts:
+    id: listHosts
+    summary: List the hosts, by name
+    takes: limit cursor
+    query:
+      name: text - names or patterns, with commas
+      tag.KEY: map of text - value of a tag; all must match
+      status: up|lost|draining|paused|away
+      token: text - name of the host token
+    "200": HostPage
+  GET /api/v1/hosts/{host}:
+    id: getHost
+    summary: Read a host
+    "200": Host
+    sends: ETag
+  PATCH /api/v1/hosts/{host}:
+    id: patchHost
+    summary: Drain a host; an administrator also changes `tags` and `for`
+    takes: dry_run If-Match
+    body: HostPatch
+    "200": Host
+    sends: ETag
+    refuses: 409
+  DELETE /api/v1/hosts/{host}:
+    id: removeHost
+    summary: Remove a host
+    takes: If-Match
+    "204":
+  POST /api/v1/hosts/{host}/replace:
+    id: replaceHost
+    summary: Create a host token for another machine with this name
+    body?: HostReplacement
+    "201": HostToken
+    refuses: 409
+  GET /api/v1/hosts/{host}/runs:
+    id: listRunsOfHost
+    summary: The runs on a host, newest first
+    takes: limit cursor
+    query:
+      job: text - id or name
+      status: text - names of RoundCounts, with commas
+    "200": HostHistory
+  GET /api/v1/jobs/{job}/hosts:
+    id: listCopiesOfJob
+    summary: The copies of an autonomous job
+    takes: limit cursor stage lagging absent
+    "200": CopyPage
+  GET /api/v1/jobs/{job}/hosts/{host}:
+    id: getCopy
+    summary: One copy, and the results that its host has reported
+    "200": Copy
+  POST /api/v1/jobs/{job}/handover:
+    id: forceHandover
+    summary: Stop waiting for the old hosts of a job; a due time may then run twice
+    body: ForcedHandover
+    "200": CopyOrder
+    refuses: 409
+  GET /api/v1/host-jobs:
+    id: listCopies
+    summary: The copies of all autonomous jobs, by job
+    takes: limit cursor stage lagging absent
+    query:
+      host: text - name of a host
+    "200": CopyPage
+    refuses: 404
+  POST /api/v1/host-jobs/import:
+    id: importCopy
+    summary: Make an unknown or newer copy the cluster's job. A dry run must come first; it fetches the job from the host
+    takes: dry_run
+    body: CopyImport
+    "200": Job
+    refuses: 404 409
+  POST /api/v1/host-jobs/drop:
+    id: dropCopy
+    summary: Drop an unknown copy, or replace a newer one
+    body: CopyDrop
+    "200": CopyOrder
+    refuses: 404 409
+  GET /api/v1/host-tokens:
+    id: listHostTokens
+    summary: List the host tokens
+    takes: limit cursor
+    "200": HostTokenPage
+  POST /api/v1/host-tokens:
+    id: createHostToken
+    summary: Create a host token, which only this answer shows
+    takes: dry_run
+    body: NewHostToken
+    "200": HostToken - with dry_run
+    "201": HostToken
+    refuses: 409
+  GET /api/v1/host-tokens/{host_token}:
+    id: getHostToken
+    summary: Read a host token
+    "200": HostToken
+  DELETE /api/v1/host-tokens/{host_token}:
+    id: deleteHostToken
+    summary: Revoke a host token
+    takes: dry_run
+    query:
+      remove_hosts: boolean - true also removes the hosts that joined with it
+    "200": RevokedHostToken
+  GET /api/v1/host-key:
+    id: getHostKey
+    summary: The key that agents pin
+    "200": HostKey
+  POST /api/v1/host-key/rotate:
+    id: rotateHostKey
+    summary: Replace the key that agents pin. A retry replaces it again
+    "200": HostKey
+    refuses: 409
+  GET /api/v1/executions/{execution}/hosts:
+    id: listHostsOfRun
+    summary: The result on each host of a run
+    takes: limit cursor
+    query:
+      name: text - names or patterns, with commas
+      status: text - names of RoundCounts, with commas
+    "200": HostRunPage text/csv
+    sends: X-Chronos-Next-Cursor
+  GET /api/v1/executions/{execution}/grid:
+    id: getGrid
+    summary: All hosts of a run, with one letter each
+    query:
+      names: boolean - default true
+    "200": Grid
+  GET /api/v1/executions/{execution}/outputs:
+    id: listOutputs
+    summary: The outputs of the hosts of a run; equal ones are one group
+    query:
+      hosts: integer 0.. - names for each group; default 20
+    "200": OutputGroups
+  POST /api/v1/executions/{execution}/pause:
+    id: pauseRollout
+    summary: Start a run on no further host
+    "200": Execution
+    refuses: 409
+  POST /api/v1/executions/{execution}/resume:
+    id: resumeRollout
+    summary: Continue a paused rollout
+    "200": Execution
+    refuses: 409
+  POST /api/v1/executions/{execution}/hosts/{host}/give-up:
+    id: giveUpHost
+    summary: Stop waiting for a lost host
+    "200": Execution
+    refuses: 409
+  # --- cron ---
+  GET /api/v1/cron/entries:
+    id: listCronEntries
+    summary: What cron and systemd schedule on the hosts, by kind and command; equal entries are one
+    takes: limit cursor
+    query:
+      host: text - names or patterns, with commas
+      user: text
+      kind: crontab|timer|anacron|script
+      search: text - part of the command
+      adoptable: boolean - on some host
+      reason: text - on some host; several with commas
+    "200": CronEntryPage
+  GET /api/v1/cron/entries/{entry}:
+    id: getCronEntry
+    summary: Read an entry, with all its hosts
+    "200": CronEntry
+    refuses: 409
+  GET /api/v1/cron/notes:
+    id: listCronNotes
+    summary: What the inventory lacks, by host
+    takes: limit cursor
+    query:
+      host: text - names or patterns, with commas
+    "200": CronNotePage
+  GET /api/v1/cron/jobs:
+    id: listCronJobs
+    summary: The adopted jobs, with their hosts
+    query:
+      host: text - names or patterns, with commas
+    "200": CronJobs
+  POST /api/v1/cron/adopt:
+    id: adoptCron
+    summary: Turn crontab lines into autonomous jobs; the hosts follow within a minute
+    takes: dry_run
+    body: Adoption
+    "200": AdoptionPlan - as it is after the request
+    refuses: 404 409
+  POST /api/v1/cron/release:
+    id: releaseCron
+    summary: Give adopted jobs back to cron
+    takes: dry_run
+    body: Release
+    "200": CronJobs - as they were before the request
+    refuses: 404 409
+
+  # --- calendars, locks, pauses, notifiers ---
+  GET /api/v1/calendars:
+    id: listCalendars
+    summary: List the calendars
+    takes: limit cursor
+    "200": CalendarPage
+  GET /api/v1/calendars/{calendar}:
+    id: getCalendar
+    summary: Read a calendar
+    takes: If-None-Match
+    "200": Calendar
+    sends: ETag
+  PUT /api/v1/calendars/{calendar}:
+    id: putCalendar
+    summary: Create or replace a calendar
+    takes: dry_run If-Match If-None-Match
+    body: NewCalendar
+    "200": Calendar
+    "201": Calendar
+    sends: ETag Location
+    refuses: 409
+  DELETE /api/v1/calendars/{calendar}:
+    id: deleteCalendar
+    summary: Delete a calendar that no job names
+    takes: If-Match
+    "204":
+    refuses: 409
+  GET /api/v1/locks:
+    id: listLocks
+    summary: List the locks that were set, and those that runs hold or wait for
+    takes: limit cursor
+    "200": LockPage
+  GET /api/v1/locks/{lock}:
+    id: getLock
+    summary: Read a lock
+    takes: If-None-Match
+    "200": Lock
+    sends: ETag
+  PUT /api/v1/locks/{lock}:
+    id: putLock
+    summary: Create or replace a lock
+    takes: dry_run If-Match If-None-Match
+    body: NewLock
+    "200": Lock
+    "201": Lock
+    sends: ETag Location
+    refuses: 409
+  DELETE /api/v1/locks/{lock}:
+    id: deleteLock
+    summary: Delete a lock; jobs that name it share a capacity of 1
+    takes: If-Match
+    "204":
+    refuses: 409
+  GET /api/v1/pauses:
+    id: listPauses
+    summary: List the pauses, those that ended in the last 7 days included
+    takes: limit cursor
+    "200": PausePage
+  POST /api/v1/pauses:
+    id: createPause
+    summary: Pause jobs
+    takes: dry_run Idempotency-Key
+    body: NewPause
+    "200": Pause - with dry_run
+    "201": Pause
+    sends: ETag Location Idempotency-Replayed
+  GET /api/v1/pauses/{pause}:
+    id: getPause
+    summary: Read a pause
+    takes: If-None-Match
+    "200": Pause
+    sends: ETag
+  DELETE /api/v1/pauses/{pause}:
+    id: endPause
+    summary: End a pause
+    takes: If-Match
+    "204":
+  GET /api/v1/notifiers:
+    id: listNotifiers
+    summary: List the notifiers
+    takes: limit cursor
+    "200": NotifierPage
+  GET /api/v1/notifiers/{notifier}:
+    id: getNotifier
+    summary: Read a notifier
+    takes: If-None-Match
+    "200": Notifier
+    sends: ETag
+  PUT /api/v1/notifiers/{notifier}:
+    id: putNotifier
+    summary: Create or replace a notifier
+    takes: dry_run If-Match If-None-Match
+    body: NewNotifier
+    "200": Notifier
+    "201": Notifier
+    sends: ETag Location
+    refuses: 409
+  DELETE /api/v1/notifiers/{notifier}:
+    id: deleteNotifier
+    summary: Delete a notifier that no job names
+    takes: If-Match
+    "204":
+    refuses: 409
+  POST /api/v1/notifiers/{notifier}/test:
+    id: testNotifier
+    summary: Send a test notification
+    takes: Idempotency-Key
+    "202": StartedExecution
+    sends: Idempotency-Replayed
+  GET /api/v1/notifiers/{notifier}/executions:
+    id: listMessages
+    summary: The notifications of a notifier, newest first
+    takes: limit cursor
+    query:
+      status: text - a RunStatus, or several with commas
+      trigger: RunTrigger
+      job: text - not used
+      since: time - scheduled_time at or after it
+      until: time - scheduled_time before it
+      reason: Reason
+      round: ExecutionId - the round of a run
+      call: text - key of a call
+      unusual: boolean - true lists only unusual runs
+      node: text - name or node_id of the member that had the newest attempt
+      tag.KEY: map 0..8 of text - not used
+      overview: boolean - true adds typical_ms; not for CSV
+    "200": ExecutionPage text/csv
+    sends: X-Chronos-Next-Cursor
+
+  # --- variables, teams, tokens ---
+  GET /api/v1/variables:
+    id: listVariables
+    summary: List the variables that jobs share
+    takes: limit cursor
+    "200": VariablePage
+  GET /api/v1/variables/{variable}:
+    id: getVariable
+    summary: Read a variable; the value of a secret is masked
+    takes: If-None-Match
+    "200": Variable
+    sends: ETag
+  PUT /api/v1/variables/{variable}:
+    id: putVariable
+    summary: Create a variable or give it another value
+    takes: dry_run If-Match If-None-Match
+    body: NewVariable
+    "200": Variable
+    "201": Variable
+    sends: ETag Location
+    refuses: 409
+  DELETE /api/v1/variables/{variable}:
+    id: deleteVariable
+    summary: Delete a variable that no job names
+    takes: If-Match
+    "204":
+    refuses: 409
+  GET /api/v1/teams:
+    id: listTeams
+    summary: List the teams
+    takes: limit cursor
+    "200": TeamPage
+  GET /api/v1/teams/{team}:
+    id: getTeam
+    summary: Read a team
+    takes: If-None-Match
+    "200": Team
+    sends: ETag
+  PUT /api/v1/teams/{team}:
+    id: putTeam
+    summary: Create or replace a team
+    takes: dry_run If-Match If-None-Match
+    body: NewTeam
+    "200": Team
+    "201": Team
+    sends: ETag Location
+  DELETE /api/v1/teams/{team}:
+    id: deleteTeam
+    summary: Delete a team; its jobs stay, without its limits, user and nodes
+    takes: If-Match
+    "204":
+  GET /api/v1/tokens:
+    id: listTokens
+    summary: List the tokens that were made over the API
+    takes: limit cursor
+    "200": TokenPage
+  POST /api/v1/tokens:
+    id: createToken
+    summary: Create a token, which only this answer shows
+    takes: dry_run
+    body: NewToken
+    "200": Token - with dry_run
+    "201": Token
+    sends: ETag Location
+    refuses: 409
+  GET /api/v1/tokens/{token}:
+    id: getToken
+    summary: Read a token
+    takes: If-None-Match
+    "200": Token
+    sends: ETag
+  DELETE /api/v1/tokens/{token}:
+    id: deleteToken
+    summary: Revoke a token
+    takes: If-Match
+    "204":
+
+  # --- sessions ---
+  POST /api/v1/session:
+    id: signIn
+    summary: Sign in with a name and a password, or with the code from single sign-on
+    body: SignIn
+    "201": Session
+  GET /api/v1/session:
+    id: getSession
+    summary: The name, role and scope of the caller
+    "200": Session
+  DELETE /api/v1/session:
+    id: signOut
+    summary: End the caller's session
+    "204":
+    refuses: 409
+  GET /api/v1/sessions:
+    id: listSessions
+    summary: List all sessions
+    takes: limit cursor
+    "200": StoredSessionPage
+  DELETE /api/v1/sessions/{session}:
+    id: endSession
+    summary: End any session
+    takes: If-Match
+    "204":
+  GET /api/v1/session/oidc:
+    id: signInWithProvider
+    summary: Redirect the browser to the identity provider
+    "303":
+    sends: Location
+    refuses: 404 422
+  GET /api/v1/session/oidc/callback:
+    id: returnFromProvider
+    summary: Callback for the identity provider; redirects to the web page
+    query:
+      code: text - of the provider
+      state: text - of this sign-in
+      error: text - why the provider refuses
+      error_description: text - the same in the provider's words
+    "303":
+    sends: Location
+    refuses: 404 422
+
+  # --- schedules, executors, audit log, events ---
+  POST /api/v1/schedules/validate:
+    id: validateSchedule
+    summary: Explain a schedule
+    body: ScheduleQuestion
+    "200": ScheduleAnswer
+  GET /api/v1/executors:
+    id: listExecutors
+    summary: The executors of this node
+    takes: limit cursor
+    "200": ExecutorPage
+  GET /api/v1/executors/{executor}:
+    id: getExecutor
+    summary: An executor with the options of a job's config
+    "200": Executor
+  POST /api/v1/executors/{executor}/test:
+    id: testExecutor
+    summary: Run a config once on this node, without a job
+    body: ExecutorTest
+    "200": ExecutorTestResult
+  POST /api/v1/executors/{executor}/release:
+    id: releaseExecutor
+    summary: End the quarantine of an executor that jobs have crashed
+    "204":
+  GET /api/v1/audit:
+    id: listAudit
+    summary: Changes that clients made, newest first
+    takes: limit cursor
+    query:
+      since: time
+      until: time - exclusive
+      principal: text - name of a token
+      job: text - name or id of a job, for its changes and those of its runs; a deleted job has its last name
+      action: text - an action, or its first part such as job; other words get status 400
+      order: asc|desc - asc begins with the oldest
+    "200": AuditPage application/x-ndjson
+    sends: X-Chronos-Next-Cursor
+  GET /api/v1/events:
+    id: listenToEvents
+    summary: Changes, as server-sent events; each has a JobEvent, RunEvent, RoundEvent, ClusterEvent, HostEvent, ResetEvent or MergedEvent
+    takes: Last-Event-ID
+    query:
+      topic: text - job, run, round, cluster or host; several with commas; default job, run and cluster
+      job: text - name or id
+      tag.KEY: map of text - value of a tag, such as tag.team=backend; all must match
+      every: duration - 1s to 1m; one MergedEvent for each topic and interval, or more if very much changed
+    "200": text/event-stream
+    refuses: 404
+
+  # --- overview ---
+  GET /api/v1/attention:
+    id: listAttention
+    summary: The jobs that need attention, and why
+    takes: limit
+    "200": AttentionList
+  GET /api/v1/timeline:
+    id: getTimeline
+    summary: Runs counted by result, and what is due, for each step of time
+    query:
+      from!: time - at most 7 days ago
+      until!: time - at most 7 days ahead
+      step_ms!: integer 60000..86400000 - whole minutes; at most 1000 steps
+    "200": Timeline
+
+types:
+  Problem:
+    type: text
+    title: text
+    status: integer 400..599
+    detail?: text - for people
+    code: Code
+    errors?: list 1..20 of FieldError
+    sign_in?: list of token|password|oidc - ways to sign in, with status 401
+    request_id: text
+  FieldError:
+    field: text - JSON pointer of the field
+    message: text
+
+  # --- the node ---
+  Health:
+    status: only healthy
+    leader: boolean
+    leader_address?: text or null - of another node, if it leads
+    node_id: text
+    disk: ok|low|critical
+    removed: boolean - this node was removed from the cluster
+  Live:
+    live: boolean
+  Ready:
+    ready: boolean
+  Version:
+    version: text
+    plugin_abi_major: integer
+    plugin_abi_minor: integer
+    compiler: text
+  Debug:
+    node_id: text
+    version: text
+    compiler: text
+    time: time
+    started_at: time or null
+    configuration: map of any
+    log: list of text - the newest lines
+    metrics: text
+
+  # --- the cluster ---
+  Member:
+    id: text - alias of node_id
+    node_id: text
+    address: text
+    state: Leader|Follower|Learner|Draining|Unreachable
+    voter: boolean
+    reachable: boolean - this node has a link to it
+    draining: boolean - it leaves the cluster when its runs have ended
+    feature_level: integer or null - the newest that it supports
+    match_index?: integer - only on the leader; the newest log entry that the node has stored
+    version?: text or null
+  Node:
+    id: text - alias of node_id
+    node_id: text
+    address: text
+    state: Leader|Follower|Learner|Draining|Unreachable
+    voter: boolean
+    reachable: boolean - this node has a link to it
+    draining: boolean - it leaves the cluster when its runs have ended
+    feature_level: integer or null - the newest that it supports
+    match_index?: integer - only on the leader; the newest log entry that the node has stored
+    version: text or null
+    tags: map of text
+    executors: list of text
+    capacity: integer - runs at the same time; 0 while it stops
+    since: time or null - its last start
+    last_contact_ms: integer or null - since this node's last contact with it; null if there was none since this node started
+    running: integer - its current runs
+    http_address: text or null - URL of its API for other machines; null if it is unknown or only local
+  LeavingNode:
+    like: Node
+  NodePage:
+    nodes: list of Node
+    next_cursor: text or null
+  Members:
+    leader_id: text or null
+    leader_address: text or null
+    nodes: list of Member
+    peers: list of Member - alias of nodes
+  ClusterStatus:
+    node_id: text - the node that answers
+    is_leader: boolean
+    leader_id: text or null
+    leader_address: text or null - empty if the leader has no cluster.raft.address
+    nodes: list of Member - empty if the node belongs to no cluster
+    peers: list of Member - alias of nodes
+    feature_level: integer - the level in use
+    removed: boolean - this node was removed from the cluster
+    term: integer
+    commit_index: integer
+    applied_index: integer
+    leader_contact_ms: integer
+    pauses: list 0..10 of PauseInForce - active pauses; for a scoped token the node checks at most 500 job names in pauses of other scopes
+    has_backup_job?: boolean - backup.schedule has made the job chronos:backup
+    hosts?: HostCounts - absent without hosts
+    copies?: CopyCounts
+    warnings: list of text - for people
+  PauseInForce:
+    id: PauseId
+    all_jobs: boolean
+    until: time or null
+  NewNode:
+    node_id: text 1..NODE_NAME_MAX
+    address: text 3..NODE_ADDRESS_MAX matching :[0-9]+$ - host:port of its link
+  NextLeader:
+    node_id?: text 0..NODE_NAME_MAX - default any
+  Snapshot:
+    id: text
+    node_id: text
+    index: integer
+    term: integer
+    created_at: time
+    size_bytes: integer
+    file: text
+  SnapshotPage:
+    snapshots: list of Snapshot
+    next_cursor: text or null
+
+  # --- jobs ---
+  JobId: text matching ^job_[0-9a-z]{26}$
+  Job:
+    table: answer
+    last_scheduled_time?: time or null - alias of last_run, for the parameter fields
+    next_scheduled_time?: time or null - alias of next_run, for the parameter fields
+    secrets_differ?: boolean - in a dry run; true if only masked values would change
+    recent?: list 0..20 of RecentRun - newest first; only with overview=true, like the next three fields
+    typical_ms?: integer or null - the median of the newest 20 successful runs
+    schedule_description?: text
+    attention?: Attention or null - without next_run
+  NewJob:
+    table: request
+    command?: text or map of any - short for executor shell and its config
+    webhook?: text or map of any - short for executor http and its config
+    ...: any
+  JobPatch:
+    table: patch
+    command?: text or map of any or null
+    webhook?: text or map of any or null
+    ...: any
+  RetryPolicy:
+    table: /retry_policy
+  Ping:
+    table: /ping
+  Placement:
+    hosts?: text or list of text - names or patterns; the job runs on hosts instead of nodes
+    tags?: map 0..NODE_TAGS_MAX of text - tags that the node or host must have
+    all?: boolean - true runs the job on each of them
+    for?: map of text - only hosts that are for this scope; default that of the token
+  Rollout:
+    table: /rollout
+  ApprovalRule:
+    table: /approval
+  CallLimits:
+    table: /calls
+  Expectations:
+    table: /expect
+  Param:
+    type?: text|number|boolean|date|json - default text
+    min?: number or text
+    max?: number or text
+    pattern?: text - a regular expression that the whole value must match
+    choices?: list 1..PARAM_CHOICES_MAX of any
+    default?: any
+    description?: text
+  TakenParam:
+    like: Param
+    job?: text or null - the job that it is inherited from
+  TakenValues:
+    params: map of TakenParam
+    outputs: list of text - JOB.NAME of each output that the config refers to
+  Parent: text or ParentRule
+  ParentRule:
+    job: text - name or id
+    on?: success|failed|any - the end that this job waits for
+  JobPage:
+    jobs: list of Job
+    counts?: JobCounts - only with overview=true, like tags
+    tags?: list 0..1000 of text - those of all jobs, as KEY=VALUE
+    next_cursor: text or null
+  Trigger:
+    params?: map of any - values of parameters; a text is read by the declared type
+    outputs?: map of any - outputs of earlier jobs, by JOB.NAME
+    config?: map of any - changes to the job's config for this run, as a merge patch
+    force?: boolean - true ignores concurrency
+    dependents?: boolean - false starts no dependent jobs after this run
+  Upcoming:
+    job_id: JobId
+    job_name: text
+    enabled: boolean
+    timezone: text
+    upcoming: list of time
+    upcoming_local: list of time
+    at_boot?: boolean - the schedule has @reboot
+    excluded?: list of Excluded - the first `count` times that a calendar or a pause excludes; of an endless range, the first time
+  Excluded:
+    time: time
+    reason: calendar|paused
+    calendar?: text
+  Trends:
+    since: text - the first day
+    until: text - the last day
+    days: list of TrendDay - those with runs, oldest first
+    edits: list of TrendEdit
+    change: TrendChange or null - the newest lasting change of the duration
+  TrendDay:
+    day: text
+    runs: integer
+    results: map of integer - runs by status
+    duration_ms?: TrendValues - of successes
+    late_ms?: TrendValues
+    output_bytes?: TrendValues - of successes
+    cpu_ms?: TrendValues - of successes
+    peak_memory_bytes?: TrendValues
+    unusual: integer
+  TrendValues:
+    min?: integer
+    median?: integer
+    max?: integer
+  TrendEdit:
+    at: time
+    version: integer
+  TrendChange:
+    since: text - a day
+    from_ms: integer
+    to_ms: integer
+  MissedPage:
+    missed: list of Missed
+    next_cursor: text or null
+  Missed:
+    first: time
+    last: time
+    count: integer
+    at_least: boolean - true if the gap was too long to count
+    reason: Reason
+    detail: text
+    decided_at: time or null
+  Explanation:
+    job_id: JobId
+    job_name: text
+    timezone: text
+    answers: list of ExplainedTime
+  ExplainedTime:
+    time: time or null
+    time_local: time or null
+    result: ExplainResult
+    reason: Reason or NotDue or null
+    detail: text or null
+    execution: ExecutionId or null
+    executions?: list of ExecutionId - all runs of that time, if there are several
+    before: time or null - the previous due time
+    before_local: time or null
+    after: time or null - the next due time
+    after_local: time or null
+  VersionPage:
+    versions: list of JobVersion
+    next_cursor: text or null
+  JobVersion:
+    version: integer
+    updated_at: time
+    updated_by: text or null
+    changes: list of Change or null - null if retention has deleted the previous version
+  Change:
+    field: text - JSON pointer
+    from: any
+    to: any
+
+  # --- backfills ---
+  BackfillId: text matching ^backfill_[0-9a-z]{26}$
+  NewBackfill:
+    params?: map of any - values of parameters for each run
+    from: time
+    to: time - the range includes both ends
+    parallel?: integer 1..BACKFILL_PARALLEL_MAX - runs at the same time; default 1
+    include_done?: boolean - true also repeats due times that have a successful or running run
+    dependents?: boolean - false starts no dependent jobs after these runs
+  Backfill:
+    id: BackfillId or null - null if no time is left
+    from?: time
+    to?: time
+    parallel?: integer
+    created_at?: time
+    total?: integer - runs
+    active?: integer
+    ended?: integer
+    failed?: integer - runs that ended without success
+    params?: map of any
+    failed_rounds?: list of ExecutionId - as in BackfillPreview; only when it begins
+    stopped?: BackfillStop - it starts no more runs
+  BackfillStop:
+    reason: Reason
+    at: time
+    continue_from: time or null - `from` for a backfill of the rest, of which the old cluster may have run a part; null if no time is left
+    dependents: boolean - as in the request
+  BackfillPage:
+    backfills: list of Backfill
+    next_cursor: text or null
+  BackfillPreview:
+    slots: list of time
+    total: integer
+    left_out: integer
+    failed_rounds?: list of ExecutionId - of times that are left out although a later step failed; at most 50
+
+  # --- calls ---
+  NewCall:
+    key?: text 1..CALL_KEY_MAX - default a new one
+    group?: text 1..CALL_GROUP_MAX
+    at?: time - default now
+    delay?: duration - instead of at
+    params?: map of any
+  NewCalls:
+    calls: list 1..CALLS_PER_REQUEST_MAX of NewCall
+  AddedCalls:
+    keys: list of text
+    replaced?: integer - calls that took the place of one with their key; absent with Idempotency-Replayed
+  Call:
+    key: text
+    group: text or null
+    at: time
+    params: map of any
+    status: waiting|running|failed
+    idempotency_key: text
+    execution_id: ExecutionId or null - its newest run, until retention deletes it
+    error: text or null
+    attempts: integer
+  CallPage:
+    calls: list of Call
+    next_cursor: text or null
+  FailedCalls:
+    keys?: list 1..CALLS_PER_REQUEST_MAX of text - default all
+    group?: text
+  CallCount:
+    count: integer
+  CallCounts:
+    waiting: integer
+    running: integer
+    failed: integer
+  RunCall:
+    key: text
+    group: text or null
+
+  # --- executions ---
+  ExecutionId: text matching ^exec_[0-9a-z]{26}$
+  Execution:
+    id: ExecutionId
+    job_id: JobId
+    job_name: text
+    job_version: integer
+    scheduled_time: time - the due time
+    trigger: RunTrigger
+    status: RunStatus
+    reason: Reason or null
+    node_id: text or null - of the newest attempt, or the node that the run waits for
+    started_at: time or null
+    completed_at: time or null
+    duration_ms: integer or null
+    next_attempt_at?: time or null - while the run waits for its next attempt
+    detached?: boolean - true while no node watches the attempt
+    waiting_for?: text - why the attempt waits in its executor, or why no node attaches
+    cause?: text - of the newest attempt that has ended
+    output_lost?: boolean - of that attempt
+    usage?: Usage - of that attempt
+    attempts: list 0..ATTEMPTS_KEPT of Attempt - the first and the newest ones
+    exit_code?: integer or null
+    status_code?: integer or null - of a webhook
+    output: text or null - beginning and end, at most output.replicated_bytes
+    output_truncated: boolean
+    output_bytes: integer or null
+    error: text or null
+    unusual?: text - of a success that is far from the history of its job, such as "succeeded in 2 s, usually 50 min"
+    round?: ExecutionId - the id of the run that began its round; runs that ended below feature level 3 have none
+    waits_for?: LockWait - while the run waits for a lock
+    parents?: list of ExecutionId - runs that started this one
+    fencing_number?: integer - of the newest attempt, if it got locks; greater than that of each earlier holder
+    typical_ms?: integer or null - with overview=true; usual duration of the job
+    has_overrides?: boolean - with overview=true on one run; true if its trigger changed `config`
+    expected_at?: time - end of an open run, by its usual duration
+    deadline?: Deadline - of its job, or else of the first job of its round
+    context?: any - events of a notification
+    approval?: RunApproval
+    params?: map of any
+    outputs?: map of any - of a success; `output` is the text that the run has printed
+    call?: RunCall - with the trigger call
+    idempotency_key?: text - of the call; also in a replay of its run
+    host?: text or null - of a job that runs on one host
+    hosts?: RoundCounts - of a job that runs on all its hosts
+  Attempt:
+    attempt: integer
+    node_id: text or null
+    started_at: time or null
+    completed_at: time or null
+    outcome: RunStatus or null - null while the attempt runs
+    exit_code?: integer or null
+    status_code?: integer or null
+    cause?: text - expectation, or the executor's name for this end, such as out_of_memory
+    output_lost?: boolean - true if the executor could not get all output
+    usage?: Usage
+    output_bytes?: integer - all that it printed
+    error: text or null
+  Usage:
+    cpu_ms?: integer - user and system time
+    peak_memory_bytes?: integer
+  StartedExecution:
+    like: Execution
+    executions?: list of ExecutionId - with placement all, the runs on all nodes
+    warnings?: list of text - of a replay
+  RunApproval:
+    state: waiting|approved|refused|timed_out|withdrawn - withdrawn if the run ended without a decision
+    role: Role - the least one that may decide
+    others_only: boolean
+    triggered_by: text or null - the first of requested_by
+    requested_by: list of text - who triggered, resumed or replayed the round; others_only bars them
+    expires_at: time or null
+    by: text or null - who decided
+    at: time or null
+    comment: text or null
+  Decision:
+    comment?: text 0..APPROVAL_COMMENT_MAX
+  WaitingExecution:
+    like: Execution
+    can_approve: boolean - for the caller
+    can_refuse: boolean
+    has_own_config: boolean - its trigger has replaced options of the job
+  ApprovalPage:
+    approvals: list of WaitingExecution
+    next_cursor: text or null
+  AskedApproval:
+    execution: ExecutionId
+    job_name: text
+    since: time
+    expires_at: time or null
+  ExecutionPage:
+    executions: list of Execution
+    next_cursor: text or null
+  OutputLines:
+    lines?: list of OutputLine - with format=lines
+    complete?: boolean - the output is complete
+    marks?: list of OutputMark - with format=marks, by offset
+  OutputMark:
+    offset: integer - of the first byte; the mark is for all bytes before the next one
+    stream: text or null - stdout or stderr; null if unknown
+    at: time or null
+  OutputLine:
+    stream: text or null - stdout or stderr; null if unknown
+    at: time or null - when the line began
+    text: text
+  Replay:
+    hosts?: only failed - only on the hosts that did not succeed
+    force?: boolean - true ignores concurrency, and that a resume has repaired the run
+    dependents?: boolean - false starts no dependent jobs after this run
+  ReplayPreview:
+    warnings?: list of text
+    params?: map of any
+    job_id: JobId
+    job_name: text
+    job_version: integer
+    scheduled_time: time - the due time
+    executor: text
+    config: map of any
+
+  # --- rounds ---
+  RoundStatus: pending|running|success|failed|cancelled|skipped
+  StepStatus: waiting|not_planned|pending|running|success|failed|timeout|cancelled|lost|skipped
+  Round:
+    id: ExecutionId
+    job_id: JobId or null - of its first job
+    job_name: text or null
+    status: RoundStatus
+    reason: only approval or null - a step waits for approval
+    trigger: RunTrigger
+    triggered_by: text or null
+    scheduled_time: time
+    started_at: time or null
+    completed_at: time or null
+    duration_ms: integer or null
+    params?: map of any
+    counts: StepCounts
+    resumes: integer
+    lost_parts: boolean - retention has deleted some of it
+    expected_at?: time - end of an open round, by the usual durations
+    deadline?: Deadline - the most urgent one
+    can_resume?: boolean - a resume without a body would repeat steps; not in lists
+    steps?: list of Step - parents come first
+    is_truncated?: boolean - steps, edges or outputs are left out
+  Deadline:
+    at: time
+    state: on_time|at_risk|missed|met
+    expected_at: time or null
+    completed_at: time or null - when the job and the steps below it had succeeded
+    job_name: text or null
+  LateDeadline:
+    like: Deadline
+    job_id: JobId
+    round: ExecutionId
+    scheduled_time: time
+    cause?: text - the step that holds it up, and why; without its name outside the scope
+  StepCounts: map of integer - steps, by StepStatus
+  RoundPage:
+    rounds: list of Round
+    next_cursor: text or null
+  StepJob:
+    job_id: JobId or null - null if the job is deleted or outside the scope
+    job_name: text or null - null outside the scope
+    parents?: list of integer - indexes into steps; absent in lists
+    conditions?: map of text - `on` by index of the parent, unless it is success
+    other_parents?: integer - outside this graph
+    needs_approval?: boolean
+  Step:
+    like: StepJob
+    deadline?: Deadline
+    status: StepStatus
+    reason: Reason or null
+    execution_id?: ExecutionId
+    started_at?: time
+    completed_at?: time
+    duration_ms?: integer
+    attempts?: integer
+    outputs?: map of any
+    error?: text
+    earlier_execution_id?: ExecutionId - its run before a resume that has left it out
+    marked_done?: boolean
+    is_critical?: boolean - it decided the total time
+  Pipeline:
+    steps: list of PipelineStep - parents come first
+    is_truncated: boolean
+  PipelineStep:
+    like: StepJob
+    enabled?: boolean
+    last_status?: RunStatus or null
+  Resume:
+    from?: list of text - jobs to repeat; default all failed and cancelled steps
+    mark_done?: list of StepMark
+    outputs?: map of any - by JOB.NAME; those that the round lacks, of steps that keep their results
+    comment?: text - for the audit log
+  StepMark:
+    job: text
+    outputs?: map of any
+  ResumePreview:
+    steps: list of ResumedStep
+    is_truncated: boolean
+  ResumedStep:
+    like: StepJob
+    action: run|mark_done|follow|keep
+    changed: boolean - the job was edited since its run
+    has_newer_success?: boolean - the job has succeeded for a later time
+    missing_outputs?: list of text - each JOB.NAME that the step needs and the round will lack
+
+  # --- hosts ---
+  Host:
+    name: text
+    status: up|lost|draining|paused|away
+    since: time or null - it is lost since then, or else was not lost
+    node_id: text or null - the node with its link
+    tags: map of text
+    for: map of text - the scope that may use it
+    draining: boolean
+    paused: boolean - by its agent
+    ephemeral: boolean
+    awaits_replacement: boolean
+    token: text or null - name of its host token
+    joined_at: time or null
+    system: text - this and the next five fields are what the agent reports
+    architecture: text
+    version: text
+    feature_level: integer
+    executors: list of text
+    users: list of text
+    key: text
+    running?: integer - open runs; not in lists
+    autonomous_jobs?: integer - not in lists
+  HostCounts:
+    all: integer
+    up: integer
+    lost: integer
+    draining: integer
+    paused: integer
+    away: integer
+  HostPage:
+    hosts: list of Host
+    counts: HostCounts - by all filters but status
+    next_cursor: text or null
+  HostPatch:
+    tags?: map of any or null - a merge patch
+    for?: map of text or null
+    draining?: boolean
+  HostReplacement:
+    expires_in?: duration - default 1h
+  CopyStage: pending|active|dropping|dropped|stood_down|failed|unknown|newer
+  CopyCounts:
+    all: integer
+    lagging: integer
+    stages: map of integer - by CopyStage
+    handovers?: integer - jobs that wait for one; in the overview
+  Handover:
+    count: integer - hosts that have not given up their copies
+    hosts: list of text - at most 10
+  Copy:
+    job_id: JobId
+    job_name: text or null
+    host: text
+    host_status: up|lost|draining|paused|away
+    stage: CopyStage
+    lags: boolean - the host has not confirmed the newest change
+    since: time or null - of the stage
+    version: integer - of the job on the host; 0 if it has confirmed none
+    adopted: boolean
+    last_reported: time or null - the newest due time with a result
+    detail: text or null - why it has failed or stood down
+    ranges?: list of ReportedRange - newest first; not in lists
+  ReportedRange:
+    first: time
+    last: time
+    count: integer
+    failed: integer
+    skipped: integer
+    status: RunStatus or null - null for mixed results
+    reason: Reason or null
+  CopyOrder:
+    job_id: JobId
+    hosts: integer - that the request concerns
+  CopyPage:
+    copies: list of Copy
+    next_cursor: text or null
+  ForcedHandover:
+    force: boolean - must be true
+  CopyImport:
+    job: JobId
+    host: text
+    name?: text - if the job's own is taken
+  CopyDrop:
+    job: JobId
+    host: text
+    keep_cron_line?: boolean
+  LostHosts:
+    since: time
+    count: integer
+    hosts: list of text - at most 10
+  PausedRollout:
+    execution: text
+    job_name: text
+    pending: integer - hosts that wait
+  NewHostToken:
+    name: text 1..TOKEN_NAME_MAX
+    names?: text - pattern for the names of hosts; default *
+    tags?: map of text - of its hosts
+    for?: map of text - the scope that may use its hosts
+    uses?: integer 1.. - default 1
+    expires_in?: duration - default 1h
+    ephemeral?: boolean - true removes its hosts an hour after they are lost
+  HostToken:
+    name: text
+    names: text
+    tags: map of text
+    for: map of text
+    uses_left: integer
+    ephemeral: boolean
+    expires_at: time or null
+    created_at: time or null
+    created_by: text or null
+    state: valid|used|expired
+    hosts: integer - that joined with it
+    token?: text - the secret, only in the answer that creates it
+    command?: text - likewise
+  HostTokenPage:
+    host_tokens: list of HostToken
+    next_cursor: text or null
+  CronHosts:
+    status: adoptable|blocked|adopting|adopted|releasing|failed|stood_down - adopt takes the first and the last two
+    reason: text or null - a word, such as timer, package, edited or host_away
+    detail: text or null
+    remedy: text or null
+    path: text or null
+    line: integer - 0 if the hosts have different ones
+    count: integer
+    hosts: list of text - at most 32 in pages, and of entries that a plan leaves out
+  CronJob:
+    id: JobId or null - null until it is created
+    name: text
+    error?: text - why it was not created
+    deleted?: boolean - the release deletes it
+    enabled?: boolean - in a release
+    dependents?: text - jobs that keep it from being deleted, and will not run
+    groups?: list of CronHosts
+  CronTwin:
+    from: text - id of a similar entry that more hosts have
+    hosts: integer
+    in: list of schedule|user|command|environment|timezone|cron
+  CronEntry:
+    id: text
+    kind: crontab|timer|anacron|script
+    cron: debian|cronie or null
+    schedule: text - as written
+    schedule_description: text - empty if it has no fixed times
+    timezone: text
+    next: list of time
+    user: text
+    command: text - with masks for secrets
+    input: text
+    env: map of text
+    job: CronJob or null
+    differs?: CronTwin - only in pages
+    count: integer - of hosts
+    groups: list of CronHosts
+  CronEntryPage:
+    entries: list of CronEntry
+    next_cursor: text or null
+  CronNote:
+    host: text
+    kind: text - such as unreadable, huge, link or no_inventory
+    path: text or null
+    line: integer
+    detail: text
+  CronNotePage:
+    notes: list of CronNote
+    next_cursor: text or null
+  Adoption:
+    entries?: list of text - ids, or their beginnings
+    all?: boolean - in place of entries
+    hosts?: list of text - names or patterns; default all
+    user?: text
+    search?: text
+    digest?: text - of the dry run; required without dry_run
+  AdoptionPlan:
+    entries: list of CronEntry
+    more: boolean - further entries need another request
+    digest: text
+  Release:
+    jobs?: list of text - ids or names
+    all?: boolean - in place of jobs
+    hosts?: list of text - names or patterns; default all
+  CronJobs:
+    jobs: list of CronJob
+  RevokedHostToken:
+    removed_hosts: integer
+    hosts: integer - that stay
+  HostKey:
+    digest: text or null
+    created_at: time or null
+    previous: text or null
+    addresses: list of text - of the nodes, for agents
+  RoundCounts:
+    total: integer
+    pending: integer
+    running: integer
+    success: integer
+    failed: integer
+    unknown: integer - the host is lost
+    skipped: integer
+    cancelled: integer
+    paused: boolean
+    stopped: boolean - by first or stop_after
+  HostRun:
+    host: text
+    execution: ExecutionId
+    job_name: text
+    scheduled_time: time
+    status: RunStatus or only unknown
+    reason: Reason or null
+    attempts: integer
+    node_id: text or null - it has the output
+    started_at: time or null
+    completed_at: time or null
+    duration_ms: integer or null
+    exit_code: integer or null
+    cause?: text
+    usage?: Usage
+    output_bytes?: integer
+    error: text or null
+    output_group: integer or null
+  HostRunPage:
+    hosts: list of HostRun
+    next_cursor: text or null
+  HostHistory:
+    runs: list of HostRun
+    next_cursor: text or null
+  Grid:
+    states: text - p pending, r running, s success, f failed, u unknown, k skipped, c cancelled
+    names?: list of text
+    hosts: RoundCounts
+  OutputGroup:
+    group: integer
+    count: integer
+    hosts: list of text
+    status: RunStatus
+    exit_code: integer or null
+    error: text or null
+    output: text
+    output_truncated: boolean
+  OutputGroups:
+    outputs: list of OutputGroup - largest first
+    ungrouped: integer - hosts beyond the limit of groups
+
+  # --- calendars, locks, pauses, notifiers ---
+  NewCalendar:
+    timezone?: text 1.. - zone of days and weekly; default the one of each job
+    days?: list 0..CALENDAR_DAYS_MAX of text matching ^([0-9]{4}-)?[0-9]{2}-[0-9]{2}(/([0-9]{4}-)?[0-9]{2}-[0-9]{2})?$ - 2027-12-24, 12-25 (each year), or a range of either with "/"
+    weekly?: list 0..CALENDAR_WEEKLY_MAX of Weekly
+    periods?: list 0..CALENDAR_PERIODS_MAX of Period
+    tags?: map 0..JOB_TAGS_MAX of text - only jobs with these tags may name it; default as before, and for a new one those of the token
+  Calendar:
+    name: text
+    timezone: text or null
+    days: list of text
+    weekly: list of Weekly
+    periods: list of Period
+    tags?: map of text - absent if it is shared
+    version?: integer
+    created_at?: time
+    updated_at?: time
+    updated_by?: text or null
+  Weekly:
+    days?: text - such as MON-FRI; default every day
+    from: text matching ^([01][0-9]|2[0-3]):[0-5][0-9](:[0-5][0-9])?$
+    to: text matching ^([01][0-9]|2[0-4]):[0-5][0-9](:[0-5][0-9])?$ - if it is before from, on the next day
+  Period:
+    from: time
+    to: time - exclusive
+  CalendarPage:
+    calendars: list of Calendar
+    next_cursor: text or null
+  NewLock:
+    capacity?: integer 1..LOCK_CAPACITY_MAX - runs that hold it at once; default 1
+    tags?: map 0..JOB_TAGS_MAX of text - only jobs with these tags may name it; default as before, and for a new one those of the token
+  Lock:
+    name: text
+    capacity: integer
+    tags?: map of text - absent if it is shared
+    holders?: list of ExecutionId
+    waiters?: list of ExecutionId - the oldest first
+    other_holders?: integer - runs outside of the scope of the token that hold it; absent if there are none
+    version?: integer
+    created_at?: time or null
+    updated_at?: time or null
+    updated_by?: text or null
+  LockPage:
+    locks: list of Lock
+    next_cursor: text or null
+  PauseId: text matching ^pause_[0-9a-z]{26}$
+  NewPause:
+    jobs?: list 1..PAUSE_JOBS_MAX of text - names; without jobs and tags, all jobs
+    tags?: map 1..JOB_TAGS_MAX of text - tags that a job must have
+    from?: time - default at once
+    until?: time - default without end
+    reason?: text 0..PAUSE_REASON_MAX
+  Pause:
+    id: PauseId
+    jobs?: list of text or null
+    tags?: map of text or null
+    from?: time
+    until?: time or null
+    reason?: text
+    owner?: PauseOwner - its creator, from feature level 3 on; the pause covers no job outside that scope
+    state?: planned|active|ended
+    warnings?: list of text
+    version?: integer
+    created_at?: time
+    updated_at?: time
+    updated_by?: text or null
+  PauseOwner:
+    is_administrator: boolean
+    team: text or null
+    name_prefix: text
+    tags: map of text
+  PausePage:
+    pauses: list of Pause
+    next_cursor: text or null
+  NewNotifier:
+    description?: text 0..JOB_DESCRIPTION_MAX
+    on?: list of NotifierEvent - default all but blocked
+    tags?: map 0..JOB_TAGS_MAX of text - jobs with these tags; default all jobs, or those of the token
+    executor?: text - http, smtp, shell or another plugin
+    config?: map of any - options of the executor
+    command?: text or map of any - short for executor shell and its config
+    webhook?: text or map of any - short for executor http and its config
+    repeat?: boolean - true notifies of each failure, not only the first in a row
+    group_wait?: duration - events within this time form one notification; default 10s
+    output?: boolean - true adds the last lines of output to failures
+    ...: any
+  Notifier:
+    name: text
+    description: text
+    on: list of NotifierEvent
+    tags: map of text
+    executor: text
+    config: map of any
+    repeat: boolean
+    group_wait: duration
+    output?: boolean
+    health?: JobHealth
+    warnings?: list of text - in the answer to a change
+    version?: integer
+    created_at?: time
+    updated_at?: time
+    updated_by?: text or null
+  NotifierPage:
+    notifiers: list of Notifier
+    next_cursor: text or null
+
+  # --- variables ---
+  NewVariable:
+    value: text - at most 64 KiB; "********" keeps the value of a secret
+    secret?: boolean - default as before; false for a new variable
+    tags?: map 0..JOB_TAGS_MAX of text - only jobs with these tags may name it; default as before, and for a new one those of the token
+  Variable:
+    name: text
+    value: text - "********" for a secret
+    secret: boolean
+    key?: text - name of the key that has encrypted the secret
+    warnings?: list of text - in the answer to a change
+    tags?: map of text - absent if it is shared
+    version?: integer
+    created_at?: time
+    updated_at?: time
+    updated_by?: text or null
+  VariablePage:
+    variables: list of Variable
+    next_cursor: text or null
+
+  # --- sessions, tokens, audit log ---
+  SignIn:
+    name?: text 1..PASSWORD_MAX - of a person in auth.users
+    password?: text 1..PASSWORD_MAX
+    code?: text 1..PASSWORD_MAX - instead of name and password
+  Session:
+    name: text or null - null without a token
+    role: Role
+    tags: map of text - the role is only for jobs with these tags
+    name_prefix: text - the role is only for jobs whose names have this prefix
+    is_session: boolean - false for other tokens
+    expires_at: time or null
+    sign_in: list of token|password|oidc - ways to sign in
+    token?: text - the secret, only in the answer to the sign-in
+  StoredSession:
+    id: text - SHA-256 of the token
+    name: text - of the person
+    kind: password|oidc|code - a code becomes a session within a minute
+    account?: map of any - claims from the identity provider
+    state: valid|expired
+    expires_at: time
+    last_used_at: time or null - lags by up to 5 minutes
+    version: integer
+    created_at: time
+    updated_at: time
+    updated_by: text or null
+  StoredSessionPage:
+    sessions: list of StoredSession
+    next_cursor: text or null
+  NewTeam:
+    description?: text 0..JOB_DESCRIPTION_MAX
+    tags?: map of text - of its jobs; without tags and name_prefix, the tag team with its name
+    name_prefix?: text 0..JOB_NAME_MAX - of its jobs
+    max_jobs?: integer 1..JOBS_MAX or null
+    max_running?: integer 1..JOBS_MAX or null - runs at once in the whole cluster
+    max_pauses?: integer 1..PAUSES_MAX or null - that have not ended
+    min_interval?: duration or null - between the due times of a job
+    user?: text 1..63 or null - system user of its commands
+    node_tags?: map of text - its runs go only to nodes with these tags
+  Team:
+    name: text
+    description: text
+    tags: map of text
+    name_prefix: text
+    max_jobs: integer or null
+    max_running: integer or null
+    max_pauses: integer or null
+    min_interval: duration or null
+    user: text or null
+    node_tags: map of text
+    warnings?: list of text - in the answer to a change
+    version?: integer
+    created_at?: time
+    updated_at?: time
+    updated_by?: text or null
+  TeamPage:
+    teams: list of Team
+    next_cursor: text or null
+  NewToken:
+    name: text 1..TOKEN_NAME_MAX - who uses the token
+    role: Role
+    tags?: map of text - the role is only for jobs with these tags
+    name_prefix?: text 0..JOB_NAME_MAX - the role is only for jobs whose names have this prefix
+    expires_in?: duration - 1m to 3650d; default no end
+  Token:
+    name: text
+    role: Role
+    tags: map of text
+    name_prefix: text
+    created_by: text or null
+    expires_at: time or null
+    last_used_at: time or null - updated at most once an hour
+    withdrawn_at: time or null - when it was revoked
+    state?: valid|expired|withdrawn
+    version?: integer
+    created_at?: time
+    updated_at?: time
+    updated_by?: text or null
+    token?: text - the secret, only in the answer that creates it
+    warnings?: list of text - in the answer that creates it
+  TokenPage:
+    tokens: list of Token
+    next_cursor: text or null
+  AuditPage:
+    entries: list of AuditEntry
+    next_cursor: text or null
+  AuditEntry:
+    id: integer
+    at: time
+    principal: text or null - name of the token
+    address: text or null - of the client, or unix
+    request_id: text or null
+    node_id: text or null - the node that took the request
+    action: text - such as job.update
+    target: AuditTarget or null
+    before: map of any or null - the members that differ
+    after: map of any or null
+    previous: text or null - SHA-256 of the previous entry
+  AuditTarget:
+    type: text
+    id?: text
+    name?: text
+    job_id?: JobId
+    job_name?: text
+
+  # --- schedules, executors ---
+  ScheduleQuestion:
+    schedule: job field
+    timezone?: job field
+    dst_gap?: job field
+    dst_overlap?: job field
+    day_match?: job field
+    count?: integer 0..UPCOMING_COUNT_MAX - default 5
+    from?: time - default the current time
+    job?: text - the job whose values of H to use
+  ScheduleAnswer:
+    valid: boolean
+    description: text
+    timezone: text
+    next: list of time
+    next_local: list of time
+    warnings: list of text
+  Executor:
+    name: text
+    summary: text or null
+    shorthand: text or null - field of jobs that selects it
+    plugin: text
+    version: text or null
+    abi: text - version of the plugin interface
+    isolation: in_process|process
+    health: ok|wedged|failed|quarantined - wedged means that a call into the plugin does not return
+    error: text or null - why it has failed
+    config?: ExecutorConfig
+  ExecutorTest:
+    config?: map of any - as in a job
+    timeout?: duration - at most 1m; default 30s
+  ExecutorTestResult:
+    status: RunStatus
+    reason: Reason or null
+    node_id: text
+    started_at: time or null
+    duration_ms: integer
+    exit_code?: integer or null
+    status_code?: integer or null - of a webhook
+    output: text - beginning and end
+    output_truncated: boolean
+    output_bytes: integer
+    error: text or null
+  ExecutorPage:
+    executors: list of Executor
+    next_cursor: text or null
+  ExecutorConfig:
+    options: list of ExecutorOption
+  ExecutorOption:
+    name: text
+    type: text
+    required: boolean
+    secret: boolean - answers mask it
+    deprecated: boolean
+    list: boolean
+    map: boolean
+    content: boolean - answers mask the secrets in it
+    default: any
+    limits: text or null
+    help: text or null
+
+  # --- overview ---
+  Quarantine:
+    since: time or null
+    executor: text or null
+    version: text or null - of its plugin
+    function: text or null - that crashed; null if a thread of the plugin did
+    nodes: list of text - one for each crash
+    detail: text - all of it, for people
+  Attention:
+    job_id: JobId
+    job_name: text
+    executor: text
+    typical_ms: integer or null - the median of the newest 20 successful runs
+    kind: failing|missed|slow|quarantined|held|blocked|silent - the state of its health, unless it is quarantined
+    health: JobHealth
+    since: time or null - the first failure in a row, the first missed time, or the start of a slow run
+    count: integer - runs that failed in a row, or missed times
+    execution: any - the Execution that shows it, without its output; or null
+    last_error: text or null - the error of a run that has a cause, else its last line of output
+    running_again: ExecutionId or null
+    changed_before: JobVersion or null - a change within a day before the first failure
+    detail?: no_node|no_leader - why a due time was missed; with no_node its run was skipped and has the reason
+    quarantined?: Quarantine - only for a quarantined job
+    placement?: any|leader|all or Placement
+    next_run?: time or null
+  JobCounts:
+    all: integer
+    attention: integer
+    running: integer - jobs, not runs
+    paused: integer - jobs that are not enabled
+    health: HealthCounts
+  RecentRun:
+    id: ExecutionId
+    status: RunStatus
+    reason: Reason or null
+    scheduled_time: time - the due time
+    started_at: time or null
+    duration_ms: integer or null
+  UnusualRun:
+    job_id: JobId
+    job_name: text
+    execution_id: ExecutionId
+    completed_at: time
+    unusual: text
+  AttentionList:
+    attention: list of Attention
+    notifiers: list of FailingNotifier - those that can't deliver
+    approvals?: list of AskedApproval - the oldest 10
+    unusual?: list 0..20 of UnusualRun - the newest of each job in the last 36 hours
+    deadlines: list of LateDeadline - at risk or missed, one for each job; at most 50
+    paused_rollouts?: list of PausedRollout - the oldest 20
+    lost_hosts?: list of LostHosts - newest first
+    paused_hosts?: list of text - at most 10
+    counts: AttentionCounts
+  OpenRuns:
+    running: integer - runs that a node runs or is about to start
+    waiting: integer - all other runs that have not ended
+    reason?: Reason - the most frequent one of those that wait
+    with_reason?: integer - how many wait for it
+    detached?: integer - running ones that no node watches
+    waiting_in_executor?: integer - other running ones that have a waiting_for
+  AttentionCounts:
+    jobs: integer
+    enabled: integer
+    running: integer - runs, also those that wait for anything but an earlier run of their job
+    open_runs?: OpenRuns - while runs wait
+    hosts?: HostCounts
+    copies?: CopyCounts
+    attention: integer
+    health: HealthCounts
+  HealthCounts: map of integer - jobs, by HealthState
+  FailingNotifier:
+    name: text
+    health: JobHealth
+  JobHealth:
+    state: HealthState
+    reason: text - for people; empty for ok
+    since: time or null
+    execution: ExecutionId or null - the run to look at
+    nodes?: list of text - those that failed, under placement all
+    parent?: text - of a blocked job, the upstream job that caused it
+    pause?: PauseId
+  Join:
+    round: ExecutionId or null - null for ends that it has collected from several rounds
+    has: list of JoinedEnd - at most 100
+    waits_for: list of text - at most 100 names
+  JoinedEnd:
+    job: text
+    status: RunStatus
+    scheduled_time: time or null
+    execution: ExecutionId or null
+  LockWait:
+    lock: text
+    holders: list of LockHolder
+  LockHolder:
+    job: text
+    execution: ExecutionId
+  JobAttention:
+    attention: Attention or null
+    typical_ms: integer or null
+  Timeline:
+    from: time
+    until: time
+    step_ms: integer
+    buckets: list 1..1000 of TimelineBucket
+  TimelineBucket:
+    start: time
+    success: integer
+    running: integer
+    failed: integer
+    missed: integer
+    due: integer
+
+  # --- events ---
+  SearchMatch:
+    type: only match
+    execution_id: ExecutionId
+    job_id: text
+    job_name: text
+    node: text or null
+    host: text or null
+    attempt: integer 0..
+    status: text
+    time: time - scheduled_time
+    line: integer 1..
+    text: text
+    match_start: integer 0.. - in code points of text
+    match_length: integer 0..
+  SearchProgress:
+    type: only progress
+    runs: integer 0..
+    outputs: integer 0..
+    bytes: integer 0..
+    matches: integer 0..
+    time: time or null
+  SearchEnd:
+    type: only end
+    runs: integer 0..
+    outputs: integer 0..
+    bytes: integer 0..
+    matches: integer 0..
+    gaps: list of SearchGap - what was not searched
+    complete: boolean
+  SearchGap:
+    reason: limit|per_output|retention|deleted|cut|error|node_away|upgrade
+    node: text or null
+    outputs: integer 0..
+    message: text
+  JobEvent:
+    topic: only job
+    change: created|changed|deleted
+    id: JobId
+    name: text or null
+    version: integer
+  RunEvent:
+    topic: only run
+    like: Execution
+  RoundEvent:
+    topic: only round
+    id: ExecutionId
+    job_id: JobId or null
+    status: RoundStatus
+  ClusterEvent:
+    topic: only cluster
+    leader_id: text or null
+    term: integer
+    nodes: list of Member
+    pauses: list of PauseInForce
+  HostEvent:
+    topic: only host
+    like: HostCounts
+    copies?: CopyCounts
+  ResetEvent:
+    topic: only reset
+  MergedEvent:
+    topic: job|run|round|cluster
+    ids: list of text
+
+# Types of the fields that node/job/fields.c describes in words.
+job_fields:
+  name: text 1..JOB_NAME_MAX matching ^(?!job_|exec_)[A-Za-z0-9_][A-Za-z0-9._-]*$
+  description?: text 0..JOB_DESCRIPTION_MAX
+  schedule?: text 1..JOB_SCHEDULE_TEXT_MAX or list 1..JOB_SCHEDULES_MAX of text 1..JOB_SCHEDULE_TEXT_MAX
+  timezone?: text 1..
+  enabled?: boolean
+  executor?: text 1..
+  config?: map of any
+  retry_policy?: RetryPolicy
+  tags?: map 0..JOB_TAGS_MAX of text
+  placement?: any|leader|all or Placement
+  depends_on?: list 0..DEPENDS_ON_MAX of Parent
+  ping?: Ping
+  rollout?: Rollout
+  autonomous?: boolean
+  cron_entry?: text 1..
+  deadline?: text 1..
+  params?: map 0..JOB_PARAMS_MAX of Param
+  outputs?: list 0..JOB_OUTPUTS_MAX of text or map of text
+  skip_exit_codes?: list of integer 1..255
+  approval?: boolean or ApprovalRule
+  calls?: CallLimits
+  expect?: Expectations
+  changing?: list of text
+  others_only?: boolean
+  group_rate?: text
+  output_contains?: text 1..EXPECT_TEXT_MAX or list 0..EXPECT_TEXTS_MAX of text 1..EXPECT_TEXT_MAX
+  output_lacks?: text 1..EXPECT_TEXT_MAX or list 0..EXPECT_TEXTS_MAX of text 1..EXPECT_TEXT_MAX
+  at_once?: integer 1.. or text
+  stop_after?: integer 1.. or text
+
+# Those that only answers have, or that have another form there.
+job_answers:
+  name: text # chronos:backup has a name that others cannot have
+  id: JobId
+  version: integer
+  disabled_reason: DisabledReason
+  quarantined: Quarantine
+  created_at: time
+  updated_at: time
+  updated_by: text or null
+  next_run: time or null
+  last_run: time or null
+  last_status: RunStatus or null
+  running: integer
+  open_runs: OpenRuns
+  call_counts: CallCounts
+  ping_url: text
+  held: text
+  health: JobHealth
+  join: list of Join
+  copies: CopyCounts
+  handover: Handover
+  warnings: list of text
+
+# Values for the examples: of a type or field with this name. Other values follow from the type.
+examples:
+  Problem: {type: about:blank, title: A value is not valid, status: 422, detail: "schedule: minute: 61 is out of range 0-59", code: INVALID,
+    errors: [{field: /schedule, message: "minute: 61 is out of range 0-59"}], request_id: req_01m83ng1rd8z9ny7jtd79w4bbd}
+  NewJob: {name: report, schedule: "0 9 * * 1-5", timezone: Europe/Berlin, command: make -C /srv/report}
+  JobPatch: {timeout: 10m}
+  Job: {id: job_01m83nfykj065bdd188gn904xm, name: report, schedule: "0 9 * * 1-5", timezone: Europe/Berlin, enabled: true, version: 1,
+    executor: shell, config: {command: make -C /srv/report}, next_run: "2026-12-24T08:00:00.000Z"}
+  Trigger: {force: true}
+  HostPatch: {draining: true}
+  NewHostToken: {name: web, names: "web-*", tags: {role: web}, uses: 50}
+  host: web-1
+  host_token: web
+  entry: 3f09c2a1
+  Adoption: {all: true}
+  Release: {all: true}
+  ForcedHandover: {force: true}
+  Replay: {force: true}
+  Decision: {comment: totals match}
+  Resume: {from: [report]}
+  NewBackfill: {from: "2026-12-01T00:00:00Z", to: "2026-12-02T00:00:00Z"}
+  NewCalendar: {timezone: Europe/Berlin, days: ["12-25", "12-26"]}
+  NewLock: {capacity: 2}
+  NewCall: {key: trial-4711, delay: 72h}
+  FailedCalls: {group: acme}
+  NewPause: {tags: {team: backend}, reason: maintenance}
+  NewNotifier: {"on": [failed], webhook: "https://chat.example.com/hook"}
+  NewVariable: {value: db.example.com}
+  NewToken: {name: ci, role: editor, expires_in: 90d}
+  ScheduleQuestion: {schedule: "30 2 * * 1-5", timezone: Europe/Berlin, count: 1}
+  Execution: {id: exec_01m83ng0j3c155rprp6sy45kcd, job_id: job_01m83nfykj065bdd188gn904xm, job_name: hello, job_version: 1,
+    scheduled_time: "2026-12-24T08:00:00.000Z", trigger: schedule, status: success, reason: null, node_id: chronos-1,
+    started_at: "2026-12-24T08:00:00.009Z", completed_at: "2026-12-24T08:00:00.012Z", duration_ms: 3, attempts: [{attempt: 1,
+    node_id: chronos-1, started_at: "2026-12-24T08:00:00.009Z", completed_at: "2026-12-24T08:00:00.012Z", outcome: success, exit_code: 0,
+    error: null}], exit_code: 0, output: "hi\n", output_truncated: false, output_bytes: 3, error: null}
+  Change: {field: /timeout, from: 5m, to: 10m}
+  Executor: {name: shell, summary: Runs commands, shorthand: command, plugin: executor_shell, version: 0.3.0, abi: "1.1",
+    isolation: in_process, health: ok, error: null}
+  ExecutorTest: {config: {command: echo hi}}
+  ExecutorTestResult: {status: success, reason: null, node_id: chronos-1, started_at: "2026-12-24T08:00:00.009Z", duration_ms: 3, exit_code: 0,
+    output: "hi\n", output_truncated: false, output_bytes: 3, error: null}
+  ExecutorOption: {name: umask, type: string, required: false, secret: false, deprecated: false, list: false, map: false, content: false,
+    default: null, limits: null, help: Octal text such as 027.}
+  Reason: paused
+  NewNode: {node_id: chronos-4, address: "10.0.0.4:7000"}
+  NextLeader: {node_id: chronos-2}
+  Code: INVALID
+  Role: editor
+  RunStatus: success
+  RunTrigger: schedule
+  JobId: job_01m83nfykj065bdd188gn904xm
+  ExecutionId: exec_01m83ng0j3c155rprp6sy45kcd
+  BackfillId: backfill_01m83ng0j3c155rprp6sy45kcd
+  PauseId: pause_01m83ng0j3c155rprp6sy45kcd
+  job: report
+  job_name: report
+  from: "22:00"
+  to: "06:00"
+  node: chronos-2
+  node_id: chronos-1
+  leader_id: chronos-1
+  id: chronos-1
+  snapshot: snapshot-1234
+  call: trial-4711
+  executor: shell
+  calendar: holidays
+  lock: database
+  notifier: team
+  variable: DB_HOST
+  token: ci
+  key: 01m83ng0j3c155rprp6sy45kcd
+  result: start
+  at: "2026-12-23T02:00"
+  fields: name,tags
+  timezone: Europe/Berlin
+  action: job.update
+  If-Match: '"1"'
+  ETag: '"1"'
+  tags: {team: backend}
+  tag.KEY: {tag.team: backend}
+  version: 0.2.0
+  compiler: 12.2.0
+  address: 10.0.0.1:7000
+  leader_address: 10.0.0.1:7000
+  removed: false
+  draining: false
+  at_least: false
+  error: null
+  detail: A pause covers the job.
+  name: report
+  updated_by: ana
+  created_by: ana
+  principal: ana
+  name_prefix: etl-
+  withdrawn_at: null
+  next_cursor: bmV4dA
+  cursor: bmV4dA
+  executors: shell
+  days: 12-25
+  summary: Runs commands
+  file: /var/lib/chronos/snapshots/snapshot-1234
+  request_id: req_01m83ng1rd8z9ny7jtd79w4bbd
+  type: job
+  previous: 9f86d081884c7d659a2feaa0c55ad015a3bf4f1b2b0b822cd15d6c15b0f00a08
+  description: at 09:00, Monday to Friday
+  ids: job_01m83nfykj065bdd188gn904xm

@@ -1,0 +1,198 @@
+/* The options of each executor of the node as a type, such as ShellConfig, for the `config` of a job. */
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "node/api/openapi/type.h"
+
+enum {
+    DESCRIPTION_MAX = 1 << 20,
+    HELP_SIZE = 512,
+    GROUPS_MAX = 3, /* inside each other; what is deeper has no fields in the document (JSON_WRITER_DEPTH) */
+};
+
+static const char *string_of(const cJSON *option, const char *key)
+{
+    const char *text = cJSON_GetStringValue(cJSON_GetObjectItemCaseSensitive(option, key));
+    return text != NULL ? text : "";
+}
+
+static bool is_set(const cJSON *option, const char *key)
+{
+    return cJSON_IsTrue(cJSON_GetObjectItemCaseSensitive(option, key));
+}
+
+/* Writes the parts of "1..64" as numbers. */
+static void write_limits(struct json_writer *w, const char *limits, const char *least, const char *most)
+{
+    const char *dots = strstr(limits, "..");
+    if (dots == NULL)
+        return;
+    if (dots != limits)
+        json_member_int(w, least, strtoll(limits, NULL, 10));
+    if (dots[2] != '\0')
+        json_member_int(w, most, strtoll(dots + 2, NULL, 10));
+}
+
+static void write_words(struct json_writer *w, const char *limits)
+{
+    json_key(w, "enum");
+    json_array_begin(w);
+    while (*limits != '\0') {
+        size_t size = strcspn(limits, "|");
+        json_string_bytes(w, limits, size);
+        limits += size + (limits[size] == '|');
+    }
+    json_array_end(w);
+}
+
+/* One value; `limits` "": those of the option are for the number of values. */
+static void write_value(struct json_writer *w, const char *type, const char *limits)
+{
+    if (strcmp(type, "json") == 0)
+        return;
+    const bool is_number = strcmp(type, "int") == 0 || strcmp(type, "number") == 0;
+    json_member_string(w, "type",
+                       strcmp(type, "int") == 0    ? "integer"
+                       : is_number                 ? "number"
+                       : strcmp(type, "bool") == 0 ? "boolean"
+                                                   : "string");
+    if (is_number)
+        write_limits(w, limits, "minimum", "maximum");
+    else if (strcmp(type, "string") == 0)
+        write_limits(w, limits, "minLength", "maxLength");
+    else if (strcmp(type, "enum") == 0)
+        write_words(w, limits);
+}
+
+/* JSON Schema has no limits for durations and sizes. */
+static void write_help(struct json_writer *w, const cJSON *option)
+{
+    const char *type = string_of(option, "type"), *limits = string_of(option, "limits");
+    const bool has_units = strcmp(type, "duration") == 0 || strcmp(type, "size") == 0;
+    char text[HELP_SIZE];
+    (void)snprintf(text, sizeof text, "%s%s%s", string_of(option, "help"), has_units && limits[0] != '\0' ? " " : "",
+                   has_units ? limits : ""); /* a long one is cut */
+    json_member_string(w, "description", text);
+    if (is_set(option, "deprecated"))
+        json_member_bool(w, "deprecated", true);
+}
+
+static void write_option(struct json_writer *w, const cJSON *option)
+{
+    const char *type = string_of(option, "type"), *limits = string_of(option, "limits");
+    const bool is_list = is_set(option, "list"), is_map = is_set(option, "map");
+    json_object_begin(w);
+    if (is_list || is_map) {
+        json_member_string(w, "type", is_list ? "array" : "object");
+        write_limits(w, limits, is_list ? "minItems" : "minProperties", is_list ? "maxItems" : "maxProperties");
+        json_key(w, is_list ? "items" : "additionalProperties");
+        json_object_begin(w);
+        write_value(w, type, "");
+        json_object_end(w);
+    } else {
+        write_value(w, type, limits);
+    }
+    write_help(w, option);
+    json_object_end(w);
+}
+
+/* The name behind the prefix, up to its next dot; size 0: the option is not in this group. */
+static struct bytes key_of(const cJSON *option, const char *prefix)
+{
+    const char *name = string_of(option, "name");
+    size_t size = strlen(prefix);
+    bool is_inside = strncmp(name, prefix, size) == 0;
+    return (struct bytes){name + (is_inside ? size : 0), is_inside ? strcspn(name + size, ".") : 0};
+}
+
+static bool is_written(const cJSON *options, const cJSON *option, const char *prefix)
+{
+    const struct bytes key = key_of(option, prefix);
+    const cJSON *before;
+    cJSON_ArrayForEach(before, options) {
+        const struct bytes other = key_of(before, prefix);
+        if (before == option)
+            return false;
+        if (other.size == key.size && memcmp(other.data, key.data, key.size) == 0)
+            return true;
+    }
+    return false;
+}
+
+static int depth_of(const char *prefix)
+{
+    int depth = 0;
+    for (; *prefix != '\0'; prefix++)
+        depth += *prefix == '.';
+    return depth;
+}
+
+/* "tls.ca_file" is {"tls": {"ca_file": ...}}; `prefix` is "" or "tls.". */
+static void write_group(struct json_writer *w, const cJSON *options, const char *prefix)
+{
+    const cJSON *option;
+    json_object_begin(w);
+    json_member_string(w, "type", "object");
+    if (depth_of(prefix) > GROUPS_MAX) {
+        json_object_end(w);
+        return;
+    }
+    json_key(w, "properties");
+    json_object_begin(w);
+    cJSON_ArrayForEach(option, options) {
+        const struct bytes key = key_of(option, prefix);
+        char name[PLUGIN_OPTION_NAME_MAX + 2];
+        if (key.size == 0 || is_written(options, option, prefix))
+            continue;
+        (void)snprintf(name, sizeof name, "%.*s", (int)key.size, (const char *)key.data); /* fits */
+        json_key(w, name);
+        if (((const char *)key.data)[key.size] != '.') {
+            write_option(w, option);
+            continue;
+        }
+        (void)snprintf(name, sizeof name, "%s%.*s.", prefix, (int)key.size, (const char *)key.data); /* fits */
+        write_group(w, options, name);
+    }
+    json_object_end(w);
+    json_object_end(w);
+}
+
+/* "shell" becomes "ShellConfig". */
+static void name_of(const char *id, char out[OPENAPI_NAME_SIZE])
+{
+    size_t used = 0;
+    bool begins = true;
+    for (; *id != '\0' && used + sizeof "Config" < OPENAPI_NAME_SIZE; id++) {
+        if (*id != '_' && *id != '-')
+            out[used++] = begins && *id >= 'a' && *id <= 'z' ? (char)(*id - 'a' + 'A') : *id;
+        begins = *id == '_' || *id == '-';
+    }
+    memcpy(out + used, "Config", sizeof "Config");
+}
+
+static void write_config(struct openapi *o, const struct plugin_component *component)
+{
+    struct buffer text;
+    struct error ignored; /* only out of memory: the type is left out */
+    cJSON *description = NULL;
+    char name[OPENAPI_NAME_SIZE];
+    buffer_init(&text, DESCRIPTION_MAX);
+    struct json_writer w = json_writer_on(&text);
+    plugin_schema_describe(component->schema, PLUGIN_SCOPE_JOB, &w);
+    if (text.failed == STATUS_OK && json_parse(text.data, text.size, &description, &ignored) == STATUS_OK) {
+        name_of(component->id, name);
+        json_key(&o->w, name);
+        write_group(&o->w, cJSON_GetObjectItemCaseSensitive(description, "options"), "");
+    }
+    cJSON_Delete(description);
+    buffer_deinit(&text);
+}
+
+void openapi_configs(struct openapi *o)
+{
+    const struct plugin_registry *registry = o->node->registry;
+    for (size_t i = 0; registry != NULL && i < plugin_component_count(registry); i++)
+        if (plugin_component_at(registry, i)->kind == CHRONOS_KIND_EXECUTOR)
+            write_config(o, plugin_component_at(registry, i));
+}

@@ -1,0 +1,171 @@
+/* Sends answers. Each function takes the body's memory and gives it to the server. */
+#include "node/api/request/answer.h"
+
+#include <assert.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "lib/base/logging.h"
+#include "node/api/request/problem.h"
+#include "node/api/request/refusals.h"
+#include "node/api/request/request_internal.h"
+#include "node/api/request/users.h"
+#include "node/job/field_errors.h"
+
+enum { PROBLEM_MAX = 64 * 1024 };
+
+/* A scan may end after the server was closed; its answer is dropped. */
+static void respond(struct api *api, struct http_token token, const struct http_response *response)
+{
+    if (api->server != NULL && !subrequest_has(token)) {
+        http_respond(api->server, token, response);
+        return;
+    }
+    if (api->server != NULL)
+        subrequest_answer(&api->subrequests, token, response);
+    free(response->body_owned);
+}
+
+/* A strong ETag stands for the exact bytes. */
+static bool has_etag(const char *headers)
+{
+    return headers != NULL && strstr(headers, "ETag:") != NULL;
+}
+
+static void answer_body(struct api *api, struct http_token token, int status, const char *content_type,
+                        struct buffer *body, const char *headers, bool compresses)
+{
+    struct http_response response = {.status = status, .content_type = content_type, .compresses = compresses};
+    if (headers != NULL)
+        response.headers = (struct bytes){headers, strlen(headers)};
+    if (body->failed != STATUS_OK) {
+        buffer_deinit(body);
+        answer_problem(api, token, "-", body->failed == STATUS_NO_MEMORY ? STATUS_NO_MEMORY : STATUS_TOO_LARGE,
+                       "the answer does not fit into memory; ask for fewer rows with limit=", NULL);
+        return;
+    }
+    size_t size;
+    response.body_owned = buffer_steal(body, &size);
+    response.body = (struct bytes){response.body_owned, size};
+    respond(api, token, &response);
+}
+
+void answer_bytes(struct api *api, struct http_token token, int status, const char *content_type, struct buffer *body,
+                  const char *headers)
+{
+    answer_body(api, token, status, content_type, body, headers, !has_etag(headers));
+}
+
+void answer_exactly(struct api *api, struct http_token token, int status, const char *content_type, struct buffer *body,
+                    const char *headers)
+{
+    answer_body(api, token, status, content_type, body, headers, false);
+}
+
+void answer_json_copied(struct api *api, struct http_token token, int status, const struct buffer *body,
+                        const char *headers)
+{
+    assert(body->failed == STATUS_OK);
+    struct http_response response = {.status = status,
+                                     .content_type = "application/json",
+                                     .body = buffer_bytes(body),
+                                     .compresses = !has_etag(headers)};
+    if (headers != NULL)
+        response.headers = (struct bytes){headers, strlen(headers)};
+    respond(api, token, &response);
+}
+
+void answer_json(struct api *api, struct http_token token, int status, struct buffer *body, const char *headers)
+{
+    answer_bytes(api, token, status, "application/json", body, headers);
+}
+
+void answer_empty(struct api *api, struct http_token token, int status, const char *headers)
+{
+    struct http_response response = {.status = status};
+    if (headers != NULL)
+        response.headers = (struct bytes){headers, strlen(headers)};
+    respond(api, token, &response);
+}
+
+void answer_write_id(const char *prefix, const struct id *id, struct buffer *body)
+{
+    char text[ID_TEXT_SIZE];
+    struct json_writer w = json_writer_on(body);
+    id_format(prefix, id, text);
+    json_object_begin(&w);
+    json_member_string(&w, "id", text);
+    json_object_end(&w);
+}
+
+/* Extra headers that this kind of error needs. */
+static const char *problem_headers(enum status code)
+{
+    int status = status_http(code);
+    if (status == 401)
+        return "WWW-Authenticate: Bearer realm=\"chronos\"\r\n";
+    if (status != 429 && status != 503 && code != STATUS_IDEMPOTENCY_KEY_IN_USE)
+        return NULL;
+    return code == STATUS_DISK_FULL ? "Retry-After: 10\r\n" : "Retry-After: 1\r\n";
+}
+
+/* A page that is refused learns how its user can sign in. */
+static void append_ways(const struct api *api, struct buffer *body)
+{
+    struct buffer ways;
+    buffer_init(&ways, PROBLEM_MAX);
+    struct json_writer w = json_writer_on(&ways);
+    json_object_begin(&w);
+    users_write_ways(api, &w);
+    json_object_end(&w);
+    if (body->failed == STATUS_OK && ways.failed == STATUS_OK) {
+        body->data[body->size - 1] = ','; /* in place of the closing brace */
+        buffer_append(body, ways.data + 1, ways.size - 1);
+    }
+    buffer_deinit(&ways);
+}
+
+void answer_problem(struct api *api, struct http_token token, const char *request_id, enum status code,
+                    const char *detail, const struct field_errors *errors)
+{
+    struct buffer body;
+    char summary[FIELD_ERRORS_SUMMARY_SIZE];
+    if (detail[0] == '\0' && errors != NULL && errors->count > 0) {
+        field_errors_summarize(errors, summary);
+        detail = summary;
+    }
+    if (code == STATUS_CORRUPT && !api->pending->has_logged_damage) {
+        api->pending->has_logged_damage = true;
+        LOG_ERROR("stored data is damaged: requests for it fail", LOG_STRING("request_id", request_id),
+                  LOG_STRING("reason", detail));
+    }
+    refusals_log_request(api, code);
+    buffer_init(&body, PROBLEM_MAX);
+    problem_write(&body, code, status_http(code), detail, request_id, errors);
+    if (status_http(code) == 401)
+        append_ways(api, &body);
+    if (body.failed != STATUS_OK)
+        buffer_clear(&body); /* out of memory: the status line still reports the error */
+    answer_bytes(api, token, status_http(code), "application/problem+json", &body, problem_headers(code));
+}
+
+void answer_error(struct api *api, struct http_token token, const char *request_id, const struct error *err)
+{
+    struct field_errors errors = {.count = 0};
+    if (err->field[0] != '\0')
+        field_errors_add(&errors, err->field, "%s", err->message);
+    answer_problem(api, token, request_id, err->code, err->message, &errors);
+}
+
+void answer_too_many(struct api *api, const struct http_request *request, uint64_t wait_ns, const char *detail)
+{
+    const uint64_t second_ns = 1000000000, wait_s = (wait_ns + second_ns - 1) / second_ns;
+    char headers[64], text[256];
+    struct buffer body;
+    buffer_init(&body, PROBLEM_MAX);
+    (void)snprintf(text, sizeof text, "%s; try again in %llu s", detail, (unsigned long long)wait_s);
+    problem_write(&body, STATUS_TOO_MANY, status_http(STATUS_TOO_MANY), text, request->request_id, NULL);
+    (void)snprintf(headers, sizeof headers, "Retry-After: %llu\r\n", (unsigned long long)wait_s);
+    answer_bytes(api, request->token, status_http(STATUS_TOO_MANY), "application/problem+json", &body, headers);
+}

@@ -1,0 +1,33 @@
+/* Authenticates the caller by a bearer token, and checks the role of the route. Loop thread. */
+#ifndef CHRONOS_NODE_API_REQUEST_BEARER_H
+#define CHRONOS_NODE_API_REQUEST_BEARER_H
+
+#include "node/api/request/context.h"
+
+/* Finds the routes that need no token. Call it once, when api->routes is complete. */
+void bearer_note_routes(struct api *api);
+/* OK: *ret says who asks. On a public path that is nobody, with ROLE_NONE. UNAUTHENTICATED with a message. */
+must_use enum status bearer_check(const struct api *api, const struct http_request *request, struct caller *ret,
+                                  struct error *err);
+/* The digest of the token that the request sends. UNAUTHENTICATED with a message: it sends none. */
+must_use enum status bearer_digest(const struct http_request *request, uint8_t digest[TOKEN_DIGEST_SIZE],
+                                   struct error *err);
+/* Whether the caller has the role of the route, for all jobs if it needs that. UNAUTHENTICATED if the caller sent no
+ * token, FORBIDDEN; with a message. */
+must_use enum status bearer_check_role(const struct caller *caller, const struct route *route, struct error *err);
+
+/* The name of a caller whom auth.local_administrator lets in. No new token can have it. */
+bool bearer_is_local_name(const char *name);
+
+/* For answers that stay open: what is needed to ask again later whether the caller may go on. */
+struct bearer {
+    bool has_token; /* false: the caller needed none, and that does not change */
+    uint8_t digest[TOKEN_DIGEST_SIZE];
+    enum role role;
+};
+/* Of the request whose handler runs. */
+void bearer_keep(const struct api *api, const struct http_request *request, struct bearer *ret);
+/* False: the token has ended, or has another role or scope. `scope`: of the caller at the time of the request. */
+bool bearer_holds(const struct api *api, const struct bearer *bearer, const struct scope *scope);
+
+#endif

@@ -1,0 +1,155 @@
+#include "node/api/request/job_rights.h"
+
+#include "lib/base/json_members.h"
+#include "node/api/request/context.h"
+#include "node/api/request/host_rights.h"
+#include "node/api/request/job_scope.h"
+#include "node/job/resource_scope.h"
+
+static enum status refuse_option(const char *option, struct error *err)
+{
+    return error_set(err, STATUS_FORBIDDEN,
+                     "only an administrator may set \"%s\" like this, or change the config of a job that has it",
+                     option);
+}
+
+/* Two absent members are the same. */
+static bool is_same(const cJSON *a, const cJSON *b, const char *member)
+{
+    const cJSON *x = cJSON_GetObjectItemCaseSensitive(a, member), *y = cJSON_GetObjectItemCaseSensitive(b, member);
+    return x == y || json_equal(x, y);
+}
+
+static bool runs_the_same(const cJSON *a, const cJSON *b)
+{
+    return is_same(a, b, "config") && is_same(a, b, "executor");
+}
+
+/* NULL: it reports by ping, or this node does not have it. */
+static const struct plugin_component *executor_of(const struct api *api, const cJSON *document)
+{
+    const char *id = cJSON_GetStringValue(cJSON_GetObjectItemCaseSensitive(document, "executor"));
+    return id != NULL ? plugin_find(api->config.registry, CHRONOS_KIND_EXECUTOR, id) : NULL;
+}
+
+/* An option for administrators that the job has; NULL: none. Accepts NULL. */
+static const char *restricted_option(const struct api *api, const cJSON *document)
+{
+    const struct plugin_component *executor = executor_of(api, document);
+    const cJSON *config = cJSON_GetObjectItemCaseSensitive(document, "config");
+    return executor != NULL ? plugin_schema_find_restricted(executor->schema, config) : NULL;
+}
+
+/* `option` NULL: anybody may run `document` instead of `stored`. */
+static enum status check_unchanged(const char *option, const cJSON *document, const cJSON *stored, struct error *err)
+{
+    if (option == NULL)
+        return STATUS_OK;
+    if (!runs_the_same(document, stored))
+        return refuse_option(option, err);
+    if (!is_same(document, stored, "placement"))
+        return error_set_field(err, STATUS_FORBIDDEN, "/placement",
+                               "only an administrator may change the placement of a job that has \"%s\"", option);
+    if (!is_same(document, stored, "params"))
+        return error_set_field(err, STATUS_FORBIDDEN, "/params",
+                               "only an administrator may change the parameters of a job that has \"%s\"", option);
+    return STATUS_OK;
+}
+
+static enum status check_scope(const struct caller *caller, const cJSON *document, const char *what, struct error *err)
+{
+    char scope[SCOPE_TEXT_SIZE];
+    if (scope_has_document(&caller->scope, document))
+        return STATUS_OK;
+    return error_set(err, STATUS_FORBIDDEN, "%s outside of the scope of your token: %s", what,
+                     scope_text(&caller->scope, scope));
+}
+
+static enum status check_new_scope(const struct caller *caller, const cJSON *document, struct error *err)
+{
+    char text[SCOPE_TEXT_SIZE], flags[SCOPE_TEXT_SIZE];
+    struct scope by_tags = caller->scope;
+    by_tags.name_prefix[0] = '\0';
+    if (scope_owns(&by_tags, resource_tags(document)))
+        return check_scope(caller, document, "the job would be", err);
+    return error_set(err, STATUS_FORBIDDEN,
+                     "the job would be outside of the scope of your token: %s; give it these tags: under "
+                     "`tags` in a job file, or as flags of job create and migrate (%s)",
+                     scope_text(&caller->scope, text), scope_tag_flags(&caller->scope, flags));
+}
+
+enum status job_rights_check(const struct api *api, const struct caller *caller, struct bytes text, const cJSON *stored,
+                             struct error *err)
+{
+    cJSON *document = NULL;
+    if (caller->role == ROLE_ADMINISTRATOR)
+        return STATUS_OK;
+    enum status status = json_parse(text.data, text.size, &document, err);
+    if (status != STATUS_OK)
+        return status;
+    const char *option = restricted_option(api, document);
+    status = check_new_scope(caller, document, err);
+    if (status == STATUS_OK)
+        status = host_rights_check(caller, stored, err);
+    if (status == STATUS_OK)
+        status = host_rights_check(caller, document, err);
+    if (status == STATUS_OK)
+        status = check_unchanged(option != NULL ? option : restricted_option(api, stored), document, stored, err);
+    cJSON_Delete(document);
+    return status;
+}
+
+static enum status refuse_unknown_executor(struct error *err)
+{
+    return error_set_field(err, STATUS_EXECUTOR_UNKNOWN, "/config",
+                           "this node does not have the executor; ask one that has it");
+}
+
+enum status job_rights_check_overrides(const struct caller *caller, const struct plugin_component *executor,
+                                       const cJSON *config, const cJSON *overrides, struct error *err)
+{
+    if (caller->role == ROLE_ADMINISTRATOR)
+        return STATUS_OK;
+    if (caller->role < ROLE_EDITOR)
+        return error_set_field(err, STATUS_FORBIDDEN, "/config",
+                               "a run with a config of its own needs the role editor; yours is %s",
+                               role_name(caller->role));
+    if (executor == NULL)
+        return refuse_unknown_executor(err);
+    const char *option = plugin_schema_find_restricted(executor->schema, config);
+    if (option == NULL)
+        option = plugin_schema_find_restricted(executor->schema, overrides);
+    return option == NULL ? STATUS_OK : refuse_option(option, err);
+}
+
+static enum status check_old_overrides(const struct api *api, const struct caller *caller, const cJSON *document,
+                                       struct bytes text, struct error *err)
+{
+    cJSON *overrides = NULL;
+    enum status status = json_parse(text.data, text.size, &overrides, err);
+    if (status == STATUS_OK)
+        status = job_rights_check_overrides(caller, executor_of(api, document),
+                                            cJSON_GetObjectItemCaseSensitive(document, "config"), overrides, err);
+    cJSON_Delete(overrides);
+    return status == STATUS_FORBIDDEN ? error_wrap(err, "the run had a config of its own") : status;
+}
+
+enum status job_rights_check_replay(const struct api *api, const struct caller *caller, const cJSON *document,
+                                    const cJSON *present, struct bytes overrides, struct error *err)
+{
+    if (caller->role == ROLE_ADMINISTRATOR)
+        return STATUS_OK;
+    enum status status = check_scope(caller, document, "the run had a version of the job that is", err);
+    if (status != STATUS_OK)
+        return status;
+    const bool is_other =
+        overrides.size > 0 || !runs_the_same(document, present) || !is_same(document, present, "placement");
+    if (is_other &&
+        (host_rights_check(caller, document, err) != STATUS_OK || host_rights_check(caller, present, err) != STATUS_OK))
+        return error_wrap(err, "the run had another config or placement than the job has");
+    if (executor_of(api, document) == NULL && !runs_the_same(document, present))
+        return refuse_unknown_executor(err);
+    if (check_unchanged(restricted_option(api, document), document, present, err) != STATUS_OK)
+        return error_wrap(err, "the run had another version of the job");
+    return overrides.size > 0 ? check_old_overrides(api, caller, document, overrides, err) : STATUS_OK;
+}

@@ -1,0 +1,55 @@
+#include "node/api/request/job_scope.h"
+
+#include <string.h>
+
+#include "node/api/request/context.h"
+#include "node/views/run_json.h"
+
+/* In "/jobs/:job/executions/:execution" it is the second parameter. */
+enum status execution_parse(const struct route_match *match, struct id *ret, struct error *err)
+{
+    struct bytes text = match->params[strstr(match->route->pattern, "/:job/") != NULL];
+    if (id_parse(EXECUTION_ID_PREFIX, text.data, text.size, ret))
+        return STATUS_OK;
+    return error_set(err, STATUS_NOT_FOUND, "\"%.*s\" is not the id of a run: " EXECUTION_ID_PREFIX "... and 26 digits",
+                     (int)(text.size < 64 ? text.size : 64), (const char *)text.data);
+}
+
+/* --- paths --- */
+
+static enum status check_run(struct state_view *view, const struct route_match *match, const struct scope *scope,
+                             struct error *err)
+{
+    struct id execution;
+    enum status status = execution_parse(match, &execution, err);
+    if (status == STATUS_OK && !scope_has_run(view, &execution, scope))
+        status = execution_missing(&execution, err);
+    return status;
+}
+
+enum status scope_check_path(const struct api *api, struct route_match *match, char id_text[ID_TEXT_SIZE],
+                             struct error *err)
+{
+    static const char jobs[] = "/api/v1/jobs/:job", runs[] = "/api/v1/executions/:execution";
+    const struct scope *scope = &api->caller.scope;
+    const char *pattern = match->route->pattern;
+    struct state_view view;
+    struct id job;
+    const bool has_job = strncmp(pattern, jobs, sizeof jobs - 1) == 0;
+    if (scope_is_all(scope) || (!has_job && strncmp(pattern, runs, sizeof runs - 1) != 0))
+        return STATUS_OK;
+    enum status status = state_view_begin(cluster_state(api->config.cluster), &view, err);
+    if (status != STATUS_OK)
+        return status;
+    bool is_there = has_job && job_lookup(&view, match->params[0], &job, err) == STATUS_OK;
+    if (is_there)
+        status = scope_lookup(&view, match->params[0], scope, &job, err);
+    else if (!has_job)
+        status = check_run(&view, match, scope, err);
+    state_view_end(&view);
+    if (status == STATUS_OK && is_there) {
+        id_format(JOB_ID_PREFIX, &job, id_text);
+        match->params[0] = (struct bytes){id_text, strlen(id_text)};
+    }
+    return status;
+}

@@ -1,0 +1,16 @@
+/* Checks the caller's scope against the job or run in the path of a request. */
+#ifndef CHRONOS_NODE_API_REQUEST_JOB_SCOPE_H
+#define CHRONOS_NODE_API_REQUEST_JOB_SCOPE_H
+
+#include "node/api/request/context.h"
+#include "node/job/scope.h"
+
+/* The run that the path names. NOT_FOUND with a message. */
+must_use enum status execution_parse(const struct route_match *match, struct id *ret, struct error *err);
+/* Loop thread. Checks the job or run in the path of a request for its caller. NOT_FOUND with the message of the
+ * handler. OK: if the job is there, `match` names it by its id, in `id_text`, so that the handler finds the same one.
+ * Changes check the scope again, because this state may lag. */
+must_use enum status scope_check_path(const struct api *api, struct route_match *match, char id_text[ID_TEXT_SIZE],
+                                      struct error *err);
+
+#endif

@@ -1,0 +1,36 @@
+/* Problem documents, RFC 9457. */
+#include "node/api/request/problem.h"
+
+#include "node/api/request/context.h"
+#include "node/job/field_errors.h"
+
+static void write_field_errors(struct json_writer *w, const struct field_errors *errors)
+{
+    uint32_t listed = errors->count < API_FIELD_ERRORS_MAX ? errors->count : API_FIELD_ERRORS_MAX;
+    json_key(w, "errors");
+    json_array_begin(w);
+    for (uint32_t i = 0; i < listed; i++) {
+        json_object_begin(w);
+        json_member_string(w, "field", errors->items[i].field);
+        json_member_string(w, "message", errors->items[i].message);
+        json_object_end(w);
+    }
+    json_array_end(w);
+}
+
+void problem_write(struct buffer *out, enum status code, int http_status, const char *detail, const char *request_id,
+                   const struct field_errors *errors)
+{
+    struct json_writer w = json_writer_on(out);
+    json_object_begin(&w);
+    json_member_string(&w, "type", "about:blank");
+    json_member_string(&w, "title", status_title(code));
+    json_member_int(&w, "status", http_status);
+    if (detail[0] != '\0')
+        json_member_string(&w, "detail", detail);
+    json_member_string(&w, "code", status_name(code));
+    if (errors != NULL && errors->count > 0)
+        write_field_errors(&w, errors);
+    json_member_string(&w, "request_id", request_id);
+    json_object_end(&w);
+}

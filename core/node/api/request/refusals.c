@@ -1,0 +1,68 @@
+/* The log of the node names refused changes; the audit log has only those that took effect. A client that repeats them
+ * fast must not fill the disk. */
+#include "node/api/request/refusals.h"
+
+#include <stdio.h>
+#include <string.h>
+
+#include "lib/base/logging.h"
+#include "node/api/request/operation.h"
+#include "node/api/request/origin.h"
+#include "node/api/request/request_internal.h"
+
+enum { SHOWN_PER_SECOND = 10, NS_PER_SECOND = 1000000000 };
+
+bool method_is_write(enum http_method method)
+{
+    return method != METHOD_GET && method != METHOD_OPTIONS && method != METHOD_HEAD;
+}
+
+void refusals_describe(const struct http_request *request, char out[ASKED_SIZE])
+{
+    static const char ping[] = "/ping/"; /* the rest of such a path is a secret */
+    const char *method = http_method_name(request->method);
+    size_t size = request->path.size, begin = strlen(method) + 1;
+    if (size >= sizeof ping && memcmp(request->path.data, ping, sizeof ping - 1) == 0)
+        size = sizeof ping - 1;
+    size = size < ASKED_SIZE - begin ? size : ASKED_SIZE - begin - 1; /* a long path is cut */
+    memcpy(out, method, begin - 1);
+    out[begin - 1] = ' ';
+    memcpy(out + begin, request->path.data, size);
+    out[begin + size] = '\0';
+}
+
+/* False: enough lines were written in this second. */
+static bool may_show(struct api *api)
+{
+    uint64_t second = api->config.clock->monotonic_ns(api->config.clock->arg) / NS_PER_SECOND;
+    if (second != api->pending->refusals.second) {
+        api->pending->refusals.second = second;
+        api->pending->refusals.shown = 0;
+    }
+    if (api->pending->refusals.shown++ < SHOWN_PER_SECOND)
+        return true;
+    api->pending->refusals.left_out++;
+    return false;
+}
+
+void refusals_log(struct api *api, const struct command_origin *origin, const char *request_id, const char *asked,
+                  enum status code)
+{
+    if (status_http(code) >= 500 || !may_show(api))
+        return;
+    LOG_INFO("a request was refused", LOG_STRING("code", status_name(code)), LOG_STRING("request", asked),
+             LOG_STRING("principal", origin->principal), LOG_STRING("address", origin->address),
+             LOG_STRING("request_id", request_id), LOG_U64("left_out", api->pending->refusals.left_out));
+    api->pending->refusals.left_out = 0;
+}
+
+void refusals_log_request(struct api *api, enum status code)
+{
+    char asked[ASKED_SIZE];
+    struct command_origin origin = {.principal = ""};
+    if (api->asked == NULL)
+        return;
+    request_origin(api, api->asked, &origin);
+    refusals_describe(api->asked, asked);
+    refusals_log(api, &origin, api->asked->request_id, asked, code);
+}

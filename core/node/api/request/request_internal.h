@@ -1,0 +1,50 @@
+/* Private to this folder. */
+#ifndef CHRONOS_NODE_API_REQUEST_REQUEST_INTERNAL_H
+#define CHRONOS_NODE_API_REQUEST_REQUEST_INTERNAL_H
+
+#include "node/api/request/operation.h"
+
+enum {
+    AUDIT_TEXTS = 4, /* target, before, after, action */
+    CHECK_LANES = 2, /* executors that check jobs at the same time */
+};
+
+struct pending {
+    struct buffer scratch;            /* for api_scratch */
+    struct buffer signed_command;     /* of operation_propose */
+    struct buffer audit[AUDIT_TEXTS]; /* of audit_describe */
+    bool has_logged_damage;           /* a CORRUPT answer was logged already */
+    struct {
+        uint64_t second; /* monotonic */
+        uint32_t shown;
+        uint64_t left_out;
+    } refusals;
+
+    uint32_t free_count, waiting;
+    struct operation *retries; /* operations that wait to be called again */
+    uv_timer_t retry_timer;
+    struct operation *yielded, **yielded_tail;      /* of operation_yield */
+    struct kept_outcome *outcomes, **outcomes_tail; /* that came in a long turn */
+    uv_idle_t yield_idle;
+
+    uint32_t scans_running;
+    struct scan *scans_queued, **scans_tail;
+    uint32_t scans_queued_count;
+    struct {
+        uv_prepare_t turn; /* starts the waiting checks */
+        struct check_lane {
+            uv_work_t work;        /* first, because libuv passes it */
+            struct check *running; /* all of one executor; NULL: the lane is free */
+        } lanes[CHECK_LANES];
+        struct check *waiting, **tail;
+        uint32_t waiting_count;
+    } checks;
+
+    uint32_t free_slots[API_OPERATIONS_MAX];
+    struct operation operations[API_OPERATIONS_MAX];
+};
+
+void checks_init(struct api *api);
+void checks_close(struct api *api);
+
+#endif

@@ -1,0 +1,173 @@
+/* Runs reads that may touch many rows on libuv's thread pool, a few at a time, so that the event loop never waits. */
+#include "node/api/request/scan.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+#include "node/api/request/answer.h"
+#include "node/api/request/operation.h"
+#include "node/api/request/request_internal.h"
+
+enum {
+    SCANS_RUNNING_MAX = 3, /* of libuv's four threads; one stays free for executor_check.c and DNS lookups */
+    SCANS_QUEUED_MAX = 256,
+};
+
+static const char too_many[] = "too many lists are being read already; try again in a second";
+
+struct scan {
+    uv_work_t work;
+    struct scan *next;
+    struct api *api;
+    const struct state *state; /* holds a reference */
+    struct http_token token;
+    char request_id[40];
+    const char *route; /* for turn_switch */
+    scan_read read;
+    scan_finish finish; /* NULL: the text that `read` wrote is the answer */
+    void *data;
+    void (*discard)(void *data); /* NULL: the data is the operation's */
+    struct operation *operation; /* NULL: the scan sends the answer */
+    scan_done done;
+    bool is_quiet; /* see scan_quietly */
+    struct buffer out;
+    struct error err;
+    enum status status;
+};
+
+static void end_scan(struct scan *scan)
+{
+    buffer_deinit(&scan->out);
+    if (scan->discard != NULL)
+        scan->discard(scan->data);
+    free(scan);
+}
+
+static void run_scan(uv_work_t *work)
+{
+    struct scan *scan = work->data;
+    struct state_view view;
+    scan->status = state_view_begin(scan->state, &view, &scan->err);
+    if (scan->status != STATUS_OK)
+        return;
+    scan->status = scan->read(scan->data, &view, &scan->out, &scan->err);
+    state_view_end(&view);
+}
+
+static void finish_scan(struct scan *scan)
+{
+    struct buffer out;
+    buffer_init(&out, API_ANSWER_MAX);
+    scan->finish(scan->api, scan->data, buffer_bytes(&scan->out), &out);
+    answer_json(scan->api, scan->token, 200, &out, NULL);
+}
+
+static void start_next(struct api *api);
+
+static void on_scanned(uv_work_t *work, int cancelled)
+{
+    struct scan *scan = work->data;
+    struct api *api = scan->api;
+    (void)cancelled; /* nothing cancels it */
+    const char *before = turn_switch(scan->route);
+    api->pending->scans_running--;
+    cluster_state_release(api->config.cluster, scan->state);
+    if (scan->operation != NULL && api->server != NULL)
+        scan->done(scan->operation, scan->status, &scan->err);
+    else if (scan->operation != NULL || scan->is_quiet) /* closed in the meantime: api_free discards the operation */
+        ;
+    else if (scan->status == STATUS_OK && scan->finish != NULL)
+        finish_scan(scan);
+    else if (scan->status == STATUS_OK)
+        answer_json(api, scan->token, 200, &scan->out, NULL);
+    else
+        answer_error(api, scan->token, scan->request_id, &scan->err);
+    end_scan(scan);
+    turn_switch(before);
+    start_next(api);
+}
+
+static void start_next(struct api *api)
+{
+    while (api->pending->scans_queued != NULL &&
+           (api->server == NULL || api->pending->scans_running < SCANS_RUNNING_MAX)) {
+        struct scan *scan = api->pending->scans_queued;
+        api->pending->scans_queued = scan->next;
+        if (api->pending->scans_queued == NULL)
+            api->pending->scans_tail = &api->pending->scans_queued;
+        api->pending->scans_queued_count--;
+        if (api->server == NULL) { /* closed in the meantime: nobody waits for the answer */
+            end_scan(scan);
+            continue;
+        }
+        api->pending->scans_running++;
+        scan->state = cluster_state_hold(api->config.cluster);
+        (void)uv_queue_work(api->config.loop, &scan->work, run_scan, on_scanned); /* fails only without a callback */
+    }
+}
+
+void scan_start(struct api *api, const struct http_request *request, scan_read read, void *data,
+                void (*discard)(void *data))
+{
+    scan_start_finish(api, request, read, NULL, data, discard);
+}
+
+static void queue_scan(struct api *api, struct scan *scan)
+{
+    scan->work.data = scan;
+    scan->api = api;
+    scan->route = turn_work();
+    buffer_init(&scan->out, API_ANSWER_MAX);
+    *api->pending->scans_tail = scan;
+    api->pending->scans_tail = &scan->next;
+    api->pending->scans_queued_count++;
+    start_next(api);
+}
+
+void scan_for(struct operation *operation, scan_read read, scan_done done)
+{
+    struct api *api = operation->api;
+    struct scan *scan = api->pending->scans_queued_count < SCANS_QUEUED_MAX ? calloc(1, sizeof *scan) : NULL;
+    if (scan == NULL) {
+        struct error err;
+        done(operation, error_set(&err, STATUS_OVERLOADED, "%s", too_many), &err);
+        return;
+    }
+    scan->operation = operation;
+    scan->data = operation->data;
+    scan->read = read;
+    scan->done = done;
+    queue_scan(api, scan);
+}
+
+bool scan_quietly(struct api *api, scan_read read, void *data, void (*done)(void *data))
+{
+    const bool has_place = api->server != NULL && api->pending->scans_queued_count < SCANS_QUEUED_MAX;
+    struct scan *scan = has_place ? calloc(1, sizeof *scan) : NULL;
+    if (scan == NULL)
+        return false;
+    scan->is_quiet = true;
+    scan->read = read;
+    scan->data = data;
+    scan->discard = done;
+    queue_scan(api, scan);
+    return true;
+}
+
+void scan_start_finish(struct api *api, const struct http_request *request, scan_read read, scan_finish finish,
+                       void *data, void (*discard)(void *data))
+{
+    struct scan *scan = api->pending->scans_queued_count < SCANS_QUEUED_MAX ? calloc(1, sizeof *scan) : NULL;
+    if (scan == NULL) {
+        discard(data);
+        answer_problem(api, request->token, request->request_id, STATUS_OVERLOADED, too_many, NULL);
+        return;
+    }
+    scan->token = request->token;
+    memcpy(scan->request_id, request->request_id, sizeof scan->request_id);
+    scan->read = read;
+    scan->finish = finish;
+    scan->data = data;
+    scan->discard = discard;
+    queue_scan(api, scan);
+}

@@ -1,0 +1,33 @@
+/* Requests that this node makes to itself, such as one for each line of an import. Their handlers answer them as those
+ * of clients, with the token from here. Loop thread. */
+#ifndef CHRONOS_NODE_API_REQUEST_SUBREQUEST_H
+#define CHRONOS_NODE_API_REQUEST_SUBREQUEST_H
+
+#include "lib/http/http.h"
+
+enum { SUBREQUESTS_MAX = 1024 }; /* at once */
+
+/* `response` is borrowed for the call, which comes from inside of a handler: it must not begin another request. */
+typedef void (*subrequest_answered)(void *arg, const struct http_response *response);
+struct subrequests {
+    uint32_t used;
+    struct subrequest_asker {
+        subrequest_answered answered; /* NULL: free */
+        void *arg;
+        uint32_t generation;
+        bool is_brief;
+    } askers[SUBREQUESTS_MAX];
+};
+
+/* The token for a request. False: too many wait. */
+must_use bool subrequest_expect(struct subrequests *subrequests, subrequest_answered answered, void *arg,
+                                struct http_token *ret);
+/* The asker needs only the headers of a dry run, and of the job only its warnings and ping_url. */
+void subrequest_set_brief(struct subrequests *subrequests, struct http_token token);
+bool subrequest_is_brief(struct subrequests *subrequests, struct http_token token); /* accepts any token */
+void subrequest_forget(struct subrequests *subrequests,
+                       struct http_token token); /* the asker wants no answer any more */
+bool subrequest_has(struct http_token token);    /* whether the token is one of these */
+void subrequest_answer(struct subrequests *subrequests, struct http_token token, const struct http_response *response);
+
+#endif

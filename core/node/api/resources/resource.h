@@ -1,0 +1,176 @@
+/* Calendars, locks, pauses, notifiers, tokens and variables: documents with a name and a version. A struct
+ * resource_type says how one is checked and stored; read.c answers reads and change.c changes, for
+ * all of them. */
+#ifndef CHRONOS_NODE_API_RESOURCES_RESOURCE_H
+#define CHRONOS_NODE_API_RESOURCES_RESOURCE_H
+
+#include "node/api/request/context.h"
+#include "node/job/field_errors.h"
+#include "node/job/warnings.h"
+#include "node/views/lock_users.h"
+
+/* What the state has. `row.document` is an object that begins with the name or id. */
+struct resource {
+    struct resource_row row;
+    struct id job;                         /* of a notifier, which is a job */
+    char implied[JOB_NAME_TEXT_SIZE + 32]; /* document of one that nobody has put */
+};
+
+/* For whom an answer is written. */
+struct resource_reader {
+    enum plugin_reader plugin;
+    struct scope scope;
+    int64_t now_ms;
+    bool is_old_chronosctl;
+    const struct lock_uses *lock_uses; /* of a GET, for a type with get_implied; otherwise NULL */
+};
+
+enum resource_action { RESOURCE_CREATE, RESOURCE_REPLACE, RESOURCE_REMOVE };
+
+/* The checks of resource_review. */
+enum resource_review {
+    REVIEW_TAGS = 1,    /* the jobs that name it have its tags */
+    REVIEW_READERS = 2, /* no config with an option for administrators reads the variable */
+    REVIEW_SHARE = 4,   /* the caller's scope may have one more */
+    REVIEW_UNUSED = 8,  /* no job names it */
+};
+
+struct resource_edit {
+    const struct resource_type *type;
+    enum resource_action action;
+    struct api *api;
+    const struct caller *caller;
+    char name[JOB_NAME_TEXT_SIZE]; /* CREATE: `build` chooses it */
+    char if_match[256];            /* "": none */
+    bool if_none;                  /* If-None-Match: * */
+    bool dry_run;
+    struct buffer text;           /* the request's body; its bytes count in api->edits_bytes */
+    cJSON *body;                  /* the same, parsed for the current attempt; NULL: REMOVE */
+    int64_t now_ms;               /* of the current attempt */
+    struct buffer written;        /* the document after this change */
+    struct job_warnings warnings; /* that `build` adds to the answer */
+    int64_t version, created_ms;
+    bool has_key, is_replay; /* the request has an idempotency key; an earlier one with it made the change */
+    struct idempotency key;
+    int http_status;
+    bool is_confirming, is_confirmed; /* as in struct edit */
+    uint32_t tries;
+    uint64_t tries_until_ns;           /* monotonic; set by the first attempt that failed */
+    char secret[TOKEN_TEXT_SIZE];      /* a new token, which only the answer to its request shows; "": none */
+    char job_name[JOB_NAME_TEXT_SIZE]; /* of a notifier, for the executor's check */
+    bool is_agreed;                    /* the executor has accepted the config that was made of `agreed_version` */
+    int64_t agreed_version;
+    /* Of a type with tags, for the current attempt: */
+    bool is_read_only, changes_tags; /* the caller does not manage the present one; it gets other tags */
+    unsigned reviews, passed;        /* enum resource_review: those that it needs, and those that it has passed */
+    int64_t present_version;         /* for which it has passed them; 0: there was none */
+    bool is_creating;                /* it counts for the share of the caller's scope */
+    uint32_t other_creations;        /* that were under way when its review began */
+};
+
+enum resource_step {
+    RESOURCE_PROPOSE,
+    RESOURCE_ASK_EXECUTOR, /* then build again */
+    RESOURCE_DONE,         /* there is nothing to change */
+    RESOURCE_REFUSE,
+};
+struct resource_next {
+    enum resource_step step;
+    struct audit_entry audit;    /* PROPOSE; change.c sets it */
+    const char *executor;        /* ASK_EXECUTOR */
+    struct plugin_params params; /* ASK_EXECUTOR; free it */
+    bool is_final;               /* REFUSE: the reason is the request, not this node's state, which may lag */
+    struct error err;            /* REFUSE */
+    struct field_errors errors;  /* REFUSE: if there are any, they replace the message */
+};
+
+struct resource_type {
+    const char *noun; /* "calendar" */
+    const char *list; /* "calendars": the path below /api/v1, and the member of a list's answer */
+    /* POST chooses the name, which is an id; NULL: the path of a PUT has it, or `build` takes it from the body of a
+     * POST, which then has no idempotency key. */
+    const char *id_prefix;
+    char cursor; /* kind of the list's cursors */
+    /* The keys of the table are this prefix and the name. */
+    enum state_table table;
+    struct bytes prefix;
+    uint32_t most; /* that there can be */
+    /* Its tags are its scope (node/job/resource_scope.h). Then `build` finds them checked in the body. */
+    bool has_tags;
+    enum resource_kind scoped_as;
+
+    /* NOT_FOUND leaves err unchanged. Borrowed until the next read of the view. */
+    enum status (*get)(struct state_view *view, const char *name, struct resource *ret, struct error *err);
+    /* A lock that is in use but was never put; NULL for other types. */
+    enum status (*get_implied)(struct state_view *view, const char *name, const struct resource_reader *reader,
+                               struct resource *ret, struct error *err);
+    /* Fills `written` and the command, whose buffer is empty; `present` NULL: there is none. Sets ret->step. A dry run
+     * drops the command. */
+    void (*build)(struct resource_edit *edit, struct state_view *view, const struct resource *present,
+                  struct buffer *command, struct resource_next *ret);
+    /* Appends the document for this reader; NULL: as it is stored. Any thread. */
+    enum status (*show)(const struct api *api, struct bytes document, enum plugin_reader reader, struct buffer *out,
+                        struct error *err);
+    /* Members that no document has; NULL: none. Any thread. */
+    enum status (*add)(struct json_writer *w, struct state_view *view, const char *name, struct bytes document,
+                       const struct resource_reader *reader, struct error *err);
+    /* Whether the resource exists for callers with this scope, which is not all jobs; NULL: always. Any thread. */
+    bool (*exists_for)(struct state_view *view, struct bytes document, const struct scope *scope);
+};
+
+/* --- read.c --- */
+
+/* Handlers for routes whose `data` is a resource_type. */
+void resource_get(void *arg, const struct http_request *request, const struct route_match *match);
+void resource_list(void *arg, const struct http_request *request, const struct route_match *match);
+/* Appends the whole answer. */
+must_use enum status resource_write(const struct api *api, struct state_view *view, const struct resource_type *type,
+                                    const char *name, const struct resource *resource,
+                                    const struct resource_reader *reader, struct buffer *out, struct error *err);
+/* Calls `get` of the type. NOT_FOUND also if the resource does not exist for this scope. */
+must_use enum status resource_find(const struct resource_type *type, struct state_view *view, const char *name,
+                                   const struct scope *scope, struct resource *ret, struct error *err);
+/* NOT_FOUND with a message. */
+enum status resource_missing(const struct resource_type *type, const char *name, struct error *err);
+/* For a `build`: refuses with the message or the errors that `next` has. Returns false. */
+bool resource_refuse(struct resource_next *next, enum status code, bool is_final);
+/* False: too long for a name. */
+bool resource_name_read(struct bytes text, char out[JOB_NAME_TEXT_SIZE]);
+
+struct resource_names {
+    char (*names)[JOB_NAME_TEXT_SIZE];
+    uint32_t count;
+};
+/* The first `most` names from `from` on, in their order. Free *ret, also after an error. */
+must_use enum status resource_names_read(const struct resource_type *type, struct state_view *view, struct bytes from,
+                                         uint32_t most, struct resource_names *ret, struct error *err);
+void resource_names_deinit(struct resource_names *names);
+
+/* --- rights.c, review.c: for types with tags --- */
+
+/* Puts the tags into the body, and sets `is_read_only` and `changes_tags`. A request may repeat a resource that is
+ * read-only, so the caller refuses that later. False: refused. */
+bool resource_check_rights(struct resource_edit *edit, struct state_view *view, const struct resource *present,
+                           struct resource_next *next);
+bool resource_refuse_shared(const struct resource_edit *edit, struct resource_next *next); /* returns false */
+/* For a `build`: adds the tags of the body to `written`, if it has any. */
+void resource_append_tags(struct resource_edit *edit);
+/* For a `build` that deletes: CONFLICT with the names of the jobs in the scope, if any job names the resource. */
+must_use enum status resource_check_unused(struct state_view *view, enum resource_kind kind, const char *name,
+                                           const struct scope *scope, struct error *err);
+/* A scan_read; `data` is the edit. */
+enum status resource_review(void *data, struct state_view *view, struct buffer *out, struct error *err);
+
+/* --- change.c --- */
+
+/* The executor does not accept the config. */
+void resource_refuse_config(const struct error *err, struct field_errors *errors);
+/* For a `build`: makes the command that stores `written`, or deletes the resource if that is empty. */
+void resource_put_written(const struct resource_edit *edit, enum resource_kind kind, const struct resource *present,
+                          struct buffer *command, struct resource_next *next);
+/* Handlers for routes whose `data` is a resource_type. */
+void resource_create(void *arg, const struct http_request *request, const struct route_match *match);
+void resource_put(void *arg, const struct http_request *request, const struct route_match *match);
+void resource_delete(void *arg, const struct http_request *request, const struct route_match *match);
+
+#endif

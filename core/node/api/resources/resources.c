@@ -1,0 +1,155 @@
+/* The types of calendars and locks, which the state keeps in the table `resources`, and their requests. */
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "node/api/request/context.h"
+#include "node/api/request/route.h"
+#include "node/api/resources/resource.h"
+#include "node/job/json_slice.h"
+#include "node/job/resource_document.h"
+#include "node/job/resource_scope.h"
+
+static const uint8_t calendar_front = RESOURCE_CALENDAR, lock_front = RESOURCE_LOCK;
+
+/* --- calendars --- */
+
+static enum status get_calendar(struct state_view *view, const char *name, struct resource *ret, struct error *err)
+{
+    return state_get_resource(view, RESOURCE_CALENDAR, name, &ret->row, err);
+}
+
+static void build_calendar(struct resource_edit *edit, struct state_view *view, const struct resource *present,
+                           struct buffer *command, struct resource_next *next)
+{
+    if (edit->action == RESOURCE_REMOVE) {
+        enum status status =
+            resource_check_unused(view, RESOURCE_CALENDAR, edit->name, &edit->caller->scope, &next->err);
+        if (status != STATUS_OK) {
+            resource_refuse(next, status, false);
+            return;
+        }
+    } else if (!calendar_document(edit->body, edit->name, edit->api->config.scheduler,
+                                  cluster_feature_level_agreed(edit->api->config.cluster), &edit->written,
+                                  &next->errors)) {
+        resource_refuse(next, STATUS_INVALID, true);
+        return;
+    }
+    resource_append_tags(edit);
+    resource_put_written(edit, RESOURCE_CALENDAR, present, command, next);
+}
+
+static const struct resource_type calendars = {.noun = "calendar",
+                                               .list = "calendars",
+                                               .cursor = 'c',
+                                               .table = STATE_RESOURCES,
+                                               .prefix = {&calendar_front, 1},
+                                               .most = CALENDARS_MAX,
+                                               .has_tags = true,
+                                               .scoped_as = RESOURCE_CALENDAR,
+                                               .exists_for = scope_sees_resource,
+                                               .get = get_calendar,
+                                               .build = build_calendar};
+
+/* --- locks --- */
+
+static enum status get_lock(struct state_view *view, const char *name, struct resource *ret, struct error *err)
+{
+    return state_get_resource(view, RESOURCE_LOCK, name, &ret->row, err);
+}
+
+static void build_lock(struct resource_edit *edit, struct state_view *view, const struct resource *present,
+                       struct buffer *command, struct resource_next *next)
+{
+    (void)view;
+    /* Its jobs would continue with a shared lock, which others can take. */
+    if (edit->action == RESOURCE_REMOVE && json_member_text(present->row.document, "tags").size > 0)
+        edit->reviews |= REVIEW_UNUSED;
+    if (edit->action != RESOURCE_REMOVE && !lock_document(edit->body, edit->name, &edit->written, &next->errors)) {
+        resource_refuse(next, STATUS_INVALID, true);
+        return;
+    }
+    resource_append_tags(edit);
+    resource_put_written(edit, RESOURCE_LOCK, present, command, next);
+}
+
+static void write_ids(struct json_writer *w, const char *key, const struct lock_uses *uses, const char *name,
+                      bool are_waiting)
+{
+    char text[ID_TEXT_SIZE];
+    json_key(w, key);
+    json_array_begin(w);
+    for (uint32_t i = lock_uses_find(uses, name), shown = 0;
+         i < uses->count && strcmp(uses->items[i].lock, name) == 0 && shown < LOCK_CAPACITY_MAX; i++) {
+        if (uses->items[i].is_waiting != are_waiting)
+            continue;
+        id_format(EXECUTION_ID_PREFIX, &uses->items[i].execution, text);
+        json_string(w, text);
+        shown++;
+    }
+    json_array_end(w);
+}
+
+static enum status add_users(struct json_writer *w, struct state_view *view, const char *name, struct bytes document,
+                             const struct resource_reader *reader, struct error *err)
+{
+    struct lock_uses own = {.items = NULL};
+    const struct lock_uses *uses = reader->lock_uses != NULL ? reader->lock_uses : &own;
+    (void)document;
+    enum status status = uses == &own ? lock_uses_read(view, &reader->scope, &own, err) : STATUS_OK;
+    write_ids(w, "holders", uses, name, false);
+    if (!reader->is_old_chronosctl)
+        write_ids(w, "waiters", uses, name, true);
+    free(own.items);
+    uint32_t others = 0;
+    if (status == STATUS_OK && !reader->is_old_chronosctl)
+        status = lock_count_others(view, name, &reader->scope, &others, err);
+    if (others > 0)
+        json_member_int(w, "other_holders", others);
+    return status;
+}
+
+/* Runs hold it or wait for it, so jobs name it; without a PUT its capacity is 1. */
+static enum status get_used_lock(struct state_view *view, const char *name, const struct resource_reader *reader,
+                                 struct resource *ret, struct error *err)
+{
+    const struct lock_uses *uses = reader->lock_uses;
+    const uint32_t at = lock_uses_find(uses, name);
+    if (at == uses->count || strcmp(uses->items[at].lock, name) != 0) {
+        struct lock_holders holders; /* outside of the caller's scope */
+        enum status status = lock_holders_read(view, name, &holders, err);
+        if (status != STATUS_OK || holders.count == 0)
+            return status != STATUS_OK ? status : STATUS_NOT_FOUND;
+    }
+    int size = snprintf(ret->implied, sizeof ret->implied, "{\"name\":\"%s\",\"capacity\":1}", name);
+    ret->row = (struct resource_row){.document = {ret->implied, (size_t)size}};
+    return STATUS_OK;
+}
+
+static const struct resource_type locks = {.noun = "lock",
+                                           .list = "locks",
+                                           .cursor = 'l',
+                                           .table = STATE_RESOURCES,
+                                           .prefix = {&lock_front, 1},
+                                           .most = LOCKS_MAX,
+                                           .has_tags = true,
+                                           .scoped_as = RESOURCE_LOCK,
+                                           .exists_for = scope_sees_resource,
+                                           .get = get_lock,
+                                           .get_implied = get_used_lock,
+                                           .build = build_lock,
+                                           .add = add_users};
+
+/* --- requests --- */
+
+const struct route calendar_and_lock_routes[] = {
+    {METHOD_GET, "/api/v1/calendars", resource_list, ROLE_VIEWER, &calendars},
+    {METHOD_GET, "/api/v1/calendars/:calendar", resource_get, ROLE_VIEWER, &calendars},
+    {METHOD_PUT, "/api/v1/calendars/:calendar", resource_put, ROLE_EDITOR, &calendars},
+    {METHOD_DELETE, "/api/v1/calendars/:calendar", resource_delete, ROLE_EDITOR, &calendars},
+    {METHOD_GET, "/api/v1/locks", resource_list, ROLE_VIEWER, &locks},
+    {METHOD_GET, "/api/v1/locks/:lock", resource_get, ROLE_VIEWER, &locks},
+    {METHOD_PUT, "/api/v1/locks/:lock", resource_put, ROLE_EDITOR, &locks},
+    {METHOD_DELETE, "/api/v1/locks/:lock", resource_delete, ROLE_EDITOR, &locks},
+    {.pattern = NULL},
+};

@@ -1,0 +1,269 @@
+/* The checks of a change that read many rows: of the jobs that name the resource, and of the caller's share of a limit.
+ * Those of resource_review run on the thread pool. */
+#include "node/api/resources/resource.h"
+
+#include <stdio.h>
+#include <string.h>
+
+#include "lib/base/names.h"
+#include "node/api/request/answer.h"
+#include "node/api/request/host_rights.h"
+#include "node/api/request/job_scope.h"
+#include "node/job/notifier_scope.h"
+#include "node/job/resource_scope.h"
+#include "node/job/resource_users.h"
+#include "state/resources/team.h"
+#include "state/rows/members.h"
+
+enum { SHOWN_MAX = 10, COUNT_TEXT_SIZE = 32, LISTED_SIZE = 400 };
+
+/* --- the jobs that name the resource --- */
+
+/* Writes "a, b and 3 more". It names only jobs in the scope. */
+static const char *list_users(struct state_view *view, const struct resource_users *users, const struct scope *scope,
+                              char out[LISTED_SIZE])
+{
+    struct names names;
+    struct job_spec spec;
+    struct error ignored; /* a job that cannot be read is only counted */
+    uint32_t shown = 0;
+    names_init(&names);
+    for (uint32_t i = 0; i < users->count && i < SHOWN_MAX; i++) {
+        if (!scope_has_job(view, users->serials[i], scope) ||
+            state_get_spec(view, users->serials[i], &spec, &ignored) != STATUS_OK)
+            continue;
+        names_add(&names, spec.name, strlen(spec.name));
+        shown++;
+    }
+    names_list(&names, ", ", out, LISTED_SIZE - COUNT_TEXT_SIZE);
+    if (shown == 0)
+        (void)snprintf(out, LISTED_SIZE, "%u outside of the scope of your token", users->count);
+    else if (shown < users->count)
+        (void)snprintf(out + strlen(out), COUNT_TEXT_SIZE, " and %u more", users->count - shown);
+    return out;
+}
+
+enum status resource_check_unused(struct state_view *view, enum resource_kind kind, const char *name,
+                                  const struct scope *scope, struct error *err)
+{
+    struct resource_users users;
+    char count[COUNT_TEXT_SIZE] = "", listed[LISTED_SIZE];
+    enum status status = resource_users_find(view, kind, name, UINT32_MAX, &users, err);
+    if (users.count > SHOWN_MAX)
+        (void)snprintf(count, sizeof count, "%u ", users.count);
+    if (status == STATUS_OK && users.count > 0)
+        status =
+            error_set(err, STATUS_CONFLICT, "%s%s the %s: %s", count, users.count == 1 ? "a job names" : "jobs name",
+                      resource_kind_name(kind), list_users(view, &users, scope, listed));
+    resource_users_deinit(&users);
+    return status;
+}
+
+/* Free *ret. */
+static enum status read_job(struct state_view *view, uint64_t serial, cJSON **ret, struct error *err)
+{
+    struct job_spec spec;
+    struct job_row row;
+    enum status status = state_get_spec(view, serial, &spec, err);
+    if (status == STATUS_OK)
+        status = state_get_job(view, &spec.id, &row, err);
+    if (status == STATUS_NOT_FOUND)
+        return error_set(err, STATUS_CORRUPT, "a row of the table links leads to no job");
+    return status == STATUS_OK ? json_parse(row.document.data, row.document.size, ret, err) : status;
+}
+
+/* --- each job that names the resource has its tags --- */
+
+static enum status keep_lacking(struct state_view *view, struct resource_users *users, const cJSON *tags,
+                                struct error *err)
+{
+    enum status status = STATUS_OK;
+    uint32_t count = 0;
+    for (uint32_t i = 0; i < users->count && status == STATUS_OK; i++) {
+        cJSON *job = NULL;
+        status = read_job(view, users->serials[i], &job, err);
+        if (!tags_include(resource_tags(job), tags))
+            users->serials[count++] = users->serials[i];
+        cJSON_Delete(job);
+    }
+    users->count = count;
+    return status;
+}
+
+static enum status check_tags(const struct resource_edit *edit, struct state_view *view, struct error *err)
+{
+    const enum resource_kind kind = edit->type->scoped_as;
+    struct resource_users users = {.serials = NULL};
+    char listed[LISTED_SIZE];
+    cJSON *written = NULL;
+    enum status status = json_parse(edit->written.data, edit->written.size, &written, err);
+    if (status == STATUS_OK && (kind != RESOURCE_NOTIFIER || notifier_is_of_team(view, written)))
+        status = resource_users_find(view, kind, edit->name, UINT32_MAX, &users, err);
+    if (status == STATUS_OK)
+        status = keep_lacking(view, &users, resource_tags(written), err);
+    if (status == STATUS_OK && users.count > 0)
+        status = error_set(err, STATUS_CONFLICT, "jobs name the %s and lack its tags; change them first: %s",
+                           edit->type->noun, list_users(view, &users, &edit->caller->scope, listed));
+    resource_users_deinit(&users);
+    cJSON_Delete(written);
+    return status;
+}
+
+/* --- no config reads the variable that the caller could not write --- */
+
+static enum status check_config(const struct resource_edit *edit, const cJSON *job, const cJSON *config,
+                                struct error *err)
+{
+    const char *id = cJSON_GetStringValue(cJSON_GetObjectItemCaseSensitive(job, "executor"));
+    const struct plugin_component *executor =
+        id != NULL ? plugin_find(edit->api->config.registry, CHRONOS_KIND_EXECUTOR, id) : NULL;
+    if (executor == NULL)
+        return error_set(err, STATUS_EXECUTOR_UNKNOWN,
+                         "this node does not have the executor of a job that reads the variable; ask one that has it");
+    if (host_rights_check(edit->caller, job, err) != STATUS_OK)
+        return error_set(err, STATUS_FORBIDDEN,
+                         "a job reads the variable \"%s\" on hosts that your token may not use; ask an administrator",
+                         edit->name);
+    const char *option = plugin_schema_find_restricted(executor->schema, config);
+    if (option == NULL)
+        return STATUS_OK;
+    return error_set(err, STATUS_FORBIDDEN,
+                     "only an administrator may change the variable \"%s\", because a config with \"%s\" reads it",
+                     edit->name, option);
+}
+
+static enum status check_jobs(const struct resource_edit *edit, struct state_view *view, struct error *err)
+{
+    struct resource_users users;
+    enum status status = resource_users_find(view, RESOURCE_VARIABLE, edit->name, UINT32_MAX, &users, err);
+    for (uint32_t i = 0; i < users.count && status == STATUS_OK; i++) {
+        cJSON *job = NULL;
+        status = read_job(view, users.serials[i], &job, err);
+        if (status == STATUS_OK)
+            status = check_config(edit, job, cJSON_GetObjectItemCaseSensitive(job, "config"), err);
+        cJSON_Delete(job);
+    }
+    resource_users_deinit(&users);
+    return status;
+}
+
+static bool mentions(struct bytes json, const char *name)
+{
+    char reference[sizeof "${var:}" + JOB_NAME_MAX];
+    const int size = snprintf(reference, sizeof reference, "${var:%s}", name);
+    return json.size > 0 && memmem(json.data, json.size, reference, (size_t)size) != NULL;
+}
+
+/* An open run may have a config of its own, or an older version of its job. Its next attempt reads the variable. */
+static enum status check_run(const struct resource_edit *edit, struct state_view *view, const struct id *execution,
+                             struct error *err)
+{
+    static _Thread_local struct open_run run;
+    struct bytes text = {NULL, 0};
+    cJSON *overrides = NULL, *job = NULL;
+    enum status status = state_get_open(view, execution, &run, err);
+    bool reads = status == STATUS_OK && mentions(run.overrides, edit->name);
+    if (status == STATUS_OK && run.overrides.size > 0)
+        status = json_parse(run.overrides.data, run.overrides.size, &overrides, err);
+    if (status == STATUS_OK)
+        status = state_get_version(view, run.serial, run.job_version, &text, err);
+    reads = status == STATUS_OK && (reads || mentions(text, edit->name));
+    if (reads)
+        status = json_parse(text.data, text.size, &job, err);
+    if (reads && status == STATUS_OK && !cJSON_HasObjectItem(job, "ping"))
+        status = check_config(edit, job, cJSON_GetObjectItemCaseSensitive(job, "config"), err);
+    if (reads && status == STATUS_OK && overrides != NULL)
+        status = check_config(edit, job, overrides, err);
+    cJSON_Delete(overrides);
+    cJSON_Delete(job);
+    return status == STATUS_NOT_FOUND ? STATUS_OK : status; /* without its version the run cannot start */
+}
+
+static bool collect_key(void *arg, struct bytes key, struct bytes row)
+{
+    struct buffer *keys = arg;
+    (void)row;
+    buffer_append(keys, key.data, key.size);
+    return keys->failed == STATUS_OK;
+}
+
+static enum status check_runs(const struct resource_edit *edit, struct state_view *view, struct error *err)
+{
+    struct buffer ids;
+    struct id execution;
+    buffer_init(&ids, API_ANSWER_MAX);
+    enum status status = state_walk_table(view, STATE_OPEN, (struct bytes){NULL, 0}, false, collect_key, &ids, err);
+    if (status == STATUS_OK && ids.failed != STATUS_OK)
+        status = error_set(err, STATUS_NO_MEMORY, "out of memory");
+    for (size_t at = 0; at + sizeof execution <= ids.size && status == STATUS_OK; at += sizeof execution) {
+        memcpy(&execution, ids.data + at, sizeof execution);
+        status = check_run(edit, view, &execution, err);
+    }
+    buffer_deinit(&ids);
+    return status;
+}
+
+/* --- one scope leaves most of a limit to the others --- */
+
+/* A team with several tokens has one share. */
+static enum status find_owner(const struct resource_edit *edit, struct state_view *view, struct scope *ret,
+                              struct error *err)
+{
+    struct teams teams = {.items = NULL};
+    enum status status = teams_load(&teams, view, err);
+    const struct team *team = teams_of_scope(&teams, &edit->caller->scope);
+    *ret = team != NULL ? team->scope : edit->caller->scope;
+    teams_deinit(&teams);
+    return status;
+}
+
+static enum status count_all(const struct resource_edit *edit, struct state_view *view, uint32_t *ret_all,
+                             uint32_t *ret_own, struct error *err)
+{
+    struct resource_names names = {.names = NULL};
+    struct resource resource;
+    struct scope owner;
+    enum status status = find_owner(edit, view, &owner, err);
+    if (status == STATUS_OK)
+        status = resource_names_read(edit->type, view, (struct bytes){"", 0}, edit->type->most, &names, err);
+    *ret_all = names.count + edit->other_creations;
+    *ret_own = edit->other_creations;
+    for (uint32_t i = 0; i < names.count && status == STATUS_OK; i++) {
+        status = edit->type->get(view, names.names[i], &resource, err);
+        *ret_own += status == STATUS_OK &&
+                    state_document_has_tags(resource.row.document, (struct bytes){owner.tags, owner.tags_size});
+    }
+    resource_names_deinit(&names);
+    return status;
+}
+
+static enum status check_share(const struct resource_edit *edit, struct state_view *view, struct error *err)
+{
+    const uint32_t share = edit->type->most / SCOPE_SHARES;
+    uint32_t all = 0, own = 0;
+    enum status status = count_all(edit, view, &all, &own, err);
+    if (status == STATUS_OK && own >= share)
+        return error_set(err, STATUS_TOO_MANY,
+                         "your scope has its %u %s already; delete one, or ask for a token for all jobs", share,
+                         edit->type->list);
+    if (status == STATUS_OK && all >= edit->type->most - share)
+        return error_set(err, STATUS_TOO_MANY, "only a token for all jobs creates the last %u of the %u %s", share,
+                         edit->type->most, edit->type->list);
+    return status;
+}
+
+enum status resource_review(void *data, struct state_view *view, struct buffer *out, struct error *err)
+{
+    const struct resource_edit *edit = data;
+    enum status status = STATUS_OK;
+    (void)out;
+    if ((edit->reviews & REVIEW_READERS) != 0 && (status = check_jobs(edit, view, err)) == STATUS_OK)
+        status = check_runs(edit, view, err);
+    if ((edit->reviews & REVIEW_TAGS) != 0 && status == STATUS_OK)
+        status = check_tags(edit, view, err);
+    if ((edit->reviews & REVIEW_UNUSED) != 0 && status == STATUS_OK)
+        status = resource_check_unused(view, edit->type->scoped_as, edit->name, &edit->caller->scope, err);
+    if ((edit->reviews & REVIEW_SHARE) != 0 && status == STATUS_OK)
+        status = check_share(edit, view, err);
+    return status;
+}

@@ -1,0 +1,168 @@
+/* Chooses the tags of a calendar, lock, notifier or variable that is put, and checks that the caller manages it. */
+#include "node/api/resources/resource.h"
+
+#include <stdio.h>
+#include <string.h>
+
+#include "lib/base/scalar.h"
+#include "node/api/request/context.h"
+#include "node/job/document.h"
+#include "node/job/field_errors.h"
+#include "node/job/resource_scope.h"
+#include "node/job/tags.h"
+#include "state/level.h"
+#include "state/rows/members.h"
+
+static bool is_scoped(const struct resource_edit *edit)
+{
+    return !scope_is_all(&edit->caller->scope);
+}
+
+static bool has_level_3(const struct resource_edit *edit)
+{
+    return cluster_feature_level_agreed(edit->api->config.cluster) >= LEVEL_ROUNDS;
+}
+
+/* --- refusals --- */
+
+bool resource_refuse_shared(const struct resource_edit *edit, struct resource_next *next)
+{
+    char scope[SCOPE_TEXT_SIZE];
+    next->errors.count = 0;
+    return resource_refuse(next,
+                           error_set(&next->err, STATUS_FORBIDDEN,
+                                     "the %s \"%s\" also serves jobs outside of the scope of your token (%s), so you "
+                                     "cannot change it",
+                                     edit->type->noun, edit->name, scope_text(&edit->caller->scope, scope)),
+                           false);
+}
+
+static bool refuse_outside(const struct resource_edit *edit, struct resource_next *next)
+{
+    const struct scope *scope = &edit->caller->scope;
+    char text[SCOPE_TEXT_SIZE];
+    const enum status status =
+        scope->name_prefix[0] != '\0'
+            ? error_set(&next->err, STATUS_FORBIDDEN,
+                        "a token with a name prefix manages no %s; use one with tags only", edit->type->list)
+            : error_set(&next->err, STATUS_FORBIDDEN,
+                        "the %s would be outside of the scope of your token; give it the %s", edit->type->noun,
+                        scope_text(scope, text));
+    return resource_refuse(next, status, false);
+}
+
+/* --- the tags --- */
+
+static cJSON *tags_of_scope(const struct scope *scope)
+{
+    cJSON *tags = cJSON_CreateObject();
+    for (const char *tag = NULL; (tag = texts_next((struct bytes){scope->tags, scope->tags_size}, tag)) != NULL;) {
+        char key[JOB_TAG_KEY_MAX + 1];
+        (void)snprintf(key, sizeof key, "%.*s", (int)strcspn(tag, "="), tag); /* fits */
+        if (cJSON_AddStringToObject(tags, key, strchr(tag, '=') + 1) == NULL) {
+            cJSON_Delete(tags);
+            return NULL;
+        }
+    }
+    return tags;
+}
+
+/* Takes `tags`. False: out of memory. */
+static bool put_tags(cJSON *body, cJSON *tags)
+{
+    cJSON_DeleteItemFromObjectCaseSensitive(body, "tags");
+    if (cJSON_AddItemToObject(body, "tags", tags))
+        return true;
+    cJSON_Delete(tags);
+    return false;
+}
+
+/* A request without tags keeps the stored ones, so that a client that knows none shares nothing by accident. Notifiers
+ * always had tags: a caller for all jobs removes them that way. False: out of memory. */
+static bool choose_tags(struct resource_edit *edit, const cJSON *stored)
+{
+    const cJSON *before = resource_tags(stored);
+    cJSON *given = cJSON_GetObjectItemCaseSensitive(edit->body, "tags"), *tag;
+    if (given != NULL && !cJSON_IsNull(given)) {
+        cJSON_ArrayForEach(tag, given)
+            if (!scalar_make_text(tag)) /* a tag such as 2024, which is a number in JSON */
+                return false;
+        return true;
+    }
+    if (before != NULL && (is_scoped(edit) || edit->type->scoped_as != RESOURCE_NOTIFIER))
+        return put_tags(edit->body, cJSON_Duplicate(before, true));
+    return stored != NULL || !is_scoped(edit) || put_tags(edit->body, tags_of_scope(&edit->caller->scope));
+}
+
+static void check_tags(const struct resource_edit *edit, struct field_errors *errors)
+{
+    const struct fields fields = {.object = edit->body, .prefix = "", .errors = errors};
+    struct scope scope;
+    struct buffer unused;
+    buffer_init(&unused, JOB_DOCUMENT_MAX);
+    struct json_writer w = json_writer_on(&unused);
+    json_object_begin(&w);
+    tags_read(&fields, &w);
+    buffer_deinit(&unused);
+    if (errors->count > 0 || resource_tags(edit->body) == NULL || edit->type->scoped_as == RESOURCE_NOTIFIER)
+        return;
+    if (!scope_read(edit->body, &scope))
+        field_refuse(&fields, "tags", "have more than %d bytes in all", SCOPE_TAGS_MAX);
+    else if (!has_level_3(edit))
+        field_refuse(&fields, "tags", JOB_NEEDS_LEVEL_3);
+}
+
+static bool check_body(struct resource_edit *edit, const cJSON *stored, struct resource_next *next)
+{
+    if (!choose_tags(edit, stored))
+        return resource_refuse(next, error_set(&next->err, STATUS_NO_MEMORY, "out of memory"), true);
+    check_tags(edit, &next->errors);
+    if (next->errors.count > 0)
+        return resource_refuse(next, STATUS_INVALID, true);
+    const cJSON *before = resource_tags(stored), *after = resource_tags(edit->body);
+    edit->changes_tags = !tags_include(before, after) || !tags_include(after, before);
+    return edit->is_read_only || scope_owns(&edit->caller->scope, after) || refuse_outside(edit, next);
+}
+
+static bool check_name_free(const struct resource_edit *edit, struct state_view *view, struct resource_next *next)
+{
+    struct resource other;
+    enum status status = edit->type->get(view, edit->name, &other, &next->err);
+    if (status == STATUS_OK)
+        status = error_set(&next->err, STATUS_NAME_TAKEN,
+                           "a %s outside of the scope of your token has the name \"%s\"; choose another name",
+                           edit->type->noun, edit->name);
+    return status == STATUS_NOT_FOUND || resource_refuse(next, status, false);
+}
+
+bool resource_check_rights(struct resource_edit *edit, struct state_view *view, const struct resource *present,
+                           struct resource_next *next)
+{
+    cJSON *stored = NULL;
+    enum status status = STATUS_OK;
+    if (is_scoped(edit) && !has_level_3(edit))
+        status = error_set(&next->err, STATUS_FORBIDDEN, "a change of a %s by a token for some jobs " JOB_NEEDS_LEVEL_3,
+                           edit->type->noun);
+    else if (present != NULL)
+        status = json_parse(present->row.document.data, present->row.document.size, &stored, &next->err);
+    if (status != STATUS_OK)
+        return resource_refuse(next, status, true);
+    edit->is_read_only = present != NULL && !scope_owns(&edit->caller->scope, resource_tags(stored));
+    const bool is_allowed = edit->action == RESOURCE_REMOVE
+                                ? !edit->is_read_only || resource_refuse_shared(edit, next)
+                                : check_body(edit, stored, next) &&
+                                      (present != NULL || !is_scoped(edit) || check_name_free(edit, view, next));
+    cJSON_Delete(stored);
+    return is_allowed;
+}
+
+void resource_append_tags(struct resource_edit *edit)
+{
+    const cJSON *tags = resource_tags(edit->body);
+    if (tags == NULL || edit->written.failed != STATUS_OK)
+        return;
+    edit->written.size--; /* the closing brace */
+    buffer_append_string(&edit->written, ",\"tags\":");
+    json_print(&edit->written, tags);
+    buffer_append_char(&edit->written, '}');
+}

@@ -1,0 +1,199 @@
+/* The type of variables, which jobs name as ${var:NAME}, and their requests. No answer shows the value of a secret one;
+ * in requests "********" stands for it. */
+#include "lib/secrets/variable.h"
+
+#include <string.h>
+
+#include "lib/base/scalar.h"
+#include "lib/base/secret_reference.h"
+#include "node/api/request/context.h"
+#include "node/api/request/route.h"
+#include "node/api/resources/resource.h"
+#include "node/job/field_errors.h"
+#include "node/job/read_member.h"
+#include "node/job/resource_scope.h"
+
+static const uint8_t front = RESOURCE_VARIABLE;
+
+static enum status get_variable(struct state_view *view, const char *name, struct resource *ret, struct error *err)
+{
+    return state_get_resource(view, RESOURCE_VARIABLE, name, &ret->row, err);
+}
+
+/* --- a new value --- */
+
+struct wanted {
+    const char *value;
+    bool is_secret, keeps_value;
+};
+
+static void check_name(const struct fields *fields, const char *name)
+{
+    const char *given = field_string(fields, "name", name);
+    if (!variable_name_is_valid(name))
+        field_refuse(fields, "name", "must have only letters, digits and \"_\", no digit first, and at most %d bytes",
+                     JOB_NAME_MAX);
+    else if (strcmp(given, name) != 0)
+        field_refuse(fields, "name", "must be the one in the path, \"%s\"", name);
+}
+
+/* A secret stays one if the request does not say otherwise. */
+static void read_wanted(const struct resource_edit *edit, const struct variable *before, struct wanted *ret,
+                        struct field_errors *errors)
+{
+    static const char *const known[] = {"value", "secret", "tags", NULL}, *const nothing[] = {NULL};
+    static const char *const of_answers[] = {"name", "version", "created_at", "updated_at", "updated_by", "key", NULL};
+    const struct field_names names = {.known = known, .more = nothing, .silent = of_answers};
+    const struct fields fields = {.object = edit->body, .prefix = "", .errors = errors};
+    cJSON *value = cJSON_GetObjectItemCaseSensitive(edit->body, "value");
+    fields_check_names(&fields, &names);
+    check_name(&fields, edit->name);
+    if (value != NULL && !scalar_make_text(value)) /* a value such as 8080 */
+        field_errors_add(errors, "", "out of memory");
+    if (field_get(&fields, "value") == NULL)
+        field_refuse(&fields, "value", "is required");
+    ret->value = field_string(&fields, "value", "");
+    ret->is_secret = field_bool(&fields, "secret", before->is_secret);
+    ret->keeps_value = strcmp(ret->value, PLUGIN_SECRET_MASK) == 0;
+    if (strlen(ret->value) > PLUGIN_SECRET_MAX)
+        field_refuse(&fields, "value", "is longer than %d KiB", PLUGIN_SECRET_MAX / 1024);
+    else if (ret->keeps_value && !before->is_secret)
+        field_refuse(&fields, "value", "stands for a stored secret, but there is none; send the value");
+    else if (ret->keeps_value && !ret->is_secret)
+        field_refuse(&fields, "secret", "can become false only with the value, which the server does not show");
+}
+
+/* Then the stored document can stay as it is: each encryption of the same value gives another text. */
+static bool has_current_key(const struct resource_edit *edit, const struct variable *before)
+{
+    char key[SECRET_KEY_NAME_SIZE];
+    return keyring_current(edit->api->config.keys, key) && strcmp(key, before->key) == 0;
+}
+
+static void warn_of_value(struct resource_edit *edit, const char *value, bool is_secret)
+{
+    if (is_secret && value[0] != '\0' && strlen(value) < RUN_SECRET_MIN)
+        job_warnings_add(&edit->warnings, "/value",
+                         "has fewer than %d bytes, so it is not masked in the output of runs", RUN_SECRET_MIN);
+    if (secret_text_names_other_store(value))
+        job_warnings_add(&edit->warnings, "/value",
+                         "looks like a reference to another store of secrets but is plain text; let that store write a "
+                         "file and use ${file:/path} in the job");
+}
+
+static enum status write_wanted(struct resource_edit *edit, const struct resource *present, const struct wanted *wanted,
+                                struct error *err)
+{
+    const struct keyring *keys = edit->api->config.keys;
+    struct variable before = {.is_secret = false};
+    struct buffer value;
+    enum status status = STATUS_OK;
+    buffer_init(&value, PLUGIN_SECRET_MAX);
+    buffer_append_string(&value, ""); /* it may be read without a stored one */
+    if (present != NULL)
+        status = variable_read(keys, edit->name, present->row.document, &before, &value, err);
+    const bool has_same_value =
+        present != NULL && status == STATUS_OK &&
+        (wanted->keeps_value || strcmp(value.data != NULL ? value.data : "", wanted->value) == 0);
+    const bool is_same = has_same_value && !edit->changes_tags && before.is_secret == wanted->is_secret;
+    if (has_same_value && wanted->is_secret && !before.is_secret)
+        job_warnings_add(&edit->warnings, "/value",
+                         "was not a secret before, so the audit log has it; give it a new value");
+    if (!wanted->keeps_value)
+        warn_of_value(edit, wanted->value, wanted->is_secret);
+    else if (!before.is_secret && value.data != NULL) /* a warning must tell nothing about a stored secret */
+        warn_of_value(edit, value.data, wanted->is_secret);
+    if (!is_same && edit->caller->role != ROLE_ADMINISTRATOR)
+        edit->reviews |= REVIEW_READERS;
+    if (is_same && (!before.is_secret || has_current_key(edit, &before))) {
+        buffer_append(&edit->written, present->row.document.data, present->row.document.size);
+    } else if (status == STATUS_OK || !wanted->keeps_value) { /* a new value replaces one that this node cannot read */
+        status = variable_write(keys, edit->name, wanted->keeps_value ? value.data : wanted->value, wanted->is_secret,
+                                &edit->written, err);
+        if (status == STATUS_OK)
+            resource_append_tags(edit);
+    }
+    if (value.data != NULL)
+        explicit_bzero(value.data, value.size);
+    buffer_deinit(&value);
+    return status;
+}
+
+static void build_new(struct resource_edit *edit, const struct resource *present, struct buffer *command,
+                      struct resource_next *next)
+{
+    struct variable before = {.is_secret = false};
+    struct wanted wanted;
+    enum status status =
+        present != NULL ? variable_look(edit->name, present->row.document, &before, &next->err) : STATUS_OK;
+    if (status != STATUS_OK) {
+        resource_refuse(next, status, true);
+        return;
+    }
+    read_wanted(edit, &before, &wanted, &next->errors);
+    if (next->errors.count == 0)
+        status = write_wanted(edit, present, &wanted, &next->err);
+    if (status == STATUS_NOT_FOUND) /* of the key */
+        field_errors_add(&next->errors, "/secret", "%s; see docs/operation/secrets.md", next->err.message);
+    if (next->errors.count > 0)
+        resource_refuse(next, STATUS_INVALID, false); /* the variable may be newer than this node's state */
+    else if (status != STATUS_OK)
+        resource_refuse(next, status, true);
+    else
+        resource_put_written(edit, RESOURCE_VARIABLE, present, command, next);
+}
+
+static void build_variable(struct resource_edit *edit, struct state_view *view, const struct resource *present,
+                           struct buffer *command, struct resource_next *next)
+{
+    if (edit->action != RESOURCE_REMOVE) {
+        build_new(edit, present, command, next);
+        return;
+    }
+    enum status status = resource_check_unused(view, RESOURCE_VARIABLE, edit->name, &edit->caller->scope, &next->err);
+    if (status == STATUS_OK)
+        resource_put_written(edit, RESOURCE_VARIABLE, present, command, next);
+    else
+        resource_refuse(next, status, false);
+}
+
+/* --- answers --- */
+
+static enum status show_variable(const struct api *api, struct bytes document, enum plugin_reader reader,
+                                 struct buffer *out, struct error *err)
+{
+    cJSON *json = NULL;
+    (void)api;
+    enum status status = json_parse(document.data, document.size, &json, err);
+    if (status != STATUS_OK)
+        return error_wrap(err, "a stored variable");
+    cJSON *value = cJSON_GetObjectItemCaseSensitive(json, "value");
+    bool is_hidden = reader == PLUGIN_READER_ANYBODY || cJSON_IsTrue(cJSON_GetObjectItemCaseSensitive(json, "secret"));
+    if (is_hidden && (!cJSON_IsString(value) || cJSON_SetValuestring(value, PLUGIN_SECRET_MASK) == NULL))
+        status = error_set(err, STATUS_NO_MEMORY, "out of memory");
+    else
+        json_print(out, json);
+    cJSON_Delete(json);
+    return status;
+}
+
+static const struct resource_type variables = {.noun = "variable",
+                                               .list = "variables",
+                                               .cursor = 'v',
+                                               .table = STATE_RESOURCES,
+                                               .prefix = {&front, 1},
+                                               .most = VARIABLES_MAX,
+                                               .has_tags = true,
+                                               .scoped_as = RESOURCE_VARIABLE,
+                                               .exists_for = scope_sees_resource,
+                                               .get = get_variable,
+                                               .build = build_variable,
+                                               .show = show_variable};
+
+const struct route variable_routes[] = {
+    {METHOD_GET, "/api/v1/variables", resource_list, ROLE_VIEWER, &variables},
+    {METHOD_GET, "/api/v1/variables/:variable", resource_get, ROLE_VIEWER, &variables},
+    {METHOD_PUT, "/api/v1/variables/:variable", resource_put, ROLE_EDITOR, &variables},
+    {METHOD_DELETE, "/api/v1/variables/:variable", resource_delete, ROLE_EDITOR, &variables},
+    {.pattern = NULL},
+};

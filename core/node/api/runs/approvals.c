@@ -1,0 +1,195 @@
+/* GET /approvals, and the same for the overview. */
+#include "node/api/runs/approvals.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+#include "node/api/request/answer.h"
+#include "node/api/request/list_filters.h"
+#include "node/api/request/pagination.h"
+#include "node/api/request/query.h"
+#include "node/api/request/route.h"
+#include "node/api/request/scan.h"
+#include "node/views/run_json.h"
+#include "state/runs/approval.h"
+
+enum { OVERVIEW_SHOWN = 10, CURSOR_KIND = 'V' };
+
+enum status approval_check_caller(const struct run_approval *approval, const struct caller *caller, bool approves,
+                                  struct error *err)
+{
+    if (caller->role < approval->role && approval->role < ROLE_COUNT)
+        return error_set(err, STATUS_FORBIDDEN, "the approval of this run needs the role %s; you have the role %s",
+                         role_name((enum role)approval->role), role_name(caller->role));
+    if (!approves || !approval_bars(approval, caller->name))
+        return STATUS_OK;
+    return error_set(
+        err, STATUS_FORBIDDEN, "the job has approval.others_only, %s",
+        caller->name[0] == '\0' ? "which needs authentication" : "and you started this round; ask another person");
+}
+
+/* --- the walk --- */
+
+struct approval_walk {
+    const struct scope *scope;
+    const struct query_tags *tags; /* NULL: any */
+    uint64_t job;                  /* 0: any */
+    struct id at;                  /* the run that was read last */
+    uint32_t read;
+    struct open_run run;
+};
+
+/* Reads the run. NOT_FOUND: the run before it, on another node, stands for their decision. */
+static enum status read_first_of_decision(struct state_view *view, struct approval_walk *walk, struct error *err)
+{
+    struct open_run previous;
+    enum status status = state_get_open(view, &walk->at, &walk->run, err);
+    if (status != STATUS_OK || !walk->run.pinned)
+        return status;
+    status = state_get_open(view, &walk->run.previous, &previous, err);
+    if (status == STATUS_OK && approval_is_shared(&walk->run, &previous))
+        return STATUS_NOT_FOUND;
+    return status == STATUS_OK || status == STATUS_NOT_FOUND ? state_get_open(view, &walk->at, &walk->run, err)
+                                                             : status;
+}
+
+/* NOT_FOUND: there is no further one. TOO_MANY: the walk has read its limit. Neither sets `err`. */
+static enum status walk_next(struct state_view *view, struct approval_walk *walk, struct error *err)
+{
+    while (walk->read++ < SCAN_ROWS_MAX) {
+        uint64_t serial;
+        enum status status = state_next_approval(view, &walk->at, &walk->at, &serial, err);
+        if (status != STATUS_OK)
+            return status;
+        if ((walk->job != 0 && serial != walk->job) || !scope_has_job(view, serial, walk->scope) ||
+            (walk->tags != NULL && !query_tags_select(walk->tags, view, serial)))
+            continue;
+        if ((status = read_first_of_decision(view, walk, err)) != STATUS_NOT_FOUND)
+            return status;
+    }
+    return STATUS_TOO_MANY;
+}
+
+/* --- the overview --- */
+
+static enum status write_brief(struct state_view *view, const struct open_run *run, struct buffer *out,
+                               struct error *err)
+{
+    struct json_writer w = json_writer_on(out);
+    struct job_spec spec;
+    char id[ID_TEXT_SIZE];
+    enum status status = state_get_spec(view, run->serial, &spec, err);
+    if (status != STATUS_OK)
+        return status;
+    id_format(EXECUTION_ID_PREFIX, &run->execution, id);
+    json_object_begin(&w);
+    json_member_string(&w, "execution", id);
+    json_member_string(&w, "job_name", spec.name);
+    json_member_time(&w, "since", id_time_ms(&run->execution));
+    json_member_time(&w, "expires_at", run->extras.approval.expires_ms);
+    json_object_end(&w);
+    return STATUS_OK;
+}
+
+enum status approvals_append(struct state_view *view, const struct scope *scope, struct buffer *out, struct error *err)
+{
+    struct approval_walk walk = {.scope = scope};
+    enum status status = STATUS_OK;
+    uint32_t count = 0;
+    while (count < OVERVIEW_SHOWN && status == STATUS_OK && (status = walk_next(view, &walk, err)) == STATUS_OK) {
+        buffer_append_string(out, count++ > 0 ? "," : ",\"approvals\":[");
+        status = write_brief(view, &walk.run, out, err);
+    }
+    buffer_append_string(out, count > 0 ? "]" : "");
+    return status == STATUS_NOT_FOUND || status == STATUS_TOO_MANY ? STATUS_OK : status;
+}
+
+/* --- GET /approvals --- */
+
+struct listing {
+    struct caller caller;
+    struct page page;
+    struct query_tags tags;
+    char job[JOB_NAME_TEXT_SIZE];
+};
+
+static enum status write_item(struct state_view *view, const struct open_run *run, const struct caller *caller,
+                              struct buffer *out, struct error *err)
+{
+    const bool can_refuse = approval_check_caller(&run->extras.approval, caller, false, err) == STATUS_OK,
+               can_approve = approval_check_caller(&run->extras.approval, caller, true, err) == STATUS_OK;
+    const bool has_own_config = run->overrides.size > 0;
+    enum status status = execution_write(view, &run->execution, out, err);
+    if (status != STATUS_OK || out->failed != STATUS_OK)
+        return status;
+    out->size--; /* the closing brace */
+    buffer_appendf(out, ",\"can_approve\":%s,\"can_refuse\":%s,\"has_own_config\":%s}", can_approve ? "true" : "false",
+                   can_refuse ? "true" : "false", has_own_config ? "true" : "false");
+    return STATUS_OK;
+}
+
+static enum status find_job(struct state_view *view, const struct listing *listing, uint64_t *ret, struct error *err)
+{
+    struct job_row row;
+    struct id id;
+    enum status status =
+        scope_lookup(view, (struct bytes){listing->job, strlen(listing->job)}, &listing->caller.scope, &id, err);
+    if (status == STATUS_OK && (status = state_get_job(view, &id, &row, err)) == STATUS_OK)
+        *ret = row.serial;
+    return status;
+}
+
+static enum status read_list(void *data, struct state_view *view, struct buffer *out, struct error *err)
+{
+    const struct listing *listing = data;
+    struct approval_walk walk = {.scope = &listing->caller.scope, .tags = &listing->tags};
+    char cursor[CURSOR_TEXT_SIZE];
+    enum status status = listing->job[0] != '\0' ? find_job(view, listing, &walk.job, err) : STATUS_OK;
+    if (status != STATUS_OK)
+        return status;
+    if (listing->page.cursor_size == sizeof walk.at)
+        memcpy(&walk.at, listing->page.cursor, sizeof walk.at);
+    struct id last = walk.at;
+    buffer_append_string(out, "{\"approvals\":[");
+    for (uint32_t count = 0; status == STATUS_OK && (status = walk_next(view, &walk, err)) == STATUS_OK; count++) {
+        if (count == listing->page.limit || out->size > API_PAGE_BYTES)
+            break;
+        buffer_append_string(out, count > 0 ? "," : "");
+        status = write_item(view, &walk.run, &listing->caller, out, err);
+        last = walk.at;
+    }
+    if (pagination_next(
+            CURSOR_KIND,
+            (struct bytes){status == STATUS_OK ? &last : &walk.at, status == STATUS_NOT_FOUND ? 0 : sizeof last},
+            cursor))
+        buffer_appendf(out, "],\"next_cursor\":\"%s\"}", cursor);
+    else
+        buffer_append_string(out, "],\"next_cursor\":null}");
+    return status == STATUS_NOT_FOUND || status == STATUS_TOO_MANY ? STATUS_OK : status;
+}
+
+static void handle_approvals(void *arg, const struct http_request *request, const struct route_match *match)
+{
+    static const char *const known[] = {"job", "tag.", "limit", "cursor", "consistent", NULL};
+    struct api *api = arg;
+    struct listing *listing = calloc(1, sizeof *listing);
+    struct error err;
+    (void)match;
+    enum status status =
+        listing != NULL ? query_check(request, known, &err) : error_set(&err, STATUS_NO_MEMORY, "out of memory");
+    if (listing != NULL && status == STATUS_OK &&
+        pagination_parse(request, CURSOR_KIND, &listing->page, &err) == STATUS_OK &&
+        query_tags_read(request, &listing->tags, &err) == STATUS_OK &&
+        query_text(request, "job", listing->job, sizeof listing->job, &err) == STATUS_OK) {
+        listing->caller = api->caller;
+        scan_start(api, request, read_list, listing, free);
+        return;
+    }
+    free(listing);
+    answer_error(api, request->token, request->request_id, &err);
+}
+
+const struct route approval_routes[] = {
+    {METHOD_GET, "/api/v1/approvals", handle_approvals, ROLE_VIEWER, NULL},
+    {.pattern = NULL},
+};

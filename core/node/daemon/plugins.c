@@ -1,0 +1,363 @@
+#include "node/daemon/plugins.h"
+
+#include <dirent.h>
+#include <stdio.h>
+#include <string.h>
+#include <sys/stat.h>
+
+#include "lib/base/file.h"
+#include "lib/base/json.h"
+#include "lib/base/names.h"
+#include "lib/options/schema.h"
+#include "lib/plugin/instance.h"
+#include "node/daemon/bus_error.h"
+
+enum { FILE_NAME_SIZE = 128, KEY_SIZE = 160, PLUGIN_ID_MAX = 63, KNOWN_SIZE = 128 };
+
+struct loading {
+    const struct config *config;
+    struct plugins plugins;
+    config_report report;
+    void *report_arg;
+    struct error *first; /* the first problem */
+    bool refused;
+};
+
+/* Reports the problem with file, line and key, and continues, so that a user sees all problems at once. */
+static void refuse(struct loading *loading, const char *key, struct error *err)
+{
+    int line = config_line_of(loading->config, key);
+    if (line > 0)
+        (void)error_wrap(err, "%s:%d: %s", config_file_of(loading->config), line, key);
+    else
+        (void)error_wrap(err, "%s", key);
+    loading->report(loading->report_arg, err->message);
+    if (!loading->refused)
+        *loading->first = *err;
+    loading->refused = true;
+}
+
+/* --- plugins of others --- */
+
+/* The components of Chronos itself. A file of plugins.directory with the right name provides each, except `backup`. */
+static const struct {
+    int32_t kind;
+    const char *id;
+} reserved[] = {
+    {CHRONOS_KIND_EXECUTOR, "shell"},     {CHRONOS_KIND_EXECUTOR, "http"}, {CHRONOS_KIND_EXECUTOR, "smtp"},
+    {CHRONOS_KIND_EXECUTOR, "sql"},       {CHRONOS_KIND_EXECUTOR, "mqtt"}, {CHRONOS_KIND_EXECUTOR, "backup"},
+    {CHRONOS_KIND_EXECUTOR, "container"}, {CHRONOS_KIND_STORAGE, "lmdb"},  {CHRONOS_KIND_STORAGE, "sqlite"},
+};
+
+static bool has_package(int32_t kind, const char *id)
+{
+    return kind == CHRONOS_KIND_EXECUTOR &&
+           (strcmp(id, "sql") == 0 || strcmp(id, "mqtt") == 0 || strcmp(id, "container") == 0);
+}
+
+static bool is_reserved(int32_t kind, const char *id)
+{
+    for (size_t i = 0; i < sizeof reserved / sizeof reserved[0]; i++)
+        if (reserved[i].kind == kind && strcmp(reserved[i].id, id) == 0)
+            return true;
+    return false;
+}
+
+static const char *prefix_of(int32_t kind)
+{
+    return kind == CHRONOS_KIND_STORAGE ? "storage" : "executor";
+}
+
+/* The component comes from the file in plugins.directory that its id names. */
+static bool has_own_file(const struct loading *loading, const struct plugin_component *component)
+{
+    char path[FILE_PATH_SIZE];
+    struct stat own, given;
+    (void)snprintf(path, sizeof path, "%s/%s_%s.so", loading->config->plugins.directory, prefix_of(component->kind),
+                   component->id);
+    return stat(path, &own) == 0 && stat(component->path, &given) == 0 && own.st_dev == given.st_dev &&
+           own.st_ino == given.st_ino;
+}
+
+/* *ret_is_ours: the file is a part of Chronos. */
+static enum status check_ids(const struct loading *loading, struct isolated_file *file, bool *ret_is_ours,
+                             struct error *err)
+{
+    *ret_is_ours = false;
+    for (size_t i = 0; i < isolated_file_count(file); i++) {
+        const struct plugin_component *component = isolated_file_component(file, i);
+        if (!is_reserved(component->kind, component->id))
+            continue;
+        if (!has_own_file(loading, component))
+            return error_set(err, STATUS_EXISTS,
+                             "plugin %s (%s): the id \"%s\" belongs to the %s of Chronos, which needs no entry here: "
+                             "remove this one, or give a plugin of your own another id",
+                             component->plugin_name, component->path, component->id, prefix_of(component->kind));
+        *ret_is_ours = true;
+    }
+    return STATUS_OK;
+}
+
+static const struct plugin_component *find_storage(struct isolated_file *file)
+{
+    for (size_t i = 0; i < isolated_file_count(file); i++)
+        if (isolated_file_component(file, i)->kind == CHRONOS_KIND_STORAGE)
+            return isolated_file_component(file, i);
+    return NULL;
+}
+
+/* Takes ownership of the file, also if it fails. */
+static enum status add_isolated(struct loading *loading, struct isolated_file *file, struct error *err)
+{
+    enum status status = STATUS_OK;
+    loading->plugins.isolated[loading->plugins.isolated_count++] = file;
+    for (size_t i = 0; status == STATUS_OK && i < isolated_file_count(file); i++)
+        status = plugin_registry_add(loading->plugins.registry, isolated_file_component(file, i), err);
+    return status == STATUS_OK ? STATUS_OK : error_wrap(err, "plugin %s", isolated_file_component(file, 0)->path);
+}
+
+/* A process loads the file first, so that a damaged one cannot harm the node. */
+static enum status load_foreign(struct loading *loading, const char *path, const char *sha256,
+                                enum config_isolation isolation, struct error *err)
+{
+    const char *directory = loading->config->plugins.directory;
+    struct isolated_file *file;
+    bool is_ours = false;
+    enum status status = isolated_file_read(directory, path, sha256, &file, err);
+    if (status != STATUS_OK)
+        return status;
+    status = check_ids(loading, file, &is_ours, err);
+    const struct plugin_component *storage = find_storage(file);
+    if (status == STATUS_OK && storage != NULL && isolation == CONFIG_ISOLATION_PROCESS)
+        status = error_set(err, STATUS_INVALID,
+                           "plugin %s: the storage \"%s\" can only run in the node: leave `isolation: process` out",
+                           path, storage->id);
+    bool is_isolated =
+        isolation == CONFIG_ISOLATION_PROCESS || (isolation == CONFIG_ISOLATION_DEFAULT && storage == NULL && !is_ours);
+    if (status == STATUS_OK && is_isolated)
+        return add_isolated(loading, file, err);
+    isolated_file_free(file);
+    return status == STATUS_OK ? plugin_load(loading->plugins.registry, directory, path, sha256, err) : status;
+}
+
+static void load_listed(struct loading *loading)
+{
+    const struct config *config = loading->config;
+    for (uint32_t i = 0; i < config->plugins.load_count; i++) {
+        const struct config_plugin *wanted = &config->plugins.load[i];
+        char key[KEY_SIZE];
+        struct error err;
+        (void)snprintf(key, sizeof key, "plugins.load.%u", i);
+        if (load_foreign(loading, wanted->path, wanted->sha256, wanted->isolation, &err) != STATUS_OK)
+            refuse(loading, key, &err);
+    }
+}
+
+/* --- found by name --- */
+
+/* The id "shell" for "executor_shell.so"; "" for other files. */
+static void id_of_file(const char *file, const char *prefix, char out[PLUGIN_ID_MAX + 1])
+{
+    size_t prefix_size = strlen(prefix), size = strlen(file);
+    out[0] = '\0';
+    if (strncmp(file, prefix, prefix_size) != 0 || file[prefix_size] != '_' || size < prefix_size + strlen("_.so") ||
+        strcmp(file + size - strlen(".so"), ".so") != 0)
+        return;
+    size_t id_size = size - prefix_size - strlen("_.so");
+    if (id_size <= PLUGIN_ID_MAX)
+        (void)snprintf(out, PLUGIN_ID_MAX + 1, "%.*s", (int)id_size, file + prefix_size + 1);
+}
+
+/* Collects the ids of the plugins in the directory and of the loaded ones. */
+static void collect_ids(const struct loading *loading, int32_t kind, const char *prefix, struct names *ret)
+{
+    char id[PLUGIN_ID_MAX + 1];
+    const struct plugin_registry *registry = loading->plugins.registry;
+    names_init(ret);
+    for (size_t i = 0; i < plugin_component_count(registry); i++)
+        if (plugin_component_at(registry, i)->kind == kind)
+            names_add(ret, plugin_component_at(registry, i)->id, strlen(plugin_component_at(registry, i)->id));
+    DIR *directory = opendir(loading->config->plugins.directory);
+    const struct dirent *entry;
+    while (directory != NULL && (entry = readdir(directory)) != NULL) {
+        id_of_file(entry->d_name, prefix, id);
+        if (id[0] != '\0')
+            names_add(ret, id, strlen(id));
+    }
+    if (directory != NULL)
+        (void)closedir(directory);
+}
+
+/* *err already names the missing file; adds a suggestion if the plugin itself is missing. */
+static enum status no_such_plugin(const struct loading *loading, int32_t kind, const char *prefix, const char *id,
+                                  const char *file, struct error *err)
+{
+    struct names ids;
+    char known[KNOWN_SIZE];
+    collect_ids(loading, kind, prefix, &ids);
+    const char *near = nearest_word(id, ids.items);
+    if (near != NULL && strcmp(near, id) == 0)
+        return err->code;
+    if (has_package(kind, id))
+        return error_set(err, STATUS_NOT_FOUND, "%s/%s is missing; install the package chronos-executor-%s",
+                         loading->config->plugins.directory, file, id);
+    if (ids.count == 0)
+        return err->code;
+    names_list(&ids, ", ", known, sizeof known);
+    return error_set(err, STATUS_NOT_FOUND, "there is no %s plugin \"%s\" (%s/%s)%s%s%s", prefix, id,
+                     loading->config->plugins.directory, file,
+                     near != NULL ? "; did you mean \"" : "; known: ", near != NULL ? near : known,
+                     near != NULL ? "\"?" : "");
+}
+
+/* A bundled component: kind and id give its file name. */
+static enum status find_or_load(struct loading *loading, int32_t kind, const char *prefix, const char *id,
+                                const struct plugin_component **ret, struct error *err)
+{
+    char file[FILE_NAME_SIZE];
+    struct plugin_registry *registry = loading->plugins.registry;
+    const char *directory = loading->config->plugins.directory;
+    *ret = plugin_find(registry, kind, id);
+    if (*ret != NULL)
+        return STATUS_OK;
+    if (strlen(id) > PLUGIN_ID_MAX || strspn(id, "abcdefghijklmnopqrstuvwxyz0123456789_-") != strlen(id))
+        return error_set(err, STATUS_INVALID, "\"%s\" is not the id of a plugin: use a-z, 0-9, _ and -", id);
+    (void)snprintf(file, sizeof file, "%s_%s.so", prefix, id);
+    enum status status = is_reserved(kind, id) ? plugin_load(registry, directory, file, NULL, err)
+                                               : load_foreign(loading, file, NULL, CONFIG_ISOLATION_DEFAULT, err);
+    if (status == STATUS_NOT_FOUND)
+        return no_such_plugin(loading, kind, prefix, id, file, err);
+    if (status != STATUS_OK)
+        return status;
+    *ret = plugin_find(registry, kind, id);
+    return *ret != NULL
+               ? STATUS_OK
+               : error_set(err, STATUS_INVALID, "%s/%s offers no %s of the id \"%s\"", directory, file, prefix, id);
+}
+
+/* --- the options of each --- */
+
+struct checking {
+    struct loading *loading;
+    const char *key; /* "executors.http" */
+};
+
+/* The field "/tls/ca_file" below `key` is "key.tls.ca_file". */
+static void refuse_option(void *arg, const char *field, const char *message)
+{
+    const struct checking *checking = arg;
+    char full[2 * KEY_SIZE];
+    struct error err;
+    (void)snprintf(full, sizeof full, "%s%s", checking->key, field);
+    for (char *slash = strchr(full, '/'); slash != NULL; slash = strchr(slash, '/'))
+        *slash = '.';
+    (void)error_set(&err, STATUS_INVALID, "%s", message);
+    refuse(checking->loading, full, &err);
+}
+
+static void check_options(struct loading *loading, const struct plugin_component *component, const char *key,
+                          cJSON *options)
+{
+    struct checking checking = {.loading = loading, .key = key};
+    if (!plugin_schema_adapt(component->schema, PLUGIN_SCOPE_NODE, options))
+        refuse_option(&checking, "", "out of memory");
+    if (plugin_schema_check(component->schema, PLUGIN_SCOPE_NODE, options, refuse_option, &checking) > 0)
+        return; /* all of them were reported */
+    struct error err;
+    if (plugin_instance_check(component, component->id, options, &clock_system, refuse_option, &checking, &err) !=
+        STATUS_OK)
+        refuse_option(&checking, "", err.message);
+}
+
+static void load_backend(struct loading *loading)
+{
+    char key[KEY_SIZE];
+    struct error err;
+    const char *backend = loading->config->storage.backend;
+    if (find_or_load(loading, CHRONOS_KIND_STORAGE, "storage", backend, &loading->plugins.backend, &err) != STATUS_OK) {
+        refuse(loading, "storage.backend", &err);
+        return;
+    }
+    (void)snprintf(key, sizeof key, "storage.%s", backend);
+    check_options(loading, loading->plugins.backend, key, loading->config->storage.options);
+}
+
+static void load_executor(struct loading *loading, cJSON *options)
+{
+    char key[KEY_SIZE];
+    struct error err;
+    struct plugins *plugins = &loading->plugins;
+    const struct plugin_component *executor;
+    enum status status = STATUS_OK;
+    (void)snprintf(key, sizeof key, "executors.%s", options->string);
+    if (plugins->executor_count == EXECUTORS_MAX)
+        status = error_set(&err, STATUS_TOO_MANY, "at most %d executors can be loaded", EXECUTORS_MAX);
+    if (status == STATUS_OK)
+        status = find_or_load(loading, CHRONOS_KIND_EXECUTOR, "executor", options->string, &executor, &err);
+    if (status != STATUS_OK) {
+        refuse(loading, key, &err);
+        return;
+    }
+    check_options(loading, executor, key, options);
+    plugins->executors[plugins->executor_count] = executor;
+    plugins->executor_options[plugins->executor_count++] = options;
+}
+
+/* Isolated executors start last: the shell executor wants to be alone in the node's cgroup when it divides it. */
+static void sort_executors(struct plugins *plugins)
+{
+    const struct plugin_component *executors[EXECUTORS_MAX];
+    const cJSON *options[EXECUTORS_MAX];
+    uint32_t count = 0;
+    for (int is_isolated = 0; is_isolated < 2; is_isolated++)
+        for (uint32_t i = 0; i < plugins->executor_count; i++)
+            if ((plugins->executors[i]->isolated != NULL) == is_isolated) {
+                executors[count] = plugins->executors[i];
+                options[count++] = plugins->executor_options[i];
+            }
+    memcpy(plugins->executors, executors, count * sizeof executors[0]);
+    memcpy(plugins->executor_options, options, count * sizeof options[0]);
+}
+
+enum status plugins_load(const struct config *config, config_report report, void *report_arg, struct plugins *ret,
+                         struct error *err)
+{
+    struct loading loading = {.config = config, .report = report, .report_arg = report_arg, .first = err};
+    enum status status = plugin_registry_new(&loading.plugins.registry, err);
+    if (status != STATUS_OK)
+        return status;
+    load_listed(&loading);
+    if (!loading.refused) { /* otherwise a plugin that failed to load may provide them */
+        cJSON *member;
+        load_backend(&loading);
+        cJSON_ArrayForEach(member, config->executors.options)
+            load_executor(&loading, member);
+        sort_executors(&loading.plugins);
+    }
+    if (loading.refused) {
+        plugins_unload(&loading.plugins);
+        return err->code;
+    }
+    *ret = loading.plugins;
+    return STATUS_OK;
+}
+
+bool plugins_load_for_command(const struct config *config, config_report report, struct plugins *ret)
+{
+    struct error err;
+    int told = 0;
+    bus_errors_catch(NULL);
+    enum status status = plugins_load(config, report, &told, ret, &err);
+    if (status != STATUS_OK && told == 0)
+        report(&told, err.message);
+    return status == STATUS_OK;
+}
+
+void plugins_unload(struct plugins *plugins)
+{
+    if (plugins->registry != NULL)
+        plugin_registry_free(plugins->registry);
+    plugins->registry = NULL;
+    while (plugins->isolated_count > 0)
+        isolated_file_free(plugins->isolated[--plugins->isolated_count]);
+}

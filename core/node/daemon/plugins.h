@@ -1,0 +1,33 @@
+/* Finds and loads the plugins that the configuration needs. */
+#ifndef CHRONOS_NODE_DAEMON_PLUGINS_H
+#define CHRONOS_NODE_DAEMON_PLUGINS_H
+
+#include "exec/isolation/isolated.h"
+#include "lib/base/limits.h"
+#include "lib/plugin/registry.h"
+#include "node/config/config.h"
+
+enum { EXECUTORS_MAX = 32, ISOLATED_MAX = CONFIG_LIST_MAX + EXECUTORS_MAX };
+
+struct plugins {
+    struct plugin_registry *registry;
+    const struct plugin_component *backend;
+    const struct plugin_component *executors[EXECUTORS_MAX];
+    const cJSON *executor_options[EXECUTORS_MAX]; /* borrowed from the configuration */
+    uint32_t executor_count;
+    struct isolated_file *isolated[ISOLATED_MAX]; /* own the components of isolated plugins */
+    uint32_t isolated_count;
+};
+
+/* Loads plugins.load, then storage_<backend>.so, then executor_<id>.so for each member of `executors` that no loaded
+ * plugin provides. Executors that are not part of Chronos run in processes of their own, unless plugins.load says
+ * otherwise. A third-party file is mapped only after a separate process has loaded it safely. Checks the options
+ * against the schemas. Reports every problem, with file, line and key if known. Returns the code of the first one, with
+ * its text in *err. An error without a report means out of memory. */
+must_use enum status plugins_load(const struct config *config, config_report report, void *arg, struct plugins *ret,
+                                  struct error *err);
+/* The same for a command on the data of a stopped node. False: `report` has got the reason, with a counter as `arg`. */
+must_use bool plugins_load_for_command(const struct config *config, config_report report, struct plugins *ret);
+void plugins_unload(struct plugins *plugins);
+
+#endif

@@ -1,0 +1,26 @@
+/* Answers HTTP while a node starts that must rebuild its state, which can take a minute: /live with 200, everything
+ * else with 503 and the progress. The real server takes the address over. */
+#ifndef CHRONOS_NODE_DAEMON_STARTING_H
+#define CHRONOS_NODE_DAEMON_STARTING_H
+
+#include <pthread.h>
+#include <stdatomic.h>
+#include <stdbool.h>
+#include <stdint.h>
+
+#include "node/config/config.h"
+
+struct starting {
+    const struct config *config;
+    pthread_t thread;
+    int listener, stop[2];
+    atomic_uint percent; /* 100: the state is rebuilt */
+    bool has_begun, is_running;
+};
+
+/* The first call starts the thread, if the address is free and speaks HTTP without TLS. */
+void starting_tell(struct starting *starting, uint64_t done, uint64_t total); /* total 0: unknown */
+void starting_rebuilt(struct starting *starting);
+void starting_end(struct starting *starting); /* accepts one that never began */
+
+#endif

@@ -1,0 +1,201 @@
+#include "node/index/attention_scan.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+#include "node/job/lookup.h"
+#include "node/job/scope.h"
+#include "node/index/job_filter.h"
+
+enum { FIRST_CAPACITY = 64, COPIES_BYTES_MAX = 256 << 20 };
+
+void attention_scan_deinit(struct attention_scan *scan)
+{
+    if (scan->copied_bytes != NULL)
+        *scan->copied_bytes -= scan->entry_count * sizeof *scan->entries;
+    scan->copied_bytes = NULL;
+    health_reader_deinit(&scan->reader.health);
+    free(scan->entries);
+    free(scan->candidates);
+    free(scan->running);
+    scan->running = NULL;
+    scan->entries = NULL;
+    scan->candidates = NULL;
+}
+
+/* For one more element. NULL: no memory, and `items` stays. */
+static void *make_space(void *items, uint32_t count, uint32_t *capacity, size_t size)
+{
+    if (count < *capacity)
+        return items;
+    uint32_t wanted = *capacity == 0 ? FIRST_CAPACITY : 2 * *capacity;
+    void *grown = realloc(items, wanted * size);
+    *capacity = grown != NULL ? wanted : *capacity;
+    return grown;
+}
+
+static bool add_candidate(struct attention_scan *scan, uint64_t serial)
+{
+    struct attention_candidate *all = make_space(scan->candidates, scan->count, &scan->capacity, sizeof *all);
+    if (all == NULL)
+        return false;
+    scan->candidates = all;
+    all[scan->count++] = (struct attention_candidate){.serial = serial};
+    return true;
+}
+
+static bool add_running(struct attention_scan *scan, uint64_t serial)
+{
+    uint64_t *all = make_space(scan->running, scan->counts.running_jobs, &scan->running_capacity, sizeof *all);
+    if (all == NULL)
+        return false;
+    scan->running = all;
+    all[scan->counts.running_jobs++] = serial;
+    return true;
+}
+
+/* Only a notable job adds anything. */
+static bool take_entry(struct attention_scan *scan, const struct job_entry *entry)
+{
+    if (entry->is_hidden && scan->is_of_list)
+        return true;
+    if (entry->is_hidden)
+        scan->hidden = entry->serial;
+    scan->counts.running += entry->running;
+    if (entry->running > 0 && !add_running(scan, entry->serial))
+        return false;
+    return !job_entry_is_notable(entry) || add_candidate(scan, entry->serial);
+}
+
+/* A scope is looked up on the thread pool, for a copy of the index. Many requests may wait there. */
+static bool copy_entries(struct attention_scan *scan, struct indexes *indexes)
+{
+    const struct job_entry *entry;
+    const uint64_t bytes = indexes->jobs.count * sizeof *entry;
+    uint32_t cursor = 0;
+    if (indexes->copied_entries_bytes > 0 && indexes->copied_entries_bytes + bytes > COPIES_BYTES_MAX)
+        return false;
+    scan->entries = malloc(bytes + sizeof *entry);
+    if (scan->entries == NULL)
+        return false;
+    while ((entry = last_runs_next(&indexes->jobs, &cursor)) != NULL)
+        scan->entries[scan->entry_count++] = *entry;
+    scan->copied_bytes = &indexes->copied_entries_bytes;
+    *scan->copied_bytes += bytes;
+    return true;
+}
+
+bool attention_scan_begin(struct attention_scan *scan, struct indexes *indexes, const struct caller *caller,
+                          bool is_of_list)
+{
+    const struct job_entry *entry;
+    uint32_t cursor = 0;
+    *scan = (struct attention_scan){.caller = *caller, .is_of_list = is_of_list};
+    bool is_good = attention_reader_init(&scan->reader, indexes->registry, indexes->scheduler,
+                                         cluster_wall_ms(indexes->cluster), &scan->caller);
+    if (!scope_is_all(&scan->caller.scope))
+        return is_good && copy_entries(scan, indexes);
+    scan->counts.jobs = indexes->jobs.shown;
+    scan->counts.enabled = indexes->jobs.enabled;
+    scan->counts.health[HEALTH_DISABLED] = indexes->jobs.disabled;
+    while (is_good && (entry = last_runs_next_notable(&indexes->jobs, &cursor)) != NULL)
+        is_good = take_entry(scan, entry);
+    return is_good;
+}
+
+/* --- on the thread pool --- */
+
+static enum status take_scope(struct attention_scan *scan, struct state_view *view, struct error *err)
+{
+    for (uint32_t i = 0; i < scan->entry_count; i++) {
+        struct job_entry *entry = &scan->entries[i];
+        if (!scope_has_job(view, entry->serial, &scan->caller.scope)) {
+            entry->serial = 0;
+            continue;
+        }
+        scan->counts.jobs += !entry->is_hidden;
+        scan->counts.enabled += entry->is_enabled && !entry->is_hidden;
+        scan->counts.health[HEALTH_DISABLED] += job_entry_is_disabled(entry);
+        if (!take_entry(scan, entry))
+            return error_set(err, STATUS_NO_MEMORY, "out of memory");
+    }
+    return STATUS_OK;
+}
+
+/* Keeps the candidates that need attention. The job of the backups is in no count of jobs. */
+static enum status judge_candidates(struct attention_scan *scan, struct state_view *view, struct error *err)
+{
+    const uint32_t count = scan->count;
+    scan->count = 0;
+    for (uint32_t i = 0; i < count; i++) {
+        const uint64_t serial = scan->candidates[i].serial;
+        struct job_health health;
+        enum status status = job_health_read(&scan->reader.health, view, serial, &health, err);
+        if (status != STATUS_OK && status != STATUS_NOT_FOUND)
+            return status;
+        if (status != STATUS_OK || !health_needs_attention(health.state))
+            continue;
+        scan->counts.health[health.state] += serial != scan->hidden;
+        scan->candidates[scan->count++] = (struct attention_candidate){serial, attention_urgency(&health)};
+    }
+    scan->counts.attention = scan->count;
+    return STATUS_OK;
+}
+
+static bool count_paused(void *arg, struct bytes key, struct bytes row)
+{
+    struct attention_scan *scan = arg;
+    struct job_filter filter;
+    struct job_row job;
+    struct error ignored; /* a read of the job reports a damaged row */
+    bool is_counted = true;
+    (void)key;
+    if (job_row_decode(row, &job, &ignored) != STATUS_OK || job_is_disabled_by_person(&job) ||
+        job_is_hidden(job.document) || !health_is_paused(&scan->reader.health, job.document, NULL))
+        return true;
+    if (!scope_is_all(&scan->caller.scope)) {
+        filter = (struct job_filter){.scope = scan->caller.scope};
+        is_counted = job_filter_matches(&filter, &job, &is_counted, &ignored) == STATUS_OK && is_counted;
+    }
+    scan->counts.health[HEALTH_PAUSED] += is_counted;
+    return true;
+}
+
+/* The index can be older than the view, so the other counts may exceed the jobs for a moment. */
+static void count_the_rest(struct attention_scan *scan, enum health_state state)
+{
+    uint32_t counted = 0;
+    for (int other = 0; other < HEALTH_COUNT; other++)
+        counted += scan->counts.health[other];
+    scan->counts.health[state] = scan->counts.jobs > counted ? scan->counts.jobs - counted : 0;
+}
+
+static int by_urgency(const void *a, const void *b)
+{
+    const struct attention_candidate *x = a, *y = b;
+    if (x->urgency != y->urgency)
+        return x->urgency < y->urgency ? 1 : -1;
+    return (x->serial > y->serial) - (x->serial < y->serial);
+}
+
+enum status attention_scan_read(struct attention_scan *scan, struct state_view *view, struct error *err)
+{
+    const bool is_all_paused = scan->reader.health.are_all_paused;
+    enum status status = take_scope(scan, view, err);
+    if (status == STATUS_OK)
+        status = judge_candidates(scan, view, err);
+    if (status == STATUS_OK && scan->reader.health.pause_count > 0 && !is_all_paused)
+        status = state_walk_table(view, STATE_JOBS, (struct bytes){NULL, 0}, false, count_paused, scan, err);
+    count_the_rest(scan, is_all_paused ? HEALTH_PAUSED : HEALTH_OK);
+    if (status == STATUS_OK && scan->count > 0)
+        qsort(scan->candidates, scan->count, sizeof scan->candidates[0], by_urgency);
+    return status;
+}
+
+void attention_scan_append_health(const struct attention_scan *scan, struct buffer *out)
+{
+    for (int state = 0; state < HEALTH_COUNT; state++)
+        buffer_appendf(out, "%s\"%s\":%u", state == 0 ? ",\"health\":{" : ",", health_name((enum health_state)state),
+                       scan->counts.health[state]);
+    buffer_append_char(out, '}');
+}

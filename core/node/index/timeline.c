@@ -1,0 +1,86 @@
+#include "node/index/timeline.h"
+
+#include <stdlib.h>
+
+#include "node/index/indexes.h"
+
+enum { ENDED_MAX = 1000000 };
+
+static void index_reload(struct indexes *indexes)
+{
+    struct timeline *timeline = &indexes->timeline;
+    minutes_free(timeline->past);
+    minutes_free(timeline->due);
+    timeline->past = timeline->due = NULL;
+    timeline->generation++;
+}
+
+static void index_free(struct indexes *indexes)
+{
+    index_reload(indexes);
+    free(indexes->timeline.ended);
+}
+
+static void keep_ended(struct timeline *timeline, const struct ended *ended)
+{
+    if (timeline->ended_count == timeline->ended_capacity) {
+        uint32_t capacity = timeline->ended_capacity == 0 ? 256 : 2 * timeline->ended_capacity;
+        struct ended *all = capacity <= ENDED_MAX ? realloc(timeline->ended, capacity * sizeof *all) : NULL;
+        if (all == NULL) {
+            timeline->is_ended_lost = true;
+            return;
+        }
+        timeline->ended = all;
+        timeline->ended_capacity = capacity;
+    }
+    timeline->ended[timeline->ended_count++] = *ended;
+}
+
+bool timeline_count_of(enum run_status status, enum minute_count *ret)
+{
+    switch (status) {
+    case RUN_SUCCESS:
+        *ret = MINUTE_SUCCESS;
+        return true;
+    case RUN_FAILED:
+    case RUN_TIMEOUT:
+    case RUN_LOST:
+        *ret = MINUTE_FAILED;
+        return true;
+    case RUN_SKIPPED:
+        *ret = MINUTE_MISSED;
+        return true;
+    default:
+        return false; /* somebody cancelled it */
+    }
+}
+
+/* Pauses and calendars leave due times out on purpose. */
+bool timeline_is_missed(enum reason reason)
+{
+    return reason != REASON_PAUSED && reason != REASON_CALENDAR;
+}
+
+static void index_change(struct indexes *indexes, const struct state_change *change, struct turn_slice slice)
+{
+    struct timeline *timeline = &indexes->timeline;
+    struct ended ended = {
+        .index = change->index, .slot_ms = change->scheduled_ms, .last_ms = change->scheduled_ms, .count = 1};
+    (void)slice;
+    if (timeline->past == NULL && timeline->reading == 0)
+        return;
+    if (change->kind == CHANGE_DROPPED && timeline_is_missed(change->reason)) {
+        ended.what = MINUTE_MISSED;
+        ended.last_ms = change->completed_ms;
+        ended.count = change->count < UINT32_MAX ? (uint32_t)change->count : UINT32_MAX;
+    } else if (change->kind != CHANGE_CLOSED || change->trigger == TRIGGER_NOTIFICATION ||
+               !timeline_count_of(change->status, &ended.what)) {
+        return;
+    }
+    if (timeline->past != NULL && ended.index > timeline->past_index)
+        minutes_spread(timeline->past, ended.slot_ms, ended.last_ms, ended.what, ended.count);
+    if (timeline->reading > 0)
+        keep_ended(timeline, &ended);
+}
+
+const struct index_ops timeline_ops = {NULL, index_change, index_reload, NULL, index_free};

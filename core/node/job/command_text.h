@@ -1,0 +1,12 @@
+/* Finds characters in a shell command that only look like its syntax (lib/base/lookalike.h). */
+#ifndef CHRONOS_NODE_JOB_COMMAND_TEXT_H
+#define CHRONOS_NODE_JOB_COMMAND_TEXT_H
+
+#include <cjson/cJSON.h>
+
+#include "node/job/warnings.h"
+
+/* Warns of the first one outside of quotes and comments. */
+void command_warn_of_lookalike(const cJSON *config, struct job_warnings *warnings);
+
+#endif

@@ -1,0 +1,25 @@
+#include "node/job/field_errors.h"
+
+#include <stdarg.h>
+#include <stdio.h>
+
+void field_errors_add(struct field_errors *errors, const char *field, const char *format, ...)
+{
+    va_list args;
+    uint32_t i = errors->count++;
+    if (i >= API_FIELD_ERRORS_MAX)
+        return;
+    (void)snprintf(errors->items[i].field, sizeof errors->items[i].field, "%s", field);
+    va_start(args, format);
+    (void)vsnprintf(errors->items[i].message, sizeof errors->items[i].message, format, args);
+    va_end(args);
+}
+
+void field_errors_summarize(const struct field_errors *errors, char out[FIELD_ERRORS_SUMMARY_SIZE])
+{
+    const char *field = errors->items[0].field;
+    int at = snprintf(out, FIELD_ERRORS_SUMMARY_SIZE, "%s%s%s", field[0] == '/' ? field + 1 : field,
+                      field[0] != '\0' ? ": " : "", errors->items[0].message);
+    if (errors->count > 1 && at >= 0 && at < FIELD_ERRORS_SUMMARY_SIZE)
+        (void)snprintf(out + at, (size_t)(FIELD_ERRORS_SUMMARY_SIZE - at), "; and %u more", errors->count - 1);
+}

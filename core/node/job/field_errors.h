@@ -1,0 +1,26 @@
+/* The errors of a document, each with its field. */
+#ifndef CHRONOS_NODE_JOB_FIELD_ERRORS_H
+#define CHRONOS_NODE_JOB_FIELD_ERRORS_H
+
+#include <stdbool.h>
+#include <stdint.h>
+
+#include "lib/base/error.h"
+
+enum { API_FIELD_ERRORS_MAX = 20 }; /* errors reported for one document */
+
+struct field_errors {
+    uint32_t count;   /* may exceed API_FIELD_ERRORS_MAX; further errors are counted but not listed */
+    bool is_of_state; /* one of them depends on this node's state, which may lag */
+    struct {
+        char field[ERROR_FIELD_SIZE];
+        char message[256];
+    } items[API_FIELD_ERRORS_MAX];
+};
+void field_errors_add(struct field_errors *errors, const char *field, const char *format, ...)
+    __attribute__((format(printf, 3, 4)));
+enum { FIELD_ERRORS_SUMMARY_SIZE = 640 };
+/* Writes "schedule: minute: 61 is out of range 0-59; and 1 more". Needs at least one error. */
+void field_errors_summarize(const struct field_errors *errors, char out[FIELD_ERRORS_SUMMARY_SIZE]);
+
+#endif

@@ -1,0 +1,224 @@
+#include "node/job/given.h"
+
+#include <stdio.h>
+
+#include "lib/base/value_reference.h"
+#include "node/job/lineage.h"
+#include "node/job/read_member.h"
+#include "node/job/scope.h"
+#include "state/jobs/selection.h"
+#include "state/rounds/read.h"
+#include "state/rows/members.h"
+#include "state/values/outputs.h"
+#include "state/values/params.h"
+
+enum { TAKEN_MAX = 4 * JOB_PARAMS_MAX }; /* own and inherited parameters that a trigger knows; the nearest count */
+enum { KEY_SIZE = ID_TEXT_SIZE + 1 + VALUE_REFERENCE_NAME_MAX };
+
+void given_init(struct given_values *given)
+{
+    buffer_init(&given->params, RUN_PARAMS_BYTES_MAX);
+    buffer_init(&given->defaults, RUN_PARAMS_BYTES_MAX);
+    buffer_init(&given->outputs, RUN_OUTPUTS_BYTES_MAX);
+}
+
+void given_deinit(struct given_values *given)
+{
+    buffer_deinit(&given->params);
+    buffer_deinit(&given->defaults);
+    buffer_deinit(&given->outputs);
+}
+
+static enum status no_memory(struct error *err)
+{
+    return error_set(err, STATUS_NO_MEMORY, "out of memory");
+}
+
+/* --- the declarations --- */
+
+struct taken {
+    struct lineage above;
+    cJSON *declarations; /* the job's own come first */
+    int count, own_count;
+    const struct scope *names_for; /* not NULL: an inherited one gets "job", which is null outside of this scope */
+};
+
+static bool name_source(struct taken *t, cJSON *declaration, const struct job_spec *spec)
+{
+    if (scope_has_job(t->above.view, spec->serial, t->names_for))
+        return cJSON_AddStringToObject(declaration, "job", spec->name) != NULL;
+    return cJSON_AddNullToObject(declaration, "job") != NULL;
+}
+
+static enum status take_from(struct taken *t, const struct job_spec *spec, bool is_own, struct error *err)
+{
+    struct job_row row;
+    if (spec->rules.param_names.size == 0)
+        return STATUS_OK;
+    const enum status status = state_get_job(t->above.view, &spec->id, &row, err);
+    if (status != STATUS_OK)
+        return status;
+    cJSON *declared = document_member_parse(row.document, "params");
+    bool done = declared != NULL;
+    for (cJSON *item = done ? declared->child : NULL; done && item != NULL && t->count < TAKEN_MAX; item = item->next) {
+        if (cJSON_GetObjectItem(t->declarations, item->string) != NULL) /* in any case */
+            continue;
+        cJSON *copy = cJSON_Duplicate(item, true);
+        if (!(done = cJSON_AddItemToObject(t->declarations, item->string, copy)))
+            cJSON_Delete(copy);
+        done = done && (is_own || t->names_for == NULL || name_source(t, copy, spec));
+        t->count++;
+    }
+    cJSON_Delete(declared);
+    return done ? STATUS_OK : no_memory(err);
+}
+
+/* Call taken_deinit also after an error. */
+static enum status taken_init(struct taken *t, struct state_view *view, uint64_t serial, const struct scope *names_for,
+                              struct error *err)
+{
+    struct job_spec spec;
+    *t = (struct taken){.declarations = cJSON_CreateObject(), .names_for = names_for};
+    lineage_init(&t->above, view, LINK_PARENT);
+    enum status status = t->declarations != NULL ? state_get_spec(view, serial, &spec, err) : no_memory(err);
+    if (status == STATUS_OK)
+        status = take_from(t, &spec, true, err);
+    t->own_count = t->count;
+    if (status == STATUS_OK && spec.rules.depends_count > 0)
+        lineage_add_links(&t->above, serial);
+    for (const struct relative *at = NULL; status == STATUS_OK && (at = lineage_next(&t->above, at)) != NULL;)
+        if (lineage_read(&t->above, at->serial, &spec))
+            status = take_from(t, &spec, false, err);
+    const bool is_read = t->above.status == STATUS_OK || t->above.status == STATUS_TOO_MANY; /* the nearest count */
+    return status != STATUS_OK || is_read ? status : lineage_error(&t->above, err);
+}
+
+static void taken_deinit(struct taken *t)
+{
+    lineage_deinit(&t->above);
+    cJSON_Delete(t->declarations);
+}
+
+/* --- a request --- */
+
+static enum status read_params(const struct taken *t, const cJSON *given, bool may_lack, struct given_values *ret,
+                               struct error *err)
+{
+    struct params *params = NULL;
+    struct value value;
+    enum status status = params_compile(t->declarations, &params, err);
+    if (status == STATUS_OK)
+        status = params_read(params, given, false, &ret->params, err);
+    buffer_clear(&ret->defaults);
+    for (int i = 0; status == STATUS_OK && i < t->count; i++) {
+        const char *name = params_name(params, (uint32_t)i);
+        char field[ERROR_FIELD_SIZE] = "/params";
+        if (values_find(buffer_bytes(&ret->params), name, &value))
+            continue;
+        const bool has_default = values_find(params_defaults(params), name, &value);
+        pointer_append(field, sizeof field, name);
+        if (has_default && i >= t->own_count)
+            values_add(&ret->defaults, name, value.kind, value.text);
+        else if (!has_default && i < t->own_count && !may_lack)
+            status = error_set_field(err, STATUS_INVALID, field, "is required, because it has no default");
+    }
+    params_free(params);
+    return status == STATUS_OK && ret->defaults.failed != STATUS_OK ? no_memory(err) : status;
+}
+
+static enum status read_output(struct taken *t, const struct scope *scope, const cJSON *member, struct buffer *out,
+                               struct error *err)
+{
+    const char *dot = strrchr(member->string, '.');
+    const struct bytes job = {member->string, dot != NULL ? (size_t)(dot - member->string) : 0};
+    char key[KEY_SIZE];
+    struct job_spec spec;
+    if (job.size == 0)
+        return error_set(err, STATUS_INVALID, "write JOB.NAME");
+    if (!lineage_find(&t->above, job, &spec) || !scope_has_job(t->above.view, spec.serial, scope) ||
+        !lineage_read(&t->above, spec.serial, &spec))
+        return error_set(err, STATUS_INVALID, "no job of this name runs before this one");
+    id_format(JOB_ID_PREFIX, &spec.id, key);
+    (void)snprintf(key + strlen(key), sizeof key - strlen(key), ".%.64s", dot + 1); /* a longer one is not declared */
+    return outputs_add(spec.rules.outputs, dot + 1, key, member, out, err);
+}
+
+static enum status read_outputs(struct taken *t, const struct scope *scope, const cJSON *given, struct buffer *out,
+                                struct error *err)
+{
+    const cJSON *member;
+    buffer_clear(out);
+    if (given != NULL && !cJSON_IsObject(given))
+        return error_set_field(err, STATUS_INVALID, "/outputs", "must be an object: {\"JOB.NAME\": VALUE}");
+    cJSON_ArrayForEach(member, given) {
+        if (read_output(t, scope, member, out, err) == STATUS_OK)
+            continue;
+        (void)stpcpy(err->field, "/outputs");
+        pointer_append(err->field, sizeof err->field, member->string);
+        return err->code;
+    }
+    return STATUS_OK;
+}
+
+enum status given_read(struct state_view *view, uint64_t serial, const struct scope *scope, const cJSON *request,
+                       bool may_repair, struct given_values *ret, struct error *err)
+{
+    const struct fields fields = {.object = request};
+    const cJSON *params = field_get(&fields, "params"), *outputs = field_get(&fields, "outputs");
+    struct taken taken;
+    struct id broken;
+    enum status status = taken_init(&taken, view, serial, NULL, err);
+    const bool repairs = status == STATUS_OK && may_repair && taken.own_count > 0 &&
+                         cJSON_GetArraySize(params) + cJSON_GetArraySize(outputs) == 0 &&
+                         state_find_broken_round(view, serial, &broken, err) == STATUS_OK;
+    if (status == STATUS_OK)
+        status = read_params(&taken, params, repairs, ret, err);
+    if (status == STATUS_OK)
+        status = read_outputs(&taken, scope, outputs, &ret->outputs, err);
+    taken_deinit(&taken);
+    return status;
+}
+
+/* --- for forms --- */
+
+static void write_outputs(struct taken *t, struct bytes uses, struct json_writer *w)
+{
+    char text[JOB_NAME_TEXT_SIZE + KEY_SIZE];
+    struct job_spec spec;
+    json_key(w, "outputs");
+    json_array_begin(w);
+    for (const char *use = NULL; (use = texts_next(uses, use)) != NULL;) {
+        const char *dot = strrchr(use, '.');
+        if (dot == NULL || !lineage_find(&t->above, (struct bytes){use, (size_t)(dot - use)}, &spec))
+            continue;
+        (void)snprintf(text, sizeof text, "%s%.65s", spec.name, dot);
+        json_string(w, text);
+    }
+    json_array_end(w);
+}
+
+enum status given_describe(struct state_view *view, uint64_t serial, const struct scope *scope, struct buffer *out,
+                           struct error *err)
+{
+    struct json_writer w = json_writer_on(out);
+    struct taken taken;
+    struct job_spec spec;
+    struct buffer uses;
+    buffer_init(&uses, JOB_DOCUMENT_MAX);
+    enum status status = taken_init(&taken, view, serial, scope, err);
+    if (status == STATUS_OK)
+        status = state_get_spec(view, serial, &spec, err);
+    if (status == STATUS_OK) {
+        buffer_append(&uses, spec.rules.value_uses.data, spec.rules.value_uses.size);
+        json_object_begin(&w);
+        json_key(&w, "params");
+        json_tree(&w, taken.declarations);
+        write_outputs(&taken, texts_of(&uses), &w);
+        json_object_end(&w);
+    }
+    if (status == STATUS_OK && (uses.failed != STATUS_OK || out->failed != STATUS_OK))
+        status = no_memory(err);
+    buffer_deinit(&uses);
+    taken_deinit(&taken);
+    return status;
+}

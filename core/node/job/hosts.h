@@ -1,0 +1,20 @@
+/* The fields of a job that runs on hosts: `hosts` and `for` in its `placement`, and `rollout`. */
+#ifndef CHRONOS_NODE_JOB_HOSTS_H
+#define CHRONOS_NODE_JOB_HOSTS_H
+
+#include "node/job/document.h"
+#include "node/job/read_member.h"
+
+bool job_has_hosts(const cJSON *document); /* accepts NULL */
+
+/* Reads a `placement` with `hosts` into the job, and writes it. Without `for` it gets the tags of the caller's scope.
+ * Reports errors. */
+void hosts_read_placement(const struct fields *document, const struct job_defaults *defaults, struct job_document *job,
+                          struct json_writer *out);
+/* After the placement, for any job. */
+void hosts_read_rollout(const struct fields *document, struct job_document *job, struct json_writer *out);
+
+/* Removes the options that a node would compare with its own users and limits. The agent checks them. */
+void hosts_drop_machine_options(const struct plugin_component *executor, struct plugin_params *params);
+
+#endif

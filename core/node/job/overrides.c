@@ -1,0 +1,41 @@
+#include "node/job/overrides.h"
+
+#include <stdio.h>
+
+#include "node/job/masks.h"
+#include "exec/attempt/params.h"
+
+static void add_problem(void *arg, const char *field, const char *message)
+{
+    char pointer[ERROR_FIELD_SIZE + sizeof "/config"];
+    (void)snprintf(pointer, sizeof pointer, "/config%s", field);
+    field_errors_add(arg, pointer, "%s", message);
+}
+
+enum status job_overrides_check(const struct plugin_component *executor, uint32_t feature_level, const cJSON *config,
+                                cJSON *overrides, struct plugin_params *ret, struct field_errors *errors)
+{
+    const struct plugin_schema *schema = executor->schema;
+    struct error err;
+    *ret = (struct plugin_params){.count = 0};
+    const bool is_adapted = plugin_schema_adapt(schema, PLUGIN_SCOPE_JOB, overrides);
+    cJSON *given = cJSON_Duplicate(overrides, true);
+    cJSON *merged = config_merge(config, overrides);
+    enum status status = !is_adapted || given == NULL || merged == NULL
+                             ? error_set(&err, STATUS_NO_MEMORY, "out of memory")
+                             : plugin_schema_unmask(schema, given, NULL, &err); /* a mask is no valid value here */
+    if (status == STATUS_OK)
+        status = masks_check_overrides(executor, config, overrides, &err);
+    if (status == STATUS_OK)
+        plugin_schema_check_level(schema, overrides, feature_level, add_problem, errors);
+    if (status == STATUS_OK && plugin_schema_check(schema, PLUGIN_SCOPE_JOB, merged, add_problem, errors) == 0)
+        status = plugin_schema_params(schema, PLUGIN_SCOPE_JOB, merged, NULL, ret, &err);
+    cJSON_Delete(given);
+    cJSON_Delete(merged);
+    if (status != STATUS_OK)
+        add_problem(errors, err.field, err.message);
+    if (errors->count == 0)
+        return STATUS_OK;
+    plugin_params_deinit(ret);
+    return status == STATUS_NO_MEMORY ? status : STATUS_INVALID;
+}

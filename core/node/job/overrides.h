@@ -1,0 +1,17 @@
+/* Merges the overrides of one run into a job's config. Pure. */
+#ifndef CHRONOS_NODE_JOB_OVERRIDES_H
+#define CHRONOS_NODE_JOB_OVERRIDES_H
+
+#include "state/state.h"
+#include "lib/base/json.h"
+#include "node/job/field_errors.h"
+#include "lib/plugin/registry.h"
+
+/* Checks the merged config like a job's, and converts `overrides` to the types of the executor's options. `config`: the
+ * job's; NULL: {}. OK: free *ret, the parameters for the executor's own check. INVALID, NO_MEMORY: `errors` has the
+ * reasons and *ret is unset. */
+must_use enum status job_overrides_check(const struct plugin_component *executor, uint32_t feature_level,
+                                         const cJSON *config, cJSON *overrides, struct plugin_params *ret,
+                                         struct field_errors *errors);
+
+#endif

@@ -1,0 +1,169 @@
+#include "node/job/ping.h"
+
+#include <stdio.h>
+#include <string.h>
+#include <strings.h>
+
+#include "node/job/fields.h"
+
+enum { PING_GRACE_MS = 5 * 60 * 1000, PING_KEY_MIN = 20 };
+
+static const char every[] = "@every ";
+
+static bool is_interval(const char *schedule)
+{
+    return schedule != NULL && strncasecmp(schedule + strspn(schedule, " \t"), every, sizeof every - 1) == 0;
+}
+
+static struct fields fields_of_ping(const struct fields *document)
+{
+    return (struct fields){.object = field_get(document, "ping"), .prefix = "/ping", .errors = document->errors};
+}
+
+/* --- the document --- */
+
+/* A client that edits `ping.every` sends the old "@every" back, so that is no error. */
+bool ping_set_schedule(cJSON *input, const struct fields *document, struct job_warnings *warnings)
+{
+    const struct fields ping = fields_of_ping(document);
+    char schedule[sizeof every + DURATION_TEXT_SIZE];
+    if (!cJSON_IsObject(ping.object) || field_get(&ping, "every") == NULL)
+        return true;
+    duration_format(field_duration(&ping, "every", PING_GRACE_MS), stpcpy(schedule, every));
+    const cJSON *given = field_get(document, "schedule");
+    if (given != NULL && !is_interval(cJSON_GetStringValue(given)))
+        field_refuse(document, "schedule", "cannot be combined with ping.every, which says when a ping is due");
+    else if (given != NULL && strcmp(given->valuestring, schedule) != 0)
+        job_warnings_add(warnings, "/schedule", "is \"%s\", as ping.every says", schedule);
+    cJSON_DeleteItemFromObjectCaseSensitive(input, "schedule");
+    return cJSON_AddStringToObject(input, "schedule", schedule) != NULL;
+}
+
+static void check_every(const struct fields *document, const struct job_defaults *defaults)
+{
+    static const char *const keys[] = {"start_at", "max_runs"};
+    const struct fields ping = fields_of_ping(document);
+    if (defaults->feature_level < 3)
+        field_refuse(&ping, "every", JOB_NEEDS_LEVEL_3);
+    for (size_t i = 0; i < sizeof keys / sizeof *keys; i++)
+        if (field_get(document, keys[i]) != NULL)
+            field_refuse(document, keys[i], "cannot be combined with ping.every; write a schedule instead");
+}
+
+/* With start_at the sender can know the times. */
+static void warn_of_interval(const struct fields *document, struct job_document *job)
+{
+    for (uint32_t i = 0; i < job->spec.schedule_count && field_get(document, "start_at") == NULL; i++)
+        if (is_interval(job->spec.schedules[i]))
+            job_warnings_add(&job->warnings, "/schedule",
+                             "@every counts from the creation of the job, so a punctual sender can miss each time; use "
+                             "ping.every (--ping-every), which counts from the last ping");
+}
+
+void ping_read(const struct fields *document, const struct job_defaults *defaults, struct job_document *job,
+               struct json_writer *out)
+{
+    static const char *const nothing[] = {NULL};
+    const struct fields ping = fields_of_ping(document);
+    struct field_errors reported = {.count = 0}; /* by ping_set_schedule */
+    struct job_rules *rules = &job->spec.rules;
+    fields_check_known(&ping, job_field_names(JOB_NAMES_PING), nothing);
+    rules->ping_grace_ms = field_duration(&ping, "grace", PING_GRACE_MS);
+    rules->ping_every_ms =
+        field_duration(&(struct fields){.object = ping.object, .prefix = ping.prefix, .errors = &reported}, "every", 0);
+    job->ping_url = cJSON_GetStringValue(field_get(document, "ping_url"));
+    if (field_get(&ping, "every") != NULL)
+        check_every(document, defaults);
+    else
+        warn_of_interval(document, job);
+    json_key(out, "ping");
+    json_object_begin(out);
+    if (rules->ping_every_ms > 0)
+        json_member_duration(out, "every", rules->ping_every_ms);
+    json_member_duration(out, "grace", rules->ping_grace_ms);
+    json_object_end(out);
+}
+
+static bool has_value(const cJSON *object, const char *key)
+{
+    const cJSON *member = cJSON_GetObjectItemCaseSensitive(object, key);
+    return member != NULL && !cJSON_IsNull(member);
+}
+
+void ping_drop_replaced(cJSON *base, const cJSON *patch)
+{
+    cJSON *ping = cJSON_GetObjectItemCaseSensitive(base, "ping");
+    const cJSON *schedule = cJSON_GetObjectItemCaseSensitive(base, "schedule");
+    if (has_value(cJSON_GetObjectItemCaseSensitive(patch, "ping"), "every"))
+        cJSON_DeleteItemFromObjectCaseSensitive(base, "schedule");
+    else if (has_value(patch, "schedule") &&
+             !cJSON_Compare(schedule, cJSON_GetObjectItemCaseSensitive(patch, "schedule"), true))
+        cJSON_DeleteItemFromObjectCaseSensitive(ping, "every");
+}
+
+/* --- the key --- */
+
+/* NULL: it is no ping_url. */
+static const char *key_of(const char *url)
+{
+    static const char allowed[] = "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789_-", path[] = "/ping/";
+    const char *slash = strrchr(url, '/'), *key = slash != NULL ? slash + 1 : url;
+    size_t size = strlen(key);
+    bool has_path =
+        (size_t)(key - url) >= sizeof path - 1 && strncmp(key - (sizeof path - 1), path, sizeof path - 1) == 0;
+    return has_path && size >= PING_KEY_MIN && size <= PING_KEY_MAX && strspn(key, allowed) == size ? key : NULL;
+}
+
+/* Apply checks it again. */
+static bool is_free(const struct state *state, const char *key)
+{
+    struct state_view view;
+    struct error ignored; /* the edit's next read or write reports it */
+    uint64_t serial;
+    if (state_view_begin(state, &view, &ignored) != STATUS_OK)
+        return true;
+    enum status status = state_find_ping(&view, (struct bytes){key, strlen(key)}, &serial, &ignored);
+    state_view_end(&view);
+    return status != STATUS_OK;
+}
+
+void ping_key_find(const struct state *state, uint32_t agreed_level, const struct job_spec *before,
+                   const struct job_document *job, char out[PING_KEY_MAX + 1], struct job_warnings *warnings)
+{
+    const char *brought = job->ping_url != NULL ? key_of(job->ping_url) : NULL;
+    bool has_key = job->spec.rules.ping_grace_ms > 0 && before != NULL && before->rules.ping_key.size > 0;
+    (void)snprintf(out, PING_KEY_MAX + 1, "%s", has_key ? (const char *)before->rules.ping_key.data : "");
+    if (job->ping_url == NULL || (brought != NULL && strcmp(brought, out) == 0))
+        return;
+    if (has_key)
+        job_warnings_add(warnings, "/ping_url", "is ignored: the job keeps the URL that it has");
+    else if (brought == NULL)
+        job_warnings_add(warnings, "/ping_url",
+                         "must end in /ping/ and %d to %d letters, digits, \"_\" and \"-\"; the job gets a new URL",
+                         PING_KEY_MIN, PING_KEY_MAX);
+    else if (agreed_level < 3)
+        job_warnings_add(warnings, "/ping_url", "keeping it needs feature level 3; the job gets a new URL");
+    else if (!is_free(state, brought))
+        job_warnings_add(warnings, "/ping_url", "belongs to another job; this one gets a new URL");
+    else
+        (void)snprintf(out, PING_KEY_MAX + 1, "%s", brought);
+}
+
+void ping_warn_of_move(const struct teams *teams, const cJSON *stored, const struct team *team,
+                       struct job_warnings *warnings)
+{
+    const char *name = cJSON_GetStringValue(cJSON_GetObjectItemCaseSensitive(stored, "name"));
+    const struct team *before =
+        teams_find(teams, name != NULL ? name : "", cJSON_GetObjectItemCaseSensitive(stored, "tags"));
+    if (before != NULL && before != team)
+        job_warnings_add(warnings, "/ping_url",
+                         "stays the same, and the team \"%s\" knows it; chronosctl job renew-ping-url replaces it",
+                         before->name);
+}
+
+void ping_key_make(char out[PING_KEY_MAX + 1])
+{
+    struct id key;
+    random_bytes_secure(key.bytes, sizeof key.bytes);
+    id_format("", &key, out);
+}

@@ -1,0 +1,13 @@
+/* The fields of a job for pipelines and calls: params, outputs, skip_exit_codes, approval and calls. */
+#ifndef CHRONOS_NODE_JOB_PIPELINE_H
+#define CHRONOS_NODE_JOB_PIPELINE_H
+
+#include "node/job/document.h"
+#include "node/job/read_member.h"
+
+/* Reads them into job->spec.rules, with lists in job->values, and writes those that are given. Call it after all other
+ * fields, which it compares them with. `schedule` NULL: it was refused. Reports errors. False: out of memory. */
+must_use bool pipeline_read(const struct fields *document, const struct schedule *schedule, struct job_document *job,
+                            struct json_writer *out);
+
+#endif

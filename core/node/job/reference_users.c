@@ -1,0 +1,160 @@
+#include "node/job/reference_users.h"
+
+#include "lib/base/jobs/job_file_values.h"
+#include "node/job/lineage.h"
+#include "node/job/references.h"
+#include "node/job/scope.h"
+#include "state/rounds/values.h"
+#include "state/rows/members.h"
+
+struct search {
+    struct state_view view;
+    uint64_t serial;
+    const struct job_document *after;
+    const cJSON *input;
+    const struct scope *scope; /* NULL: all jobs */
+    struct lineage below;
+    struct lineage before, then; /* the job and those above it, before and after the edit */
+    struct buffer kept;          /* texts: parameters that the edit does not take away */
+    struct buffer uses;          /* of the job that is looked at */
+};
+
+static void begin_above(struct search *s, struct lineage *lineage, bool is_edited)
+{
+    lineage_init(lineage, &s->view, LINK_PARENT);
+    lineage->edited = is_edited ? s->serial : 0;
+    lineage->edited_rules = &s->after->spec.rules;
+    lineage->edited_depends = buffer_bytes(&s->after->depends);
+}
+
+/* `use`: one of job_rules.value_uses. */
+static bool offers(struct lineage *lineage, const char *use)
+{
+    const char *dot = strrchr(use, '.');
+    struct job_spec spec;
+    if (dot == NULL)
+        return lineage_declares(lineage, use);
+    return lineage_find(lineage, (struct bytes){use, (size_t)(dot - use)}, &spec) &&
+           texts_have(spec.rules.outputs, dot + 1);
+}
+
+static bool is_taken_away(struct search *s, const char *use)
+{
+    if (texts_have(texts_of(&s->kept), use))
+        return false;
+    if (offers(&s->before, use) && !offers(&s->then, use))
+        return true;
+    if (strchr(use, '.') == NULL)
+        texts_add(&s->kept, use); /* only saves time */
+    return false;
+}
+
+static bool is_in_scope(struct search *s, uint64_t serial)
+{
+    return s->scope == NULL || scope_has_job(&s->view, serial, s->scope);
+}
+
+/* The job may have the value by another path. All these searches together have the limit of one. */
+static bool keeps(struct search *s, uint64_t user, const char *use)
+{
+    struct lineage above;
+    struct job_spec spec;
+    if (!lineage_read(&s->below, user, &spec) || value_names_have(spec.rules.param_names, use) ||
+        (references_is_changing(s->input, spec.name) && is_in_scope(s, user)))
+        return true;
+    begin_above(s, &above, true);
+    above.followed = s->below.followed;
+    lineage_add_links(&above, user);
+    const bool is_kept = offers(&above, use) || above.status != STATUS_OK;
+    s->below.followed = above.followed;
+    s->below.status = above.status;
+    lineage_deinit(&above);
+    return is_kept;
+}
+
+static void refuse(struct search *s, uint64_t user, const char *use, struct field_errors *errors)
+{
+    const char *dot = strrchr(use, '.'), *name = dot != NULL ? dot + 1 : use;
+    struct job_spec spec;
+    const bool is_own =
+        dot != NULL
+            ? lineage_find(&s->before, (struct bytes){use, (size_t)(dot - use)}, &spec) && spec.serial == s->serial
+            : lineage_read(&s->before, s->serial, &spec) && texts_have(spec.rules.param_names, use);
+    const char *field = !is_own ? "/depends_on" : dot != NULL ? "/outputs" : "/params";
+    const char *kind = dot != NULL ? "output" : "parameter";
+    if (is_in_scope(s, user) && lineage_read(&s->below, user, &spec))
+        field_errors_add(errors, field, "the job \"%.100s\" uses the %s \"%s\"" JOB_FILE_IN_USE, spec.name, kind, name);
+    else
+        field_errors_add(errors, field, "a job outside of your scope uses the %s \"%s\"; ask an administrator", kind,
+                         name);
+}
+
+static bool check_user(struct search *s, uint64_t user, struct field_errors *errors)
+{
+    struct job_spec spec;
+    if (!lineage_read(&s->below, user, &spec))
+        return true;
+    buffer_clear(&s->uses);
+    buffer_append(&s->uses, spec.rules.value_uses.data, spec.rules.value_uses.size);
+    for (const char *use = NULL; (use = texts_next(texts_of(&s->uses), use)) != NULL;)
+        if (is_taken_away(s, use) && !keeps(s, user, use)) {
+            refuse(s, user, use, errors);
+            return false;
+        }
+    return true;
+}
+
+static bool lacks_one(struct bytes after, struct bytes before)
+{
+    for (const char *name = NULL; (name = texts_next(before, name)) != NULL;)
+        if (!texts_have(after, name))
+            return true;
+    return false;
+}
+
+static bool may_break(const struct job_rules *before, struct bytes depends, const struct job_document *after)
+{
+    return lacks_one(after->spec.rules.outputs, before->outputs) ||
+           lacks_one(after->spec.rules.param_names, before->param_names) ||
+           (depends.size > 0 && !texts_equal(depends, buffer_bytes(&after->depends)));
+}
+
+static bool check_users(struct search *s, const struct id *job, struct field_errors *errors)
+{
+    uint8_t item[sizeof job->bytes + 1] = {0}; /* as in job_document.depends */
+    bool is_valid = true;
+    memcpy(item, job->bytes, sizeof job->bytes);
+    buffer_init(&s->kept, JOB_DOCUMENT_MAX);
+    buffer_init(&s->uses, JOB_DOCUMENT_MAX);
+    begin_above(s, &s->before, false);
+    begin_above(s, &s->then, true);
+    lineage_add_depends(&s->before, (struct bytes){item, sizeof item});
+    lineage_add_depends(&s->then, (struct bytes){item, sizeof item});
+    lineage_add_links(&s->below, s->serial);
+    for (const struct relative *at = NULL; is_valid && (at = lineage_next(&s->below, at)) != NULL;)
+        is_valid = check_user(s, at->serial, errors);
+    lineage_deinit(&s->before);
+    lineage_deinit(&s->then);
+    buffer_deinit(&s->kept);
+    buffer_deinit(&s->uses);
+    return is_valid;
+}
+
+/* Beyond the limit of links the edit passes: a run whose value is missing fails by name. */
+bool reference_users_check(const struct job_defaults *defaults, const struct job_spec *before, struct bytes depends,
+                           const cJSON *input, const struct job_document *after, struct field_errors *errors)
+{
+    struct search s = {.serial = before->serial, .after = after, .input = input, .scope = defaults->scope};
+    struct error err;
+    if (!may_break(&before->rules, depends, after))
+        return true;
+    if (state_view_begin(defaults->state, &s.view, &err) != STATUS_OK) {
+        field_errors_add(errors, "", "%s", err.message);
+        return false;
+    }
+    lineage_init(&s.below, &s.view, LINK_CHILD);
+    const bool is_valid = check_users(&s, &before->id, errors);
+    lineage_deinit(&s.below);
+    state_view_end(&s.view);
+    return is_valid;
+}

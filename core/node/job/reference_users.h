@@ -1,0 +1,12 @@
+/* The jobs below a job that refer to its values, or to values that they get through it. */
+#ifndef CHRONOS_NODE_JOB_REFERENCE_USERS_H
+#define CHRONOS_NODE_JOB_REFERENCE_USERS_H
+
+#include "node/job/document.h"
+
+/* Reports the first job whose reference this edit would break, unless "changing" of `input` names it. `depends`: the
+ * parents of `before`, the stored job, as in struct job_document. False: there is such an error. */
+bool reference_users_check(const struct job_defaults *defaults, const struct job_spec *before, struct bytes depends,
+                           const cJSON *input, const struct job_document *after, struct field_errors *errors);
+
+#endif

@@ -1,0 +1,67 @@
+#include "node/job/scope.h"
+
+#include <string.h>
+
+#include "node/job/notifier_scope.h"
+#include "state/jobs/selection.h"
+
+bool scope_has_job(struct state_view *view, uint64_t serial, const struct scope *scope)
+{
+    struct job_label job;
+    if (scope_is_all(scope))
+        return true;
+    state_get_label(view, serial, &job);
+    const bool is_in = job.name[0] != '\0' && scope_matches(scope, job.name, job.tags);
+    const bool is_hidden = job_name_is_hidden(job.name);
+    job_label_deinit(&job);
+    return is_hidden ? scope_has_notifier(view, serial, scope) : is_in;
+}
+
+bool scope_has_run(struct state_view *view, const struct id *execution, const struct scope *scope)
+{
+    static _Thread_local struct open_run open;
+    struct execution_row ended;
+    struct error ignored; /* as above */
+    if (scope_is_all(scope))
+        return true;
+    if (state_get_open(view, execution, &open, &ignored) == STATUS_OK)
+        return scope_has_job(view, open.serial, scope);
+    return state_get_execution(view, execution, &ended, &ignored) == STATUS_OK &&
+           scope_has_job(view, ended.serial, scope);
+}
+
+static const char *text_of(const cJSON *object, const char *key)
+{
+    const cJSON *value = cJSON_GetObjectItemCaseSensitive(object, key);
+    return cJSON_IsString(value) ? value->valuestring : NULL;
+}
+
+bool scope_has_document(const struct scope *scope, const cJSON *document)
+{
+    const char *name = text_of(document, "name");
+    return scope_is_all(scope) || (name != NULL && !job_name_is_hidden(name) &&
+                                   scope_matches(scope, name, cJSON_GetObjectItemCaseSensitive(document, "tags")));
+}
+
+enum status scope_lookup(struct state_view *view, struct bytes text, const struct scope *scope, struct id *ret,
+                         struct error *err)
+{
+    struct job_row row;
+    struct id id;
+    enum status status = job_lookup(view, text, &id, err);
+    if (status == STATUS_OK && !scope_is_all(scope)) {
+        status = state_get_job(view, &id, &row, err);
+        if (status == STATUS_OK && !scope_has_job(view, row.serial, scope))
+            status = job_missing(text, err);
+    }
+    if (status == STATUS_OK)
+        *ret = id;
+    return status;
+}
+
+enum plugin_reader job_reader(const struct caller *caller)
+{
+    if (caller->role > ROLE_VIEWER)
+        return PLUGIN_READER_KNOWN;
+    return caller->name[0] != '\0' ? PLUGIN_READER_VIEWER : PLUGIN_READER_ANYBODY;
+}

@@ -1,0 +1,13 @@
+/* Old versions of a job, as the state keeps them. */
+#ifndef CHRONOS_NODE_JOB_VERSION_H
+#define CHRONOS_NODE_JOB_VERSION_H
+
+#include "state/state.h"
+
+/* The number in a path. NOT_FOUND: it has no number. */
+must_use enum status job_version_parse(struct bytes text, uint32_t *ret, struct error *err);
+/* NOT_FOUND, with a message, for a version that is not kept. Borrowed until the next read of the view. */
+must_use enum status job_version_get(struct state_view *view, const struct id *job, uint32_t version,
+                                     struct job_row *ret, struct error *err);
+
+#endif

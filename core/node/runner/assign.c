@@ -1,0 +1,117 @@
+/* Makes the assignments of attempts on hosts. */
+#include <assert.h>
+#include <string.h>
+
+#include "node/runner/runner_internal.h"
+#include "node/runner/values.h"
+#include "node/runner/variables.h"
+
+enum { FIXED_FIELDS_MAX = 1024 }; /* encoded bytes of all but config, overrides, variables and values */
+static_assert((int)TEAM_USER_SIZE == (int)RUN_ASSIGNMENT_USER_SIZE, "the user fits");
+
+void runner_assignment_release(struct buffer *memory)
+{
+    if (memory->size > 0)
+        explicit_bzero(memory->data, memory->size);
+    buffer_deinit(memory);
+}
+
+static struct run_assignment describe(const struct runner *runner, const struct open_run *run, const struct job *job,
+                                      const struct team *team)
+{
+    struct run_assignment assignment = {.execution = run->execution,
+                                        .job_id = run->job,
+                                        .round = run->extras.round,
+                                        .max_attempts = job->max_attempts,
+                                        .job_version = run->job_version,
+                                        .trigger = run->trigger,
+                                        .scheduled_ms = run->scheduled_ms,
+                                        .fencing_number = (uint64_t)run->extras.fencing_number,
+                                        .call_id = run->extras.call_id,
+                                        .outlives_lease = job->outlives_lease,
+                                        .timeout_ms = job->timeout_ms,
+                                        .grace_ms = runner->config.grace_ms,
+                                        .lease_grace_ms = grace_of(runner, REASON_NODE_LOSS),
+                                        .replicated_output_bytes = runner->config.replicated_output_bytes,
+                                        .captured_output_bytes = (uint32_t)runner->config.captured_output_bytes,
+                                        .trace_sample_rate = runner->config.trace_sample_rate};
+    memcpy(assignment.job_name, run->job_name, sizeof assignment.job_name);
+    memcpy(assignment.executor, job->executor, sizeof assignment.executor);
+    if (team != NULL) {
+        memcpy(assignment.team, team->name, sizeof assignment.team);
+        memcpy(assignment.team_user, team->user, sizeof assignment.team_user);
+    }
+    return assignment;
+}
+
+static enum status add_variables(struct runner *runner, const struct job *job, struct bytes overrides,
+                                 struct buffer *out, struct error *err)
+{
+    const struct state *state = cluster_state(runner->cluster);
+    struct buffer rows;
+    enum status status = variables_take(state, buffer_bytes(&job->variables), overrides, &rows, err);
+    if (status == STATUS_OK) {
+        variables_withhold(&rows, &(struct variables_user){.state = state, .job = job});
+        variables_assign(&(struct variables){.rows = buffer_bytes(&rows), .keys = runner->config.keys}, out);
+    }
+    buffer_deinit(&rows);
+    return status;
+}
+
+static enum status add_values(struct runner *runner, const struct job *job, const struct open_run *run,
+                              struct buffer *out, struct error *err)
+{
+    struct buffer values;
+    enum status status = values_take(cluster_state(runner->cluster), job, run, &values, err);
+    buffer_append(out, values.data, values.size);
+    buffer_deinit(&values);
+    return status;
+}
+
+static enum status add_texts(struct runner *runner, const struct job *job, const struct open_run *run,
+                             struct run_assignment *assignment, struct buffer *memory, struct error *err)
+{
+    const struct bytes overrides = run->overrides;
+    if (job->config != NULL)
+        json_print(memory, job->config);
+    else
+        buffer_append_string(memory, "{}");
+    const size_t config_size = memory->size;
+    buffer_append(memory, overrides.data, overrides.size);
+    const size_t values_at = memory->size;
+    if (add_values(runner, job, run, memory, err) != STATUS_OK)
+        return err->code;
+    const size_t variables_at = memory->size;
+    if (add_variables(runner, job, overrides, memory, err) != STATUS_OK)
+        return err->code;
+    if (memory->failed != STATUS_OK)
+        return error_set(err, memory->failed, "config, values and variables of a run on a host must fit into 1 MiB");
+    assignment->config = (struct bytes){memory->data, config_size};
+    assignment->overrides = (struct bytes){memory->data + config_size, overrides.size};
+    assignment->values = (struct bytes){memory->data + values_at, variables_at - values_at};
+    assignment->variables = (struct bytes){memory->data + variables_at, memory->size - variables_at};
+    return STATUS_OK;
+}
+
+enum status runner_assignment(struct runner *runner, const struct open_run *run, uint32_t attempt,
+                              struct run_assignment *ret, struct buffer *memory, struct error *err)
+{
+    const struct team *team = NULL;
+    struct job *job = NULL;
+    buffer_init(memory, RUN_ASSIGNMENT_MAX - FIXED_FIELDS_MAX);
+    enum status status =
+        job_cache_get(&runner->jobs, cluster_state(runner->cluster), run->serial, run->job_version, &job, err);
+    if (status == STATUS_OK)
+        status = runner_find_team(runner, job, &team, err);
+    if (status == STATUS_OK) {
+        struct run_assignment assignment = describe(runner, run, job, team);
+        assignment.attempt = attempt;
+        status = add_texts(runner, job, run, &assignment, memory, err);
+        if (status == STATUS_OK)
+            *ret = assignment;
+    }
+    if (status != STATUS_OK)
+        runner_assignment_release(memory);
+    job_unref(job);
+    return status;
+}

@@ -1,0 +1,318 @@
+/* Handles an attempt after an executor has got it: started, cancelled, ended, or given up. */
+#include <assert.h>
+#include <stdio.h>
+#include <string.h>
+
+#include "lib/base/logging.h"
+#include "node/runner/node_sandbox.h"
+#include "node/runner/runner_internal.h"
+
+/* --- shared steps --- */
+
+/* The dispatcher has finished with the attempt. */
+static void leave_dispatcher(const struct runner *runner, struct attempt *attempt)
+{
+    attempt->in_dispatcher = false;
+    if (runner->sandbox != NULL && attempt->job != NULL)
+        attempt->command = node_sandbox_command(attempt->job->config);
+    job_unref(attempt->job);
+    attempt->job = NULL;
+    buffer_deinit(&attempt->variables);
+}
+
+/* The attempt is not QUEUED or RUNNING any more. */
+static void leave_active(struct runner *runner, struct attempt *attempt)
+{
+    deadline_clear(runner, attempt);
+    assert(runner->active > 0);
+    runner->active--;
+}
+
+static void base_report(const struct runner *runner, struct attempt *attempt, enum report_kind kind)
+{
+    attempt->report = (struct run_report){
+        .execution = attempt->execution,
+        .attempt = attempt->number,
+        .session = runner->session,
+        .kind = kind,
+        .outcome = RUN_FAILED,
+        .exit_code = -1,
+        .attachment = attempt->detaching != NULL ? attempt->detaching->number : 0,
+    };
+}
+
+static void queue_finished(struct runner *runner, struct attempt *attempt)
+{
+    attempt->report.error = (struct bytes){attempt->message, strlen(attempt->message)};
+    attempt_move(attempt, ATTEMPT_FINISHED);
+    leave_active(runner, attempt);
+    report_queue(runner, attempt);
+}
+
+static void say_dropped(struct runner *runner, const struct attempt *attempt, const struct capture *capture)
+{
+    int64_t now_ms = runner_now_ms(runner);
+    if (runner->dropped_said_ms != 0 && now_ms - runner->dropped_said_ms < DROPPED_SAY_MS)
+        return;
+    runner->dropped_said_ms = now_ms;
+    LOG_WARN(
+        "cannot store the full output of a run (low disk space or store error); only its beginning and end are kept",
+        LOG_STRING("job", attempt->job_name), LOG_U64("bytes", capture_total(capture)));
+}
+
+/* If the disk is low, output is dropped first: the space is needed for log, state and outbox. */
+static bool may_store(struct runner *runner, const struct attempt *attempt, const struct capture *capture)
+{
+    struct cluster_status cluster;
+    cluster_status_get(runner->cluster, &cluster);
+    bool may = cluster.disk == DISK_OK && local_writer_takes_output(runner->writer, capture_kept(capture).size);
+    if (!may)
+        say_dropped(runner, attempt, capture);
+    return may;
+}
+
+/* A timeout counts, because the sendmail of Postfix tries again without end. */
+static void name_sandbox(struct runner *runner, struct attempt *attempt, const struct capture *capture)
+{
+    bool has_failed = attempt->report.outcome == RUN_FAILED || attempt->report.outcome == RUN_TIMEOUT;
+    if (has_failed && runner->sandbox != NULL && attempt->dispatcher != NULL &&
+        executor_runs_commands(dispatcher_component(attempt->dispatcher)))
+        node_sandbox_explain(runner->sandbox, attempt->command,
+                             capture != NULL ? capture_kept(capture) : (struct bytes){NULL, 0}, attempt->message);
+}
+
+static void keep_output(struct runner *runner, struct attempt *attempt)
+{
+    struct capture *capture = attempts_close_capture(&runner->attempts, attempt);
+    name_sandbox(runner, attempt, capture);
+    if (capture == NULL)
+        return;
+    size_t replicated = runner->config.replicated_output_bytes;
+    bool more = capture_exceeds(capture, replicated) || !capture_is_text(capture); /* more than the report can hold */
+    /* An execution's record only has the output of its last attempt, and there may be another attempt after this
+     * one. */
+    bool may_be_followed = attempt->report.outcome != RUN_SUCCESS && capture_total(capture) > 0;
+    bool takes = attempt->tried == NULL && capture_total(capture) > 0;
+    bool stored = takes && (more || may_be_followed) && may_store(runner, attempt, capture);
+    capture_report(capture, replicated, stored, &attempt->report);
+    struct local_key key = local_key(&attempt->execution, attempt->number);
+    if (stored)
+        local_writer_put_output(runner->writer, &key, capture);
+    else if (takes && !more)
+        local_writer_put_marks(runner->writer, &key, capture);
+    capture_unref(capture); /* the attempt has its own reference until its report is committed */
+}
+
+static void count_start(struct runner *runner, const struct attempt *attempt, int64_t started_ms)
+{
+    if (attempt->detaching != NULL && attempt->detaching->number > 0)
+        return;
+    runner->started++;
+    if (attempt->trigger != TRIGGER_SCHEDULE || attempt->number != 1)
+        return;
+    int64_t late = started_ms > attempt->scheduled_ms ? started_ms - attempt->scheduled_ms : 0;
+    histogram_add(&runner->start_late, (uint64_t)late * 1000);
+}
+
+static void send_cancel(struct runner *runner, const struct attempt *attempt)
+{
+    dispatcher_cancel(attempt->dispatcher, attempt->token, verdict_cancel_reason(attempt->cancel),
+                      grace_of(runner, attempt->cancel));
+    instances_watch(runner);
+}
+
+/* --- start --- */
+
+void attempt_started(struct runner *runner, struct attempt *attempt)
+{
+    struct attempt_times times = attempts_times(&runner->attempts, attempt);
+    leave_dispatcher(runner, attempt);
+    if (attempt->phase == ATTEMPT_QUEUED && times.called && !attempt->is_found)
+        count_start(runner, attempt, times.started_ms);
+    if (attempt->phase == ATTEMPT_QUEUED && !times.completed) {
+        attempt_move(attempt, ATTEMPT_RUNNING);
+        base_report(runner, attempt, REPORT_STARTED);
+        attempt->report.started_ms = times.started_ms;
+        if (attempt->detaching == NULL)
+            start_report_later(runner, attempt);
+        else if (attempt->cancel != REASON_NONE)
+            send_cancel(runner, attempt);
+        /* Rounded up, so that it is never too early. */
+        int64_t started_at_ms = (int64_t)(times.started_ns / NS_PER_MS) + 1;
+        started_at_ms -= attempt->detaching != NULL ? attempt->detaching->before_ms : 0;
+        if (attempt->cancel == REASON_NONE && attempt->timeout_ms > 0)
+            deadline_set(runner, attempt, started_at_ms + attempt->timeout_ms, false);
+    }
+}
+
+/* --- end --- */
+
+/* Nodes below that level cannot read these members. */
+static void fit_to_level(const struct runner *runner, struct run_report *report)
+{
+    if (cluster_feature_level(runner->cluster) >= DETACH_LEVEL)
+        return;
+    report->cause = (struct bytes){NULL, 0};
+    report->is_output_lost = false;
+    report->usage = (struct run_usage){0, 0};
+}
+
+void attempt_report_detached(struct runner *runner, struct attempt *attempt, enum reason reason, const char *error)
+{
+    base_report(runner, attempt, REPORT_DETACHED);
+    attempt->report.reason = reason;
+    verdict_set_error(attempt, error);
+    queue_finished(runner, attempt);
+}
+
+void attempt_completed(struct runner *runner, struct attempt *attempt)
+{
+    if (attempt->detaching != NULL && detach_if_unwatched(runner, attempt))
+        return;
+    struct attempt_times times = attempts_times(&runner->attempts, attempt);
+    if (attempt->in_dispatcher && times.called && attempt->phase == ATTEMPT_QUEUED && !attempt->is_found)
+        count_start(runner, attempt, times.started_ms); /* the run ended before start() returned */
+    base_report(runner, attempt, REPORT_FINISHED);
+    verdict_of_result(attempt, &times);
+    fit_to_level(runner, &attempt->report);
+    keep_output(runner, attempt);
+    runner->finished++;
+    queue_finished(runner, attempt);
+}
+
+void attempt_never_ran(struct runner *runner, struct attempt *attempt, enum run_status outcome, enum reason reason,
+                       const char *error)
+{
+    leave_dispatcher(runner, attempt);
+    if (attempt->detaching != NULL && attempt->detaching->attaches) {
+        attempt_report_detached(runner, attempt, REASON_EXECUTOR_FAILED, error);
+        return;
+    }
+    base_report(runner, attempt, REPORT_FINISHED);
+    attempt->report.outcome = outcome;
+    attempt->report.reason = reason;
+    attempt->report.retry = CHRONOS_RETRY_NO;
+    verdict_set_error(attempt, error);
+    queue_finished(runner, attempt);
+}
+
+void attempt_drop(struct runner *runner, struct attempt *attempt)
+{
+    leave_dispatcher(runner, attempt);
+    leave_active(runner, attempt);
+    attempts_forget(&runner->attempts, attempt);
+}
+
+void attempt_release(struct runner *runner, struct attempt *attempt, enum reason reason)
+{
+    leave_dispatcher(runner, attempt);
+    const bool is_takeover = attempt->detaching != NULL && attempt->detaching->number > 0;
+    base_report(runner, attempt, is_takeover ? REPORT_DETACHED : REPORT_RELEASED);
+    attempt->report.reason = reason;
+    verdict_set_error(attempt, "");
+    queue_finished(runner, attempt);
+}
+
+bool attempt_write_off(struct runner *runner, struct attempt *attempt, enum run_status outcome, enum reason reason,
+                       const char *error)
+{
+    if (!attempts_write_off(&runner->attempts, attempt))
+        return false;
+    struct attempt_times times = attempts_times(&runner->attempts, attempt);
+    uint64_t now_ns = runner->config.clock->monotonic_ns(runner->config.clock->arg);
+    base_report(runner, attempt, REPORT_FINISHED);
+    verdict_without_result(attempt, &times, now_ns, outcome, reason, error);
+    keep_output(runner, attempt);
+    runner->finished++;
+    queue_finished(runner, attempt);
+    return true;
+}
+
+/* --- cancel --- */
+
+/* After a lost lease there is less time: the run must be gone when the lease ends. */
+int64_t grace_of(const struct runner *runner, enum reason reason)
+{
+    int64_t grace = runner->config.grace_ms, half = runner->config.lease_ms / 2;
+    return reason == REASON_NODE_LOSS && half > 0 && half < grace ? half : grace;
+}
+
+/* Only its executor knows when the work has ended, so there is no last deadline. */
+static void cancel_detaching(struct runner *runner, struct attempt *attempt, enum reason reason)
+{
+    if (reason == REASON_SHUTDOWN || reason == REASON_NODE_LOSS)
+        attempt_detach(runner, attempt, reason);
+    if (attempt->phase > ATTEMPT_RUNNING || attempt->cancel != REASON_NONE || reason == REASON_SHUTDOWN ||
+        reason == REASON_NODE_LOSS)
+        return;
+    attempt->cancel = reason;
+    deadline_clear(runner, attempt);
+    if (attempt->detaching->number == 0 && dispatcher_take_back(attempt->dispatcher, attempt))
+        attempt_never_ran(runner, attempt, RUN_CANCELLED, reason, "");
+    else if (attempt->phase == ATTEMPT_RUNNING) /* otherwise attempt_started sends it */
+        send_cancel(runner, attempt);
+}
+
+void attempt_cancel(struct runner *runner, struct attempt *attempt, enum reason reason)
+{
+    if (attempt->detaching != NULL) {
+        cancel_detaching(runner, attempt, reason);
+        return;
+    }
+    if (attempt->phase > ATTEMPT_RUNNING || attempt->cancel != REASON_NONE)
+        return; /* the first reason and its deadline stay */
+    attempt->cancel = reason;
+    if (dispatcher_take_back(attempt->dispatcher, attempt)) {
+        attempt_never_ran(runner, attempt, RUN_CANCELLED, reason, "");
+        return;
+    }
+    send_cancel(runner, attempt);
+    deadline_set(runner, attempt, runner_now_ms(runner) + grace_of(runner, reason) + runner->write_off_ms, true);
+}
+
+static void disown_detaching(struct runner *runner, struct attempt *attempt)
+{
+    if (dispatcher_take_back(attempt->dispatcher, attempt))
+        leave_dispatcher(runner, attempt);
+    else if (attempts_write_off(&runner->attempts, attempt))
+        dispatcher_detach(attempt->dispatcher, attempt->token);
+    instances_watch(runner);
+    leave_active(runner, attempt);
+    detach_forget(runner, attempt);
+}
+
+void attempt_disown(struct runner *runner, struct attempt *attempt)
+{
+    if (attempt->phase > ATTEMPT_RUNNING)
+        return; /* the end is already reported, and the result will arrive */
+    if (attempt->tried != NULL) {
+        attempt_cancel(runner, attempt, REASON_NODE_LOSS);
+        return;
+    }
+    if (attempt->detaching != NULL) {
+        disown_detaching(runner, attempt);
+        return;
+    }
+    bool goes_on = attempt->outlives_lease && attempt->cancel == REASON_NONE;
+    if (goes_on && attempt->given_up)
+        return;
+    bool begun = !dispatcher_take_back(attempt->dispatcher, attempt);
+    deferred_recall(runner, attempt, REASON_NODE_LOSS);
+    LOG_WARN(
+        goes_on && begun && attempt->report.kind != REPORT_WAITS
+            ? "the cluster counts a run of this node as lost: it continues because of on_lease_loss, but its result is ignored"
+            : "the cluster counts a run of this node as lost: cancelling it",
+        LOG_STRING("job", attempt->job_name), LOG_U64("attempt", attempt->number));
+    attempt->given_up = true;
+    if (goes_on && begun)
+        return;
+    if (!begun) {
+        leave_dispatcher(runner, attempt);
+    } else if (attempts_write_off(&runner->attempts, attempt)) {
+        dispatcher_cancel(attempt->dispatcher, attempt->token, verdict_cancel_reason(REASON_NODE_LOSS),
+                          grace_of(runner, REASON_NODE_LOSS));
+        instances_watch(runner);
+    }
+    leave_active(runner, attempt);
+    attempts_forget(&runner->attempts, attempt);
+}

@@ -1,0 +1,98 @@
+/* Attempts that wait in their executor (CHRONOS_DEFER). For the runner such an attempt is RUNNING, but it has no
+ * timeout, and in place of its start the cluster learns that it waits. */
+#include <chronos/ext/defer.h>
+
+#include "node/runner/runner_internal.h"
+#include "state/level.h"
+
+void attempt_set_places(const struct runner *runner, struct attempt *attempt)
+{
+    const uint32_t places = runner->config.max_concurrent;
+    attempt->has_teams = runner->teams.count > 0 || attempt->team[0] != '\0';
+    attempt->places = places - (attempt->has_teams ? places_kept_from_team(places) : 0);
+}
+
+static void defer(struct runner *runner, struct attempt *attempt)
+{
+    if (attempt->cancel == REASON_NONE)
+        deadline_clear(runner, attempt);
+    if (cluster_feature_level(runner->cluster) < LEVEL_ROUNDS)
+        return; /* older nodes do not know the report, so the run counts as started */
+    attempt->report.kind = REPORT_WAITS;
+    attempt->report.reason = REASON_CONNECTION;
+    if (!runner->has_lease || attempt->given_up) /* that happened during start() */
+        deferred_recall(runner, attempt, REASON_NODE_LOSS);
+}
+
+static void begin(struct runner *runner, struct attempt *attempt, const struct attempt_times *times)
+{
+    const bool was_reported = attempt->report.kind == REPORT_WAITS && !attempt->start_waits;
+    attempt->report.kind = REPORT_STARTED;
+    attempt->report.reason = REASON_NONE;
+    attempt->report.started_ms = times->started_ms;
+    if (was_reported)
+        report_queue(runner, attempt); /* at once, because it takes a place again */
+    if (attempt->cancel == REASON_NONE && attempt->timeout_ms > 0)
+        deadline_set(runner, attempt, (int64_t)(times->started_ns / NS_PER_MS) + 1 + attempt->timeout_ms, false);
+}
+
+void deferred_follow(struct runner *runner, struct attempt *attempt, const struct attempt_times *times)
+{
+    if (attempt->phase != ATTEMPT_RUNNING || attempt->detaching != NULL || times->completed ||
+        times->waits == attempt->is_deferred)
+        return;
+    attempt->is_deferred = times->waits;
+    if (times->waits)
+        defer(runner, attempt);
+    else
+        begin(runner, attempt, times);
+}
+
+static bool waits_in_state(const struct attempt *attempt)
+{
+    return attempt->phase == ATTEMPT_RUNNING && attempt->report.kind == REPORT_WAITS && attempt->tried == NULL;
+}
+
+enum reason deferred_given_back_for(const struct attempt *attempt, const struct attempt_times *times)
+{
+    if (!times->waits || !waits_in_state(attempt) || attempt->result.outcome != CHRONOS_OUTCOME_CANCELLED)
+        return REASON_NONE;
+    const bool is_of_node = attempt->cancel == REASON_SHUTDOWN || attempt->cancel == REASON_NODE_LOSS;
+    return is_of_node ? attempt->cancel : attempt->recall; /* a cancel during start() has no recall before it */
+}
+
+uint32_t deferred_count(const struct runner *runner)
+{
+    uint32_t count = 0;
+    for (uint32_t i = 0; i < runner->attempts.capacity; i++) {
+        const struct attempt *attempt = runner->attempts.slots[i];
+        count += attempt != NULL && attempt->phase == ATTEMPT_RUNNING && attempt->is_deferred;
+    }
+    return count;
+}
+
+void deferred_recall(struct runner *runner, struct attempt *attempt, enum reason reason)
+{
+    if (!waits_in_state(attempt) || attempt->recall != REASON_NONE)
+        return;
+    attempt->recall = reason;
+    dispatcher_cancel(attempt->dispatcher, attempt->token, (enum chronos_cancel_reason)CHRONOS_CANCEL_RECALL, 0);
+    instances_watch(runner);
+}
+
+void deferred_recall_all(struct runner *runner, enum reason reason)
+{
+    for (uint32_t i = 0; i < runner->attempts.capacity; i++)
+        if (runner->attempts.slots[i] != NULL)
+            deferred_recall(runner, runner->attempts.slots[i], reason);
+}
+
+/* One that was deferred a moment ago probably gets its connection at once, and may end as the others do. */
+void deferred_recall_reported(struct runner *runner)
+{
+    for (uint32_t i = 0; i < runner->attempts.capacity; i++) {
+        struct attempt *attempt = runner->attempts.slots[i];
+        if (attempt != NULL && !attempt->start_waits)
+            deferred_recall(runner, attempt, REASON_SHUTDOWN);
+    }
+}

@@ -1,0 +1,106 @@
+/* This node's lease: while a leader answers, the node keeps its runs. Without answers, it must end them before the
+ * lease ends, because then other nodes get them. Runs of jobs with on_lease_loss: continue keep running, so they may
+ * run twice. */
+#include "lib/base/logging.h"
+#include "lib/base/timer.h"
+#include "node/runner/runner_internal.h"
+
+enum { LEASE_MARGIN_MS = 1000 };
+
+/* Early enough for the runs to have ended when the lease ends. */
+static int64_t ends_ms(const struct runner *runner)
+{
+    return runner->lease_until_ms - grace_of(runner, REASON_NODE_LOSS) - LEASE_MARGIN_MS;
+}
+
+bool lease_is_held(const struct runner *runner)
+{
+    return runner->has_lease && (runner->config.lease_ms == 0 || ends_ms(runner) > runner_now_ms(runner));
+}
+
+static void arm(struct runner *runner)
+{
+    if (runner->handles == NULL)
+        return;
+    if (runner->lease_until_ms == INT64_MAX) {
+        (void)uv_timer_stop(&runner->handles->lease); /* cannot fail */
+        return;
+    }
+    int64_t delay = ends_ms(runner) - runner_now_ms(runner);
+    uv_update_time(runner->config.loop); /* the timer counts from the loop's time, which may be old */
+    timer_start(&runner->handles->lease, on_lease_end, delay > 0 ? (uint64_t)delay : 0, 0);
+}
+
+/* Calls `end` for all active attempts; it may end some at once. */
+static void each_attempt(struct runner *runner, void (*end)(struct runner *runner, struct attempt *attempt))
+{
+    for (uint32_t i = 0; i < runner->attempts.capacity; i++) {
+        struct attempt *attempt = runner->attempts.slots[i];
+        if (attempt != NULL && attempt->phase <= ATTEMPT_RUNNING)
+            end(runner, attempt);
+    }
+}
+
+static void cancel(struct runner *runner, struct attempt *attempt)
+{
+    if (!attempt->outlives_lease)
+        attempt_cancel(runner, attempt, REASON_NODE_LOSS);
+    else if (dispatcher_take_back(attempt->dispatcher, attempt)) /* without a lease nothing starts */
+        attempt_never_ran(runner, attempt, RUN_CANCELLED, REASON_NODE_LOSS, "");
+}
+
+void on_lease_end(uv_timer_t *timer)
+{
+    struct runner *runner = timer->data;
+    if (!runner->has_lease)
+        return;
+    if (ends_ms(runner) > runner_now_ms(runner)) { /* the loop's clock may be slightly ahead */
+        arm(runner);
+        return;
+    }
+    runner->has_lease = false;
+    detach_all(runner, REASON_NODE_LOSS);
+    if (runner->active > 0)
+        LOG_ERROR("no leader has answered for almost the lease time: cancelling the runs on this node, except those "
+                  "of jobs with on_lease_loss: continue; other nodes will run them",
+                  LOG_U64("runs", runner->active), LOG_MS("lease", runner->config.lease_ms));
+    else
+        LOG_WARN("no leader has answered for almost the lease time: this node starts nothing");
+    deferred_recall_all(runner, REASON_NODE_LOSS);
+    each_attempt(runner, cancel);
+    reports_flush(runner);
+}
+
+void lease_granted(void *arg, int64_t until_ms)
+{
+    struct runner *runner = arg;
+    bool had = lease_is_held(runner);
+    if (runner->stage >= RUNNER_FLUSHING)
+        return;
+    if (until_ms > runner->lease_until_ms ||
+        runner->lease_until_ms == INT64_MAX) /* an older beat may be answered later */
+        runner->lease_until_ms = until_ms;
+    if (!had && ends_ms(runner) <= runner_now_ms(runner))
+        return; /* too late to start anything */
+    runner->has_lease = true;
+    arm(runner);
+    if (!had)
+        starts_walk(runner);
+}
+
+/* Other nodes have got this session's runs. Gives up what is still running here, and begins a new session. */
+void lease_session_over(void *arg)
+{
+    struct runner *runner = arg;
+    if (runner->stage >= RUNNER_FLUSHING)
+        return;
+    LOG_WARN("the lease of this node expired, or the cluster has forgotten the node; it starts a new session",
+             LOG_U64("runs", runner->active));
+    deferred_recall_all(runner, REASON_NODE_LOSS);
+    each_attempt(runner, attempt_disown);
+    runner->has_lease = false;
+    runner->lease_until_ms = 0;
+    runner->session = runner_draw_session();
+    runner->announce_wanted = true;
+    announce(runner);
+}

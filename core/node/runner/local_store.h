@@ -1,0 +1,84 @@
+/* `local/`: data that only this node has: captured output, and the outbox of reports that are not committed yet.
+ *
+ * Tables (integers are big-endian in keys and little-endian in rows; each row begins with a format byte):
+ *   output  execution id, u32 attempt              -> header: u64 bytes kept, u64 bytes in all, u32 chunk size
+ *           execution id, u32 attempt, u32 chunk   -> the chunk's bytes
+ *           execution id, u32 attempt, u32 2^32-1  -> marks of the lines (output_marks.h), also of output without a
+ *                                                     header, which is only in the run's record
+ *   outbox  execution id, u32 attempt              -> u32 CRC-32C, a REPORT command of that one attempt
+ *   kept    execution id, u32 attempt              -> what finds the run after a restart (reattach.c)
+ *
+ * Execution ids sort by time, so retention works from the start. */
+#ifndef CHRONOS_NODE_RUNNER_LOCAL_STORE_H
+#define CHRONOS_NODE_RUNNER_LOCAL_STORE_H
+
+#include "lib/base/id.h"
+#include "lib/plugin/store.h"
+
+struct local_store;
+
+enum { LOCAL_KEY_SIZE = 20, LOCAL_CHUNK_SIZE = 512 * 1024, LOCAL_READERS = 4 };
+
+struct local_key {
+    uint8_t bytes[LOCAL_KEY_SIZE];
+};
+struct local_key local_key(const struct id *execution, uint32_t attempt);
+
+/* Opens the tables of a store, or creates them. `ret` has space for LOCAL_TABLES. */
+enum { LOCAL_TABLES = 3 };
+must_use enum status local_open_tables(struct store *store, uint32_t ret[], uint32_t *ret_count, struct error *err);
+/* Opens data_dir/local, or creates it. Blocks. */
+must_use enum status local_store_open(const struct plugin_component *backend, const cJSON *options,
+                                      const struct clock *clock, const char *data_dir, struct local_store **ret,
+                                      struct error *err);
+void local_store_close(struct local_store *local);         /* accepts NULL */
+int64_t local_free_bytes(const struct local_store *local); /* free space of its file system; -1: unknown. [any] */
+
+/* --- [writer]; the caller owns the transaction --- */
+must_use enum status local_begin(struct local_store *local, bool is_durable, struct store_txn *ret, struct error *err);
+must_use enum status local_put_output(struct local_store *local, struct store_txn *txn, const struct local_key *key,
+                                      struct bytes kept, uint64_t total, struct error *err);
+must_use enum status local_put_marks(struct local_store *local, struct store_txn *txn, const struct local_key *key,
+                                     struct bytes marks, struct error *err);
+/* `row`: from local_outbox_row. */
+must_use enum status local_put_outbox(struct local_store *local, struct store_txn *txn, struct bytes key,
+                                      struct bytes row, struct error *err);
+must_use enum status local_put_kept(struct local_store *local, struct store_txn *txn, struct bytes key,
+                                    struct bytes row, struct error *err);
+/* Also deletes the row in `kept`. */
+must_use enum status local_delete_outbox(struct local_store *local, struct store_txn *txn, struct bytes key,
+                                         struct error *err);
+/* One pass over old output, in steps. */
+struct local_sweep {
+    int64_t before_ms; /* of runs before that time */
+    struct id from;    /* where the next step begins; zero: at the start */
+    /* Whether the run's output stays. NULL: none does. */
+    bool (*keeps)(void *arg, const struct id *execution);
+    void *arg;
+};
+/* Checks `max` runs and deletes `max` rows, at most; *ret_count is the number of rows. */
+must_use enum status local_sweep_output(struct local_store *local, struct store_txn *txn, struct local_sweep *sweep,
+                                        uint64_t max, uint64_t *ret_count, bool *ret_more, struct error *err);
+must_use enum status local_sync(struct local_store *local, struct error *err);
+
+/* --- [readers] --- */
+/* As runner_output; appends to `out`. NOT_FOUND leaves err unchanged. */
+must_use enum status local_read_output(struct local_store *local, const struct local_key *key, uint64_t offset,
+                                       size_t max, struct buffer *out, uint64_t *ret_kept, struct error *err);
+/* The same. *ret_is_cut: the middle of the output was not kept. */
+must_use enum status local_read_kept_part(struct local_store *local, const struct local_key *key, uint64_t offset,
+                                          size_t max, struct buffer *out, uint64_t *ret_kept, bool *ret_is_cut,
+                                          struct error *err);
+/* Appends the marks to `out`. NOT_FOUND leaves err unchanged. */
+must_use enum status local_read_marks(struct local_store *local, const struct local_key *key, struct buffer *out,
+                                      struct error *err);
+void local_outbox_row(struct bytes command, struct buffer *out);
+/* Walks the outbox from the first key after `after` (zero: from the start) until `row` returns false. A damaged row
+ * has an empty command. Both arguments are borrowed for the call. */
+typedef bool (*local_outbox_walk)(void *arg, const struct local_key *key, struct bytes command);
+/* The same for the table `kept`; `command` is the row. */
+must_use enum status local_read_kept(struct local_store *local, local_outbox_walk row, void *arg, struct error *err);
+must_use enum status local_read_outbox(struct local_store *local, const struct local_key *after, local_outbox_walk row,
+                                       void *arg, struct error *err);
+
+#endif

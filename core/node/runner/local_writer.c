@@ -1,0 +1,607 @@
+#include "node/runner/local_writer.h"
+
+#include <pthread.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "exec/attempt/output_marks.h"
+#include "lib/base/codec.h"
+#include "lib/base/logging.h"
+#include "lib/base/wake.h"
+#include "state/retention/history.h"
+
+enum {
+    TRANSACTION_BYTES_MAX = 16 << 20,
+    SWEEP_ROWS_MAX = 128,                 /* deleted in one transaction; a row has up to one chunk */
+    SWEEP_KEPT_EVERY_MS = 60 * 60 * 1000, /* output that was kept is looked at again */
+    /* Time until written data is synced; a power failure only loses output since then. */
+    SYNC_EVERY_MS = 30 * 1000,
+    MARKS_WAIT_MS = 100, /* so that those of many runs share a transaction */
+    OPERATION_BYTES_MAX = 128 << 20,
+    QUEUE_ROWS_BYTES_MAX = 128 << 20, /* for waiting rows; CAPTURED_TOTAL_MAX limits the captures */
+    FULL_RETRY_MS = 60 * 1000,        /* after this time output is stored again to test the disk */
+    /* Waiting output may take this fraction of the free space. A store may write it twice, to its journal and to its
+     * place, and half of the space is still free then. */
+    FREE_SHARE = 4,
+    NS_PER_MS = 1000000,
+};
+
+enum operation_kind { PUT_OUTPUT, PUT_MARKS, PUT_OUTBOX, PUT_KEPT, DELETE_OUTBOX };
+
+struct operation {
+    struct operation *next;
+    enum operation_kind kind;
+    struct local_key key; /* for PUT_OUTPUT and PUT_MARKS */
+    struct capture *capture;
+    struct buffer rows;          /* for the other kinds */
+    struct stored_waiter waiter; /* done NULL: none */
+    bool is_stored;
+};
+
+struct local_writer {
+    struct local_writer_config config;
+    pthread_t thread;
+    struct wake wake;
+    /* Protected by the mutex. The first operation stays in the list until it is committed, so that readers find it. */
+    struct operation *head, **tail;
+    struct operation *ended; /* with a waiter that is not called yet */
+    bool stopping, full, broken;
+    uint64_t commits;
+    size_t rows_bytes, output_bytes; /* of waiting operations */
+    uint32_t urgent;                 /* waiting operations that are not PUT_MARKS */
+    const struct state *sweep_state; /* of local_writer_sweep; NULL: its pass is over */
+    /* Used by the thread only. */
+    uint64_t full_at_ns;
+    uint64_t swept_at_ns, swept_all_at_ns, synced_at_ns;
+    struct id sweep_from; /* older output was deleted or kept */
+    bool dirty, sweep_again;
+};
+
+static uint64_t now_ns(const struct local_writer *writer)
+{
+    return writer->config.clock->monotonic_ns(writer->config.clock->arg);
+}
+
+static void free_operation(struct operation *operation)
+{
+    capture_unref(operation->capture);
+    buffer_deinit(&operation->rows);
+    free(operation);
+}
+
+/* --- operations in a transaction --- */
+
+static enum status put_rows(struct local_writer *writer, struct store_txn *txn, enum operation_kind kind,
+                            const struct buffer *rows, struct error *err)
+{
+    struct reader r = reader_of(rows->data, rows->size);
+    enum status status = STATUS_OK;
+    while (status == STATUS_OK && r.at < r.end) {
+        struct local_key key;
+        take_raw(&r, key.bytes, sizeof key.bytes);
+        struct bytes row = take_blob(&r);
+        if (r.failed)
+            return error_set(err, STATUS_INTERNAL, "rows for the outbox are incomplete");
+        struct bytes name = {key.bytes, sizeof key.bytes};
+        status = kind == PUT_KEPT ? local_put_kept(writer->config.local, txn, name, row, err)
+                                  : local_put_outbox(writer->config.local, txn, name, row, err);
+    }
+    return status;
+}
+
+static enum status delete_outbox_rows(struct local_writer *writer, struct store_txn *txn, const struct buffer *keys,
+                                      struct error *err)
+{
+    enum status status = STATUS_OK;
+    for (size_t at = 0; at + LOCAL_KEY_SIZE <= keys->size && status == STATUS_OK; at += LOCAL_KEY_SIZE)
+        status = local_delete_outbox(writer->config.local, txn, (struct bytes){keys->data + at, LOCAL_KEY_SIZE}, err);
+    return status;
+}
+
+static enum status put_marks(struct local_writer *writer, struct store_txn *txn, const struct operation *operation,
+                             struct error *err)
+{
+    struct buffer marks;
+    buffer_init(&marks, OUTPUT_MARKS_ENCODED_MAX);
+    capture_marks(operation->capture, &marks);
+    enum status status = STATUS_OK; /* without memory, the lines have no times */
+    if (marks.failed == STATUS_OK)
+        status = local_put_marks(writer->config.local, txn, &operation->key, buffer_bytes(&marks), err);
+    buffer_deinit(&marks);
+    return status;
+}
+
+static enum status put_output(struct local_writer *writer, struct store_txn *txn, const struct operation *operation,
+                              struct error *err)
+{
+    enum status status = local_put_output(writer->config.local, txn, &operation->key, capture_kept(operation->capture),
+                                          capture_total(operation->capture), err);
+    return status == STATUS_OK ? put_marks(writer, txn, operation, err) : status;
+}
+
+static enum status write_one(struct local_writer *writer, struct store_txn *txn, const struct operation *operation,
+                             struct error *err)
+{
+    switch (operation->kind) {
+    case PUT_OUTPUT:
+        return put_output(writer, txn, operation, err);
+    case PUT_MARKS:
+        return put_marks(writer, txn, operation, err);
+    case PUT_OUTBOX:
+    case PUT_KEPT:
+        return put_rows(writer, txn, operation->kind, &operation->rows, err);
+    case DELETE_OUTBOX:
+        return delete_outbox_rows(writer, txn, &operation->rows, err);
+    }
+    return STATUS_OK;
+}
+
+/* A write to a full disk omits first output, then rows of the outbox, whose reports are sent as long as the
+ * node runs. */
+enum effort { WRITE_ALL, WRITE_NO_OUTPUT, WRITE_DELETES };
+
+static bool is_left_out(const struct operation *operation, enum effort effort)
+{
+    return (effort >= WRITE_NO_OUTPUT && operation->capture != NULL) ||
+           (effort >= WRITE_DELETES && operation->kind != DELETE_OUTBOX);
+}
+
+/* A report that is lost in a power failure repeats its run, and a host deletes output that a node has confirmed. So
+ * these do not wait for the next sync. */
+static bool is_durable(const struct operation *operation)
+{
+    return operation->kind == PUT_OUTBOX || operation->waiter.done != NULL;
+}
+
+static bool has_durable(const struct operation *operation, uint32_t count)
+{
+    for (; !is_durable(operation) && count > 1; count--)
+        operation = operation->next;
+    return is_durable(operation);
+}
+
+static enum status write_some(struct local_writer *writer, const struct operation *first, uint32_t count,
+                              enum effort effort, struct error *err)
+{
+    struct store_txn txn = {0};
+    enum status status = local_begin(writer->config.local, has_durable(first, count), &txn, err);
+    const struct operation *operation = first;
+    for (uint32_t i = 0; i < count && status == STATUS_OK; i++) {
+        if (i > 0)
+            operation = operation->next; /* not the last one, because the loop may be appending to it */
+        if (!is_left_out(operation, effort))
+            status = write_one(writer, &txn, operation, err);
+    }
+    if (status == STATUS_OK)
+        status = store_commit(&txn, err);
+    store_abort(&txn);
+    return status;
+}
+
+static void note_outcome(struct local_writer *writer, enum status status, bool dropped, const struct error *err)
+{
+    bool failed = status != STATUS_OK && status != STATUS_NO_SPACE;
+    wake_lock(&writer->wake);
+    bool was_full = writer->full, was_broken = writer->broken;
+    if (dropped)
+        writer->full_at_ns = now_ns(writer);
+    writer->full = dropped || (was_full && now_ns(writer) - writer->full_at_ns < (uint64_t)FULL_RETRY_MS * NS_PER_MS);
+    bool returned = was_full && !writer->full;
+    writer->broken = failed;
+    writer->commits++;
+    wake_unlock(&writer->wake);
+    if (failed && !was_broken)
+        LOG_ERROR(
+            "the store for output failed: runs continue, but their output and outbox are not kept until a restart",
+            LOG_ERROR_FIELD(err));
+    else if (dropped && !was_full)
+        LOG_WARN("disk full: the output of runs is not kept until space returns", LOG_ERROR_FIELD(err));
+    else if (returned)
+        LOG_INFO("the output of runs is kept again");
+}
+
+/* True if the output of the batch is stored. */
+static bool write_batch(struct local_writer *writer, const struct operation *first, uint32_t count)
+{
+    struct error err = {.code = STATUS_OK};
+    enum status status = STATUS_NO_SPACE;
+    enum effort effort = WRITE_ALL;
+    if (writer->broken) /* only this thread sets it */
+        return false;
+    for (; status == STATUS_NO_SPACE && effort <= WRITE_DELETES; effort++)
+        status = write_some(writer, first, count, effort, &err);
+    writer->dirty = true;
+    note_outcome(writer, status, effort > WRITE_ALL + 1, &err);
+    return status == STATUS_OK && effort == WRITE_ALL + 1;
+}
+
+/* --- retention --- */
+
+static bool passed(const struct local_writer *writer, uint64_t since_ns, int64_t ms)
+{
+    return now_ns(writer) - since_ns >= (uint64_t)ms * NS_PER_MS;
+}
+
+static bool keeps_output(void *view, const struct id *execution)
+{
+    struct error ignored; /* the next write of the state reports it */
+    bool is_kept = true;
+    return history_keeps_output(view, execution, &is_kept, &ignored) != STATUS_OK || is_kept;
+}
+
+/* `view` NULL: no old output stays. */
+static void sweep(struct local_writer *writer, struct state_view *view)
+{
+    struct store_txn txn = {0};
+    struct error err;
+    uint64_t count = 0;
+    bool has_more = false;
+    writer->swept_at_ns = now_ns(writer);
+    if (view == NULL || (!writer->sweep_again && passed(writer, writer->swept_all_at_ns, SWEEP_KEPT_EVERY_MS))) {
+        writer->sweep_from = (struct id){{0}};
+        writer->swept_all_at_ns = writer->swept_at_ns;
+    }
+    struct local_sweep step = {
+        .before_ms = writer->config.clock->wall_ms(writer->config.clock->arg) - writer->config.output_retention_ms,
+        .from = writer->sweep_from,
+        .keeps = view != NULL ? keeps_output : NULL,
+        .arg = view};
+    enum status status = local_begin(writer->config.local, false, &txn, &err);
+    if (status == STATUS_OK)
+        status = local_sweep_output(writer->config.local, &txn, &step, SWEEP_ROWS_MAX, &count, &has_more, &err);
+    if (status == STATUS_OK && count > 0)
+        status = store_commit(&txn, &err);
+    store_abort(&txn);
+    if (status == STATUS_OK)
+        writer->sweep_from = step.from;
+    writer->sweep_again = status == STATUS_OK && has_more;
+    writer->dirty |= count > 0;
+    if (status != STATUS_OK && status != STATUS_NO_SPACE) /* a full disk is tried again next time */
+        note_outcome(writer, status, false, &err);
+}
+
+/* One step of the pass that local_writer_sweep has asked for. */
+static void sweep_as_asked(struct local_writer *writer)
+{
+    struct state_view view;
+    struct error ignored; /* the next pass tries again */
+    wake_lock(&writer->wake);
+    const struct state *state = writer->sweep_state;
+    wake_unlock(&writer->wake);
+    bool can_sweep = state != NULL && !writer->broken && state_view_begin(state, &view, &ignored) == STATUS_OK;
+    if (can_sweep) {
+        sweep(writer, &view);
+        state_view_end(&view);
+    }
+    writer->sweep_again &= can_sweep;
+    if (state == NULL || writer->sweep_again)
+        return;
+    wake_lock(&writer->wake);
+    writer->sweep_state = NULL;
+    wake_unlock(&writer->wake);
+}
+
+static void sync_store(struct local_writer *writer)
+{
+    struct error err;
+    writer->synced_at_ns = now_ns(writer);
+    writer->dirty = false;
+    enum status status = local_sync(writer->config.local, &err);
+    if (status != STATUS_OK && status != STATUS_NO_SPACE)
+        note_outcome(writer, status, false, &err);
+}
+
+static void keep_house(struct local_writer *writer)
+{
+    if (writer->config.keeps_newest)
+        sweep_as_asked(writer);
+    else if (writer->broken || writer->config.output_retention_ms == 0)
+        writer->sweep_again = false; /* otherwise the thread would never sleep */
+    else if (writer->sweep_again || passed(writer, writer->swept_at_ns, SWEEP_EVERY_MS))
+        sweep(writer, NULL);
+    if (!writer->broken && writer->dirty && passed(writer, writer->synced_at_ns, SYNC_EVERY_MS))
+        sync_store(writer);
+}
+
+/* --- the thread --- */
+
+static size_t output_size(const struct operation *operation)
+{
+    return operation->capture != NULL ? capture_kept(operation->capture).size : 0;
+}
+
+/* Collects as many operations from the front as fit into one transaction. Call it with the mutex held. */
+static uint32_t gather(const struct local_writer *writer)
+{
+    uint32_t count = 0;
+    size_t bytes = 0;
+    for (const struct operation *operation = writer->head; operation != NULL; operation = operation->next) {
+        bytes += output_size(operation) + operation->rows.size;
+        if (count > 0 && bytes > TRANSACTION_BYTES_MAX)
+            break;
+        count++;
+    }
+    return count;
+}
+
+static struct operation *take_done(struct local_writer *writer, uint32_t count)
+{
+    struct operation *done = writer->head, **end = &done;
+    while (count-- > 0)
+        end = &(*end)->next;
+    writer->head = *end;
+    if (writer->head == NULL)
+        writer->tail = &writer->head;
+    *end = NULL;
+    return done;
+}
+
+static void end_operations(struct local_writer *writer, struct operation *operation, bool is_stored)
+{
+    bool has_waiter = false;
+    for (struct operation *next; operation != NULL; operation = next) {
+        next = operation->next;
+        if (operation->waiter.done == NULL) {
+            free_operation(operation);
+            continue;
+        }
+        has_waiter = true;
+        operation->is_stored = is_stored;
+        wake_lock(&writer->wake);
+        operation->next = writer->ended;
+        writer->ended = operation;
+        wake_unlock(&writer->wake);
+    }
+    if (has_waiter)
+        writer->config.stored(writer->config.stopped_arg);
+}
+
+static void write_waiting(struct local_writer *writer)
+{
+    uint32_t count = gather(writer);
+    const struct operation *first = writer->head;
+    wake_unlock(&writer->wake);
+    bool is_stored = write_batch(writer, first, count);
+    wake_lock(&writer->wake);
+    struct operation *done = take_done(writer, count);
+    for (const struct operation *operation = done; operation != NULL; operation = operation->next) {
+        writer->rows_bytes -= operation->rows.size;
+        writer->output_bytes -= output_size(operation);
+        writer->urgent -= operation->kind != PUT_MARKS;
+    }
+    wake_unlock(&writer->wake);
+    end_operations(writer, done, is_stored);
+}
+
+static void *run(void *arg)
+{
+    struct local_writer *writer = arg;
+    (void)pthread_setname_np(pthread_self(), "local writer"); /* a name for debugging tools */
+    for (;;) {
+        keep_house(writer);
+        wake_lock(&writer->wake);
+        if (writer->head == NULL && !writer->stopping && !writer->sweep_again && writer->sweep_state == NULL)
+            wake_wait(&writer->wake, writer->dirty ? SYNC_EVERY_MS : SWEEP_EVERY_MS);
+        if (writer->head != NULL && writer->urgent == 0 && !writer->stopping)
+            wake_wait(&writer->wake, MARKS_WAIT_MS);
+        bool done = writer->head == NULL && writer->stopping;
+        if (writer->head != NULL)
+            write_waiting(writer);
+        else
+            wake_unlock(&writer->wake);
+        if (done)
+            break;
+    }
+    if (writer->dirty && !writer->broken)
+        sync_store(writer);
+    writer->config.stopped(writer->config.stopped_arg);
+    return NULL;
+}
+
+/* --- start and stop --- */
+
+enum status local_writer_start(const struct local_writer_config *config, struct local_writer **ret, struct error *err)
+{
+    struct local_writer *writer = calloc(1, sizeof *writer);
+    if (writer == NULL)
+        return error_set(err, STATUS_NO_MEMORY, "out of memory");
+    writer->config = *config;
+    writer->tail = &writer->head;
+    writer->sweep_again = true; /* look for old output at once */
+    writer->synced_at_ns = now_ns(writer);
+    wake_init(&writer->wake);
+    int failed = pthread_create(&writer->thread, NULL, run, writer);
+    if (failed != 0) {
+        wake_deinit(&writer->wake);
+        free(writer);
+        return error_set_errno(err, STATUS_NO_MEMORY, failed, "start the writer of output");
+    }
+    *ret = writer;
+    return STATUS_OK;
+}
+
+void local_writer_stop(struct local_writer *writer)
+{
+    wake_lock(&writer->wake);
+    writer->stopping = true;
+    wake_signal(&writer->wake);
+    wake_unlock(&writer->wake);
+}
+
+void local_writer_free(struct local_writer *writer)
+{
+    if (writer == NULL)
+        return;
+    local_writer_stop(writer);
+    (void)pthread_join(writer->thread, NULL); /* cannot fail: the thread is joined only here */
+    for (struct operation *next; writer->ended != NULL; writer->ended = next) {
+        next = writer->ended->next;
+        free_operation(writer->ended);
+    }
+    wake_deinit(&writer->wake);
+    free(writer);
+}
+
+/* --- calls of the loop --- */
+
+void local_writer_sweep(struct local_writer *writer, const struct state *state)
+{
+    wake_lock(&writer->wake);
+    writer->sweep_state = state;
+    wake_signal(&writer->wake);
+    wake_unlock(&writer->wake);
+}
+
+bool local_writer_is_sweeping(struct local_writer *writer)
+{
+    wake_lock(&writer->wake);
+    bool is_sweeping = writer->sweep_state != NULL;
+    wake_unlock(&writer->wake);
+    return is_sweeping;
+}
+
+static struct operation *new_operation(enum operation_kind kind)
+{
+    struct operation *operation = calloc(1, sizeof *operation);
+    if (operation == NULL) {
+        LOG_ERROR("out of memory: output or outbox of a run is not stored");
+        return NULL;
+    }
+    operation->kind = kind;
+    buffer_init(&operation->rows, OPERATION_BYTES_MAX);
+    return operation;
+}
+
+static void submit(struct local_writer *writer, struct operation *operation)
+{
+    wake_lock(&writer->wake);
+    bool is_wanted = operation->kind != PUT_MARKS || (!writer->full && !writer->broken);
+    bool fits = writer->rows_bytes + operation->rows.size <= QUEUE_ROWS_BYTES_MAX;
+    if (fits && is_wanted) {
+        writer->rows_bytes += operation->rows.size;
+        writer->output_bytes += output_size(operation);
+        writer->urgent += operation->kind != PUT_MARKS;
+        if (operation->kind != PUT_MARKS || writer->head == NULL)
+            wake_signal(&writer->wake);
+        *writer->tail = operation;
+        writer->tail = &operation->next;
+    }
+    wake_unlock(&writer->wake);
+    if (!fits)
+        LOG_WARN("the store for output is too slow: a part of the outbox is not stored");
+    if (!fits || !is_wanted)
+        free_operation(operation);
+}
+
+static void submit_capture(struct local_writer *writer, enum operation_kind kind, const struct local_key *key,
+                           struct capture *capture)
+{
+    struct operation *operation = new_operation(kind);
+    if (operation == NULL)
+        return;
+    operation->key = *key;
+    operation->capture = capture_ref(capture);
+    submit(writer, operation);
+}
+
+void local_writer_put_output(struct local_writer *writer, const struct local_key *key, struct capture *capture)
+{
+    submit_capture(writer, PUT_OUTPUT, key, capture);
+}
+
+bool local_writer_put_durable(struct local_writer *writer, const struct local_key *key, struct capture *capture,
+                              struct stored_waiter waiter)
+{
+    struct operation *operation = new_operation(PUT_OUTPUT);
+    if (operation == NULL)
+        return false;
+    operation->key = *key;
+    operation->capture = capture_ref(capture);
+    operation->waiter = waiter;
+    submit(writer, operation); /* it has no rows, so it fits */
+    return true;
+}
+
+void local_writer_tell_stored(struct local_writer *writer)
+{
+    wake_lock(&writer->wake);
+    struct operation *operation = writer->ended;
+    writer->ended = NULL;
+    wake_unlock(&writer->wake);
+    for (struct operation *next; operation != NULL; operation = next) {
+        next = operation->next;
+        operation->waiter.done(operation->waiter.arg, operation->waiter.token, operation->is_stored);
+        free_operation(operation);
+    }
+}
+
+void local_writer_put_marks(struct local_writer *writer, const struct local_key *key, struct capture *capture)
+{
+    submit_capture(writer, PUT_MARKS, key, capture);
+}
+
+static void submit_rows(struct local_writer *writer, enum operation_kind kind, struct buffer *rows)
+{
+    struct operation *operation = rows->size > 0 && rows->failed == STATUS_OK ? new_operation(kind) : NULL;
+    if (operation != NULL) {
+        struct buffer empty = operation->rows;
+        operation->rows = *rows;
+        *rows = empty;
+        submit(writer, operation);
+    } else {
+        buffer_clear(rows);
+    }
+}
+
+void local_writer_put_outbox(struct local_writer *writer, struct buffer *rows)
+{
+    submit_rows(writer, PUT_OUTBOX, rows);
+}
+
+void local_writer_put_kept(struct local_writer *writer, const struct local_key *key, struct bytes row)
+{
+    struct buffer rows;
+    buffer_init(&rows, OPERATION_BYTES_MAX);
+    buffer_append(&rows, key->bytes, sizeof key->bytes);
+    put_blob(&rows, row.data, row.size);
+    submit_rows(writer, PUT_KEPT, &rows);
+    buffer_deinit(&rows);
+}
+
+void local_writer_delete_outbox(struct local_writer *writer, struct buffer *keys)
+{
+    submit_rows(writer, DELETE_OUTBOX, keys);
+}
+
+struct capture *local_writer_find_output(struct local_writer *writer, const struct local_key *key, bool for_marks)
+{
+    struct capture *found = NULL;
+    wake_lock(&writer->wake);
+    for (struct operation *operation = writer->head; operation != NULL && found == NULL; operation = operation->next)
+        if ((operation->kind == PUT_OUTPUT || (for_marks && operation->kind == PUT_MARKS)) &&
+            memcmp(&operation->key, key, sizeof *key) == 0)
+            found = capture_ref(operation->capture);
+    wake_unlock(&writer->wake);
+    return found;
+}
+
+bool local_writer_takes_output(struct local_writer *writer, size_t size)
+{
+    wake_lock(&writer->wake);
+    bool takes = !writer->full && !writer->broken;
+    uint64_t wanted = (uint64_t)writer->output_bytes + size;
+    wake_unlock(&writer->wake);
+    if (!takes)
+        return false;
+    /* Read after the queue: what is written in between counts twice instead of not at all. */
+    int64_t free_bytes = local_free_bytes(writer->config.local);
+    return free_bytes < 0 || wanted <= (uint64_t)free_bytes / FREE_SHARE;
+}
+
+uint64_t local_writer_commits(struct local_writer *writer)
+{
+    wake_lock(&writer->wake);
+    uint64_t commits = writer->commits;
+    wake_unlock(&writer->wake);
+    return commits;
+}

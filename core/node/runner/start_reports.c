@@ -1,0 +1,55 @@
+/* Reports that a run has started. A short run needs none: the report of its end says when it started. */
+#include "node/runner/runner_internal.h"
+
+#include "lib/base/timer.h"
+
+void start_reports_init(struct start_reports *reports)
+{
+    *reports = (struct start_reports){.tail = &reports->head};
+}
+
+static void wait_for_first(struct runner *runner)
+{
+    const struct attempt *first = runner->start_reports.head;
+    uint64_t now_ms = timer_now_ms(runner->config.loop);
+    if (first != NULL && !uv_is_active((uv_handle_t *)&runner->handles->starts))
+        timer_start(&runner->handles->starts, on_start_reports,
+                    first->start_report_ms > now_ms ? first->start_report_ms - now_ms : 0, 0);
+}
+
+void start_report_later(struct runner *runner, struct attempt *attempt)
+{
+    if (attempt->tried != NULL)
+        return; /* nothing to report */
+    attempt->start_waits = true;
+    attempt->start_report_ms = timer_now_ms(runner->config.loop) + runner->start_report_ms;
+    attempt->next_start = NULL;
+    *runner->start_reports.tail = attempt;
+    runner->start_reports.tail = &attempt->next_start;
+    wait_for_first(runner);
+}
+
+static struct attempt *take_due(struct start_reports *reports, uint64_t now_ms)
+{
+    struct attempt *attempt = reports->head;
+    if (attempt == NULL || attempt->start_report_ms > now_ms)
+        return NULL;
+    reports->head = attempt->next_start;
+    if (reports->head == NULL)
+        reports->tail = &reports->head;
+    attempt->start_waits = false;
+    return attempt;
+}
+
+void on_start_reports(uv_timer_t *timer)
+{
+    struct runner *runner = timer->data;
+    struct attempt *attempt;
+    while ((attempt = take_due(&runner->start_reports, timer_now_ms(runner->config.loop))) != NULL) {
+        if (attempt->phase == ATTEMPT_RUNNING)
+            report_queue(runner, attempt);
+        else
+            attempts_reap(&runner->attempts, attempt);
+    }
+    wait_for_first(runner);
+}

@@ -1,0 +1,254 @@
+/* Carries out the applied state: starts, cancels and gives up attempts. */
+#include <stdio.h>
+#include <string.h>
+
+#include "lib/base/encoding.h"
+#include "lib/base/logging.h"
+#include "node/runner/runner_internal.h"
+#include "node/runner/values.h"
+#include "node/runner/variables.h"
+#include "state/runs/recall.h"
+
+static bool is_ours(const struct runner *runner, const struct open_run *run)
+{
+    return run->session == runner->session && strcmp(run->node, runner->node_id) == 0 &&
+           (run->phase == PHASE_ASSIGNED || run->phase == PHASE_RUNNING);
+}
+
+/* --- starts --- */
+
+static void cannot_start(struct runner *runner, struct attempt *attempt, const char *why)
+{
+    LOG_WARN("run cannot be started", LOG_STRING("job", attempt->job_name), LOG_STRING("reason", why));
+    attempt_never_ran(runner, attempt, RUN_FAILED, REASON_NONE, why);
+}
+
+/* Dispatchers read it, so it is written once. */
+static const char *cluster_id_of(struct runner *runner)
+{
+    struct cluster_status cluster;
+    if (runner->cluster_id[0] == '\0') {
+        cluster_status_get(runner->cluster, &cluster);
+        hex_format(cluster.id.bytes, sizeof cluster.id.bytes, runner->cluster_id);
+    }
+    return runner->cluster_id;
+}
+
+static void start(struct runner *runner, struct attempt *attempt, const struct open_run *run)
+{
+    struct error err;
+    if (job_cache_get(&runner->jobs, cluster_state(runner->cluster), run->serial, attempt->job_version, &attempt->job,
+                      &err) != STATUS_OK ||
+        values_take(cluster_state(runner->cluster), attempt->job, run, &attempt->values, &err) != STATUS_OK) {
+        cannot_start(runner, attempt, err.message);
+        return;
+    }
+    if (variables_take(cluster_state(runner->cluster), buffer_bytes(&attempt->job->variables),
+                       (struct bytes){attempt->overrides, attempt->overrides_size}, &attempt->variables,
+                       &err) != STATUS_OK) {
+        cannot_start(runner, attempt, err.message);
+        return;
+    }
+    variables_withhold(&attempt->variables,
+                       &(struct variables_user){.state = cluster_state(runner->cluster), .job = attempt->job});
+    struct instance *instance = instance_find(runner, attempt->job->executor);
+    if (instance == NULL) {
+        (void)error_set(&err, STATUS_EXECUTOR_UNKNOWN, "this node has no executor \"%s\"", attempt->job->executor);
+        cannot_start(runner, attempt, err.message);
+        return;
+    }
+    attempt->dispatcher = instance->dispatcher;
+    if (attempt_find_team(runner, attempt, &err) != STATUS_OK) {
+        cannot_start(runner, attempt, err.message);
+        return;
+    }
+    attempt->timeout_ms = attempt->job->timeout_ms;
+    attempt->outlives_lease = attempt->job->outlives_lease;
+    if (!instance_takes_runs(instance)) {
+        attempt_release(runner, attempt, REASON_EXECUTOR_FAILED);
+        return;
+    }
+    if (dispatcher_detaches(instance->dispatcher) && cluster_feature_level(runner->cluster) >= DETACH_LEVEL &&
+        !detach_prepare(runner, attempt, run)) {
+        attempt_release(runner, attempt, REASON_CAPACITY);
+        return;
+    }
+    attempt->cluster_id = cluster_id_of(runner);
+    attempt_set_places(runner, attempt);
+    attempt->in_dispatcher = true;
+    if (!dispatcher_start(instance->dispatcher, attempt))
+        attempt_release(runner, attempt, REASON_CAPACITY);
+    else
+        instances_watch(runner);
+}
+
+static void begin(struct runner *runner, const struct open_run *run)
+{
+    struct error err;
+    struct attempt *attempt;
+    if (attempts_add(&runner->attempts, run, &attempt, &err) != STATUS_OK) {
+        LOG_ERROR("run given back", LOG_STRING("job", run->job_name), LOG_ERROR_FIELD(&err));
+        report_release_unknown(runner, run);
+        return;
+    }
+    runner->active++;
+    if (detach_is_takeover(run) && !detach_prepare(runner, attempt, run)) {
+        attempt_drop(runner, attempt);
+        report_release_unknown(runner, run);
+        return;
+    }
+    attempt->cancel = detach_is_takeover(run) ? run->cancel : REASON_NONE;
+    if (run->cancel != REASON_NONE && !detach_is_takeover(run))
+        attempt_never_ran(runner, attempt, RUN_CANCELLED, run->cancel, "");
+    else if (runner->stage != RUNNER_OPEN)
+        attempt_release(runner, attempt, REASON_SHUTDOWN);
+    else
+        start(runner, attempt, run);
+}
+
+/* --- changes of the state --- */
+
+/* Gives up every attempt of the execution on this node except `keep` (NULL: none). */
+static void disown_others(struct runner *runner, const struct id *execution, const struct attempt *keep)
+{
+    struct attempt *next, *attempt = attempts_newest(&runner->attempts, execution);
+    for (; attempt != NULL; attempt = next) {
+        next = attempt->same_run;
+        if (attempt != keep)
+            attempt_disown(runner, attempt);
+    }
+}
+
+/* The same session can get an attempt again that it has detached. */
+static bool is_outdated(const struct attempt *attempt, const struct open_run *run)
+{
+    return attempt != NULL && attempt->detaching != NULL &&
+           (attempt->detaching->number != run->extras.attachment.number || attempt->detaching->session != run->session);
+}
+
+static bool is_to_begin(const struct open_run *run)
+{
+    return (run->phase == PHASE_ASSIGNED && !open_run_is_deferred(run)) ||
+           (detach_is_takeover(run) && run->extras.attachment.handle.size > 0);
+}
+
+void starts_follow(struct runner *runner, const struct open_run *run)
+{
+    const bool ours = is_ours(runner, run);
+    struct attempt *attempt =
+        ours ? attempts_find(&runner->attempts, &run->execution, run->attempt) : reattach_find(runner, run);
+    if (is_outdated(attempt, run) && attempt->phase <= ATTEMPT_RUNNING)
+        attempt = NULL;
+    disown_others(runner, &run->execution, attempt);
+    if (attempt != NULL && run->cancel != REASON_NONE)
+        attempt_cancel(runner, attempt, run->cancel);
+    else if (attempt != NULL && run->phase == PHASE_ASSIGNED && reason_is_recall(run->reason))
+        deferred_recall(runner, attempt, run->reason);
+    else if (ours && attempt == NULL && is_to_begin(run) && (lease_is_held(runner) || runner->stage != RUNNER_OPEN))
+        begin(runner, run); /* giving it back needs no lease */
+    if (attempt != NULL && attempt->detaching != NULL)
+        detach_row_changed(runner, attempt, run);
+}
+
+static void open_changed(struct runner *runner, const struct state_change *change)
+{
+    struct open_run run;
+    struct error err;
+    if (open_run_decode(&change->execution, change->row, &run, &err) != STATUS_OK) {
+        LOG_ERROR("a changed run cannot be read", LOG_ERROR_FIELD(&err));
+        return;
+    }
+    starts_follow(runner, &run);
+}
+
+/* --- the whole state --- */
+
+static bool walk_run(void *arg, struct bytes key, struct bytes row)
+{
+    struct state_change change = {.kind = CHANGE_OPEN, .row = row};
+    if (key.size == sizeof change.execution.bytes) {
+        memcpy(change.execution.bytes, key.data, key.size);
+        open_changed(arg, &change);
+    }
+    return true;
+}
+
+/* Starts what was assigned while this node had no lease. */
+void starts_walk(struct runner *runner)
+{
+    struct state_view view;
+    struct error err;
+    enum status status = state_view_begin(cluster_state(runner->cluster), &view, &err);
+    if (status == STATUS_OK) {
+        status = state_walk_table(&view, STATE_OPEN, (struct bytes){NULL, 0}, false, walk_run, runner, &err);
+        state_view_end(&view);
+    }
+    if (status != STATUS_OK)
+        LOG_ERROR("the waiting runs of this node cannot be read; runs that change are started", LOG_ERROR_FIELD(&err));
+}
+
+static bool is_still_ours(struct runner *runner, struct state_view *view, const struct attempt *attempt)
+{
+    struct open_run run;
+    struct error err;
+    return state_get_open(view, &attempt->execution, &run, &err) == STATUS_OK && is_ours(runner, &run) &&
+           run.attempt == attempt->number;
+}
+
+/* There is no list of changes, so this checks every attempt on this node, and then every run that the state assigns
+ * to it. */
+void starts_reload(void *arg)
+{
+    struct runner *runner = arg;
+    struct state_view view;
+    struct node_row node;
+    struct error err;
+    runner->has_teams = false;
+    runner_pauses_forget(runner);
+    if (runner->stage >= RUNNER_FLUSHING)
+        return;
+    if (state_view_begin(cluster_state(runner->cluster), &view, &err) != STATUS_OK) {
+        LOG_ERROR("the runs of this node cannot be read", LOG_ERROR_FIELD(&err));
+        return;
+    }
+    for (uint32_t i = 0; i < runner->attempts.capacity; i++) {
+        struct attempt *attempt = runner->attempts.slots[i];
+        bool is_named = attempt != NULL && !(attempt->is_found && runner->reattaching.is_pending);
+        if (is_named && attempt->phase <= ATTEMPT_RUNNING && attempt->tried == NULL &&
+            !is_still_ours(runner, &view, attempt))
+            attempt_disown(runner, attempt);
+    }
+    strikes_load(runner, &view);
+    if (state_get_node(&view, runner->node_id, &node, &err) == STATUS_OK)
+        reattach_node(runner, &node);
+    state_view_end(&view);
+    starts_walk(runner);
+    detach_follow_state(runner, NULL);
+}
+
+static void node_changed(struct runner *runner, struct bytes row)
+{
+    struct node_row node;
+    struct error ignored; /* the state has decoded the row */
+    if (runner->reattaching.is_pending && node_row_decode(row, &node, &ignored) == STATUS_OK)
+        reattach_node(runner, &node);
+}
+
+void starts_apply(struct runner *runner, const struct state_changes *changes)
+{
+    for (uint32_t i = 0; i < changes->count; i++) {
+        const struct state_change *change = &changes->items[i];
+        if (change->kind == CHANGE_OPEN)
+            open_changed(runner, change);
+        else if (change->kind == CHANGE_CLOSED && change->was_open)
+            disown_others(runner, &change->execution, NULL);
+        else if (change->kind == CHANGE_NODE)
+            node_changed(runner, change->row);
+        else if (change->kind == CHANGE_PLUGIN)
+            strikes_apply(runner, change->row);
+        else if (change->kind == CHANGE_RESOURCE)
+            runner_teams_change(runner, change->row);
+        if (change->kind == CHANGE_RESOURCE || change->kind == CHANGE_PAUSED_NAME)
+            runner_pauses_change(runner, change);
+    }
+}

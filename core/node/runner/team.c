@@ -1,0 +1,112 @@
+/* The team of an attempt, and the system user that the team gives it. */
+#include <stdlib.h>
+#include <string.h>
+
+#include "node/runner/runner_internal.h"
+
+void runner_teams_change(struct runner *runner, struct bytes change)
+{
+    struct error ignored; /* the next attempt loads them again, and reports the error */
+    bool is_team;
+    if (runner->has_teams)
+        runner->has_teams = teams_change(&runner->teams, change, &is_team, &ignored) == STATUS_OK;
+}
+
+static enum status load_teams(struct runner *runner, struct error *err)
+{
+    struct state_view view;
+    enum status status = state_view_begin(cluster_state(runner->cluster), &view, err);
+    if (status != STATUS_OK)
+        return status;
+    status = teams_load(&runner->teams, &view, err);
+    state_view_end(&view);
+    runner->has_teams = status == STATUS_OK;
+    return status;
+}
+
+/* The present team of the job counts. Without one, that of the run's version does: deleting a job must not free its
+ * waiting runs from the team's user. */
+static enum status find_team(struct runner *runner, const struct job *job, const struct team **ret, struct error *err)
+{
+    const struct team *present = NULL;
+    struct state_view view;
+    struct job_spec spec;
+    enum status status = state_view_begin(cluster_state(runner->cluster), &view, err);
+    if (status != STATUS_OK)
+        return status;
+    if (state_get_spec(&view, job->key.serial, &spec, err) == STATUS_OK && spec.version != job->key.version)
+        present = teams_of_job(&runner->teams, &view, job->key.serial);
+    state_view_end(&view);
+    *ret = present != NULL ? present : teams_find(&runner->teams, job->name, job->tags);
+    return STATUS_OK;
+}
+
+static bool has_user(const cJSON *config, const cJSON *overrides)
+{
+    const cJSON *user = cJSON_GetObjectItemCaseSensitive(overrides, "user");
+    return cJSON_IsString(user != NULL ? user : cJSON_GetObjectItemCaseSensitive(config, "user"));
+}
+
+static enum status replace_overrides(struct attempt *attempt, const cJSON *overrides, struct error *err)
+{
+    struct buffer text;
+    buffer_init(&text, ENTRY_SIZE_MAX);
+    json_print(&text, overrides);
+    char *copy = text.failed == STATUS_OK ? strndup(text.data, text.size) : NULL;
+    if (copy != NULL) {
+        free(attempt->overrides);
+        attempt->overrides = copy;
+        attempt->overrides_size = text.size;
+    }
+    buffer_deinit(&text);
+    return copy != NULL ? STATUS_OK : error_set(err, STATUS_NO_MEMORY, "out of memory");
+}
+
+/* A system user is an option `user` that only administrators may set. The `user` of a container is none. */
+static enum status give_user(struct attempt *attempt, const struct plugin_schema *schema, const char *user,
+                             struct error *err)
+{
+    cJSON *overrides = NULL, *own = cJSON_CreateObject();
+    enum status status = STATUS_OK;
+    if (cJSON_AddStringToObject(own, "user", user) == NULL)
+        status = error_set(err, STATUS_NO_MEMORY, "out of memory");
+    else if (attempt->overrides != NULL)
+        status = json_parse(attempt->overrides, attempt->overrides_size, &overrides, err);
+    if (status == STATUS_OK && plugin_schema_find_restricted(schema, own) != NULL &&
+        !has_user(attempt->job->config, overrides)) {
+        cJSON_DeleteItemFromObjectCaseSensitive(overrides, "user");
+        status = overrides == NULL || cJSON_AddStringToObject(overrides, "user", user) != NULL
+                     ? replace_overrides(attempt, overrides != NULL ? overrides : own, err)
+                     : error_set(err, STATUS_NO_MEMORY, "out of memory");
+    }
+    cJSON_Delete(overrides);
+    cJSON_Delete(own);
+    return status;
+}
+
+enum status attempt_join_team(struct attempt *attempt, const struct team *team, struct error *err)
+{
+    if (team == NULL)
+        return STATUS_OK;
+    memcpy(attempt->team, team->name, sizeof attempt->team);
+    if (team->user[0] == '\0')
+        return STATUS_OK;
+    return give_user(attempt, dispatcher_component(attempt->dispatcher)->schema, team->user, err);
+}
+
+enum status runner_find_team(struct runner *runner, const struct job *job, const struct team **ret, struct error *err)
+{
+    enum status status = runner->has_teams ? STATUS_OK : load_teams(runner, err);
+    if (status == STATUS_OK && runner->teams.count > 0)
+        return find_team(runner, job, ret, err);
+    if (status == STATUS_OK)
+        *ret = NULL;
+    return status;
+}
+
+enum status attempt_find_team(struct runner *runner, struct attempt *attempt, struct error *err)
+{
+    const struct team *team = NULL;
+    enum status status = runner_find_team(runner, attempt->job, &team, err);
+    return status == STATUS_OK ? attempt_join_team(attempt, team, err) : status;
+}

@@ -1,0 +1,105 @@
+/* A config that runs once without a job: its attempt is in no state, and its report goes to a function instead of the
+ * cluster. */
+#include <stdlib.h>
+#include <string.h>
+
+#include "node/runner/runner_internal.h"
+#include "node/runner/variables.h"
+
+/* A job that is in no cache. */
+static enum status make_job(const struct trial *trial, struct job **ret, struct error *err)
+{
+    struct job *job = calloc(1, sizeof *job);
+    if (job == NULL)
+        return error_set(err, STATUS_NO_MEMORY, "out of memory");
+    job->references = 1;
+    job->timeout_ms = trial->timeout_ms;
+    job->max_attempts = 1;
+    enum status status = json_parse(trial->document.data, trial->document.size, &job->document, err);
+    const char *executor = cJSON_GetStringValue(cJSON_GetObjectItemCaseSensitive(job->document, "executor"));
+    if (status == STATUS_OK && (executor == NULL || strlen(executor) >= sizeof job->executor))
+        status = error_set(err, STATUS_MISUSE, "the document names no executor");
+    if (status != STATUS_OK) {
+        job_unref(job);
+        return status;
+    }
+    memcpy(job->executor, executor, strlen(executor) + 1);
+    job->config = cJSON_GetObjectItemCaseSensitive(job->document, "config");
+    buffer_init(&job->variables, JOB_DOCUMENT_MAX);
+    status = variables_find(trial->document, &job->variables, err);
+    if (status != STATUS_OK)
+        job_unref(job);
+    else
+        *ret = job;
+    return status;
+}
+
+static enum status add(struct runner *runner, const struct trial *trial, struct attempt **ret, struct error *err)
+{
+    const struct clock *clock = runner->config.clock;
+    struct open_run run = {.execution = trial->id,
+                           .job = trial->id,
+                           .trigger = TRIGGER_MANUAL,
+                           .attempt = 1,
+                           .scheduled_ms = clock->wall_ms(clock->arg)};
+    size_t size = utf8_cut(trial->name, strlen(trial->name), sizeof run.job_name - 1);
+    memcpy(run.job_name, trial->name, size);
+    return attempts_add(&runner->attempts, &run, ret, err);
+}
+
+enum status runner_try(struct runner *runner, const struct trial *trial, struct error *err)
+{
+    struct attempt *attempt = NULL;
+    struct job *job = NULL;
+    struct buffer variables = {.size = 0};
+    if (runner->stage != RUNNER_OPEN)
+        return error_set(err, STATUS_SHUTTING_DOWN, "this node is shutting down; ask another node");
+    enum status status = make_job(trial, &job, err);
+    if (status != STATUS_OK)
+        return status;
+    struct instance *instance = instance_find(runner, job->executor);
+    if (instance == NULL)
+        status = error_set(err, STATUS_EXECUTOR_UNKNOWN, "this node has no executor \"%s\"", job->executor);
+    else if (!instance_takes_runs(instance) || instance->wedged)
+        status = error_set(err, STATUS_NOT_READY, "the executor \"%s\" does not work on this node", job->executor);
+    if (status == STATUS_OK)
+        status = variables_take(cluster_state(runner->cluster), buffer_bytes(&job->variables), (struct bytes){NULL, 0},
+                                &variables, err);
+    if (status == STATUS_OK)
+        status = add(runner, trial, &attempt, err);
+    if (status != STATUS_OK) {
+        buffer_deinit(&variables);
+        job_unref(job);
+        return status;
+    }
+    if (trial->scope != NULL)
+        variables_withhold(&variables, &(struct variables_user){.caller = trial->scope});
+    attempt->tried = trial->ended;
+    attempt->tried_arg = trial->arg;
+    attempt->job = job;
+    attempt->variables = variables;
+    attempt->timeout_ms = job->timeout_ms;
+    attempt->dispatcher = instance->dispatcher;
+    runner->active++;
+    if (attempt_join_team(attempt, trial->team, err) != STATUS_OK) {
+        attempt_never_ran(runner, attempt, RUN_FAILED, REASON_NONE, err->message);
+        return STATUS_OK;
+    }
+    attempt_set_places(runner, attempt);
+    attempt->in_dispatcher = true;
+    if (!dispatcher_start(instance->dispatcher, attempt))
+        attempt_release(runner, attempt, REASON_CAPACITY);
+    else
+        instances_watch(runner);
+    return STATUS_OK;
+}
+
+void trials_report(struct runner *runner)
+{
+    struct attempt *attempt;
+    while ((attempt = runner->reports.trials) != NULL) {
+        runner->reports.trials = attempt->next_report;
+        attempt->tried(attempt->tried_arg, &attempt->report);
+        attempts_forget(&runner->attempts, attempt);
+    }
+}

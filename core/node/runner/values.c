@@ -1,0 +1,242 @@
+#include "node/runner/values.h"
+
+#include <stdio.h>
+
+#include "exec/attempt/expectation.h"
+#include "exec/attempt/params.h"
+#include "exec/attempt/run_values.h"
+#include "lib/base/codec.h"
+#include "lib/base/map.h"
+#include "lib/options/value_places.h"
+#include "state/rounds/read.h"
+#include "state/rounds/values.h"
+#include "state/values/params.h"
+
+static enum status no_memory(struct error *err)
+{
+    return error_set(err, STATUS_NO_MEMORY, "out of memory");
+}
+
+/* --- the job --- */
+
+enum status values_read_job(struct job *job, struct bytes document, struct error *err)
+{
+    const cJSON *params = cJSON_GetObjectItemCaseSensitive(job->document, "params"), *item;
+    buffer_init(&job->outputs, RUN_VALUES_MAX);
+    buffer_init(&job->skip_exit_codes, RUN_VALUES_MAX);
+    cJSON_ArrayForEach(item, cJSON_GetObjectItemCaseSensitive(job->document, "outputs"))
+        if (cJSON_IsString(item))
+            values_add(&job->outputs, item->string != NULL ? item->string : item->valuestring, VALUE_TEXT,
+                       item->string != NULL ? item->valuestring : "");
+    cJSON_ArrayForEach(item, cJSON_GetObjectItemCaseSensitive(job->document, "skip_exit_codes"))
+        put_u8(&job->skip_exit_codes, (uint8_t)item->valueint);
+    buffer_init(&job->expect, RUN_VALUES_MAX);
+    expectation_encode(cJSON_GetObjectItemCaseSensitive(job->document, "expect"), &job->expect);
+    job->has_references = value_reference_is_in(document);
+    if (job->outputs.failed != STATUS_OK || job->skip_exit_codes.failed != STATUS_OK || job->expect.failed != STATUS_OK)
+        return no_memory(err);
+    return params != NULL ? params_compile(params, &job->params, err) : STATUS_OK;
+}
+
+/* --- whether a job above declares a value --- */
+
+struct search {
+    struct link_key from;
+    struct map seen;
+    struct buffer serials; /* in the order in which they were found */
+};
+
+enum { LINK_PREFIX_SIZE = 1 + 8 };
+
+static bool add_parent(void *arg, struct bytes key, struct bytes row)
+{
+    struct search *s = arg;
+    (void)row;
+    if (key.size != s->from.size || memcmp(key.data, s->from.bytes, LINK_PREFIX_SIZE) != 0)
+        return false;
+    const uint64_t serial = load_be64((const uint8_t *)key.data + LINK_PREFIX_SIZE);
+    if (map_get(&s->seen, &serial, sizeof serial) != NULL)
+        return true;
+    buffer_append(&s->serials, &serial, sizeof serial);
+    if (map_put(&s->seen, &serial, sizeof serial, s, NULL) != STATUS_OK)
+        s->serials.failed = STATUS_NO_MEMORY;
+    return true;
+}
+
+static enum status inherits_values(struct state_view *view, uint64_t serial, bool *ret, struct error *err)
+{
+    struct search s;
+    struct job_spec spec;
+    enum status status = STATUS_OK;
+    map_init(&s.seen);
+    buffer_init(&s.serials, SIZE_MAX / 2); /* the number of jobs limits it */
+    for (size_t at = 0; status == STATUS_OK && !*ret; at += sizeof serial) {
+        s.from = link_between(LINK_PARENT, serial, 0);
+        status =
+            state_walk_table(view, STATE_LINKS, (struct bytes){s.from.bytes, s.from.size}, false, add_parent, &s, err);
+        if (status != STATUS_OK || at == s.serials.size)
+            break;
+        memcpy(&serial, s.serials.data + at, sizeof serial);
+        if ((status = state_get_spec(view, serial, &spec, err)) == STATUS_OK)
+            *ret = spec.rules.param_names.size > 0 || spec.rules.outputs.size > 0;
+    }
+    if (status == STATUS_OK && s.serials.failed != STATUS_OK)
+        status = no_memory(err);
+    map_deinit(&s.seen);
+    buffer_deinit(&s.serials);
+    return status;
+}
+
+/* --- outputs of the jobs above --- */
+
+struct taking {
+    struct state_view view;
+    const struct open_run *run;
+    struct buffer used;
+    struct error *err;
+};
+
+/* A reference that was saved while it was plain text has the name of the job. */
+static enum status find_job(struct taking *t, struct bytes job, struct job_row *ret)
+{
+    struct id id;
+    const enum status status = id_parse(JOB_ID_PREFIX, job.data, job.size, &id)
+                                   ? STATUS_OK
+                                   : state_find_job(&t->view, job.data, job.size, &id, t->err);
+    return status == STATUS_OK ? state_get_job(&t->view, &id, ret, t->err) : status;
+}
+
+static enum status say_missing(struct taking *t, const struct value_reference *reference, uint64_t serial)
+{
+    struct job_spec spec;
+    const bool is_known = serial != 0 && state_get_spec(&t->view, serial, &spec, t->err) == STATUS_OK;
+    const struct bytes job = is_known ? (struct bytes){spec.name, strlen(spec.name)} : reference->job;
+    return error_set(t->err, STATUS_INVALID,
+                     "the round has no output %.*s.%.*s; run that job first, or give the output with the trigger or "
+                     "when you mark the job as done",
+                     (int)job.size, (const char *)job.data, (int)reference->name.size,
+                     (const char *)reference->name.data);
+}
+
+static enum status take_output(struct taking *t, const struct value_reference *reference)
+{
+    char key[JOB_NAME_MAX + VALUE_REFERENCE_NAME_MAX + 2];
+    struct job_row job = {.serial = 0};
+    struct bytes outputs = {NULL, 0};
+    struct value value;
+    (void)snprintf(key, sizeof key, "%.*s", (int)reference->key.size, (const char *)reference->key.data); /* fits */
+    if (values_find(buffer_bytes(&t->used), key, &value))
+        return STATUS_OK;
+    enum status status = find_job(t, reference->job, &job);
+    if (status == STATUS_OK)
+        status = state_get_outputs(&t->view, run_round(t->run), job.serial, &outputs, t->err);
+    if (status != STATUS_OK && status != STATUS_NOT_FOUND)
+        return status;
+    if (status != STATUS_OK || !values_find(outputs, key + reference->job.size + 1, &value))
+        return say_missing(t, reference, job.serial);
+    values_add(&t->used, key, value.kind, value.text);
+    return STATUS_OK;
+}
+
+static enum status take_outputs(struct taking *t, const cJSON *json)
+{
+    const char *text = cJSON_GetStringValue(json);
+    struct bytes rest = {text, text != NULL ? strlen(text) : 0};
+    const cJSON *member;
+    for (struct value_reference reference; value_reference_next(&rest, &reference);)
+        if (reference.job.size > 0 && take_output(t, &reference) != STATUS_OK)
+            return t->err->code;
+    cJSON_ArrayForEach(member, json)
+        if (take_outputs(t, member) != STATUS_OK)
+            return t->err->code;
+    return STATUS_OK;
+}
+
+/* Overrides can add references, and remove them. */
+static enum status take_outputs_of_config(struct taking *t, const struct job *job)
+{
+    cJSON *patch = NULL;
+    if (t->run->overrides.size == 0)
+        return take_outputs(t, job->config);
+    if (json_parse(t->run->overrides.data, t->run->overrides.size, &patch, t->err) != STATUS_OK)
+        return error_wrap(t->err, "the overrides of this run");
+    cJSON *config = config_merge(job->config, patch);
+    const enum status status = config != NULL ? take_outputs(t, config) : no_memory(t->err);
+    cJSON_Delete(config);
+    cJSON_Delete(patch);
+    return status;
+}
+
+static enum status follow_references(const struct state *state, const struct job *job, struct taking *t,
+                                     struct run_values *values)
+{
+    enum status status = state_view_begin(state, &t->view, t->err);
+    if (status != STATUS_OK)
+        return status;
+    values->are_references_live = values->params.size > 0 || values->declared.size > 0;
+    if (!values->are_references_live)
+        status = inherits_values(&t->view, job->key.serial, &values->are_references_live, t->err);
+    if (status == STATUS_OK && values->are_references_live)
+        status = take_outputs_of_config(t, job);
+    state_view_end(&t->view);
+    values->used = buffer_bytes(&t->used);
+    return status;
+}
+
+/* --- all values of a run --- */
+
+static enum status encode(const struct run_values *values, enum status used, struct buffer *out, struct error *err)
+{
+    if (values->params.size + values->declared.size + values->skip_exit_codes.size + values->expect.size > 0 ||
+        values->are_references_live)
+        run_values_encode(values, out);
+    if (used == STATUS_TOO_LARGE || out->failed == STATUS_TOO_LARGE)
+        return error_set(err, STATUS_TOO_LARGE,
+                         "the parameters and the outputs that the job refers to are larger than %d KiB",
+                         RUN_VALUES_MAX / 1024);
+    return used == STATUS_OK && out->failed == STATUS_OK ? STATUS_OK : no_memory(err);
+}
+
+/* A call has only values that its job declared. Without this check, it would run with the default of a renamed
+ * parameter. */
+static enum status check_declared(const struct params *params, struct bytes values, struct error *err)
+{
+    for (struct value value = {.name = NULL}; values_next(values, &value);) {
+        const char *name = NULL;
+        for (uint32_t i = 0;
+             params != NULL && (name = params_name(params, i)) != NULL && value_names_compare(name, value.name) != 0;)
+            i++;
+        if (name == NULL)
+            return error_set(err, STATUS_INVALID,
+                             "the call has a value for parameter \"%s\", which the job does not declare", value.name);
+    }
+    return STATUS_OK;
+}
+
+enum status values_take(const struct state *state, const struct job *job, const struct open_run *run,
+                        struct buffer *out, struct error *err)
+{
+    struct taking t = {.run = run, .err = err};
+    struct buffer accepted;
+    struct run_values values = {.params = run->extras.params,
+                                .declared = buffer_bytes(&job->outputs),
+                                .skip_exit_codes = buffer_bytes(&job->skip_exit_codes),
+                                .expect = buffer_bytes(&job->expect)};
+    enum status status = run->trigger == TRIGGER_CALL ? check_declared(job->params, values.params, err) : STATUS_OK;
+    buffer_init(out, RUN_VALUES_MAX);
+    buffer_init(&t.used, RUN_VALUES_MAX);
+    buffer_init(&accepted, RUN_VALUES_MAX);
+    if (status == STATUS_OK && job->params != NULL &&
+        (status = params_accept(job->params, values.params, &accepted, err)) == STATUS_OK)
+        values.params = buffer_bytes(&accepted);
+    if (status == STATUS_OK && run->trigger == TRIGGER_BACKFILL &&
+        !run_values_digest(values.params, params_defaults(job->params), &values.params_digest))
+        status = no_memory(err);
+    if (status == STATUS_OK && (job->has_references || value_reference_is_in(run->overrides)))
+        status = follow_references(state, job, &t, &values);
+    if (status == STATUS_OK)
+        status = encode(&values, t.used.failed, out, err);
+    buffer_deinit(&accepted);
+    buffer_deinit(&t.used);
+    return status;
+}

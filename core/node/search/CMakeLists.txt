@@ -1,0 +1,1 @@
+chronos_module(search USES chronos_base chronos_auth chronos_state chronos_job chronos_views)

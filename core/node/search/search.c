@@ -1,0 +1,327 @@
+/* Each node has a lane with the items of its answers, and so have the records. The search takes the targets of a batch
+ * in order, each from its lane, while the nodes work ahead. */
+#include "node/search/search.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+
+#include "node/search/search_internal.h"
+
+enum {
+    AHEAD_MAX = 32 * 1024,      /* bytes of items; a node with more that wait gets no part */
+    RECORD_MAX = 1 << 20,       /* bytes of output */
+    RECORD_ITEMS_MAX = 8 << 20, /* for the matches in one record */
+    PROGRESS_EVERY_NS = 250 * 1000 * 1000,
+};
+
+static uint64_t now_ns(const struct search *search)
+{
+    return search->query.clock->monotonic_ns(search->query.clock->arg);
+}
+
+struct search *search_new(const struct search_query *query)
+{
+    struct search *search = calloc(1, sizeof *search);
+    if (search == NULL)
+        return NULL;
+    search->query = *query;
+    search->told_ns = now_ns(search);
+    memset(&search->at, 0xff, sizeof search->at);
+    (void)snprintf(search->lanes[0].node, NODE_TEXT_SIZE, "%s", query->own_node); /* fits */
+    for (int i = 0; i <= IN_RECORD; i++)
+        buffer_init(&search->lanes[i].items, i == IN_RECORD ? RECORD_ITEMS_MAX : AHEAD_MAX + SEARCH_ANSWER_MAX);
+    buffer_init(&search->record, RECORD_MAX);
+    return search;
+}
+
+void search_free(struct search *search)
+{
+    if (search == NULL)
+        return;
+    for (int i = 0; i <= IN_RECORD; i++)
+        buffer_deinit(&search->lanes[i].items);
+    buffer_deinit(&search->record);
+    free(search);
+}
+
+/* --- nodes --- */
+
+/* Output of a node that has left the cluster can only be here, as after a restore under another name. */
+static uint8_t find_lane(struct search *search, struct state_view *view, const char *node)
+{
+    struct node_row row;
+    struct error ignored; /* the output then counts as deleted */
+    for (uint8_t i = 0; i < SEARCH_NODES_MAX && node[0] != '\0'; i++) {
+        char *name = search->lanes[i].node;
+        if (name[0] == '\0' && state_get_node(view, node, &row, &ignored) != STATUS_OK)
+            break;
+        if (name[0] == '\0')
+            memcpy(name, node, NODE_TEXT_SIZE);
+        if (strcmp(name, node) == 0)
+            return i;
+    }
+    return 0;
+}
+
+static bool add_lane(void *arg, struct bytes key, struct bytes row)
+{
+    struct search *search = arg;
+    char node[NODE_TEXT_SIZE];
+    (void)row;
+    (void)snprintf(node, sizeof node, "%.*s", (int)key.size, (const char *)key.data); /* names fit */
+    for (struct lane *lane = search->lanes; lane < search->lanes + SEARCH_NODES_MAX; lane++) {
+        if (lane->node[0] == '\0')
+            memcpy(lane->node, node, sizeof node);
+        if (strcmp(lane->node, node) == 0)
+            break;
+    }
+    return true;
+}
+
+static uint32_t next_of_lane(const struct search *search, uint32_t lane, uint32_t from)
+{
+    while (from < search->count && search->targets[from].lane != lane && search->targets[from].lane != ANY_NODE)
+        from++;
+    return from;
+}
+
+const char *search_wanted(const struct search *search, uint32_t node, struct search_part *ret)
+{
+    const struct lane *lane = &search->lanes[node];
+    if (lane->node[0] == '\0' || lane->failure != 0 || lane->items.size - lane->taken > AHEAD_MAX)
+        return NULL;
+    ret->text = search->query.text;
+    ret->position = lane->position;
+    ret->count = 0;
+    for (uint32_t i = lane->next; (i = next_of_lane(search, node, i)) < search->count; i++) {
+        const struct target *target = &search->targets[i];
+        ret->outputs[ret->count++] = (struct search_output){
+            target->host != 0 ? search->query.host_output_id(&target->execution, target->host) : target->execution,
+            target->attempt};
+    }
+    return ret->count > 0 ? lane->node : NULL;
+}
+
+void search_failed(struct search *search, uint32_t node, enum search_failure why)
+{
+    search->lanes[node].failure = why;
+}
+
+void search_answered(struct search *search, uint32_t node, struct bytes answer)
+{
+    struct lane *lane = &search->lanes[node];
+    struct reader r = reader_of(answer.data, answer.size);
+    struct search_item item = {.kind = ITEM_MATCH};
+    size_t size = 0;
+    bool is_sound = true;
+    while (is_sound && item.kind != ITEM_PAUSE) {
+        size = answer.size - (size_t)(r.end - r.at);
+        is_sound = search_item_take(&r, &item);
+        if (item.kind == ITEM_PAUSE)
+            break;
+        lane->next = next_of_lane(search, node, lane->next);
+        is_sound &= lane->next < search->count;
+        lane->next += item.kind == ITEM_END;
+    }
+    if (lane->taken > 0)
+        buffer_consume(&lane->items, lane->taken);
+    lane->taken = 0;
+    lane->position = item.position;
+    if (is_sound)
+        buffer_append(&lane->items, answer.data, size);
+    if (!is_sound || lane->items.failed != STATUS_OK)
+        search_failed(search, node, NODE_IS_AWAY);
+}
+
+/* --- targets --- */
+
+static void fill_batch(struct search *search, struct state_view *view, uint64_t until_ns)
+{
+    struct error ignored; /* the last item counts it */
+    enum status status = STATUS_OK;
+    search->count = search->current = 0;
+    while (status != STATUS_NOT_FOUND && !search->is_walked) {
+        status = targets_add(search, view, &ignored);
+        search->gaps[GAP_ERROR] += status != STATUS_OK && status != STATUS_NOT_FOUND;
+        if (now_ns(search) >= until_ns)
+            break;
+    }
+    bool needs_all = false;
+    for (struct target *target = search->targets; target < search->targets + search->count; target++) {
+        needs_all |= target->lane == ANY_NODE;
+        if (target->lane < IN_RECORD)
+            target->lane = find_lane(search, view, target->node);
+    }
+    if (needs_all)
+        search->gaps[GAP_ERROR] += state_walk_table(view, STATE_NODES, (struct bytes){NULL, 0}, false, add_lane, search,
+                                                    &ignored) != STATUS_OK;
+    for (int i = 0; i < SEARCH_NODES_MAX; i++)
+        search->lanes[i].next = 0;
+}
+
+/* Puts the items of the current target into the lane of the records. False: the record is not all of the output. */
+static bool search_record(struct search *search, struct state_view *view)
+{
+    struct target *target = &search->targets[search->current];
+    struct lane *lane = &search->lanes[IN_RECORD];
+    struct buffer *text = &search->record;
+    struct search_position position = {.offset = 0};
+    struct error ignored; /* the last item counts it */
+    enum search_window_end end = WINDOW_DONE;
+    bool is_whole = false;
+    buffer_clear(text);
+    buffer_clear(&lane->items);
+    lane->taken = 0;
+    target->lane = IN_RECORD;
+    /* The record would repeat the matches that the node has sent. */
+    const enum status status =
+        search->has_matched ? STATUS_NOT_FOUND : target_read_record(search, view, target, text, &is_whole, &ignored);
+    if (text->size > 0)
+        end = search_window(&search->query.text, text->data, text->size, true, &position, search_item_put_match,
+                            &lane->items);
+    const bool has_failed =
+        (status != STATUS_OK && status != STATUS_NOT_FOUND) || text->failed != STATUS_OK || end == WINDOW_FULL;
+    search_item_put_end(&lane->items,
+                        has_failed               ? END_HAS_FAILED
+                        : end == WINDOW_TOO_MANY ? END_HAS_MORE
+                                                 : 0,
+                        text->size);
+    if (status == STATUS_OK)
+        target->absence = ABSENCE_DELETED;
+    return is_whole;
+}
+
+static void search_missing(struct search *search, struct state_view *view)
+{
+    struct target *target = &search->targets[search->current];
+    const bool is_old = id_time_ms(&target->execution) < search->query.kept_since_ms;
+    if (search_record(search, view))
+        return;
+    target->is_expired = is_old && target->absence != ABSENCE_EMPTY && !target->is_lost;
+    target->is_lost |= !is_old && target->absence == ABSENCE_DELETED;
+}
+
+static void count_output(struct search *search, uint8_t flags, uint64_t bytes)
+{
+    search->outputs += bytes > 0 || (flags & END_HAS_MORE) != 0;
+    search->bytes += bytes;
+    search->gaps[GAP_CUT] += (flags & END_IS_CUT) != 0;
+    search->gaps[GAP_PER_OUTPUT] += (flags & END_HAS_MORE) != 0;
+    search->gaps[GAP_ERROR] += (flags & END_HAS_FAILED) != 0;
+}
+
+static void end_target(struct search *search, uint8_t flags, uint64_t bytes)
+{
+    const struct target *target = &search->targets[search->current++];
+    search->has_matched = search->is_found = false;
+    search->asked = 0;
+    search->time_ms = target->scheduled_ms;
+    search->gaps[GAP_EXPIRED] += target->is_expired;
+    search->gaps[GAP_DELETED] += target->is_lost;
+    count_output(search, flags, bytes);
+}
+
+/* A node is done with a target that all are asked for. The first one that has the output counts. */
+static void end_lane(struct search *search, uint8_t flags, uint64_t bytes)
+{
+    if (!search->is_found && (flags & END_IS_MISSING) == 0)
+        count_output(search, flags, bytes);
+    search->is_found |= (flags & (END_IS_MISSING | END_HAS_FAILED)) == 0 || search->has_matched;
+    search->asked++;
+}
+
+static void take_item(struct search *search, struct state_view *view, struct lane *lane, struct buffer *out)
+{
+    struct reader r = reader_of(lane->items.data + lane->taken, lane->items.size - lane->taken);
+    struct search_item item;
+    const bool is_sound = search_item_take(&r, &item); /* unless memory was short */
+    lane->taken = is_sound ? lane->items.size - (size_t)(r.end - r.at) : lane->items.size;
+    if (search->targets[search->current].lane == ANY_NODE && (!is_sound || item.kind != ITEM_MATCH)) {
+        end_lane(search, is_sound ? item.flags : END_HAS_FAILED, is_sound ? item.position.offset : 0);
+    } else if (!is_sound) {
+        end_target(search, END_HAS_FAILED, 0);
+    } else if (search->is_found) {
+        return; /* a match in a second copy */
+    } else if (item.kind == ITEM_MATCH) {
+        stream_write_match(&search->targets[search->current], &item.match, out);
+        search->has_matched = true;
+        search->gaps[GAP_LIMIT] = ++search->matches == search->query.limit;
+    } else if ((item.flags & END_IS_MISSING) != 0) {
+        search_missing(search, view);
+    } else {
+        end_target(search, item.flags, item.position.offset);
+    }
+}
+
+/* All nodes have had their turn. If none has the output, those that failed may have it. */
+static void end_any_node(struct search *search, struct state_view *view)
+{
+    bool has_failure = false;
+    for (int i = 0; i < SEARCH_NODES_MAX && !search->is_found; i++) {
+        search->lanes[i].missed += search->lanes[i].failure != 0;
+        has_failure |= search->lanes[i].failure != 0;
+    }
+    if (search->is_found)
+        end_target(search, 0, 0);
+    else if (has_failure)
+        (void)search_record(search, view); /* not whole, or no node would have been asked */
+    else
+        search_missing(search, view);
+}
+
+static bool advance_any_node(struct search *search, struct state_view *view, struct buffer *out)
+{
+    struct lane *lane = &search->lanes[search->asked];
+    if (search->asked == SEARCH_NODES_MAX || lane->node[0] == '\0')
+        end_any_node(search, view);
+    else if (lane->taken < lane->items.size)
+        take_item(search, view, lane, out);
+    else if (lane->failure != 0)
+        search->asked++;
+    else
+        return false;
+    return true;
+}
+
+/* False: the node of the current target has not answered yet. */
+static bool advance(struct search *search, struct state_view *view, struct buffer *out)
+{
+    if (search->targets[search->current].lane == ANY_NODE)
+        return advance_any_node(search, view, out);
+    struct lane *lane = &search->lanes[search->targets[search->current].lane];
+    if (lane->taken < lane->items.size) {
+        take_item(search, view, lane, out);
+    } else if (lane == &search->lanes[IN_RECORD] && lane->items.failed != STATUS_OK) {
+        buffer_clear(&lane->items);
+        lane->taken = 0;
+        end_target(search, END_HAS_FAILED, 0);
+    } else if (lane == &search->lanes[IN_RECORD]) {
+        search->gaps[GAP_CUT] += !search_record(search, view);
+    } else if (lane->failure != 0) {
+        lane->missed += !search_record(search, view);
+    } else {
+        return false;
+    }
+    return true;
+}
+
+enum search_state search_step(struct search *search, struct state_view *view, struct buffer *out)
+{
+    const uint64_t begun_ns = now_ns(search), until_ns = begun_ns + SEARCH_SLICE_NS;
+    if (begun_ns - search->told_ns >= PROGRESS_EVERY_NS) {
+        search->told_ns = begun_ns;
+        stream_write_progress(search, out);
+    }
+    do {
+        const bool is_batch_done = search->current == search->count;
+        if (search->gaps[GAP_LIMIT] > 0 || (is_batch_done && search->is_walked)) {
+            stream_write_end(search, out);
+            return SEARCH_ENDED;
+        }
+        if (is_batch_done)
+            fill_batch(search, view, until_ns);
+        else if (!advance(search, view, out))
+            return SEARCH_WAITS;
+    } while (out->size < SEARCH_STEP_MAX / 2 && now_ns(search) < until_ns);
+    return SEARCH_GOES_ON;
+}

@@ -1,0 +1,191 @@
+#include "node/search/text.h"
+
+enum { ESCAPE = 0x1b, LANES = 16, CASE_BIT = 0x20 };
+#define ELLIPSIS "\xe2\x80\xa6"
+
+typedef uint8_t lanes __attribute__((vector_size(LANES)));
+
+/* --- escapes --- */
+
+static bool is_between(char c, char first, char last)
+{
+    return c >= first && c <= last;
+}
+
+/* The end of the sequence whose ESC stands before `at` (ECMA-48). It never has a newline. */
+static char *skip_escape(char *at, const char *end)
+{
+    if (at < end && *at != '\0' && strchr("]PX^_", *at) != NULL) {
+        while (at < end && *at != '\a' && *at != ESCAPE && *at != '\n')
+            at++;
+        return at + (at < end && *at == '\a');
+    }
+    const bool is_control = at < end && *at == '[';
+    at += is_control;
+    while (at < end && is_between(*at, ' ', is_control ? '?' : '/'))
+        at++;
+    return at + (at < end && is_between(*at, '0', '~'));
+}
+
+/* Returns the new end. */
+static char *strip_escapes(char *at, char *end)
+{
+    char *to = at = memchr(at, ESCAPE, (size_t)(end - at));
+    if (to == NULL)
+        return end;
+    while (at < end) {
+        at = skip_escape(at + 1, end);
+        char *next = memchr(at, ESCAPE, (size_t)(end - at));
+        const size_t size = (size_t)((next != NULL ? next : end) - at);
+        memmove(to, at, size);
+        to += size;
+        at += size;
+    }
+    return to;
+}
+
+/* --- the two passes over all bytes --- */
+
+static uint32_t count_newlines(const char *at, const char *end)
+{
+    uint32_t count = 0;
+    while (end - at >= 2 * LANES) {
+        lanes sums = {0}, a, b;
+        for (int i = 0; i < UINT8_MAX / 2 && end - at >= 2 * LANES; i++, at += 2 * LANES) {
+            memcpy(&a, at, LANES);
+            memcpy(&b, at + LANES, LANES);
+            sums -= (lanes)(a == '\n') + (lanes)(b == '\n');
+        }
+        for (int i = 0; i < LANES; i++)
+            count += sums[i];
+    }
+    for (; at < end; at++)
+        count += *at == '\n';
+    return count;
+}
+
+static char lower(char c)
+{
+    return is_between(c, 'A', 'Z') ? (char)(c | CASE_BIT) : c;
+}
+
+static bool is_at(const struct search_text *text, const char *at)
+{
+    if (!text->ignores_case)
+        return memcmp(at, text->bytes, text->size) == 0;
+    for (uint32_t i = 0; i < text->size; i++)
+        if (lower(at[i]) != lower(text->bytes[i]))
+            return false;
+    return true;
+}
+
+/* Compares the first, the middle and the last byte of the text at 16 places at once, and the rest only where these
+ * fit. */
+static const char *find(const struct search_text *text, const char *at, const char *end)
+{
+    const uint32_t middle = text->size / 2, last = text->size - 1;
+    const uint8_t *bytes = (const uint8_t *)text->bytes;
+    const lanes fold = (lanes){0} | (uint8_t)(text->ignores_case ? CASE_BIT : 0);
+    const lanes firsts = fold | bytes[0], middles = fold | bytes[middle], lasts = fold | bytes[last];
+    for (; end - at >= (ptrdiff_t)(last + LANES); at += LANES) {
+        lanes a, b, c;
+        uint64_t halves[2];
+        memcpy(&a, at, LANES);
+        memcpy(&b, at + middle, LANES);
+        memcpy(&c, at + last, LANES);
+        const lanes fits =
+            (lanes)((a | fold) == firsts) & (lanes)((b | fold) == middles) & (lanes)((c | fold) == lasts);
+        memcpy(halves, &fits, LANES);
+        if ((halves[0] | halves[1]) == 0)
+            continue;
+        for (int i = 0; i < LANES; i++)
+            if (fits[i] != 0 && is_at(text, at + i))
+                return at + i;
+    }
+    for (; end - at > (ptrdiff_t)last; at++)
+        if (is_at(text, at))
+            return at;
+    return NULL;
+}
+
+/* --- the text of a match --- */
+
+struct excerpt {
+    char text[SEARCH_LINE_MAX + 2 * sizeof ELLIPSIS];
+    size_t size;
+    uint16_t points;
+};
+
+static void excerpt_add(struct excerpt *excerpt, const char *at, const char *end)
+{
+    for (size_t size; at < end; at += size) {
+        size = utf8_sequence_size(at, (size_t)(end - at));
+        size += size == 0;
+        if (((uint8_t)*at < ' ' && *at != '\t') || *at == 0x7f)
+            continue;
+        memcpy(excerpt->text + excerpt->size, *at == '\t' ? " " : at, size);
+        excerpt->size += size;
+        excerpt->points++;
+    }
+}
+
+static void excerpt_add_ellipsis(struct excerpt *excerpt)
+{
+    memcpy(excerpt->text + excerpt->size, ELLIPSIS, strlen(ELLIPSIS));
+    excerpt->size += strlen(ELLIPSIS);
+    excerpt->points++;
+}
+
+/* `before`, `after`: the rest of the line. A long line keeps a third of the space for the part before the match. */
+static struct search_match make_match(struct excerpt *excerpt, struct bytes before, size_t size, size_t after)
+{
+    const size_t space = SEARCH_LINE_MAX - size;
+    const char *hit = (const char *)before.data + before.size, *behind = hit + size;
+    const struct bytes shown = utf8_last(before, after < space - space / 3 ? space - after : space / 3);
+    const size_t shown_after = utf8_cut(behind, after, space - shown.size);
+    excerpt->size = excerpt->points = 0;
+    if (shown.size < before.size)
+        excerpt_add_ellipsis(excerpt);
+    excerpt_add(excerpt, shown.data, hit);
+    const uint16_t start = excerpt->points;
+    excerpt_add(excerpt, hit, behind);
+    const uint16_t length = (uint16_t)(excerpt->points - start);
+    excerpt_add(excerpt, behind, behind + shown_after);
+    if (shown_after < after)
+        excerpt_add_ellipsis(excerpt);
+    return (struct search_match){.text = {excerpt->text, excerpt->size}, .start = start, .length = length};
+}
+
+/* --- a window --- */
+
+enum search_window_end search_window(const struct search_text *text, char *window, size_t size, bool is_last,
+                                     struct search_position *position, search_found found, void *arg)
+{
+    const char *newline = is_last ? NULL : memrchr(window + size - SEARCH_OVERLAP, '\n', SEARCH_OVERLAP);
+    if (newline != NULL)
+        size = (size_t)(newline + 1 - window);
+    const char *at = window, *end = strip_escapes(window, window + size), *hit;
+    uint32_t line = position->newlines + 1;
+    while ((hit = find(text, at, end)) != NULL) {
+        const char *begin = memrchr(at, '\n', (size_t)(hit - at)), *behind = hit + text->size;
+        line += count_newlines(at, hit);
+        begin = begin != NULL ? begin + 1 : at;
+        at = memchr(behind, '\n', (size_t)(end - behind));
+        at = at != NULL ? at : end;
+        if (line <= position->found_line)
+            continue;
+        if (text->per_output > 0 && position->found >= text->per_output)
+            return WINDOW_TOO_MANY;
+        struct excerpt excerpt;
+        struct search_match match =
+            make_match(&excerpt, (struct bytes){begin, (size_t)(hit - begin)}, text->size, (size_t)(at - behind));
+        match.line = line;
+        if (!found(arg, &match))
+            return WINDOW_FULL;
+        position->found++;
+        position->found_line = line;
+    }
+    position->newlines = line - 1 + count_newlines(at, end);
+    position->offset += is_last || newline != NULL ? size : size - SEARCH_OVERLAP;
+    return WINDOW_DONE;
+}

@@ -1,0 +1,558 @@
+/* The verdicts of explain, each with its sentences. */
+#include "node/views/explain_verdict.h"
+
+#include <stdio.h>
+#include <string.h>
+
+#include "node/views/host_runs.h"
+#include "node/views/quarantine.h"
+#include "lib/base/clock.h"
+#include "lib/base/codec.h"
+#include "state/restore/rows.h"
+#include "node/views/run_json.h"
+#include "state/resources/team.h"
+
+enum { VERDICT_TEXT_MAX = 64 << 20 };
+
+enum { SERIAL_SIZE = 8, RANGE_KEY_SIZE = 16, PAUSE_REASON_SIZE = 1024 + 1 };
+
+#define X(symbol, text) text,
+static const char *const result_names[] = {EXPLAIN_TABLE(X)};
+static const char *const not_due_names[] = {NOT_DUE_TABLE(X)};
+#undef X
+
+const char *explain_result_name(enum explain_result result)
+{
+    return result_names[result];
+}
+
+const char *not_due_name(enum not_due reason)
+{
+    return not_due_names[reason];
+}
+
+/* --- texts --- */
+
+const char *verdict_when(const struct explain_context *e, int64_t ms, char out[VERDICT_WHEN_SIZE])
+{
+    char text[TIME_TEXT_SIZE];
+    int64_t second = ms / 1000 - (ms % 1000 < 0);
+    time_format_local(ms, zone_offset(e->zone, second), text);
+    text[10] = ' ';
+    text[second % 60 == 0 ? 16 : 19] = '\0';
+    memcpy(out, text, sizeof text < VERDICT_WHEN_SIZE ? sizeof text : VERDICT_WHEN_SIZE);
+    return out;
+}
+
+void verdict_say(struct verdict *verdict, const char *format, ...)
+{
+    va_list args;
+    if (verdict->detail.size > 0)
+        buffer_append_char(&verdict->detail, ' ');
+    va_start(args, format);
+    buffer_vappendf(&verdict->detail, format, args);
+    va_end(args);
+}
+
+void verdict_judge(struct verdict *verdict, enum explain_result result, const char *reason)
+{
+    verdict->result = result;
+    verdict->reason = reason;
+}
+
+void verdict_judge_reason(struct verdict *verdict, enum explain_result result, enum reason reason)
+{
+    verdict_judge(verdict, result, reason != REASON_NONE ? reason_name(reason) : NULL);
+    if (reason != REASON_NONE)
+        verdict_say(verdict, "%s", reason_sentence(reason));
+}
+
+/* `restore` NULL: it is too long ago. */
+static void say_restore(const struct explain_context *e, const struct past_restore *restore, struct verdict *verdict)
+{
+    char taken[VERDICT_WHEN_SIZE], restored[VERDICT_WHEN_SIZE];
+    if (restore != NULL)
+        verdict_say(verdict, "The snapshot was taken at %s and restored at %s.",
+                    verdict_when(e, restore->snapshot_ms, taken), verdict_when(e, restore->restored_ms, restored));
+    verdict_say(verdict, "Check whether the old cluster ran the job before you run it again.");
+}
+
+/* --- runs --- */
+
+static const char *text_of(const cJSON *object, const char *key)
+{
+    const cJSON *value = cJSON_GetObjectItemCaseSensitive(object, key);
+    return cJSON_IsString(value) ? value->valuestring : NULL;
+}
+
+static int64_t time_of(const cJSON *object, const char *key, int64_t fallback_ms)
+{
+    const char *text = text_of(object, key);
+    struct error ignored;
+    int64_t ms;
+    return text != NULL && time_parse(text, strlen(text), &ms, &ignored) == STATUS_OK ? ms : fallback_ms;
+}
+
+static enum status say_restore_of_run(const struct explain_context *e, const cJSON *execution, struct verdict *verdict)
+{
+    struct restores restores;
+    enum status status = state_get_restores(e->timetable.view, &restores, e->err);
+    if (status == STATUS_OK)
+        say_restore(e, restores_find_before(&restores, time_of(execution, "completed_at", 0)), verdict);
+    return status;
+}
+
+/* "It ran on chronos-1 and failed: the process exited with code 3" */
+static void say_end(struct verdict *verdict, const struct found_run *run, const cJSON *execution)
+{
+    const char *error = text_of(execution, "error");
+    const char *node = cJSON_HasObjectItem(execution, "hosts")
+                           ? "its hosts"
+                           : text_of(execution, cJSON_HasObjectItem(execution, "host") ? "host" : "node_id");
+    const char *end = run->status == RUN_SUCCESS     ? "succeeded"
+                      : run->status == RUN_FAILED    ? "failed"
+                      : run->status == RUN_TIMEOUT   ? "took too long"
+                      : run->status == RUN_CANCELLED ? "was cancelled"
+                                                     : "was lost";
+    if (cJSON_HasObjectItem(execution, "detached"))
+        verdict_say(verdict, "It has started, and no node watches it.");
+    else if (run->status == RUN_RUNNING)
+        verdict_say(verdict, "It runs on %s.", node != NULL ? node : "a node");
+    else
+        verdict_say(verdict, "It ran on %s and %s%s%s.", node != NULL ? node : "a node", end, error != NULL ? ": " : "",
+                    error != NULL ? error : "");
+    if (run->status != RUN_RUNNING && text_of(execution, "cause") != NULL)
+        verdict_say(verdict, "The cause is %s.", text_of(execution, "cause"));
+    if (run->trigger == TRIGGER_MANUAL)
+        verdict_say(verdict, "Somebody started it.");
+    if (run->trigger == TRIGGER_CATCHUP)
+        verdict_say(verdict, "It started late, because no node could run it in time.");
+}
+
+static enum status say_team(const struct explain_context *e, enum reason reason, struct verdict *verdict)
+{
+    struct teams teams = {.count = 0};
+    enum status status = teams_load(&teams, e->timetable.view, e->err);
+    const struct team *team =
+        status == STATUS_OK ? teams_of_job(&teams, e->timetable.view, e->timetable.job.serial) : NULL;
+    if (team != NULL && reason == REASON_TEAM_LIMIT && team->max_running > 0)
+        verdict_say(verdict, "The team \"%s\" has max_running %u.", team->name, team->max_running);
+    for (uint32_t i = 0; team != NULL && reason == REASON_TEAM_NODES && i < team->node_tag_count; i++)
+        verdict_say(verdict, "The team \"%s\" needs the node tag %s.", team->name, team->node_tags[i]);
+    teams_deinit(&teams);
+    return status;
+}
+
+/* "Hosts: 497 success, 3 skipped." */
+static void say_hosts(struct verdict *verdict, const cJSON *hosts)
+{
+    const char *separator = " Hosts: ";
+    for (int i = 0; i < HOST_CLASS_COUNT; i++) {
+        const cJSON *count = cJSON_GetObjectItemCaseSensitive(hosts, host_class_names[i]);
+        if (!cJSON_IsNumber(count) || count->valueint == 0)
+            continue;
+        buffer_appendf(&verdict->detail, "%s%d %s", separator, count->valueint, host_class_names[i]);
+        separator = ", ";
+    }
+    if (separator[0] == ',')
+        buffer_append_char(&verdict->detail, '.');
+}
+
+/* NOT_FOUND: the run has no hosts, so its own status says why. */
+static enum status explain_host(struct explain_context *e, const struct found_run *run, struct verdict *verdict)
+{
+    struct rollout_row rollout;
+    struct host_run own;
+    enum status status = state_get_rollout(e->timetable.view, &run->execution, &rollout, e->err);
+    if (status != STATUS_OK || rollout.stage != ROLLOUT_SELECTED || rollout_total(&rollout) == 0)
+        return status != STATUS_OK ? status : STATUS_NOT_FOUND;
+    status = host_run_find(e->timetable.view, &run->execution, e->host, &own, e->err);
+    if (status == STATUS_NOT_FOUND) {
+        verdict_judge(verdict, EXPLAIN_SKIPPED, reason_name(REASON_NO_HOST));
+        verdict_say(verdict,
+                    rollout.is_all ? "The run was not for %s: no such host matched the job at that time."
+                                   : "The run went to another host than %s.",
+                    e->host);
+        return STATUS_OK;
+    }
+    if (status != STATUS_OK)
+        return status;
+    const unsigned result = host_run_status(&own);
+    if (own.reason == REASON_NOT_REPORTED) {
+        verdict_judge(verdict, result == RUN_PENDING ? EXPLAIN_WAITING : EXPLAIN_UNKNOWN, reason_name(own.reason));
+        return explain_report(e, own.host, run->scheduled_ms, verdict);
+    }
+    const bool has_run = result != RUN_SKIPPED && (result != RUN_CANCELLED || own.started_ms != 0);
+    verdict_say(verdict, "On %s the run has the status %s%s%s.", e->host, host_status_name(result),
+                own.error[0] != '\0' ? ": " : "", own.error);
+    verdict_judge_reason(verdict,
+                         result == RUN_PENDING           ? EXPLAIN_WAITING
+                         : result == HOST_STATUS_UNKNOWN ? EXPLAIN_UNKNOWN
+                         : has_run                       ? EXPLAIN_RAN
+                                                         : EXPLAIN_SKIPPED,
+                         own.reason);
+    return STATUS_OK;
+}
+
+static enum status say_mark(struct explain_context *e, const struct found_run *run, struct verdict *verdict)
+{
+    struct step_row step;
+    const enum status status = state_get_step(e->timetable.view, &run->round, e->timetable.job.serial, &step, e->err);
+    if (status == STATUS_OK && step.end.reason == REASON_MARKED_DONE)
+        verdict_say(verdict, "%s", reason_sentence(REASON_MARKED_DONE));
+    return status == STATUS_NOT_FOUND ? STATUS_OK : status;
+}
+
+static enum status explain_whole(struct explain_context *e, const struct found_run *run, struct verdict *verdict)
+{
+    struct buffer text;
+    cJSON *execution = NULL;
+    buffer_init(&text, VERDICT_TEXT_MAX);
+    enum status status = execution_write(e->timetable.view, &run->execution, &text, e->err);
+    if (status == STATUS_OK)
+        status = text.failed != STATUS_OK ? error_set(e->err, text.failed, "out of memory")
+                                          : json_parse(text.data, text.size, &execution, e->err);
+    buffer_deinit(&text);
+    if (status != STATUS_OK)
+        return status;
+    enum reason reason = reason_parse(text_of(execution, "reason"));
+    bool has_started = text_of(execution, "started_at") != NULL;
+    if (run->status == RUN_PENDING) {
+        verdict_judge_reason(verdict, EXPLAIN_WAITING, reason);
+        if (reason == REASON_NONE)
+            verdict_say(verdict, "The run waits for its %s to start it.",
+                        e->timetable.spec.rules.hosts.size > 0 ? "host" : "node");
+        if (reason == REASON_NO_NODE)
+            quarantine_explain_executor(e->timetable.view, e->timetable.spec.executor, &verdict->detail);
+    } else if (run->status == RUN_SKIPPED || !has_started) {
+        verdict_judge_reason(verdict, EXPLAIN_SKIPPED, reason);
+        const char *error = text_of(execution, "error");
+        if (reason == REASON_PARENT && error != NULL)
+            verdict_say(verdict, "It was skipped, because %s.", error);
+        if (reason == REASON_NONE && error != NULL)
+            verdict_say(verdict, "It failed before it started: %s.", error);
+    } else {
+        verdict_judge(verdict, EXPLAIN_RAN, NULL);
+        say_end(verdict, run, execution);
+        if (reason != REASON_NONE)
+            verdict_judge_reason(verdict, EXPLAIN_RAN, reason);
+    }
+    if (text_of(execution, "waiting_for") != NULL)
+        verdict_say(verdict, "It waits: %s.", text_of(execution, "waiting_for"));
+    say_hosts(verdict, cJSON_GetObjectItemCaseSensitive(execution, "hosts"));
+    if (reason == REASON_RESTORED)
+        status = say_restore_of_run(e, execution, verdict);
+    if (reason_is_team(reason))
+        status = say_team(e, reason, verdict);
+    if (status == STATUS_OK)
+        status = say_mark(e, run, verdict);
+    cJSON_Delete(execution);
+    return status != STATUS_OK ? status : explain_unreported(e, run, verdict);
+}
+
+enum status explain_run(struct explain_context *e, const struct found_run *run, struct verdict *verdict)
+{
+    const enum status status = e->host != NULL ? explain_host(e, run, verdict) : STATUS_NOT_FOUND;
+    return status == STATUS_NOT_FOUND ? explain_whole(e, run, verdict) : status;
+}
+
+/* --- slots without a run --- */
+
+struct search {
+    struct explain_context *e;
+    uint8_t serial[SERIAL_SIZE];
+    int64_t slot_ms;
+    struct dropped_range found; /* count 0: none */
+    enum status status;
+};
+
+static bool look_at_range(void *arg, struct bytes key, struct bytes row)
+{
+    struct search *search = arg;
+    struct dropped_range range;
+    if (key.size != RANGE_KEY_SIZE || memcmp(key.data, search->serial, sizeof search->serial) != 0)
+        return false;
+    search->status = dropped_range_decode(key, row, &range, search->e->err);
+    if (search->status != STATUS_OK)
+        return false;
+    /* Pauses and calendars decide before an outage does, whose range can enclose theirs. */
+    bool is_first = search->found.count == 0 || range.reason == REASON_PAUSED || range.reason == REASON_CALENDAR;
+    if (range.last_ms >= search->slot_ms && is_first)
+        search->found = range;
+    return true;
+}
+
+/* The range of dropped slots that has this one. Retention keeps their number small. */
+static enum status find_range(struct explain_context *e, int64_t slot_ms, struct dropped_range *ret)
+{
+    struct search search = {.e = e, .slot_ms = slot_ms};
+    uint8_t from[RANGE_KEY_SIZE];
+    store_be64(search.serial, e->timetable.job.serial);
+    store_be64(from, e->timetable.job.serial);
+    store_be64(from + SERIAL_SIZE, (uint64_t)slot_ms);
+    enum status status = state_walk_table(e->timetable.view, STATE_RANGES, (struct bytes){from, sizeof from}, true,
+                                          look_at_range, &search, e->err);
+    *ret = search.found;
+    return status != STATUS_OK ? status : search.status;
+}
+
+struct pause_search {
+    const struct era *era;
+    const char *job;
+    int64_t at_ms;
+    bool is_paused;
+    char reason[PAUSE_REASON_SIZE];
+};
+
+static bool covers(const cJSON *pause, const struct pause_search *search)
+{
+    const cJSON *jobs = cJSON_GetObjectItemCaseSensitive(pause, "jobs"), *item;
+    const cJSON *tags = cJSON_GetObjectItemCaseSensitive(pause, "tags");
+    const cJSON *own = cJSON_GetObjectItemCaseSensitive(search->era->document, "tags");
+    bool is_named = cJSON_GetArraySize(jobs) == 0;
+    cJSON_ArrayForEach(item, jobs)
+        is_named = is_named || (cJSON_IsString(item) && strcmp(item->valuestring, search->job) == 0);
+    cJSON_ArrayForEach(item, tags) {
+        const char *value = text_of(own, item->string);
+        if (value == NULL || !cJSON_IsString(item) || strcmp(value, item->valuestring) != 0)
+            return false;
+    }
+    struct scope scope;
+    return is_named && scope_read(cJSON_GetObjectItemCaseSensitive(pause, "owner"), &scope) &&
+           scope_matches(&scope, search->job, own);
+}
+
+static bool look_at_pause(void *arg, struct bytes key, struct bytes bytes)
+{
+    struct pause_search *search = arg;
+    char name[JOB_NAME_MAX + 1];
+    enum resource_kind kind;
+    struct resource_row row;
+    struct error ignored;
+    cJSON *pause = NULL;
+    if (!resource_key_read(key, &kind, name) || kind != RESOURCE_PAUSE)
+        return false;
+    if (resource_row_decode(bytes, &row, &ignored) != STATUS_OK ||
+        json_parse(row.document.data, row.document.size, &pause, &ignored) != STATUS_OK)
+        return true;
+    search->is_paused = search->at_ms >= time_of(pause, "from", row.created_ms) &&
+                        search->at_ms < time_of(pause, "until", INT64_MAX) && covers(pause, search);
+    const char *reason = text_of(pause, "reason");
+    if (search->is_paused && reason != NULL)
+        (void)snprintf(search->reason, sizeof search->reason, "%s", reason);
+    cJSON_Delete(pause);
+    return !search->is_paused;
+}
+
+/* Which pause or calendar it is, as far as it is still there. False: none. */
+static enum status say_filter(struct explain_context *e, struct era *era, int64_t slot_ms, enum reason *ret,
+                              struct verdict *verdict)
+{
+    struct pause_search search = {.era = era, .job = e->timetable.spec.name, .at_ms = slot_ms};
+    const struct resource_key from = {.bytes = {RESOURCE_PAUSE}, .size = 1};
+    struct era_calendars calendars;
+    *ret = REASON_NONE;
+    if (era == NULL || era->schedule == NULL)
+        return STATUS_OK;
+    enum status status = state_walk_table(e->timetable.view, STATE_RESOURCES, (struct bytes){from.bytes, from.size},
+                                          false, look_at_pause, &search, e->err);
+    if (status == STATUS_OK && search.is_paused) {
+        *ret = REASON_PAUSED;
+        if (search.reason[0] != '\0')
+            verdict_say(verdict, "Reason of the pause: %s", search.reason);
+        return STATUS_OK;
+    }
+    if (status == STATUS_OK)
+        status = era_calendars_open(&e->timetable, era, &calendars, e->err);
+    if (status != STATUS_OK)
+        return status;
+    const char *name = era_calendars_refuse(&calendars, slot_ms);
+    if (name != NULL) {
+        *ret = REASON_CALENDAR;
+        verdict_say(verdict, "Calendar: \"%s\".", name);
+    }
+    era_calendars_close(&calendars);
+    return STATUS_OK;
+}
+
+static enum status say_restore_of_slot(const struct explain_context *e, int64_t slot_ms,
+                                       const struct dropped_range *range, struct verdict *verdict)
+{
+    struct restores restores;
+    enum status status = state_get_restores(e->timetable.view, &restores, e->err);
+    if (status == STATUS_OK)
+        say_restore(e, restores_find_dropping(&restores, slot_ms, range->decided_ms), verdict);
+    return status;
+}
+
+static enum status judge_dropped(struct explain_context *e, struct era *era, int64_t slot_ms,
+                                 const struct dropped_range *range, struct verdict *verdict)
+{
+    enum reason ignored;
+    verdict_judge_reason(verdict, EXPLAIN_DROPPED, range->reason);
+    if (range->reason == REASON_RESTORED)
+        return say_restore_of_slot(e, slot_ms, range, verdict);
+    bool is_filtered = range->reason == REASON_PAUSED || range->reason == REASON_CALENDAR;
+    return is_filtered ? say_filter(e, era, slot_ms, &ignored, verdict) : STATUS_OK;
+}
+
+static enum status judge_future(struct explain_context *e, struct era *era, int64_t slot_ms, struct verdict *verdict)
+{
+    struct verdict filter = {.reason = NULL};
+    enum reason reason;
+    buffer_init(&filter.detail, EXPLAIN_DETAIL_MAX);
+    enum status status = say_filter(e, era, slot_ms, &reason, &filter);
+    verdict_judge_reason(verdict, EXPLAIN_FUTURE, reason);
+    if (reason == REASON_NONE)
+        verdict_say(verdict, "The job is due then.");
+    else if (filter.detail.size > 0)
+        verdict_say(verdict, "%s", filter.detail.data);
+    buffer_deinit(&filter.detail);
+    return status;
+}
+
+/* --- times at which the job is not due --- */
+
+static void say_who(struct verdict *verdict, const struct explain_context *e, const struct era *era)
+{
+    static const char *const causes[DISABLED_COUNT] = {
+        [DISABLED_ENDED] = "The schedule has no later time",
+        [DISABLED_MAX_RUNS] = "The job has had as many runs as max_runs allows",
+        [DISABLED_FAILURES] = "Too many runs in a row failed (disable_on_failure)",
+        [DISABLED_QUARANTINED] = "Runs of the job crashed its executor"};
+    char text[VERDICT_WHEN_SIZE];
+    if (era->disabled_reason == DISABLED_QUARANTINED) {
+        verdict_say(verdict, "%s; it was quarantined at %s.", causes[era->disabled_reason],
+                    verdict_when(e, era->disabled_ms, text));
+        quarantine_explain_job(e->timetable.view, e->timetable.job.serial, &verdict->detail);
+    } else if (causes[era->disabled_reason] != NULL)
+        verdict_say(verdict, "%s; the job disabled itself at %s.", causes[era->disabled_reason],
+                    verdict_when(e, era->disabled_ms, text));
+    else if (era->disabled_reason == DISABLED_NONE)
+        verdict_say(verdict, "The job was disabled since %s at the latest.", verdict_when(e, era->from_ms, text));
+    else
+        verdict_say(verdict, "%s disabled the job at %s.", era->updated_by[0] != '\0' ? era->updated_by : "Somebody",
+                    verdict_when(e, era->disabled_ms != 0 ? era->disabled_ms : era->from_ms, text));
+}
+
+static void say_schedule(struct verdict *verdict, const struct era *era, int64_t at_ms)
+{
+    static const char *const excluded[] = {
+        [ABSENT_MANUAL] = "The job has no schedule (@manually).",
+        [ABSENT_INTERVAL] = "The interval of the schedule has no time then.",
+        [ABSENT_MONTH] = "The schedule leaves out this month.",
+        [ABSENT_DAY] = "The schedule leaves out this day.",
+        [ABSENT_HOUR] = "The schedule leaves out this hour.",
+        [ABSENT_MINUTE] = "The schedule leaves out this minute.",
+        [ABSENT_SECOND] = "The schedule leaves out this second.",
+        [ABSENT_CLOCK] = "The clock shows this time twice, and dst_overlap chooses the other one.",
+    };
+    enum schedule_absence absence = schedule_absence(era->schedule, at_ms);
+    verdict_judge(verdict, EXPLAIN_NOT_A_SLOT,
+                  not_due_name(absence == ABSENT_CLOCK ? NOT_DUE_CLOCK_CHANGE : NOT_DUE_SCHEDULE));
+    verdict_say(verdict, "%s", excluded[absence]);
+}
+
+static bool is_disabled(const struct era *era, int64_t at_ms)
+{
+    return !era->is_enabled && (era->disabled_ms == 0 || at_ms >= era->disabled_ms);
+}
+
+/* False: none of these is the reason, and `era` is compiled. */
+static bool say_absence(struct explain_context *e, struct era *era, int64_t at_ms, struct verdict *verdict)
+{
+    char text[VERDICT_WHEN_SIZE];
+    struct error problem;
+    if (at_ms < e->timetable.job.created_ms) {
+        verdict_judge(verdict, EXPLAIN_NOT_A_SLOT, not_due_name(NOT_DUE_NOT_CREATED));
+        verdict_say(verdict, "The job was created at %s.", verdict_when(e, e->timetable.job.created_ms, text));
+    } else if (era == NULL) {
+        verdict_judge(verdict, EXPLAIN_UNKNOWN, NULL);
+        verdict_say(verdict, "The version of the job that was in force then is no longer stored.");
+    } else if (is_disabled(era, at_ms)) {
+        verdict_judge(verdict, EXPLAIN_NOT_A_SLOT, not_due_name(NOT_DUE_DISABLED));
+        say_who(verdict, e, era);
+    } else if (era_compile(&e->timetable, era, &problem) != STATUS_OK) {
+        verdict_judge(verdict, EXPLAIN_UNKNOWN, NULL);
+        verdict_say(verdict, "This node cannot read the schedule: %s.", problem.message);
+    } else if (era->start_ms > 0 && at_ms < era->start_ms) {
+        verdict_judge(verdict, EXPLAIN_NOT_A_SLOT, not_due_name(NOT_DUE_START_AT));
+        verdict_say(verdict, "The job starts at %s (start_at).", verdict_when(e, era->start_ms, text));
+    } else if (era->end_ms > 0 && at_ms >= era->end_ms) {
+        verdict_judge(verdict, EXPLAIN_NOT_A_SLOT, not_due_name(NOT_DUE_END_AT));
+        verdict_say(verdict, "The job ended at %s (end_at).", verdict_when(e, era->end_ms, text));
+    } else if (cJSON_GetObjectItemCaseSensitive(cJSON_GetObjectItemCaseSensitive(era->document, "ping"), "every")) {
+        verdict_judge(verdict, EXPLAIN_NOT_A_SLOT, not_due_name(NOT_DUE_SCHEDULE));
+        verdict_say(verdict,
+                    "The history has no run for this time. The job is due when no ping has come for ping.every.");
+    } else {
+        return false;
+    }
+    return true;
+}
+
+void explain_no_slot(struct explain_context *e, int64_t at_ms, struct verdict *verdict)
+{
+    struct era *era = timetable_era(&e->timetable, at_ms);
+    if (say_absence(e, era, at_ms, verdict))
+        return;
+    if (e->timetable.spec.rules.depends_count == 0 || !schedule_is_manual(era->schedule)) {
+        say_schedule(verdict, era, at_ms);
+        return;
+    }
+    verdict_judge(verdict, EXPLAIN_NOT_A_SLOT, not_due_name(NOT_DUE_SCHEDULE));
+    verdict_say(verdict, "The job runs after other jobs (depends_on), and none of them was due then.");
+}
+
+enum status explain_left_out(struct explain_context *e, int64_t at_ms, struct verdict *verdict, bool *ret)
+{
+    struct era *era = timetable_era(&e->timetable, at_ms);
+    struct era_calendars calendars;
+    *ret = say_absence(e, era, at_ms, verdict);
+    enum status status = *ret ? STATUS_OK : era_calendars_open(&e->timetable, era, &calendars, e->err);
+    if (status != STATUS_OK || *ret)
+        return status;
+    const char *name = era_calendars_refuse(&calendars, at_ms);
+    *ret = name != NULL;
+    if (*ret) {
+        verdict_judge_reason(verdict, at_ms > e->now_ms ? EXPLAIN_FUTURE : EXPLAIN_DROPPED, REASON_CALENDAR);
+        verdict_say(verdict, "Calendar: \"%s\".", name);
+    }
+    era_calendars_close(&calendars);
+    return STATUS_OK;
+}
+
+enum status explain_slot(struct explain_context *e, int64_t slot_ms, struct verdict *verdict)
+{
+    struct era *era = timetable_era(&e->timetable, slot_ms);
+    struct dropped_range range;
+    enum status status = find_range(e, slot_ms, &range);
+    if (status != STATUS_OK)
+        return status;
+    status = slot_ms <= e->now_ms ? explain_reports(e, slot_ms, range.count > 0, verdict) : STATUS_NOT_FOUND;
+    if (status != STATUS_NOT_FOUND)
+        return status;
+    if (range.count > 0)
+        return judge_dropped(e, era, slot_ms, &range, verdict);
+    if (slot_ms > e->now_ms)
+        return judge_future(e, era, slot_ms, verdict);
+    if (slot_ms > e->timetable.marks.mark_ms) {
+        verdict_judge(verdict, EXPLAIN_WAITING, NULL);
+        verdict_say(verdict, "The job was due, but the leader has not decided about it yet.");
+    } else {
+        verdict_judge(verdict, EXPLAIN_UNKNOWN, NULL);
+        verdict_say(verdict, "The job was due, but retention has deleted its run (storage.execution_retention and "
+                             "storage.executions_per_job).");
+    }
+    return STATUS_OK;
+}
+
+void explain_gap(struct explain_context *e, int64_t gap_end_ms, struct verdict *verdict)
+{
+    char text[VERDICT_WHEN_SIZE];
+    int64_t next_ms;
+    bool is_due_then = timetable_after(&e->timetable, gap_end_ms - 1, &next_ms) && next_ms == gap_end_ms;
+    verdict_judge(verdict, EXPLAIN_NOT_A_SLOT, not_due_name(NOT_DUE_CLOCK_CHANGE));
+    verdict_say(verdict, "The clock skipped this time: it jumped forward at %s%s.", verdict_when(e, gap_end_ms, text),
+                is_due_then ? ", when the job is due instead" : "");
+}

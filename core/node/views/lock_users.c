@@ -1,0 +1,230 @@
+#include "node/views/lock_users.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+#include "node/job/scope.h"
+#include "node/job/json_slice.h"
+#include "state/rows/members.h"
+
+static bool collect_holder(void *arg, struct bytes key, struct bytes row)
+{
+    struct lock_holders *holders = arg;
+    (void)row;
+    if (key.size != holders->front.size + sizeof holders->ids[0] ||
+        memcmp(key.data, holders->front.bytes, holders->front.size) != 0 || holders->count == LOCK_CAPACITY_MAX)
+        return false;
+    memcpy(&holders->ids[holders->count++], (const char *)key.data + holders->front.size, sizeof holders->ids[0]);
+    return true;
+}
+
+enum status lock_holders_read(struct state_view *view, const char *lock, struct lock_holders *ret, struct error *err)
+{
+    ret->front = holder_key(lock, NULL);
+    ret->count = 0;
+    return state_walk_table(view, STATE_HOLDERS, (struct bytes){ret->front.bytes, ret->front.size}, false,
+                            collect_holder, ret, err);
+}
+
+enum status lock_count_others(struct state_view *view, const char *lock, const struct scope *scope, uint32_t *ret,
+                              struct error *err)
+{
+    static _Thread_local struct lock_holders holders;
+    *ret = 0;
+    if (scope_is_all(scope))
+        return STATUS_OK;
+    enum status status = lock_holders_read(view, lock, &holders, err);
+    for (uint32_t i = 0; i < holders.count && status == STATUS_OK; i++)
+        *ret += !scope_has_run(view, &holders.ids[i], scope);
+    return status;
+}
+
+/* --- the locks of one run --- */
+
+struct run_locks {
+    uint64_t serial;
+    bool is_waiting;
+    size_t size; /* 0: it neither holds nor waits for one */
+    enum reason reason;
+    char names[JOB_LOCKS_MAX * JOB_NAME_TEXT_SIZE];
+};
+
+static void keep_names(struct run_locks *locks, struct bytes names)
+{
+    locks->size = names.size <= sizeof locks->names ? names.size : 0;
+    if (locks->size > 0)
+        memcpy(locks->names, names.data, locks->size);
+}
+
+/* A run waits for its locks once nothing else is before it: no retry delay, and no other run of its job. */
+static enum status read_run_locks(struct state_view *view, const struct id *execution, struct run_locks *ret,
+                                  struct error *err)
+{
+    static _Thread_local struct open_run run;
+    struct job_marks marks;
+    struct job_spec spec;
+    ret->size = 0;
+    enum status status = state_get_open(view, execution, &run, err);
+    if (status != STATUS_OK)
+        return status == STATUS_NOT_FOUND ? STATUS_OK : status;
+    ret->serial = run.serial;
+    ret->reason = run.reason;
+    ret->is_waiting = run.phase != PHASE_ASSIGNED && run.phase != PHASE_RUNNING;
+    if (!ret->is_waiting)
+        keep_names(ret, run.extras.locks);
+    if (!ret->is_waiting || run.phase == PHASE_APPROVAL ||
+        (run.phase == PHASE_BACKOFF && run.next_attempt_ms > view->stamp_ms))
+        return STATUS_OK;
+    status = state_get_marks(view, run.serial, &marks, err);
+    if (status != STATUS_OK || (marks.flags & MARKS_HAS_RULES) == 0 ||
+        (run.phase == PHASE_WAITING && marks.active > marks.waiting))
+        return status;
+    status = state_get_spec(view, run.serial, &spec, err);
+    if (status == STATUS_OK)
+        keep_names(ret, spec.rules.locks);
+    return status == STATUS_NOT_FOUND ? STATUS_OK : status;
+}
+
+/* --- all runs --- */
+
+static bool collect_run(void *arg, struct bytes key, struct bytes row)
+{
+    struct buffer *ids = arg;
+    (void)row;
+    buffer_append(ids, key.data, key.size);
+    return ids->size < SCAN_ROWS_MAX * sizeof(struct id);
+}
+
+static bool add_uses(struct lock_uses *uses, const struct id *execution, const struct run_locks *locks)
+{
+    for (const char *name = NULL; (name = texts_next((struct bytes){locks->names, locks->size}, name)) != NULL;) {
+        if (uses->count == uses->capacity) {
+            struct lock_use *items = realloc(uses->items, (2 * uses->capacity + 16) * sizeof *items);
+            if (items == NULL)
+                return false;
+            uses->items = items;
+            uses->capacity = 2 * uses->capacity + 16;
+        }
+        struct lock_use *use = &uses->items[uses->count++];
+        *use = (struct lock_use){.execution = *execution, .is_waiting = locks->is_waiting};
+        memcpy(use->lock, name, strnlen(name, JOB_NAME_MAX));
+    }
+    return true;
+}
+
+static int by_lock(const void *a, const void *b)
+{
+    const struct lock_use *x = a, *y = b;
+    int order = strcmp(x->lock, y->lock);
+    return order != 0 ? order : id_compare(&x->execution, &y->execution);
+}
+
+enum status lock_uses_read(struct state_view *view, const struct scope *scope, struct lock_uses *ret, struct error *err)
+{
+    struct buffer ids;
+    *ret = (struct lock_uses){.items = NULL};
+    buffer_init(&ids, 2 * SCAN_ROWS_MAX * sizeof(struct id));
+    enum status status = state_walk_table(view, STATE_OPEN, (struct bytes){NULL, 0}, false, collect_run, &ids, err);
+    bool has_memory = ids.failed == STATUS_OK;
+    for (size_t at = 0; at + sizeof(struct id) <= ids.size && status == STATUS_OK && has_memory;
+         at += sizeof(struct id)) {
+        struct run_locks locks;
+        struct id execution;
+        memcpy(&execution, ids.data + at, sizeof execution);
+        status = read_run_locks(view, &execution, &locks, err);
+        if (status == STATUS_OK && locks.size > 0 && scope_has_job(view, locks.serial, scope))
+            has_memory = add_uses(ret, &execution, &locks);
+    }
+    buffer_deinit(&ids);
+    if (ret->count > 0)
+        qsort(ret->items, ret->count, sizeof *ret->items, by_lock);
+    return has_memory ? status : error_set(err, STATUS_NO_MEMORY, "out of memory");
+}
+
+uint32_t lock_uses_find(const struct lock_uses *uses, const char *lock)
+{
+    uint32_t low = 0, high = uses->count;
+    while (low < high) {
+        uint32_t middle = low + (high - low) / 2;
+        if (strcmp(uses->items[middle].lock, lock) < 0)
+            low = middle + 1;
+        else
+            high = middle;
+    }
+    return low;
+}
+
+/* --- a run that waits --- */
+
+static enum status is_full(struct state_view *view, const char *lock, const struct lock_holders *holders, bool *ret,
+                           struct error *err)
+{
+    struct resource_row row;
+    enum status status = state_get_resource(view, RESOURCE_LOCK, lock, &row, err);
+    struct bytes capacity = status == STATUS_OK ? json_member_text(row.document, "capacity") : (struct bytes){NULL, 0};
+    *ret = holders->count >= (capacity.size > 0 ? strtoul(capacity.data, NULL, 10) : 1); /* a brace or comma follows */
+    return status == STATUS_NOT_FOUND ? STATUS_OK : status;
+}
+
+static enum status write_holders(struct state_view *view, const struct lock_holders *holders, const struct scope *scope,
+                                 struct json_writer *w, struct error *err)
+{
+    static _Thread_local struct open_run run;
+    char id[ID_TEXT_SIZE];
+    enum status status = STATUS_OK;
+    json_key(w, "holders");
+    json_array_begin(w);
+    for (uint32_t i = 0; i < holders->count && status == STATUS_OK; i++) {
+        if (!scope_has_run(view, &holders->ids[i], scope) ||
+            (status = state_get_open(view, &holders->ids[i], &run, err)) != STATUS_OK)
+            continue;
+        id_format(EXECUTION_ID_PREFIX, &holders->ids[i], id);
+        json_object_begin(w);
+        json_member_string(w, "job", run.job_name);
+        json_member_string(w, "execution", id);
+        json_object_end(w);
+    }
+    json_array_end(w);
+    return status;
+}
+
+/* The first lock that is full. If none is, an older run waits for one of them: the first is named. */
+static enum status find_obstacle(struct state_view *view, struct bytes names, const char **ret,
+                                 struct lock_holders *ret_holders, struct error *err)
+{
+    for (*ret = NULL; (*ret = texts_next(names, *ret)) != NULL;) {
+        bool is_found = false;
+        enum status status = lock_holders_read(view, *ret, ret_holders, err);
+        if (status == STATUS_OK)
+            status = is_full(view, *ret, ret_holders, &is_found, err);
+        if (status != STATUS_OK || is_found)
+            return status;
+    }
+    *ret = names.data;
+    return lock_holders_read(view, *ret, ret_holders, err);
+}
+
+enum status lock_wait_append(struct state_view *view, const struct id *execution, const struct scope *scope,
+                             struct buffer *out, struct error *err)
+{
+    static _Thread_local struct lock_holders holders;
+    struct run_locks locks;
+    const char *lock = NULL;
+    enum status status = read_run_locks(view, execution, &locks, err);
+    if (status != STATUS_OK || locks.size == 0 || !locks.is_waiting || out->failed != STATUS_OK)
+        return status;
+    if (locks.reason == REASON_NO_NODE || locks.reason == REASON_CAPACITY || reason_is_team(locks.reason))
+        return STATUS_OK; /* a free lock would not let it start */
+    status = find_obstacle(view, (struct bytes){locks.names, locks.size}, &lock, &holders, err);
+    if (status != STATUS_OK)
+        return status;
+    struct json_writer w = json_writer_on(out);
+    out->size--; /* the closing brace */
+    buffer_append_string(out, ",\"waits_for\":");
+    json_object_begin(&w);
+    json_member_string(&w, "lock", lock);
+    status = write_holders(view, &holders, scope, &w, err);
+    json_object_end(&w);
+    buffer_append_char(out, '}');
+    return status;
+}

@@ -1,0 +1,87 @@
+#include "node/views/notifier_health.h"
+
+#include <string.h>
+
+#include "node/job/notifier_scope.h"
+#include "state/rows/members.h"
+
+enum { PREFIX_SIZE = sizeof NOTIFIER_PREFIX - 1 };
+
+/* No pause covers a notifier, and a message that takes long is about to fail or to succeed: the time stays 0. */
+enum status notifier_health_read(struct state_view *view, const char *name, struct job_health *ret, struct error *err)
+{
+    static const struct scope all;
+    struct job_row row;
+    struct id id;
+    enum status status = notifier_get(view, name, &id, &row, err);
+    return status == STATUS_OK ? job_health_read(&(struct health_reader){.scope = &all}, view, row.serial, ret, err)
+                               : status;
+}
+
+static bool collect_name(void *arg, struct bytes key, struct bytes row)
+{
+    (void)row;
+    if (key.size <= PREFIX_SIZE || memcmp(key.data, NOTIFIER_PREFIX, PREFIX_SIZE) != 0)
+        return false;
+    buffer_append(arg, (const char *)key.data + PREFIX_SIZE, key.size - PREFIX_SIZE);
+    buffer_append_char(arg, '\0');
+    return true;
+}
+
+enum status notifiers_walk_health(struct state_view *view,
+                                  void (*take)(void *arg, const char *name, const struct job_health *health), void *arg,
+                                  struct error *err)
+{
+    struct buffer names;
+    buffer_init(&names, (size_t)(NOTIFIERS_MAX + 1) * JOB_NAME_TEXT_SIZE);
+    enum status status = state_walk_table(view, STATE_NAMES, (struct bytes){NOTIFIER_PREFIX, PREFIX_SIZE}, false,
+                                          collect_name, &names, err);
+    if (status == STATUS_OK && names.failed != STATUS_OK)
+        status = error_set(err, names.failed, "out of memory");
+    for (const char *name = NULL; status == STATUS_OK && (name = texts_next(texts_of(&names), name)) != NULL;) {
+        struct job_health health;
+        status = notifier_health_read(view, name, &health, err);
+        if (status == STATUS_OK)
+            take(arg, name, &health);
+    }
+    buffer_deinit(&names);
+    return status;
+}
+
+struct failing {
+    struct json_writer w;
+    struct state_view *view;
+    const struct scope *scope;
+};
+
+static bool is_in_scope(const struct failing *failing, const char *name)
+{
+    struct job_row row;
+    struct id id;
+    struct error ignored; /* its health was just read */
+    return scope_is_all(failing->scope) || (notifier_get(failing->view, name, &id, &row, &ignored) == STATUS_OK &&
+                                            scope_has_notifier(failing->view, row.serial, failing->scope));
+}
+
+static void write_failing(void *arg, const char *name, const struct job_health *health)
+{
+    struct failing *failing = arg;
+    struct json_writer *w = &failing->w;
+    if (!health_needs_attention(health->state) || !is_in_scope(failing, name))
+        return;
+    json_object_begin(w);
+    json_member_string(w, "name", name);
+    json_key(w, "health");
+    job_health_json(health, w);
+    json_object_end(w);
+}
+
+enum status notifiers_write_failing(const struct health_reader *reader, struct state_view *view, struct buffer *out,
+                                    struct error *err)
+{
+    struct failing failing = {json_writer_on(out), view, reader->scope};
+    json_array_begin(&failing.w);
+    enum status status = notifiers_walk_health(view, write_failing, &failing, err);
+    json_array_end(&failing.w);
+    return status;
+}

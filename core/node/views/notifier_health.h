@@ -1,0 +1,18 @@
+/* The health of notifiers, which are jobs: one fails while its newest message was given up. Any thread. */
+#ifndef CHRONOS_NODE_VIEWS_NOTIFIER_HEALTH_H
+#define CHRONOS_NODE_VIEWS_NOTIFIER_HEALTH_H
+
+#include "node/views/health.h"
+
+/* NOT_FOUND: there is no such notifier. */
+must_use enum status notifier_health_read(struct state_view *view, const char *name, struct job_health *ret,
+                                          struct error *err);
+/* Calls `take` for each notifier, by name. */
+must_use enum status notifiers_walk_health(struct state_view *view,
+                                           void (*take)(void *arg, const char *name, const struct job_health *health),
+                                           void *arg, struct error *err);
+/* Appends a JSON array of those in the reader's scope that can't deliver. */
+must_use enum status notifiers_write_failing(const struct health_reader *reader, struct state_view *view,
+                                             struct buffer *out, struct error *err);
+
+#endif

@@ -1,0 +1,162 @@
+#include "node/views/run_history.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+#include "node/job/json_slice.h"
+
+enum { RUN_TEXT_MAX = 1 << 20, RECENT_RUNS = 20 };
+
+enum status run_history_begin(struct run_history *history, struct state_view *view, uint64_t serial, struct error *err)
+{
+    struct job_marks marks;
+    *history = (struct run_history){.view = view};
+    buffer_init(&history->open, RUN_TEXT_MAX);
+    enum status status = state_get_clock_behind(view, &history->clock_behind_ms, err);
+    if (status == STATUS_OK)
+        status = state_get_marks(view, serial, &marks, err);
+    if (status == STATUS_OK)
+        history->next = marks.newest;
+    return status == STATUS_NOT_FOUND ? STATUS_OK : status;
+}
+
+void run_history_end(struct run_history *history)
+{
+    buffer_deinit(&history->open);
+}
+
+static enum status take_open(struct run_history *history, bool *ret, struct error *err)
+{
+    static _Thread_local struct open_run open;
+    enum status status = state_get_open(history->view, &history->next, &open, err);
+    if (status == STATUS_NOT_FOUND) {
+        history->next = (struct id){{0}}; /* retention has deleted this run and the older ones */
+        return STATUS_OK;
+    }
+    if (status != STATUS_OK)
+        return status;
+    buffer_clear(&history->open);
+    open_run_json(&open, history->clock_behind_ms, &history->open);
+    if (history->open.failed != STATUS_OK)
+        return error_set(err, history->open.failed, "out of memory");
+    history->execution = history->next;
+    history->next = open.previous;
+    history->status = open.phase == PHASE_RUNNING ? RUN_RUNNING : RUN_PENDING;
+    history->scheduled_ms = open.scheduled_ms;
+    history->started_ms = open.started_ms;
+    history->json = buffer_bytes(&history->open);
+    *ret = true;
+    return STATUS_OK;
+}
+
+enum status run_history_next(struct run_history *history, bool *ret, struct error *err)
+{
+    struct execution_row row;
+    *ret = false;
+    if (id_is_zero(&history->next))
+        return STATUS_OK;
+    enum status status = state_get_execution(history->view, &history->next, &row, err);
+    if (status == STATUS_NOT_FOUND)
+        return take_open(history, ret, err);
+    if (status != STATUS_OK)
+        return status;
+    history->execution = history->next;
+    history->next = row.previous;
+    history->status = row.status;
+    history->scheduled_ms = row.scheduled_ms;
+    history->started_ms = 0;
+    history->json = row.json;
+    *ret = true;
+    return STATUS_OK;
+}
+
+/* --- the usual duration --- */
+
+void typical_add(struct typical *typical, const struct run_history *run)
+{
+    int64_t ms =
+        run->status == RUN_SUCCESS && typical->count < TYPICAL_RUNS ? json_member_number(run->json, "duration_ms") : -1;
+    if (ms >= 0)
+        typical->durations_ms[typical->count++] = ms;
+}
+
+static int by_size(const void *a, const void *b)
+{
+    const int64_t *x = a, *y = b;
+    return (*x > *y) - (*x < *y);
+}
+
+int64_t typical_ms(struct typical *typical)
+{
+    const uint32_t count = typical->count;
+    if (count == 0)
+        return -1;
+    qsort(typical->durations_ms, count, sizeof typical->durations_ms[0], by_size);
+    return (typical->durations_ms[(count - 1) / 2] + typical->durations_ms[count / 2]) / 2;
+}
+
+static void write_run(const struct run_history *run, bool is_first, struct buffer *out)
+{
+    static const char *const shown[] = {"id", "status", "reason", "scheduled_time", "started_at", "duration_ms", NULL};
+    buffer_append_string(out, is_first ? "{" : ",{");
+    json_append_chosen(run->json, shown, out);
+    buffer_append_char(out, '}');
+}
+
+/* `out` NULL: only the duration is wanted. */
+static enum status read_runs(struct state_view *view, uint64_t serial, struct buffer *out, int64_t *ret_typical_ms,
+                             struct error *err)
+{
+    struct run_history run;
+    struct typical typical = {.count = 0};
+    bool is_there = true;
+    enum status status = run_history_begin(&run, view, serial, err);
+    for (uint32_t i = 0; i < TYPICAL_READ_MAX && status == STATUS_OK; i++) {
+        if ((out == NULL || i >= RECENT_RUNS) && typical.count == TYPICAL_RUNS)
+            break;
+        status = run_history_next(&run, &is_there, err);
+        if (status != STATUS_OK || !is_there)
+            break;
+        if (out != NULL && i < RECENT_RUNS)
+            write_run(&run, i == 0, out);
+        typical_add(&typical, &run);
+    }
+    run_history_end(&run);
+    *ret_typical_ms = typical_ms(&typical);
+    return status;
+}
+
+enum status run_history_typical(struct state_view *view, uint64_t serial, int64_t *ret_ms, struct error *err)
+{
+    return read_runs(view, serial, NULL, ret_ms, err);
+}
+
+enum status run_history_write(struct state_view *view, uint64_t serial, struct buffer *out, int64_t *ret_typical_ms,
+                              struct error *err)
+{
+    buffer_append_char(out, '[');
+    enum status status = read_runs(view, serial, out, ret_typical_ms, err);
+    buffer_append_char(out, ']');
+    return status;
+}
+
+void typical_write(int64_t usual_ms, struct buffer *out)
+{
+    buffer_append_string(out, ",\"typical_ms\":");
+    if (usual_ms >= 0)
+        buffer_append_int(out, usual_ms);
+    else
+        buffer_append_string(out, "null");
+}
+
+enum status run_history_add_typical(struct state_view *view, uint64_t serial, struct buffer *out, struct error *err)
+{
+    int64_t usual_ms;
+    enum status status = run_history_typical(view, serial, &usual_ms, err);
+    if (status != STATUS_OK || out->size == 0)
+        return status;
+    out->size--; /* the closing brace */
+    typical_write(usual_ms, out);
+    buffer_append_char(out, '}');
+    return STATUS_OK;
+}

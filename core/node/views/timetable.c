@@ -1,0 +1,292 @@
+#include "node/views/timetable.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+#include "lib/base/clock.h"
+#include "lib/base/codec.h"
+#include "node/job/schedule.h"
+
+enum { SERIAL_SIZE = 8, VERSION_KEY_SIZE = SERIAL_SIZE + 4, ERAS_AT_ONCE = 32 };
+
+/* --- versions --- */
+
+struct collecting {
+    struct timetable *timetable;
+    uint8_t serial[SERIAL_SIZE];
+    uint32_t capacity;
+    enum status status;
+    struct error *err;
+};
+
+static enum status add_era(struct collecting *c, const struct job_row *row)
+{
+    struct timetable *timetable = c->timetable;
+    if (timetable->era_count == c->capacity) {
+        struct era *eras = realloc(timetable->eras, (c->capacity + ERAS_AT_ONCE) * sizeof *eras);
+        if (eras == NULL)
+            return error_set(c->err, STATUS_NO_MEMORY, "out of memory");
+        timetable->eras = eras;
+        c->capacity += ERAS_AT_ONCE;
+    }
+    struct era *era = &timetable->eras[timetable->era_count];
+    *era = (struct era){.from_ms = row->updated_ms,
+                        .until_ms = INT64_MAX,
+                        .version = row->version,
+                        .is_enabled = row->enabled,
+                        .disabled_reason = row->disabled_reason,
+                        .disabled_ms = row->disabled_ms};
+    if (row->updated_by.size > 0 && row->updated_by.size <= sizeof era->updated_by)
+        memcpy(era->updated_by, row->updated_by.data, row->updated_by.size);
+    if (json_parse(row->document.data, row->document.size, &era->document, c->err) != STATUS_OK)
+        return error_wrap(c->err, "a stored job");
+    if (timetable->era_count > 0)
+        timetable->eras[timetable->era_count - 1].until_ms = era->from_ms;
+    timetable->era_count++;
+    return STATUS_OK;
+}
+
+static bool collect_version(void *arg, struct bytes key, struct bytes row)
+{
+    struct collecting *c = arg;
+    struct job_row job;
+    if (key.size != VERSION_KEY_SIZE || memcmp(key.data, c->serial, sizeof c->serial) != 0)
+        return false;
+    c->status = job_row_decode(row, &job, c->err);
+    if (c->status == STATUS_OK)
+        c->status = add_era(c, &job);
+    return c->status == STATUS_OK;
+}
+
+static enum status collect(struct timetable *timetable, const struct id *id, struct error *err)
+{
+    struct collecting c = {.timetable = timetable, .err = err};
+    struct job_row job;
+    store_be64(c.serial, timetable->job.serial);
+    enum status status = state_walk_table(timetable->view, STATE_VERSIONS, (struct bytes){c.serial, sizeof c.serial},
+                                          false, collect_version, &c, err);
+    if (status == STATUS_OK)
+        status = c.status;
+    if (status == STATUS_OK)
+        status = state_get_job(timetable->view, id, &job, err);
+    return status == STATUS_OK ? add_era(&c, &job) : status;
+}
+
+enum status timetable_open(struct timetable *ret, struct state_view *view, struct bytes job, struct zone_loader zones,
+                           struct error *err)
+{
+    struct id id;
+    *ret = (struct timetable){.view = view};
+    enum status status = job_lookup(view, job, &id, err);
+    if (status == STATUS_OK)
+        status = state_get_job(view, &id, &ret->job, err);
+    if (status == STATUS_OK)
+        status = state_get_spec(view, ret->job.serial, &ret->spec, err);
+    if (status == STATUS_OK)
+        status = state_get_marks(view, ret->job.serial, &ret->marks, err);
+    if (status == STATUS_OK)
+        status = zone_table_new(zones, &ret->zones, err);
+    if (status == STATUS_OK)
+        status = collect(ret, &id, err);
+    ret->job.document = (struct bytes){NULL, 0};
+    if (status != STATUS_OK)
+        timetable_close(ret);
+    return status;
+}
+
+void timetable_close(struct timetable *timetable)
+{
+    for (uint32_t i = 0; i < timetable->era_count; i++) {
+        cJSON_Delete(timetable->eras[i].document);
+        schedule_free(timetable->eras[i].schedule);
+    }
+    free(timetable->eras);
+    zone_table_free(timetable->zones);
+    *timetable = (struct timetable){.era_count = 0};
+}
+
+struct era *timetable_era(struct timetable *timetable, int64_t at_ms)
+{
+    for (uint32_t i = timetable->era_count; i-- > 0;)
+        if (at_ms >= timetable->eras[i].from_ms)
+            return &timetable->eras[i];
+    return NULL;
+}
+
+/* --- slots --- */
+
+static int64_t time_of(const cJSON *document, const char *key)
+{
+    const cJSON *value = cJSON_GetObjectItemCaseSensitive(document, key);
+    struct error ignored;
+    int64_t ms;
+    bool is_time =
+        cJSON_IsString(value) && time_parse(value->valuestring, strlen(value->valuestring), &ms, &ignored) == STATUS_OK;
+    return is_time ? ms : 0;
+}
+
+enum status era_compile(struct timetable *timetable, struct era *era, struct error *err)
+{
+    struct field_errors errors = {.count = 0};
+    const struct fields fields = {.object = era->document, .prefix = "", .errors = &errors};
+    const struct zone *zone;
+    struct schedule_fields from;
+    if (era->schedule != NULL)
+        return STATUS_OK;
+    schedule_fields_read(&fields, "UTC", &from);
+    if (errors.count > 0)
+        return error_set(err, STATUS_INVALID, "version %u of the job: %s", era->version, errors.items[0].message);
+    era->start_ms = time_of(era->document, "start_at");
+    era->end_ms = time_of(era->document, "end_at");
+    from.options.job = &timetable->spec.id;
+    from.options.allows_reboot = true;
+    from.options.from_anchor = era->start_ms > 0; /* as scheduler_compile */
+    enum status status = zone_table_get(timetable->zones, from.timezone, &zone, err);
+    return status != STATUS_OK
+               ? status
+               : schedule_parse(from.texts, from.count, zone, from.options,
+                                era->start_ms > 0 ? era->start_ms : timetable->spec.anchor_ms, &era->schedule, err);
+}
+
+bool era_next(const struct era *era, int64_t from_ms, int64_t *ret_ms)
+{
+    int64_t next_ms;
+    if (era->start_ms > 0 && from_ms < era->start_ms - 1)
+        from_ms = era->start_ms - 1;
+    if (!schedule_next(era->schedule, from_ms, &next_ms) || (era->end_ms > 0 && next_ms >= era->end_ms))
+        return false;
+    *ret_ms = next_ms;
+    return true;
+}
+
+/* When slots of the era end: the job may have disabled itself. */
+static int64_t era_end(const struct era *era)
+{
+    int64_t end_ms = era->until_ms;
+    if (era->disabled_ms != 0 && era->disabled_ms < end_ms)
+        end_ms = era->disabled_ms;
+    return era->end_ms > 0 && era->end_ms < end_ms ? era->end_ms : end_ms;
+}
+
+static bool has_slots(struct timetable *timetable, struct era *era)
+{
+    struct error ignored;
+    return (era->is_enabled || era->disabled_ms != 0) && era_compile(timetable, era, &ignored) == STATUS_OK;
+}
+
+bool timetable_before(struct timetable *timetable, int64_t at_ms, int64_t *ret_ms)
+{
+    for (uint32_t i = timetable->era_count; i-- > 0;) {
+        struct era *era = &timetable->eras[i];
+        int64_t found_ms, first_ms = era->from_ms;
+        if (at_ms <= era->from_ms || !has_slots(timetable, era))
+            continue;
+        int64_t before_ms = at_ms < era_end(era) ? at_ms : era_end(era);
+        first_ms = era->start_ms > first_ms ? era->start_ms : first_ms;
+        if (!schedule_previous(era->schedule, before_ms, &found_ms) || found_ms < first_ms)
+            continue;
+        *ret_ms = found_ms;
+        return true;
+    }
+    return false;
+}
+
+bool timetable_after(struct timetable *timetable, int64_t at_ms, int64_t *ret_ms)
+{
+    for (uint32_t i = 0; i < timetable->era_count; i++) {
+        struct era *era = &timetable->eras[i];
+        int64_t found_ms, from_ms = at_ms > era->from_ms ? at_ms : era->from_ms;
+        if (at_ms >= era->until_ms || !has_slots(timetable, era))
+            continue;
+        if (!era_next(era, from_ms, &found_ms) || found_ms >= era_end(era))
+            continue;
+        *ret_ms = found_ms;
+        return true;
+    }
+    return false;
+}
+
+/* --- calendars --- */
+
+struct sought {
+    struct bytes key;
+    struct timetable *timetable;
+    struct calendar **ret;
+    enum status status;
+    struct error *err;
+};
+
+static bool take_calendar(void *arg, struct bytes key, struct bytes bytes)
+{
+    struct sought *sought = arg;
+    struct resource_row row;
+    cJSON *document = NULL;
+    const struct zone *zone = NULL;
+    if (key.size != sought->key.size || memcmp(key.data, sought->key.data, key.size) != 0)
+        return false;
+    sought->status = resource_row_decode(bytes, &row, sought->err);
+    if (sought->status == STATUS_OK)
+        sought->status = json_parse(row.document.data, row.document.size, &document, sought->err);
+    const cJSON *name = cJSON_GetObjectItemCaseSensitive(document, "timezone");
+    if (sought->status == STATUS_OK && cJSON_IsString(name))
+        sought->status = zone_table_get(sought->timetable->zones, name->valuestring, &zone, sought->err);
+    if (sought->status == STATUS_OK)
+        sought->status = calendar_parse(document, zone, sought->ret, sought->err);
+    cJSON_Delete(document);
+    return false;
+}
+
+/* A calendar that is gone leaves nothing out. */
+static enum status add_calendars(struct timetable *timetable, const struct era *era, const char *key,
+                                 struct era_calendars *calendars, uint32_t *count, struct error *err)
+{
+    const cJSON *name;
+    cJSON_ArrayForEach(name, cJSON_GetObjectItemCaseSensitive(era->document, key)) {
+        uint32_t at = calendars->rules.exclude_count + calendars->rules.only_count;
+        if (!cJSON_IsString(name) || strlen(name->valuestring) > JOB_NAME_MAX || at == ERA_CALENDARS_MAX)
+            continue;
+        struct resource_key wanted = resource_key(RESOURCE_CALENDAR, name->valuestring);
+        struct sought sought = {
+            .key = {wanted.bytes, wanted.size}, .timetable = timetable, .ret = &calendars->calendars[at], .err = err};
+        enum status status =
+            state_walk_table(timetable->view, STATE_RESOURCES, sought.key, false, take_calendar, &sought, err);
+        if (status != STATUS_OK || sought.status != STATUS_OK)
+            return status != STATUS_OK ? status : sought.status;
+        if (calendars->calendars[at] == NULL)
+            continue;
+        calendars->names[at] = name->valuestring;
+        (*count)++;
+    }
+    return STATUS_OK;
+}
+
+enum status era_calendars_open(struct timetable *timetable, const struct era *era, struct era_calendars *ret,
+                               struct error *err)
+{
+    *ret = (struct era_calendars){.zone = schedule_zone(era->schedule)};
+    enum status status = add_calendars(timetable, era, "exclude", ret, &ret->rules.exclude_count, err);
+    if (status == STATUS_OK)
+        status = add_calendars(timetable, era, "only", ret, &ret->rules.only_count, err);
+    if (status != STATUS_OK)
+        era_calendars_close(ret);
+    return status;
+}
+
+void era_calendars_close(struct era_calendars *calendars)
+{
+    for (uint32_t i = 0; i < ERA_CALENDARS_MAX; i++)
+        calendar_free(calendars->calendars[i]);
+    *calendars = (struct era_calendars){.zone = NULL};
+}
+
+const char *era_calendars_refuse(const struct era_calendars *calendars, int64_t at_ms)
+{
+    const struct calendar *const *all = (const struct calendar *const *)calendars->calendars;
+    const struct calendar_rules rules = {.exclude = all,
+                                         .only = all + calendars->rules.exclude_count,
+                                         .exclude_count = calendars->rules.exclude_count,
+                                         .only_count = calendars->rules.only_count};
+    int64_t ignored;
+    int refused = calendar_rules_refuse(&rules, calendars->zone, at_ms, &ignored);
+    return refused < 0 ? NULL : calendars->names[refused];
+}

@@ -1,0 +1,22 @@
+/* The web page, as files in the program. page/ has their source. */
+#ifndef CHRONOS_NODE_WEB_WEB_H
+#define CHRONOS_NODE_WEB_WEB_H
+
+#include "lib/base/buffer.h"
+
+struct web_file {
+    const char *path; /* "/" or "/web/app.js" */
+    const char *content_type;
+    const char *digest;  /* hexadecimal, of `packed` */
+    struct bytes packed; /* gzip, RFC 1952 */
+    size_t size;         /* without compression */
+};
+/* Ends with a path that is NULL. Only that one: the program was built without the page. */
+extern const struct web_file web_files[];
+
+/* NULL: the page has no such file. */
+const struct web_file *web_find(struct bytes path);
+/* Returns `size` bytes for free(); NULL: no memory. */
+char *web_unpack(const struct web_file *file);
+
+#endif

@@ -1,0 +1,70 @@
+#include "replication/consensus/stamps.h"
+
+#include "lib/base/logging.h"
+#include "replication/consensus/consensus_internal.h"
+#include "state/command.h"
+
+enum { STAMP_AHEAD_WARN_MS = 5000 };
+
+/* The newest stamp plus the time since it was seen. */
+static int64_t continued_ms(const struct consensus *consensus)
+{
+    return consensus->last_stamp_ms > 0
+               ? consensus->last_stamp_ms + consensus_monotonic_ms(consensus) - consensus->stamped_ms
+               : 0;
+}
+
+int64_t consensus_now_ms(const struct consensus *consensus)
+{
+    bool is_right = consensus->is_leader &&
+                    consensus->config.ops.clock_agrees(consensus->config.ops.arg); /* checked once, for all writes */
+    int64_t continued = continued_ms(consensus);
+    if (consensus->is_leader && !is_right && continued > 0)
+        return continued; /* otherwise the log's time would stay ahead after the clock is corrected */
+    int64_t now = is_right ? consensus_clock_ms(consensus) : consensus->config.ops.wall_ms(consensus->config.ops.arg);
+    return now > continued ? now : continued;
+}
+
+int64_t consensus_stamp_ahead_ms(const struct consensus *consensus)
+{
+    int64_t ahead = continued_ms(consensus) - consensus_clock_ms(consensus);
+    return ahead > 0 ? ahead : 0;
+}
+
+void stamps_seen(struct consensus *consensus, int64_t stamp_ms)
+{
+    if (stamp_ms <= continued_ms(consensus))
+        return;
+    consensus->last_stamp_ms = stamp_ms;
+    consensus->stamped_ms = consensus_monotonic_ms(consensus);
+}
+
+void stamps_follow_state(struct consensus *consensus)
+{
+    stamps_seen(consensus, state_last_stamp(applier_state(consensus->config.applier)));
+    consensus->feature_level = state_feature_level(applier_state(consensus->config.applier));
+}
+
+void stamps_write(const struct consensus *consensus, struct buffer *command, int64_t stamp_ms)
+{
+    bool has_room =
+        command->size + COMMAND_RAISE_SIZE <=
+        ENTRY_SIZE_MAX; /* a command of maximum size, made before the feature level rose, has no space for it */
+    if (consensus->feature_level >= COMMAND_FORMAT_TAGGED && has_room &&
+        command_format_of(buffer_bytes(command)) == COMMAND_FORMAT)
+        command_raise(command, NULL);
+    command_stamp(command->data, stamp_ms);
+    if (command_format_of(buffer_bytes(command)) == COMMAND_FORMAT_TAGGED)
+        command_set_wall(command->data, consensus->config.ops.wall_ms(consensus->config.ops.arg));
+}
+
+void consensus_check_clock(const struct consensus *consensus)
+{
+    int64_t ahead = consensus_stamp_ahead_ms(consensus);
+    if (ahead > STAMP_AHEAD_WARN_MS && consensus->feature_level < COMMAND_FORMAT_TAGGED)
+        LOG_ERROR(
+            "the wall clock is behind the newest entry: entries get their time from the monotonic clock",
+            LOG_MS("behind", ahead),
+            LOG_HINT(
+                "schedules wait until the clock catches up: check it (timedatectl), and install this version on all nodes"));
+}

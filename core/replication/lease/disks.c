@@ -1,0 +1,87 @@
+#include "replication/lease/disks.h"
+
+#include <stdlib.h>
+
+#include "lib/base/logging.h"
+#include "replication/lease/lease_internal.h"
+
+/* --- reported disks --- */
+
+void disks_heard(struct disks *disks, const struct disk_seen *seen)
+{
+    uint32_t place = 0;
+    for (uint32_t i = 0; i < disks->count; i++) {
+        if (disks->seen[i].node == seen->node) {
+            disks->seen[i] = *seen;
+            return;
+        }
+        if (disks->seen[i].heard_ms < disks->seen[place].heard_ms)
+            place = i; /* the oldest report: that member was removed */
+    }
+    disks->seen[disks->count < RAFT_MEMBERS_MAX ? disks->count++ : place] = *seen;
+}
+
+const struct disk_seen *disks_find(const struct disks *disks, uint64_t node, int64_t monotonic_ms)
+{
+    for (uint32_t i = 0; i < disks->count; i++) {
+        const struct disk_seen *seen = &disks->seen[i];
+        if (seen->node == node && !seen->is_behind && monotonic_ms - seen->heard_ms <= DISK_FRESH_MS)
+            return seen;
+    }
+    return NULL;
+}
+
+enum disk_state disks_tell(struct disks *disks, enum disk_state state, int64_t monotonic_ms)
+{
+    if (state >= disks->told) {
+        disks->told = state;
+        disks->better_ms = 0;
+    } else if (disks->better_ms == 0) {
+        disks->better_ms = monotonic_ms;
+    } else if (monotonic_ms - disks->better_ms >= DISK_STEADY_MS) {
+        disks->told = state;
+        disks->better_ms = 0;
+    }
+    return disks->told;
+}
+
+/* --- disks and leadership --- */
+
+static bool has_right_clock(const struct lease *lease, uint64_t node)
+{
+    int64_t ahead_ms;
+    return !clocks_offset(&lease->clocks, node, lease_own_clock_ms(lease), lease_monotonic_ms(lease), &ahead_ms) ||
+           llabs(ahead_ms) <= lease->config.clock_tolerance_ms;
+}
+
+/* The voter with the most space, if it has more than this node; 0: none. */
+static uint64_t successor(const struct lease *lease)
+{
+    struct raft_status status;
+    uint64_t best = 0;
+    enum disk_state best_state = standing(lease)->disk;
+    status = standing(lease)->core;
+    for (uint8_t i = 0; i < status.conf->count; i++) {
+        const struct raft_member *member = &status.conf->members[i];
+        const struct disk_seen *seen = disks_find(&lease->disks, member->id, lease_monotonic_ms(lease));
+        if (!(member->role & RAFT_VOTER) || member->id == lease->config.node || seen == NULL ||
+            seen->state >= best_state || !has_right_clock(lease, member->id))
+            continue;
+        best = member->id;
+        best_state = seen->state;
+    }
+    return best;
+}
+
+void disks_look(struct lease *lease)
+{
+    const struct consensus_status *status = standing(lease);
+    if (!status->is_leader || status->is_stopping || status->disk == DISK_OK || !lease_clock_agrees(lease))
+        return; /* clocks.c handles a wrong clock first */
+    uint64_t to = successor(lease);
+    if (to != 0 && consensus_let_lead(lease->config.consensus, to))
+        LOG_WARN("the disk of this node is low: leadership is handed over to a node with more free space",
+                 LOG_STRING("to", consensus_member(lease->config.consensus, to)->name),
+                 LOG_INT("free_bytes", standing(lease)->disk_free_bytes),
+                 LOG_STRING("directory", standing(lease)->disk_directory));
+}

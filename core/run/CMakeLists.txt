@@ -1,1 +1,0 @@
-chronos_module(run USES chronos_execute chronos_sandbox chronos_secrets chronos_base chronos_plugin chronos_state chronos_scheduler chronos_cluster chronos_trace PkgConfig::CRYPTO PkgConfig::UV)

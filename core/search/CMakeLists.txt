@@ -1,1 +1,0 @@
-chronos_module(search USES chronos_base chronos_auth chronos_state chronos_job chronos_history)

@@ -1,0 +1,276 @@
+/* COPY_ADOPT, COPY_DROP, COPY_CONFIRM, COPY_FETCH and COPY_DOCUMENT. */
+#include "state/copies/apply/copies_internal.h"
+
+/* The job and the host that an item names. */
+struct pair {
+    struct job_of_copies j;
+    struct host_row host;
+    struct copy_row stored;
+    const struct copy_row *before; /* NULL: there is no row */
+};
+
+/* NOT_FOUND: no such host. */
+static enum status open_pair(struct apply *a, const struct id *job, int64_t host, struct pair *ret)
+{
+    enum status status = host > 0 && host <= UINT32_MAX ? load_host(a, (uint32_t)host, &ret->host) : STATUS_NOT_FOUND;
+    if (!status)
+        status = copies_open(a, job, &ret->j);
+    return status ? status : load_copy(&ret->j, (uint32_t)host, &ret->stored, &ret->before);
+}
+
+static enum status close_pair(struct pair *p, const struct copy_row *copy)
+{
+    enum status status = write_copy(&p->j, p->before, copy);
+    if (!status)
+        status = copy_follow(&p->j, p->host.serial, &p->host);
+    return status ? status : copies_settle(&p->j);
+}
+
+static enum status void_item(struct apply *a, enum status why)
+{
+    apply_void_item(a, why);
+    return STATUS_OK;
+}
+
+static bool has_live_copy(const struct pair *p)
+{
+    return p->before != NULL && copy_is_live(p->before);
+}
+
+/* TOO_MANY: no further copy fits. */
+static enum status check_room(struct pair *p)
+{
+    uint32_t live = 0;
+    enum status status = state_count_host_copies(&p->j.view, p->host.serial, &live, p->j.a->err);
+    return status || (live < HOST_COPIES_MAX && (p->before != NULL || copies_have_room(&p->j))) ? status
+                                                                                                : STATUS_TOO_MANY;
+}
+
+static enum status apply_items(struct apply *a, enum status (*apply_item)(struct apply *a))
+{
+    enum status status = STATUS_OK;
+    a->item_count = take_u32(&a->body);
+    for (uint32_t i = 0; i < a->item_count && !a->body.failed && !status; i++) {
+        status = apply_item(a);
+        if (status == STATUS_NOT_FOUND || status == STATUS_TOO_MANY)
+            status = void_item(a, status);
+    }
+    return status || reader_done(&a->body) ? status : apply_malformed(a);
+}
+
+/* --- COPY_ADOPT --- */
+
+static enum status adopt_one(struct apply *a)
+{
+    struct copy_adoption item;
+    struct pair p;
+    take_copy_adoption(&a->body, &item);
+    enum status status = a->body.failed ? STATUS_NOT_FOUND : open_pair(a, &item.job, item.host, &p);
+    if (status || !p.j.exists)
+        return status ? status : STATUS_NOT_FOUND;
+    if (!is_adopted(&p.j) || !host_matches(&p.host, &p.j.spec))
+        return void_item(a, STATUS_INVALID);
+    struct copy_row copy;
+    if (!has_live_copy(&p)) {
+        status = check_room(&p);
+        copy = copy_begin(&p.j, p.before, &p.host, a->wall_ms);
+    } else if (p.stored.stage == COPY_DROPPING || p.stored.epoch < p.j.all.dropped_epoch) {
+        return void_item(a, STATUS_CONFLICT);
+    } else if (p.stored.stage == COPY_ACTIVE || p.stored.stage == COPY_NEWER) {
+        return void_item(a, STATUS_EXISTS);
+    } else {
+        copy = p.stored;
+        copy_enter(&p.j, &copy, COPY_PENDING);
+        copy.ordered_ms = copy.held.updated_ms;
+    }
+    copy.is_adopted = 1;
+    copy.source = item.source;
+    p.j.all.is_released = 0;
+    return status ? status : close_pair(&p, &copy);
+}
+
+enum status apply_copy_adopt(struct apply *a)
+{
+    return apply_items(a, adopt_one);
+}
+
+/* --- COPY_DROP --- */
+
+static enum status release_all(struct apply *a, const struct copy_drop *item)
+{
+    struct job_of_copies j;
+    enum status status = copies_open(a, &item->job, &j);
+    if (status || !is_adopted(&j))
+        return status ? status : void_item(a, j.exists ? STATUS_CONFLICT : STATUS_NOT_FOUND);
+    j.all.dropped_epoch = ++j.census.epoch;
+    j.all.keeps_line = item->keeps_line != 0;
+    j.all.is_released = 1;
+    status = walk_job_later(a, &j.id);
+    return status ? status : copies_settle(&j);
+}
+
+static enum status drop_one(struct apply *a)
+{
+    struct copy_drop item;
+    struct pair p;
+    take_copy_drop(&a->body, &item);
+    if (a->body.failed || item.host == 0)
+        return a->body.failed ? STATUS_OK : release_all(a, &item);
+    enum status status = open_pair(a, &item.job, item.host, &p);
+    if (status || !has_live_copy(&p))
+        return status ? status : STATUS_NOT_FOUND;
+    if (p.stored.stage == COPY_DROPPING)
+        return STATUS_OK;
+    if (!is_adopted(&p.j) && copy_is_awaited(&p.stored))
+        return void_item(a, STATUS_CONFLICT);
+    struct copy_row copy = p.stored;
+    p.j.all.is_released |= is_adopted(&p.j);
+    copy_order_drop(&p.j, &copy, &p.host, item.keeps_line != 0);
+    return close_pair(&p, &copy);
+}
+
+enum status apply_copy_drop(struct apply *a)
+{
+    return apply_items(a, drop_one);
+}
+
+/* --- COPY_CONFIRM --- */
+
+/* An agent with a wrong clock must not stop the next decider for long. */
+static int64_t credible(const struct apply *a, int64_t ms)
+{
+    return ms < a->wall_ms + MARK_AHEAD_MENDED_MS ? ms : a->wall_ms + MARK_AHEAD_MENDED_MS;
+}
+
+/* An agent that has lost its record may have run all due times up to now. */
+static enum status confirm_gone(struct pair *p, const struct copy_confirmation *item)
+{
+    struct apply *a = p->j.a;
+    struct copy_row copy = p->stored;
+    if (copy.stage == COPY_UNKNOWN)
+        return close_pair(p, NULL);
+    p->j.all.is_released |= is_adopted(&p->j) && item->last_due_ms != 0;
+    copy_end(&p->j, &copy,
+             item->last_due_ms != 0 || copy.held.version == 0 ? credible(a, item->last_due_ms) : a->wall_ms);
+    return close_pair(p, &copy);
+}
+
+/* Only a restore lets an agent have a later edit. A clock that was set back gives no higher version. */
+static bool is_newer(const struct pair *p, const struct copy_row *copy, const struct copy_held *held)
+{
+    if (!p->j.exists && copy->epoch < p->j.all.dropped_epoch) /* the job is deleted, and no step has reached the row */
+        return false;
+    return held->updated_ms > later_of(p->j.updated_ms, copy->ordered_ms) && held->version >= p->j.spec.version;
+}
+
+/* The agent has a job without an order. */
+static struct copy_row discover(struct pair *p, const struct copy_confirmation *item)
+{
+    struct job_of_copies *j = &p->j;
+    struct copy_row copy = copy_begin(j, p->before, &p->host, credible(j->a, item->start_after_ms));
+    copy.is_adopted = item->is_adopted != 0;
+    if (j->exists && !is_adopted(j) && host_matches(&p->host, &j->spec) && is_newer(p, &copy, &item->held))
+        copy.stage = COPY_NEWER;
+    else if (!copy_is_placed(j, &p->host))
+        copy.stage = COPY_UNKNOWN;
+    return copy;
+}
+
+static void confirm_held(struct pair *p, struct copy_row *copy, const struct copy_confirmation *item)
+{
+    const bool has_job = item->stage != COPY_FAILED;
+    if (has_job && copy->stage != COPY_UNKNOWN && copy->stage != COPY_NEWER && is_newer(p, copy, &item->held))
+        copy_enter(&p->j, copy, p->j.exists ? COPY_NEWER : COPY_UNKNOWN);
+    const bool is_foreign = copy->stage == COPY_UNKNOWN || copy->stage == COPY_NEWER;
+    if (has_job && copy->is_adopted && copy->held.version == 0 && item->start_after_ms != 0)
+        copy->start_after_ms = credible(p->j.a, item->start_after_ms);
+    if (has_job || is_foreign)
+        copy->held = item->held;
+    if (is_foreign && item->name[0] != '\0')
+        memcpy(copy->name, item->name, sizeof copy->name);
+    copy->is_unsent = 0;
+    if (is_foreign || copy->stage == COPY_DROPPING)
+        return;
+    if (copy->stage != item->stage)
+        copy->since_ms = p->j.a->wall_ms;
+    copy->stage = item->stage;
+    copy->last_due_ms = item->stage == COPY_STOOD_DOWN ? credible(p->j.a, item->last_due_ms) : 0;
+    memcpy(copy->text, item->text, sizeof copy->text);
+}
+
+/* An item from before the newest order says nothing about it. What the agent has of the job is news all the same. */
+static bool is_outdated(const struct pair *p, const struct copy_confirmation *item)
+{
+    if (item->epoch == (p->before != NULL ? p->stored.epoch : 0))
+        return false;
+    return item->stage == COPY_DROPPED || !has_live_copy(p) || (p->stored.stage == COPY_PENDING && item->epoch != 0);
+}
+
+static enum status confirm_one(struct apply *a)
+{
+    struct copy_confirmation item;
+    struct pair p;
+    take_copy_confirmation(&a->body, &item);
+    enum status status = a->body.failed ? STATUS_NOT_FOUND : open_pair(a, &item.job, item.host, &p);
+    if (status || p.host.link != item.link || is_outdated(&p, &item))
+        return status ? status : void_item(a, STATUS_STALE);
+    if (!copy_confirmation_is_news(p.before, &item))
+        return STATUS_OK;
+    if (item.stage == COPY_DROPPED)
+        return confirm_gone(&p, &item);
+    status = has_live_copy(&p) ? STATUS_OK : check_room(&p);
+    if (status)
+        return status;
+    struct copy_row copy = has_live_copy(&p) ? p.stored : discover(&p, &item);
+    confirm_held(&p, &copy, &item);
+    return close_pair(&p, &copy);
+}
+
+enum status apply_copy_confirm(struct apply *a)
+{
+    return apply_items(a, confirm_one);
+}
+
+/* --- COPY_FETCH, COPY_DOCUMENT --- */
+
+/* `document` NULL: it is asked for. */
+static enum status change_document(struct apply *a, uint32_t host, const struct copy_document *document)
+{
+    struct pair p;
+    enum status status = open_pair(a, &a->result->id, host, &p);
+    if (status || p.before == NULL)
+        return or_absent(status) ? status : apply_refuse(a, STATUS_NOT_FOUND);
+    struct copy_row copy = p.stored;
+    if ((copy.stage != COPY_UNKNOWN && copy.stage != COPY_NEWER) || (document != NULL && !copy.wants_document))
+        return apply_refuse(a, STATUS_CONFLICT);
+    copy.wants_document = document == NULL;
+    if (document != NULL) {
+        copy_document_row_encode(document, apply_new_row(a));
+        status = put_new_row(a, STATE_COPIES, copies_key(COPIES_DOCUMENT, &copy.job, host));
+    } else {
+        copy.epoch = ++p.j.census.epoch;
+    }
+    if (!status)
+        status = write_copy(&p.j, p.before, &copy);
+    return status ? status : copies_close(&p.j);
+}
+
+enum status apply_copy_fetch(struct apply *a)
+{
+    a->result->id = take_id(&a->body);
+    const uint32_t host = take_u32(&a->body);
+    return reader_done(&a->body) ? change_document(a, host, NULL) : apply_malformed(a);
+}
+
+enum status apply_copy_document(struct apply *a)
+{
+    a->result->id = take_id(&a->body);
+    const uint32_t host = take_u32(&a->body);
+    struct copy_document document = {.anchor_ms = take_i64(&a->body)};
+    document.enabled = take_bool(&a->body);
+    document.document = take_blob(&a->body);
+    if (!reader_done(&a->body))
+        return apply_malformed(a);
+    return document.document.size > JOB_DOCUMENT_MAX ? apply_refuse(a, STATUS_TOO_LARGE)
+                                                     : change_document(a, host, &document);
+}

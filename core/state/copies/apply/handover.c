@@ -1,0 +1,218 @@
+/* What an edit or the deletion of a job does with its copies, and when the next decider may begin. */
+#include "state/copies/apply/copies_internal.h"
+
+/* --- the indexes of jobs --- */
+
+/* NULL: its copies do not follow from a placement. */
+static const char *group_of(const struct job_spec *spec)
+{
+    if (spec == NULL || !spec->rules.is_autonomous || spec->rules.cron_entry.size > 0)
+        return NULL;
+    return spec->rules.on_all_hosts ? "" : job_named_host(&spec->rules);
+}
+
+static enum status index_job(struct apply *a, const struct job_spec *spec, bool adds)
+{
+    const char *group = group_of(spec);
+    uint32_t count;
+    if (spec == NULL || !spec->rules.is_autonomous)
+        return STATUS_OK;
+    const struct fleet_key key = group != NULL ? copies_group_key(COPIES_PLACED, group, &spec->id)
+                                               : copies_group_key(COPIES_ENTRY, spec->rules.cron_entry.data, &spec->id);
+    enum status status = adds ? put_number(a, STATE_COPIES, key, 0) : drop_row(a, STATE_COPIES, key);
+    return status || group == NULL
+               ? status
+               : count_in_row(a, copies_group_key(COPIES_GROUP, group, NULL), adds ? 1 : -1, &count);
+}
+
+static enum status is_full(struct apply *a, const char *group, const struct id *job, bool *ret)
+{
+    struct state_view view = apply_view(a);
+    struct host_row host;
+    struct copy_row copy;
+    uint32_t placed = 0, live = 0;
+    enum status status = count_in_row(a, copies_group_key(COPIES_GROUP, group, NULL), 0, &placed);
+    if (!status)
+        status = state_find_host(&view, group, &host, a->err);
+    if (!status)
+        status = state_count_host_copies(&view, host.serial, &live, a->err);
+    if (!status)
+        status = state_get_copy(&view, job, host.serial, &copy, a->err);
+    *ret = placed >= HOST_COPIES_MAX || (live >= HOST_COPIES_MAX && (status || !copy_is_live(&copy)));
+    return or_absent(status);
+}
+
+enum status copies_judge_edit(struct apply *a, const struct job_spec *before, const struct job_spec *after)
+{
+    const char *group = group_of(after), *old_group = group_of(before);
+    bool is_refused = false;
+    if (!job_may_be_autonomous(after) || (after->rules.is_autonomous && !a->is_level_3) ||
+        (before != NULL && !texts_equal(before->rules.cron_entry, after->rules.cron_entry)))
+        return apply_refuse(a, STATUS_INVALID);
+    if (group == NULL || (old_group != NULL && strcmp(group, old_group) == 0))
+        return STATUS_OK;
+    enum status status = is_full(a, group, &after->id, &is_refused);
+    return status || !is_refused ? status : apply_refuse(a, STATUS_TOO_MANY);
+}
+
+/* --- the handover --- */
+
+static void follow_flags(struct job_of_copies *j, struct job_marks *marks)
+{
+    const bool has_copies = j->spec.rules.is_autonomous || j->all.live > 0 || marks->mark_ms < j->all.last_due_ms;
+    marks->flags =
+        (uint16_t)((marks->flags & ~(MARKS_HAS_COPIES | MARKS_AWAITS_HANDOVER)) | (has_copies ? MARKS_HAS_COPIES : 0) |
+                   (j->all.handover_ms != 0 ? MARKS_AWAITS_HANDOVER : 0));
+}
+
+/* The new decider begins after the old ones. */
+static void hand_over(struct job_of_copies *j, struct job_marks *marks)
+{
+    j->all.handover_ms = 0;
+    marks->mark_ms = later_of(marks->mark_ms, j->all.last_due_ms);
+    j->all.start_after_ms = marks->mark_ms;
+}
+
+/* On a host that keeps the job, its own copy says who decides, and no other host matters. */
+static enum status stays_on_its_hosts(struct job_of_copies *j, bool *ret)
+{
+    const char *name = job_named_host(&j->spec.rules);
+    struct host_row host;
+    struct copy_row copy;
+    *ret = j->spec.rules.on_all_hosts != 0;
+    if (*ret || name == NULL)
+        return STATUS_OK;
+    enum status status = state_find_host(&j->view, name, &host, j->a->err);
+    if (!status)
+        status = state_get_copy(&j->view, &j->id, host.serial, &copy, j->a->err);
+    *ret = !status && copy_is_awaited(&copy);
+    return or_absent(status);
+}
+
+static enum status follow_placement(struct job_of_copies *j, const struct job_spec *before, struct job_marks *marks)
+{
+    bool stays = false;
+    if (before == NULL || (texts_equal(before->rules.hosts, j->spec.rules.hosts) &&
+                           before->rules.on_all_hosts == j->spec.rules.on_all_hosts))
+        return STATUS_OK;
+    enum status status = stays_on_its_hosts(j, &stays);
+    if (stays)
+        j->all.handover_ms = 0;
+    else if (j->all.awaited == 0)
+        hand_over(j, marks);
+    else if (j->all.handover_ms == 0)
+        j->all.handover_ms = j->a->wall_ms;
+    return status;
+}
+
+/* An import keeps the times of @every. */
+static enum status take_anchor(struct job_of_copies *j, struct job_spec *after)
+{
+    struct copy_document document;
+    struct found_row found;
+    enum status status = first_row(j->a, STATE_COPIES, copies_key(COPIES_DOCUMENT, &j->id, 0), &found);
+    if (!status)
+        status = state_get_copy_document(&j->view, &j->id, (uint32_t)key_number(found.key.bytes + 1 + ID_SIZE, 4),
+                                         &document, j->a->err);
+    if (!status && document.anchor_ms > 0 && document.anchor_ms <= j->a->wall_ms)
+        after->anchor_ms = document.anchor_ms;
+    return or_absent(status);
+}
+
+static enum status has_copies(struct apply *a, const struct job_spec *spec, bool *ret)
+{
+    const struct fleet_key key = copies_key(COPIES_JOB, &spec->id, 0);
+    struct bytes row;
+    enum status status = a->is_level_3 ? apply_get(a, STATE_COPIES, FLEET_BYTES(key), &row) : STATUS_NOT_FOUND;
+    *ret = status == STATUS_OK || spec->rules.is_autonomous;
+    return or_absent(status);
+}
+
+enum status copies_follow_edit(struct apply *a, const struct job_spec *before, struct job_spec *after,
+                               struct job_marks *marks, bool resets_mark)
+{
+    struct job_of_copies j;
+    bool is_concerned = false;
+    enum status status = has_copies(a, after, &is_concerned);
+    if (status || !is_concerned)
+        return status;
+    status = copies_open(a, &after->id, &j);
+    if (status)
+        return status;
+    j.spec = *after;
+    j.all.serial = (int64_t)after->serial;
+    j.all.start_after_ms = marks->mark_ms;
+    j.all.is_forcing = 0;
+    if (resets_mark)
+        j.all.reset_ms = marks->mark_ms;
+    status = index_job(a, before, false);
+    if (!status)
+        status = index_job(a, after, true);
+    if (!status)
+        status = take_anchor(&j, after);
+    if (!status)
+        status = follow_placement(&j, before, marks);
+    follow_flags(&j, marks);
+    if (!status)
+        status = walk_job_later(a, &after->id);
+    return status ? status : copies_close(&j);
+}
+
+enum status copies_follow_delete(struct apply *a, const struct job_spec *spec, bool keeps_lines)
+{
+    struct job_of_copies j;
+    bool is_concerned = false;
+    enum status status = has_copies(a, spec, &is_concerned);
+    if (status || !is_concerned)
+        return status;
+    status = copies_open(a, &spec->id, &j);
+    if (status)
+        return status;
+    j.all.serial = j.all.handover_ms = j.all.is_released = j.all.is_forcing = 0;
+    j.all.dropped_epoch = ++j.census.epoch;
+    j.all.keeps_line = keeps_lines;
+    status = index_job(a, spec, false);
+    if (!status)
+        status = walk_job_later(a, &spec->id);
+    return status ? status : copies_close(&j);
+}
+
+enum status copies_settle(struct job_of_copies *j)
+{
+    struct apply *a = j->a;
+    struct job_marks marks;
+    if (!j->exists || (j->all.awaited > 0 && !j->all.is_forcing))
+        return copies_close(j);
+    enum status status = need_marks(a, j->spec.serial, &marks);
+    if (status)
+        return status;
+    const uint16_t flags = marks.flags;
+    if (j->all.handover_ms != 0) {
+        hand_over(j, &marks);
+        status = walk_job_later(a, &j->id);
+    }
+    follow_flags(j, &marks);
+    if (!status && marks.flags != flags)
+        status = save_marks(a, j->spec.serial, &marks);
+    if (!status)
+        status = copies_close(j);
+    return status || !j->all.is_released || j->all.live > 0 ? status : delete_released_job(a, &j->id);
+}
+
+enum status apply_handover(struct apply *a)
+{
+    struct job_of_copies j;
+    a->result->id = take_id(&a->body);
+    if (!reader_done(&a->body))
+        return apply_malformed(a);
+    enum status status = copies_open(a, &a->result->id, &j);
+    if (status || !j.exists)
+        return status ? status : apply_refuse(a, STATUS_NOT_FOUND);
+    a->result->version = j.spec.version;
+    if (j.all.handover_ms == 0 && j.all.counts[COPY_DROPPING] == 0 &&
+        (j.spec.rules.is_autonomous || j.all.awaited == 0))
+        return apply_refuse(a, STATUS_CONFLICT);
+    j.all.is_forcing = 1;
+    status = walk_job_later(a, &j.id);
+    return status ? status : copies_settle(&j);
+}

@@ -1,0 +1,253 @@
+/* Keeps the table `alerts`: what each notifier is sending, has delivered, and owes. */
+#include <stdio.h>
+#include <string.h>
+
+#include "state/rounds/apply/rounds_internal.h"
+#include "state/rows/members.h"
+
+/* --- rows --- */
+
+/* NOT_FOUND: there is none, and *ret is zero. */
+static enum status load_alert(struct apply *a, uint64_t notifier, uint64_t serial, struct alert_row *ret)
+{
+    struct alert_key key = alert_key(notifier, serial);
+    struct bytes row;
+    *ret = (struct alert_row){.key = ""};
+    enum status status = apply_get(a, STATE_ALERTS, KEY_BYTES(key), &row);
+    if (!status && alert_row_decode(row, ret, a->err))
+        return state_wrap_row(a->err, STATE_ALERTS, KEY_BYTES(key));
+    return status;
+}
+
+enum status save_alert(struct apply *a, uint64_t notifier, uint64_t serial, const struct alert_row *alert)
+{
+    struct alert_key key = alert_key(notifier, serial);
+    alert_row_encode(alert, apply_new_row(a));
+    enum status status = apply_publish(a, CHANGE_ALERT, KEY_BYTES(key), buffer_bytes(&a->state->row));
+    return status ? status : apply_put_row(a, STATE_ALERTS, KEY_BYTES(key));
+}
+
+static enum status delete_alert(struct apply *a, uint64_t notifier, uint64_t serial)
+{
+    struct alert_key key = alert_key(notifier, serial);
+    enum status status = apply_publish(a, CHANGE_ALERT, KEY_BYTES(key), (struct bytes){NULL, 0});
+    return status ? status : apply_delete(a, STATE_ALERTS, KEY_BYTES(key));
+}
+
+enum status forget_alerts(struct apply *a, uint64_t notifier)
+{
+    struct alert_key from = alert_key(notifier, 0), to = alert_key(notifier + 1, 0);
+    return apply_delete_range(a, STATE_ALERTS, KEY_BYTES(from), KEY_BYTES(to));
+}
+
+/* Moves to the first alert from this notifier and job on. NOT_FOUND: there is none. */
+static enum status seek_alert(struct apply *a, uint64_t *notifier, uint64_t *serial, struct alert_row *ret)
+{
+    struct alert_key at = alert_key(*notifier, *serial);
+    struct store_cursor cursor;
+    struct bytes key, row;
+    enum status status = store_cursor_open(&a->txn, a->state->tables[STATE_ALERTS], &cursor, a->err);
+    if (status)
+        return error_wrap(a->err, "table alerts");
+    status = store_cursor_move(&cursor, CHRONOS_CURSOR_SEEK_GE, KEY_BYTES(at), &key, &row, a->err);
+    if (!status && key.size != sizeof at.bytes)
+        status = STATUS_NOT_FOUND;
+    if (!status) {
+        *notifier = load_be64(key.data);
+        *serial = load_be64((const uint8_t *)key.data + SERIAL_KEY_SIZE);
+    }
+    store_cursor_close(&cursor);
+    return status ? status : load_alert(a, *notifier, *serial, ret);
+}
+
+enum status alerts_keep_name(struct apply *a, uint64_t serial, const char *name)
+{
+    struct alert_row alert;
+    uint64_t notifier = 0, found = serial;
+    enum status status = STATUS_OK;
+    for (; !status && !(status = seek_alert(a, &notifier, &found, &alert)); found = serial) {
+        if (found == serial && strcmp(alert.job_name, name) != 0) {
+            (void)snprintf(alert.job_name, sizeof alert.job_name, "%s", name);
+            status = save_alert(a, notifier, serial, &alert);
+        }
+        notifier += found >= serial;
+    }
+    return status == STATUS_NOT_FOUND ? STATUS_OK : status;
+}
+
+/* --- messages --- */
+
+static bool closes(int64_t event)
+{
+    return event == EVENT_RECOVERED || event == EVENT_DELETED || event == EVENT_HOSTS_BACK;
+}
+
+enum status alert_send(struct apply *a, uint64_t notifier, const struct event_row *event,
+                       char ret_key[JOB_NAME_TEXT_SIZE], bool *ret_is_first)
+{
+    const uint64_t serial = (uint64_t)event->serial;
+    struct health_row health;
+    struct alert_row alert;
+    enum status status = load_health(a, serial, &health);
+    if (!status)
+        status = load_alert(a, notifier, serial, &alert);
+    if (status && status != STATUS_NOT_FOUND)
+        return status;
+    (void)snprintf(alert.job_name, sizeof alert.job_name, "%s",
+                   event->job_name.size > 0 ? (const char *)event->job_name.data : "");
+    if (status && id_is_zero(&event->job)) /* an event of level 2, or about hosts */
+        memcpy(alert.key, alert.job_name, sizeof alert.key);
+    else if (status)
+        id_format(JOB_ID_PREFIX, &event->job, alert.key);
+    *ret_is_first = id_compare(&alert.message, &a->result->id) != 0;
+    if (*ret_is_first)
+        alert.sending.troubles = alert.delivered.troubles & health.troubles;
+    alert.message = a->result->id;
+    alert.sending.event = event->kind;
+    alert.sending.troubles = closes(event->kind) ? 0 : alert.sending.troubles | INT64_C(1) << event->kind;
+    memcpy(ret_key, alert.key, sizeof alert.key);
+    return save_alert(a, notifier, serial, &alert);
+}
+
+/* Such an answer is about the message, so the events of other jobs in it may be welcome. */
+static bool was_refused(const struct open_run *message)
+{
+    int32_t code = message->history_count > 0 ? message->history[message->history_count - 1].status_code : 0;
+    return code == 400 || code == 413 || code == 422;
+}
+
+/* An e-mail that some addresses have accepted is not sent to all of them again each hour. The notifier still fails. */
+static bool is_delivered(const struct open_run *message, const struct run_end *end)
+{
+    static const char partly[] = "[progress: delivered ";
+    bool is_request = message->history_count > 0 && message->history[message->history_count - 1].status_code >= 0;
+    return end->status == RUN_SUCCESS ||
+           (!is_request && strncmp(run_error(message, end), partly, sizeof partly - 1) == 0);
+}
+
+static void give_up(const struct apply *a, const struct open_run *message, const struct run_end *end,
+                    struct alert_row *alert)
+{
+    bool is_shared = message->extras.alerts.size > SERIAL_KEY_SIZE;
+    bool is_at_once = end->reason == REASON_RESTORED || (is_shared && was_refused(message));
+    alert->given_up.event = alert->sending.event;
+    alert->given_up.stamp_ms = is_at_once ? 0 : a->now_ms;
+    alert->given_up.index = (int64_t)a->result->index;
+    alert->given_up.version = message->job_version;
+    alert->given_up.is_alone = was_refused(message);
+}
+
+static enum status end_alert(struct apply *a, const struct open_run *message, const struct run_end *end,
+                             uint64_t serial)
+{
+    struct alert_row alert;
+    enum status status = load_alert(a, message->serial, serial, &alert);
+    if (status || id_compare(&alert.message, &message->execution) != 0)
+        return status == STATUS_NOT_FOUND ? STATUS_OK : status; /* the notifier is deleted */
+    if (is_delivered(message, end) && closes(alert.sending.event))
+        return delete_alert(a, message->serial, serial);
+    if (is_delivered(message, end)) {
+        alert.delivered = alert.sending;
+        memset(&alert.given_up, 0, sizeof alert.given_up);
+    } else {
+        give_up(a, message, end, &alert);
+    }
+    alert.message = (struct id){{0}};
+    alert.sending = (struct alert_state){.event = EVENT_NONE};
+    return save_alert(a, message->serial, serial, &alert);
+}
+
+/* A test message has arrived, so what was given up need not wait for its hour. */
+static enum status retry_at_once(struct apply *a, uint64_t notifier)
+{
+    struct alert_row alert;
+    uint64_t found = notifier, serial = 0;
+    enum status status = STATUS_OK;
+    for (; !status && !(status = seek_alert(a, &found, &serial, &alert)) && found == notifier; serial++) {
+        if (alert.given_up.stamp_ms == 0)
+            continue;
+        alert.given_up.stamp_ms = 0;
+        status = save_alert(a, notifier, serial, &alert);
+    }
+    return status == STATUS_NOT_FOUND ? STATUS_OK : status;
+}
+
+enum status alerts_end_message(struct apply *a, const struct open_run *message, const struct run_end *end)
+{
+    const struct bytes jobs = message->extras.alerts;
+    enum status status = jobs.size == 0 && end->status == RUN_SUCCESS ? retry_at_once(a, message->serial) : STATUS_OK;
+    for (size_t at = 0; at + SERIAL_KEY_SIZE <= jobs.size && !status; at += SERIAL_KEY_SIZE)
+        status = end_alert(a, message, end, load_be64((const uint8_t *)jobs.data + at));
+    return status;
+}
+
+/* --- OWE --- */
+
+/* The most serious event comes last, so that the receiver ends up with it. */
+static enum status add_owed(struct apply *a, const struct owed *owed, const struct health_row *health,
+                            const struct alert_row *alert, int64_t events)
+{
+    struct job_marks marks = {.failures = 0};
+    enum job_event worst = trouble_worst(events);
+    if (worst == EVENT_NONE)
+        worst = (events >> EVENT_DELETED & 1) != 0 ? EVENT_DELETED : EVENT_RECOVERED;
+    events &= ~(INT64_C(1) << worst);
+    enum status status = events != 0 ? add_owed(a, owed, health, alert, events) : STATUS_OK;
+    if (!status && worst == EVENT_FAILED)
+        status = need_marks(a, owed->serial, &marks);
+    struct event_row event = health_event(a, owed->serial, health, worst);
+    event.count = marks.failures > 1 ? marks.failures : event.count;
+    event.notifier = (int64_t)owed->notifier;
+    event.job_name = texts_one(alert->job_name); /* for a job that is deleted */
+    return status ? status : add_event(a, &event);
+}
+
+/* Without events, the notifier does not report that the hosts are back. */
+static enum status owe_hosts(struct apply *a, const struct owed *owed)
+{
+    struct alert_row alert;
+    enum status status = load_alert(a, owed->notifier, 0, &alert);
+    if (status && status != STATUS_NOT_FOUND)
+        return status;
+    const enum job_event kind = (owed->events >> EVENT_HOSTS_LOST & 1) != 0 ? EVENT_HOSTS_LOST : EVENT_HOSTS_BACK;
+    if (!id_is_zero(&alert.message) || (status && kind == EVENT_HOSTS_BACK))
+        status = STATUS_STALE;
+    else
+        status = owed->events != 0 ? hosts_tell_again(a, owed->notifier, kind) : delete_alert(a, owed->notifier, 0);
+    if (status == STATUS_STALE)
+        apply_void_item(a, status);
+    return status == STATUS_STALE ? STATUS_OK : status;
+}
+
+/* The job may have changed since the leader compared it. */
+static enum status owe_one(struct apply *a, const struct owed *owed)
+{
+    struct health_row health;
+    struct alert_row alert;
+    enum status status = load_health(a, owed->serial, &health);
+    if (!status)
+        status = load_alert(a, owed->notifier, owed->serial, &alert);
+    if (status && status != STATUS_NOT_FOUND)
+        return status;
+    bool can_close = !status && health.troubles == 0;
+    int64_t events = owed->events & (can_close ? 1 << EVENT_RECOVERED | 1 << EVENT_DELETED : health.troubles);
+    if (!id_is_zero(&alert.message) || (events == 0 && (owed->events != 0 || !can_close))) {
+        apply_void_item(a, STATUS_STALE);
+        return STATUS_OK;
+    }
+    return events != 0 ? add_owed(a, owed, &health, &alert, events) : delete_alert(a, owed->notifier, owed->serial);
+}
+
+enum status apply_owe(struct apply *a)
+{
+    a->item_count = take_u32(&a->body);
+    for (uint32_t i = 0; i < a->item_count && !a->body.failed; i++) {
+        struct owed owed = {.notifier = take_u64(&a->body)};
+        owed.serial = take_u64(&a->body);
+        owed.events = take_u32(&a->body);
+        enum status status = a->body.failed ? STATUS_OK : owed.serial == 0 ? owe_hosts(a, &owed) : owe_one(a, &owed);
+        if (status)
+            return status;
+    }
+    return reader_done(&a->body) ? STATUS_OK : apply_malformed(a);
+}

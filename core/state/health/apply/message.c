@@ -1,0 +1,175 @@
+/* The context of a notification: its events as JSON. The node that sends it makes the words (exec/attempt/message.c).
+ */
+#include <string.h>
+
+#include "lib/base/json.h"
+#include "state/rounds/apply/rounds_internal.h"
+
+/* One member of "events" in a message's context, without its end. */
+static void write_event(struct json_writer *w, const struct event_row *event)
+{
+    json_object_begin(w);
+    json_member_string(w, "event", job_event_name((enum job_event)event->kind));
+    json_member_string(w, "job", event->job_name.data);
+    json_member_time(w, "at", event->at_ms);
+    json_member_time(w, "scheduled_time", event->scheduled_ms);
+    if (event->executions.size == sizeof(struct id)) {
+        struct id execution;
+        char text[ID_TEXT_SIZE];
+        memcpy(execution.bytes, event->executions.data, sizeof execution.bytes);
+        id_format(EXECUTION_ID_PREFIX, &execution, text);
+        json_member_string(w, "execution", text);
+    }
+    if (event->executions.size == sizeof(struct id) && event->kind < EVENT_DEADLINE_AT_RISK) { /* those name a round */
+        json_member_string(w, "status", run_status_name((enum run_status)event->status));
+        json_member_int(w, "attempts", event->attempts);
+    }
+    if (event->reason != REASON_NONE)
+        json_member_string(w, "reason", reason_name((enum reason)event->reason));
+    if (event->count > 1)
+        json_member_int(w, "count", event->count);
+    if (event->error.size > 0)
+        json_member_string(w, "error", event->error.data);
+    if (event->nodes.size > 0)
+        node_list_json(w, "nodes", event->nodes.data);
+}
+
+/* How many events of each kind the message has, the unlisted ones too. */
+static void write_counts(struct json_writer *w, const uint32_t counts[EVENT_COUNT])
+{
+    json_key(w, "counts");
+    json_object_begin(w);
+    for (int kind = 0; kind < EVENT_COUNT; kind++)
+        if (counts[kind] > 0)
+            json_member_int(w, job_event_name((enum job_event)kind), counts[kind]);
+    json_object_end(w);
+}
+
+/* Done for this notifier; for all of them where it is the last. */
+static enum status mark_told(struct apply *a, const struct caused_event *item, struct event_row *event,
+                             const char *notifier)
+{
+    struct buffer told;
+    if (item->is_last)
+        return remove_event(a, &item->key);
+    buffer_init(&told, (size_t)NOTIFIERS_MAX * JOB_NAME_TEXT_SIZE);
+    buffer_append(&told, event->told.data, event->told.size);
+    texts_add(&told, notifier);
+    event->told = buffer_bytes(&told);
+    enum status status =
+        told.failed ? apply_buffer_failed(a, &told, "a list of notifiers") : save_event(a, &item->key, event);
+    buffer_deinit(&told);
+    return status;
+}
+
+/* A message without events is a test: it has one that looks real. */
+static void write_sample(struct apply *a, struct json_writer *w)
+{
+    static const char job[] = "sample", error[] = "This is a test of the notifier.";
+    write_event(w, &(struct event_row){.kind = EVENT_FAILED,
+                                       .at_ms = a->wall_ms,
+                                       .scheduled_ms = a->wall_ms,
+                                       .status = RUN_FAILED,
+                                       .attempts = 1,
+                                       .job_name = {job, sizeof job},
+                                       .error = {error, sizeof error},
+                                       .executions = {a->result->id.bytes, sizeof a->result->id.bytes}});
+    json_object_end(w);
+}
+
+/* The cause of a failed run, and lines from the part of its output that the state has. */
+static enum status write_failure(struct apply *a, struct json_writer *w, struct bytes execution, bool with_output)
+{
+    static const char key[] = "\"cause\":";
+    struct execution_row row;
+    struct bytes bytes;
+    cJSON *run = NULL;
+    enum status status =
+        execution.size == ID_SIZE ? apply_get(a, STATE_EXECUTIONS, execution, &bytes) : STATUS_NOT_FOUND;
+    if (status)
+        return status == STATUS_NOT_FOUND ? STATUS_OK : status;
+    if (!with_output && memmem(bytes.data, bytes.size, key, sizeof key - 1) == NULL)
+        return STATUS_OK;
+    if (execution_row_decode(bytes, &row, a->err) || json_parse(row.json.data, row.json.size, &run, a->err))
+        return state_wrap_row(a->err, STATE_EXECUTIONS, execution);
+    const char *output = cJSON_GetStringValue(cJSON_GetObjectItemCaseSensitive(run, "output"));
+    const char *cause = cJSON_GetStringValue(cJSON_GetObjectItemCaseSensitive(run, "cause"));
+    if (cause != NULL)
+        json_member_string(w, "cause", cause);
+    struct bytes lines = text_last_lines(output != NULL ? output : "", MESSAGE_OUTPUT_LINES, MESSAGE_OUTPUT_MAX);
+    if (with_output && lines.size > 0) {
+        json_key(w, "output");
+        json_string_bytes(w, lines.data, lines.size);
+    }
+    cJSON_Delete(run);
+    return STATUS_OK;
+}
+
+/* Level 3: the event opens, changes or closes an alert. */
+static enum status write_alert(struct apply *a, struct json_writer *w, const struct job_spec *notifier,
+                               const struct event_row *event)
+{
+    struct serial_key job = serial_key((uint64_t)event->serial);
+    char key[JOB_NAME_TEXT_SIZE];
+    bool is_first = false;
+    if (job_event_is_note((enum job_event)event->kind)) { /* a receiver must not take it for the alert of the job */
+        struct id execution = {{0}};
+        if (event->executions.size == ID_SIZE)
+            memcpy(execution.bytes, event->executions.data, ID_SIZE);
+        id_format(EXECUTION_ID_PREFIX, &execution, key);
+        json_member_string(w, "alert_key", key);
+        return STATUS_OK;
+    }
+    enum status status = alert_send(a, notifier->serial, event, key, &is_first);
+    if (status)
+        return status;
+    if (is_first)
+        buffer_append(&a->state->alerted, job.bytes, sizeof job.bytes);
+    json_member_string(w, "alert_key", key);
+    return event->kind == EVENT_FAILED ? write_failure(a, w, event->executions, notifier->rules.tells_output != 0)
+                                       : STATUS_OK;
+}
+
+static enum status take_event(struct apply *a, struct json_writer *w, const struct job_spec *notifier, uint32_t index,
+                              uint32_t counts[EVENT_COUNT])
+{
+    struct caused_event item = caused_event_at(&a->own, index);
+    struct event_row event;
+    enum status status = load_event(a, &item.key, &event);
+    if (status)
+        return status;
+    counts[event.kind]++;
+    if (index < EVENTS_LISTED_MAX) {
+        write_event(w, &event);
+        status = a->is_level_3 ? write_alert(a, w, notifier, &event) : STATUS_OK;
+        json_object_end(w);
+    }
+    return status ? status : mark_told(a, &item, &event, notifier->name);
+}
+
+enum status take_message(struct apply *a, const struct trigger_cause *cause, const struct job_spec *notifier,
+                         struct run_extras *extras)
+{
+    struct buffer *context = &a->state->context, *alerted = &a->state->alerted;
+    uint32_t counts[EVENT_COUNT] = {0};
+    enum status status = STATUS_OK;
+    buffer_clear(context);
+    buffer_clear(alerted);
+    struct json_writer w = json_writer_on(context);
+    json_object_begin(&w);
+    json_member_int(&w, "total", cause->event_count > 0 ? cause->event_count : 1);
+    json_key(&w, "events");
+    json_array_begin(&w);
+    if (cause->event_count == 0)
+        write_sample(a, &w);
+    for (uint32_t i = 0; i < cause->event_count && !status; i++)
+        status = take_event(a, &w, notifier, i, counts);
+    json_array_end(&w);
+    write_counts(&w, counts);
+    json_object_end(&w);
+    if (!status && (context->failed || alerted->failed))
+        return apply_buffer_failed(a, context->failed ? context : alerted, "a message");
+    extras->context = buffer_bytes(context);
+    extras->alerts = buffer_bytes(alerted);
+    return status;
+}

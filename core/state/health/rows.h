@@ -1,0 +1,65 @@
+/* Table `health`, key = serial (feature level 3): what is wrong with a job. A job without trouble has no row. Health
+ * (node/views/health.h) and the messages that notifiers are owed (alerts.h) both follow from this row. */
+#ifndef CHRONOS_STATE_HEALTH_ROWS_H
+#define CHRONOS_STATE_HEALTH_ROWS_H
+
+#include "lib/base/json.h"
+#include "state/rows/record.h"
+
+/* A trouble has the bit of the event that reports it, so that it compares with `tells` of a notifier. */
+enum trouble {
+    TROUBLE_FAILED = 1 << EVENT_FAILED,
+    TROUBLE_MISSED = 1 << EVENT_MISSED,
+    TROUBLE_SLOW = 1 << EVENT_RUNNING_TOO_LONG,
+    TROUBLE_SILENT = 1 << EVENT_SILENT,
+    TROUBLE_HELD = 1 << EVENT_HELD,
+    TROUBLE_BLOCKED = 1 << EVENT_BLOCKED,
+};
+/* The event for the most serious of these troubles, in the order of health. NONE: there is none to report. */
+enum job_event trouble_worst(int64_t troubles);
+
+/* Names of nodes, each followed by a space. */
+enum { NODE_LIST_SIZE = COMMAND_NODES_MAX * NODE_TEXT_SIZE + 1 };
+
+void node_list_json(struct json_writer *w, const char *key, const char *nodes); /* a member with an array */
+
+/* The members of a trouble are zero while its bit is not set. */
+struct health_row {
+    int64_t troubles;
+    struct {
+        int64_t since_ms, scheduled_ms; /* scheduled times of the first failure in a row, and of the newest */
+        int64_t status, reason, attempts;
+        struct id execution;
+        char error[ERROR_TEXT_SIZE], nodes[NODE_LIST_SIZE];
+    } failed;
+    struct {
+        int64_t since_ms, scheduled_ms; /* the first and the newest due time that was lost */
+        int64_t reason, count;
+        int64_t is_followed; /* 1: a later due time has a run, which has not ended */
+        struct id execution; /* zero: the time had no run */
+    } missed;
+    struct {
+        int64_t since_ms, scheduled_ms;
+        int64_t culprit, cause; /* as in struct step_end */
+        struct id execution;
+        char error[ERROR_TEXT_SIZE];
+    } blocked;
+    struct {
+        int64_t count; /* open runs past warn_after */
+        struct id execution;
+    } slow;
+    struct {
+        int64_t since_ms;
+    } silent;
+    struct {
+        int64_t since_ms;
+        char why[ERROR_TEXT_SIZE];
+    } held;
+    int64_t failed_calls; /* they keep TROUBLE_FAILED set */
+};
+/* The troubles that open no alert. A restore makes most jobs miss a time at once, and a person has asked for it. */
+int64_t health_untold(const struct health_row *row);
+void health_row_encode(const struct health_row *row, struct buffer *out);
+must_use enum status health_row_decode(struct bytes row, struct health_row *ret, struct error *err);
+
+#endif

@@ -1,0 +1,235 @@
+/* What becomes of a host run, by the present state of its host, its rollout and its timer. */
+#include <stdio.h>
+
+#include "state/results/apply/results_internal.h"
+
+static void set_phase(struct host_run *run, enum host_phase phase, enum reason reason, int64_t timer_ms)
+{
+    run->phase = phase;
+    run->reason = reason;
+    run->timer_ms = timer_ms;
+}
+
+int64_t host_run_deadline(const struct rollout *r, const struct host_run *run, const struct host_row *host)
+{
+    const int64_t grace_ms =
+        host->grace_ms > HOST_GRACE_MS && host->grace_ms < INT32_MAX ? host->grace_ms : HOST_GRACE_MS;
+    if (r->plan.timeout_ms > 0 && r->plan.timeout_ms < INT64_MAX / 2) {
+        const int64_t deadline_ms = run->latest_start_ms + r->plan.timeout_ms + grace_ms;
+        return deadline_ms > run->timer_ms ? deadline_ms : run->timer_ms;
+    }
+    return run->phase != HOST_RUNNING ? r->a->now_ms + INT64_C(3600000) * HOST_UNKNOWN_HOURS : 0;
+}
+
+void host_run_assign(struct rollout *r, struct host_run *run, const struct host_row *host)
+{
+    run->attempt++;
+    run->latest_start_ms = r->a->now_ms + HOST_START_WITHIN_MS;
+    run->incarnation = host->incarnation;
+    run->has_begun = run->is_admitted = true;
+    run->has_place = r->row.is_all;
+    run->is_overdue = false;
+    run->started_ms = run->completed_ms = 0;
+    run->duration_ms = run->exit_code = run->status_code = -1;
+    run->group = 0;
+    run->facts = (struct reported_facts){.cause = ""};
+    run->error[0] = run->node[0] = '\0';
+    set_phase(run, HOST_ASSIGNED, REASON_NONE, 0);
+    run->timer_ms = host_run_deadline(r, run, host);
+}
+
+void host_run_give_up(const struct rollout *r, struct host_run *run, enum reason reason)
+{
+    const bool has_failed = run_status_is_failure(run->outcome);
+    host_run_end(r, run, has_failed ? run->outcome : RUN_SKIPPED,
+                 run->outcome == RUN_TIMEOUT ? REASON_TIMEOUT : reason);
+}
+
+static void name_silent_host(struct host_run *run)
+{
+    (void)snprintf(run->error, sizeof run->error, "the host %s did not report the end of the run", run->name);
+}
+
+void host_run_write_off(const struct rollout *r, struct host_run *run, enum reason reason)
+{
+    name_silent_host(run);
+    run->is_unanswered = true;
+    host_run_end(r, run, RUN_LOST, reason);
+}
+
+/* --- an attempt that the agent may have --- */
+
+enum status host_run_lose(struct rollout *r, struct host_run *run, enum reason reason)
+{
+    const bool moves = run->is_movable && run->cancel == REASON_NONE && r->row.cancel == REASON_NONE &&
+                       r->plan.on_node_loss == NODE_LOSS_RETRY && r->row.takeovers < TAKEOVERS_MAX;
+    const bool is_cancelled = run->cancel != REASON_NONE;
+    host_run_end(r, run, is_cancelled ? RUN_CANCELLED : RUN_LOST, is_cancelled ? run->cancel : reason);
+    if (!moves)
+        return STATUS_OK;
+    r->row.takeovers++;
+    set_phase(run, HOST_DELAYED, reason, r->a->now_ms);
+    return rollout_keep_attempt(r, run);
+}
+
+/* A host that is up gets one more grace period from now, because the cluster itself may have been away. */
+static void follow_timer(const struct rollout *r, struct host_run *run, const struct host_row *host)
+{
+    if (run->timer_ms == 0 || run->timer_ms > r->a->now_ms)
+        return;
+    if (host->is_up && !run->is_overdue) {
+        run->is_overdue = true;
+        run->timer_ms = r->a->now_ms + HOST_GRACE_MS;
+    } else {
+        host_run_write_off(r, run, REASON_HOST_LOST);
+    }
+}
+
+/* The lease of a lost host has ended. A removed host may still have one, so its run waits for one lease. */
+static enum status follow_movable(struct rollout *r, struct host_run *run, const struct host_row *host)
+{
+    if (host == NULL && run->phase != HOST_UNKNOWN)
+        set_phase(run, HOST_UNKNOWN, REASON_HOST_REMOVED, r->a->now_ms + HOST_LEASE_MAX_MS + HOST_LEASE_MAX_MS / 10);
+    if (host == NULL && run->timer_ms > r->a->now_ms)
+        return STATUS_OK;
+    name_silent_host(run);
+    return host_run_lose(r, run, host == NULL ? REASON_HOST_REMOVED : REASON_HOST_LOST);
+}
+
+static bool has_missed_link(const struct host_run *run, const struct host_row *host)
+{
+    return host != NULL && host->is_away && run->phase == HOST_ASSIGNED &&
+           run->latest_start_ms - HOST_START_WITHIN_MS > host->sent_until_ms;
+}
+
+static enum status follow_sent(struct rollout *r, struct host_run *run, const struct host_row *host)
+{
+    if (has_missed_link(run, host)) {
+        host_run_release(r, run);
+        return STATUS_OK;
+    }
+    if (run->is_movable && (host == NULL || !host->is_up))
+        return follow_movable(r, run, host);
+    if (host == NULL) {
+        host_run_write_off(r, run, REASON_HOST_REMOVED);
+        return STATUS_OK;
+    }
+    if (!host->is_up && run->phase != HOST_UNKNOWN) {
+        run->phase = HOST_UNKNOWN;
+        set_phase(run, HOST_UNKNOWN, REASON_HOST_LOST, host_run_deadline(r, run, host));
+        name_silent_host(run);
+    }
+    follow_timer(r, run, host);
+    return STATUS_OK;
+}
+
+/* --- a host run without an attempt --- */
+
+/* True: it has ended or waits. Only the steps of the rollout know the job's next due time, so a step comes first. */
+static bool is_held_by_host(struct rollout *r, struct host_run *run, const struct host_row *host)
+{
+    const enum reason obstacle = host_obstacle(host);
+    const bool is_over = r->a->now_ms >= r->row.absent_until_ms;
+    if (obstacle == REASON_NONE && !(run->phase == HOST_ABSENT && is_over))
+        return false;
+    if (is_over || (r->row.is_all && obstacle != REASON_HOST_ABSENT)) {
+        host_run_give_up(r, run, obstacle != REASON_NONE ? obstacle : run->reason);
+        return true;
+    }
+    set_phase(run, HOST_ABSENT, obstacle, r->row.knows_next_time ? r->row.absent_until_ms : r->a->now_ms);
+    run->has_place = false;
+    run->is_admitted = run->has_begun;
+    return true;
+}
+
+static void follow_lane(struct rollout *r, struct host_run *run, const struct lane_verdict *lane)
+{
+    if (!lane->waits) {
+        run->is_admitted = true;
+    } else if (lane->skipped_as != REASON_NONE && run->phase != HOST_WAITING) {
+        host_run_give_up(r, run, lane->skipped_as);
+    } else {
+        set_phase(run, HOST_WAITING, REASON_WAITING, 0);
+        run->is_suspect &= !lane->waits_for_newer; /* or two rounds could wait for each other */
+    }
+}
+
+static bool is_stopped(const struct rollout *r, const struct host_run *run)
+{
+    const bool allows_retries = r->row.stop == REASON_DISABLED || r->row.stop == REASON_FAILURES;
+    return r->row.stop != REASON_NONE && !(allows_retries && run_status_is_failure(run->outcome));
+}
+
+static enum status follow_unsent(struct rollout *r, struct host_run *run, const struct host_row *host, bool is_its_turn)
+{
+    struct lane_verdict lane;
+    if (run->phase == HOST_DELAYED && run->timer_ms > r->a->now_ms)
+        return STATUS_OK;
+    if (run->is_movable) { /* each attempt goes to the host that is best then */
+        set_phase(run, HOST_ABSENT, REASON_HOST_ABSENT, 0);
+        r->row.stage = ROLLOUT_SELECTING;
+        return STATUS_OK;
+    }
+    if (host == NULL || !host_matches(host, &r->plan)) {
+        host_run_give_up(r, run, host == NULL ? REASON_HOST_REMOVED : REASON_NO_HOST);
+        return STATUS_OK;
+    }
+    if (is_held_by_host(r, run, host))
+        return STATUS_OK;
+    enum status status = run->is_admitted ? STATUS_OK : lane_judge(r, run->host, &lane);
+    if (!status && !run->is_admitted)
+        follow_lane(r, run, &lane);
+    if (status || !run->is_admitted)
+        return status;
+    if ((is_its_turn || !rollout_is_gated(r)) && rollout_may_start(r, ready_class_of(run)))
+        host_run_assign(r, run, host);
+    else
+        set_phase(run, HOST_READY, REASON_ROLLOUT, 0);
+    return STATUS_OK;
+}
+
+enum status host_run_follow(struct rollout *r, struct host_run *run, const struct host_row *host, bool is_its_turn)
+{
+    struct lane_verdict lane = {.is_replaced = false};
+    enum status status = r->plan.concurrency == CONCURRENCY_REPLACE ? lane_judge(r, run->host, &lane) : STATUS_OK;
+    const enum reason cancel = (enum reason)r->row.cancel;
+    if (status || run->phase == HOST_ENDED)
+        return status;
+    if (host_run_is_sent(run)) {
+        if (run->cancel == REASON_NONE)
+            run->cancel = cancel == REASON_NONE && lane.is_replaced ? REASON_REPLACED : cancel;
+        return follow_sent(r, run, host);
+    }
+    if (cancel != REASON_NONE)
+        host_run_end(r, run, RUN_CANCELLED, cancel);
+    else if (lane.is_replaced || is_stopped(r, run))
+        host_run_give_up(r, run, lane.is_replaced ? REASON_SUPERSEDED : (enum reason)r->row.stop);
+    else
+        return follow_unsent(r, run, host, is_its_turn);
+    return STATUS_OK;
+}
+
+enum status host_run_revisit(struct rollout *r, uint32_t serial, bool is_its_turn, struct host_run *ret)
+{
+    struct host_run before;
+    struct host_row host;
+    r->budget -= 4;
+    enum status status = need_host_run(r, serial, &before);
+    if (status)
+        return status;
+    *ret = before;
+    if (before.phase == HOST_ENDED)
+        return STATUS_OK;
+    status = load_host(r->a, serial, &host);
+    const struct host_row *found = status ? NULL : &host;
+    enum awaiting awaiting = AWAITING_NOT;
+    status = or_absent(status);
+    if (!status && r->row.has_copies)
+        status = host_run_await(r, ret, found, &awaiting);
+    if (!status && awaiting == AWAITING_NOT)
+        status = host_run_follow(r, ret, found, is_its_turn);
+    const bool is_same = ret->phase == before.phase && ret->reason == before.reason && ret->cancel == before.cancel &&
+                         ret->timer_ms == before.timer_ms && ret->is_suspect == before.is_suspect &&
+                         ret->is_overdue == before.is_overdue;
+    return status || is_same ? status : write_host_run(r, &before, ret);
+}

@@ -1,0 +1,154 @@
+/* Writes a host run, with all indexes and counts that follow from it. */
+#include "state/hosts/apply/hosts_internal.h"
+
+enum ready_class ready_class_of(const struct host_run *run)
+{
+    return run->has_place    ? READY_WITH_PLACE
+           : run->has_begun  ? READY_BEGUN
+           : run->is_suspect ? READY_SUSPECT
+                             : READY_OTHER;
+}
+
+void host_run_end(const struct rollout *r, struct host_run *run, enum run_status status, enum reason reason)
+{
+    run->phase = HOST_ENDED;
+    run->outcome = status;
+    run->reason = reason;
+    if (run->completed_ms == 0)
+        run->completed_ms = r->a->wall_ms;
+}
+
+enum status need_host_run(struct rollout *r, uint32_t host, struct host_run *ret)
+{
+    const struct fleet_key key = host_run_key(&r->id, host);
+    enum status status = state_get_host_run(&r->view, &r->id, host, ret, r->a->err);
+    return status == STATUS_NOT_FOUND ? apply_missing(r->a, STATE_HOST_RUNS, FLEET_BYTES(key)) : status;
+}
+
+void host_run_name_again(struct rollout *r, struct host_run *run)
+{
+    struct host_row host;
+    struct error ignored; /* readers show the serial instead */
+    if (run->is_packed && state_get_host(&r->view, run->host, &host, &ignored) == STATUS_OK)
+        memcpy(run->name, host.name, sizeof run->name);
+}
+
+/* The entries of a host run in the indexes; -1: none. */
+struct entries {
+    int64_t lane, timer, ready;
+    uint32_t group;
+};
+
+static struct entries entries_of(const struct host_run *run)
+{
+    if (run == NULL || run->phase == HOST_ENDED)
+        return (struct entries){-1, -1, -1, run != NULL ? run->group : 0};
+    return (struct entries){.lane = run->phase == HOST_UNKNOWN   ? LANE_UNKNOWN
+                                    : run->phase == HOST_AWAITED ? LANE_AWAITED
+                                    : run->is_admitted           ? LANE_ADMITTED
+                                    : run->phase == HOST_WAITING ? LANE_WAITING
+                                                                 : LANE_COMING,
+                            .timer = run->timer_ms > 0 ? run->timer_ms : -1,
+                            .ready = run->phase == HOST_READY ? (int64_t)ready_class_of(run) : -1};
+}
+
+static void count(struct rollout *r, const struct host_run *run, int64_t step)
+{
+    if (run == NULL)
+        return;
+    const bool is_open = run->phase != HOST_ENDED;
+    const unsigned status = is_open ? host_run_status(run) : run->outcome; /* `unknown` counts only open ones */
+    r->row.counts[status] += step;
+    r->row.skips_rest += !is_open && run->reason == REASON_SKIPS_REST ? step : 0;
+    r->row.begun += run->has_begun && status != RUN_SKIPPED && status != RUN_CANCELLED ? step : 0;
+    r->row.suspects += run->is_suspect && is_open && run->phase != HOST_ABSENT && run->phase != HOST_UNKNOWN ? step : 0;
+    r->row.unreported += !is_open && run->reason == REASON_NOT_REPORTED ? step : 0;
+    r->job.places += is_open && run->has_place ? step : 0;
+    r->job.open_runs += is_open ? step : 0;
+}
+
+static enum status requeue(struct rollout *r, enum rollout_part part, uint32_t host, int64_t from, int64_t to)
+{
+    enum status status = STATUS_OK;
+    for (int adds = 0; adds < 2 && from != to && !status; adds++) {
+        struct fleet_key key = part_key(&r->id, part, 0);
+        key_add_number(&key, (uint64_t)(adds ? to : from), 8);
+        key_add_number(&key, host, 4);
+        if ((adds ? to : from) >= 0)
+            status =
+                adds ? put_number(r->a, STATE_ROLLOUTS, key, 0) : apply_delete(r->a, STATE_ROLLOUTS, FLEET_BYTES(key));
+    }
+    return status;
+}
+
+static enum status write_entries(struct rollout *r, uint32_t host, struct entries from, struct entries to)
+{
+    const struct fleet_key lane = fleet_key_of(FLEET_LANE, host, (uint64_t)r->row.serial, &r->id);
+    enum status status = requeue(r, PART_TIMER, host, from.timer, to.timer);
+    if (!status)
+        status = requeue(r, PART_READY, host, from.ready, to.ready);
+    if (!status && from.group != to.group)
+        status = group_count(r, from.group, -1);
+    if (!status && from.group != to.group)
+        status = group_count(r, to.group, 1);
+    if (status || from.lane == to.lane)
+        return status;
+    status = to.lane >= 0 ? put_number(r->a, STATE_FLEET, lane, (uint32_t)to.lane) : drop_row(r->a, STATE_FLEET, lane);
+    if (!status && to.lane == LANE_WAITING && r->plan.concurrency == CONCURRENCY_REPLACE)
+        return ask_for_visit(r->a, host, (uint64_t)r->row.serial); /* the older runs learn that they are replaced */
+    const bool frees =
+        from.lane >= 0 && from.lane != LANE_AWAITED && (to.lane <= LANE_COMING || to.lane == LANE_AWAITED);
+    return status || !frees ? status : lane_wake(r, host);
+}
+
+static enum status publish(struct rollout *r, const struct host_run *before, const struct host_run *after)
+{
+    const struct host_run *run = after != NULL ? after : before;
+    const enum host_phase phase = after != NULL ? after->phase : HOST_ENDED;
+    const bool is_same = before != NULL && before->phase == phase && before->cancel == run->cancel;
+    const bool is_cancelled = (before != NULL ? before->cancel : REASON_NONE) != run->cancel;
+    if (phase < HOST_ASSIGNED || phase == HOST_AWAITED || (phase == HOST_RUNNING && !is_cancelled) ||
+        (is_same && phase != HOST_ENDED))
+        return STATUS_OK;
+    (void)apply_new_row(r->a); /* the change has no row */
+    struct state_change *change = publish_row(r->a, CHANGE_HOST_RUN, (uint64_t)r->row.serial);
+    if (change == NULL)
+        return STATUS_NO_MEMORY;
+    change->execution = r->id;
+    change->host = run->host;
+    change->host_phase = (uint8_t)phase;
+    change->count = run->attempt;
+    change->status = run->outcome;
+    change->reason = phase == HOST_ENDED ? run->reason : run->cancel;
+    change->is_new_status = after != NULL && (before == NULL || before->phase != phase);
+    return STATUS_OK;
+}
+
+/* A round without any run has one reason: a lost due time counts before one that is left out by plan. */
+static void note_skip(struct rollout *r, const struct host_run *run)
+{
+    if (run->phase == HOST_ENDED && run->outcome == RUN_SKIPPED &&
+        (r->row.skipped_for == REASON_NONE || reason_loses_time(run->reason)))
+        r->row.skipped_for = run->reason;
+}
+
+enum status write_host_run(struct rollout *r, const struct host_run *before, const struct host_run *after)
+{
+    const uint32_t host = after != NULL ? after->host : before->host;
+    r->budget -= COST_CHANGE;
+    count(r, before, -1);
+    count(r, after, 1);
+    enum status status = write_entries(r, host, entries_of(before), entries_of(after));
+    if (!status && !r->row.is_all)
+        status = follow_index(r->a, fleet_key_of(FLEET_SINGLE, host, 0, &r->id), before != NULL, after != NULL);
+    if (!status)
+        status = publish(r, before, after);
+    if (status || after == NULL)
+        return status ? status : drop_row(r->a, STATE_HOST_RUNS, host_run_key(&r->id, host));
+    note_skip(r, after);
+    if (host_status_is_failure(host_run_status(after)))
+        rollout_judge_failures(r);
+    host_run_encode(after, apply_new_row(r->a));
+    status = after->is_packed ? STATUS_OK : put_new_row(r->a, STATE_HOST_RUNS, host_run_key(&r->id, host));
+    return status ? status : host_health_follow(r, after);
+}

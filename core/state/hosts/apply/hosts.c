@@ -1,0 +1,303 @@
+/* HOST_JOIN, HOST_PRESENCE, HOST_EDIT: the rows of hosts. */
+#include "state/hosts/apply/hosts_internal.h"
+
+#include "lib/base/json.h"
+#include "state/copies/apply/copies.h"
+#include "state/inventory/apply_internal.h"
+#include "state/unusual/apply_internal.h"
+
+enum status load_host(struct apply *a, uint32_t serial, struct host_row *ret)
+{
+    const struct fleet_key key = host_key(serial);
+    struct bytes row;
+    enum status status = apply_get(a, STATE_HOSTS, FLEET_BYTES(key), &row);
+    if (!status)
+        status = apply_keep(a, &a->state->host_row, row);
+    if (!status && host_row_decode(serial, buffer_bytes(&a->state->host_row), ret, a->err))
+        return state_wrap_row(a->err, STATE_HOSTS, FLEET_BYTES(key));
+    return status;
+}
+
+static void count_host(struct host_census *census, const struct host_row *host, int64_t step)
+{
+    if (host == NULL)
+        return;
+    census->hosts += step;
+    census->lost += host->is_up ? 0 : step;
+    if (host->serial > census->newest)
+        census->newest = host->serial;
+}
+
+static enum status index_host(struct apply *a, const struct host_row *host, bool adds)
+{
+    const struct fleet_key name = fleet_key(FLEET_NAME, host->name, strlen(host->name)),
+                           key = fleet_key(FLEET_KEY, host->public_key, HOST_KEY_SIZE);
+    enum status status = adds ? put_number(a, STATE_FLEET, name, host->serial) : drop_row(a, STATE_FLEET, name);
+    return status ? status : adds ? put_number(a, STATE_FLEET, key, host->serial) : drop_row(a, STATE_FLEET, key);
+}
+
+static void set_survey(struct host_census *census, int64_t stamp_ms)
+{
+    if (census->survey_ms == 0 || census->survey_ms > stamp_ms)
+        census->survey_ms = stamp_ms;
+}
+
+enum status survey_by(struct apply *a, int64_t stamp_ms)
+{
+    struct host_census census;
+    enum status status = load_census(a, &census);
+    set_survey(&census, stamp_ms);
+    return status ? status : save_census(a, &census);
+}
+
+static enum status recount(struct apply *a, const struct host_row *before, const struct host_row *after)
+{
+    struct host_census census;
+    enum status status = load_census(a, &census);
+    const struct host_census stored = census;
+    const bool is_lost = after != NULL && !after->is_up;
+    count_host(&census, before, -1);
+    count_host(&census, after, 1);
+    if (before != NULL ? (before->is_up ? is_lost : census.told_ms != 0) : after->is_ephemeral != 0)
+        set_survey(&census, a->now_ms + HOSTS_LOST_TOGETHER_MS);
+    return status || memcmp(&stored, &census, sizeof census) == 0 ? status : save_census(a, &census);
+}
+
+enum status write_host(struct apply *a, const struct host_row *before, const struct host_row *after)
+{
+    const uint32_t serial = after != NULL ? after->serial : before->serial;
+    const bool keeps_key =
+        before != NULL && after != NULL && memcmp(before->public_key, after->public_key, HOST_KEY_SIZE) == 0;
+    enum status status = before != NULL && !keeps_key ? index_host(a, before, false) : STATUS_OK;
+    if (!status && after != NULL && !keeps_key)
+        status = index_host(a, after, true);
+    if (status)
+        return status;
+    struct buffer *row = apply_new_row(a);
+    if (after != NULL)
+        host_row_encode(after, row);
+    struct state_change *change = publish_row(a, CHANGE_HOST, 0);
+    if (change == NULL)
+        return STATUS_NO_MEMORY;
+    change->host = serial;
+    status = after != NULL ? put_new_row(a, STATE_HOSTS, host_key(serial)) : drop_row(a, STATE_HOSTS, host_key(serial));
+    if (!status)
+        status = recount(a, before, after);
+    if (!status)
+        status = copies_follow_host(a, before, after);
+    if (!status && after == NULL)
+        status = inventory_forget_host(a, serial);
+    if (!status && after == NULL)
+        status = usual_forget_host(a, serial);
+    return status ? status : ask_for_visit(a, serial, 0);
+}
+
+bool host_lists_fit(struct bytes tags, struct bytes scopes)
+{
+    return texts_count(tags) <= HOST_TAGS_MAX && tags.size <= (size_t)HOST_TAGS_MAX * NODE_TAG_TEXT_SIZE &&
+           scopes.size <= SCOPE_TAGS_MAX;
+}
+
+static enum status apply_items(struct apply *a, enum status (*apply_item)(struct apply *a))
+{
+    enum status status = STATUS_OK;
+    a->item_count = take_u32(&a->body);
+    for (uint32_t i = 0; i < a->item_count && !a->body.failed && !status; i++)
+        status = apply_item(a);
+    return status || reader_done(&a->body) ? status : apply_malformed(a);
+}
+
+/* --- HOST_JOIN --- */
+
+/* *ret borrows from state->event_row. */
+static enum status use_token(struct apply *a, const uint8_t digest[HOST_DIGEST_SIZE], struct host_token *ret)
+{
+    const struct fleet_key key = fleet_key(FLEET_TOKEN, digest, HOST_DIGEST_SIZE);
+    struct bytes row;
+    enum status status = apply_get(a, STATE_FLEET, FLEET_BYTES(key), &row);
+    if (!status)
+        status = apply_keep(a, &a->state->event_row, row);
+    if (!status)
+        status = host_token_decode(buffer_bytes(&a->state->event_row), ret, a->err);
+    if (status)
+        return status;
+    ret->used++;
+    host_token_encode(ret, apply_new_row(a));
+    return ret->replaces != 0 ? drop_row(a, STATE_FLEET, key) : put_new_row(a, STATE_FLEET, key);
+}
+
+/* One entry has many joins, so each writes its own row. */
+static enum status audit_join(struct apply *a, const struct host_join *join, const struct host_token *token)
+{
+    static const char action[] = "host.join";
+    const struct command_origin before = a->origin;
+    struct buffer texts;
+    buffer_init(&texts, AUDIT_CHANGE_MAX);
+    struct json_writer w = json_writer_on(&texts);
+    json_object_begin(&w);
+    json_member_string(&w, "type", "host");
+    json_member_string(&w, "name", join->name);
+    json_object_end(&w);
+    const size_t split = texts.size;
+    w = json_writer_on(&texts);
+    json_object_begin(&w);
+    json_member_string(&w, "token", token->name[0] != '\0' ? token->name : NULL);
+    json_member_bool(&w, "replaces", token->replaces != 0);
+    json_object_end(&w);
+    enum status status = texts.failed ? apply_buffer_failed(a, &texts, "a row of audit") : STATUS_OK;
+    if (!status) {
+        memcpy(a->origin.address, join->address, sizeof a->origin.address);
+        a->origin.audit = (struct audit_entry){.action = {action, sizeof action - 1},
+                                               .target = {texts.data, split},
+                                               .after = {texts.data + split, texts.size - split},
+                                               .node = {join->node, strlen(join->node)}};
+        status = write_audit(a);
+    }
+    a->origin = before;
+    buffer_deinit(&texts);
+    return status;
+}
+
+static enum status add_host(struct apply *a, const struct host_join *join)
+{
+    struct host_token token = {.uses = 0};
+    struct host_census census;
+    struct host_row before, host = {.since_ms = a->wall_ms, .joined_ms = a->wall_ms};
+    enum status status = load_census(a, &census);
+    if (!status && !join->is_local)
+        status = use_token(a, join->token, &token);
+    if (!status && token.replaces != 0)
+        status = load_host(a, (uint32_t)token.replaces, &before);
+    if (status)
+        return status;
+    if (token.replaces != 0) {
+        host = before;
+    } else {
+        host.serial = (uint32_t)census.newest + 1;
+        host.tags = token.tags;
+        host.scopes = token.scopes;
+        host.is_ephemeral = token.is_ephemeral;
+        memcpy(host.name, join->name, sizeof host.name);
+        memcpy(host.token, token.name, sizeof host.token);
+    }
+    host.version++;
+    host.awaits_replacement = 0;
+    memcpy(host.public_key, join->public_key, sizeof host.public_key);
+    memcpy(host.machine, join->machine, sizeof host.machine);
+    status = write_host(a, token.replaces != 0 ? &before : NULL, &host);
+    return status ? status : audit_join(a, join, &token);
+}
+
+static enum status join_one(struct apply *a)
+{
+    struct state_view view = apply_view(a);
+    struct host_join join;
+    enum join_verdict verdict;
+    take_host_join(&a->body, &join);
+    if (a->body.failed)
+        return STATUS_OK;
+    enum status status = state_judge_join(&view, &join, a->wall_ms, &verdict, a->err);
+    if (status || verdict == JOIN_POSSIBLE)
+        return status ? status : add_host(a, &join);
+    if (verdict != JOIN_DONE)
+        apply_void_item(a, STATUS_CONFLICT);
+    return STATUS_OK;
+}
+
+enum status apply_host_join(struct apply *a)
+{
+    return apply_items(a, join_one);
+}
+
+/* --- HOST_PRESENCE --- */
+
+static enum status presence_fits(struct apply *a, const struct host_presence *item, const struct host_row *host,
+                                 bool *ret)
+{
+    struct placement_node node = {.session = (uint64_t)item->session};
+    memcpy(node.name, item->node, sizeof node.name);
+    if (item->kind != PRESENCE_UP) {
+        *ret = host->is_up && host->link == item->link;
+        return STATUS_OK;
+    }
+    *ret = !host->awaits_replacement && memcmp(host->public_key, item->public_key, HOST_KEY_SIZE) == 0;
+    return *ret ? node_is_current(a, &node, ret) : STATUS_OK;
+}
+
+static void take_presence(const struct apply *a, const struct host_presence *item, struct host_row *host)
+{
+    const bool is_up = item->kind != PRESENCE_LOST;
+    if (item->kind == PRESENCE_AWAY) {
+        host->is_away = 1;
+        if (host->sent_until_ms < item->sent_until_ms)
+            host->sent_until_ms = item->sent_until_ms;
+        return;
+    }
+    if (host->is_up != is_up)
+        host->since_ms = a->wall_ms;
+    host->is_up = is_up;
+    if (is_up)
+        host->facts = item->facts;
+    if (item->kind != PRESENCE_UP)
+        return;
+    host->is_away = 0;
+    host->sent_until_ms = a->now_ms; /* by earlier links */
+    host->link = item->link;
+    host->session = item->session;
+    host->grace_ms = item->grace_ms;
+    host->incarnation = item->incarnation;
+    memcpy(host->node, item->node, sizeof host->node);
+    memcpy(host->address, item->address, sizeof host->address);
+}
+
+static enum status presence_one(struct apply *a)
+{
+    struct host_presence item;
+    struct host_row before;
+    bool fits = false;
+    take_host_presence(&a->body, &item);
+    if (a->body.failed)
+        return STATUS_OK;
+    enum status status = load_host(a, (uint32_t)item.host, &before);
+    status = status ? or_absent(status) : presence_fits(a, &item, &before, &fits);
+    if (status || !fits) {
+        apply_void_item(a, STATUS_STALE);
+        return status;
+    }
+    struct host_row host = before;
+    take_presence(a, &item, &host);
+    return write_host(a, &before, &host);
+}
+
+enum status apply_host_presence(struct apply *a)
+{
+    return apply_items(a, presence_one);
+}
+
+/* --- HOST_EDIT --- */
+
+enum status apply_host_edit(struct apply *a)
+{
+    struct host_edit edit;
+    struct host_row before;
+    take_host_edit(&a->body, &edit);
+    if (!reader_done(&a->body))
+        return apply_malformed(a);
+    enum status status = load_host(a, (uint32_t)edit.host, &before);
+    if (status)
+        return status == STATUS_NOT_FOUND ? apply_refuse(a, status) : status;
+    a->result->version = (uint32_t)before.version;
+    if (edit.expected_version != 0 && edit.expected_version != before.version)
+        return apply_refuse(a, STATUS_VERSION_MISMATCH);
+    if (!host_lists_fit(edit.tags, edit.scopes))
+        return apply_refuse(a, STATUS_TOO_LARGE);
+    struct host_row host = before;
+    a->result->version = (uint32_t)++host.version;
+    if (edit.changes & HOST_SETS_TAGS)
+        host.tags = edit.tags;
+    if (edit.changes & HOST_SETS_SCOPES)
+        host.scopes = edit.scopes;
+    if (edit.changes & HOST_SETS_DRAINING)
+        host.is_draining = edit.is_draining != 0;
+    return write_host(a, &before, edit.changes & HOST_REMOVES ? NULL : &host);
+}

@@ -1,0 +1,173 @@
+/* Apply for hosts and rollouts, by the rules of apply_internal.h.
+ *
+ * A host run follows from the present state of its host and its rollout, never from an event (host_run_follow). So a
+ * command that concerns many host runs only notes that they must be looked at, and steps do that in limited parts. */
+#ifndef CHRONOS_STATE_HOSTS_APPLY_HOSTS_INTERNAL_H
+#define CHRONOS_STATE_HOSTS_APPLY_HOSTS_INTERNAL_H
+
+#include "state/hosts/keys_internal.h"
+#include "state/hosts/match.h"
+#include "state/rounds/apply/rounds_internal.h"
+#include "state/rows/members.h"
+
+/* Work is counted in reads of a host; a change of a host run costs COST_CHANGE. */
+enum { COST_CHANGE = 16, STEP_BUDGET = HOST_BATCH_MAX * COST_CHANGE };
+
+/* A rollout between rollout_open and rollout_close. Only one is open at a time. */
+struct rollout {
+    struct apply *a;
+    struct state_view view;
+    struct id id;
+    struct rollout_row row, stored;
+    struct fleet_job job, stored_job;
+    struct job_spec plan; /* borrows from state->plan_row */
+    int64_t budget;
+    bool is_reported;     /* a report has changed a host run */
+    struct bytes outputs; /* of a success that this entry reports; borrowed from it */
+};
+
+/* The first names of some hosts, for a message: "web-1, web-2, ...". */
+struct host_names {
+    char text[RUN_ERROR_MAX - 100];
+    uint32_t count;
+    bool is_full;
+};
+void host_names_add(struct host_names *names, const char *name);
+
+/* --- tables.c --- */
+
+struct state_view apply_view(const struct apply *a); /* for the readers; never end it */
+must_use enum status put_number(struct apply *a, enum state_table table, struct fleet_key key, uint32_t number);
+must_use enum status drop_row(struct apply *a, enum state_table table, struct fleet_key key);    /* if it is there */
+must_use enum status put_new_row(struct apply *a, enum state_table table, struct fleet_key key); /* apply_new_row */
+/* Adds or deletes the entry of an index if `is_in` differs from `was_in`. */
+must_use enum status follow_index(struct apply *a, struct fleet_key key, bool was_in, bool is_in);
+/* The first row whose key begins with `front`. NOT_FOUND. */
+must_use enum status first_row(struct apply *a, enum state_table table, struct fleet_key front, struct found_row *ret);
+struct id found_id(const struct found_row *found); /* at the end of its key */
+/* Adds a change with the row of apply_new_row. NULL: no memory, and a->err says so. */
+struct state_change *publish_row(struct apply *a, enum state_change_kind kind, uint64_t serial);
+must_use enum status load_census(struct apply *a, struct host_census *ret);
+must_use enum status save_census(struct apply *a, const struct host_census *census);
+/* The open host runs of the host are looked at again; `job` 0: of all jobs. */
+must_use enum status ask_for_visit(struct apply *a, uint32_t host, uint64_t job);
+
+must_use enum status ask_for_census_step(struct apply *a);
+
+/* --- hosts.c --- */
+
+/* Borrows from state->host_row until the next one is loaded. NOT_FOUND. */
+must_use enum status load_host(struct apply *a, uint32_t serial, struct host_row *ret);
+/* `before` NULL: a new host; `after` NULL: it is removed. Keeps indexes and census. */
+must_use enum status write_host(struct apply *a, const struct host_row *before, const struct host_row *after);
+must_use enum status survey_by(struct apply *a, int64_t stamp_ms); /* or earlier */
+bool host_lists_fit(struct bytes tags, struct bytes scopes);
+
+/* --- survey.c --- */
+
+must_use enum status survey_hosts(struct apply *a);
+
+/* --- rollout.c --- */
+
+must_use enum status rollout_open(struct apply *a, const struct id *execution, struct rollout *ret); /* NOT_FOUND */
+must_use enum status rollout_flush(struct rollout *r); /* writes what has changed; leaves the ordinary run alone */
+must_use enum status rollout_close(struct rollout *r); /* also updates, ends or corrects the ordinary run */
+/* Writes a head that is not open; `row` NULL: deletes it. */
+must_use enum status write_head(struct apply *a, const struct id *execution, const struct rollout_row *stored,
+                                const struct rollout_row *row);
+int64_t rollout_open_count(const struct rollout_row *row); /* with the unknown ones */
+bool rollout_is_gated(const struct rollout *r);            /* its hosts start from the queue, once all are known */
+bool rollout_may_start(const struct rollout *r, enum ready_class class);
+void rollout_judge_failures(struct rollout *r); /* stops it if too many hosts have failed */
+/* Before a host run takes a result of its agent. `is_late`: it is a part of a backlog. */
+void rollout_note_report(struct rollout *r, bool is_late, int64_t completed_ms);
+must_use enum status rollout_may_select(struct rollout *r, bool *ret);
+
+/* --- host_run.c --- */
+
+/* `before` NULL: a new one; `after` NULL: it is deleted. Keeps indexes and counts. */
+must_use enum status write_host_run(struct rollout *r, const struct host_run *before, const struct host_run *after);
+must_use enum status need_host_run(struct rollout *r, uint32_t host, struct host_run *ret);
+void host_run_name_again(struct rollout *r, struct host_run *run); /* a packed one has lost its name */
+enum ready_class ready_class_of(const struct host_run *run);
+void host_run_end(const struct rollout *r, struct host_run *run, enum run_status status, enum reason reason);
+
+/* --- follow.c --- */
+
+/* Changes `run` as the present state requires; the caller writes it. `host` NULL: it is removed. `is_its_turn`: it
+ * comes from the front of the queue. */
+must_use enum status host_run_follow(struct rollout *r, struct host_run *run, const struct host_row *host,
+                                     bool is_its_turn);
+/* The same for a stored one, which it writes. */
+must_use enum status host_run_revisit(struct rollout *r, uint32_t host, bool is_its_turn, struct host_run *ret);
+void host_run_assign(struct rollout *r, struct host_run *run, const struct host_row *host);
+void host_run_give_up(const struct rollout *r, struct host_run *run, enum reason reason);   /* one that is not sent */
+void host_run_write_off(const struct rollout *r, struct host_run *run, enum reason reason); /* one that is sent */
+void host_run_release(struct rollout *r, struct host_run *run); /* its attempt has not started and never will */
+/* The attempt has ended as lost: a movable run gets another one if the job allows it. */
+must_use enum status host_run_lose(struct rollout *r, struct host_run *run, enum reason reason);
+/* Of the attempt that is sent; it never becomes earlier. */
+int64_t host_run_deadline(const struct rollout *r, const struct host_run *run, const struct host_row *host);
+
+/* --- lane.c: the runs of one job on one host --- */
+
+struct lane_verdict {
+    enum reason skipped_as; /* NONE: it is admitted, or waits */
+    bool waits;
+    bool waits_for_newer;
+    bool is_replaced; /* a newer run waits under `replace` */
+};
+must_use enum status lane_judge(struct rollout *r, uint32_t host, struct lane_verdict *ret);
+must_use enum status lane_wake(struct rollout *r, uint32_t host);               /* if a run waits in it */
+must_use enum status lane_is_busy(struct rollout *r, uint32_t host, bool *ret); /* another run is admitted */
+
+/* --- select.c --- */
+
+must_use enum status rollout_select(struct rollout *r);
+
+/* --- health.c --- */
+
+/* `status`: SUCCESS, a failure, or SKIPPED with a reason: the host missed the run. */
+struct host_result {
+    int64_t due_ms;
+    unsigned status;
+    enum reason reason;
+};
+/* The host had this result for this due time of the job. Results may come in any order. The job's health follows with
+ * its next count_job_result. */
+must_use enum status host_health_note(struct apply *a, uint64_t job, uint32_t host, const struct host_result *result);
+/* The same for what an agent reports: also a due time that it has left out by plan. */
+must_use enum status host_health_report(struct apply *a, uint64_t job, uint32_t host, const struct host_result *result);
+must_use enum status host_health_follow(struct rollout *r, const struct host_run *run); /* notes its result, if any */
+/* Forgets the hosts that are removed or no longer match. Those with a success since `due_ms` are not looked at. */
+must_use enum status host_health_prune(struct apply *a, uint64_t job, int64_t due_ms);
+/* Whether a host that owes a report has come up since that time. */
+must_use enum status host_health_find_returned(struct apply *a, uint64_t job, int64_t since_ms, bool *ret);
+bool host_run_is_missed(const struct host_run *run, const struct host_row *host); /* skipped, and not by plan */
+
+/* --- groups.c --- */
+
+must_use enum status group_find(struct rollout *r, const struct host_run *run, const struct run_report *report,
+                                uint32_t *ret); /* makes one; 0: there are too many */
+must_use enum status group_count(struct rollout *r, uint32_t group, int step);
+
+/* --- result.c: the ordinary run --- */
+
+/* Sets the members that users see. `texts` holds what they borrow. */
+struct shown_texts {
+    struct host_run one; /* `host` 0: there is none */
+    uint8_t counts[4 * (HOST_STATUS_COUNT + 2)];
+};
+must_use enum status rollout_show(struct rollout *r, struct open_run *run, struct shown_texts *texts);
+must_use enum status rollout_keep_attempt(struct rollout *r, const struct host_run *run); /* another one follows */
+must_use enum status rollout_correct(struct rollout *r);                                  /* if `correct_ms` has come */
+
+/* --- pack.c --- */
+
+must_use enum status rollout_retire(struct rollout *r); /* it has ended: an older round is packed */
+must_use enum status rollout_pack(struct rollout *r);
+/* A packed host run gets this end, or leaves its range if it is not `is_packed`. */
+must_use enum status rollout_repack(struct rollout *r, const struct host_run *run);
+must_use enum status rollout_delete(struct rollout *r); /* a part of its rows; do not close it afterwards */
+
+#endif

@@ -1,0 +1,133 @@
+/* `concurrency` for the runs of one job on one host. */
+#include "state/hosts/apply/hosts_internal.h"
+
+struct lane_count {
+    const struct rollout *r;
+    struct fleet_key front;
+    uint32_t entries[LANE_UNKNOWN + 1]; /* of other runs; COMING and WAITING only of older ones */
+    bool has_newer_admitted, has_newer_waiting;
+    struct id holder; /* the oldest other run that is admitted; zero: none */
+    uint32_t reads;
+};
+
+static bool count_entry(void *arg, struct bytes key, struct bytes row)
+{
+    struct lane_count *c = arg;
+    if (key.size != c->front.size + ID_SIZE || memcmp(key.data, c->front.bytes, c->front.size) != 0 ||
+        row.size != NUMBER_ROW_SIZE)
+        return false;
+    const int order = memcmp((const uint8_t *)key.data + c->front.size, c->r->id.bytes, ID_SIZE);
+    const uint8_t entry = ((const uint8_t *)row.data)[1] & LANE_UNKNOWN;
+    c->reads++;
+    if (((const uint8_t *)row.data)[1] == LANE_AWAITED)
+        return true; /* its agent applies the policy */
+    if (order != 0 && entry == LANE_ADMITTED && id_is_zero(&c->holder))
+        memcpy(c->holder.bytes, (const uint8_t *)key.data + c->front.size, ID_SIZE);
+    c->entries[entry] += order < 0 || (order > 0 && entry >= LANE_ADMITTED);
+    c->has_newer_admitted |= order > 0 && entry >= LANE_ADMITTED;
+    c->has_newer_waiting |= order > 0 && entry == LANE_WAITING;
+    return true;
+}
+
+static enum status count_lane(struct rollout *r, uint32_t host, struct lane_count *c)
+{
+    *c = (struct lane_count){.r = r, .front = fleet_key_of(FLEET_LANE, host, (uint64_t)r->row.serial, NULL)};
+    enum status status =
+        state_walk_table(&r->view, STATE_FLEET, FLEET_BYTES(c->front), false, count_entry, c, r->a->err);
+    r->budget -= c->reads / 4;
+    return status;
+}
+
+enum status lane_wake(struct rollout *r, uint32_t host)
+{
+    struct lane_count c;
+    enum status status = count_lane(r, host, &c);
+    const bool has_waiting = c.entries[LANE_WAITING] > 0 || c.has_newer_waiting;
+    return status || !has_waiting ? status : ask_for_visit(r->a, host, (uint64_t)r->row.serial);
+}
+
+enum status lane_is_busy(struct rollout *r, uint32_t host, bool *ret)
+{
+    struct lane_count c;
+    enum status status = count_lane(r, host, &c);
+    *ret = c.entries[LANE_ADMITTED] > 0;
+    return status;
+}
+
+/* Why a run that has others in its way does not wait for them. A run that is coming may never start, so it does not
+ * overlap. An unknown one may be about to be reported, so one run waits for it. */
+static enum reason skipped_as(const struct rollout *r, const struct lane_count *c)
+{
+    if (c->entries[LANE_WAITING] >= JOB_WAITING_MAX)
+        return REASON_QUEUE_FULL;
+    if (r->row.keeps_turn || !r->row.tracks_hosts)
+        return REASON_NONE;
+    switch (r->plan.concurrency) {
+    case CONCURRENCY_ALLOW:
+        return REASON_MAX_CONCURRENT;
+    case CONCURRENCY_FORBID:
+        return c->entries[LANE_ADMITTED] > 0 || (c->entries[LANE_UNKNOWN] > 0 && c->entries[LANE_WAITING] > 0)
+                   ? REASON_OVERLAP
+                   : REASON_NONE;
+    case CONCURRENCY_QUEUE:
+        return c->entries[LANE_WAITING] > 0 ? REASON_OVERLAP : REASON_NONE;
+    default:
+        return REASON_NONE;
+    }
+}
+
+/* Without `all` or `autonomous` the ordinary runs have obeyed the policy, but one that has ended may have left an
+ * unknown host run. Runs that were awaited have not, and a handover may give several of them to the cluster. */
+static bool is_in_the_way(const struct rollout *r, const struct lane_count *c)
+{
+    const uint32_t given = r->plan.max_concurrent, active = c->entries[LANE_ADMITTED] + c->entries[LANE_UNKNOWN];
+    const bool has_policy = r->row.tracks_hosts || r->row.has_copies;
+    if (r->row.is_forced)
+        return false;
+    if (r->plan.concurrency == CONCURRENCY_ALLOW)
+        return has_policy && active >= (given > 0 && given < JOB_CONCURRENT_MAX ? given : JOB_CONCURRENT_MAX);
+    return has_policy ? active + c->entries[LANE_WAITING] + c->entries[LANE_COMING] > 0 : c->entries[LANE_UNKNOWN] > 0;
+}
+
+/* As on nodes, a run overlaps only a time that came due after its start. So late times run one after the other. */
+static bool overlaps(const struct rollout *r, const struct rollout_row *holder, const struct host_run *run)
+{
+    const int64_t late_ms = r->a->wall_ms > r->row.scheduled_ms ? r->a->wall_ms - r->row.scheduled_ms : 0;
+    const bool is_first_attempt = host_run_is_sent(run) && run->failures == 0;
+    const int64_t began_ms = is_first_attempt ? run->latest_start_ms - HOST_START_WITHIN_MS : holder->begun_ms;
+    return r->plan.concurrency == CONCURRENCY_ALLOW || (!holder->keeps_turn && began_ms <= r->a->now_ms - late_ms);
+}
+
+/* An overlap is by plan only if the other run goes on: not if it is unknown, or waits in a paused rollout. */
+static enum status blame_holder(struct rollout *r, uint32_t host, const struct lane_count *c, enum reason *reason)
+{
+    struct rollout_row holder;
+    struct host_run run;
+    if (c->entries[LANE_UNKNOWN] > 0)
+        *reason = REASON_HOST_LOST;
+    if (c->entries[LANE_UNKNOWN] > 0 || id_is_zero(&c->holder))
+        return STATUS_OK;
+    r->budget -= 2;
+    enum status status = state_get_rollout(&r->view, &c->holder, &holder, r->a->err);
+    if (!status)
+        status = state_get_host_run(&r->view, &c->holder, host, &run, r->a->err);
+    if (!status && holder.is_paused && !host_run_is_sent(&run))
+        *reason = REASON_ROLLOUT;
+    else if (!status && !overlaps(r, &holder, &run))
+        *reason = REASON_NONE;
+    return or_absent(status);
+}
+
+enum status lane_judge(struct rollout *r, uint32_t host, struct lane_verdict *ret)
+{
+    struct lane_count c;
+    enum status status = count_lane(r, host, &c);
+    const bool is_blocked = is_in_the_way(r, &c);
+    *ret = (struct lane_verdict){
+        .skipped_as = is_blocked ? skipped_as(r, &c) : REASON_NONE,
+        .waits = is_blocked,
+        .waits_for_newer = c.has_newer_admitted,
+        .is_replaced = c.has_newer_waiting && !r->row.keeps_turn && r->plan.concurrency == CONCURRENCY_REPLACE};
+    const bool is_overlap = ret->skipped_as == REASON_OVERLAP || ret->skipped_as == REASON_MAX_CONCURRENT;
+    return status || !is_overlap ? status : blame_holder(r, host, &c, &ret->skipped_as);
+}

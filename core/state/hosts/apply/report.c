@@ -1,0 +1,198 @@
+/* HOST_REPORT: agents report on their attempts. */
+#include <chronos/executor.h>
+
+#include "state/hosts/apply/hosts_internal.h"
+#include "state/rounds/apply/pipelines.h"
+#include "state/unusual/apply_internal.h"
+
+enum { RELEASED_DELAY_MS = 1000, ASSIGNMENTS_MAX = 2 * ATTEMPTS_MAX };
+
+/* Other reasons would change how the cluster counts the result. */
+static enum reason trusted_reason(enum reason reason)
+{
+    const bool is_trusted = reason == REASON_TIMEOUT || reason == REASON_SHUTDOWN || reason == REASON_EXECUTOR_FAILED;
+    return is_trusted ? reason : REASON_NONE;
+}
+
+static void note_start(struct rollout *r, struct host_run *run, int64_t started_ms)
+{
+    run->started_ms = started_ms;
+    if (r->row.started_ms == 0)
+        r->row.started_ms = started_ms;
+}
+
+static void delay(struct host_run *run, enum reason reason, int64_t until_ms)
+{
+    run->phase = HOST_DELAYED;
+    run->reason = reason;
+    run->timer_ms = until_ms;
+}
+
+/* It keeps its place in `at_once` meanwhile, so that a failing job does not reach further hosts. */
+static bool is_retried(const struct rollout *r, struct host_run *run, const struct run_report *report)
+{
+    run->failures++;
+    if (run->phase >= HOST_UNKNOWN || report->retry == CHRONOS_RETRY_NO || run->cancel != REASON_NONE ||
+        run->failures >= r->plan.retry.max_attempts || run->failures >= ATTEMPTS_MAX)
+        return false;
+    struct id seed = r->id; /* each host has its own jitter */
+    store_le32(seed.bytes, run->host);
+    delay(run, REASON_RETRY, retry_at(r->a, &r->plan.retry, run->failures, &seed, report));
+    return true;
+}
+
+static enum status finish(struct rollout *r, struct host_run *run, struct run_report *report)
+{
+    struct attempt_record record = {.started_ms = run->started_ms};
+    const enum reason if_success = report_skips_rest(&r->plan.rules, report) ? REASON_SKIPS_REST : REASON_NONE;
+    describe_attempt(r->a, report, &record);
+    note_start(r, run, record.started_ms);
+    run->completed_ms = record.completed_ms;
+    run->duration_ms = record.started_ms == 0 ? -1 : report->duration_ms > 0 ? report->duration_ms : 0;
+    run->exit_code = record.exit_code;
+    run->status_code = record.status_code;
+    run->facts = reported_facts_of(&record);
+    run->outcome = report->outcome;
+    run->is_unanswered = false;
+    memcpy(run->error, record.error, sizeof run->error);
+    enum status status = group_find(r, run, report, &run->group);
+    const enum reason reason = trusted_reason(report->reason);
+    if (status)
+        return status;
+    if (report->outcome == RUN_LOST || report->outcome == RUN_CANCELLED) {
+        const bool is_late = run->phase >= HOST_UNKNOWN;
+        run->is_movable &= !is_late && (report->outcome == RUN_CANCELLED || report->retry != CHRONOS_RETRY_NO);
+        return host_run_lose(r, run, reason != REASON_NONE ? reason : REASON_HOST_LOST);
+    }
+    if (report->outcome != RUN_SUCCESS && is_retried(r, run, report))
+        return rollout_keep_attempt(r, run);
+    r->outputs = report->outputs;
+    host_run_end(r, run, report->outcome, report->outcome == RUN_SUCCESS ? if_success : reason);
+    return usual_judge_host_run(r, run, report);
+}
+
+void host_run_release(struct rollout *r, struct host_run *run)
+{
+    const bool is_late = run->phase == HOST_ENDED || r->row.has_ended;
+    run->error[0] = '\0';
+    run->is_unanswered = run->has_place = false;
+    run->has_begun = run->failures > 0;
+    if (run->phase == HOST_ENDED)
+        run->outcome = run->failures > 0 ? RUN_FAILED : RUN_PENDING;
+    if (run->cancel != REASON_NONE)
+        host_run_end(r, run, RUN_CANCELLED, run->cancel);
+    else if (is_late || run->attempt >= ASSIGNMENTS_MAX)
+        host_run_give_up(r, run, REASON_HOST_ABSENT);
+    else
+        delay(run, REASON_HOST_ABSENT, r->a->now_ms + RELEASED_DELAY_MS);
+}
+
+/* An unknown run runs again only while its round is open, and its host is back. */
+static enum status start(struct rollout *r, struct host_run *run, const struct run_report *report)
+{
+    struct host_row host = {.is_up = 1};
+    enum status status = run->phase == HOST_UNKNOWN ? load_host(r->a, run->host, &host) : STATUS_OK;
+    if (run->started_ms == 0)
+        note_start(r, run, report_started_at(r->a, report));
+    if (status || !host.is_up || r->row.has_ended)
+        return or_absent(status);
+    run->phase = HOST_RUNNING;
+    run->reason = REASON_NONE;
+    run->error[0] = '\0';
+    run->timer_ms = host_run_deadline(r, run, &host);
+    return STATUS_OK;
+}
+
+static bool fits(const struct rollout *r, const struct host_run *run, const struct run_report *report)
+{
+    if (run->attempt != report->attempt || r->row.is_deleted || run->is_autonomous)
+        return false;
+    if (report->kind == REPORT_STARTED)
+        return host_run_is_sent(run);
+    const bool is_awaited = host_run_is_sent(run) || (run->is_unanswered && r->row.packing <= PACKING_HOSTS);
+    return is_awaited && (report->kind == REPORT_FINISHED || (report->kind == REPORT_RELEASED && run->started_ms == 0));
+}
+
+/* The clock of the host may be behind. Retention would delete a run that seems to have ended long ago. */
+static int64_t bounded_start(const struct rollout *r, const struct host_run *run, int64_t started_ms)
+{
+    /* A host run that has ended does not keep the time of its assignment. */
+    const int64_t stamp_ms = run->phase == HOST_ENDED ? r->row.begun_ms : run->latest_start_ms - HOST_START_WITHIN_MS;
+    const int64_t earliest_ms = stamp_ms - (r->a->now_ms - r->a->wall_ms);
+    return started_ms > 0 && started_ms < earliest_ms ? earliest_ms : started_ms;
+}
+
+static enum status report_one(struct rollout *r, const struct host_report *item, const char node[NODE_TEXT_SIZE])
+{
+    struct host_run before;
+    enum status status = state_get_host_run(&r->view, &r->id, item->host, &before, r->a->err);
+    if (status || !fits(r, &before, &item->report)) {
+        apply_void_item(r->a, STATUS_STALE);
+        return or_absent(status);
+    }
+    r->is_reported = true;
+    struct host_run run = before;
+    struct run_report report = item->report;
+    report.started_ms = bounded_start(r, &run, report.started_ms);
+    memcpy(run.node, node, sizeof run.node);
+    if (!item->has_output)
+        run.node[0] = '\0';
+    if (item->report.kind == REPORT_STARTED)
+        status = start(r, &run, &report);
+    else if (item->report.kind == REPORT_FINISHED)
+        status = finish(r, &run, &report);
+    else
+        host_run_release(r, &run);
+    return status ? status : write_host_run(r, &before, &run);
+}
+
+/* Reports about the same run are applied together, in their order, so that its head is written once. */
+struct pending_reports {
+    char node[NODE_TEXT_SIZE];
+    uint32_t count;
+    struct pending_report {
+        struct id execution; /* zero: it is done */
+        const uint8_t *at;
+    } items[HOST_BATCH_MAX];
+};
+
+static enum status report_run(struct apply *a, struct pending_reports *p, uint32_t first)
+{
+    const struct id execution = p->items[first].execution;
+    struct rollout r;
+    enum status status = rollout_open(a, &execution, &r);
+    const bool is_open = status == STATUS_OK;
+    status = or_absent(status);
+    for (uint32_t i = first; i < p->count && !status; i++) {
+        struct reader body = {.at = p->items[i].at, .end = a->body.end};
+        struct host_report item;
+        if (memcmp(&p->items[i].execution, &execution, sizeof execution) != 0)
+            continue;
+        p->items[i].execution = (struct id){{0}};
+        take_host_report(&body, &item);
+        if (is_open)
+            status = report_one(&r, &item, p->node);
+        else
+            apply_void_item(a, STATUS_STALE);
+    }
+    return status || !is_open ? status : rollout_close(&r);
+}
+
+enum status apply_host_report(struct apply *a)
+{
+    struct pending_reports p;
+    struct host_report item;
+    enum status status = STATUS_OK;
+    take_string(&a->body, p.node, sizeof p.node);
+    a->item_count = take_u32(&a->body);
+    for (uint32_t left = a->item_count; left > 0 && !status && !a->body.failed; left -= p.count) {
+        for (p.count = 0; p.count < left && p.count < HOST_BATCH_MAX && !a->body.failed; p.count++) {
+            p.items[p.count].at = a->body.at;
+            take_host_report(&a->body, &item);
+            p.items[p.count].execution = item.report.execution;
+        }
+        for (uint32_t i = 0; i < p.count && !status && !a->body.failed; i++)
+            status = id_is_zero(&p.items[i].execution) ? STATUS_OK : report_run(a, &p, i);
+    }
+    return status || reader_done(&a->body) ? status : apply_malformed(a);
+}

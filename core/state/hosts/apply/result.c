@@ -1,0 +1,446 @@
+/* The ordinary run of a rollout: what it shows, how it ends, and how a late result corrects it. */
+#include <inttypes.h>
+#include <stdio.h>
+
+#include "state/results/apply/results_internal.h"
+
+void host_names_add(struct host_names *names, const char *name)
+{
+    enum { NAMES_SHOWN = 10 };
+    const size_t size = strlen(names->text);
+    if (names->is_full)
+        return;
+    names->is_full = names->count++ == NAMES_SHOWN || size + strlen(name) + sizeof ", , ..." > sizeof names->text;
+    (void)snprintf(names->text + size, sizeof names->text - size, "%s%s", size > 0 ? ", " : "",
+                   names->is_full ? "..." : name);
+}
+
+static void show_counts(const struct rollout_row *row, struct open_run *run, struct shown_texts *texts)
+{
+    uint8_t *at = texts->counts;
+    for (unsigned status = 0; status < HOST_STATUS_COUNT; status++, at += 4)
+        store_le32(at, (uint32_t)row->counts[status]);
+    store_le32(at, (row->is_paused || row->is_held) && !row->has_ended);
+    store_le32(at + 4, row->stop == REASON_ROLLOUT_STOPPED);
+    run->extras.host_counts = (struct bytes){texts->counts, sizeof texts->counts};
+    const bool only_awaits = row->is_autonomous && row->counts[RUN_RUNNING] == 0 && row->counts[RUN_PENDING] > 0;
+    run->phase = row->started_ms != 0 && !only_awaits ? PHASE_RUNNING : PHASE_ASSIGNED;
+    run->reason = only_awaits ? REASON_NOT_REPORTED : REASON_NONE;
+}
+
+enum status rollout_show(struct rollout *r, struct open_run *run, struct shown_texts *texts)
+{
+    struct host_run *one = &texts->one;
+    *one = (struct host_run){.reason = r->row.retry_ms != 0 ? REASON_HOST_ABSENT : REASON_NONE};
+    run->started_ms = r->row.started_ms;
+    if (r->row.is_all) {
+        show_counts(&r->row, run, texts);
+        return STATUS_OK;
+    }
+    enum status status = r->row.host != 0 ? need_host_run(r, (uint32_t)r->row.host, one) : STATUS_OK;
+    run->extras.host = texts_one(one->name);
+    const bool is_under_way = host_run_is_sent(one) || one->phase == HOST_RUNNING;
+    run->phase = is_under_way && one->started_ms != 0 ? PHASE_RUNNING : PHASE_ASSIGNED;
+    run->reason = one->reason;
+    run->attempt = one->attempt;
+    run->attempt_started_ms = is_under_way ? one->started_ms : 0;
+    run->next_attempt_ms = one->reason == REASON_RETRY ? one->timer_ms : 0;
+    return status;
+}
+
+static void add_attempt(const struct rollout *r, struct open_run *run, const struct host_run *one)
+{
+    struct attempt_record record = {.attempt = one->attempt,
+                                    .started_ms = one->started_ms,
+                                    .completed_ms = one->completed_ms != 0 ? one->completed_ms : r->a->wall_ms,
+                                    .outcome = one->phase == HOST_UNKNOWN ? RUN_LOST : one->outcome,
+                                    .exit_code = one->exit_code,
+                                    .status_code = one->status_code,
+                                    .is_output_lost = one->facts.is_output_lost,
+                                    .has_output_bytes = one->facts.has_output_bytes,
+                                    .output_bytes = one->facts.output_bytes,
+                                    .usage = one->facts.usage};
+    memcpy(record.cause, one->facts.cause, sizeof record.cause);
+    memcpy(record.error, one->error, sizeof record.error);
+    open_run_add_attempt(run, &record);
+}
+
+enum status rollout_keep_attempt(struct rollout *r, const struct host_run *one)
+{
+    struct open_run run;
+    enum status status = r->row.is_all ? STATUS_NOT_FOUND : load_open(r->a, &r->id, &run);
+    if (status)
+        return or_absent(status);
+    add_attempt(r, &run, one);
+    if (run.extras.fencing_number != 0) /* the run keeps its locks, but the next attempt is a new holder */
+        status = next_fencing_number(r->a, &run.extras.fencing_number);
+    return status ? status : save_open(r->a, &run);
+}
+
+/* --- the end --- */
+
+struct ending {
+    struct run_end end;
+    struct shown_texts texts;
+    char error[ERROR_TEXT_SIZE];
+};
+
+struct failures {
+    struct host_names names;
+    char cause[ERROR_TEXT_SIZE]; /* the error that all have; "": none */
+    bool has_any, has_answer;    /* has_answer: a failure is known, and not only assumed */
+};
+
+static bool add_failed(void *arg, const struct host_run *run)
+{
+    struct failures *f = arg;
+    if (!host_status_is_failure(host_run_status(run)))
+        return true;
+    host_names_add(&f->names, run->name);
+    if (!f->has_any)
+        memcpy(f->cause, run->error, sizeof f->cause);
+    else if (strcmp(f->cause, run->error) != 0)
+        f->cause[0] = '\0';
+    f->has_any = true;
+    f->has_answer |= run->phase != HOST_UNKNOWN && (!run->is_unanswered || run->outcome == RUN_FAILED);
+    return !f->names.is_full || f->cause[0] != '\0' || !f->has_answer;
+}
+
+static void describe(struct ending *e, int64_t count, int64_t total, const char *what, const struct host_names *names)
+{
+    (void)snprintf(e->error, sizeof e->error, "%" PRId64 " of %" PRId64 " host%s %s: %s", count, total,
+                   total == 1 ? "" : "s", what, names->text);
+    e->end.error = e->error;
+}
+
+static void append_cause(struct ending *e, const char *cause)
+{
+    const size_t at = strlen(e->error) + 2;
+    if (cause[0] == '\0' || at >= RUN_ERROR_MAX)
+        return;
+    const size_t size = utf8_cut(cause, strlen(cause), RUN_ERROR_MAX - at);
+    memcpy(e->error + at - 2, ": ", 2);
+    memcpy(e->error + at, cause, size);
+    e->error[at + size] = '\0';
+}
+
+/* A run that a user has cancelled does not fail because a host is silent. */
+static enum status end_with_failure(struct rollout *r, struct ending *e)
+{
+    struct failures f = {.cause = ""};
+    enum status status = state_walk_host_runs(&r->view, &r->id, 0, add_failed, &f, r->a->err);
+    const bool is_cancelled = r->row.cancel == REASON_USER && !f.has_answer;
+    describe(e, rollout_failed(&r->row), rollout_total(&r->row), is_cancelled ? "may still run it" : "failed",
+             &f.names);
+    append_cause(e, f.has_answer ? f.cause : "");
+    e->end.status = is_cancelled ? RUN_CANCELLED : RUN_FAILED;
+    e->end.reason = is_cancelled                            ? REASON_USER
+                    : r->row.stop == REASON_ROLLOUT_STOPPED ? REASON_ROLLOUT_STOPPED
+                                                            : REASON_NONE;
+    return status;
+}
+
+/* A round that a person has cut short is no success, so that no dependent job takes it for one. */
+static void end_without_failure(const struct rollout_row *row, struct run_end *end)
+{
+    const bool has_success = row->counts[RUN_SUCCESS] > 0;
+    const bool is_cut = row->stop != REASON_NONE && row->counts[RUN_SKIPPED] > 0;
+    if (row->counts[RUN_CANCELLED] > 0 || (row->cancel != REASON_NONE && !has_success)) {
+        end->status = RUN_CANCELLED;
+        end->reason = row->cancel != REASON_NONE ? (enum reason)row->cancel : REASON_REPLACED;
+    } else if (has_success) {
+        end->status = is_cut ? RUN_CANCELLED : RUN_SUCCESS;
+        end->reason = is_cut                                        ? (enum reason)row->stop
+                      : row->skips_rest == row->counts[RUN_SUCCESS] ? REASON_SKIPS_REST
+                                                                    : REASON_NONE;
+    } else {
+        end->status = RUN_SKIPPED;
+        end->reason = (enum reason)(row->stop != REASON_NONE          ? row->stop
+                                    : row->skipped_for != REASON_NONE ? row->skipped_for
+                                                                      : REASON_NO_HOST);
+    }
+}
+
+struct missing {
+    struct rollout *r;
+    struct host_names names;
+    int64_t count;
+    enum reason reason;
+    enum status status;
+    const char *strangers[HOST_PATTERNS_MAX]; /* plain names in `hosts` that were no hosts; NULL: it was one */
+    uint32_t stranger_count;
+};
+
+static enum status find_strangers(struct missing *m)
+{
+    struct rollout *r = m->r;
+    struct host_row host;
+    for (const char *name = NULL;
+         m->stranger_count < HOST_PATTERNS_MAX && (name = texts_next(r->plan.rules.hosts, name)) != NULL;) {
+        if (!host_name_is_valid(name))
+            continue;
+        const enum status status = state_find_host(&r->view, name, &host, r->a->err);
+        if (or_absent(status))
+            return status;
+        if (status || host.serial > r->row.last_host)
+            m->strangers[m->stranger_count++] = name;
+    }
+    return STATUS_OK;
+}
+
+/* A replay of failed hosts owes a run to each host that still exists. Other rounds leave some out by plan. */
+static bool add_missed(void *arg, const struct host_run *run)
+{
+    struct missing *m = arg;
+    struct host_row host;
+    const bool is_replay = !id_is_zero(&m->r->row.failed_of);
+    for (uint32_t i = 0; i < m->stranger_count; i++)
+        if (m->strangers[i] != NULL && strcmp(m->strangers[i], run->name) == 0)
+            m->strangers[i] = NULL; /* it was removed during the round */
+    if (run->outcome != RUN_SKIPPED)
+        return true;
+    if (m->names.is_full && run->reason == REASON_NOT_REPORTED) { /* each late report counts them again */
+        m->count++;
+        return true;
+    }
+    const enum status status = state_get_host(&m->r->view, run->host, &host, m->r->a->err);
+    m->status = or_absent(status);
+    if (!status && (is_replay || host_run_is_missed(run, &host))) {
+        m->count++;
+        m->reason = run->reason;
+        host_names_add(&m->names, host.name);
+    }
+    return !m->status;
+}
+
+/* A success with a reason makes the job's health `missed`. */
+static enum status name_missed(struct rollout *r, struct ending *e)
+{
+    struct missing m = {.r = r, .reason = REASON_NO_HOST};
+    int64_t total = rollout_total(&r->row);
+    if (!r->row.is_all || e->end.status == RUN_CANCELLED || r->row.stop != REASON_NONE)
+        return STATUS_OK;
+    enum status status = find_strangers(&m);
+    if (!status && (r->row.counts[RUN_SKIPPED] > 0 || m.stranger_count > 0))
+        status = state_walk_host_runs(&r->view, &r->id, 0, add_missed, &m, r->a->err);
+    if (m.count > 0 && !id_is_zero(&r->row.failed_of))
+        e->end.status = RUN_FAILED;
+    for (uint32_t i = 0; i < m.stranger_count; i++) {
+        if (m.strangers[i] == NULL)
+            continue;
+        host_names_add(&m.names, m.strangers[i]);
+        m.count++;
+        total++;
+    }
+    if (m.count > 0) {
+        describe(e, m.count, total, "missed the run", &m.names);
+        e->end.reason = m.reason;
+    }
+    return status ? status : m.status;
+}
+
+static enum status end_of_round(struct rollout *r, const struct open_run *run, struct ending *e)
+{
+    if (r->row.completed_ms != 0 && (r->row.delay_ms > 0 || r->row.has_ended))
+        e->end.completed_ms = r->row.completed_ms;
+    if (run->started_ms != 0)
+        e->end.duration_ms = e->end.completed_ms > run->started_ms ? e->end.completed_ms - run->started_ms : 0;
+    if (rollout_failed(&r->row) > 0)
+        return end_with_failure(r, e);
+    end_without_failure(&r->row, &e->end);
+    return name_missed(r, e);
+}
+
+static enum status take_output(struct rollout *r, uint32_t number, struct run_end *end)
+{
+    const struct fleet_key key = part_key(&r->id, PART_GROUP, number);
+    struct output_group group;
+    struct bytes row;
+    enum status status = apply_get(r->a, STATE_ROLLOUTS, FLEET_BYTES(key), &row);
+    if (!status)
+        status = apply_keep(r->a, &r->a->state->host_row, row);
+    if (!status)
+        status = output_group_decode(buffer_bytes(&r->a->state->host_row), &group, r->a->err);
+    if (status)
+        return or_absent(status);
+    end->output_head = group.head;
+    end->output_tail = group.tail;
+    end->output_bytes = (uint64_t)group.output_bytes;
+    end->output_truncated = group.is_truncated != 0;
+    return STATUS_OK;
+}
+
+static enum status end_of_one(struct rollout *r, struct open_run *run, struct ending *e)
+{
+    const struct host_run *one = &e->texts.one;
+    const bool is_new = run->history_count == 0 || run->history[run->history_count - 1].attempt < one->attempt;
+    if (is_new && (one->group != 0 || one->error[0] != '\0'))
+        add_attempt(r, run, one);
+    e->end.status = one->phase == HOST_UNKNOWN ? RUN_LOST : one->outcome;
+    e->end.reason = one->reason;
+    if (e->end.status == RUN_SUCCESS)
+        e->end.outputs = r->outputs;
+    if (one->duration_ms >= 0 && one->started_ms != 0) {
+        e->end.completed_ms = one->completed_ms;
+        e->end.duration_ms =
+            one->started_ms <= run->started_ms ? one->duration_ms : one->completed_ms - run->started_ms;
+    }
+    return one->group != 0 ? take_output(r, one->group, &e->end) : STATUS_OK;
+}
+
+static enum status find_end(struct rollout *r, struct open_run *run, struct ending *e)
+{
+    e->end = plain_end(r->a, RUN_SKIPPED, REASON_NONE);
+    enum status status = rollout_show(r, run, &e->texts);
+    return status ? status : e->texts.one.host != 0 ? end_of_one(r, run, e) : end_of_round(r, run, e);
+}
+
+static struct job_result result_of(const struct open_run *run, const struct run_end *end)
+{
+    return (struct job_result){.end = step_end_of(run->serial, end->status, end->reason),
+                               .flags = run->extras.round_flags | (run_is_old(run) ? ROUND_IS_OLD : 0),
+                               .scheduled_ms = run->scheduled_ms,
+                               .completed_ms = end->completed_ms,
+                               .attempts = run->attempt,
+                               .execution = run->execution,
+                               .error = end->error != NULL ? end->error : "",
+                               .nodes = ""};
+}
+
+static enum status end_run(struct rollout *r, struct open_run *run)
+{
+    struct apply *a = r->a;
+    struct job_marks marks;
+    struct ending e = {.error = ""};
+    enum status status = STATUS_OK;
+    if (r->row.counts[HOST_STATUS_UNKNOWN] + r->row.counts[RUN_LOST] > 0 || r->row.has_copies) {
+        open_run_encode(run, apply_new_row(a));
+        status = put_new_row(a, STATE_ROLLOUTS, part_key(&r->id, PART_RUN, 0));
+    }
+    r->row.has_ended = 1;
+    r->row.is_held = 0;
+    if (!status)
+        status = find_end(r, run, &e);
+    r->row.has_failed = e.end.status != RUN_SUCCESS;
+    run->extras.round_flags |= (r->row.is_late ? STEP_IS_LATE : 0) | (r->row.delay_ms > 0 ? ROUND_WAITS : 0) |
+                               (r->row.round_flags & ROUND_WAITS);
+    if (!status && r->row.is_late) {
+        struct job_result result = result_of(run, &e.end);
+        result.error = run_error(run, &e.end);
+        status = backlog_add(a, run->serial, &result, 0, 0);
+    }
+    if (!status)
+        status = rollout_retire(r);
+    if (!status)
+        status = rollout_flush(r);
+    if (!status && (r->row.is_all || r->row.tracks_hosts) && !r->row.is_late)
+        status = host_health_prune(a, run->serial, run->scheduled_ms);
+    if (!status)
+        status = need_marks(a, run->serial, &marks);
+    const uint64_t serial = run->serial;
+    if (!status)
+        status = finish_run(a, run, true, &marks, &e.end);
+    if (!status)
+        status = save_marks(a, serial, &marks);
+    if (status || !r->row.has_copies)
+        return status;
+    status = due_run_note_delay(r);
+    return status ? status : backlog_settle(a, serial);
+}
+
+/* --- late results --- */
+
+/* The job recovers, and no dependent job starts. */
+static enum status heal(struct apply *a, const struct open_run *run, const struct run_end *end)
+{
+    struct job_marks marks;
+    const uint64_t serial = run->serial;
+    enum status status = load_marks(a, serial, &marks);
+    if (status || marks.deleted)
+        return or_absent(status);
+    struct job_result result = result_of(run, end);
+    if (run->scheduled_ms < marks.last_run_ms)
+        result.flags |= ROUND_IS_OLD; /* it heals its own failure, and no later one */
+    status = count_job_result(a, serial, &marks, &result);
+    return status ? status : save_marks(a, serial, &marks);
+}
+
+static enum status correct_run(struct rollout *r)
+{
+    const struct fleet_key key = part_key(&r->id, PART_RUN, 0);
+    struct apply *a = r->a;
+    struct open_run run;
+    struct ending e;
+    struct bytes row;
+    bool has_failed = false;
+    enum status status = apply_get(a, STATE_ROLLOUTS, FLEET_BYTES(key), &row);
+    if (!status)
+        status = apply_keep(a, &a->state->open_row, row);
+    if (!status)
+        status = open_run_decode(&r->id, buffer_bytes(&a->state->open_row), &run, a->err);
+    if (!status)
+        status = find_end(r, &run, &e);
+    if (!status)
+        status = rewrite_execution(a, &run, &e.end, &has_failed);
+    if (!status && r->row.has_copies && e.end.status != RUN_SKIPPED) {
+        const struct job_result result = result_of(&run, &e.end);
+        status = due_run_repair(r, &result);
+    }
+    return status || !has_failed || e.end.status != RUN_SUCCESS ? or_absent(status) : heal(a, &run, &e.end);
+}
+
+/* Unknown host runs count as failed at once, but they keep the locks of the run, and a movable one may yet move. */
+static bool is_over(const struct rollout_row *row, const struct open_run *run)
+{
+    const bool holds = row->counts[HOST_STATUS_UNKNOWN] > 0 && (run->extras.locks.size > 0 || row->is_movable);
+    return row->stage == ROLLOUT_SELECTED && row->counts[RUN_PENDING] + row->counts[RUN_RUNNING] == 0 && !holds;
+}
+
+static enum status update_run(struct rollout *r, struct open_run *run)
+{
+    struct shown_texts texts;
+    enum status status = rollout_flush(r);
+    if (!status)
+        status = rollout_show(r, run, &texts);
+    if (status)
+        return status;
+    open_run_encode(run, apply_new_row(r->a));
+    return texts_equal(buffer_bytes(&r->a->state->row), buffer_bytes(&r->a->state->open_row)) ? STATUS_OK
+                                                                                              : save_open(r->a, run);
+}
+
+/* Many hosts can correct one round, so a step does that for all. While some are missing, it waits for them a little:
+ * the first correction decides about the dependents. */
+static bool defers_correction(struct rollout *r, bool is_changed)
+{
+    struct rollout_row *row = &r->row;
+    if (!row->has_copies || !row->is_all || !row->has_ended)
+        return false;
+    if (!is_changed)
+        return true;
+    const int64_t at_ms = r->a->now_ms + (row->unreported > 0 && row->has_failed ? REPORT_SLACK_MS : 0);
+    if (row->correct_ms == 0 || at_ms < row->correct_ms)
+        row->correct_ms = at_ms;
+    return true;
+}
+
+enum status rollout_correct(struct rollout *r)
+{
+    if (r->row.correct_ms == 0 || r->row.correct_ms > r->a->now_ms)
+        return STATUS_OK;
+    r->row.correct_ms = 0;
+    return correct_run(r);
+}
+
+enum status rollout_close(struct rollout *r)
+{
+    struct open_run run;
+    if (r->row.has_ended || r->row.stage == ROLLOUT_PENDING) {
+        const bool is_changed = r->is_reported || memcmp(r->row.counts, r->stored.counts, sizeof r->row.counts) != 0;
+        const bool is_corrected = !defers_correction(r, is_changed) && is_changed;
+        enum status status = rollout_flush(r);
+        return status || !is_corrected ? status : correct_run(r);
+    }
+    enum status status = need_open(r->a, &r->id, &run);
+    return status ? status : is_over(&r->row, &run) ? end_run(r, &run) : update_run(r, &run);
+}

@@ -1,0 +1,244 @@
+/* What the life of an ordinary run does to its rollout. */
+#include <stdio.h>
+
+#include "lib/base/clock.h"
+#include "state/jobs/selection.h"
+#include "state/results/apply/results_internal.h"
+
+/* A replay may run an older version, and the agent gets the timeout of that. */
+static enum status take_timeout(struct apply *a, uint32_t version, struct job_spec *plan)
+{
+    struct state_view view = apply_view(a);
+    struct bytes document;
+    struct error ignored; /* a version without a timeout keeps the present one */
+    int64_t timeout_ms;
+    enum status status = state_get_version(&view, plan->serial, version, &document, a->err);
+    const struct bytes text = status ? (struct bytes){NULL, 0} : document_member_text(document, "timeout");
+    if (text.size > 0 && duration_parse(text.data, text.size, &timeout_ms, &ignored) == STATUS_OK)
+        plan->timeout_ms = timeout_ms;
+    return or_absent(status);
+}
+
+/* The hosts and the placement are those of this moment, so that no later edit or host widens the run. */
+enum status rollout_create(struct apply *a, const struct job_spec *spec, struct open_run *run, bool force)
+{
+    static const struct rollout_row none;
+    const struct bytes failed_of = a->own.values[COMMAND_FIELD_FAILED_HOSTS - COMMAND_FIELD_OWN];
+    const bool is_all = spec->rules.on_all_hosts != 0;
+    const struct id shared = due_run_id(&spec->id, run->scheduled_ms);
+    struct host_census census;
+    enum status status = load_census(a, &census);
+    struct rollout_row row = {
+        .serial = (int64_t)spec->serial,
+        .is_all = is_all,
+        .is_movable = !is_all && job_named_host(&spec->rules) == NULL,
+        .last_host = census.newest,
+        .is_forced = force,
+        .tracks_hosts = job_tracks_hosts(&spec->rules),
+        .has_copies = id_compare(&run->execution, &shared) == 0,
+        .skips_done = run->trigger == TRIGGER_BACKFILL && (run->extras.round_flags & STEP_REPEATS_DONE) == 0,
+        .keeps_turn = run->trigger == TRIGGER_CATCHUP || run->trigger == TRIGGER_BACKFILL || run_keeps_turn(run)};
+    row.is_autonomous = row.has_copies && spec->rules.is_autonomous;
+    row.is_forced &= !row.has_copies; /* a host run that a handover gives to the cluster obeys the policy */
+    if (failed_of.size == ID_SIZE)
+        memcpy(row.failed_of.bytes, failed_of.data, ID_SIZE);
+    run->extras.on_hosts = is_all ? ON_ALL_HOSTS : ON_ONE_HOST;
+    struct job_spec plan = *spec;
+    if (!status && run->job_version != spec->version)
+        status = take_timeout(a, run->job_version, &plan);
+    job_spec_encode(&plan, apply_new_row(a));
+    if (!status)
+        status = put_new_row(a, STATE_ROLLOUTS, part_key(&run->execution, PART_PLAN, 0));
+    return status ? status : write_head(a, &run->execution, &none, &row);
+}
+
+/* A named host that can start the run gets it in this entry. All else needs a step, which may end the run. */
+static enum status start_at_once(struct rollout *r)
+{
+    const char *name = r->row.is_all || r->row.has_copies ? NULL : job_named_host(&r->plan.rules);
+    struct host_row host;
+    enum status status = name != NULL ? state_find_host(&r->view, name, &host, r->a->err) : STATUS_NOT_FOUND;
+    if (status || !host_matches(&host, &r->plan) || host_obstacle(&host) != REASON_NONE)
+        return or_absent(status);
+    status = rollout_select(r);
+    if (r->row.counts[RUN_PENDING] == 0)
+        r->row.sweep = 1; /* its host run was skipped, and a step ends the run */
+    return status;
+}
+
+enum status rollout_begin(struct apply *a, struct open_run *run, bool is_new)
+{
+    const int64_t wait_max_ms = INT64_MAX / 2;
+    struct shown_texts texts;
+    struct rollout r;
+    enum status status = rollout_open(a, &run->execution, &r);
+    if (status)
+        return status == STATUS_NOT_FOUND ? apply_missing(a, STATE_ROLLOUTS, KEY_BYTES(run->execution)) : status;
+    const int64_t wait_ms = r.row.is_autonomous ? REPORT_WAIT_MS : r.plan.rules.wait_for_absent_ms;
+    r.row.stage = ROLLOUT_SELECTING;
+    r.row.begun_ms = a->now_ms;
+    r.row.scheduled_ms = run->scheduled_ms;
+    r.row.round_flags = run->extras.round_flags | (run_is_old(run) ? ROUND_IS_OLD : 0);
+    r.row.absent_until_ms = a->now_ms + (wait_ms < 0 ? 0 : wait_ms < wait_max_ms ? wait_ms : wait_max_ms);
+    if (r.row.is_all)
+        r.row.suspects_of = r.job.stopped;
+    run->attempt = 1;
+    run->next_attempt_ms = 0;
+    status = start_at_once(&r);
+    if (!status)
+        status = rollout_flush(&r);
+    if (!status)
+        status = rollout_show(&r, run, &texts);
+    if (!status)
+        status = is_new ? insert_open(a, run) : save_open(a, run);
+    run->extras.host = run->extras.host_counts = (struct bytes){NULL, 0}; /* they borrowed from `texts` */
+    return status;
+}
+
+static enum status halt(struct apply *a, const struct id *execution, const struct rollout_row *stored,
+                        struct rollout_row *row)
+{
+    if (memcmp(stored, row, sizeof *row) == 0)
+        return STATUS_OK;
+    row->sweep = 1;
+    row->due_ms = a->now_ms;
+    return write_head(a, execution, stored, row);
+}
+
+enum status rollout_halt(struct apply *a, const struct id *execution, enum reason reason, bool cancels)
+{
+    struct state_view view = apply_view(a);
+    struct rollout_row stored;
+    enum status status = state_get_rollout(&view, execution, &stored, a->err);
+    if (status)
+        return or_absent(status);
+    if (stored.is_autonomous && !cancels && reason != REASON_JOB_DELETED)
+        return STATUS_OK; /* its hosts have decided it already */
+    struct rollout_row row = stored;
+    int64_t *halted = cancels ? &row.cancel : &row.stop;
+    if (*halted == REASON_NONE || (!cancels && reason == REASON_JOB_DELETED && *halted != REASON_ROLLOUT_STOPPED))
+        *halted = reason;
+    return halt(a, execution, &stored, &row);
+}
+
+enum status rollout_cancel_unknown(struct apply *a, const struct id *execution)
+{
+    struct state_view view = apply_view(a);
+    struct rollout_row row;
+    enum status status = state_get_rollout(&view, execution, &row, a->err);
+    if (status || rollout_open_count(&row) == 0)
+        return status ? status : STATUS_NOT_FOUND;
+    return rollout_halt(a, execution, REASON_USER, true);
+}
+
+enum status rollout_follow_end(struct apply *a, const struct id *execution, enum reason reason)
+{
+    struct state_view view = apply_view(a);
+    struct rollout_row stored;
+    enum status status = state_get_rollout(&view, execution, &stored, a->err);
+    if (status || stored.has_ended)
+        return or_absent(status);
+    if (stored.stage == ROLLOUT_PENDING) {
+        status = drop_row(a, STATE_ROLLOUTS, part_key(execution, PART_PLAN, 0));
+        return status ? status : write_head(a, execution, &stored, NULL);
+    }
+    struct rollout_row row = stored;
+    row.has_ended = row.has_failed = 1;
+    row.cancel = reason != REASON_NONE ? reason : REASON_USER;
+    row.packing = row.is_all ? PACKING_HOSTS : PACKING_NONE;
+    return halt(a, execution, &stored, &row);
+}
+
+/* --- for health and messages --- */
+
+enum status rollout_name_host(struct apply *a, struct bytes execution, char ret[NODE_LIST_SIZE])
+{
+    struct state_view view = apply_view(a);
+    struct rollout_row row;
+    struct host_run run;
+    struct id id;
+    if (execution.size != ID_SIZE)
+        return STATUS_OK;
+    memcpy(id.bytes, execution.data, ID_SIZE);
+    enum status status = state_get_rollout(&view, &id, &row, a->err);
+    if (!status)
+        status = row.host != 0 ? state_get_host_run(&view, &id, (uint32_t)row.host, &run, a->err) : STATUS_NOT_FOUND;
+    if (!status)
+        (void)snprintf(ret, NODE_LIST_SIZE, "%s ", run.name);
+    return or_absent(status);
+}
+
+enum status rollouts_done_until(struct apply *a, uint64_t job, int64_t *ret_ms)
+{
+    struct state_view view = apply_view(a);
+    struct fleet_key front = {.size = 0};
+    struct found_row oldest;
+    struct rollout_row row;
+    *ret_ms = a->now_ms;
+    key_add_number(&front, job, SERIAL_KEY_SIZE);
+    enum status status = first_row(a, STATE_OPEN_BY_JOB, front, &oldest);
+    const struct id id = found_id(&oldest);
+    if (!status)
+        status = state_get_rollout(&view, &id, &row, a->err);
+    if (!status && row.begun_ms != 0 && (row.round_flags & ROUND_IS_OLD) == 0)
+        *ret_ms = row.begun_ms;
+    return or_absent(status);
+}
+
+/* --- a restore --- */
+
+/* The head counts it as lost, because it has ended. Users see it as unknown. */
+static bool show_restored(void *arg, const struct host_run *run)
+{
+    struct shown_texts *texts = arg;
+    uint8_t *lost = texts->counts + 4 * RUN_LOST, *unknown = texts->counts + 4 * HOST_STATUS_UNKNOWN;
+    if (run->reason == REASON_RESTORED) {
+        store_le32(lost, load_le32(lost) - 1);
+        store_le32(unknown, load_le32(unknown) + 1);
+    }
+    return true;
+}
+
+static enum status restore_host_run(struct apply *a, const struct found_row *lane)
+{
+    const struct id execution = found_id(lane);
+    struct host_run before;
+    struct open_run open;
+    struct shown_texts texts;
+    struct rollout r;
+    enum status status = rollout_open(a, &execution, &r);
+    if (status)
+        return status == STATUS_NOT_FOUND ? apply_missing(a, STATE_ROLLOUTS, KEY_BYTES(execution)) : status;
+    status = need_host_run(&r, (uint32_t)key_number(lane->key.bytes + 1, 4), &before);
+    if (status)
+        return status;
+    struct host_run run = before;
+    const int64_t stop = r.row.stop;
+    r.row.stop = REASON_ROLLOUT_STOPPED; /* the hosts are not to blame, so the next round has no suspects */
+    host_run_end(&r, &run, RUN_LOST, REASON_RESTORED);
+    status = write_host_run(&r, &before, &run);
+    r.row.stop = stop;
+    if (!status)
+        status = rollout_flush(&r);
+    if (status || rollout_open_count(&r.row) > 0 || r.row.has_ended)
+        return status;
+    status = need_open(a, &execution, &open);
+    if (!status)
+        status = rollout_show(&r, &open, &texts);
+    if (!status && r.row.is_all)
+        status = state_walk_host_runs(&r.view, &execution, 0, show_restored, &texts, a->err);
+    return status ? status : save_open(a, &open);
+}
+
+enum status hosts_restore(struct apply *a)
+{
+    const struct fleet_key from = fleet_key(FLEET_ADDRESSES, NULL, 0), to = fleet_key(FLEET_ADDRESSES + 1, NULL, 0);
+    struct found_row lane;
+    enum status status = apply_delete_range(a, STATE_FLEET, FLEET_BYTES(from), FLEET_BYTES(to));
+    while (!status) {
+        status = first_row(a, STATE_FLEET, fleet_key(FLEET_LANE, NULL, 0), &lane);
+        if (!status)
+            status = restore_host_run(a, &lane);
+    }
+    return or_absent(status);
+}

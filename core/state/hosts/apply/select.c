@@ -1,0 +1,318 @@
+/* Gives a rollout its hosts: the named one, all that match, or the least loaded one. */
+#include "state/results/apply/results_internal.h"
+
+static struct host_run new_host_run(const struct rollout *r, const struct host_row *host)
+{
+    struct host_run run = {.execution = r->id,
+                           .host = host->serial,
+                           .phase = HOST_DELAYED,
+                           .duration_ms = -1,
+                           .exit_code = -1,
+                           .status_code = -1,
+                           .is_movable = r->row.is_movable};
+    memcpy(run.name, host->name, sizeof run.name);
+    return run;
+}
+
+static bool was_left_out(const struct host_run *run)
+{
+    return run->outcome == RUN_CANCELLED || run->reason == REASON_ROLLOUT_STOPPED || reason_loses_time(run->reason);
+}
+
+/* `or_left_out`: a host that a stop or a cancel kept from its work, or that got no runs then, counts, too. */
+static enum status has_failed_in(struct rollout *r, const struct id *execution, uint32_t host, bool or_left_out,
+                                 bool *ret)
+{
+    struct host_run run;
+    enum status status =
+        id_is_zero(execution) ? STATUS_NOT_FOUND : state_get_host_run(&r->view, execution, host, &run, r->a->err);
+    *ret = !status && (host_status_is_failure(host_run_status(&run)) || (or_left_out && was_left_out(&run)));
+    return or_absent(status);
+}
+
+/* A backfill counts a reported success as its own. */
+static enum status take_done(struct rollout *r, struct host_run *run)
+{
+    struct ledger ledger;
+    enum status status = state_get_ledger(&r->view, (uint64_t)r->row.serial, run->host, &ledger, r->a->err);
+    const struct result_range *range = status ? NULL : ledger_find(&ledger, r->row.scheduled_ms);
+    if (result_range_outcome(range, r->row.scheduled_ms) == RUN_SUCCESS)
+        status = host_run_take_range(r, run, range);
+    return status;
+}
+
+static enum status add_host_run(struct rollout *r, const struct host_row *host)
+{
+    struct host_run run = new_host_run(r, host);
+    const int64_t spread_ms = r->row.is_all ? r->plan.rules.spread_ms : 0;
+    if (spread_ms > 0) {
+        run.reason = REASON_SPREAD;
+        run.timer_ms =
+            r->row.begun_ms + (int64_t)(hash64(host->serial, r->plan.id.bytes, ID_SIZE) % (uint64_t)spread_ms);
+    }
+    enum status status = has_failed_in(r, &r->row.suspects_of, host->serial, false, &run.is_suspect);
+    enum awaiting awaiting = AWAITING_NOT;
+    if (!status && r->row.skips_done)
+        status = take_done(r, &run);
+    if (!status && r->row.has_copies)
+        status = host_run_await(r, &run, host, &awaiting);
+    if (!status && awaiting == AWAITING_NOT)
+        status = host_run_follow(r, &run, host, false);
+    return status || (awaiting == AWAITING_NEEDLESS && r->row.is_all) ? status : write_host_run(r, NULL, &run);
+}
+
+/* --- a part of the hosts that match, after the cursor --- */
+
+struct batch {
+    struct rollout *r;
+    int64_t last; /* no later host is looked at */
+    uint32_t hosts[HOST_BATCH_MAX], count;
+    int64_t budget;
+    bool has_more;
+};
+
+static bool can_take_run(const struct host_row *host, const struct job_spec *plan)
+{
+    return host_obstacle(host) == REASON_NONE &&
+           (host->facts.executors.size == 0 || texts_have(host->facts.executors, plan->executor));
+}
+
+static bool collect(void *arg, const struct host_row *host)
+{
+    enum { CANDIDATES_AT_ONCE = 8 }; /* the search ends at the first idle host */
+    struct batch *b = arg;
+    struct rollout *r = b->r;
+    if (host->serial > b->last)
+        return false;
+    b->has_more = b->budget <= 0 || b->count == (r->row.is_all ? HOST_BATCH_MAX : CANDIDATES_AT_ONCE);
+    if (b->has_more)
+        return false;
+    r->row.cursor = host->serial;
+    r->budget--;
+    b->budget--;
+    if (!host_matches(host, &r->plan))
+        return true;
+    if (!r->row.is_all)
+        r->row.skipped_for = REASON_HOST_ABSENT; /* if it finds no host */
+    if (r->row.is_all || can_take_run(host, &r->plan)) {
+        b->hosts[b->count++] = host->serial;
+        b->budget -= COST_CHANGE;
+    }
+    return true;
+}
+
+static enum status next_batch(struct rollout *r, int64_t last, struct batch *ret)
+{
+    ret->r = r;
+    ret->last = last;
+    ret->budget = r->budget;
+    ret->count = 0;
+    ret->has_more = false;
+    return state_walk_hosts(&r->view, (uint32_t)r->row.cursor, collect, ret, r->a->err);
+}
+
+static void end_selection(struct rollout *r)
+{
+    r->row.stage = ROLLOUT_SELECTED;
+    r->row.cursor = r->row.retry_ms = 0;
+}
+
+/* An adopted job matches each host, but only those with a copy have it. */
+static enum status next_adopters(struct rollout *r, struct batch *ret)
+{
+    struct copy_row copy;
+    enum status status = STATUS_OK;
+    ret->count = 0;
+    for (int64_t budget = r->budget; budget > 0 && ret->count < HOST_BATCH_MAX; budget -= COST_CHANGE) {
+        status = state_next_copy_of_job(&r->view, &r->plan.id, (uint32_t)r->row.cursor, &copy, r->a->err);
+        if (status)
+            break;
+        r->row.cursor = copy.host;
+        r->budget--;
+        if (r->row.has_copies || copy_takes_triggers(&copy))
+            ret->hosts[ret->count++] = copy.host;
+    }
+    ret->has_more = status == STATUS_OK;
+    return or_absent(status);
+}
+
+static enum status select_host(struct rollout *r, uint32_t serial)
+{
+    struct host_run reported;
+    struct host_row host;
+    bool is_wanted = true;
+    enum status status =
+        r->row.has_copies ? state_get_host_run(&r->view, &r->id, serial, &reported, r->a->err) : STATUS_NOT_FOUND;
+    if (status != STATUS_NOT_FOUND)
+        return status;
+    status = id_is_zero(&r->row.failed_of) ? STATUS_OK : has_failed_in(r, &r->row.failed_of, serial, true, &is_wanted);
+    if (status || !is_wanted)
+        return status;
+    status = load_host(r->a, serial, &host);
+    return status ? or_absent(status) : add_host_run(r, &host);
+}
+
+static enum status select_all(struct rollout *r)
+{
+    struct batch batch;
+    enum status status =
+        r->plan.rules.cron_entry.size > 0 ? next_adopters(r, &batch) : next_batch(r, r->row.last_host, &batch);
+    for (uint32_t i = 0; i < batch.count && !status; i++)
+        status = select_host(r, batch.hosts[i]);
+    if (!batch.has_more)
+        end_selection(r);
+    return status;
+}
+
+static enum status select_named(struct rollout *r, const char *name)
+{
+    struct host_row host;
+    end_selection(r);
+    enum status status = name != NULL ? state_find_host(&r->view, name, &host, r->a->err) : STATUS_NOT_FOUND;
+    if (!status)
+        status = load_host(r->a, host.serial, &host);
+    if (status || !host_matches(&host, &r->plan))
+        return or_absent(status);
+    r->row.host = host.serial;
+    return add_host_run(r, &host);
+}
+
+/* --- the least loaded host. The search begins after the host that got the newest run, so that idle hosts take turns
+ * --- */
+
+struct load {
+    struct fleet_key front;
+    int64_t count, most;
+};
+
+static bool count_run(void *arg, struct bytes key, struct bytes row)
+{
+    struct load *load = arg;
+    (void)row;
+    return key.size > load->front.size && memcmp(key.data, load->front.bytes, load->front.size) == 0 &&
+           ++load->count < load->most;
+}
+
+/* The host of the attempt before counts this run, so an equal one is preferred. */
+static enum status compare(struct rollout *r, uint32_t host)
+{
+    struct rollout_row *row = &r->row;
+    struct load load = {fleet_key_of(FLEET_LANE, host, 0, NULL), 0,
+                        row->best != 0 ? row->best_load : JOB_CONCURRENT_MAX};
+    enum status status =
+        state_walk_table(&r->view, STATE_FLEET, FLEET_BYTES(load.front), false, count_run, &load, r->a->err);
+    r->budget -= 2 + load.count / 4;
+    row->compared++;
+    if (row->best == 0 || load.count < row->best_load) {
+        row->best = host;
+        row->best_load = load.count;
+    }
+    return status;
+}
+
+static enum status move_to(struct rollout *r, const struct host_row *host)
+{
+    struct host_run before, run = new_host_run(r, host);
+    struct host_census census;
+    const bool has_run = r->row.host != 0, stays = r->row.host == host->serial;
+    enum status status = load_census(r->a, &census);
+    census.turn = host->serial;
+    if (!status)
+        status = save_census(r->a, &census);
+    if (!status && has_run)
+        status = need_host_run(r, (uint32_t)r->row.host, &before);
+    if (!status && has_run && !stays)
+        status = write_host_run(r, &before, NULL);
+    if (status)
+        return status;
+    if (has_run) {
+        run.attempt = before.attempt;
+        run.failures = before.failures;
+        run.outcome = before.outcome;
+    }
+    r->row.host = host->serial;
+    end_selection(r);
+    host_run_assign(r, &run, host);
+    return write_host_run(r, stays ? &before : NULL, &run);
+}
+
+static enum status end_without_host(struct rollout *r)
+{
+    struct host_run before;
+    end_selection(r);
+    enum status status = r->row.host != 0 ? need_host_run(r, (uint32_t)r->row.host, &before) : STATUS_OK;
+    if (status || r->row.host == 0)
+        return status;
+    struct host_run run = before;
+    host_run_give_up(r, &run, REASON_HOST_ABSENT);
+    return write_host_run(r, &before, &run);
+}
+
+/* If the best host has changed since it was compared, the next step searches again. */
+static enum status end_search(struct rollout *r)
+{
+    struct rollout_row *row = &r->row;
+    struct host_row host;
+    const uint32_t best = (uint32_t)row->best;
+    row->best = row->best_load = row->compared = row->wrap_at = row->cursor = 0;
+    if (best == 0) {
+        row->retry_ms = row->absent_until_ms;
+        return r->a->now_ms < row->absent_until_ms && row->skipped_for != REASON_NONE ? STATUS_OK : end_without_host(r);
+    }
+    enum status status = load_host(r->a, best, &host);
+    return status || !host_matches(&host, &r->plan) || !can_take_run(&host, &r->plan) ? or_absent(status)
+                                                                                      : move_to(r, &host);
+}
+
+static bool has_found_best(const struct rollout_row *row)
+{
+    return row->best != 0 && (row->best_load == 0 || row->compared >= HOSTS_COMPARED_MAX);
+}
+
+/* wrap_at: 0 before the search; 1 + the host after which it began; its negative once it has wrapped. */
+static enum status select_least_loaded(struct rollout *r)
+{
+    struct rollout_row *row = &r->row;
+    struct host_census census;
+    struct batch batch;
+    enum status status = load_census(r->a, &census);
+    if (row->wrap_at == 0) {
+        row->cursor = census.turn;
+        row->wrap_at = 1 + census.turn;
+        row->retry_ms = 0;
+    }
+    while (!status && r->budget > 0) {
+        status = next_batch(r, row->wrap_at > 0 ? UINT32_MAX : -row->wrap_at - 1, &batch);
+        for (uint32_t i = 0; i < batch.count && !status && !has_found_best(row); i++)
+            status = compare(r, batch.hosts[i]);
+        if (status || has_found_best(row) || (!batch.has_more && row->wrap_at < 0))
+            return status ? status : end_search(r);
+        if (!batch.has_more) {
+            row->cursor = 0;
+            row->wrap_at = -row->wrap_at;
+        }
+    }
+    return status;
+}
+
+static bool is_called_off(const struct rollout_row *row)
+{
+    if (row->is_all)
+        return row->has_ended || (row->cancel != REASON_NONE && row->cursor == 0);
+    if (row->host != 0)
+        return rollout_open_count(row) == 0; /* its host run has followed the stop */
+    return row->cancel != REASON_NONE || row->stop != REASON_NONE;
+}
+
+enum status rollout_select(struct rollout *r)
+{
+    bool may_select;
+    enum status status = rollout_may_select(r, &may_select);
+    if (r->row.stage == ROLLOUT_SELECTING && is_called_off(&r->row))
+        end_selection(r);
+    else if (!status && may_select && r->row.is_all)
+        status = select_all(r);
+    else if (!status && may_select)
+        status = r->row.is_movable ? select_least_loaded(r) : select_named(r, job_named_host(&r->plan.rules));
+    return status;
+}

@@ -1,0 +1,119 @@
+/* One pass over all hosts: removes ephemeral ones and those of a revoked token, and makes one event for all hosts that
+ * were lost since the pass before. */
+#include <inttypes.h>
+#include <stdio.h>
+
+#include "state/hosts/apply/hosts_internal.h"
+
+struct survey {
+    const struct apply *a;
+    struct host_census census;
+    struct host_token revoked; /* without its lists; is_revoked 0: none */
+    uint32_t leaving[HOST_BATCH_MAX], leaving_count;
+    int64_t next_ms; /* a stamp; 0: no further pass is needed */
+    int64_t lost, newly_lost;
+    struct host_names names;
+};
+
+static bool find_revoked(void *arg, const struct host_token *token)
+{
+    struct survey *s = arg;
+    s->revoked = *token;
+    return !token->is_revoked;
+}
+
+static void come_back_in(struct survey *s, int64_t ms)
+{
+    if (s->next_ms == 0 || s->a->now_ms + ms < s->next_ms)
+        s->next_ms = s->a->now_ms + ms;
+}
+
+/* If a third of all hosts is lost, the fault is probably not theirs. */
+static bool has_expired(struct survey *s, const struct host_row *host)
+{
+    const int64_t left_ms = host->since_ms + HOST_EPHEMERAL_MS - s->a->wall_ms;
+    if (!host->is_ephemeral || host->is_up)
+        return false;
+    if (left_ms <= 0 && s->census.lost * 3 <= s->census.hosts)
+        return true;
+    come_back_in(s, left_ms <= 0 ? HOST_EPHEMERAL_MS : left_ms + HOSTS_LOST_TOGETHER_MS);
+    return false;
+}
+
+static bool look_at_host(void *arg, const struct host_row *host)
+{
+    struct survey *s = arg;
+    const bool is_revoked =
+        s->revoked.is_revoked && strcmp(host->token, s->revoked.name) == 0 && host->joined_ms >= s->revoked.created_ms;
+    if (is_revoked || has_expired(s, host)) {
+        if (s->leaving_count < HOST_BATCH_MAX)
+            s->leaving[s->leaving_count++] = host->serial;
+    } else if (!host->is_up && host->link != 0 && !host->is_ephemeral && !host->is_draining) {
+        s->lost++;
+        if (host->since_ms >= s->census.told_ms) {
+            s->newly_lost++;
+            host_names_add(&s->names, host->name);
+        }
+    }
+    return true;
+}
+
+static enum status tell(struct apply *a, const struct survey *s, bool is_back, uint64_t notifier)
+{
+    char text[ERROR_TEXT_SIZE] = "no host is lost any more";
+    if (!is_back)
+        (void)snprintf(text, sizeof text, "%" PRId64 " of %" PRId64 " hosts %s lost: %s", s->newly_lost,
+                       s->census.hosts, s->newly_lost == 1 ? "was" : "were", s->names.text);
+    return add_event(a, &(struct event_row){.kind = is_back ? EVENT_HOSTS_BACK : EVENT_HOSTS_LOST,
+                                            .at_ms = a->wall_ms,
+                                            .scheduled_ms = a->wall_ms,
+                                            .count = s->newly_lost,
+                                            .notifier = (int64_t)notifier,
+                                            .job_name = texts_one("hosts"),
+                                            .error = texts_one(text)});
+}
+
+/* It names all hosts that are lost. If they have just come back, a survey closes the alert instead. */
+enum status hosts_tell_again(struct apply *a, uint64_t notifier, enum job_event kind)
+{
+    struct state_view view = apply_view(a);
+    struct survey s = {.a = a};
+    const bool is_back = kind == EVENT_HOSTS_BACK;
+    enum status status = load_census(a, &s.census);
+    if (status || is_back != (s.census.told_ms == 0))
+        return status ? status : STATUS_STALE;
+    s.census.told_ms = INT64_MIN;
+    status = is_back ? STATUS_OK : state_walk_hosts(&view, 0, look_at_host, &s, a->err);
+    if (status || is_back || s.lost > 0)
+        return status ? status : tell(a, &s, is_back, notifier);
+    status = survey_by(a, a->now_ms);
+    return status ? status : survey_hosts(a);
+}
+
+enum status survey_hosts(struct apply *a)
+{
+    struct state_view view = apply_view(a);
+    struct survey s = {.a = a};
+    struct host_row host;
+    enum status status = load_census(a, &s.census);
+    if (status || s.census.survey_ms == 0 || s.census.survey_ms > a->now_ms)
+        return status;
+    status = state_walk_host_tokens(&view, find_revoked, &s, a->err);
+    if (!status)
+        status = state_walk_hosts(&view, 0, look_at_host, &s, a->err);
+    const bool is_back = s.lost == 0 && s.census.told_ms != 0;
+    if (!status && a->state->work.notifier_count > 0 && (s.newly_lost > 0 || is_back))
+        status = tell(a, &s, is_back, 0);
+    for (uint32_t i = 0; i < s.leaving_count && !status; i++) {
+        status = load_host(a, s.leaving[i], &host);
+        if (!status)
+            status = write_host(a, &host, NULL);
+    }
+    if (!status && s.revoked.is_revoked && s.leaving_count < HOST_BATCH_MAX)
+        status = drop_row(a, STATE_FLEET, fleet_key(FLEET_TOKEN, s.revoked.digest, HOST_DIGEST_SIZE));
+    if (!status)
+        status = load_census(a, &s.census);
+    s.census.survey_ms = s.revoked.is_revoked || s.leaving_count == HOST_BATCH_MAX ? a->now_ms : s.next_ms;
+    s.census.told_ms = s.lost > 0 ? a->wall_ms : 0;
+    return status ? status : save_census(a, &s.census);
+}

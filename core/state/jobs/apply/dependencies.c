@@ -1,0 +1,432 @@
+/* The index of dependencies between jobs, and of their references to calendars and notifiers. */
+#include <stdlib.h>
+#include <string.h>
+
+#include "lib/base/map.h"
+#include "state/rounds/apply/offers.h"
+#include "state/rounds/apply/rounds_internal.h"
+#include "state/rows/members.h"
+
+static struct bytes key_of(const struct link_key *key)
+{
+    return (struct bytes){key->bytes, key->size};
+}
+
+enum status put_link(struct apply *a, const struct link_key *key, const struct link_row *link)
+{
+    link_row_encode(link, apply_new_row(a));
+    return apply_put_row(a, STATE_LINKS, key_of(key));
+}
+
+static enum status get_link(struct apply *a, const struct link_key *key, struct link_row *ret)
+{
+    struct bytes row;
+    enum status status = apply_get(a, STATE_LINKS, key_of(key), &row);
+    if (!status && link_row_decode(row, ret, a->err))
+        return state_wrap_row(a->err, STATE_LINKS, key_of(key));
+    return status;
+}
+
+enum status need_parent_link(struct apply *a, uint64_t serial, uint64_t parent, struct link_row *ret)
+{
+    struct link_key key = link_between(LINK_PARENT, serial, parent);
+    enum status status = get_link(a, &key, ret);
+    return status == STATUS_NOT_FOUND ? apply_missing(a, STATE_LINKS, key_of(&key)) : status;
+}
+
+enum status next_link(struct apply *a, enum link_kind kind, uint64_t from, uint64_t after, uint64_t *ret)
+{
+    struct store_cursor cursor;
+    struct link_key at = link_between(kind, from, after + 1);
+    struct bytes key, row;
+    enum status status = store_cursor_open(&a->txn, a->state->tables[STATE_LINKS], &cursor, a->err);
+    if (status)
+        return error_wrap(a->err, "table links");
+    status = store_cursor_move(&cursor, CHRONOS_CURSOR_SEEK_GE, key_of(&at), &key, &row, a->err);
+    if (!status && (key.size != at.size || memcmp(key.data, at.bytes, 1 + SERIAL_KEY_SIZE) != 0))
+        status = STATUS_NOT_FOUND;
+    if (!status)
+        *ret = load_be64((const uint8_t *)key.data + 1 + SERIAL_KEY_SIZE);
+    store_cursor_close(&cursor);
+    return status;
+}
+
+/* --- names --- */
+
+enum status link_names(struct apply *a, enum link_kind kind, struct bytes names, uint64_t serial, bool add)
+{
+    static const struct link_row empty;
+    enum status status = STATUS_OK;
+    for (const char *name = NULL; !status && (name = texts_next(names, name)) != NULL;) {
+        struct link_key key = link_named(kind, name, serial);
+        struct link_row ignored;
+        status = add ? put_link(a, &key, &empty) : get_link(a, &key, &ignored);
+        if (!add && !status)
+            status = apply_delete(a, STATE_LINKS, key_of(&key));
+        if (!add && status == STATUS_NOT_FOUND)
+            status = STATUS_OK; /* named twice */
+    }
+    return status;
+}
+
+enum status link_ping_key(struct apply *a, struct bytes text, uint64_t serial, bool add)
+{
+    struct link_row link;
+    if (text.size <= 1 || text.size > PING_KEY_MAX + 1)
+        return STATUS_OK;
+    struct link_key key = link_ping(text.data);
+    enum status status = get_link(a, &key, &link);
+    if (status == STATUS_NOT_FOUND && add)
+        return put_link(a, &key, &(struct link_row){.on = (int64_t)serial});
+    if (!status && !add && link.on == (int64_t)serial)
+        return apply_delete(a, STATE_LINKS, key_of(&key));
+    return status == STATUS_NOT_FOUND ? STATUS_OK : status;
+}
+
+enum status is_named(struct apply *a, enum link_kind kind, const char *name, bool *ret)
+{
+    struct store_cursor cursor;
+    struct link_key at = link_named(kind, name, 0);
+    struct bytes key, row;
+    enum status status = store_cursor_open(&a->txn, a->state->tables[STATE_LINKS], &cursor, a->err);
+    if (status)
+        return error_wrap(a->err, "table links");
+    status = store_cursor_move(&cursor, CHRONOS_CURSOR_SEEK_GE, key_of(&at), &key, &row, a->err);
+    *ret = !status && key.size == at.size && memcmp(key.data, at.bytes, at.size - SERIAL_KEY_SIZE) == 0;
+    store_cursor_close(&cursor);
+    return status == STATUS_NOT_FOUND ? STATUS_OK : status;
+}
+
+/* --- dependencies: the list comes with JOB_PUT, 17 bytes each: id of a job, enum link_on --- */
+
+enum { DEPENDS_ITEM_SIZE = ID_SIZE + 1 };
+
+static struct bytes depends_of(const struct apply *a)
+{
+    return a->own.values[COMMAND_FIELD_DEPENDS - COMMAND_FIELD_OWN];
+}
+
+/* *ret 0: there is no such job. */
+static enum status serial_of(struct apply *a, const uint8_t id[ID_SIZE], uint64_t *ret)
+{
+    struct bytes row, key = {id, ID_SIZE};
+    struct job_row job;
+    enum status status = apply_get(a, STATE_JOBS, key, &row);
+    *ret = 0;
+    if (!status && job_row_decode(row, &job, a->err))
+        return state_wrap_row(a->err, STATE_JOBS, key);
+    if (!status)
+        *ret = job.serial;
+    return status == STATUS_NOT_FOUND ? STATUS_OK : status;
+}
+
+/* Walks from job to job along what each depends on. */
+struct search {
+    struct map seen; /* of serials, which lie in `list` */
+    uint64_t *list;
+    uint32_t count, next;
+    uint32_t followed; /* links; LINKS_FOLLOWED_MAX + 1: too many */
+};
+
+static enum status visit(struct apply *a, struct search *search, uint64_t serial)
+{
+    if (++search->followed > LINKS_FOLLOWED_MAX || map_get(&search->seen, &serial, sizeof serial) != NULL)
+        return STATUS_OK;
+    uint64_t *place = &search->list[search->count];
+    *place = serial;
+    if (map_put(&search->seen, place, sizeof *place, place, NULL) != STATUS_OK)
+        return error_set(a->err, STATUS_NO_MEMORY, "out of memory for the search of a cycle");
+    search->count++;
+    return STATUS_OK;
+}
+
+static enum status follow_all(struct apply *a, struct search *search, uint64_t wanted, bool *ret_found)
+{
+    enum status status = STATUS_OK;
+    while (!status && search->next < search->count && !*ret_found && search->followed <= LINKS_FOLLOWED_MAX) {
+        uint64_t at = search->list[search->next++], parent = 0;
+        *ret_found = at == wanted;
+        while (!status && !*ret_found && search->followed <= LINKS_FOLLOWED_MAX &&
+               (status = next_link(a, LINK_PARENT, at, parent, &parent)) == STATUS_OK)
+            status = visit(a, search, parent);
+        if (status == STATUS_NOT_FOUND)
+            status = STATUS_OK;
+    }
+    return status;
+}
+
+enum status check_depends(struct apply *a, const struct id *job, enum status *ret)
+{
+    struct bytes items = depends_of(a);
+    struct search search = {.list = malloc(sizeof(uint64_t) * LINKS_FOLLOWED_MAX)};
+    uint64_t own = 0;
+    bool is_cycle = false;
+    *ret = STATUS_OK;
+    if (search.list == NULL)
+        return error_set(a->err, STATUS_NO_MEMORY, "out of memory for the search of a cycle");
+    map_init(&search.seen);
+    enum status status = serial_of(a, job->bytes, &own);
+    for (size_t at = 0; !status && at + DEPENDS_ITEM_SIZE <= items.size && !*ret; at += DEPENDS_ITEM_SIZE) {
+        uint64_t parent;
+        status = serial_of(a, (const uint8_t *)items.data + at, &parent);
+        if (!status && parent == 0)
+            *ret = STATUS_NOT_FOUND;
+        else if (!status)
+            status = visit(a, &search, parent);
+    }
+    if (!status && !*ret && own != 0)
+        status = follow_all(a, &search, own, &is_cycle);
+    if (!status && !*ret && search.followed > LINKS_FOLLOWED_MAX)
+        *ret = STATUS_TOO_MANY;
+    if (!status && is_cycle)
+        *ret = STATUS_CONFLICT;
+    map_deinit(&search.seen);
+    free(search.list);
+    return status;
+}
+
+static enum status flag_dependents(struct apply *a, uint64_t serial)
+{
+    struct job_marks marks;
+    enum status status = need_marks(a, serial, &marks);
+    if (status)
+        return status;
+    bool has_any;
+    status = has_dependents(a, serial, &has_any);
+    uint16_t flags = (uint16_t)((marks.flags & ~MARKS_HAS_DEPENDENTS) | (has_any ? MARKS_HAS_DEPENDENTS : 0));
+    if (status || flags == marks.flags)
+        return status;
+    marks.flags = flags;
+    return save_marks(a, serial, &marks);
+}
+
+enum status remove_links(struct apply *a, enum link_kind kind, uint64_t serial, bool *ret_any)
+{
+    uint64_t other = 0;
+    enum status status = STATUS_OK;
+    *ret_any = false;
+    while (!status && (status = next_link(a, kind, serial, other, &other)) == STATUS_OK) {
+        struct link_key there = link_between(kind, serial, other);
+        struct link_key back = link_between(kind == LINK_PARENT ? LINK_CHILD : LINK_PARENT, other, serial);
+        *ret_any = true;
+        status = apply_delete(a, STATE_LINKS, key_of(&there));
+        if (!status)
+            status = apply_delete(a, STATE_LINKS, key_of(&back));
+        if (!status && kind == LINK_PARENT)
+            status = flag_dependents(a, other);
+    }
+    return status == STATUS_NOT_FOUND ? STATUS_OK : status;
+}
+
+/* Whether the job has the links that the command lists, and no others. */
+static enum status has_these_links(struct apply *a, uint64_t serial, bool *ret)
+{
+    struct bytes items = depends_of(a);
+    uint64_t parent = 0, counted = 0;
+    enum status status = STATUS_OK;
+    *ret = true;
+    for (size_t at = 0; !status && *ret && at + DEPENDS_ITEM_SIZE <= items.size; at += DEPENDS_ITEM_SIZE) {
+        const uint8_t *item = (const uint8_t *)items.data + at;
+        struct link_row link;
+        status = serial_of(a, item, &parent);
+        struct link_key key = link_between(LINK_PARENT, serial, parent);
+        if (!status)
+            status = get_link(a, &key, &link);
+        if (!status)
+            status = next_link(a, LINK_PARENT, serial, counted, &counted);
+        *ret = !status && link.on == item[ID_SIZE];
+    }
+    if (!status && *ret)
+        *ret = (status = next_link(a, LINK_PARENT, serial, counted, &counted)) == STATUS_NOT_FOUND;
+    return status == STATUS_NOT_FOUND ? STATUS_OK : status;
+}
+
+enum status set_depends(struct apply *a, uint64_t serial)
+{
+    struct bytes items = depends_of(a);
+    bool is_same = false, ignored;
+    enum status status = a->is_level_3 ? has_these_links(a, serial, &is_same) : STATUS_OK;
+    if (status || is_same)
+        return status; /* a join keeps what it has collected */
+    status = remove_links(a, LINK_PARENT, serial, &ignored);
+    for (size_t at = 0; !status && at + DEPENDS_ITEM_SIZE <= items.size; at += DEPENDS_ITEM_SIZE) {
+        const uint8_t *item = (const uint8_t *)items.data + at;
+        struct link_row link = {.on = item[ID_SIZE]}, empty = {.on = item[ID_SIZE]};
+        uint64_t parent;
+        status = serial_of(a, item, &parent);
+        if (status)
+            break;
+        struct link_key there = link_between(LINK_PARENT, serial, parent),
+                        back = link_between(LINK_CHILD, parent, serial);
+        status = put_link(a, &there, &link);
+        if (!status)
+            status = put_link(a, &back, &empty);
+        if (!status)
+            status = flag_dependents(a, parent);
+    }
+    if (!status && a->is_level_3 && items.size == 0)
+        status = health_unblock(a, serial, INT64_MAX);
+    return status ? status : forget_collected(a, serial);
+}
+
+enum status has_dependents(struct apply *a, uint64_t serial, bool *ret)
+{
+    uint64_t ignored;
+    enum status status = next_link(a, LINK_CHILD, serial, 0, &ignored);
+    *ret = status == STATUS_OK;
+    return status == STATUS_NOT_FOUND ? STATUS_OK : status;
+}
+
+/* Rows of `links` that say an older round count no more. */
+enum status forget_collected(struct apply *a, uint64_t serial)
+{
+    struct job_tally tally;
+    enum status status = load_tally(a, serial, &tally);
+    if (status)
+        return status;
+    tally_empty_collection(&tally);
+    return save_tally(a, serial, &tally);
+}
+
+/* --- FOLLOW. Ends that level 2 has recorded are followed here, those of rounds in state/rounds/apply/joins.c --- */
+
+static bool matches(int64_t on, int64_t status)
+{
+    return on == LINK_ON_ANY || (on == LINK_ON_SUCCESS) == (status == RUN_SUCCESS);
+}
+
+/* The runs that the job's dependencies ended with in this round, the parent's own first. */
+static enum status list_parents(struct apply *a, uint64_t serial, int64_t round, const struct event_row *ended,
+                                struct buffer *out)
+{
+    uint64_t parent = 0;
+    enum status status = STATUS_OK;
+    buffer_append(out, ended->executions.data, ended->executions.size);
+    while (!status && out->size < (size_t)EVENTS_LISTED_MAX * ID_SIZE &&
+           (status = next_link(a, LINK_PARENT, serial, parent, &parent)) == STATUS_OK) {
+        struct link_key key = link_between(LINK_PARENT, serial, parent);
+        struct link_row link;
+        status = get_link(a, &key, &link);
+        if (!status && link.round == round && link.execution.size == ID_SIZE &&
+            memcmp(link.execution.data, ended->executions.data, ID_SIZE) != 0)
+            buffer_append(out, link.execution.data, ID_SIZE);
+    }
+    return status == STATUS_NOT_FOUND ? STATUS_OK : status;
+}
+
+static enum status ask_for_start(struct apply *a, const struct job_spec *spec, struct job_tally *tally,
+                                 const struct event_row *ended)
+{
+    struct buffer parents;
+    buffer_init(&parents, (size_t)(EVENTS_LISTED_MAX + 1) * ID_SIZE);
+    enum status status = list_parents(a, spec->serial, tally->round, ended, &parents);
+    struct event_row start = {.kind = EVENT_START,
+                              .serial = (int64_t)spec->serial,
+                              .at_ms = a->wall_ms,
+                              .scheduled_ms = ended->scheduled_ms,
+                              .executions = buffer_bytes(&parents)};
+    if (!status)
+        status = parents.failed ? apply_buffer_failed(a, &parents, "a list of runs") : add_event(a, &start);
+    buffer_deinit(&parents);
+    tally_empty_collection(tally);
+    return status;
+}
+
+static enum status look_at_dependent(struct apply *a, const struct event_row *ended, uint64_t serial)
+{
+    struct job_spec spec;
+    struct job_tally tally;
+    struct link_row link;
+    struct link_key key = link_between(LINK_PARENT, serial, (uint64_t)ended->serial);
+    enum status status = peek_spec(a, serial, &spec);
+    if (!status)
+        status = get_link(a, &key, &link);
+    if (status || !spec.enabled || !matches(link.on, ended->status))
+        return status == STATUS_NOT_FOUND ? apply_missing(a, STATE_LINKS, key_of(&key)) : status;
+    status = load_tally(a, serial, &tally);
+    if (status)
+        return status;
+    if (spec.rules.depends_any == 0) {
+        tally.round = tally.round == 0 ? 1 : tally.round;
+        tally.collected += link.round != tally.round;
+        link.round = tally.round;
+        link.execution = ended->executions;
+        status = put_link(a, &key, &link);
+    }
+    if (!status && (spec.rules.depends_any != 0 || tally.collected >= spec.rules.depends_count))
+        status = ask_for_start(a, &spec, &tally, ended);
+    return status ? status : save_tally(a, serial, &tally);
+}
+
+/* No notifier gets the event. If it was a failure, the next one is reported: the job may be paused. */
+static enum status drop_event(struct apply *a, const struct event_key *key, const struct event_row *event)
+{
+    struct job_marks marks;
+    uint64_t serial = (uint64_t)event->serial;
+    enum status status = STATUS_OK;
+    if (!a->is_level_3 && event->kind == EVENT_FAILED && !event->is_repeat && event->told.size == 0) {
+        status = load_marks(a, serial, &marks);
+        if (!status && marks.failures > 0 && (marks.flags & MARKS_IS_UNTOLD) == 0) {
+            marks.flags |= MARKS_IS_UNTOLD;
+            status = save_marks(a, serial, &marks);
+        }
+    }
+    if (event->kind == EVENT_START && !id_is_zero(&event->round))
+        status = round_pass_over(a, event, REASON_DISABLED);
+    return status && status != STATUS_NOT_FOUND ? status : remove_event(a, key);
+}
+
+static struct source_times times_at(const struct apply *a, uint32_t index)
+{
+    enum { SIZE = 16 };
+    const struct bytes *packed = &a->own.values[COMMAND_FIELD_TIMES - COMMAND_FIELD_OWN];
+    if (packed->size / SIZE <= index)
+        return (struct source_times){.next_ms = 0};
+    const uint8_t *at = (const uint8_t *)packed->data + (size_t)index * SIZE;
+    return (struct source_times){(int64_t)(load_le64(at) & INT64_MAX), (int64_t)(load_le64(at + 8) & INT64_MAX)};
+}
+
+/* `budget`: links that the entry may still look at. */
+static enum status follow_one(struct apply *a, const struct event_key *key, uint32_t index, uint32_t *budget)
+{
+    struct event_row event;
+    enum status status = load_event(a, key, &event);
+    if (status == STATUS_NOT_FOUND) {
+        apply_void_item(a, STATUS_STALE);
+        return STATUS_OK;
+    }
+    if (status)
+        return status;
+    if (event.kind != EVENT_DEPENDENTS)
+        return drop_event(a, key, &event);
+    if (*budget == 0)
+        return STATUS_OK; /* the leader sends it again */
+    if (!id_is_zero(&event.round))
+        return follow_step(a, key, &event, times_at(a, index), budget);
+    uint64_t dependent = (uint64_t)event.cursor;
+    for (; !status && *budget > 0; --*budget) {
+        status = next_link(a, LINK_CHILD, (uint64_t)event.serial, dependent, &dependent);
+        if (!status)
+            status = look_at_dependent(a, &event, dependent);
+    }
+    if (status == STATUS_NOT_FOUND)
+        return remove_event(a, key);
+    event.cursor = (int64_t)dependent;
+    return status ? status : save_event(a, key, &event);
+}
+
+enum status apply_follow(struct apply *a)
+{
+    uint32_t budget = FOLLOW_LINKS_MAX;
+    a->item_count = take_u32(&a->body);
+    for (uint32_t i = 0; i < a->item_count && !a->body.failed; i++) {
+        struct event_key key = take_event_key(&a->body);
+        enum status status = a->body.failed ? STATUS_OK : follow_one(a, &key, i, &budget);
+        if (status)
+            return status;
+    }
+    const struct bytes offers = a->own.values[COMMAND_FIELD_OFFERS - COMMAND_FIELD_OWN];
+    if (!reader_done(&a->body))
+        return apply_malformed(a);
+    return offers.data != NULL ? follow_with_offers(a, offers) : STATUS_OK;
+}

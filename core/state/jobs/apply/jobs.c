@@ -1,0 +1,681 @@
+/* JOB_PUT, JOB_DELETE, JOB_ENABLE. Each first checks everything, so that a refused command changes nothing. Then it
+ * decides the due times of the old version (`due`), so that an edit loses none. */
+#include <string.h>
+
+#include "state/calls/apply_internal.h"
+#include "state/copies/apply/copies.h"
+#include "state/rounds/apply/rounds_internal.h"
+#include "state/rows/members.h"
+#include "state/runs/apply/approval.h"
+#include "state/runs/recall.h"
+#include "state/trends/apply_internal.h"
+
+/* --- the current job --- */
+
+struct job {
+    struct job_row row; /* without its document */
+    struct job_spec spec;
+    struct job_marks marks;
+};
+
+static enum status get_job_row(struct apply *a, const struct id *id, struct job_row *ret)
+{
+    struct bytes bytes;
+    enum status status = apply_get(a, STATE_JOBS, KEY_BYTES(*id), &bytes);
+    if (status)
+        return status;
+    status = job_row_decode(bytes, ret, a->err);
+    return status ? state_wrap_row(a->err, STATE_JOBS, KEY_BYTES(*id)) : STATUS_OK;
+}
+
+/* NOT_FOUND: no such job. */
+static enum status load_job(struct apply *a, const struct id *id, struct job *ret)
+{
+    enum status status = get_job_row(a, id, &ret->row);
+    if (status)
+        return status;
+    ret->row.document = (struct bytes){NULL, 0}; /* the next read invalidates it */
+    status = need_spec(a, ret->row.serial, &ret->spec);
+    return status ? status : need_marks(a, ret->row.serial, &ret->marks);
+}
+
+static enum status put_job_row(struct apply *a, const struct id *id, const struct job_row *row)
+{
+    struct buffer *out = &a->state->row;
+    buffer_clear(out);
+    job_row_encode(row, out);
+    if (out->failed)
+        return apply_buffer_failed(a, out, "a row of jobs");
+    return apply_put(a, STATE_JOBS, KEY_BYTES(*id), buffer_bytes(out));
+}
+
+/* --- names --- */
+
+enum { NAME_ROW_SIZE = 1 + ID_SIZE };
+
+static struct bytes name_key(const char *name)
+{
+    return (struct bytes){name, strlen(name)};
+}
+
+static bool is_notifier(const char *name)
+{
+    return strncmp(name, NOTIFIER_PREFIX, sizeof NOTIFIER_PREFIX - 1) == 0;
+}
+
+static enum status delete_name(struct apply *a, const char *name)
+{
+    a->state->work.notifier_count -= is_notifier(name);
+    return apply_delete(a, STATE_NAMES, name_key(name));
+}
+
+static enum status put_name(struct apply *a, const char *name, const struct id *id)
+{
+    a->state->work.notifier_count += is_notifier(name);
+    uint8_t row[NAME_ROW_SIZE] = {ROW_FORMAT};
+    memcpy(row + 1, id->bytes, ID_SIZE);
+    return apply_insert(a, STATE_NAMES, name_key(name), (struct bytes){row, sizeof row});
+}
+
+static enum status name_is_taken(struct apply *a, const char *name, bool *ret)
+{
+    struct bytes row;
+    enum status status = apply_get(a, STATE_NAMES, name_key(name), &row);
+    *ret = status == STATUS_OK;
+    return status == STATUS_NOT_FOUND ? STATUS_OK : status;
+}
+
+/* --- versions --- */
+
+/* `versions` has the old row of `jobs`. */
+static enum status keep_version(struct apply *a, const struct job *job)
+{
+    struct version_key key = version_key(job->row.serial, job->row.version);
+    struct bytes bytes;
+    enum status status = apply_get(a, STATE_JOBS, KEY_BYTES(job->spec.id), &bytes);
+    if (status)
+        return status == STATUS_NOT_FOUND ? apply_missing(a, STATE_JOBS, KEY_BYTES(job->spec.id)) : status;
+    struct buffer *row = &a->state->row;
+    buffer_clear(row);
+    buffer_append(row, bytes.data, bytes.size); /* copied, because the row is borrowed from the store that gets it */
+    if (row->failed)
+        return apply_buffer_failed(a, row, "a row of versions");
+    return apply_insert(a, STATE_VERSIONS, KEY_BYTES(key), buffer_bytes(row));
+}
+
+static bool version_in_use(const struct state *state, uint32_t open_count, uint32_t version)
+{
+    for (uint32_t i = 0; i < open_count; i++)
+        if (state->open_runs[i].job_version == version)
+            return true;
+    return false;
+}
+
+/* Walks the job's versions, oldest first, and deletes those without an open run until `excess` are deleted;
+ * *ret_count: number of versions seen. */
+static enum status walk_versions(struct apply *a, uint64_t serial, uint32_t open_count, uint32_t excess,
+                                 uint32_t *ret_count)
+{
+    struct version_key at = version_key(serial, 0);
+    struct store_cursor cursor;
+    uint32_t count = 0;
+    enum status status = store_cursor_open(&a->txn, a->state->tables[STATE_VERSIONS], &cursor, a->err);
+    if (status)
+        return error_wrap(a->err, "table versions");
+    for (int32_t op = CHRONOS_CURSOR_SEEK_GE; !status; op = CHRONOS_CURSOR_NEXT) {
+        struct bytes key, row;
+        status = store_cursor_move(&cursor, op, KEY_BYTES(at), &key, &row, a->err);
+        if (status || key.size != VERSION_KEY_SIZE || memcmp(key.data, at.bytes, SERIAL_KEY_SIZE) != 0)
+            break;
+        count++;
+        memcpy(at.bytes, key.data, VERSION_KEY_SIZE);
+        uint32_t version = (uint32_t)(load_be64(at.bytes + VERSION_KEY_SIZE - 8) & UINT32_MAX);
+        if (excess == 0 || version_in_use(a->state, open_count, version))
+            continue;
+        excess--;
+        status = apply_delete(a, STATE_VERSIONS, KEY_BYTES(at));
+    }
+    store_cursor_close(&cursor);
+    if (status && status != STATUS_NOT_FOUND)
+        return status;
+    *ret_count = count;
+    return STATUS_OK;
+}
+
+static enum status prune_versions(struct apply *a, uint64_t serial, uint32_t newest_version)
+{
+    uint32_t open_count = 0, count = 0;
+    if (newest_version <= JOB_VERSIONS_KEPT + 1)
+        return STATUS_OK;
+    enum status status = walk_versions(a, serial, 0, 0, &count);
+    if (status || count <= JOB_VERSIONS_KEPT)
+        return status;
+    status = list_open_runs(a, serial, &open_count);
+    return status ? status : walk_versions(a, serial, open_count, count - JOB_VERSIONS_KEPT, &count);
+}
+
+/* --- slots that were due under the old version --- */
+
+static bool due_fits(const struct decision *due, const struct job *job)
+{
+    return !due || decision_fits(due, &job->spec, &job->marks);
+}
+
+static enum status run_due(struct apply *a, const struct decision *due, struct decision_reader *slots, struct job *job)
+{
+    return due ? run_decision(a, slots, &job->spec, &job->marks, slots->nodes, slots->node_count) : STATUS_OK;
+}
+
+/* A person disables the job. Slots that were due before still start, unless they have to wait for other runs. */
+static enum status run_due_and_stop(struct apply *a, const struct decision *due, struct decision_reader *slots,
+                                    struct job *job)
+{
+    if (!a->is_level_3 || !job->spec.enabled)
+        return run_due(a, due, slots, job);
+    enum status status = skip_waiting_runs(a, job->row.serial, &job->marks, REASON_DISABLED, false);
+    if (!status)
+        status = run_due(a, due, slots, job);
+    return status || !due ? status : skip_waiting_runs(a, job->row.serial, &job->marks, REASON_DISABLED, true);
+}
+
+/* --- marks --- */
+
+/* True only for marks of a wrong clock. The numbers may have any value, so the difference is computed unsigned. */
+static bool lies_far_ahead(int64_t ms, int64_t of_ms)
+{
+    return ms > of_ms && (uint64_t)ms - (uint64_t)of_ms > MARK_AHEAD_MENDED_MS;
+}
+
+/* Moves the mark to the proposer's clock, but not before slots that are already decided: a small step of the clock
+ * would decide them twice. If a wrong clock left the mark far ahead, an explicit edit corrects it (docs/adr 0009). */
+static void reset_mark(const struct apply *a, struct job_marks *marks, struct job_spec *spec, int64_t mark_ms)
+{
+    int64_t wanted = mark_ms != 0 ? mark_ms : a->wall_ms;
+    if (marks->mark_ms < wanted || lies_far_ahead(marks->mark_ms, wanted))
+        marks->mark_ms = wanted;
+    if (lies_far_ahead(spec->anchor_ms, marks->mark_ms)) /* otherwise @every would not be due until then */
+        spec->anchor_ms = marks->mark_ms;
+}
+
+/* --- feature level 2: who changed it, and what its rules need --- */
+
+static void sign_row(const struct apply *a, struct job_row *row)
+{
+    const char *principal = a->origin.principal;
+    if (!a->is_tagged)
+        return;
+    row->updated_by = (struct bytes){principal, principal[0] != '\0' ? strlen(principal) + 1 : 0};
+    row->disabled_reason = row->enabled ? DISABLED_NONE : DISABLED_USER;
+    row->disabled_ms = a->is_level_3 && !row->enabled ? a->wall_ms : 0;
+}
+
+/* An edit that leaves the job disabled keeps the reason; at level 2 only a quarantine. */
+static void keep_disabled(const struct apply *a, const struct job_row *before, struct job_row *row)
+{
+    if (row->enabled || before->enabled || (!a->is_level_3 && before->disabled_reason != DISABLED_QUARANTINED))
+        return;
+    row->disabled_reason = before->disabled_reason;
+    row->disabled_ms = before->disabled_ms;
+}
+
+static enum status settle_strikes(struct apply *a, struct job *job, const struct job_spec *after)
+{
+    if (!a->is_tagged || !after->enabled || job->spec.enabled)
+        return STATUS_OK;
+    job->marks.flags &= (uint16_t) ~(MARKS_IS_QUARANTINED | MARKS_DISABLED_ITSELF);
+    return forget_strikes(a, after->serial);
+}
+
+static bool brings_depends(const struct apply *a)
+{
+    return a->own.values[COMMAND_FIELD_DEPENDS - COMMAND_FIELD_OWN].data != NULL;
+}
+
+static enum status check_there(struct apply *a, enum resource_kind kind, struct bytes names, enum status *ret)
+{
+    enum status status = STATUS_OK;
+    for (const char *name = NULL; !status && (name = texts_next(names, name)) != NULL;) {
+        struct resource_key key = resource_key(kind, name);
+        struct bytes ignored;
+        status = apply_get(a, STATE_RESOURCES, (struct bytes){key.bytes, key.size}, &ignored);
+    }
+    if (status == STATUS_NOT_FOUND)
+        *ret = status;
+    return status == STATUS_NOT_FOUND ? STATUS_OK : status;
+}
+
+/* Refuses the entry where a calendar or variable that it names is gone, its dependencies are not possible, or
+ * another job has its ping key. `before` NULL: a new job. */
+static enum status judge_names(struct apply *a, const struct job_put *put, const struct job_spec *before)
+{
+    enum status possible = STATUS_OK;
+    bool is_taken = false;
+    if (!a->is_tagged)
+        return STATUS_OK;
+    enum status status = check_there(a, RESOURCE_CALENDAR, put->spec.rules.exclude, &possible);
+    if (!status && !possible)
+        status = check_there(a, RESOURCE_CALENDAR, put->spec.rules.only, &possible);
+    if (!status && !possible)
+        status = check_there(a, RESOURCE_VARIABLE, put->spec.rules.variables, &possible);
+    if (!status && !possible && brings_depends(a))
+        status = check_depends(a, &put->id, &possible);
+    if (!status && !possible)
+        status = is_ping_key_taken(a, before, &put->spec, &is_taken);
+    if (is_taken)
+        possible = STATUS_CONFLICT;
+    if (status)
+        return status;
+    return possible ? apply_refuse(a, possible) : copies_judge_edit(a, before, &put->spec);
+}
+
+static void follow_tags(const struct apply *a, const struct job_put *put, struct job_marks *marks)
+{
+    static const char wanted[] = METRICS_TAG; /* a list of one text */
+    if (!a->is_tagged)
+        return;
+    bool is_measured =
+        !is_notifier(put->spec.name) && state_document_has_tags(put->document, (struct bytes){wanted, sizeof wanted});
+    marks->flags = (uint16_t)((marks->flags & ~MARKS_IS_MEASURED) | (is_measured ? MARKS_IS_MEASURED : 0));
+}
+
+/* --- JOB_PUT --- */
+
+static enum status put_new_job(struct apply *a, struct job_put *put)
+{
+    struct job_marks marks = {.last_status = RUN_PENDING, .mark_ms = INT64_MIN}; /* before any slot */
+    struct job_row row = {.version = 1,
+                          .enabled = put->spec.enabled,
+                          .created_ms = a->wall_ms,
+                          .updated_ms = a->wall_ms,
+                          .document = put->document};
+    row.serial = a->state->work.next_serial++;
+    a->state->work.jobs_count++;
+    put->spec.serial = row.serial;
+    put->spec.version = row.version;
+    put->spec.anchor_ms = a->wall_ms;
+    reset_mark(a, &marks, &put->spec, put->mark_ms);
+    a->result->version = row.version;
+    sign_row(a, &row);
+    follow_tags(a, put, &marks);
+    enum status status = settle_edit(a, NULL, &put->spec, &marks);
+    if (!status)
+        status = copies_follow_edit(a, NULL, &put->spec, &marks, false);
+    if (a->is_tagged && (marks.flags & (MARKS_HAS_MORE | MARKS_HAS_COPIES)) == 0) {
+        a->result->plain_serial = row.serial;
+        a->result->created_ms = row.created_ms;
+    }
+    if (!status)
+        status = put_name(a, put->spec.name, &put->id);
+    if (!status)
+        status = put_job_row(a, &put->id, &row);
+    if (!status)
+        status = save_spec(a, &put->spec);
+    if (!status)
+        status = store_marks(a, row.serial, &marks);
+    if (!status)
+        status = publish_new_job(a, &put->spec, &marks);
+    if (!status)
+        status = settle_counts(a, NULL, &put->spec);
+    return status || !brings_depends(a) ? status : set_depends(a, row.serial);
+}
+
+static enum status create_job(struct apply *a, struct job_put *put)
+{
+    struct job_row row;
+    bool taken;
+    enum status status = get_job_row(a, &put->id, &row);
+    if (status == STATUS_OK)
+        return apply_refuse(a, STATUS_EXISTS);
+    if (status != STATUS_NOT_FOUND)
+        return status;
+    status = name_is_taken(a, put->spec.name, &taken);
+    if (status)
+        return status;
+    if (taken)
+        return apply_refuse(a, STATUS_NAME_TAKEN);
+    if (a->state->work.jobs_count >= JOBS_MAX)
+        return apply_refuse(a, STATUS_TOO_MANY);
+    if (is_notifier(put->spec.name) && a->state->work.notifier_count >= NOTIFIERS_MAX)
+        return apply_refuse(a, STATUS_TOO_MANY);
+    status = judge_names(a, put, NULL);
+    return status || a->result->status ? status : put_new_job(a, put);
+}
+
+static enum status rename_job(struct apply *a, const struct job *job, const char *name)
+{
+    if (strcmp(job->spec.name, name) == 0)
+        return STATUS_OK;
+    enum status status = delete_name(a, job->spec.name);
+    if (!status && a->is_level_3)
+        status = pauses_follow_name(a, job->spec.name, name);
+    return status ? status : put_name(a, name, &job->spec.id);
+}
+
+/* `spec` is the new version, `job` the old one. */
+static enum status store_new_version(struct apply *a, struct job *job, const struct job_spec *spec,
+                                     const struct job_row *row)
+{
+    enum status status = rename_job(a, job, spec->name);
+    if (!status)
+        status = put_job_row(a, &spec->id, row);
+    if (!status)
+        status = save_spec(a, spec);
+    if (!status)
+        status = store_marks(a, spec->serial, &job->marks);
+    if (!status)
+        status = publish_job(a, spec, &job->marks);
+    return status ? status : prune_versions(a, spec->serial, spec->version);
+}
+
+static bool has_same_slots(const struct job_spec *x, const struct job_spec *y)
+{
+    if (x->schedule_count != y->schedule_count || strcmp(x->timezone, y->timezone) != 0 || x->dst_gap != y->dst_gap ||
+        x->dst_overlap != y->dst_overlap || x->day_match != y->day_match || x->rules.start_ms != y->rules.start_ms ||
+        x->rules.end_ms != y->rules.end_ms)
+        return false;
+    for (uint32_t i = 0; i < x->schedule_count; i++)
+        if (strcmp(x->schedules[i], y->schedules[i]) != 0)
+            return false;
+    return true;
+}
+
+/* The rules of the new version, before its rows are written. */
+static enum status settle_new_version(struct apply *a, struct job *job, struct job_spec *spec)
+{
+    enum status status = settle_edit(a, &job->spec, spec, &job->marks);
+    if (!status && a->is_tagged && !has_same_slots(&job->spec, spec))
+        status = forget_backfills(a, spec->serial);
+    return status;
+}
+
+/* After the new version was published: runs begin under its policy. */
+static enum status apply_policy(struct apply *a, struct job *job, const struct job_spec *spec)
+{
+    bool drops_ping = job->spec.rules.ping_grace_ms > 0 && spec->rules.ping_grace_ms == 0 && job->marks.active > 0;
+    bool requeues = spec->concurrency != job->spec.concurrency && job->marks.waiting > 0;
+    bool withdraws = a->is_level_3 && spec->rules.ping_grace_ms > 0 && job->marks.waiting > 0;
+    if (!a->is_tagged || (!drops_ping && !requeues && !withdraws))
+        return STATUS_OK;
+    enum status status = drops_ping ? end_awaited_runs(a, spec->serial, &job->marks) : STATUS_OK;
+    if (!status && withdraws)
+        status = withdraw_waiting_runs(a, spec->serial, &job->marks);
+    if (!status && requeues)
+        status = requeue_runs(a, spec, &job->marks);
+    return status ? status : save_marks(a, spec->serial, &job->marks);
+}
+
+static enum status edit_job(struct apply *a, struct job_put *put, struct decision_reader *due, struct job *job)
+{
+    /* Slots while the job was disabled are not missed, whatever the proposer says. */
+    bool resets_mark = put->resets_mark || (put->spec.enabled && !job->spec.enabled);
+    enum status status = put->spec.enabled ? run_due(a, put->due, due, job) : run_due_and_stop(a, put->due, due, job);
+    if (!status)
+        status = keep_version(a, job);
+    if (status)
+        return status;
+    put->spec.serial = job->row.serial;
+    put->spec.version = job->row.version + 1;
+    put->spec.anchor_ms = job->spec.anchor_ms;
+    if (resets_mark)
+        reset_mark(a, &job->marks, &put->spec, put->mark_ms);
+    settle_ping(a, &job->spec, &put->spec, &job->marks);
+    struct job_row row = {.serial = job->row.serial,
+                          .version = put->spec.version,
+                          .enabled = put->spec.enabled,
+                          .created_ms = job->row.created_ms,
+                          .updated_ms = a->wall_ms,
+                          .document = put->document};
+    a->result->version = row.version;
+    sign_row(a, &row);
+    keep_disabled(a, &job->row, &row);
+    follow_tags(a, put, &job->marks);
+    status = settle_strikes(a, job, &put->spec);
+    if (!status)
+        status = settle_new_version(a, job, &put->spec);
+    if (!status)
+        status = copies_follow_edit(a, &job->spec, &put->spec, &job->marks, resets_mark);
+    if (!status)
+        status = store_new_version(a, job, &put->spec, &row);
+    if (!status && !is_notifier(put->spec.name))
+        status = trends_mark_edit(a, row.serial, row.version);
+    if (!status)
+        status = settle_counts(a, &job->spec, &put->spec);
+    if (!status)
+        status = calls_follow_edit(a, &job->spec, &put->spec);
+    if (!status)
+        status = apply_policy(a, job, &put->spec);
+    return status || !brings_depends(a) ? status : set_depends(a, put->spec.serial);
+}
+
+static enum status replace_job(struct apply *a, struct job_put *put, struct decision_reader *due)
+{
+    struct job job;
+    bool taken = false;
+    enum status status = load_job(a, &put->id, &job);
+    if (status == STATUS_NOT_FOUND)
+        return apply_refuse(a, STATUS_NOT_FOUND);
+    if (status)
+        return status;
+    a->result->version = job.row.version;
+    if (job.row.version != put->expected_version)
+        return apply_refuse(a, STATUS_VERSION_MISMATCH);
+    if (strcmp(job.spec.name, put->spec.name) != 0)
+        status = name_is_taken(a, put->spec.name, &taken);
+    if (status)
+        return status;
+    if (taken)
+        return apply_refuse(a, STATUS_NAME_TAKEN);
+    if (!due_fits(put->due, &job))
+        return apply_refuse(a, STATUS_STALE);
+    status = calls_judge_edit(a, &job.spec, &put->spec);
+    if (!status && !a->result->status)
+        status = judge_names(a, put, &job.spec);
+    return status || a->result->status ? status : edit_job(a, put, due, &job);
+}
+
+enum status apply_job_put(struct apply *a)
+{
+    struct job_put put;
+    struct decision_reader due;
+    take_job_put(&a->body, &put, &due);
+    if (!reader_done(&a->body))
+        return apply_malformed(a);
+    put.spec.id = put.id;
+    a->result->id = put.id;
+    if (put.spec.name[0] == '\0')
+        return apply_refuse(a, STATUS_INVALID);
+    if (put.document.size > JOB_DOCUMENT_MAX)
+        return apply_refuse(a, STATUS_TOO_LARGE);
+    if (a->own.values[COMMAND_FIELD_SHOWN - COMMAND_FIELD_OWN].data != NULL) {
+        a->shown = put.document;
+        a->is_shown_enabled = put.spec.enabled;
+    }
+    return put.expected_version == 0 ? create_job(a, &put) : replace_job(a, &put, &due);
+}
+
+/* --- JOB_DELETE --- */
+
+static enum status end_or_leave(struct apply *a, const struct id *execution, struct job_marks *marks,
+                                bool cancel_running)
+{
+    struct open_run run;
+    enum status status = need_open(a, execution, &run);
+    if (status)
+        return status;
+    if (rollout_has_begun(&run))
+        return rollout_halt(a, execution, REASON_JOB_DELETED, cancel_running);
+    if ((run.phase != PHASE_ASSIGNED && run.phase != PHASE_RUNNING) || run.node[0] == '\0') { /* no node reports it */
+        struct run_end end = plain_end(a, RUN_CANCELLED, REASON_JOB_DELETED);
+        return finish_run(a, &run, true, marks, &end);
+    }
+    if (run.cancel != REASON_NONE || (!cancel_running && !open_run_is_deferred(&run)))
+        return STATUS_OK;
+    if (cancel_running)
+        run.cancel = REASON_JOB_DELETED;
+    else
+        run.reason = REASON_JOB_DELETED; /* a recall */
+    return save_open(a, &run);
+}
+
+static enum status end_open_runs(struct apply *a, struct job *job, bool cancel_running)
+{
+    uint32_t count = 0;
+    enum status status = list_open_runs(a, job->row.serial, &count);
+    for (uint32_t i = 0; !status && i < count; i++)
+        status = end_or_leave(a, &a->state->open_runs[i].execution, &job->marks, cancel_running);
+    return status;
+}
+
+/* Brings the job's last row, because nothing else has its name and tags afterwards. */
+static enum status publish_deleted(struct apply *a, const struct job *job)
+{
+    struct bytes row;
+    enum status status = apply_get(a, STATE_JOBS, KEY_BYTES(job->spec.id), &row);
+    if (status)
+        return status == STATUS_NOT_FOUND ? apply_missing(a, STATE_JOBS, KEY_BYTES(job->spec.id)) : status;
+    struct state_change *change = state_changes_add(a->changes, CHANGE_JOB_DELETED, job->row.serial);
+    if (!change || !state_changes_keyed_row(a->changes, change, KEY_BYTES(job->spec.id), row))
+        return error_set(a->err, STATUS_NO_MEMORY, "out of memory for the changes of a batch");
+    change->marks = job->marks;
+    return STATUS_OK;
+}
+
+static enum status remove_job(struct apply *a, struct job *job)
+{
+    struct serial_key key = serial_key(job->row.serial);
+    /* Runs that continue still need the document of their version. */
+    enum status status = job->marks.active > 0 ? keep_version(a, job) : STATUS_OK;
+    if (!status)
+        status = delete_name(a, job->spec.name);
+    if (!status)
+        status = forget_rules(a, &job->spec);
+    if (!status)
+        status = trends_forget_job(a, job->row.serial, job->row.created_ms);
+    if (!status)
+        status = publish_deleted(a, job);
+    if (!status)
+        status = apply_delete(a, STATE_JOBS, KEY_BYTES(job->spec.id));
+    if (!status)
+        status = apply_delete(a, STATE_SCHED, KEY_BYTES(key));
+    if (!status)
+        status = store_marks(a, job->row.serial, &job->marks);
+    if (status)
+        return status;
+    a->state->work.jobs_count--;
+    return copies_follow_delete(a, &job->spec,
+                                a->own.values[COMMAND_FIELD_KEEPS_LINES - COMMAND_FIELD_OWN].data != NULL);
+}
+
+enum status delete_released_job(struct apply *a, const struct id *id)
+{
+    struct job job;
+    enum status status = load_job(a, id, &job);
+    if (status || (job.marks.flags & MARKS_HAS_DEPENDENTS) != 0)
+        return status;
+    job.marks.deleted = true;
+    status = end_open_runs(a, &job, false);
+    return status ? status : remove_job(a, &job);
+}
+
+enum status apply_job_delete(struct apply *a)
+{
+    struct job_delete command;
+    struct decision_reader due;
+    struct job job;
+    bool is_used = false;
+    take_job_delete(&a->body, &command, &due);
+    if (!reader_done(&a->body))
+        return apply_malformed(a);
+    a->result->id = command.id;
+    enum status status = load_job(a, &command.id, &job);
+    if (status == STATUS_NOT_FOUND)
+        return apply_refuse(a, STATUS_NOT_FOUND);
+    if (status)
+        return status;
+    a->result->version = job.row.version;
+    if (command.expected_version != 0 && command.expected_version != job.row.version)
+        return apply_refuse(a, STATUS_VERSION_MISMATCH);
+    if (!due_fits(command.due, &job))
+        return apply_refuse(a, STATUS_STALE);
+    if (a->is_tagged && (job.marks.flags & MARKS_HAS_DEPENDENTS) != 0)
+        return apply_refuse(a, STATUS_CONFLICT);
+    if (is_notifier(job.spec.name))
+        status = is_named(a, LINK_NOTIFIER, job.spec.name + sizeof NOTIFIER_PREFIX - 1, &is_used);
+    if (status || is_used)
+        return status ? status : apply_refuse(a, STATUS_CONFLICT);
+    status = run_due(a, command.due, &due, &job);
+    job.marks.deleted = true;
+    if (!status)
+        status = end_open_runs(a, &job, command.cancel_running);
+    return status ? status : remove_job(a, &job);
+}
+
+/* --- JOB_ENABLE --- */
+
+static enum status switch_job(struct apply *a, const struct job_enable *command, struct decision_reader *due,
+                              struct job *job)
+{
+    struct job_spec spec;
+    struct job_row row;
+    enum status status = command->enabled ? STATUS_OK : run_due_and_stop(a, command->due, due, job);
+    if (!status)
+        status = keep_version(a, job);
+    if (!status)
+        status = need_spec(a, job->row.serial, &spec);
+    if (!status) {
+        job->spec.rules = spec.rules; /* they borrowed from the buffer that need_spec has filled again */
+        job->spec.enabled = spec.enabled;
+        spec.enabled = command->enabled;
+        status = settle_edit(a, &job->spec, &spec, &job->marks);
+        if (!status)
+            status = settle_strikes(a, job, &spec);
+    }
+    if (!status && command->enabled)
+        reset_mark(a, &job->marks, &spec, command->mark_ms);
+    if (!status)
+        status = copies_follow_edit(a, &spec, &spec, &job->marks, command->enabled);
+    if (!status)
+        /* Read last: the document is borrowed until put_job_row has copied it. */
+        status = get_job_row(a, &command->id, &row);
+    if (status)
+        return status;
+    spec.enabled = row.enabled = command->enabled;
+    if (spec.rules.ping_every_ms > 0 && spec.enabled)
+        begin_period(a, &spec, &job->marks);
+    spec.version = row.version = job->row.version + 1;
+    row.updated_ms = a->wall_ms;
+    a->result->version = row.version;
+    sign_row(a, &row);
+    status = store_new_version(a, job, &spec, &row);
+    return status ? status : settle_counts(a, &job->spec, &spec);
+}
+
+enum status apply_job_enable(struct apply *a)
+{
+    struct job_enable command;
+    struct decision_reader due;
+    struct job job;
+    take_job_enable(&a->body, &command, &due);
+    if (!reader_done(&a->body))
+        return apply_malformed(a);
+    a->result->id = command.id;
+    enum status status = load_job(a, &command.id, &job);
+    if (status == STATUS_NOT_FOUND)
+        return apply_refuse(a, STATUS_NOT_FOUND);
+    if (status)
+        return status;
+    a->result->version = job.row.version;
+    if (command.expected_version != 0 && command.expected_version != job.row.version)
+        return apply_refuse(a, STATUS_VERSION_MISMATCH);
+    /* A person who disables a job that has stopped by itself acknowledges its last result. */
+    const bool acknowledges =
+        a->is_level_3 && !command.enabled &&
+        (job.marks.flags & (MARKS_DISABLED_ITSELF | MARKS_IS_QUARANTINED)) == MARKS_DISABLED_ITSELF;
+    if (acknowledges)
+        job.marks.flags &= (uint16_t)~MARKS_DISABLED_ITSELF;
+    else if (job.row.enabled == command.enabled)
+        return STATUS_OK; /* nothing to change */
+    if (!command.enabled && !due_fits(command.due, &job))
+        return apply_refuse(a, STATUS_STALE);
+    return switch_job(a, &command, &due, &job);
+}

@@ -1,0 +1,56 @@
+/* `after_last`: decides when a job that has had its last run is deleted. The leader deletes it (event LAST). */
+#include "state/rounds/apply/rounds_internal.h"
+
+/* A success from before the last slot, such as a trial, does not count if that slot got no run. */
+static bool has_succeeded(const struct job_marks *marks, enum disabled_reason reason)
+{
+    return marks->active == 0 && marks->last_status == RUN_SUCCESS &&
+           (reason != DISABLED_ENDED || marks->last_run_ms >= marks->mark_ms);
+}
+
+/* A job stays, so that somebody can trigger it, if a restore has dropped its last time, or if it waits for a success
+ * that some of its hosts lack. */
+static enum status has_work_left(struct apply *a, const struct job_spec *spec, bool *ret)
+{
+    struct health_row health;
+    enum status status = load_health(a, spec->serial, &health);
+    const bool lacks_hosts = spec->rules.on_all_hosts && (health.troubles & (TROUBLE_MISSED | TROUBLE_FAILED)) != 0;
+    *ret = (health.missed.reason == REASON_RESTORED && !health.missed.is_followed) ||
+           (lacks_hosts && spec->rules.deletes_after_last == AFTER_LAST_DELETE_ON_SUCCESS);
+    return status;
+}
+
+enum status note_last(struct apply *a, const struct job_spec *spec, const struct job_marks *marks,
+                      enum disabled_reason reason)
+{
+    int64_t wanted = spec->rules.deletes_after_last;
+    bool is_over = reason == DISABLED_ENDED || reason == DISABLED_MAX_RUNS;
+    if (!a->is_tagged || !is_over || wanted == AFTER_LAST_DISABLE ||
+        (wanted == AFTER_LAST_DELETE_ON_SUCCESS && !has_succeeded(marks, reason)))
+        return STATUS_OK;
+    bool stays = false;
+    enum status status = a->is_level_3 ? has_work_left(a, spec, &stays) : STATUS_OK;
+    if (status || stays)
+        return status;
+    struct event_row event = {
+        .kind = EVENT_LAST, .serial = (int64_t)spec->serial, .at_ms = a->wall_ms, .count = spec->version};
+    return add_event(a, &event);
+}
+
+enum status note_last_run(struct apply *a, uint64_t serial, const struct job_marks *marks)
+{
+    struct job_spec spec;
+    struct job_row job;
+    struct bytes row;
+    if (!a->is_level_3 || marks->active > 0 || marks->last_status != RUN_SUCCESS)
+        return STATUS_OK;
+    enum status status = peek_spec(a, serial, &spec);
+    if (status || spec.enabled || spec.rules.deletes_after_last != AFTER_LAST_DELETE_ON_SUCCESS)
+        return status;
+    status = apply_get(a, STATE_JOBS, KEY_BYTES(spec.id), &row);
+    if (status)
+        return status == STATUS_NOT_FOUND ? apply_missing(a, STATE_JOBS, KEY_BYTES(spec.id)) : status;
+    if (job_row_decode(row, &job, a->err))
+        return state_wrap_row(a->err, STATE_JOBS, KEY_BYTES(spec.id));
+    return note_last(a, &spec, marks, job.disabled_reason);
+}

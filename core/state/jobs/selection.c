@@ -1,0 +1,141 @@
+#include "state/jobs/selection.h"
+
+#include <inttypes.h>
+#include <stdio.h>
+#include <string.h>
+
+#include "state/rows/members.h"
+
+/* --- members of a stored document --- */
+
+/* `at` is the opening quote. Returns the place behind the closing one. */
+static const char *skip_text(const char *at, const char *end)
+{
+    for (const char *quote = at + 1; (quote = memchr(quote, '"', (size_t)(end - quote))) != NULL; quote++) {
+        const char *before = quote;
+        while (before[-1] == '\\')
+            before--;
+        if ((quote - before) % 2 == 0)
+            return quote + 1;
+    }
+    return end;
+}
+
+/* Returns the comma or brace behind a member. */
+static const char *skip_member(const char *at, const char *end)
+{
+    for (uint32_t depth = 0; at < end && (depth > 0 || (*at != ',' && *at != '}' && *at != ']'));) {
+        depth += *at == '{' || *at == '[';
+        depth -= *at == '}' || *at == ']';
+        at = *at == '"' ? skip_text(at, end) : at + 1;
+    }
+    return at;
+}
+
+struct bytes document_member(struct bytes document, const char *key)
+{
+    const size_t size = strlen(key);
+    if (document.size == 0)
+        return (struct bytes){"", 0};
+    const char *end = (const char *)document.data + document.size;
+    for (const char *at = document.data, *next; at < end && (*at == '{' || *at == ','); at = next) {
+        next = skip_member(++at, end);
+        if ((size_t)(next - at) <= size + 3 || at[0] != '"' || memcmp(at + 1, key, size) != 0 || at[size + 1] != '"')
+            continue;
+        const char *value = at + size + 3;
+        return *value == 'n' ? (struct bytes){"", 0} : (struct bytes){value, (size_t)(next - value)};
+    }
+    return (struct bytes){"", 0};
+}
+
+cJSON *document_member_parse(struct bytes document, const char *key)
+{
+    const struct bytes value = document_member(document, key);
+    return value.size > 0 ? cJSON_ParseWithLength(value.data, value.size) : NULL;
+}
+
+struct bytes document_member_text(struct bytes document, const char *key)
+{
+    const struct bytes value = document_member(document, key);
+    const char *at = value.data;
+    return value.size >= 2 && at[0] == '"' ? (struct bytes){at + 1, value.size - 2} : (struct bytes){"", 0};
+}
+
+/* --- labels --- */
+
+void job_label_of_document(struct bytes document, struct job_label *ret)
+{
+    const struct bytes name = document_member_text(document, "name");
+    (void)snprintf(ret->name, sizeof ret->name, "%.*s", (int)name.size, (const char *)name.data); /* a name fits */
+    ret->tags = document_member_parse(document, "tags");
+}
+
+void deleted_job_name(uint64_t serial, char out[JOB_NAME_TEXT_SIZE])
+{
+    (void)snprintf(out, JOB_NAME_TEXT_SIZE, "%" PRIu64, serial); /* fits */
+}
+
+void state_get_label(struct state_view *view, uint64_t serial, struct job_label *ret)
+{
+    char name[JOB_NAME_TEXT_SIZE];
+    struct job_spec spec;
+    struct job_row row;
+    struct resource_row deleted;
+    struct error ignored; /* a damaged row is reported by whoever needs it */
+    *ret = (struct job_label){.tags = NULL};
+    if (state_get_spec(view, serial, &spec, &ignored) == STATUS_OK) {
+        memcpy(ret->name, spec.name, sizeof ret->name);
+        if (state_get_job(view, &spec.id, &row, &ignored) == STATUS_OK)
+            ret->tags = document_member_parse(row.document, "tags");
+        return;
+    }
+    deleted_job_name(serial, name);
+    if (state_get_resource(view, RESOURCE_DELETED_JOB, name, &deleted, &ignored) == STATUS_OK)
+        job_label_of_document(deleted.document, ret);
+}
+
+void job_label_deinit(struct job_label *label)
+{
+    cJSON_Delete(label->tags);
+    label->tags = NULL;
+}
+
+/* --- tags as texts --- */
+
+bool state_document_has_tags(struct bytes document, struct bytes tags)
+{
+    cJSON *own = document_member_parse(document, "tags");
+    const cJSON *tag;
+    uint32_t found = 0;
+    cJSON_ArrayForEach(tag, own)
+        for (const char *wanted = NULL; (wanted = texts_next(tags, wanted)) != NULL;) {
+            size_t size = strlen(tag->string);
+            found += cJSON_IsString(tag) && strncmp(wanted, tag->string, size) == 0 && wanted[size] == '=' &&
+                     strcmp(wanted + size + 1, tag->valuestring) == 0;
+        }
+    cJSON_Delete(own);
+    return found == texts_count(tags);
+}
+
+bool state_selects_job(struct state_view *view, uint64_t serial, struct bytes names, struct bytes tags)
+{
+    struct job_spec spec;
+    struct job_row row;
+    struct error err; /* a damaged row is reported by whoever needs it */
+    if (state_get_spec(view, serial, &spec, &err) != STATUS_OK || (names.size > 0 && !texts_have(names, spec.name)))
+        return false;
+    return tags.size == 0 ||
+           (state_get_job(view, &spec.id, &row, &err) == STATUS_OK && state_document_has_tags(row.document, tags));
+}
+
+struct bytes document_behind_name(struct bytes document)
+{
+    const char *comma = memchr(document.data, ',', document.size);
+    return comma != NULL ? (struct bytes){comma, document.size - (size_t)(comma - (const char *)document.data)}
+                         : document;
+}
+
+bool spec_has_schedule(const struct job_spec *spec)
+{
+    return spec->schedule_count > 0 && strcmp(spec->schedules[0], "@manually") != 0;
+}

@@ -1,0 +1,31 @@
+/* The name and tags by which pauses and scopes select a job. Any thread. */
+#ifndef CHRONOS_STATE_JOBS_SELECTION_H
+#define CHRONOS_STATE_JOBS_SELECTION_H
+
+#include "lib/base/json.h"
+#include "state/state.h"
+
+/* The value of a member of a stored JSON object, as JSON text. It reads only up to that member. Empty: absent or
+ * null. */
+struct bytes document_member(struct bytes document, const char *key);
+/* The same as a tree; free it with cJSON_Delete. NULL: absent, null or damaged. */
+cJSON *document_member_parse(struct bytes document, const char *key);
+/* The same for a text without escapes, such as a name or a time. Empty: it is no text. */
+struct bytes document_member_text(struct bytes document, const char *key);
+/* A stored job without its name, with which it begins. */
+struct bytes document_behind_name(struct bytes document);
+bool spec_has_schedule(const struct job_spec *spec); /* other than @manually */
+
+struct job_label {
+    char name[JOB_NAME_TEXT_SIZE]; /* "": there is no such job */
+    cJSON *tags;                   /* NULL: none */
+};
+void job_label_of_document(struct bytes document, struct job_label *ret);
+/* A deleted job keeps its last name and tags for as long as it has runs (feature level 3). */
+void state_get_label(struct state_view *view, uint64_t serial, struct job_label *ret);
+void job_label_deinit(struct job_label *label);
+
+/* The name of the resource that has the name and tags of a deleted job. */
+void deleted_job_name(uint64_t serial, char out[JOB_NAME_TEXT_SIZE]);
+
+#endif

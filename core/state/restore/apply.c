@@ -1,0 +1,170 @@
+/* RESTORE: ends everything that was running in the old cluster, so that the new one does not continue it. */
+#include <string.h>
+
+#include "state/level.h"
+#include "state/rounds/apply/rounds_internal.h"
+
+static enum status end_run(struct apply *a, struct bytes key)
+{
+    struct id execution;
+    struct open_run run;
+    struct job_marks marks;
+    if (key.size != sizeof execution.bytes)
+        return error_set(a->err, STATUS_CORRUPT, "a key of open has %zu bytes instead of %zu", key.size,
+                         sizeof execution.bytes);
+    memcpy(execution.bytes, key.data, key.size);
+    enum status status = load_open(a, &execution, &run);
+    if (status == STATUS_NOT_FOUND)
+        return STATUS_OK; /* the failure of an earlier run has disabled its job */
+    if (!status)
+        status = need_marks(a, run.serial, &marks);
+    if (status)
+        return status;
+    struct run_end end = plain_end(a, RUN_LOST, REASON_RESTORED);
+    status = finish_run(a, &run, true, &marks, &end);
+    return status ? status : store_marks(a, run.serial, &marks);
+}
+
+static enum status set_mark(struct apply *a, struct bytes key)
+{
+    struct job_marks marks;
+    if (key.size != SERIAL_KEY_SIZE)
+        return error_set(a->err, STATUS_CORRUPT, "a key of marks has %zu bytes instead of %d", key.size,
+                         SERIAL_KEY_SIZE);
+    uint64_t serial = load_be64(key.data);
+    enum status status = need_marks(a, serial, &marks);
+    if (status || marks.mark_ms >= a->now_ms)
+        return status;
+    marks.mark_ms = a->now_ms;
+    return store_marks(a, serial, &marks);
+}
+
+static enum status forget_node(struct apply *a, struct bytes key)
+{
+    return apply_delete(a, STATE_NODES, key);
+}
+
+static enum status note_origin(struct apply *a, const struct restore *restore)
+{
+    uint8_t row[META_RESTORED_SIZE];
+    memcpy(row, restore->cluster.bytes, ID_SIZE);
+    memcpy(row + ID_SIZE, restore->digest, RESTORE_DIGEST_SIZE);
+    return apply_put(a, STATE_META, (struct bytes){meta_restored, strlen(meta_restored)},
+                     (struct bytes){row, sizeof row});
+}
+
+/* The steps of a round end one by one, so their events stay. Messages are owed again. One about a
+ * deadline names a round, too, but the old cluster may have sent it. */
+static enum status forget_event(struct apply *a, struct bytes bytes)
+{
+    struct event_key key = {{0}};
+    struct event_row event;
+    memcpy(key.bytes, bytes.data, bytes.size < sizeof key.bytes ? bytes.size : sizeof key.bytes);
+    enum status status = load_event(a, &key, &event);
+    if (status)
+        return status;
+    const bool is_of_deadline = event.kind == EVENT_DEADLINE_AT_RISK || event.kind == EVENT_DEADLINE_MISSED;
+    return !id_is_zero(&event.round) && !is_of_deadline ? STATUS_OK : apply_delete(a, STATE_EVENTS, bytes);
+}
+
+/* Deletes the state that belonged to the runs that have just ended. */
+static enum status forget_open_work(struct apply *a)
+{
+    const struct bytes all = {NULL, 0};
+    enum status status = apply_delete_range(a, STATE_HOLDERS, all, all);
+    if (!status && !a->is_level_3)
+        status = apply_delete_range(a, STATE_BACKFILLS, all, all);
+    if (!status)
+        status = apply_each_key(a, STATE_EVENTS, forget_event);
+    return status ? status : rounds_restore(a);
+}
+
+/* --- due times --- */
+
+static struct bytes restores_key(void)
+{
+    return (struct bytes){meta_restores, strlen(meta_restores)};
+}
+
+static enum status load_restores(struct apply *a, struct restores *ret)
+{
+    struct bytes row = {NULL, 0};
+    enum status status = apply_get(a, STATE_META, restores_key(), &row);
+    return status && status != STATUS_NOT_FOUND ? status : restores_decode(row, ret, a->err);
+}
+
+static enum status save_restores(struct apply *a, const struct restores *restores)
+{
+    uint8_t row[RESTORES_SIZE];
+    restores_encode(restores, row);
+    return apply_put(a, STATE_META, restores_key(), (struct bytes){row, sizeof row});
+}
+
+enum status rewind_restores(struct apply *a, int64_t *ret_ms)
+{
+    struct restores restores;
+    enum status status = load_restores(a, &restores);
+    *ret_ms = status ? 0 : restores_dropped_ms(&restores);
+    if (status || *ret_ms <= a->wall_ms)
+        return status;
+    for (uint32_t i = 0; i < restores.count; i++)
+        if (restores.items[i].dropped_ms > a->wall_ms)
+            restores.items[i].dropped_ms = a->wall_ms;
+    *ret_ms = a->wall_ms;
+    return save_restores(a, &restores);
+}
+
+/* The marks stay. The leader knows the schedules, and drops the times in entries of the usual size. */
+static enum status note_restore(struct apply *a, const struct restore *restore)
+{
+    struct restores restores;
+    enum status status = load_restores(a, &restores);
+    if (status)
+        return status;
+    restores_add(&restores, (struct past_restore){.snapshot_ms = restore->snapshot_ms,
+                                                  .restored_ms = restore->restored_ms,
+                                                  .dropped_ms = restore->keep_marks ? 0 : restore->restored_ms});
+    status = save_restores(a, &restores);
+    return status ? status : skip_fencing_numbers(a, restore->restored_ms - restore->snapshot_ms);
+}
+
+/* Up to feature level 2. */
+static enum status move_marks(struct apply *a)
+{
+    enum status status = apply_each_key(a, STATE_MARKS, set_mark);
+    return status ? status : forget_clock(a);
+}
+
+/* --- the command --- */
+
+static enum status enter_level_3(struct apply *a, const struct restore *restore)
+{
+    enum status status = a->is_level_3 ? STATUS_OK : raise_feature_level(a, LEVEL_ROUNDS);
+    a->is_level_3 = a->is_tagged = true;
+    a->wall_ms = restore->restored_ms;
+    return status ? status : note_restore(a, restore);
+}
+
+enum status apply_restore(struct apply *a)
+{
+    struct restore restore = take_restore(&a->body);
+    if (!reader_done(&a->body))
+        return apply_malformed(a);
+    const bool has_times = restore.restored_ms != 0;
+    enum status status = has_times ? enter_level_3(a, &restore) : STATUS_OK;
+    if (!status && a->is_level_3)
+        status = stop_backfills(a);
+    if (!status && a->is_level_3)
+        status = hosts_restore(a);
+    if (!status)
+        status = apply_each_key(a, STATE_OPEN, end_run);
+    if (!status && !has_times && !restore.keep_marks)
+        status = move_marks(a);
+    if (!status)
+        status = apply_each_key(a, STATE_NODES, forget_node);
+    if (!status)
+        status = forget_open_work(a);
+    if (!status)
+        status = idempotency_forget(a); /* a request to the old cluster may be repeated to the new one */
+    return status ? status : note_origin(a, &restore);
+}

@@ -1,0 +1,293 @@
+/* Host runs that the agent decides: how long a round waits for them, and how they take a result. */
+#include "state/copies/read.h"
+#include "state/results/apply/results_internal.h"
+
+static int64_t later(int64_t a_ms, int64_t b_ms)
+{
+    return a_ms > b_ms ? a_ms : b_ms;
+}
+
+static void set_awaited(struct host_run *run, int64_t until_ms)
+{
+    run->phase = HOST_AWAITED;
+    run->reason = REASON_NOT_REPORTED;
+    run->timer_ms = until_ms;
+    run->is_autonomous = true;
+    run->is_admitted = false;
+}
+
+static void end_unanswered(const struct rollout *r, struct host_run *run, enum run_status status, enum reason reason)
+{
+    run->is_autonomous = run->is_unanswered = true;
+    host_run_end(r, run, status, reason);
+}
+
+/* How long a host that is up may report nothing. */
+static int64_t patience_ms(const struct rollout_row *row)
+{
+    enum { SILENT_TIMES = 3 };
+    const int64_t wait_ms = SILENT_TIMES * later(row->absent_until_ms - row->begun_ms, 0) + REPORT_SLACK_MS;
+    return wait_ms < REPORT_WAIT_MS ? wait_ms : REPORT_WAIT_MS;
+}
+
+static int64_t awaited_until(const struct rollout *r, const struct host_run *run, const struct host_row *host)
+{
+    const struct rollout_row *row = &r->row;
+    const int64_t spread_ms = r->plan.rules.spread_ms + r->plan.rules.jitter_ms,
+                  due_ms = row->scheduled_ms + (r->a->now_ms - r->a->wall_ms);
+    int64_t until_ms =
+        spread_ms + (host->is_up ? row->begun_ms + patience_ms(row) : row->absent_until_ms + REPORT_SLACK_MS);
+    if (row->begun_ms - due_ms > LATE_MS)
+        until_ms = later(until_ms, row->begun_ms + REPORT_RETURN_MS);
+    return run->is_overdue ? later(until_ms, run->timer_ms) : until_ms;
+}
+
+/* The due time may be in a queue behind a run of the job, or its result behind a backlog. */
+static enum status is_busy(struct rollout *r, const struct host_row *host, bool *ret)
+{
+    *ret = false;
+    if (!host->is_up || r->a->now_ms >= r->row.begun_ms + REPORT_WAIT_MS)
+        return STATUS_OK;
+    enum status status = backlog_is_behind(r->a, (uint64_t)r->row.serial, host->serial, ret);
+    return status || *ret ? status : lane_is_busy(r, host->serial, ret);
+}
+
+/* If the end of the wait is noticed late, the cluster was away, and the host gets time to return. */
+static enum status wait_for_report(struct rollout *r, struct host_run *run, const struct host_row *host)
+{
+    const int64_t now_ms = r->a->now_ms, until_ms = awaited_until(r, run, host);
+    bool waits_on = now_ms - until_ms > LATE_MS;
+    enum status status = now_ms < until_ms || waits_on ? STATUS_OK : is_busy(r, host, &waits_on);
+    if (!host->is_up && !r->row.knows_next_time && !run->is_overdue) {
+        set_awaited(run, now_ms); /* a step brings the next due time */
+    } else if (now_ms < until_ms) {
+        set_awaited(run, until_ms);
+    } else if (waits_on) {
+        run->is_overdue = true;
+        set_awaited(run, now_ms + later(host->is_up ? patience_ms(&r->row) : 0, REPORT_RETURN_MS));
+    } else {
+        end_unanswered(r, run, RUN_SKIPPED, REASON_NOT_REPORTED);
+    }
+    return status;
+}
+
+/* The round waits for it without a limit, as long as the agent that started it is there. */
+static bool follow_started(struct rollout *r, struct host_run *run, const struct host_row *host)
+{
+    if (run->attempt > 0 && host->is_up && id_compare(&run->incarnation, &host->incarnation) == 0) {
+        run->phase = HOST_RUNNING;
+        run->reason = run->reason == REASON_RETRY ? REASON_RETRY : REASON_NONE;
+        run->timer_ms = 0;
+        run->is_admitted = true;
+        return true;
+    }
+    if (run->phase != HOST_RUNNING)
+        return false;
+    run->is_overdue = true;
+    set_awaited(run, r->a->now_ms + later(r->row.absent_until_ms - r->row.begun_ms, REPORT_RETURN_MS));
+    return true;
+}
+
+/* The agent has started this due time and has given it back all the same, so its disk has lost the attempt. */
+static enum status end_if_forgotten(struct rollout *r, struct host_run *run, const struct host_row *host)
+{
+    struct copy_row copy;
+    if (run->phase != HOST_AWAITED || run->attempt == 0 || !host->is_up)
+        return STATUS_OK;
+    const enum status status = state_get_copy(&r->view, &r->plan.id, run->host, &copy, r->a->err);
+    if (!status && !copy_covers(&copy, r->row.scheduled_ms))
+        host_run_write_off(r, run, REASON_HOST_RESTART);
+    return or_absent(status);
+}
+
+/* Under `replace`, for a run that the cluster assigns. */
+static enum status make_way(struct rollout *r, struct host_run *run)
+{
+    struct lane_verdict lane;
+    if (run->phase != HOST_RUNNING || run->cancel != REASON_NONE || r->plan.concurrency != CONCURRENCY_REPLACE)
+        return STATUS_OK;
+    enum status status = lane_judge(r, run->host, &lane);
+    if (lane.is_replaced)
+        run->cancel = REASON_REPLACED;
+    return status;
+}
+
+static enum status follow_agent(struct rollout *r, struct host_run *run, const struct host_row *host)
+{
+    const enum reason cancel = (enum reason)r->row.cancel;
+    if (host == NULL) {
+        host_run_end(r, run, run->attempt > 0 ? RUN_LOST : RUN_SKIPPED, REASON_HOST_REMOVED);
+        return STATUS_OK;
+    }
+    const bool has_started = follow_started(r, run, host);
+    if (cancel != REASON_NONE && run->phase == HOST_RUNNING)
+        run->cancel = cancel;
+    else if (cancel != REASON_NONE)
+        end_unanswered(r, run, RUN_CANCELLED, cancel);
+    else if (r->row.stop == REASON_JOB_DELETED && run->phase != HOST_RUNNING)
+        end_unanswered(r, run, RUN_SKIPPED, REASON_JOB_DELETED);
+    else
+        return has_started ? make_way(r, run) : wait_for_report(r, run, host);
+    return STATUS_OK;
+}
+
+/* --- adopted lines that the agent does not run --- */
+
+/* NOT_FOUND: the host had not adopted the line at that time, or its copy has another stage. */
+static enum status find_line(struct rollout *r, const struct host_run *run, enum copy_stage stage, struct copy_row *ret)
+{
+    if (r->plan.rules.cron_entry.size == 0 || run->attempt > 0)
+        return STATUS_NOT_FOUND;
+    const enum status status = state_get_copy(&r->view, &r->plan.id, run->host, ret, r->a->err);
+    return status || (ret->stage == stage && ret->held.version != 0 && ret->start_after_ms < r->row.scheduled_ms)
+               ? status
+               : STATUS_NOT_FOUND;
+}
+
+/* Cron does not run the line either. */
+static void fail_for_copy(const struct rollout *r, struct host_run *run, const struct copy_row *copy)
+{
+    const size_t size = utf8_cut(copy->text, strlen(copy->text), sizeof run->error - 1);
+    memcpy(run->error, copy->text, size);
+    run->error[size] = '\0';
+    host_run_end(r, run, RUN_FAILED, REASON_NONE);
+}
+
+/* An agent that has failed to take an edit still runs the version before, so it gets a moment to report. */
+static enum status limit_wait(struct rollout *r, struct host_run *run, const struct host_row *host)
+{
+    enum { MOMENT_MS = 3000 };
+    const int64_t until_ms = r->row.begun_ms + r->plan.rules.spread_ms + r->plan.rules.jitter_ms + MOMENT_MS;
+    struct copy_row copy;
+    if (run->phase != HOST_AWAITED || host == NULL || !host->is_up)
+        return STATUS_OK;
+    const enum status status = find_line(r, run, COPY_FAILED, &copy);
+    if (status)
+        return or_absent(status);
+    run->is_unanswered = r->a->now_ms >= until_ms;
+    if (run->is_unanswered)
+        fail_for_copy(r, run, &copy);
+    else if (until_ms < run->timer_ms)
+        run->timer_ms = until_ms;
+    return STATUS_OK;
+}
+
+/* Cron runs a line until its host has adopted it, so a round that finds no other host is not missed. */
+static enum status note_adoption(struct rollout *r, const struct host_run *run)
+{
+    struct copy_row copy;
+    if (r->plan.rules.cron_entry.size == 0 || r->row.skipped_for != REASON_NONE)
+        return STATUS_OK;
+    const enum status status = state_get_copy(&r->view, &r->plan.id, run->host, &copy, r->a->err);
+    if (!status && copy.stage == COPY_PENDING)
+        r->row.skipped_for = REASON_HANDOVER;
+    return or_absent(status);
+}
+
+/* A host whose cron has the line back stays in the round, which then says why the agent has not run it. */
+static enum status leave_out(struct rollout *r, struct host_run *run, enum awaiting *ret)
+{
+    struct copy_row copy;
+    const enum status status = find_line(r, run, COPY_STOOD_DOWN, &copy);
+    *ret = status ? AWAITING_NEEDLESS : AWAITING_FOLLOWED;
+    if (status)
+        host_run_end(r, run, RUN_SKIPPED, REASON_HANDOVER);
+    else
+        end_unanswered(r, run, RUN_SKIPPED, REASON_STOOD_DOWN);
+    return status == STATUS_NOT_FOUND ? note_adoption(r, run) : status;
+}
+
+/* --- who decides --- */
+
+static enum status find_decider(struct rollout *r, const struct host_run *run, const struct host_row *host,
+                                enum decider *ret)
+{
+    *ret = run->is_autonomous ? DECIDER_AGENT : DECIDER_CLUSTER;
+    if (run->attempt > 0 || host == NULL || r->row.stop == REASON_JOB_DELETED || r->row.has_ended)
+        return STATUS_OK;
+    enum status status = copy_find_decider(r->a, &r->plan, host, r->row.scheduled_ms, ret);
+    if (*ret == DECIDER_CLUSTER && r->row.assigns_none)
+        *ret = DECIDER_NONE;
+    return status;
+}
+
+enum status host_run_await(struct rollout *r, struct host_run *run, const struct host_row *host, enum awaiting *ret)
+{
+    struct ledger ledger;
+    enum decider decider;
+    *ret = AWAITING_NOT;
+    if (!host_run_takes_report(run))
+        return STATUS_OK;
+    r->budget -= 4;
+    enum status status = state_get_ledger(&r->view, (uint64_t)r->row.serial, run->host, &ledger, r->a->err);
+    if (!status)
+        status = find_decider(r, run, host, &decider);
+    if (status)
+        return status;
+    const struct result_range *range = ledger_find(&ledger, r->row.scheduled_ms);
+    const bool is_reported = range != NULL && (decider == DECIDER_AGENT || range->first_ms <= r->row.scheduled_ms);
+    *ret = is_reported || decider == DECIDER_AGENT ? AWAITING_FOLLOWED : AWAITING_NOT;
+    if (is_reported) {
+        status = host_run_take_range(r, run, range);
+    } else if (decider == DECIDER_AGENT) {
+        status = follow_agent(r, run, host);
+        if (!status)
+            status = limit_wait(r, run, host);
+        if (!status)
+            status = end_if_forgotten(r, run, host);
+    } else if (decider == DECIDER_NONE) {
+        status = leave_out(r, run, ret);
+    } else if (run->is_autonomous) { /* the agent has given the job back before this time */
+        run->is_autonomous = run->is_overdue = false;
+        run->phase = HOST_DELAYED;
+        run->timer_ms = 0;
+    }
+    return status;
+}
+
+/* --- results --- */
+
+bool host_run_takes_report(const struct host_run *run)
+{
+    if (run->phase != HOST_ENDED)
+        return run->is_autonomous || run->attempt == 0;
+    if (run->is_packed)
+        return run->outcome == RUN_SKIPPED && run->reason == REASON_NOT_REPORTED;
+    return run->is_autonomous ? run->is_unanswered : run->outcome == RUN_SKIPPED && run->attempt == 0;
+}
+
+enum status host_run_take_range(struct rollout *r, struct host_run *run, const struct result_range *range)
+{
+    struct copy_row copy;
+    const enum run_status outcome = result_range_outcome(range, r->row.scheduled_ms);
+    if (outcome == RUN_PENDING) {
+        end_unanswered(r, run, RUN_SKIPPED, REASON_NOT_REPORTED);
+        return STATUS_OK;
+    }
+    run->is_autonomous = true;
+    run->is_unanswered = false;
+    run->error[0] = '\0';
+    run->completed_ms = 0;
+    host_run_end(r, run, outcome, range->reason);
+    if (outcome != RUN_SKIPPED && r->row.started_ms == 0)
+        r->row.started_ms = r->row.scheduled_ms < r->a->wall_ms ? r->row.scheduled_ms : r->a->wall_ms;
+    if (outcome != RUN_SKIPPED || range->reason != REASON_STOOD_DOWN)
+        return STATUS_OK;
+    const enum status status = find_line(r, run, COPY_FAILED, &copy);
+    if (!status)
+        fail_for_copy(r, run, &copy);
+    return or_absent(status);
+}
+
+enum status write_reported_run(struct rollout *r, const struct host_run *before, struct host_run *after)
+{
+    if (r->row.has_ended && r->row.skipped_for == REASON_NOT_REPORTED && r->row.unreported <= 1)
+        r->row.skipped_for = REASON_NONE;
+    r->is_reported = true;
+    if (before == NULL || !before->is_packed)
+        return write_host_run(r, before, after);
+    after->is_packed = !run_status_is_failure(after->outcome);
+    r->row.kept_rows += !after->is_packed;
+    enum status status = rollout_repack(r, after);
+    return status ? status : write_host_run(r, before, after);
+}

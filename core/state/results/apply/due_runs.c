@@ -1,0 +1,238 @@
+/* The ordinary run of a due time that agents may report. The leader or a report creates it, whichever comes first. */
+#include <stdlib.h>
+#include <strings.h>
+
+#include "state/results/apply/results_internal.h"
+#include "state/retention/history.h"
+
+enum status due_run_next(struct apply *a, uint64_t job, int64_t from_ms, struct id *ret)
+{
+    struct state_view view = apply_view(a);
+    struct fleet_key from = fleet_key_of(FLEET_DUE_RUN, 0, job, NULL);
+    const size_t front = from.size;
+    struct found_row found;
+    key_add_number(&from, (uint64_t)from_ms, 6);
+    enum status status = fleet_seek(&view, STATE_FLEET, &from, front, false, &found, a->err);
+    *ret = found_id(&found);
+    return status;
+}
+
+/* --- its place in the chain of the job's runs --- */
+
+struct place {
+    struct id previous, next; /* next zero: it is the newest */
+};
+
+/* The search begins at the next round, and passes only triggered runs. */
+static enum status find_place(struct apply *a, uint64_t job, const struct job_marks *marks, const struct id *id,
+                              struct place *ret)
+{
+    enum { STEPS_MAX = 64 };
+    struct execution_row run;
+    struct id round;
+    *ret = (struct place){.previous = marks->newest};
+    if (id_compare(&marks->newest, id) < 0)
+        return STATUS_OK;
+    enum status status = due_run_next(a, job, id_time_ms(id) + 1, &round);
+    if (!status && !(status = history_read_run(a->state, &a->txn, &round, &run, a->err)))
+        *ret = (struct place){run.previous, round};
+    status = or_absent(status);
+    for (int i = 0; i < STEPS_MAX && !status && id_compare(&ret->previous, id) > 0; i++) {
+        status = history_read_run(a->state, &a->txn, &ret->previous, &run, a->err);
+        if (!status)
+            *ret = (struct place){run.previous, ret->previous};
+    }
+    return or_absent(status);
+}
+
+static enum status run_exists(struct apply *a, const struct id *id, bool *ret)
+{
+    struct state_view view = apply_view(a);
+    struct execution_row run;
+    struct rollout_row deleted;
+    enum status status = history_read_run(a->state, &a->txn, id, &run, a->err);
+    if (status == STATUS_NOT_FOUND)
+        status = state_get_rollout(&view, id, &deleted, a->err);
+    *ret = status == STATUS_OK;
+    return or_absent(status);
+}
+
+static enum status insert_run(struct apply *a, const struct job_spec *spec, struct job_marks *marks,
+                              struct open_run *run, bool is_awaited, const struct placement_node *node)
+{
+    static const struct placement_node any = {.session = 1}; /* a run on hosts needs no node */
+    const struct id newest = marks->newest;
+    struct place place;
+    enum status status = find_place(a, spec->serial, marks, &run->execution, &place);
+    if (status)
+        return status;
+    marks->newest = place.previous;
+    if (is_awaited && marks->active >= JOB_CONCURRENT_MAX + JOB_WAITING_MAX)
+        status = skip_run(a, spec, marks, run, REASON_QUEUE_FULL, NULL);
+    else
+        status = begin_run(a, spec, marks, run, is_awaited, is_awaited ? &any : node);
+    if (status || id_is_zero(&place.next))
+        return status;
+    marks->newest = newest;
+    return relink_run(a, &place.next, &run->execution);
+}
+
+/* --- by the leader --- */
+
+/* The policy of the job does not apply to a run that its agent decides. */
+static enum status is_agents(struct apply *a, const struct job_spec *spec, int64_t due_ms, bool *ret)
+{
+    struct state_view view = apply_view(a);
+    const char *name = spec->rules.on_all_hosts ? NULL : job_named_host(&spec->rules);
+    struct host_row host;
+    struct copy_row copy;
+    *ret = spec->rules.is_autonomous != 0;
+    if (*ret || name == NULL)
+        return STATUS_OK;
+    enum status status = state_find_host(&view, name, &host, a->err);
+    if (!status)
+        status = state_get_copy(&view, &spec->id, host.serial, &copy, a->err);
+    *ret = !status && copy_covers(&copy, due_ms);
+    return or_absent(status);
+}
+
+/* A report took the time for one that only its host has. If that round has ended, further hosts join as they report. */
+static enum status widen_round(struct apply *a, const struct job_spec *spec, const struct id *id)
+{
+    struct rollout r;
+    enum status status = spec->rules.on_all_hosts ? rollout_open(a, id, &r) : STATUS_NOT_FOUND;
+    if (status || !r.row.is_all || !r.row.assigns_none || r.row.has_ended || r.row.stage != ROLLOUT_SELECTED)
+        return or_absent(status);
+    r.row.stage = ROLLOUT_SELECTING;
+    return rollout_flush(&r);
+}
+
+enum status due_run_begin(struct apply *a, const struct job_spec *spec, struct job_marks *marks, struct open_run *run,
+                          const struct placement_node *node, bool *ret_begun)
+{
+    bool is_awaited = false;
+    run->execution = due_run_id(&spec->id, run->scheduled_ms);
+    enum status status = run_exists(a, &run->execution, ret_begun);
+    if (status || *ret_begun)
+        return status ? status : widen_round(a, spec, &run->execution);
+    status = is_agents(a, spec, run->scheduled_ms, &is_awaited);
+    if (!status)
+        status = insert_run(a, spec, marks, run, is_awaited, node);
+    *ret_begun = run->phase != 0;
+    return status;
+}
+
+/* --- by a report --- */
+
+/* The job on all hosts or on this one, and with nothing that could hold the run. */
+static void make_plan(struct job_spec *spec, const struct host_row *host)
+{
+    if (!job_runs_on_hosts(&spec->rules) || !spec->rules.on_all_hosts)
+        spec->rules.hosts = texts_one(host->name);
+    spec->rules.locks.size = 0;
+    spec->rules.ping_grace_ms = spec->rules.ping_every_ms = 0;
+    spec->placement = PLACEMENT_ANY;
+}
+
+/* *ret_is_stale: the job had been edited by then, so other hosts may not have had that due time. */
+static enum status take_version(struct apply *a, const struct job_spec *spec, const struct due_report *item,
+                                struct open_run *run, bool *ret_is_stale)
+{
+    const struct version_key own = version_key(spec->serial, item->job_version),
+                             next = version_key(spec->serial, item->job_version + 1);
+    struct job_row job;
+    struct bytes row;
+    *ret_is_stale = false;
+    if (item->job_version == 0 || item->job_version >= spec->version)
+        return STATUS_OK;
+    enum status status = apply_get(a, STATE_VERSIONS, KEY_BYTES(own), &row);
+    if (!status) {
+        run->job_version = item->job_version;
+        memcpy(run->executor, spec->executor, sizeof run->executor);
+    }
+    if (or_absent(status))
+        return status;
+    status = apply_get(a, STATE_VERSIONS, KEY_BYTES(next), &row);
+    if (status == STATUS_NOT_FOUND)
+        status = apply_get(a, STATE_JOBS, KEY_BYTES(spec->id), &row);
+    if (!status)
+        status = job_row_decode(row, &job, a->err);
+    *ret_is_stale = !status && job.updated_ms < item->due_ms;
+    return or_absent(status);
+}
+
+/* Each host starts at its own time. Other schedules have only whole seconds. */
+static bool is_boot(const struct job_spec *spec, int64_t due_ms)
+{
+    for (uint32_t i = 0; i < spec->schedule_count; i++)
+        if (strcasecmp(spec->schedules[i], "@reboot") == 0)
+            return spec->schedule_count == 1 || due_ms % 1000 != 0;
+    return false;
+}
+
+static enum status restrict_round(struct apply *a, const struct id *id, bool assigns_none, bool is_alone)
+{
+    struct rollout r;
+    enum status status = rollout_open(a, id, &r);
+    if (status)
+        return or_absent(status);
+    r.row.assigns_none = assigns_none;
+    if (is_alone)
+        r.row.stage = ROLLOUT_SELECTED;
+    return rollout_flush(&r);
+}
+
+enum status due_run_create(struct apply *a, uint64_t job, const struct due_report *item)
+{
+    struct open_run run = {.execution = due_run_id(&item->job, item->due_ms),
+                           .trigger = item->is_catchup ? TRIGGER_CATCHUP : TRIGGER_SCHEDULE,
+                           .scheduled_ms = item->due_ms};
+    struct backlog backlog;
+    struct job_marks marks;
+    struct job_spec spec;
+    struct host_row host;
+    bool exists, is_stale;
+    enum status status = run_exists(a, &run.execution, &exists);
+    if (status || exists || (status = load_backlog(a, job, &backlog)) || (status = need_marks(a, job, &marks)) ||
+        (status = load_host(a, item->host, &host)) || (status = need_spec(a, job, &spec)) ||
+        (status = take_version(a, &spec, item, &run, &is_stale)))
+        return or_absent(status);
+    const bool is_undecided = item->due_ms > marks.mark_ms && spec.enabled;
+    const bool is_leaders = is_undecided && !spec.rules.is_autonomous && job_runs_on_hosts(&spec.rules) &&
+                            (marks.flags & MARKS_AWAITS_HANDOVER) == 0; /* it may have other hosts to assign */
+    if (is_leaders || item->due_ms <= backlog.expired_ms || marks.active >= JOB_CONCURRENT_MAX)
+        return STATUS_OK;
+    const bool is_alone = !spec.rules.on_all_hosts || is_boot(&spec, item->due_ms) || is_stale;
+    make_plan(&spec, &host);
+    begin_runs_of_job(a);
+    status = insert_run(a, &spec, &marks, &run, true, NULL);
+    if (!status)
+        status = save_marks(a, job, &marks);
+    const bool is_live = is_undecided && spec.rules.is_autonomous && llabs(a->wall_ms - item->due_ms) <= LATE_MS;
+    return status ? status : restrict_round(a, &run.execution, !is_live || is_alone, is_alone);
+}
+
+/* --- its dependents --- */
+
+enum status due_run_note_delay(struct rollout *r)
+{
+    struct step step;
+    enum status status =
+        r->row.delay_ms > 0 ? load_step(r->a, &r->id, (uint64_t)r->row.serial, &step) : STATUS_NOT_FOUND;
+    if (status)
+        return or_absent(status);
+    step.row.delay_ms = r->row.delay_ms;
+    return save_step(r->a, &step);
+}
+
+enum status due_run_repair(struct rollout *r, const struct job_result *result)
+{
+    struct step step;
+    enum status status = load_step(r->a, &r->id, (uint64_t)r->row.serial, &step);
+    if (status || !step_has_result(&step.row) || step.row.end.status != RUN_SKIPPED)
+        return or_absent(status);
+    step.row.end = result->end;
+    step.row.flags |= ROUND_IS_REPAIR | ROUND_WAITS | STEP_IS_LATE;
+    step.row.delay_ms = r->row.delay_ms;
+    return step_settle_stored(r->a, &step);
+}

@@ -1,0 +1,327 @@
+/* DUE_REPORT: agents report on the due times that they have decided. */
+#include <stdio.h>
+
+#include "state/results/apply/results_internal.h"
+#include "state/rounds/apply/pipelines.h"
+#include "state/unusual/apply_internal.h"
+
+struct reporting {
+    struct apply *a;
+    char node[NODE_TEXT_SIZE];
+    uint64_t jobs[DUE_REPORTS_MAX]; /* whose backlog may be over */
+    uint32_t job_count;
+    /* Of the current item: */
+    struct due_report item;
+    uint64_t job;         /* 0: it is deleted, or the host has no copy; then only a round that waits takes it */
+    bool tracks_hosts;    /* the health of the job follows from that of its hosts */
+    bool is_old, is_late; /* is_late: a part of a backlog */
+    bool is_new;          /* for the ledger */
+    bool is_taken;        /* by a round */
+    bool is_live;         /* by a round that will count it for the job */
+    struct attempt_record record;
+    struct ledger ledger;
+};
+
+/* Other reasons would change how the cluster counts the result. */
+static enum reason trusted_reason(enum run_status outcome, enum reason reason)
+{
+    static const enum reason of_skips[] = {
+        REASON_OVERLAP,       REASON_MAX_CONCURRENT, REASON_SUPERSEDED,  REASON_MISSED,          REASON_CATCHUP_WINDOW,
+        REASON_CATCHUP_LIMIT, REASON_IGNORED,        REASON_QUEUE_FULL,  REASON_PAUSED,          REASON_CALENDAR,
+        REASON_DISABLED,      REASON_HOST_DRAINING,  REASON_HOST_PAUSED, REASON_STOOD_DOWN,      REASON_HANDOVER,
+        REASON_REPLACED,      REASON_JOB_DELETED,    REASON_CAPACITY,    REASON_EXECUTOR_FAILED, REASON_MAX_RUNS};
+    for (size_t i = 0; outcome == RUN_SKIPPED && i < COUNT(of_skips); i++)
+        if (of_skips[i] == reason)
+            return reason;
+    if (outcome == RUN_SKIPPED || outcome == RUN_SUCCESS || outcome == RUN_PENDING)
+        return outcome == RUN_SKIPPED ? REASON_MISSED : REASON_NONE;
+    const bool is_trusted = reason == REASON_TIMEOUT || reason == REASON_SHUTDOWN || reason == REASON_HOST_RESTART ||
+                            reason == REASON_EXECUTOR_FAILED || reason == REASON_REPLACED;
+    return is_trusted ? reason : REASON_NONE;
+}
+
+/* --- the round of a single report --- */
+
+static enum status take_attempt(struct reporting *p, struct rollout *r, struct host_run *run)
+{
+    const struct due_report *item = &p->item;
+    struct host_row host;
+    enum status status = load_host(p->a, item->host, &host);
+    if (status)
+        return status;
+    memcpy(run->name, host.name, sizeof run->name);
+    memset(run->node, 0, sizeof run->node);
+    if (item->has_output)
+        memcpy(run->node, p->node, sizeof run->node);
+    run->incarnation = host.incarnation;
+    run->is_autonomous = run->is_admitted = true;
+    run->is_unanswered = run->is_overdue = false;
+    run->attempt = item->report.attempt;
+    run->started_ms = p->record.started_ms;
+    run->timer_ms = run->completed_ms = run->group = 0;
+    run->facts = (struct reported_facts){.cause = ""};
+    run->phase = HOST_RUNNING;
+    run->reason = item->kind == DUE_RETRIES ? REASON_RETRY : REASON_NONE;
+    run->cancel = (enum reason)r->row.cancel;
+    if (r->row.started_ms == 0 || (run->started_ms != 0 && run->started_ms < r->row.started_ms))
+        r->row.started_ms = run->started_ms;
+    return STATUS_OK;
+}
+
+/* A packed round keeps no further outputs but a few of failures. */
+static enum status take_end(struct reporting *p, struct rollout *r, struct host_run *run, bool is_packed)
+{
+    const struct run_report *report = &p->item.report;
+    const int64_t group_bytes = r->row.group_bytes;
+    run->completed_ms = p->record.completed_ms;
+    run->duration_ms = run->started_ms == 0 ? -1 : run->completed_ms - run->started_ms;
+    run->exit_code = p->record.exit_code;
+    run->status_code = p->record.status_code;
+    run->facts = reported_facts_of(&p->record);
+    run->outcome = report->outcome;
+    memcpy(run->error, p->record.error, sizeof run->error);
+    if (p->item.kind == DUE_RETRIES)
+        return rollout_keep_attempt(r, run);
+    const bool is_cancelled = report->outcome == RUN_CANCELLED && run->cancel != REASON_NONE;
+    struct run_report judged = *report; /* the agent has decided the outcome */
+    const bool skips_rest = report->outcome == RUN_SUCCESS && report_skips_rest(&r->plan.rules, &judged);
+    host_run_end(r, run, report->outcome, is_cancelled ? run->cancel : skips_rest ? REASON_SKIPS_REST : report->reason);
+    if (is_packed && (!run_status_is_failure(run->outcome) || r->row.kept_bytes >= ROLLOUT_OUTPUT_BYTES_KEPT))
+        return STATUS_OK;
+    enum status status = group_find(r, run, report, &run->group);
+    r->row.kept_bytes += is_packed ? r->row.group_bytes - group_bytes : 0;
+    return status;
+}
+
+/* A returning agent starts its due times in a burst, which the dependents must not take for overlaps. Under `queue`
+ * each run may start late. */
+static bool is_of_burst(const struct reporting *p, const struct rollout *r)
+{
+    enum { PUNCTUAL_MS = 1000 };
+    const int64_t late_ms = p->record.started_ms - p->item.due_ms - r->plan.rules.spread_ms - r->plan.rules.jitter_ms;
+    return p->item.has_more ||
+           (p->item.report.attempt == 1 && late_ms > PUNCTUAL_MS && r->plan.concurrency != CONCURRENCY_QUEUE);
+}
+
+static bool is_progress(const struct due_report *item, const struct host_run *run)
+{
+    if (item->kind == DUE_ENDED || item->report.attempt > run->attempt)
+        return true;
+    return item->report.attempt == run->attempt && item->kind == DUE_RETRIES && run->completed_ms == 0;
+}
+
+/* A host that the round lacks joins it, unless the round is for one other host. NOT_FOUND: it does not take it. */
+static enum status find_host_run(struct reporting *p, struct rollout *r, struct host_run *ret, bool *ret_exists)
+{
+    const struct due_report *item = &p->item;
+    if (!r->row.has_copies || r->row.is_deleted || r->row.stage == ROLLOUT_PENDING ||
+        (r->row.has_ended && item->kind != DUE_ENDED))
+        return STATUS_NOT_FOUND;
+    enum status status = state_get_host_run(&r->view, &r->id, item->host, ret, p->a->err);
+    *ret_exists = status == STATUS_OK;
+    if (status != STATUS_NOT_FOUND)
+        return status || (host_run_takes_report(ret) && is_progress(item, ret) &&
+                          (ret->phase != HOST_ENDED || item->kind == DUE_ENDED))
+                   ? status
+                   : STATUS_NOT_FOUND;
+    if (!p->is_new || (!r->row.is_all && r->row.host != 0))
+        return STATUS_NOT_FOUND;
+    *ret = (struct host_run){
+        .execution = r->id, .host = item->host, .duration_ms = -1, .exit_code = -1, .status_code = -1};
+    if (!r->row.is_all) {
+        r->row.host = item->host;
+        r->row.stage = ROLLOUT_SELECTED;
+        r->row.is_movable = r->row.retry_ms = 0;
+    }
+    return STATUS_OK;
+}
+
+static enum status report_to_round(struct reporting *p)
+{
+    const struct id id = due_run_id(&p->item.job, p->item.due_ms);
+    struct host_run before;
+    struct rollout r;
+    bool exists = false;
+    enum status status = rollout_open(p->a, &id, &r);
+    if (!status)
+        status = find_host_run(p, &r, &before, &exists);
+    if (status)
+        return or_absent(status);
+    struct host_run run = before;
+    status = take_attempt(p, &r, &run);
+    if (!status && p->item.kind != DUE_STARTED)
+        status = take_end(p, &r, &run, before.is_packed);
+    if (!status && p->item.kind == DUE_ENDED)
+        status = usual_judge_host_run(&r, &run, &p->item.report);
+    if (status)
+        return or_absent(status);
+    if (p->item.kind == DUE_ENDED)
+        rollout_note_report(&r, p->is_late, run.completed_ms);
+    r.row.round_flags |= is_of_burst(p, &r) ? ROUND_WAITS : 0;
+    p->is_taken = true;
+    p->is_live = !r.row.has_ended && !r.row.is_late;
+    status = write_reported_run(&r, exists ? &before : NULL, &run);
+    return status ? status : rollout_close(&r);
+}
+
+/* --- ledger, health and backlog --- */
+
+static enum status find_job(struct reporting *p)
+{
+    struct apply *a = p->a;
+    struct state_view view = apply_view(a);
+    struct copy_row copy;
+    struct job_spec spec;
+    struct job_row job;
+    struct bytes row;
+    p->job = 0;
+    enum status status = state_get_copy(&view, &p->item.job, p->item.host, &copy, a->err);
+    if (!status)
+        status = copy_may_report(&copy) ? apply_get(a, STATE_JOBS, KEY_BYTES(p->item.job), &row) : STATUS_NOT_FOUND;
+    if (!status)
+        status = job_row_decode(row, &job, a->err);
+    if (!status)
+        status = glance_spec(a, job.serial, &spec);
+    if (status)
+        return or_absent(status);
+    p->job = job.serial;
+    p->tracks_hosts = job_tracks_hosts(&spec.rules);
+    return state_get_ledger(&view, p->job, p->item.host, &p->ledger, a->err);
+}
+
+/* The clock of the host may be behind; no attempt starts before its due time. */
+static void describe_item(struct reporting *p)
+{
+    struct run_report *report = &p->item.report;
+    if (p->item.kind != DUE_STARTED)
+        report->reason = trusted_reason(report->outcome, report->reason);
+    if ((report->started_ms > 0 || p->item.kind == DUE_STARTED) && report->started_ms < p->item.due_ms)
+        report->started_ms = p->item.due_ms;
+    p->record = (struct attempt_record){.started_ms = 0};
+    describe_attempt(p->a, report, &p->record);
+    p->is_old = p->a->wall_ms - (p->record.started_ms != 0 ? p->record.completed_ms : p->item.last_ms) > LATE_MS;
+}
+
+static enum status enter_result(struct reporting *p)
+{
+    const struct due_report *item = &p->item;
+    const struct run_report *report = &item->report;
+    p->is_new = ledger_add(&p->ledger, (struct result_range){.after_ms = item->after_ms,
+                                                             .first_ms = item->due_ms,
+                                                             .last_ms = item->last_ms,
+                                                             .count = item->count,
+                                                             .failed = item->failed,
+                                                             .skipped = item->skipped,
+                                                             .outcome = report->outcome,
+                                                             .reason = report->reason});
+    if (!p->is_new)
+        return STATUS_OK;
+    ledger_encode(&p->ledger, apply_new_row(p->a));
+    enum status status = put_new_row(p->a, STATE_FLEET, job_host_key(FLEET_LEDGER, p->job, item->host));
+    return status || report->outcome == RUN_PENDING
+               ? status
+               : host_health_report(p->a, p->job, item->host,
+                                    &(struct host_result){item->last_ms, report->outcome, report->reason});
+}
+
+static enum status add_to_backlog(struct reporting *p)
+{
+    const struct due_report *item = &p->item;
+    const bool is_mixed = item->report.outcome == RUN_PENDING;
+    const int64_t failures = is_mixed ? item->failed : run_status_is_failure(item->report.outcome) ? item->count : 0;
+    char error[HOST_NAME_TEXT_SIZE + ERROR_TEXT_SIZE + 2] = "";
+    struct host_row host;
+    enum status status = failures > 0 ? load_host(p->a, item->host, &host) : STATUS_NOT_FOUND;
+    if (!status) {
+        (void)snprintf(error, sizeof error, "%s: %s", host.name,
+                       p->record.error[0] != '\0' ? p->record.error : "it failed while the host had no link");
+        error[utf8_cut(error, strlen(error), RUN_ERROR_MAX)] = '\0';
+    }
+    struct job_result result = {
+        .end = step_end_of(p->job, is_mixed && failures > 0 ? RUN_FAILED : item->report.outcome, item->report.reason),
+        .scheduled_ms = item->last_ms,
+        .attempts = item->report.attempt,
+        .error = error};
+    if (p->is_taken)
+        result.execution = due_run_id(&item->job, item->due_ms);
+    return or_absent(status)
+               ? status
+               : backlog_add(p->a, p->job, &result, failures, item->has_more ? 0 : ledger_failures_in_row(&p->ledger));
+}
+
+static void settle_later(struct reporting *p)
+{
+    for (uint32_t i = 0; i < p->job_count; i++)
+        if (p->jobs[i] == p->job)
+            return;
+    if (p->job_count < DUE_REPORTS_MAX)
+        p->jobs[p->job_count++] = p->job;
+}
+
+/* The host stays behind until its last result is pending, so that no round that ends meanwhile counts the backlog. */
+static enum status report_result(struct reporting *p)
+{
+    const struct due_report *item = &p->item;
+    struct apply *a = p->a;
+    bool was_behind = false;
+    enum status status = backlog_is_behind(a, p->job, item->host, &was_behind);
+    p->is_late = p->tracks_hosts && p->is_old && (item->has_more || was_behind || item->count > 1);
+    if (!status)
+        status = enter_result(p);
+    if (!status && p->is_late && p->is_new)
+        status = backlog_add(a, p->job, &(struct job_result){.error = ""}, 0, 0);
+    if (!status && p->is_late && p->is_new && !was_behind)
+        status = backlog_set_behind(a, p->job, item->host, was_behind = true);
+    if (!status && item->kind == DUE_ENDED && p->is_new)
+        status = due_run_create(a, p->job, item);
+    if (!status)
+        status = item->kind == DUE_ENDED ? report_to_round(p)
+                 : p->is_new             ? rounds_follow_range(a, p->job, item, p->is_late, &p->is_live)
+                                         : STATUS_OK;
+    const bool is_routine = item->report.outcome == RUN_SKIPPED && !p->is_old; /* its round may be about to begin */
+    if (!status && p->is_new && p->tracks_hosts && (p->is_late || !(p->is_live || is_routine)))
+        status = add_to_backlog(p);
+    if (status || item->has_more)
+        return status;
+    settle_later(p);
+    return was_behind ? backlog_set_behind(a, p->job, item->host, false) : STATUS_OK;
+}
+
+static enum status report_one(struct reporting *p)
+{
+    const struct due_report *item = &p->item;
+    const bool is_result = item->kind == DUE_ENDED || item->kind == DUE_RANGE;
+    p->is_new = p->is_taken = p->is_live = p->is_late = false;
+    if (item->last_ms > p->a->wall_ms + REPORT_AHEAD_MAX_MS)
+        return STATUS_OK;
+    describe_item(p);
+    enum status status = find_job(p);
+    if (status || (p->job != 0 && is_result))
+        return status ? status : report_result(p);
+    p->is_new = p->job != 0 && result_range_outcome(ledger_find(&p->ledger, item->due_ms), item->due_ms) == RUN_PENDING;
+    if (p->is_new)
+        status = due_run_create(p->a, p->job, item);
+    if (!status && item->kind != DUE_RANGE)
+        status = report_to_round(p);
+    p->is_new = false;
+    return status;
+}
+
+enum status apply_due_report(struct apply *a)
+{
+    struct reporting p = {.a = a};
+    enum status status = STATUS_OK;
+    take_string(&a->body, p.node, sizeof p.node);
+    a->item_count = take_u32(&a->body);
+    for (uint32_t i = 0; i < a->item_count && !status; i++) {
+        take_due_report(&a->body, &p.item);
+        if (a->body.failed)
+            break;
+        status = report_one(&p);
+        if (!p.is_new && !p.is_taken)
+            apply_void_item(a, STATUS_STALE);
+    }
+    for (uint32_t i = 0; i < p.job_count && !status; i++)
+        status = backlog_settle(a, p.jobs[i]);
+    return status || reader_done(&a->body) ? status : apply_malformed(a);
+}

@@ -1,0 +1,60 @@
+/* Apply for the results of autonomous jobs, by the rules of hosts_internal.h.
+ *
+ * Each result enters the ledger of its job and host, and the health of that host. Rounds follow the ledgers. A round
+ * that takes a part of a backlog is `late`: the job's health and messages follow once, when the backlog is over. */
+#ifndef CHRONOS_STATE_RESULTS_APPLY_RESULTS_INTERNAL_H
+#define CHRONOS_STATE_RESULTS_APPLY_RESULTS_INTERNAL_H
+
+#include "state/copies/apply/copies.h"
+#include "state/hosts/apply/hosts_internal.h"
+#include "state/results/report.h"
+#include "state/results/rows_internal.h"
+
+enum { LATE_MS = 10 * 1000 }; /* a result, a round or a timer is late after this time */
+
+/* --- await.c --- */
+
+enum awaiting {
+    AWAITING_NOT,      /* the cluster assigns it */
+    AWAITING_FOLLOWED, /* it waits for its agent, or has ended */
+    AWAITING_NEEDLESS, /* the host does not have that due time; the host run has ended */
+};
+/* As host_run_follow, for a round with `has_copies`. */
+must_use enum status host_run_await(struct rollout *r, struct host_run *run, const struct host_row *host,
+                                    enum awaiting *ret);
+bool host_run_takes_report(const struct host_run *run);
+must_use enum status host_run_take_range(struct rollout *r, struct host_run *run, const struct result_range *range);
+/* As write_host_run, also in a round that has ended or is packed. */
+must_use enum status write_reported_run(struct rollout *r, const struct host_run *before, struct host_run *after);
+
+/* --- due_runs.c --- */
+
+/* Creates the round that a report is about, if it may have one. Changes nothing if the run exists. */
+must_use enum status due_run_create(struct apply *a, uint64_t job, const struct due_report *item);
+/* The first round of the job with a due time from `from_ms` on. NOT_FOUND. */
+must_use enum status due_run_next(struct apply *a, uint64_t job, int64_t from_ms, struct id *ret);
+/* The dependents of an ended round that had been skipped get its corrected end. */
+must_use enum status due_run_repair(struct rollout *r, const struct job_result *result);
+must_use enum status due_run_note_delay(struct rollout *r); /* in the step of a round that has just ended */
+
+/* --- ranges.c --- */
+
+/* The rounds of the range follow the host's ledger: a few at once, the others in steps. *ret_is_live: a round that is
+ * open and not late has taken it. */
+must_use enum status rounds_follow_range(struct apply *a, uint64_t job, const struct due_report *item, bool is_late,
+                                         bool *ret_is_live);
+must_use enum status recheck_rounds(struct apply *a, int64_t budget, bool *ret_is_done);
+
+/* --- backlog.c --- */
+
+must_use enum status load_backlog(struct apply *a, uint64_t job, struct backlog *ret); /* zeros if there is none */
+must_use enum status backlog_is_behind(struct apply *a, uint64_t job, uint32_t host, bool *ret);
+/* A result that no round counts for the job's health. `streak`: see struct backlog. */
+must_use enum status backlog_add(struct apply *a, uint64_t job, const struct job_result *result, int64_t failures,
+                                 int64_t streak);
+must_use enum status backlog_set_behind(struct apply *a, uint64_t job, uint32_t host, bool is_behind);
+/* Counts what is pending, unless more is to come. No rollout of the job may have unwritten changes. */
+must_use enum status backlog_settle(struct apply *a, uint64_t job);
+must_use enum status backlog_note_expiry(struct apply *a, uint64_t job, int64_t due_ms);
+
+#endif

@@ -1,0 +1,365 @@
+/* SWEEP: deletes old runs, dropped ranges, idempotency keys, rows of `audit` and trends, oldest first, in limited
+ * steps.
+ */
+#include <string.h>
+
+#include "state/deadlines/apply_internal.h"
+#include "state/retention/history.h"
+#include "state/rounds/apply/pipelines.h"
+#include "state/trends/apply_internal.h"
+#include "state/unusual/apply_internal.h"
+
+static bool is_beyond_bytes(const struct apply *a, const struct sweep *sweep)
+{
+    return sweep->max_bytes > 0 && a->state->work.executions_bytes > sweep->max_bytes;
+}
+
+static bool is_beyond_count(const struct sweep *sweep, uint64_t count)
+{
+    return sweep->per_job > 0 && count > sweep->per_job;
+}
+
+/* A run leaves after the one before it: lists of a job's runs end at the first one that is missing. A step of a sweep
+ * begins in the middle of the table, where runs are not the oldest. At feature level 1 they leave all the same. */
+static enum status look_for_older(struct apply *a, const struct execution_row *execution, bool *ret)
+{
+    struct bytes ignored;
+    *ret = false;
+    if (!a->is_tagged || id_is_zero(&execution->previous))
+        return STATUS_OK;
+    enum status status = apply_get(a, STATE_EXECUTIONS, KEY_BYTES(execution->previous), &ignored);
+    *ret = status == STATUS_OK;
+    return status == STATUS_NOT_FOUND ? STATUS_OK : status;
+}
+
+static const struct id *round_of(const struct id *id, const struct execution_row *execution)
+{
+    return id_is_zero(&execution->round) ? id : &execution->round;
+}
+
+static enum status delete_execution(struct apply *a, const struct id *id, const struct execution_row *execution,
+                                    uint64_t size, struct job_marks *marks)
+{
+    struct state_meta *work = &a->state->work;
+    if (work->executions_count == 0 || work->executions_bytes < size || (marks && marks->executions == 0))
+        return error_set(a->err, STATUS_CORRUPT, "table executions holds more than is counted");
+    work->executions_count--;
+    work->executions_bytes -= size;
+    a->result->sweep_deleted++;
+    bool failed = run_status_is_failure(execution->status);
+    uint64_t serial = execution->serial; /* copied, because the first delete invalidates the row */
+    enum status status = apply_delete(a, STATE_EXECUTIONS, KEY_BYTES(*id));
+    if (!status && failed)
+        status = apply_delete(a, STATE_FAILED, KEY_BYTES(*id));
+    if (!status && a->is_level_3)
+        status = rollout_expire(a, id);
+    if (!status && a->is_level_3 && (marks == NULL || (marks->flags & MARKS_HAS_USUAL) != 0))
+        status = unusual_forget_run(a, id);
+    if (!status && a->is_level_3)
+        status = round_expire(a, round_of(id, execution), marks != NULL && !marks->deleted);
+    if (status || !marks)
+        return status ? status : deleted_job_lose_run(a, serial);
+    marks->executions--;
+    return save_marks(a, serial, marks);
+}
+
+/* --- level 3: runs that stay at any age --- */
+
+enum status relink_run(struct apply *a, const struct id *next, const struct id *previous)
+{
+    struct execution_row ended;
+    struct open_run open;
+    struct bytes row;
+    enum status status = apply_get(a, STATE_EXECUTIONS, KEY_BYTES(*next), &row);
+    if (status == STATUS_NOT_FOUND) {
+        status = need_open(a, next, &open);
+        open.previous = *previous;
+        return status ? status : save_open(a, &open);
+    }
+    if (status)
+        return status;
+    if (execution_row_decode(row, &ended, a->err))
+        return state_wrap_row(a->err, STATE_EXECUTIONS, KEY_BYTES(*next));
+    ended.previous = *previous;
+    buffer_clear(&a->state->row);
+    execution_row_encode(&ended, &a->state->row);
+    if (a->state->row.failed)
+        return apply_buffer_failed(a, &a->state->row, "a row of executions");
+    return apply_put(a, STATE_EXECUTIONS, KEY_BYTES(*next), buffer_bytes(&a->state->row));
+}
+
+/* An old run of a job that has more than `kept`. If it leaves, an older one that stays remains in the chain. */
+static enum status thin_out(struct apply *a, const struct id *id, const struct execution_row *execution,
+                            const struct job_marks *marks, uint32_t kept, bool has_older, bool *ret_leaves)
+{
+    struct history_place place;
+    *ret_leaves = !has_older;
+    if (has_older && marks->executions > 2 * HISTORY_SEARCH_MAX)
+        return STATUS_OK; /* the search would not reach it; see sweep_previous */
+    enum status status =
+        history_find(a->state, &a->txn, &marks->newest, id, execution->status, !has_older, &place, a->err);
+    if (status)
+        return status;
+    a->result->sweep_examined += place.reads;
+    if (place.is_found)
+        *ret_leaves = place.newer >= kept && !place.is_newest_of_kind;
+    return *ret_leaves && has_older ? relink_run(a, &place.next, &execution->previous) : STATUS_OK;
+}
+
+static uint32_t kept_per_job(const struct apply *a)
+{
+    struct bytes count = a->own.values[COMMAND_FIELD_KEPT - COMMAND_FIELD_OWN];
+    return count.size == 4 ? load_le32(count.data) : 0;
+}
+
+/* Whether its round keeps the run: it is open, or has the newest failure of a job. Without `kept`, a failure leaves at
+ * its age. */
+static enum status is_spared(struct apply *a, const struct sweep *sweep, const struct id *id,
+                             const struct execution_row *execution, bool *ret)
+{
+    struct round_row round = {.active = 0};
+    enum status status = a->is_level_3 ? load_round(a, round_of(id, execution), &round) : STATUS_OK;
+    *ret = round.active > 0 ||
+           (round.failures > 0 && (kept_per_job(a) > 0 || execution->completed_ms >= sweep->before_ms));
+    return status == STATUS_NOT_FOUND ? STATUS_OK : status;
+}
+
+/* NOT_FOUND: the run is open or deleted. `ret_size`: as executions_bytes counts it. */
+static enum status read_older(struct apply *a, const struct sweep *sweep, const struct id *id,
+                              struct execution_row *ret, uint64_t *ret_size, bool *ret_is_spared)
+{
+    struct bytes row;
+    a->result->sweep_examined++;
+    enum status status = apply_get(a, STATE_EXECUTIONS, KEY_BYTES(*id), &row);
+    if (status)
+        return status;
+    if (execution_row_decode(row, ret, a->err))
+        return state_wrap_row(a->err, STATE_EXECUTIONS, KEY_BYTES(*id));
+    *ret_size = ID_SIZE + row.size;
+    return is_spared(a, sweep, id, ret, ret_is_spared);
+}
+
+/* The runs from `at` to the oldest one. *ret 0: one of them is not spared. */
+static enum status count_spared(struct apply *a, const struct sweep *sweep, struct id at, uint32_t *ret)
+{
+    struct execution_row run;
+    uint64_t size;
+    bool stays = true;
+    enum status status = STATUS_OK;
+    for (*ret = 0; stays && *ret < HISTORY_SEARCH_MAX && !(status = read_older(a, sweep, &at, &run, &size, &stays));
+         at = run.previous)
+        *ret = stays ? *ret + 1 : 0;
+    return status == STATUS_NOT_FOUND ? STATUS_OK : status;
+}
+
+/* A run that follows spared ones leaves when the sweep is at its successor `next`, which keeps those in the chain.
+ * Spared runs do not count for the limit of the job. */
+static enum status sweep_previous(struct apply *a, const struct sweep *sweep, const struct id *next, struct id id,
+                                  struct job_marks *marks)
+{
+    const uint32_t young = kept_per_job(a) > 0 ? HISTORY_SEARCH_MAX : 0; /* thin_out decides about these */
+    struct execution_row run;
+    uint64_t size = 0;
+    uint32_t spared = 0;
+    bool stays = false;
+    if (!is_beyond_count(sweep, marks->executions) &&
+        (marks->executions <= young || id_time_ms(&id) >= sweep->before_ms))
+        return STATUS_OK;
+    enum status status = read_older(a, sweep, &id, &run, &size, &stays);
+    if (!status && !stays)
+        status = count_spared(a, sweep, run.previous, &spared);
+    if (status || spared == 0)
+        return status == STATUS_NOT_FOUND ? STATUS_OK : status;
+    const uint64_t others = marks->executions - spared;
+    if (!is_beyond_count(sweep, others) && (others <= young || run.completed_ms >= sweep->before_ms))
+        return STATUS_OK;
+    status = relink_run(a, next, &run.previous);
+    return status ? status : delete_execution(a, &id, &run, size, marks);
+}
+
+/* --- executions --- */
+
+/* `marks` NULL: the job is deleted. */
+static enum status must_leave(struct apply *a, const struct sweep *sweep, const struct id *id,
+                              const struct execution_row *execution, const struct job_marks *marks, bool *ret)
+{
+    const bool has_job = marks && !marks->deleted;
+    const bool is_too_much = is_beyond_bytes(a, sweep) || (has_job && is_beyond_count(sweep, marks->executions));
+    const uint32_t kept = has_job ? kept_per_job(a) : 0;
+    const bool is_old = execution->completed_ms < sweep->before_ms && (kept == 0 || marks->executions > kept);
+    bool stays = false, has_older = false;
+    *ret = false;
+    if (!is_too_much && !is_old)
+        return STATUS_OK;
+    enum status status = is_beyond_bytes(a, sweep) ? STATUS_OK : is_spared(a, sweep, id, execution, &stays);
+    if (status || stays || (status = look_for_older(a, execution, &has_older)))
+        return status;
+    if (kept > 0 && (has_older ? is_old && !is_beyond_bytes(a, sweep) : !is_too_much))
+        return thin_out(a, id, execution, marks, kept, has_older, ret);
+    *ret = !has_older;
+    return STATUS_OK;
+}
+
+static enum status sweep_execution(struct apply *a, const struct sweep *sweep, struct bytes key, struct bytes row)
+{
+    struct execution_row execution;
+    struct job_marks marks;
+    struct id id;
+    if (key.size != ID_SIZE)
+        return error_set(a->err, STATUS_CORRUPT, "a key of executions has %zu bytes instead of %d", key.size, ID_SIZE);
+    memcpy(id.bytes, key.data, ID_SIZE);
+    a->result->sweep_examined++;
+    enum status status = execution_row_decode(row, &execution, a->err);
+    if (status)
+        return state_wrap_row(a->err, STATE_EXECUTIONS, key);
+    status = load_marks(a, execution.serial, &marks);
+    if (status && status != STATUS_NOT_FOUND)
+        return status;
+    struct job_marks *of_job = status == STATUS_OK ? &marks : NULL;
+    bool leaves;
+    status = must_leave(a, sweep, &id, &execution, of_job, &leaves);
+    if (status || leaves)
+        return status ? status : delete_execution(a, &id, &execution, ID_SIZE + row.size, of_job);
+    return a->is_level_3 && of_job && !marks.deleted ? sweep_previous(a, sweep, &id, execution.previous, &marks)
+                                                     : STATUS_OK;
+}
+
+static enum status sweep_executions(struct apply *a, const struct sweep *sweep)
+{
+    struct store_cursor cursor;
+    struct apply_result *result = a->result;
+    enum status status = store_cursor_open(&a->txn, a->state->tables[STATE_EXECUTIONS], &cursor, a->err);
+    if (status)
+        return error_wrap(a->err, "table executions");
+    for (int32_t op = CHRONOS_CURSOR_SEEK_GE; !status; op = CHRONOS_CURSOR_NEXT) {
+        struct bytes key, row;
+        status = store_cursor_move(&cursor, op, KEY_BYTES(sweep->from), &key, &row, a->err);
+        if (status)
+            break;
+        if (result->sweep_examined >= SWEEP_EXAMINE_MAX || result->sweep_deleted == SWEEP_DELETE_MAX) {
+            memcpy(result->sweep_next.bytes, key.data, key.size < ID_SIZE ? key.size : ID_SIZE);
+            break;
+        }
+        status = sweep_execution(a, sweep, key, row);
+    }
+    store_cursor_close(&cursor);
+    if (status == STATUS_NOT_FOUND && a->is_tagged && is_beyond_bytes(a, sweep))
+        result->sweep_next.bytes[ID_SIZE - 1] = 1; /* again from the beginning */
+    return status == STATUS_NOT_FOUND ? STATUS_OK : status;
+}
+
+/* --- ranges --- */
+
+/* The ranges are in the order of jobs, not of time: a row of `meta` has the position where the last sweep stopped. */
+static const char ranges_cursor[] = "ranges_cursor";
+
+static struct bytes cursor_key(void)
+{
+    return (struct bytes){ranges_cursor, sizeof ranges_cursor - 1};
+}
+
+struct range_sweep {
+    uint8_t at[RANGE_KEY_SIZE]; /* where the sweep starts, then where it continues */
+    uint32_t examined, deleted;
+    bool ended;
+};
+
+static enum status sweep_range(struct apply *a, const struct sweep *sweep, struct range_sweep *ranges, struct bytes key,
+                               struct bytes row)
+{
+    struct dropped_range range;
+    uint8_t copy[RANGE_KEY_SIZE];
+    enum status status = dropped_range_decode(key, row, &range, a->err);
+    if (status)
+        return state_wrap_row(a->err, STATE_RANGES, key);
+    ranges->examined++;
+    if (range.decided_ms >= sweep->before_ms)
+        return STATUS_OK;
+    ranges->deleted++;
+    memcpy(copy, key.data, sizeof copy);
+    return apply_delete(a, STATE_RANGES, (struct bytes){copy, sizeof copy});
+}
+
+static enum status walk_ranges(struct apply *a, const struct sweep *sweep, struct range_sweep *ranges)
+{
+    struct store_cursor cursor;
+    enum status status = store_cursor_open(&a->txn, a->state->tables[STATE_RANGES], &cursor, a->err);
+    if (status)
+        return error_wrap(a->err, "table ranges");
+    for (int32_t op = CHRONOS_CURSOR_SEEK_GE; !status; op = CHRONOS_CURSOR_NEXT) {
+        struct bytes key, row;
+        status = store_cursor_move(&cursor, op, (struct bytes){ranges->at, sizeof ranges->at}, &key, &row, a->err);
+        if (status)
+            break;
+        if (ranges->examined == SWEEP_EXAMINE_MAX || ranges->deleted == SWEEP_DELETE_MAX) {
+            memcpy(ranges->at, key.data, key.size < sizeof ranges->at ? key.size : sizeof ranges->at);
+            break;
+        }
+        status = sweep_range(a, sweep, ranges, key, row);
+    }
+    store_cursor_close(&cursor);
+    ranges->ended = status == STATUS_NOT_FOUND;
+    return ranges->ended ? STATUS_OK : status;
+}
+
+static enum status sweep_ranges(struct apply *a, const struct sweep *sweep)
+{
+    struct range_sweep ranges = {.examined = 0};
+    struct bytes row;
+    enum status status = apply_get(a, STATE_META, cursor_key(), &row);
+    bool resumes = status == STATUS_OK;
+    if (status && status != STATUS_NOT_FOUND)
+        return status;
+    if (resumes && row.size != sizeof ranges.at)
+        return error_set(a->err, STATUS_CORRUPT, "table meta: the row \"%s\" is damaged", ranges_cursor);
+    if (resumes)
+        memcpy(ranges.at, row.data, sizeof ranges.at);
+    status = walk_ranges(a, sweep, &ranges);
+    if (status)
+        return status;
+    if (!ranges.ended)
+        return apply_put(a, STATE_META, cursor_key(), (struct bytes){ranges.at, sizeof ranges.at});
+    return resumes ? apply_delete(a, STATE_META, cursor_key()) : STATUS_OK;
+}
+
+static enum status sweep_audit(struct apply *a, bool *ret_more)
+{
+    struct bytes before = a->own.values[COMMAND_FIELD_AUDIT - COMMAND_FIELD_OWN];
+    *ret_more = false;
+    if (before.data == NULL)
+        return STATUS_OK;
+    if (before.size != 8)
+        return apply_malformed(a);
+    return audit_expire(a, (int64_t)load_le64(before.data), SWEEP_DELETE_MAX, ret_more);
+}
+
+/* After the last execution, the sweep continues while there are expired keys, rows of deleted rounds, or rows of
+ * `audit` or trends that are too old. */
+static enum status sweep_rest(struct apply *a)
+{
+    bool more_keys, more_audit = false, more_rounds = false, more_trends = false;
+    struct id *next = &a->result->sweep_next;
+    enum status status = idempotency_expire(a, SWEEP_DELETE_MAX, &more_keys);
+    if (!status)
+        status = sweep_audit(a, &more_audit);
+    if (!status && a->is_level_3)
+        status = rounds_sweep(a, &more_rounds);
+    if (!status)
+        status = trends_sweep(a, &more_trends);
+    if (!status && (more_keys || more_audit || more_rounds || more_trends) && id_is_zero(next))
+        memset(next->bytes, 0xff, sizeof next->bytes);
+    return status;
+}
+
+enum status apply_sweep(struct apply *a)
+{
+    struct sweep sweep = take_sweep(&a->body);
+    if (!reader_done(&a->body))
+        return apply_malformed(a);
+    enum status status = sweep_executions(a, &sweep);
+    if (!status && a->is_level_3)
+        status = deadlines_sweep(a, &sweep.from, &a->result->sweep_next);
+    if (!status)
+        status = sweep_ranges(a, &sweep);
+    return status ? status : sweep_rest(a);
+}

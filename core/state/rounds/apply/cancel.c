@@ -1,0 +1,112 @@
+/* ROUND_CANCEL, and how a cancel or a resume continues over several entries. */
+#include "state/rounds/apply/pipelines.h"
+
+enum { RUNS_READ_PER_LINK = 8 }; /* for the budget */
+
+/* The end of a run can end others, and replaces the list of open runs. */
+static enum status cancel_step(struct apply *a, const struct id *round, uint64_t serial, uint32_t *budget)
+{
+    struct buffer ids;
+    struct open_run run;
+    uint32_t count = 0;
+    enum status status = list_open_runs(a, serial, &count);
+    buffer_init(&ids, (size_t)count * ID_SIZE);
+    for (uint32_t i = 0; i < count && !status; i++) {
+        status = peek_open(a, &a->state->open_runs[i].execution, &run);
+        if (!status && id_compare(run_round(&run), round) == 0)
+            buffer_append(&ids, run.execution.bytes, ID_SIZE);
+    }
+    if (!status && ids.failed)
+        status = apply_buffer_failed(a, &ids, "a list of runs");
+    for (size_t at = 0; at < ids.size && !status; at += ID_SIZE) {
+        status = load_open(a, (const struct id *)(const void *)(ids.data + at), &run);
+        status = !status ? cancel_open_run(a, &run, REASON_USER) : status == STATUS_NOT_FOUND ? STATUS_OK : status;
+    }
+    buffer_deinit(&ids);
+    *budget -= count / RUNS_READ_PER_LINK < *budget ? count / RUNS_READ_PER_LINK : *budget;
+    return status;
+}
+
+static enum status cancel_go_on(struct apply *a, const struct id *round, uint64_t serial, uint32_t *budget)
+{
+    struct state_view view = apply_view(a);
+    struct round_row row;
+    struct step step;
+    enum status status = STATUS_OK;
+    while (!status && *budget > 0 &&
+           !(status = round_next_serial(&view, ROUND_KEY_STEP, round, serial, &serial, a->err))) {
+        --*budget;
+        status = need_step(a, round, serial, &step);
+        if (!status && step.row.open > 0)
+            status = cancel_step(a, round, serial, budget);
+    }
+    const bool is_done = status == STATUS_NOT_FOUND;
+    if ((status && !is_done) || (status = need_round(a, round, &row)))
+        return status;
+    row.cancel_cursor = is_done ? INT64_MAX : (int64_t)serial;
+    return save_round(a, round, &row);
+}
+
+static bool is_cancelling(const struct round_row *row)
+{
+    return row->is_cancelled && row->cancel_cursor != INT64_MAX;
+}
+
+enum status round_go_on(struct apply *a, const struct id *round, uint32_t *budget, bool *ret_is_done)
+{
+    struct round_row row;
+    enum status status;
+    while (!(status = need_round(a, round, &row))) {
+        *ret_is_done = !is_cancelling(&row) && row.work == ROUND_WORK_NONE;
+        if (*ret_is_done || *budget == 0)
+            break;
+        status = is_cancelling(&row) ? cancel_go_on(a, round, (uint64_t)row.cancel_cursor, budget)
+                                     : resume_go_on(a, round, budget);
+        if (status)
+            break;
+    }
+    return status;
+}
+
+enum status round_begin_work(struct apply *a, const struct id *round)
+{
+    const struct event_row event = {
+        .kind = EVENT_DEPENDENTS, .at_ms = a->wall_ms, .count = ROUND_GOES_ON, .round = *round};
+    uint32_t budget = FOLLOW_LINKS_MAX;
+    bool is_done = false;
+    enum status status = round_count(a, round, 1);
+    if (!status)
+        status = round_go_on(a, round, &budget, &is_done);
+    return status ? status : is_done ? round_count(a, round, -1) : add_event(a, &event);
+}
+
+/* The run may succeed before its node receives the cancellation. */
+static enum status cancel_single(struct apply *a, const struct id *execution)
+{
+    struct open_run run;
+    enum status status = need_open(a, execution, &run);
+    run.extras.no_dependents = 1;
+    if (!status)
+        status = save_open(a, &run);
+    return status ? status : cancel_open_run(a, &run, REASON_USER);
+}
+
+enum status apply_round_cancel(struct apply *a)
+{
+    struct state_view view = apply_view(a);
+    struct round round;
+    a->result->id = take_id(&a->body);
+    if (!reader_done(&a->body))
+        return apply_malformed(a);
+    enum status status = state_find_round(&view, &a->result->id, &round, a->err);
+    if (status)
+        return status == STATUS_NOT_FOUND ? apply_refuse(a, status) : status;
+    if (round.row.active == 0)
+        return apply_refuse(a, STATUS_CONFLICT);
+    if (round.is_single || round.row.is_cancelled)
+        return round.is_single ? cancel_single(a, &round.id) : STATUS_OK;
+    round.row.is_cancelled = 1;
+    round.row.restarts++;
+    status = save_round(a, &round.id, &round.row);
+    return status ? status : round_begin_work(a, &round.id);
+}

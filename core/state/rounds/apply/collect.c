@@ -1,0 +1,386 @@
+/* Joins whose parents end in different rounds. The join collects the newest end of each parent in its rows of `links`:
+ * those with the number `round` of its tally. */
+#include <stdlib.h>
+#include <string.h>
+
+#include "state/retention/history.h"
+#include "state/rounds/apply/pipelines.h"
+
+enum { PAIRING_READS_MAX = 2000 }; /* runs that one end may look at in the history of the other parents */
+
+struct collection {
+    struct apply *a;
+    const struct arrival *arrival; /* the end that has come last */
+    uint64_t serial;               /* of the join */
+    struct job_tally tally;
+    uint32_t reads;
+    struct buffer sources; /* struct source: the parents in other rounds, of the newest survey */
+};
+
+static enum status put_end(struct collection *c, int64_t on, int64_t number)
+{
+    const struct step *step = &c->arrival->step;
+    struct link_key key = link_between(LINK_PARENT, c->serial, step->serial);
+    struct link_row link = {.on = on,
+                            .round = number,
+                            .execution = run_id_bytes(&step->row.execution),
+                            .end = step->row.end,
+                            .of_round = step->round,
+                            .scheduled_ms = step->row.scheduled_ms,
+                            .source = step->row.source,
+                            .times = c->arrival->times};
+    return put_link(c->a, &key, &link);
+}
+
+/* --- a run that fits better than the collected one --- */
+
+static bool is_nearer(const struct collection *c, int64_t other_ms, const struct link_row *link)
+{
+    const int64_t at_ms = c->arrival->step.row.scheduled_ms;
+    return llabs(other_ms - at_ms) < llabs(link->scheduled_ms - at_ms);
+}
+
+/* Days of 23 hours, and months of 28 days, are not more often. */
+static bool is_due_more_often(const struct collection *c, const struct link_row *link)
+{
+    const int64_t own_ms = c->arrival->times.period_ms;
+    return link->times.period_ms > 0 && (own_ms == 0 || link->times.period_ms < own_ms - own_ms / 5);
+}
+
+/* Each due time gives an end, so one that is not collected is still to come. A person who triggers a job does not wait
+ * for the night. */
+static enum status has_coming_run(struct collection *c, const struct link_row *link, bool *ret)
+{
+    struct job_spec source;
+    if (link->times.next_ms == 0 || (c->arrival->step.row.flags & ROUND_IS_MANUAL) != 0 ||
+        !is_nearer(c, link->times.next_ms, link))
+        return STATUS_OK;
+    enum status status = glance_spec(c->a, (uint64_t)link->source, &source);
+    *ret = !status && source.enabled && spec_has_schedule(&source);
+    return status == STATUS_NOT_FOUND ? STATUS_OK : status;
+}
+
+static enum status has_open_run(struct collection *c, uint64_t parent, const struct link_row *link, bool *ret)
+{
+    uint32_t count = 0;
+    enum status status = list_open_runs(c->a, parent, &count);
+    for (uint32_t i = 0; i < count && !status && !*ret; i++) {
+        struct open_run run;
+        status = peek_open(c->a, &c->a->state->open_runs[i].execution, &run);
+        *ret = !status && !run_is_old(&run) && !run.extras.no_dependents && run.scheduled_ms > link->scheduled_ms &&
+               is_nearer(c, run.scheduled_ms, link);
+    }
+    return status;
+}
+
+static enum status is_worth_waiting(struct collection *c, uint64_t parent, const struct link_row *link, bool *ret)
+{
+    const struct step *arrived = &c->arrival->step;
+    *ret = false;
+    if (id_compare(&link->of_round, &arrived->round) == 0)
+        return STATUS_OK;
+    bool is_repair = (arrived->row.flags & ROUND_IS_REPAIR) != 0; /* the rest of its round does not run again */
+    enum status status = is_repair ? STATUS_OK : round_reaches(c->a, arrived, parent, ret);
+    if (status || *ret || is_due_more_often(c, link))
+        return status;
+    status = has_coming_run(c, link, ret);
+    return status || *ret ? status : has_open_run(c, parent, link, ret);
+}
+
+/* Takes the parents out of the collection that are about to end again. */
+static enum status wait_for_nearer(struct collection *c)
+{
+    uint64_t parent = 0;
+    enum status status = STATUS_OK;
+    while (!status && !(status = next_link(c->a, LINK_PARENT, c->serial, parent, &parent))) {
+        struct link_key key = link_between(LINK_PARENT, c->serial, parent);
+        struct link_row link;
+        bool waits = false;
+        status = need_parent_link(c->a, c->serial, parent, &link);
+        if (!status)
+            status = is_worth_waiting(c, parent, &link, &waits);
+        if (status || !waits)
+            continue;
+        c->tally.collected--;
+        c->tally.has_waited = 1;
+        status = put_link(c->a, &key, &(struct link_row){.on = link.on});
+    }
+    return status == STATUS_NOT_FOUND ? STATUS_OK : status;
+}
+
+/* --- parents that catch up at different speeds --- */
+
+/* The collected end belongs to a later due time of the parent that is catching up. */
+static bool is_ahead(const struct collection *c, const struct link_row *link)
+{
+    const struct step_row *arrived = &c->arrival->step.row;
+    const int64_t period_ms = c->arrival->times.period_ms;
+    return (arrived->flags & (ROUND_WAITS | ROUND_IS_MANUAL)) == ROUND_WAITS && period_ms > 0 &&
+           link->scheduled_ms - arrived->scheduled_ms >= period_ms / 2;
+}
+
+/* Replaces the end in `link` by the parent's run that was due nearest to the arrived one, within half a period.
+ * *ret_execution zero: it has none. */
+static enum status find_pair(struct collection *c, uint64_t parent, struct link_row *link, struct id *ret_execution)
+{
+    const int64_t at_ms = c->arrival->step.row.scheduled_ms, half_ms = c->arrival->times.period_ms / 2;
+    struct execution_row run;
+    struct job_marks marks;
+    int64_t open_ms = 0; /* the nearest due time with an open run: under `placement: all` it has no result yet */
+    enum status status = need_marks(c->a, parent, &marks);
+    *ret_execution = (struct id){{0}};
+    for (struct id at = marks.newest; !status && c->reads++ < PAIRING_READS_MAX &&
+                                      !(status = history_read_run(c->a->state, &c->a->txn, &at, &run, c->a->err));
+         at = run.previous) {
+        const int64_t gap_ms = run.scheduled_ms - at_ms;
+        if (run.trigger == TRIGGER_CATCHUP && gap_ms < -half_ms)
+            break;
+        if (run.status == RUN_PENDING && llabs(gap_ms) < llabs(open_ms - at_ms))
+            open_ms = run.scheduled_ms;
+        if (run.status == RUN_PENDING || gap_ms < -half_ms || gap_ms >= half_ms ||
+            (run.trigger != TRIGGER_CATCHUP && run.trigger != TRIGGER_SCHEDULE && run.trigger != TRIGGER_DEPENDENCY))
+            continue;
+        const enum run_status so_far = (enum run_status)link->end.status;
+        const bool is_better = run.scheduled_ms == link->scheduled_ms
+                                   ? run_status_combine(so_far, run.status) != so_far /* of another node */
+                                   : llabs(gap_ms) < llabs(link->scheduled_ms - at_ms);
+        if (!id_is_zero(ret_execution) && !is_better)
+            continue;
+        *ret_execution = at;
+        link->scheduled_ms = run.scheduled_ms;
+        link->of_round = id_is_zero(&run.round) ? at : run.round;
+        const struct bytes reason = document_member_text(run.json, "reason");
+        const bool skips_rest = texts_equal(reason, (struct bytes){"skips_rest", sizeof "skips_rest" - 1});
+        link->end = step_end_of(parent, run.status, skips_rest ? REASON_SKIPS_REST : REASON_NONE);
+    }
+    if (open_ms == link->scheduled_ms)
+        *ret_execution = (struct id){{0}};
+    link->execution = KEY_BYTES(*ret_execution);
+    return status == STATUS_NOT_FOUND ? STATUS_OK : status;
+}
+
+/* Carries the ends that are ahead from the collection of this number into the new one. */
+static enum status keep_ahead(struct collection *c, int64_t number)
+{
+    uint64_t parent = 0;
+    enum status status = STATUS_OK;
+    while (!status && !(status = next_link(c->a, LINK_PARENT, c->serial, parent, &parent))) {
+        struct link_key key = link_between(LINK_PARENT, c->serial, parent);
+        struct link_row link;
+        status = need_parent_link(c->a, c->serial, parent, &link);
+        if (status || link.round != number || !is_ahead(c, &link))
+            continue;
+        link.round = c->tally.round;
+        c->tally.collected++;
+        status = put_link(c->a, &key, &link);
+    }
+    return status == STATUS_NOT_FOUND ? STATUS_OK : status;
+}
+
+/* --- a complete collection --- */
+
+struct survey {
+    bool is_complete;
+    bool is_obstructed; /* see STEP_IS_OBSTRUCTED */
+    enum step_verdict verdict;
+    uint64_t parent; /* whose end gives a verdict other than RUNS */
+    struct step_end end;
+    struct id execution;
+    struct parent_runs runs;
+};
+
+static void take_link(struct collection *c, struct survey *survey, uint64_t parent, const struct link_row *link)
+{
+    struct id execution = {{0}};
+    /* Level 2 collected only ends that were as asked, and did not store them. */
+    enum step_verdict verdict =
+        link->end.status == RUN_PENDING ? VERDICT_RUNS : step_verdict((enum link_on)link->on, &link->end);
+    if (link->execution.size == ID_SIZE)
+        memcpy(execution.bytes, link->execution.data, ID_SIZE);
+    parent_runs_add(&survey->runs, &execution);
+    if (id_compare(&link->of_round, &c->arrival->step.round) != 0) {
+        buffer_append(&c->sources, &(struct source){parent, link->of_round}, sizeof(struct source));
+        survey->is_obstructed |= verdict != VERDICT_RUNS;
+    }
+    if (verdict == VERDICT_RUNS || survey->verdict == VERDICT_NOT_PLANNED)
+        return;
+    survey->verdict = verdict;
+    survey->parent = parent;
+    survey->end = link->end;
+    survey->execution = execution;
+}
+
+static enum status survey_links(struct collection *c, int64_t number, struct survey *ret)
+{
+    uint64_t parent = 0;
+    enum status status = STATUS_OK;
+    *ret = (struct survey){.is_complete = true, .verdict = VERDICT_RUNS};
+    buffer_clear(&c->sources);
+    parent_runs_add(&ret->runs, &c->arrival->step.row.execution);
+    while (!status && ret->is_complete && !(status = next_link(c->a, LINK_PARENT, c->serial, parent, &parent))) {
+        struct link_row link;
+        struct id paired;
+        status = need_parent_link(c->a, c->serial, parent, &link);
+        ret->is_complete = !status && link.round == number;
+        if (ret->is_complete && is_ahead(c, &link)) {
+            status = find_pair(c, parent, &link, &paired);
+            ret->is_complete = !status && !id_is_zero(&paired);
+        }
+        if (ret->is_complete)
+            take_link(c, ret, parent, &link);
+    }
+    return status == STATUS_NOT_FOUND ? STATUS_OK : status;
+}
+
+/* The join becomes a step of the round that has completed it, and the origin of the steps below it. */
+static enum status decide(struct collection *c, const struct survey *survey, int64_t scheduled_ms)
+{
+    const struct step *arrived = &c->arrival->step;
+    struct step step;
+    enum status status = save_tally(c->a, c->serial, &c->tally);
+    if (!status)
+        status = load_step(c->a, &arrived->round, c->serial, &step);
+    if (status && status != STATUS_NOT_FOUND)
+        return status;
+    step_reopen(&step.row);
+    step.row.scheduled_ms = scheduled_ms;
+    step.row.origin = (int64_t)c->serial;
+    step.row.source = arrived->row.source;
+    step.row.flags = (arrived->row.flags & ROUND_INHERITED) | STEP_IS_COLLECTED | (status ? 0 : ROUND_IS_REPAIR) |
+                     (survey->is_obstructed ? STEP_IS_OBSTRUCTED : 0);
+    status = c->sources.failed ? apply_buffer_failed(c->a, &c->sources, "a list of rounds")
+                               : step_take_values(c->a, &step, buffer_bytes(&c->sources));
+    if (status)
+        return status;
+    status = survey->verdict == VERDICT_RUNS
+                 ? step_start(c->a, &step, parent_runs_bytes(&survey->runs))
+                 : step_skip(c->a, &step, survey->verdict, survey->parent, &survey->end, &survey->execution);
+    return status ? status : step_settle_stored(c->a, &step);
+}
+
+static enum status complete(struct collection *c)
+{
+    const int64_t scheduled_ms = c->arrival->step.row.scheduled_ms;
+    struct survey survey;
+    enum status status = survey_links(c, c->tally.round, &survey);
+    if (status)
+        return status;
+    if (!survey.is_complete) { /* no run of a parent that is ahead pairs with this end; a later end will */
+        struct link_row link;
+        c->tally.collected--;
+        status = need_parent_link(c->a, c->serial, c->arrival->step.serial, &link);
+        if (!status)
+            status = put_end(c, link.on, 0);
+        return status ? status : save_tally(c->a, c->serial, &c->tally);
+    }
+    bool is_blocked = survey.verdict == VERDICT_BLOCKED;
+    int64_t number = c->tally.round;
+    tally_empty_collection(&c->tally);
+    c->tally.blocked_round = is_blocked ? number : 0;
+    c->tally.blocked_ms = is_blocked ? scheduled_ms : 0;
+    status = keep_ahead(c, number);
+    return status ? status : decide(c, &survey, scheduled_ms);
+}
+
+/* The end replaces one with which the join was skipped. *ret false: another parent has ended again since. */
+static enum status repair(struct collection *c, int64_t on, bool *ret)
+{
+    const int64_t own_ms = c->arrival->step.row.scheduled_ms, blocked_ms = c->tally.blocked_ms;
+    struct survey survey = {.is_complete = false};
+    enum status status = put_end(c, on, c->tally.blocked_round);
+    if (!status)
+        status = survey_links(c, c->tally.blocked_round, &survey);
+    *ret = survey.is_complete;
+    if (status || !survey.is_complete || survey.verdict != VERDICT_RUNS)
+        return status;
+    c->tally.blocked_round = c->tally.blocked_ms = 0;
+    return decide(c, &survey, own_ms > blocked_ms ? own_ms : blocked_ms);
+}
+
+/* --- a parent that does not come --- */
+
+/* *ret: a disabled job on whose schedule a parent depends that the collection lacks; 0: none. */
+static enum status find_stopped(struct collection *c, uint64_t *ret)
+{
+    uint64_t parent = 0, source = 0;
+    enum status status = STATUS_OK;
+    *ret = 0;
+    for (int i = 0; i < EVENTS_LISTED_MAX && !status && *ret == 0; i++) {
+        struct link_row link;
+        struct job_spec spec;
+        status = next_link(c->a, LINK_PARENT, c->serial, parent, &parent);
+        if (!status)
+            status = need_parent_link(c->a, c->serial, parent, &link);
+        if (status || link.round == c->tally.round || link.on == LINK_ON_FAILED)
+            continue;
+        status = find_source(c->a, parent, &source);
+        if (!status && source != 0 && !(status = glance_spec(c->a, source, &spec)) && !spec.enabled)
+            *ret = source;
+    }
+    return status == STATUS_NOT_FOUND ? STATUS_OK : status;
+}
+
+/* A parent ends again, so its collected end is lost to the join. If a disabled job is the cause, the join is skipped,
+ * and keeps collecting. */
+static enum status skip_if_stopped(struct collection *c)
+{
+    const struct step *arrived = &c->arrival->step;
+    struct survey survey = {.verdict = VERDICT_BLOCKED, .is_obstructed = true};
+    buffer_clear(&c->sources);
+    enum status status = (arrived->row.flags & ROUND_IS_MANUAL) == 0 ? find_stopped(c, &survey.parent) : STATUS_OK;
+    if (status || survey.parent == 0)
+        return status ? status : save_tally(c->a, c->serial, &c->tally);
+    survey.end = step_end_of(survey.parent, RUN_SKIPPED, REASON_DISABLED);
+    return decide(c, &survey, arrived->row.scheduled_ms);
+}
+
+static enum status collect(struct collection *c, uint32_t parent_count)
+{
+    const struct step *arrived = &c->arrival->step;
+    const uint64_t serial = c->serial;
+    struct apply *a = c->a;
+    struct link_row link;
+    bool is_repaired = false;
+    if ((arrived->row.flags & ROUND_IS_OLD) != 0)
+        return STATUS_OK;
+    enum status status = load_tally(a, serial, &c->tally);
+    if (!status)
+        status = need_parent_link(a, serial, arrived->serial, &link);
+    if (status || link.scheduled_ms > arrived->row.scheduled_ms)
+        return status; /* a newer end of the parent has overtaken this one */
+    if (link.round != 0 && link.round == c->tally.blocked_round && id_compare(&link.of_round, &arrived->round) == 0)
+        status = repair(c, link.on, &is_repaired);
+    if (status || is_repaired)
+        return status;
+    c->tally.round += c->tally.round == 0;
+    c->tally.collected += link.round != c->tally.round;
+    status = put_end(c, link.on, c->tally.round);
+    if (!status && c->tally.collected >= parent_count && !c->tally.has_waited)
+        status = wait_for_nearer(c);
+    if (status)
+        return status;
+    if (c->tally.collected >= parent_count)
+        return complete(c);
+    return link.round == c->tally.round ? skip_if_stopped(c) : save_tally(a, serial, &c->tally);
+}
+
+enum status collect_end(struct apply *a, const struct arrival *arrival, uint64_t serial, uint32_t parent_count)
+{
+    struct collection c = {.a = a, .arrival = arrival, .serial = serial};
+    buffer_init(&c.sources, DEPENDS_ON_MAX * sizeof(struct source));
+    enum status status = collect(&c, parent_count);
+    buffer_deinit(&c.sources);
+    return status;
+}
+
+enum status collect_again(struct apply *a, const struct step *arrived, uint64_t serial)
+{
+    const struct link_key key = link_between(LINK_PARENT, serial, arrived->serial);
+    struct link_row link;
+    enum status status = need_parent_link(a, serial, arrived->serial, &link);
+    if (status || id_compare(&link.of_round, &arrived->round) != 0)
+        return status;
+    link.end = arrived->row.end;
+    link.execution = run_id_bytes(&arrived->row.execution);
+    return put_link(a, &key, &link);
+}

@@ -1,0 +1,380 @@
+/* FOLLOW at feature level 3: the result of a step starts, skips or advances the steps below it in its round. */
+#include <stdio.h>
+#include <string.h>
+
+#include "state/rounds/apply/offers.h"
+#include "state/rounds/apply/pipelines.h"
+#include "state/rows/members.h"
+
+/* --- decisions --- */
+
+void parent_runs_add(struct parent_runs *runs, const struct id *execution)
+{
+    bool is_left_out = id_is_zero(execution) || runs->count == EVENTS_LISTED_MAX;
+    for (uint32_t i = 0; i < runs->count && !is_left_out; i++)
+        is_left_out = id_compare(&runs->ids[i], execution) == 0;
+    if (!is_left_out)
+        runs->ids[runs->count++] = *execution;
+}
+
+struct bytes parent_runs_bytes(const struct parent_runs *runs)
+{
+    return (struct bytes){runs->ids, runs->count * sizeof runs->ids[0]};
+}
+
+static enum status ask_leader(struct apply *a, struct step *step, struct event_row *start)
+{
+    start->kind = EVENT_START;
+    start->serial = (int64_t)step->serial;
+    start->at_ms = a->wall_ms;
+    start->scheduled_ms = step->row.scheduled_ms;
+    start->round = step->round;
+    step->row.open++;
+    enum status status = add_event(a, start);
+    return status ? status : round_count(a, &step->round, 1);
+}
+
+enum status step_start(struct apply *a, struct step *step, struct bytes parents)
+{
+    return ask_leader(a, step, &(struct event_row){.executions = parents});
+}
+
+static enum status describe_parent(struct apply *a, uint64_t parent, const struct step_end *end,
+                                   char out[ERROR_TEXT_SIZE])
+{
+    struct job_spec spec;
+    enum status status = glance_spec(a, parent, &spec);
+    if (status == STATUS_NOT_FOUND)
+        (void)snprintf(out, ERROR_TEXT_SIZE, "a job that it waited for was deleted or unlinked in this round");
+    else if (!status)
+        (void)snprintf(out, ERROR_TEXT_SIZE, "its parent %s %s", spec.name, step_end_words(end));
+    return status == STATUS_NOT_FOUND ? STATUS_OK : status;
+}
+
+enum status step_skip(struct apply *a, struct step *step, enum step_verdict verdict, uint64_t parent,
+                      const struct step_end *end, const struct id *execution)
+{
+    char why[ERROR_TEXT_SIZE];
+    if (verdict == VERDICT_NOT_PLANNED) {
+        step->row.end = (struct step_end){.status = RUN_SKIPPED, .reason = REASON_PARENT, .is_planned = 1};
+        bool is_needless = end->status == RUN_SUCCESS && (step->row.flags & ROUND_IS_OLD) == 0; /* by `on: failed` */
+        return is_needless ? health_unblock(a, step->serial, step->row.scheduled_ms) : STATUS_OK;
+    }
+    enum status status = describe_parent(a, parent, end, why);
+    if (status)
+        return status;
+    step->row.end.culprit = end->culprit;
+    step->row.end.cause = end->cause;
+    struct event_row start = {.reason = REASON_PARENT, .error = texts_one(why), .executions = run_id_bytes(execution)};
+    return ask_leader(a, step, &start);
+}
+
+/* --- the parents of a step --- */
+
+/* A parent counts once its result has arrived at the step: each result decides once. */
+struct parent {
+    struct step step;
+    bool has_arrived;
+    enum step_verdict verdict; /* if it has */
+};
+
+static enum status look_at_parent(struct apply *a, const struct step *arrived, uint64_t serial, uint64_t of,
+                                  struct parent *ret)
+{
+    struct link_row link;
+    enum status status = load_step(a, &arrived->round, serial, &ret->step);
+    const struct step_row *row = &ret->step.row;
+    ret->has_arrived = !status && step_has_result(row) && (serial == arrived->serial || (uint64_t)row->followed >= of);
+    if (!ret->has_arrived)
+        return status == STATUS_NOT_FOUND ? STATUS_OK : status;
+    status = need_parent_link(a, of, serial, &link);
+    if (!status)
+        ret->verdict = step_verdict((enum link_on)link.on, &row->end);
+    return status;
+}
+
+static enum status skip_for(struct apply *a, struct step *step, const struct parent *parent)
+{
+    const struct step *above = &parent->step;
+    return step_skip(a, step, parent->verdict, above->serial, &above->row.end, &above->row.execution);
+}
+
+/* --- `depends_match: all`, and jobs with one parent --- */
+
+/* Moves the cursor to the first parent that has not ended as asked, *ret. NOT_FOUND: all have. `runs` gets their runs.
+ */
+static enum status find_obstacle(struct apply *a, const struct step *arrived, struct step *step, struct parent *ret,
+                                 struct parent_runs *runs)
+{
+    uint64_t serial;
+    enum status status;
+    while (!(status = next_link(a, LINK_PARENT, step->serial, (uint64_t)step->row.cursor, &serial))) {
+        status = look_at_parent(a, arrived, serial, step->serial, ret);
+        if (status || !ret->has_arrived || ret->verdict != VERDICT_RUNS)
+            return status;
+        step->row.cursor = (int64_t)serial;
+        parent_runs_add(runs, &ret->step.row.execution);
+    }
+    return status;
+}
+
+/* The cursor keeps the work linear in the number of parents. Edits and repairs may have changed those before it. */
+static enum status survey(struct apply *a, const struct step *arrived, struct step *step, struct parent *ret,
+                          struct parent_runs *runs)
+{
+    bool is_whole = step->row.cursor == 0;
+    enum status status = find_obstacle(a, arrived, step, ret, runs);
+    if (status != STATUS_NOT_FOUND || is_whole)
+        return status;
+    step->row.cursor = 0;
+    return find_obstacle(a, arrived, step, ret, runs);
+}
+
+static enum status start_join(struct apply *a, struct step *step, const struct parent_runs *runs, uint32_t parent_count)
+{
+    step_reopen(&step->row);
+    enum status status = step_set_waiting(a, step, false);
+    if (!status && parent_count > 1 && (step->row.flags & ROUND_IS_OLD) == 0)
+        status = forget_collected(a, step->serial); /* what it has from other rounds is older */
+    if (!status)
+        status = step_start(a, step, parent_runs_bytes(runs));
+    return status ? status : save_step(a, step);
+}
+
+static enum status arrive_at_all(struct apply *a, const struct step *arrived, struct step *step, bool is_new,
+                                 uint32_t parent_count)
+{
+    struct parent_runs runs = {.count = 0};
+    struct parent parent;
+    bool is_decided = !is_new && !step->row.is_waiting;
+    if (is_decided && (arrived->row.flags & ROUND_IS_REPAIR) == 0)
+        return STATUS_OK;
+    parent_runs_add(&runs, &arrived->row.execution);
+    enum status status = look_at_parent(a, arrived, arrived->serial, step->serial, &parent);
+    if (!status && parent.verdict == VERDICT_RUNS)
+        status = survey(a, arrived, step, &parent, &runs);
+    if (status)
+        return status == STATUS_NOT_FOUND ? start_join(a, step, &runs, parent_count) : status;
+    if (is_decided && (parent.has_arrived || step->row.end.status != RUN_SKIPPED))
+        return save_step(a, step); /* the repair changes nothing yet */
+    step_reopen(&step->row);
+    status = step_set_waiting(a, step, !parent.has_arrived);
+    if (!status && parent.has_arrived)
+        status = skip_for(a, step, &parent);
+    return status ? status : step_settle_stored(a, step);
+}
+
+/* --- `depends_match: any` --- */
+
+/* Whether a parent can still start the step in this round. */
+static enum status has_more_parents(struct apply *a, const struct step *arrived, struct step *step, bool *ret)
+{
+    struct parent parent;
+    uint64_t serial;
+    enum status status = STATUS_OK;
+    *ret = false;
+    while (!status && !(status = next_link(a, LINK_PARENT, step->serial, (uint64_t)step->row.cursor, &serial))) {
+        status = look_at_parent(a, arrived, serial, step->serial, &parent);
+        if (!status && !parent.has_arrived)
+            status = round_reaches(a, arrived, serial, ret);
+        if (*ret)
+            break;
+        step->row.cursor = (int64_t)serial;
+    }
+    return status == STATUS_NOT_FOUND ? STATUS_OK : status;
+}
+
+/* No parent has started it: one that blocks it says more than one that was not planned. */
+static enum status skip_any(struct apply *a, const struct step *arrived, struct step *step)
+{
+    struct parent parent = {.has_arrived = false};
+    uint64_t serial = 0;
+    enum status status = STATUS_OK;
+    while (!status && !(parent.has_arrived && parent.verdict == VERDICT_BLOCKED) &&
+           !(status = next_link(a, LINK_PARENT, step->serial, serial, &serial)))
+        status = look_at_parent(a, arrived, serial, step->serial, &parent);
+    if (status == STATUS_NOT_FOUND)
+        parent.verdict = VERDICT_NOT_PLANNED;
+    return status && status != STATUS_NOT_FOUND ? status : skip_for(a, step, &parent);
+}
+
+static enum status arrive_at_any(struct apply *a, const struct step *arrived, struct step *step, bool is_new)
+{
+    struct parent parent;
+    bool has_more = false;
+    enum status status = look_at_parent(a, arrived, arrived->serial, step->serial, &parent);
+    if (status || (parent.verdict != VERDICT_RUNS && !is_new && !step->row.is_waiting))
+        return status;
+    step_reopen(&step->row);
+    if (parent.verdict == VERDICT_RUNS)
+        status = step_start(a, step, KEY_BYTES(arrived->row.execution));
+    if (!status)
+        status = has_more_parents(a, arrived, step, &has_more);
+    if (!status)
+        status = step_set_waiting(a, step, has_more);
+    if (!status && step_has_result(&step->row) && step->row.end.status == RUN_PENDING)
+        status = skip_any(a, arrived, step);
+    return status ? status : step_settle_stored(a, step);
+}
+
+/* --- a result arrives --- */
+
+/* The result came too late for this dependent: it has missed that time, unless it has run for a later one. */
+static enum status pass_by(struct apply *a, const struct step *arrived, const struct job_spec *spec)
+{
+    const int64_t due_ms = arrived->row.scheduled_ms;
+    struct job_marks marks;
+    struct link_row link;
+    enum status status = need_marks(a, spec->serial, &marks);
+    if (!status)
+        status = need_parent_link(a, spec->serial, arrived->serial, &link);
+    if (!status)
+        status = health_unblock(a, spec->serial, due_ms);
+    if (status || !spec->enabled || marks.last_run_ms >= due_ms ||
+        step_verdict((enum link_on)link.on, &arrived->row.end) != VERDICT_RUNS)
+        return status;
+    return health_miss(a, spec->serial, &(struct decided_range){due_ms, due_ms, 1, false, REASON_CATCHUP_WINDOW},
+                       false);
+}
+
+/* BUSY: nothing has changed, because the job needs the times of the source. */
+static enum status arrive(struct apply *a, const struct arrival *arrival, uint64_t serial)
+{
+    const struct step *arrived = &arrival->step;
+    struct job_spec spec;
+    struct step step;
+    bool is_apart = false, is_resumed = false;
+    enum status status = resume_arrive(a, arrived, serial, &is_resumed);
+    if (status || is_resumed)
+        return status;
+    status = peek_spec(a, serial, &spec);
+    if (!status && !run_status_is_failure((enum run_status)arrived->row.end.status))
+        status = is_fallback(a, &spec, &is_apart);
+    if (status || is_apart)
+        return status;
+    if (spec.catchup_window_ms > 0 && arrived->row.delay_ms > spec.catchup_window_ms)
+        return pass_by(a, arrived, &spec);
+    status = load_step(a, &arrived->round, serial, &step);
+    bool is_new = status == STATUS_NOT_FOUND;
+    if (status && !is_new)
+        return status;
+    const uint32_t parent_count = (uint32_t)spec.rules.depends_count;
+    bool is_join = parent_count > 1 && !spec.rules.depends_any, is_reached = (step.row.flags & STEP_IS_COLLECTED) == 0;
+    status = is_join && is_new ? round_reaches(a, arrived, serial, &is_reached) : STATUS_OK;
+    if (status || (is_join && !is_reached && !spec.enabled))
+        return status;
+    if (is_join && !is_reached)
+        return arrival->times.next_ms == SOURCE_TIMES_UNKNOWN.next_ms ? STATUS_BUSY
+                                                                      : collect_end(a, arrival, serial, parent_count);
+    if (is_new || (arrived->row.flags & ROUND_IS_REPAIR) != 0) {
+        step.row.scheduled_ms = arrived->row.scheduled_ms;
+        step.row.origin = arrived->row.origin;
+        step.row.source = arrived->row.source;
+        step.row.flags = arrived->row.flags & ROUND_INHERITED;
+    }
+    step.row.flags |= arrived->row.flags & ROUND_WAITS; /* only one branch may have had an approval */
+    return parent_count > 1 && spec.rules.depends_any ? arrive_at_any(a, arrived, &step, is_new)
+                                                      : arrive_at_all(a, arrived, &step, is_new, parent_count);
+}
+
+/* *ret_is_done false: the budget is used up, or the next dependent needs the times of the source. */
+static enum status visit_dependents(struct apply *a, struct arrival *arrival, uint32_t *budget, bool *ret_is_done)
+{
+    struct step *step = &arrival->step;
+    uint64_t dependent = (uint64_t)step->row.followed;
+    enum status status = STATUS_OK;
+    for (; !status && *budget > 0; --*budget) {
+        uint64_t next = 0;
+        status = next_link(a, LINK_CHILD, step->serial, dependent, &next);
+        if (!status)
+            status = arrive(a, arrival, next);
+        dependent = status ? dependent : next;
+    }
+    if (status == STATUS_BUSY && arrival->times.next_ms == SOURCE_TIMES_UNKNOWN.next_ms)
+        status = STATUS_OK;
+    *ret_is_done = status == STATUS_NOT_FOUND;
+    step->row.followed = *ret_is_done ? INT64_MAX : (int64_t)dependent;
+    return status && !*ret_is_done ? status : save_step(a, step);
+}
+
+/* --- steps that wait in vain --- */
+
+/* One that has had runs comes first, because its result may be what another one waits for. NOT_FOUND: none waits. */
+static enum status find_waiting(struct apply *a, const struct id *round, struct step *ret)
+{
+    struct round_key at = round_key_step(round, 1);
+    struct store_cursor cursor;
+    struct step step = {.round = *round};
+    struct bytes key, row;
+    bool is_found = false;
+    enum status status = store_cursor_open(&a->txn, a->state->tables[STATE_ROUNDS], &cursor, a->err);
+    if (status)
+        return error_wrap(a->err, "table rounds");
+    for (int32_t op = CHRONOS_CURSOR_SEEK_GE; !status; op = CHRONOS_CURSOR_NEXT) {
+        status = store_cursor_move(&cursor, op, KEY_BYTES(at), &key, &row, a->err);
+        if (status || key.size != sizeof at.bytes || memcmp(key.data, at.bytes, 1 + ID_SIZE) != 0)
+            break;
+        step.serial = load_be64((const uint8_t *)key.data + 1 + ID_SIZE);
+        if (step_row_decode(row, &step.row, a->err))
+            status = state_wrap_row(a->err, STATE_ROUNDS, key);
+        if (!status && step.row.is_waiting && (!is_found || step.row.end.status != RUN_PENDING)) {
+            *ret = step;
+            is_found = true;
+        }
+    }
+    store_cursor_close(&cursor);
+    return status && status != STATUS_NOT_FOUND ? status : is_found ? STATUS_OK : STATUS_NOT_FOUND;
+}
+
+/* The parent that never came counts as skipped. */
+static enum status end_waiting(struct apply *a, const struct id *round)
+{
+    struct step step, missing;
+    struct round_row row;
+    uint64_t parent = 0;
+    enum status status = load_round(a, round, &row);
+    if (!status) /* a repair may have begun since */
+        status = row.active > 1 ? STATUS_NOT_FOUND : find_waiting(a, round, &step);
+    if (status)
+        return status == STATUS_NOT_FOUND ? STATUS_OK : status;
+    status = next_link(a, LINK_PARENT, step.serial, (uint64_t)step.row.cursor, &parent);
+    if (!status)
+        status = load_step(a, round, parent, &missing);
+    if (!status && step_has_result(&missing.row))
+        parent = 0; /* the job itself has lost the link */
+    if (!status || status == STATUS_NOT_FOUND)
+        status = step_set_waiting(a, &step, false);
+    if (!status && step.row.end.status == RUN_PENDING)
+        status = step_skip(a, &step, VERDICT_BLOCKED, parent, &(struct step_end){.culprit = (int64_t)parent},
+                           &(struct id){{0}});
+    return status ? status : step_settle_stored(a, &step);
+}
+
+static enum status follow_result(struct apply *a, const struct event_row *event, struct source_times times,
+                                 uint32_t *budget, bool *ret_is_done)
+{
+    struct arrival arrival = {.times = times};
+    struct step *step = &arrival.step;
+    enum status status = need_step(a, &event->round, (uint64_t)event->serial, step);
+    if (!status && event->count == STEP_ENDS) {
+        step->row.open--;
+        return step_settle_stored(a, step);
+    }
+    if (status || !step_has_result(&step->row) || step->row.results != event->count)
+        return status; /* a repair has begun since, whose result has an event of its own */
+    return visit_dependents(a, &arrival, budget, ret_is_done);
+}
+
+enum status follow_step(struct apply *a, const struct event_key *key, const struct event_row *event,
+                        struct source_times times, uint32_t *budget)
+{
+    const struct id round = event->round;
+    bool is_done = true;
+    enum status status = event->serial != 0              ? follow_result(a, event, times, budget, &is_done)
+                         : event->count == ROUND_GOES_ON ? round_go_on(a, &round, budget, &is_done)
+                                                         : end_waiting(a, &round);
+    if (status || !is_done)
+        return status;
+    status = remove_event(a, key);
+    return status ? status : round_count(a, &round, -1);
+}

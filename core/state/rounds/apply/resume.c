@@ -1,0 +1,392 @@
+/* ROUND_RESUME. A first pass voids the results of all steps of the plan, and makes them wait. Only then a second pass
+ * decides those whose parents all have results; the others are decided when their last parent's result arrives. So no
+ * step sees an old result of a parent that is repeated, and each is decided once. */
+#include "state/rounds/resume.h"
+
+#include "state/rounds/apply/pipelines.h"
+
+/* --- the first pass --- */
+
+/* A job that the round has not reached gets a step like the first one. */
+static enum status load_or_make(struct apply *a, const struct id *round, uint64_t serial, struct step *ret)
+{
+    struct round_row head;
+    struct step first;
+    enum status status = load_step(a, round, serial, ret);
+    if (status != STATUS_NOT_FOUND || (status = need_round(a, round, &head)) ||
+        (status = need_step(a, round, (uint64_t)head.first, &first)))
+        return status;
+    ret->row = (struct step_row){.scheduled_ms = first.row.scheduled_ms,
+                                 .origin = first.row.origin,
+                                 .source = first.row.source,
+                                 .flags = first.row.flags & ROUND_IS_OLD};
+    return STATUS_OK;
+}
+
+/* As for a replay: if the job has run for a later time, the step does not change its health. */
+static enum status flag_age(struct apply *a, struct step *step)
+{
+    struct job_marks marks;
+    struct job_tally tally;
+    enum status status = load_marks(a, step->serial, &marks);
+    if (status || marks.last_run_ms <= step->row.run_ms || marks.last_run_ms <= step->row.scheduled_ms)
+        return status == STATUS_NOT_FOUND ? STATUS_OK : status;
+    status = load_tally(a, step->serial, &tally);
+    if (!status && id_compare(&tally.broken_round, &step->round) != 0)
+        step->row.flags |= ROUND_IS_OLD;
+    return status;
+}
+
+/* `is_alone`: the plan has only this step. */
+static enum status void_step(struct apply *a, const struct id *round, uint64_t serial, enum resume_action action,
+                             bool is_alone)
+{
+    struct step step;
+    struct step_row *row = &step.row;
+    enum status status = load_or_make(a, round, serial, &step);
+    if (status || (status = flag_age(a, &step)))
+        return status;
+    row->flags &= ROUND_IS_OLD | STEP_IS_COLLECTED | STEP_IS_OBSTRUCTED | (is_alone ? STEP_IS_ALONE : 0);
+    row->flags |= STEP_IS_RESUMED | ROUND_IS_REPAIR | ROUND_WAITS | ROUND_IS_MANUAL |
+                  (action == RESUME_RUN         ? STEP_IS_FORCED
+                   : action == RESUME_MARK_DONE ? STEP_IS_TO_MARK
+                                                : 0);
+    row->cursor = row->delay_ms = 0;
+    if (action != RESUME_MARK_DONE) {
+        if (row->started_ms == 0 && !(row->end.is_planned && id_is_zero(&row->execution)))
+            row->newest_run = (struct id){{0}}; /* a run that did work stays known, in case none follows */
+        step_reopen(row);
+        status = round_put_values(a, ROUND_KEY_OUTPUTS, round, serial, &(struct values_row){.list = {NULL, 0}});
+    }
+    if (!status)
+        status = step_set_waiting(a, &step, true);
+    return status ? status : save_step(a, &step);
+}
+
+/* --- the parents of a step --- */
+
+struct survey {
+    struct step *step;
+    uint64_t arrived; /* the parent whose result is arriving; 0: none */
+    bool is_any, is_complete;
+    uint32_t reads;
+    /* The verdict so far, and the parent that it comes from: */
+    enum step_verdict verdict;
+    uint64_t parent;
+    struct step_end end;
+    struct id execution;
+    struct parent_runs runs;
+    struct buffer sources; /* struct source: parents in other rounds that have been repaired since */
+};
+
+static void take_end(struct survey *s, uint64_t parent, enum link_on on, const struct step_end *end,
+                     const struct id *execution)
+{
+    static const int weights[2][3] = {{[VERDICT_BLOCKED] = 1, [VERDICT_NOT_PLANNED] = 2},
+                                      {[VERDICT_BLOCKED] = 1, [VERDICT_RUNS] = 2}};
+    const enum step_verdict verdict = step_verdict(on, end);
+    if (verdict == VERDICT_RUNS)
+        parent_runs_add(&s->runs, execution);
+    if (weights[s->is_any][verdict] <= weights[s->is_any][s->verdict])
+        return;
+    s->verdict = verdict;
+    s->parent = parent;
+    s->end = *end;
+    s->execution = *execution;
+}
+
+/* A parent without a step. A collected join has its values already, unless such a parent has blocked it: then the end
+ * counts that a repair has put into that collection. */
+static enum status look_elsewhere(struct apply *a, struct survey *s, uint64_t parent, const struct link_row *link)
+{
+    const int64_t flags = s->step->row.flags & (STEP_IS_COLLECTED | STEP_IS_OBSTRUCTED);
+    const struct step_end missing = {.culprit = (int64_t)parent};
+    struct job_tally tally;
+    struct id execution = {{0}};
+    bool is_coming = false;
+    if (link->execution.size == ID_SIZE)
+        memcpy(execution.bytes, link->execution.data, ID_SIZE);
+    enum status status = flags == 0 ? round_reaches(a, s->step, parent, &is_coming) : STATUS_OK;
+    s->is_complete = !is_coming;
+    if (status || is_coming || s->is_any || flags == STEP_IS_COLLECTED ||
+        (status = load_tally(a, s->step->serial, &tally)))
+        return status;
+    const bool counts = flags != 0 && ((link->round != 0 && link->round == tally.blocked_round) ||
+                                       step_verdict((enum link_on)link->on, &link->end) != VERDICT_RUNS);
+    take_end(s, parent, (enum link_on)link->on, counts ? &link->end : &missing,
+             counts ? &execution : &(struct id){{0}});
+    buffer_append(&s->sources, &(struct source){parent, link->of_round}, counts ? sizeof(struct source) : 0);
+    return STATUS_OK;
+}
+
+static enum status look_at_parent(struct apply *a, struct survey *s, uint64_t serial)
+{
+    struct link_row link;
+    struct step parent;
+    s->reads++;
+    enum status status = load_step(a, &s->step->round, serial, &parent);
+    const bool has_step = status == STATUS_OK;
+    if ((status && status != STATUS_NOT_FOUND) || (status = need_parent_link(a, s->step->serial, serial, &link)))
+        return status;
+    if (!has_step)
+        return look_elsewhere(a, s, serial, &link);
+    s->is_complete =
+        step_has_result(&parent.row) && (serial == s->arrived || (uint64_t)parent.row.followed >= s->step->serial);
+    take_end(s, serial, (enum link_on)link.on, &parent.row.end, &parent.row.execution);
+    return STATUS_OK;
+}
+
+/* Moves the cursor to the first parent whose result is still to come. */
+static enum status look_from_cursor(struct apply *a, struct survey *s)
+{
+    struct step_row *row = &s->step->row;
+    enum status status;
+    uint64_t parent;
+    s->is_complete = true;
+    s->verdict = s->is_any ? VERDICT_NOT_PLANNED : VERDICT_RUNS;
+    s->runs.count = 0;
+    buffer_clear(&s->sources);
+    while (!(status = next_link(a, LINK_PARENT, s->step->serial, (uint64_t)row->cursor, &parent)) &&
+           !(status = look_at_parent(a, s, parent)) && s->is_complete)
+        row->cursor = (int64_t)parent;
+    return status == STATUS_NOT_FOUND ? STATUS_OK : status;
+}
+
+/* The cursor keeps the work linear in the number of parents; the verdict needs them all. */
+static enum status survey_parents(struct apply *a, struct survey *s)
+{
+    const bool is_whole = s->step->row.cursor == 0;
+    enum status status = look_from_cursor(a, s);
+    if (!status && s->is_complete && !is_whole) {
+        s->step->row.cursor = 0;
+        status = look_from_cursor(a, s);
+    }
+    return status || !s->sources.failed ? status : apply_buffer_failed(a, &s->sources, "a list of rounds");
+}
+
+/* --- the decision --- */
+
+/* The leader knows the ids only of jobs with rules, so the event has it. */
+static enum status force_start(struct apply *a, struct step *step, const struct id *job, struct bytes parents)
+{
+    const struct event_row start = {.kind = EVENT_START,
+                                    .serial = (int64_t)step->serial,
+                                    .at_ms = a->wall_ms,
+                                    .scheduled_ms = step->row.scheduled_ms,
+                                    .executions = parents,
+                                    .round = step->round,
+                                    .job = *job};
+    step->row.open++;
+    enum status status = add_event(a, &start);
+    return status ? status : round_count(a, &step->round, 1);
+}
+
+/* A collected join runs now, so a later repair in one of the other rounds must not start it again. */
+static enum status close_collection(struct apply *a, const struct survey *s)
+{
+    struct job_tally tally;
+    enum status status = step_take_values(a, s->step, buffer_bytes(&s->sources));
+    s->step->row.flags &= s->verdict == VERDICT_RUNS ? ~(int64_t)STEP_IS_OBSTRUCTED : ~(int64_t)0;
+    if (status || (status = load_tally(a, s->step->serial, &tally)) || tally.blocked_round == 0 ||
+        tally.blocked_ms != s->step->row.scheduled_ms)
+        return status;
+    tally.blocked_round = tally.blocked_ms = 0;
+    return save_tally(a, s->step->serial, &tally);
+}
+
+/* `job` zero: it is deleted. */
+static enum status decide(struct apply *a, const struct survey *s, const struct id *job)
+{
+    struct step *step = s->step;
+    const int64_t flags = step->row.flags;
+    const bool goes_on = s->verdict == VERDICT_RUNS || (flags & (STEP_IS_FORCED | STEP_IS_TO_MARK)) != 0;
+    step->row.flags &= ~(int64_t)(STEP_IS_RESUMED | STEP_IS_TO_MARK);
+    enum status status = step_set_waiting(a, step, false);
+    if (!status && goes_on && (flags & STEP_IS_COLLECTED) != 0)
+        status = close_collection(a, s);
+    if (status)
+        return status;
+    if ((flags & STEP_IS_TO_MARK) != 0) {
+        step->row.end = step_end_of(step->serial, RUN_SUCCESS, REASON_MARKED_DONE);
+        step->row.error[0] = step->row.nodes[0] = '\0';
+        step->row.completed_ms = a->wall_ms;
+        return health_unblock(a, step->serial, step->row.scheduled_ms);
+    }
+    step_reopen(&step->row);
+    if (id_is_zero(job) && (flags & STEP_IS_FORCED) == 0)
+        return step_skip(a, step, VERDICT_NOT_PLANNED, 0, &(struct step_end){.status = RUN_SKIPPED}, job);
+    if (!goes_on)
+        return step_skip(a, step, s->verdict, s->parent, &s->end, &s->execution);
+    return (flags & STEP_IS_FORCED) != 0 ? force_start(a, step, job, parent_runs_bytes(&s->runs))
+                                         : step_start(a, step, parent_runs_bytes(&s->runs));
+}
+
+static enum status try_step(struct apply *a, struct step *step, uint64_t arrived, uint32_t *ret_reads)
+{
+    struct survey s = {.step = step, .arrived = arrived};
+    struct job_spec spec = {.serial = 0};
+    enum status status = glance_spec(a, step->serial, &spec);
+    if (status && status != STATUS_NOT_FOUND)
+        return status;
+    s.is_any = spec.rules.depends_any && spec.rules.depends_count > 1;
+    buffer_init(&s.sources, DEPENDS_ON_MAX * sizeof(struct source));
+    status = survey_parents(a, &s);
+    if (!status && s.is_complete)
+        status = decide(a, &s, &spec.id);
+    buffer_deinit(&s.sources);
+    *ret_reads = s.reads;
+    return status ? status : step_settle_stored(a, step);
+}
+
+/* NOT_FOUND: the step does not wait in a resume. */
+static enum status load_resumed(struct apply *a, const struct id *round, uint64_t serial, struct step *ret)
+{
+    enum status status = load_step(a, round, serial, ret);
+    return status || (ret->row.is_waiting && (ret->row.flags & STEP_IS_RESUMED) != 0) ? status : STATUS_NOT_FOUND;
+}
+
+enum status resume_arrive(struct apply *a, const struct step *arrived, uint64_t serial, bool *ret_is_taken)
+{
+    struct round_row round;
+    struct step step;
+    uint32_t reads;
+    enum status status = load_resumed(a, &arrived->round, serial, &step);
+    *ret_is_taken = status == STATUS_OK;
+    if (!status && (step.row.flags & STEP_IS_COLLECTED) != 0)
+        status = collect_again(a, arrived, serial);
+    if (!status)
+        status = need_round(a, &arrived->round, &round);
+    if (!status && round.work != ROUND_WORK_VOID) /* otherwise the second pass finds this result */
+        status = try_step(a, &step, arrived->serial, &reads);
+    return status == STATUS_NOT_FOUND ? STATUS_OK : status;
+}
+
+/* --- the passes --- */
+
+static enum status pass_item(struct apply *a, const struct id *round, int64_t work, struct bytes items, size_t index,
+                             uint32_t *budget)
+{
+    const uint64_t item = load_le64((const uint8_t *)items.data + index * RESUME_ITEM_SIZE);
+    const uint64_t serial = item & ((UINT64_C(1) << RESUME_ACTION_SHIFT) - 1);
+    struct step step;
+    uint32_t reads = 0;
+    --*budget;
+    if (serial == 0)
+        return STATUS_OK;
+    if (work == ROUND_WORK_VOID)
+        return void_step(a, round, serial, (enum resume_action)(item >> RESUME_ACTION_SHIFT),
+                         items.size == RESUME_ITEM_SIZE);
+    enum status status = load_resumed(a, round, serial, &step);
+    if (!status)
+        status = try_step(a, &step, 0, &reads);
+    *budget -= reads / 2 < *budget ? reads / 2 : *budget;
+    return status == STATUS_NOT_FOUND ? STATUS_OK : status;
+}
+
+static enum status pass_items(struct apply *a, const struct id *round, struct bytes items, uint32_t *budget)
+{
+    const size_t count = items.size / RESUME_ITEM_SIZE;
+    struct round_row row = {.work = 0};
+    enum status status = need_round(a, round, &row);
+    size_t at = (size_t)row.work_cursor;
+    while (!status && at<count && * budget> 0)
+        status = pass_item(a, round, row.work, items, at++, budget);
+    if (status || (status = need_round(a, round, &row)))
+        return status;
+    row.work_cursor = at < count ? (int64_t)at : 0;
+    if (at >= count)
+        row.work = row.work == ROUND_WORK_VOID ? ROUND_WORK_DECIDE : ROUND_WORK_NONE;
+    status = save_round(a, round, &row);
+    return status || row.work != ROUND_WORK_NONE
+               ? status
+               : round_put_values(a, ROUND_KEY_OUTPUTS, round, 0, &(struct values_row){.list = {NULL, 0}});
+}
+
+enum status resume_go_on(struct apply *a, const struct id *round, uint32_t *budget)
+{
+    struct state_view view = apply_view(a);
+    struct values_row stored;
+    struct buffer items;
+    buffer_init(&items, ENTRY_SIZE_MAX);
+    enum status status = round_get_values(&view, round_key(ROUND_KEY_OUTPUTS, round, 0), &stored, a->err);
+    if (!status)
+        status = apply_keep(a, &items, stored.list);
+    if (!status)
+        status = pass_items(a, round, buffer_bytes(&items), budget);
+    buffer_deinit(&items);
+    return status;
+}
+
+/* --- the command --- */
+
+/* A single run gets the rows that it would have had. If its job has dependents, it was asked to start none. */
+static enum status give_rows(struct apply *a, struct round *round)
+{
+    struct step step = {.round = round->id, .serial = (uint64_t)round->row.first, .row = round->single};
+    struct state_view view = apply_view(a);
+    struct buffer *params = &a->state->params;
+    struct execution_row run;
+    uint64_t source = 0;
+    bool is_alone = false;
+    enum status status = state_get_execution(&view, &round->id, &run, a->err);
+    if (status || (status = apply_keep(a, params, run.params)) ||
+        (status = has_dependents(a, step.serial, &is_alone)) || (status = find_source(a, step.serial, &source)))
+        return status;
+    step.row.source = (int64_t)source;
+    step.row.flags = (is_alone ? STEP_IS_ALONE : 0) | (run.trigger == TRIGGER_BACKFILL ? ROUND_IS_OLD : 0);
+    round->row.runs = id_is_zero(&run.round) || id_compare(&run.round, &round->id) == 0; /* as retention counts */
+    memset(round->row.counts, 0, sizeof round->row.counts);
+    if ((status = save_round(a, &round->id, &round->row)) || (status = save_step(a, &step)) ||
+        (status = round_copy_people(a, &round->id, &round->id)))
+        return status;
+    return round_put_values(a, ROUND_KEY_PARAMS, &round->id, step.serial,
+                            &(struct values_row){.list = buffer_bytes(params)});
+}
+
+/* `round` NULL: only checks them. */
+static enum status take_marks(struct apply *a, struct reader marks, const struct id *round)
+{
+    enum status status = STATUS_OK;
+    for (uint32_t count = take_u32(&marks); count > 0 && !status && !marks.failed; count--) {
+        const uint64_t serial = take_u64(&marks);
+        const struct values_row outputs = {.list = take_blob(&marks)};
+        marks.failed |= serial == 0;
+        if (round != NULL)
+            status = round_put_values(a, ROUND_KEY_OUTPUTS, round, serial, &outputs);
+    }
+    return status || reader_done(&marks) ? status : apply_malformed(a);
+}
+
+static enum status begin_resume(struct apply *a, const struct id *round, struct bytes items)
+{
+    struct round_row row;
+    enum status status = round_list(a, round);
+    if (status || (status = round_add_people(a, round, texts_one(a->origin.principal))) ||
+        (status = round_put_values(a, ROUND_KEY_OUTPUTS, round, 0, &(struct values_row){.list = items})) ||
+        (status = take_marks(a, a->body, round)) || (status = need_round(a, round, &row)))
+        return status;
+    row.resumes++;
+    row.restarts++;
+    row.work = ROUND_WORK_VOID;
+    status = save_round(a, round, &row);
+    return status ? status : round_begin_work(a, round);
+}
+
+enum status apply_round_resume(struct apply *a)
+{
+    struct state_view view = apply_view(a);
+    struct round round;
+    a->result->id = take_id(&a->body);
+    const int64_t restarts = take_i64(&a->body);
+    const struct bytes items = take_blob(&a->body);
+    enum status status = take_marks(a, a->body, NULL);
+    if (!status)
+        status = state_find_round(&view, &a->result->id, &round, a->err);
+    if (status)
+        return status == STATUS_NOT_FOUND ? apply_refuse(a, status) : status;
+    if (round.row.restarts != restarts || round.row.lost_parts || round_is_busy(&round) ||
+        id_compare(&round.id, &a->result->id) != 0)
+        return apply_refuse(a, STATUS_STALE);
+    status = round.is_single ? give_rows(a, &round) : STATUS_OK;
+    return status ? status : begin_resume(a, &round.id, items);
+}

@@ -1,0 +1,469 @@
+/* Which round a run belongs to, and how its end becomes the result of its step. */
+#include <stdio.h>
+#include <string.h>
+
+#include "state/deadlines/apply_internal.h"
+#include "state/rounds/apply/pipelines.h"
+
+/* --- the first runs of a round --- */
+
+static bool starts_dependents(const struct job_marks *marks, const struct open_run *run)
+{
+    return (marks->flags & MARKS_HAS_DEPENDENTS) != 0 && !run->extras.no_dependents;
+}
+
+static int64_t flags_of(const struct open_run *run)
+{
+    static const int64_t by_trigger[RUN_TRIGGER_COUNT] = {[TRIGGER_MANUAL] = ROUND_IS_MANUAL | STEP_IS_TRIGGERED,
+                                                          [TRIGGER_CATCHUP] = ROUND_WAITS,
+                                                          [TRIGGER_BACKFILL] = ROUND_IS_OLD | ROUND_WAITS,
+                                                          [TRIGGER_REPLAY] = ROUND_IS_MANUAL | ROUND_WAITS};
+    return run->extras.round_flags | by_trigger[run->trigger] | (run->extras.no_dependents ? STEP_IS_ALONE : 0);
+}
+
+static enum status create_round(struct apply *a, const struct id *round, const struct open_run *run, uint64_t serial)
+{
+    const char *by = texts_next(run->extras.triggered_by, NULL);
+    struct round_row row = {.first = (int64_t)serial, .trigger = run->trigger, .scheduled_ms = run->scheduled_ms};
+    (void)snprintf(row.triggered_by, sizeof row.triggered_by, "%s", by != NULL ? by : "");
+    if (run->extras.link.size == sizeof row.link)
+        memcpy(row.link, run->extras.link.data, sizeof row.link);
+    enum status status = save_round(a, round, &row);
+    return status ? status : round_add_people(a, round, run->extras.triggered_by);
+}
+
+/* A replay keeps the id of a round without rows. Another replay may have begun with that id meanwhile. */
+static enum status begin_step(struct apply *a, const struct open_run *run, uint64_t serial, uint32_t count,
+                              struct step *ret)
+{
+    struct round_row round;
+    uint64_t source = 0;
+    *ret = (struct step){.round = *run_round(run), .serial = serial};
+    enum status status = load_round(a, &ret->round, &round);
+    if (status && status != STATUS_NOT_FOUND)
+        return status;
+    if (!status)
+        ret->round = run->execution;
+    status = find_source(a, serial, &source);
+    ret->row = (struct step_row){.scheduled_ms = run->scheduled_ms,
+                                 .origin = (int64_t)serial,
+                                 .source = (int64_t)source,
+                                 .flags = flags_of(run),
+                                 .open = count};
+    if (!status)
+        status = create_round(a, &ret->round, run, serial);
+    return status ? status : round_count(a, &ret->round, count);
+}
+
+/* The caller saves the step. */
+static enum status begin_with_step(struct apply *a, struct open_run *first, uint64_t serial, uint32_t count,
+                                   struct step *ret)
+{
+    enum status status = begin_step(a, first, serial, count, ret);
+    first->extras.round = ret->round;
+    first->extras.round_flags |= STEP_HAS_ROW;
+    return status;
+}
+
+static void remove_node(char nodes[NODE_LIST_SIZE], const char *node)
+{
+    const size_t size = strlen(node);
+    for (char *at = nodes, *end; (end = strchr(at, ' ')) != NULL; at = end + 1) {
+        if ((size_t)(end - at) == size && memcmp(at, node, size) == 0) {
+            memmove(at, end + 1, strlen(end + 1) + 1);
+            return;
+        }
+    }
+}
+
+/* A replay under `placement: all` repeats the run of one node; the failures of the others stay. */
+static enum status repair(struct apply *a, struct step *step, struct open_run *first, uint32_t count)
+{
+    struct step_row *row = &step->row;
+    bool is_partial = first->trigger == TRIGGER_REPLAY && first->pinned;
+    if (is_partial)
+        remove_node(row->nodes, first->node);
+    if (!is_partial || row->nodes[0] == '\0')
+        step_reopen(row);
+    if (first->trigger == TRIGGER_MANUAL && row->origin == (int64_t)step->serial)
+        row->scheduled_ms = first->scheduled_ms; /* no other step keeps the old time alive */
+    first->extras.round = step->round;
+    first->extras.round_flags |= STEP_HAS_ROW;
+    row->flags =
+        (row->flags & (STEP_IS_COLLECTED | STEP_IS_OBSTRUCTED)) | flags_of(first) | ROUND_IS_REPAIR | ROUND_WAITS;
+    row->open = count;
+    row->delay_ms = 0;
+    struct round_row round;
+    enum status status = need_round(a, &step->round, &round);
+    round.restarts++;
+    if (status || (status = save_round(a, &step->round, &round)) || (status = save_step(a, step)) ||
+        (status = round_add_people(a, &step->round, first->extras.triggered_by)))
+        return status;
+    return round_count(a, &step->round, count);
+}
+
+static enum status get_document(struct apply *a, enum state_table table, struct bytes key, struct bytes *ret)
+{
+    struct job_row job;
+    struct bytes row;
+    enum status status = apply_get(a, table, key, &row);
+    if (status)
+        return status == STATUS_NOT_FOUND ? apply_missing(a, table, key) : status;
+    if (job_row_decode(row, &job, a->err))
+        return state_wrap_row(a->err, table, key);
+    *ret = document_behind_name(job.document);
+    return STATUS_OK;
+}
+
+/* A replay on hosts uses the present placement, so that is no difference. */
+static bool does_the_same(const struct job_spec *spec, struct bytes old, struct bytes present)
+{
+    const struct bytes from = document_member(old, "placement"), to = document_member(present, "placement");
+    if (spec->rules.hosts.size == 0 || from.size == 0 || to.size == 0)
+        return texts_equal(old, present);
+    const size_t front = (size_t)((const char *)from.data - (const char *)old.data);
+    return (const char *)to.data == (const char *)present.data + front &&
+           old.size - from.size == present.size - to.size && memcmp(old.data, present.data, front) == 0 &&
+           memcmp((const char *)from.data + from.size, (const char *)to.data + to.size, old.size - front - from.size) ==
+               0;
+}
+
+/* A rename, and disabling and enabling, make versions that do the same. */
+static enum status flag_old_version(struct apply *a, const struct job_spec *spec, struct open_run *run)
+{
+    struct version_key key = version_key(spec->serial, run->job_version);
+    struct buffer *old = &a->state->scratch;
+    struct bytes document = {"", 0};
+    if (run->job_version == 0 || run->job_version == spec->version)
+        return STATUS_OK;
+    enum status status = get_document(a, STATE_VERSIONS, KEY_BYTES(key), &document);
+    if (!status)
+        status = apply_keep(a, old, document);
+    if (!status)
+        status = get_document(a, STATE_JOBS, KEY_BYTES(spec->id), &document);
+    if (!status && !does_the_same(spec, buffer_bytes(old), document))
+        run->extras.round_flags |= STEP_IS_OLD_VERSION;
+    return status;
+}
+
+/* Flags a replay by its age. */
+static enum status flag_replay(struct apply *a, const struct job_spec *spec, const struct job_marks *marks,
+                               struct open_run *run, const struct id *replayed)
+{
+    struct job_tally tally = {.runs = 0};
+    enum status status = (marks->flags & MARKS_HAS_DEPENDENTS) != 0 ? load_tally(a, spec->serial, &tally) : STATUS_OK;
+    bool is_newest_round = replayed != NULL && id_compare(replayed, &tally.broken_round) == 0;
+    if (run->scheduled_ms < marks->last_run_ms && !is_newest_round)
+        run->extras.round_flags |= ROUND_IS_OLD;
+    return status ? status : flag_old_version(a, spec, run);
+}
+
+/* The step that a replay repeats, and whether it may repair it. NOT_FOUND: the round has no rows. */
+static enum status find_replayed(struct apply *a, uint64_t serial, const struct id *replayed, struct step *ret,
+                                 bool *ret_repairs)
+{
+    struct state_view view = apply_view(a);
+    struct round_row round;
+    enum status status = replayed != NULL ? state_get_round(&view, replayed, &round, a->err) : STATUS_NOT_FOUND;
+    if (!status)
+        status = load_step(a, replayed, serial, ret);
+    *ret_repairs = !status && step_has_result(&ret->row) && !round.is_cancelled && ret->row.end.status != RUN_SUCCESS;
+    return status;
+}
+
+/* The step that a trigger repairs. */
+static enum status find_broken(struct apply *a, uint64_t serial, const struct open_run *run,
+                               const struct trigger_cause *cause, struct step *ret, bool *ret_repairs)
+{
+    struct state_view view = apply_view(a);
+    struct id round;
+    if (run->extras.no_dependents || run->overrides.size > 0)
+        return STATUS_OK;
+    enum status status = state_find_broken_round(&view, serial, &round, a->err);
+    if (!status)
+        status = need_step(a, &round, serial, ret);
+    if (!status)
+        status = step_fits_trigger(a, ret, cause, ret_repairs);
+    return status == STATUS_NOT_FOUND ? STATUS_OK : status;
+}
+
+/* A trigger or a replay. It gets rows at once if it has values that no run carries. A replay that repairs nothing takes
+ * the outputs of the round that it repeats. */
+static enum status begin_asked(struct apply *a, const struct job_spec *spec, const struct job_marks *marks,
+                               struct open_run *first, uint32_t count, const struct id *replayed)
+{
+    struct trigger_cause cause;
+    struct step step;
+    bool repairs = false, takes_values = false;
+    (void)take_trigger_cause(&a->own, &cause); /* the caller has checked it */
+    first->extras.params = cause.params;
+    first->extras.triggered_by = texts_one(a->origin.principal);
+    if (starts_dependents(marks, first) && !values_include(spec->rules.params, cause.params))
+        first->extras.round_flags |= ROUND_WAITS; /* no other round does its work */
+    enum status status = first->trigger == TRIGGER_REPLAY
+                             ? flag_replay(a, spec, marks, first, replayed)
+                             : find_broken(a, spec->serial, first, &cause, &step, &repairs);
+    if (!status && first->trigger == TRIGGER_REPLAY && replayed != NULL) {
+        status = find_replayed(a, spec->serial, replayed, &step, &repairs);
+        takes_values = !status && !repairs;
+        if (status == STATUS_NOT_FOUND) {
+            first->extras.round = *replayed;
+            status = STATUS_OK;
+        }
+    }
+    if (status || !(repairs || takes_values || first->pinned || cause.outputs.size > 0))
+        return status;
+    status = repairs ? repair(a, &step, first, count) : begin_with_step(a, first, spec->serial, count, &step);
+    if (!status && takes_values && !(status = round_copy_people(a, &step.round, replayed)))
+        status = step_take_values(a, &step, (struct bytes){&(struct source){0, *replayed}, sizeof(struct source)});
+    if (!status)
+        status = round_give_outputs(a, &step.round, cause.outputs);
+    return status ? status : save_step(a, &step);
+}
+
+enum status round_begin(struct apply *a, const struct job_spec *spec, const struct job_marks *marks,
+                        struct open_run *first, uint32_t count, const struct id *replayed)
+{
+    struct step step;
+    if (first->trigger == TRIGGER_MANUAL || first->trigger == TRIGGER_REPLAY)
+        return begin_asked(a, spec, marks, first, count, replayed);
+    if (!first->pinned)
+        return STATUS_OK;
+    enum status status = begin_with_step(a, first, spec->serial, count, &step);
+    return status ? status : save_step(a, &step);
+}
+
+enum status round_join(struct apply *a, const struct job_spec *spec, const struct job_marks *marks,
+                       struct open_run *run, struct siblings *siblings, uint32_t following)
+{
+    if (siblings->left > 0) {
+        siblings->left--;
+        run->extras.round = siblings->round;
+        run->extras.round_flags = STEP_HAS_ROW;
+        return STATUS_OK;
+    }
+    enum status status = round_begin(a, spec, marks, run, 1 + following, NULL);
+    *siblings = (struct siblings){.left = following, .round = run->extras.round};
+    return status;
+}
+
+/* --- each new run --- */
+
+/* The caller saves the step. */
+static enum status note_run(struct apply *a, struct step *step, const struct open_run *run)
+{
+    step->row.newest_run = run->execution;
+    step->row.flags |= run->extras.round_flags & ROUND_WAITS;
+    step->row.job_version = run->overrides.size > 0 ? 0 : run->job_version;
+    return run->extras.params.size == 0 ? STATUS_OK
+                                        : round_put_values(a, ROUND_KEY_PARAMS, &step->round, step->serial,
+                                                           &(struct values_row){.list = run->extras.params});
+}
+
+/* Pings and the reports of agents change a run while it is open, so these get their step when they end. */
+enum status round_admit(struct apply *a, const struct job_spec *spec, const struct job_marks *marks,
+                        struct open_run *run)
+{
+    const bool starts = starts_dependents(marks, run), had_step = (run->extras.round_flags & STEP_HAS_ROW) != 0;
+    const bool may_be_reported =
+        spec->rules.ping_grace_ms > 0 ||
+        (run->trigger != TRIGGER_REPLAY && (spec->rules.is_autonomous || (marks->flags & MARKS_HAS_COPIES) != 0));
+    const bool has_step = had_step || (starts && !may_be_reported);
+    struct step step;
+    if (!a->is_level_3)
+        return STATUS_OK;
+    if (spec->rules.approval_role != 0)
+        run->extras.round_flags |= ROUND_WAITS; /* a person may approve several rounds at once */
+    enum status status = had_step   ? need_step(a, run_round(run), spec->serial, &step)
+                         : has_step ? begin_with_step(a, run, spec->serial, 1, &step)
+                                    : STATUS_OK;
+    if (!status)
+        status = run_fill_params(a, spec, has_step ? &step : NULL, run);
+    if (!status && spec->rules.approval_role != 0)
+        status = run_fill_askers(a, run);
+    if (!status && (spec->rules.deadline != 0 || (starts && run->trigger != TRIGGER_DEPENDENCY)))
+        status = deadlines_begin(a, spec, run, starts && run->trigger != TRIGGER_DEPENDENCY);
+    if (status || !has_step || (status = note_run(a, &step, run)) || (status = save_step(a, &step)))
+        return status;
+    return starts && step.row.origin == (int64_t)step.serial ? round_list(a, &step.round) : STATUS_OK;
+}
+
+/* --- the runs of later steps --- */
+
+enum status round_continue(struct apply *a, const struct event_row *start, uint32_t count, struct run_extras *extras)
+{
+    struct step step;
+    enum status status = need_step(a, &start->round, (uint64_t)start->serial, &step);
+    if (status)
+        return status;
+    extras->round = step.round;
+    extras->round_flags = (step.row.flags & ROUND_INHERITED) | STEP_HAS_ROW |
+                          ((step.row.flags & STEP_IS_FORCED) != 0 ? STEP_IS_RESUMED : 0);
+    extras->no_dependents = (step.row.flags & STEP_IS_ALONE) != 0;
+    if (count == 1)
+        return STATUS_OK;
+    step.row.open += count - 1; /* the start counts as the first */
+    status = save_step(a, &step);
+    return status ? status : round_count(a, &step.round, count - 1);
+}
+
+enum status round_pass_over(struct apply *a, const struct event_row *start, enum reason reason)
+{
+    struct step step;
+    enum status status = need_step(a, &start->round, (uint64_t)start->serial, &step);
+    if (status)
+        return status;
+    if (step.row.end.status == RUN_PENDING)
+        step.row.end = step_end_of(step.serial, RUN_SKIPPED, reason);
+    step.row.open--;
+    status = step_settle_stored(a, &step);
+    return status ? status : round_count(a, &step.round, -1);
+}
+
+/* --- ends --- */
+
+static void take_end(struct step_row *step, const struct open_run *run, const struct job_result *result)
+{
+    enum run_status so_far = (enum run_status)step->end.status, status = (enum run_status)result->end.status;
+    size_t size = strlen(step->nodes);
+    if (run->pinned && run->node[0] != '\0' && run_status_is_failure(status)) {
+        remove_node(step->nodes, run->node); /* an `any` job can fail there twice */
+        size = strlen(step->nodes);
+        if (size + strlen(run->node) + sizeof " " <= sizeof step->nodes)
+            (void)snprintf(step->nodes + size, sizeof step->nodes - size, "%s ", run->node);
+    }
+    if (run->started_ms != 0 && (step->started_ms == 0 || run->started_ms < step->started_ms))
+        step->started_ms = run->started_ms;
+    if (result->completed_ms > step->completed_ms)
+        step->completed_ms = result->completed_ms;
+    const bool has_more =
+        status == RUN_SUCCESS && step->end.reason == REASON_SKIPS_REST; /* only all runs skip the rest */
+    if (so_far != RUN_PENDING && run_status_combine(so_far, status) == so_far && !has_more)
+        return;
+    struct step_end blocked_by = step->end;
+    step->end = result->end;
+    if (result->end.reason == REASON_PARENT) {
+        step->end.culprit = blocked_by.culprit;
+        step->end.cause = blocked_by.cause;
+    }
+    step->run_ms = result->scheduled_ms;
+    step->attempts = result->attempts;
+    step->execution = result->execution;
+    (void)snprintf(step->error, sizeof step->error, "%s", result->error);
+}
+
+/* The round keeps its place in a backfill if steps follow. The outputs of an earlier result of the step are void. */
+static enum status note_in_round(struct apply *a, const struct step *step, const struct open_run *run,
+                                 const struct job_marks *marks, const struct run_end *end)
+{
+    struct round_row round;
+    bool holds_backfill = run->trigger == TRIGGER_BACKFILL && run->phase != 0 && run->extras.backfill.size == ID_SIZE &&
+                          (marks->flags & MARKS_HAS_DEPENDENTS) != 0;
+    enum status status = need_round(a, &step->round, &round);
+    round.runs++;
+    round.is_kept |= end->status != RUN_SUCCESS;
+    if (run->started_ms != 0 && (round.started_ms == 0 || run->started_ms < round.started_ms))
+        round.started_ms = run->started_ms;
+    if (!status && holds_backfill && id_is_zero(&round.backfill)) {
+        memcpy(round.backfill.bytes, run->extras.backfill.data, ID_SIZE);
+        round.backfill_serial = (int64_t)run->serial;
+        status = hold_backfill(a, run->serial, &round.backfill, true);
+    }
+    if (!status)
+        status = save_round(a, &step->round, &round);
+    if (status || (end->outputs.size == 0 && (round.value_bytes == 0 || step->row.end.status != RUN_PENDING)))
+        return status;
+    return round_put_values(a, ROUND_KEY_OUTPUTS, &step->round, step->serial,
+                            &(struct values_row){.list = end->outputs});
+}
+
+/* Before anything that can end other runs, because `run` borrows from a buffer that they use. */
+static enum status release_run(struct apply *a, const struct open_run *run, const struct run_end *end)
+{
+    enum status status = release_holdings(a, run, end);
+    if (!status && run->extras.is_warned == WARNED_AS_SLOW)
+        status = health_set_slow(a, run, false);
+    return status || run->trigger != TRIGGER_NOTIFICATION ? status : alerts_end_message(a, run, end);
+}
+
+static enum status end_in_step(struct apply *a, const struct open_run *run, struct job_marks *marks,
+                               const struct run_end *end, const struct job_result *result)
+{
+    struct step step;
+    enum status status = (result->flags & STEP_HAS_ROW) != 0 ? need_step(a, run_round(run), run->serial, &step)
+                                                             : begin_step(a, run, run->serial, 1, &step);
+    if (!status && (result->flags & STEP_HAS_ROW) == 0)
+        status = note_run(a, &step, run);
+    if (!status)
+        status = note_in_round(a, &step, run, marks, end);
+    if (!status)
+        status = release_run(a, run, end);
+    if (status)
+        return status;
+    take_end(&step.row, run, result);
+    bool may_disable =
+        run_status_is_failure((enum run_status)step.row.end.status) && (marks->flags & MARKS_HAS_RULES) != 0;
+    if (may_disable && (end->status == RUN_SKIPPED || end->status == RUN_CANCELLED))
+        return step_end_later(a, &step); /* the caller may be in the middle of the job's runs, or of an edit */
+    step.row.open--;
+    status = step_settle(a, &step, marks);
+    return status ? status : round_count(a, &step.round, -1);
+}
+
+/* A run of level 2 under `placement: all`. The other runs of its time get a buffer of their own, because `run` borrows
+ * from the usual one. */
+static enum status end_without_step(struct apply *a, const struct open_run *run, enum run_status *ended, bool *is_last)
+{
+    const struct buffer own = a->state->open_row;
+    buffer_init(&a->state->open_row, own.limit);
+    enum status status = end_of_slot(a, run, ended, is_last);
+    buffer_deinit(&a->state->open_row);
+    a->state->open_row = own;
+    return status;
+}
+
+enum status round_end_run(struct apply *a, const struct open_run *run, struct job_marks *marks,
+                          const struct run_end *end)
+{
+    enum run_status ended = end->status;
+    bool has_step = (run->extras.round_flags & STEP_HAS_ROW) != 0, is_last = true;
+    enum status status = run->pinned && !has_step ? end_without_step(a, run, &ended, &is_last) : STATUS_OK;
+    if (status || !is_last)
+        return status ? status : release_run(a, run, end);
+    struct job_result result = {.end = step_end_of(run->serial, ended, end->reason),
+                                .flags = flags_of(run),
+                                .scheduled_ms = run->scheduled_ms,
+                                .completed_ms = end->completed_ms,
+                                .attempts = run->attempt,
+                                .execution = run->execution,
+                                .error = run_error(run, end),
+                                .nodes = "",
+                                .is_message = run->trigger == TRIGGER_NOTIFICATION};
+    if (has_step || starts_dependents(marks, run))
+        return end_in_step(a, run, marks, end, &result);
+    status = release_run(a, run, end);
+    return status ? status : count_job_result(a, run->serial, marks, &result);
+}
+
+/* No run gives the round its id: the entry and the number of its next event make it unique. */
+static struct id id_of_entry(const struct apply *a)
+{
+    struct id id;
+    struct event_key key = event_key(a->result->index, a->event_count);
+    store_be64(id.bytes, (uint64_t)a->wall_ms << 16);
+    memcpy(id.bytes + 6, key.bytes + 2, sizeof key.bytes - 2);
+    return id;
+}
+
+enum status round_drop(struct apply *a, uint64_t serial, struct job_marks *marks, const struct decided_range *range)
+{
+    struct step step = {.round = id_of_entry(a),
+                        .serial = serial,
+                        .row = {.scheduled_ms = range->last_ms,
+                                .origin = (int64_t)serial,
+                                .source = (int64_t)serial,
+                                .end = step_end_of(serial, RUN_SKIPPED, range->reason)}};
+    const struct open_run due = {.trigger = TRIGGER_SCHEDULE, .scheduled_ms = range->last_ms};
+    enum status status = create_round(a, &step.round, &due, serial);
+    return status ? status : step_settle(a, &step, marks);
+}

@@ -1,0 +1,283 @@
+/* The rows of a round and its steps, the result of a step, and the end of the round. */
+#include <string.h>
+
+#include "state/rounds/apply/pipelines.h"
+
+/* --- rows --- */
+
+enum status load_step(struct apply *a, const struct id *round, uint64_t serial, struct step *ret)
+{
+    struct round_key key = round_key_step(round, serial);
+    struct bytes row;
+    *ret = (struct step){.round = *round, .serial = serial};
+    enum status status = apply_get(a, STATE_ROUNDS, KEY_BYTES(key), &row);
+    if (!status && step_row_decode(row, &ret->row, a->err))
+        return state_wrap_row(a->err, STATE_ROUNDS, KEY_BYTES(key));
+    return status;
+}
+
+enum status need_step(struct apply *a, const struct id *round, uint64_t serial, struct step *ret)
+{
+    struct round_key key = round_key_step(round, serial);
+    enum status status = load_step(a, round, serial, ret);
+    return status == STATUS_NOT_FOUND ? apply_missing(a, STATE_ROUNDS, KEY_BYTES(key)) : status;
+}
+
+static enum status put_listed(struct apply *a, const struct id *round, uint64_t serial)
+{
+    static const uint8_t format = ROW_FORMAT;
+    const struct round_key key = round_key(ROUND_KEY_LISTED, round, serial);
+    return apply_put(a, STATE_ROUNDS, KEY_BYTES(key), (struct bytes){&format, 1});
+}
+
+static enum status count_step(struct apply *a, struct step *step, int counted)
+{
+    struct round_row round;
+    enum status status = need_round(a, &step->round, &round);
+    if (status)
+        return status;
+    if (step->row.counted != 0)
+        round.counts[step->row.counted - 1]--;
+    else if (round.is_listed)
+        status = put_listed(a, &step->round, step->serial);
+    round.counts[counted - 1]++;
+    step->row.counted = counted;
+    return status ? status : save_round(a, &step->round, &round);
+}
+
+enum status save_step(struct apply *a, struct step *step)
+{
+    struct round_key key = round_key_step(&step->round, step->serial);
+    const int counted = 1 + step_status(&step->row);
+    enum status status = counted != step->row.counted ? count_step(a, step, counted) : STATUS_OK;
+    step_row_encode(&step->row, apply_new_row(a));
+    return status ? status : apply_put_row(a, STATE_ROUNDS, KEY_BYTES(key));
+}
+
+enum status load_round(struct apply *a, const struct id *round, struct round_row *ret)
+{
+    struct round_key key = round_key_step(round, 0);
+    struct bytes row;
+    *ret = (struct round_row){.active = 0};
+    enum status status = apply_get(a, STATE_ROUNDS, KEY_BYTES(key), &row);
+    if (!status && round_row_decode(row, ret, a->err))
+        return state_wrap_row(a->err, STATE_ROUNDS, KEY_BYTES(key));
+    return status;
+}
+
+enum status save_round(struct apply *a, const struct id *round, const struct round_row *row)
+{
+    struct round_key key = round_key_step(round, 0);
+    round_row_encode(row, apply_new_row(a));
+    return apply_put_row(a, STATE_ROUNDS, KEY_BYTES(key));
+}
+
+enum status need_round(struct apply *a, const struct id *round, struct round_row *ret)
+{
+    struct round_key key = round_key_step(round, 0);
+    enum status status = load_round(a, round, ret);
+    return status == STATUS_NOT_FOUND ? apply_missing(a, STATE_ROUNDS, KEY_BYTES(key)) : status;
+}
+
+static enum status publish_round(struct apply *a, const struct id *round, const struct round_row *row)
+{
+    if (!row->is_listed)
+        return STATUS_OK;
+    struct state_change *change = state_changes_add(a->changes, CHANGE_ROUND, (uint64_t)row->first);
+    if (change == NULL)
+        return error_set(a->err, STATUS_NO_MEMORY, "out of memory for the changes of a batch");
+    change->execution = *round;
+    change->status = round_status(row);
+    return STATUS_OK;
+}
+
+enum status round_list(struct apply *a, const struct id *round)
+{
+    struct round_row row;
+    enum status status = need_round(a, round, &row);
+    if (status || row.is_listed)
+        return status;
+    row.is_listed = 1;
+    if ((status = put_listed(a, round, 0)) || (status = put_listed(a, round, (uint64_t)row.first)) ||
+        (status = save_round(a, round, &row)))
+        return status;
+    return row.active > 0 ? publish_round(a, round, &row) : STATUS_OK;
+}
+
+/* --- the end of a round --- */
+
+enum { STEP_CHARGE_BYTES = 256 }; /* about the rows of a step */
+
+static enum status end_round(struct apply *a, const struct id *round, struct round_row *row)
+{
+    enum status status = STATUS_OK;
+    if (!id_is_zero(&row->backfill))
+        status = hold_backfill(a, (uint64_t)row->backfill_serial, &row->backfill, false);
+    if (status || row->runs == 0 || !(row->is_kept || row->is_listed))
+        return status ? status : round_delete(a, round, row);
+    const int64_t bytes = (1 + round_step_count(row)) * STEP_CHARGE_BYTES + row->value_bytes;
+    a->state->work.executions_bytes += (uint64_t)(bytes - row->charged_bytes);
+    row->charged_bytes = bytes;
+    row->active = row->is_restored = row->is_cancelled = row->cancel_cursor = row->backfill_serial = 0;
+    row->backfill = (struct id){{0}};
+    row->completed_ms = a->wall_ms > row->started_ms ? a->wall_ms : row->started_ms;
+    status = save_round(a, round, row);
+    return status ? status : publish_round(a, round, row);
+}
+
+/* A step that still waits when nothing else is left waits in vain: its parent was unlinked or deleted. An event without
+ * a job ends it, because the caller may hold the marks of that job. */
+enum status round_count(struct apply *a, const struct id *round, int64_t change)
+{
+    struct round_row row;
+    enum status status = need_round(a, round, &row);
+    row.active += change;
+    if (!status && row.completed_ms != 0)
+        status = publish_round(a, round, &row); /* it is open again */
+    if (status)
+        return status;
+    row.completed_ms = 0;
+    if (row.active <= 0 && row.waiting == 0)
+        return end_round(a, round, &row);
+    if (row.active > 0)
+        return save_round(a, round, &row);
+    row.active = 1;
+    status = save_round(a, round, &row);
+    return status ? status
+                  : add_event(a, &(struct event_row){.kind = EVENT_DEPENDENTS, .at_ms = a->wall_ms, .round = *round});
+}
+
+static enum status restore_round(struct apply *a, struct bytes key)
+{
+    const uint8_t *at = key.data;
+    struct round_row row;
+    struct id round;
+    if (key.size != sizeof(struct round_key) || *at != ROUND_KEY_STEP || load_be64(at + 1 + ID_SIZE) != 0)
+        return STATUS_OK;
+    memcpy(round.bytes, at + 1, ID_SIZE);
+    enum status status = load_round(a, &round, &row);
+    if (status || row.active == 0)
+        return status;
+    row.is_restored = 1;
+    return save_round(a, &round, &row);
+}
+
+enum status rounds_restore(struct apply *a)
+{
+    return apply_each_key(a, STATE_ROUNDS, restore_round);
+}
+
+/* --- steps --- */
+
+enum status step_set_waiting(struct apply *a, struct step *step, bool is_waiting)
+{
+    static const uint8_t format = ROW_FORMAT;
+    struct round_key key = round_key_waiting(step->serial, &step->round);
+    struct round_row round;
+    if (is_waiting == (step->row.is_waiting != 0))
+        return STATUS_OK;
+    step->row.is_waiting = is_waiting;
+    enum status status = is_waiting ? apply_put(a, STATE_ROUNDS, KEY_BYTES(key), (struct bytes){&format, 1})
+                                    : apply_delete(a, STATE_ROUNDS, KEY_BYTES(key));
+    if (!status)
+        status = load_round(a, &step->round, &round);
+    if (status)
+        return status == STATUS_NOT_FOUND ? apply_missing(a, STATE_ROUNDS, KEY_BYTES(key)) : status;
+    round.waiting += is_waiting ? 1 : -1;
+    return save_round(a, &step->round, &round);
+}
+
+void step_reopen(struct step_row *step)
+{
+    if (!step_has_result(step))
+        return;
+    step->end = (struct step_end){.status = RUN_PENDING};
+    step->execution = (struct id){{0}};
+    step->error[0] = step->nodes[0] = '\0';
+    step->started_ms = step->completed_ms = step->attempts = 0;
+}
+
+/* Remembers the job's newest round while the job has no success in it, so that a trigger can repair it. */
+static enum status note_newest(struct apply *a, const struct step *step)
+{
+    const struct step_row *row = &step->row;
+    struct job_tally tally;
+    if ((row->flags & ROUND_IS_OLD) != 0 || id_is_zero(&row->execution) ||
+        reason_is_overlap((enum reason)row->end.cause))
+        return STATUS_OK;
+    enum status status = load_tally(a, step->serial, &tally);
+    if (status || row->scheduled_ms < tally.newest_round_ms)
+        return status;
+    tally.newest_round_ms = row->scheduled_ms;
+    tally.broken_round = row->end.status == RUN_SUCCESS ? (struct id){{0}} : step->round;
+    return save_tally(a, step->serial, &tally);
+}
+
+static enum status announce(struct apply *a, const struct step *step)
+{
+    struct event_row event = {.kind = EVENT_DEPENDENTS,
+                              .serial = (int64_t)step->serial,
+                              .at_ms = a->wall_ms,
+                              .scheduled_ms = step->row.scheduled_ms,
+                              .count = step->row.results,
+                              .round = step->round,
+                              .source = step->row.source};
+    enum status status = note_newest(a, step);
+    if (!status && step->row.origin == (int64_t)step->serial)
+        status = round_list(a, &step->round);
+    if (!status)
+        status = add_event(a, &event);
+    return status ? status : round_count(a, &step->round, 1);
+}
+
+enum status step_settle(struct apply *a, struct step *step, struct job_marks *marks)
+{
+    struct step_row *row = &step->row;
+    if (!step_has_result(row))
+        return save_step(a, step);
+    bool is_announced = (marks->flags & MARKS_HAS_DEPENDENTS) != 0 && (row->flags & STEP_IS_ALONE) == 0;
+    row->results++;
+    row->followed = is_announced ? 0 : INT64_MAX;
+    enum status status = save_step(a, step);
+    if (!status && is_announced)
+        status = announce(a, step);
+    if (!status && run_status_is_failure((enum run_status)row->end.status) && (row->flags & ROUND_IS_OLD) == 0 &&
+        !marks->deleted &&
+        (is_announced || (row->flags & ROUND_IS_REPAIR) != 0 || (marks->flags & MARKS_HAS_MORE) != 0))
+        status = round_note_failure(a, step->serial, &step->round);
+    if (status || id_is_zero(&row->execution))
+        return status;
+    struct job_result result = {.end = row->end,
+                                .flags = row->flags,
+                                .scheduled_ms = row->run_ms,
+                                .completed_ms = a->wall_ms,
+                                .attempts = row->attempts,
+                                .execution = row->execution,
+                                .error = row->error,
+                                .nodes = row->nodes};
+    return row->end.reason == REASON_MARKED_DONE ? health_mark_done(a, step->serial, marks, &result)
+                                                 : count_job_result(a, step->serial, marks, &result);
+}
+
+enum status step_settle_stored(struct apply *a, struct step *step)
+{
+    struct job_marks marks = {.deleted = true};
+    if (!step_has_result(&step->row))
+        return save_step(a, step);
+    enum status status = load_marks(a, step->serial, &marks);
+    if (status && status != STATUS_NOT_FOUND)
+        return status;
+    status = step_settle(a, step, &marks);
+    return status || marks.deleted || id_is_zero(&step->row.execution) ? status : save_marks(a, step->serial, &marks);
+}
+
+enum status step_end_later(struct apply *a, struct step *step)
+{
+    struct event_row event = {.kind = EVENT_DEPENDENTS,
+                              .serial = (int64_t)step->serial,
+                              .at_ms = a->wall_ms,
+                              .count = STEP_ENDS,
+                              .round = step->round};
+    enum status status = save_step(a, step);
+    return status ? status : add_event(a, &event);
+}

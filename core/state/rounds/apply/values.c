@@ -1,0 +1,217 @@
+/* How parameters and outputs get into a round, and from one step to the next. */
+#include "state/rounds/apply/pipelines.h"
+
+enum status round_put_values(struct apply *a, enum round_key_kind kind, const struct id *round, uint64_t serial,
+                             const struct values_row *row)
+{
+    const struct round_key key = round_key(kind, round, serial);
+    struct state_view view = apply_view(a);
+    struct values_row old;
+    struct round_row head;
+    enum status status = round_get_values(&view, key, &old, a->err);
+    const size_t old_size = old.list.size;
+    if (status || (texts_equal(old.list, row->list) && id_compare(&old.from, &row->from) == 0))
+        return status;
+    values_row_encode(row, apply_new_row(a));
+    status = row->list.size > 0 ? apply_put_row(a, STATE_ROUNDS, KEY_BYTES(key))
+                                : apply_delete(a, STATE_ROUNDS, KEY_BYTES(key));
+    if (status || (status = need_round(a, round, &head)))
+        return status;
+    head.value_bytes += (int64_t)row->list.size - (int64_t)old_size;
+    head.has_params |= kind == ROUND_KEY_PARAMS && serial != 0;
+    head.has_people |= kind == ROUND_KEY_PARAMS && serial == 0;
+    head.is_kept |= kind == ROUND_KEY_OUTPUTS && (int64_t)serial != head.first;
+    return save_round(a, round, &head);
+}
+
+/* --- parameters --- */
+
+/* Adds the values whose names `list` lacks. If they do not fit it adds none, and a run that needs one fails by name. */
+static enum status add_params(struct apply *a, struct buffer *list, struct bytes more)
+{
+    struct buffer *merged = &a->state->scratch;
+    if (more.size == 0 || texts_equal(buffer_bytes(list), more))
+        return STATUS_OK;
+    buffer_clear(merged);
+    values_merge(buffer_bytes(list), more, merged);
+    if (merged->failed)
+        return apply_buffer_failed(a, merged, "the parameters of a run");
+    return merged->size > RUN_PARAMS_BYTES_MAX ? STATUS_OK : apply_keep(a, list, buffer_bytes(merged));
+}
+
+static enum status add_params_of(struct apply *a, struct buffer *list, const struct id *round, uint64_t serial)
+{
+    struct state_view view = apply_view(a);
+    struct values_row row;
+    enum status status = round_get_values(&view, round_key(ROUND_KEY_PARAMS, round, serial), &row, a->err);
+    return status ? status : add_params(a, list, row.list);
+}
+
+/* A job with `any` starts once for each parent, so it looks only at the parent that starts it, and at a few others. */
+static enum status add_params_above(struct apply *a, const struct job_spec *spec, const struct step *step,
+                                    const struct open_run *run, struct buffer *list)
+{
+    uint32_t left = spec->rules.depends_any ? EVENTS_LISTED_MAX : DEPENDS_ON_MAX;
+    enum status status = STATUS_OK;
+    if (spec->rules.depends_any && run->extras.parents.size >= ID_SIZE) {
+        struct state_view view = apply_view(a);
+        struct execution_row parent;
+        status = state_get_execution(&view, run->extras.parents.data, &parent, a->err);
+        status = !status ? add_params(a, list, parent.params) : status == STATUS_NOT_FOUND ? STATUS_OK : status;
+    }
+    for (uint64_t parent = 0;
+         !status && left-- > 0 && !(status = next_link(a, LINK_PARENT, step->serial, parent, &parent));)
+        status = add_params_of(a, list, &step->round, parent);
+    return status == STATUS_NOT_FOUND ? STATUS_OK : status;
+}
+
+/* The parents come before the step's own row: a run that was skipped early has not seen them all. The first step is
+ * above all others, also if the steps between had no run. */
+static enum status add_params_of_round(struct apply *a, const struct job_spec *spec, const struct step *step,
+                                       const struct open_run *run, struct buffer *list)
+{
+    struct round_row round;
+    enum status status = need_round(a, &step->round, &round);
+    if (status || !round.has_params)
+        return status;
+    status = add_params_above(a, spec, step, run, list);
+    if (!status)
+        status = add_params_of(a, list, &step->round, (uint64_t)round.first);
+    return status ? status : add_params_of(a, list, &step->round, step->serial);
+}
+
+enum status run_fill_params(struct apply *a, const struct job_spec *spec, const struct step *step, struct open_run *run)
+{
+    static const struct bytes none;
+    const bool is_asked_for = run->trigger == TRIGGER_MANUAL || run->trigger == TRIGGER_REPLAY;
+    const struct bytes inherited = is_asked_for ? a->own.values[COMMAND_FIELD_DEFAULTS - COMMAND_FIELD_OWN] : none;
+    struct buffer *list = &a->state->params;
+    if (step == NULL && spec->rules.params.size + inherited.size == 0)
+        return STATUS_OK;
+    enum status status = apply_keep(a, list, run->extras.params);
+    if (!status && step != NULL)
+        status = add_params_of_round(a, spec, step, run, list);
+    if (!status)
+        status = add_params(a, list, spec->rules.params);
+    if (!status)
+        status = add_params(a, list, inherited);
+    run->extras.params = buffer_bytes(list);
+    return status;
+}
+
+/* --- outputs that a trigger gives --- */
+
+/* Takes "job_ID." from the name, and finds the outputs that the job has in the round. NOT_FOUND: it is deleted. */
+static enum status find_given(struct apply *a, const struct id *round, struct value *given, uint64_t *ret_serial,
+                              struct bytes *ret_outputs)
+{
+    struct state_view view = apply_view(a);
+    const char *dot = strchr(given->name, '.');
+    struct job_row job;
+    struct id id;
+    if (dot == NULL || dot[1] == '\0' || !id_parse(JOB_ID_PREFIX, given->name, (size_t)(dot - given->name), &id))
+        return STATUS_NOT_FOUND;
+    enum status status = state_get_job(&view, &id, &job, a->err);
+    if (status)
+        return status;
+    given->name = dot + 1;
+    *ret_serial = job.serial;
+    return state_get_outputs(&view, round, job.serial, ret_outputs, a->err);
+}
+
+enum status step_fits_trigger(struct apply *a, const struct step *step, const struct trigger_cause *cause, bool *ret)
+{
+    struct state_view view = apply_view(a);
+    struct values_row params;
+    enum status status =
+        round_get_values(&view, round_key(ROUND_KEY_PARAMS, &step->round, step->serial), &params, a->err);
+    *ret = !status && values_include(params.list, cause->params);
+    for (struct value at = {.name = NULL}; *ret && values_next(cause->outputs, &at);) {
+        struct value given = at, known;
+        struct bytes outputs;
+        uint64_t serial;
+        status = find_given(a, &step->round, &given, &serial, &outputs);
+        *ret = !status && (!values_find(outputs, given.name, &known) || strcmp(known.text, given.text) == 0);
+    }
+    return status == STATUS_NOT_FOUND ? STATUS_OK : status;
+}
+
+enum status round_give_outputs(struct apply *a, const struct id *round, struct bytes outputs)
+{
+    struct buffer *list = &a->state->scratch;
+    enum status status = STATUS_OK;
+    for (struct value at = {.name = NULL}; (!status || status == STATUS_NOT_FOUND) && values_next(outputs, &at);) {
+        struct value given = at;
+        struct bytes known;
+        uint64_t serial;
+        if ((status = find_given(a, round, &given, &serial, &known)) || (status = apply_keep(a, list, known)))
+            continue;
+        values_add(list, given.name, given.kind, given.text);
+        if (list->failed)
+            return apply_buffer_failed(a, list, "the outputs of a step");
+        if (list->size <= RUN_PARAMS_BYTES_MAX) /* repeated triggers add to the row */
+            status =
+                round_put_values(a, ROUND_KEY_OUTPUTS, round, serial, &(struct values_row){.list = buffer_bytes(list)});
+    }
+    return status == STATUS_NOT_FOUND ? STATUS_OK : status;
+}
+
+/* --- values of other rounds --- */
+
+enum { READ_BYTES = 64 }; /* what a look at a row takes from the budget */
+struct taking {
+    struct apply *a;
+    struct state_view view;
+    const struct id *round;
+    int64_t budget;
+};
+
+/* The round's own outputs stay. Among copies the higher `rank` wins: a collected parent, then the newer round. */
+static enum status take_outputs(struct taking *t, const struct id *from, uint64_t serial, const struct id *rank)
+{
+    struct apply *a = t->a;
+    struct buffer *list = &a->state->scratch;
+    struct values_row known;
+    struct bytes outputs;
+    t->budget -= READ_BYTES;
+    enum status status = round_get_values(&t->view, round_key(ROUND_KEY_OUTPUTS, t->round, serial), &known, a->err);
+    if (status || (known.list.size > 0 && (id_is_zero(&known.from) || id_compare(&known.from, rank) > 0)))
+        return status;
+    status = state_get_outputs(&t->view, from, serial, &outputs, a->err);
+    if (status || outputs.size == 0 || (t->budget -= (int64_t)outputs.size) < 0 ||
+        (status = apply_keep(a, list, outputs)))
+        return status;
+    return round_put_values(a, ROUND_KEY_OUTPUTS, t->round, serial, &(struct values_row){buffer_bytes(list), *rank});
+}
+
+static enum status take_all_outputs(struct taking *t, const struct id *from)
+{
+    enum status status = STATUS_OK;
+    for (uint64_t serial = 0;
+         !status && t->budget > 0 &&
+         !(status = round_next_serial(&t->view, ROUND_KEY_OUTPUTS, from, serial, &serial, t->a->err));)
+        status = take_outputs(t, from, serial, from);
+    return status == STATUS_NOT_FOUND ? STATUS_OK : status;
+}
+
+enum status step_take_values(struct apply *a, const struct step *step, struct bytes sources)
+{
+    const struct source *items = sources.data;
+    const size_t count = sources.size / sizeof *items;
+    struct taking t = {.a = a, .view = apply_view(a), .round = &step->round, .budget = COLLECTED_BYTES_MAX};
+    struct buffer *params = &a->state->params;
+    enum status status = STATUS_OK;
+    struct id highest;
+    memset(highest.bytes, 0xff, sizeof highest.bytes);
+    buffer_clear(params);
+    for (size_t i = 0; i < count && !status && items[i].parent != 0; i++)
+        if (!(status = take_outputs(&t, &items[i].round, items[i].parent, &highest)))
+            status = add_params_of(a, params, &items[i].round, items[i].parent);
+    for (size_t i = 0; i < count && !status; i++)
+        if (i == 0 || id_compare(&items[i].round, &items[i - 1].round) != 0)
+            status = take_all_outputs(&t, &items[i].round);
+    if (status || params->size == 0)
+        return status;
+    return round_put_values(a, ROUND_KEY_PARAMS, &step->round, step->serial,
+                            &(struct values_row){.list = buffer_bytes(params)});
+}

@@ -1,0 +1,135 @@
+/* Table `rounds` (feature level 3). A round is everything that one due time or one trigger causes; it has the id of its
+ * first run. A step is one job in one round. A run that causes nothing else has no row here.
+ *
+ * The rows stay until retention has deleted the runs of the round. Those of one job alone, under `placement: all`, go
+ * at once if all its runs have succeeded. */
+#ifndef CHRONOS_STATE_ROUNDS_ROWS_H
+#define CHRONOS_STATE_ROUNDS_ROWS_H
+
+#include "state/health/rows.h"
+
+enum round_key_kind {
+    ROUND_KEY_STEP = 1,    /* id of the round, serial of a job; row: struct step_row. Serial 0: struct round_row */
+    ROUND_KEY_WAITING = 2, /* serial, id of a round in which that job waits for parents; the row is the format byte */
+    ROUND_KEY_LISTED = 3,  /* likewise: a listed round has a step of that job. Serial 0: each listed round */
+    /* The next ones have the key of a step, and a struct values_row. */
+    ROUND_KEY_PARAMS = 4,  /* of the step's runs. Serial 0: texts: who triggered, replayed or resumed the round */
+    ROUND_KEY_OUTPUTS = 5, /* Serial 0: the items of a resume that has not reached all its steps yet */
+    ROUND_KEY_FAILURE = 6, /* with a zero id: `from` is the round of the job's newest failure */
+    ROUND_KEY_DELETED = 7, /* with serial 0: retention is deleting the round; the row is empty */
+    ROUND_KEY_END
+};
+struct round_key {
+    uint8_t bytes[1 + 16 + 8];
+};
+struct round_key round_key(enum round_key_kind kind, const struct id *round, uint64_t serial);
+/* False: it is no key of this table. */
+bool round_key_read(struct bytes key, enum round_key_kind *ret_kind, struct id *ret_round, uint64_t *ret_serial);
+struct round_key round_key_step(const struct id *round, uint64_t serial);
+struct round_key round_key_waiting(uint64_t serial, const struct id *round);
+
+/* Of a run and of its step. Steps inherit ROUND_* from their parents. */
+enum {
+    ROUND_IS_OLD = 1,    /* a backfill, or a replay of an older time */
+    ROUND_WAITS = 2,     /* its runs wait for others of their job, and are never skipped as an overlap */
+    ROUND_IS_REPAIR = 4, /* the step had a result in this round before */
+    ROUND_IS_MANUAL = 8, /* a person began it */
+    ROUND_INHERITED = 15,
+    STEP_HAS_ROW = 16,
+    STEP_IS_OLD_VERSION = 32,   /* a replay of a version that differs from the job's present one */
+    STEP_IS_TRIGGERED = 64,     /* the scheduled time is that of a person's trigger */
+    STEP_IS_ALONE = 128,        /* it starts no dependents */
+    STEP_IS_COLLECTED = 256,    /* a join whose parents ended in several rounds */
+    STEP_IS_LATE = 512,         /* a part of a backlog, which counts for the job's health as a whole */
+    STEP_REPEATS_DONE = 1024,   /* of a backfill with `include_done` */
+    STEP_IS_RESUMED = 2048,     /* a resume has voided its result; of a run: a resume has asked for it */
+    STEP_IS_FORCED = 4096,      /* ... and it runs whatever the results of its parents are */
+    STEP_IS_TO_MARK = 8192,     /* ... and it succeeds without a run */
+    STEP_IS_OBSTRUCTED = 16384, /* a collected join: a parent in another round had not ended as asked */
+};
+
+/* How a step counts in its round: an enum run_status, or one of these. RUN_PENDING: it has an open run, or is about to
+ * get one. RUN_RUNNING is not used: only the run says that. */
+enum { STEP_WAITING = RUN_STATUS_COUNT /* for parents */, STEP_NOT_PLANNED, STEP_STATUS_COUNT };
+enum round_work { ROUND_WORK_NONE, ROUND_WORK_VOID, ROUND_WORK_DECIDE /* the two passes of a resume */ };
+
+struct round_row {
+    int64_t active;      /* open runs, and events that the leader has not answered */
+    int64_t waiting;     /* steps that wait for parents */
+    int64_t is_kept;     /* 1: a run of it did not succeed, or it has outputs of other rounds */
+    int64_t is_restored; /* 1: it was active in a restored snapshot, so its further steps may have run already */
+    struct id backfill;  /* that waits for its end; zero: none */
+    int64_t backfill_serial;
+    int64_t is_listed; /* 1: its first job had dependents, or it was resumed */
+    /* Of its first step: */
+    int64_t first; /* serial */
+    int64_t trigger, scheduled_ms;
+    char triggered_by[PRINCIPAL_TEXT_SIZE]; /* "": nobody, or not known */
+    uint8_t link[RUN_LINK_SIZE];            /* see struct run_extras; zeros: none */
+    int64_t started_ms;                     /* the earliest start of a run that has ended; 0: none */
+    int64_t completed_ms;                   /* 0 while it is open: `active` is above 0 */
+    int64_t counts[STEP_STATUS_COUNT];      /* of its steps */
+    int64_t resumes;
+    int64_t restarts;               /* resumes, repairs and cancels */
+    int64_t is_cancelled;           /* 1: no further step starts; 0 again once it has ended */
+    int64_t runs;                   /* ended ones that retention has not deleted */
+    int64_t lost_parts;             /* 1: retention has deleted one */
+    int64_t failures;               /* jobs whose newest failure is in it */
+    int64_t is_deleted;             /* 1: see ROUND_KEY_DELETED; readers do not find it */
+    int64_t has_params, has_people; /* 1: it has such rows of ROUND_KEY_PARAMS */
+    int64_t value_bytes;            /* written to its rows of values */
+    int64_t charged_bytes;          /* what it adds to the bytes of `executions` */
+    int64_t work, work_cursor;      /* enum round_work, and the items that this pass has done */
+    int64_t cancel_cursor;          /* serial up to which the runs are cancelled */
+};
+/* RUN_RUNNING while it is open; then FAILED, CANCELLED, SKIPPED (a step was blocked, or none ran) or SUCCESS. */
+enum run_status round_status(const struct round_row *row);
+int64_t round_step_count(const struct round_row *row);
+void round_row_encode(const struct round_row *row, struct buffer *out);
+must_use enum status round_row_decode(struct bytes row, struct round_row *ret, struct error *err);
+
+struct step_row {
+    int64_t scheduled_ms; /* of the round, as the steps below get it */
+    int64_t origin;       /* serial of the first job of the round, or of the collected join that the step is below */
+    int64_t source;       /* serial of the job whose schedule causes such rounds; 0: none */
+    int64_t flags;
+    int64_t open;       /* runs that have not ended, and starts that have no run yet */
+    int64_t is_waiting; /* 1: for parents */
+    int64_t cursor;     /* serial of the parent up to which all have ended as asked */
+    int64_t results;    /* how often it has had a result */
+    int64_t followed;   /* serial of the dependent up to which all have got the newest result */
+    int64_t delay_ms;   /* by how much a host reported the result late */
+    /* The result so far, and the run that stands for it: */
+    struct step_end end;
+    int64_t run_ms, attempts;
+    struct id execution;
+    char error[ERROR_TEXT_SIZE], nodes[NODE_LIST_SIZE]; /* `nodes`: those that failed, under `placement: all` */
+    struct id newest_run;                               /* that was created for it, also if it is open; zero: none */
+    int64_t job_version;                                /* of that run; 0: it had overrides, or there is none */
+    int64_t started_ms, completed_ms; /* the first start and the last end of the runs that have ended; 0: none */
+    int64_t counted;                  /* 1 + the step_status that round_row.counts has it under */
+};
+/* A step that a person has marked as done is a success with REASON_MARKED_DONE; `execution` is its earlier run. */
+int step_status(const struct step_row *step);
+void step_row_encode(const struct step_row *row, struct buffer *out);
+must_use enum status step_row_decode(struct bytes row, struct step_row *ret, struct error *err);
+bool step_has_result(const struct step_row *step);
+
+struct values_row {
+    struct bytes list; /* values.h; borrowed */
+    struct id from;    /* of outputs: the round that they were copied from; zero: they are this round's */
+};
+void values_row_encode(const struct values_row *row, struct buffer *out);
+must_use enum status values_row_decode(struct bytes row, struct values_row *ret, struct error *err);
+
+/* What the end of a parent means for a job that depends on it. */
+enum step_verdict {
+    VERDICT_RUNS,
+    VERDICT_NOT_PLANNED, /* by a calendar, `on` or skip_exit_codes: the job gets no run, and is not blocked */
+    VERDICT_BLOCKED,
+};
+enum step_verdict step_verdict(enum link_on on, const struct step_end *parent);
+/* The rest of a sentence that begins with the job's name: "failed", "was cancelled". */
+const char *step_end_words(const struct step_end *end);
+
+#endif

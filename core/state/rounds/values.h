@@ -1,0 +1,33 @@
+/* Lists of values: the parameters or the outputs of a run. Each value is its name, NUL, its kind, its text, NUL. A list
+ * is sorted by value_names_compare and has each name once. Names and texts are UTF-8 without NUL. Pure. */
+#ifndef CHRONOS_STATE_ROUNDS_VALUES_H
+#define CHRONOS_STATE_ROUNDS_VALUES_H
+
+#include "lib/base/json.h"
+
+enum value_kind { VALUE_TEXT = 't', VALUE_JSON = 'j' /* the text is one JSON value: a number, a boolean, ... */ };
+struct value {
+    const char *name, *text; /* borrowed from the list */
+    enum value_kind kind;
+};
+
+/* Puts the value at its place, or replaces the one of that name. `name` is not empty; neither it nor `text` lies in the
+ * list. The limit of the buffer limits the list: check `failed` after the last value. */
+void values_add(struct buffer *list, const char *name, enum value_kind kind, const char *text);
+/* Start with a zeroed *value. False: there is no further one. */
+bool values_next(struct bytes list, struct value *value);
+bool values_find(struct bytes list, const char *name, struct value *ret);
+/* Appends the values of both lists to the empty `out`, in which neither lies. `first` wins where both have a name. */
+void values_merge(struct bytes first, struct bytes second, struct buffer *out);
+/* Whether each value of `part` is in `all`, with the same text. */
+bool values_include(struct bytes all, struct bytes part);
+/* For a list from outside: form, order, UTF-8, and the JSON of VALUE_JSON. */
+bool values_are_valid(struct bytes list);
+/* Writes a member with an object; nothing for an empty list. */
+void values_write(struct json_writer *w, const char *key, struct bytes list);
+
+/* Case does not count in names, in all functions here: commands get `region` and `REGION` as the same variable. */
+int value_names_compare(const char *a, const char *b);
+bool value_names_have(struct bytes names, const char *name); /* `names`: texts */
+
+#endif

@@ -1,0 +1,264 @@
+/* BACKFILL: runs for past due times, a few at a time. The leader finds the due times; a cursor records the progress.
+ */
+#include <string.h>
+
+#include "state/rounds/apply/rounds_internal.h"
+
+static enum status load(struct apply *a, const struct backfill_key *key, struct backfill_row *ret)
+{
+    struct bytes row;
+    enum status status = apply_get(a, STATE_BACKFILLS, KEY_BYTES(*key), &row);
+    if (status)
+        return status;
+    status = apply_keep(a, &a->state->event_row, row);
+    if (!status)
+        status = backfill_row_decode(buffer_bytes(&a->state->event_row), ret, a->err);
+    return status ? state_wrap_row(a->err, STATE_BACKFILLS, KEY_BYTES(*key)) : STATUS_OK;
+}
+
+static enum status save(struct apply *a, const struct backfill_key *key, const struct backfill_row *backfill)
+{
+    backfill_row_encode(backfill, apply_new_row(a));
+    enum status status = apply_publish(a, CHANGE_BACKFILL, KEY_BYTES(*key), buffer_bytes(&a->state->row));
+    return status ? status : apply_put_row(a, STATE_BACKFILLS, KEY_BYTES(*key));
+}
+
+static enum status drop(struct apply *a, const struct backfill_key *key)
+{
+    enum status status = apply_publish(a, CHANGE_BACKFILL, KEY_BYTES(*key), (struct bytes){NULL, 0});
+    return status ? status : apply_delete(a, STATE_BACKFILLS, KEY_BYTES(*key));
+}
+
+/* The last run has ended, and no slot is left. One that a restore has stopped stays until somebody has seen to it. */
+static bool is_done(const struct backfill_row *backfill)
+{
+    return backfill->active == 0 && backfill->position >= backfill->total && backfill->stopped_ms == 0;
+}
+
+/* How many of the `left` slots that follow have this time: the runs on the other nodes. */
+static uint32_t count_siblings(struct reader slots, uint32_t left, uint32_t node_count, int64_t scheduled_ms)
+{
+    uint32_t count = 0;
+    while (count < left && take_backfill_slot(&slots, node_count).scheduled_ms == scheduled_ms && !slots.failed)
+        count++;
+    return count;
+}
+
+static enum status begin_runs(struct apply *a, const struct backfill *command, struct reader *slots,
+                              struct job_spec *spec, struct backfill_row *backfill)
+{
+    struct job_marks marks;
+    struct siblings siblings = {.left = 0};
+    enum status status = need_marks(a, spec->serial, &marks);
+    begin_runs_of_job(a);
+    for (uint32_t i = 0; i < command->slot_count && !status; i++) {
+        struct backfill_slot slot = take_backfill_slot(slots, command->node_count);
+        if (slots->failed)
+            return apply_malformed(a);
+        struct open_run run = {.execution = slot.execution,
+                               .trigger = TRIGGER_BACKFILL,
+                               .scheduled_ms = slot.scheduled_ms,
+                               .extras = {.backfill = {command->id.bytes, sizeof command->id.bytes},
+                                          .no_dependents = backfill->no_dependents,
+                                          .params = backfill->params,
+                                          .triggered_by = backfill->asked_by,
+                                          .round_flags = backfill->with_done ? STEP_REPEATS_DONE : 0}};
+        if ((slot.home != 0) != (spec->placement == PLACEMENT_ALL))
+            return apply_refuse(a, STATUS_STALE); /* the placement has changed; no run has begun yet */
+        run.pinned = slot.home != 0;
+        if (run.pinned)
+            memcpy(run.node, command->nodes[slot.home - 1].name, sizeof run.node);
+        if (run.pinned && a->is_level_3)
+            status =
+                round_join(a, spec, &marks, &run, &siblings,
+                           count_siblings(*slots, command->slot_count - i - 1, command->node_count, slot.scheduled_ms));
+        if (!status)
+            status = begin_run(a, spec, &marks, &run, false, NULL);
+        backfill->active += run.phase != 0;
+        backfill->ended += run.phase == 0; /* skipped at once; end_backfill_run has changed the row that is replaced */
+        backfill->failed += run.phase == 0;
+    }
+    return status ? status : save_marks(a, spec->serial, &marks);
+}
+
+static enum status go_on(struct apply *a, const struct backfill *command, struct reader *slots, struct job_spec *spec,
+                         const struct backfill_key *key)
+{
+    struct backfill_row backfill;
+    enum status status = load(a, key, &backfill);
+    if (status == STATUS_NOT_FOUND)
+        return apply_refuse(a, STATUS_NOT_FOUND);
+    if (status)
+        return status;
+    if (backfill.cursor_ms != command->from_cursor_ms || backfill.stopped_ms != 0)
+        return apply_refuse(a, STATUS_STALE);
+    struct buffer row = a->state->event_row; /* `backfill` borrows from it, and runs use that buffer, too */
+    buffer_init(&a->state->event_row, row.limit);
+    backfill.cursor_ms = command->row.cursor_ms;
+    backfill.position = command->row.position;
+    status = begin_runs(a, command, slots, spec, &backfill);
+    if (!status && !a->result->status) /* a refused entry leaves the cursor */
+        status = is_done(&backfill) ? drop(a, key) : save(a, key, &backfill);
+    buffer_deinit(&row);
+    return status;
+}
+
+static enum status has_room(struct apply *a, bool *ret)
+{
+    struct store_cursor cursor;
+    struct bytes key, row;
+    uint32_t count = 0;
+    enum status status = store_cursor_open(&a->txn, a->state->tables[STATE_BACKFILLS], &cursor, a->err);
+    if (status)
+        return error_wrap(a->err, "table backfills");
+    for (int32_t op = CHRONOS_CURSOR_FIRST; !status; op = CHRONOS_CURSOR_NEXT) {
+        status = store_cursor_move(&cursor, op, (struct bytes){NULL, 0}, &key, &row, a->err);
+        count += !status;
+    }
+    store_cursor_close(&cursor);
+    *ret = count < BACKFILLS_MAX;
+    return status == STATUS_NOT_FOUND ? STATUS_OK : status;
+}
+
+/* Moves the key to the next backfill of its job. NOT_FOUND: there is none. */
+static enum status find_next(struct apply *a, struct backfill_key *at)
+{
+    struct store_cursor cursor;
+    struct bytes key, row;
+    enum status status = store_cursor_open(&a->txn, a->state->tables[STATE_BACKFILLS], &cursor, a->err);
+    if (status)
+        return error_wrap(a->err, "table backfills");
+    status = store_cursor_move(&cursor, CHRONOS_CURSOR_SEEK_GE, KEY_BYTES(*at), &key, &row, a->err);
+    if (!status && key.size == sizeof at->bytes && memcmp(key.data, at->bytes, key.size) == 0)
+        status = store_cursor_move(&cursor, CHRONOS_CURSOR_NEXT, KEY_BYTES(*at), &key, &row, a->err);
+    if (!status && (key.size != sizeof at->bytes || memcmp(key.data, at->bytes, SERIAL_KEY_SIZE) != 0))
+        status = STATUS_NOT_FOUND;
+    if (!status)
+        memcpy(at->bytes, key.data, sizeof at->bytes);
+    store_cursor_close(&cursor);
+    return status;
+}
+
+/* A new backfill takes the place of the stopped ones whose remaining times it covers. */
+static enum status drop_continued(struct apply *a, uint64_t serial, const struct backfill_row *by)
+{
+    struct backfill_key key = backfill_key(serial, &(struct id){{0}});
+    struct backfill_row old;
+    enum status status = STATUS_OK;
+    while (!status && !(status = find_next(a, &key))) {
+        status = load(a, &key, &old);
+        if (!status && old.stopped_ms != 0 && by->from_ms <= old.resume_ms && by->to_ms >= old.to_ms)
+            status = drop(a, &key);
+    }
+    return status == STATUS_NOT_FOUND ? STATUS_OK : status;
+}
+
+static enum status begin(struct apply *a, const struct backfill *command, uint64_t serial,
+                         const struct backfill_key *key)
+{
+    struct job_marks marks;
+    bool fits = false;
+    enum status status = need_marks(a, serial, &marks);
+    if (!status && (marks.flags & MARKS_IS_QUARANTINED) != 0)
+        return apply_refuse(a, STATUS_CONFLICT);
+    if (!status)
+        status = drop_continued(a, serial, &command->row); /* if it drops one, the new one fits */
+    if (!status)
+        status = has_room(a, &fits);
+    if (status || !fits)
+        return status ? status : apply_refuse(a, STATUS_TOO_MANY);
+    struct backfill_row row = command->row;
+    row.job = (struct bytes){command->job.bytes, sizeof command->job.bytes};
+    row.created_ms = a->wall_ms;
+    row.asked_by = texts_one(a->is_level_3 ? a->origin.principal : "");
+    return save(a, key, &row);
+}
+
+enum status apply_backfill(struct apply *a)
+{
+    struct placement_node nodes[COMMAND_NODES_MAX];
+    struct backfill command;
+    struct reader slots;
+    struct job_row job;
+    struct job_spec spec;
+    struct bytes row;
+    take_backfill(&a->body, &command, nodes, &slots);
+    if (!reader_done(&a->body))
+        return apply_malformed(a);
+    a->result->id = command.id;
+    enum status status = apply_get(a, STATE_JOBS, KEY_BYTES(command.job), &row);
+    if (status)
+        return status == STATUS_NOT_FOUND ? apply_refuse(a, STATUS_NOT_FOUND) : status;
+    if (job_row_decode(row, &job, a->err))
+        return state_wrap_row(a->err, STATE_JOBS, KEY_BYTES(command.job));
+    struct backfill_key key = backfill_key(job.serial, &command.id);
+    status = need_spec(a, job.serial, &spec);
+    if (status)
+        return status;
+    if (command.step == BACKFILL_GO_ON)
+        return go_on(a, &command, &slots, &spec, &key);
+    status = apply_get(a, STATE_BACKFILLS, KEY_BYTES(key), &row);
+    bool is_there = status == STATUS_OK;
+    if (status && status != STATUS_NOT_FOUND)
+        return status;
+    if (command.step == BACKFILL_END)
+        return is_there ? drop(a, &key) : apply_refuse(a, STATUS_NOT_FOUND);
+    return is_there ? apply_refuse(a, STATUS_EXISTS) : begin(a, &command, spec.serial, &key);
+}
+
+enum status end_backfill_run(struct apply *a, const struct open_run *run, const struct run_end *end)
+{
+    struct id id;
+    struct backfill_row backfill;
+    if (run->extras.backfill.size != sizeof id.bytes)
+        return STATUS_OK;
+    memcpy(id.bytes, run->extras.backfill.data, sizeof id.bytes);
+    struct backfill_key key = backfill_key(run->serial, &id);
+    enum status status = load(a, &key, &backfill);
+    if (status)
+        return status == STATUS_NOT_FOUND ? STATUS_OK : status; /* it was ended before its runs */
+    backfill.active -= backfill.active > 0;
+    backfill.ended++;
+    backfill.failed += end->status != RUN_SUCCESS;
+    if (backfill.stopped_ms != 0 && run->scheduled_ms < backfill.resume_ms)
+        backfill.resume_ms = run->scheduled_ms;
+    return is_done(&backfill) ? drop(a, &key) : save(a, &key, &backfill);
+}
+
+enum status hold_backfill(struct apply *a, uint64_t serial, const struct id *id, bool holds)
+{
+    struct backfill_key key = backfill_key(serial, id);
+    struct backfill_row backfill;
+    enum status status = load(a, &key, &backfill);
+    if (status)
+        return status == STATUS_NOT_FOUND ? STATUS_OK : status;
+    backfill.active += holds ? 1 : -(backfill.active > 0);
+    return is_done(&backfill) ? drop(a, &key) : save(a, &key, &backfill);
+}
+
+enum status forget_backfills(struct apply *a, uint64_t serial)
+{
+    struct backfill_key key = backfill_key(serial, &(struct id){{0}});
+    enum status status = STATUS_OK;
+    while (!status && !(status = find_next(a, &key)))
+        status = drop(a, &key);
+    return status == STATUS_NOT_FOUND ? STATUS_OK : status;
+}
+
+static enum status stop(struct apply *a, struct bytes bytes)
+{
+    struct backfill_key key = {{0}};
+    struct backfill_row backfill;
+    memcpy(key.bytes, bytes.data, bytes.size < sizeof key.bytes ? bytes.size : sizeof key.bytes);
+    enum status status = load(a, &key, &backfill);
+    if (status || backfill.stopped_ms != 0)
+        return status;
+    backfill.stopped_ms = a->wall_ms;
+    backfill.resume_ms = backfill.cursor_ms + 1;
+    return save(a, &key, &backfill);
+}
+
+enum status stop_backfills(struct apply *a)
+{
+    return apply_each_key(a, STATE_BACKFILLS, stop);
+}

@@ -1,0 +1,549 @@
+/* DECIDE and TRIGGER: create runs for due times (overlap.c), or record dropped due times. */
+#include <stdio.h>
+#include <string.h>
+
+#include "state/calls/calls.h"
+#include "state/copies/apply/copies.h"
+#include "state/rounds/apply/offers.h"
+#include "state/rounds/apply/rounds_internal.h"
+
+bool decision_fits(const struct decision *decision, const struct job_spec *spec, const struct job_marks *marks)
+{
+    return decision->serial == spec->serial && decision->job_version == spec->version && spec->enabled &&
+           (marks->flags & MARKS_AWAITS_HANDOVER) == 0 && decision->from_mark_ms == marks->mark_ms &&
+           decision->to_mark_ms >= decision->from_mark_ms;
+}
+
+/* The slots of a decision, while they get their runs. */
+struct beginning {
+    struct reader slots; /* those that follow the current one */
+    uint32_t left;
+    const struct placement_node *nodes;
+    uint32_t node_count;
+    struct siblings siblings;
+};
+
+/* How many of the slots that follow have this time: the runs on the other nodes. */
+static uint32_t count_siblings(const struct beginning *b, int64_t scheduled_ms)
+{
+    struct reader slots = b->slots;
+    uint32_t count = 0;
+    while (count < b->left && take_slot(&slots, b->node_count).scheduled_ms == scheduled_ms && !slots.failed)
+        count++;
+    return count;
+}
+
+/* *ret_begun false: the run is skipped at once. */
+static enum status begin_slot(struct apply *a, const struct job_spec *spec, struct job_marks *marks,
+                              const struct decided_slot *slot, struct beginning *b, bool *ret_begun)
+{
+    const struct placement_node *nodes = b->nodes;
+    struct open_run run = {
+        .execution = slot->execution,
+        .trigger = slot->trigger,
+        .reason = slot->reason,
+        .scheduled_ms = slot->scheduled_ms,
+        .pinned = spec->placement == PLACEMENT_ALL,
+    };
+    bool is_done = false;
+    enum status status = is_reported_early(a, spec, slot->scheduled_ms, &is_done);
+    *ret_begun = is_done;
+    if (status || is_done)
+        return status;
+    if (a->is_level_3 && !run.pinned && job_shares_run_ids(spec, marks))
+        return due_run_begin(a, spec, marks, &run, slot->node == NODE_NONE ? NULL : &nodes[slot->node], ret_begun);
+    if (run.pinned && slot->home != 0)
+        memcpy(run.node, nodes[slot->home - 1].name, sizeof run.node);
+    if (run.pinned && a->is_level_3)
+        status = round_join(a, spec, marks, &run, &b->siblings, count_siblings(b, slot->scheduled_ms));
+    if (!status)
+        status = begin_run(a, spec, marks, &run, false, slot->node == NODE_NONE ? NULL : &nodes[slot->node]);
+    *ret_begun = run.phase != 0;
+    return status;
+}
+
+/* Slots that a rule of level 2 drops one by one share a row while nothing else is decided between them. */
+static bool is_continued(enum reason reason)
+{
+    return reason == REASON_PAUSED || reason == REASON_CALENDAR || reason == REASON_MAX_RUNS;
+}
+
+/* Into the `key` and `row` of the state. */
+static enum status encode_range(struct apply *a, const struct dropped_range *range)
+{
+    struct buffer *key = &a->state->key, *row = &a->state->row;
+    buffer_clear(key);
+    buffer_clear(row);
+    dropped_range_encode(range, key, row);
+    return key->failed || row->failed ? apply_buffer_failed(a, key->failed ? key : row, "a row of ranges") : STATUS_OK;
+}
+
+static enum status put_range(struct apply *a, const struct dropped_range *range)
+{
+    const enum status status = encode_range(a, range);
+    return status ? status : apply_put(a, STATE_RANGES, buffer_bytes(&a->state->key), buffer_bytes(&a->state->row));
+}
+
+/* Joins the job's newest range if that ended where this decision begins. *ret false: it has to stand alone. */
+static enum status continue_range(struct apply *a, uint64_t serial, const struct decision *decision,
+                                  const struct decided_range *dropped, bool *ret)
+{
+    struct store_cursor cursor;
+    struct dropped_range range = {.serial = serial, .first_ms = dropped->first_ms};
+    struct bytes found_key, found;
+    *ret = false;
+    enum status status = encode_range(a, &range);
+    if (status)
+        return status;
+    if (store_cursor_open(&a->txn, a->state->tables[STATE_RANGES], &cursor, a->err))
+        return error_wrap(a->err, "table ranges");
+    status =
+        store_cursor_move(&cursor, CHRONOS_CURSOR_SEEK_LE, buffer_bytes(&a->state->key), &found_key, &found, a->err);
+    bool is_there = !status && load_be64(found_key.data) == serial;
+    if (is_there)
+        status = dropped_range_decode(found_key, found, &range, a->err);
+    store_cursor_close(&cursor);
+    if (status || !is_there || range.reason != dropped->reason || range.through_ms != decision->from_mark_ms)
+        return status == STATUS_NOT_FOUND ? STATUS_OK : status;
+    range.last_ms = dropped->last_ms;
+    range.count += dropped->count;
+    range.at_least |= dropped->at_least;
+    range.decided_ms = a->wall_ms;
+    range.through_ms = decision->to_mark_ms;
+    *ret = true;
+    return put_range(a, &range);
+}
+
+static enum status publish_dropped(struct apply *a, uint64_t serial, const struct decided_range *dropped)
+{
+    struct state_change *change = state_changes_add(a->changes, CHANGE_DROPPED, serial);
+    if (!change)
+        return error_set(a->err, STATUS_NO_MEMORY, "out of memory for the changes of a batch");
+    change->reason = dropped->reason;
+    change->count = dropped->count;
+    change->scheduled_ms = dropped->first_ms;
+    change->completed_ms = dropped->last_ms;
+    return STATUS_OK;
+}
+
+/* Level 3: due times without a run count for health, and are ends for the jobs below. */
+static enum status follow_dropped(struct apply *a, uint64_t serial, struct job_marks *marks,
+                                  const struct decision *decision, const struct decided_range *dropped)
+{
+    enum status status = health_miss(a, serial, dropped, decision->slot_count > 0);
+    return status || (marks->flags & MARKS_HAS_DEPENDENTS) == 0 ? status : round_drop(a, serial, marks, dropped);
+}
+
+static enum status drop_range(struct apply *a, const struct job_spec *spec, struct job_marks *marks,
+                              const struct decision *decision, const struct decided_range *dropped)
+{
+    uint64_t serial = spec->serial;
+    bool is_alone = decision->range_count == 1 && decision->slot_count == 0, joined = false;
+    enum status status = note_missed(a, spec, dropped);
+    if (!status && a->is_level_3)
+        status = follow_dropped(a, serial, marks, decision, dropped);
+    if (!status && is_alone && is_continued(dropped->reason))
+        status = continue_range(a, serial, decision, dropped, &joined);
+    if (status || joined)
+        return status ? status : publish_dropped(a, serial, dropped);
+    struct dropped_range range = {
+        .serial = serial,
+        .first_ms = dropped->first_ms,
+        .last_ms = dropped->last_ms,
+        .count = dropped->count,
+        .at_least = dropped->at_least,
+        .reason = dropped->reason,
+        .decided_ms = a->wall_ms,
+        .through_ms = is_alone && is_continued(dropped->reason) ? decision->to_mark_ms : 0,
+    };
+    status = put_range(a, &range);
+    return status ? status : publish_dropped(a, serial, dropped);
+}
+
+/* Slots that max_runs leaves out of a decision; consecutive ones share a range. */
+struct left_out {
+    struct apply *a;
+    const struct job_spec *spec;
+    struct job_marks *marks;
+    const struct decision *decision;
+    struct reader ranges; /* of the decision: where one lies between two slots, they do not share a range */
+    struct decided_range range;
+};
+
+static enum status end_range(struct left_out *left)
+{
+    enum status status = STATUS_OK;
+    if (left->range.count > 0)
+        status = drop_range(left->a, left->spec, left->marks, left->decision, &left->range);
+    left->range = (struct decided_range){.count = 0};
+    return status;
+}
+
+static bool is_next(const struct left_out *left, int64_t slot_ms)
+{
+    struct reader ranges = left->ranges;
+    bool is_next = left->range.count > 0 && slot_ms > left->range.last_ms;
+    for (uint32_t i = 0; i < left->decision->range_count && is_next; i++) {
+        struct decided_range range = take_range(&ranges);
+        is_next = range.last_ms < left->range.last_ms || range.first_ms > slot_ms;
+    }
+    return is_next;
+}
+
+static enum status leave_out(struct left_out *left, int64_t slot_ms)
+{
+    if (left->range.count > 0 && slot_ms == left->range.last_ms)
+        return STATUS_OK; /* the same slot on another node */
+    enum status status = is_next(left, slot_ms) ? STATUS_OK : end_range(left);
+    if (left->range.count == 0)
+        left->range = (struct decided_range){.first_ms = slot_ms, .reason = REASON_MAX_RUNS};
+    left->range.last_ms = slot_ms;
+    left->range.count++;
+    return status;
+}
+
+static enum status begin_or_leave_out(struct left_out *left, const struct decided_slot *slot, struct beginning *b)
+{
+    bool takes, begun = true;
+    enum status status = may_begin(left->a, left->spec, slot, &takes);
+    if (status || !takes)
+        return status ? status : leave_out(left, slot->scheduled_ms);
+    status = begin_slot(left->a, left->spec, left->marks, slot, b, &begun);
+    return status || !begun ? status : count_slot(left->a, left->spec, slot);
+}
+
+enum status run_decision(struct apply *a, struct decision_reader *decision, const struct job_spec *spec,
+                         struct job_marks *marks, const struct placement_node *nodes, uint32_t node_count)
+{
+    enum status status = STATUS_OK;
+    struct left_out left = {
+        .a = a, .spec = spec, .marks = marks, .decision = &decision->decision, .ranges = decision->ranges};
+    struct beginning b = {
+        .slots = decision->slots, .left = decision->decision.slot_count, .nodes = nodes, .node_count = node_count};
+    begin_runs_of_job(a);
+    for (uint32_t i = 0; !status && i < decision->decision.range_count; i++) {
+        struct decided_range range = take_range(&decision->ranges);
+        status = decision->ranges.failed ? apply_malformed(a) : drop_range(a, spec, marks, &decision->decision, &range);
+    }
+    while (!status && b.left > 0) {
+        struct decided_slot slot = take_slot(&b.slots, node_count);
+        b.left--;
+        status = b.slots.failed ? apply_malformed(a) : begin_or_leave_out(&left, &slot, &b);
+    }
+    if (!status)
+        status = end_range(&left);
+    marks->mark_ms = decision->decision.to_mark_ms;
+    return status;
+}
+
+static enum status decide_one(struct apply *a, struct decision_reader *decision, const struct placement_node *nodes,
+                              uint32_t node_count)
+{
+    uint64_t serial = decision->decision.serial;
+    struct job_spec spec;
+    struct job_marks marks;
+    enum status status = load_spec(a, serial, &spec);
+    if (status == STATUS_NOT_FOUND) {
+        apply_void_item(a, STATUS_STALE);
+        return STATUS_OK;
+    }
+    if (!status)
+        status = need_marks(a, serial, &marks);
+    if (status)
+        return status;
+    if (!decision_fits(&decision->decision, &spec, &marks)) {
+        apply_void_item(a, STATUS_STALE);
+        return STATUS_OK;
+    }
+    status = run_decision(a, decision, &spec, &marks, nodes, node_count);
+    if (!status)
+        status = save_marks(a, serial, &marks);
+    bool is_over = false;
+    if (!status)
+        status = has_had_all_runs(a, &spec, &is_over);
+    if (!status && (is_over || decision->decision.disable_after))
+        status = disable_job(a, &spec, &marks, is_over ? DISABLED_MAX_RUNS : DISABLED_ENDED);
+    return status;
+}
+
+enum status apply_decide(struct apply *a)
+{
+    struct placement_node nodes[COMMAND_NODES_MAX];
+    uint32_t node_count;
+    enum status status = take_current_nodes(a, nodes, &node_count);
+    if (!status)
+        status = note_clock(a);
+    if (status)
+        return status;
+    a->item_count = take_u32(&a->body);
+    for (uint32_t i = 0; i < a->item_count && !a->body.failed; i++) {
+        struct decision_reader decision;
+        take_decision(&a->body, &decision);
+        if (a->body.failed)
+            break;
+        status = decide_one(a, &decision, nodes, node_count);
+        if (status)
+            return status;
+    }
+    return reader_done(&a->body) ? STATUS_OK : apply_malformed(a);
+}
+
+/* --- TRIGGER --- */
+
+/* The log may have the same command twice, if the proposer did not learn that the first one was appended. */
+static enum status execution_is_known(struct apply *a, const struct id *execution, bool *ret)
+{
+    struct bytes row;
+    enum status status = apply_get(a, STATE_OPEN, KEY_BYTES(*execution), &row);
+    if (status == STATUS_NOT_FOUND)
+        status = apply_get(a, STATE_EXECUTIONS, KEY_BYTES(*execution), &row);
+    *ret = status == STATUS_OK;
+    return status == STATUS_NOT_FOUND ? STATUS_OK : status;
+}
+
+/* *ret_found false: the job does not exist. */
+static enum status load_job_by_id(struct apply *a, const struct id *id, struct job_spec *ret,
+                                  struct job_marks *ret_marks, bool *ret_found)
+{
+    struct bytes bytes;
+    struct job_row job;
+    enum status status = apply_get(a, STATE_JOBS, KEY_BYTES(*id), &bytes);
+    *ret_found = status == STATUS_OK;
+    if (status)
+        return status == STATUS_NOT_FOUND ? STATUS_OK : status;
+    status = job_row_decode(bytes, &job, a->err);
+    if (status)
+        return state_wrap_row(a->err, STATE_JOBS, KEY_BYTES(*id));
+    status = need_spec(a, job.serial, ret);
+    return status ? status : need_marks(a, job.serial, ret_marks);
+}
+
+/* The data that all runs of one TRIGGER share. */
+struct triggering {
+    const struct trigger_run *command;
+    const struct job_spec *spec;
+    struct job_marks *marks;
+    struct trigger_cause cause;
+    struct run_extras extras;
+    uint32_t count; /* of the runs; 0 once the first one has begun their round */
+    /* Level 3: the step that an event START names. */
+    struct event_row start; /* without its texts */
+    enum reason skipped_as; /* NONE: it runs */
+    char error[ERROR_TEXT_SIZE];
+};
+
+static enum status begin_round(struct apply *a, struct triggering *t, struct open_run *run)
+{
+    const struct id *replayed = id_is_zero(&t->cause.replayed) ? NULL : &t->cause.replayed;
+    enum status status = !id_is_zero(&t->start.round) ? round_continue(a, &t->start, t->count, &run->extras)
+                                                      : round_begin(a, t->spec, t->marks, run, t->count, replayed);
+    t->extras = run->extras;
+    t->count = 0;
+    return status;
+}
+
+/* `node` NULL: no node yet. */
+static enum status trigger_one(struct apply *a, struct triggering *t, struct open_run *run,
+                               const struct placement_node *node)
+{
+    run->trigger = t->cause.trigger;
+    run->scheduled_ms = t->cause.scheduled_ms != 0 ? t->cause.scheduled_ms : a->wall_ms;
+    run->overrides = t->command->overrides;
+    run->job_version = t->cause.job_version;
+    memcpy(run->executor, t->cause.executor, sizeof run->executor);
+    run->extras = t->extras;
+    enum status status = a->is_level_3 && t->count > 0 ? begin_round(a, t, run) : STATUS_OK;
+    if (status)
+        return status;
+    if (t->cause.trigger == TRIGGER_DEPENDENCY && t->command->reason == REASON_PAUSED)
+        return skip_run(a, t->spec, t->marks, run, REASON_PAUSED, NULL);
+    if (t->skipped_as != REASON_NONE)
+        return skip_run(a, t->spec, t->marks, run, t->skipped_as, t->error);
+    if ((t->marks->flags & MARKS_IS_QUARANTINED) != 0)
+        return skip_run(a, t->spec, t->marks, run, REASON_QUARANTINED, NULL);
+    return begin_run(a, t->spec, t->marks, run, t->command->force, node);
+}
+
+static enum status trigger_on_any(struct apply *a, struct triggering *t)
+{
+    struct open_run run = {.execution = t->command->execution, .reason = t->command->reason};
+    struct placement_node node = t->command->node;
+    bool current;
+    begin_runs_of_job(a);
+    enum status status = node_is_current(a, &node, &current);
+    if (!current)
+        node.session = 0;
+    return status ? status : trigger_one(a, t, &run, node.name[0] == '\0' ? NULL : &node);
+}
+
+static enum status trigger_on_all(struct apply *a, struct triggering *t)
+{
+    enum status status = STATUS_OK;
+    begin_runs_of_job(a);
+    for (uint32_t i = 0; i < t->command->home_count && !status; i++) {
+        const struct trigger_home *home = &t->command->homes[i];
+        struct open_run run = {.execution = home->execution,
+                               .pinned = true,
+                               .reason = home->node[0] == '\0' ? REASON_NO_NODE : REASON_NONE};
+        memcpy(run.node, home->node, sizeof run.node);
+        status = trigger_one(a, t, &run, NULL);
+    }
+    return status;
+}
+
+/* A replay runs the document of its version, which retention may have removed. */
+static enum status version_is_kept(struct apply *a, const struct job_spec *spec, uint32_t version, bool *ret)
+{
+    struct version_key key = version_key(spec->serial, version);
+    struct bytes ignored;
+    *ret = version == 0 || version == spec->version;
+    if (*ret)
+        return STATUS_OK;
+    enum status status = apply_get(a, STATE_VERSIONS, KEY_BYTES(key), &ignored);
+    *ret = status == STATUS_OK;
+    return status == STATUS_NOT_FOUND ? STATUS_OK : status;
+}
+
+/* A step that was active in a restored snapshot may have run since, so it does not start. */
+static enum status take_step(struct apply *a, struct triggering *t, const struct event_row *start)
+{
+    struct round_row round;
+    t->start = (struct event_row){.serial = start->serial, .round = start->round};
+    t->skipped_as = (enum reason)start->reason;
+    (void)snprintf(t->error, sizeof t->error, "%s", start->error.size > 0 ? (const char *)start->error.data : "");
+    enum status status = load_round(a, &start->round, &round);
+    if (round.is_restored && t->skipped_as == REASON_NONE)
+        t->skipped_as = REASON_RESTORED;
+    if (round.is_cancelled && t->skipped_as == REASON_NONE)
+        t->skipped_as = REASON_ROUND_CANCELLED;
+    return status == STATUS_NOT_FOUND ? apply_missing(a, STATE_ROUNDS, KEY_BYTES(start->round)) : status;
+}
+
+/* Adds the parents that the event names to state->context. */
+static enum status take_start(struct apply *a, struct triggering *t, const struct event_key *key)
+{
+    struct buffer *parents = &a->state->context;
+    struct event_row event;
+    enum status status = load_event(a, key, &event);
+    if (status)
+        return status;
+    buffer_append(parents, event.executions.data, event.executions.size);
+    if (parents->failed)
+        return apply_buffer_failed(a, parents, "a list of runs");
+    t->extras.parents = buffer_bytes(parents);
+    if (!id_is_zero(&event.round))
+        status = take_step(a, t, &event);
+    return status ? status : remove_event(a, key);
+}
+
+/* The events START that the run answers name its parents. */
+static enum status take_starts(struct apply *a, struct triggering *t)
+{
+    enum status status = STATUS_OK;
+    buffer_clear(&a->state->context);
+    for (uint32_t i = 0; i < t->cause.event_count && !status; i++) {
+        struct event_key key = caused_event_at(&a->own, i).key;
+        status = take_start(a, t, &key);
+    }
+    return status;
+}
+
+/* Refuses the entry where what it answers is gone. */
+static enum status take_cause(struct apply *a, struct triggering *t)
+{
+    bool is_kept = true, are_there = true;
+    t->cause = (struct trigger_cause){.trigger = TRIGGER_MANUAL};
+    if (!a->is_tagged)
+        return STATUS_OK;
+    if (!take_trigger_cause(&a->own, &t->cause))
+        return apply_malformed(a);
+    enum status status = version_is_kept(a, t->spec, t->cause.job_version, &is_kept);
+    if (!status && !is_kept)
+        return apply_refuse(a, STATUS_CONFLICT);
+    if (!status)
+        status = events_are_there(a, &t->cause, &are_there);
+    if (!status && !are_there)
+        return apply_refuse(a, STATUS_STALE);
+    if (!status)
+        status = t->cause.trigger == TRIGGER_NOTIFICATION ? take_message(a, &t->cause, t->spec, &t->extras)
+                                                          : take_starts(a, t);
+    t->extras.no_dependents = t->cause.no_dependents;
+    t->extras.link = t->cause.link;
+    const struct bytes call = a->own.values[COMMAND_FIELD_CALL - COMMAND_FIELD_OWN];
+    if (a->is_level_3 && t->cause.trigger == TRIGGER_REPLAY && call.size == ID_SIZE)
+        memcpy(t->extras.call_id.bytes, call.data, ID_SIZE);
+    return status;
+}
+
+static enum status create_runs(struct apply *a, struct triggering *t)
+{
+    const struct trigger_run *command = t->command;
+    if (!id_is_zero(&t->start.round) && t->cause.trigger != TRIGGER_REPLAY &&
+        (command->reason == REASON_CALENDAR || !t->spec->enabled))
+        return round_pass_over(a, &t->start, command->reason == REASON_CALENDAR ? REASON_CALENDAR : REASON_DISABLED);
+    const bool on_all = t->spec->placement == PLACEMENT_ALL && t->skipped_as == REASON_NONE; /* one run says why */
+    t->count = on_all ? command->home_count : 1;
+    enum status status = on_all ? trigger_on_all(a, t) : trigger_on_any(a, t);
+    return status ? status : save_marks(a, t->spec->serial, t->marks);
+}
+
+enum status trigger_by_offer(struct apply *a, const struct event_key *start, const struct offer *offer)
+{
+    const struct trigger_run command = {.execution = offer->execution, .node = offer->node, .reason = offer->reason};
+    struct job_spec spec;
+    struct job_marks marks;
+    struct triggering t = {.command = &command,
+                           .spec = &spec,
+                           .marks = &marks,
+                           .cause = {.trigger = TRIGGER_DEPENDENCY, .scheduled_ms = offer->scheduled_ms}};
+    bool is_known = false;
+    enum status status = execution_is_known(a, &offer->execution, &is_known);
+    if (!status)
+        status = load_spec(a, offer->serial, &spec);
+    if (status || is_known || spec.version != offer->job_version || spec.placement == PLACEMENT_ALL)
+        return status == STATUS_NOT_FOUND ? STATUS_OK : status;
+    buffer_clear(&a->state->context);
+    status = need_marks(a, spec.serial, &marks);
+    if (!status)
+        status = take_start(a, &t, start);
+    return status ? status : create_runs(a, &t);
+}
+
+static enum status trigger(struct apply *a, struct triggering *t)
+{
+    const struct trigger_run *command = t->command;
+    a->result->version = t->spec->version;
+    if (command->expected_version != 0 && command->expected_version != t->spec->version)
+        return apply_refuse(a, STATUS_VERSION_MISMATCH);
+    bool on_all = t->spec->placement == PLACEMENT_ALL;
+    if (on_all != (command->home_count > 0))
+        return apply_refuse(a, STATUS_STALE);
+    enum status status = take_cause(a, t);
+    return status || a->result->status ? status : create_runs(a, t);
+}
+
+enum status apply_trigger(struct apply *a)
+{
+    struct trigger_run command;
+    struct job_spec spec;
+    struct job_marks marks;
+    bool found, known;
+    take_trigger_run(&a->body, &command);
+    if (!reader_done(&a->body))
+        return apply_malformed(a);
+    a->result->id = command.execution;
+    if (command.overrides.size > JOB_DOCUMENT_MAX)
+        return apply_refuse(a, STATUS_TOO_LARGE);
+    enum status status = load_job_by_id(a, &command.job, &spec, &marks, &found);
+    if (status)
+        return status;
+    if (!found)
+        return apply_refuse(a, STATUS_NOT_FOUND);
+    status = execution_is_known(a, &command.execution, &known);
+    if (status)
+        return status;
+    if (known)
+        return apply_refuse(a, STATUS_EXISTS);
+    struct triggering t = {.command = &command, .spec = &spec, .marks = &marks};
+    return trigger(a, &t);
+}

@@ -1,0 +1,453 @@
+/* Decides whether a new run starts at once, waits for other runs of its job, or is skipped (docs/adr/0001, 0018).
+ *
+ * Apply decides this and not the leader, because only apply knows exactly which runs are active. */
+#include <stdio.h>
+#include <string.h>
+
+#include "state/rounds/apply/rounds_internal.h"
+#include "state/runs/apply/approval.h"
+#include "state/runs/recall.h"
+
+/* --- the other runs to consider --- */
+
+static enum reason held_by(const struct open_run *run)
+{
+    bool has_no_node = run->reason == REASON_CAPACITY || run->reason == REASON_NO_NODE ||
+                       run->reason == REASON_EXECUTOR_FAILED || reason_is_team(run->reason);
+    if (open_run_is_deferred(run))
+        return REASON_OVERLAP; /* its node has it */
+    if (rollout_has_begun(run) && run->reason == REASON_WAITING)
+        return REASON_OVERLAP; /* for an unknown run on its host */
+    return run->phase == PHASE_READY && run->started_ms == 0 && has_no_node ? run->reason : REASON_NONE;
+}
+
+static void look_in_front(struct run_in_front *front, const struct open_run *run)
+{
+    if (run->phase == PHASE_WAITING)
+        return;
+    bool has_begun = run->started_ms != 0, had_begun = front->started_ms != 0;
+    if (front->is_there && (had_begun != has_begun ? had_begun : front->created_ms <= run->created_ms))
+        return;
+    *front = (struct run_in_front){.is_known = true,
+                                   .is_there = true,
+                                   .created_ms = run->created_ms,
+                                   .started_ms = run->started_ms,
+                                   .is_backfill = run->trigger == TRIGGER_BACKFILL || run_keeps_turn(run),
+                                   .has_waited = run->phase == PHASE_ASSIGNED && run->reason == REASON_WAITING,
+                                   .held_by = held_by(run)};
+}
+
+static enum status count_lane(struct apply *a, uint64_t serial, struct lane *lane)
+{
+    uint32_t count = 0;
+    lane->front = (struct run_in_front){.is_known = true};
+    enum status status = list_open_runs(a, serial, &count);
+    for (uint32_t i = 0; i < count && !status; i++) {
+        const struct id *execution = &a->state->open_runs[i].execution;
+        struct open_run run;
+        status = peek_open(a, execution, &run);
+        bool is_elsewhere =
+            lane->node[0] != '\0' && run.pinned && run.node[0] != '\0' && strcmp(run.node, lane->node) != 0;
+        if (status || is_elsewhere || run.phase == PHASE_APPROVAL)
+            continue;
+        lane->active++;
+        lane->waiting += run.phase == PHASE_WAITING;
+        look_in_front(&lane->front, &run);
+        if (run.phase == PHASE_WAITING && strcmp(run.node, lane->node) == 0 && !run_keeps_turn(&run))
+            lane->waiting_run = *execution;
+    }
+    return status;
+}
+
+/* Counted once per command; later changes update the count. */
+static enum status pinned_lane(struct apply *a, uint64_t serial, const char *node, struct lane **ret)
+{
+    uint32_t i = 0;
+    while (i < a->lane_count && strcmp(a->lanes[i].node, node) != 0)
+        i++;
+    *ret = &a->lanes[i]; /* a command names at most as many nodes as there are lanes */
+    if (i < a->lane_count)
+        return STATUS_OK;
+    **ret = (struct lane){.active = 0};
+    (void)snprintf((*ret)->node, sizeof(*ret)->node, "%s", node);
+    a->lane_count++;
+    return count_lane(a, serial, *ret);
+}
+
+static struct lane whole_job(const struct job_marks *marks)
+{
+    return (struct lane){.active = marks->active - marks->asking,
+                         .waiting = marks->waiting - marks->asking,
+                         .waiting_run = marks->waiting_run};
+}
+
+enum status lane_is_free(struct apply *a, const struct open_run *run, const struct job_marks *marks, bool *ret)
+{
+    struct lane lane = whole_job(marks);
+    enum status status = STATUS_OK;
+    if (run->pinned && run->node[0] != '\0') {
+        lane = (struct lane){.active = 0};
+        memcpy(lane.node, run->node, sizeof lane.node);
+        status = count_lane(a, run->serial, &lane);
+    }
+    *ret = lane.active == lane.waiting;
+    return status;
+}
+
+void begin_runs_of_job(struct apply *a)
+{
+    a->lane_count = 0;
+    a->front = (struct run_in_front){.is_known = false};
+}
+
+enum { TURN_MS = 2000 };
+
+/* A run that has waited counts as started as soon as its turn comes; otherwise slots of a frequent job would queue
+ * up faster than runs end. This holds only for a short time: if the run still has not started, there is a fault, and
+ * new slots wait. */
+static bool counts_as_begun(const struct apply *a, const struct run_in_front *front)
+{
+    return front->has_waited && a->now_ms - front->created_ms <= TURN_MS;
+}
+
+/* The reason for skipping a slot because of the run in front of it; NONE: the slot waits. A run overlaps a slot only
+ * if it had started when the slot was due. A run that started late itself does not count, nor one that its node
+ * never started. */
+static enum reason skipped_for(const struct apply *a, const struct open_run *slot, const struct run_in_front *front)
+{
+    int64_t late_ms = a->wall_ms > slot->scheduled_ms ? a->wall_ms - slot->scheduled_ms : 0;
+    if (!front->is_there || front->is_backfill || a->now_ms - front->created_ms <= late_ms)
+        return REASON_NONE;
+    if (front->started_ms == 0)
+        return counts_as_begun(a, front) ? REASON_OVERLAP : front->held_by;
+    bool began_since = front->started_ms > slot->scheduled_ms && front->started_ms <= a->wall_ms;
+    return began_since ? REASON_NONE : REASON_OVERLAP;
+}
+
+static enum status find_front(struct apply *a, uint64_t serial, const struct lane *lane,
+                              const struct run_in_front **ret)
+{
+    struct lane whole = {.active = 0};
+    *ret = lane->front.is_known ? &lane->front : &a->front;
+    if ((*ret)->is_known)
+        return STATUS_OK;
+    enum status status = count_lane(a, serial, &whole);
+    a->front = whole.front;
+    return status;
+}
+
+/* --- the policy --- */
+
+enum admit { ADMIT_START, ADMIT_WAIT, ADMIT_SKIP };
+struct admission {
+    enum admit verdict;
+    enum reason reason; /* for ADMIT_SKIP */
+};
+
+static struct admission skip(enum reason reason)
+{
+    return (struct admission){ADMIT_SKIP, reason};
+}
+
+static uint32_t concurrent_max(const struct job_spec *spec)
+{
+    bool given = spec->max_concurrent > 0 && spec->max_concurrent < JOB_CONCURRENT_MAX;
+    return given ? spec->max_concurrent : JOB_CONCURRENT_MAX;
+}
+
+/* If the whole job is below the limit, so is each node. */
+static bool lane_matters(const struct job_spec *spec, const struct job_marks *marks)
+{
+    return marks->active >= (spec->concurrency == CONCURRENCY_ALLOW ? concurrent_max(spec) : 1);
+}
+
+/* `skipped_as`: reason for skipping the run under `forbid` if other runs are open; NONE: it waits for them. */
+static struct admission admit(const struct job_spec *spec, const struct job_marks *marks, const struct lane *lane,
+                              enum reason skipped_as)
+{
+    static const struct admission start = {ADMIT_START, REASON_NONE}, wait = {ADMIT_WAIT, REASON_NONE};
+    if (spec->rules.ping_every_ms > 0) /* one ping ends the silence, so one run waits for it */
+        return marks->active == 0 ? start : skip(REASON_OVERLAP);
+    /* Each slot of a job that runs elsewhere waits for its own ping, also while others do. */
+    switch (spec->rules.ping_grace_ms > 0 ? CONCURRENCY_ALLOW : spec->concurrency) {
+    case CONCURRENCY_ALLOW:
+        return lane->active < concurrent_max(spec) && marks->active < JOB_CONCURRENT_MAX ? start
+                                                                                         : skip(REASON_MAX_CONCURRENT);
+    case CONCURRENCY_REPLACE:
+        return lane->active == 0 ? start : wait;
+    case CONCURRENCY_QUEUE:
+        return lane->active == 0                                 ? start
+               : lane->waiting == 0 || skipped_as == REASON_NONE ? wait
+                                                                 : skip(REASON_OVERLAP);
+    case CONCURRENCY_QUEUE_ALL:
+        if (lane->active == 0)
+            return start;
+        return lane->waiting < JOB_WAITING_MAX ? wait : skip(REASON_QUEUE_FULL); /* each node has its queue */
+    case CONCURRENCY_FORBID:
+    case CONCURRENCY_COUNT:
+        break;
+    }
+    if (lane->active == 0)
+        return start;
+    if (skipped_as != REASON_NONE)
+        return skip(skipped_as);
+    return marks->waiting < JOB_WAITING_MAX ? wait : skip(REASON_QUEUE_FULL);
+}
+
+/* --- creating a run --- */
+
+/* Policy `replace`: one run waits, and a newer one replaces it. */
+static enum status supersede(struct apply *a, struct job_marks *marks, struct lane *lane)
+{
+    if (id_is_zero(&lane->waiting_run))
+        return STATUS_OK;
+    struct open_run waiting;
+    enum status status = need_open(a, &lane->waiting_run, &waiting);
+    if (status)
+        return status;
+    struct run_end end = plain_end(a, RUN_SKIPPED, REASON_SUPERSEDED);
+    lane->active--;
+    lane->waiting--;
+    return finish_run(a, &waiting, true, marks, &end);
+}
+
+static enum status begin_waiting(struct apply *a, const struct job_spec *spec, struct job_marks *marks,
+                                 struct lane *lane, struct open_run *run)
+{
+    if (spec->concurrency == CONCURRENCY_REPLACE && !run_keeps_turn(run)) {
+        enum status status = supersede(a, marks, lane);
+        if (status)
+            return status;
+        lane->waiting_run = run->execution;
+        if (lane->node[0] == '\0')
+            marks->waiting_run = run->execution;
+    }
+    run->phase = PHASE_WAITING;
+    run->reason = REASON_WAITING;
+    marks->waiting++;
+    lane->waiting++;
+    return insert_open(a, run);
+}
+
+static enum status begin_started(struct apply *a, struct open_run *run, const struct placement_node *node)
+{
+    if (node && run->extras.on_hosts)
+        return rollout_begin(a, run, true);
+    run->phase = PHASE_READY; /* its `reason` says why it has no node */
+    if (node && node->session == 0)
+        run->reason = REASON_NO_NODE; /* its node's session is over */
+    if (node && node->session != 0) {
+        run->phase = PHASE_ASSIGNED;
+        run->reason = REASON_NONE;
+        run->attempt = 1;
+        memcpy(run->node, node->name, sizeof run->node);
+        run->session = node->session;
+    }
+    return insert_open(a, run);
+}
+
+static enum status begin_skipped(struct apply *a, struct job_marks *marks, const struct open_run *run,
+                                 enum reason reason, const char *error)
+{
+    struct run_end end = plain_end(a, RUN_SKIPPED, reason);
+    end.error = error;
+    marks->newest = run->execution;
+    return finish_run(a, run, false, marks, &end);
+}
+
+/* Policy `forbid`. Missed slots of execute_all run one after the other; at level 2, so do slots that no run
+ * overlaps. */
+static enum status judge_turn(struct apply *a, const struct job_spec *spec, const struct open_run *run,
+                              const struct lane *lane, enum reason *ret)
+{
+    const struct run_in_front *front;
+    *ret = run->trigger == TRIGGER_CATCHUP || run->trigger == TRIGGER_BACKFILL ? REASON_NONE : REASON_OVERLAP;
+    bool is_step = a->is_level_3 && run->trigger == TRIGGER_DEPENDENCY;
+    if (!a->is_tagged || (run->trigger != TRIGGER_SCHEDULE && !is_step) || spec->concurrency != CONCURRENCY_FORBID ||
+        lane->active == 0)
+        return STATUS_OK;
+    enum status status = find_front(a, run->serial, lane, &front);
+    if (!status && is_step)
+        *ret = front->is_there && !front->is_backfill ? REASON_OVERLAP : REASON_NONE;
+    else if (!status)
+        *ret = skipped_for(a, run, front);
+    return status;
+}
+
+/* Sets the run's executor and version of the job. A replay brings both with it. */
+static void describe_run(const struct apply *a, const struct job_spec *spec, const struct job_marks *marks,
+                         struct open_run *run)
+{
+    run->serial = spec->serial;
+    run->job = spec->id;
+    if (run->job_version == 0) {
+        run->job_version = spec->version;
+        memcpy(run->executor, spec->executor, sizeof run->executor);
+    }
+    memcpy(run->job_name, spec->name, sizeof run->job_name);
+    run->created_ms = a->now_ms;
+    run->previous = marks->newest;
+}
+
+enum status skip_run(struct apply *a, const struct job_spec *spec, struct job_marks *marks, struct open_run *run,
+                     enum reason reason, const char *error)
+{
+    describe_run(a, spec, marks, run);
+    enum status status = round_admit(a, spec, marks, run);
+    return status ? status : begin_skipped(a, marks, run, reason, error);
+}
+
+/* Nothing stands in its way. */
+static enum status begin_at_once(struct apply *a, const struct job_spec *spec, struct open_run *run,
+                                 const struct placement_node *node)
+{
+    if (spec->rules.ping_grace_ms > 0)
+        return await_ping(a, spec, run);
+    if (spec->rules.locks.size == 0)
+        return begin_started(a, run, node);
+    if (run->reason != REASON_JITTER)
+        run->reason = REASON_LOCK; /* the leader gives locks out, to the oldest run first */
+    return begin_started(a, run, NULL);
+}
+
+/* Policy `replace`: a round that waits for the locks of an older one reaches no host, so it replaces that as a whole.
+ */
+static enum status replace_rounds(struct apply *a, uint64_t serial, struct job_marks *marks)
+{
+    struct lane lane = whole_job(marks);
+    uint32_t count = 0;
+    enum status status = list_open_runs(a, serial, &count);
+    lane.waiting_run = (struct id){{0}};
+    for (uint32_t i = 0; i < count && !status; i++) {
+        struct open_run other;
+        status = need_open(a, &a->state->open_runs[i].execution, &other);
+        if (status || !other.extras.on_hosts || other.cancel != REASON_NONE || other.trigger == TRIGGER_CATCHUP ||
+            other.trigger == TRIGGER_BACKFILL || run_keeps_turn(&other))
+            continue;
+        if (!rollout_has_begun(&other)) {
+            lane.waiting_run = other.execution;
+            continue;
+        }
+        other.cancel = REASON_REPLACED;
+        status = save_open(a, &other);
+        if (!status)
+            status = rollout_halt(a, &other.execution, REASON_REPLACED, true);
+    }
+    return status ? status : supersede(a, marks, &lane);
+}
+
+/* A round on all hosts is never skipped for a round that runs, because the policy counts for each host. So it does
+ * for an autonomous job, whose open runs may only wait for reports. But a round that waits for locks has no hosts yet,
+ * so behind it the policy counts for the job. *ret NONE: it is not skipped. */
+static enum status judge_round(struct apply *a, const struct job_spec *spec, struct job_marks *marks,
+                               const struct open_run *run, bool force, enum reason *ret)
+{
+    uint32_t count = 0, locked_out = 0;
+    *ret = marks->active >= JOB_CONCURRENT_MAX + JOB_WAITING_MAX ? REASON_QUEUE_FULL : REASON_NONE;
+    if (force || spec->rules.locks.size == 0 || run->trigger == TRIGGER_CATCHUP || run->trigger == TRIGGER_BACKFILL ||
+        run_keeps_turn(run))
+        return STATUS_OK;
+    if (spec->concurrency != CONCURRENCY_FORBID && spec->concurrency != CONCURRENCY_QUEUE)
+        return spec->concurrency == CONCURRENCY_REPLACE ? replace_rounds(a, spec->serial, marks) : STATUS_OK;
+    enum status status = list_open_runs(a, spec->serial, &count);
+    bool has_holder = false;
+    for (uint32_t i = 0; i < count && !status; i++) {
+        struct open_run other;
+        status = peek_open(a, &a->state->open_runs[i].execution, &other);
+        if (status || other.trigger == TRIGGER_BACKFILL || run_keeps_turn(&other))
+            continue;
+        has_holder |= rollout_has_begun(&other);
+        locked_out += other.phase == PHASE_READY;
+    }
+    if (has_holder && locked_out > 0)
+        *ret = REASON_OVERLAP;
+    return status;
+}
+
+/* --- runs with approval --- */
+
+static enum status begin_asking(struct apply *a, const struct job_spec *spec, struct job_marks *marks,
+                                struct open_run *run, bool force, bool is_on_hosts)
+{
+    bool is_sibling = false;
+    enum status status = approval_is_asked(a, run, &is_sibling);
+    if (status || (!is_sibling && marks->waiting >= JOB_WAITING_MAX))
+        return status ? status : begin_skipped(a, marks, run, REASON_QUEUE_FULL, NULL);
+    run->extras.approval.state = APPROVAL_WAITING;
+    run->extras.approval.is_forced = force;
+    if (is_on_hosts && (status = rollout_create(a, spec, run, force)) != STATUS_OK)
+        return status;
+    marks->active++;
+    marks->waiting++;
+    marks->asking++;
+    marks->newest = run->execution;
+    return approval_ask(a, spec, run, !is_sibling);
+}
+
+enum status admit_approved(struct apply *a, const struct job_spec *spec, struct job_marks *marks, struct open_run *run)
+{
+    struct lane lane = whole_job(marks);
+    enum status status = STATUS_OK;
+    if (run->pinned && run->node[0] != '\0') {
+        lane = (struct lane){.active = 0};
+        memcpy(lane.node, run->node, sizeof lane.node);
+        status = count_lane(a, run->serial, &lane);
+    }
+    const bool starts = run->extras.approval.is_forced || run->extras.on_hosts == ON_ALL_HOSTS ||
+                        lane.active < (spec->concurrency == CONCURRENCY_ALLOW ? concurrent_max(spec) : 1);
+    run->phase = starts ? PHASE_READY : PHASE_WAITING;
+    run->reason = !starts ? REASON_WAITING : spec->rules.locks.size > 0 ? REASON_LOCK : REASON_NONE;
+    run->created_ms = a->now_ms;
+    run->next_attempt_ms = 0;
+    marks->waiting -= starts;
+    return status;
+}
+
+/* A due time is forced only if its host has decided it, under a version of the job that was autonomous. */
+static bool needs_approval(const struct job_spec *spec, const struct open_run *run, bool force)
+{
+    return spec->rules.approval_role != 0 &&
+           !(force && (run->trigger == TRIGGER_SCHEDULE || run->trigger == TRIGGER_CATCHUP));
+}
+
+enum status begin_run(struct apply *a, const struct job_spec *spec, struct job_marks *marks, struct open_run *run,
+                      bool force, const struct placement_node *node)
+{
+    struct lane whole = whole_job(marks), *lane = &whole;
+    describe_run(a, spec, marks, run);
+    enum status status = round_admit(a, spec, marks, run);
+    if (status)
+        return status;
+    struct admission admission = {ADMIT_START, REASON_NONE};
+    enum reason skipped_as = REASON_OVERLAP;
+    const bool is_on_hosts =
+        a->is_level_3 && spec->rules.hosts.size > 0 && !run->pinned && spec->rules.ping_grace_ms == 0;
+    const bool is_forced = force;
+    if (a->is_level_3 && needs_approval(spec, run, force))
+        return begin_asking(a, spec, marks, run, force, is_on_hosts);
+    if (is_on_hosts && (spec->rules.on_all_hosts || spec->rules.is_autonomous)) {
+        status = judge_round(a, spec, marks, run, force, &skipped_as);
+        if (status || skipped_as != REASON_NONE)
+            return status ? status : begin_skipped(a, marks, run, skipped_as, NULL);
+        force = true;
+    }
+    if (!force && run->pinned && run->node[0] != '\0' && lane_matters(spec, marks))
+        status = pinned_lane(a, spec->serial, run->node, &lane);
+    if (!status && !force)
+        status = judge_turn(a, spec, run, lane, &skipped_as);
+    if (status)
+        return status;
+    if (!force)
+        admission = admit(spec, marks, lane, skipped_as);
+    if (admission.verdict == ADMIT_SKIP && run_keeps_turn(run) && lane->waiting < JOB_WAITING_MAX)
+        admission.verdict = ADMIT_WAIT;
+    if (admission.verdict == ADMIT_SKIP)
+        return begin_skipped(a, marks, run, admission.reason, NULL);
+    if (is_on_hosts && (status = rollout_create(a, spec, run, is_forced)) != STATUS_OK)
+        return status;
+    marks->active++;
+    marks->newest = run->execution;
+    lane->active++;
+    return admission.verdict == ADMIT_WAIT ? begin_waiting(a, spec, marks, lane, run)
+                                           : begin_at_once(a, spec, run, node);
+}

@@ -1,0 +1,306 @@
+/* REPORT: a node reports on an attempt. */
+#include <string.h>
+
+#include <chronos/executor.h>
+
+#include "state/rounds/apply/pipelines.h"
+#include "state/runs/apply/detach.h"
+#include "state/runs/recall.h"
+
+static const int64_t retry_after_max_ms = INT64_C(24) * 3600 * 1000;
+enum { SIGNAL_EXIT_BASE = 128 }; /* a process that signal n ended gets 128 + n, as in a shell */
+
+/* The node's clock counts only while it does not contradict the leader's: nothing starts in the future. */
+int64_t report_started_at(const struct apply *a, const struct run_report *report)
+{
+    return report->started_ms > 0 && report->started_ms < a->wall_ms ? report->started_ms : a->wall_ms;
+}
+
+static int64_t duration_of(const struct run_report *report)
+{
+    return report->duration_ms > 0 ? report->duration_ms : 0;
+}
+
+/* Start plus duration, but not after now. If the wall clock was set back since the start, the stamp is taken as now. */
+static int64_t completed_at(const struct apply *a, int64_t started_ms, int64_t duration_ms)
+{
+    int64_t now_ms = started_ms <= a->wall_ms ? a->wall_ms : a->now_ms;
+    return duration_ms < now_ms - started_ms ? started_ms + duration_ms : now_ms;
+}
+
+void report_copy_text(struct bytes text, char out[ERROR_TEXT_SIZE])
+{
+    memcpy(out, text.data ? text.data : "", text.size);
+    for (size_t i = 0; i < text.size; i++)
+        if (out[i] == '\0')
+            out[i] = ' '; /* strings in rows must not contain it */
+    out[text.size] = '\0';
+}
+
+static int32_t exit_code_of(const struct run_report *report)
+{
+    if (report->exit_code >= 0)
+        return report->exit_code;
+    bool killed = report->term_signal > 0 && report->term_signal < SIGNAL_EXIT_BASE;
+    return killed ? SIGNAL_EXIT_BASE + report->term_signal : -1;
+}
+
+/* 0, a request without a response, exists since feature level 2. */
+static int32_t status_code_of(const struct apply *a, const struct run_report *report)
+{
+    if (report->status_code > 0)
+        return report->status_code;
+    return a->is_tagged && report->status_code < 0 ? 0 : -1;
+}
+
+void describe_attempt(const struct apply *a, const struct run_report *report, struct attempt_record *record)
+{
+    record->outcome = report->outcome;
+    record->exit_code = exit_code_of(report);
+    record->status_code = status_code_of(a, report);
+    if (record->started_ms == 0 && report->started_ms > 0)
+        record->started_ms = report_started_at(a, report);
+    record->completed_ms =
+        record->started_ms != 0 ? completed_at(a, record->started_ms, duration_of(report)) : a->wall_ms;
+    report_copy_text(report->error, record->error);
+    if (!a->is_level_3)
+        return;
+    if (report->cause.size > 0)
+        *(char *)mempcpy(record->cause, report->cause.data, report->cause.size) = '\0';
+    record->is_output_lost = report->is_output_lost;
+    record->has_output_bytes = report->output_bytes > 0 || report->outcome != RUN_LOST;
+    record->output_bytes = report->output_bytes < INT64_MAX ? (int64_t)report->output_bytes : INT64_MAX;
+    record->usage = report->usage;
+}
+
+/* Adds the attempt to the run's history, and sets the run's first start if that was never reported. */
+static void record_attempt(struct apply *a, struct open_run *run, const struct run_report *report)
+{
+    struct attempt_record record = {.attempt = run->attempt};
+    if (report->started_ms > 0 || run->phase == PHASE_RUNNING)
+        record.started_ms = run->attempt_started_ms ? run->attempt_started_ms : report_started_at(a, report);
+    describe_attempt(a, report, &record);
+    if (run->started_ms == 0)
+        run->started_ms = record.started_ms;
+    memcpy(record.node, run->node, sizeof record.node);
+    open_run_add_attempt(run, &record);
+}
+
+int64_t retry_at(const struct apply *a, const struct job_retry *retry, uint32_t failures, const struct id *seed,
+                 const struct run_report *report)
+{
+    int64_t delay = job_retry_delay_ms(retry, failures, seed);
+    int64_t asked = report->retry_after_ms < retry_after_max_ms ? report->retry_after_ms : retry_after_max_ms;
+    return a->now_ms + (asked > delay ? asked : delay);
+}
+
+/* With one attempt, the duration that the node measured. With several, from the first start to the last end. */
+static int64_t run_duration(const struct open_run *run, const struct run_report *report)
+{
+    const struct attempt_record *last = &run->history[run->history_count - 1];
+    if (run->started_ms == 0)
+        return -1;
+    return run->started_ms == last->started_ms ? duration_of(report) : last->completed_ms - run->started_ms;
+}
+
+static enum status end_run(struct apply *a, const struct open_run *run, struct job_marks *marks,
+                           const struct run_report *report, enum run_status status, enum reason reason)
+{
+    struct run_end end = {
+        .status = status,
+        .reason = reason,
+        .completed_ms = run->history[run->history_count - 1].completed_ms,
+        .duration_ms = run_duration(run, report),
+        .output_head = report->output_head,
+        .output_tail = report->output_tail,
+        .output_bytes = report->output_bytes,
+        .output_truncated = report->output_truncated,
+        .outputs = report->outputs,
+    };
+    enum status result = finish_run(a, run, true, marks, &end);
+    return result ? result : save_marks(a, run->serial, marks);
+}
+
+/* The attempt failed or timed out: the run is tried again later, or ends. */
+static enum status fail_attempt(struct apply *a, struct open_run *run, struct job_marks *marks,
+                                const struct run_report *report)
+{
+    struct job_spec spec = {.serial = 0};
+    bool is_barred = marks->deleted || (marks->flags & MARKS_IS_QUARANTINED) != 0;
+    bool again = report->retry != CHRONOS_RETRY_NO && run->cancel == REASON_NONE && !is_barred;
+    run->failures++;
+    if (again) {
+        enum status status = need_spec(a, run->serial, &spec);
+        if (status)
+            return status;
+        again = run->failures < spec.retry.max_attempts && run->failures < ATTEMPTS_MAX;
+    }
+    if (!again)
+        return end_run(a, run, marks, report, report->outcome, report->reason);
+    run->phase = PHASE_BACKOFF;
+    run->reason = REASON_RETRY;
+    run->next_attempt_ms = retry_at(a, &spec.retry, run->failures, &run->execution, report);
+    enum status status = free_locks(a, run);
+    return status ? status : save_open(a, run);
+}
+
+/* True if the node gave up the attempt without being asked to. */
+static bool is_node_loss(const struct run_report *report)
+{
+    return report->reason == REASON_SHUTDOWN || report->reason == REASON_NODE_LOSS ||
+           report->reason == REASON_NODE_RESTART;
+}
+
+static enum status finish_attempt(struct apply *a, struct open_run *run, struct job_marks *marks,
+                                  const struct run_report *given)
+{
+    struct run_report judged = *given;
+    const struct run_report *report = &judged;
+    struct job_spec spec;
+    enum status status = a->is_level_3 && given->exit_code > 0 ? glance_spec(a, run->serial, &spec) : STATUS_NOT_FOUND;
+    if (status && status != STATUS_NOT_FOUND)
+        return status;
+    const bool skips_rest = !status && report_skips_rest(&spec.rules, &judged);
+    const bool had_handle = run_has_handle(run);
+    if (had_handle && run->extras.attachment.number > 0) /* the node has measured only its own part */
+        judged.duration_ms = a->wall_ms - run->attempt_started_ms;
+    record_attempt(a, run, report);
+    if (had_handle && run->cancel == REASON_NONE &&
+        (report->outcome == RUN_LOST || (report->outcome == RUN_CANCELLED && is_node_loss(report))))
+        return end_run(a, run, marks, report, RUN_LOST, report->reason); /* its work is never done again */
+    switch (report->outcome) {
+    case RUN_SUCCESS:
+        return end_run(a, run, marks, report, RUN_SUCCESS, skips_rest ? REASON_SKIPS_REST : REASON_NONE);
+    case RUN_FAILED:
+    case RUN_TIMEOUT:
+        return fail_attempt(a, run, marks, report);
+    case RUN_CANCELLED:
+        if (run->cancel == REASON_NONE && is_node_loss(report))
+            return lose_attempt(a, run, marks, report->reason, false);
+        return end_run(a, run, marks, report, RUN_CANCELLED, run->cancel != REASON_NONE ? run->cancel : report->reason);
+    case RUN_LOST:
+        if (a->is_tagged && report->retry == CHRONOS_RETRY_NO && run->cancel == REASON_NONE)
+            return end_run(a, run, marks, report, RUN_LOST, report->reason);
+        return lose_attempt(a, run, marks, report->reason == REASON_NONE ? REASON_NODE_LOSS : report->reason, false);
+    case RUN_PENDING:
+    case RUN_RUNNING:
+    case RUN_SKIPPED:
+    case RUN_STATUS_COUNT:
+        break;
+    }
+    return apply_malformed(a); /* take_report refuses these values */
+}
+
+/* The node never started the attempt. */
+static enum status release_attempt(struct apply *a, struct open_run *run, struct job_marks *marks, enum reason reason)
+{
+    bool is_quarantined = (marks->flags & MARKS_IS_QUARANTINED) != 0;
+    enum reason cancel = run->cancel != REASON_NONE ? run->cancel
+                         : marks->deleted           ? REASON_JOB_DELETED
+                         : is_quarantined           ? REASON_QUARANTINED
+                                                    : REASON_NONE;
+    if (cancel != REASON_NONE || reason_skips_recalled(run->reason)) {
+        struct run_end end =
+            cancel != REASON_NONE ? plain_end(a, RUN_CANCELLED, cancel) : plain_end(a, RUN_SKIPPED, run->reason);
+        enum status status = finish_run(a, run, true, marks, &end);
+        return status ? status : save_marks(a, run->serial, marks);
+    }
+    run->phase = PHASE_READY;
+    run->reason = reason;
+    run->extras.attachment = (struct run_attachment){.number = 0};
+    enum status status = free_locks(a, run);
+    return status ? status : save_open(a, run);
+}
+
+/* An attempt that cannot continue on another node is lost. */
+static enum status leave_attempt(struct apply *a, struct open_run *run, struct job_marks *marks,
+                                 const struct run_report *report)
+{
+    bool is_detached;
+    enum status status = detach_attempt(a, run, marks, report->error, false, &is_detached);
+    if (status || is_detached)
+        return status;
+    const struct run_report lost = {.kind = REPORT_FINISHED,
+                                    .outcome = RUN_LOST,
+                                    .reason = report->reason,
+                                    .duration_ms = a->wall_ms - run->attempt_started_ms,
+                                    .exit_code = -1,
+                                    .error = report->error};
+    return finish_attempt(a, run, marks, &lost);
+}
+
+void report_note_start(const struct apply *a, struct open_run *run, const struct run_report *report)
+{
+    run->phase = PHASE_RUNNING;
+    run->reason = REASON_NONE;
+    run->attempt_started_ms = report_started_at(a, report);
+    if (run->started_ms == 0)
+        run->started_ms = run->attempt_started_ms;
+}
+
+static enum status note_wait(struct apply *a, struct open_run *run, enum reason reason)
+{
+    if (run->phase == PHASE_ASSIGNED && reason_is_recall(run->reason))
+        return STATUS_OK; /* a repeated report does not undo a recall */
+    run->reason = reason;
+    return save_open(a, run);
+}
+
+static bool report_fits(const struct open_run *run, const struct run_report *report)
+{
+    if (report->kind == REPORT_WAITS && report->session == 0)
+        return run->attempt == report->attempt && run->phase != PHASE_ASSIGNED && run->phase != PHASE_RUNNING;
+    if (!attempt_fits(run, report->attempt, report->session))
+        return false;
+    if (report->kind == REPORT_FINISHED)
+        return true;
+    if (report->attachment != run->extras.attachment.number)
+        return false;
+    if (report->kind == REPORT_HANDLE)
+        return report->handle.size > 0 && report->handle.size <= RUN_HANDLE_MAX;
+    const bool attaches = run->extras.attachment.detached_ms != 0 && report->kind != REPORT_WAITS;
+    return report->kind > REPORT_HANDLE || run->phase == PHASE_ASSIGNED || attaches;
+}
+
+static enum status report_one(struct apply *a, const struct run_report *report)
+{
+    struct open_run run;
+    struct job_marks marks;
+    enum status status = load_open(a, &report->execution, &run);
+    if (status == STATUS_NOT_FOUND || (!status && !report_fits(&run, report))) {
+        apply_void_item(a, STATUS_STALE); /* late: another attempt is running, or the run has ended */
+        return STATUS_OK;
+    }
+    if (status)
+        return status;
+    if (report->kind == REPORT_STARTED && run.phase == PHASE_ASSIGNED)
+        report_note_start(a, &run, report);
+    if (report->kind == REPORT_STARTED || report->kind == REPORT_HANDLE || report->kind == REPORT_WAITING_FOR)
+        return note_attached(a, &run, report);
+    if (report->kind == REPORT_WAITS)
+        return note_wait(a, &run, report->reason);
+    status = need_marks(a, run.serial, &marks);
+    if (status)
+        return status;
+    if (report->kind == REPORT_DETACHED || (report->kind == REPORT_RELEASED && run_has_handle(&run)))
+        return leave_attempt(a, &run, &marks, report);
+    return report->kind == REPORT_FINISHED ? finish_attempt(a, &run, &marks, report)
+                                           : release_attempt(a, &run, &marks, report->reason);
+}
+
+enum status apply_report(struct apply *a)
+{
+    a->item_count = take_u32(&a->body);
+    for (uint32_t i = 0; i < a->item_count && !a->body.failed; i++) {
+        struct run_report report;
+        take_report(&a->body, &report);
+        if (a->body.failed)
+            break;
+        if (report.kind >= REPORT_WAITS && !a->is_level_3)
+            return apply_malformed(a);
+        enum status status = report_one(a, &report);
+        if (status)
+            return status;
+    }
+    return reader_done(&a->body) ? STATUS_OK : apply_malformed(a);
+}

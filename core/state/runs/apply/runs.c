@@ -1,0 +1,611 @@
+/* ASSIGN, CANCEL, CLOSE, NODE_UP: runs get a node, lose it, and end. */
+#include <string.h>
+
+#include "state/calls/apply_internal.h"
+#include "state/rounds/apply/rounds_internal.h"
+#include "state/runs/apply/approval.h"
+#include "state/runs/apply/detach.h"
+#include "state/runs/recall.h"
+#include "state/trends/apply_internal.h"
+#include "state/unusual/apply_internal.h"
+
+/* --- ends of runs --- */
+
+/* The wall clock may have been set back since the run started. */
+static int64_t later(int64_t a_ms, int64_t b_ms)
+{
+    return a_ms > b_ms ? a_ms : b_ms;
+}
+
+struct run_end plain_end(const struct apply *a, enum run_status status, enum reason reason)
+{
+    return (struct run_end){.status = status, .reason = reason, .completed_ms = a->wall_ms, .duration_ms = -1};
+}
+
+/* Up to level 2, each run counts for the job. */
+static void count_end(struct job_marks *marks, const struct open_run *run, enum run_status status)
+{
+    if (status == RUN_SKIPPED)
+        return;
+    if (run->scheduled_ms >= marks->last_run_ms || marks->last_status == RUN_PENDING) {
+        marks->last_run_ms = run->scheduled_ms;
+        marks->last_status = status;
+    }
+    if (status == RUN_SUCCESS) {
+        marks->failures = 0;
+        marks->flags &= (uint16_t)~MARKS_IS_UNTOLD;
+    } else if (status != RUN_CANCELLED && marks->failures < UINT16_MAX) {
+        marks->failures++;
+    }
+}
+
+/* For the metrics of the job. */
+static void note_times(const struct apply *a, struct job_marks *marks, const struct open_run *run,
+                       const struct run_end *end)
+{
+    int64_t duration_ms = end->duration_ms >= 0 ? end->duration_ms : end->completed_ms - run->started_ms;
+    if (end->status == RUN_SUCCESS && !a->is_level_3)
+        marks->success_ms = later(marks->success_ms, end->completed_ms);
+    if (run->started_ms != 0)
+        marks->duration_ms = later(duration_ms, 1);
+}
+
+static enum status leave_open(struct apply *a, const struct open_run *run, struct job_marks *marks)
+{
+    const bool asked = run->phase == PHASE_APPROVAL, waited = asked || run->phase == PHASE_WAITING;
+    if (marks->active == 0 || (waited && marks->waiting == 0) || (asked && marks->asking == 0)) {
+        struct serial_key key = serial_key(run->serial);
+        (void)error_set(a->err, STATUS_CORRUPT, "the row counts fewer open runs than there are"); /* returned below */
+        return state_wrap_row(a->err, STATE_MARKS, KEY_BYTES(key));
+    }
+    marks->active--;
+    marks->waiting -= waited;
+    if (id_compare(&marks->waiting_run, &run->execution) == 0)
+        marks->waiting_run = (struct id){{0}};
+    enum status status = asked ? approval_end_wait(a, run, marks) : STATUS_OK;
+    return status ? status : delete_open(a, run);
+}
+
+static enum status put_execution(struct apply *a, const struct open_run *run, const struct run_end *end)
+{
+    struct state *state = a->state;
+    buffer_clear(&state->json);
+    execution_json(run, end, &state->scratch, &state->json);
+    if (state->json.failed)
+        return apply_buffer_failed(a, &state->json, "an execution's text");
+    struct execution_row execution = {
+        .status = end->status,
+        .trigger = run->trigger,
+        .serial = run->serial,
+        .previous = run->previous,
+        .scheduled_ms = run->scheduled_ms,
+        .completed_ms = end->completed_ms,
+        .json = buffer_bytes(&state->json),
+        .overrides = a->is_tagged ? run->overrides : (struct bytes){NULL, 0},
+        .link = run->extras.link,
+        .round = run->extras.round,
+        .params = run->extras.params,
+        .triggered_by = run->extras.triggered_by,
+    };
+    buffer_clear(&state->row);
+    execution_row_encode(&execution, &state->row);
+    if (state->row.failed)
+        return apply_buffer_failed(a, &state->row, "a row of executions");
+    state->work.executions_count++;
+    state->work.executions_bytes += ID_SIZE + state->row.size;
+    return apply_insert(a, STATE_EXECUTIONS, KEY_BYTES(run->execution), buffer_bytes(&state->row));
+}
+
+enum { FAILED_ROW_SIZE = 10 }; /* format, status, serial */
+
+static enum status put_failed(struct apply *a, const struct open_run *run, enum run_status status)
+{
+    if (!run_status_is_failure(status))
+        return STATUS_OK;
+    uint8_t row[FAILED_ROW_SIZE] = {ROW_FORMAT, (uint8_t)status};
+    store_le64(row + 2, run->serial);
+    return apply_insert(a, STATE_FAILED, KEY_BYTES(run->execution), (struct bytes){row, sizeof row});
+}
+
+enum status rewrite_execution(struct apply *a, struct open_run *run, struct run_end *end, bool *ret_had_failed)
+{
+    struct execution_row stored;
+    struct bytes row;
+    enum status status = apply_get(a, STATE_EXECUTIONS, KEY_BYTES(run->execution), &row);
+    if (!status && execution_row_decode(row, &stored, a->err))
+        return state_wrap_row(a->err, STATE_EXECUTIONS, KEY_BYTES(run->execution));
+    if (status)
+        return status;
+    run->previous = stored.previous;
+    end->completed_ms = later(end->completed_ms, run->started_ms);
+    end->names_round = true;
+    *ret_had_failed = run_status_is_failure(stored.status);
+    a->state->work.executions_count--;
+    a->state->work.executions_bytes -= ID_SIZE + row.size;
+    status = apply_delete(a, STATE_EXECUTIONS, KEY_BYTES(run->execution));
+    if (!status && *ret_had_failed)
+        status = apply_delete(a, STATE_FAILED, KEY_BYTES(run->execution));
+    char unusual[ERROR_TEXT_SIZE];
+    struct run_end noted = *end;
+    if (!status)
+        status = unusual_note_end(a, run, &noted, NULL, unusual);
+    if (!status)
+        status = put_execution(a, run, &noted);
+    if (!status)
+        status = trends_recount_run(a, run, &noted, stored.status);
+    return status ? status : put_failed(a, run, end->status);
+}
+
+static enum status publish_closed(struct apply *a, const struct open_run *run, bool was_open, const struct run_end *end)
+{
+    struct state_change *change = state_changes_add(a->changes, CHANGE_CLOSED, run->serial);
+    if (!change)
+        return error_set(a->err, STATUS_NO_MEMORY, "out of memory for the changes of a batch");
+    change->execution = run->execution;
+    change->status = end->status;
+    change->trigger = run->trigger;
+    change->reason = end->reason;
+    change->scheduled_ms = run->scheduled_ms;
+    change->started_ms = run->started_ms;
+    change->completed_ms = end->completed_ms;
+    change->was_open = was_open;
+    state_changes_row(a->changes, change, (struct bytes){run->node, strlen(run->node)});
+    return STATUS_OK;
+}
+
+enum status finish_run(struct apply *a, const struct open_run *run, bool was_open, struct job_marks *marks,
+                       const struct run_end *given)
+{
+    struct run_end ended = *given;
+    const struct run_end *end = &ended;
+    enum status status = was_open ? leave_open(a, run, marks) : STATUS_OK;
+    ended.completed_ms = later(given->completed_ms, run->started_ms);
+    ended.names_round = a->is_level_3;
+    if (!status && run->extras.on_hosts)
+        status = rollout_follow_end(a, &run->execution, end->reason);
+    char unusual[ERROR_TEXT_SIZE];
+    if (!status && a->is_level_3)
+        status = unusual_note_end(a, run, &ended, marks, unusual);
+    if (!status)
+        status = put_execution(a, run, end);
+    if (!status)
+        status = put_failed(a, run, end->status);
+    if (!status && !marks->deleted)
+        status = trends_count_run(a, run, end);
+    if (status)
+        return status;
+    marks->executions++;
+    if (a->is_tagged)
+        note_times(a, marks, run, end);
+    status = publish_closed(a, run, was_open, end);
+    if (!status && run->trigger == TRIGGER_CALL)
+        return call_end_run(a, run, marks, end);
+    if (status || a->is_level_3)
+        return status ? status : round_end_run(a, run, marks, end);
+    uint32_t failures = marks->failures;
+    count_end(marks, run, end->status);
+    status = note_end(a, run, end, marks, failures);
+    return status ? status : settle_end(a, run, marks, end);
+}
+
+/* --- nodes --- */
+
+enum status node_is_current(struct apply *a, const struct placement_node *node, bool *ret)
+{
+    *ret = false;
+    if (node->name[0] == '\0')
+        return STATUS_OK;
+    struct bytes key = {node->name, strlen(node->name)}, row;
+    struct node_row known;
+    enum status status = apply_get(a, STATE_NODES, key, &row);
+    if (status == STATUS_NOT_FOUND)
+        return STATUS_OK;
+    if (!status && node_row_decode(row, &known, a->err))
+        status = state_wrap_row(a->err, STATE_NODES, key);
+    if (status)
+        return status;
+    *ret = known.session == node->session;
+    return STATUS_OK;
+}
+
+/* Read once per command, because no session changes within one. */
+enum status take_current_nodes(struct apply *a, struct placement_node nodes[COMMAND_NODES_MAX], uint32_t *ret_count)
+{
+    uint32_t count = take_nodes(&a->body, nodes);
+    for (uint32_t i = 0; i < count; i++) {
+        bool current;
+        enum status status = node_is_current(a, &nodes[i], &current);
+        if (status)
+            return status;
+        if (!current)
+            nodes[i].session = 0;
+    }
+    *ret_count = count;
+    return STATUS_OK;
+}
+
+/* The session that the node has in the state; 0: none. */
+static enum status session_of(struct apply *a, const char *name, uint64_t *ret)
+{
+    struct bytes key = {name, strlen(name)}, row;
+    struct node_row known;
+    enum status status = apply_get(a, STATE_NODES, key, &row);
+    *ret = 0;
+    if (status == STATUS_NOT_FOUND)
+        return STATUS_OK;
+    if (!status && node_row_decode(row, &known, a->err))
+        status = state_wrap_row(a->err, STATE_NODES, key);
+    if (!status)
+        *ret = known.session;
+    return status;
+}
+
+/* Attempts that kept running while the node's process was away move to its new session. */
+static enum status keep_found(struct apply *a, struct reader found, const struct node_row *node)
+{
+    uint64_t before;
+    enum status status = session_of(a, node->name, &before);
+    while (!status && found.at < found.end) {
+        struct id execution = take_id(&found);
+        uint32_t attempt = take_u32(&found);
+        struct open_run run;
+        status = load_open(a, &execution, &run);
+        if (!status && attempt_fits(&run, attempt, before) && strcmp(run.node, node->name) == 0) {
+            run.session = node->session;
+            status = save_open(a, &run);
+        }
+        if (status == STATUS_NOT_FOUND) /* it has ended */
+            status = STATUS_OK;
+    }
+    return status;
+}
+
+enum status apply_node_up(struct apply *a)
+{
+    struct node_row node;
+    struct bytes found = a->own.values[COMMAND_FIELD_FOUND - COMMAND_FIELD_OWN];
+    take_node(&a->body, &node);
+    if (!reader_done(&a->body) || found.size % (ID_SIZE + sizeof(uint32_t)) != 0)
+        return apply_malformed(a);
+    if (node.name[0] == '\0')
+        return apply_refuse(a, STATUS_INVALID);
+    enum status status = found.size > 0 ? keep_found(a, reader_of(found.data, found.size), &node) : STATUS_OK;
+    if (status)
+        return status;
+    node.since_ms = a->wall_ms;
+    struct buffer *row = &a->state->row;
+    buffer_clear(row);
+    node_row_encode(&node, row);
+    if (row->failed)
+        return apply_buffer_failed(a, row, "a row of nodes");
+    struct state_change *change = state_changes_add(a->changes, CHANGE_NODE, 0);
+    if (!change)
+        return error_set(a->err, STATUS_NO_MEMORY, "out of memory for the changes of a batch");
+    state_changes_row(a->changes, change, buffer_bytes(row));
+    return apply_put(a, STATE_NODES, (struct bytes){node.name, strlen(node.name)}, buffer_bytes(row));
+}
+
+enum status apply_node_gone(struct apply *a)
+{
+    struct node_gone gone = take_node_gone(&a->body);
+    struct placement_node node = {.session = gone.session};
+    bool is_current;
+    if (!reader_done(&a->body))
+        return apply_malformed(a);
+    memcpy(node.name, gone.name, sizeof node.name);
+    enum status status = node_is_current(a, &node, &is_current);
+    if (status)
+        return status;
+    if (!is_current)
+        return apply_refuse(a, STATUS_STALE);
+    struct bytes key = {gone.name, strlen(gone.name)};
+    struct state_change *change = state_changes_add(a->changes, CHANGE_NODE_GONE, 0);
+    if (!change)
+        return error_set(a->err, STATUS_NO_MEMORY, "out of memory for the changes of a batch");
+    state_changes_row(a->changes, change, key);
+    status = apply_delete(a, STATE_NODES, key);
+    return status || !a->is_level_3 ? status : forget_node_addresses(a, key);
+}
+
+/* --- ASSIGN --- */
+
+/* The run waits only for a node. */
+static enum status awaits_node(struct apply *a, const struct open_run *run, const struct job_marks *marks, bool *ret)
+{
+    *ret = run->phase == PHASE_READY || (run->phase == PHASE_BACKOFF && run->next_attempt_ms <= a->now_ms);
+    return run->phase == PHASE_WAITING ? lane_is_free(a, run, marks, ret) : STATUS_OK;
+}
+
+static bool may_be_on(const struct open_run *run, const struct placement_node *node)
+{
+    if (run->extras.on_hosts)
+        return true;
+    return node->session != 0 && (!run->pinned || run->node[0] == '\0' || strcmp(run->node, node->name) == 0);
+}
+
+static enum status assign(struct apply *a, struct open_run *run, struct job_marks *marks,
+                          const struct placement_node *node)
+{
+    bool waited = run->phase == PHASE_WAITING;
+    run->phase = PHASE_ASSIGNED;
+    /* Until it starts: the overlap policy needs this reason. */
+    run->reason = waited && a->is_tagged ? REASON_WAITING : REASON_NONE;
+    run->attempt++;
+    if (waited && a->is_tagged)
+        run->created_ms = a->now_ms; /* its turn starts here: the overlap policy uses this time */
+    run->attempt_started_ms = 0;
+    run->next_attempt_ms = 0;
+    if (!run->extras.on_hosts) {
+        memcpy(run->node, node->name, sizeof run->node);
+        run->session = node->session;
+    }
+    enum status status = run->extras.on_hosts ? rollout_begin(a, run, false) : save_open(a, run);
+    if (status || !waited)
+        return status;
+    marks->waiting--;
+    if (id_compare(&marks->waiting_run, &run->execution) == 0)
+        marks->waiting_run = (struct id){{0}};
+    return save_marks(a, run->serial, marks);
+}
+
+static enum status assign_one(struct apply *a, const struct assignment *item, const struct placement_node *node)
+{
+    struct open_run run;
+    struct job_marks marks;
+    enum status status = load_open(a, &item->execution, &run);
+    bool fits = !status && run.attempt == item->attempt && may_be_on(&run, node);
+    if (fits && run_is_detached(&run))
+        return attach_attempt(a, &run, node);
+    if (fits)
+        status = need_marks(a, run.serial, &marks);
+    if (fits && !status)
+        status = awaits_node(a, &run, &marks, &fits);
+    if (status && status != STATUS_NOT_FOUND)
+        return status;
+    status = STATUS_OK;
+    struct job_spec spec;          /* the run borrows from it what it locks */
+    run.extras.fencing_number = 0; /* an edit may have taken the locks away */
+    if (fits && a->is_tagged && (marks.flags & MARKS_HAS_RULES) != 0) {
+        status = marks.deleted ? STATUS_OK : peek_spec(a, run.serial, &spec);
+        if (!status && !marks.deleted)
+            status = take_locks(a, &spec, &run, &fits);
+    }
+    if (status)
+        return status;
+    if (!fits) {
+        apply_void_item(a, STATUS_STALE);
+        return STATUS_OK;
+    }
+    return assign(a, &run, &marks, node);
+}
+
+enum status apply_assign(struct apply *a)
+{
+    struct placement_node nodes[COMMAND_NODES_MAX];
+    uint32_t node_count;
+    enum status status = take_current_nodes(a, nodes, &node_count);
+    if (status)
+        return status;
+    a->item_count = take_u32(&a->body);
+    for (uint32_t i = 0; i < a->item_count && !a->body.failed; i++) {
+        struct assignment item = take_assignment(&a->body, node_count);
+        if (a->body.failed)
+            break;
+        status = assign_one(a, &item, &nodes[item.node]);
+        if (status)
+            return status;
+    }
+    return reader_done(&a->body) ? STATUS_OK : apply_malformed(a);
+}
+
+/* --- CANCEL --- */
+
+enum status cancel_open_run(struct apply *a, struct open_run *run, enum reason reason)
+{
+    if ((run->phase == PHASE_ASSIGNED || run->phase == PHASE_RUNNING) &&
+        (run->node[0] != '\0' || run->extras.on_hosts)) {
+        if (run->cancel != REASON_NONE)
+            return STATUS_OK; /* the first reason stays */
+        run->cancel = reason;
+        enum status status = save_open(a, run);
+        return status || !run->extras.on_hosts ? status : rollout_halt(a, &run->execution, reason, true);
+    }
+    struct job_marks marks;
+    enum status status = need_marks(a, run->serial, &marks);
+    if (status)
+        return status;
+    struct run_end end = plain_end(a, RUN_CANCELLED, reason);
+    status = finish_run(a, run, true, &marks, &end);
+    return status ? status : save_marks(a, run->serial, &marks);
+}
+
+static enum status cancel_one(struct apply *a, const struct cancel_run *item)
+{
+    struct open_run run;
+    struct bytes row;
+    a->result->id = item->execution;
+    enum status status = load_open(a, &item->execution, &run);
+    if (!status)
+        return cancel_open_run(a, &run, item->reason);
+    if (status == STATUS_NOT_FOUND)
+        status = apply_get(a, STATE_EXECUTIONS, KEY_BYTES(item->execution), &row);
+    const bool has_ended = status == STATUS_OK;
+    if (has_ended)
+        status = a->is_level_3 && item->reason == REASON_USER ? rollout_cancel_unknown(a, &item->execution)
+                                                              : STATUS_NOT_FOUND;
+    if (status != STATUS_NOT_FOUND)
+        return status;
+    apply_void_item(a, has_ended ? STATUS_CONFLICT : STATUS_NOT_FOUND);
+    return STATUS_OK;
+}
+
+enum status apply_cancel(struct apply *a)
+{
+    a->item_count = take_u32(&a->body);
+    for (uint32_t i = 0; i < a->item_count && !a->body.failed; i++) {
+        struct cancel_run item = take_cancel(&a->body);
+        if (a->body.failed)
+            break;
+        enum status status = cancel_one(a, &item);
+        if (status)
+            return status;
+    }
+    return reader_done(&a->body) ? STATUS_OK : apply_malformed(a);
+}
+
+/* --- CLOSE --- */
+
+static bool is_under_way(const struct open_run *run)
+{
+    return run->phase == PHASE_ASSIGNED || run->phase == PHASE_RUNNING;
+}
+
+bool attempt_fits(const struct open_run *run, uint32_t attempt, uint64_t session)
+{
+    return is_under_way(run) && run->attempt == attempt && run->session == session && !run->extras.on_hosts &&
+           !run_is_detached(run);
+}
+
+/* Whether a run with a lost attempt continues on another node. Not for a deleted job. */
+static enum status may_take_over(struct apply *a, const struct open_run *run, const struct job_marks *marks, bool *ret)
+{
+    struct job_spec spec;
+    *ret = false;
+    if (marks->deleted || (marks->flags & MARKS_IS_QUARANTINED) != 0 || run->takeovers >= TAKEOVERS_MAX)
+        return STATUS_OK;
+    enum status status = need_spec(a, run->serial, &spec);
+    *ret = !status && spec.on_node_loss == NODE_LOSS_RETRY;
+    return status;
+}
+
+enum status lose_attempt(struct apply *a, struct open_run *run, struct job_marks *marks, enum reason reason, bool gone)
+{
+    bool again = false;
+    if (run->cancel == REASON_NONE && open_run_is_deferred(run) && reason_skips_recalled(run->reason))
+        run->cancel = run->reason; /* no other node starts it; not skipped, because it may have begun */
+    bool cancelled = run->cancel != REASON_NONE;
+    bool nowhere = run->pinned && gone; /* the other nodes have their own runs */
+    enum status status = cancelled || nowhere ? STATUS_OK : may_take_over(a, run, marks, &again);
+    if (status)
+        return status;
+    if (again) {
+        run->phase = PHASE_READY;
+        run->reason = reason;
+        run->takeovers++;
+        status = free_locks(a, run);
+        return status ? status : save_open(a, run);
+    }
+    struct run_end end = plain_end(a, cancelled ? RUN_CANCELLED : RUN_LOST, cancelled ? run->cancel : reason);
+    status = finish_run(a, run, true, marks, &end);
+    return status ? status : save_marks(a, run->serial, marks);
+}
+
+static enum status close_under_way(struct apply *a, const struct close_attempt *item, struct open_run *run,
+                                   struct job_marks *marks)
+{
+    struct attempt_record record = {.attempt = run->attempt,
+                                    .started_ms = run->attempt_started_ms,
+                                    .completed_ms = later(a->wall_ms, run->attempt_started_ms),
+                                    .outcome = RUN_LOST,
+                                    .exit_code = -1,
+                                    .status_code = -1};
+    const char *text = item->reason == REASON_NODE_RESTART ? "the node restarted" : NODE_WAS_LOST;
+    enum reason reason = item->reason == REASON_NONE ? REASON_NODE_LOSS : item->reason;
+    bool is_detached;
+    enum status status =
+        detach_attempt(a, run, marks, (struct bytes){NULL, 0}, reason == REASON_NODE_LOSS, &is_detached);
+    if (status || is_detached)
+        return status;
+    memcpy(record.node, run->node, sizeof record.node);
+    memcpy(record.error, text, strlen(text));
+    open_run_add_attempt(run, &record);
+    status = reason == REASON_NODE_LOSS ? suspect_loss(a, run, marks) : STATUS_OK;
+    return status ? status : lose_attempt(a, run, marks, reason, reason == REASON_NODE_LOSS);
+}
+
+/* Without any attempt the run is skipped; otherwise it ends as its newest attempt did. */
+static enum status expire(struct apply *a, const struct open_run *run, struct job_marks *marks)
+{
+    enum run_status status = RUN_SKIPPED;
+    if (run->history_count > 0) {
+        status = run->history[run->history_count - 1].outcome;
+        status = status == RUN_FAILED || status == RUN_TIMEOUT ? status : RUN_LOST;
+    }
+    struct run_end end = plain_end(a, status, REASON_CATCHUP_WINDOW);
+    enum status result = finish_run(a, run, true, marks, &end);
+    return result ? result : save_marks(a, run->serial, marks);
+}
+
+/* The run waits for a node and is older than the job's window. */
+static enum status has_expired(struct apply *a, const struct open_run *run, const struct job_marks *marks, bool *ret)
+{
+    struct job_spec spec;
+    if (run->extras.approval.state != APPROVAL_NONE)
+        return STATUS_OK;
+    enum status status = marks->deleted ? STATUS_OK : awaits_node(a, run, marks, ret);
+    if (status || marks->deleted)
+        return status;
+    status = need_spec(a, run->serial, &spec);
+    bool is_queued = run->phase == PHASE_WAITING && spec.concurrency > CONCURRENCY_REPLACE;
+    *ret = *ret || is_queued; /* a queue ends the wait for other runs, too */
+    if (status || !*ret)
+        return status;
+    int64_t since_ms = run_waits_since(run->trigger, run->scheduled_ms, &run->execution);
+    *ret = spec.catchup_window_ms > 0 && a->wall_ms - since_ms > spec.catchup_window_ms;
+    return STATUS_OK;
+}
+
+static enum status close_waiting(struct apply *a, const struct close_attempt *item, struct open_run *run,
+                                 struct job_marks *marks)
+{
+    bool expired = false;
+    if (run_is_detached(run))
+        return end_unattached(a, run, marks);
+    if (item->reason == REASON_APPROVAL_TIMEOUT && approval_is_overdue(a, run))
+        return approval_time_out(a, run, marks);
+    if (item->reason == REASON_NO_PING && run->phase == PHASE_BACKOFF && run->next_attempt_ms <= a->now_ms)
+        return end_unreported(a, run, marks);
+    if (item->reason == REASON_NODE_LOSS && run->pinned && run->node[0] != '\0')
+        return lose_attempt(a, run, marks, item->reason, true);
+    enum status status = item->reason == REASON_CATCHUP_WINDOW ? has_expired(a, run, marks, &expired) : STATUS_OK;
+    if (status)
+        return status;
+    if (expired)
+        return expire(a, run, marks);
+    apply_void_item(a, STATUS_STALE);
+    return STATUS_OK;
+}
+
+static enum status close_one(struct apply *a, const struct close_attempt *item)
+{
+    struct open_run run;
+    struct job_marks marks;
+    enum status status = load_open(a, &item->execution, &run);
+    bool waits = !status && item->session == 0 && item->attempt == run.attempt &&
+                 (!is_under_way(&run) || (item->reason == REASON_NOT_ATTACHED && run_is_detached(&run)));
+    if (status == STATUS_NOT_FOUND || (!status && !waits && !attempt_fits(&run, item->attempt, item->session))) {
+        apply_void_item(a, STATUS_STALE);
+        return STATUS_OK;
+    }
+    if (!status)
+        status = need_marks(a, run.serial, &marks);
+    if (status)
+        return status;
+    if (item->reason == REASON_NO_PING && !waits) /* it has started elsewhere, and its timeout is over */
+        return run.next_attempt_ms <= a->now_ms ? end_unreported(a, &run, &marks) : STATUS_OK;
+    return waits ? close_waiting(a, item, &run, &marks) : close_under_way(a, item, &run, &marks);
+}
+
+enum status apply_close(struct apply *a)
+{
+    a->item_count = take_u32(&a->body);
+    for (uint32_t i = 0; i < a->item_count && !a->body.failed; i++) {
+        struct close_attempt item = take_close(&a->body);
+        if (a->body.failed)
+            break;
+        enum status status = close_one(a, &item);
+        if (status)
+            return status;
+    }
+    return reader_done(&a->body) ? STATUS_OK : apply_malformed(a);
+}

@@ -1,0 +1,87 @@
+/* The command APPROVE, and what readers see of approvals. */
+#include "state/runs/approval.h"
+
+#include <string.h>
+
+#include "state/command_decode.h"
+#include "state/rows/members.h"
+#include "state/rows/record_internal.h"
+
+void approve_encode(const struct approve *command, struct buffer *out)
+{
+    put_tagged_header(out, COMMAND_APPROVE);
+    put_id(out, &command->execution);
+    put_u8(out, command->is_approved);
+    put_string(out, command->comment);
+    fields_end(out, fields_begin(out));
+}
+
+bool approval_bars(const struct run_approval *approval, const char *principal)
+{
+    return approval->others_only && (principal[0] == '\0' || texts_have(approval->askers, principal));
+}
+
+bool approval_is_shared(const struct open_run *a, const struct open_run *b)
+{
+    return a->pinned && b->pinned && a->phase == PHASE_APPROVAL && b->phase == PHASE_APPROVAL &&
+           a->serial == b->serial && a->created_ms == b->created_ms && a->job_version == b->job_version &&
+           id_compare(run_round(a), run_round(b)) == 0;
+}
+
+void approval_write(struct json_writer *w, const struct run_approval *approval, bool has_ended)
+{
+    static const char *const states[] = {"", "waiting", "approved", "refused", "timed_out"};
+    static const char *const roles[] = {"none", "viewer", "operator", "editor", "administrator"}; /* enum role */
+    if (approval->state <= APPROVAL_NONE || approval->state > APPROVAL_TIMED_OUT)
+        return;
+    json_key(w, "approval");
+    json_object_begin(w);
+    json_member_string(w, "state",
+                       has_ended && approval->state == APPROVAL_WAITING ? "withdrawn" : states[approval->state]);
+    json_member_string(w, "role", roles[(uint64_t)approval->role < sizeof roles / sizeof *roles ? approval->role : 0]);
+    json_member_bool(w, "others_only", approval->others_only != 0);
+    json_member_string(w, "triggered_by", texts_next(approval->askers, NULL));
+    json_key(w, "requested_by");
+    json_array_begin(w);
+    for (const char *name = NULL; (name = texts_next(approval->askers, name)) != NULL;)
+        json_string(w, name);
+    json_array_end(w);
+    json_member_time(w, "expires_at", approval->expires_ms);
+    json_member_string(w, "by", texts_next(approval->by, NULL));
+    json_member_time(w, "at", approval->decided_ms);
+    json_member_string(w, "comment", texts_next(approval->comment, NULL));
+    json_object_end(w);
+}
+
+struct search {
+    struct link_key after;
+    struct id execution;
+    struct link_row link;
+    enum status status;
+    struct error *err;
+};
+
+static bool take_next(void *arg, struct bytes key, struct bytes row)
+{
+    struct search *search = arg;
+    if (key.size != search->after.size || *(const uint8_t *)key.data != LINK_APPROVAL)
+        return false;
+    if (memcmp(key.data, search->after.bytes, key.size) == 0)
+        return true;
+    memcpy(search->execution.bytes, (const uint8_t *)key.data + 1, ID_SIZE);
+    search->status = link_row_decode(row, &search->link, search->err);
+    return false;
+}
+
+enum status state_next_approval(struct state_view *view, const struct id *after, struct id *ret_execution,
+                                uint64_t *ret_serial, struct error *err)
+{
+    struct search search = {.after = link_approval(after), .status = STATUS_NOT_FOUND, .err = err};
+    const struct bytes from = {search.after.bytes, search.after.size};
+    enum status status = state_walk_table(view, STATE_LINKS, from, false, take_next, &search, err);
+    if (status || search.status)
+        return status ? status : search.status;
+    *ret_execution = search.execution;
+    *ret_serial = (uint64_t)search.link.on;
+    return STATUS_OK;
+}

@@ -1,0 +1,321 @@
+/* Rows of a run: `open` until it ends, then `executions`. */
+#include <assert.h>
+#include <string.h>
+
+#include "state/rounds/rows.h"
+#include "state/rows/record_internal.h"
+
+static void put_attempt(struct buffer *out, const struct attempt_record *attempt)
+{
+    put_u32(out, attempt->attempt);
+    put_string(out, attempt->node);
+    put_i64(out, attempt->started_ms);
+    put_i64(out, attempt->completed_ms);
+    put_u8(out, (uint8_t)attempt->outcome);
+    put_u32(out, (uint32_t)attempt->exit_code);
+    put_u32(out, (uint32_t)attempt->status_code);
+    put_string(out, attempt->error);
+}
+
+static void take_attempt(struct reader *r, struct attempt_record *ret)
+{
+    ret->attempt = take_u32(r);
+    take_string(r, ret->node, sizeof ret->node);
+    ret->started_ms = take_i64(r);
+    ret->completed_ms = take_i64(r);
+    ret->outcome = (enum run_status)take_enum(r, RUN_STATUS_COUNT);
+    ret->exit_code = (int32_t)take_u32(r);
+    ret->status_code = (int32_t)take_u32(r);
+    take_string(r, ret->error, sizeof ret->error);
+}
+
+void open_run_add_attempt(struct open_run *run, const struct attempt_record *attempt)
+{
+    if (run->history_count == ATTEMPTS_KEPT) {
+        memmove(&run->history[1], &run->history[2], (ATTEMPTS_KEPT - 2) * sizeof run->history[0]);
+        run->history_count--;
+    }
+    run->history[run->history_count++] = *attempt;
+    run->extras.attachment = (struct run_attachment){.number = 0};
+}
+
+bool run_is_detached(const struct open_run *run)
+{
+    return run->extras.attachment.detached_ms != 0 && run->session == 0;
+}
+
+const struct id *run_round(const struct open_run *run)
+{
+    return id_is_zero(&run->extras.round) ? &run->execution : &run->extras.round;
+}
+
+bool run_is_old(const struct open_run *run)
+{
+    return run->trigger == TRIGGER_BACKFILL || (run->extras.round_flags & ROUND_IS_OLD) != 0;
+}
+
+bool run_keeps_turn(const struct open_run *run)
+{
+    return run->trigger == TRIGGER_CALL || (run->extras.round_flags & STEP_IS_RESUMED) != 0 ||
+           ((run->trigger == TRIGGER_DEPENDENCY || run->trigger == TRIGGER_MANUAL) &&
+            (run->extras.round_flags & ROUND_WAITS) != 0) ||
+           run->extras.approval.state != APPROVAL_NONE;
+}
+
+const char *run_error(const struct open_run *run, const struct run_end *end)
+{
+    if (end != NULL && end->error != NULL)
+        return end->error;
+    return run->history_count > 0 ? run->history[run->history_count - 1].error : "";
+}
+
+/* For each attempt that has either: u8 index in the history, u8 is_output_lost, u8 size of the cause, the cause. */
+enum { CAUSE_HEAD_SIZE = 3, CAUSES_SIZE_MAX = ATTEMPTS_KEPT * (CAUSE_HEAD_SIZE + RUN_CAUSE_MAX) };
+
+static struct bytes pack_causes(const struct open_run *run, uint8_t out[CAUSES_SIZE_MAX])
+{
+    uint8_t *at = out;
+    for (uint32_t i = 0; i < run->history_count; i++) {
+        const struct attempt_record *attempt = &run->history[i];
+        const size_t size = strnlen(attempt->cause, RUN_CAUSE_MAX);
+        if (size == 0 && !attempt->is_output_lost)
+            continue;
+        *at++ = (uint8_t)i;
+        *at++ = attempt->is_output_lost;
+        *at++ = (uint8_t)size;
+        at = mempcpy(at, attempt->cause, size);
+    }
+    return (struct bytes){out, (size_t)(at - out)};
+}
+
+/* False: they are damaged. */
+static bool unpack_causes(struct open_run *run)
+{
+    struct reader r = reader_of(run->extras.causes.data, run->extras.causes.size);
+    while (!r.failed && r.at < r.end) {
+        const uint8_t index = take_enum(&r, run->history_count);
+        struct attempt_record *attempt = &run->history[r.failed ? 0 : index];
+        attempt->is_output_lost = take_bool(&r);
+        const uint8_t size = take_enum(&r, RUN_CAUSE_MAX + 1);
+        take_raw(&r, attempt->cause, r.failed ? 0 : size);
+    }
+    run->extras.causes = (struct bytes){NULL, 0};
+    return !r.failed;
+}
+
+/* For each attempt with has_output_bytes: u8 index in the history, i64 output_bytes, cpu_ms and peak_memory_bytes. */
+enum { USAGE_SIZE = 1 + 3 * 8, USAGES_SIZE_MAX = ATTEMPTS_KEPT * USAGE_SIZE };
+
+static struct bytes pack_usages(const struct open_run *run, uint8_t out[USAGES_SIZE_MAX])
+{
+    uint8_t *at = out;
+    for (uint32_t i = 0; i < run->history_count; i++) {
+        const struct attempt_record *attempt = &run->history[i];
+        if (!attempt->has_output_bytes)
+            continue;
+        at[0] = (uint8_t)i;
+        store_le64(at + 1, (uint64_t)attempt->output_bytes);
+        store_le64(at + 9, (uint64_t)attempt->usage.cpu_ms);
+        store_le64(at + 17, (uint64_t)attempt->usage.peak_memory_bytes);
+        at += USAGE_SIZE;
+    }
+    return (struct bytes){out, (size_t)(at - out)};
+}
+
+/* False: they are damaged. */
+static bool unpack_usages(struct open_run *run)
+{
+    struct reader r = reader_of(run->extras.usages.data, run->extras.usages.size);
+    while (!r.failed && r.at < r.end) {
+        const uint8_t index = take_enum(&r, run->history_count);
+        struct attempt_record *attempt = &run->history[r.failed ? 0 : index];
+        attempt->has_output_bytes = true;
+        attempt->output_bytes = take_i64(&r);
+        attempt->usage.cpu_ms = take_i64(&r);
+        attempt->usage.peak_memory_bytes = take_i64(&r);
+    }
+    run->extras.usages = (struct bytes){NULL, 0};
+    return !r.failed;
+}
+
+void open_run_encode(const struct open_run *run, struct buffer *out)
+{
+    assert(run->history_count <= ATTEMPTS_KEPT);
+    uint8_t causes[CAUSES_SIZE_MAX], usages[USAGES_SIZE_MAX];
+    struct run_extras extras = run->extras;
+    extras.causes = pack_causes(run, causes);
+    extras.usages = pack_usages(run, usages);
+    bool is_tagged = run->trigger > TRIGGER_REPLAY || run->reason > REASON_RESTORED || run_extras_are_used(&extras);
+    put_u8(out, is_tagged ? ROW_FORMAT_TAGGED : ROW_FORMAT);
+    put_id(out, &run->previous);
+    put_u64(out, run->serial);
+    put_id(out, &run->job);
+    put_u32(out, run->job_version);
+    put_string(out, run->job_name);
+    put_string(out, run->executor);
+    put_u8(out, (uint8_t)run->phase);
+    put_u8(out, (uint8_t)run->trigger);
+    put_u8(out, (uint8_t)run->reason);
+    put_u8(out, (uint8_t)run->cancel);
+    put_i64(out, run->scheduled_ms);
+    put_i64(out, run->created_ms);
+    put_i64(out, run->started_ms);
+    put_i64(out, run->attempt_started_ms);
+    put_i64(out, run->next_attempt_ms);
+    put_u32(out, run->attempt);
+    put_u32(out, run->failures);
+    put_u32(out, run->takeovers);
+    put_u8(out, run->pinned);
+    put_string(out, run->node);
+    put_u64(out, run->session);
+    put_blob(out, run->overrides.data, run->overrides.size);
+    put_u8(out, (uint8_t)run->history_count);
+    for (uint32_t i = 0; i < run->history_count; i++)
+        put_attempt(out, &run->history[i]);
+    if (is_tagged)
+        put_run_extras(out, &extras);
+}
+
+static enum run_phase take_phase(struct reader *r)
+{
+    uint8_t phase = take_enum(r, PHASE_APPROVAL + 1);
+    if (phase < PHASE_WAITING)
+        r->failed = true;
+    return (enum run_phase)phase;
+}
+
+enum run_phase open_row_phase(struct bytes row)
+{
+    struct reader r = reader_of(row.data, row.size);
+    (void)take_u8(&r); /* format */
+    (void)take_id(&r); /* previous */
+    (void)take_u64(&r);
+    (void)take_id(&r); /* job */
+    (void)take_u32(&r);
+    (void)take_blob(&r); /* names of job and executor */
+    (void)take_blob(&r);
+    enum run_phase phase = take_phase(&r);
+    return r.failed ? (enum run_phase)0 : phase;
+}
+
+enum status open_run_decode(const struct id *key, struct bytes row, struct open_run *ret, struct error *err)
+{
+    struct reader r = reader_of(row.data, row.size), fields;
+    enum status status = row_open_tagged(&r, "open", &fields, err);
+    if (status)
+        return status;
+    struct open_run run; /* most of it is unused history, which is neither cleared nor copied here */
+    memset(&run, 0, offsetof(struct open_run, history));
+    run.execution = *key;
+    run.extras = (struct run_extras){.on_hosts = 0};
+    run.previous = take_id(&r);
+    run.serial = take_u64(&r);
+    run.job = take_id(&r);
+    run.job_version = take_u32(&r);
+    take_string(&r, run.job_name, sizeof run.job_name);
+    take_string(&r, run.executor, sizeof run.executor);
+    run.phase = take_phase(&r);
+    run.trigger = (enum run_trigger)take_enum(&r, RUN_TRIGGER_COUNT);
+    run.reason = (enum reason)take_enum(&r, REASON_COUNT);
+    run.cancel = (enum reason)take_enum(&r, REASON_COUNT);
+    run.scheduled_ms = take_i64(&r);
+    run.created_ms = take_i64(&r);
+    run.started_ms = take_i64(&r);
+    run.attempt_started_ms = take_i64(&r);
+    run.next_attempt_ms = take_i64(&r);
+    run.attempt = take_u32(&r);
+    run.failures = take_u32(&r);
+    run.takeovers = take_u32(&r);
+    run.pinned = take_bool(&r);
+    take_string(&r, run.node, sizeof run.node);
+    run.session = take_u64(&r);
+    run.overrides = take_blob(&r);
+    run.history_count = take_enum(&r, ATTEMPTS_KEPT + 1);
+    memset(run.history, 0, run.history_count * sizeof *run.history);
+    for (uint32_t i = 0; i < run.history_count; i++)
+        take_attempt(&r, &run.history[i]);
+    take_run_extras(&fields, &run.extras);
+    r.failed |= fields.failed || (run.extras.causes.size > 0 && !unpack_causes(&run)) ||
+                (run.extras.usages.size > 0 && !unpack_usages(&run));
+    status = row_close(&r, "open", err);
+    if (status)
+        return status;
+    *ret = (struct open_run){.history_count = 0};
+    memcpy(ret, &run, offsetof(struct open_run, history) + run.history_count * sizeof *run.history);
+    ret->extras = run.extras;
+    return STATUS_OK;
+}
+
+enum {
+    EXECUTION_FIELD_OVERRIDES = 1,
+    EXECUTION_FIELD_LINK = 2,
+    EXECUTION_FIELD_ROUND = 3,
+    EXECUTION_FIELD_PARAMS = 4,
+    EXECUTION_FIELD_TRIGGERED_BY = 5
+};
+
+void execution_row_encode(const struct execution_row *row, struct buffer *out)
+{
+    bool has_round = !id_is_zero(&row->round);
+    bool is_tagged = row->trigger > TRIGGER_REPLAY || row->overrides.size > 0 || row->link.size > 0 || has_round ||
+                     row->params.size > 0 || row->triggered_by.size > 0;
+    put_u8(out, is_tagged ? ROW_FORMAT_TAGGED : ROW_FORMAT);
+    put_u8(out, (uint8_t)row->status);
+    put_u8(out, (uint8_t)row->trigger);
+    put_u64(out, row->serial);
+    put_id(out, &row->previous);
+    put_i64(out, row->scheduled_ms);
+    put_i64(out, row->completed_ms);
+    put_blob(out, row->json.data, row->json.size);
+    if (!is_tagged)
+        return;
+    size_t begin = fields_begin(out);
+    if (row->overrides.size > 0)
+        put_field(out, EXECUTION_FIELD_OVERRIDES, row->overrides);
+    if (row->link.size > 0)
+        put_field(out, EXECUTION_FIELD_LINK, row->link);
+    if (has_round)
+        put_field(out, EXECUTION_FIELD_ROUND, (struct bytes){row->round.bytes, ID_SIZE});
+    if (row->params.size > 0)
+        put_field(out, EXECUTION_FIELD_PARAMS, row->params);
+    if (row->triggered_by.size > 0)
+        put_field(out, EXECUTION_FIELD_TRIGGERED_BY, row->triggered_by);
+    fields_end(out, begin);
+}
+
+enum status execution_row_decode(struct bytes bytes, struct execution_row *ret, struct error *err)
+{
+    struct reader r = reader_of(bytes.data, bytes.size), fields;
+    struct bytes value;
+    enum status status = row_open_tagged(&r, "executions", &fields, err);
+    if (status)
+        return status;
+    struct execution_row row = {.overrides = {NULL, 0}};
+    row.status = (enum run_status)take_enum(&r, RUN_STATUS_COUNT);
+    if (!run_status_terminal(row.status))
+        r.failed = true;
+    row.trigger = (enum run_trigger)take_enum(&r, RUN_TRIGGER_COUNT);
+    row.serial = take_u64(&r);
+    row.previous = take_id(&r);
+    row.scheduled_ms = take_i64(&r);
+    row.completed_ms = take_i64(&r);
+    row.json = take_blob(&r);
+    for (uint16_t tag = 0; next_field(&fields, &tag, &value);)
+        if (tag == EXECUTION_FIELD_OVERRIDES)
+            row.overrides = value;
+        else if (tag == EXECUTION_FIELD_LINK)
+            row.link = value;
+        else if (tag == EXECUTION_FIELD_ROUND && value.size == ID_SIZE)
+            memcpy(row.round.bytes, value.data, ID_SIZE);
+        else if (tag == EXECUTION_FIELD_PARAMS)
+            row.params = value;
+        else if (tag == EXECUTION_FIELD_TRIGGERED_BY && value.size > 0 &&
+                 ((const char *)value.data)[value.size - 1] == '\0')
+            row.triggered_by = value;
+    r.failed |= fields.failed;
+    status = row_close(&r, "executions", err);
+    if (status)
+        return status;
+    *ret = row;
+    return STATUS_OK;
+}

@@ -1,0 +1,149 @@
+/* Compares what each notifier has delivered about a job with the job's troubles. The difference is owed: a message was
+ * given up, dropped in a pause or lost in a restore, the notifier is new, or the trouble has ended without an event. */
+#include <stdlib.h>
+
+#include "lib/base/codec.h"
+#include "state/scheduler/hosts_internal.h"
+
+struct alert *alert_find(const struct watched *watched, uint64_t notifier)
+{
+    struct alert *alert = watched != NULL ? watched->alerts : NULL;
+    while (alert != NULL && alert->notifier != notifier)
+        alert = alert->next;
+    return alert;
+}
+
+void alert_remove(struct watched *watched, uint64_t notifier)
+{
+    struct alert **at = &watched->alerts;
+    while (*at != NULL && (*at)->notifier != notifier)
+        at = &(*at)->next;
+    struct alert *alert = *at;
+    if (alert != NULL)
+        *at = alert->next;
+    free(alert);
+}
+
+void alerts_forget(struct scheduler *s, uint64_t notifier)
+{
+    struct watched *watched;
+    for (uint32_t cursor = 0; (watched = map_next(&s->watched, &cursor)) != NULL;) {
+        alert_remove(watched, notifier);
+        watched_changed(s, watched);
+    }
+}
+
+static enum status keep(struct watched *watched, uint64_t notifier, struct bytes bytes)
+{
+    struct alert_row row;
+    struct error err;
+    enum status status = alert_row_decode(bytes, &row, &err);
+    struct alert *alert = status == STATUS_OK ? malloc(sizeof *alert) : NULL;
+    if (alert == NULL)
+        return status != STATUS_OK ? status : STATUS_NO_MEMORY;
+    *alert = (struct alert){.next = watched->alerts,
+                            .notifier = notifier,
+                            .delivered = row.delivered,
+                            .given_up = row.given_up,
+                            .is_sending = !id_is_zero(&row.message)};
+    watched->alerts = alert;
+    return STATUS_OK;
+}
+
+enum status alert_changed(struct scheduler *s, struct bytes change)
+{
+    struct reader r = reader_of(change.data, change.size);
+    struct bytes key = take_blob(&r), row = {r.at, (size_t)(r.end - r.at)};
+    if (key.size != sizeof(struct alert_key))
+        return STATUS_CORRUPT;
+    const uint64_t notifier = load_be64(key.data);
+    struct watched *watched = watched_need(s, load_be64((const uint8_t *)key.data + 8));
+    if (watched == NULL)
+        return STATUS_NO_MEMORY;
+    alert_remove(watched, notifier);
+    enum status status = row.size > 0 ? keep(watched, notifier, row) : STATUS_OK;
+    if (watched->first != NULL)
+        s->events_ms = INT64_MIN; /* they may have waited for the message before */
+    watched_changed(s, watched);
+    return status;
+}
+
+/* --- what is owed --- */
+
+/* A job that a person has disabled opens no alert. An open one stays until the job has no trouble at all. */
+static int64_t owed_troubles(const struct scheduler *s, const struct rules *notifier, const struct watched *watched,
+                             const struct job *job, const struct alert *alert)
+{
+    const int64_t reported = watched->troubles & ~watched->untold & notifier_events(&notifier->given);
+    if (reported == 0 || (alert == NULL && !job->enabled && !job->disabled_itself))
+        return 0;
+    int64_t owed = reported & ~(alert != NULL ? alert->delivered.troubles : 0);
+    bool is_outdated = alert != NULL &&
+                       (alert->given_up.event != EVENT_NONE || (watched->troubles >> alert->delivered.event & 1) == 0);
+    const bool hides_failure =
+        alert != NULL && alert->delivered.event == EVENT_MISSED && (reported >> EVENT_FAILED & 1) != 0;
+    if (is_outdated || hides_failure)
+        owed |= INT64_C(1) << trouble_worst(reported);
+    return owed != 0 && notifier_chooses(s, notifier, watched->serial) ? owed : 0;
+}
+
+static int64_t owed_of_hosts(const struct rules *notifier, const struct alert *alert, bool closes)
+{
+    const enum job_event kind = closes ? EVENT_HOSTS_BACK : EVENT_HOSTS_LOST;
+    const bool is_told = !closes && alert != NULL && alert->given_up.event == EVENT_NONE;
+    return !is_told && notifier_tells_of_hosts(notifier, kind) ? INT64_C(1) << kind : 0;
+}
+
+/* The same message is tried once an hour; another one, or one of an edited notifier, at once. */
+static int64_t retry_at(const struct scheduler *s, const struct rules *notifier, const struct alert *alert,
+                        int64_t events)
+{
+    if (alert == NULL || alert->given_up.stamp_ms == 0 || (events >> alert->given_up.event & 1) == 0 ||
+        alert->given_up.version != notifier->job->version)
+        return INT64_MIN;
+    return alert->given_up.stamp_ms + scheduler_wait_ms(s, ALERT_RETRY_MS) - s->now.stamp_ahead_ms;
+}
+
+static void compare(struct scheduler *s, const struct rules *notifier, struct watched *watched, struct owing *owing,
+                    int64_t now_ms)
+{
+    const struct job *job = scheduler_job(s, watched->serial);
+    const struct alert *alert = alert_find(watched, notifier->job->serial);
+    const bool closes = (job == NULL && watched->serial != 0) || watched->troubles == 0;
+    if ((closes && alert == NULL) || (alert != NULL && alert->is_sending) || notifier_has_events(s, notifier, watched))
+        return;
+    const int64_t closing = INT64_C(1) << (job == NULL ? EVENT_DELETED : EVENT_RECOVERED);
+    const int64_t events = watched->serial == 0 ? owed_of_hosts(notifier, alert, closes)
+                           : closes             ? notifier_events(&notifier->given) & closing
+                                                : owed_troubles(s, notifier, watched, job, alert);
+    if (events == 0 && !closes)
+        return;
+    int64_t due_ms = retry_at(s, notifier, alert, events);
+    if (due_ms > now_ms) {
+        watched_look_at(s, watched, due_ms);
+        return;
+    }
+    owing->jobs[owing->count] = watched;
+    owing->items[owing->count++] = (struct owed){notifier->job->serial, watched->serial, (uint32_t)events};
+}
+
+void alerts_look(struct scheduler *s, struct watched *watched, struct owing *owing, int64_t now_ms)
+{
+    const struct job *job = scheduler_job(s, watched->serial);
+    int64_t ignored;
+    if (s->notifiers == NULL || job_sends_messages(job) ||
+        (job != NULL && job_is_paused(s, job->serial, now_ms, &ignored)))
+        return;
+    for (const struct rules *notifier = s->notifiers; notifier != NULL; notifier = notifier->next_notifier)
+        if (notifier->job->enabled)
+            compare(s, notifier, watched, owing, now_ms);
+}
+
+void alerts_propose(struct scheduler *s, const struct owing *owing)
+{
+    struct flight *flight = watched_flight(s, COMMAND_OWE, owing->jobs, owing->count);
+    if (flight == NULL)
+        return;
+    owe_encode(owing->items, owing->count, &s->arena);
+    flight_end(s, flight);
+}

@@ -1,0 +1,173 @@
+/* Backfills: slots of the past that get their runs now, a few at a time. */
+#include <assert.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "state/scheduler/scheduler_internal.h"
+
+static_assert((int)COMMAND_NODES_MAX <= (int)BACKFILL_PARALLEL_MAX, "a slot with a run on each node fits");
+
+enum { SLOTS_AT_ONCE = 4096 }; /* that one turn looks at */
+
+struct backfill_run {
+    struct backfill_key key;
+    struct id id, job;
+    uint64_t serial;
+    struct backfill_row row; /* left_out points behind the struct */
+    bool in_flight;
+};
+
+void backfills_clear(struct scheduler *s)
+{
+    uint32_t cursor = 0;
+    struct backfill_run *backfill;
+    while ((backfill = map_next(&s->backfills, &cursor)) != NULL)
+        free(backfill);
+    map_deinit(&s->backfills);
+    map_init(&s->backfills);
+}
+
+static enum status keep(struct scheduler *s, struct bytes key, const struct backfill_row *row, bool in_flight)
+{
+    struct backfill_run *backfill = calloc(1, sizeof *backfill + row->left_out.size);
+    if (backfill == NULL)
+        return STATUS_NO_MEMORY;
+    memcpy(backfill->key.bytes, key.data, sizeof backfill->key.bytes);
+    memcpy(backfill->id.bytes, backfill->key.bytes + 8, sizeof backfill->id.bytes);
+    backfill->serial = load_be64(backfill->key.bytes);
+    backfill->in_flight = in_flight;
+    if (row->job.size == sizeof backfill->job.bytes)
+        memcpy(backfill->job.bytes, row->job.data, row->job.size);
+    backfill->row = *row;
+    backfill->row.left_out.data = backfill + 1;
+    if (row->left_out.size > 0)
+        memcpy(backfill + 1, row->left_out.data, row->left_out.size);
+    if (map_put(&s->backfills, backfill->key.bytes, sizeof backfill->key.bytes, backfill, NULL) == STATUS_OK)
+        return STATUS_OK;
+    free(backfill);
+    return STATUS_NO_MEMORY;
+}
+
+enum status backfill_changed(struct scheduler *s, struct bytes change)
+{
+    struct reader r = reader_of(change.data, change.size);
+    struct bytes key = take_blob(&r), row = {r.at, (size_t)(r.end - r.at)};
+    struct backfill_row backfill;
+    struct error err;
+    if (key.size != sizeof(struct backfill_key))
+        return STATUS_CORRUPT;
+    struct backfill_run *old = map_remove(&s->backfills, key.data, key.size);
+    bool in_flight = old != NULL && old->in_flight;
+    free(old);
+    if (row.size == 0)
+        return STATUS_OK;
+    enum status status = backfill_row_decode(row, &backfill, &err);
+    return status != STATUS_OK ? status : keep(s, key, &backfill, in_flight);
+}
+
+static struct backfill_run *find_by_id(const struct scheduler *s, const struct id *id)
+{
+    uint32_t cursor = 0;
+    struct backfill_run *backfill;
+    while ((backfill = map_next(&s->backfills, &cursor)) != NULL && id_compare(&backfill->id, id) != 0)
+        ;
+    return backfill;
+}
+
+void backfill_release(struct scheduler *s, const struct id *id)
+{
+    struct backfill_run *backfill = find_by_id(s, id);
+    if (backfill != NULL)
+        backfill->in_flight = false;
+}
+
+/* How many slots may begin now. Except under `allow` the job has one run at a time. With placement `all` a slot has a
+ * run on each node, and the next one follows when they have ended. */
+static int64_t room_for(const struct job *job, const struct backfill_run *backfill)
+{
+    const struct backfill_row *row = &backfill->row;
+    int64_t parallel, most;
+    if (backfill->in_flight || row->stopped_ms != 0 || job == NULL || job->schedule == NULL || job->in_flight)
+        return 0;
+    if (job->concurrency != CONCURRENCY_ALLOW)
+        return job->active == 0 && row->active == 0 ? 1 : 0; /* `active` also counts rounds with steps left */
+    if (demand_is_for_all(job->demand))
+        return row->active == 0 ? 1 : 0;
+    parallel = row->parallel - row->active;
+    most = row->most_active > 0 ? row->most_active - job->active : parallel;
+    return most < parallel ? most : parallel;
+}
+
+static bool is_left_out(const struct backfill_row *row, int64_t position)
+{
+    const uint8_t *bits = row->left_out.data;
+    return (size_t)(position / 8) < row->left_out.size && (bits[position / 8] >> position % 8 & 1) != 0;
+}
+
+/* `homes` of a job with placement `all`: one run on each. */
+static void add_slot(struct scheduler *s, struct job *job, int64_t slot_ms, struct backfill_slot *slots,
+                     struct backfill *command, int64_t now_ms)
+{
+    uint32_t homes = demand_is_for_all(job->demand) ? nodes_of_all(s, job) : 0;
+    if (homes == 0)
+        slots[command->slot_count++] =
+            (struct backfill_slot){.execution = id_next(&s->ids, now_ms), .scheduled_ms = slot_ms};
+    for (uint32_t i = 0; i < s->node_count; i++)
+        if ((homes & 1U << i) != 0)
+            slots[command->slot_count++] = (struct backfill_slot){
+                .execution = id_next(&s->ids, now_ms), .scheduled_ms = slot_ms, .home = (uint8_t)(i + 1)};
+}
+
+/* The next slots; cursor and position of `command` follow them. Calendars were asked when the backfill began: those
+ * slots are in `left_out`. */
+static void take_slots(struct scheduler *s, struct job *job, const struct backfill_row *row, int64_t room,
+                       struct backfill_slot *slots, struct backfill *command, int64_t now_ms)
+{
+    struct backfill_row *at = &command->row;
+    for (int i = 0; i < SLOTS_AT_ONCE && (int64_t)command->slot_count < room; i++) {
+        int64_t slot_ms;
+        if (!job_next_slot(job, at->cursor_ms, &slot_ms) || slot_ms > row->to_ms) {
+            at->position = row->total;
+            return;
+        }
+        bool is_done = is_left_out(row, at->position++);
+        at->cursor_ms = slot_ms;
+        if (!is_done)
+            add_slot(s, job, slot_ms, slots, command, now_ms);
+    }
+}
+
+void backfills_propose(struct scheduler *s, int64_t now_ms)
+{
+    struct backfill_run *backfill;
+    uint32_t cursor = 0;
+    while ((backfill = map_next(&s->backfills, &cursor)) != NULL) {
+        struct backfill_slot slots[BACKFILL_PARALLEL_MAX];
+        struct placement_node nodes[COMMAND_NODES_MAX];
+        struct job *job = scheduler_job(s, backfill->serial);
+        int64_t ignored, room = room_for(job, backfill);
+        if (room <= 0 || backfill->row.position >= backfill->row.total ||
+            (demand_is_for_all(job->demand) && nodes_of_all(s, job) == 0) ||
+            job_is_paused(s, job->serial, now_ms, &ignored)) /* last, because it reads the job */
+            continue;
+        nodes_encode(s, nodes);
+        struct backfill command = {.step = BACKFILL_GO_ON,
+                                   .job = backfill->job,
+                                   .id = backfill->id,
+                                   .from_cursor_ms = backfill->row.cursor_ms,
+                                   .slots = slots,
+                                   .nodes = nodes,
+                                   .node_count = s->node_count,
+                                   .row = {.parallel = 1,
+                                           .total = backfill->row.total,
+                                           .cursor_ms = backfill->row.cursor_ms,
+                                           .position = backfill->row.position}};
+        take_slots(s, job, &backfill->row, room, slots, &command, now_ms);
+        struct flight *flight = flight_begin(s, COMMAND_BACKFILL);
+        if (flight == NULL || !flight_add(flight, (union flight_item){.execution = backfill->id}))
+            return;
+        backfill_encode(&command, &s->arena);
+        backfill->in_flight = true;
+        flight_end(s, flight);
+    }
+}

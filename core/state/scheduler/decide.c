@@ -1,0 +1,337 @@
+/* Makes decisions about due slots, from the job's mark to now, by the rules of lib/schedule/walk.h. */
+#include <stddef.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "state/jobs/missed.h"
+#include "state/scheduler/scheduler_internal.h"
+
+/* --- the walk --- */
+
+static bool next_slot(void *arg, int64_t from_ms, int64_t *ret_ms)
+{
+    const struct walk *walk = arg;
+    return job_next_slot(walk->job, from_ms, ret_ms);
+}
+
+static uint8_t refuse_slot(void *arg, int64_t slot_ms, int64_t *ret_until_ms)
+{
+    const struct walk *walk = arg;
+    return job_is_filtered(walk->s, walk->job) ? (uint8_t)job_refuses(walk->s, walk->job, slot_ms, ret_until_ms) : 0;
+}
+
+/* All jobs have a gap after a restore, and the slots that are due wait for these walks. So the jobs share a budget. */
+static uint64_t restored_count_max(const struct scheduler *s)
+{
+    enum { COUNT_OF_ALL = 10 * 1000 * 1000, COUNT_MIN = 10 };
+    uint64_t share = COUNT_OF_ALL / (s->jobs.count + UINT64_C(1)) + COUNT_MIN;
+    return share < GAP_COUNT_MAX ? share : GAP_COUNT_MAX;
+}
+
+static uint32_t parts_of(const struct job *job)
+{
+    const struct job_rules *given = job->rules != NULL ? &job->rules->given : NULL;
+    return (job->schedule != NULL ? schedule_member_count(job->schedule) : 0) +
+           (given != NULL ? texts_count(given->exclude) + texts_count(given->only) : 0);
+}
+
+/* Its agents catch it up and report what was missed. After an outage the leader awaits the newest slot, so that a host
+ * that has died meanwhile is noticed. */
+static bool is_autonomous(const struct job *job)
+{
+    return job->rules != NULL && job->rules->given.is_autonomous;
+}
+
+static bool walk_begin(struct scheduler *s, struct walk *walk, struct job *job, int64_t now_ms)
+{
+    const struct slot_rules rules = {
+        .next = next_slot,
+        .refuse = refuse_slot,
+        .arg = walk,
+        .parts = parts_of(job),
+        .keep = is_autonomous(job) ? 1 : missed_policy_keeps(job->missed_policy, job->catchup_limit),
+        .misfire_threshold_ms = s->config.misfire_threshold_ms,
+        .window_ms = is_autonomous(job) ? 0 : job->catchup_window_ms,
+        .restored_ms = s->restored_ms,
+        .restored_count_max = restored_count_max(s),
+        .dropped_reason = (uint8_t)missed_policy_reason(job->missed_policy),
+        .expired_reason = REASON_CATCHUP_WINDOW,
+        .restored_reason = REASON_RESTORED,
+    };
+    if (!slot_walk_begin(&walk->slots, &rules, job_decided_ms(s, job, now_ms), now_ms))
+        return false;
+    walk->s = s;
+    walk->job = job;
+    walk->from_ms = job->mark_ms;
+    return true;
+}
+
+/* --- the decision --- */
+
+static bool reserve_slots(struct scheduler *s, uint32_t count)
+{
+    if (s->slot_capacity >= count)
+        return true;
+    struct decided_slot *slots = realloc(s->slots, count * sizeof *slots);
+    if (slots == NULL)
+        return false;
+    s->slots = slots;
+    s->slot_capacity = count;
+    return true;
+}
+
+static void add_run(struct scheduler *s, struct decision *decision, int64_t slot_ms, enum run_trigger trigger,
+                    int64_t now_ms, uint32_t home)
+{
+    s->slots[decision->slot_count++] = (struct decided_slot){.execution = id_next(&s->ids, now_ms),
+                                                             .scheduled_ms = slot_ms,
+                                                             .trigger = trigger,
+                                                             .node = NODE_NONE,
+                                                             .home = (uint8_t)home};
+}
+
+/* `homes`: bits of the nodes that get a run each; 0: one run, on any node. */
+static void add_slot(struct scheduler *s, struct decision *decision, int64_t slot_ms, enum run_trigger trigger,
+                     int64_t now_ms, uint32_t homes)
+{
+    if (homes == 0)
+        add_run(s, decision, slot_ms, trigger, now_ms, 0);
+    for (uint32_t i = 0; i < s->node_count; i++)
+        if ((homes & 1U << i) != 0)
+            add_run(s, decision, slot_ms, trigger, now_ms, i + 1);
+}
+
+static uint32_t homes_of(struct scheduler *s, struct job *job)
+{
+    return demand_is_for_all(job->demand) ? nodes_of_all(s, job) : 0;
+}
+
+static uint32_t runs_per_slot(uint32_t homes)
+{
+    uint32_t count = 0;
+    for (; homes != 0; homes &= homes - 1)
+        count++;
+    return count > 0 ? count : 1;
+}
+
+struct taking {
+    const struct walk *walk;
+    struct decision *decision;
+    uint32_t homes;
+};
+
+static void take_run(void *arg, int64_t slot_ms, bool is_missed)
+{
+    const struct taking *taking = arg;
+    add_slot(taking->walk->s, taking->decision, slot_ms,
+             is_missed && !is_autonomous(taking->walk->job) ? TRIGGER_CATCHUP : TRIGGER_SCHEDULE,
+             taking->walk->slots.now_ms, taking->homes);
+}
+
+static void take_range(void *arg, const struct slot_range *range)
+{
+    const struct taking *taking = arg;
+    if (is_autonomous(taking->walk->job) && range->reason != REASON_PAUSED && range->reason != REASON_CALENDAR)
+        return;
+    taking->walk->s->ranges[taking->decision->range_count++] =
+        (struct decided_range){range->first_ms, range->last_ms, range->count, range->at_least, range->reason};
+}
+
+/* Runs that wait for each other start in the order of the decision, and under `replace` the last one wins. Under
+ * `queue` and at feature level 1 under `forbid`, a slot that is on time would be skipped behind missed ones. */
+static bool is_oldest_first(const struct scheduler *s, const struct job *job)
+{
+    return is_autonomous(job) || job->concurrency == CONCURRENCY_REPLACE || job->concurrency == CONCURRENCY_QUEUE_ALL ||
+           (job->concurrency == CONCURRENCY_FORBID && s->now.feature_level >= COMMAND_FORMAT_TAGGED);
+}
+
+static void decide(struct scheduler *s, struct walk *walk, struct decision *ret)
+{
+    struct job *job = walk->job;
+    struct taking taking = {walk, ret, homes_of(s, job)};
+    int64_t ignored;
+    *ret = (struct decision){.serial = job->serial,
+                             .job_version = job->version,
+                             .from_mark_ms = walk->from_ms,
+                             .slots = s->slots,
+                             .ranges = s->ranges};
+    ret->to_mark_ms = slot_walk_end(&walk->slots, DECISION_SLOTS_MAX / runs_per_slot(taking.homes),
+                                    is_oldest_first(s, job), &(struct slot_sink){take_run, take_range, &taking});
+    ret->disable_after = job->schedule != NULL && job_has_end(job) && !job_next_slot(job, ret->to_mark_ms, &ignored);
+}
+
+/* Whether the job already has a run for which one at this home (0: anywhere) must wait. */
+static bool is_taken(const struct job *job, uint8_t home)
+{
+    if (home == 0)
+        return job->active > 0;
+    for (const struct run *run = job->runs; run != NULL; run = run->job_next)
+        if (run->phase != PHASE_APPROVAL && run_shares_turn(run, home - 1))
+            return true;
+    return false;
+}
+
+/* -1: no node; slot->reason says why. */
+static int place_for(struct scheduler *s, struct job *job, struct decided_slot *slot)
+{
+    bool catchup = slot->trigger == TRIGGER_CATCHUP;
+    if (slot->home == 0)
+        return node_choose(s, job, catchup, &slot->reason);
+    return node_takes(s, job, slot->home - 1, catchup, &slot->reason) ? slot->home - 1 : -1;
+}
+
+/* Its start is delayed, it has to get locks or an approval first, or no node runs it. */
+static bool starts_later(const struct job *job, struct decided_slot *slot)
+{
+    if (job->rules == NULL)
+        return false;
+    if (slot->trigger == TRIGGER_SCHEDULE && job_delay_ms(job, slot->scheduled_ms) > 0)
+        slot->reason = REASON_JITTER;
+    return slot->reason == REASON_JITTER || job->rules->given.locks.size > 0 || job->rules->given.ping_grace_ms > 0 ||
+           job->rules->given.approval_role != 0;
+}
+
+/* A run that will wait for other runs of its job needs no node yet. */
+static void place_slots(struct scheduler *s, struct flight *flight, struct job *job, struct decision *decision)
+{
+    struct decided_slot *slots = s->slots;
+    if (job_awaits_start(s, job) && !demand_is_for_all(job->demand))
+        return;
+    uint32_t first = 0; /* the runs of the first slot wait for none of this decision */
+    while (first < decision->slot_count && slots[first].scheduled_ms == slots[0].scheduled_ms)
+        first++;
+    for (uint32_t i = 0; i < decision->slot_count; i++) {
+        bool catchup = slots[i].trigger == TRIGGER_CATCHUP;
+        if (job->concurrency != CONCURRENCY_ALLOW && (i >= first || is_taken(job, slots[i].home)))
+            continue;
+        if (starts_later(job, &slots[i]))
+            continue;
+        int node = place_for(s, job, &slots[i]);
+        if (node < 0)
+            continue;
+        slots[i].node = (uint8_t)node;
+        flight_place_slot(s, flight, job, node, catchup);
+    }
+}
+
+struct deciding {
+    struct flight *flight;
+    struct decide_builder builder;
+    uint32_t slots;
+    size_t begun_at;
+};
+
+static void flush_decisions(struct scheduler *s, struct deciding *deciding)
+{
+    if (deciding->flight == NULL)
+        return;
+    decide_end(&deciding->builder);
+    flight_end(s, deciding->flight);
+    deciding->flight = NULL;
+}
+
+static bool begin_decisions(struct scheduler *s, struct deciding *deciding, int64_t now_ms)
+{
+    struct placement_node nodes[COMMAND_NODES_MAX];
+    if (deciding->flight != NULL)
+        return true;
+    deciding->flight = flight_begin(s, COMMAND_DECIDE);
+    if (deciding->flight == NULL)
+        return false;
+    nodes_encode(s, nodes);
+    deciding->flight->now_ms = now_ms;
+    deciding->begun_at = s->arena.size;
+    deciding->slots = 0;
+    decide_begin(&deciding->builder, &s->arena, nodes, s->node_count);
+    return true;
+}
+
+static bool propose_decision(struct scheduler *s, struct deciding *deciding, struct walk *walk)
+{
+    struct decision decision;
+    struct job *job = walk->job;
+    if (!reserve_slots(s, DECISION_SLOTS_MAX) || !begin_decisions(s, deciding, walk->slots.now_ms) ||
+        !flight_add(deciding->flight, (union flight_item){.serial = job->serial}))
+        return false;
+    decide(s, walk, &decision);
+    place_slots(s, deciding->flight, job, &decision);
+    decide_add(&deciding->builder, &decision);
+    job->in_flight = true;
+    scheduler_dequeue_job(s, job);
+    s->stats.decided_slots += decision.slot_count;
+    deciding->slots += decision.slot_count;
+    if (deciding->flight->count >= DECISIONS_PER_ENTRY_MAX || deciding->slots >= DECISIONS_PER_ENTRY_MAX ||
+        s->arena.size - deciding->begun_at > DECISION_ENTRY_BYTES_MAX)
+        flush_decisions(s, deciding);
+    return true;
+}
+
+static struct job *next_due(struct scheduler *s, int64_t now_ms)
+{
+    struct heap_node *top = heap_peek(&s->due);
+    if (top == NULL || top->key > now_ms)
+        return NULL;
+    return (struct job *)((char *)top - offsetof(struct job, due));
+}
+
+void slots_propose(struct scheduler *s, int64_t now_ms)
+{
+    struct deciding deciding = {.flight = NULL};
+    uint32_t total = WALK_BUDGET;
+    struct job *job;
+    if (s->walk.slots.now_ms > now_ms)
+        s->walk.job = NULL; /* the clock was set back in between */
+    while ((job = s->walk.job != NULL ? s->walk.job : next_due(s, now_ms)) != NULL) {
+        uint32_t budget = total < WALK_INSTANTS_PER_TURN ? total : WALK_INSTANTS_PER_TURN;
+        if (s->walk.job == NULL && !walk_begin(s, &s->walk, job, now_ms))
+            break;
+        uint32_t before = budget;
+        bool complete = slot_walk_on(&s->walk.slots, &budget);
+        total -= before - budget;
+        if (!complete) {
+            s->again = true; /* the next call continues here */
+            break;
+        }
+        bool proposed = propose_decision(s, &deciding, &s->walk);
+        s->walk.job = NULL;
+        if (!proposed)
+            break;
+        if (total == 0) {
+            s->again = true;
+            break;
+        }
+    }
+    flush_decisions(s, &deciding);
+}
+
+/* Does the whole walk at once, for a user's edit. BUSY: it takes too long, or one decision cannot hold all due
+ * slots. Then the leader's own decisions take them step by step, and the edit succeeds later. */
+enum status slots_due_now(struct scheduler *s, struct job *job, int64_t now_ms, struct decision *ret, bool *ret_any)
+{
+    struct walk walk = {.job = NULL};
+    uint32_t budget = WALK_BUDGET;
+    int64_t next_ms;
+    if (!reserve_slots(s, DECISION_SLOTS_MAX) || !walk_begin(s, &walk, job, now_ms)) {
+        slot_walk_deinit(&walk.slots);
+        return STATUS_NO_MEMORY;
+    }
+    bool complete = slot_walk_on(&walk.slots, &budget);
+    if (complete)
+        decide(s, &walk, ret);
+    if (complete && homes_of(s, job) != 0) {
+        nodes_encode(s, s->due_nodes);
+        ret->nodes = s->due_nodes;
+        ret->node_count = s->node_count;
+    }
+    slot_walk_deinit(&walk.slots);
+    if (!complete || (job_next_slot(job, ret->to_mark_ms, &next_ms) && next_ms <= now_ms))
+        return STATUS_BUSY;
+    for (uint32_t i = 0; complete && i < ret->slot_count; i++)
+        (void)starts_later(job, &s->slots[i]); /* notes the delay of its start */
+    ret->disable_after = false;                /* the edit itself says whether the job is enabled */
+    *ret_any =
+        ret->slot_count > 0 || ret->range_count > 0 || (is_autonomous(job) && ret->to_mark_ms > ret->from_mark_ms);
+    if (!*ret_any)
+        ret->to_mark_ms = ret->from_mark_ms;
+    return STATUS_OK;
+}

@@ -1,0 +1,306 @@
+/* Events that the state keeps until the leader has answered them: dependents of a job that ended, starts, and jobs that
+ * are to be deleted after their last run. Messages: notify.c. */
+#include <stdlib.h>
+#include <string.h>
+
+#include "state/scheduler/offers_internal.h"
+
+/* A flight names an event by its key, in the place of an execution's id. */
+static struct id item_of(const struct event_key *key)
+{
+    struct id item = {{0}};
+    memcpy(item.bytes, key->bytes, sizeof key->bytes);
+    return item;
+}
+
+static struct pending_event *find(const struct scheduler *s, const void *key)
+{
+    return map_get(&s->events, key, sizeof(struct event_key));
+}
+
+/* The lists keep the order of the log, so that dependent runs begin in the order of their causes. */
+static enum status enlist(struct scheduler *s, struct pending_event *event)
+{
+    struct watched *job = NULL;
+    if (job_event_is_message(event->kind) && (job = watched_need(s, event->serial)) == NULL)
+        return STATUS_NO_MEMORY;
+    struct pending_event **first = job != NULL ? &job->first : &s->first_event;
+    struct pending_event **last = job != NULL ? &job->last : &s->last_event;
+    event->earlier = *last;
+    while (event->earlier != NULL && memcmp(&event->earlier->key, &event->key, sizeof event->key) > 0)
+        event->earlier = event->earlier->earlier;
+    event->later = event->earlier != NULL ? event->earlier->later : *first;
+    *(event->earlier != NULL ? &event->earlier->later : first) = event;
+    *(event->later != NULL ? &event->later->earlier : last) = event;
+    return STATUS_OK;
+}
+
+static void forget(struct scheduler *s, const void *key)
+{
+    struct pending_event *event = map_remove(&s->events, key, sizeof(struct event_key));
+    if (event == NULL)
+        return;
+    struct watched *job = job_event_is_message(event->kind) ? watched_find(s, event->serial) : NULL;
+    *(event->earlier != NULL ? &event->earlier->later : job != NULL ? &job->first : &s->first_event) = event->later;
+    *(event->later != NULL ? &event->later->earlier : job != NULL ? &job->last : &s->last_event) = event->earlier;
+    if (job != NULL)
+        watched_changed(s, job);
+    free(event);
+}
+
+void events_clear(struct scheduler *s)
+{
+    uint32_t cursor = 0;
+    struct pending_event *event;
+    while ((event = map_next(&s->events, &cursor)) != NULL)
+        free(event);
+    map_deinit(&s->events);
+    map_init(&s->events);
+    s->first_event = s->last_event = NULL;
+    s->events_ms = INT64_MAX;
+}
+
+static enum status keep(struct scheduler *s, struct bytes key, const struct event_row *row, bool in_flight)
+{
+    struct pending_event *event = calloc(1, sizeof *event + row->told.size);
+    if (event == NULL)
+        return STATUS_NO_MEMORY;
+    *event = (struct pending_event){.kind = (enum job_event)row->kind,
+                                    .serial = (uint64_t)row->serial,
+                                    .at_ms = row->at_ms,
+                                    .scheduled_ms = row->scheduled_ms,
+                                    .count = row->count,
+                                    .source = (uint64_t)row->source,
+                                    .notifier = (uint64_t)row->notifier,
+                                    .job = row->job,
+                                    .is_of_round = !id_is_zero(&row->round),
+                                    .in_flight = in_flight,
+                                    .is_repeat = row->is_repeat != 0,
+                                    .told = {event + 1, row->told.size}};
+    memcpy(event->key.bytes, key.data, sizeof event->key.bytes);
+    if (row->told.size > 0)
+        memcpy(event + 1, row->told.data, row->told.size);
+    if (map_put(&s->events, event->key.bytes, sizeof event->key.bytes, event, NULL) == STATUS_OK)
+        return enlist(s, event);
+    free(event);
+    return STATUS_NO_MEMORY;
+}
+
+/* Each look compares all messages with all notifiers: when many jobs fail at once, ten a second are enough. */
+static void look_soon(struct scheduler *s, enum job_event kind)
+{
+    enum { MANY = 1000, SPACING_MS = 100 };
+    if (!job_event_is_message(kind) || s->events.count < MANY)
+        s->events_ms = INT64_MIN;
+    else if (s->events_ms > s->wall_ms + SPACING_MS)
+        s->events_ms = s->wall_ms + SPACING_MS;
+}
+
+enum status event_changed(struct scheduler *s, struct bytes change)
+{
+    struct reader r = reader_of(change.data, change.size);
+    struct bytes key = take_blob(&r), row = {r.at, (size_t)(r.end - r.at)};
+    struct event_row event;
+    struct error err;
+    if (key.size != sizeof(struct event_key))
+        return STATUS_CORRUPT;
+    const struct pending_event *old = find(s, key.data);
+    bool in_flight = old != NULL && old->in_flight;
+    forget(s, key.data);
+    if (row.size == 0)
+        return STATUS_OK;
+    enum status status = event_row_decode(row, &event, &err);
+    look_soon(s, (enum job_event)event.kind);
+    return status != STATUS_OK ? status : keep(s, key, &event, in_flight);
+}
+
+void event_refuse(struct scheduler *s, const struct id *item)
+{
+    struct pending_event *event = find(s, item->bytes);
+    if (event != NULL)
+        event->is_refused = true;
+}
+
+void event_release(struct scheduler *s, const struct id *item)
+{
+    struct pending_event *event = find(s, item->bytes);
+    if (event != NULL)
+        event->in_flight = false;
+    s->events_ms = INT64_MIN;
+}
+
+/* --- a run for events --- */
+
+static void add_homes(struct scheduler *s, struct job *job, struct trigger_run *command, int64_t now_ms)
+{
+    uint32_t nodes = nodes_of_all(s, job);
+    for (uint32_t i = 0; i < s->node_count; i++) {
+        if ((nodes & 1U << i) == 0)
+            continue;
+        struct trigger_home *home = &command->homes[command->home_count++];
+        home->execution = command->home_count == 1 ? command->execution : id_next(&s->ids, now_ms);
+        memcpy(home->node, s->nodes[i].name, sizeof home->node);
+    }
+    if (command->home_count == 0) /* one run without a node: there is none */
+        command->homes[command->home_count++] = (struct trigger_home){.execution = command->execution};
+}
+
+bool step_can_be_judged(const struct job *job)
+{
+    return job->schedule != NULL || job->rules->given.exclude.size + job->rules->given.only.size == 0;
+}
+
+enum reason step_refusal(struct scheduler *s, struct job *job, int64_t scheduled_ms, int64_t now_ms)
+{
+    int64_t ignored;
+    if (job_leaves_out(s, job, scheduled_ms))
+        return REASON_CALENDAR;
+    return job_is_paused(s, job->serial, now_ms, &ignored) ? REASON_PAUSED : REASON_NONE;
+}
+
+bool trigger_propose(struct scheduler *s, struct job *job, const struct trigger_cause *cause,
+                     struct pending_event *const *events, int64_t now_ms)
+{
+    struct trigger_run command = {.job = job->rules != NULL ? job->rules->id : events[0]->job,
+                                  .execution = id_next(&s->ids, now_ms)};
+    struct buffer bytes;
+    int64_t ignored;
+    struct flight *flight = flight_begin(s, COMMAND_TRIGGER);
+    if (flight == NULL)
+        return false;
+    for (uint32_t i = 0; i < cause->event_count; i++) {
+        if (!flight_add(flight, (union flight_item){.execution = item_of(&events[i]->key)}))
+            break; /* what is missing there is tried again: apply takes the events once */
+        events[i]->in_flight = true;
+    }
+    if (cause->trigger == TRIGGER_DEPENDENCY && events[0]->is_of_round)
+        command.reason = step_refusal(s, job, cause->scheduled_ms, now_ms);
+    else if (cause->trigger == TRIGGER_DEPENDENCY && job_is_paused(s, job->serial, now_ms, &ignored))
+        command.reason = REASON_PAUSED;
+    if (demand_is_for_all(job->demand))
+        add_homes(s, job, &command, now_ms);
+    buffer_init(&bytes, ENTRY_SIZE_MAX); /* fields are added at the end of a whole command */
+    trigger_run_encode(&command, &bytes);
+    trigger_cause_encode(cause, &bytes);
+    buffer_append(&s->arena, bytes.data, bytes.size);
+    buffer_deinit(&bytes);
+    flight_end(s, flight);
+    return true;
+}
+
+/* --- FOLLOW: dependents, and obsolete events --- */
+
+struct following {
+    struct flight *flight;
+    struct event_key keys[DECISIONS_PER_ENTRY_MAX];
+    struct source_times times[DECISIONS_PER_ENTRY_MAX];
+    uint32_t count;
+    bool has_times;
+};
+
+/* The period is the shortest of some gaps, so that "on weekdays" counts as daily. */
+static struct source_times times_after(const struct job *source, int64_t at_ms)
+{
+    enum { GAPS = 4 };
+    struct source_times times = {.next_ms = 0};
+    if (source == NULL || source->schedule == NULL || !job_next_slot(source, at_ms, &at_ms))
+        return times;
+    times.next_ms = at_ms;
+    for (int64_t i = 0, next_ms; i < GAPS && job_next_slot(source, at_ms, &next_ms); i++, at_ms = next_ms)
+        if (times.period_ms == 0 || next_ms - at_ms < times.period_ms)
+            times.period_ms = next_ms - at_ms;
+    return times;
+}
+
+static bool follow(struct scheduler *s, struct following *following, struct pending_event *event)
+{
+    struct id item = item_of(&event->key);
+    if (following->count == DECISIONS_PER_ENTRY_MAX)
+        return false;
+    if (following->flight == NULL)
+        following->flight = flight_begin(s, COMMAND_FOLLOW);
+    if (following->flight == NULL || !flight_add(following->flight, (union flight_item){.execution = item}))
+        return false;
+    following->times[following->count] = times_after(scheduler_job(s, event->source), event->scheduled_ms);
+    following->has_times |= following->times[following->count].next_ms != 0;
+    following->keys[following->count++] = event->key;
+    event->in_flight = true;
+    return true;
+}
+
+static void flush(struct scheduler *s, struct following *following)
+{
+    if (following->flight == NULL)
+        return;
+    struct buffer bytes;
+    buffer_init(&bytes, ENTRY_SIZE_MAX); /* fields are added at the end of a whole command */
+    follow_encode(following->keys, following->count, &bytes);
+    if (following->has_times)
+        follow_add_times(&bytes, following->times, following->count);
+    buffer_append(&s->arena, bytes.data, bytes.size);
+    buffer_deinit(&bytes);
+    flight_end(s, following->flight);
+    following->flight = NULL;
+    following->count = 0;
+    following->has_times = false;
+}
+
+/* --- deletion after the last run --- */
+
+static bool delete_job(struct scheduler *s, struct job *job, struct pending_event *event)
+{
+    struct job_delete command = {.id = job->rules->id, .expected_version = job->version};
+    struct flight *flight = flight_begin(s, COMMAND_JOB_DELETE);
+    if (flight == NULL || !flight_add(flight, (union flight_item){.execution = item_of(&event->key)}))
+        return false;
+    job_delete_encode(&command, &s->arena);
+    event->in_flight = true;
+    flight_end(s, flight);
+    return true;
+}
+
+/* Events of jobs that are gone, or that somebody has changed since, leave through FOLLOW. */
+static bool answer(struct scheduler *s, struct following *following, struct pending_event *event, int64_t now_ms)
+{
+    struct job *job = scheduler_job(s, event->serial);
+    bool has_rules = job != NULL && job->rules != NULL;
+    struct trigger_cause cause = {.trigger = TRIGGER_DEPENDENCY, .scheduled_ms = event->scheduled_ms, .event_count = 1};
+    if (event->kind == EVENT_DEPENDENTS)
+        return follow(s, following, event);
+    const bool is_resumed = event->kind == EVENT_START && job != NULL && !job->deleted && !id_is_zero(&event->job);
+    if (is_resumed || (event->kind == EVENT_START && has_rules && job->enabled)) {
+        cause.trigger = is_resumed ? TRIGGER_REPLAY : TRIGGER_DEPENDENCY;
+        struct caused_event item = {.key = event->key, .is_last = true};
+        if (!is_resumed && !step_can_be_judged(job))
+            return true;
+        cause.events = &item;
+        flush(s, following); /* one command is built at a time */
+        return trigger_propose(s, job, &cause, &event, now_ms);
+    }
+    /* A job that was edited since is kept, and so is one on which others depend. */
+    if (event->kind == EVENT_LAST && has_rules && !job->enabled && job->version == event->count && !event->is_refused) {
+        flush(s, following);
+        const struct watched *watched = watched_find(s, job->serial); /* notifiers choose its events by its tags */
+        return job->active > 0 || job->asks || (watched != NULL && watched->first != NULL) || delete_job(s, job, event);
+    }
+    return follow(s, following, event);
+}
+
+void events_propose(struct scheduler *s, int64_t now_ms)
+{
+    struct following following; /* most turns use none of its items, so they are not cleared */
+    if (s->events_ms > now_ms)
+        return;
+    following.flight = NULL;
+    following.count = 0;
+    following.has_times = false;
+    s->events_ms = INT64_MAX; /* also without events: scheduler_next_ms would ask for another call at once */
+    for (struct pending_event *event = s->first_event; event != NULL; event = event->later) {
+        if (event->in_flight || answer(s, &following, event, now_ms))
+            continue;
+        s->events_ms = INT64_MIN; /* more did not fit */
+        break;
+    }
+    flush(s, &following);
+    messages_propose(s, now_ms);
+}

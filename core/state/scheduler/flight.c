@@ -1,0 +1,154 @@
+/* Commands that scheduler_run has returned and that have no result yet. Meanwhile nothing else is decided about
+ * their jobs and runs: a job has at most one decision in flight, a run at most one assignment, close or cancel. */
+#include <assert.h>
+#include <stdlib.h>
+
+#include "state/scheduler/deadlines.h"
+#include "state/scheduler/scheduler_internal.h"
+
+bool flight_can_begin(const struct scheduler *s)
+{
+    return s->command_count < SCHEDULER_COMMANDS_MAX && s->flight_count < FLIGHTS_MAX;
+}
+
+struct flight *flight_begin(struct scheduler *s, enum command_type type)
+{
+    if (s->command_count == SCHEDULER_COMMANDS_MAX) {
+        s->again = true;
+        return NULL;
+    }
+    for (uint32_t i = 0; i < FLIGHTS_MAX; i++) {
+        struct flight *flight = &s->flights[i];
+        if (flight->used)
+            continue;
+        flight->used = true;
+        s->flight_count++;
+        flight->type = type;
+        flight->count = 0;
+        return flight;
+    }
+    return NULL; /* a result frees an element, and scheduler_run is called after each result */
+}
+
+bool flight_add(struct flight *flight, union flight_item item)
+{
+    if (flight->count == flight->capacity) {
+        uint32_t capacity = flight->capacity == 0 ? 64 : flight->capacity * 2;
+        union flight_item *items = realloc(flight->items, capacity * sizeof *items);
+        if (items == NULL)
+            return false;
+        flight->items = items;
+        flight->capacity = capacity;
+    }
+    flight->items[flight->count++] = item;
+    return true;
+}
+
+void flight_place(struct scheduler *s, struct flight *flight, const struct place_request *request)
+{
+    if (flight->place_count == flight->place_capacity) {
+        flight->place_capacity = flight->place_capacity == 0 ? 64 : flight->place_capacity * 2;
+        flight->places = must_have(reallocarray(flight->places, flight->place_capacity, sizeof *flight->places));
+    }
+    flight->places[flight->place_count++] = place_take(s, request);
+    s->nodes[request->node].placed = ++s->placements;
+    if (!request->demand->head.is_internal)
+        team_served(s, request->demand->team);
+}
+
+void flight_place_slot(struct scheduler *s, struct flight *flight, struct job *job, int node, bool catchup)
+{
+    flight_place(
+        s, flight,
+        &(struct place_request){.demand = job->demand, .serial = job->serial, .node = node, .is_catchup = catchup});
+}
+
+void flight_end(struct scheduler *s, struct flight *flight)
+{
+    uint64_t slot = (uint64_t)(flight - s->flights);
+    assert(s->arena.failed == STATUS_OK);
+    s->commands[s->command_count].token = ((uint64_t)flight->generation << 32) | slot;
+    s->command_count++;
+    s->offsets[s->command_count] = s->arena.size;
+}
+
+static void release_job(struct scheduler *s, uint64_t serial)
+{
+    struct job *job = scheduler_job(s, serial);
+    if (job == NULL)
+        return;
+    job->in_flight = false;
+    scheduler_queue_job(s, job);
+    scheduler_attend(s, job);
+}
+
+static void release_run(struct scheduler *s, const struct id *execution)
+{
+    struct run *run = scheduler_find_run(s, execution);
+    if (run == NULL)
+        return;
+    run->in_flight = false;
+    if (!run_is_under_way(run))
+        locks_free(s, run); /* apply refused the assignment */
+    run_classify(s, run);
+    if (run->job != NULL)
+        scheduler_attend(s, run->job);
+}
+
+static void release_item(struct scheduler *s, enum command_type type, const union flight_item *item)
+{
+    switch (type) {
+    case COMMAND_DECIDE:
+    case COMMAND_REWIND:
+        release_job(s, item->serial);
+        break;
+    case COMMAND_TRIGGER:
+    case COMMAND_FOLLOW:
+    case COMMAND_JOB_DELETE:
+        event_release(s, &item->execution);
+        break;
+    case COMMAND_OWE:
+    case COMMAND_HOLD:
+        watched_release(s, item->serial);
+        break;
+    case COMMAND_HOST_STEP:
+        rollout_release(s, &item->execution);
+        break;
+    case COMMAND_NOTE:
+        note_release(s, &item->execution);
+        break;
+    case COMMAND_RESOURCE_DELETE:
+        pause_release(s, &item->execution);
+        break;
+    case COMMAND_CALLS_TAKE:
+        calls_release(s, item->serial);
+        break;
+    case COMMAND_BACKFILL:
+        backfill_release(s, &item->execution);
+        break;
+    default:
+        release_run(s, &item->execution);
+        break;
+    }
+}
+
+void flight_release(struct scheduler *s, struct flight *flight)
+{
+    s->rewinds -= flight->type == COMMAND_REWIND;
+    if (flight->type == COMMAND_HOST_PRESENCE)
+        losses_release(s);
+    else if (flight->type == COMMAND_DEADLINE)
+        deadlines_release(s);
+    while (flight->place_count > 0)
+        place_free(s, &flight->places[--flight->place_count]);
+    flight->used = false;
+    s->flight_count--;
+    flight->generation++;
+    for (uint32_t i = 0; i < flight->count; i++)
+        release_item(s, flight->type, &flight->items[i]);
+    if (flight->capacity > 4096) { /* frees the memory of a burst */
+        free(flight->items);
+        flight->items = NULL;
+        flight->capacity = 0;
+    }
+}

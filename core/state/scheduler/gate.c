@@ -1,0 +1,136 @@
+/* The gate: runs that a pause holds, or that need locks, wait here instead of in the queue for a node. Locks go to the
+ * oldest run that has a node to go to; no younger one that needs one of them passes it. */
+#include <stdlib.h>
+#include <string.h>
+
+#include "state/scheduler/scheduler_internal.h"
+
+static struct bytes held_by(const struct ruled_run *ruled)
+{
+    return ruled != NULL ? (struct bytes){ruled->locks, ruled->locks_size} : (struct bytes){NULL, 0};
+}
+
+bool job_needs_locks(const struct job *job)
+{
+    return job != NULL && job->rules != NULL && job->rules->given.locks.size > 0;
+}
+
+static struct bytes needed_by(const struct run *run)
+{
+    return job_needs_locks(run->job) ? run->job->rules->given.locks : (struct bytes){NULL, 0};
+}
+
+void locks_free(struct scheduler *s, struct run *run)
+{
+    struct ruled_run *ruled = ruled_of(s, run);
+    if (ruled == NULL)
+        return;
+    for (const char *name = NULL; (name = texts_next(held_by(ruled), name)) != NULL;) {
+        struct lock *lock = map_get(&s->locks, name, strlen(name));
+        if (lock != NULL && lock->users > 0)
+            lock->users--;
+    }
+    free(ruled->locks);
+    ruled->locks = NULL;
+    ruled->locks_size = 0;
+}
+
+static enum status keep(struct scheduler *s, struct run *run, struct bytes locks)
+{
+    struct ruled_run *ruled = locks.size > 0 ? ruled_need(s, run) : NULL;
+    if (locks.size == 0)
+        return STATUS_OK;
+    if (ruled == NULL || (ruled->locks = malloc(locks.size)) == NULL)
+        return STATUS_NO_MEMORY;
+    memcpy(ruled->locks, locks.data, locks.size);
+    ruled->locks_size = locks.size;
+    for (const char *name = NULL; (name = texts_next(locks, name)) != NULL;) {
+        struct lock *lock = lock_find(s, name);
+        if (lock == NULL)
+            return STATUS_NO_MEMORY;
+        lock->users++;
+    }
+    return STATUS_OK;
+}
+
+enum status locks_take(struct scheduler *s, struct run *run)
+{
+    return held_by(ruled_of(s, run)).size > 0 ? STATUS_OK : keep(s, run, needed_by(run));
+}
+
+enum status locks_follow(struct scheduler *s, struct run *run, struct bytes locks)
+{
+    bool is_on_its_way = run->in_flight && locks.size == 0; /* it holds them for the assignment */
+    if (is_on_its_way || texts_equal(locks, held_by(ruled_of(s, run))))
+        return STATUS_OK;
+    locks_free(s, run);
+    return keep(s, run, locks);
+}
+
+static void claim(struct scheduler *s, const struct run *run)
+{
+    for (const char *name = NULL; (name = texts_next(needed_by(run), name)) != NULL;) {
+        struct lock *lock = lock_find(s, name);
+        if (lock != NULL)
+            lock->claimed = s->gate_passes;
+    }
+}
+
+static bool are_free(struct scheduler *s, const struct run *run)
+{
+    for (const char *name = NULL; (name = texts_next(needed_by(run), name)) != NULL;) {
+        const struct lock *lock = lock_find(s, name);
+        if (lock == NULL || lock->users >= lock->capacity || lock->claimed == s->gate_passes)
+            return false;
+    }
+    return true;
+}
+
+/* A pause does not stop a run that a user has just requested. */
+bool run_is_paused(struct scheduler *s, const struct run *run)
+{
+    int64_t ignored;
+    bool is_asked_for = run->trigger == TRIGGER_MANUAL || run->trigger == TRIGGER_REPLAY;
+    return s->pauses != NULL && !is_asked_for && run->trigger != TRIGGER_NOTIFICATION &&
+           job_is_paused(s, run->serial, s->wall_ms, &ignored);
+}
+
+bool gate_holds(struct scheduler *s, struct run *run)
+{
+    return needed_by(run).size > 0 || run_is_paused(s, run);
+}
+
+void gate_push(struct scheduler *s, struct run *run)
+{
+    if (run_is_paused(s, run))
+        run_list_push(&s->paused, run); /* until runs_follow_pauses */
+    else
+        run_list_insert(&s->gated, run);
+}
+
+/* *ret_node -1: it keeps waiting. */
+static void look(struct scheduler *s, struct run *run, int *ret_node)
+{
+    enum reason reason = REASON_LOCK;
+    *ret_node = are_free(s, run) ? node_choose_for(s, run, &reason) : -1;
+    run->lacks_place = reason == REASON_CAPACITY;
+    if (*ret_node < 0 && (reason == REASON_LOCK ||
+                          reason == REASON_CAPACITY)) /* others need not wait for a missing node, or for a team */
+        claim(s, run);
+}
+
+struct run *gate_next(struct scheduler *s, struct run *at, int *ret_node)
+{
+    for (struct run *next; at != NULL && !pause_pass_ends_turn(s); at = next) {
+        next = at->next;
+        /* An edit took the job's locks away, or the job has another active run again. */
+        if (needed_by(at).size == 0 || (at->phase == PHASE_WAITING && run_is_blocked(at))) {
+            run_classify(s, at);
+            continue;
+        }
+        look(s, at, ret_node);
+        if (*ret_node >= 0 && !pause_pass_holds(s, at))
+            return at;
+    }
+    return NULL;
+}

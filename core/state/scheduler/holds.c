@@ -1,0 +1,137 @@
+/* Jobs that the leader can't schedule or place. It writes the reason to the state, so that all nodes show the same
+ * health and notifiers report it. */
+#include <stdio.h>
+#include <string.h>
+
+#include "lib/base/codec.h"
+#include "state/scheduler/scheduler_internal.h"
+
+enum { JOBS_PER_TURN = 4096, HOSTS_PER_TURN = 50000 };
+
+uint64_t hold_hash(const char *why)
+{
+    return why[0] == '\0' ? 0 : hash64(0, why, strlen(why)) | 1;
+}
+
+/* A new leader does not know for how long a node was lost, so a held job stays held until one of its nodes answers. */
+static bool lacks_node(const struct scheduler *s, const struct job *job, bool is_held, char why[ERROR_TEXT_SIZE])
+{
+    const uint32_t fitting = demand_nodes(s, job->demand);
+    const uint32_t usable = is_held ? s->holds.answering : s->holds.known & ~s->holds.long_lost;
+    if ((fitting & usable) != 0 || (s->holds.known == 0 && !is_held))
+        return false;
+    int size = snprintf(why, ERROR_TEXT_SIZE, "%s has ", fitting != 0 ? "no running node" : "no node");
+    demand_describe(job->demand, why + size, ERROR_TEXT_SIZE - (size_t)size);
+    return true;
+}
+
+/* "": the job can run. */
+static void find_hold(struct scheduler *s, struct job *job, bool is_held, char why[ERROR_TEXT_SIZE])
+{
+    const struct job_rules *rules = job->rules != NULL ? &job->rules->given : NULL;
+    why[0] = '\0';
+    if (job->schedule == NULL) {
+        (void)snprintf(why, ERROR_TEXT_SIZE, "%s", scheduler_job_held(s, job->serial));
+        return;
+    }
+    if (job->awaits_handover && (is_held || handover_is_late(s))) {
+        (void)snprintf(why, ERROR_TEXT_SIZE, "handover: the hosts that had the job still run it, or have not answered");
+        return;
+    }
+    if (rules != NULL && rules->ping_grace_ms > 0)
+        return; /* it runs elsewhere */
+    if (rules != NULL && rules->variables.size > 0 && s->config.lacks_key != NULL &&
+        s->config.lacks_key(s->config.key_arg, rules->variables, why))
+        return;
+    if (rules != NULL && rules->hosts.size > 0) {
+        hosts_find_hold(s, job->rules, is_held, why);
+        return;
+    }
+    (void)job_follow_teams(s, job);         /* the demand is current either way */
+    (void)lacks_node(s, job, is_held, why); /* it writes the answer */
+}
+
+void hold_watch(struct scheduler *s, struct job *job)
+{
+    char why[ERROR_TEXT_SIZE];
+    struct watched *watched = watched_find(s, job->serial);
+    if (watched == NULL && s->leading && job->enabled && s->now.feature_level >= LEVEL_ROUNDS) {
+        find_hold(s, job, false, why);
+        watched = why[0] != '\0' ? watched_need(s, job->serial) : NULL;
+    }
+    watched_look_at(s, watched, INT64_MIN);
+}
+
+bool hold_look(struct scheduler *s, struct watched *watched, struct holding *holding)
+{
+    struct job *job = scheduler_job(s, watched->serial);
+    struct hold *hold = &holding->items[holding->count];
+    if (job == NULL || (!job->enabled && watched->hold == 0))
+        return false;
+    find_hold(s, job, watched->hold != 0, hold->why);
+    if (hold_hash(hold->why) == watched->hold)
+        return false;
+    hold->serial = job->serial;
+    holding->jobs[holding->count++] = watched;
+    return true;
+}
+
+void holds_propose(struct scheduler *s, const struct holding *holding)
+{
+    struct flight *flight = watched_flight(s, COMMAND_HOLD, holding->jobs, holding->count);
+    if (flight == NULL)
+        return;
+    hold_encode(holding->items, holding->count, &s->arena);
+    flight_end(s, flight);
+}
+
+/* --- changes that concern all jobs --- */
+
+static struct holds survey_nodes(struct scheduler *s, int64_t now_ms)
+{
+    struct holds holds = {.nodes_version = s->nodes_version, .next_ms = INT64_MAX};
+    for (uint32_t i = 0; i < s->node_count; i++) {
+        struct node *node = &s->nodes[i];
+        holds.known |= (uint32_t)(node->health != NODE_FREE) << i;
+        holds.answering |= (uint32_t)(node->health == NODE_PLACEABLE) << i;
+        if (node->health != NODE_LOST) {
+            node->lost_ms = 0;
+            continue;
+        }
+        if (node->lost_ms == 0 || node->lost_ms > now_ms)
+            node->lost_ms = now_ms;
+        int64_t due_ms = node->lost_ms + scheduler_wait_ms(s, HOLD_AFTER_MS);
+        holds.long_lost |= (uint32_t)(due_ms <= now_ms) << i;
+        holds.next_ms = due_ms > now_ms && due_ms < holds.next_ms ? due_ms : holds.next_ms;
+    }
+    return holds;
+}
+
+static void scan_jobs(struct scheduler *s)
+{
+    struct job *job = NULL;
+    const int most = s->teams.count > 0 ? TEAM_LOOKUPS_PER_TURN : JOBS_PER_TURN;
+    for (int i = 0;
+         i < most && s->holds.work < HOSTS_PER_TURN && (job = job_table_next(&s->jobs, &s->holds.cursor)) != NULL; i++)
+        hold_watch(s, job);
+    s->holds.is_scanning = job != NULL;
+    s->again |= s->holds.is_scanning;
+}
+
+void holds_follow_nodes(struct scheduler *s, int64_t now_ms)
+{
+    const struct holds before = s->holds;
+    s->holds = survey_nodes(s, now_ms);
+    bool is_new = s->holds.nodes_version != before.nodes_version || s->holds.long_lost != before.long_lost;
+    s->holds.cursor = is_new ? 0 : before.cursor;
+    if (is_new || (s->holds.answering & ~before.answering) != 0)
+        watched_all_changed(s);
+    if (is_new || before.is_scanning)
+        scan_jobs(s);
+}
+
+void scheduler_keys_changed(struct scheduler *s)
+{
+    s->holds.nodes_version = 0; /* as if the nodes had changed */
+    s->again = true;
+}

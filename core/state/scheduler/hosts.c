@@ -1,0 +1,308 @@
+/* Hosts in memory: the leader holds jobs that no host can run, and gives up the hosts of a node that is gone. */
+#include <stdio.h>
+#include <stdlib.h>
+
+#include "state/hosts/match.h"
+#include "state/scheduler/hosts_internal.h"
+
+enum { COMPARE_SPACING_MS = 1000 }; /* of the comparison of jobs with changed hosts */
+enum { HANDOVER_QUIET_MS = 3000 };  /* a host that is there confirms within it, and nobody needs a message */
+
+struct node_session {
+    uint64_t session;
+    char node[NODE_TEXT_SIZE];
+    uint32_t hosts;
+    int64_t over_ms; /* a stamp since when this leader knows that it is over; 0: it is not */
+};
+
+struct known_host {
+    uint32_t serial;
+    struct node_session *through; /* NULL: it is lost */
+    int64_t link, since_ms;
+    struct bytes tags, scopes; /* behind the name */
+    char name[];
+};
+
+void fleet_init(struct scheduler *s)
+{
+    struct fleet *fleet = s->fleet = must_have(calloc(1, sizeof *fleet));
+    /* They take no random numbers of their own, so that the seeds of the simulator keep their histories. */
+    fleet->hosts = fleet->names = fleet->sessions = fleet->rollouts = fleet->newer = (struct map){.seed = s->runs.seed};
+    heap_init(&fleet->steps);
+    fleet->version = fleet->seen_version = 1;
+    fleet->holds_ms = fleet->sessions_ms = INT64_MAX;
+}
+
+static void free_values(struct map *map)
+{
+    void *value;
+    for (uint32_t cursor = 0; (value = map_next(map, &cursor)) != NULL;)
+        free(value);
+    map_deinit(map);
+}
+
+void fleet_deinit(struct scheduler *s)
+{
+    heap_deinit(&s->fleet->steps);
+    map_deinit(&s->fleet->names);
+    free_values(&s->fleet->hosts);
+    free_values(&s->fleet->sessions);
+    free_values(&s->fleet->rollouts);
+    free_values(&s->fleet->newer);
+    free(s->fleet);
+}
+
+/* --- changes --- */
+
+static struct node_session *session_ref(struct fleet *fleet, const struct host_row *row)
+{
+    const size_t key_size = offsetof(struct node_session, hosts);
+    struct node_session wanted = {.session = (uint64_t)row->session};
+    memcpy(wanted.node, row->node, strlen(row->node));
+    struct node_session *session = map_get(&fleet->sessions, &wanted, key_size);
+    if (session == NULL) {
+        session = must_have(malloc(sizeof *session));
+        *session = wanted;
+        must_be(map_put(&fleet->sessions, session, key_size, session, NULL));
+    }
+    session->hosts++;
+    return session;
+}
+
+static void forget_host(struct fleet *fleet, uint32_t serial)
+{
+    struct known_host *host = map_remove(&fleet->hosts, &serial, sizeof serial);
+    fleet->version++;
+    if (host == NULL)
+        return;
+    if (host->through != NULL && --host->through->hosts == 0)
+        free(map_remove(&fleet->sessions, host->through, offsetof(struct node_session, hosts)));
+    free(map_remove(&fleet->names, host->name, strlen(host->name)));
+}
+
+static struct bytes append(char **at, struct bytes texts)
+{
+    const struct bytes copy = {*at, texts.size};
+    if (texts.size > 0)
+        *at = mempcpy(*at, texts.data, texts.size);
+    return copy;
+}
+
+static bool keep_host(void *arg, const struct host_row *row)
+{
+    struct fleet *fleet = arg;
+    const struct bytes name = texts_one(row->name);
+    struct known_host *host = must_have(malloc(sizeof *host + name.size + row->tags.size + row->scopes.size));
+    char *at = mempcpy(host->name, name.data, name.size);
+    host->serial = row->serial;
+    host->through = row->is_up ? session_ref(fleet, row) : NULL;
+    host->link = row->link;
+    host->since_ms = row->since_ms;
+    host->tags = append(&at, row->tags);
+    host->scopes = append(&at, row->scopes);
+    forget_host(fleet, row->serial);
+    must_be(map_put(&fleet->hosts, &host->serial, sizeof host->serial, host, NULL));
+    must_be(map_put(&fleet->names, host->name, name.size - 1, host, NULL));
+    return true;
+}
+
+/* Lost hosts are the trouble of the job 0, so that notifiers owe messages about them as about a job. */
+static void follow_census(struct scheduler *s, const struct host_census *census)
+{
+    const int64_t troubles = census->told_ms != 0 ? 1 << EVENT_HOSTS_LOST : 0;
+    struct watched *watched = troubles != 0 ? must_have(watched_need(s, 0)) : watched_find(s, 0);
+    census_put(s->fleet, census);
+    if (watched == NULL || watched->troubles == troubles)
+        return;
+    watched->troubles = troubles;
+    watched_changed(s, watched);
+}
+
+void fleet_change(struct scheduler *s, const struct state_change *change)
+{
+    struct rollout_row rollout = {.due_ms = 0};
+    struct host_census census;
+    struct host_row host;
+    struct error err;
+    if (change->kind == CHANGE_ROLLOUT) {
+        must_be(change->row.size > 0 ? rollout_row_decode(change->row, &rollout, &err) : STATUS_OK);
+        rollout_put(s->fleet, &change->execution, &rollout);
+    } else if (change->kind == CHANGE_COPY) {
+        newer_change(s->fleet, change);
+    } else if (change->kind == CHANGE_CENSUS) {
+        must_be(host_census_decode(change->row, &census, &err));
+        follow_census(s, &census);
+    } else if (change->row.size > 0) {
+        must_be(host_row_decode(change->host, change->row, &host, &err));
+        (void)keep_host(s->fleet, &host); /* always true */
+    } else {
+        forget_host(s->fleet, change->host);
+    }
+}
+
+enum status fleet_load(struct scheduler *s, struct state_view *view, struct error *err)
+{
+    struct host_census census;
+    struct rollout_row rollout;
+    struct id execution = {{0}};
+    enum status status = state_get_census(view, &census, err);
+    if (status)
+        return status;
+    follow_census(s, &census);
+    status = state_walk_hosts(view, 0, keep_host, s->fleet, err);
+    if (!status)
+        status = newer_load(s->fleet, view, err);
+    while (!status && (status = state_next_due_rollout(view, &execution, &rollout, err)) == STATUS_OK)
+        rollout_put(s->fleet, &execution, &rollout);
+    return status == STATUS_NOT_FOUND ? STATUS_OK : status;
+}
+
+/* --- jobs without a host --- */
+
+enum host_fit { FITS_NOT, FITS_BUT_IS_LOST, FITS };
+
+/* A held job stays held until one of its hosts is up. */
+static enum host_fit fit_of(struct scheduler *s, const struct rules *rules, const struct known_host *host, bool is_held)
+{
+    if (host == NULL || !host_patterns_match(rules->given.hosts, host->name) ||
+        (rules->given.hosts_for.size > 0 && !host_serves_scope(host->scopes, rules->given.hosts_for)))
+        return FITS_NOT;
+    for (const char *tag = NULL; (tag = texts_next(rules->host_tags, tag)) != NULL;)
+        if (!texts_have(host->tags, tag))
+            return FITS_NOT;
+    if (host->through != NULL || rules->given.is_autonomous) /* a lost host goes on with such a job */
+        return FITS;
+    const int64_t held_ms = host->since_ms + scheduler_wait_ms(s, HOLD_AFTER_MS);
+    if (is_held || held_ms <= s->wall_ms)
+        return FITS_BUT_IS_LOST;
+    s->fleet->holds_ms = held_ms < s->fleet->holds_ms ? held_ms : s->fleet->holds_ms;
+    return FITS;
+}
+
+void hosts_find_hold(struct scheduler *s, struct rules *rules, bool is_held, char why[ERROR_TEXT_SIZE])
+{
+    struct fleet *fleet = s->fleet;
+    const char *name = job_named_host(&rules->given);
+    const struct known_host *host = name != NULL ? map_get(&fleet->names, name, strlen(name))
+                                                 : map_get(&fleet->hosts, &rules->fitting_host, sizeof host->serial);
+    enum host_fit best = fit_of(s, rules, host, is_held);
+    fleet->has_jobs = true;
+    for (uint32_t cursor = 0; name == NULL && best != FITS && (host = map_next(&fleet->hosts, &cursor)) != NULL;) {
+        const enum host_fit fit = fit_of(s, rules, host, is_held);
+        best = fit > best ? fit : best;
+        rules->fitting_host = host->serial;
+        s->holds.work++;
+    }
+    if (newer_has_job(fleet, &rules->id))
+        (void)snprintf(
+            why, ERROR_TEXT_SIZE,
+            "hosts keep a newer version of it, from before a restore; use chronosctl host import or host drop");
+    else if (best != FITS)
+        (void)snprintf(why, ERROR_TEXT_SIZE, "%s",
+                       best == FITS_NOT ? "no host matches its placement" : "all hosts of its placement are lost");
+}
+
+/* The clock of a change is not known, so the next comparison begins the wait. */
+void handover_begins(struct scheduler *s)
+{
+    s->fleet->handover_late_ms = INT64_MAX;
+    s->fleet->version++;
+}
+
+bool handover_is_late(struct scheduler *s)
+{
+    struct fleet *fleet = s->fleet;
+    fleet->has_jobs = true;
+    if (fleet->handover_late_ms <= s->wall_ms)
+        return true;
+    fleet->holds_ms = fleet->handover_late_ms < fleet->holds_ms ? fleet->handover_late_ms : fleet->holds_ms;
+    return false;
+}
+
+static int64_t compare_at(const struct scheduler *s)
+{
+    const struct fleet *fleet = s->fleet;
+    const int64_t spaced_ms = fleet->seen_ms > s->wall_ms ? INT64_MIN : fleet->seen_ms + COMPARE_SPACING_MS;
+    if (s->holds.is_scanning)
+        return INT64_MAX; /* it would begin again, and might never reach the last jobs */
+    return fleet->version != fleet->seen_version || fleet->holds_ms < spaced_ms ? spaced_ms : fleet->holds_ms;
+}
+
+static void follow_hosts(struct scheduler *s, int64_t now_ms)
+{
+    struct fleet *fleet = s->fleet;
+    if (compare_at(s) > now_ms)
+        return;
+    fleet->seen_version = fleet->version;
+    fleet->seen_ms = now_ms;
+    if (fleet->handover_late_ms > now_ms + HANDOVER_QUIET_MS)
+        fleet->handover_late_ms = now_ms + HANDOVER_QUIET_MS;
+    fleet->holds_ms = INT64_MAX;
+    rollouts_follow_hosts(fleet);
+    if (fleet->has_jobs)
+        s->holds.nodes_version = 0; /* as if the nodes had changed */
+}
+
+/* --- hosts of a node that is gone --- */
+
+static bool is_overdue(const struct scheduler *s, const struct node_session *session, int64_t now_ms)
+{
+    return session != NULL && session->over_ms != 0 &&
+           session->over_ms + HOST_LEASE_MAX_MS <= now_ms + s->now.stamp_ahead_ms;
+}
+
+/* A node grants no lease beyond its own, so the leases of these hosts have ended with the session. */
+static void watch_sessions(struct scheduler *s, int64_t now_ms)
+{
+    struct node_session *session;
+    s->fleet->sessions_ms = INT64_MAX;
+    for (uint32_t cursor = 0; (session = map_next(&s->fleet->sessions, &cursor)) != NULL;) {
+        const int node = node_find(s, session->node);
+        if (node >= 0 && s->nodes[node].session == session->session && s->nodes[node].health != NODE_LOST) {
+            session->over_ms = 0;
+            continue;
+        }
+        if (session->over_ms == 0)
+            session->over_ms = now_ms + s->now.stamp_ahead_ms;
+        const int64_t due_ms = session->over_ms + HOST_LEASE_MAX_MS - s->now.stamp_ahead_ms;
+        s->fleet->sessions_ms = due_ms < s->fleet->sessions_ms ? due_ms : s->fleet->sessions_ms;
+    }
+}
+
+static void propose_losses(struct scheduler *s, int64_t now_ms)
+{
+    struct flight *flight =
+        !s->fleet->is_losing && s->fleet->sessions_ms <= now_ms ? flight_begin(s, COMMAND_HOST_PRESENCE) : NULL;
+    if (flight == NULL)
+        return;
+    struct host_presence *items = must_have(calloc(HOST_BATCH_MAX, sizeof *items));
+    const struct known_host *host;
+    uint32_t count = 0;
+    for (uint32_t cursor = 0; count < HOST_BATCH_MAX && (host = map_next(&s->fleet->hosts, &cursor)) != NULL;)
+        if (is_overdue(s, host->through, now_ms))
+            items[count++] = (struct host_presence){.kind = PRESENCE_LOST, .host = host->serial, .link = host->link};
+    host_presence_encode(items, count, &s->arena);
+    free(items);
+    s->fleet->is_losing = true;
+    flight_end(s, flight);
+}
+
+void losses_release(struct scheduler *s)
+{
+    s->fleet->is_losing = false;
+}
+
+void fleet_propose(struct scheduler *s, int64_t now_ms)
+{
+    follow_hosts(s, now_ms);
+    watch_sessions(s, now_ms);
+    propose_losses(s, now_ms);
+    rollouts_propose(s, now_ms);
+}
+
+int64_t fleet_next_ms(const struct scheduler *s)
+{
+    const int64_t step_ms = rollouts_next_ms(s), compare_ms = compare_at(s);
+    const int64_t next_ms = step_ms < compare_ms ? step_ms : compare_ms;
+    return !s->fleet->is_losing && s->fleet->sessions_ms < next_ms ? s->fleet->sessions_ms : next_ms;
+}

@@ -1,0 +1,188 @@
+/* Notifications: which notifier gets which event, and when. */
+#include <stdlib.h>
+#include <string.h>
+
+#include "lib/base/codec.h"
+#include "state/scheduler/hosts_internal.h"
+
+/* Of the temporary job of `chronosctl host run`, whose user sees the result anyway. */
+#define HOST_RUN_TAG "chronosctl=host-run"
+
+static const char *short_name(const struct rules *notifier)
+{
+    return notifier->name + sizeof NOTIFIER_PREFIX - 1;
+}
+
+bool notifier_chooses(const struct scheduler *s, const struct rules *notifier, uint64_t serial)
+{
+    const struct job *job = scheduler_job(s, serial);
+    if (job != NULL && job->rules != NULL && texts_have(job->rules->given.notify, short_name(notifier)))
+        return true;
+    if (job != NULL && job->demand->head.is_on_hosts && s->config.selects != NULL &&
+        s->config.selects(s->config.arg, serial, (struct bytes){NULL, 0}, texts_one(HOST_RUN_TAG)))
+        return false;
+    if (notifier->given.tells_of.size == 0)
+        return true;
+    return s->config.selects != NULL &&
+           s->config.selects(s->config.arg, serial, (struct bytes){NULL, 0}, notifier->given.tells_of);
+}
+
+bool notifier_tells_of_hosts(const struct rules *notifier, enum job_event kind)
+{
+    return notifier->given.tells_of.size == 0 &&
+           (notifier->given.tells >> (kind == EVENT_HOSTS_LOST ? EVENT_FAILED : EVENT_RECOVERED) & 1) != 0;
+}
+
+/* Events that waited behind a message that was given up are outdated: the notifier owes the present state instead. */
+static bool wants(struct scheduler *s, const struct rules *notifier, const struct pending_event *event)
+{
+    const struct alert *alert = alert_find(watched_find(s, event->serial), notifier->job->serial);
+    int64_t ignored;
+    if (!notifier->job->enabled || texts_have(event->told, notifier->name))
+        return false;
+    if (event->kind == EVENT_UNUSUAL && job_is_paused(s, event->serial, event->at_ms, &ignored))
+        return false;
+    if (job_event_is_note(event->kind)) /* nothing owes it later, so neither that nor a pause drops it */
+        return (notifier->given.tells >> event->kind & 1) != 0 &&
+               (!event->is_repeat || notifier->given.tells_repeats != 0) &&
+               notifier_chooses(s, notifier, event->serial);
+    if (alert != NULL && (int64_t)load_be64(event->key.bytes) < alert->given_up.index)
+        return false;
+    if (event->notifier != 0)
+        return event->notifier == notifier->job->serial;
+    if (event->serial == 0)
+        return notifier_tells_of_hosts(notifier, event->kind);
+    return (notifier->given.tells >> event->kind & 1) != 0 &&
+           (!event->is_repeat || notifier->given.tells_repeats != 0) &&
+           !job_is_paused(s, event->serial, event->at_ms, &ignored) && notifier_chooses(s, notifier, event->serial);
+}
+
+bool notifier_has_events(struct scheduler *s, const struct rules *notifier, const struct watched *watched)
+{
+    const struct pending_event *event = watched->last;
+    while (event != NULL && !wants(s, notifier, event))
+        event = event->earlier;
+    return event != NULL;
+}
+
+static bool somebody_else_wants(struct scheduler *s, const struct rules *notifier, const struct pending_event *event)
+{
+    for (const struct rules *other = s->notifiers; other != NULL; other = other->next_notifier)
+        if (other != notifier && wants(s, other, event))
+            return true;
+    return false;
+}
+
+struct message {
+    struct pending_event *events[DECISIONS_PER_ENTRY_MAX];
+    struct caused_event items[DECISIONS_PER_ENTRY_MAX];
+    uint32_t count;
+    int64_t due_ms; /* when the oldest has waited long enough */
+};
+
+/* When the event has waited for others. If the clock was set back since, that is now. */
+static int64_t due_of(const struct rules *notifier, const struct pending_event *event, int64_t now_ms)
+{
+    int64_t wait_ms = notifier->given.group_wait_ms;
+    return event->at_ms > now_ms + wait_ms ? now_ms : event->at_ms + wait_ms;
+}
+
+/* In their order, up to one that is in a command: no event overtakes an earlier one of its job. */
+static void gather_of_job(struct scheduler *s, const struct rules *notifier, struct pending_event *event, uint32_t most,
+                          struct message *message, int64_t now_ms)
+{
+    for (; event != NULL && message->count < most; event = event->later) {
+        if (!wants(s, notifier, event))
+            continue;
+        if (event->in_flight)
+            return;
+        int64_t due_ms = due_of(notifier, event, now_ms);
+        message->due_ms = due_ms < message->due_ms ? due_ms : message->due_ms;
+        message->events[message->count++] = event;
+    }
+}
+
+/* At level 3 a message lists all its events, because each of them opens or closes an alert. */
+static void gather(struct scheduler *s, const struct rules *notifier, struct message *ret, int64_t now_ms)
+{
+    const uint32_t most = s->now.feature_level >= LEVEL_ROUNDS ? EVENTS_LISTED_MAX : DECISIONS_PER_ENTRY_MAX;
+    struct pending_event *event;
+    uint32_t cursor = 0;
+    ret->count = 0;
+    ret->due_ms = INT64_MAX;
+    while ((event = map_next(&s->events, &cursor)) != NULL && ret->count < most) {
+        if (!job_event_is_message(event->kind) || event->earlier != NULL)
+            continue;
+        const struct alert *alert = alert_find(watched_find(s, event->serial), notifier->job->serial);
+        bool is_alone = alert != NULL && alert->given_up.is_alone;
+        if ((alert != NULL && alert->is_sending) || (is_alone && ret->count > 0))
+            continue;
+        gather_of_job(s, notifier, event, most, ret, now_ms);
+        if (is_alone && ret->count > 0)
+            return;
+    }
+}
+
+static int by_key(const void *a, const void *b)
+{
+    return memcmp(&(*(struct pending_event *const *)a)->key, &(*(struct pending_event *const *)b)->key,
+                  sizeof(struct event_key));
+}
+
+/* False: no command can be begun now. */
+static bool send(struct scheduler *s, struct rules *notifier, struct message *message, int64_t now_ms)
+{
+    qsort(message->events, message->count, sizeof message->events[0], by_key); /* in the order in which they happened */
+    for (uint32_t i = 0; i < message->count; i++)
+        message->items[i] = (struct caused_event){.key = message->events[i]->key,
+                                                  .is_last = !somebody_else_wants(s, notifier, message->events[i])};
+    struct trigger_cause cause = {
+        .trigger = TRIGGER_NOTIFICATION, .event_count = message->count, .events = message->items};
+    return trigger_propose(s, notifier->job, &cause, message->events, now_ms);
+}
+
+/* Drops the events that no notifier wants. */
+static void forget_unwanted(struct scheduler *s)
+{
+    struct event_key keys[DECISIONS_PER_ENTRY_MAX];
+    struct flight *flight = NULL;
+    struct pending_event *event;
+    uint32_t cursor = 0, count = 0;
+    while ((event = map_next(&s->events, &cursor)) != NULL && count < DECISIONS_PER_ENTRY_MAX) {
+        struct id item = {{0}};
+        if (event->in_flight || !job_event_is_message(event->kind) || somebody_else_wants(s, NULL, event))
+            continue;
+        if (flight == NULL)
+            flight = flight_begin(s, COMMAND_FOLLOW);
+        memcpy(item.bytes, event->key.bytes, sizeof event->key.bytes);
+        if (flight == NULL || !flight_add(flight, (union flight_item){.execution = item})) {
+            s->events_ms = INT64_MIN; /* as soon as a command can be begun */
+            break;
+        }
+        event->in_flight = true;
+        keys[count++] = event->key;
+    }
+    if (flight == NULL)
+        return;
+    follow_encode(keys, count, &s->arena);
+    flight_end(s, flight);
+}
+
+/* Open messages of one notifier. While its receiver does not answer, further events wait and then come together. */
+enum { MESSAGES_OPEN_MAX = 64 };
+
+void messages_propose(struct scheduler *s, int64_t now_ms)
+{
+    struct message message;
+    for (struct rules *notifier = s->notifiers; notifier != NULL; notifier = notifier->next_notifier) {
+        if (notifier->job->active >= MESSAGES_OPEN_MAX)
+            continue; /* set_mark looks again */
+        gather(s, notifier, &message, now_ms);
+        bool is_due = message.count > 0 && message.due_ms <= now_ms;
+        if (is_due && !send(s, notifier, &message, now_ms))
+            message.due_ms = INT64_MIN;
+        if (message.count > 0 && (!is_due || message.due_ms == INT64_MIN) && message.due_ms < s->events_ms)
+            s->events_ms = message.due_ms;
+    }
+    forget_unwanted(s);
+}

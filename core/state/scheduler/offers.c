@@ -1,0 +1,168 @@
+#include "state/scheduler/offers.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+#include "state/command_decode.h"
+#include "state/rounds/offers.h"
+#include "state/scheduler/offers_internal.h"
+
+enum {
+    REPORTS_MAX = 8, /* between two turns of the scheduler */
+    /* With more unanswered events the leader is busy: its batches cost less than offers, and keep the order. */
+    EVENTS_MAX = 16,
+};
+
+/* The dependents of the runs that end in each report; only serial and scheduled time are known. */
+struct offers {
+    uint32_t count;
+    struct offer_list reports[REPORTS_MAX];
+};
+
+void offers_forget(struct scheduler *s)
+{
+    free(s->offers);
+    s->offers = NULL;
+}
+
+/* --- a report is appended --- */
+
+struct listing {
+    struct offer_list *list;
+    struct link_key first;
+    int64_t scheduled_ms;
+    bool is_success;
+};
+
+static bool add_dependent(void *arg, struct bytes key, struct bytes row)
+{
+    const struct listing *listing = arg;
+    struct offer_list *list = listing->list;
+    struct link_row link;
+    struct error ignored; /* apply reports it */
+    if (key.size != listing->first.size || memcmp(key.data, listing->first.bytes, key.size - sizeof(uint64_t)) != 0 ||
+        link_row_decode(row, &link, &ignored) != STATUS_OK)
+        return false;
+    const uint64_t serial = load_be64((const uint8_t *)key.data + key.size - sizeof(uint64_t));
+    uint32_t at = 0;
+    while (at < list->count && list->items[at].serial != serial)
+        at++;
+    if (at == list->count)
+        list->items[list->count++] = (struct offer){.serial = serial, .scheduled_ms = listing->scheduled_ms};
+    list->items[at].may_run |= link.on == LINK_ON_ANY || (link.on == LINK_ON_SUCCESS) == listing->is_success;
+    return list->count < OFFERS_MAX;
+}
+
+static void list_dependents(const struct state *state, const struct run *run, bool is_success, struct offer_list *list)
+{
+    struct listing listing = {list, link_between(LINK_CHILD, run->serial, 0), run->scheduled_ms, is_success};
+    struct state_view view;
+    struct error ignored; /* without offers the steps start later */
+    if (state_view_begin(state, &view, &ignored) != STATUS_OK)
+        return;
+    if (state_walk_table(&view, STATE_LINKS, (struct bytes){listing.first.bytes, listing.first.size}, false,
+                         add_dependent, &listing, &ignored) != STATUS_OK)
+        list->count = 0;
+    state_view_end(&view);
+}
+
+/* NULL: there are too many, or there is no memory. */
+static struct offer_list *next_list(struct scheduler *s)
+{
+    if (s->offers == NULL)
+        s->offers = calloc(1, sizeof *s->offers);
+    return s->offers != NULL && s->offers->count < REPORTS_MAX ? &s->offers->reports[s->offers->count] : NULL;
+}
+
+bool scheduler_appended(struct scheduler *s, struct bytes command, uint64_t index, const struct state *state)
+{
+    if (command_type_of(command) != COMMAND_REPORT || !s->leading || s->now.feature_level < LEVEL_ROUNDS)
+        return false;
+    struct reader body = command_body(command);
+    const uint32_t count = take_u32(&body);
+    struct offer_list *list = count <= OFFERS_MAX ? next_list(s) : NULL;
+    if (list == NULL)
+        return false;
+    list->index = index;
+    list->count = 0;
+    for (uint32_t i = 0; i < count && list->count < OFFERS_MAX; i++) {
+        struct run_report report;
+        take_report(&body, &report);
+        const struct run *run = body.failed ? NULL : scheduler_find_run(s, &report.execution);
+        if (run != NULL && report.kind == REPORT_FINISHED && run->job != NULL && run->job->has_dependents)
+            list_dependents(state, run, report.outcome == RUN_SUCCESS, list);
+    }
+    s->offers->count += list->count > 0;
+    return list->count > 0;
+}
+
+/* --- the command --- */
+
+/* Whether an offer could overtake an earlier start of the job. */
+static bool has_earlier_event(const struct scheduler *s, uint64_t serial)
+{
+    uint32_t count = 0;
+    for (const struct pending_event *event = s->first_event; event != NULL; event = event->later)
+        if (++count > EVENTS_MAX || event->kind == EVENT_DEPENDENTS || event->serial == serial)
+            return true;
+    return false;
+}
+
+static bool takes_offer(struct scheduler *s, struct job *job)
+{
+    return job != NULL && job->rules != NULL && job->enabled && step_can_be_judged(job) &&
+           !demand_is_for_all(job->demand) && !has_earlier_event(s, job->serial);
+}
+
+/* Otherwise its run takes the usual way, through the gate and the queues. */
+static bool starts_at_once(const struct scheduler *s, const struct job *job)
+{
+    return job->active == 0 && !job_needs_locks(job) && job->rules->given.ping_grace_ms == 0 &&
+           !job->demand->head.is_on_hosts && !job_awaits_start(s, job);
+}
+
+static void complete(struct scheduler *s, struct flight *flight, struct job *job, struct offer *offer, int64_t now_ms)
+{
+    enum reason ignored;
+    offer->job_version = job->version;
+    offer->execution = id_next(&s->ids, now_ms);
+    offer->reason = step_refusal(s, job, offer->scheduled_ms, now_ms);
+    const int node = offer->may_run && offer->reason == REASON_NONE && starts_at_once(s, job)
+                         ? node_choose(s, job, false, &ignored)
+                         : -1;
+    if (node < 0)
+        return;
+    memcpy(offer->node.name, s->nodes[node].name, sizeof offer->node.name);
+    offer->node.session = s->nodes[node].session;
+    flight_place_slot(s, flight, job, node, false);
+}
+
+static void propose_list(struct scheduler *s, struct offer_list *list, int64_t now_ms)
+{
+    struct buffer bytes;
+    uint32_t kept = 0;
+    for (uint32_t i = 0; i < list->count; i++)
+        if (takes_offer(s, scheduler_job(s, list->items[i].serial)))
+            list->items[kept++] = list->items[i];
+    list->count = kept;
+    struct flight *flight = kept > 0 ? flight_begin(s, COMMAND_FOLLOW) : NULL;
+    if (flight == NULL)
+        return;
+    for (uint32_t i = 0; i < kept; i++)
+        complete(s, flight, scheduler_job(s, list->items[i].serial), &list->items[i], now_ms);
+    buffer_init(&bytes, ENTRY_SIZE_MAX);
+    offers_encode(list, &bytes);
+    must_be(bytes.failed);
+    buffer_append(&s->arena, bytes.data, bytes.size);
+    buffer_deinit(&bytes);
+    flight_end(s, flight);
+}
+
+void offers_propose(struct scheduler *s, int64_t now_ms)
+{
+    if (s->offers == NULL)
+        return;
+    for (uint32_t i = 0; i < s->offers->count && !s->again; i++) /* `again`: older work still waits for its turn */
+        propose_list(s, &s->offers->reports[i], now_ms);
+    s->offers->count = 0;
+}

@@ -1,0 +1,15 @@
+/* Shared by offers.c and the other files of the scheduler. */
+#ifndef CHRONOS_STATE_SCHEDULER_OFFERS_INTERNAL_H
+#define CHRONOS_STATE_SCHEDULER_OFFERS_INTERNAL_H
+
+#include "state/scheduler/scheduler_internal.h"
+
+/* offers.c. Call it after runs_propose and slots_propose, so that an offer takes no place from an older run. */
+void offers_propose(struct scheduler *s, int64_t now_ms);
+void offers_forget(struct scheduler *s);
+
+/* events.c: the rules for a step, which TRIGGER and offer share. */
+bool step_can_be_judged(const struct job *job); /* false: its calendars need the time zone for which it is held */
+enum reason step_refusal(struct scheduler *s, struct job *job, int64_t scheduled_ms, int64_t now_ms); /* or NONE */
+
+#endif

@@ -1,0 +1,277 @@
+/* Calendars and locks, which jobs refer to by name, and what calendars and pauses do to a slot. */
+#include <stdlib.h>
+#include <string.h>
+
+#include "lib/base/clock.h"
+#include "lib/base/json.h"
+#include "state/scheduler/pause_table.h"
+#include "state/scheduler/scheduler_internal.h"
+
+#define SEARCH_MS ((int64_t)SCHEDULE_YEARS_MAX * 366 * 86400 * 1000)
+
+struct named_calendar {
+    struct calendar *calendar;
+    char name[];
+};
+
+void resources_init(struct scheduler *s)
+{
+    map_init(&s->calendars);
+    map_init(&s->locks);
+    s->calendars_version = 1;
+    s->pauses = NULL;
+    s->pauses_ms = INT64_MAX;
+}
+
+void resources_deinit(struct scheduler *s)
+{
+    uint32_t cursor = 0;
+    struct named_calendar *calendar;
+    struct lock *lock;
+    while ((calendar = map_next(&s->calendars, &cursor)) != NULL) {
+        calendar_free(calendar->calendar);
+        free(calendar);
+    }
+    for (cursor = 0; (lock = map_next(&s->locks, &cursor)) != NULL;)
+        free(lock);
+    map_deinit(&s->calendars);
+    map_deinit(&s->locks);
+    pause_table_unref(s->pauses);
+    s->pauses = NULL;
+}
+
+/* --- calendars --- */
+
+static void remove_calendar(struct scheduler *s, const char *name)
+{
+    struct named_calendar *old = map_remove(&s->calendars, name, strlen(name));
+    s->calendars_version++;
+    if (old == NULL)
+        return;
+    calendar_free(old->calendar);
+    free(old);
+}
+
+/* A zone that this node does not know leaves the job's own. */
+static const struct zone *zone_of(struct scheduler *s, const cJSON *document)
+{
+    const cJSON *name = cJSON_GetObjectItemCaseSensitive(document, "timezone");
+    const struct zone *zone = NULL;
+    struct error ignored;
+    if (cJSON_IsString(name) && zone_table_get(s->zones, name->valuestring, &zone, &ignored) != STATUS_OK)
+        return NULL;
+    return zone;
+}
+
+static enum status put_calendar(struct scheduler *s, const char *name, const cJSON *document)
+{
+    struct error ignored; /* the API has checked the document */
+    struct named_calendar *calendar = calloc(1, sizeof *calendar + strlen(name) + 1);
+    if (calendar == NULL)
+        return STATUS_NO_MEMORY;
+    memcpy(calendar->name, name, strlen(name) + 1);
+    enum status status = calendar_parse(document, zone_of(s, document), &calendar->calendar, &ignored);
+    remove_calendar(s, name);
+    if (status == STATUS_OK)
+        status = map_put(&s->calendars, calendar->name, strlen(name), calendar, NULL);
+    if (status != STATUS_OK) {
+        calendar_free(calendar->calendar);
+        free(calendar);
+    }
+    return status == STATUS_INVALID ? STATUS_OK : status;
+}
+
+void resources_rezone(struct scheduler *s, const struct zone *before, const struct zone *after)
+{
+    uint32_t cursor = 0;
+    struct named_calendar *calendar;
+    while ((calendar = map_next(&s->calendars, &cursor)) != NULL)
+        calendar_rezone(calendar->calendar, before, after);
+    s->calendars_version++; /* jobs forget their searches */
+}
+
+const struct calendar *scheduler_calendar(const struct scheduler *s, const char *name)
+{
+    const struct named_calendar *found = map_get(&s->calendars, name, strlen(name));
+    return found != NULL ? found->calendar : NULL;
+}
+
+static uint32_t find_calendars(const struct scheduler *s, struct bytes names, const struct calendar *out[])
+{
+    uint32_t count = 0;
+    for (const char *name = NULL; (name = texts_next(names, name)) != NULL && count < JOB_CALENDARS_MAX;) {
+        const struct calendar *found = scheduler_calendar(s, name);
+        if (found != NULL)
+            out[count++] = found;
+    }
+    return count;
+}
+
+static const struct calendar_rules *calendars_of(const struct scheduler *s, struct rules *rules)
+{
+    if (rules->calendars_version == s->calendars_version)
+        return &rules->calendars;
+    rules->calendars = (struct calendar_rules){.exclude = rules->exclude, .only = rules->only};
+    rules->calendars.exclude_count = find_calendars(s, rules->given.exclude, rules->exclude);
+    rules->calendars.only_count = find_calendars(s, rules->given.only, rules->only);
+    rules->calendars_version = s->calendars_version;
+    rules->searched = (struct long_search){.from_ms = INT64_MAX};
+    return &rules->calendars;
+}
+
+/* --- locks --- */
+
+struct lock *lock_find(struct scheduler *s, const char *name)
+{
+    size_t size = strlen(name);
+    struct lock *lock = map_get(&s->locks, name, size);
+    if (lock != NULL)
+        return lock;
+    lock = calloc(1, sizeof *lock + size + 1);
+    if (lock == NULL)
+        return NULL;
+    lock->capacity = 1;
+    memcpy(lock->name, name, size + 1);
+    if (map_put(&s->locks, lock->name, size, lock, NULL) == STATUS_OK)
+        return lock;
+    free(lock);
+    return NULL;
+}
+
+static enum status put_lock(struct scheduler *s, const char *name, const cJSON *document)
+{
+    const cJSON *capacity = cJSON_GetObjectItemCaseSensitive(document, "capacity");
+    struct lock *lock = lock_find(s, name);
+    if (lock == NULL)
+        return STATUS_NO_MEMORY;
+    lock->capacity = cJSON_IsNumber(capacity) ? (uint32_t)capacity->valuedouble : 1;
+    return STATUS_OK;
+}
+
+/* --- what a slot meets --- */
+
+bool job_is_filtered(const struct scheduler *s, const struct job *job)
+{
+    return s->pauses != NULL ||
+           (job->rules != NULL && job->rules->given.exclude.size + job->rules->given.only.size > 0);
+}
+
+/* The answer holds until *ret_until_ms. */
+static bool calendars_refuse(struct scheduler *s, struct job *job, int64_t at_ms, int64_t *ret_until_ms)
+{
+    const struct calendar_rules *calendars = job->rules != NULL ? calendars_of(s, job->rules) : NULL;
+    *ret_until_ms = INT64_MAX;
+    return calendars != NULL && calendars->exclude_count + calendars->only_count > 0 &&
+           calendar_rules_refuse(calendars, schedule_zone(job->schedule), at_ms, ret_until_ms) >= 0;
+}
+
+enum reason job_refuses(struct scheduler *s, struct job *job, int64_t at_ms, int64_t *ret_until_ms)
+{
+    int64_t until_ms;
+    if (job_is_paused(s, job->serial, at_ms, ret_until_ms))
+        return REASON_PAUSED;
+    const bool is_refused = calendars_refuse(s, job, at_ms, &until_ms);
+    *ret_until_ms = until_ms < *ret_until_ms ? until_ms : *ret_until_ms;
+    return is_refused ? REASON_CALENDAR : REASON_NONE;
+}
+
+bool job_leaves_out(struct scheduler *s, struct job *job, int64_t at_ms)
+{
+    const struct job_rules *given = &job->rules->given;
+    int64_t ignored;
+    if (at_ms < given->start_ms || (given->end_ms > 0 && at_ms >= given->end_ms))
+        return true;
+    return given->exclude.size + given->only.size > 0 &&
+           calendar_rules_refuse(calendars_of(s, job->rules), schedule_zone(job->schedule), at_ms, &ignored) >= 0;
+}
+
+static bool skip_calendars(struct scheduler *s, struct job *job, struct schedule_cursor *cursor, int64_t *slot_ms)
+{
+    const struct calendar_rules *calendars = job->rules != NULL ? calendars_of(s, job->rules) : NULL;
+    return calendars == NULL || calendars->exclude_count + calendars->only_count == 0 ||
+           rules_skip_refused(job->rules, cursor, slot_ms);
+}
+
+/* Times must not go back between calls. */
+static bool pauses_refuse(struct pause_sweep *sweep, int64_t at_ms, uint32_t *hops, int64_t *ret_until_ms)
+{
+    if (!pause_sweep_to(sweep, at_ms) || sweep->from_ms > at_ms)
+        return false;
+    do
+        *ret_until_ms = sweep->until_ms;
+    while (++*hops > PAUSE_HOPS_MAX && pause_sweep_to(sweep, *ret_until_ms));
+    return true;
+}
+
+bool job_next_running(struct scheduler *s, struct job *job, int64_t slot_ms, int64_t *ret_ms)
+{
+    const int64_t limit_ms = slot_ms < INT64_MAX - SEARCH_MS ? slot_ms + SEARCH_MS : INT64_MAX;
+    struct pause_sweep sweep;
+    int64_t until_ms;
+    uint32_t hops = 0;
+    struct schedule_cursor cursor = schedule_cursor_of(job->schedule);
+    bool is_found = skip_calendars(s, job, &cursor, &slot_ms);
+    job_sweep_begin(s, job->serial, slot_ms, &sweep);
+    while (is_found && pauses_refuse(&sweep, slot_ms, &hops, &until_ms))
+        is_found = until_ms <= limit_ms && job_next_slot(job, until_ms - 1, &slot_ms) &&
+                   skip_calendars(s, job, &cursor, &slot_ms);
+    pause_sweep_end(&sweep);
+    if (is_found)
+        *ret_ms = slot_ms;
+    return is_found;
+}
+
+/* --- changes --- */
+
+static enum status put_resource(struct scheduler *s, enum resource_kind kind, const char *name,
+                                const struct resource_row *row)
+{
+    struct error ignored;
+    cJSON *document = NULL;
+    if (kind == RESOURCE_PAUSE)
+        return pause_put(s, name, row);
+    if (json_parse(row->document.data, row->document.size, &document, &ignored) != STATUS_OK)
+        return STATUS_NO_MEMORY; /* the API has parsed it before */
+    enum status status = STATUS_OK;
+    if (kind == RESOURCE_CALENDAR)
+        status = put_calendar(s, name, document);
+    else if (kind == RESOURCE_LOCK)
+        status = put_lock(s, name, document);
+    cJSON_Delete(document);
+    return status;
+}
+
+static void remove_resource(struct scheduler *s, enum resource_kind kind, const char *name)
+{
+    struct lock *lock = kind == RESOURCE_LOCK ? map_get(&s->locks, name, strlen(name)) : NULL;
+    if (kind == RESOURCE_CALENDAR)
+        remove_calendar(s, name);
+    if (kind == RESOURCE_PAUSE)
+        pause_remove(s, name);
+    if (lock != NULL)
+        lock->capacity = 1;
+}
+
+enum status resource_changed(struct scheduler *s, struct bytes change)
+{
+    struct reader r = reader_of(change.data, change.size);
+    struct bytes key = take_blob(&r), row = {r.at, (size_t)(r.end - r.at)};
+    enum resource_kind kind;
+    char name[JOB_NAME_TEXT_SIZE];
+    struct resource_row resource;
+    struct error err;
+    enum status status = STATUS_OK;
+    if (!resource_key_read(key, &kind, name))
+        return STATUS_CORRUPT;
+    if (kind == RESOURCE_VARIABLE)
+        watched_all_changed(s); /* it may have a key again */
+    if (kind != RESOURCE_CALENDAR && kind != RESOURCE_LOCK && kind != RESOURCE_PAUSE)
+        return STATUS_OK;
+    if (row.size == 0)
+        remove_resource(s, kind, name);
+    else if ((status = resource_row_decode(row, &resource, &err)) == STATUS_OK)
+        status = put_resource(s, kind, name, &resource);
+    s->pauses_ms = s->events_ms = INT64_MIN; /* looked at anew */
+    s->walk.job = NULL;                      /* it has judged slots by what stood before */
+    return status;
+}

@@ -1,0 +1,157 @@
+/* Proposes steps for the rollouts and the census. Their rows say when a step has work; apply decides what it does. */
+#include <stddef.h>
+#include <stdlib.h>
+
+#include "state/scheduler/hosts_internal.h"
+
+/* With few steps in flight, a decision of another job waits behind little work. */
+enum { STEPS_IN_FLIGHT_MAX = 2, STEP_ITEMS_MAX = 64 };
+
+/* A rollout whose row has a due_ms; with a zero id, the census. */
+struct due_rollout {
+    struct id execution;
+    struct heap_node due; /* key: a stamp; not in the heap while it is in flight */
+    uint64_t serial;
+    int64_t due_ms, begun_ms;
+    uint64_t hosts_version;     /* with which it began to look for a host */
+    bool seeks_host;            /* it has found none, and looks again when hosts change */
+    bool is_held, must_be_held; /* in the state; by the pauses, when the leader last looked */
+    bool in_flight;
+};
+
+static void requeue(struct fleet *fleet, struct due_rollout *rollout)
+{
+    if (rollout->in_flight)
+        return;
+    const bool differs = rollout->is_held != rollout->must_be_held;
+    if (rollout->due_ms != 0 || differs) {
+        const bool looks_again = differs || (rollout->seeks_host && rollout->hosts_version != fleet->seen_version);
+        must_be(heap_set(&fleet->steps, &rollout->due, looks_again ? 1 : rollout->due_ms));
+        return;
+    }
+    heap_remove(&fleet->steps, &rollout->due);
+    free(map_remove(&fleet->rollouts, rollout->execution.bytes, sizeof rollout->execution.bytes));
+}
+
+static struct due_rollout *add_rollout(struct fleet *fleet, const struct id *execution)
+{
+    struct due_rollout *rollout = must_have(calloc(1, sizeof *rollout));
+    rollout->execution = *execution;
+    must_be(map_put(&fleet->rollouts, rollout->execution.bytes, sizeof execution->bytes, rollout, NULL));
+    return rollout;
+}
+
+static bool must_be_held(struct scheduler *s, const struct run *run)
+{
+    return run != NULL && run_is_under_way(run) && run_is_paused(s, run);
+}
+
+void rollout_follow_pause(struct scheduler *s, const struct run *run)
+{
+    if (!run->demand->head.is_on_hosts)
+        return;
+    struct due_rollout *rollout = map_get(&s->fleet->rollouts, run->execution.bytes, sizeof run->execution.bytes);
+    const bool is_held = must_be_held(s, run);
+    if (rollout == NULL && !is_held)
+        return;
+    if (rollout == NULL)
+        rollout = add_rollout(s->fleet, &run->execution);
+    rollout->must_be_held = is_held;
+    requeue(s->fleet, rollout);
+}
+
+void rollout_put(struct fleet *fleet, const struct id *execution, const struct rollout_row *row)
+{
+    struct due_rollout *rollout = map_get(&fleet->rollouts, execution->bytes, sizeof execution->bytes);
+    if (rollout == NULL && row->due_ms == 0)
+        return;
+    if (rollout == NULL)
+        rollout = add_rollout(fleet, execution);
+    rollout->is_held = row->is_held != 0;
+    rollout->must_be_held &= !row->has_ended;
+    rollout->serial = (uint64_t)row->serial;
+    rollout->due_ms = row->due_ms;
+    rollout->begun_ms = row->knows_next_time ? 0 : row->begun_ms;
+    rollout->seeks_host = row->retry_ms != 0;
+    requeue(fleet, rollout);
+}
+
+void census_put(struct fleet *fleet, const struct host_census *census)
+{
+    const bool visits_first = census->visit_ms != 0 && (census->survey_ms == 0 || census->visit_ms < census->survey_ms);
+    rollout_put(fleet, &(struct id){{0}},
+                &(struct rollout_row){.due_ms = visits_first ? census->visit_ms : census->survey_ms});
+}
+
+void rollouts_follow_hosts(struct fleet *fleet)
+{
+    struct due_rollout *rollout;
+    for (uint32_t cursor = 0; (rollout = map_next(&fleet->rollouts, &cursor)) != NULL;)
+        if (rollout->seeks_host)
+            requeue(fleet, rollout);
+}
+
+void rollout_release(struct scheduler *s, const struct id *execution)
+{
+    struct due_rollout *rollout = map_get(&s->fleet->rollouts, execution->bytes, sizeof execution->bytes);
+    if (rollout == NULL)
+        return;
+    rollout->in_flight = false;
+    requeue(s->fleet, rollout);
+}
+
+static uint32_t count_steps(const struct scheduler *s)
+{
+    uint32_t count = 0;
+    for (uint32_t i = 0, seen = 0; seen < s->flight_count; i++) {
+        seen += s->flights[i].used;
+        count += s->flights[i].used && s->flights[i].type == COMMAND_HOST_STEP;
+    }
+    return count;
+}
+
+int64_t rollouts_next_ms(const struct scheduler *s)
+{
+    const struct heap_node *top = heap_peek(&s->fleet->steps);
+    return top == NULL || count_steps(s) >= STEPS_IN_FLIGHT_MAX ? INT64_MAX : top->key - s->now.stamp_ahead_ms;
+}
+
+static int64_t next_time(const struct scheduler *s, const struct due_rollout *rollout)
+{
+    const struct job *job = rollout->begun_ms != 0 ? scheduler_job(s, rollout->serial) : NULL;
+    int64_t next_ms;
+    if (job == NULL || !job->enabled || job->schedule == NULL ||
+        !job_next_slot(job, rollout->begun_ms - s->now.stamp_ahead_ms, &next_ms))
+        return 0;
+    return next_ms + s->now.stamp_ahead_ms;
+}
+
+static int by_id(const void *a, const void *b)
+{
+    return id_compare(&((const struct rollout_step *)a)->execution, &((const struct rollout_step *)b)->execution);
+}
+
+void rollouts_propose(struct scheduler *s, int64_t now_ms)
+{
+    struct rollout_step items[STEP_ITEMS_MAX];
+    struct heap_node *top;
+    uint32_t count = 0;
+    struct flight *flight = rollouts_next_ms(s) <= now_ms ? flight_begin(s, COMMAND_HOST_STEP) : NULL;
+    if (flight == NULL)
+        return;
+    while (count < STEP_ITEMS_MAX && (top = heap_peek(&s->fleet->steps)) != NULL &&
+           top->key - s->now.stamp_ahead_ms <= now_ms) {
+        struct due_rollout *rollout = (struct due_rollout *)((char *)top - offsetof(struct due_rollout, due));
+        if (!flight_add(flight, (union flight_item){.execution = rollout->execution}))
+            break;
+        heap_remove(&s->fleet->steps, top);
+        rollout->in_flight = true;
+        if (rollout->seeks_host)
+            rollout->hosts_version = s->fleet->seen_version;
+        rollout->must_be_held = must_be_held(s, scheduler_find_run(s, &rollout->execution));
+        items[count++] = (struct rollout_step){rollout->execution, next_time(s, rollout), rollout->must_be_held};
+    }
+    qsort(items, count, sizeof items[0], by_id); /* older rounds get free places first */
+    rollout_steps_encode(items, count, &s->arena);
+    flight_end(s, flight);
+}

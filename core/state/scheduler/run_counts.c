@@ -1,0 +1,38 @@
+/* Counts the runs that run and those that wait, for each job and for all, so that readers need not look at runs. */
+#include "state/scheduler/scheduler_internal.h"
+
+static void count(struct run_counts *counts, const struct run *run, uint32_t step)
+{
+    const bool waits_for_host =
+        run->phase == PHASE_ASSIGNED && run->demand->head.is_on_hosts && run->reason != REASON_NONE;
+    if (run_is_under_way(run) && !run_is_deferred(run) && !waits_for_host) {
+        counts->running += step;
+        counts->detached += run->detached_ms != 0 ? step : 0;
+        counts->held_up += run->detached_ms == 0 && run->is_held_up ? step : 0;
+        return;
+    }
+    counts->waiting += step;
+    counts->reasons[run->reason] += step;
+}
+
+void run_count(struct scheduler *s, const struct run *run, int sign)
+{
+    if (run->trigger == TRIGGER_NOTIFICATION)
+        return;
+    count(&s->counts, run, (uint32_t)sign);
+    count(&run->share->counts, run, (uint32_t)sign);
+}
+
+void scheduler_count_runs(const struct scheduler *s, uint64_t serial, struct run_counts *counts)
+{
+    const struct job_share *share = job_share_find(s, serial);
+    if (serial != 0 && share == NULL)
+        return;
+    const struct run_counts *more = serial != 0 ? &share->counts : &s->counts;
+    counts->running += more->running;
+    counts->waiting += more->waiting;
+    counts->detached += more->detached;
+    counts->held_up += more->held_up;
+    for (int reason = 0; reason < REASON_COUNT && more->waiting > 0; reason++)
+        counts->reasons[reason] += more->reasons[reason];
+}

@@ -1,0 +1,217 @@
+/* Events that only the leader's clock detects: a run that takes too long, a job without a success. */
+#include <stddef.h>
+#include <string.h>
+
+#include "state/scheduler/scheduler_internal.h"
+
+enum { BACKLOG_WAIT_MS = 10 * 60 * 1000 };
+
+void warning_watch(struct scheduler *s, struct ruled_run *ruled)
+{
+    const struct run *run = ruled->run;
+    const struct job *job = run->job;
+    int64_t after_ms = job != NULL && job->rules != NULL ? job->rules->given.warn_after_ms : 0;
+    if (after_ms == 0 || run->started_ms == 0 || run->is_warned || run->reason == REASON_NOT_REPORTED)
+        heap_remove(&s->warnings, &ruled->warning);
+    else if (heap_set(&s->warnings, &ruled->warning, run->started_ms + after_ms) != STATUS_OK)
+        s->again = true; /* out of memory: the next change of the run tries again */
+}
+
+void silence_watch(struct scheduler *s, struct rules *rules)
+{
+    int64_t most_ms = rules->given.max_silence_ms;
+    if (most_ms == 0 || rules->is_silent || rules->note_in_flight || !rules->job->enabled || rules->since_ms == 0)
+        heap_remove(&s->silences, &rules->silence);
+    else if (heap_set(&s->silences, &rules->silence, rules->since_ms + most_ms) != STATUS_OK)
+        s->again = true;
+}
+
+void timers_of_job_changed(struct scheduler *s, const struct job *job)
+{
+    for (struct run *run = job->runs; run != NULL; run = run->job_next) {
+        struct ruled_run *ruled = job->rules != NULL ? ruled_need(s, run) : ruled_of(s, run);
+        if (ruled != NULL)
+            warning_watch(s, ruled);
+        if (ruled != NULL && run->phase == PHASE_READY && run->retry.position != 0)
+            run_classify(s, run); /* its start may have another delay */
+    }
+    if (job->rules != NULL)
+        silence_watch(s, job->rules);
+}
+
+/* `jitter` counts from the slot, which is a time of the wall clock. */
+void delays_follow_clock(struct scheduler *s)
+{
+    enum { GRAIN_MS = 100 }; /* a clock that is adjusted slowly moves by less between two calls */
+    uint32_t cursor = 0;
+    const struct ruled_run *ruled;
+    int64_t moved_ms = s->now.stamp_ahead_ms - s->delays_ahead_ms;
+    if (moved_ms < GRAIN_MS && moved_ms > -GRAIN_MS)
+        return;
+    s->delays_ahead_ms = s->now.stamp_ahead_ms;
+    while ((ruled = map_next(&s->ruled, &cursor)) != NULL)
+        if (ruled->run->attempt == 0 && ruled->run->retry.position != 0)
+            run_classify(s, ruled->run);
+}
+
+/* The timers of runs keep their remaining time; the others are computed again from the clock. */
+void timers_follow_clock(struct scheduler *s, int64_t back_ms)
+{
+    for (uint32_t i = 0; i < s->warnings.count; i++)
+        s->warnings.nodes[i]->key -= back_ms; /* all of them, so their order stays */
+    s->events_ms = s->pauses_ms = INT64_MIN;
+}
+
+void timers_follow_pauses(struct scheduler *s)
+{
+    uint32_t cursor = 0;
+    struct ruled_run *ruled;
+    while ((ruled = map_next(&s->ruled, &cursor)) != NULL)
+        warning_watch(s, ruled);
+    s->put_off.is_stale = true;
+}
+
+/* Silences that a pause has put off may be due earlier after a change of pauses. One slice of the pass over all jobs.
+ */
+static void silences_follow_pauses(struct scheduler *s)
+{
+    struct put_off *off = &s->put_off;
+    if (off->pass_at == 0) {
+        off->pass_at = off->is_stale && off->has_any;
+        off->has_any &= !off->is_stale;
+        off->is_stale = false;
+    }
+    if (off->pass_at == 0)
+        return;
+    uint32_t cursor = job_table_cursor(&s->jobs, off->pass_at);
+    struct job *job = NULL;
+    for (uint32_t i = 0; i < PAUSE_SLICE_JOBS && (job = job_table_next(&s->jobs, &cursor)) != NULL; i++)
+        if (job->rules != NULL && job->rules->given.max_silence_ms > 0)
+            silence_watch(s, job->rules);
+    off->pass_at = job != NULL ? job->serial + 1 : 0;
+    s->again |= job != NULL || off->is_stale;
+}
+
+enum status tally_changed(struct scheduler *s, uint64_t serial, struct bytes row)
+{
+    struct job *job = scheduler_job(s, serial);
+    struct job_tally tally;
+    struct error err;
+    enum status status = job_tally_decode(row, &tally, &err);
+    if (status != STATUS_OK || job == NULL || job->rules == NULL)
+        return status;
+    job->rules->since_ms = tally.since_ms;
+    job->rules->is_silent = tally.is_silent != 0;
+    silence_watch(s, job->rules);
+    return STATUS_OK;
+}
+
+struct noting {
+    struct flight *flight;
+    struct note items[DECISIONS_PER_ENTRY_MAX];
+    uint32_t count;
+};
+
+/* A note of a job is named by its serial: ids of runs have a time in front, which is never 0. */
+static struct id item_of_job(uint64_t serial)
+{
+    struct id item = {{0}};
+    store_be64(item.bytes + 8, serial);
+    return item;
+}
+
+static bool add_note(struct scheduler *s, struct noting *noting, const struct note *note, const struct id *item)
+{
+    if (noting->count == DECISIONS_PER_ENTRY_MAX)
+        return false;
+    if (noting->flight == NULL)
+        noting->flight = flight_begin(s, COMMAND_NOTE);
+    if (noting->flight == NULL || !flight_add(noting->flight, (union flight_item){.execution = *item}))
+        return false;
+    noting->items[noting->count++] = *note;
+    return true;
+}
+
+/* A pause keeps it quiet: what still runs after the pause is reported then. */
+static void note_runs(struct scheduler *s, struct noting *noting, int64_t now_ms)
+{
+    struct heap_node *top;
+    int64_t until_ms;
+    while ((top = heap_peek(&s->warnings)) != NULL && top->key <= now_ms) {
+        const struct run *run = ((struct ruled_run *)((char *)top - offsetof(struct ruled_run, warning)))->run;
+        struct note note = {.kind = EVENT_RUNNING_TOO_LONG, .serial = run->serial, .execution = run->execution};
+        if (s->pauses != NULL && job_is_paused(s, run->serial, now_ms, &until_ms)) {
+            if (heap_set(&s->warnings, top, until_ms) != STATUS_OK)
+                return; /* a node that is in the heap needs no memory */
+            continue;
+        }
+        if (!add_note(s, noting, &note, &run->execution))
+            return;
+        heap_remove(&s->warnings, top);
+    }
+}
+
+/* Time in a pause does not count. By stamps, as in job_tally; INT64_MAX: the job is paused, and its next change or
+ * that of the pause tells. */
+static int64_t silent_at(struct scheduler *s, const struct rules *rules, int64_t now_ms)
+{
+    int64_t since_ms = rules->since_ms - s->now.stamp_ahead_ms, until_ms;
+    if (s->pauses != NULL && job_is_paused(s, rules->job->serial, now_ms, &until_ms))
+        return INT64_MAX;
+    int64_t paused_ms = s->pauses != NULL ? job_paused_ms(s, rules->job->serial, since_ms, now_ms) : 0;
+    const int64_t due_ms = rules->since_ms + rules->given.max_silence_ms + paused_ms;
+    /* The cluster may have been away while the hosts did the work, so they get time to report. */
+    const bool waits = rules->given.is_autonomous && rules->since_ms < s->led_since_ms;
+    return waits && due_ms < s->led_since_ms + BACKLOG_WAIT_MS ? s->led_since_ms + BACKLOG_WAIT_MS : due_ms;
+}
+
+static void note_silences(struct scheduler *s, struct noting *noting, int64_t now_ms)
+{
+    struct heap_node *top;
+    int64_t stamp_ms = now_ms + s->now.stamp_ahead_ms;
+    for (uint32_t i = 0; i < PAUSE_SLICE_JOBS && (top = heap_peek(&s->silences)) != NULL && top->key <= stamp_ms; i++) {
+        struct rules *rules = (struct rules *)((char *)top - offsetof(struct rules, silence));
+        struct note note = {.kind = EVENT_SILENT, .serial = rules->job->serial};
+        struct id item = item_of_job(rules->job->serial);
+        int64_t due_ms = silent_at(s, rules, now_ms);
+        if (due_ms > stamp_ms) {
+            s->put_off.has_any = true;
+            if (heap_set(&s->silences, top, due_ms) != STATUS_OK)
+                return; /* a node that is in the heap needs no memory */
+            continue;
+        }
+        if (!add_note(s, noting, &note, &item))
+            return;
+        rules->note_in_flight = true;
+        heap_remove(&s->silences, top);
+    }
+}
+
+void notes_propose(struct scheduler *s, int64_t now_ms)
+{
+    if (s->led_since_ms == 0)
+        s->led_since_ms = now_ms + s->now.stamp_ahead_ms;
+    silences_follow_pauses(s);
+    if (heap_peek(&s->warnings) == NULL && heap_peek(&s->silences) == NULL)
+        return; /* usual, and the list below is large */
+    struct noting noting = {.flight = NULL};
+    note_runs(s, &noting, now_ms);
+    note_silences(s, &noting, now_ms);
+    if (noting.flight == NULL)
+        return;
+    note_encode(noting.items, noting.count, &s->arena);
+    flight_end(s, noting.flight);
+}
+
+void note_release(struct scheduler *s, const struct id *item)
+{
+    const struct run *run = scheduler_find_run(s, item);
+    struct ruled_run *ruled = run != NULL ? ruled_of(s, run) : NULL;
+    struct job *job = id_time_ms(item) == 0 ? scheduler_job(s, load_be64(item->bytes + 8)) : NULL;
+    if (ruled != NULL)
+        warning_watch(s, ruled);
+    if (job == NULL || job->rules == NULL)
+        return;
+    job->rules->note_in_flight = false;
+    silence_watch(s, job->rules);
+}

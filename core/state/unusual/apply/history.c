@@ -1,0 +1,198 @@
+/* Keeps the histories that runs are compared with. */
+#include <stdlib.h>
+#include <string.h>
+
+#include "state/hosts/apply/hosts_internal.h"
+#include "state/jobs/selection.h"
+#include "state/unusual/apply_internal.h"
+#include "state/unusual/rows_internal.h"
+
+enum {
+    EARLIER_RUNS_MAX = 35,      /* that a new history begins with */
+    HOSTS_WITH_HOURS_MAX = 500, /* hosts of larger rounds get one row each, instead of up to 25 */
+};
+
+struct subject {
+    uint64_t job;
+    uint32_t host;
+    bool has_hours;
+};
+
+/* --- one run --- */
+
+/* Zeros where there is no row. */
+static enum status load_words(struct apply *a, struct fleet_key key, void *ret, size_t size)
+{
+    struct bytes row;
+    enum status status = apply_get(a, STATE_UNUSUAL, FLEET_BYTES(key), &row);
+    if (status)
+        memset(ret, 0, size);
+    else if (usual_words_decode(row, ret, size, a->err))
+        return state_wrap_row(a->err, STATE_UNUSUAL, FLEET_BYTES(key));
+    return or_absent(status);
+}
+
+static enum status save_words(struct apply *a, struct fleet_key key, const void *words, size_t size)
+{
+    usual_words_encode(words, size, apply_new_row(a));
+    return put_new_row(a, STATE_UNUSUAL, key);
+}
+
+static enum status load_hours(struct apply *a, struct subject s, int64_t due_ms, struct usual_hours *ret)
+{
+    const unsigned hour = usual_hour_of(due_ms);
+    enum status status = load_words(a, usual_key(s.job, s.host, hour), &ret->own, sizeof ret->own);
+    if (status || !usual_needs_neighbours(&ret->own, due_ms))
+        return status;
+    status = load_words(a, usual_key(s.job, s.host, (hour + 23) % 24), &ret->before, sizeof ret->before);
+    return status ? status : load_words(a, usual_key(s.job, s.host, (hour + 1) % 24), &ret->after, sizeof ret->after);
+}
+
+static struct fleet_key by_host_key(uint32_t host, uint64_t job)
+{
+    struct fleet_key key = {{UNUSUAL_BY_HOST}, 1};
+    key_add_number(&key, host, 4);
+    key_add_number(&key, job, SERIAL_KEY_SIZE);
+    return key;
+}
+
+/* While all runs are slight, the first few say all there is to know. */
+static enum status judge(struct apply *a, struct subject s, const struct usual_run *run, char ret[USUAL_NOTE_SIZE])
+{
+    const struct fleet_key key = usual_key(s.job, s.host, HOUR_OF_HISTORY);
+    struct usual_history history;
+    enum status status = load_words(a, key, &history, sizeof history);
+    const bool is_slight = !status && !history.is_noticeable && usual_is_slight(run);
+    if (status || (is_slight && history.series[USUAL_DURATION].count >= USUAL_RUNS_MIN))
+        return status;
+    const bool has_hours = s.has_hours && !is_slight;
+    struct usual_hours hours = {.own.days[0].day = 0};
+    if (s.host != 0 && history.runs_in_hour == 0)
+        status = put_number(a, STATE_UNUSUAL, by_host_key(s.host, s.job), 0);
+    if (status || (has_hours && (status = load_hours(a, s, run->due_ms, &hours))))
+        return status;
+    const struct usual_hour before = hours.own;
+    const struct usual_verdict verdict = usual_judge(&history, &hours, run);
+    usual_describe(run, &verdict, ret);
+    if (has_hours && memcmp(&before, &hours.own, sizeof before) != 0)
+        status = save_words(a, usual_key(s.job, s.host, usual_hour_of(run->due_ms)), &hours.own, sizeof hours.own);
+    return status ? status : save_words(a, key, &history, sizeof history);
+}
+
+/* --- the begin of a history --- */
+
+/* -1: it is absent or null. */
+static int64_t number_of(struct bytes run, const char *key)
+{
+    const struct bytes text = document_member(run, key);
+    return text.size > 0 ? strtoll(text.data, NULL, 10) : -1; /* a comma follows */
+}
+
+bool usual_is_comparable(enum run_trigger trigger, struct bytes overrides)
+{
+    return trigger != TRIGGER_BACKFILL && trigger != TRIGGER_NOTIFICATION && trigger != TRIGGER_CALL &&
+           overrides.size == 0;
+}
+
+static bool read_earlier(const struct execution_row *row, struct usual_run *ret)
+{
+    static const char retry[] = "{\"attempt\":2"; /* texts in a run have no bare quotes */
+    const struct bytes json = row->json;
+    *ret = (struct usual_run){row->scheduled_ms, {number_of(json, "duration_ms"), number_of(json, "output_bytes")}};
+    return row->status == RUN_SUCCESS && row->trigger != TRIGGER_REPLAY &&
+           usual_is_comparable(row->trigger, row->overrides) && document_member(json, "reason").size == 0 &&
+           memmem(json.data, json.size, retry, strlen(retry)) == NULL;
+}
+
+/* A job on nodes has no rows until a run is not slight. They begin with the runs that retention has kept. */
+static enum status learn_earlier(struct apply *a, struct subject s, struct id at)
+{
+    struct usual_run runs[EARLIER_RUNS_MAX];
+    char ignored[USUAL_NOTE_SIZE];
+    enum status status = STATUS_OK;
+    int count = 0;
+    for (int i = 0; i < EARLIER_RUNS_MAX; i++) {
+        struct execution_row execution;
+        struct bytes row;
+        if ((status = apply_get(a, STATE_EXECUTIONS, KEY_BYTES(at), &row)))
+            break;
+        if (execution_row_decode(row, &execution, a->err))
+            return state_wrap_row(a->err, STATE_EXECUTIONS, KEY_BYTES(at));
+        count += read_earlier(&execution, &runs[count]);
+        at = execution.previous;
+    }
+    for (status = or_absent(status); count > 0 && !status;)
+        status = judge(a, s, &runs[--count], ignored);
+    return status;
+}
+
+/* --- runs --- */
+
+enum status usual_judge_run(struct apply *a, const struct open_run *run, const struct run_end *end,
+                            struct job_marks *marks, char *ret)
+{
+    const struct subject subject = {run->serial, 0, true};
+    const bool is_new = (marks->flags & MARKS_HAS_USUAL) == 0;
+    struct usual_run now = {run->scheduled_ms, {end->duration_ms, (int64_t)(end->output_bytes & INT64_MAX)}};
+    if ((is_new && usual_is_slight(&now)) || end->status != RUN_SUCCESS || end->reason != REASON_NONE ||
+        marks->deleted || run->history_count == 0 || run_is_old(run) ||
+        !usual_is_comparable(run->trigger, run->overrides))
+        return STATUS_OK;
+    const struct attempt_record *last = &run->history[run->history_count - 1];
+    if (run->history_count > 1) /* without the failed attempts and the waits */
+        now.values[USUAL_DURATION] = last->started_ms != 0 ? last->completed_ms - last->started_ms : -1;
+    if (last->is_output_lost)
+        now.values[USUAL_OUTPUT] = -1;
+    marks->flags |= MARKS_HAS_USUAL;
+    enum status status = is_new ? learn_earlier(a, subject, run->previous) : STATUS_OK;
+    return status ? status : judge(a, subject, &now, ret);
+}
+
+enum status usual_judge_host_run(struct rollout *r, const struct host_run *run, const struct run_report *report)
+{
+    const struct subject subject = {(uint64_t)r->row.serial, r->row.is_all ? run->host : 0,
+                                    rollout_total(&r->row) <= HOSTS_WITH_HOURS_MAX};
+    const struct usual_run now = {
+        r->row.scheduled_ms,
+        {run->duration_ms, report->is_output_lost ? -1 : (int64_t)(report->output_bytes & INT64_MAX)}};
+    char note[USUAL_NOTE_SIZE] = "";
+    struct job_marks marks;
+    if (run->outcome != RUN_SUCCESS || run->reason != REASON_NONE || (r->row.round_flags & ROUND_IS_OLD) != 0)
+        return STATUS_OK;
+    enum status status = load_marks(r->a, subject.job, &marks);
+    if (status || marks.deleted)
+        return or_absent(status);
+    status = judge(r->a, subject, &now, note);
+    return status || note[0] == '\0' ? status : unusual_add_host(r->a, &r->id, r->row.is_all ? run->name : NULL, note);
+}
+
+/* --- the end of a history --- */
+
+static enum status forget(struct apply *a, uint64_t job, uint32_t host)
+{
+    const struct fleet_key from = usual_key(job, host, 0), to = usual_key(job, host, HOUR_OF_HISTORY + 1);
+    enum status status = apply_delete_range(a, STATE_UNUSUAL, FLEET_BYTES(from), FLEET_BYTES(to));
+    return status ? status : drop_row(a, STATE_UNUSUAL, by_host_key(host, job));
+}
+
+enum status usual_forget_job(struct apply *a, uint64_t job)
+{
+    struct fleet_key front = usual_key(job, 0, 0);
+    struct found_row found;
+    enum status status = unusual_forget_told(a, job);
+    front.size = 1 + SERIAL_KEY_SIZE;
+    while (!status && !(status = first_row(a, STATE_UNUSUAL, front, &found)))
+        status = forget(a, job, (uint32_t)key_number(found.key.bytes + front.size, 4));
+    return or_absent(status);
+}
+
+enum status usual_forget_host(struct apply *a, uint32_t host)
+{
+    struct fleet_key front = by_host_key(host, 0);
+    struct found_row found;
+    enum status status = STATUS_OK;
+    front.size = 1 + 4;
+    while (!status && !(status = first_row(a, STATE_UNUSUAL, front, &found)))
+        status = forget(a, key_number(found.key.bytes + front.size, SERIAL_KEY_SIZE), host);
+    return or_absent(status);
+}

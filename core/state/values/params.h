@@ -1,0 +1,37 @@
+/* The parameters that a job declares, and the check of values against them. Pure; a compiled set is read-only, so any
+ * thread may use it. Lists of values are those of state/rounds/values.h. */
+#ifndef CHRONOS_STATE_VALUES_PARAMS_H
+#define CHRONOS_STATE_VALUES_PARAMS_H
+
+#include "lib/base/json.h"
+
+struct params;
+
+/* Compiles "params" of a job, as users write it. Messages name no value. INVALID with a field such as
+ * "/params/region/default"; NO_MEMORY. `declarations` NULL or empty: *ret is NULL, which every function below takes for
+ * a job without parameters. The caller limits their number. Compile once for a request, not once for each value. */
+must_use enum status params_compile(const cJSON *declarations, struct params **ret, struct error *err);
+/* The same for a stored job; parses only that member. */
+must_use enum status params_of_document(struct bytes document, struct params **ret, struct error *err);
+void params_free(struct params *params);
+
+/* The normalised declarations, as an object. */
+void params_write(const struct params *params, struct json_writer *w);
+const char *params_name(const struct params *params, uint32_t index); /* NULL: beyond the last one */
+struct bytes params_defaults(const struct params *params);            /* borrowed */
+/* The first parameter that has neither a default nor one of these values. NULL: there is none. */
+const char *params_missing(const struct params *params, struct bytes values);
+
+/* Checks the object of a request, such as {"user": 4711}, and replaces `out` by its values, without defaults. `given`
+ * NULL or null: none. A member that is null counts as absent. Text such as "4711" is read by the declared type. With
+ * `needs_all`, each parameter without a default must be there. INVALID with the field "/params/NAME"; NO_MEMORY.
+ * `out` was initialised with a limit of at least RUN_PARAMS_BYTES_MAX; it has no meaning after an error. */
+must_use enum status params_read(const struct params *params, const cJSON *given, bool needs_all, struct buffer *out,
+                                 struct error *err);
+/* For the start of a run, whose values may come from other jobs or an older version: replaces `out` by `values`, in
+ * which each declared one is checked and has the form of its type, and defaults fill the gaps. Undeclared ones stay.
+ * INVALID: `parameter "region": must be one of eu, us`, or `parameter "user" has no value`. */
+must_use enum status params_accept(const struct params *params, struct bytes values, struct buffer *out,
+                                   struct error *err);
+
+#endif

@@ -1,1 +1,0 @@
-chronos_unit_test(cron_table SOURCES test_table.c USES chronos_cron)

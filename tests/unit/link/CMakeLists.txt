@@ -1,1 +1,0 @@
-chronos_unit_test(link SOURCES test_link.c USES chronos_link)
