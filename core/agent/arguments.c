@@ -77,7 +77,7 @@ static enum status take_secret(char *argument, char *out, size_t out_size, const
 static enum status take_names(struct allowed *list, const char *names, struct error *err)
 {
     char name[PROXY_URL_SIZE];
-    while (link_list_next(&names, name, sizeof name))
+    while (protocol_list_next(&names, name, sizeof name))
         if (allowed_add(list, name + strspn(name, " "), err) != STATUS_OK)
             return err->code;
     return STATUS_OK;

@@ -18,8 +18,8 @@ enum agent_command {
 
 struct agent_arguments {
     enum agent_command command;
-    const char *data_dir, *name, *socket;                    /* borrowed; NULL: not given */
-    char token[LINK_TOKEN_TEXT_SIZE], proxy[PROXY_URL_SIZE]; /* "": not given */
+    const char *data_dir, *name, *socket;                        /* borrowed; NULL: not given */
+    char token[PROTOCOL_TOKEN_TEXT_SIZE], proxy[PROXY_URL_SIZE]; /* "": not given */
     struct allowed users, executors;
     bool is_local, is_json, no_start, allow_adopt, is_all;
 };

@@ -13,19 +13,19 @@
 /* Timeouts. A host with a lease gives a node less time, so that it can try another before the lease ends. */
 static const struct patience {
     uint32_t connect_ms, handshake_ms, welcome_ms, answer_ms;
-} usual = {4000, 10000, LINK_WELCOME_MS, 10000}, hurried = {2000, 3000, 5000, 3000};
+} usual = {4000, 10000, PROTOCOL_WELCOME_MS, 10000}, hurried = {2000, 3000, 5000, 3000};
 enum { RESOLVE_MS = 30 * 1000, RETRY_AFTER_MAX_MS = 60 * 1000 };
 
 static enum urgency urgency_of(const struct keeper *keeper)
 {
-    if (held_has_lease(&keeper->held))
+    if (assigned_has_lease(&keeper->assigned))
         return URGENCY_LEASED;
-    return keeper->held.count > 0 ? URGENCY_OPEN : URGENCY_IDLE;
+    return keeper->assigned.count > 0 ? URGENCY_OPEN : URGENCY_IDLE;
 }
 
 static const struct patience *patience_of(const struct keeper *keeper)
 {
-    return held_has_lease(&keeper->held) ? &hurried : &usual;
+    return assigned_has_lease(&keeper->assigned) ? &hurried : &usual;
 }
 
 void connection_init(struct connection *connection)
@@ -37,17 +37,17 @@ void connection_init(struct connection *connection)
     redial_init(&connection->redial, seed);
 }
 
-static void list_names(const struct allowed *allowed, char out[LINK_LIST_SIZE])
+static void list_names(const struct allowed *allowed, char out[PROTOCOL_LIST_SIZE])
 {
     for (uint32_t i = 0; i < allowed->count; i++)
-        (void)link_list_add(out, LINK_LIST_SIZE, allowed->names[i]);
+        (void)protocol_list_add(out, PROTOCOL_LIST_SIZE, allowed->names[i]);
 }
 
-void facts_collect(const struct settings *settings, bool is_paused, struct link_facts *ret)
+void facts_collect(const struct settings *settings, bool is_paused, struct protocol_facts *ret)
 {
     char system[SYSTEM_NAME_SIZE];
     struct utsname names;
-    *ret = (struct link_facts){.version = CHRONOS_VERSION, .is_paused = is_paused};
+    *ret = (struct protocol_facts){.version = CHRONOS_VERSION, .is_paused = is_paused};
     system_name_read(system);
     text_make_printable(system);
     TEXT_COPY(ret->system, utf8_valid(system, strlen(system), NULL) ? system : "Linux");
@@ -114,22 +114,22 @@ static void fail_with(struct keeper *keeper, struct error *err)
         fail(keeper, err->code == STATUS_NOT_FOUND ? TROUBLE_NAME : TROUBLE_ROUTE, err->message);
 }
 
-static void take_refusal(struct keeper *keeper, const struct link_refusal *refusal)
+static void take_refusal(struct keeper *keeper, const struct protocol_refusal *refusal)
 {
     struct connection *connection = &keeper->connection;
-    const char *text = refusal->text[0] != '\0' ? refusal->text : link_refusal_name(refusal->code);
-    bool is_final = link_refusal_is_final(refusal->code);
-    note_trouble(connection, is_final || refusal->code == LINK_REFUSED_DUPLICATE ? TROUBLE_REFUSAL : TROUBLE_BUSY,
+    const char *text = refusal->text[0] != '\0' ? refusal->text : protocol_refusal_name(refusal->code);
+    bool is_final = protocol_refusal_is_final(refusal->code);
+    note_trouble(connection, is_final || refusal->code == PROTOCOL_REFUSED_DUPLICATE ? TROUBLE_REFUSAL : TROUBLE_BUSY,
                  text);
-    if (refusal->code == LINK_REFUSED_REMOVED)
+    if (refusal->code == PROTOCOL_REFUSED_REMOVED)
         autonomy_erase(keeper);
     if (is_final) {
-        wait_for(connection, redial_after_refusal(&connection->redial, refusal->code == LINK_REFUSED_REMOVED));
+        wait_for(connection, redial_after_refusal(&connection->redial, refusal->code == PROTOCOL_REFUSED_REMOVED));
         return;
     }
     enum urgency urgency = urgency_of(keeper);
     int64_t wait_ms = next_wait_ms(
-        connection, urgency == URGENCY_IDLE && refusal->code == LINK_REFUSED_ELSEWHERE ? URGENCY_OPEN : urgency);
+        connection, urgency == URGENCY_IDLE && refusal->code == PROTOCOL_REFUSED_ELSEWHERE ? URGENCY_OPEN : urgency);
     bool has_no_other = redial_pass_is_over(&connection->redial) && connection->stage != CONNECTION_UP;
     if (has_no_other && urgency != URGENCY_LEASED)
         wait_ms += refusal->retry_after_ms < RETRY_AFTER_MAX_MS ? refusal->retry_after_ms : RETRY_AFTER_MAX_MS;
@@ -168,17 +168,17 @@ static void dial(struct keeper *keeper)
 static void greet(struct keeper *keeper)
 {
     struct connection *connection = &keeper->connection;
-    struct link_hello hello = {.level = LINK_LEVEL, .now_boot_ms = clock_boot_ms()};
+    struct protocol_hello hello = {.level = PROTOCOL_LEVEL, .now_boot_ms = clock_boot_ms()};
     struct buffer open;
-    buffer_init(&open, LINK_OPEN_MAX * LINK_OPEN_SIZE);
-    held_list_open(&keeper->held, &open);
+    buffer_init(&open, PROTOCOL_OPEN_MAX * PROTOCOL_OPEN_SIZE);
+    assigned_list_open(&keeper->assigned, &open);
     hello.open = buffer_bytes(&open);
     TEXT_COPY(hello.name, keeper->identity.name);
     memcpy(hello.machine, keeper->identity.machine_digest, sizeof hello.machine);
     memcpy(hello.boot_id, keeper->boot_id, sizeof hello.boot_id);
     memcpy(hello.journal_id, &keeper->journal.id, sizeof hello.journal_id);
     facts_collect(&keeper->settings, keeper->journal.is_paused, &hello.facts);
-    uplink_send(&connection->uplink, LINK_HELLO, &hello);
+    uplink_send(&connection->uplink, PROTOCOL_HELLO, &hello);
     connection->stage = CONNECTION_GREETING;
     connection->beat_ms = hello.now_boot_ms;
     connection->deadline_ms = hello.now_boot_ms + patience_of(keeper)->welcome_ms;
@@ -188,7 +188,7 @@ static void greet(struct keeper *keeper)
 }
 
 /* Changes the file, not the keeper's copy of it: `join` may have written since. */
-static void learn(struct keeper *keeper, const struct link_welcome *welcome)
+static void learn(struct keeper *keeper, const struct protocol_welcome *welcome)
 {
     struct identity stored;
     struct error err;
@@ -201,17 +201,17 @@ static void learn(struct keeper *keeper, const struct link_welcome *welcome)
     explicit_bzero(stored.seed, sizeof stored.seed);
 }
 
-static void take_update(struct keeper *keeper, const struct link_welcome *welcome)
+static void take_update(struct keeper *keeper, const struct protocol_welcome *welcome)
 {
     learn(keeper, welcome);
-    if (link_list_has(keeper->identity.removed, keeper->connection.node))
+    if (protocol_list_has(keeper->identity.removed, keeper->connection.node))
         fail(keeper, TROUBLE_BUSY, "this node was removed from the cluster");
 }
 
-static void take_welcome(struct keeper *keeper, const struct link_welcome *welcome)
+static void take_welcome(struct keeper *keeper, const struct protocol_welcome *welcome)
 {
     struct connection *connection = &keeper->connection;
-    if (link_list_has(keeper->identity.removed, welcome->node)) {
+    if (protocol_list_has(keeper->identity.removed, welcome->node)) {
         fail(keeper, TROUBLE_BUSY, "a node of this name was removed; if this is a restored cluster, join it again");
         return;
     }
@@ -221,10 +221,10 @@ static void take_welcome(struct keeper *keeper, const struct link_welcome *welco
     connection->changed_ms = clock_boot_ms();
     connection->trouble = TROUBLE_NONE;
     connection->unanswered_ms = 0;
-    connection->beat_every_ms = LINK_BEAT_MS;
+    connection->beat_every_ms = PROTOCOL_BEAT_MS;
     inventory_relink(&keeper->inventory);
     TEXT_COPY(connection->node, welcome->node);
-    held_relink(&keeper->held);
+    assigned_relink(&keeper->assigned);
     autonomy_relink(&keeper->autonomy);
     LOG_INFO("connected", LOG_STRING("node", welcome->node), LOG_STRING("address", connection->redial.target));
     tell_service("connected to", welcome->node);
@@ -233,7 +233,7 @@ static void take_welcome(struct keeper *keeper, const struct link_welcome *welco
 void connection_refresh(struct keeper *keeper)
 {
     struct connection *connection = &keeper->connection;
-    struct link_facts facts;
+    struct protocol_facts facts;
     if (connection->stage != CONNECTION_UP ||
         memcmp(connection->seed, keeper->identity.seed, sizeof connection->seed) != 0) {
         connection->trouble = TROUBLE_NONE;
@@ -241,7 +241,7 @@ void connection_refresh(struct keeper *keeper)
         return;
     }
     facts_collect(&keeper->settings, keeper->journal.is_paused, &facts);
-    uplink_send(&connection->uplink, LINK_FACTS, &facts);
+    uplink_send(&connection->uplink, PROTOCOL_FACTS, &facts);
 }
 
 /* --- a link that is up --- */
@@ -250,58 +250,58 @@ static void beat(struct keeper *keeper)
 {
     struct connection *connection = &keeper->connection;
     double load = 0;
-    struct link_beat message = {.now_boot_ms = clock_boot_ms(), .running = keeper_running(keeper)};
+    struct protocol_beat message = {.now_boot_ms = clock_boot_ms(), .running = keeper_running(keeper)};
     if (getloadavg(&load, 1) == 1)
         message.load_thousandths = (uint32_t)(load * 1000);
-    uplink_send(&connection->uplink, LINK_BEAT, &message);
+    uplink_send(&connection->uplink, PROTOCOL_BEAT, &message);
     connection->beat_ms = message.now_boot_ms;
     if (connection->unanswered_ms == 0)
         connection->unanswered_ms = message.now_boot_ms;
 }
 
-static void take_lease(struct keeper *keeper, const struct link_lease *lease)
+static void take_lease(struct keeper *keeper, const struct protocol_lease *lease)
 {
-    bool is_usable = lease->next_ms > 0 && lease->next_ms <= LINK_BEAT_MS;
-    keeper->connection.beat_every_ms = is_usable ? lease->next_ms : LINK_BEAT_MS;
+    bool is_usable = lease->next_ms > 0 && lease->next_ms <= PROTOCOL_BEAT_MS;
+    keeper->connection.beat_every_ms = is_usable ? lease->next_ms : PROTOCOL_BEAT_MS;
     if (lease->until_boot_ms != 0)
-        held_extend(&keeper->held, lease->until_boot_ms);
+        assigned_extend(&keeper->assigned, lease->until_boot_ms);
 }
 
-static void take_message(struct keeper *keeper, const struct link_message *message)
+static void take_message(struct keeper *keeper, const struct protocol_message *message)
 {
     keeper->connection.unanswered_ms = 0;
     if (keeper->connection.stage == CONNECTION_UP)
         autonomy_take(keeper, message);
-    if (message->type == LINK_REFUSAL)
+    if (message->type == PROTOCOL_REFUSAL)
         take_refusal(keeper, &message->refusal);
-    else if (keeper->connection.stage != CONNECTION_UP && message->type == LINK_WELCOME)
+    else if (keeper->connection.stage != CONNECTION_UP && message->type == PROTOCOL_WELCOME)
         take_welcome(keeper, &message->welcome);
     else if (keeper->connection.stage != CONNECTION_UP)
         return;
-    else if (message->type == LINK_UPDATE)
+    else if (message->type == PROTOCOL_UPDATE)
         take_update(keeper, &message->welcome);
-    else if (message->type == LINK_ASK && id_is_zero(&message->piece.job))
+    else if (message->type == PROTOCOL_ASK && id_is_zero(&message->piece.job))
         inventory_answer(keeper, &message->piece);
-    else if (message->type == LINK_LEASE)
+    else if (message->type == PROTOCOL_LEASE)
         take_lease(keeper, &message->lease);
-    else if (message->type == LINK_ASSIGN)
-        held_assign(keeper, &message->assign);
-    else if (message->type == LINK_CANCEL)
-        held_cancel(&keeper->held, &message->cancel);
-    else if (message->type == LINK_RESEND)
-        held_resend(&keeper->held, &message->output);
-    else if (message->type == LINK_ACK)
-        held_acknowledge(keeper, &message->ack);
-    else if (message->type == LINK_PROBE && message->probe.number == 0)
+    else if (message->type == PROTOCOL_ASSIGN)
+        assigned_assign(keeper, &message->assign);
+    else if (message->type == PROTOCOL_CANCEL)
+        assigned_cancel(&keeper->assigned, &message->cancel);
+    else if (message->type == PROTOCOL_RESEND)
+        assigned_resend(&keeper->assigned, &message->output);
+    else if (message->type == PROTOCOL_ACK)
+        assigned_acknowledge(keeper, &message->ack);
+    else if (message->type == PROTOCOL_PROBE && message->probe.number == 0)
         beat(keeper);
-    else if (message->type == LINK_PROBE)
-        held_probe(keeper, &message->probe);
+    else if (message->type == PROTOCOL_PROBE)
+        assigned_probe(keeper, &message->probe);
 }
 
 void connection_handle(struct keeper *keeper)
 {
     struct uplink *uplink = &keeper->connection.uplink;
-    struct link_message message;
+    struct protocol_message message;
     struct error err;
     uplink_read(uplink);
     for (enum uplink_event event; (event = uplink_next(uplink, &message, &err)) != UPLINK_NOTHING;) {
@@ -317,7 +317,8 @@ void connection_handle(struct keeper *keeper)
 static int64_t beat_due_ms(const struct keeper *keeper)
 {
     const struct connection *connection = &keeper->connection;
-    return connection->beat_ms + (held_has_lease(&keeper->held) ? LINK_BEAT_LEASED_MS : connection->beat_every_ms);
+    return connection->beat_ms +
+           (assigned_has_lease(&keeper->assigned) ? PROTOCOL_BEAT_LEASED_MS : connection->beat_every_ms);
 }
 
 static int64_t answer_due_ms(const struct keeper *keeper)

@@ -19,9 +19,9 @@ struct connection {
     int64_t deadline_ms; /* of the stage; not of UP */
     int64_t changed_ms;  /* when the link came up or broke */
     int64_t beat_ms, beat_every_ms;
-    int64_t unanswered_ms;       /* the oldest beat after the node's last message; 0: none */
-    int64_t clock_ahead_ms;      /* of the cluster's clock, at the last welcome */
-    uint8_t seed[LINK_KEY_SIZE]; /* that the link was dialed with */
+    int64_t unanswered_ms;           /* the oldest beat after the node's last message; 0: none */
+    int64_t clock_ahead_ms;          /* of the cluster's clock, at the last welcome */
+    uint8_t seed[PROTOCOL_KEY_SIZE]; /* that the link was dialed with */
     char node[NODE_TEXT_SIZE];
     bool is_pass_new;
     enum trouble trouble;
@@ -37,6 +37,6 @@ void connection_refresh(struct keeper *keeper);
 /* Closes the link; the next one compares the open attempts. */
 void connection_restart(struct keeper *keeper);
 
-void facts_collect(const struct settings *settings, bool is_paused, struct link_facts *ret);
+void facts_collect(const struct settings *settings, bool is_paused, struct protocol_facts *ret);
 
 #endif

@@ -64,7 +64,7 @@ static void write_run(const struct keeper *keeper, struct journal_record *record
 {
     char run[ID_TEXT_SIZE];
     if (record->is_open)
-        held_describe(&keeper->held, record);
+        assigned_describe(&keeper->assigned, record);
     id_format("exec_", &record->execution, run);
     json_object_begin(w);
     json_member_string(w, "id", run);

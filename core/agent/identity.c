@@ -32,7 +32,7 @@ void identity_generate(struct identity *ret)
     *ret = (struct identity){0};
     random_bytes_secure(ret->seed, sizeof ret->seed);
     machine_read(&ret->machine);
-    link_digest(&ret->machine, sizeof ret->machine, ret->machine_digest);
+    protocol_digest(&ret->machine, sizeof ret->machine, ret->machine_digest);
 }
 
 static bool read_field(const struct field *field, const char *text, struct identity *identity)
@@ -95,7 +95,7 @@ enum status identity_load(const char *path, struct identity *ret, struct error *
 
 enum status identity_write(const char *path, const struct identity *identity, struct error *err)
 {
-    char hex[2 * LINK_DIGEST_SIZE + 1];
+    char hex[2 * PROTOCOL_DIGEST_SIZE + 1];
     struct buffer text;
     buffer_init(&text, IDENTITY_FILE_MAX);
     buffer_expect(&text, IDENTITY_FILE_MAX);
@@ -119,9 +119,9 @@ static bool learn_text(char *known, size_t size, const char *told)
     return is_new;
 }
 
-bool identity_learn(struct identity *identity, const struct link_welcome *welcome)
+bool identity_learn(struct identity *identity, const struct protocol_welcome *welcome)
 {
-    static const uint8_t no_pin[LINK_DIGEST_SIZE];
+    static const uint8_t no_pin[PROTOCOL_DIGEST_SIZE];
     bool is_new = learn_text(identity->removed, sizeof identity->removed, welcome->removed);
     if (welcome->host[0] != '\0')
         is_new |= learn_text(identity->name, sizeof identity->name, welcome->host);

@@ -23,7 +23,7 @@
 struct join {
     const struct paths *paths;
     const struct agent_arguments *arguments;
-    struct link_token token; /* zero for a local join */
+    struct protocol_token token; /* zero for a local join */
     struct settings settings;
     struct identity identity;
     bool is_running, is_connected, is_refused; /* of the keeper */
@@ -75,9 +75,9 @@ static enum status take_arguments(struct join *join, struct error *err)
         return error_set(err, STATUS_INVALID, "--socket needs an absolute path of at most %d bytes, without a comma",
                          IDENTITY_SOCKET_SIZE - 1);
     for (const char *at = arguments->name; at != NULL && *at != '\0'; at++)
-        if (!isgraph((unsigned char)*at) || at - arguments->name == LINK_NAME_SIZE - 1)
+        if (!isgraph((unsigned char)*at) || at - arguments->name == PROTOCOL_NAME_SIZE - 1)
             return error_set(err, STATUS_INVALID, "--name takes up to %d letters, digits, '-' and '.'",
-                             LINK_NAME_SIZE - 1);
+                             PROTOCOL_NAME_SIZE - 1);
     return STATUS_OK;
 }
 
@@ -123,22 +123,22 @@ static void ask_keeper(struct join *join)
 static bool is_same_cluster(const struct join *join)
 {
     const struct identity *identity = &join->identity;
-    char address[LINK_ADDRESSES_SIZE];
+    char address[PROTOCOL_ADDRESSES_SIZE];
     if (join->arguments->is_local)
         return identity->socket[0] != '\0';
-    for (const char *at = join->token.addresses; link_list_next(&at, address, sizeof address);)
-        if (link_list_has(identity->learned, address) || link_list_has(identity->addresses, address))
+    for (const char *at = join->token.addresses; protocol_list_next(&at, address, sizeof address);)
+        if (protocol_list_has(identity->learned, address) || protocol_list_has(identity->addresses, address))
             return true;
     return memcmp(identity->pin, join->token.pin, sizeof identity->pin) == 0;
 }
 
 /* --- joining --- */
 
-static void choose_name(const struct join *join, char name[LINK_NAME_SIZE])
+static void choose_name(const struct join *join, char name[PROTOCOL_NAME_SIZE])
 {
     if (join->arguments->name != NULL) {
-        text_copy(name, LINK_NAME_SIZE, join->arguments->name);
-    } else if (name[0] == '\0' && gethostname(name, LINK_NAME_SIZE - 1) == 0) {
+        text_copy(name, PROTOCOL_NAME_SIZE, join->arguments->name);
+    } else if (name[0] == '\0' && gethostname(name, PROTOCOL_NAME_SIZE - 1) == 0) {
         name[strcspn(name, ".")] = '\0';
         for (char *at = name; *at != '\0'; at++)
             *at = (char)tolower((unsigned char)*at);

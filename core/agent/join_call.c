@@ -13,7 +13,7 @@ enum { CONNECT_MS = 5000, HANDSHAKE_MS = 10 * 1000, CALL_MS = 60 * 1000 };
 struct call {
     struct identity *identity;
     const struct settings *settings;
-    struct link_hello hello;
+    struct protocol_hello hello;
     struct uplink uplink;
     struct redial redial;
     bool has_new_key;
@@ -22,20 +22,20 @@ struct call {
 
 /* UNAUTHENTICATED: for good. BUSY: it may work later. A key that the cluster knows under another name is that of the
  * original, on a clone with the same machine id: the next try has a new one. */
-static enum status take_refusal(struct call *call, const struct link_refusal *refusal, struct error *err)
+static enum status take_refusal(struct call *call, const struct protocol_refusal *refusal, struct error *err)
 {
-    if (refusal->code == LINK_REFUSED_MACHINE && !call->has_new_key) {
+    if (refusal->code == PROTOCOL_REFUSED_MACHINE && !call->has_new_key) {
         random_bytes_secure(call->identity->seed, sizeof call->identity->seed);
         call->has_new_key = true;
         return error_set(err, STATUS_BUSY, "%s", refusal->text);
     }
-    return error_set(err, link_refusal_is_final(refusal->code) ? STATUS_UNAUTHENTICATED : STATUS_BUSY, "%s",
-                     refusal->text[0] != '\0' ? refusal->text : link_refusal_name(refusal->code));
+    return error_set(err, protocol_refusal_is_final(refusal->code) ? STATUS_UNAUTHENTICATED : STATUS_BUSY, "%s",
+                     refusal->text[0] != '\0' ? refusal->text : protocol_refusal_name(refusal->code));
 }
 
 static enum status converse(struct call *call, struct error *err)
 {
-    struct link_message message;
+    struct protocol_message message;
     int64_t deadline_ms = clock_boot_ms() + CALL_MS;
     bool is_asked = false;
     for (;;) {
@@ -44,17 +44,17 @@ static enum status converse(struct call *call, struct error *err)
             return is_asked ? STATUS_BUSY : err->code == STATUS_UNAUTHENTICATED ? STATUS_IO : err->code;
         if (event == UPLINK_OPENED) {
             call->hello.now_boot_ms = clock_boot_ms();
-            deadline_ms = call->hello.now_boot_ms + LINK_WELCOME_MS;
-            uplink_send(&call->uplink, LINK_JOIN, &call->hello);
+            deadline_ms = call->hello.now_boot_ms + PROTOCOL_WELCOME_MS;
+            uplink_send(&call->uplink, PROTOCOL_JOIN, &call->hello);
             is_asked = true;
         } else if (event == UPLINK_NOTHING) {
             uplink_flush(&call->uplink);
             if (!fd_wait(call->uplink.fd, uplink_pollfd(&call->uplink).events, deadline_ms))
                 return error_set(err, STATUS_TIMEOUT, "no answer; the cluster may have no leader");
             uplink_read(&call->uplink);
-        } else if (message.type == LINK_REFUSAL) {
+        } else if (message.type == PROTOCOL_REFUSAL) {
             return take_refusal(call, &message.refusal, err);
-        } else if (message.type == LINK_JOINED) {
+        } else if (message.type == PROTOCOL_JOINED) {
             (void)identity_learn(call->identity, &message.welcome);
             return STATUS_OK;
         }
@@ -109,10 +109,10 @@ static int conclude(const struct call *call, enum status status, const struct er
     return code;
 }
 
-int join_call(struct identity *identity, const struct settings *settings, const uint8_t secret[LINK_SECRET_SIZE],
+int join_call(struct identity *identity, const struct settings *settings, const uint8_t secret[PROTOCOL_SECRET_SIZE],
               bool *ret_proxied)
 {
-    struct call call = {.identity = identity, .settings = settings, .hello.level = LINK_LEVEL};
+    struct call call = {.identity = identity, .settings = settings, .hello.level = PROTOCOL_LEVEL};
     struct error err;
     uint64_t seed;
     random_bytes_secure(&seed, sizeof seed);
@@ -120,7 +120,7 @@ int join_call(struct identity *identity, const struct settings *settings, const 
     uplink_init(&call.uplink);
     buffer_init(&call.failures, SETTINGS_SIZE_MAX);
     TEXT_COPY(call.hello.name, identity->name);
-    memcpy(call.hello.secret, secret, LINK_SECRET_SIZE);
+    memcpy(call.hello.secret, secret, PROTOCOL_SECRET_SIZE);
     memcpy(call.hello.machine, identity->machine_digest, sizeof call.hello.machine);
     facts_collect(settings, false, &call.hello.facts);
     int64_t deadline_ms = clock_boot_ms() + JOIN_PATIENCE_MS;

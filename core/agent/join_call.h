@@ -10,7 +10,7 @@ enum { JOIN_PATIENCE_MS = 30 * 1000 }; /* while nodes answer, but are busy or ha
 /* Tries each address of `identity`, and then sets its name, pin and learned addresses, and perhaps a new key. `secret`
  * is zero for a local join. Prints what went wrong, and returns the exit code. *ret_proxied: the call went through the
  * proxy. */
-int join_call(struct identity *identity, const struct settings *settings, const uint8_t secret[LINK_SECRET_SIZE],
+int join_call(struct identity *identity, const struct settings *settings, const uint8_t secret[PROTOCOL_SECRET_SIZE],
               bool *ret_proxied);
 
 #endif

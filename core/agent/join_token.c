@@ -10,27 +10,27 @@
 #define PREFIX "chronos1_"
 enum { TOKEN_INPUT_MAX = 16 << 10 };
 
-enum status join_token_find(struct bytes text, struct link_token *ret, struct error *err)
+enum status join_token_find(struct bytes text, struct protocol_token *ret, struct error *err)
 {
-    char word[LINK_TOKEN_TEXT_SIZE];
+    char word[PROTOCOL_TOKEN_TEXT_SIZE];
     size_t size = 0;
     if (text_is_utf16(text.data, text.size))
         return error_set(err, STATUS_MALFORMED, "the token is in UTF-16; save it as UTF-8");
     const char *at = memmem(text.data, text.size, PREFIX, strlen(PREFIX)), *end = (const char *)text.data + text.size;
     if (at == NULL)
-        return link_token_parse(text, ret, err);
+        return protocol_token_parse(text, ret, err);
     enum status status = STATUS_MALFORMED;
     do { /* the checksum tells whether a line break is inside the token */
         for (; at < end && size < sizeof word && (isalnum((unsigned char)*at) || *at == '_' || *at == '-'); at++)
             word[size++] = *at;
-        status = link_token_parse((struct bytes){word, size}, ret, err);
+        status = protocol_token_parse((struct bytes){word, size}, ret, err);
     } while (status != STATUS_OK && at < end && isspace((unsigned char)*at++));
     explicit_bzero(word, sizeof word);
     return status;
 }
 
 /* From a terminal it takes one line. */
-static enum status read_from(int fd, struct link_token *ret, struct error *err)
+static enum status read_from(int fd, struct protocol_token *ret, struct error *err)
 {
     char text[TOKEN_INPUT_MAX];
     size_t size = 0;
@@ -44,7 +44,7 @@ static enum status read_from(int fd, struct link_token *ret, struct error *err)
     return status;
 }
 
-enum status join_token_read(const char *operand, struct link_token *ret, struct error *err)
+enum status join_token_read(const char *operand, struct protocol_token *ret, struct error *err)
 {
     if (strcmp(operand, "-") == 0)
         return read_from(STDIN_FILENO, ret, err);
@@ -54,7 +54,7 @@ enum status join_token_read(const char *operand, struct link_token *ret, struct 
     if (fd < 0 && strpbrk(operand, "/.") != NULL)
         return error_set_errno(err, STATUS_IO, errno, "open the file with the token");
     if (fd < 0)
-        return link_token_parse((struct bytes){operand, strlen(operand)}, ret, err);
+        return protocol_token_parse((struct bytes){operand, strlen(operand)}, ret, err);
     enum status status = read_from(fd, ret, err);
     (void)close(fd);
     return status;

@@ -15,11 +15,11 @@
 #include "lib/base/service_manager.h"
 #include "lib/base/system_clock.h"
 
-enum { AT_SIGNALS, AT_LINK, AT_INVENTORY, AT_CONTROL, AT_HELD };
+enum { AT_SIGNALS, AT_LINK, AT_INVENTORY, AT_CONTROL, AT_ASSIGNED };
 
 uint32_t keeper_running(const struct keeper *keeper)
 {
-    return held_running(&keeper->held) + copies_running(keeper->autonomy.copies);
+    return assigned_running(&keeper->assigned) + copies_running(keeper->autonomy.copies);
 }
 
 void keeper_reload(struct keeper *keeper)
@@ -77,7 +77,7 @@ static int64_t earlier(int64_t a_ms, int64_t b_ms)
 static int64_t work(struct keeper *keeper)
 {
     int64_t next_ms = connection_work(keeper);
-    next_ms = earlier(next_ms, held_work(keeper));
+    next_ms = earlier(next_ms, assigned_work(keeper));
     next_ms = earlier(next_ms, autonomy_work(keeper));
     next_ms = earlier(next_ms, inventory_work(keeper));
     if (keeper->connection.stage == CONNECTION_WAITING)
@@ -88,18 +88,18 @@ static int64_t work(struct keeper *keeper)
 /* False: stop. */
 static bool wait_and_handle(struct keeper *keeper, int64_t until_ms)
 {
-    struct pollfd fds[AT_HELD + JOURNAL_RECORDS + COPIES_RUNNING_MAX];
+    struct pollfd fds[AT_ASSIGNED + JOURNAL_RECORDS + COPIES_RUNNING_MAX];
     fds[AT_SIGNALS] = (struct pollfd){.fd = keeper->signals, .events = POLLIN};
     fds[AT_INVENTORY] = inventory_pollfd(&keeper->inventory);
     fds[AT_LINK] = uplink_pollfd(&keeper->connection.uplink);
     fds[AT_CONTROL] = control_pollfd(&keeper->control);
-    uint32_t count = held_pollfds(&keeper->held, fds + AT_HELD);
-    uint32_t of_copies = copies_pollfds(keeper->autonomy.copies, fds + AT_HELD + count);
+    uint32_t count = assigned_pollfds(&keeper->assigned, fds + AT_ASSIGNED);
+    uint32_t of_copies = copies_pollfds(keeper->autonomy.copies, fds + AT_ASSIGNED + count);
     int64_t left_ms = until_ms - clock_boot_ms();
-    if (clock_poll(fds, AT_HELD + count + of_copies, left_ms > 0 ? left_ms : 0) <= 0)
+    if (clock_poll(fds, AT_ASSIGNED + count + of_copies, left_ms > 0 ? left_ms : 0) <= 0)
         return true;
-    held_handle(keeper, fds + AT_HELD, count); /* first, because messages change the list */
-    copies_handle(keeper->autonomy.copies, fds + AT_HELD + count, of_copies);
+    assigned_handle(keeper, fds + AT_ASSIGNED, count); /* first, because messages change the list */
+    copies_handle(keeper->autonomy.copies, fds + AT_ASSIGNED + count, of_copies);
     if (fds[AT_INVENTORY].revents != 0)
         inventory_handle(keeper);
     if (fds[AT_LINK].revents & ~POLLOUT)
@@ -139,7 +139,7 @@ static enum status open_files(struct keeper *keeper, struct error *err)
     if (keeper->journal.renewal != NULL)
         LOG_WARN("the journal has a new id; attempts that it lacks count as lost, and do not start again",
                  LOG_STRING("cause", keeper->journal.renewal));
-    if (open_adoptions(keeper, err) != STATUS_OK || held_open(keeper, err) != STATUS_OK ||
+    if (open_adoptions(keeper, err) != STATUS_OK || assigned_open(keeper, err) != STATUS_OK ||
         autonomy_open(keeper, err) != STATUS_OK)
         return err->code;
     return control_open(&keeper->control, keeper->paths, err);
@@ -155,7 +155,7 @@ static int run(struct keeper *keeper)
     if (open_files(keeper, &err) != STATUS_OK)
         return complain(err.code == STATUS_CORRUPT ? AGENT_EXIT_CONFIG : AGENT_EXIT_FAILED, "%s", err.message);
     LOG_INFO("agent started", LOG_STRING("host", keeper->identity.name), LOG_STRING("version", CHRONOS_VERSION),
-             LOG_U64("open_attempts", keeper->held.count), LOG_BOOL("paused", keeper->journal.is_paused));
+             LOG_U64("open_attempts", keeper->assigned.count), LOG_BOOL("paused", keeper->journal.is_paused));
     (void)service_manager_open();
     (void)service_manager_tell("READY=1\nSTATUS=connecting");
     loop(keeper);
@@ -174,7 +174,7 @@ int keeper_main(const struct paths *paths)
     }
     keeper->paths = paths;
     keeper->umask = umask(077);
-    keeper->lock = keeper->signals = keeper->journal.fd = keeper->journal.mark_fd = keeper->held.folder = -1;
+    keeper->lock = keeper->signals = keeper->journal.fd = keeper->journal.mark_fd = keeper->assigned.folder = -1;
     keeper->control = (struct control){.listener = -1, .client = -1};
     boot_id_read(keeper->boot_id);
     inventory_init(&keeper->inventory);
@@ -185,7 +185,7 @@ int keeper_main(const struct paths *paths)
     adoptions_close(keeper->adoptions);
     inventory_deinit(&keeper->inventory);
     uplink_deinit(&keeper->connection.uplink);
-    held_close(&keeper->held);
+    assigned_close(&keeper->assigned);
     journal_close(&keeper->journal);
     fd_close(&keeper->signals);
     fd_close(&keeper->lock);

@@ -3,7 +3,7 @@
  *
  *   keeper.c       start, loop and stop
  *   connection.c   dials, greets and beats
- *   held.c         the attempts that the journal has open
+ *   assigned.c         the attempts that the journal has open
  *   autonomous/    the jobs that it schedules by itself
  *   control.c      answers status, pause and resume */
 #ifndef CHRONOS_AGENT_KEEPER_H
@@ -14,7 +14,7 @@
 #include "agent/control.h"
 #include "agent/cron/adoptions.h"
 #include "agent/cron/inventory.h"
-#include "agent/held.h"
+#include "agent/assigned.h"
 #include "agent/journal.h"
 #include "agent/machine.h"
 #include "agent/paths.h"
@@ -31,7 +31,7 @@ struct keeper {
     struct inventory inventory;
     struct adoptions *adoptions;
     struct connection connection;
-    struct held_list held;
+    struct assigned_list assigned;
     struct autonomy autonomy;
     struct control control;
 };

@@ -21,14 +21,14 @@ enum { PIECE_SIZE = 16 << 10, BUFFER_MAX = 256 << 10, FLUSH_MS = 5000 };
 
 /* What stays between links. */
 struct network {
-    struct link_context *context;
-    struct link_session *session; /* the last one that was ready, to resume it */
-    struct network_order order;   /* that the context was made for */
+    struct protocol_context *context;
+    struct protocol_session *session; /* the last one that was ready, to resume it */
+    struct network_order order;       /* that the context was made for */
 };
 
 struct relay {
     int keeper, node;
-    struct link_session *session;
+    struct protocol_session *session;
     struct buffer plain, wire; /* for the keeper; for the node */
 };
 
@@ -54,18 +54,18 @@ static bool take_order(struct network_order *order, int fds[2])
 
 static enum status make_context(struct network *network, const struct network_order *order, struct error *err)
 {
-    struct link_keypair key;
+    struct protocol_keypair key;
     if (network->context != NULL && network->order.has_pin == order->has_pin &&
         memcmp(network->order.pin, order->pin, sizeof order->pin) == 0 &&
         memcmp(network->order.seed, order->seed, sizeof order->seed) == 0)
         return STATUS_OK;
-    link_context_free(network->context);
+    protocol_context_free(network->context);
     network->context = NULL;
     network->order = *order;
-    if (link_keypair_from_seed(order->seed, &key, err) != STATUS_OK)
+    if (protocol_keypair_from_seed(order->seed, &key, err) != STATUS_OK)
         return err->code;
-    enum status status = link_context_new_client(&key, order->has_pin ? order->pin : NULL, &network->context, err);
-    link_keypair_erase(&key);
+    enum status status = protocol_context_new_client(&key, order->has_pin ? order->pin : NULL, &network->context, err);
+    protocol_keypair_erase(&key);
     return status;
 }
 
@@ -76,8 +76,8 @@ static enum status read_node(struct relay *relay, struct error *err)
     ssize_t size = recv(relay->node, piece, sizeof piece, 0);
     if (size < 0 && (errno == EAGAIN || errno == EINTR))
         return STATUS_OK;
-    if (size > 0 && link_session_receive(relay->session, (struct bytes){piece, (size_t)size}, &relay->plain,
-                                         &relay->wire, &has_ended, err) != STATUS_OK)
+    if (size > 0 && protocol_session_receive(relay->session, (struct bytes){piece, (size_t)size}, &relay->plain,
+                                             &relay->wire, &has_ended, err) != STATUS_OK)
         return err->code;
     if (size <= 0 || has_ended)
         return error_set(err, STATUS_IO,
@@ -89,8 +89,8 @@ static enum status shake_hands(struct relay *relay, int64_t deadline_ms, struct 
 {
     bool has_ended;
     enum status status =
-        link_session_receive(relay->session, (struct bytes){0}, &relay->plain, &relay->wire, &has_ended, err);
-    while (status == STATUS_OK && !link_session_is_ready(relay->session)) {
+        protocol_session_receive(relay->session, (struct bytes){0}, &relay->plain, &relay->wire, &has_ended, err);
+    while (status == STATUS_OK && !protocol_session_is_ready(relay->session)) {
         if (!fd_send_all(relay->node, buffer_bytes(&relay->wire), deadline_ms))
             return error_set_errno(err, STATUS_IO, errno, "send");
         buffer_clear(&relay->wire);
@@ -109,7 +109,7 @@ static enum status open_link(struct network *network, const struct network_order
     if (make_context(network, order, err) != STATUS_OK ||
         (relay->node < 0 &&
          dial_tcp(order->target, order->proxy, clock_boot_ms() + order->connect_ms, &relay->node, err) != STATUS_OK) ||
-        link_session_new(network->context, network->session, &relay->session, err) != STATUS_OK)
+        protocol_session_new(network->context, network->session, &relay->session, err) != STATUS_OK)
         return err->code;
     /* A beat must not wait behind megabytes of output. */
     (void)setsockopt(relay->node, IPPROTO_TCP, TCP_NOTSENT_LOWAT, &(int){PIECE_SIZE}, sizeof(int));
@@ -123,7 +123,7 @@ static bool read_keeper(struct relay *relay)
     ssize_t size = recv(relay->keeper, piece, sizeof piece, 0);
     if (size <= 0)
         return size < 0 && (errno == EAGAIN || errno == EINTR);
-    return link_session_send(relay->session, (struct bytes){piece, (size_t)size}, &relay->wire, &err) == STATUS_OK;
+    return protocol_session_send(relay->session, (struct bytes){piece, (size_t)size}, &relay->wire, &err) == STATUS_OK;
 }
 
 /* Each direction holds one piece, so a slow reader slows the writer. After a failed write it goes on reading, because
@@ -169,7 +169,7 @@ static void serve(struct network *network, const struct network_order *order, co
     if (fd_send_all(relay.keeper, (struct bytes){&result, sizeof result}, clock_boot_ms() + FLUSH_MS) &&
         result.status == STATUS_OK)
         relay_all(&relay);
-    link_session_free(result.status == STATUS_OK ? network->session : relay.session);
+    protocol_session_free(result.status == STATUS_OK ? network->session : relay.session);
     if (result.status == STATUS_OK)
         network->session = relay.session;
     buffer_erase(&relay.plain);

@@ -14,7 +14,7 @@ enum { NETWORK_TARGET_SIZE = ADDRESS_HOST_SIZE + 8 };
 struct network_order {
     char target[NETWORK_TARGET_SIZE]; /* host:port */
     char proxy[PROXY_URL_SIZE];       /* "": none */
-    uint8_t seed[LINK_KEY_SIZE], pin[LINK_DIGEST_SIZE];
+    uint8_t seed[PROTOCOL_KEY_SIZE], pin[PROTOCOL_DIGEST_SIZE];
     uint32_t connect_ms, handshake_ms; /* timeouts */
     bool has_pin;
 };

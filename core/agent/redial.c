@@ -15,12 +15,12 @@ static void add_shuffled(struct redial *redial, const char *list)
     const char *words[SHUFFLED_MAX];
     char word[NETWORK_TARGET_SIZE];
     uint32_t count = 0;
-    for (const char *start = list; count < SHUFFLED_MAX && link_list_next(&list, word, sizeof word); start = list)
+    for (const char *start = list; count < SHUFFLED_MAX && protocol_list_next(&list, word, sizeof word); start = list)
         words[count++] = start;
     for (; count > 0; count--) {
         uint64_t index = random_below(&redial->random, count);
-        if (link_list_next(&words[index], word, sizeof word) && strcmp(word, redial->target) != 0)
-            (void)link_list_add(redial->pass, sizeof redial->pass, word);
+        if (protocol_list_next(&words[index], word, sizeof word) && strcmp(word, redial->target) != 0)
+            (void)protocol_list_add(redial->pass, sizeof redial->pass, word);
         words[index] = words[count - 1];
     }
 }
@@ -33,8 +33,8 @@ static void begin_pass(struct redial *redial, const struct identity *identity)
         return;
     add_shuffled(redial, identity->learned);
     add_shuffled(redial, identity->addresses);
-    if (link_list_has(identity->learned, redial->target) || link_list_has(identity->addresses, redial->target))
-        (void)link_list_add(redial->pass, sizeof redial->pass, redial->target);
+    if (protocol_list_has(identity->learned, redial->target) || protocol_list_has(identity->addresses, redial->target))
+        (void)protocol_list_add(redial->pass, sizeof redial->pass, redial->target);
 }
 
 bool redial_pass_is_over(const struct redial *redial)
@@ -47,7 +47,7 @@ void redial_take(struct redial *redial, const struct identity *identity)
     if (redial_pass_is_over(redial))
         begin_pass(redial, identity);
     const char *cursor = redial->pass + redial->next;
-    if (!link_list_next(&cursor, redial->target, sizeof redial->target))
+    if (!protocol_list_next(&cursor, redial->target, sizeof redial->target))
         redial->target[0] = '\0';
     redial->next = (size_t)(cursor - redial->pass);
 }

@@ -22,8 +22,8 @@ enum {
 
 struct redial {
     struct random random;
-    char pass[2 * LINK_ADDRESSES_SIZE]; /* with commas */
-    size_t next;                        /* offset in `pass` */
+    char pass[2 * PROTOCOL_ADDRESSES_SIZE]; /* with commas */
+    size_t next;                            /* offset in `pass` */
     uint32_t failed_passes;
     char target[NETWORK_TARGET_SIZE]; /* the last one taken */
 };

@@ -13,7 +13,7 @@
 
 enum {
     READ_SIZE = 16 << 10,
-    IN_MAX = LINK_NODE_FRAME_MAX + 4 * READ_SIZE,
+    IN_MAX = PROTOCOL_NODE_FRAME_MAX + 4 * READ_SIZE,
     OUT_MAX = 1 << 20,
     IDLE_CAPACITY_MAX = 4 * READ_SIZE,
 };
@@ -181,13 +181,13 @@ static void release_taken(struct uplink *uplink)
     }
 }
 
-enum uplink_event uplink_next(struct uplink *uplink, struct link_message *ret, struct error *err)
+enum uplink_event uplink_next(struct uplink *uplink, struct protocol_message *ret, struct error *err)
 {
     release_taken(uplink);
     if (!uplink->is_open && uplink->in.size >= sizeof(struct network_result))
         return take_result(uplink, err);
     if (uplink->is_open && uplink->in.size > 0) {
-        if (link_decode(buffer_bytes(&uplink->in), LINK_NODE_FRAME_MAX, ret, &uplink->taken, err) != STATUS_OK)
+        if (protocol_decode(buffer_bytes(&uplink->in), PROTOCOL_NODE_FRAME_MAX, ret, &uplink->taken, err) != STATUS_OK)
             return UPLINK_FAILED;
         if (uplink->taken > 0)
             return UPLINK_MESSAGE;
@@ -198,9 +198,9 @@ enum uplink_event uplink_next(struct uplink *uplink, struct link_message *ret, s
     return UPLINK_FAILED;
 }
 
-void uplink_send(struct uplink *uplink, enum link_type type, const void *body)
+void uplink_send(struct uplink *uplink, enum protocol_type type, const void *body)
 {
-    link_encode(type, body, &uplink->out);
+    protocol_encode(type, body, &uplink->out);
 }
 
 void uplink_flush(struct uplink *uplink)

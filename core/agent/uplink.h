@@ -46,10 +46,10 @@ enum uplink_event {
     UPLINK_MESSAGE, /* it borrows from the uplink until the next call of any function but uplink_send */
     UPLINK_FAILED,  /* `err` is as in network_result; close the link */
 };
-enum uplink_event uplink_next(struct uplink *uplink, struct link_message *ret, struct error *err);
+enum uplink_event uplink_next(struct uplink *uplink, struct protocol_message *ret, struct error *err);
 
 /* Queues a message. A failure ends the link. */
-void uplink_send(struct uplink *uplink, enum link_type type, const void *body);
+void uplink_send(struct uplink *uplink, enum protocol_type type, const void *body);
 void uplink_flush(struct uplink *uplink);
 bool uplink_has_room(const struct uplink *uplink);
 

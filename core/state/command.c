@@ -197,14 +197,14 @@ void put_nodes(struct buffer *out, const struct placement_node *nodes, uint32_t 
     }
 }
 
-static void put_slot(struct buffer *out, const struct decided_slot *slot, bool placed)
+static void put_due_time(struct buffer *out, const struct decided_due_time *due_time, bool placed)
 {
-    put_id(out, &slot->execution);
-    put_i64(out, slot->scheduled_ms);
-    put_u8(out, (uint8_t)slot->trigger);
-    put_u8(out, placed ? slot->node : NODE_NONE);
-    put_u8(out, (uint8_t)slot->reason);
-    put_u8(out, slot->home);
+    put_id(out, &due_time->execution);
+    put_i64(out, due_time->scheduled_ms);
+    put_u8(out, (uint8_t)due_time->trigger);
+    put_u8(out, placed ? due_time->node : NODE_NONE);
+    put_u8(out, (uint8_t)due_time->reason);
+    put_u8(out, due_time->home);
 }
 
 static void put_range(struct buffer *out, const struct decided_range *range)
@@ -216,7 +216,7 @@ static void put_range(struct buffer *out, const struct decided_range *range)
     put_u8(out, (uint8_t)range->reason);
 }
 
-/* `placed`: the command has a list of nodes, to which the slots' indexes refer. */
+/* `placed`: the command has a list of nodes, to which the due times' indexes refer. */
 static void put_decision(struct buffer *out, const struct decision *decision, bool placed)
 {
     put_u64(out, decision->serial);
@@ -224,10 +224,10 @@ static void put_decision(struct buffer *out, const struct decision *decision, bo
     put_i64(out, decision->from_mark_ms);
     put_i64(out, decision->to_mark_ms);
     put_u8(out, decision->disable_after);
-    put_u32(out, decision->slot_count);
+    put_u32(out, decision->due_time_count);
     put_u32(out, decision->range_count);
-    for (uint32_t i = 0; i < decision->slot_count; i++)
-        put_slot(out, &decision->slots[i], placed);
+    for (uint32_t i = 0; i < decision->due_time_count; i++)
+        put_due_time(out, &decision->due_times[i], placed);
     for (uint32_t i = 0; i < decision->range_count; i++)
         put_range(out, &decision->ranges[i]);
 }
@@ -598,11 +598,11 @@ void backfill_encode(const struct backfill *command, struct buffer *out)
     put_id(out, &command->id);
     put_i64(out, command->from_cursor_ms);
     put_nodes(out, command->nodes, command->node_count);
-    put_u32(out, command->slot_count);
-    for (uint32_t i = 0; i < command->slot_count; i++) {
-        put_id(out, &command->slots[i].execution);
-        put_i64(out, command->slots[i].scheduled_ms);
-        put_u8(out, command->slots[i].home);
+    put_u32(out, command->due_time_count);
+    for (uint32_t i = 0; i < command->due_time_count; i++) {
+        put_id(out, &command->due_times[i].execution);
+        put_i64(out, command->due_times[i].scheduled_ms);
+        put_u8(out, command->due_times[i].home);
     }
     buffer_init(&row, ENTRY_SIZE_MAX);
     backfill_row_encode(&command->row, &row);
@@ -619,7 +619,7 @@ void ping_encode(const struct ping *command, struct buffer *out)
     put_u64(out, command->serial);
     put_u8(out, (uint8_t)command->kind);
     put_u32(out, (uint32_t)command->exit_code);
-    put_i64(out, command->slot_ms);
+    put_i64(out, command->due_time_ms);
     put_id(out, &command->execution);
     put_blob(out, command->output.data, command->output.size);
     put_u64(out, command->output_bytes);

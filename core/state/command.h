@@ -179,9 +179,10 @@ struct placement_node {
     uint64_t session; /* never 0 */
 };
 
-/* In names, `slot` means due time. A decision covers all due times of one job in (from_mark, to_mark]. Apply accepts it
- * only if the job has job_version, is enabled, and has the mark from_mark_ms (compare-and-set); otherwise STALE. */
-struct decided_slot {
+/* In names, `due_time` means due time. A decision covers all due times of one job in (from_mark, to_mark]. Apply
+ * accepts it only if the job has job_version, is enabled, and has the mark from_mark_ms (compare-and-set); otherwise
+ * STALE. */
+struct decided_due_time {
     struct id execution;
     int64_t scheduled_ms;
     enum run_trigger trigger; /* SCHEDULE or CATCHUP */
@@ -201,8 +202,8 @@ struct decision {
     uint32_t job_version;
     int64_t from_mark_ms, to_mark_ms;
     bool disable_after; /* the schedule has no further time (@at) */
-    uint32_t slot_count, range_count;
-    const struct decided_slot *slots;
+    uint32_t due_time_count, range_count;
+    const struct decided_due_time *due_times;
     const struct decided_range *ranges;
     uint32_t node_count; /* `due` of an edit: the nodes for `home`; a DECIDE has one list for all its decisions */
     const struct placement_node *nodes;
@@ -475,7 +476,7 @@ void note_encode(const struct note *items, uint32_t count, struct buffer *out);
 
 /* BACKFILL: begins one, gives it runs, or ends it. A step is a compare-and-set on the cursor. */
 enum backfill_step { BACKFILL_BEGIN = 1, BACKFILL_GO_ON = 2, BACKFILL_END = 3 };
-struct backfill_slot {
+struct backfill_due_time {
     struct id execution;
     int64_t scheduled_ms;
     uint8_t home; /* placement `all`: 1 + index of the run's node; 0: none */
@@ -485,8 +486,8 @@ struct backfill {
     struct id job, id;
     struct backfill_row row; /* BEGIN: all of it. GO_ON: cursor and position after the due times */
     int64_t from_cursor_ms;  /* GO_ON */
-    uint32_t slot_count, node_count;
-    const struct backfill_slot *slots;
+    uint32_t due_time_count, node_count;
+    const struct backfill_due_time *due_times;
     const struct placement_node *nodes; /* for `home` */
 };
 void backfill_encode(const struct backfill *command, struct buffer *out);
@@ -497,7 +498,7 @@ struct ping {
     uint64_t serial;
     enum ping_kind kind;
     int32_t exit_code;     /* -1: none */
-    int64_t slot_ms;       /* the job's next due time, if it is so close that this ping counts for it; 0: it is not */
+    int64_t due_time_ms;   /* the job's next due time, if it is so close that this ping counts for it; 0: it is not */
     struct id execution;   /* of the run that it makes, where none is open */
     struct bytes output;   /* the beginning of the request's body, at most PING_OUTPUT_MAX bytes */
     uint64_t output_bytes; /* of the whole body */

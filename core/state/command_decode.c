@@ -9,8 +9,8 @@
 #include "state/rounds/values.h"
 #include "state/calls/calls.h"
 
-/* Encoded sizes of the elements that put_slot and put_range write (command.c). */
-enum { SLOT_SIZE = ID_SIZE + 8 + 4, RANGE_SIZE = 8 + 8 + 8 + 2, BACKFILL_SLOT_SIZE = ID_SIZE + 8 + 1 };
+/* Encoded sizes of the elements that put_due_time and put_range write (command.c). */
+enum { DUE_TIME_SIZE = ID_SIZE + 8 + 4, RANGE_SIZE = 8 + 8 + 8 + 2, BACKFILL_DUE_TIME_SIZE = ID_SIZE + 8 + 1 };
 
 struct reader command_body(struct bytes command)
 {
@@ -131,23 +131,23 @@ void take_decision(struct reader *r, struct decision_reader *ret)
     ret->decision.from_mark_ms = take_i64(r);
     ret->decision.to_mark_ms = take_i64(r);
     ret->decision.disable_after = take_bool(r);
-    ret->decision.slot_count = take_u32(r);
+    ret->decision.due_time_count = take_u32(r);
     ret->decision.range_count = take_u32(r);
-    ret->slots = take_span(r, ret->decision.slot_count, SLOT_SIZE);
+    ret->due_times = take_span(r, ret->decision.due_time_count, DUE_TIME_SIZE);
     ret->ranges = take_span(r, ret->decision.range_count, RANGE_SIZE);
 }
 
-struct decided_slot take_slot(struct reader *slots, uint32_t node_count)
+struct decided_due_time take_due_time(struct reader *due_times, uint32_t node_count)
 {
-    struct decided_slot slot = {.execution = take_known_id(slots)};
-    slot.scheduled_ms = take_i64(slots);
-    slot.trigger = (enum run_trigger)take_enum(slots, RUN_TRIGGER_COUNT);
-    slot.node = take_u8(slots);
-    slot.reason = (enum reason)take_enum(slots, REASON_COUNT);
-    slot.home = take_u8(slots);
-    if ((slot.node != NODE_NONE && slot.node >= node_count) || slot.home > node_count)
-        slots->failed = true;
-    return slot;
+    struct decided_due_time due_time = {.execution = take_known_id(due_times)};
+    due_time.scheduled_ms = take_i64(due_times);
+    due_time.trigger = (enum run_trigger)take_enum(due_times, RUN_TRIGGER_COUNT);
+    due_time.node = take_u8(due_times);
+    due_time.reason = (enum reason)take_enum(due_times, REASON_COUNT);
+    due_time.home = take_u8(due_times);
+    if ((due_time.node != NODE_NONE && due_time.node >= node_count) || due_time.home > node_count)
+        due_times->failed = true;
+    return due_time;
 }
 
 struct decided_range take_range(struct reader *ranges)
@@ -480,7 +480,7 @@ struct note take_note(struct reader *r)
 }
 
 void take_backfill(struct reader *r, struct backfill *ret, struct placement_node ret_nodes[COMMAND_NODES_MAX],
-                   struct reader *ret_slots)
+                   struct reader *ret_due_times)
 {
     struct error ignored; /* the reader's `failed` says enough */
     *ret = (struct backfill){.step = (enum backfill_step)take_enum(r, BACKFILL_END + 1)};
@@ -489,20 +489,20 @@ void take_backfill(struct reader *r, struct backfill *ret, struct placement_node
     ret->from_cursor_ms = take_i64(r);
     ret->node_count = take_nodes(r, ret_nodes);
     ret->nodes = ret_nodes;
-    ret->slot_count = take_u32(r);
-    *ret_slots = take_span(r, ret->slot_count, BACKFILL_SLOT_SIZE);
+    ret->due_time_count = take_u32(r);
+    *ret_due_times = take_span(r, ret->due_time_count, BACKFILL_DUE_TIME_SIZE);
     struct bytes row = take_blob(r);
     r->failed = r->failed || ret->step < BACKFILL_BEGIN || backfill_row_decode(row, &ret->row, &ignored) != STATUS_OK;
 }
 
-struct backfill_slot take_backfill_slot(struct reader *slots, uint32_t node_count)
+struct backfill_due_time take_backfill_due_time(struct reader *due_times, uint32_t node_count)
 {
-    struct backfill_slot slot = {.execution = take_known_id(slots)};
-    slot.scheduled_ms = take_i64(slots);
-    slot.home = take_u8(slots);
-    if (slot.home > node_count)
-        slots->failed = true;
-    return slot;
+    struct backfill_due_time due_time = {.execution = take_known_id(due_times)};
+    due_time.scheduled_ms = take_i64(due_times);
+    due_time.home = take_u8(due_times);
+    if (due_time.home > node_count)
+        due_times->failed = true;
+    return due_time;
 }
 
 struct ping take_ping(struct reader *r)
@@ -510,7 +510,7 @@ struct ping take_ping(struct reader *r)
     struct ping ping = {.serial = take_u64(r)};
     ping.kind = (enum ping_kind)take_enum(r, PING_LOG + 1);
     ping.exit_code = (int32_t)take_u32(r);
-    ping.slot_ms = take_i64(r);
+    ping.due_time_ms = take_i64(r);
     ping.execution = take_known_id(r);
     ping.output = take_blob(r);
     ping.output_bytes = take_u64(r);

@@ -10,14 +10,14 @@
 
 /* A decision whose due times and ranges are still encoded: take them one by one. */
 struct decision_reader {
-    struct decision decision; /* `slots` and `ranges` are NULL */
-    struct reader slots, ranges;
+    struct decision decision; /* `due_times` and `ranges` are NULL */
+    struct reader due_times, ranges;
     uint32_t node_count; /* for a `due` */
     struct placement_node nodes[COMMAND_NODES_MAX];
 };
 void take_decision(struct reader *r, struct decision_reader *ret);
 /* `node_count`: of the command. Checks the due time's node (below it, or NODE_NONE) and its home (at most that). */
-struct decided_slot take_slot(struct reader *slots, uint32_t node_count);
+struct decided_due_time take_due_time(struct reader *due_times, uint32_t node_count);
 struct decided_range take_range(struct reader *ranges);
 
 /* Takes at most COMMAND_NODES_MAX nodes; returns their number. */
@@ -61,8 +61,8 @@ void take_resource_put(struct reader *r, struct resource_put *ret);
 struct event_key take_event_key(struct reader *r);
 struct note take_note(struct reader *r);
 void take_backfill(struct reader *r, struct backfill *ret, struct placement_node ret_nodes[COMMAND_NODES_MAX],
-                   struct reader *ret_slots);
-struct backfill_slot take_backfill_slot(struct reader *slots, uint32_t node_count);
+                   struct reader *ret_due_times);
+struct backfill_due_time take_backfill_due_time(struct reader *due_times, uint32_t node_count);
 struct ping take_ping(struct reader *r);
 bool take_ping_fields(const struct command_own *own, struct ping *ping); /* false: they are damaged */
 struct ping_key take_ping_key(struct reader *r);

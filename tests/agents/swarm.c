@@ -39,7 +39,7 @@ static const char usage[] =
 
 enum { PRINT_EVERY_MS = 50, CALLS_AT_ONCE = 64 };
 
-static struct swarm swarm = {.machine = "", .boot = "", .journal = "", .level = LINK_LEVEL};
+static struct swarm swarm = {.machine = "", .boot = "", .journal = "", .level = PROTOCOL_LEVEL};
 static struct swarm_host *hosts;
 static uint32_t host_count = 1;
 static const char *prefix = "swarm-", *key_text = "";
@@ -97,7 +97,7 @@ static void parse_options(int argc, char **argv)
         else if (table[at].number != NULL)
             *table[at].number = (uint32_t)strtoul(argv[i], NULL, 10);
         else if (!(has_token =
-                       link_token_parse((struct bytes){argv[i], strlen(argv[i])}, &swarm.token, &err) == STATUS_OK))
+                       protocol_token_parse((struct bytes){argv[i], strlen(argv[i])}, &swarm.token, &err) == STATUS_OK))
             fail(err.message);
     }
     if (!has_token && swarm.socket == NULL)
@@ -107,28 +107,28 @@ static void parse_options(int argc, char **argv)
 static void host_init(struct swarm_host *host, uint32_t index)
 {
     char text[512];
-    uint8_t seed[LINK_KEY_SIZE];
+    uint8_t seed[PROTOCOL_KEY_SIZE];
     struct error err = {.message = "out of memory"};
     *host = (struct swarm_host){.fd = -1, .calls = index, .has_joined = have_joined};
     (void)snprintf(host->name, sizeof host->name, "%s%u", prefix, index + 1);
-    link_digest(text, (size_t)snprintf(text, sizeof text, "key/%.200s/%s", key_text, host->name), seed);
-    buffer_init(&host->input, 2 * LINK_NODE_FRAME_MAX);
-    buffer_init(&host->plain, LINK_NODE_FRAME_MAX);
-    buffer_init(&host->wire, LINK_NODE_FRAME_MAX);
-    buffer_init(&host->attempts, LINK_NODE_FRAME_MAX);
-    buffer_init(&host->copies, LINK_NODE_FRAME_MAX);
-    if (link_keypair_from_seed(seed, &host->key, &err) != STATUS_OK ||
-        (index == 0 ? link_context_new_client(&host->key, has_token ? swarm.token.pin : NULL, &host->context, &err)
-                    : link_context_new_sibling(hosts[0].context, &host->key, &host->context, &err)) != STATUS_OK ||
+    protocol_digest(text, (size_t)snprintf(text, sizeof text, "key/%.200s/%s", key_text, host->name), seed);
+    buffer_init(&host->input, 2 * PROTOCOL_NODE_FRAME_MAX);
+    buffer_init(&host->plain, PROTOCOL_NODE_FRAME_MAX);
+    buffer_init(&host->wire, PROTOCOL_NODE_FRAME_MAX);
+    buffer_init(&host->attempts, PROTOCOL_NODE_FRAME_MAX);
+    buffer_init(&host->copies, PROTOCOL_NODE_FRAME_MAX);
+    if (protocol_keypair_from_seed(seed, &host->key, &err) != STATUS_OK ||
+        (index == 0 ? protocol_context_new_client(&host->key, has_token ? swarm.token.pin : NULL, &host->context, &err)
+                    : protocol_context_new_sibling(hosts[0].context, &host->key, &host->context, &err)) != STATUS_OK ||
         heap_set(&swarm.calls, &host->timer, index) != STATUS_OK)
         fail(err.message);
 }
 
 static void host_deinit(struct swarm_host *host)
 {
-    link_session_free(host->session);
-    link_session_free(host->earlier);
-    link_context_free(host->context);
+    protocol_session_free(host->session);
+    protocol_session_free(host->earlier);
+    protocol_context_free(host->context);
     buffer_deinit(&host->input);
     buffer_deinit(&host->plain);
     buffer_deinit(&host->wire);
@@ -136,15 +136,15 @@ static void host_deinit(struct swarm_host *host)
     buffer_deinit(&host->copies);
 }
 
-static enum link_type flood_type(const char *word)
+static enum protocol_type flood_type(const char *word)
 {
     static const char *const words[] = {
-        [LINK_BEAT] = "beats",  [LINK_FACTS] = "facts",  [LINK_REPORT] = "reports",
-        [LINK_COPY] = "copies", [LINK_RANGE] = "ranges", [LINK_INVENTORY] = "inventories"};
+        [PROTOCOL_BEAT] = "beats",  [PROTOCOL_FACTS] = "facts",  [PROTOCOL_REPORT] = "reports",
+        [PROTOCOL_COPY] = "copies", [PROTOCOL_RANGE] = "ranges", [PROTOCOL_INVENTORY] = "inventories"};
     for (size_t type = 0; type < sizeof words / sizeof *words; type++)
         if (words[type] != NULL && strcmp(word, words[type]) == 0)
-            return (enum link_type)type;
-    return LINK_UNKNOWN;
+            return (enum protocol_type)type;
+    return PROTOCOL_UNKNOWN;
 }
 
 static void obey(struct swarm_host *host, const char *line)
@@ -217,7 +217,7 @@ static int64_t run_due(struct heap *heap, uint32_t max)
     struct heap_node *next;
     for (; (next = heap_peek(heap)) != NULL && max > 0 && next->key <= swarm_now_ms(); max--)
         swarm_host_timer(&swarm, (struct swarm_host *)next);
-    return next != NULL ? next->key - swarm_now_ms() : LINK_BEAT_MS;
+    return next != NULL ? next->key - swarm_now_ms() : PROTOCOL_BEAT_MS;
 }
 
 static bool turn(void)

@@ -7,17 +7,17 @@
 #include "lib/base/heap.h"
 
 struct held_attempt {
-    struct link_attempt attempt;
+    struct protocol_attempt attempt;
     bool is_movable, has_ended;
     uint32_t cancel_reason;
 };
 
 struct swarm_host {
     struct heap_node timer; /* first member; the next call, beat or timeout */
-    char name[LINK_NAME_SIZE];
-    struct link_keypair key;
-    struct link_context *context;
-    struct link_session *session, *earlier;
+    char name[PROTOCOL_NAME_SIZE];
+    struct protocol_keypair key;
+    struct protocol_context *context;
+    struct protocol_session *session, *earlier;
     struct buffer input, plain, wire;
     struct buffer attempts;      /* struct held_attempt */
     struct buffer copies;        /* swarm_copies.c */
@@ -29,12 +29,12 @@ struct swarm_host {
 };
 
 struct swarm {
-    struct link_token token;
+    struct protocol_token token;
     const char *socket, *address, *claimed_name, *machine, *boot, *journal;
     uint32_t level, exit_code, started_ms;
     uint32_t entries, edition; /* of each inventory */
     bool holds, is_verbose, calls_once, is_deaf, is_away, gives_back, is_inventory_damaged;
-    enum link_type flood; /* LINK_UNKNOWN: none */
+    enum protocol_type flood; /* PROTOCOL_UNKNOWN: none */
     int epoll_fd;
     struct heap timers; /* of hosts with a connection; they come first, so that a burst of calls delays no beat */
     struct heap calls;
@@ -54,7 +54,7 @@ void swarm_host_finish(struct swarm *swarm, struct swarm_host *host); /* ends al
 void swarm_host_forget(struct swarm_host *host);                      /* its attempts, and beats */
 void swarm_host_report(const struct swarm *swarm, struct swarm_host *host, const struct held_attempt *held);
 
-void swarm_copies_receive(struct swarm *swarm, struct swarm_host *host, const struct link_message *message);
+void swarm_copies_receive(struct swarm *swarm, struct swarm_host *host, const struct protocol_message *message);
 void swarm_copies_flood(struct swarm *swarm, struct swarm_host *host, uint64_t number); /* one message */
 bool swarm_copies_obey(struct swarm *swarm, struct swarm_host *host, const char *line); /* false: not such an order */
 

@@ -10,7 +10,7 @@
 #include "state/results/report.h"
 
 struct swarm_copy {
-    struct link_copy said;
+    struct protocol_copy said;
     /* The backlog: a range of `ranged` due times from next_ms on, then `singles`. */
     int64_t next_ms, step_ms;
     uint32_t ranged, singles;
@@ -25,7 +25,7 @@ static struct swarm_copy *copies_of(const struct swarm_host *host, size_t *ret_c
 static struct swarm_copy *copy_need(struct swarm_host *host, const struct id *job)
 {
     size_t count;
-    struct swarm_copy *copies = copies_of(host, &count), fresh = {.said = {*job, .stage = LINK_COPY_DROPPED}};
+    struct swarm_copy *copies = copies_of(host, &count), fresh = {.said = {*job, .stage = PROTOCOL_COPY_DROPPED}};
     for (size_t i = 0; i < count; i++)
         if (id_compare(&copies[i].said.job, job) == 0)
             return &copies[i];
@@ -37,7 +37,7 @@ static struct swarm_copy *copy_need(struct swarm_host *host, const struct id *jo
 
 /* --- results --- */
 
-static void report(const struct swarm *swarm, struct swarm_host *host, struct link_report message)
+static void report(const struct swarm *swarm, struct swarm_host *host, struct protocol_report message)
 {
     struct run_report *result = &message.report;
     result->execution = due_run_id(&message.job, message.due_ms);
@@ -49,9 +49,9 @@ static void report(const struct swarm *swarm, struct swarm_host *host, struct li
         result->exit_code = (int32_t)swarm->exit_code;
         result->output_head = (struct bytes){"ok\n", 3};
         result->output_bytes = 3;
-        link_digest("ok\n", 3, result->output_digest);
+        protocol_digest("ok\n", 3, result->output_digest);
     }
-    link_encode(LINK_REPORT, &message, &host->plain);
+    protocol_encode(PROTOCOL_REPORT, &message, &host->plain);
 }
 
 static void send_oldest(const struct swarm *swarm, struct swarm_host *host, struct swarm_copy *copy)
@@ -59,20 +59,20 @@ static void send_oldest(const struct swarm *swarm, struct swarm_host *host, stru
     const int64_t due_ms = copy->next_ms, after_ms = due_ms - copy->step_ms;
     copy->next_ms += copy->step_ms * (copy->ranged > 0 ? copy->ranged : 1);
     if (copy->ranged > 0)
-        link_encode(LINK_RANGE,
-                    &(struct link_range){copy->said.job, ++host->ranges, due_ms, copy->next_ms - copy->step_ms,
-                                         copy->ranged, RUN_SUCCESS, .has_more = copy->singles > 0, .after_ms = after_ms,
-                                         .job_version = copy->said.version},
-                    &host->plain);
+        protocol_encode(PROTOCOL_RANGE,
+                        &(struct protocol_range){copy->said.job, ++host->ranges, due_ms, copy->next_ms - copy->step_ms,
+                                                 copy->ranged, RUN_SUCCESS, .has_more = copy->singles > 0,
+                                                 .after_ms = after_ms, .job_version = copy->said.version},
+                        &host->plain);
     else
         report(swarm, host,
-               (struct link_report){.report.kind = REPORT_FINISHED,
-                                    .job = copy->said.job,
-                                    .due_ms = due_ms,
-                                    .after_ms = after_ms,
-                                    .job_version = copy->said.version,
-                                    .is_backlog = true,
-                                    .has_more = --copy->singles > 0});
+               (struct protocol_report){.report.kind = REPORT_FINISHED,
+                                        .job = copy->said.job,
+                                        .due_ms = due_ms,
+                                        .after_ms = after_ms,
+                                        .job_version = copy->said.version,
+                                        .is_backlog = true,
+                                        .has_more = --copy->singles > 0});
     copy->ranged = 0;
 }
 
@@ -82,7 +82,8 @@ static void send_backlog(const struct swarm *swarm, struct swarm_host *host)
     size_t count;
     struct swarm_copy *copies = copies_of(host, &count);
     for (size_t i = 0; i < count && host->is_up; i++)
-        for (; copies[i].ranged + copies[i].singles > 0 && host->unanswered < LINK_BACKLOG_WINDOW; host->unanswered++)
+        for (; copies[i].ranged + copies[i].singles > 0 && host->unanswered < PROTOCOL_BACKLOG_WINDOW;
+             host->unanswered++)
             send_oldest(swarm, host, &copies[i]);
 }
 
@@ -99,14 +100,14 @@ static void make_backlog(struct swarm_host *host, uint32_t ranged, uint32_t sing
 
 /* One entry is this host's own; all hosts share the others. */
 static void make_inventory(const struct swarm *swarm, const struct swarm_host *host, struct buffer *out,
-                           struct link_piece *ret)
+                           struct protocol_piece *ret)
 {
     struct cron_inventory_writer writer;
     struct buffer entry;
-    char command[LINK_NAME_SIZE + 100];
+    char command[PROTOCOL_NAME_SIZE + 100];
     cron_inventory_writer_init(&writer);
     buffer_init(&entry, CRON_ENTRY_SIZE_MAX);
-    buffer_init(out, LINK_INVENTORY_MAX);
+    buffer_init(out, PROTOCOL_INVENTORY_MAX);
     for (uint32_t i = 0; i < swarm->entries; i++) {
         (void)snprintf(command, sizeof command, "/usr/local/bin/task-%u --quiet %s >>/var/log/tasks.log 2>&1",
                        i == 0 ? swarm->edition : i, i == 0 ? host->name : "--all");
@@ -130,22 +131,22 @@ static void make_inventory(const struct swarm *swarm, const struct swarm_host *h
         abort();
     if (swarm->is_inventory_damaged)
         buffer_append_string(out, "damage");
-    *ret = (struct link_piece){.size = (uint32_t)out->size};
+    *ret = (struct protocol_piece){.size = (uint32_t)out->size};
     if (out->size > 0)
-        link_digest(out->data, out->size, ret->digest);
+        protocol_digest(out->data, out->size, ret->digest);
 }
 
 static void offer_inventory(const struct swarm *swarm, struct swarm_host *host)
 {
     struct buffer whole;
-    struct link_piece piece;
+    struct protocol_piece piece;
     make_inventory(swarm, host, &whole, &piece);
-    link_encode(LINK_INVENTORY, &piece, &host->plain);
+    protocol_encode(PROTOCOL_INVENTORY, &piece, &host->plain);
     buffer_deinit(&whole);
 }
 
-static void make_document(const struct swarm_host *host, const struct link_copy *copy, struct buffer *out,
-                          struct link_piece *ret)
+static void make_document(const struct swarm_host *host, const struct protocol_copy *copy, struct buffer *out,
+                          struct protocol_piece *ret)
 {
     buffer_init(out, JOB_DOCUMENT_MAX);
     put_i64(out, copy->changed_ms);
@@ -154,14 +155,14 @@ static void make_document(const struct swarm_host *host, const struct link_copy 
                    "{\"name\":\"%s\",\"schedule\":\"@daily\",\"executor\":\"shell\",\"config\":{\"command\":\"true\"},"
                    "\"autonomous\":true,\"placement\":{\"hosts\":[\"%s\"]}}",
                    copy->name, host->name);
-    *ret = (struct link_piece){copy->job, .size = (uint32_t)out->size};
-    link_digest(out->data, out->size, ret->digest);
+    *ret = (struct protocol_piece){copy->job, .size = (uint32_t)out->size};
+    protocol_digest(out->data, out->size, ret->digest);
 }
 
-static void on_ask(struct swarm *swarm, struct swarm_host *host, const struct link_piece *ask)
+static void on_ask(struct swarm *swarm, struct swarm_host *host, const struct protocol_piece *ask)
 {
     struct buffer whole;
-    struct link_piece piece;
+    struct protocol_piece piece;
     if (id_is_zero(&ask->job))
         make_inventory(swarm, host, &whole, &piece);
     else
@@ -169,8 +170,8 @@ static void on_ask(struct swarm *swarm, struct swarm_host *host, const struct li
     const size_t rest = ask->offset < whole.size ? whole.size - ask->offset : 0;
     piece.offset = ask->offset;
     if (rest > 0)
-        piece.data = (struct bytes){whole.data + ask->offset, rest < LINK_PIECE_MAX ? rest : LINK_PIECE_MAX};
-    link_encode(LINK_PIECE, &piece, &host->plain);
+        piece.data = (struct bytes){whole.data + ask->offset, rest < PROTOCOL_PIECE_MAX ? rest : PROTOCOL_PIECE_MAX};
+    protocol_encode(PROTOCOL_PIECE, &piece, &host->plain);
     swarm->counts.pieces++;
     buffer_deinit(&whole);
 }
@@ -188,60 +189,60 @@ static void print_job(const struct swarm_host *host, const struct job_copy *job)
                  job->calendars.size, job->assignment.team, variables.size > 0 ? strchr(variables.data, '\0') + 2 : "");
 }
 
-static void on_job(struct swarm *swarm, struct swarm_host *host, const struct link_order *order)
+static void on_job(struct swarm *swarm, struct swarm_host *host, const struct protocol_order *order)
 {
-    struct link_copy *said = &copy_need(host, &order->job)->said;
+    struct protocol_copy *said = &copy_need(host, &order->job)->said;
     struct job_copy job;
     struct error err;
     if (job_copy_decode(order->copy, &job, &err) != STATUS_OK || job.stamp != order->stamp)
         abort();
-    *said = (struct link_copy){order->job,
-                               order->stamp,
-                               job.spec.version,
-                               job.updated_ms,
-                               LINK_COPY_ACTIVE,
-                               job.start_after_ms,
-                               .is_adopted = job.cron_entry.size > 0,
-                               .start_after_ms = job.start_after_ms};
+    *said = (struct protocol_copy){order->job,
+                                   order->stamp,
+                                   job.spec.version,
+                                   job.updated_ms,
+                                   PROTOCOL_COPY_ACTIVE,
+                                   job.start_after_ms,
+                                   .is_adopted = job.cron_entry.size > 0,
+                                   .start_after_ms = job.start_after_ms};
     if (swarm->gives_back)
-        *said = (struct link_copy){order->job, order->stamp, .stage = LINK_COPY_DROPPED,
-                                   .last_due_ms = said->last_due_ms + 86400000};
+        *said = (struct protocol_copy){order->job, order->stamp, .stage = PROTOCOL_COPY_DROPPED,
+                                       .last_due_ms = said->last_due_ms + 86400000};
     memcpy(said->name, job.spec.name, sizeof said->name);
-    link_encode(LINK_COPY, said, &host->plain);
+    protocol_encode(PROTOCOL_COPY, said, &host->plain);
     swarm->counts.jobs++;
     if (swarm->is_verbose)
         print_job(host, &job);
 }
 
-void swarm_copies_receive(struct swarm *swarm, struct swarm_host *host, const struct link_message *m)
+void swarm_copies_receive(struct swarm *swarm, struct swarm_host *host, const struct protocol_message *m)
 {
     size_t count;
     const struct swarm_copy *copies = copies_of(host, &count);
-    if (m->type == LINK_WELCOME) {
+    if (m->type == PROTOCOL_WELCOME) {
         for (size_t i = 0; i < count; i++)
-            link_encode(LINK_COPY, &copies[i].said, &host->plain);
-        link_encode(LINK_LISTED, NULL, &host->plain);
+            protocol_encode(PROTOCOL_COPY, &copies[i].said, &host->plain);
+        protocol_encode(PROTOCOL_LISTED, NULL, &host->plain);
         offer_inventory(swarm, host);
         host->unanswered = 0;
         send_backlog(swarm, host);
-    } else if (m->type == LINK_JOB) {
+    } else if (m->type == PROTOCOL_JOB) {
         on_job(swarm, host, &m->order);
-    } else if (m->type == LINK_DROP) {
-        struct link_copy *said = &copy_need(host, &m->order.job)->said;
-        said->stage = LINK_COPY_DROPPED;
-        link_encode(LINK_COPY, said, &host->plain);
+    } else if (m->type == PROTOCOL_DROP) {
+        struct protocol_copy *said = &copy_need(host, &m->order.job)->said;
+        said->stage = PROTOCOL_COPY_DROPPED;
+        protocol_encode(PROTOCOL_COPY, said, &host->plain);
         swarm->counts.drops++;
-    } else if (m->type == LINK_FORGET) {
+    } else if (m->type == PROTOCOL_FORGET) {
         struct swarm_copy *copy = copy_need(host, &m->order.job);
         copies = copies_of(host, &count);
         *copy = copies[count - 1];
         host->copies.size -= sizeof *copy;
         swarm->counts.forgotten++;
-    } else if (m->type == LINK_KEEP) {
+    } else if (m->type == PROTOCOL_KEEP) {
         swarm->counts.kept++;
-    } else if (m->type == LINK_ASK) {
+    } else if (m->type == PROTOCOL_ASK) {
         on_ask(swarm, host, &m->piece);
-    } else if (m->type == LINK_ACK && host->unanswered > 0) {
+    } else if (m->type == PROTOCOL_ACK && host->unanswered > 0) {
         host->unanswered--;
         swarm->counts.results++;
         send_backlog(swarm, host);
@@ -252,37 +253,40 @@ void swarm_copies_receive(struct swarm *swarm, struct swarm_host *host, const st
 static void invent(struct swarm_host *host, uint32_t count)
 {
     for (uint32_t i = 1; i <= count; i++) {
-        struct link_copy said = {.stamp = 1, .version = 1, .changed_ms = 1000, .stage = LINK_COPY_ACTIVE};
-        uint8_t digest[LINK_DIGEST_SIZE];
-        link_digest(said.name, (size_t)snprintf(said.name, sizeof said.name, "%.40s-own-%u", host->name, i), digest);
+        struct protocol_copy said = {.stamp = 1, .version = 1, .changed_ms = 1000, .stage = PROTOCOL_COPY_ACTIVE};
+        uint8_t digest[PROTOCOL_DIGEST_SIZE];
+        protocol_digest(said.name, (size_t)snprintf(said.name, sizeof said.name, "%.40s-own-%u", host->name, i),
+                        digest);
         memcpy(&said.job, digest, sizeof said.job);
         copy_need(host, &said.job)->said = said;
-        link_encode(LINK_COPY, &said, &host->plain);
+        protocol_encode(PROTOCOL_COPY, &said, &host->plain);
     }
 }
 
 void swarm_copies_flood(struct swarm *swarm, struct swarm_host *host, uint64_t number)
 {
     size_t count;
-    struct link_copy said = host->copies.size > 0 ? copies_of(host, &count)->said : (struct link_copy){.stage = 1};
-    if (swarm->flood == LINK_INVENTORY) {
+    struct protocol_copy said =
+        host->copies.size > 0 ? copies_of(host, &count)->said : (struct protocol_copy){.stage = 1};
+    if (swarm->flood == PROTOCOL_INVENTORY) {
         swarm->edition++;
         offer_inventory(swarm, host);
-    } else if (swarm->flood == LINK_RANGE) {
+    } else if (swarm->flood == PROTOCOL_RANGE) {
         host->unanswered++;
-        link_encode(LINK_RANGE, &(struct link_range){said.job, (uint32_t)number, 1000, 2000, 2, .outcome = RUN_SUCCESS},
-                    &host->plain);
+        protocol_encode(PROTOCOL_RANGE,
+                        &(struct protocol_range){said.job, (uint32_t)number, 1000, 2000, 2, .outcome = RUN_SUCCESS},
+                        &host->plain);
     } else {
-        said.stage = LINK_COPY_STOOD_DOWN;
+        said.stage = PROTOCOL_COPY_STOOD_DOWN;
         (void)snprintf(said.text, sizeof said.text, "%llu", (unsigned long long)number);
-        link_encode(LINK_COPY, &said, &host->plain);
+        protocol_encode(PROTOCOL_COPY, &said, &host->plain);
     }
 }
 
 bool swarm_copies_obey(struct swarm *swarm, struct swarm_host *host, const char *line)
 {
     char word[8], id[ID_TEXT_SIZE];
-    struct link_report message = {.job_version = 1};
+    struct protocol_report message = {.job_version = 1};
     unsigned count, singles;
     long long step_ms, at_ms;
     if (sscanf(line, "backlog %u %u %lld %lld", &count, &singles, &step_ms, &at_ms) == 4) {
@@ -297,10 +301,10 @@ bool swarm_copies_obey(struct swarm *swarm, struct swarm_host *host, const char 
         host->unanswered += message.report.kind == REPORT_FINISHED;
         report(swarm, host, message);
     } else if (sscanf(line, "claim %39s", id) == 1 && id_parse("job_", id, strlen(id), &message.job)) {
-        struct link_copy *said = &copy_need(host, &message.job)->said;
-        *said =
-            (struct link_copy){message.job, .stamp = 1, .version = 1, .changed_ms = 1000, .stage = LINK_COPY_ACTIVE};
-        link_encode(LINK_COPY, said, &host->plain);
+        struct protocol_copy *said = &copy_need(host, &message.job)->said;
+        *said = (struct protocol_copy){message.job, .stamp = 1, .version = 1, .changed_ms = 1000,
+                                       .stage = PROTOCOL_COPY_ACTIVE};
+        protocol_encode(PROTOCOL_COPY, said, &host->plain);
     } else if (strncmp(line, "give back", 9) == 0) {
         swarm->gives_back = true;
     } else if (sscanf(line, "invent %u", &count) == 1) {

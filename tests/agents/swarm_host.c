@@ -28,7 +28,7 @@ static struct held_attempt *attempts_of(const struct swarm_host *host, size_t *r
     return (struct held_attempt *)(void *)host->attempts.data;
 }
 
-static struct held_attempt *find(const struct swarm_host *host, const struct link_attempt *attempt)
+static struct held_attempt *find(const struct swarm_host *host, const struct protocol_attempt *attempt)
 {
     size_t count;
     struct held_attempt *held = attempts_of(host, &count);
@@ -44,10 +44,10 @@ void swarm_host_close(struct swarm *swarm, struct swarm_host *host)
     if (host->fd >= 0)
         (void)close(host->fd);
     if (host->is_up) {
-        link_session_free(host->earlier);
+        protocol_session_free(host->earlier);
         host->earlier = host->session;
     } else {
-        link_session_free(host->session);
+        protocol_session_free(host->session);
     }
     swarm->counts.up -= host->is_up;
     swarm->counts.closed++;
@@ -67,23 +67,23 @@ void swarm_host_close(struct swarm *swarm, struct swarm_host *host)
 static void derive(const char *text, const struct swarm_host *host, uint8_t *out, size_t size)
 {
     char both[512];
-    uint8_t digest[LINK_DIGEST_SIZE];
-    link_digest(both, (size_t)snprintf(both, sizeof both, "%.200s/%s", text, host->name), digest);
+    uint8_t digest[PROTOCOL_DIGEST_SIZE];
+    protocol_digest(both, (size_t)snprintf(both, sizeof both, "%.200s/%s", text, host->name), digest);
     memcpy(out, digest, size);
 }
 
 static void greet(struct swarm *swarm, struct swarm_host *host)
 {
-    struct link_hello hello = {
+    struct protocol_hello hello = {
         .level = swarm->level,
         .now_boot_ms = swarm_now_ms(),
         .facts = {.system = "swarm", .architecture = "none", .version = "0", .executors = "shell,http"}};
     struct buffer open;
     size_t count;
     const struct held_attempt *held = attempts_of(host, &count);
-    buffer_init(&open, LINK_HELLO_MAX);
+    buffer_init(&open, PROTOCOL_HELLO_MAX);
     for (size_t i = 0; i < count; i++)
-        link_open_add(&open, &held[i].attempt);
+        protocol_open_add(&open, &held[i].attempt);
     hello.open = buffer_bytes(&open);
     (void)snprintf(hello.name, sizeof hello.name, "%s",
                    host->has_joined && swarm->claimed_name != NULL ? swarm->claimed_name : host->name);
@@ -92,14 +92,14 @@ static void greet(struct swarm *swarm, struct swarm_host *host)
     derive(swarm->machine, host, hello.machine, sizeof hello.machine);
     derive(swarm->boot, host, hello.boot_id, sizeof hello.boot_id);
     derive(swarm->journal, host, hello.journal_id, sizeof hello.journal_id);
-    link_encode(host->has_joined ? LINK_HELLO : LINK_JOIN, &hello, &host->plain);
+    protocol_encode(host->has_joined ? PROTOCOL_HELLO : PROTOCOL_JOIN, &hello, &host->plain);
     buffer_deinit(&open);
     host->has_greeted = true;
 }
 
 void swarm_host_report(const struct swarm *swarm, struct swarm_host *host, const struct held_attempt *held)
 {
-    struct link_report message = {
+    struct protocol_report message = {
         .report = {.execution = held->attempt.run,
                    .attempt = held->attempt.number,
                    .kind = held->has_ended ? REPORT_FINISHED : REPORT_STARTED,
@@ -114,9 +114,9 @@ void swarm_host_report(const struct swarm *swarm, struct swarm_host *host, const
         report->exit_code = (int32_t)swarm->exit_code;
         report->output_head = (struct bytes){"ok\n", 3};
         report->output_bytes = 3;
-        link_digest("ok\n", 3, report->output_digest);
+        protocol_digest("ok\n", 3, report->output_digest);
     }
-    link_encode(LINK_REPORT, &message, &host->plain);
+    protocol_encode(PROTOCOL_REPORT, &message, &host->plain);
 }
 
 void swarm_host_finish(struct swarm *swarm, struct swarm_host *host)
@@ -133,38 +133,38 @@ void swarm_host_finish(struct swarm *swarm, struct swarm_host *host)
 void swarm_host_forget(struct swarm_host *host)
 {
     buffer_clear(&host->attempts);
-    link_encode(LINK_BEAT, &(struct link_beat){.now_boot_ms = swarm_now_ms()}, &host->plain);
+    protocol_encode(PROTOCOL_BEAT, &(struct protocol_beat){.now_boot_ms = swarm_now_ms()}, &host->plain);
 }
 
 static void flood(struct swarm *swarm, struct swarm_host *host)
 {
     for (int i = 0; i < FLOOD_AT_ONCE; i++) {
         struct held_attempt foreign = {.attempt.number = 1, .has_ended = true};
-        struct link_facts facts = {.is_paused = i % 2 == 0};
+        struct protocol_facts facts = {.is_paused = i % 2 == 0};
         uint64_t number = ++swarm->counts.flooded;
         memcpy(&foreign.attempt.run, &number, sizeof number);
         (void)snprintf(facts.system, sizeof facts.system, "role=db %llu", (unsigned long long)number);
-        if (swarm->flood == LINK_REPORT)
+        if (swarm->flood == PROTOCOL_REPORT)
             swarm_host_report(swarm, host, &foreign);
-        else if (swarm->flood == LINK_FACTS)
-            link_encode(LINK_FACTS, &facts, &host->plain);
-        else if (swarm->flood != LINK_BEAT)
+        else if (swarm->flood == PROTOCOL_FACTS)
+            protocol_encode(PROTOCOL_FACTS, &facts, &host->plain);
+        else if (swarm->flood != PROTOCOL_BEAT)
             swarm_copies_flood(swarm, host, number);
         else
-            link_encode(LINK_BEAT, &(struct link_beat){.now_boot_ms = swarm_now_ms()}, &host->plain);
+            protocol_encode(PROTOCOL_BEAT, &(struct protocol_beat){.now_boot_ms = swarm_now_ms()}, &host->plain);
     }
 }
 
 void swarm_host_flush(struct swarm *swarm, struct swarm_host *host)
 {
     struct error err;
-    bool floods = swarm->flood != LINK_UNKNOWN && host->is_up;
+    bool floods = swarm->flood != PROTOCOL_UNKNOWN && host->is_up;
     if (host->fd < 0)
         return;
     if (floods && host->wire.size == 0)
         flood(swarm, host);
     bool is_good = host->plain.size == 0 ||
-                   link_session_send(host->session, buffer_bytes(&host->plain), &host->wire, &err) == STATUS_OK;
+                   protocol_session_send(host->session, buffer_bytes(&host->plain), &host->wire, &err) == STATUS_OK;
     buffer_clear(&host->plain);
     ssize_t sent = host->wire.size > 0 ? send(host->fd, host->wire.data, host->wire.size, MSG_NOSIGNAL) : 0;
     if (!is_good || (sent < 0 && errno != EAGAIN)) {
@@ -183,7 +183,7 @@ void swarm_host_flush(struct swarm *swarm, struct swarm_host *host)
 
 /* --- receiving --- */
 
-static void on_welcome(struct swarm *swarm, struct swarm_host *host, const struct link_message *m)
+static void on_welcome(struct swarm *swarm, struct swarm_host *host, const struct protocol_message *m)
 {
     size_t count;
     const struct held_attempt *held = attempts_of(host, &count);
@@ -191,27 +191,27 @@ static void on_welcome(struct swarm *swarm, struct swarm_host *host, const struc
         strcpy(swarm->token.addresses, m->welcome.addresses);
     if (swarm->is_verbose)
         (void)printf("{\"event\":\"%s\",\"host\":\"%s\",\"node\":\"%s\",\"pin\":\"%02x%02x%02x%02x\"}\n",
-                     m->type == LINK_JOINED    ? "joined"
-                     : m->type == LINK_WELCOME ? "welcome"
-                                               : "update",
+                     m->type == PROTOCOL_JOINED    ? "joined"
+                     : m->type == PROTOCOL_WELCOME ? "welcome"
+                                                   : "update",
                      m->welcome.host, m->welcome.node, m->welcome.pin[0], m->welcome.pin[1], m->welcome.pin[2],
                      m->welcome.pin[3]);
-    if (m->type == LINK_JOINED) {
+    if (m->type == PROTOCOL_JOINED) {
         host->has_joined = true;
         greet(swarm, host);
     }
-    if (m->type != LINK_WELCOME)
+    if (m->type != PROTOCOL_WELCOME)
         return;
     host->is_up = true;
     host->failures = 0;
     swarm->counts.up++;
     swarm->counts.links++;
-    swarm->counts.resumed += link_session_is_resumed(host->session);
+    swarm->counts.resumed += protocol_session_is_resumed(host->session);
     for (size_t i = 0; i < count; i++)
         swarm_host_report(swarm, host, &held[i]);
 }
 
-static void on_assign(struct swarm *swarm, struct swarm_host *host, const struct link_assign *assign)
+static void on_assign(struct swarm *swarm, struct swarm_host *host, const struct protocol_assign *assign)
 {
     char id[ID_TEXT_SIZE];
     struct held_attempt held = {assign->attempt, assign->lease_boot_ms != 0, .has_ended = !swarm->holds};
@@ -228,54 +228,54 @@ static void on_assign(struct swarm *swarm, struct swarm_host *host, const struct
                      held.attempt.number);
 }
 
-static void on_lease(struct swarm *swarm, struct swarm_host *host, const struct link_lease *lease)
+static void on_lease(struct swarm *swarm, struct swarm_host *host, const struct protocol_lease *lease)
 {
     size_t count;
     const struct held_attempt *held = attempts_of(host, &count);
     int64_t next_ms = lease->next_ms;
     for (size_t i = 0; i < count; i++)
         if (held[i].is_movable)
-            next_ms = LINK_BEAT_LEASED_MS;
+            next_ms = PROTOCOL_BEAT_LEASED_MS;
     swarm->counts.leases++;
     host->heard_ms = swarm_now_ms();
     wake_in(swarm, host, next_ms);
 }
 
-static void on_message(struct swarm *swarm, struct swarm_host *host, const struct link_message *m)
+static void on_message(struct swarm *swarm, struct swarm_host *host, const struct protocol_message *m)
 {
     struct held_attempt *held;
     size_t count;
-    if (m->type == LINK_JOINED || m->type == LINK_WELCOME || m->type == LINK_UPDATE) {
+    if (m->type == PROTOCOL_JOINED || m->type == PROTOCOL_WELCOME || m->type == PROTOCOL_UPDATE) {
         on_welcome(swarm, host, m);
         swarm_copies_receive(swarm, host, m);
-    } else if (m->type == LINK_LEASE) {
+    } else if (m->type == PROTOCOL_LEASE) {
         on_lease(swarm, host, &m->lease);
-    } else if (m->type == LINK_ASSIGN) {
+    } else if (m->type == PROTOCOL_ASSIGN) {
         on_assign(swarm, host, &m->assign);
-    } else if (m->type == LINK_CANCEL && (held = find(host, &m->cancel.attempt)) != NULL && !held->has_ended) {
+    } else if (m->type == PROTOCOL_CANCEL && (held = find(host, &m->cancel.attempt)) != NULL && !held->has_ended) {
         swarm->counts.cancelled++;
         held->has_ended = true;
         held->cancel_reason = m->cancel.reason;
         swarm_host_report(swarm, host, held);
-    } else if (m->type == LINK_ACK && (held = find(host, &m->ack)) != NULL) {
+    } else if (m->type == PROTOCOL_ACK && (held = find(host, &m->ack)) != NULL) {
         const struct held_attempt *all = attempts_of(host, &count);
         swarm->counts.acknowledged++;
         *held = all[count - 1];
         host->attempts.size -= sizeof *held;
-    } else if (m->type == LINK_PROBE && m->probe.number == 0) {
-        link_encode(LINK_BEAT, &(struct link_beat){.now_boot_ms = swarm_now_ms()}, &host->plain);
-    } else if (m->type == LINK_PROBE && find(host, &m->probe) == NULL) {
-        struct link_report lost = {.report = {.execution = m->probe.run,
-                                              .attempt = m->probe.number,
-                                              .kind = REPORT_FINISHED,
-                                              .outcome = RUN_LOST,
-                                              .exit_code = -1}};
-        link_encode(LINK_REPORT, &lost, &host->plain);
-    } else if (m->type == LINK_REFUSAL) {
+    } else if (m->type == PROTOCOL_PROBE && m->probe.number == 0) {
+        protocol_encode(PROTOCOL_BEAT, &(struct protocol_beat){.now_boot_ms = swarm_now_ms()}, &host->plain);
+    } else if (m->type == PROTOCOL_PROBE && find(host, &m->probe) == NULL) {
+        struct protocol_report lost = {.report = {.execution = m->probe.run,
+                                                  .attempt = m->probe.number,
+                                                  .kind = REPORT_FINISHED,
+                                                  .outcome = RUN_LOST,
+                                                  .exit_code = -1}};
+        protocol_encode(PROTOCOL_REPORT, &lost, &host->plain);
+    } else if (m->type == PROTOCOL_REFUSAL) {
         swarm->counts.refused++;
         if (swarm->is_verbose)
             (void)printf("{\"event\":\"refusal\",\"host\":\"%s\",\"code\":\"%s\",\"text\":\"%.*s\"}\n", host->name,
-                         link_refusal_name(m->refusal.code), (int)strcspn(m->refusal.text, "\""), m->refusal.text);
+                         protocol_refusal_name(m->refusal.code), (int)strcspn(m->refusal.text, "\""), m->refusal.text);
     } else {
         swarm_copies_receive(swarm, host, m);
     }
@@ -283,20 +283,20 @@ static void on_message(struct swarm *swarm, struct swarm_host *host, const struc
 
 static bool receive(struct swarm *swarm, struct swarm_host *host, struct bytes data)
 {
-    struct link_message message;
+    struct protocol_message message;
     struct error err;
     size_t used = 0, size;
     bool has_ended;
-    if (link_session_receive(host->session, data, &host->input, &host->wire, &has_ended, &err) != STATUS_OK) {
+    if (protocol_session_receive(host->session, data, &host->input, &host->wire, &has_ended, &err) != STATUS_OK) {
         if (swarm->is_verbose)
             (void)printf("{\"event\":\"refusal\",\"host\":\"%s\",\"code\":\"tls\"}\n", host->name);
         return false;
     }
-    if (!host->has_greeted && link_session_is_ready(host->session))
+    if (!host->has_greeted && protocol_session_is_ready(host->session))
         greet(swarm, host);
     for (; used < host->input.size; used += size) {
         struct bytes rest = {host->input.data + used, host->input.size - used};
-        if (link_decode(rest, LINK_NODE_FRAME_MAX, &message, &size, &err) != STATUS_OK)
+        if (protocol_decode(rest, PROTOCOL_NODE_FRAME_MAX, &message, &size, &err) != STATUS_OK)
             return false;
         if (size == 0)
             break;
@@ -333,7 +333,7 @@ static socklen_t choose_address(const struct swarm *swarm, struct swarm_host *ho
         return sizeof name;
     }
     const char *list = swarm->address != NULL ? swarm->address : swarm->token.addresses;
-    while (count < COMMAND_NODES_MAX && link_list_next(&list, words[count], sizeof words[count]))
+    while (count < COMMAND_NODES_MAX && protocol_list_next(&list, words[count], sizeof words[count]))
         count++;
     if (count == 0 || address_split(words[host->calls++ % count], &address) != NULL || address.kind > ADDRESS_IPV6) {
         (void)fputs("chronos-swarm: a node has no IP address; use --address\n", stderr);
@@ -356,7 +356,7 @@ static bool call(struct swarm *swarm, struct swarm_host *host)
     (void)setsockopt(host->fd, IPPROTO_TCP, TCP_NODELAY, &on, sizeof on);
     return (connect(host->fd, (struct sockaddr *)&name, size) == 0 || errno == EINPROGRESS) &&
            epoll_ctl(swarm->epoll_fd, EPOLL_CTL_ADD, host->fd, &event) == 0 &&
-           link_session_new(host->context, host->earlier, &host->session, &err) == STATUS_OK &&
+           protocol_session_new(host->context, host->earlier, &host->session, &err) == STATUS_OK &&
            receive(swarm, host, (struct bytes){0});
 }
 
@@ -365,10 +365,11 @@ void swarm_host_timer(struct swarm *swarm, struct swarm_host *host)
     size_t count;
     (void)attempts_of(host, &count);
     if (host->fd < 0 && call(swarm, host)) {
-        wake_in(swarm, host, LINK_WELCOME_MS);
-    } else if (host->is_up && swarm_now_ms() - host->heard_ms < 2 * LINK_BEAT_MS) {
-        link_encode(LINK_BEAT, &(struct link_beat){swarm_now_ms(), .running = (uint32_t)count}, &host->plain);
-        wake_in(swarm, host, LINK_BEAT_MS);
+        wake_in(swarm, host, PROTOCOL_WELCOME_MS);
+    } else if (host->is_up && swarm_now_ms() - host->heard_ms < 2 * PROTOCOL_BEAT_MS) {
+        protocol_encode(PROTOCOL_BEAT, &(struct protocol_beat){swarm_now_ms(), .running = (uint32_t)count},
+                        &host->plain);
+        wake_in(swarm, host, PROTOCOL_BEAT_MS);
     } else {
         swarm_host_close(swarm, host);
     }

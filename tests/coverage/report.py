@@ -18,8 +18,8 @@ ROOT = Path(__file__).resolve().parents[2]
 # The files of the agent that decide whether and when something starts. The row of core/agent includes them, too.
 AGENT_DECISIONS = (
     "core/agent/autonomous/",  # the due times of autonomous jobs, their runs and their reports
-    "core/agent/held.c",  # the attempts that the cluster has assigned: leases, cancels and results
-    "core/agent/held_start.c",  # whether such an attempt starts
+    "core/agent/assigned.c",  # the attempts that the cluster has assigned: leases, cancels and results
+    "core/agent/assigned_start.c",  # whether such an attempt starts
     "core/agent/journal.c",  # at most one start, also across a crash
     "core/agent/redial.c",  # when to dial
     "core/agent/cron/adoptions.c",  # whether cron or the agent starts an adopted line

@@ -8,33 +8,33 @@
 #include "lib/transport/frame.h"
 
 /* What the receivers rely on. */
-static void check_content(const struct link_message *message)
+static void check_content(const struct protocol_message *message)
 {
-    const struct link_range *range = &message->range;
+    const struct protocol_range *range = &message->range;
     struct job_copy copy;
     struct error err;
-    if (message->type == LINK_RANGE)
+    if (message->type == PROTOCOL_RANGE)
         CHECK(range->count > 0 && range->first_ms + (int64_t)range->count - 1 <= range->last_ms);
-    else if (message->type == LINK_COPY)
-        CHECK(message->copy.stage >= LINK_COPY_ACTIVE && message->copy.stage <= LINK_COPY_DROPPED &&
-              strlen(message->copy.text) < LINK_TEXT_SIZE);
-    else if (message->type == LINK_PIECE)
-        CHECK(message->piece.size <= LINK_INVENTORY_MAX && message->piece.data.size <= LINK_PIECE_MAX);
-    else if (message->type == LINK_JOB && job_copy_decode(message->order.copy, &copy, &err) == STATUS_OK)
+    else if (message->type == PROTOCOL_COPY)
+        CHECK(message->copy.stage >= PROTOCOL_COPY_ACTIVE && message->copy.stage <= PROTOCOL_COPY_DROPPED &&
+              strlen(message->copy.text) < PROTOCOL_TEXT_SIZE);
+    else if (message->type == PROTOCOL_PIECE)
+        CHECK(message->piece.size <= PROTOCOL_INVENTORY_MAX && message->piece.data.size <= PROTOCOL_PIECE_MAX);
+    else if (message->type == PROTOCOL_JOB && job_copy_decode(message->order.copy, &copy, &err) == STATUS_OK)
         CHECK(copy.start_after_ms >= 0 && !id_is_zero(&copy.spec.id));
 }
 
 static void rewrite(struct bytes frame, struct buffer *out, bool must_be_valid)
 {
-    struct link_message message;
+    struct protocol_message message;
     struct error err;
     size_t size;
-    bool is_valid = link_decode(frame, LINK_NODE_FRAME_MAX, &message, &size, &err) == STATUS_OK;
+    bool is_valid = protocol_decode(frame, PROTOCOL_NODE_FRAME_MAX, &message, &size, &err) == STATUS_OK;
     CHECK(is_valid ? size == frame.size : !must_be_valid);
     if (is_valid)
         check_content(&message);
-    if (is_valid && message.type != LINK_UNKNOWN)
-        link_encode(message.type, &message.hello, out);
+    if (is_valid && message.type != PROTOCOL_UNKNOWN)
+        protocol_encode(message.type, &message.hello, out);
 }
 
 static void check_message(uint8_t type, struct bytes payload)
@@ -56,23 +56,23 @@ static void check_message(uint8_t type, struct bytes payload)
 
 static void check_token(struct bytes text)
 {
-    struct link_token token = {0}, again = {0};
-    char written[LINK_TOKEN_TEXT_SIZE];
+    struct protocol_token token = {0}, again = {0};
+    char written[PROTOCOL_TOKEN_TEXT_SIZE];
     struct error err;
-    if (link_token_parse(text, &token, &err) != STATUS_OK)
+    if (protocol_token_parse(text, &token, &err) != STATUS_OK)
         return;
-    link_token_format(&token, written);
-    CHECK(link_token_parse((struct bytes){written, strlen(written)}, &again, &err) == STATUS_OK);
+    protocol_token_format(&token, written);
+    CHECK(protocol_token_parse((struct bytes){written, strlen(written)}, &again, &err) == STATUS_OK);
     CHECK(memcmp(&token, &again, sizeof token) == 0);
 }
 
 /* The checksum of a token would keep the fuzzer from its addresses. */
 static void check_addresses(struct bytes text)
 {
-    struct link_token token = {0};
-    char written[LINK_TOKEN_TEXT_SIZE];
+    struct protocol_token token = {0};
+    char written[PROTOCOL_TOKEN_TEXT_SIZE];
     memcpy(token.addresses, text.data, text.size < sizeof token.addresses ? text.size : sizeof token.addresses - 1);
-    link_token_format(&token, written);
+    protocol_token_format(&token, written);
     check_token((struct bytes){written, strlen(written)});
 }
 

@@ -360,7 +360,7 @@ def hosts(c, admin):
 
 
 def backfills(c, admin):
-    most = span(LIMITS["BACKFILL_SLOTS_MAX"])
+    most = span(LIMITS["BACKFILL_DUE_TIMES_MAX"])
     c.ask("POST", "jobs/busy-0/backfill?dry_run=true", {**most, "include_done": False})
     c.ask("POST", "jobs/hard-0/backfill?dry_run=true", span(150 * DAY))
     begun = c.ask("POST", "jobs/stuck/backfill", {**most, "parallel": LIMITS["BACKFILL_PARALLEL_MAX"]}).json["id"]

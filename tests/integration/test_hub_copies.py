@@ -13,7 +13,7 @@ from test_hub import LISTENS, log_index, run_on, token
 
 NEVER = "0 0 29 2 *"
 KEYS_LOADED = "keys of secret variables reloaded"
-CHANGES_BURST = 20  # HUB_CHANGES_BURST
+CHANGES_BURST = 20  # SERVER_CHANGES_BURST
 WRITES, FLOOD = 100, 3000
 
 

@@ -48,7 +48,7 @@ class LoopTest(TestCase):
         wait_for(lambda: self.turns(admin, "order of jobs") >= before + TURNS_MIN, "the order to take several turns")
 
     def test_searches_beyond_their_budget(self):
-        """SLOT_SEARCH_STEPS_MAX, UPCOMING_STEPS_MAX. The schedule has 480 times a day, and each lies in a window of its own."""
+        """DUE_TIME_SEARCH_STEPS_MAX, UPCOMING_STEPS_MAX. The schedule has 480 times a day, and each lies in a window of its own."""
         admin = self.start()
         for i in range(8):
             admin.ask("PUT", f"calendars/calendar-{i}", calendar(i, False))

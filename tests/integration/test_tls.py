@@ -104,7 +104,7 @@ class Tls(TestCase):
     def test_links_are_made_anew(self):
         """Those that the node has dialled, and those that the others have: whoever leads, nobody campaigns."""
         nodes = self.three_nodes()
-        wait_for(lambda: len(links(nodes)) == 12, "all to have called all, twice") # both lanes
+        wait_for(lambda: len(links(nodes)) == 12, "all to have called all, twice") # both channels
         before = {node.name: node.status() for node in nodes}
         told = {node.name: len(node.log()) for node in nodes}
         for turn, node in enumerate(nodes): # one of them leads

@@ -28,8 +28,8 @@ static void *run_link(void *arg)
     struct link_thread *link = arg;
     struct network network = {0};
     serve(&network, &link->order, link->fds, NULL);
-    link_session_free(network.session);
-    link_context_free(network.context);
+    protocol_session_free(network.session);
+    protocol_context_free(network.context);
     free(link);
     return NULL;
 }

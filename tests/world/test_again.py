@@ -141,7 +141,7 @@ class Again(TestCase):
         node = self.node
         node.create(name="each-second", schedule="* * * * * *", command="true", enabled=False)
         path = "/api/v1/jobs/each-second/backfill"
-        # BACKFILL_SLOTS_MAX is 100000, BACKFILL_PARALLEL_MAX 100
+        # BACKFILL_DUE_TIMES_MAX is 100000, BACKFILL_PARALLEL_MAX 100
         begin = node.clock.now() // HOUR * HOUR - 100 * HOUR
         whole = {"from": rfc3339(begin), "to": rfc3339(begin + 99999)}
         self.assertEqual(node.post(f"{path}?dry_run=true", whole).json["total"], 100000)

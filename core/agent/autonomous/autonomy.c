@@ -28,30 +28,30 @@ static bool is_paused(void *arg)
 static uint32_t places(void *arg)
 {
     const struct keeper *keeper = arg;
-    const uint32_t taken = held_running(&keeper->held);
+    const uint32_t taken = assigned_running(&keeper->assigned);
     return keeper->settings.max_runs > taken ? keeper->settings.max_runs - taken : 0;
 }
 
-static bool runs_job(const struct held *held, const char *job)
+static bool runs_job(const struct assigned *assigned, const char *job)
 {
-    return held->watch >= 0 && strcmp(held->record.job, job) == 0;
+    return assigned->watch >= 0 && strcmp(assigned->record.job, job) == 0;
 }
 
-static uint32_t assigned(void *arg, const char *job)
+static uint32_t count_assigned(void *arg, const char *job)
 {
     const struct keeper *keeper = arg;
     uint32_t count = 0;
-    for (const struct held *held = keeper->held.first; held != NULL; held = held->next)
-        count += runs_job(held, job);
+    for (const struct assigned *assigned = keeper->assigned.first; assigned != NULL; assigned = assigned->next)
+        count += runs_job(assigned, job);
     return count;
 }
 
 static void replace_assigned(void *arg, const char *job)
 {
     const struct keeper *keeper = arg;
-    for (const struct held *held = keeper->held.first; held != NULL; held = held->next)
-        if (runs_job(held, job))
-            supervisor_cancel(held->watch, REASON_REPLACED);
+    for (const struct assigned *assigned = keeper->assigned.first; assigned != NULL; assigned = assigned->next)
+        if (runs_job(assigned, job))
+            supervisor_cancel(assigned->watch, REASON_REPLACED);
 }
 
 static int64_t crontab_changed_ms(void *arg, const struct id *job)
@@ -63,7 +63,7 @@ static int64_t crontab_changed_ms(void *arg, const struct id *job)
 static enum status launch(void *arg, struct supervisor_slot slot, const struct run_assignment *assignment,
                           int *ret_watch, struct error *err)
 {
-    return held_launch(arg, slot, assignment, 0, ret_watch, err);
+    return assigned_launch(arg, slot, assignment, 0, ret_watch, err);
 }
 
 static bool can_send(void *arg)
@@ -72,7 +72,7 @@ static bool can_send(void *arg)
     return keeper->connection.stage == CONNECTION_UP && uplink_has_room(&keeper->connection.uplink);
 }
 
-static void send_message(void *arg, enum link_type type, const void *body)
+static void send_message(void *arg, enum protocol_type type, const void *body)
 {
     struct keeper *keeper = arg;
     uplink_send(&keeper->connection.uplink, type, body);
@@ -88,7 +88,7 @@ enum status autonomy_open(struct keeper *keeper, struct error *err)
                                .boot_ms = boot_ms,
                                .is_paused = is_paused,
                                .places = places,
-                               .assigned = assigned,
+                               .assigned = count_assigned,
                                .replace_assigned = replace_assigned,
                                .crontab_changed_ms = crontab_changed_ms,
                                .launch = launch,
@@ -200,12 +200,12 @@ void autonomy_relink(struct autonomy *autonomy)
     copies_relink(autonomy->copies);
 }
 
-void autonomy_take(struct keeper *keeper, const struct link_message *message)
+void autonomy_take(struct keeper *keeper, const struct protocol_message *message)
 {
     struct kept_copy *arrived = copies_take(keeper->autonomy.copies, message);
     if (arrived != NULL && arrived->is_adopted)
         order_adoption(keeper, arrived);
-    if (message->type == LINK_FORGET && copies_find(keeper->autonomy.copies, &message->order.job) == NULL)
+    if (message->type == PROTOCOL_FORGET && copies_find(keeper->autonomy.copies, &message->order.job) == NULL)
         adoptions_forget(keeper->adoptions, &message->order.job);
 }
 

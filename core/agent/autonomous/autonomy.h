@@ -18,7 +18,8 @@ void autonomy_close(struct autonomy *autonomy);
 int64_t autonomy_work(struct keeper *keeper); /* returns when to call it again */
 
 void autonomy_relink(struct autonomy *autonomy);
-void autonomy_take(struct keeper *keeper, const struct link_message *message); /* any message of a link that is up */
+void autonomy_take(struct keeper *keeper,
+                   const struct protocol_message *message); /* any message of a link that is up */
 void autonomy_erase(struct keeper *keeper); /* the host was removed: releases all lines, and erases all copies */
 
 #endif

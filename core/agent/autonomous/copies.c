@@ -179,8 +179,8 @@ static void take_edit(struct copies *copies, struct copy *copy)
 
 static enum status add_copy(struct copies *copies, const struct id *job, struct copy **ret, struct error *err)
 {
-    if (copies->count >= LINK_COPIES_MAX)
-        return error_set(err, STATUS_TOO_MANY, "the host has %d copies of jobs", LINK_COPIES_MAX);
+    if (copies->count >= PROTOCOL_COPIES_MAX)
+        return error_set(err, STATUS_TOO_MANY, "the host has %d copies of jobs", PROTOCOL_COPIES_MAX);
     struct copy *copy = copy_new(job);
     if (copy == NULL || !copies_insert(copies, copy)) {
         free(copy);
@@ -190,7 +190,7 @@ static enum status add_copy(struct copies *copies, const struct id *job, struct 
     return STATUS_OK;
 }
 
-static enum status store_job(struct copies *copies, struct copy *copy, const struct link_order *order,
+static enum status store_job(struct copies *copies, struct copy *copy, const struct protocol_order *order,
                              struct error *err)
 {
     struct job_copy job;
@@ -211,7 +211,7 @@ static void catch_up(struct copies *copies, struct copy *copy)
         decide_copy(copies, copy);
 }
 
-enum status copies_put(struct copies *copies, const struct link_order *order, struct copy **ret, struct error *err)
+enum status copies_put(struct copies *copies, const struct protocol_order *order, struct copy **ret, struct error *err)
 {
     struct copy *copy = *ret = (struct copy *)copies_find(copies, &order->job);
     const bool is_new = copy == NULL;

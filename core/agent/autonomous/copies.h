@@ -48,7 +48,7 @@ struct copies_host {
     enum status (*launch)(void *arg, struct supervisor_slot slot, const struct run_assignment *assignment,
                           int *ret_watch, struct error *err);
     bool (*can_send)(void *arg); /* a link is up, and has room */
-    void (*send)(void *arg, enum link_type type, const void *body);
+    void (*send)(void *arg, enum protocol_type type, const void *body);
 };
 
 /* The values of both are stored. */
@@ -66,9 +66,9 @@ struct kept_copy {
     struct id id; /* of the job */
     bool is_adopted;
     enum kept_stage stage;
-    enum kept_order order;      /* an adopted copy with an order continues until copy_drop */
-    char text[LINK_TEXT_SIZE];  /* about the stage, for people */
-    const struct job_copy *job; /* NULL: DROPPED, or its file is damaged */
+    enum kept_order order;         /* an adopted copy with an order continues until copy_drop */
+    char text[PROTOCOL_TEXT_SIZE]; /* about the stage, for people */
+    const struct job_copy *job;    /* NULL: DROPPED, or its file is damaged */
 };
 
 struct copies;
@@ -94,7 +94,7 @@ void copies_await_orders(struct copies *copies);
 void copies_relink(struct copies *copies); /* a new one: tell everything again */
 void copies_unlink(struct copies *copies); /* it has ended */
 /* Ignores a message that is not about a copy. JOB: returns the copy if it has changed; otherwise NULL. */
-struct kept_copy *copies_take(struct copies *copies, const struct link_message *message);
+struct kept_copy *copies_take(struct copies *copies, const struct protocol_message *message);
 
 /* Pointers and indexes are valid until the next copies_take or copy_forget. */
 uint32_t copies_count(const struct copies *copies);

@@ -8,7 +8,7 @@
 
 enum {
     RECORD_SIZE = 28 << 10,
-    FIRST_SLOT = 2 * LINK_OPEN_MAX, /* lower numbers belong to assigned attempts */
+    FIRST_SLOT = 2 * PROTOCOL_OPEN_MAX, /* lower numbers belong to assigned attempts */
     COPY_SLOTS = 2 * COPIES_RUNNING_MAX,
     CLOCK_TOLERANCE_MS = 2000, /* a smaller step back is waited out */
 };
@@ -93,8 +93,8 @@ struct copy {
     /* Its job: */
     struct job_copy *job;
     struct buffer encoded;
-    uint64_t stamp, refused_stamp; /* `refused_stamp`: of a newer job that could not be stored; 0: none */
-    char problem[LINK_TEXT_SIZE];  /* of that, or why the job cannot run */
+    uint64_t stamp, refused_stamp;    /* `refused_stamp`: of a newer job that could not be stored; 0: none */
+    char problem[PROTOCOL_TEXT_SIZE]; /* of that, or why the job cannot run */
     struct timetable_of_copy timetable;
     int64_t next_ms; /* the first due time after the mark; INT64_MAX: none */
     /* The link: */
@@ -154,7 +154,7 @@ must_use bool copies_insert(struct copies *copies, struct copy *copy);
 must_use enum status copy_set_job(struct copy *copy, uint64_t stamp, struct bytes encoded, struct error *err);
 void copy_begin(struct copies *copies, struct copy *copy, int64_t after_ms); /* a first record for its job */
 /* JOB. *ret: the copy of the job, also after an error; NULL: there is none. */
-must_use enum status copies_put(struct copies *copies, const struct link_order *order, struct copy **ret,
+must_use enum status copies_put(struct copies *copies, const struct protocol_order *order, struct copy **ret,
                                 struct error *err);
 void copy_changed(struct copies *copies, struct copy *copy); /* its record must be synced before anything follows */
 
@@ -195,7 +195,7 @@ void details_keep(struct copies *copies, struct copy *copy, struct due_result *r
 void details_drop(struct copies *copies, struct copy *copy, struct due_result *result);
 /* Fills `report` and `stream_bytes`, which borrow from the empty buffer `memory`. False: they are gone. */
 bool details_read(const struct copies *copies, const struct due_result *result, struct buffer *memory,
-                  struct link_report *ret);
+                  struct protocol_report *ret);
 void details_read_output(const struct copies *copies, const struct due_result *result, uint64_t offset,
                          struct buffer *out); /* at most a piece */
 void details_resume(struct copies *copies);   /* after the load: counts them, and deletes those of no result */
@@ -219,6 +219,6 @@ void store_erase(struct copies *copies, const struct copy *copy);
 /* --- reports.c --- */
 int64_t reports_work(struct copies *copies); /* returns when to call it again, by boot_ms */
 void reports_settle(struct copies *copies, struct copy *copy, struct due_result *result); /* it needs no ACK any more */
-enum link_copy_stage reports_stage(const struct copy *copy, const char **ret_text);
+enum protocol_copy_stage reports_stage(const struct copy *copy, const char **ret_text);
 
 #endif

@@ -16,7 +16,7 @@ enum {
 static void step_back(struct copies *copies, struct copy *copy, int64_t back_ms)
 {
     const int64_t now_ms = copies->now_ms;
-    int64_t mark_ms = slot_mark_after_step(copy->timetable.schedule, copy->mark_ms, copy->ran_ms, now_ms, back_ms);
+    int64_t mark_ms = due_time_mark_after_step(copy->timetable.schedule, copy->mark_ms, copy->ran_ms, now_ms, back_ms);
     if (!copy->kept.is_adopted) /* the cluster has decided those, by its own clock */
         mark_ms = time_max(mark_ms, time_min(copy->start_after_ms, copy->mark_ms));
     if (mark_ms < copy->mark_ms && copy->kept.stage != KEPT_DROPPED) {
@@ -65,7 +65,7 @@ static void skip_passed(const struct copies *copies, struct copy *copy)
 /* --- a decision --- */
 
 struct part {
-    struct slot_range range; /* reason 0: one due time that runs */
+    struct due_time_range range; /* reason 0: one due time that runs */
     bool is_missed;
 };
 
@@ -76,33 +76,33 @@ struct deciding {
     uint32_t count;
 };
 
-static bool next_slot(void *arg, int64_t from_ms, int64_t *ret_ms)
+static bool next_due_time(void *arg, int64_t from_ms, int64_t *ret_ms)
 {
     const struct deciding *deciding = arg;
     return timetable_next(deciding->copy, from_ms, ret_ms);
 }
 
-static uint8_t refuse_slot(void *arg, int64_t slot_ms, int64_t *ret_until_ms)
+static uint8_t refuse_due_time(void *arg, int64_t due_time_ms, int64_t *ret_until_ms)
 {
     const struct deciding *deciding = arg;
     const struct timetable_of_copy *timetable = &deciding->copy->timetable;
     int64_t until_ms = INT64_MAX;
-    const enum reason held = timetable_holds(deciding->copies, deciding->copy, slot_ms, ret_until_ms);
+    const enum reason held = timetable_holds(deciding->copies, deciding->copy, due_time_ms, ret_until_ms);
     if (held == REASON_PAUSED || timetable->rules.exclude_count + timetable->rules.only_count == 0)
         return (uint8_t)held;
     const int refusing =
-        calendar_rules_refuse(&timetable->rules, schedule_zone(timetable->schedule), slot_ms, &until_ms);
+        calendar_rules_refuse(&timetable->rules, schedule_zone(timetable->schedule), due_time_ms, &until_ms);
     *ret_until_ms = time_min(*ret_until_ms, until_ms);
     return (uint8_t)(refusing >= 0 ? REASON_CALENDAR : held);
 }
 
-static void note_run(void *arg, int64_t slot_ms, bool is_missed)
+static void note_run(void *arg, int64_t due_time_ms, bool is_missed)
 {
     struct deciding *deciding = arg;
-    deciding->parts[deciding->count++] = (struct part){{.first_ms = slot_ms, .last_ms = slot_ms}, is_missed};
+    deciding->parts[deciding->count++] = (struct part){{.first_ms = due_time_ms, .last_ms = due_time_ms}, is_missed};
 }
 
-static void note_range(void *arg, const struct slot_range *range)
+static void note_range(void *arg, const struct due_time_range *range)
 {
     struct deciding *deciding = arg;
     deciding->parts[deciding->count++] = (struct part){*range, false};
@@ -122,12 +122,13 @@ static int64_t start_of(const struct copy *copy, int64_t due_ms, bool is_missed)
         return due_ms + job->spread_offset_ms;
     if (!timetable_next(copy, due_ms, &next_ms))
         next_ms = INT64_MAX;
-    return due_ms + job->spread_offset_ms + slot_jitter_ms(&job->spec.id, job->spec.rules.jitter_ms, due_ms, next_ms);
+    return due_ms + job->spread_offset_ms +
+           due_time_jitter_ms(&job->spec.id, job->spec.rules.jitter_ms, due_ms, next_ms);
 }
 
 static void take_part(struct copies *copies, struct copy *copy, const struct part *part)
 {
-    const struct slot_range *range = &part->range;
+    const struct due_time_range *range = &part->range;
     const int64_t after_ms = time_min(copy->last_due_ms, range->first_ms - 1);
     copy->last_due_ms = time_max(copy->last_due_ms, range->last_ms);
     if (range->reason != REASON_NONE) {
@@ -164,7 +165,7 @@ static uint32_t room_of(const struct copy *copy)
 
 /* Cron would have run an adopted line whenever the machine was up. So such a due time runs late, or counts as missed;
  * only those before the boot are ignored. Before the last change of its file, cron may have had the line and run it. */
-static void act_as_cron(const struct copies *copies, const struct copy *copy, struct slot_rules *rules)
+static void act_as_cron(const struct copies *copies, const struct copy *copy, struct due_time_rules *rules)
 {
     if (copies->now_ms - copy->next_ms <= rules->misfire_threshold_ms)
         return;
@@ -182,9 +183,9 @@ static void walk(struct deciding *deciding)
     struct copy *copy = deciding->copy;
     const struct job_spec *spec = &copy->job->spec;
     const int64_t waited_ms = deciding->copies->waited_ms;
-    struct slot_rules rules = {
-        .next = next_slot,
-        .refuse = refuse_slot,
+    struct due_time_rules rules = {
+        .next = next_due_time,
+        .refuse = refuse_due_time,
         .arg = deciding,
         .keep = missed_policy_keeps(spec->missed_policy, spec->catchup_limit),
         .misfire_threshold_ms = copy->job->misfire_threshold_ms + waited_ms,
@@ -194,11 +195,13 @@ static void walk(struct deciding *deciding)
     };
     if (copy->kept.is_adopted && spec->missed_policy == MISSED_POLICY_IGNORE)
         act_as_cron(deciding->copies, copy, &rules);
-    struct slot_walk slots = {.kept = NULL};
+    struct due_time_walk due_times = {.kept = NULL};
     uint32_t budget = UINT32_MAX; /* the walk limits itself: GAP_COUNT_MAX */
-    if (slot_walk_begin(&slots, &rules, copy->mark_ms, deciding->copies->now_ms) && slot_walk_on(&slots, &budget))
-        copy->mark_ms = slot_walk_end(&slots, room_of(copy), true, &(struct slot_sink){note_run, note_range, deciding});
-    slot_walk_deinit(&slots);
+    if (due_time_walk_begin(&due_times, &rules, copy->mark_ms, deciding->copies->now_ms) &&
+        due_time_walk_on(&due_times, &budget))
+        copy->mark_ms =
+            due_time_walk_end(&due_times, room_of(copy), true, &(struct due_time_sink){note_run, note_range, deciding});
+    due_time_walk_deinit(&due_times);
 }
 
 static void decide_reboot(struct deciding *deciding)
@@ -212,7 +215,7 @@ static void decide_reboot(struct deciding *deciding)
         (spec->rules.end_ms > 0 && due_ms >= spec->rules.end_ms) || copy->kept.stage == KEPT_TO_ADOPT ||
         copy->kept.stage == KEPT_FAILED)
         return;
-    const struct part part = {{due_ms, due_ms, 1, false, refuse_slot(deciding, due_ms, &ignored)}, false};
+    const struct part part = {{due_ms, due_ms, 1, false, refuse_due_time(deciding, due_ms, &ignored)}, false};
     take_part(deciding->copies, copy, &part);
     copy->mark_ms = time_max(copy->mark_ms, due_ms);
 }

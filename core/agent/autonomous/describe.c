@@ -44,7 +44,7 @@ static void write_copies(const struct copies *copies, struct json_writer *w)
     json_array_begin(w);
     for (int is_active = 0; is_active < 2; is_active++) {
         for (uint32_t i = 0; i < copies->count && shown < COPIES_SHOWN; i++) {
-            if ((reports_stage(copies->items[i], &text) == LINK_COPY_ACTIVE) == is_active) {
+            if ((reports_stage(copies->items[i], &text) == PROTOCOL_COPY_ACTIVE) == is_active) {
                 write_copy(copies->items[i], w);
                 shown++;
             }

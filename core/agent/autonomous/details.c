@@ -69,9 +69,9 @@ static bool copy_stream(int fd, struct supervisor_slot slot, uint64_t size)
     struct buffer piece;
     struct error err;
     uint64_t at = 0;
-    buffer_init(&piece, LINK_OUTPUT_PIECE_MAX);
+    buffer_init(&piece, PROTOCOL_OUTPUT_PIECE_MAX);
     while (at < size &&
-           supervisor_read_output(slot, at, (size_t)time_min((int64_t)(size - at), LINK_OUTPUT_PIECE_MAX), &piece,
+           supervisor_read_output(slot, at, (size_t)time_min((int64_t)(size - at), PROTOCOL_OUTPUT_PIECE_MAX), &piece,
                                   &err) == STATUS_OK &&
            piece.size > 0 && write_all(fd, &piece)) {
         at += piece.size;
@@ -102,10 +102,10 @@ static uint32_t write_file(struct copies *copies, const struct buffer *frame, co
 void details_keep(struct copies *copies, struct copy *copy, struct due_result *result, const struct run_report *report,
                   const struct supervisor_slot *slot, uint64_t stream_bytes)
 {
-    struct link_report message = {.report = *report, .stream_bytes = stream_bytes <= STREAM_MAX ? stream_bytes : 0};
+    struct protocol_report message = {.report = *report, .stream_bytes = stream_bytes <= STREAM_MAX ? stream_bytes : 0};
     struct buffer frame;
     buffer_init(&frame, FRAME_MAX);
-    link_encode(LINK_REPORT, &message, &frame);
+    protocol_encode(PROTOCOL_REPORT, &message, &frame);
     result->detail = write_file(copies, &frame, slot, message.stream_bytes);
     result->detail_bytes = (uint32_t)(frame.size + message.stream_bytes);
     count_bytes(copies, copy, result, 1);
@@ -113,7 +113,7 @@ void details_keep(struct copies *copies, struct copy *copy, struct due_result *r
         size_t size = 0;
         message.stream_bytes = 0;
         buffer_clear(&frame);
-        link_encode(LINK_REPORT, &message, &frame);
+        protocol_encode(PROTOCOL_REPORT, &message, &frame);
         result->in_memory.data = buffer_steal(&frame, &size);
         result->in_memory.size = size;
         copies->details_in_memory += result->in_memory.data != NULL;
@@ -135,23 +135,23 @@ static void read_part(const struct copies *copies, const struct due_result *resu
 
 /* Returns the size of the frame; 0: there is none for this result. */
 static size_t read_frame(const struct copies *copies, const struct due_result *result, struct buffer *memory,
-                         struct link_message *ret)
+                         struct protocol_message *ret)
 {
     struct error err;
     size_t size = 0;
     buffer_init(memory, FRAME_MAX);
     read_part(copies, result, 0, FRAME_MAX, memory);
     const struct bytes bytes = result->detail != 0 ? buffer_bytes(memory) : result->in_memory;
-    if (bytes.size == 0 || link_decode(bytes, FRAME_MAX, ret, &size, &err) != STATUS_OK || size == 0 ||
-        ret->type != LINK_REPORT || id_time_ms(&ret->report.report.execution) != result->first_ms)
+    if (bytes.size == 0 || protocol_decode(bytes, FRAME_MAX, ret, &size, &err) != STATUS_OK || size == 0 ||
+        ret->type != PROTOCOL_REPORT || id_time_ms(&ret->report.report.execution) != result->first_ms)
         return 0;
     return size;
 }
 
 bool details_read(const struct copies *copies, const struct due_result *result, struct buffer *memory,
-                  struct link_report *ret)
+                  struct protocol_report *ret)
 {
-    struct link_message message;
+    struct protocol_message message;
     if (read_frame(copies, result, memory, &message) == 0)
         return false;
     ret->report = message.report.report;
@@ -162,11 +162,11 @@ bool details_read(const struct copies *copies, const struct due_result *result, 
 void details_read_output(const struct copies *copies, const struct due_result *result, uint64_t offset,
                          struct buffer *out)
 {
-    struct link_message message;
+    struct protocol_message message;
     struct buffer memory;
     const size_t size = read_frame(copies, result, &memory, &message);
     if (size > 0 && offset < message.report.stream_bytes)
-        read_part(copies, result, size + offset, LINK_OUTPUT_PIECE_MAX, out);
+        read_part(copies, result, size + offset, PROTOCOL_OUTPUT_PIECE_MAX, out);
     buffer_deinit(&memory);
 }
 
@@ -197,7 +197,7 @@ static void delete_others(const struct copies *copies, const uint32_t *numbers, 
 void details_resume(struct copies *copies)
 {
     struct buffer numbers;
-    buffer_init(&numbers, sizeof(uint32_t) * LINK_COPIES_MAX * BACKLOG_RESULTS_MAX);
+    buffer_init(&numbers, sizeof(uint32_t) * PROTOCOL_COPIES_MAX * BACKLOG_RESULTS_MAX);
     for (uint32_t i = 0; i < copies->count; i++) {
         struct copy *copy = copies->items[i];
         for (uint32_t k = 0; k < copy->result_count; k++) {

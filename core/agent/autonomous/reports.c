@@ -8,8 +8,8 @@
 #include "state/results/report.h"
 
 enum {
-    LIVE_WINDOW = 256,                        /* live results without an ACK */
-    OLD_WINDOW = LINK_BACKLOG_WINDOW * 3 / 4, /* the rest is for live ranges */
+    LIVE_WINDOW = 256,                            /* live results without an ACK */
+    OLD_WINDOW = PROTOCOL_BACKLOG_WINDOW * 3 / 4, /* the rest is for live ranges */
     LOOK_MAX_MS = 1000,
     FLUSH_MS = 5000, /* without the sync, a restart only repeats some reports */
 };
@@ -19,7 +19,7 @@ static bool can_send(const struct copies *copies)
     return copies->is_linked && copies->host.can_send(copies->host.arg);
 }
 
-static void tell(const struct copies *copies, enum link_type type, const void *body)
+static void tell(const struct copies *copies, enum protocol_type type, const void *body)
 {
     copies->host.send(copies->host.arg, type, body);
 }
@@ -76,21 +76,21 @@ void copies_relink(struct copies *copies)
 
 /* --- copies --- */
 
-enum link_copy_stage reports_stage(const struct copy *copy, const char **ret_text)
+enum protocol_copy_stage reports_stage(const struct copy *copy, const char **ret_text)
 {
-    static const enum link_copy_stage stages[] = {[KEPT_TO_ADOPT] = LINK_COPY_ADOPTING,
-                                                  [KEPT_ACTIVE] = LINK_COPY_ACTIVE,
-                                                  [KEPT_STOOD_DOWN] = LINK_COPY_STOOD_DOWN,
-                                                  [KEPT_FAILED] = LINK_COPY_FAILED,
-                                                  [KEPT_DROPPED] = LINK_COPY_DROPPED};
+    static const enum protocol_copy_stage stages[] = {[KEPT_TO_ADOPT] = PROTOCOL_COPY_ADOPTING,
+                                                      [KEPT_ACTIVE] = PROTOCOL_COPY_ACTIVE,
+                                                      [KEPT_STOOD_DOWN] = PROTOCOL_COPY_STOOD_DOWN,
+                                                      [KEPT_FAILED] = PROTOCOL_COPY_FAILED,
+                                                      [KEPT_DROPPED] = PROTOCOL_COPY_DROPPED};
     const bool is_dropped = copy->kept.stage == KEPT_DROPPED;
     *ret_text = copy->kept.text;
     if (is_dropped ? copy->awaits_runs : copy->kept.order != KEPT_STAY)
-        return LINK_COPY_DROPPING;
+        return PROTOCOL_COPY_DROPPING;
     if (copy->refused_stamp == 0 && (is_dropped || copy->timetable.schedule != NULL))
         return stages[copy->kept.stage];
     *ret_text = copy->problem;
-    return LINK_COPY_FAILED;
+    return PROTOCOL_COPY_FAILED;
 }
 
 static bool has_results(const struct copy *copy)
@@ -101,19 +101,19 @@ static bool has_results(const struct copy *copy)
 static void tell_copy(const struct copies *copies, struct copy *copy)
 {
     const char *text;
-    struct link_copy message = {.job = copy->kept.id,
-                                .stamp = copy->refused_stamp != 0 ? copy->refused_stamp : copy->stamp,
-                                .version = copy->version,
-                                .changed_ms = copy->updated_ms,
-                                .stage = reports_stage(copy, &text),
-                                .last_due_ms = copy->mark_ms,
-                                .has_results = copy->kept.stage == KEPT_DROPPED && has_results(copy),
-                                .is_adopted = copy->kept.is_adopted,
-                                .start_after_ms = copy->start_after_ms};
+    struct protocol_copy message = {.job = copy->kept.id,
+                                    .stamp = copy->refused_stamp != 0 ? copy->refused_stamp : copy->stamp,
+                                    .version = copy->version,
+                                    .changed_ms = copy->updated_ms,
+                                    .stage = reports_stage(copy, &text),
+                                    .last_due_ms = copy->mark_ms,
+                                    .has_results = copy->kept.stage == KEPT_DROPPED && has_results(copy),
+                                    .is_adopted = copy->kept.is_adopted,
+                                    .start_after_ms = copy->start_after_ms};
     TEXT_COPY(message.name, copy->name);
     TEXT_COPY(message.text, utf8_valid(text, strlen(text), NULL) ? text : "see `chronos agent status`");
     text_make_printable(message.text);
-    tell(copies, LINK_COPY, &message);
+    tell(copies, PROTOCOL_COPY, &message);
     copy->is_told = true;
 }
 
@@ -128,7 +128,7 @@ static bool tell_copies(struct copies *copies)
         tell_copy(copies, copies->items[i]);
     }
     if (!copies->is_listed)
-        tell(copies, LINK_LISTED, NULL);
+        tell(copies, PROTOCOL_LISTED, NULL);
     return copies->is_listed = true;
 }
 
@@ -138,19 +138,19 @@ static void tell_range(struct copies *copies, const struct copy *copy, struct du
 {
     const bool is_mixed = result->outcome == RUN_PENDING;
     result->number = copies->last_number = copies->last_number % UINT32_MAX + 1;
-    tell(copies, LINK_RANGE,
-         &(struct link_range){.job = copy->kept.id,
-                              .number = result->number,
-                              .first_ms = result->first_ms,
-                              .last_ms = result->last_ms,
-                              .count = result->count,
-                              .outcome = result->outcome,
-                              .reason = result->reason,
-                              .has_more = has_more,
-                              .after_ms = result->after_ms,
-                              .job_version = result->version,
-                              .failed = is_mixed ? result->failed : 0,
-                              .skipped = is_mixed ? result->skipped : 0});
+    tell(copies, PROTOCOL_RANGE,
+         &(struct protocol_range){.job = copy->kept.id,
+                                  .number = result->number,
+                                  .first_ms = result->first_ms,
+                                  .last_ms = result->last_ms,
+                                  .count = result->count,
+                                  .outcome = result->outcome,
+                                  .reason = result->reason,
+                                  .has_more = has_more,
+                                  .after_ms = result->after_ms,
+                                  .job_version = result->version,
+                                  .failed = is_mixed ? result->failed : 0,
+                                  .skipped = is_mixed ? result->skipped : 0});
 }
 
 static void tell_attempt(const struct copies *copies, const struct copy *copy, struct due_result *result, bool has_more)
@@ -159,7 +159,7 @@ static void tell_attempt(const struct copies *copies, const struct copy *copy, s
     struct buffer memory;
     if (result->told_boot_ms == 0)
         result->told_boot_ms = copies->now_boot_ms;
-    struct link_report message = {
+    struct protocol_report message = {
         .report = {.execution = due_run_id(&copy->kept.id, result->first_ms),
                    .attempt = result->attempt,
                    .kind = REPORT_FINISHED,
@@ -179,7 +179,7 @@ static void tell_attempt(const struct copies *copies, const struct copy *copy, s
         .is_backlog = !result->is_live,
         .has_more = has_more};
     (void)details_read(copies, result, &memory, &message);
-    tell(copies, LINK_REPORT, &message);
+    tell(copies, PROTOCOL_REPORT, &message);
     buffer_deinit(&memory);
 }
 
@@ -187,7 +187,7 @@ static bool has_window(const struct copies *copies, const struct due_result *res
 {
     if (!result->is_live)
         return copies->sent_backlog < OLD_WINDOW;
-    return result->attempt > 0 ? copies->sent_live < LIVE_WINDOW : copies->sent_backlog < LINK_BACKLOG_WINDOW;
+    return result->attempt > 0 ? copies->sent_live < LIVE_WINDOW : copies->sent_backlog < PROTOCOL_BACKLOG_WINDOW;
 }
 
 /* An attempt that a retry follows ends no due time, so it is nothing that a node should wait for. */
@@ -223,11 +223,11 @@ static void tell_results(struct copies *copies, struct copy *copy, bool is_live)
 /* --- attempts that run, and output --- */
 
 /* An empty piece ends the flow: the node stops waiting, and stores what it has. */
-static void send_piece(const struct copies *copies, struct link_attempt attempt, struct output_flow *flow,
+static void send_piece(const struct copies *copies, struct protocol_attempt attempt, struct output_flow *flow,
                        struct buffer *piece)
 {
     if (piece->size > 0)
-        tell(copies, LINK_OUTPUT, &(struct link_output){attempt, flow->sent_bytes, buffer_bytes(piece)});
+        tell(copies, PROTOCOL_OUTPUT, &(struct protocol_output){attempt, flow->sent_bytes, buffer_bytes(piece)});
     else
         flow->wanted_bytes = flow->sent_bytes;
     flow->sent_bytes += piece->size;
@@ -241,12 +241,12 @@ static void look_at(const struct copies *copies, const struct copy *copy, struct
     supervisor_look(slot_of(copies, run), &execution, run->attempt, &state);
     run->look_every_ms = time_min(run->look_every_ms * 2, LOOK_MAX_MS);
     if (state.stage == SUPERVISOR_RUNNING && !run->is_start_sent) {
-        tell(copies, LINK_REPORT,
-             &(struct link_report){.report = state.report,
-                                   .job = copy->kept.id,
-                                   .due_ms = run->due_ms,
-                                   .job_version = run->version,
-                                   .is_catchup = run->is_catchup});
+        tell(copies, PROTOCOL_REPORT,
+             &(struct protocol_report){.report = state.report,
+                                       .job = copy->kept.id,
+                                       .due_ms = run->due_ms,
+                                       .job_version = run->version,
+                                       .is_catchup = run->is_catchup});
         run->is_start_sent = true;
     }
     if (state.stage == SUPERVISOR_RUNNING && state.output_size > run->flow.wanted_bytes) {
@@ -265,11 +265,11 @@ static int64_t follow(const struct copies *copies, const struct copy *copy, stru
         look_at(copies, copy, run);
     if (run->flow.sent_bytes >= run->flow.wanted_bytes)
         return run->look_boot_ms;
-    const int64_t size = time_min((int64_t)(run->flow.wanted_bytes - run->flow.sent_bytes), LINK_OUTPUT_PIECE_MAX);
-    buffer_init(&piece, LINK_OUTPUT_PIECE_MAX);
+    const int64_t size = time_min((int64_t)(run->flow.wanted_bytes - run->flow.sent_bytes), PROTOCOL_OUTPUT_PIECE_MAX);
+    buffer_init(&piece, PROTOCOL_OUTPUT_PIECE_MAX);
     if (supervisor_read_output(slot_of(copies, run), run->flow.sent_bytes, (size_t)size, &piece, &ignored) != STATUS_OK)
         buffer_clear(&piece);
-    send_piece(copies, (struct link_attempt){due_run_id(&copy->kept.id, run->due_ms), run->attempt}, &run->flow,
+    send_piece(copies, (struct protocol_attempt){due_run_id(&copy->kept.id, run->due_ms), run->attempt}, &run->flow,
                &piece);
     return 0;
 }
@@ -285,9 +285,9 @@ static void resend_output(const struct copies *copies, struct copy *copy)
         copy->has_flow = true;
         if (!can_send(copies))
             return;
-        buffer_init(&piece, LINK_OUTPUT_PIECE_MAX);
+        buffer_init(&piece, PROTOCOL_OUTPUT_PIECE_MAX);
         details_read_output(copies, result, result->flow.sent_bytes, &piece);
-        send_piece(copies, (struct link_attempt){due_run_id(&copy->kept.id, result->first_ms), result->attempt},
+        send_piece(copies, (struct protocol_attempt){due_run_id(&copy->kept.id, result->first_ms), result->attempt},
                    &result->flow, &piece);
     }
 }
@@ -326,7 +326,8 @@ static bool is_run_of(const struct copy *copy, int64_t due_ms, const struct id *
     return id_compare(&execution, run) == 0;
 }
 
-static bool is_named_by(const struct copy *copy, const struct due_result *result, const struct link_attempt *attempt)
+static bool is_named_by(const struct copy *copy, const struct due_result *result,
+                        const struct protocol_attempt *attempt)
 {
     if (result->attempt == 0)
         return result->number == attempt->number && id_compare(&copy->kept.id, &attempt->run) == 0;
@@ -334,7 +335,7 @@ static bool is_named_by(const struct copy *copy, const struct due_result *result
 }
 
 /* NULL: no result that was sent has this name. */
-static struct copy *find_sent(const struct copies *copies, const struct link_attempt *attempt, uint32_t *ret_index)
+static struct copy *find_sent(const struct copies *copies, const struct protocol_attempt *attempt, uint32_t *ret_index)
 {
     for (uint32_t i = 0; i < copies->count; i++) {
         struct copy *copy = copies->items[i];
@@ -348,7 +349,7 @@ static struct copy *find_sent(const struct copies *copies, const struct link_att
     return NULL;
 }
 
-static void take_ack(struct copies *copies, const struct link_attempt *attempt)
+static void take_ack(struct copies *copies, const struct protocol_attempt *attempt)
 {
     uint32_t index;
     struct copy *copy = find_sent(copies, attempt, &index);
@@ -362,7 +363,7 @@ static void take_ack(struct copies *copies, const struct link_attempt *attempt)
         copy->is_told = false;
 }
 
-static void take_resend(const struct copies *copies, const struct link_output *from)
+static void take_resend(const struct copies *copies, const struct protocol_output *from)
 {
     uint32_t index;
     struct copy *copy = find_sent(copies, &from->attempt, &index);
@@ -372,7 +373,7 @@ static void take_resend(const struct copies *copies, const struct link_output *f
     copy->has_flow = true;
 }
 
-static void take_cancel(struct copies *copies, const struct link_cancel *cancel)
+static void take_cancel(struct copies *copies, const struct protocol_cancel *cancel)
 {
     const enum reason reason = cancel->reason != 0 && cancel->reason < REASON_COUNT ? cancel->reason : REASON_USER;
     for (uint32_t i = 0; i < copies->count && reason != REASON_NODE_LOSS; i++)
@@ -381,7 +382,7 @@ static void take_cancel(struct copies *copies, const struct link_cancel *cancel)
                 runs_cancel(copies, copies->items[i], k, reason);
 }
 
-static struct kept_copy *take_job(struct copies *copies, const struct link_order *order)
+static struct kept_copy *take_job(struct copies *copies, const struct protocol_order *order)
 {
     struct copy *copy;
     struct error err;
@@ -398,18 +399,18 @@ static struct kept_copy *take_job(struct copies *copies, const struct link_order
         TEXT_COPY(copy->problem, err.message);
         return NULL;
     }
-    struct link_copy message = {.job = order->job, .stamp = order->stamp, .stage = LINK_COPY_FAILED};
+    struct protocol_copy message = {.job = order->job, .stamp = order->stamp, .stage = PROTOCOL_COPY_FAILED};
     TEXT_COPY(message.text, err.message);
     text_make_printable(message.text);
-    tell(copies, LINK_COPY, &message);
+    tell(copies, PROTOCOL_COPY, &message);
     return NULL;
 }
 
-static void take_drop(struct copies *copies, const struct link_order *order)
+static void take_drop(struct copies *copies, const struct protocol_order *order)
 {
     struct copy *copy = (struct copy *)copies_find(copies, &order->job);
     if (copy == NULL) {
-        tell(copies, LINK_COPY, &(struct link_copy){.job = order->job, .stage = LINK_COPY_DROPPED});
+        tell(copies, PROTOCOL_COPY, &(struct protocol_copy){.job = order->job, .stage = PROTOCOL_COPY_DROPPED});
         return;
     }
     copy->is_told = copy->is_withheld = false;
@@ -433,10 +434,10 @@ static void take_forget(struct copies *copies, const struct id *job)
         (void)copy_forget(copies, &copy->kept);
 }
 
-static void take_ask(const struct copies *copies, const struct link_piece *asked)
+static void take_ask(const struct copies *copies, const struct protocol_piece *asked)
 {
     const struct kept_copy *kept = copies_find(copies, &asked->job);
-    struct link_piece piece = {.job = asked->job};
+    struct protocol_piece piece = {.job = asked->job};
     struct buffer whole;
     buffer_init(&whole, JOB_COPY_MAX);
     if (kept != NULL && kept->job != NULL) {
@@ -448,33 +449,33 @@ static void take_ask(const struct copies *copies, const struct link_piece *asked
         piece.size = (uint32_t)whole.size;
         piece.offset = asked->offset < piece.size ? asked->offset : piece.size;
         piece.data =
-            (struct bytes){whole.data + piece.offset, (size_t)time_min(piece.size - piece.offset, LINK_PIECE_MAX)};
-        link_digest(whole.data, whole.size, piece.digest);
+            (struct bytes){whole.data + piece.offset, (size_t)time_min(piece.size - piece.offset, PROTOCOL_PIECE_MAX)};
+        protocol_digest(whole.data, whole.size, piece.digest);
     }
-    tell(copies, LINK_PIECE, &piece);
+    tell(copies, PROTOCOL_PIECE, &piece);
     buffer_erase(&whole);
 }
 
-struct kept_copy *copies_take(struct copies *copies, const struct link_message *message)
+struct kept_copy *copies_take(struct copies *copies, const struct protocol_message *message)
 {
     copies_read_clocks(copies);
-    if (message->type == LINK_JOB)
+    if (message->type == PROTOCOL_JOB)
         return take_job(copies, &message->order);
-    if (message->type == LINK_DROP)
+    if (message->type == PROTOCOL_DROP)
         take_drop(copies, &message->order);
-    else if (message->type == LINK_KEEP)
+    else if (message->type == PROTOCOL_KEEP)
         take_keep(copies, &message->order.job);
-    else if (message->type == LINK_FORGET)
+    else if (message->type == PROTOCOL_FORGET)
         take_forget(copies, &message->order.job);
-    else if (message->type == LINK_COMPARED)
+    else if (message->type == PROTOCOL_COMPARED)
         copies->awaits_orders = false;
-    else if (message->type == LINK_ACK)
+    else if (message->type == PROTOCOL_ACK)
         take_ack(copies, &message->ack);
-    else if (message->type == LINK_RESEND)
+    else if (message->type == PROTOCOL_RESEND)
         take_resend(copies, &message->output);
-    else if (message->type == LINK_CANCEL)
+    else if (message->type == PROTOCOL_CANCEL)
         take_cancel(copies, &message->cancel);
-    else if (message->type == LINK_ASK && !id_is_zero(&message->piece.job))
+    else if (message->type == PROTOCOL_ASK && !id_is_zero(&message->piece.job))
         take_ask(copies, &message->piece);
     return NULL;
 }

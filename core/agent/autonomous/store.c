@@ -72,14 +72,14 @@ static bool clear_place(const struct copies *copies, uint32_t index)
 
 enum status store_reserve(struct copies *copies, struct copy *copy, struct error *err)
 {
-    bool is_used[LINK_COPIES_MAX + 1] = {false};
+    bool is_used[PROTOCOL_COPIES_MAX + 1] = {false};
     uint32_t index = 0;
     if (copy->index != UINT32_MAX)
         return STATUS_OK;
     if (open_files(copies, err) != STATUS_OK)
         return err->code;
     for (uint32_t i = 0; i < copies->count; i++)
-        if (copies->items[i]->index < LINK_COPIES_MAX)
+        if (copies->items[i]->index < PROTOCOL_COPIES_MAX)
             is_used[copies->items[i]->index] = true;
     while (is_used[index])
         index++;
@@ -218,7 +218,7 @@ static enum status load_records(struct copies *copies, struct error *err)
     char *place = malloc(PLACE_SIZE);
     enum status status = place == NULL ? error_set(err, STATUS_NO_MEMORY, "out of memory") : STATUS_OK;
     (void)fdatasync(copies->records); /* the newer half of each place must be the durable one */
-    for (uint32_t index = 0; status == STATUS_OK && index < LINK_COPIES_MAX; index++) {
+    for (uint32_t index = 0; status == STATUS_OK && index < PROTOCOL_COPIES_MAX; index++) {
         const ssize_t size = pread(copies->records, place, PLACE_SIZE, offset_of(index, 0));
         if (size == 0)
             break;
@@ -236,7 +236,7 @@ static void load_stray(struct copies *copies, const struct id *job)
     struct error err;
     if (copy == NULL)
         return;
-    if (copies->count >= LINK_COPIES_MAX || load_job(copies, copy, &err) != STATUS_OK ||
+    if (copies->count >= PROTOCOL_COPIES_MAX || load_job(copies, copy, &err) != STATUS_OK ||
         store_reserve(copies, copy, &err) != STATUS_OK || !copies_insert(copies, copy)) {
         copy_free(copy);
         return;

@@ -77,7 +77,7 @@ void adoptions_forget(struct adoptions *adoptions, const struct id *job);
  *     if (adoptions_prepare(adoptions, assignment, &start, err) == STATUS_OK) {
  *         host.acts_as_cron = start.is_adopted;
  *         host.is_system_line = start.is_system_line;
- *         status = supervisor_start(slot, &host, &start.assignment, ...);
+ *         status = supervisor_start(due time, &host, &start.assignment, ...);
  *         adopted_start_deinit(&start);
  *     }
  *

@@ -22,7 +22,7 @@ enum {
 /* What the child writes; the inventory follows it. */
 struct answer {
     uint64_t stamp, size;
-    uint8_t digest[LINK_DIGEST_SIZE];
+    uint8_t digest[PROTOCOL_DIGEST_SIZE];
     uint64_t has_read; /* 0: the stamp is the old one */
 };
 
@@ -62,10 +62,10 @@ void inventory_reaped(struct inventory *inventory, pid_t pid)
 
 void inventory_key(const struct keeper *keeper, uint8_t out[CRON_KEY_SIZE])
 {
-    _Static_assert((int)CRON_KEY_SIZE == (int)LINK_DIGEST_SIZE, "the key is a digest");
-    uint8_t text[16 + LINK_KEY_SIZE] = "crontab digests";
-    memcpy(text + 16, keeper->identity.seed, LINK_KEY_SIZE);
-    link_digest(text, sizeof text, out);
+    _Static_assert((int)CRON_KEY_SIZE == (int)PROTOCOL_DIGEST_SIZE, "the key is a digest");
+    uint8_t text[16 + PROTOCOL_KEY_SIZE] = "crontab digests";
+    memcpy(text + 16, keeper->identity.seed, PROTOCOL_KEY_SIZE);
+    protocol_digest(text, sizeof text, out);
     explicit_bzero(text, sizeof text);
 }
 
@@ -108,7 +108,7 @@ static bool look(const struct keeper *keeper, bool must_read)
         return false;
     answer.size = bytes.size;
     if (bytes.size > 0)
-        link_digest(bytes.data, bytes.size, answer.digest);
+        protocol_digest(bytes.data, bytes.size, answer.digest);
     return fd_write_all(ANSWER_FD, (struct bytes){&answer, sizeof answer}) &&
            fd_write_all(ANSWER_FD, (struct bytes){bytes.data, bytes.size});
 }
@@ -142,13 +142,13 @@ static void start_child(struct keeper *keeper, int64_t now_ms)
 }
 
 /* Takes the bytes of `incoming`. */
-static void replace(struct inventory *inventory, const uint8_t digest[LINK_DIGEST_SIZE])
+static void replace(struct inventory *inventory, const uint8_t digest[PROTOCOL_DIGEST_SIZE])
 {
     const struct buffer old = inventory->bytes;
     inventory->bytes = inventory->incoming;
     inventory->incoming = old;
-    inventory->is_told &= memcmp(inventory->digest, digest, LINK_DIGEST_SIZE) == 0;
-    memcpy(inventory->digest, digest, LINK_DIGEST_SIZE);
+    inventory->is_told &= memcmp(inventory->digest, digest, PROTOCOL_DIGEST_SIZE) == 0;
+    memcpy(inventory->digest, digest, PROTOCOL_DIGEST_SIZE);
     inventory->is_known = true;
 }
 
@@ -193,16 +193,16 @@ static void start_look(struct keeper *keeper, int64_t now_ms)
         start_child(keeper, now_ms);
         return;
     }
-    replace(inventory, (const uint8_t[LINK_DIGEST_SIZE]){0});
+    replace(inventory, (const uint8_t[PROTOCOL_DIGEST_SIZE]){0});
     stop_child(inventory);
     inventory->look_ms = INT64_MAX;
 }
 
 /* --- the link --- */
 
-static struct link_piece whole(const struct inventory *inventory)
+static struct protocol_piece whole(const struct inventory *inventory)
 {
-    struct link_piece piece = {.size = (uint32_t)inventory->bytes.size};
+    struct protocol_piece piece = {.size = (uint32_t)inventory->bytes.size};
     memcpy(piece.digest, inventory->digest, sizeof piece.digest);
     return piece;
 }
@@ -212,15 +212,15 @@ void inventory_relink(struct inventory *inventory)
     inventory->is_told = false;
 }
 
-void inventory_answer(struct keeper *keeper, const struct link_piece *asked)
+void inventory_answer(struct keeper *keeper, const struct protocol_piece *asked)
 {
-    struct link_piece piece = whole(&keeper->inventory);
+    struct protocol_piece piece = whole(&keeper->inventory);
     piece.offset = asked->offset < piece.size ? asked->offset : 0;
     const size_t rest = piece.size - piece.offset;
     if (rest > 0)
-        piece.data =
-            (struct bytes){keeper->inventory.bytes.data + piece.offset, rest < LINK_PIECE_MAX ? rest : LINK_PIECE_MAX};
-    uplink_send(&keeper->connection.uplink, LINK_PIECE, &piece);
+        piece.data = (struct bytes){keeper->inventory.bytes.data + piece.offset,
+                                    rest < PROTOCOL_PIECE_MAX ? rest : PROTOCOL_PIECE_MAX};
+    uplink_send(&keeper->connection.uplink, PROTOCOL_PIECE, &piece);
 }
 
 static void tell(struct keeper *keeper)
@@ -228,8 +228,8 @@ static void tell(struct keeper *keeper)
     struct inventory *inventory = &keeper->inventory;
     if (!inventory->is_known || inventory->is_told || keeper->connection.stage != CONNECTION_UP)
         return;
-    const struct link_piece piece = whole(inventory);
-    uplink_send(&keeper->connection.uplink, LINK_INVENTORY, &piece);
+    const struct protocol_piece piece = whole(inventory);
+    uplink_send(&keeper->connection.uplink, PROTOCOL_INVENTORY, &piece);
     inventory->is_told = true;
 }
 

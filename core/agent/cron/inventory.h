@@ -15,7 +15,7 @@ struct keeper;
 
 struct inventory {
     struct buffer bytes; /* lib/crontab/inventory.h; empty with `inventory: false` */
-    uint8_t digest[LINK_DIGEST_SIZE];
+    uint8_t digest[PROTOCOL_DIGEST_SIZE];
     bool is_known; /* the first scan has ended */
     bool is_told;  /* the node of this link has the digest */
     uint64_t stamp;
@@ -35,7 +35,7 @@ void inventory_key(const struct keeper *keeper, uint8_t out[CRON_KEY_SIZE]);
 
 /* For the connection: a new link is up, and the node asks for a piece. */
 void inventory_relink(struct inventory *inventory);
-void inventory_answer(struct keeper *keeper, const struct link_piece *asked);
+void inventory_answer(struct keeper *keeper, const struct protocol_piece *asked);
 
 /* For the keeper's loop. inventory_work returns the time of its next work. */
 int64_t inventory_work(struct keeper *keeper);

@@ -13,7 +13,7 @@
 #include "ctl/terminal/show.h"
 #include "lib/base/clock.h"
 
-enum { SLOTS_SHOWN = 20 };
+enum { DUE_TIMES_SHOWN = 20 };
 
 static int no_memory(void)
 {
@@ -57,7 +57,7 @@ static int fill(const struct invocation *invocation, const struct zone *zone, cJ
 
 static void show_preview(struct invocation *invocation, const cJSON *answer, const struct zone *zone)
 {
-    const cJSON *slot, *slots = cJSON_GetObjectItemCaseSensitive(answer, "slots");
+    const cJSON *due_time, *due_times = cJSON_GetObjectItemCaseSensitive(answer, "slots");
     int64_t total = member_int(answer, "total", 0), left_out = member_int(answer, "left_out", 0);
     struct buffer *out = &invocation->out;
     int64_t at_ms;
@@ -70,17 +70,17 @@ static void show_preview(struct invocation *invocation, const cJSON *answer, con
                        " more time%s left out: done already, not reported by an absent host, or excluded by a calendar",
                        left_out, left_out == 1 ? " is" : "s are");
     buffer_append_char(out, '\n');
-    cJSON_ArrayForEach(slot, slots) {
-        if (!cJSON_IsString(slot) ||
-            time_parse(slot->valuestring, strlen(slot->valuestring), &at_ms, &err) != STATUS_OK ||
-            shown++ >= SLOTS_SHOWN)
+    cJSON_ArrayForEach(due_time, due_times) {
+        if (!cJSON_IsString(due_time) ||
+            time_parse(due_time->valuestring, strlen(due_time->valuestring), &at_ms, &err) != STATUS_OK ||
+            shown++ >= DUE_TIMES_SHOWN)
             continue;
         buffer_append_string(out, "  ");
         append_zone_time(invocation, at_ms, zone, out);
         buffer_append_char(out, '\n');
     }
-    if (shown > SLOTS_SHOWN)
-        buffer_appendf(out, "  ... and %d more; -o json shows all\n", shown - SLOTS_SHOWN);
+    if (shown > DUE_TIMES_SHOWN)
+        buffer_appendf(out, "  ... and %d more; -o json shows all\n", shown - DUE_TIMES_SHOWN);
 }
 
 static int show_begun(struct invocation *invocation, const cJSON *answer)

@@ -12,14 +12,14 @@ enum { TICKET_KEYS_SIZE = 80, TICKET_SECONDS = 7 * 24 * 3600 /* the most that RF
 
 /* The certificate has a list of these in the extension below, which is under the arc for UUIDs (ITU-T X.667). */
 struct endorsement {
-    uint8_t cluster_key[LINK_KEY_SIZE], signature[LINK_SIGNATURE_SIZE];
+    uint8_t cluster_key[PROTOCOL_KEY_SIZE], signature[PROTOCOL_SIGNATURE_SIZE];
 };
 static const char endorsements_oid[] = "2.25.172650419736021904857302918475610293847";
 static const char endorsement_purpose[] = "chronos node key";
 
-static bool is_endorsed(X509 *certificate, const uint8_t pin[LINK_DIGEST_SIZE])
+static bool is_endorsed(X509 *certificate, const uint8_t pin[PROTOCOL_DIGEST_SIZE])
 {
-    uint8_t node_key[LINK_KEY_SIZE], digest[LINK_DIGEST_SIZE];
+    uint8_t node_key[PROTOCOL_KEY_SIZE], digest[PROTOCOL_DIGEST_SIZE];
     size_t size = sizeof node_key;
     EVP_PKEY *key = X509_get0_pubkey(certificate);
     ASN1_OBJECT *oid = OBJ_txt2obj(endorsements_oid, 1);
@@ -31,10 +31,10 @@ static bool is_endorsed(X509 *certificate, const uint8_t pin[LINK_DIGEST_SIZE])
     const ASN1_OCTET_STRING *data = X509_EXTENSION_get_data(X509_get_ext(certificate, at));
     const struct endorsement *list = (const struct endorsement *)ASN1_STRING_get0_data(data);
     for (size_t i = 0; i < (size_t)ASN1_STRING_length(data) / sizeof *list; i++) {
-        link_digest(list[i].cluster_key, LINK_KEY_SIZE, digest);
+        protocol_digest(list[i].cluster_key, PROTOCOL_KEY_SIZE, digest);
         if (memcmp(digest, pin, sizeof digest) == 0)
-            return link_verify(list[i].cluster_key, endorsement_purpose, (struct bytes){node_key, size},
-                               list[i].signature);
+            return protocol_verify(list[i].cluster_key, endorsement_purpose, (struct bytes){node_key, size},
+                                   list[i].signature);
     }
     return false;
 }
@@ -42,7 +42,7 @@ static bool is_endorsed(X509 *certificate, const uint8_t pin[LINK_DIGEST_SIZE])
 static int check_node(X509_STORE_CTX *store, void *arg)
 {
     const SSL *ssl = X509_STORE_CTX_get_ex_data(store, SSL_get_ex_data_X509_STORE_CTX_idx());
-    const struct link_identity *identity = SSL_get_app_data(ssl);
+    const struct protocol_identity *identity = SSL_get_app_data(ssl);
     (void)arg;
     if (!identity->has_pin || is_endorsed(X509_STORE_CTX_get0_cert(store), identity->pin))
         return 1;
@@ -50,14 +50,14 @@ static int check_node(X509_STORE_CTX *store, void *arg)
     return 0;
 }
 
-static bool add_endorsements(X509 *certificate, const struct link_keypair *node, const struct link_keypair *keys,
-                             uint32_t count)
+static bool add_endorsements(X509 *certificate, const struct protocol_keypair *node,
+                             const struct protocol_keypair *keys, uint32_t count)
 {
-    struct endorsement list[LINK_CLUSTER_KEYS_MAX];
+    struct endorsement list[PROTOCOL_CLUSTER_KEYS_MAX];
     for (uint32_t i = 0; i < count; i++) {
-        memcpy(list[i].cluster_key, keys[i].public_key, LINK_KEY_SIZE);
-        if (!link_sign(&keys[i], endorsement_purpose, (struct bytes){node->public_key, LINK_KEY_SIZE},
-                       list[i].signature))
+        memcpy(list[i].cluster_key, keys[i].public_key, PROTOCOL_KEY_SIZE);
+        if (!protocol_sign(&keys[i], endorsement_purpose, (struct bytes){node->public_key, PROTOCOL_KEY_SIZE},
+                           list[i].signature))
             return false;
     }
     ASN1_OBJECT *oid = OBJ_txt2obj(endorsements_oid, 1);
@@ -72,10 +72,10 @@ static bool add_endorsements(X509 *certificate, const struct link_keypair *node,
     return is_added;
 }
 
-static bool use_certificate(SSL_CTX *ssl, const struct link_keypair *node, const struct link_keypair *keys,
+static bool use_certificate(SSL_CTX *ssl, const struct protocol_keypair *node, const struct protocol_keypair *keys,
                             uint32_t count)
 {
-    EVP_PKEY *key = EVP_PKEY_new_raw_private_key(EVP_PKEY_ED25519, NULL, node->seed, LINK_KEY_SIZE);
+    EVP_PKEY *key = EVP_PKEY_new_raw_private_key(EVP_PKEY_ED25519, NULL, node->seed, PROTOCOL_KEY_SIZE);
     X509 *x = X509_new();
     bool is_used = key != NULL && x != NULL && X509_set_version(x, X509_VERSION_3) == 1 &&
                    ASN1_INTEGER_set(X509_get_serialNumber(x), 1) == 1 &&
@@ -92,12 +92,12 @@ static bool use_certificate(SSL_CTX *ssl, const struct link_keypair *node, const
     return is_used;
 }
 
-static bool use_ticket_keys(SSL_CTX *ssl, const struct link_keypair *key)
+static bool use_ticket_keys(SSL_CTX *ssl, const struct protocol_keypair *key)
 {
-    uint8_t derived[3][LINK_DIGEST_SIZE], label[] = "chronos ticket key 0";
+    uint8_t derived[3][PROTOCOL_DIGEST_SIZE], label[] = "chronos ticket key 0";
     bool is_used = true;
     for (size_t i = 0; i < 3 && is_used; i++, label[sizeof label - 2]++)
-        is_used = HMAC(EVP_sha256(), key->seed, LINK_KEY_SIZE, label, sizeof label, derived[i], NULL) != NULL;
+        is_used = HMAC(EVP_sha256(), key->seed, PROTOCOL_KEY_SIZE, label, sizeof label, derived[i], NULL) != NULL;
     is_used = is_used && SSL_CTX_set_tlsext_ticket_keys(ssl, derived, TICKET_KEYS_SIZE) == 1;
     explicit_bzero(derived, sizeof derived);
     return is_used;
@@ -106,7 +106,7 @@ static bool use_ticket_keys(SSL_CTX *ssl, const struct link_keypair *key)
 /* OpenSSL calls it after it has checked the ticket, and before the key exchange and the signature. */
 static int check_hello(SSL *ssl, int *ret_alert, void *arg)
 {
-    const struct link_identity *identity = SSL_get_app_data(ssl);
+    const struct protocol_identity *identity = SSL_get_app_data(ssl);
     (void)arg;
     if (!identity->must_resume || SSL_session_reused(ssl) == 1)
         return SSL_TLSEXT_ERR_NOACK;
@@ -114,9 +114,9 @@ static int check_hello(SSL *ssl, int *ret_alert, void *arg)
     return SSL_TLSEXT_ERR_ALERT_FATAL;
 }
 
-static struct link_context *context_new(const SSL_METHOD *method)
+static struct protocol_context *context_new(const SSL_METHOD *method)
 {
-    struct link_context *context = calloc(1, sizeof *context);
+    struct protocol_context *context = calloc(1, sizeof *context);
     SSL_CTX *ssl = context != NULL ? SSL_CTX_new(method) : NULL;
     if (ssl == NULL || SSL_CTX_set_min_proto_version(ssl, TLS1_3_VERSION) != 1 ||
         SSL_CTX_set1_sigalgs_list(ssl, "ed25519") != 1 || SSL_CTX_set1_groups_list(ssl, "X25519") != 1 ||
@@ -133,33 +133,33 @@ static struct link_context *context_new(const SSL_METHOD *method)
     return context;
 }
 
-static enum status context_failed(struct link_context *context, struct error *err)
+static enum status context_failed(struct protocol_context *context, struct error *err)
 {
     const char *reason = ERR_reason_error_string(ERR_peek_last_error());
     ERR_clear_error();
-    link_context_free(context);
+    protocol_context_free(context);
     return error_set(err, STATUS_INTERNAL, "set up TLS 1.3 with Ed25519: %s", reason != NULL ? reason : "no memory");
 }
 
-enum status link_context_new_client(const struct link_keypair *key, const uint8_t *pin, struct link_context **ret,
-                                    struct error *err)
+enum status protocol_context_new_client(const struct protocol_keypair *key, const uint8_t *pin,
+                                        struct protocol_context **ret, struct error *err)
 {
-    struct link_context *context = context_new(TLS_client_method());
+    struct protocol_context *context = context_new(TLS_client_method());
     if (context == NULL)
         return context_failed(NULL, err);
-    context->identity = (struct link_identity){.is_client = true, .has_pin = pin != NULL, .key = *key};
+    context->identity = (struct protocol_identity){.is_client = true, .has_pin = pin != NULL, .key = *key};
     if (pin != NULL)
-        memcpy(context->identity.pin, pin, LINK_DIGEST_SIZE);
+        memcpy(context->identity.pin, pin, PROTOCOL_DIGEST_SIZE);
     SSL_CTX_set_verify(context->ssl, SSL_VERIFY_PEER, NULL);
     SSL_CTX_set_cert_verify_callback(context->ssl, check_node, NULL);
     *ret = context;
     return STATUS_OK;
 }
 
-enum status link_context_new_sibling(const struct link_context *client, const struct link_keypair *key,
-                                     struct link_context **ret, struct error *err)
+enum status protocol_context_new_sibling(const struct protocol_context *client, const struct protocol_keypair *key,
+                                         struct protocol_context **ret, struct error *err)
 {
-    struct link_context *context = malloc(sizeof *context);
+    struct protocol_context *context = malloc(sizeof *context);
     if (context == NULL || SSL_CTX_up_ref(client->ssl) != 1) {
         free(context);
         return context_failed(NULL, err);
@@ -170,30 +170,30 @@ enum status link_context_new_sibling(const struct link_context *client, const st
     return STATUS_OK;
 }
 
-enum status link_context_new_server(const struct link_keypair *cluster_keys, uint32_t count, struct link_context **ret,
-                                    struct error *err)
+enum status protocol_context_new_server(const struct protocol_keypair *cluster_keys, uint32_t count,
+                                        struct protocol_context **ret, struct error *err)
 {
-    struct link_keypair node;
-    assert(count >= 1 && count <= LINK_CLUSTER_KEYS_MAX);
-    enum status status = link_keypair_generate(&node, err);
+    struct protocol_keypair node;
+    assert(count >= 1 && count <= PROTOCOL_CLUSTER_KEYS_MAX);
+    enum status status = protocol_keypair_generate(&node, err);
     if (status != STATUS_OK)
         return status;
-    struct link_context *context = context_new(TLS_server_method());
+    struct protocol_context *context = context_new(TLS_server_method());
     bool is_made = context != NULL && use_certificate(context->ssl, &node, cluster_keys, count) &&
                    use_ticket_keys(context->ssl, &cluster_keys[0]) && SSL_CTX_set_num_tickets(context->ssl, 1) == 1 &&
                    SSL_CTX_set_tlsext_servername_callback(context->ssl, check_hello) == 1;
-    link_keypair_erase(&node);
+    protocol_keypair_erase(&node);
     if (!is_made)
         return context_failed(context, err);
     *ret = context;
     return STATUS_OK;
 }
 
-void link_context_free(struct link_context *context)
+void protocol_context_free(struct protocol_context *context)
 {
     if (context == NULL)
         return;
     SSL_CTX_free(context->ssl);
-    link_keypair_erase(&context->identity.key);
+    protocol_keypair_erase(&context->identity.key);
     free(context);
 }

@@ -7,16 +7,16 @@
 #include "exec/agent_protocol/session.h"
 
 /* Each session has a copy, and the SSL's app data points to it. */
-struct link_identity {
+struct protocol_identity {
     bool is_client, has_pin;
     bool must_resume; /* on a node */
-    uint8_t pin[LINK_DIGEST_SIZE];
-    struct link_keypair key; /* of a client */
+    uint8_t pin[PROTOCOL_DIGEST_SIZE];
+    struct protocol_keypair key; /* of a client */
 };
 
-struct link_context {
+struct protocol_context {
     SSL_CTX *ssl;
-    struct link_identity identity;
+    struct protocol_identity identity;
 };
 
 #endif

@@ -10,28 +10,29 @@
 
 enum { SIGNED_MAX = 256 };
 
-enum status link_keypair_from_seed(const uint8_t seed[LINK_KEY_SIZE], struct link_keypair *ret, struct error *err)
+enum status protocol_keypair_from_seed(const uint8_t seed[PROTOCOL_KEY_SIZE], struct protocol_keypair *ret,
+                                       struct error *err)
 {
-    size_t size = LINK_KEY_SIZE;
-    EVP_PKEY *key = EVP_PKEY_new_raw_private_key(EVP_PKEY_ED25519, NULL, seed, LINK_KEY_SIZE);
+    size_t size = PROTOCOL_KEY_SIZE;
+    EVP_PKEY *key = EVP_PKEY_new_raw_private_key(EVP_PKEY_ED25519, NULL, seed, PROTOCOL_KEY_SIZE);
     bool is_made = key != NULL && EVP_PKEY_get_raw_public_key(key, ret->public_key, &size) == 1;
     EVP_PKEY_free(key);
     if (!is_made)
         return error_set(err, STATUS_INTERNAL, "OpenSSL cannot make an Ed25519 key");
-    memmove(ret->seed, seed, LINK_KEY_SIZE);
+    memmove(ret->seed, seed, PROTOCOL_KEY_SIZE);
     return STATUS_OK;
 }
 
-enum status link_keypair_generate(struct link_keypair *ret, struct error *err)
+enum status protocol_keypair_generate(struct protocol_keypair *ret, struct error *err)
 {
-    uint8_t seed[LINK_KEY_SIZE];
+    uint8_t seed[PROTOCOL_KEY_SIZE];
     random_bytes_secure(seed, sizeof seed);
-    enum status status = link_keypair_from_seed(seed, ret, err);
+    enum status status = protocol_keypair_from_seed(seed, ret, err);
     explicit_bzero(seed, sizeof seed);
     return status;
 }
 
-void link_keypair_erase(struct link_keypair *key)
+void protocol_keypair_erase(struct protocol_keypair *key)
 {
     explicit_bzero(key, sizeof *key);
 }
@@ -45,11 +46,12 @@ static size_t signed_text(const char *purpose, struct bytes data, uint8_t out[SI
     return size + data.size;
 }
 
-bool link_sign(const struct link_keypair *key, const char *purpose, struct bytes data, uint8_t ret[LINK_SIGNATURE_SIZE])
+bool protocol_sign(const struct protocol_keypair *key, const char *purpose, struct bytes data,
+                   uint8_t ret[PROTOCOL_SIGNATURE_SIZE])
 {
     uint8_t text[SIGNED_MAX];
-    size_t size = signed_text(purpose, data, text), signature_size = LINK_SIGNATURE_SIZE;
-    EVP_PKEY *signer = EVP_PKEY_new_raw_private_key(EVP_PKEY_ED25519, NULL, key->seed, LINK_KEY_SIZE);
+    size_t size = signed_text(purpose, data, text), signature_size = PROTOCOL_SIGNATURE_SIZE;
+    EVP_PKEY *signer = EVP_PKEY_new_raw_private_key(EVP_PKEY_ED25519, NULL, key->seed, PROTOCOL_KEY_SIZE);
     EVP_MD_CTX *context = EVP_MD_CTX_new();
     bool is_signed = signer != NULL && context != NULL && EVP_DigestSignInit(context, NULL, NULL, NULL, signer) == 1 &&
                      EVP_DigestSign(context, ret, &signature_size, text, size) == 1;
@@ -58,22 +60,22 @@ bool link_sign(const struct link_keypair *key, const char *purpose, struct bytes
     return is_signed;
 }
 
-bool link_verify(const uint8_t public_key[LINK_KEY_SIZE], const char *purpose, struct bytes data,
-                 const uint8_t signature[LINK_SIGNATURE_SIZE])
+bool protocol_verify(const uint8_t public_key[PROTOCOL_KEY_SIZE], const char *purpose, struct bytes data,
+                     const uint8_t signature[PROTOCOL_SIGNATURE_SIZE])
 {
     uint8_t text[SIGNED_MAX];
     size_t size = signed_text(purpose, data, text);
-    EVP_PKEY *signer = EVP_PKEY_new_raw_public_key(EVP_PKEY_ED25519, NULL, public_key, LINK_KEY_SIZE);
+    EVP_PKEY *signer = EVP_PKEY_new_raw_public_key(EVP_PKEY_ED25519, NULL, public_key, PROTOCOL_KEY_SIZE);
     EVP_MD_CTX *context = EVP_MD_CTX_new();
     bool is_valid = signer != NULL && context != NULL && EVP_DigestVerifyInit(context, NULL, NULL, NULL, signer) == 1 &&
-                    EVP_DigestVerify(context, signature, LINK_SIGNATURE_SIZE, text, size) == 1;
+                    EVP_DigestVerify(context, signature, PROTOCOL_SIGNATURE_SIZE, text, size) == 1;
     EVP_MD_CTX_free(context);
     EVP_PKEY_free(signer);
     ERR_clear_error();
     return is_valid;
 }
 
-void link_digest(const void *data, size_t size, uint8_t ret[LINK_DIGEST_SIZE])
+void protocol_digest(const void *data, size_t size, uint8_t ret[PROTOCOL_DIGEST_SIZE])
 {
     if (EVP_Digest(data, size, ret, NULL, EVP_sha256(), NULL) != 1)
         abort(); /* a wrong digest could match a token or a pin */

@@ -21,199 +21,200 @@ struct field {
 #define ATTEMPT(type) FIELD(RAW, type, attempt.run), FIELD(NUMBER, type, attempt.number)
 
 static const struct field hello_fields[] = {
-    FIELD(NUMBER, link_hello, level),
-    FIELD(TEXT, link_hello, name),
-    FIELD(RAW, link_hello, secret),
-    FIELD(RAW, link_hello, machine),
-    FIELD(RAW, link_hello, boot_id),
-    FIELD(RAW, link_hello, journal_id),
-    FIELD(NUMBER, link_hello, now_boot_ms),
-    FIELD(BYTES, link_hello, open),
-    FIELD(TEXT, link_hello, facts.system),
-    FIELD(TEXT, link_hello, facts.architecture),
-    FIELD(TEXT, link_hello, facts.version),
-    FIELD(TEXT, link_hello, facts.executors),
-    FIELD(TEXT, link_hello, facts.users),
-    FIELD(BOOL, link_hello, facts.is_paused),
+    FIELD(NUMBER, protocol_hello, level),
+    FIELD(TEXT, protocol_hello, name),
+    FIELD(RAW, protocol_hello, secret),
+    FIELD(RAW, protocol_hello, machine),
+    FIELD(RAW, protocol_hello, boot_id),
+    FIELD(RAW, protocol_hello, journal_id),
+    FIELD(NUMBER, protocol_hello, now_boot_ms),
+    FIELD(BYTES, protocol_hello, open),
+    FIELD(TEXT, protocol_hello, facts.system),
+    FIELD(TEXT, protocol_hello, facts.architecture),
+    FIELD(TEXT, protocol_hello, facts.version),
+    FIELD(TEXT, protocol_hello, facts.executors),
+    FIELD(TEXT, protocol_hello, facts.users),
+    FIELD(BOOL, protocol_hello, facts.is_paused),
     {0},
 };
 static const struct field facts_fields[] = {
-    FIELD(TEXT, link_facts, system),
-    FIELD(TEXT, link_facts, architecture),
-    FIELD(TEXT, link_facts, version),
-    FIELD(TEXT, link_facts, executors),
-    FIELD(TEXT, link_facts, users),
-    FIELD(BOOL, link_facts, is_paused),
+    FIELD(TEXT, protocol_facts, system),
+    FIELD(TEXT, protocol_facts, architecture),
+    FIELD(TEXT, protocol_facts, version),
+    FIELD(TEXT, protocol_facts, executors),
+    FIELD(TEXT, protocol_facts, users),
+    FIELD(BOOL, protocol_facts, is_paused),
     {0},
 };
 static const struct field beat_fields[] = {
-    FIELD(NUMBER, link_beat, now_boot_ms),
-    FIELD(NUMBER, link_beat, load_thousandths),
-    FIELD(NUMBER, link_beat, running),
+    FIELD(NUMBER, protocol_beat, now_boot_ms),
+    FIELD(NUMBER, protocol_beat, load_thousandths),
+    FIELD(NUMBER, protocol_beat, running),
     {0},
 };
 static const struct field output_fields[] = {
-    ATTEMPT(link_output),
-    FIELD(NUMBER, link_output, offset),
-    FIELD(BYTES, link_output, data),
+    ATTEMPT(protocol_output),
+    FIELD(NUMBER, protocol_output, offset),
+    FIELD(BYTES, protocol_output, data),
     {0},
 };
 static const struct field report_fields[] = {
-    FIELD(RAW, link_report, report.execution),
-    FIELD(NUMBER, link_report, report.attempt),
-    FIELD(NUMBER, link_report, report.kind),
-    FIELD(NUMBER, link_report, report.started_ms),
-    FIELD(NUMBER, link_report, report.duration_ms),
-    FIELD(NUMBER, link_report, report.outcome),
-    FIELD(NUMBER, link_report, report.reason),
-    FIELD(NUMBER, link_report, report.retry),
-    FIELD(NUMBER, link_report, report.retry_after_ms),
-    FIELD(NUMBER, link_report, report.exit_code),
-    FIELD(NUMBER, link_report, report.term_signal),
-    FIELD(NUMBER, link_report, report.status_code),
-    FIELD(BYTES, link_report, report.error),
-    FIELD(BYTES, link_report, report.output_head),
-    FIELD(BYTES, link_report, report.output_tail),
-    FIELD(NUMBER, link_report, report.output_bytes),
-    FIELD(BOOL, link_report, report.output_truncated),
-    FIELD(RAW, link_report, report.output_digest),
-    FIELD(NUMBER, link_report, stream_bytes),
-    FIELD(NUMBER, link_report, waited_ms),
-    FIELD(RAW, link_report, job),
-    FIELD(NUMBER, link_report, due_ms),
-    FIELD(NUMBER, link_report, job_version),
-    FIELD(NUMBER, link_report, retry_at_ms),
-    FIELD(BOOL, link_report, is_catchup),
-    FIELD(BOOL, link_report, is_backlog),
-    FIELD(BOOL, link_report, has_more),
-    FIELD(NUMBER, link_report, after_ms),
-    FIELD(BYTES, link_report, report.outputs),
-    FIELD(BYTES, link_report, report.cause),
-    FIELD(BOOL, link_report, report.is_output_lost),
-    FIELD(NUMBER, link_report, report.usage.cpu_ms),
-    FIELD(NUMBER, link_report, report.usage.peak_memory_bytes),
+    FIELD(RAW, protocol_report, report.execution),
+    FIELD(NUMBER, protocol_report, report.attempt),
+    FIELD(NUMBER, protocol_report, report.kind),
+    FIELD(NUMBER, protocol_report, report.started_ms),
+    FIELD(NUMBER, protocol_report, report.duration_ms),
+    FIELD(NUMBER, protocol_report, report.outcome),
+    FIELD(NUMBER, protocol_report, report.reason),
+    FIELD(NUMBER, protocol_report, report.retry),
+    FIELD(NUMBER, protocol_report, report.retry_after_ms),
+    FIELD(NUMBER, protocol_report, report.exit_code),
+    FIELD(NUMBER, protocol_report, report.term_signal),
+    FIELD(NUMBER, protocol_report, report.status_code),
+    FIELD(BYTES, protocol_report, report.error),
+    FIELD(BYTES, protocol_report, report.output_head),
+    FIELD(BYTES, protocol_report, report.output_tail),
+    FIELD(NUMBER, protocol_report, report.output_bytes),
+    FIELD(BOOL, protocol_report, report.output_truncated),
+    FIELD(RAW, protocol_report, report.output_digest),
+    FIELD(NUMBER, protocol_report, stream_bytes),
+    FIELD(NUMBER, protocol_report, waited_ms),
+    FIELD(RAW, protocol_report, job),
+    FIELD(NUMBER, protocol_report, due_ms),
+    FIELD(NUMBER, protocol_report, job_version),
+    FIELD(NUMBER, protocol_report, retry_at_ms),
+    FIELD(BOOL, protocol_report, is_catchup),
+    FIELD(BOOL, protocol_report, is_backlog),
+    FIELD(BOOL, protocol_report, has_more),
+    FIELD(NUMBER, protocol_report, after_ms),
+    FIELD(BYTES, protocol_report, report.outputs),
+    FIELD(BYTES, protocol_report, report.cause),
+    FIELD(BOOL, protocol_report, report.is_output_lost),
+    FIELD(NUMBER, protocol_report, report.usage.cpu_ms),
+    FIELD(NUMBER, protocol_report, report.usage.peak_memory_bytes),
     {0},
 };
 static const struct field range_fields[] = {
-    FIELD(RAW, link_range, job),
-    FIELD(NUMBER, link_range, number),
-    FIELD(NUMBER, link_range, first_ms),
-    FIELD(NUMBER, link_range, last_ms),
-    FIELD(NUMBER, link_range, count),
-    FIELD(NUMBER, link_range, outcome),
-    FIELD(NUMBER, link_range, reason),
-    FIELD(BOOL, link_range, has_more),
-    FIELD(NUMBER, link_range, after_ms),
-    FIELD(NUMBER, link_range, job_version),
-    FIELD(NUMBER, link_range, failed),
-    FIELD(NUMBER, link_range, skipped),
+    FIELD(RAW, protocol_range, job),
+    FIELD(NUMBER, protocol_range, number),
+    FIELD(NUMBER, protocol_range, first_ms),
+    FIELD(NUMBER, protocol_range, last_ms),
+    FIELD(NUMBER, protocol_range, count),
+    FIELD(NUMBER, protocol_range, outcome),
+    FIELD(NUMBER, protocol_range, reason),
+    FIELD(BOOL, protocol_range, has_more),
+    FIELD(NUMBER, protocol_range, after_ms),
+    FIELD(NUMBER, protocol_range, job_version),
+    FIELD(NUMBER, protocol_range, failed),
+    FIELD(NUMBER, protocol_range, skipped),
     {0},
 };
 static const struct field copy_fields[] = {
-    FIELD(RAW, link_copy, job),
-    FIELD(NUMBER, link_copy, stamp),
-    FIELD(NUMBER, link_copy, version),
-    FIELD(NUMBER, link_copy, changed_ms),
-    FIELD(NUMBER, link_copy, stage),
-    FIELD(NUMBER, link_copy, last_due_ms),
-    FIELD(BOOL, link_copy, has_results),
-    FIELD(TEXT, link_copy, name),
-    FIELD(TEXT, link_copy, text),
-    FIELD(BOOL, link_copy, is_adopted),
-    FIELD(NUMBER, link_copy, start_after_ms),
+    FIELD(RAW, protocol_copy, job),
+    FIELD(NUMBER, protocol_copy, stamp),
+    FIELD(NUMBER, protocol_copy, version),
+    FIELD(NUMBER, protocol_copy, changed_ms),
+    FIELD(NUMBER, protocol_copy, stage),
+    FIELD(NUMBER, protocol_copy, last_due_ms),
+    FIELD(BOOL, protocol_copy, has_results),
+    FIELD(TEXT, protocol_copy, name),
+    FIELD(TEXT, protocol_copy, text),
+    FIELD(BOOL, protocol_copy, is_adopted),
+    FIELD(NUMBER, protocol_copy, start_after_ms),
     {0},
 };
 static const struct field order_fields[] = {
-    FIELD(RAW, link_order, job),
-    FIELD(NUMBER, link_order, stamp),
-    FIELD(BYTES, link_order, copy),
-    FIELD(BOOL, link_order, keeps_line),
+    FIELD(RAW, protocol_order, job),
+    FIELD(NUMBER, protocol_order, stamp),
+    FIELD(BYTES, protocol_order, copy),
+    FIELD(BOOL, protocol_order, keeps_line),
     {0},
 };
 static const struct field piece_fields[] = {
-    FIELD(RAW, link_piece, job),       FIELD(RAW, link_piece, digest), FIELD(NUMBER, link_piece, size),
-    FIELD(NUMBER, link_piece, offset), FIELD(BYTES, link_piece, data), {0},
+    FIELD(RAW, protocol_piece, job),       FIELD(RAW, protocol_piece, digest), FIELD(NUMBER, protocol_piece, size),
+    FIELD(NUMBER, protocol_piece, offset), FIELD(BYTES, protocol_piece, data), {0},
 };
 static const struct field no_fields[] = {{0}};
 static const struct field welcome_fields[] = {
-    FIELD(NUMBER, link_welcome, level),   FIELD(TEXT, link_welcome, node),
-    FIELD(TEXT, link_welcome, host),      FIELD(RAW, link_welcome, pin),
-    FIELD(TEXT, link_welcome, addresses), FIELD(TEXT, link_welcome, removed),
-    FIELD(NUMBER, link_welcome, wall_ms), {0},
+    FIELD(NUMBER, protocol_welcome, level),   FIELD(TEXT, protocol_welcome, node),
+    FIELD(TEXT, protocol_welcome, host),      FIELD(RAW, protocol_welcome, pin),
+    FIELD(TEXT, protocol_welcome, addresses), FIELD(TEXT, protocol_welcome, removed),
+    FIELD(NUMBER, protocol_welcome, wall_ms), {0},
 };
 static const struct field refusal_fields[] = {
-    FIELD(NUMBER, link_refusal, code),
-    FIELD(TEXT, link_refusal, text),
-    FIELD(NUMBER, link_refusal, retry_after_ms),
+    FIELD(NUMBER, protocol_refusal, code),
+    FIELD(TEXT, protocol_refusal, text),
+    FIELD(NUMBER, protocol_refusal, retry_after_ms),
     {0},
 };
 static const struct field lease_fields[] = {
-    FIELD(NUMBER, link_lease, beat_boot_ms),
-    FIELD(NUMBER, link_lease, until_boot_ms),
-    FIELD(NUMBER, link_lease, next_ms),
+    FIELD(NUMBER, protocol_lease, beat_boot_ms),
+    FIELD(NUMBER, protocol_lease, until_boot_ms),
+    FIELD(NUMBER, protocol_lease, next_ms),
     {0},
 };
 static const struct field assign_fields[] = {
-    ATTEMPT(link_assign),
-    FIELD(NUMBER, link_assign, latest_start_boot_ms),
-    FIELD(NUMBER, link_assign, lease_boot_ms),
-    FIELD(BYTES, link_assign, assignment),
+    ATTEMPT(protocol_assign),
+    FIELD(NUMBER, protocol_assign, latest_start_boot_ms),
+    FIELD(NUMBER, protocol_assign, lease_boot_ms),
+    FIELD(BYTES, protocol_assign, assignment),
     {0},
 };
-static const struct field cancel_fields[] = {ATTEMPT(link_cancel), FIELD(NUMBER, link_cancel, reason), {0}};
-static const struct field ack_fields[] = {FIELD(RAW, link_attempt, run), FIELD(NUMBER, link_attempt, number), {0}};
+static const struct field cancel_fields[] = {ATTEMPT(protocol_cancel), FIELD(NUMBER, protocol_cancel, reason), {0}};
+static const struct field ack_fields[] = {
+    FIELD(RAW, protocol_attempt, run), FIELD(NUMBER, protocol_attempt, number), {0}};
 
 struct form {
     const struct field *fields; /* NULL: an unknown type */
     size_t size;
 };
-#define FORM(name) ((struct form){name##_fields, sizeof((struct link_message *)0)->name})
+#define FORM(name) ((struct form){name##_fields, sizeof((struct protocol_message *)0)->name})
 
 static struct form form_of(unsigned type)
 {
     switch (type) {
-    case LINK_JOIN:
-    case LINK_HELLO:
+    case PROTOCOL_JOIN:
+    case PROTOCOL_HELLO:
         return FORM(hello);
-    case LINK_BEAT:
+    case PROTOCOL_BEAT:
         return FORM(beat);
-    case LINK_FACTS:
+    case PROTOCOL_FACTS:
         return FORM(facts);
-    case LINK_OUTPUT:
-    case LINK_RESEND:
+    case PROTOCOL_OUTPUT:
+    case PROTOCOL_RESEND:
         return FORM(output);
-    case LINK_REPORT:
+    case PROTOCOL_REPORT:
         return FORM(report);
-    case LINK_JOINED:
-    case LINK_WELCOME:
-    case LINK_UPDATE:
+    case PROTOCOL_JOINED:
+    case PROTOCOL_WELCOME:
+    case PROTOCOL_UPDATE:
         return FORM(welcome);
-    case LINK_REFUSAL:
+    case PROTOCOL_REFUSAL:
         return FORM(refusal);
-    case LINK_LEASE:
+    case PROTOCOL_LEASE:
         return FORM(lease);
-    case LINK_ASSIGN:
+    case PROTOCOL_ASSIGN:
         return FORM(assign);
-    case LINK_CANCEL:
+    case PROTOCOL_CANCEL:
         return FORM(cancel);
-    case LINK_ACK:
-    case LINK_PROBE:
+    case PROTOCOL_ACK:
+    case PROTOCOL_PROBE:
         return FORM(ack);
-    case LINK_COPY:
+    case PROTOCOL_COPY:
         return FORM(copy);
-    case LINK_LISTED:
-    case LINK_COMPARED:
+    case PROTOCOL_LISTED:
+    case PROTOCOL_COMPARED:
         return (struct form){no_fields, 0};
-    case LINK_RANGE:
+    case PROTOCOL_RANGE:
         return FORM(range);
-    case LINK_JOB:
-    case LINK_DROP:
-    case LINK_FORGET:
-    case LINK_KEEP:
+    case PROTOCOL_JOB:
+    case PROTOCOL_DROP:
+    case PROTOCOL_FORGET:
+    case PROTOCOL_KEEP:
         return FORM(order);
-    case LINK_INVENTORY:
-    case LINK_PIECE:
-    case LINK_ASK:
+    case PROTOCOL_INVENTORY:
+    case PROTOCOL_PIECE:
+    case PROTOCOL_ASK:
         return FORM(piece);
     default:
         return (struct form){0};
@@ -253,7 +254,7 @@ static struct bytes value_of(const struct field *field, const uint8_t *member, u
     return (struct bytes){number, field->size};
 }
 
-void link_encode(enum link_type type, const void *body, struct buffer *out)
+void protocol_encode(enum protocol_type type, const void *body, struct buffer *out)
 {
     const struct field *fields = form_of(type).fields;
     assert(fields != NULL);
@@ -336,7 +337,7 @@ static bool is_report(const struct run_report *report)
            report->outputs.size <= RUN_OUTPUTS_BYTES_MAX && values_are_valid(report->outputs);
 }
 
-static bool is_range(const struct link_range *range)
+static bool is_range(const struct protocol_range *range)
 {
     return is_time(range->after_ms) && is_time(range->first_ms) && is_time(range->last_ms) &&
            range->first_ms <= range->last_ms && range->failed <= range->count &&
@@ -344,44 +345,44 @@ static bool is_range(const struct link_range *range)
            range->count <= (uint64_t)(range->last_ms - range->first_ms) + 1;
 }
 
-static bool is_in_range(const struct link_message *m)
+static bool is_in_range(const struct protocol_message *m)
 {
     switch (m->type) {
-    case LINK_JOIN:
-    case LINK_HELLO:
-        return is_time(m->hello.now_boot_ms) && m->hello.open.size % LINK_OPEN_SIZE == 0 &&
-               m->hello.open.size / LINK_OPEN_SIZE <= LINK_OPEN_MAX;
-    case LINK_BEAT:
+    case PROTOCOL_JOIN:
+    case PROTOCOL_HELLO:
+        return is_time(m->hello.now_boot_ms) && m->hello.open.size % PROTOCOL_OPEN_SIZE == 0 &&
+               m->hello.open.size / PROTOCOL_OPEN_SIZE <= PROTOCOL_OPEN_MAX;
+    case PROTOCOL_BEAT:
         return is_time(m->beat.now_boot_ms);
-    case LINK_OUTPUT:
-    case LINK_RESEND:
-        return m->output.data.size <= LINK_OUTPUT_PIECE_MAX && m->output.offset <= INT32_MAX;
-    case LINK_REPORT:
+    case PROTOCOL_OUTPUT:
+    case PROTOCOL_RESEND:
+        return m->output.data.size <= PROTOCOL_OUTPUT_PIECE_MAX && m->output.offset <= INT32_MAX;
+    case PROTOCOL_REPORT:
         return is_report(&m->report.report) && is_time(m->report.due_ms) && is_time(m->report.after_ms) &&
                is_time(m->report.retry_at_ms) && (m->report.due_ms == 0 || m->report.report.outputs.size == 0);
-    case LINK_RANGE:
+    case PROTOCOL_RANGE:
         return is_range(&m->range);
-    case LINK_COPY:
-        return m->copy.stage >= LINK_COPY_ACTIVE && m->copy.stage <= LINK_COPY_DROPPED && is_time(m->copy.changed_ms) &&
-               is_time(m->copy.start_after_ms) && is_time(m->copy.last_due_ms);
-    case LINK_INVENTORY:
-    case LINK_PIECE:
-        return m->piece.size <= LINK_INVENTORY_MAX && m->piece.data.size <= LINK_PIECE_MAX;
-    case LINK_JOINED:
-    case LINK_WELCOME:
-    case LINK_UPDATE:
-        return link_addresses_valid(m->welcome.addresses) && is_time(m->welcome.wall_ms);
-    case LINK_LEASE:
+    case PROTOCOL_COPY:
+        return m->copy.stage >= PROTOCOL_COPY_ACTIVE && m->copy.stage <= PROTOCOL_COPY_DROPPED &&
+               is_time(m->copy.changed_ms) && is_time(m->copy.start_after_ms) && is_time(m->copy.last_due_ms);
+    case PROTOCOL_INVENTORY:
+    case PROTOCOL_PIECE:
+        return m->piece.size <= PROTOCOL_INVENTORY_MAX && m->piece.data.size <= PROTOCOL_PIECE_MAX;
+    case PROTOCOL_JOINED:
+    case PROTOCOL_WELCOME:
+    case PROTOCOL_UPDATE:
+        return protocol_addresses_valid(m->welcome.addresses) && is_time(m->welcome.wall_ms);
+    case PROTOCOL_LEASE:
         return is_time(m->lease.beat_boot_ms) && is_time(m->lease.until_boot_ms);
-    case LINK_ASSIGN:
+    case PROTOCOL_ASSIGN:
         return is_time(m->assign.latest_start_boot_ms) && is_time(m->assign.lease_boot_ms);
     default:
         return true;
     }
 }
 
-enum status link_decode(struct bytes input, size_t payload_max, struct link_message *ret, size_t *ret_size,
-                        struct error *err)
+enum status protocol_decode(struct bytes input, size_t payload_max, struct protocol_message *ret, size_t *ret_size,
+                            struct error *err)
 {
     struct frame frame;
     *ret_size = 0;
@@ -389,8 +390,8 @@ enum status link_decode(struct bytes input, size_t payload_max, struct link_mess
     if (found != FRAME_COMPLETE)
         return found == FRAME_PARTIAL ? STATUS_OK : err->code;
     struct form form = form_of(frame.type);
-    uint8_t *body = (uint8_t *)ret + offsetof(struct link_message, hello);
-    ret->type = form.fields != NULL ? (enum link_type)frame.type : LINK_UNKNOWN;
+    uint8_t *body = (uint8_t *)ret + offsetof(struct protocol_message, hello);
+    ret->type = form.fields != NULL ? (enum protocol_type)frame.type : PROTOCOL_UNKNOWN;
     memset(body, 0, form.size);
     if (form.fields == NULL || (decode_fields(form.fields, frame.payload, body) && is_in_range(ret)))
         return STATUS_OK;
@@ -399,17 +400,17 @@ enum status link_decode(struct bytes input, size_t payload_max, struct link_mess
 
 /* --- parts of messages --- */
 
-void link_open_add(struct buffer *open, const struct link_attempt *attempt)
+void protocol_open_add(struct buffer *open, const struct protocol_attempt *attempt)
 {
     buffer_append(open, &attempt->run, sizeof attempt->run);
     put_u32(open, attempt->number);
 }
 
-struct link_attempt link_open_at(struct bytes open, uint32_t index)
+struct protocol_attempt protocol_open_at(struct bytes open, uint32_t index)
 {
-    struct link_attempt attempt;
-    assert(index < open.size / LINK_OPEN_SIZE);
-    const uint8_t *at = (const uint8_t *)open.data + (size_t)index * LINK_OPEN_SIZE;
+    struct protocol_attempt attempt;
+    assert(index < open.size / PROTOCOL_OPEN_SIZE);
+    const uint8_t *at = (const uint8_t *)open.data + (size_t)index * PROTOCOL_OPEN_SIZE;
     memcpy(&attempt.run, at, sizeof attempt.run);
     attempt.number = load_le32(at + sizeof attempt.run);
     return attempt;
@@ -418,18 +419,18 @@ struct link_attempt link_open_at(struct bytes open, uint32_t index)
 static const struct {
     char name[12];
     bool is_final;
-} refusals[LINK_REFUSED_COUNT] = {{"other", false},
+} refusals[PROTOCOL_REFUSED_COUNT] = {{"other", false},
 #define X(symbol, code, name, is_final) [code] = {name, is_final},
-                                  LINK_REFUSAL_TABLE(X)
+                                      PROTOCOL_REFUSAL_TABLE(X)
 #undef X
 };
 
-const char *link_refusal_name(uint32_t code)
+const char *protocol_refusal_name(uint32_t code)
 {
-    return refusals[code < LINK_REFUSED_COUNT ? code : 0].name;
+    return refusals[code < PROTOCOL_REFUSED_COUNT ? code : 0].name;
 }
 
-bool link_refusal_is_final(uint32_t code)
+bool protocol_refusal_is_final(uint32_t code)
 {
-    return code < LINK_REFUSED_COUNT && refusals[code].is_final;
+    return code < PROTOCOL_REFUSED_COUNT && refusals[code].is_final;
 }

@@ -13,105 +13,106 @@
 #include "state/command.h"
 
 enum {
-    LINK_LEVEL = 3,        /* the feature level of this program's messages */
-    LINK_LEVELS_AHEAD = 2, /* a node serves agents that are so many levels older; and any newer one */
+    PROTOCOL_LEVEL = 3,        /* the feature level of this program's messages */
+    PROTOCOL_LEVELS_AHEAD = 2, /* a node serves agents that are so many levels older; and any newer one */
 
-    LINK_NAME_SIZE = 254,
-    LINK_FACT_SIZE = 64,
-    LINK_LIST_SIZE = 512, /* executors, users */
-    LINK_TEXT_SIZE = 256,
-    LINK_REMOVED_SIZE = 2048,
+    PROTOCOL_NAME_SIZE = 254,
+    PROTOCOL_FACT_SIZE = 64,
+    PROTOCOL_LIST_SIZE = 512, /* executors, users */
+    PROTOCOL_TEXT_SIZE = 256,
+    PROTOCOL_REMOVED_SIZE = 2048,
 
-    LINK_OPEN_MAX = 1024,             /* attempts that an agent holds; a node sends no more */
-    LINK_OUTPUT_PIECE_MAX = 32 << 10, /* bytes of one OUTPUT */
-    LINK_HELLO_MAX = 32 << 10,        /* payload of a frame from an agent before its welcome */
-    LINK_AGENT_FRAME_MAX = 72 << 10,  /* payload of any other frame from an agent */
-    LINK_NODE_FRAME_MAX = 2 << 20,    /* payload of a frame from a node */
+    PROTOCOL_OPEN_MAX = 1024,             /* attempts that an agent holds; a node sends no more */
+    PROTOCOL_OUTPUT_PIECE_MAX = 32 << 10, /* bytes of one OUTPUT */
+    PROTOCOL_HELLO_MAX = 32 << 10,        /* payload of a frame from an agent before its welcome */
+    PROTOCOL_AGENT_FRAME_MAX = 72 << 10,  /* payload of any other frame from an agent */
+    PROTOCOL_NODE_FRAME_MAX = 2 << 20,    /* payload of a frame from a node */
 
-    LINK_COPIES_MAX = 2048,        /* in the list of an agent, with those that are dropped */
-    LINK_BACKLOG_WINDOW = 64,      /* ranges and results with `is_backlog` that have no ACK yet */
-    LINK_PIECE_MAX = 64 << 10,     /* bytes of one PIECE */
-    LINK_INVENTORY_MAX = 16 << 20, /* bytes of an encoded inventory */
+    PROTOCOL_COPIES_MAX = 2048,        /* in the list of an agent, with those that are dropped */
+    PROTOCOL_BACKLOG_WINDOW = 64,      /* ranges and results with `is_backlog` that have no ACK yet */
+    PROTOCOL_PIECE_MAX = 64 << 10,     /* bytes of one PIECE */
+    PROTOCOL_INVENTORY_MAX = 16 << 20, /* bytes of an encoded inventory */
 
-    LINK_BEAT_MS = 10 * 1000,
-    LINK_BEAT_LEASED_MS = 1000,  /* while the agent has a movable attempt */
-    LINK_SILENCE_MS = 33 * 1000, /* without a beat, a node gives the host up */
-    LINK_WELCOME_MS = 20 * 1000, /* from the connection to WELCOME; then either side closes it */
-    LINK_LATEST_START_MS = 60 * 1000,
+    PROTOCOL_BEAT_MS = 10 * 1000,
+    PROTOCOL_BEAT_LEASED_MS = 1000,  /* while the agent has a movable attempt */
+    PROTOCOL_SILENCE_MS = 33 * 1000, /* without a beat, a node gives the host up */
+    PROTOCOL_WELCOME_MS = 20 * 1000, /* from the connection to WELCOME; then either side closes it */
+    PROTOCOL_LATEST_START_MS = 60 * 1000,
 };
 
-enum link_type {
-    LINK_UNKNOWN = 0, /* of a newer peer: skip it */
+enum protocol_type {
+    PROTOCOL_UNKNOWN = 0, /* of a newer peer: skip it */
     /* from the agent: */
-    LINK_JOIN = 1,       /* hello */
-    LINK_HELLO = 2,      /* hello */
-    LINK_BEAT = 3,       /* beat */
-    LINK_FACTS = 4,      /* facts */
-    LINK_OUTPUT = 5,     /* output */
-    LINK_REPORT = 6,     /* report */
-    LINK_COPY = 7,       /* copy */
-    LINK_LISTED = 8,     /* no body: each copy has had its COPY on this link */
-    LINK_RANGE = 9,      /* range */
-    LINK_INVENTORY = 10, /* piece, with only `digest` and `size` */
-    LINK_PIECE = 11,     /* piece */
+    PROTOCOL_JOIN = 1,       /* hello */
+    PROTOCOL_HELLO = 2,      /* hello */
+    PROTOCOL_BEAT = 3,       /* beat */
+    PROTOCOL_FACTS = 4,      /* facts */
+    PROTOCOL_OUTPUT = 5,     /* output */
+    PROTOCOL_REPORT = 6,     /* report */
+    PROTOCOL_COPY = 7,       /* copy */
+    PROTOCOL_LISTED = 8,     /* no body: each copy has had its COPY on this link */
+    PROTOCOL_RANGE = 9,      /* range */
+    PROTOCOL_INVENTORY = 10, /* piece, with only `digest` and `size` */
+    PROTOCOL_PIECE = 11,     /* piece */
     /* from the node: */
-    LINK_JOINED = 64,   /* welcome */
-    LINK_WELCOME = 65,  /* welcome */
-    LINK_UPDATE = 66,   /* welcome */
-    LINK_REFUSAL = 67,  /* refusal */
-    LINK_LEASE = 68,    /* lease */
-    LINK_ASSIGN = 69,   /* assign */
-    LINK_CANCEL = 70,   /* cancel */
-    LINK_RESEND = 71,   /* output, without data */
-    LINK_ACK = 72,      /* ack */
-    LINK_PROBE = 73,    /* probe */
-    LINK_JOB = 74,      /* order */
-    LINK_DROP = 75,     /* order */
-    LINK_FORGET = 76,   /* order, with only `job` */
-    LINK_ASK = 77,      /* piece, with only `job` and `offset` */
-    LINK_KEEP = 78,     /* order, with only `job` */
-    LINK_COMPARED = 79, /* no body: each listed copy has had its JOB or DROP, if it needs one */
+    PROTOCOL_JOINED = 64,   /* welcome */
+    PROTOCOL_WELCOME = 65,  /* welcome */
+    PROTOCOL_UPDATE = 66,   /* welcome */
+    PROTOCOL_REFUSAL = 67,  /* refusal */
+    PROTOCOL_LEASE = 68,    /* lease */
+    PROTOCOL_ASSIGN = 69,   /* assign */
+    PROTOCOL_CANCEL = 70,   /* cancel */
+    PROTOCOL_RESEND = 71,   /* output, without data */
+    PROTOCOL_ACK = 72,      /* ack */
+    PROTOCOL_PROBE = 73,    /* probe */
+    PROTOCOL_JOB = 74,      /* order */
+    PROTOCOL_DROP = 75,     /* order */
+    PROTOCOL_FORGET = 76,   /* order, with only `job` */
+    PROTOCOL_ASK = 77,      /* piece, with only `job` and `offset` */
+    PROTOCOL_KEEP = 78,     /* order, with only `job` */
+    PROTOCOL_COMPARED = 79, /* no body: each listed copy has had its JOB or DROP, if it needs one */
 };
 
-struct link_attempt {
+struct protocol_attempt {
     struct id run;
     uint32_t number;
 };
 
 /* Shown to users; grants nothing. */
-struct link_facts {
-    char system[LINK_FACT_SIZE], architecture[LINK_FACT_SIZE], version[LINK_FACT_SIZE];
-    char executors[LINK_LIST_SIZE], users[LINK_LIST_SIZE]; /* with commas */
+struct protocol_facts {
+    char system[PROTOCOL_FACT_SIZE], architecture[PROTOCOL_FACT_SIZE], version[PROTOCOL_FACT_SIZE];
+    char executors[PROTOCOL_LIST_SIZE], users[PROTOCOL_LIST_SIZE]; /* with commas */
     bool is_paused;
 };
 
-struct link_hello {
+struct protocol_hello {
     uint32_t level;
-    char name[LINK_NAME_SIZE];
-    uint8_t secret[LINK_SECRET_SIZE];  /* JOIN; zero: a local join */
-    uint8_t machine[LINK_DIGEST_SIZE]; /* digest of machine id and hardware UUID */
+    char name[PROTOCOL_NAME_SIZE];
+    uint8_t secret[PROTOCOL_SECRET_SIZE];  /* JOIN; zero: a local join */
+    uint8_t machine[PROTOCOL_DIGEST_SIZE]; /* digest of machine id and hardware UUID */
     uint8_t boot_id[16], journal_id[16];
     int64_t now_boot_ms;
-    struct link_facts facts;
-    struct bytes open; /* HELLO: every attempt in the journal that has no ACK; see link_open_add */
+    struct protocol_facts facts;
+    struct bytes open; /* HELLO: every attempt in the journal that has no ACK; see protocol_open_add */
 };
-enum { LINK_OPEN_SIZE = 20 };
-void link_open_add(struct buffer *open, const struct link_attempt *attempt);
-struct link_attempt link_open_at(struct bytes open, uint32_t index); /* index < open.size / LINK_OPEN_SIZE */
+enum { PROTOCOL_OPEN_SIZE = 20 };
+void protocol_open_add(struct buffer *open, const struct protocol_attempt *attempt);
+struct protocol_attempt protocol_open_at(struct bytes open,
+                                         uint32_t index); /* index < open.size / PROTOCOL_OPEN_SIZE */
 
-struct link_beat {
+struct protocol_beat {
     int64_t now_boot_ms; /* read before sending */
     uint32_t load_thousandths, running;
 };
 
 /* The output stream of an attempt (exec/attempt/output_stream.h), in pieces in order. */
-struct link_output {
-    struct link_attempt attempt;
+struct protocol_output {
+    struct protocol_attempt attempt;
     uint64_t offset;
     struct bytes data;
 };
 
-struct link_report {
+struct protocol_report {
     /* Kind STARTED, FINISHED or RELEASED. `session` is not sent. */
     struct run_report report;
     uint64_t stream_bytes; /* FINISHED: size of the output stream, if a node must store it; else 0 */
@@ -128,45 +129,45 @@ struct link_report {
 };
 
 /* Consecutive due times of an autonomous job that ended alike. Its ACK is {job, number}. */
-struct link_range {
+struct protocol_range {
     struct id job;
     uint32_t number; /* chosen by the agent; a new one for each message */
     int64_t first_ms, last_ms;
     uint64_t count;   /* at least 1 */
     uint32_t outcome; /* enum run_status: one that has ended, also for skipped and missed due times */
     uint32_t reason;  /* enum reason */
-    bool has_more;    /* as in link_report, like the next two */
+    bool has_more;    /* as in protocol_report, like the next two */
     int64_t after_ms;
     uint32_t job_version;
     uint64_t failed, skipped; /* with the outcome PENDING, which means mixed results: parts of `count` */
 };
 
 /* The values are part of the encoding. */
-enum link_copy_stage {
-    LINK_COPY_ACTIVE = 1,
-    LINK_COPY_ADOPTING = 2,   /* stored; cron still has the line */
-    LINK_COPY_STOOD_DOWN = 3, /* the line is back, or the file is gone; see `text` */
-    LINK_COPY_FAILED = 4,     /* the copy with that stamp cannot be stored, adopted or run; see `text` */
-    LINK_COPY_DROPPING = 5,   /* it still decides, until the line is restored */
-    LINK_COPY_DROPPED = 6,    /* by DROP or by `chronos agent release`; listed until FORGET */
+enum protocol_copy_stage {
+    PROTOCOL_COPY_ACTIVE = 1,
+    PROTOCOL_COPY_ADOPTING = 2,   /* stored; cron still has the line */
+    PROTOCOL_COPY_STOOD_DOWN = 3, /* the line is back, or the file is gone; see `text` */
+    PROTOCOL_COPY_FAILED = 4,     /* the copy with that stamp cannot be stored, adopted or run; see `text` */
+    PROTOCOL_COPY_DROPPING = 5,   /* it still decides, until the line is restored */
+    PROTOCOL_COPY_DROPPED = 6,    /* by DROP or by `chronos agent release`; listed until FORGET */
 };
 
 /* The state of one copy on the host. */
-struct link_copy {
+struct protocol_copy {
     struct id job;
     uint64_t stamp;      /* of the newest JOB, also if that has failed */
     uint32_t version;    /* of the job */
     int64_t changed_ms;  /* the job's time of change */
-    uint32_t stage;      /* enum link_copy_stage */
+    uint32_t stage;      /* enum protocol_copy_stage */
     int64_t last_due_ms; /* all due times up to this one are decided; final if DROPPED */
     bool has_results;    /* DROPPED: attempts of the job run, or results have no ACK yet */
     bool is_adopted;
     int64_t start_after_ms; /* since when the agent decides; after an adoption, the time of that */
     char name[JOB_NAME_TEXT_SIZE];
-    char text[LINK_TEXT_SIZE];
+    char text[PROTOCOL_TEXT_SIZE];
 };
 
-struct link_order {
+struct protocol_order {
     struct id job;
     uint64_t stamp;    /* JOB: never 0 */
     struct bytes copy; /* JOB: encoded by exec/attempt/job_copy.h; has secrets */
@@ -174,25 +175,25 @@ struct link_order {
 };
 
 /* A part of the encoded inventory, or of the document of a job. */
-struct link_piece {
-    struct id job;                    /* zero: the inventory */
-    uint8_t digest[LINK_DIGEST_SIZE]; /* link_digest of the whole; zero if `size` is 0 */
-    uint32_t size;                    /* of the whole; 0: the inventory is turned off, or there is no such copy */
+struct protocol_piece {
+    struct id job;                        /* zero: the inventory */
+    uint8_t digest[PROTOCOL_DIGEST_SIZE]; /* protocol_digest of the whole; zero if `size` is 0 */
+    uint32_t size;                        /* of the whole; 0: the inventory is turned off, or there is no such copy */
     uint32_t offset;
-    struct bytes data; /* from `offset` on: LINK_PIECE_MAX bytes, or the rest */
+    struct bytes data; /* from `offset` on: PROTOCOL_PIECE_MAX bytes, or the rest */
 };
 
-struct link_welcome {
+struct protocol_welcome {
     uint32_t level;
-    char node[NODE_TEXT_SIZE], host[LINK_NAME_SIZE];
-    uint8_t pin[LINK_DIGEST_SIZE];       /* of the current cluster key: store it, and pin only it from now on */
-    char addresses[LINK_ADDRESSES_SIZE]; /* of all nodes; "": keep the known ones */
-    char removed[LINK_REMOVED_SIZE];     /* names of removed nodes: close a link whose WELCOME has such a `node` */
-    int64_t wall_ms;                     /* of the cluster; only for `chronos agent status` */
+    char node[NODE_TEXT_SIZE], host[PROTOCOL_NAME_SIZE];
+    uint8_t pin[PROTOCOL_DIGEST_SIZE];       /* of the current cluster key: store it, and pin only it from now on */
+    char addresses[PROTOCOL_ADDRESSES_SIZE]; /* of all nodes; "": keep the known ones */
+    char removed[PROTOCOL_REMOVED_SIZE];     /* names of removed nodes: close a link whose WELCOME has such a `node` */
+    int64_t wall_ms;                         /* of the cluster; only for `chronos agent status` */
 };
 
 /*      symbol         code name           for good: only a person can fix it */
-#define LINK_REFUSAL_TABLE(X)                                                                                          \
+#define PROTOCOL_REFUSAL_TABLE(X)                                                                                      \
     X(ELSEWHERE, 1, "elsewhere", false)    /* no leader, stopping, or removed: try another node at once */             \
     X(BUSY, 2, "busy", false)              /* a limit of connections or joins */                                       \
     X(HELD, 3, "held", false)              /* the cluster holds its jobs, or is below feature level 3 */               \
@@ -205,69 +206,69 @@ struct link_welcome {
     X(MACHINE, 10, "machine", true)        /* the key belongs to another machine */                                    \
     X(DUPLICATE, 11, "duplicate", false)   /* the key is in use with another boot id, and that link is alive */        \
     X(LEVEL, 12, "level", true)            /* the agent is too old */
-enum link_refusal_code {
-#define X(symbol, code, name, is_final) LINK_REFUSED_##symbol = code,
-    LINK_REFUSAL_TABLE(X)
+enum protocol_refusal_code {
+#define X(symbol, code, name, is_final) PROTOCOL_REFUSED_##symbol = code,
+    PROTOCOL_REFUSAL_TABLE(X)
 #undef X
-        LINK_REFUSED_COUNT
+        PROTOCOL_REFUSED_COUNT
 };
-const char *link_refusal_name(uint32_t code); /* "other" for an unknown code */
-bool link_refusal_is_final(uint32_t code);    /* false for an unknown code */
+const char *protocol_refusal_name(uint32_t code); /* "other" for an unknown code */
+bool protocol_refusal_is_final(uint32_t code);    /* false for an unknown code */
 
 /* The last message of a link. */
-struct link_refusal {
+struct protocol_refusal {
     uint32_t code;
-    char text[LINK_TEXT_SIZE]; /* for people: what happened, and what to do */
-    uint32_t retry_after_ms;   /* before the next call to this node */
+    char text[PROTOCOL_TEXT_SIZE]; /* for people: what happened, and what to do */
+    uint32_t retry_after_ms;       /* before the next call to this node */
 };
 
 /* Answers each BEAT, and follows WELCOME. */
-struct link_lease {
+struct protocol_lease {
     int64_t beat_boot_ms;  /* now_boot_ms of the beat or hello */
     int64_t until_boot_ms; /* for all movable attempts whose lease has not ended; never shortens one; 0: none */
-    uint32_t next_ms;      /* without movable attempts, beat after so long; at most LINK_BEAT_MS */
+    uint32_t next_ms;      /* without movable attempts, beat after so long; at most PROTOCOL_BEAT_MS */
 };
 
-struct link_assign {
-    struct link_attempt attempt;
+struct protocol_assign {
+    struct protocol_attempt attempt;
     int64_t latest_start_boot_ms; /* later the agent reports RELEASED instead of starting it */
     int64_t lease_boot_ms;        /* a movable attempt must have ended by then; 0: it is not movable */
     struct bytes assignment;      /* encoded by exec/attempt/assignment.h; has secrets */
 };
 
-struct link_cancel {
-    struct link_attempt attempt;
+struct protocol_cancel {
+    struct protocol_attempt attempt;
     uint32_t reason; /* enum reason; NODE_LOSS: the cluster has given the attempt up, so its lease is over */
 };
 
-struct link_message {
-    enum link_type type;
+struct protocol_message {
+    enum protocol_type type;
     union {
-        struct link_hello hello;
-        struct link_beat beat;
-        struct link_facts facts;
-        struct link_output output;
-        struct link_report report;
-        struct link_welcome welcome;
-        struct link_refusal refusal;
-        struct link_lease lease;
-        struct link_assign assign;
-        struct link_cancel cancel;
-        struct link_range range;
-        struct link_copy copy;
-        struct link_order order;
-        struct link_piece piece;
-        struct link_attempt ack;
-        struct link_attempt probe; /* number 0: asks for a BEAT. Otherwise an agent that lacks it reports it lost */
+        struct protocol_hello hello;
+        struct protocol_beat beat;
+        struct protocol_facts facts;
+        struct protocol_output output;
+        struct protocol_report report;
+        struct protocol_welcome welcome;
+        struct protocol_refusal refusal;
+        struct protocol_lease lease;
+        struct protocol_assign assign;
+        struct protocol_cancel cancel;
+        struct protocol_range range;
+        struct protocol_copy copy;
+        struct protocol_order order;
+        struct protocol_piece piece;
+        struct protocol_attempt ack;
+        struct protocol_attempt probe; /* number 0: asks for a BEAT. Otherwise an agent that lacks it reports it lost */
     };
 };
 
 /* Appends a frame. `body` points to the struct that the type names; NULL: it names none. On failure, sets the buffer's
  * `failed`. */
-void link_encode(enum link_type type, const void *body, struct buffer *out);
+void protocol_encode(enum protocol_type type, const void *body, struct buffer *out);
 /* Decodes the frame at the start of `input`; each `struct bytes` of the message is borrowed from it. OK with
  * *ret_size 0: the frame is not complete. MALFORMED, TOO_LARGE: close the link; *ret is then undefined. */
-must_use enum status link_decode(struct bytes input, size_t payload_max, struct link_message *ret, size_t *ret_size,
-                                 struct error *err);
+must_use enum status protocol_decode(struct bytes input, size_t payload_max, struct protocol_message *ret,
+                                     size_t *ret_size, struct error *err);
 
 #endif

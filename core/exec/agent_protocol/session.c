@@ -8,12 +8,12 @@
 
 #include "exec/agent_protocol/context_internal.h"
 
-enum { RECORD_MAX = 16 * 1024, PROOF_SIZE = LINK_KEY_SIZE + LINK_SIGNATURE_SIZE };
+enum { RECORD_MAX = 16 * 1024, PROOF_SIZE = PROTOCOL_KEY_SIZE + PROTOCOL_SIGNATURE_SIZE };
 static const char proof_purpose[] = "EXPORTER-chronos-agent-key";
 
-struct link_session {
+struct protocol_session {
     SSL *ssl;
-    struct link_identity identity;
+    struct protocol_identity identity;
     bool is_ready, has_failed;
     uint8_t proof_size, proof[PROOF_SIZE]; /* on a node: what has arrived of the agent's key and signature */
     /* Set during a call. OpenSSL uses the caller's memory, so that an idle session holds no buffer. */
@@ -25,7 +25,7 @@ struct link_session {
 
 static int bio_read(BIO *bio, char *out, size_t max, size_t *ret_size)
 {
-    struct link_session *session = BIO_get_data(bio);
+    struct protocol_session *session = BIO_get_data(bio);
     size_t size = session->received.size < max ? session->received.size : max;
     BIO_clear_retry_flags(bio);
     *ret_size = size;
@@ -40,7 +40,7 @@ static int bio_read(BIO *bio, char *out, size_t max, size_t *ret_size)
 
 static int bio_write(BIO *bio, const char *data, size_t size, size_t *ret_size)
 {
-    struct link_session *session = BIO_get_data(bio);
+    struct protocol_session *session = BIO_get_data(bio);
     BIO_clear_retry_flags(bio);
     buffer_append(session->wire, data, size);
     *ret_size = size;
@@ -66,11 +66,11 @@ static void make_bio_method(void)
 /* --- sessions --- */
 
 /* A resumed session checks no certificate, so it must come from a session with the same pin. */
-static void resume(struct link_session *session, const struct link_session *earlier)
+static void resume(struct protocol_session *session, const struct protocol_session *earlier)
 {
     const SSL_SESSION *ticket = SSL_get0_session(earlier->ssl);
     if (!earlier->is_ready || earlier->identity.has_pin != session->identity.has_pin ||
-        memcmp(earlier->identity.pin, session->identity.pin, LINK_DIGEST_SIZE) != 0 || ticket == NULL ||
+        memcmp(earlier->identity.pin, session->identity.pin, PROTOCOL_DIGEST_SIZE) != 0 || ticket == NULL ||
         !SSL_SESSION_is_resumable(ticket))
         return;
     SSL_SESSION *copy = SSL_SESSION_dup(ticket); /* OpenSSL marks a ticket as used */
@@ -79,17 +79,17 @@ static void resume(struct link_session *session, const struct link_session *earl
     SSL_SESSION_free(copy);
 }
 
-enum status link_session_new(const struct link_context *context, const struct link_session *earlier,
-                             struct link_session **ret, struct error *err)
+enum status protocol_session_new(const struct protocol_context *context, const struct protocol_session *earlier,
+                                 struct protocol_session **ret, struct error *err)
 {
     static pthread_once_t once = PTHREAD_ONCE_INIT;
     (void)pthread_once(&once, make_bio_method);
-    struct link_session *session = calloc(1, sizeof *session);
+    struct protocol_session *session = calloc(1, sizeof *session);
     BIO *bio = bio_method != NULL ? BIO_new(bio_method) : NULL;
     if (session == NULL || bio == NULL || (session->ssl = SSL_new(context->ssl)) == NULL ||
         SSL_set_app_data(session->ssl, &session->identity) != 1) {
         BIO_free(bio);
-        link_session_free(session);
+        protocol_session_free(session);
         return error_set(err, STATUS_NO_MEMORY, "out of memory");
     }
     session->identity = context->identity;
@@ -106,21 +106,21 @@ enum status link_session_new(const struct link_context *context, const struct li
     return STATUS_OK;
 }
 
-void link_session_free(struct link_session *session)
+void protocol_session_free(struct protocol_session *session)
 {
     if (session == NULL)
         return;
     SSL_free(session->ssl);
-    link_keypair_erase(&session->identity.key);
+    protocol_keypair_erase(&session->identity.key);
     free(session);
 }
 
-void link_session_require_ticket(struct link_session *session)
+void protocol_session_require_ticket(struct protocol_session *session)
 {
     session->identity.must_resume = true;
 }
 
-static enum status fail(struct link_session *session, const char *otherwise, struct error *err)
+static enum status fail(struct protocol_session *session, const char *otherwise, struct error *err)
 {
     const char *reason = ERR_reason_error_string(ERR_peek_last_error());
     ERR_clear_error();
@@ -131,32 +131,33 @@ static enum status fail(struct link_session *session, const char *otherwise, str
 }
 
 /* Both ends of one TLS session, and nobody else, have this value. */
-static bool export_binding(struct link_session *session, uint8_t out[LINK_DIGEST_SIZE])
+static bool export_binding(struct protocol_session *session, uint8_t out[PROTOCOL_DIGEST_SIZE])
 {
-    return SSL_export_keying_material(session->ssl, out, LINK_DIGEST_SIZE, proof_purpose, sizeof proof_purpose - 1,
+    return SSL_export_keying_material(session->ssl, out, PROTOCOL_DIGEST_SIZE, proof_purpose, sizeof proof_purpose - 1,
                                       NULL, 0, 0) == 1;
 }
 
-static void send_proof(struct link_session *session)
+static void send_proof(struct protocol_session *session)
 {
-    uint8_t binding[LINK_DIGEST_SIZE], proof[PROOF_SIZE];
-    const struct link_keypair *key = &session->identity.key;
-    memcpy(proof, key->public_key, LINK_KEY_SIZE);
-    session->is_ready = export_binding(session, binding) &&
-                        link_sign(key, proof_purpose, (struct bytes){binding, sizeof binding}, proof + LINK_KEY_SIZE) &&
-                        SSL_write(session->ssl, proof, sizeof proof) == (int)sizeof proof;
+    uint8_t binding[PROTOCOL_DIGEST_SIZE], proof[PROOF_SIZE];
+    const struct protocol_keypair *key = &session->identity.key;
+    memcpy(proof, key->public_key, PROTOCOL_KEY_SIZE);
+    session->is_ready =
+        export_binding(session, binding) &&
+        protocol_sign(key, proof_purpose, (struct bytes){binding, sizeof binding}, proof + PROTOCOL_KEY_SIZE) &&
+        SSL_write(session->ssl, proof, sizeof proof) == (int)sizeof proof;
 }
 
-static void check_proof(struct link_session *session)
+static void check_proof(struct protocol_session *session)
 {
-    uint8_t binding[LINK_DIGEST_SIZE];
+    uint8_t binding[PROTOCOL_DIGEST_SIZE];
     session->is_ready = export_binding(session, binding) &&
-                        link_verify(session->proof, proof_purpose, (struct bytes){binding, sizeof binding},
-                                    session->proof + LINK_KEY_SIZE);
+                        protocol_verify(session->proof, proof_purpose, (struct bytes){binding, sizeof binding},
+                                        session->proof + PROTOCOL_KEY_SIZE);
 }
 
 /* Returns the result of OpenSSL's last call; above 0 without is_ready: the proof has failed. */
-static int make_ready(struct link_session *session)
+static int make_ready(struct protocol_session *session)
 {
     int result = SSL_is_init_finished(session->ssl) ? 1 : SSL_do_handshake(session->ssl);
     if (result <= 0)
@@ -175,7 +176,7 @@ static int make_ready(struct link_session *session)
     return 1;
 }
 
-static int read_all(struct link_session *session, struct buffer *plain)
+static int read_all(struct protocol_session *session, struct buffer *plain)
 {
     char record[RECORD_MAX];
     int size;
@@ -186,8 +187,8 @@ static int read_all(struct link_session *session, struct buffer *plain)
     return size;
 }
 
-enum status link_session_receive(struct link_session *session, struct bytes received, struct buffer *plain,
-                                 struct buffer *wire, bool *ret_ended, struct error *err)
+enum status protocol_session_receive(struct protocol_session *session, struct bytes received, struct buffer *plain,
+                                     struct buffer *wire, bool *ret_ended, struct error *err)
 {
     *ret_ended = false;
     if (session->has_failed)
@@ -207,7 +208,8 @@ enum status link_session_receive(struct link_session *session, struct bytes rece
     return plain->failed == STATUS_OK ? STATUS_OK : fail(session, "too much data", err);
 }
 
-enum status link_session_send(struct link_session *session, struct bytes plain, struct buffer *wire, struct error *err)
+enum status protocol_session_send(struct protocol_session *session, struct bytes plain, struct buffer *wire,
+                                  struct error *err)
 {
     size_t written;
     assert(session->is_ready);
@@ -219,17 +221,17 @@ enum status link_session_send(struct link_session *session, struct bytes plain, 
     return is_sent ? STATUS_OK : fail(session, "cannot send", err);
 }
 
-bool link_session_is_ready(const struct link_session *session)
+bool protocol_session_is_ready(const struct protocol_session *session)
 {
     return session->is_ready;
 }
 
-bool link_session_is_resumed(const struct link_session *session)
+bool protocol_session_is_resumed(const struct protocol_session *session)
 {
     return SSL_session_reused(session->ssl) == 1;
 }
 
-const uint8_t *link_session_peer(const struct link_session *session)
+const uint8_t *protocol_session_peer(const struct protocol_session *session)
 {
     assert(session->is_ready && !session->identity.is_client);
     return session->proof;

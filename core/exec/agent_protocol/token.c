@@ -10,18 +10,18 @@
 static const char prefix[] = "chronos1_";
 enum {
     PREFIX_SIZE = sizeof prefix - 1,
-    AT_ADDRESSES = LINK_DIGEST_SIZE + LINK_SECRET_SIZE,
+    AT_ADDRESSES = PROTOCOL_DIGEST_SIZE + PROTOCOL_SECRET_SIZE,
     CRC_SIZE = 4,
-    RAW_MAX = AT_ADDRESSES + LINK_ADDRESSES_SIZE - 1 + CRC_SIZE,
+    RAW_MAX = AT_ADDRESSES + PROTOCOL_ADDRESSES_SIZE - 1 + CRC_SIZE,
 };
-static_assert(PREFIX_SIZE + (RAW_MAX + 2) / 3 * 4 < LINK_TOKEN_TEXT_SIZE, "the longest token fits");
+static_assert(PREFIX_SIZE + (RAW_MAX + 2) / 3 * 4 < PROTOCOL_TOKEN_TEXT_SIZE, "the longest token fits");
 
-void link_token_format(const struct link_token *token, char out[LINK_TOKEN_TEXT_SIZE])
+void protocol_token_format(const struct protocol_token *token, char out[PROTOCOL_TOKEN_TEXT_SIZE])
 {
     uint8_t raw[RAW_MAX];
-    size_t size = AT_ADDRESSES + strnlen(token->addresses, LINK_ADDRESSES_SIZE - 1);
-    memcpy(raw, token->pin, LINK_DIGEST_SIZE);
-    memcpy(raw + LINK_DIGEST_SIZE, token->secret, LINK_SECRET_SIZE);
+    size_t size = AT_ADDRESSES + strnlen(token->addresses, PROTOCOL_ADDRESSES_SIZE - 1);
+    memcpy(raw, token->pin, PROTOCOL_DIGEST_SIZE);
+    memcpy(raw + PROTOCOL_DIGEST_SIZE, token->secret, PROTOCOL_SECRET_SIZE);
     memcpy(raw + AT_ADDRESSES, token->addresses, size - AT_ADDRESSES);
     store_le32(raw + size, crc32c(0, raw, size));
     memcpy(out, prefix, PREFIX_SIZE);
@@ -29,7 +29,7 @@ void link_token_format(const struct link_token *token, char out[LINK_TOKEN_TEXT_
     explicit_bzero(raw, AT_ADDRESSES);
 }
 
-static bool read_raw(struct bytes text, struct link_token *ret)
+static bool read_raw(struct bytes text, struct protocol_token *ret)
 {
     uint8_t raw[RAW_MAX];
     size_t size = 0;
@@ -38,18 +38,18 @@ static bool read_raw(struct bytes text, struct link_token *ret)
                     memchr(raw + AT_ADDRESSES, 0, size - CRC_SIZE - AT_ADDRESSES) == NULL;
     if (is_whole) {
         raw[size - CRC_SIZE] = '\0';
-        is_whole = link_addresses_valid((const char *)raw + AT_ADDRESSES);
+        is_whole = protocol_addresses_valid((const char *)raw + AT_ADDRESSES);
     }
     if (is_whole) {
-        memcpy(ret->pin, raw, LINK_DIGEST_SIZE);
-        memcpy(ret->secret, raw + LINK_DIGEST_SIZE, LINK_SECRET_SIZE);
+        memcpy(ret->pin, raw, PROTOCOL_DIGEST_SIZE);
+        memcpy(ret->secret, raw + PROTOCOL_DIGEST_SIZE, PROTOCOL_SECRET_SIZE);
         memcpy(ret->addresses, raw + AT_ADDRESSES, size - CRC_SIZE - AT_ADDRESSES + 1);
     }
     explicit_bzero(raw, AT_ADDRESSES);
     return is_whole;
 }
 
-enum status link_token_parse(struct bytes text, struct link_token *ret, struct error *err)
+enum status protocol_token_parse(struct bytes text, struct protocol_token *ret, struct error *err)
 {
     const char *at = text.data;
     size_t size = text.size;
@@ -66,7 +66,7 @@ enum status link_token_parse(struct bytes text, struct link_token *ret, struct e
     return STATUS_OK;
 }
 
-bool link_list_next(const char **cursor, char *out, size_t out_size)
+bool protocol_list_next(const char **cursor, char *out, size_t out_size)
 {
     while (**cursor != '\0') {
         const char *word = *cursor;
@@ -81,7 +81,7 @@ bool link_list_next(const char **cursor, char *out, size_t out_size)
     return false;
 }
 
-bool link_list_has(const char *list, const char *word)
+bool protocol_list_has(const char *list, const char *word)
 {
     for (size_t size; *list != '\0'; list += size + (list[size] == ',')) {
         size = strcspn(list, ",");
@@ -91,10 +91,10 @@ bool link_list_has(const char *list, const char *word)
     return false;
 }
 
-bool link_list_add(char *list, size_t list_size, const char *word)
+bool protocol_list_add(char *list, size_t list_size, const char *word)
 {
     size_t used = strlen(list), size = strlen(word);
-    if (link_list_has(list, word))
+    if (protocol_list_has(list, word))
         return true;
     if (used + (used > 0) + size >= list_size)
         return false;
@@ -104,12 +104,12 @@ bool link_list_add(char *list, size_t list_size, const char *word)
     return true;
 }
 
-bool link_addresses_valid(const char *list)
+bool protocol_addresses_valid(const char *list)
 {
-    char word[LINK_ADDRESSES_SIZE];
+    char word[PROTOCOL_ADDRESSES_SIZE];
     struct address address;
     bool is_valid = *list == '\0';
-    while (link_list_next(&list, word, sizeof word)) {
+    while (protocol_list_next(&list, word, sizeof word)) {
         is_valid = address_split(word, &address) == NULL && address_is_callable(&address);
         if (!is_valid)
             break;

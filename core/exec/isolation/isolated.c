@@ -57,19 +57,19 @@ static bool take_frame(void *arg, struct wire_frame *frame)
 static void take_line(void *arg, const char *text)
 {
     struct question *question = arg;
-    if (strncmp(text, HOST_NOTE, strlen(HOST_NOTE)) != 0)
+    if (strncmp(text, PROCESS_NOTE, strlen(PROCESS_NOTE)) != 0)
         memcpy(question->printed, text, strlen(text) + 1);
 }
 
-static enum status say_why(const struct question *question, enum host_state state, int ended, struct error *err)
+static enum status say_why(const struct question *question, enum process_state state, int ended, struct error *err)
 {
     char how[96];
     const char *separator = question->printed[0] != '\0' ? ": " : "";
-    host_status_write(ended, how, sizeof how);
-    if (state == HOST_RUNS)
+    process_status_write(ended, how, sizeof how);
+    if (state == PROCESS_RUNS)
         return error_set(err, STATUS_INVALID, "loading it takes longer than %d s%s%s", REMOTE_CALL_MS / 1000, separator,
                          question->printed);
-    if (state == HOST_BROKE_PROTOCOL)
+    if (state == PROCESS_BROKE_PROTOCOL)
         return error_set(err, STATUS_INVALID, "its process sent an invalid message%s%s", separator, question->printed);
     return error_set(err, STATUS_INVALID, "loading it ended a process with %s; is the file complete?%s%s", how,
                      separator, question->printed);
@@ -78,17 +78,18 @@ static enum status say_why(const struct question *question, enum host_state stat
 /* `frame` is complete. */
 static enum status ask(const char *name, const struct buffer *frame, struct question *question)
 {
-    struct host_process process;
-    const struct host_watcher watcher = {.frame = take_frame, .line = take_line, .arg = question};
-    enum status status = host_process_start(name, &process, question->err);
+    struct plugin_process process;
+    const struct process_watcher watcher = {.frame = take_frame, .line = take_line, .arg = question};
+    enum status status = plugin_process_start(name, &process, question->err);
     if (status != STATUS_OK)
         return status;
     uint64_t now_ns = clock_monotonic_ns(), until_ns = now_ns + (uint64_t)REMOTE_CALL_MS * NS_PER_MS;
-    enum host_state state = host_process_send(process.socket, frame, REMOTE_CALL_MS) ? HOST_RUNS : HOST_ENDED;
-    while (state == HOST_RUNS && !question->has_returned && (now_ns = clock_monotonic_ns()) < until_ns)
-        state = host_process_watch(&process, (int64_t)((until_ns - now_ns) / NS_PER_MS) + 1, &watcher);
-    int ended = host_process_end(&process, &watcher);
-    host_process_deinit(&process);
+    enum process_state state =
+        plugin_process_send(process.socket, frame, REMOTE_CALL_MS) ? PROCESS_RUNS : PROCESS_ENDED;
+    while (state == PROCESS_RUNS && !question->has_returned && (now_ns = clock_monotonic_ns()) < until_ns)
+        state = plugin_process_watch(&process, (int64_t)((until_ns - now_ns) / NS_PER_MS) + 1, &watcher);
+    int ended = plugin_process_end(&process, &watcher);
+    plugin_process_deinit(&process);
     return question->has_returned ? question->status : say_why(question, state, ended, question->err);
 }
 

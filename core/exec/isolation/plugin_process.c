@@ -102,7 +102,7 @@ static void close_all(const int *fds, size_t count)
             (void)close(fds[i]);
 }
 
-enum status host_process_start(const char *name, struct host_process *ret, struct error *err)
+enum status plugin_process_start(const char *name, struct plugin_process *ret, struct error *err)
 {
     char program[PATH_MAX];
     int fds[4] = {-1, -1, -1, -1}; /* the node's socket, the process's socket; the pipe's ends for both */
@@ -123,7 +123,7 @@ enum status host_process_start(const char *name, struct host_process *ret, struc
         return error_set_errno(err, STATUS_IO, failed, "start %s", program);
     }
     (void)fcntl(fds[2], F_SETFL, O_NONBLOCK); /* cannot fail for a pipe */
-    *ret = (struct host_process){
+    *ret = (struct plugin_process){
         .pid = pid, .pidfd = (int)syscall(SYS_pidfd_open, pid, 0), .socket = fds[0], .printed = fds[2]};
     wire_stream_init(&ret->stream);
     (void)process_cgroup_new(&ret->cgroup, pid); /* false: the process group must do */
@@ -132,7 +132,7 @@ enum status host_process_start(const char *name, struct host_process *ret, struc
 
 /* --- watching --- */
 
-static void end_line(struct host_process *process, const struct host_watcher *watcher)
+static void end_line(struct plugin_process *process, const struct process_watcher *watcher)
 {
     process->line[process->line_size] = '\0';
     if (process->line_size > 0)
@@ -141,7 +141,7 @@ static void end_line(struct host_process *process, const struct host_watcher *wa
 }
 
 /* Reads what the process has printed. False: the pipe is empty or closed. */
-static bool read_printed(struct host_process *process, const struct host_watcher *watcher)
+static bool read_printed(struct plugin_process *process, const struct process_watcher *watcher)
 {
     char text[PRINTED_AT_ONCE];
     ssize_t size = process->printed >= 0 ? read(process->printed, text, sizeof text) : -1;
@@ -159,43 +159,45 @@ static bool read_printed(struct host_process *process, const struct host_watcher
 }
 
 /* True: there may be more to read. */
-static bool read_frames(struct host_process *process, const struct host_watcher *watcher, enum host_state *ret_state)
+static bool read_frames(struct plugin_process *process, const struct process_watcher *watcher,
+                        enum process_state *ret_state)
 {
     struct wire_frame frame;
     bool is_broken = false;
     int got = wire_receive(&process->stream, process->socket, MSG_DONTWAIT);
     if (got <= 0) {
-        *ret_state = got == -1 ? HOST_RUNS : HOST_ENDED;
+        *ret_state = got == -1 ? PROCESS_RUNS : PROCESS_ENDED;
         return false;
     }
     while (!is_broken && wire_next(&process->stream, &frame, &is_broken))
         is_broken = !watcher->frame(watcher->arg, &frame);
-    *ret_state = is_broken ? HOST_BROKE_PROTOCOL : HOST_RUNS;
+    *ret_state = is_broken ? PROCESS_BROKE_PROTOCOL : PROCESS_RUNS;
     return !is_broken;
 }
 
-enum host_state host_process_watch(struct host_process *process, int64_t timeout_ms, const struct host_watcher *watcher)
+enum process_state plugin_process_watch(struct plugin_process *process, int64_t timeout_ms,
+                                        const struct process_watcher *watcher)
 {
     struct pollfd ready[] = {{.fd = process->socket, .events = POLLIN},
                              {.fd = process->printed, .events = POLLIN},
                              {.fd = process->pidfd, .events = POLLIN}};
-    enum host_state state = HOST_RUNS;
+    enum process_state state = PROCESS_RUNS;
     if (clock_poll(ready, 3, timeout_ms) <= 0)
-        return HOST_RUNS;
+        return PROCESS_RUNS;
     if (ready[1].revents != 0)
         (void)read_printed(process, watcher);
     if (ready[0].revents != 0)
         (void)read_frames(process, watcher, &state);
-    if (ready[2].revents == 0 || state == HOST_BROKE_PROTOCOL)
+    if (ready[2].revents == 0 || state == PROCESS_BROKE_PROTOCOL)
         return state;
     while (read_frames(process, watcher, &state)) /* what the process has written before its end */
         ;
-    return HOST_ENDED;
+    return PROCESS_ENDED;
 }
 
 /* --- end --- */
 
-int host_process_end(struct host_process *process, const struct host_watcher *watcher)
+int plugin_process_end(struct plugin_process *process, const struct process_watcher *watcher)
 {
     int status = 0;
     process_cgroup_kill(&process->cgroup);
@@ -208,15 +210,16 @@ int host_process_end(struct host_process *process, const struct host_watcher *wa
     return status;
 }
 
-void host_process_deinit(struct host_process *process)
+void plugin_process_deinit(struct plugin_process *process)
 {
     close_all((const int[]){process->pidfd, process->socket, process->printed}, 3);
     wire_stream_deinit(&process->stream);
     process_cgroup_end(&process->cgroup);
-    *process = (struct host_process){.pidfd = -1, .socket = -1, .printed = -1, .cgroup = {.parent = -1, .folder = -1}};
+    *process =
+        (struct plugin_process){.pidfd = -1, .socket = -1, .printed = -1, .cgroup = {.parent = -1, .folder = -1}};
 }
 
-void host_status_write(int status, char *out, size_t size)
+void process_status_write(int status, char *out, size_t size)
 {
     if (WIFSIGNALED(status))
         (void)snprintf(out, size, "signal %d (%s)", WTERMSIG(status), strsignal(WTERMSIG(status)));
@@ -226,7 +229,7 @@ void host_status_write(int status, char *out, size_t size)
 
 /* --- sending --- */
 
-bool host_process_send(int socket, const struct buffer *frame, int64_t timeout_ms)
+bool plugin_process_send(int socket, const struct buffer *frame, int64_t timeout_ms)
 {
     uint64_t until_ns = clock_monotonic_ns() + (uint64_t)timeout_ms * NS_PER_MS;
     size_t sent = 0;

@@ -8,7 +8,7 @@
 
 enum { PRINTED_LINE_MAX = 1024 };
 
-struct host_process {
+struct plugin_process {
     pid_t pid;   /* 0: none */
     int pidfd;   /* -1: before Linux 5.3 */
     int socket;  /* -1: none */
@@ -21,28 +21,28 @@ struct host_process {
 
 /* `name` is shown in lists of processes. The process has the environment of the node without variables that are for the
  * node or have a secret, and no descriptor but its own ones. */
-must_use enum status host_process_start(const char *name, struct host_process *ret, struct error *err);
+must_use enum status plugin_process_start(const char *name, struct plugin_process *ret, struct error *err);
 
-struct host_watcher {
+struct process_watcher {
     bool (*frame)(void *arg, struct wire_frame *frame); /* false: the message is invalid */
     void (*line)(void *arg, const char *text);          /* that the plugin has printed, and notes (host_note.h) */
     void *arg;
 };
-enum host_state { HOST_RUNS, HOST_BROKE_PROTOCOL, HOST_ENDED };
+enum process_state { PROCESS_RUNS, PROCESS_BROKE_PROTOCOL, PROCESS_ENDED };
 /* Waits up to timeout_ms (-1: without a limit) for messages, lines or the end, and passes them on. */
-enum host_state host_process_watch(struct host_process *process, int64_t timeout_ms,
-                                   const struct host_watcher *watcher);
+enum process_state plugin_process_watch(struct plugin_process *process, int64_t timeout_ms,
+                                        const struct process_watcher *watcher);
 /* Kills the process and everything that it has started, and reads what it has printed. Returns its status for
  * WIFSIGNALED and others. */
-int host_process_end(struct host_process *process, const struct host_watcher *watcher);
+int plugin_process_end(struct plugin_process *process, const struct process_watcher *watcher);
 /* Frees what is left of an ended process; may wait for the processes that it had started. */
-void host_process_deinit(struct host_process *process);
+void plugin_process_deinit(struct plugin_process *process);
 
 /* "signal 6 (Aborted)", "exit(0)" */
-void host_status_write(int status, char *out, size_t size);
+void process_status_write(int status, char *out, size_t size);
 
 /* Sends a whole frame, and waits up to timeout_ms for buffer space. False: the process has ended, or does not read.
  * [any], one call at a time */
-must_use bool host_process_send(int socket, const struct buffer *frame, int64_t timeout_ms);
+must_use bool plugin_process_send(int socket, const struct buffer *frame, int64_t timeout_ms);
 
 #endif

@@ -14,14 +14,14 @@ static _Thread_local struct {
     uint64_t run_token;
 } current;
 
-void host_calls_begin(enum wire_kind kind, uint64_t run_token)
+void process_calls_begin(enum wire_kind kind, uint64_t run_token)
 {
     current.run_token = run_token;
     current.kind = kind;
     plugin_thread = kind == WIRE_VALIDATE || kind == WIRE_REVIEW ? CHRONOS_THREAD_POOL : CHRONOS_THREAD_EXECUTOR;
 }
 
-void host_calls_end(void)
+void process_calls_end(void)
 {
     current.kind = 0;
     current.run_token = 0;
@@ -53,7 +53,7 @@ static size_t add_number(char *out, uint64_t number)
 static void write_note(void)
 {
     char note[96];
-    size_t size = add_text(note, "\n" HOST_NOTE);
+    size_t size = add_text(note, "\n" PROCESS_NOTE);
     size += add_number(note + size, (uint64_t)current.kind);
     size += add_text(note + size, " ");
     size += add_number(note + size, current.run_token);
@@ -70,14 +70,14 @@ static void on_fatal_signal(int number)
     (void)raise(number);
 }
 
-void host_calls_init_thread(void)
+void process_calls_init_thread(void)
 {
     const stack_t stack = {.ss_sp = malloc(SIGNAL_STACK_SIZE), .ss_size = SIGNAL_STACK_SIZE};
     if (stack.ss_sp != NULL)
         (void)sigaltstack(&stack, NULL); /* fails only for an invalid size */
 }
 
-void host_calls_init(void)
+void process_calls_init(void)
 {
     static const int numbers[] = {SIGABRT, SIGBUS, SIGFPE, SIGILL, SIGSEGV, SIGSYS, SIGTRAP};
     struct sigaction action = {.sa_handler = on_fatal_signal, .sa_flags = (int)SA_RESETHAND | SA_ONSTACK};
@@ -85,5 +85,5 @@ void host_calls_init(void)
     for (size_t i = 0; i < sizeof numbers / sizeof numbers[0]; i++)
         (void)sigaction(numbers[i], &action, NULL);
     (void)atexit(write_note); /* this program itself ends with _exit; without memory for it, there is no note */
-    host_calls_init_thread();
+    process_calls_init_thread();
 }

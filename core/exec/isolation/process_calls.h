@@ -5,10 +5,10 @@
 #include "exec/isolation/wire.h"
 
 /* Installs handlers for fatal signals and exit(). Call it before any plugin is loaded. */
-void host_calls_init(void);
+void process_calls_init(void);
 /* For threads of this program, so that a stack overflow can be reported. */
-void host_calls_init_thread(void);
-void host_calls_begin(enum wire_kind kind, uint64_t run_token);
-void host_calls_end(void);
+void process_calls_init_thread(void);
+void process_calls_begin(enum wire_kind kind, uint64_t run_token);
+void process_calls_end(void);
 
 #endif

@@ -33,7 +33,7 @@ struct checker {
 };
 
 static struct {
-    struct host_link link;
+    struct process_messages link;
     struct plugin_registry *registry;
     struct plugin_instance *instance;
     const struct chronos_review *review; /* NULL: the plugin has no such extension */
@@ -54,9 +54,9 @@ static void answer(enum wire_kind kind, const struct wire_return *returned)
     if (!wire_end(&frame))
         abort(); /* out of memory: the node starts the process again */
     if (kind == WIRE_START || kind == WIRE_ATTACH)
-        host_link_release(&host.link, &frame);
+        process_messages_release(&host.link, &frame);
     else
-        host_link_send(&host.link, &frame);
+        process_messages_send(&host.link, &frame);
     buffer_deinit(&frame);
 }
 
@@ -83,7 +83,7 @@ static void write_log(enum log_level level, const struct log_field *fields)
     wire_begin(&frame, WIRE_LOG);
     wire_put_log(&frame, level, fields);
     if (wire_end(&frame)) /* without memory the line is lost */
-        host_link_send(&host.link, &frame);
+        process_messages_send(&host.link, &frame);
     buffer_deinit(&frame);
 }
 
@@ -96,7 +96,7 @@ static void on_failed(void *arg, const struct chronos_error *err)
     wire_put_return(&frame, &(struct wire_return){.code = err->code, .sys_errno = err->sys_errno, .message = err->msg});
     if (!wire_end(&frame))
         abort(); /* as in answer */
-    host_link_send(&host.link, &frame);
+    process_messages_send(&host.link, &frame);
     buffer_deinit(&frame);
 }
 
@@ -123,7 +123,7 @@ static void describe(struct reader *body)
         wire_begin(&frame, WIRE_COMPONENT);
         wire_put_component(&frame, plugin_component_at(host.registry, i));
         if (wire_end(&frame))
-            host_link_send(&host.link, &frame);
+            process_messages_send(&host.link, &frame);
         else
             status = error_set(&err, STATUS_NO_MEMORY, "out of memory");
     }
@@ -176,14 +176,14 @@ static bool take_instance(const struct reader *body, struct wire_instance *ret, 
 
 static void create(const struct reader *body)
 {
-    static const struct plugin_sink sink = {.complete = host_link_complete,
-                                            .output = host_link_output,
-                                            .defer = host_link_defer,
-                                            .commit = host_link_commit,
-                                            .waits = host_link_waits,
+    static const struct plugin_sink sink = {.complete = process_messages_complete,
+                                            .output = process_messages_output,
+                                            .defer = process_messages_defer,
+                                            .commit = process_messages_commit,
+                                            .waits = process_messages_waits,
                                             .failed = on_failed,
                                             .arg = &host.link,
-                                            .name_job = host_link_name_job};
+                                            .name_job = process_messages_name_job};
     struct wire_instance instance;
     struct plugin_params params = {.count = 0};
     const struct plugin_component *component;
@@ -212,7 +212,7 @@ static void send_refusal(void *arg, const char *option, const char *sentence)
     wire_put_text(&frame, option);
     wire_put_text(&frame, sentence);
     if (wire_end(&frame))
-        host_link_send(&host.link, &frame);
+        process_messages_send(&host.link, &frame);
     buffer_deinit(&frame);
 }
 
@@ -241,12 +241,12 @@ static void check_job(struct wire_frame *frame)
     int32_t code = CHRONOS_OK;
     if (!wire_take_run(&frame->body, &given))
         abort(); /* as in answer, or the node sent garbage */
-    host_calls_begin(frame->kind, 0);
+    process_calls_begin(frame->kind, 0);
     if (frame->kind == WIRE_VALIDATE && ops->validate != NULL)
         code = ops->validate(host.instance->self, &given.run, &err);
     else if (frame->kind == WIRE_REVIEW && host.review != NULL)
         code = host.review->review(host.instance->self, &given.run, &err);
-    host_calls_end();
+    process_calls_end();
     answer_code(frame->kind, code, &err);
     wire_run_deinit(&given);
 }
@@ -254,7 +254,7 @@ static void check_job(struct wire_frame *frame)
 static void *run_checks(void *arg)
 {
     struct checker *checker = arg;
-    host_calls_init_thread();
+    process_calls_init_thread();
     wake_lock(&checker->wake);
     for (;;) {
         while (checker->body == NULL)
@@ -296,7 +296,7 @@ static void pass_to_checker(const struct wire_frame *frame)
 static void watch_descriptors(const char *job)
 {
     int lowest = fcntl(STDIN_FILENO, F_DUPFD_CLOEXEC, 0);
-    int usual = DESCRIPTORS_FREE + DESCRIPTORS_PER_RUN * (int)host_link_run_count(&host.link);
+    int usual = DESCRIPTORS_FREE + DESCRIPTORS_PER_RUN * (int)process_messages_run_count(&host.link);
     if (lowest >= 0)
         (void)close(lowest);
     if (lowest < usual || lowest < 2 * host.descriptors_said)
@@ -322,16 +322,16 @@ static void start(enum wire_kind kind, struct reader *body)
         kind == WIRE_ATTACH ? take_handle(body, &version) : (struct chronos_bytes){NULL, 0};
     struct wire_run given;
     struct chronos_error err = {.struct_size = sizeof err};
-    if (!wire_take_run(body, &given) || !host_link_add_run(&host.link, &given.run))
+    if (!wire_take_run(body, &given) || !process_messages_add_run(&host.link, &given.run))
         abort(); /* as in check_job */
-    host_link_hold(&host.link);
-    host_calls_begin(kind, given.run.run_token);
+    process_messages_hold(&host.link);
+    process_calls_begin(kind, given.run.run_token);
     int32_t code = kind == WIRE_ATTACH
                        ? host.detach->attach(host.instance->self, &given.run, version, &handle, &err)
                        : host.instance->component->ops.executor.start(host.instance->self, &given.run, &err);
-    host_calls_end();
+    process_calls_end();
     if (code != CHRONOS_OK)
-        host_link_drop_run(&host.link, given.run.run_token);
+        process_messages_drop_run(&host.link, given.run.run_token);
     answer_code(kind, code, &err);
     watch_descriptors(given.run.job_name);
     wire_run_deinit(&given);
@@ -343,9 +343,9 @@ static void cancel(struct reader *body)
     int32_t reason = (int32_t)take_u32(body);
     uint64_t grace_ms = take_u64(body);
     struct chronos_error nothing = {.struct_size = sizeof nothing};
-    host_calls_begin(WIRE_CANCEL, token);
+    process_calls_begin(WIRE_CANCEL, token);
     host.instance->component->ops.executor.cancel(host.instance->self, token, reason, grace_ms);
-    host_calls_end();
+    process_calls_end();
     answer_code(WIRE_CANCEL, CHRONOS_OK, &nothing);
 }
 
@@ -353,9 +353,9 @@ static void tell(enum wire_kind kind, struct reader *body)
 {
     const uint64_t token = take_u64(body);
     struct chronos_error nothing = {.struct_size = sizeof nothing};
-    host_calls_begin(kind, token);
+    process_calls_begin(kind, token);
     (kind == WIRE_DETACH ? host.detach->detach : host.detach->committed)(host.instance->self, token);
-    host_calls_end();
+    process_calls_end();
     answer_code(kind, CHRONOS_OK, &nothing);
 }
 
@@ -364,19 +364,19 @@ static void release(struct reader *body)
     uint32_t version;
     const struct chronos_bytes handle = take_handle(body, &version);
     struct chronos_error nothing = {.struct_size = sizeof nothing};
-    host_calls_begin(WIRE_RELEASE, 0);
+    process_calls_begin(WIRE_RELEASE, 0);
     host.detach->release(host.instance->self, version, &handle);
-    host_calls_end();
+    process_calls_end();
     answer_code(WIRE_RELEASE, CHRONOS_OK, &nothing);
 }
 
 static void drain(struct reader *body)
 {
     struct chronos_error nothing = {.struct_size = sizeof nothing};
-    host_calls_begin(WIRE_DRAIN, 0);
+    process_calls_begin(WIRE_DRAIN, 0);
     if (host.instance->component->ops.executor.drain != NULL)
         host.instance->component->ops.executor.drain(host.instance->self, take_u64(body));
-    host_calls_end();
+    process_calls_end();
     answer_code(WIRE_DRAIN, CHRONOS_OK, &nothing);
 }
 
@@ -384,11 +384,11 @@ static void drain(struct reader *body)
 _Noreturn static void destroy(void)
 {
     struct chronos_error nothing = {.struct_size = sizeof nothing};
-    host_calls_begin(WIRE_DESTROY, 0);
+    process_calls_begin(WIRE_DESTROY, 0);
     plugin_instance_free(host.instance);
-    host_calls_end();
+    process_calls_end();
     answer_code(WIRE_DESTROY, CHRONOS_OK, &nothing);
-    host_link_flush(&host.link);
+    process_messages_flush(&host.link);
     _exit(EXIT_SUCCESS);
 }
 
@@ -400,15 +400,15 @@ static void obey(struct wire_frame *frame)
         abort(); /* the node makes no such call */
     switch (frame->kind) {
     case WIRE_DESCRIBE:
-        host_calls_begin(WIRE_DESCRIBE, 0);
+        process_calls_begin(WIRE_DESCRIBE, 0);
         describe(&frame->body);
         break;
     case WIRE_CHECK:
-        host_calls_begin(WIRE_CHECK, 0);
+        process_calls_begin(WIRE_CHECK, 0);
         check(&frame->body);
         break;
     case WIRE_CREATE:
-        host_calls_begin(WIRE_CREATE, 0);
+        process_calls_begin(WIRE_CREATE, 0);
         create(&frame->body);
         break;
     case WIRE_DESTROY:
@@ -440,7 +440,7 @@ static void obey(struct wire_frame *frame)
     default:
         abort(); /* as above */
     }
-    host_calls_end();
+    process_calls_end();
 }
 
 /* Waits for messages, and makes the callbacks of the plugin's loop meanwhile. False: the node has gone. */
@@ -490,10 +490,10 @@ int main(void)
         return EXIT_USAGE;
     }
     prepare();
-    host_link_init(&host.link, SOCKET);
+    process_messages_init(&host.link, SOCKET);
     wake_init(&host.checker.wake);
     log_pass_to(write_log);
-    host_calls_init();
+    process_calls_init();
     wire_stream_init(&stream);
     while (receive(&stream) && !is_broken)
         while (wire_next(&stream, &frame, &is_broken))

@@ -25,9 +25,9 @@ struct run {
     char job[JOB_NAME_MAX + 1];
 };
 
-void host_link_init(struct host_link *link, int socket)
+void process_messages_init(struct process_messages *link, int socket)
 {
-    *link = (struct host_link){.socket = socket};
+    *link = (struct process_messages){.socket = socket};
     link->tail = &link->head;
     buffer_init(&link->held, PLUGIN_FRAME_MAX);
     wake_init(&link->wake);
@@ -37,7 +37,7 @@ void host_link_init(struct host_link *link, int socket)
 /* --- sending; call these with the lock held --- */
 
 /* Returns the number of bytes that the socket took. */
-static size_t send_now(const struct host_link *link, struct iovec *parts, size_t count)
+static size_t send_now(const struct process_messages *link, struct iovec *parts, size_t count)
 {
     const struct msghdr message = {.msg_iov = parts, .msg_iovlen = count};
     ssize_t size;
@@ -49,12 +49,12 @@ static size_t send_now(const struct host_link *link, struct iovec *parts, size_t
     return size > 0 ? (size_t)size : 0;
 }
 
-static struct run *find_run(const struct host_link *link, uint64_t token)
+static struct run *find_run(const struct process_messages *link, uint64_t token)
 {
     return map_get(&link->runs, &token, sizeof token);
 }
 
-static void send_piece(struct host_link *link)
+static void send_piece(struct process_messages *link)
 {
     struct piece *piece = link->head;
     struct iovec rest = {piece->data + piece->sent, piece->size - piece->sent};
@@ -73,7 +73,7 @@ static void send_piece(struct host_link *link)
 
 static void *write_pieces(void *arg)
 {
-    struct host_link *link = arg;
+    struct process_messages *link = arg;
     struct pollfd ready = {.fd = link->socket, .events = POLLOUT};
     wake_lock(&link->wake);
     for (;;) {
@@ -90,7 +90,7 @@ static void *write_pieces(void *arg)
 }
 
 /* Signals are for the plugin and the main thread. */
-static void start_writer(struct host_link *link)
+static void start_writer(struct process_messages *link)
 {
     pthread_t thread;
     sigset_t all, before;
@@ -102,7 +102,7 @@ static void start_writer(struct host_link *link)
         abort(); /* messages would be lost: the node starts the process again */
 }
 
-static void keep(struct host_link *link, const struct iovec *parts, size_t count, size_t sent, struct run *run)
+static void keep(struct process_messages *link, const struct iovec *parts, size_t count, size_t sent, struct run *run)
 {
     size_t size = 0, at = 0;
     for (size_t i = 0; i < count; i++)
@@ -126,7 +126,7 @@ static void keep(struct host_link *link, const struct iovec *parts, size_t count
     wake_signal_all(&link->wake);
 }
 
-static void send_parts(struct host_link *link, struct iovec *parts, size_t count, struct run *run)
+static void send_parts(struct process_messages *link, struct iovec *parts, size_t count, struct run *run)
 {
     size_t sent = link->head == NULL ? send_now(link, parts, count) : 0, size = 0;
     for (size_t i = 0; i < count; i++)
@@ -137,7 +137,7 @@ static void send_parts(struct host_link *link, struct iovec *parts, size_t count
 
 /* --- messages --- */
 
-void host_link_send(struct host_link *link, const struct buffer *frame)
+void process_messages_send(struct process_messages *link, const struct buffer *frame)
 {
     struct iovec part = {frame->data, frame->size};
     wake_lock(&link->wake);
@@ -145,7 +145,7 @@ void host_link_send(struct host_link *link, const struct buffer *frame)
     wake_unlock(&link->wake);
 }
 
-void host_link_hold(struct host_link *link)
+void process_messages_hold(struct process_messages *link)
 {
     wake_lock(&link->wake);
     link->holder = pthread_self();
@@ -153,7 +153,7 @@ void host_link_hold(struct host_link *link)
     wake_unlock(&link->wake);
 }
 
-void host_link_release(struct host_link *link, const struct buffer *frame)
+void process_messages_release(struct process_messages *link, const struct buffer *frame)
 {
     wake_lock(&link->wake);
     struct iovec parts[] = {{link->held.data, link->held.size}, {frame->data, frame->size}};
@@ -163,7 +163,7 @@ void host_link_release(struct host_link *link, const struct buffer *frame)
     wake_unlock(&link->wake);
 }
 
-static void send_completion(struct host_link *link, const struct buffer *frame)
+static void send_completion(struct process_messages *link, const struct buffer *frame)
 {
     struct iovec part = {frame->data, frame->size};
     bool waits = link->is_holding && pthread_equal(link->holder, pthread_self());
@@ -175,7 +175,7 @@ static void send_completion(struct host_link *link, const struct buffer *frame)
         send_parts(link, &part, 1, NULL);
 }
 
-void host_link_flush(struct host_link *link)
+void process_messages_flush(struct process_messages *link)
 {
     wake_lock(&link->wake);
     while (link->head != NULL)
@@ -185,7 +185,7 @@ void host_link_flush(struct host_link *link)
 
 /* --- runs --- */
 
-bool host_link_add_run(struct host_link *link, const struct chronos_run *run)
+bool process_messages_add_run(struct process_messages *link, const struct chronos_run *run)
 {
     struct run *added = calloc(1, sizeof *added);
     if (added == NULL)
@@ -202,27 +202,27 @@ bool host_link_add_run(struct host_link *link, const struct chronos_run *run)
 }
 
 /* False: no such run. Call it with the lock held. */
-static bool remove_run(struct host_link *link, uint64_t token)
+static bool remove_run(struct process_messages *link, uint64_t token)
 {
     struct run *run = map_remove(&link->runs, &token, sizeof token);
     if (run == NULL)
         return false;
     link->recent[link->recent_next].token = token;
     memcpy(link->recent[link->recent_next].job, run->job, sizeof run->job);
-    link->recent_next = (link->recent_next + 1) % HOST_LINK_RECENT;
+    link->recent_next = (link->recent_next + 1) % PROCESS_MESSAGES_RECENT;
     free(run);
     wake_signal_all(&link->wake); /* another thread may wait in output() */
     return true;
 }
 
-void host_link_drop_run(struct host_link *link, uint64_t token)
+void process_messages_drop_run(struct process_messages *link, uint64_t token)
 {
     wake_lock(&link->wake);
     (void)remove_run(link, token); /* false: the plugin has completed it, too, and the log says so */
     wake_unlock(&link->wake);
 }
 
-uint32_t host_link_run_count(struct host_link *link)
+uint32_t process_messages_run_count(struct process_messages *link)
 {
     wake_lock(&link->wake);
     uint32_t count = link->runs.count;
@@ -230,22 +230,22 @@ uint32_t host_link_run_count(struct host_link *link)
     return count;
 }
 
-void host_link_name_job(void *arg, uint64_t token, char *out, size_t out_size)
+void process_messages_name_job(void *arg, uint64_t token, char *out, size_t out_size)
 {
-    struct host_link *link = arg;
+    struct process_messages *link = arg;
     wake_lock(&link->wake);
     const struct run *run = find_run(link, token);
     const char *name = run != NULL ? run->job : "";
-    for (uint32_t i = 0; run == NULL && i < HOST_LINK_RECENT; i++)
+    for (uint32_t i = 0; run == NULL && i < PROCESS_MESSAGES_RECENT; i++)
         if (link->recent[i].token == token)
             name = link->recent[i].job;
     (void)snprintf(out, out_size, "%s", name);
     wake_unlock(&link->wake);
 }
 
-int32_t host_link_complete(void *arg, uint64_t token, const struct chronos_result *result)
+int32_t process_messages_complete(void *arg, uint64_t token, const struct chronos_result *result)
 {
-    struct host_link *link = arg;
+    struct process_messages *link = arg;
     struct buffer frame;
     buffer_init(&frame, PLUGIN_FRAME_MAX);
     wire_begin(&frame, WIRE_COMPLETE);
@@ -262,9 +262,9 @@ int32_t host_link_complete(void *arg, uint64_t token, const struct chronos_resul
     return is_open ? CHRONOS_OK : CHRONOS_MISUSE;
 }
 
-void host_link_defer(void *arg, uint64_t token, bool waits)
+void process_messages_defer(void *arg, uint64_t token, bool waits)
 {
-    struct host_link *link = arg;
+    struct process_messages *link = arg;
     uint8_t frame[WIRE_HEAD_SIZE + sizeof token + 1];
     struct iovec part = {frame, sizeof frame};
     wire_head(frame, WIRE_DEFER, sizeof frame - WIRE_HEAD_SIZE);
@@ -285,7 +285,7 @@ static struct buffer begin_about(enum wire_kind kind, uint64_t token)
 }
 
 /* Releases the frame. */
-static int32_t send_about(struct host_link *link, uint64_t token, struct buffer *frame)
+static int32_t send_about(struct process_messages *link, uint64_t token, struct buffer *frame)
 {
     if (!wire_end(frame))
         abort(); /* as in start_writer */
@@ -298,7 +298,7 @@ static int32_t send_about(struct host_link *link, uint64_t token, struct buffer 
     return is_open ? CHRONOS_OK : CHRONOS_NOTFOUND;
 }
 
-int32_t host_link_commit(void *arg, uint64_t token, uint32_t version, struct bytes handle)
+int32_t process_messages_commit(void *arg, uint64_t token, uint32_t version, struct bytes handle)
 {
     struct buffer frame = begin_about(WIRE_COMMIT, token);
     put_u32(&frame, version);
@@ -306,7 +306,7 @@ int32_t host_link_commit(void *arg, uint64_t token, uint32_t version, struct byt
     return send_about(arg, token, &frame);
 }
 
-int32_t host_link_waits(void *arg, uint64_t token, const char *why)
+int32_t process_messages_waits(void *arg, uint64_t token, const char *why)
 {
     struct buffer frame = begin_about(WIRE_WAITS, token);
     wire_put_text(&frame, why);
@@ -314,7 +314,7 @@ int32_t host_link_waits(void *arg, uint64_t token, const char *why)
 }
 
 /* Call it with the lock held, which it may release for some time. NULL: the run has ended. */
-static struct run *wait_for_room(struct host_link *link, uint64_t token)
+static struct run *wait_for_room(struct process_messages *link, uint64_t token)
 {
     struct run *run = find_run(link, token);
     while (run != NULL && run->unsent >= PLUGIN_UNSENT_MAX) {
@@ -324,9 +324,9 @@ static struct run *wait_for_room(struct host_link *link, uint64_t token)
     return run;
 }
 
-int32_t host_link_output(void *arg, uint64_t token, int32_t stream, const void *data, uint64_t size)
+int32_t process_messages_output(void *arg, uint64_t token, int32_t stream, const void *data, uint64_t size)
 {
-    struct host_link *link = arg;
+    struct process_messages *link = arg;
     int32_t code = CHRONOS_OK;
     wake_lock(&link->wake);
     for (uint64_t at = 0; at < size && code != CHRONOS_NOTFOUND;) {

@@ -9,9 +9,9 @@
 #include "lib/base/map.h"
 #include "lib/base/wake.h"
 
-enum { HOST_LINK_RECENT = 64 };
+enum { PROCESS_MESSAGES_RECENT = 64 };
 
-struct host_link {
+struct process_messages {
     int socket;
     struct wake wake; /* for all fields below */
     struct piece *head, **tail;
@@ -23,29 +23,30 @@ struct host_link {
     struct {
         uint64_t token;
         char job[JOB_NAME_MAX + 1];
-    } recent[HOST_LINK_RECENT]; /* runs that have ended, for the log */
+    } recent[PROCESS_MESSAGES_RECENT]; /* runs that have ended, for the log */
     uint32_t recent_next;
 };
 
-void host_link_init(struct host_link *link, int socket);
+void process_messages_init(struct process_messages *link, int socket);
 /* `frame` is complete. If the node has gone, the process ends. */
-void host_link_send(struct host_link *link, const struct buffer *frame);
-/* Until host_link_release, completions by this thread wait, and then go with `frame`: the node wakes once for both. */
-void host_link_hold(struct host_link *link);
-void host_link_release(struct host_link *link, const struct buffer *frame);
-void host_link_flush(struct host_link *link); /* waits until everything is sent */
+void process_messages_send(struct process_messages *link, const struct buffer *frame);
+/* Until process_messages_release, completions by this thread wait, and then go with `frame`: the node wakes once for
+ * both. */
+void process_messages_hold(struct process_messages *link);
+void process_messages_release(struct process_messages *link, const struct buffer *frame);
+void process_messages_flush(struct process_messages *link); /* waits until everything is sent */
 
 /* Call it before the plugin knows the run. False: out of memory. */
-must_use bool host_link_add_run(struct host_link *link, const struct chronos_run *run);
-void host_link_drop_run(struct host_link *link, uint64_t token); /* start() has refused it */
-uint32_t host_link_run_count(struct host_link *link);
+must_use bool process_messages_add_run(struct process_messages *link, const struct chronos_run *run);
+void process_messages_drop_run(struct process_messages *link, uint64_t token); /* start() has refused it */
+uint32_t process_messages_run_count(struct process_messages *link);
 
 /* For struct plugin_sink; `arg` is the link. */
-int32_t host_link_complete(void *arg, uint64_t token, const struct chronos_result *result);
-int32_t host_link_output(void *arg, uint64_t token, int32_t stream, const void *data, uint64_t size);
-void host_link_defer(void *arg, uint64_t token, bool waits);
-int32_t host_link_commit(void *arg, uint64_t token, uint32_t version, struct bytes handle);
-int32_t host_link_waits(void *arg, uint64_t token, const char *why);
-void host_link_name_job(void *arg, uint64_t token, char *out, size_t out_size);
+int32_t process_messages_complete(void *arg, uint64_t token, const struct chronos_result *result);
+int32_t process_messages_output(void *arg, uint64_t token, int32_t stream, const void *data, uint64_t size);
+void process_messages_defer(void *arg, uint64_t token, bool waits);
+int32_t process_messages_commit(void *arg, uint64_t token, uint32_t version, struct bytes handle);
+int32_t process_messages_waits(void *arg, uint64_t token, const char *why);
+void process_messages_name_job(void *arg, uint64_t token, char *out, size_t out_size);
 
 #endif

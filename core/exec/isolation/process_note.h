@@ -4,6 +4,6 @@
 #define CHRONOS_EXEC_ISOLATION_PROCESS_NOTE_H
 
 /* Followed by the kind of the call (enum wire_kind; 0: none) and the run's token, both decimal. */
-#define HOST_NOTE "\036chronos-plugin-host "
+#define PROCESS_NOTE "\036chronos-plugin-host "
 
 #endif

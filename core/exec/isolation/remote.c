@@ -29,8 +29,8 @@ struct call {
     char message[ERROR_MESSAGE_SIZE];
 };
 
-/* The process makes calls of both lanes at the same time. */
-enum lane { LANE_RUNS, LANE_CHECKS, LANE_COUNT };
+/* The process makes calls of both queues at the same time. */
+enum queue { QUEUE_RUNS, QUEUE_CHECKS, QUEUE_COUNT };
 
 enum remote_state {
     REMOTE_STARTS, /* create() has not returned */
@@ -42,19 +42,19 @@ struct remote {
     const struct chronos_host *host;
     struct plugin_host_view node;
     pthread_t thread;
-    struct host_process process; /* of the thread, except for the socket and the id, which callers use */
+    struct plugin_process process; /* of the thread, except for the socket and the id, which callers use */
     struct {
         pthread_mutex_t mutex; /* held during a whole call */
         struct buffer frame;
-    } lanes[LANE_COUNT];
+    } queues[QUEUE_COUNT];
     pthread_mutex_t sending;  /* whoever holds it may use the socket */
     enum log_level log_level; /* that the process knows; under `sending` */
 
     struct wake wake; /* for all fields below */
     enum remote_state state;
     bool has_tried, is_stopping, has_review, has_detach;
-    struct call *calls[LANE_COUNT]; /* NULL: none is made */
-    uint64_t runs_lane_returned_ns;
+    struct call *calls[QUEUE_COUNT]; /* NULL: none is made */
+    uint64_t runs_queue_returned_ns;
     /* Facts about the end of the process that arrive before it ends. */
     bool has_note, has_failed;
     enum wire_kind noted_kind; /* 0: a thread of the plugin */
@@ -70,14 +70,14 @@ static uint64_t now_ns(const struct remote *remote)
 
 /* --- calls --- */
 
-/* The process reads a check only between two calls of the other lane, so the time of these does not count. */
-static int64_t time_left_ms(const struct remote *remote, const struct call *call, enum lane lane)
+/* The process reads a check only between two calls of the other queue, so the time of these does not count. */
+static int64_t time_left_ms(const struct remote *remote, const struct call *call, enum queue queue)
 {
     uint64_t now = now_ns(remote), since_ns = call->since_ns;
-    if (lane == LANE_CHECKS && remote->calls[LANE_RUNS] != NULL)
+    if (queue == QUEUE_CHECKS && remote->calls[QUEUE_RUNS] != NULL)
         return REMOTE_CALL_MS;
-    if (lane == LANE_CHECKS && remote->runs_lane_returned_ns > since_ns)
-        since_ns = remote->runs_lane_returned_ns;
+    if (queue == QUEUE_CHECKS && remote->runs_queue_returned_ns > since_ns)
+        since_ns = remote->runs_queue_returned_ns;
     return REMOTE_CALL_MS - (int64_t)((now > since_ns ? now - since_ns : 0) / NS_PER_MS);
 }
 
@@ -89,11 +89,11 @@ static void kill_late(struct remote *remote, struct call *call)
         (void)kill(remote->process.pid, SIGKILL);
 }
 
-static void wait_for_return(struct remote *remote, struct call *call, enum lane lane, bool is_sent)
+static void wait_for_return(struct remote *remote, struct call *call, enum queue queue, bool is_sent)
 {
     wake_lock(&remote->wake);
     while (!call->is_over) {
-        int64_t left_ms = is_sent ? time_left_ms(remote, call, lane) : 0;
+        int64_t left_ms = is_sent ? time_left_ms(remote, call, queue) : 0;
         if (left_ms <= 0 && !call->is_late)
             kill_late(remote, call);
         wake_wait(&remote->wake, call->is_late ? -1 : left_ms);
@@ -102,13 +102,13 @@ static void wait_for_return(struct remote *remote, struct call *call, enum lane 
 }
 
 /* False: the process does not work, and does not get the call. */
-static bool begin_call(struct remote *remote, struct call *call, enum lane lane)
+static bool begin_call(struct remote *remote, struct call *call, enum queue queue)
 {
     wake_lock(&remote->wake);
     bool works = remote->state == REMOTE_WORKS;
     call->since_ns = now_ns(remote);
     if (works)
-        remote->calls[lane] = call;
+        remote->calls[queue] = call;
     else
         memcpy(call->message, remote->reason, sizeof call->message);
     wake_unlock(&remote->wake);
@@ -125,22 +125,22 @@ static bool send_level(struct remote *remote)
     wire_head(frame, WIRE_LOG_LEVEL, 1);
     frame[WIRE_HEAD_SIZE] = (uint8_t)level;
     remote->log_level = level;
-    return host_process_send(remote->process.socket, &(struct buffer){.data = (char *)frame, .size = sizeof frame},
-                             REMOTE_CALL_MS);
+    return plugin_process_send(remote->process.socket, &(struct buffer){.data = (char *)frame, .size = sizeof frame},
+                               REMOTE_CALL_MS);
 }
 
-/* The caller holds the lane and has filled its frame. False: the plugin did not get the call. */
-static bool make_call(struct remote *remote, struct call *call, enum lane lane)
+/* The caller holds the queue and has filled its frame. False: the plugin did not get the call. */
+static bool make_call(struct remote *remote, struct call *call, enum queue queue)
 {
-    struct buffer *frame = &remote->lanes[lane].frame;
+    struct buffer *frame = &remote->queues[queue].frame;
     bool is_complete = wire_end(frame), is_sent = false;
     (void)pthread_mutex_lock(&remote->sending); /* a default mutex that no thread locks twice */
-    bool works = is_complete && begin_call(remote, call, lane);
+    bool works = is_complete && begin_call(remote, call, queue);
     if (works)
-        is_sent = send_level(remote) && host_process_send(remote->process.socket, frame, REMOTE_CALL_MS);
+        is_sent = send_level(remote) && plugin_process_send(remote->process.socket, frame, REMOTE_CALL_MS);
     (void)pthread_mutex_unlock(&remote->sending);
     if (works)
-        wait_for_return(remote, call, lane, is_sent);
+        wait_for_return(remote, call, queue, is_sent);
     if (!is_complete)
         (void)snprintf(call->message, sizeof call->message, "its parameters are too large for the plugin's process");
     if (frame->capacity > FRAME_KEPT_MAX || frame->failed != STATUS_OK) {
@@ -150,16 +150,16 @@ static bool make_call(struct remote *remote, struct call *call, enum lane lane)
     return works;
 }
 
-static struct buffer *enter_lane(struct remote *remote, enum lane lane, enum wire_kind kind)
+static struct buffer *enter_queue(struct remote *remote, enum queue queue, enum wire_kind kind)
 {
-    (void)pthread_mutex_lock(&remote->lanes[lane].mutex); /* a default mutex that no thread locks twice */
-    wire_begin(&remote->lanes[lane].frame, kind);
-    return &remote->lanes[lane].frame;
+    (void)pthread_mutex_lock(&remote->queues[queue].mutex); /* a default mutex that no thread locks twice */
+    wire_begin(&remote->queues[queue].frame, kind);
+    return &remote->queues[queue].frame;
 }
 
-static void leave_lane(struct remote *remote, enum lane lane)
+static void leave_queue(struct remote *remote, enum queue queue)
 {
-    (void)pthread_mutex_unlock(&remote->lanes[lane].mutex); /* as above */
+    (void)pthread_mutex_unlock(&remote->queues[queue].mutex); /* as above */
 }
 
 /* Returns the code. */
@@ -197,12 +197,12 @@ static int32_t remote_attach(void *self, const struct chronos_run *run, uint32_t
     struct remote *remote = self;
     struct call call = {
         .kind = handle != NULL ? WIRE_ATTACH : WIRE_START, .run_token = run->run_token, .job = run->job_name};
-    struct buffer *frame = enter_lane(remote, LANE_RUNS, call.kind);
+    struct buffer *frame = enter_queue(remote, QUEUE_RUNS, call.kind);
     if (handle != NULL)
         put_handle(frame, version, handle);
     wire_put_run(frame, run);
-    bool was_made = make_call(remote, &call, LANE_RUNS);
-    leave_lane(remote, LANE_RUNS);
+    bool was_made = make_call(remote, &call, QUEUE_RUNS);
+    leave_queue(remote, QUEUE_RUNS);
     if (!was_made)
         return fill_error(&call, CHRONOS_SHUTDOWN, CHRONOS_ERROR_RETRYABLE, err);
     if (call.code == CHRONOS_OK)
@@ -219,9 +219,9 @@ int32_t remote_start(void *self, const struct chronos_run *run, struct chronos_e
 static void tell(struct remote *remote, enum wire_kind kind, uint64_t run_token)
 {
     struct call call = {.kind = kind, .run_token = run_token, .job = ""};
-    put_u64(enter_lane(remote, LANE_RUNS, kind), run_token);
-    (void)make_call(remote, &call, LANE_RUNS); /* without a process there is no run either */
-    leave_lane(remote, LANE_RUNS);
+    put_u64(enter_queue(remote, QUEUE_RUNS, kind), run_token);
+    (void)make_call(remote, &call, QUEUE_RUNS); /* without a process there is no run either */
+    leave_queue(remote, QUEUE_RUNS);
 }
 
 static void remote_committed(void *self, uint64_t run_token)
@@ -238,39 +238,39 @@ static void remote_release(void *self, uint32_t version, const struct chronos_by
 {
     struct remote *remote = self;
     struct call call = {.kind = WIRE_RELEASE, .job = ""};
-    put_handle(enter_lane(remote, LANE_RUNS, WIRE_RELEASE), version, handle);
-    (void)make_call(remote, &call, LANE_RUNS); /* the plugin cannot rely on this call */
-    leave_lane(remote, LANE_RUNS);
+    put_handle(enter_queue(remote, QUEUE_RUNS, WIRE_RELEASE), version, handle);
+    (void)make_call(remote, &call, QUEUE_RUNS); /* the plugin cannot rely on this call */
+    leave_queue(remote, QUEUE_RUNS);
 }
 
 void remote_cancel(void *self, uint64_t run_token, int32_t reason, uint64_t grace_ms)
 {
     struct remote *remote = self;
     struct call call = {.kind = WIRE_CANCEL, .run_token = run_token, .job = ""};
-    struct buffer *frame = enter_lane(remote, LANE_RUNS, WIRE_CANCEL);
+    struct buffer *frame = enter_queue(remote, QUEUE_RUNS, WIRE_CANCEL);
     put_u64(frame, run_token);
     put_u32(frame, (uint32_t)reason);
     put_u64(frame, grace_ms);
-    (void)make_call(remote, &call, LANE_RUNS); /* without a process there is no run either */
-    leave_lane(remote, LANE_RUNS);
+    (void)make_call(remote, &call, QUEUE_RUNS); /* without a process there is no run either */
+    leave_queue(remote, QUEUE_RUNS);
 }
 
 void remote_drain(void *self, uint64_t grace_ms)
 {
     struct remote *remote = self;
     struct call call = {.kind = WIRE_DRAIN, .job = ""};
-    put_u64(enter_lane(remote, LANE_RUNS, WIRE_DRAIN), grace_ms);
-    (void)make_call(remote, &call, LANE_RUNS); /* as for cancel */
-    leave_lane(remote, LANE_RUNS);
+    put_u64(enter_queue(remote, QUEUE_RUNS, WIRE_DRAIN), grace_ms);
+    (void)make_call(remote, &call, QUEUE_RUNS); /* as for cancel */
+    leave_queue(remote, QUEUE_RUNS);
 }
 
 static int32_t check(struct remote *remote, enum wire_kind kind, const struct chronos_run *run,
                      struct chronos_error *err)
 {
     struct call call = {.kind = kind, .job = run->job_name};
-    wire_put_run(enter_lane(remote, LANE_CHECKS, kind), run);
-    bool was_made = make_call(remote, &call, LANE_CHECKS);
-    leave_lane(remote, LANE_CHECKS);
+    wire_put_run(enter_queue(remote, QUEUE_CHECKS, kind), run);
+    bool was_made = make_call(remote, &call, QUEUE_CHECKS);
+    leave_queue(remote, QUEUE_CHECKS);
     if (!was_made)
         return fill_error(&call, CHRONOS_BUSY, CHRONOS_ERROR_RETRYABLE, err);
     return call.code == CHRONOS_OK ? CHRONOS_OK : fill_error(&call, call.code, call.flags, err);
@@ -310,11 +310,11 @@ static bool take_returned(struct remote *remote, struct reader *body)
 {
     enum wire_kind kind = (enum wire_kind)take_u8(body);
     const struct wire_return returned = wire_take_return(body);
-    enum lane lane = kind == WIRE_VALIDATE || kind == WIRE_REVIEW ? LANE_CHECKS : LANE_RUNS;
+    enum queue queue = kind == WIRE_VALIDATE || kind == WIRE_REVIEW ? QUEUE_CHECKS : QUEUE_RUNS;
     if (!reader_done(body))
         return false;
     wake_lock(&remote->wake);
-    struct call *call = remote->calls[lane];
+    struct call *call = remote->calls[queue];
     bool is_expected = call != NULL && call->kind == kind;
     if (is_expected) {
         call->code = returned.code;
@@ -322,9 +322,9 @@ static bool take_returned(struct remote *remote, struct reader *body)
         call->flags = returned.flags;
         (void)snprintf(call->message, sizeof call->message, "%s", returned.message);
         call->is_over = true;
-        remote->calls[lane] = NULL;
-        if (lane == LANE_RUNS)
-            remote->runs_lane_returned_ns = now_ns(remote);
+        remote->calls[queue] = NULL;
+        if (queue == QUEUE_RUNS)
+            remote->runs_queue_returned_ns = now_ns(remote);
         wake_signal_all(&remote->wake);
     }
     wake_unlock(&remote->wake);
@@ -452,11 +452,11 @@ static void take_line(void *arg, const char *text)
     struct remote *remote = arg;
     unsigned kind;
     unsigned long long token;
-    if (strncmp(text, HOST_NOTE, strlen(HOST_NOTE)) != 0) {
+    if (strncmp(text, PROCESS_NOTE, strlen(PROCESS_NOTE)) != 0) {
         remote->host->ops->log(remote->host, CHRONOS_LOG_INFO, text, strlen(text));
         return;
     }
-    if (sscanf(text + strlen(HOST_NOTE), "%u %llu", &kind, &token) != 2 || kind >= WIRE_REQUESTS_END)
+    if (sscanf(text + strlen(PROCESS_NOTE), "%u %llu", &kind, &token) != 2 || kind >= WIRE_REQUESTS_END)
         return;
     wake_lock(&remote->wake);
     remote->has_note = true;
@@ -470,29 +470,29 @@ static void take_line(void *arg, const char *text)
 /* The call that has ended the process; NULL: none, or it is not known. */
 static const struct call *find_culprit(const struct remote *remote)
 {
-    for (int lane = 0; lane < LANE_COUNT; lane++)
-        if (remote->calls[lane] != NULL && remote->calls[lane]->is_late)
-            return remote->calls[lane];
+    for (int queue = 0; queue < QUEUE_COUNT; queue++)
+        if (remote->calls[queue] != NULL && remote->calls[queue]->is_late)
+            return remote->calls[queue];
     if (remote->has_failed) { /* create() has returned an error, or the plugin has called fail() */
-        const struct call *call = remote->calls[LANE_RUNS];
+        const struct call *call = remote->calls[QUEUE_RUNS];
         return call != NULL && call->kind == WIRE_CREATE ? call : NULL;
     }
-    for (int lane = 0; lane < LANE_COUNT; lane++)
-        if (remote->calls[lane] != NULL && (!remote->has_note || remote->calls[lane]->kind == remote->noted_kind))
-            return remote->calls[lane];
+    for (int queue = 0; queue < QUEUE_COUNT; queue++)
+        if (remote->calls[queue] != NULL && (!remote->has_note || remote->calls[queue]->kind == remote->noted_kind))
+            return remote->calls[queue];
     return NULL;
 }
 
-static void write_cause(const struct remote *remote, const struct call *culprit, enum host_state state, int status,
+static void write_cause(const struct remote *remote, const struct call *culprit, enum process_state state, int status,
                         char *out, size_t size)
 {
     char how[96];
-    host_status_write(status, how, sizeof how);
+    process_status_write(status, how, sizeof how);
     if (culprit != NULL && culprit->is_late)
         (void)snprintf(out, size, "it did not return within %d s", REMOTE_CALL_MS / 1000);
     else if (remote->has_failed)
         (void)snprintf(out, size, "%s", remote->failure);
-    else if (state == HOST_BROKE_PROTOCOL)
+    else if (state == PROCESS_BROKE_PROTOCOL)
         (void)snprintf(out, size, "its process sent an invalid message");
     else if (culprit == NULL)
         (void)snprintf(out, size, "a thread of the plugin ended its process: %s", how);
@@ -503,16 +503,16 @@ static void write_cause(const struct remote *remote, const struct call *culprit,
 /* All calls in progress return. A run that was being started has ended as lost already. */
 static void end_calls(struct remote *remote, const struct call *culprit)
 {
-    for (int lane = 0; lane < LANE_COUNT; lane++) {
-        struct call *call = remote->calls[lane];
+    for (int queue = 0; queue < QUEUE_COUNT; queue++) {
+        struct call *call = remote->calls[queue];
         if (call == NULL)
             continue;
-        bool is_check = lane == LANE_CHECKS;
+        bool is_check = queue == QUEUE_CHECKS;
         call->code = !is_check ? CHRONOS_OK : call == culprit ? CHRONOS_INVALID : CHRONOS_BUSY;
         call->flags = is_check && call != culprit ? CHRONOS_ERROR_RETRYABLE : 0;
         memcpy(call->message, remote->reason, sizeof call->message);
         call->is_over = true;
-        remote->calls[lane] = NULL;
+        remote->calls[queue] = NULL;
     }
     wake_signal_all(&remote->wake);
 }
@@ -554,7 +554,7 @@ static bool is_wanted(const struct remote *remote, const struct call *culprit)
 }
 
 /* The sink first ends the runs, then the calls return, so that no run is without an end. */
-static void report_end(struct remote *remote, enum host_state state, int status, int64_t pause_ms)
+static void report_end(struct remote *remote, enum process_state state, int status, int64_t pause_ms)
 {
     char cause[CAUSE_SIZE], job[JOB_NAME_MAX + 1];
     wake_lock(&remote->wake);
@@ -599,7 +599,7 @@ static bool send_create(struct remote *remote)
     wire_begin(&frame, WIRE_CREATE);
     wire_put_instance(&frame, &instance);
     wire_put_params(&frame, remote->node.params->items, remote->node.params->count);
-    bool is_sent = wire_end(&frame) && host_process_send(remote->process.socket, &frame, REMOTE_CALL_MS);
+    bool is_sent = wire_end(&frame) && plugin_process_send(remote->process.socket, &frame, REMOTE_CALL_MS);
     buffer_deinit(&frame);
     return is_sent;
 }
@@ -612,20 +612,20 @@ static void set_state(struct remote *remote, enum remote_state state)
 }
 
 /* False: create() has failed or hangs, or the process has ended. */
-static bool create(struct remote *remote, const struct host_watcher *watcher, struct call *call,
-                   enum host_state *ret_state)
+static bool create(struct remote *remote, const struct process_watcher *watcher, struct call *call,
+                   enum process_state *ret_state)
 {
     call->since_ns = now_ns(remote);
     wake_lock(&remote->wake);
-    remote->calls[LANE_RUNS] = call;
+    remote->calls[QUEUE_RUNS] = call;
     wake_unlock(&remote->wake);
-    *ret_state = send_create(remote) ? HOST_RUNS : HOST_ENDED;
-    while (*ret_state == HOST_RUNS && !call->is_over) { /* only this thread changes it */
-        int64_t left_ms = time_left_ms(remote, call, LANE_RUNS);
+    *ret_state = send_create(remote) ? PROCESS_RUNS : PROCESS_ENDED;
+    while (*ret_state == PROCESS_RUNS && !call->is_over) { /* only this thread changes it */
+        int64_t left_ms = time_left_ms(remote, call, QUEUE_RUNS);
         call->is_late = left_ms <= 0;
         if (call->is_late)
             return false;
-        *ret_state = host_process_watch(&remote->process, left_ms, watcher);
+        *ret_state = plugin_process_watch(&remote->process, left_ms, watcher);
     }
     if (!call->is_over)
         return false;
@@ -633,7 +633,7 @@ static bool create(struct remote *remote, const struct host_watcher *watcher, st
     remote->has_review = (call->flags & WIRE_HAS_REVIEW) != 0;
     remote->has_detach |= (call->flags & WIRE_HAS_DETACH) != 0; /* the node may still have calls for it */
     if (call->code != STATUS_OK) { /* it counts as in progress, so that the report names it */
-        remote->calls[LANE_RUNS] = call;
+        remote->calls[QUEUE_RUNS] = call;
         remote->has_failed = true;
         (void)snprintf(remote->failure, sizeof remote->failure, "%.255s", call->message);
     }
@@ -652,11 +652,11 @@ static void begin_work(struct remote *remote)
     wake_unlock(&remote->wake);
 }
 
-static void serve(struct remote *remote, const struct host_watcher *watcher, enum host_state *ret_state)
+static void serve(struct remote *remote, const struct process_watcher *watcher, enum process_state *ret_state)
 {
     bool has_failed = false;
-    while (*ret_state == HOST_RUNS && !has_failed) {
-        *ret_state = host_process_watch(&remote->process, -1, watcher);
+    while (*ret_state == PROCESS_RUNS && !has_failed) {
+        *ret_state = plugin_process_watch(&remote->process, -1, watcher);
         wake_lock(&remote->wake);
         has_failed = remote->has_failed;
         wake_unlock(&remote->wake);
@@ -664,7 +664,7 @@ static void serve(struct remote *remote, const struct host_watcher *watcher, enu
 }
 
 /* A caller may use the socket, and wait until it is writable, or may be about to kill the process. */
-static int end_process(struct remote *remote, const struct host_watcher *watcher, struct host_process *ret)
+static int end_process(struct remote *remote, const struct process_watcher *watcher, struct plugin_process *ret)
 {
     set_state(remote, REMOTE_RESTS);
     (void)kill(remote->process.pid, SIGKILL);   /* fails only if it has been collected, which happens here */
@@ -675,7 +675,7 @@ static int end_process(struct remote *remote, const struct host_watcher *watcher
     remote->process.socket = -1;
     wake_unlock(&remote->wake);
     (void)pthread_mutex_unlock(&remote->sending); /* as above */
-    return host_process_end(ret, watcher);
+    return plugin_process_end(ret, watcher);
 }
 
 static void report_no_process(struct remote *remote, const struct error *err, int64_t pause_ms)
@@ -684,18 +684,18 @@ static void report_no_process(struct remote *remote, const struct error *err, in
     remote->has_failed = true;
     (void)snprintf(remote->failure, sizeof remote->failure, "%.255s", err->message);
     wake_unlock(&remote->wake);
-    report_end(remote, HOST_ENDED, 0, pause_ms);
+    report_end(remote, PROCESS_ENDED, 0, pause_ms);
 }
 
 /* Returns after the end of the process. */
 static void run_process(struct remote *remote, int64_t pause_ms)
 {
-    const struct host_watcher watcher = {.frame = take_frame, .line = take_line, .arg = remote};
+    const struct process_watcher watcher = {.frame = take_frame, .line = take_line, .arg = remote};
     struct call call = {.kind = WIRE_CREATE, .job = ""};
-    struct host_process process;
+    struct plugin_process process;
     struct error err;
-    enum host_state state = HOST_RUNS;
-    if (host_process_start(remote->node.component->id, &process, &err) != STATUS_OK) {
+    enum process_state state = PROCESS_RUNS;
+    if (plugin_process_start(remote->node.component->id, &process, &err) != STATUS_OK) {
         report_no_process(remote, &err, pause_ms);
         return;
     }
@@ -710,7 +710,7 @@ static void run_process(struct remote *remote, int64_t pause_ms)
     }
     int status = end_process(remote, &watcher, &process);
     report_end(remote, state, status, pause_ms);
-    host_process_deinit(&process);
+    plugin_process_deinit(&process);
 }
 
 /* False: the instance is to end. */
@@ -745,9 +745,9 @@ static void *live(void *arg)
 
 static void release(struct remote *remote)
 {
-    for (int lane = 0; lane < LANE_COUNT; lane++) {
-        buffer_deinit(&remote->lanes[lane].frame);
-        (void)pthread_mutex_destroy(&remote->lanes[lane].mutex);
+    for (int queue = 0; queue < QUEUE_COUNT; queue++) {
+        buffer_deinit(&remote->queues[queue].frame);
+        (void)pthread_mutex_destroy(&remote->queues[queue].mutex);
     }
     (void)pthread_mutex_destroy(&remote->sending);
     wake_deinit(&remote->wake);
@@ -774,9 +774,9 @@ int32_t remote_create(const struct chronos_host *host, void **self, struct chron
     remote->node = plugin_host_view(host);
     (void)snprintf(remote->reason, sizeof remote->reason, "plugin %s has not started yet",
                    remote->node.component->plugin_name);
-    for (int lane = 0; lane < LANE_COUNT; lane++) {
-        buffer_init(&remote->lanes[lane].frame, PLUGIN_FRAME_MAX);
-        (void)pthread_mutex_init(&remote->lanes[lane].mutex, NULL); /* needs no resource that could run out */
+    for (int queue = 0; queue < QUEUE_COUNT; queue++) {
+        buffer_init(&remote->queues[queue].frame, PLUGIN_FRAME_MAX);
+        (void)pthread_mutex_init(&remote->queues[queue].mutex, NULL); /* needs no resource that could run out */
     }
     (void)pthread_mutex_init(&remote->sending, NULL); /* as above */
     wake_init(&remote->wake);
@@ -803,9 +803,9 @@ void remote_destroy(void *self)
         (void)kill(remote->process.pid, SIGKILL);
     wake_signal_all(&remote->wake);
     wake_unlock(&remote->wake);
-    (void)enter_lane(remote, LANE_RUNS, WIRE_DESTROY);
-    (void)make_call(remote, &call, LANE_RUNS); /* without a process there is nothing to destroy */
-    leave_lane(remote, LANE_RUNS);
+    (void)enter_queue(remote, QUEUE_RUNS, WIRE_DESTROY);
+    (void)make_call(remote, &call, QUEUE_RUNS); /* without a process there is nothing to destroy */
+    leave_queue(remote, QUEUE_RUNS);
     (void)pthread_join(remote->thread, NULL); /* cannot fail: it is joined only here */
     release(remote);
 }

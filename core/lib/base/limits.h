@@ -106,7 +106,7 @@ enum {
     WALK_INSTANTS_PER_TURN = 1000, /* due times of one job that one turn of the event loop evaluates */
     /* Of one search for a due time that calendars allow: some milliseconds. 16 schedules that a calendar refuses on
      * each day of SCHEDULE_YEARS_MAX take half of it. */
-    SLOT_SEARCH_STEPS_MAX = 100000,
+    DUE_TIME_SEARCH_STEPS_MAX = 100000,
     UPCOMING_STEPS_MAX = 2000000, /* of one request for upcoming times, which works in slices */
     /* If a job's mark is this far in the future, a clock was wrong: an explicit edit resets it. */
     MARK_AHEAD_MENDED_MS = 300000,
@@ -169,7 +169,7 @@ enum {
     DEPENDS_INLINE_MAX = 256,    /* of them that the event loop looks up itself; the thread pool takes longer lists */
     LINKS_FOLLOWED_MAX = 100000, /* by the search for a cycle */
     BACKFILLS_MAX = 1000,        /* of all jobs: the leader looks at each of them in every turn */
-    BACKFILL_SLOTS_MAX = 100000,
+    BACKFILL_DUE_TIMES_MAX = 100000,
     BACKFILL_PARALLEL_MAX = 100,
     CALL_KEY_MAX = 128, /* bytes, as the next two */
     CALL_GROUP_MAX = 64,

@@ -142,34 +142,34 @@ int calendar_rules_refuse(const struct calendar_rules *rules, const struct zone 
     return allowed ? -1 : (int)rules->exclude_count;
 }
 
-enum slot_search schedule_search_allowed(struct schedule_cursor *cursor, const struct calendar_rules *rules,
-                                         int64_t from_ms, int64_t *ret_ms)
+enum due_time_search schedule_search_allowed(struct schedule_cursor *cursor, const struct calendar_rules *rules,
+                                             int64_t from_ms, int64_t *ret_ms)
 {
     int64_t until_ms;
-    /* The years count from the first slot, which @at and R/ can put anywhere. */
-    bool has_slot = schedule_cursor_next(cursor, from_ms, ret_ms);
-    const int64_t first_ms = has_slot ? *ret_ms : from_ms;
+    /* The years count from the first due time, which @at and R/ can put anywhere. */
+    bool has_due_time = schedule_cursor_next(cursor, from_ms, ret_ms);
+    const int64_t first_ms = has_due_time ? *ret_ms : from_ms;
     const int64_t limit_ms = first_ms < INSTANT_MS_MAX - SEARCH_MS ? first_ms + SEARCH_MS : INSTANT_MS_MAX;
-    for (; has_slot && *ret_ms <= limit_ms; has_slot = schedule_cursor_next(cursor, from_ms, ret_ms)) {
+    for (; has_due_time && *ret_ms <= limit_ms; has_due_time = schedule_cursor_next(cursor, from_ms, ret_ms)) {
         const int refused = calendar_rules_refuse(rules, schedule_zone(cursor->schedule), *ret_ms, &until_ms);
         if (refused < 0)
-            return SLOT_FOUND;
+            return DUE_TIME_FOUND;
         cursor->steps += (uint32_t)refused + ((uint32_t)refused < rules->exclude_count ? 1 : rules->only_count);
-        if (cursor->steps >= SLOT_SEARCH_STEPS_MAX)
-            return SLOT_UNKNOWN;
+        if (cursor->steps >= DUE_TIME_SEARCH_STEPS_MAX)
+            return DUE_TIME_UNKNOWN;
         from_ms = until_ms - 1 > *ret_ms ? until_ms - 1 : *ret_ms;
     }
     *ret_ms = limit_ms;
-    return SLOT_NONE;
+    return DUE_TIME_NONE;
 }
 
 bool schedule_next_allowed(const struct schedule *schedule, const struct calendar_rules *rules, int64_t from_ms,
                            int64_t *ret_ms)
 {
     struct schedule_cursor cursor = schedule_cursor_of(schedule);
-    int64_t slot_ms;
-    if (schedule_search_allowed(&cursor, rules, from_ms, &slot_ms) == SLOT_NONE)
+    int64_t due_time_ms;
+    if (schedule_search_allowed(&cursor, rules, from_ms, &due_time_ms) == DUE_TIME_NONE)
         return false;
-    *ret_ms = slot_ms;
+    *ret_ms = due_time_ms;
     return true;
 }

@@ -26,8 +26,8 @@ bool calendar_has_yearly_range(const struct calendar *calendar);
 bool calendar_contains(const struct calendar *calendar, const struct zone *job_zone, int64_t at_ms,
                        int64_t *ret_until_ms);
 
-/* Which slots of a schedule a job takes: none of `exclude` contains them, and, where there are any, one of `only` does.
- * Borrowed. */
+/* Which due times of a schedule a job takes: none of `exclude` contains them, and, where there are any, one of `only`
+ * does. Borrowed. */
 struct calendar_rules {
     const struct calendar *const *exclude, *const *only;
     uint32_t exclude_count, only_count;
@@ -37,17 +37,17 @@ struct calendar_rules {
 int calendar_rules_refuse(const struct calendar_rules *rules, const struct zone *job_zone, int64_t at_ms,
                           int64_t *ret_until_ms);
 
-enum slot_search {
-    SLOT_FOUND,
-    SLOT_NONE,    /* within SCHEDULE_YEARS_MAX years of the first slot */
-    SLOT_UNKNOWN, /* the cursor has reached SLOT_SEARCH_STEPS_MAX */
+enum due_time_search {
+    DUE_TIME_FOUND,
+    DUE_TIME_NONE,    /* within SCHEDULE_YEARS_MAX years of the first due time */
+    DUE_TIME_UNKNOWN, /* the cursor has reached DUE_TIME_SEARCH_STEPS_MAX */
 };
-/* The first slot after from_ms that the rules allow; it skips refused periods in one step. Without one,
+/* The first due time after from_ms that the rules allow; it skips refused periods in one step. Without one,
  * *ret_ms tells how far the search came. */
-enum slot_search schedule_search_allowed(struct schedule_cursor *cursor, const struct calendar_rules *rules,
-                                         int64_t from_ms, int64_t *ret_ms);
-/* The same for the check of a job, which must not refuse what it cannot disprove. False: SLOT_NONE. Otherwise no slot
- * before *ret_ms is allowed. */
+enum due_time_search schedule_search_allowed(struct schedule_cursor *cursor, const struct calendar_rules *rules,
+                                             int64_t from_ms, int64_t *ret_ms);
+/* The same for the check of a job, which must not refuse what it cannot disprove. False: DUE_TIME_NONE. Otherwise no
+ * due time before *ret_ms is allowed. */
 bool schedule_next_allowed(const struct schedule *schedule, const struct calendar_rules *rules, int64_t from_ms,
                            int64_t *ret_ms);
 

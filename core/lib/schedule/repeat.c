@@ -112,7 +112,7 @@ enum status repeat_parse(const char *text, size_t size, struct repeat *ret, stru
     return STATUS_OK;
 }
 
-/* --- slots --- */
+/* --- due times --- */
 
 static int64_t floor_div(int64_t a, int64_t b)
 {
@@ -120,7 +120,7 @@ static int64_t floor_div(int64_t a, int64_t b)
 }
 
 /* The start's local time, moved by k times the months and days; 31 January plus a month is the last day of February. */
-static int64_t local_slot(const struct repeat *repeat, int64_t local_start, int64_t k)
+static int64_t local_due_time(const struct repeat *repeat, int64_t local_start, int64_t k)
 {
     int64_t day = floor_div(local_start, DAY_SECONDS), year;
     int month, day_of_month;
@@ -135,13 +135,13 @@ static int64_t local_slot(const struct repeat *repeat, int64_t local_start, int6
 }
 
 /* *ret_skipped: its local time does not exist, and dst_gap says that it does not run; *ret_ms is the end of the gap. */
-static int64_t slot_at(const struct schedule *schedule, const struct repeat *repeat, int64_t k, bool *ret_skipped)
+static int64_t due_time_at(const struct schedule *schedule, const struct repeat *repeat, int64_t k, bool *ret_skipped)
 {
     *ret_skipped = false;
     if (repeat->months == 0 && repeat->days == 0)
         return repeat->start_ms + k * repeat->elapsed_ms;
     int64_t start_s = floor_div(repeat->start_ms, SECOND_MS), found[2], gap_end;
-    int64_t local = local_slot(repeat, start_s + zone_offset(schedule->zone, start_s), k);
+    int64_t local = local_due_time(repeat, start_s + zone_offset(schedule->zone, start_s), k);
     int count = k == 0 ? 0 : local_time_find(schedule->zone, local, found, &gap_end);
     int64_t second = k == 0 ? start_s : gap_end; /* the start itself is an instant */
     if (count > 0)
@@ -151,32 +151,32 @@ static int64_t slot_at(const struct schedule *schedule, const struct repeat *rep
     return second * SECOND_MS + (repeat->start_ms - start_s * SECOND_MS) + k * repeat->elapsed_ms;
 }
 
-/* Above the number of slots up to any instant that a schedule can have. */
-static int64_t slots_until(const struct repeat *repeat, int64_t ms)
+/* Above the number of due times up to any instant that a schedule can have. */
+static int64_t due_times_until(const struct repeat *repeat, int64_t ms)
 {
     int64_t least_ms = (repeat->months * INT64_C(28) + repeat->days) * DAY_SECONDS * SECOND_MS + repeat->elapsed_ms;
     return ms < repeat->start_ms ? 0 : (ms - repeat->start_ms) / least_ms + 2;
 }
 
-/* The first k whose slot lies after from_ms: slots never go back, so the distance is halved. */
+/* The first k whose due time lies after from_ms: due times never go back, so the distance is halved. */
 bool repeat_next(const struct schedule *schedule, const struct repeat *repeat, int64_t from_ms, int64_t *ret_ms)
 {
-    int64_t low = 0, high = slots_until(repeat, from_ms);
+    int64_t low = 0, high = due_times_until(repeat, from_ms);
     bool skipped;
     while (low < high) {
         int64_t middle = low + (high - low) / 2;
-        if (slot_at(schedule, repeat, middle, &skipped) > from_ms)
+        if (due_time_at(schedule, repeat, middle, &skipped) > from_ms)
             high = middle;
         else
             low = middle + 1;
     }
     for (; repeat->count == 0 || low < repeat->count; low++) {
-        int64_t slot_ms = slot_at(schedule, repeat, low, &skipped);
-        if (slot_ms > INSTANT_MS_MAX)
+        int64_t due_time_ms = due_time_at(schedule, repeat, low, &skipped);
+        if (due_time_ms > INSTANT_MS_MAX)
             return false;
-        if (skipped || slot_ms <= from_ms)
+        if (skipped || due_time_ms <= from_ms)
             continue;
-        *ret_ms = slot_ms;
+        *ret_ms = due_time_ms;
         return true;
     }
     return false;

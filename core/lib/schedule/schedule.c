@@ -64,7 +64,7 @@ static bool passed_before(const struct zone *zone, uint32_t span, int64_t local,
 }
 
 /* Whether a fixed time is in the gap at the start of the span, and the local clock shows it at no other time. */
-static bool gap_has_slot(const struct zone *zone, uint32_t span, const struct cron *cron)
+static bool gap_has_due_time(const struct zone *zone, uint32_t span, const struct cron *cron)
 {
     int64_t local = zone_span_start(zone, span) + zone->offsets[span - 1], until = local;
     int64_t gap_end = zone_span_start(zone, span) + zone->offsets[span];
@@ -76,7 +76,7 @@ static bool gap_has_slot(const struct zone *zone, uint32_t span, const struct cr
     return false;
 }
 
-/* The first slot at UTC seconds [first, end), within one span. */
+/* The first due time at UTC seconds [first, end), within one span. */
 static bool span_next(const struct schedule *schedule, const struct cron *cron, uint32_t span, int64_t first,
                       int64_t end, int64_t *ret_s)
 {
@@ -84,7 +84,7 @@ static bool span_next(const struct schedule *schedule, const struct cron *cron, 
     int64_t offset = zone->offsets[span], local = first + offset;
     bool interval = cron_is_interval(cron);
     if (!interval && schedule->dst_gap == DST_GAP_FIRE && span > 0 && first == zone_span_start(zone, span) &&
-        zone->offsets[span - 1] < offset && gap_has_slot(zone, span, cron)) {
+        zone->offsets[span - 1] < offset && gap_has_due_time(zone, span, cron)) {
         *ret_s = first;
         return true;
     }
@@ -204,7 +204,7 @@ bool schedule_cursor_next(struct schedule_cursor *cursor, int64_t from_ms, int64
     return earliest != INT64_MAX;
 }
 
-/* Between `low`, where a slot lies behind, and `high`, where none does, the search halves the distance. */
+/* Between `low`, where a due time lies behind, and `high`, where none does, the search halves the distance. */
 bool schedule_previous(const struct schedule *schedule, int64_t before_ms, int64_t *ret_ms)
 {
     int64_t low, high = before_ms - 1, next;

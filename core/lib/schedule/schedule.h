@@ -65,7 +65,7 @@ bool schedule_cursor_next(struct schedule_cursor *cursor, int64_t from_ms, int64
 bool schedule_is_manual(const struct schedule *schedule);  /* only @manually and @reboot: never due by time */
 bool schedule_has_reboot(const struct schedule *schedule); /* contains @reboot */
 bool schedule_is_once(const struct schedule *schedule);    /* only @at */
-bool schedule_has_end(const struct schedule *schedule);    /* only @at and R<n>/: there is a last slot */
+bool schedule_has_end(const struct schedule *schedule);    /* only @at and R<n>/: there is a last due time */
 bool schedule_is_repeat(const struct schedule *schedule);  /* only R<n>/ */
 bool schedule_has_picked(const struct schedule *schedule); /* contains H: each job has its own values */
 
@@ -114,8 +114,8 @@ size_t schedule_memory(const struct schedule *schedule); /* in bytes, without th
 
 /* Keeps equal cron schedules once, for an owner of many. One thread. */
 struct schedule_pool {
-    struct schedule **slots; /* open addressing, power of two */
-    uint32_t *hashes;        /* 0: the slot is empty */
+    struct schedule **due_times; /* open addressing, power of two */
+    uint32_t *hashes;            /* 0: the due time is empty */
     uint32_t count, capacity;
     uint64_t seed;
 };

@@ -50,11 +50,11 @@ struct at {
     int64_t at_ms;
 };
 
-/* ISO 8601: slot k, from 0, is the start plus k periods. Months and days count on the local clock, the rest is elapsed
- * time. */
+/* ISO 8601: due time k, from 0, is the start plus k periods. Months and days count on the local clock, the rest is
+ * elapsed time. */
 struct repeat {
     uint8_t kind;
-    uint32_t count; /* slots; 0: no end */
+    uint32_t count; /* due times; 0: no end */
     int32_t months, days;
     int64_t elapsed_ms, start_ms;
 };

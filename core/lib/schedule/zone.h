@@ -27,7 +27,7 @@ int32_t zone_offset(const struct zone *zone, int64_t unix_s);
 bool zone_keeps_changing(const struct zone *zone);
 
 /* A zone with the rules of `before` until at_s and those of `after` from then on. A fixed time that both have around
- * at_s is one slot, as when the clock changes. */
+ * at_s is one due time, as when the clock changes. */
 must_use enum status zone_splice(const struct zone *before, const struct zone *after, int64_t at_s, struct zone **ret,
                                  struct error *err);
 bool zone_equals(const struct zone *a, const struct zone *b); /* both have the same local time at every instant */

@@ -177,7 +177,7 @@ void dial_try(struct dial *dial)
 {
     dial->next_ms = 0;
     /* An older version takes a probe for a link, so it must not replace a control link. */
-    bool is_used = !dial->peer->is_probe || dial->lane == LANE_BULK;
+    bool is_used = !dial->peer->is_probe || dial->channel == CHANNEL_BULK;
     if (is_used && dial->link == NULL && dial->lookup == NULL && !dial->peer->is_self)
         begin(dial);
 }
@@ -210,16 +210,16 @@ enum status peer_new(struct transport *transport, const struct transport_peer *c
                           .is_probe = config->is_probe,
                           .parsed = parsed};
     memcpy(peer->address, config->address, strlen(config->address) + 1);
-    for (int lane = 0; lane < LANE_COUNT; lane++)
-        peer->dials[lane] = (struct dial){.peer = peer, .lane = lane, .backoff_ms = BACKOFF_MIN_MS};
+    for (int channel = 0; channel < CHANNEL_COUNT; channel++)
+        peer->dials[channel] = (struct dial){.peer = peer, .channel = channel, .backoff_ms = BACKOFF_MIN_MS};
     *ret = peer;
     return STATUS_OK;
 }
 
 void peer_free(struct peer *peer)
 {
-    for (int lane = 0; lane < LANE_COUNT; lane++) {
-        struct dial *dial = &peer->dials[lane];
+    for (int channel = 0; channel < CHANNEL_COUNT; channel++) {
+        struct dial *dial = &peer->dials[channel];
         if (dial->lookup != NULL) {
             dial->lookup->dial = NULL;
             (void)uv_cancel((uv_req_t *)&dial->lookup->request); /* if it cannot be cancelled, its result is ignored */
@@ -237,8 +237,8 @@ void peer_free(struct peer *peer)
 
 void peer_dial(struct peer *peer)
 {
-    for (int lane = 0; lane < LANE_COUNT; lane++) {
-        peer->dials[lane].backoff_ms = BACKOFF_MIN_MS;
-        dial_try(&peer->dials[lane]);
+    for (int channel = 0; channel < CHANNEL_COUNT; channel++) {
+        peer->dials[channel].backoff_ms = BACKOFF_MIN_MS;
+        dial_try(&peer->dials[channel]);
     }
 }

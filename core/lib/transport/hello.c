@@ -8,7 +8,7 @@ void hello_encode(const struct hello *hello, struct buffer *out)
 {
     put_u16(out, hello->protocol_min);
     put_u16(out, hello->protocol_max);
-    put_u8(out, (uint8_t)hello->lane);
+    put_u8(out, (uint8_t)hello->channel);
     buffer_append(out, hello->cluster_id.bytes, sizeof hello->cluster_id.bytes);
     put_u64(out, hello->node);
     put_u64(out, hello->session);
@@ -57,7 +57,7 @@ enum status hello_decode(struct bytes encoded, struct hello *ret, struct error *
     struct reader r = reader_of(encoded.data, encoded.size);
     hello.protocol_min = take_u16(&r);
     hello.protocol_max = take_u16(&r);
-    uint8_t lane = take_u8(&r);
+    uint8_t channel = take_u8(&r);
     take_raw(&r, hello.cluster_id.bytes, sizeof hello.cluster_id.bytes);
     hello.node = take_u64(&r);
     hello.session = take_u64(&r);
@@ -76,13 +76,14 @@ enum status hello_decode(struct bytes encoded, struct hello *ret, struct error *
     }
     if (r.failed)
         return error_set(err, STATUS_MALFORMED, "its introduction is incomplete or damaged");
-    if (hello.protocol_min == 0 || hello.protocol_min > hello.protocol_max || lane >= LANE_COUNT || hello.node == 0)
+    if (hello.protocol_min == 0 || hello.protocol_min > hello.protocol_max || channel >= CHANNEL_COUNT ||
+        hello.node == 0)
         return error_set(err, STATUS_MALFORMED, "its introduction has an invalid protocol, lane or id");
     if (!is_name(hello.name) || (hello.address[0] != '\0' && !is_callable(hello.address)))
         return error_set(err, STATUS_MALFORMED, "its introduction has an invalid node_id or address");
     if (!is_http(hello.http_address))
         hello.http_address[0] = '\0';
-    hello.lane = lane;
+    hello.channel = channel;
     *ret = hello;
     return STATUS_OK;
 }

@@ -13,7 +13,7 @@
 enum { PROTOCOL_MIN = 1, PROTOCOL_MAX = 1 };
 
 /* Each peer has two links, so that a snapshot cannot delay a heartbeat. */
-enum transport_lane { LANE_CONTROL, LANE_BULK, LANE_COUNT };
+enum transport_channel { CHANNEL_CONTROL, CHANNEL_BULK, CHANNEL_COUNT };
 
 enum { HELLO_ADDRESS_SIZE = NODE_ADDRESS_MAX + 1, HELLO_HTTP_SIZE = sizeof "https://" + NODE_ADDRESS_MAX };
 
@@ -30,7 +30,7 @@ enum {
 
 struct hello {
     uint16_t protocol_min, protocol_max;
-    enum transport_lane lane;
+    enum transport_channel channel;
     struct id cluster_id;             /* zero: the node belongs to no cluster yet */
     uint64_t node;                    /* its raft id, never 0 */
     uint64_t session;                 /* another one for each start of the process */

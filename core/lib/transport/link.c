@@ -222,7 +222,7 @@ static void send_hello(struct link *link)
     const struct transport_ops *ops = &link->transport->config.ops;
     struct hello self = link->transport->config.self;
     struct buffer encoded;
-    self.lane = link->dial != NULL ? link->dial->lane : link->remote.lane;
+    self.channel = link->dial != NULL ? link->dial->channel : link->remote.channel;
     if (link->dial != NULL && link->dial->peer->id != 0)
         self.features |= HELLO_CALLS_MEMBER;
     if (link->dial != NULL && link->dial->peer->is_invited)
@@ -297,7 +297,7 @@ static enum status check_hello(struct link *link, struct hello *remote, struct e
                          "one",
                          remote->name, remote->protocol_min, remote->protocol_max, self->name, self->protocol_min,
                          self->protocol_max);
-    if (link->is_dialled && link->dial->lane != remote->lane)
+    if (link->is_dialled && link->dial->channel != remote->channel)
         return error_set(err, STATUS_MALFORMED, "it answers for another lane");
     enum status status = check_certificate(link, remote, err);
     const struct transport_ops *ops = &link->transport->config.ops;
@@ -320,7 +320,7 @@ static void replace_older(struct link *link)
     for (uint32_t i = 0; i < TRANSPORT_LINKS_MAX; i++) {
         struct link *other = transport->links[i];
         if (other == NULL || other == link || other->is_dialled || !other->is_up ||
-            other->remote.node != link->remote.node || other->remote.lane != link->remote.lane)
+            other->remote.node != link->remote.node || other->remote.channel != link->remote.channel)
             continue;
         other->is_replaced = true;
         if (other->remote.session == link->remote.session)

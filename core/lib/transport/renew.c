@@ -35,13 +35,13 @@ static struct dial *next_dial(const struct transport *transport, uint64_t *ret_d
 {
     struct dial *next = NULL;
     for (struct peer *peer = transport->peers; peer != NULL; peer = peer->next) {
-        for (int lane = 0; lane < LANE_COUNT; lane++) {
-            uint64_t due = due_ms(&peer->dials[lane]);
-            if (is_under_way(&peer->dials[lane]))
+        for (int channel = 0; channel < CHANNEL_COUNT; channel++) {
+            uint64_t due = due_ms(&peer->dials[channel]);
+            if (is_under_way(&peer->dials[channel]))
                 return NULL;
             if (due == 0 || (next != NULL && due >= *ret_due_ms))
                 continue;
-            next = &peer->dials[lane];
+            next = &peer->dials[channel];
             *ret_due_ms = due;
         }
     }

@@ -30,9 +30,9 @@ static void on_timer(uv_timer_t *timer)
     uint64_t now = transport_now(transport);
     expire(transport, now);
     for (struct peer *peer = transport->peers; peer != NULL; peer = peer->next)
-        for (int lane = 0; lane < LANE_COUNT; lane++)
-            if (peer->dials[lane].next_ms != 0 && peer->dials[lane].next_ms <= now)
-                dial_try(&peer->dials[lane]);
+        for (int channel = 0; channel < CHANNEL_COUNT; channel++)
+            if (peer->dials[channel].next_ms != 0 && peer->dials[channel].next_ms <= now)
+                dial_try(&peer->dials[channel]);
     renew_look(transport);
     transport_reschedule(transport);
 }
@@ -52,8 +52,8 @@ void transport_reschedule(struct transport *transport)
         if (transport->links[i] != NULL && transport->links[i]->state != LINK_CLOSING)
             sooner(&next, transport->links[i]->deadline_ms);
     for (const struct peer *peer = transport->peers; peer != NULL; peer = peer->next)
-        for (int lane = 0; lane < LANE_COUNT; lane++)
-            sooner(&next, peer->dials[lane].next_ms);
+        for (int channel = 0; channel < CHANNEL_COUNT; channel++)
+            sooner(&next, peer->dials[channel].next_ms);
     sooner(&next, renew_next_ms(transport));
     if (next == 0)
         (void)uv_timer_stop(&transport->timer);
@@ -258,19 +258,19 @@ enum status transport_set_peers(struct transport *transport, const struct transp
             hang_up(transport, peer->id);
     free_peers(gone);
     for (struct peer *peer = wanted; peer != NULL; peer = peer->next)
-        for (int lane = 0; lane < LANE_COUNT; lane++)
-            if (peer->dials[lane].next_ms == 0)
-                dial_try(&peer->dials[lane]);
+        for (int channel = 0; channel < CHANNEL_COUNT; channel++)
+            if (peer->dials[channel].next_ms == 0)
+                dial_try(&peer->dials[channel]);
     transport_reschedule(transport);
     return STATUS_OK;
 }
 
 /* --- sending --- */
 
-static struct link *link_to(const struct transport *transport, uint64_t id, enum transport_lane lane)
+static struct link *link_to(const struct transport *transport, uint64_t id, enum transport_channel channel)
 {
     const struct peer *peer = transport_find_peer(transport, id);
-    return peer != NULL ? peer->dials[lane].link : NULL;
+    return peer != NULL ? peer->dials[channel].link : NULL;
 }
 
 static bool send_on(struct transport *transport, struct link *link, uint8_t type, struct bytes payload)
@@ -282,10 +282,10 @@ static bool send_on(struct transport *transport, struct link *link, uint8_t type
     return false;
 }
 
-bool transport_send(struct transport *transport, uint64_t peer, enum transport_lane lane, uint8_t type,
+bool transport_send(struct transport *transport, uint64_t peer, enum transport_channel channel, uint8_t type,
                     struct bytes payload)
 {
-    return send_on(transport, link_to(transport, peer, lane), type, payload);
+    return send_on(transport, link_to(transport, peer, channel), type, payload);
 }
 
 bool transport_answer(struct transport *transport, struct transport_link name, uint8_t type, struct bytes payload)
@@ -302,9 +302,9 @@ void transport_flush(struct transport *transport)
             link_flush(transport->links[i]);
 }
 
-bool transport_is_up(const struct transport *transport, uint64_t peer, enum transport_lane lane)
+bool transport_is_up(const struct transport *transport, uint64_t peer, enum transport_channel channel)
 {
-    const struct link *link = link_to(transport, peer, lane);
+    const struct link *link = link_to(transport, peer, channel);
     return link != NULL && link->state == LINK_OPEN;
 }
 

@@ -29,7 +29,7 @@ struct transport_ops {
      * is refused and gets the text of `err`. */
     bool (*admit)(void *arg, const struct hello *remote, bool is_dialled, struct error *err);
     void (*up)(void *arg, struct transport_link link, const struct hello *remote, bool is_dialled);
-    /* Called once for every `up`, except if a newer link of the same lane replaced this one. So an accepted
+    /* Called once for every `up`, except if a newer link of the same channel replaced this one. So an accepted
      * link never goes down after the `up` of a newer one. */
     void (*down)(void *arg, struct transport_link link, const struct hello *remote, bool is_dialled);
     /* The payload is borrowed for the call. False and `err`: the frame is malformed, and the link is closed. */
@@ -46,7 +46,7 @@ struct transport_ops {
 
 struct transport_config {
     uv_loop_t *loop;
-    struct hello self;           /* the lane is ignored */
+    struct hello self;           /* the channel is ignored */
     const struct tls_files *tls; /* NULL: no TLS; borrowed for the call */
     uint32_t handshake_ms;       /* 0: 10 s */
     /* 0: a day. With TLS, a link is replaced at this age or up to a tenth earlier. */
@@ -89,12 +89,12 @@ must_use enum status transport_set_peers(struct transport *transport, const stru
 
 /* Both copy the payload; the next transport_flush sends it. False: dropped, because there is no such link or it is
  * full. `type` is at least TRANSPORT_TYPE_FIRST. */
-bool transport_send(struct transport *transport, uint64_t peer, enum transport_lane lane, uint8_t type,
+bool transport_send(struct transport *transport, uint64_t peer, enum transport_channel channel, uint8_t type,
                     struct bytes payload);
 bool transport_answer(struct transport *transport, struct transport_link link, uint8_t type, struct bytes payload);
 void transport_flush(struct transport *transport);
 /* Whether the link that this node opened is up. */
-bool transport_is_up(const struct transport *transport, uint64_t peer, enum transport_lane lane);
+bool transport_is_up(const struct transport *transport, uint64_t peer, enum transport_channel channel);
 
 /* Reasons for refusing a connection; the names are the values of a metric's label. */
 #define TRANSPORT_REFUSALS(X)                                                                                          \

@@ -32,7 +32,7 @@ enum {
     LASTING_MS = 2000,                 /* a link that lived this long resets the delay between tries */
     ANSWERS_MAX = 64 * 1024,           /* bytes that wait on an accepted link, which only carries short answers */
     /* The other links are for connecting to peers. */
-    ACCEPTED_MAX = TRANSPORT_LINKS_MAX - LANE_COUNT * TRANSPORT_PEERS_MAX,
+    ACCEPTED_MAX = TRANSPORT_LINKS_MAX - CHANNEL_COUNT * TRANSPORT_PEERS_MAX,
     REFUSAL_MAX = 512, /* bytes of the text for a refused node */
 };
 
@@ -89,7 +89,7 @@ struct lookup { /* freed when libuv has finished it, even if the dial is gone */
 
 struct dial {
     struct peer *peer;
-    enum transport_lane lane;
+    enum transport_channel channel;
     struct link *link;      /* NULL: none */
     struct link *successor; /* replaces `link` once it is open; NULL: none */
     uint64_t renew_ms;      /* earliest time for a successor */
@@ -109,7 +109,7 @@ struct peer {
     bool is_invited, is_probe;
     bool is_self;   /* the address (not a host name) is this node's own: do not connect again */
     bool is_warned; /* logged that the peer cannot be reached */
-    struct dial dials[LANE_COUNT];
+    struct dial dials[CHANNEL_COUNT];
 };
 
 struct transport {

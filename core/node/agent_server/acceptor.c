@@ -25,7 +25,7 @@ enum {
     LATE_FULL_MAX = 100,        /* full handshakes of such callers in a second */
     LOOK_MS = 100,
     READ_SIZE = 16 * 1024,
-    RECEIVED_MAX = LINK_HELLO_MAX + 8 * 1024, /* from one connection, with the handshake */
+    RECEIVED_MAX = PROTOCOL_HELLO_MAX + 8 * 1024, /* from one connection, with the handshake */
     FIRST_PENDING = 1 + ACCEPTOR_LISTENERS_MAX,
 };
 
@@ -46,7 +46,7 @@ struct acceptor {
     atomic_uint_least64_t failures;
 
     pthread_mutex_t mutex; /* for the next members */
-    struct link_context *context;
+    struct protocol_context *context;
     struct arrival ready[ACCEPTOR_PENDING_MAX]; /* a ring */
     uint32_t first_ready, ready_count;
 
@@ -63,7 +63,7 @@ struct acceptor {
 static void arrival_close(struct arrival *arrival)
 {
     (void)close(arrival->fd); /* the agent calls again */
-    link_session_free(arrival->session);
+    protocol_session_free(arrival->session);
     buffer_deinit(&arrival->input);
 }
 
@@ -105,9 +105,9 @@ static bool accept_one(struct acceptor *a, int listener)
     pending.is_late = pending.accepted_ms - pending.step_ms >= LATE_MS;
     a->has_unseen = true;
     describe_peer(&pending.arrival, &name, size);
-    buffer_init(&pending.arrival.input, FRAME_HEADER_SIZE + LINK_AGENT_FRAME_MAX + 2 * READ_SIZE);
+    buffer_init(&pending.arrival.input, FRAME_HEADER_SIZE + PROTOCOL_AGENT_FRAME_MAX + 2 * READ_SIZE);
     (void)pthread_mutex_lock(&a->mutex);
-    enum status status = link_session_new(a->context, NULL, &pending.arrival.session, &ignored);
+    enum status status = protocol_session_new(a->context, NULL, &pending.arrival.session, &ignored);
     (void)pthread_mutex_unlock(&a->mutex);
     if (status == STATUS_OK)
         a->pending[a->pending_count++] = pending;
@@ -131,8 +131,8 @@ static enum frame_found advance(struct pending *pending)
     if (size <= 0 || (pending->received += (size_t)size) > RECEIVED_MAX)
         return FRAME_BAD;
     buffer_init(&wire, READ_SIZE);
-    enum status status = link_session_receive(arrival->session, (struct bytes){data, (size_t)size}, &arrival->input,
-                                              &wire, &has_ended, &err);
+    enum status status = protocol_session_receive(arrival->session, (struct bytes){data, (size_t)size}, &arrival->input,
+                                                  &wire, &has_ended, &err);
     /* A handshake is smaller than the buffer of a new socket. */
     bool is_sent = wire.size == 0 || send(arrival->fd, wire.data, wire.size, MSG_NOSIGNAL) == (ssize_t)wire.size;
     if (wire.size > 0 && pending->steps++ < STEPS_MAX)
@@ -140,7 +140,7 @@ static enum frame_found advance(struct pending *pending)
     buffer_deinit(&wire);
     if (status != STATUS_OK || has_ended || !is_sent)
         return FRAME_BAD;
-    return frame_scan(buffer_bytes(&arrival->input), LINK_HELLO_MAX, &frame, &frame_size, &err);
+    return frame_scan(buffer_bytes(&arrival->input), PROTOCOL_HELLO_MAX, &frame, &frame_size, &err);
 }
 
 /* While the thread is behind, it turns most full handshakes away, so that the queue stays short for agents that resume
@@ -153,9 +153,9 @@ static enum frame_found advance_by_priority(struct acceptor *a, struct pending *
         a->late_full = 0;
     a->late_second = polled_ms / 1000;
     if (a->late_full >= LATE_FULL_MAX)
-        link_session_require_ticket(pending->arrival.session);
+        protocol_session_require_ticket(pending->arrival.session);
     enum frame_found found = advance(pending);
-    a->late_full += found != FRAME_BAD && pending->steps > 0 && !link_session_is_resumed(pending->arrival.session);
+    a->late_full += found != FRAME_BAD && pending->steps > 0 && !protocol_session_is_resumed(pending->arrival.session);
     return found;
 }
 
@@ -273,19 +273,19 @@ void acceptor_free(struct acceptor *a)
         arrival_close(&a->pending[--a->pending_count].arrival);
     while (acceptor_take(a, &arrival))
         arrival_close(&arrival);
-    link_context_free(a->context);
+    protocol_context_free(a->context);
     (void)close(a->event_fd);
     (void)pthread_mutex_destroy(&a->mutex);
     free(a);
 }
 
-void acceptor_set_context(struct acceptor *a, struct link_context *context)
+void acceptor_set_context(struct acceptor *a, struct protocol_context *context)
 {
     (void)pthread_mutex_lock(&a->mutex);
-    struct link_context *old = a->context;
+    struct protocol_context *old = a->context;
     a->context = context;
     (void)pthread_mutex_unlock(&a->mutex);
-    link_context_free(old);
+    protocol_context_free(old);
     (void)eventfd_write(a->event_fd, 1);
 }
 

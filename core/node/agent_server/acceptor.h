@@ -14,7 +14,7 @@ enum {
 /* A connection whose agent has proved its key. */
 struct arrival {
     int fd;
-    struct link_session *session;
+    struct protocol_session *session;
     struct buffer input;           /* decrypted; begins with a whole frame */
     char peer[ACCEPTOR_PEER_SIZE]; /* IP address, or "local" */
     bool is_privileged;            /* on the Unix socket, as root or as the node's user */
@@ -32,7 +32,7 @@ must_use enum status acceptor_start(const struct acceptor_config *config, struct
 void acceptor_free(struct acceptor *acceptor); /* waits for the thread; accepts NULL */
 
 /* Takes the context for new sessions. Without one, connections wait in the kernel. */
-void acceptor_set_context(struct acceptor *acceptor, struct link_context *context);
+void acceptor_set_context(struct acceptor *acceptor, struct protocol_context *context);
 bool acceptor_wants_context(struct acceptor *acceptor); /* an agent has called while there was none */
 /* The caller owns the members of *ret. False: none waits. */
 bool acceptor_take(struct acceptor *acceptor, struct arrival *ret);

@@ -36,12 +36,12 @@ static void watch(struct channels *channels, struct channel *channel)
 static void deliver(struct channels *channels, struct channel *channel)
 {
     struct buffer *input = &channel->arrival.input;
-    struct link_message message;
+    struct protocol_message message;
     struct error ignored; /* an agent must not be able to fill the log */
     size_t used = 0, size;
     while (!channel->is_closed && used < input->size) {
         struct bytes rest = {input->data + used, input->size - used};
-        if (link_decode(rest, LINK_AGENT_FRAME_MAX, &message, &size, &ignored) != STATUS_OK) {
+        if (protocol_decode(rest, PROTOCOL_AGENT_FRAME_MAX, &message, &size, &ignored) != STATUS_OK) {
             channels->received(channels->arg, channel, NULL);
             channel_close(channels, channel);
             return;
@@ -63,7 +63,7 @@ void channel_open(struct channels *channels, const struct arrival *arrival, int6
     struct epoll_event event = {.events = EPOLLIN, .data.ptr = channel};
     if (channel == NULL || epoll_ctl(channels->epoll_fd, EPOLL_CTL_ADD, arrival->fd, &event) != 0) {
         (void)close(arrival->fd); /* the agent calls again */
-        link_session_free(arrival->session);
+        protocol_session_free(arrival->session);
         free(arrival->input.data);
         free(channel);
         return;
@@ -71,24 +71,24 @@ void channel_open(struct channels *channels, const struct arrival *arrival, int6
     *channel = (struct channel){.arrival = *arrival, .credit = CHANNEL_RATE, .credited_ms = now_ms, .events = EPOLLIN};
     buffer_init(&channel->plain, CHANNEL_UNSENT_MAX);
     buffer_init(&channel->wire, CHANNEL_UNSENT_MAX);
-    hub_queue_add(&channels->all, &channel->all);
+    server_queue_add(&channels->all, &channel->all);
     deliver(channels, channel);
 }
 
-void channel_send(struct channels *channels, struct channel *channel, enum link_type type, const void *body)
+void channel_send(struct channels *channels, struct channel *channel, enum protocol_type type, const void *body)
 {
     if (channel->is_closed)
         return;
     size_t before = channel->plain.size;
-    link_encode(type, body, &channel->plain);
+    protocol_encode(type, body, &channel->plain);
     channels->unsent += channel->plain.size - before;
-    hub_queue_add(&channels->dirty, &channel->dirty);
+    server_queue_add(&channels->dirty, &channel->dirty);
 }
 
 void channel_close(struct channels *channels, struct channel *channel)
 {
     channel->is_closed = true;
-    hub_queue_add(&channels->dirty, &channel->dirty);
+    server_queue_add(&channels->dirty, &channel->dirty);
 }
 
 bool channel_is_congested(const struct channel *channel)
@@ -116,8 +116,8 @@ static void receive(struct channels *channels, struct channel *channel, int64_t 
     ssize_t size = recv(channel->arrival.fd, data, sizeof data, 0);
     if (size < 0 && (errno == EAGAIN || errno == EINTR))
         return;
-    bool is_read = size > 0 && link_session_receive(channel->arrival.session, (struct bytes){data, (size_t)size}, input,
-                                                    &channel->wire, &has_ended, &ignored) == STATUS_OK;
+    bool is_read = size > 0 && protocol_session_receive(channel->arrival.session, (struct bytes){data, (size_t)size},
+                                                        input, &channel->wire, &has_ended, &ignored) == STATUS_OK;
     channels->unsent += channel->wire.size - unsent;
     if (is_read) {
         add_credit(channel, now_ms);
@@ -127,7 +127,7 @@ static void receive(struct channels *channels, struct channel *channel, int64_t 
     if (!is_read || has_ended)
         channel_close(channels, channel);
     else if (channel->credit < 0)
-        hub_queue_add(&channels->paused, &channel->paused);
+        server_queue_add(&channels->paused, &channel->paused);
     watch(channels, channel);
 }
 
@@ -140,18 +140,18 @@ void channels_read(struct channels *channels, int64_t now_ms, struct turn_slice 
         if (!channel->is_closed && (events[i].events & ~(uint32_t)EPOLLOUT) != 0)
             receive(channels, channel, now_ms);
         if ((events[i].events & EPOLLOUT) != 0)
-            hub_queue_add(&channels->dirty, &channel->dirty);
+            server_queue_add(&channels->dirty, &channel->dirty);
     }
 }
 
 void channels_resume(struct channels *channels, int64_t now_ms)
 {
-    for (struct hub_place *place = channels->paused.first, *next; place != NULL; place = next) {
+    for (struct server_place *place = channels->paused.first, *next; place != NULL; place = next) {
         struct channel *channel = OWNER_OF(place, channel, paused);
         next = place->next;
         add_credit(channel, now_ms);
         if (channel->credit >= 0) {
-            hub_queue_leave(place);
+            server_queue_leave(place);
             watch(channels, channel);
         }
     }
@@ -166,7 +166,7 @@ static bool transmit(struct channels *channels, struct channel *channel)
     struct buffer *plain = &channel->plain, *wire = &channel->wire;
     channels->unsent -= plain->size + wire->size;
     bool is_good = plain->failed == STATUS_OK &&
-                   link_session_send(channel->arrival.session, buffer_bytes(plain), wire, &ignored) == STATUS_OK;
+                   protocol_session_send(channel->arrival.session, buffer_bytes(plain), wire, &ignored) == STATUS_OK;
     if (plain->size > 0)
         explicit_bzero(plain->data, plain->size); /* assignments have secrets */
     buffer_clear(plain);
@@ -186,13 +186,13 @@ static void channel_free(struct channels *channels, struct channel *channel)
     if (channel->owner != NULL)
         channels->closed(channels->arg, channel);
     channels->unsent -= channel->wire.size;
-    hub_queue_leave(&channel->all);
-    hub_queue_leave(&channel->dirty);
-    hub_queue_leave(&channel->paused);
+    server_queue_leave(&channel->all);
+    server_queue_leave(&channel->dirty);
+    server_queue_leave(&channel->paused);
     /* A child between fork and exec may hold the descriptor, so closing it does not end its events. */
     (void)epoll_ctl(channels->epoll_fd, EPOLL_CTL_DEL, channel->arrival.fd, NULL);
     (void)close(channel->arrival.fd); /* the agent repeats what has no answer */
-    link_session_free(channel->arrival.session);
+    protocol_session_free(channel->arrival.session);
     buffer_deinit(&channel->arrival.input);
     buffer_deinit(&channel->plain);
     buffer_deinit(&channel->wire);
@@ -204,7 +204,7 @@ void channels_flush(struct channels *channels, struct turn_slice slice)
     while (channels->dirty.first != NULL) {
         struct channel *channel = OWNER_OF(channels->dirty.first, channel, dirty);
         bool was_congested = channel_is_congested(channel);
-        hub_queue_leave(&channel->dirty);
+        server_queue_leave(&channel->dirty);
         if (!transmit(channels, channel) || channel->is_closed) {
             channel_free(channels, channel);
         } else {

@@ -18,7 +18,7 @@ enum {
 struct channel {
     struct arrival arrival;
     void *owner; /* NULL: none yet, or it has let go */
-    struct hub_place all, dirty, paused;
+    struct server_place all, dirty, paused;
     struct buffer plain, wire; /* to send: before and after encryption */
     int64_t credit, credited_ms;
     uint32_t events; /* that epoll watches */
@@ -27,10 +27,10 @@ struct channel {
 
 struct channels {
     int epoll_fd;
-    struct hub_queue all, dirty, paused;
+    struct server_queue all, dirty, paused;
     size_t unsent;
     /* `message` NULL: bytes that are no message. It may close any channel. The message is borrowed. */
-    void (*received)(void *arg, struct channel *channel, const struct link_message *message);
+    void (*received)(void *arg, struct channel *channel, const struct protocol_message *message);
     /* Only for channels with an owner, and only during channels_flush: */
     void (*drained)(void *arg, struct channel *channel); /* what had to wait is sent */
     void (*closed)(void *arg, struct channel *channel);  /* it is freed afterwards */
@@ -39,7 +39,7 @@ struct channels {
 
 /* Takes the arrival, and delivers its first messages. */
 void channel_open(struct channels *channels, const struct arrival *arrival, int64_t now_ms);
-void channel_send(struct channels *channels, struct channel *channel, enum link_type type, const void *body);
+void channel_send(struct channels *channels, struct channel *channel, enum protocol_type type, const void *body);
 /* The next flush sends what it can, and frees the channel. */
 void channel_close(struct channels *channels, struct channel *channel);
 bool channel_is_congested(const struct channel *channel);

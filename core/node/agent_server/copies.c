@@ -11,26 +11,26 @@ enum {
     CONFIRMATIONS_MAX = 256, /* in one command */
     RECHECK_MS = 10 * 1000,  /* for a copy that could not be sent */
     /* Log entries for what an agent says without being asked: a burst, then one in so many ms. */
-    CONFIRM_BURST = 2 * LINK_COPIES_MAX,
+    CONFIRM_BURST = 2 * PROTOCOL_COPIES_MAX,
     CONFIRM_EVERY_MS = 500,
 };
 
 /* A job of which linked agents have copies. */
 struct copied_job {
     struct id id;
-    struct hub_place stale;
-    struct hub_queue copies;
+    struct server_place stale;
+    struct server_queue copies;
     uint64_t serial, stamp; /* 0: it is deleted, or not known */
     bool awaits_handover;
 };
 
-/* What one link knows about one copy. It is in the agent's `stale`, in the lane of copies, or up to date. */
+/* What one link knows about one copy. It is in the agent's `stale`, in the outbox of copies, or up to date. */
 struct known_copy {
-    struct hub_place of_job, place;
+    struct server_place of_job, place;
     struct agent *agent;
     struct copied_job *job;
     /* From the newest COPY; without one, DROPPED and zeros. */
-    uint8_t stage; /* enum link_copy_stage */
+    uint8_t stage; /* enum protocol_copy_stage */
     bool is_adopted, has_results;
     bool is_listed; /* the agent has a record of it */
     struct copy_held held;
@@ -44,173 +44,173 @@ struct known_copy {
     bool awaits_stamp;   /* a COPY without `sent_stamp` is older than the JOB */
     bool is_unknown;     /* the stage of its row */
     bool is_document_asked;
-    uint8_t order; /* the newest on this link: LINK_JOB, LINK_DROP; 0: none */
+    uint8_t order; /* the newest on this link: PROTOCOL_JOB, PROTOCOL_DROP; 0: none */
     int64_t order_epoch;
     uint64_t sent_stamp;
 };
 
 /* --- the tables --- */
 
-static void mark(struct hub *hub, struct known_copy *copy)
+static void mark(struct agent_server *server, struct known_copy *copy)
 {
-    if (copy->place.queue == NULL) /* one in the lane is marked when it is settled */
-        hub_queue_add(&copy->agent->copies.stale, &copy->place);
-    agent_wake(hub, copy->agent);
+    if (copy->place.queue == NULL) /* one in the outbox is marked when it is settled */
+        server_queue_add(&copy->agent->copies.stale, &copy->place);
+    agent_wake(server, copy->agent);
 }
 
-void copies_mark_all(struct hub *hub, struct agent *agent)
+void copies_mark_all(struct agent_server *server, struct agent *agent)
 {
     struct known_copy *copy;
     for (uint32_t cursor = 0; (copy = map_next(&agent->copies.by_job, &cursor)) != NULL;)
-        mark(hub, copy);
+        mark(server, copy);
 }
 
-static struct copied_job *job_need(struct hub *hub, const struct id *id)
+static struct copied_job *job_need(struct agent_server *server, const struct id *id)
 {
-    struct copied_job *job = map_get(&hub->copied_jobs, id, sizeof *id);
+    struct copied_job *job = map_get(&server->copied_jobs, id, sizeof *id);
     if (job != NULL || (job = calloc(1, sizeof *job)) == NULL)
         return job;
     job->id = *id;
-    if (map_put(&hub->copied_jobs, &job->id, sizeof *id, job, NULL) != STATUS_OK) {
+    if (map_put(&server->copied_jobs, &job->id, sizeof *id, job, NULL) != STATUS_OK) {
         free(job);
         return NULL;
     }
-    hub_queue_add(&hub->stale_jobs, &job->stale);
+    server_queue_add(&server->stale_jobs, &job->stale);
     return job;
 }
 
-static void copy_free(struct hub *hub, struct known_copy *copy)
+static void copy_free(struct agent_server *server, struct known_copy *copy)
 {
     struct copied_job *job = copy->job;
-    hub_queue_leave(&copy->of_job);
-    hub_queue_leave(&copy->place);
+    server_queue_leave(&copy->of_job);
+    server_queue_leave(&copy->place);
     if (job != NULL)
         (void)map_remove(&copy->agent->copies.by_job, &job->id, sizeof job->id);
     if (job != NULL && job->copies.count == 0) {
-        hub_queue_leave(&job->stale);
-        free(map_remove(&hub->copied_jobs, &job->id, sizeof job->id));
+        server_queue_leave(&job->stale);
+        free(map_remove(&server->copied_jobs, &job->id, sizeof job->id));
     }
     free(copy->texts);
     free(copy);
 }
 
 /* Finds or adds it, and marks it. NULL: out of memory; the link is closed. */
-static struct known_copy *copy_need(struct hub *hub, struct agent *agent, const struct id *id)
+static struct known_copy *copy_need(struct agent_server *server, struct agent *agent, const struct id *id)
 {
     struct known_copy *copy = map_get(&agent->copies.by_job, id, sizeof *id);
     if (copy == NULL && (copy = malloc(sizeof *copy)) != NULL) {
         *copy = (struct known_copy){
-            .agent = agent, .job = job_need(hub, id), .stage = LINK_COPY_DROPPED, .is_unconfirmed = true};
+            .agent = agent, .job = job_need(server, id), .stage = PROTOCOL_COPY_DROPPED, .is_unconfirmed = true};
         if (copy->job != NULL && map_put(&agent->copies.by_job, &copy->job->id, sizeof *id, copy, NULL) == STATUS_OK) {
-            hub_queue_add(&copy->job->copies, &copy->of_job);
+            server_queue_add(&copy->job->copies, &copy->of_job);
         } else {
-            copy_free(hub, copy);
+            copy_free(server, copy);
             copy = NULL;
         }
     }
     if (copy != NULL)
-        mark(hub, copy);
+        mark(server, copy);
     else
-        channel_close(&hub->channels, agent->channel);
+        channel_close(&server->channels, agent->channel);
     return copy;
 }
 
-void copies_forget(struct hub *hub, struct agent *agent)
+void copies_forget(struct agent_server *server, struct agent *agent)
 {
     struct known_copy *copy;
     for (uint32_t cursor = 0; (copy = map_next(&agent->copies.by_job, &cursor)) != NULL;)
-        copy_free(hub, copy);
+        copy_free(server, copy);
     map_deinit(&agent->copies.by_job);
     agent->copies.is_listed = agent->copies.is_compared = false;
 }
 
 /* --- changes of the state --- */
 
-static void mark_job(struct hub *hub, struct copied_job *job)
+static void mark_job(struct agent_server *server, struct copied_job *job)
 {
     if (job == NULL)
         return;
-    hub_queue_add(&hub->stale_jobs, &job->stale);
-    hub_wake(hub);
+    server_queue_add(&server->stale_jobs, &job->stale);
+    agent_server_wake(server);
 }
 
-void copies_changed(struct hub *hub, const struct state_change *change)
+void copies_changed(struct agent_server *server, const struct state_change *change)
 {
     struct job_brief brief;
     struct copied_job *job;
     struct error ignored; /* apply has just written it */
     if (change->kind == CHANGE_COPY) {
-        struct agent *agent = map_get(&hub->by_serial, &change->host, sizeof change->host);
+        struct agent *agent = map_get(&server->by_serial, &change->host, sizeof change->host);
         if (agent != NULL && agent->copies.is_listed)
-            (void)copy_need(hub, agent, &change->execution);
-        mark_job(hub, map_get(&hub->copied_jobs, &change->execution, sizeof change->execution));
-    } else if (hub->copied_jobs.count == 0) {
+            (void)copy_need(server, agent, &change->execution);
+        mark_job(server, map_get(&server->copied_jobs, &change->execution, sizeof change->execution));
+    } else if (server->copied_jobs.count == 0) {
         return;
     } else if (change->kind == CHANGE_JOB && job_spec_decode_brief(change->row, &brief, &ignored) == STATUS_OK) {
-        mark_job(hub, map_get(&hub->copied_jobs, &brief.id, sizeof brief.id));
+        mark_job(server, map_get(&server->copied_jobs, &brief.id, sizeof brief.id));
     } else if (runner_change_touches_stamps(change)) {
-        for (uint32_t cursor = 0; (job = map_next(&hub->copied_jobs, &cursor)) != NULL;)
-            mark_job(hub, job);
+        for (uint32_t cursor = 0; (job = map_next(&server->copied_jobs, &cursor)) != NULL;)
+            mark_job(server, job);
     }
 }
 
 /* False: the state cannot be read now, and the job stays stale. */
-static bool refresh(struct hub *hub, struct copied_job *job)
+static bool refresh(struct agent_server *server, struct copied_job *job)
 {
     struct job_copies all;
     struct error ignored; /* the next tick tries again */
     uint64_t stamp = 0;
-    enum status status = state_get_job_copies(&hub->view, &job->id, &all, &ignored);
+    enum status status = state_get_job_copies(&server->view, &job->id, &all, &ignored);
     if (status == STATUS_OK && all.serial != 0)
-        status = runner_job_stamp(hub->config.runner, &hub->view, (uint64_t)all.serial, &stamp, &ignored);
-    hub_queue_leave(&job->stale);
+        status = runner_job_stamp(server->config.runner, &server->view, (uint64_t)all.serial, &stamp, &ignored);
+    server_queue_leave(&job->stale);
     if (status != STATUS_OK && status != STATUS_NOT_FOUND) {
-        hub_queue_add(&hub->stale_jobs, &job->stale);
+        server_queue_add(&server->stale_jobs, &job->stale);
         return false;
     }
     if (stamp != job->stamp || job->awaits_handover != (all.handover_ms != 0))
-        for (struct hub_place *place = job->copies.first; place != NULL; place = place->next)
-            mark(hub, OWNER_OF(place, known_copy, of_job));
+        for (struct server_place *place = job->copies.first; place != NULL; place = place->next)
+            mark(server, OWNER_OF(place, known_copy, of_job));
     job->serial = (uint64_t)all.serial;
     job->stamp = stamp;
     job->awaits_handover = all.handover_ms != 0;
     return true;
 }
 
-void copies_refresh_jobs(struct hub *hub, struct turn_slice slice)
+void copies_refresh_jobs(struct agent_server *server, struct turn_slice slice)
 {
-    while (hub->stale_jobs.first != NULL && refresh(hub, OWNER_OF(hub->stale_jobs.first, copied_job, stale)) &&
+    while (server->stale_jobs.first != NULL && refresh(server, OWNER_OF(server->stale_jobs.first, copied_job, stale)) &&
            !turn_slice_is_over(slice))
         continue;
 }
 
 /* --- what the agent says --- */
 
-static void set_texts(struct hub *hub, struct known_copy *copy, const char *name, const char *text)
+static void set_texts(struct agent_server *server, struct known_copy *copy, const char *name, const char *text)
 {
     const size_t name_size = strlen(name) + 1, text_size = strlen(text) + 1;
     free(copy->texts);
     copy->is_unconfirmed = true;
     copy->is_proposed = false;
     if ((copy->texts = malloc(name_size + text_size)) == NULL) {
-        channel_close(&hub->channels, copy->agent->channel); /* the next link repeats them */
+        channel_close(&server->channels, copy->agent->channel); /* the next link repeats them */
         return;
     }
     memcpy(copy->texts, name, name_size);
     memcpy(copy->texts + name_size, text, text_size);
 }
 
-void copies_take(struct hub *hub, struct agent *agent, const struct link_copy *said)
+void copies_take(struct agent_server *server, struct agent *agent, const struct protocol_copy *said)
 {
-    struct known_copy *copy = copy_need(hub, agent, &said->job);
+    struct known_copy *copy = copy_need(server, agent, &said->job);
     if (copy == NULL || (copy->awaits_stamp && said->stamp != copy->sent_stamp))
         return;
-    if (!copy->is_listed && ++agent->copies.listed > LINK_COPIES_MAX) {
-        agent_refuse(hub, agent, LINK_REFUSED_PROTOCOL, "the agent lists too many autonomous jobs");
+    if (!copy->is_listed && ++agent->copies.listed > PROTOCOL_COPIES_MAX) {
+        agent_refuse(server, agent, PROTOCOL_REFUSED_PROTOCOL, "the agent lists too many autonomous jobs");
         return;
     }
     copy->is_answer |= copy->awaits_stamp;
-    copy->is_declined |= copy->awaits_stamp && said->stage == LINK_COPY_DROPPED;
+    copy->is_declined |= copy->awaits_stamp && said->stage == PROTOCOL_COPY_DROPPED;
     copy->awaits_stamp = false;
     copy->is_listed = true;
     copy->stage = (uint8_t)said->stage;
@@ -219,7 +219,7 @@ void copies_take(struct hub *hub, struct agent *agent, const struct link_copy *s
     copy->held = (struct copy_held){said->version, said->changed_ms, (int64_t)said->stamp};
     copy->start_after_ms = said->start_after_ms;
     copy->last_due_ms = said->last_due_ms;
-    set_texts(hub, copy, said->name, said->text);
+    set_texts(server, copy, said->name, said->text);
 }
 
 bool copies_is_unconfirmed(const struct agent *agent, const struct id *job)
@@ -237,10 +237,10 @@ bool copies_is_unknown(const struct agent *agent, const struct id *job)
 /* False: the copy is between two stages that the state knows. `row` NULL: there is none. */
 static bool describe(const struct known_copy *copy, const struct copy_row *row, struct copy_confirmation *ret)
 {
-    static const uint8_t stages[] = {[LINK_COPY_ACTIVE] = COPY_ACTIVE,
-                                     [LINK_COPY_STOOD_DOWN] = COPY_STOOD_DOWN,
-                                     [LINK_COPY_FAILED] = COPY_FAILED,
-                                     [LINK_COPY_DROPPED] = COPY_DROPPED};
+    static const uint8_t stages[] = {[PROTOCOL_COPY_ACTIVE] = COPY_ACTIVE,
+                                     [PROTOCOL_COPY_STOOD_DOWN] = COPY_STOOD_DOWN,
+                                     [PROTOCOL_COPY_FAILED] = COPY_FAILED,
+                                     [PROTOCOL_COPY_DROPPED] = COPY_DROPPED};
     *ret = (struct copy_confirmation){.job = copy->job->id,
                                       .host = copy->agent->serial,
                                       .link = copy->agent->number,
@@ -257,7 +257,7 @@ static bool describe(const struct known_copy *copy, const struct copy_row *row, 
         if (ret->stage == COPY_FAILED || ret->stage == COPY_STOOD_DOWN)
             (void)snprintf(ret->text, sizeof ret->text, "%s", copy->texts + strlen(copy->texts) + 1);
     }
-    return copy->stage != LINK_COPY_ADOPTING && copy->stage != LINK_COPY_DROPPING;
+    return copy->stage != PROTOCOL_COPY_ADOPTING && copy->stage != PROTOCOL_COPY_DROPPING;
 }
 
 static void note_confirmed(struct known_copy *copy)
@@ -267,81 +267,83 @@ static void note_confirmed(struct known_copy *copy)
     copy->is_unconfirmed = copy->is_answer = copy->is_declined = false;
 }
 
-void confirmations_encode(struct hub *hub, struct lane *lane, struct buffer *out)
+void confirmations_encode(struct agent_server *server, struct outbox *outbox, struct buffer *out)
 {
     struct copy_confirmation *items = malloc(CONFIRMATIONS_MAX * sizeof *items);
-    struct hub_place *place;
+    struct server_place *place;
     uint32_t count = 0;
-    while (items != NULL && count < CONFIRMATIONS_MAX && (place = lane_take(lane)) != NULL) {
+    while (items != NULL && count < CONFIRMATIONS_MAX && (place = outbox_take(outbox)) != NULL) {
         struct known_copy *copy = OWNER_OF(place, known_copy, place);
         struct copy_row row;
         struct error ignored; /* as without a row */
-        bool has_row = state_get_copy(&hub->view, &copy->job->id, copy->agent->serial, &row, &ignored) == STATUS_OK;
+        bool has_row = state_get_copy(&server->view, &copy->job->id, copy->agent->serial, &row, &ignored) == STATUS_OK;
         copy->is_proposed = describe(copy, has_row ? &row : NULL, &items[count]);
         count += copy->is_proposed;
     }
     if (count > 0)
         copy_confirm_encode(items, count, out);
-    lane->is_needless = items != NULL && out->size == 0 && out->failed == STATUS_OK;
+    outbox->is_needless = items != NULL && out->size == 0 && out->failed == STATUS_OK;
     free(items);
 }
 
-void confirmations_settle(struct hub *hub, struct hub_place *place, bool has_failed)
+void confirmations_settle(struct agent_server *server, struct server_place *place, bool has_failed)
 {
     struct known_copy *copy = OWNER_OF(place, known_copy, place);
     if (copy->is_proposed && !has_failed)
         note_confirmed(copy);
     copy->is_answer |= has_failed;
-    mark(hub, copy);
+    mark(server, copy);
 }
 
 /* --- what the state orders --- */
 
-static void recheck_later(const struct hub *hub, struct agent *agent, int64_t ms)
+static void recheck_later(const struct agent_server *server, struct agent *agent, int64_t ms)
 {
-    if (agent->copies.recheck_ms == 0 || agent->copies.recheck_ms > hub->now_ms + ms)
-        agent->copies.recheck_ms = hub->now_ms + ms;
+    if (agent->copies.recheck_ms == 0 || agent->copies.recheck_ms > server->now_ms + ms)
+        agent->copies.recheck_ms = server->now_ms + ms;
 }
 
 /* Users see why a copy does not arrive, although its agent has said nothing. */
-static void fail(struct hub *hub, struct known_copy *copy, const struct copy_row *row, const char *why)
+static void fail(struct agent_server *server, struct known_copy *copy, const struct copy_row *row, const char *why)
 {
     char text[COPY_TEXT_SIZE];
     (void)snprintf(text, sizeof text, "%.*s", (int)utf8_cut(why, strlen(why), COPY_TEXT_MAX), why);
-    if (copy->stage == LINK_COPY_FAILED)
+    if (copy->stage == PROTOCOL_COPY_FAILED)
         return;
-    copy->stage = LINK_COPY_FAILED;
-    set_texts(hub, copy, row->name, text);
-    mark(hub, copy);
+    copy->stage = PROTOCOL_COPY_FAILED;
+    set_texts(server, copy, row->name, text);
+    mark(server, copy);
 }
 
-static void send_job(struct hub *hub, struct known_copy *copy, const struct copy_recipient *recipient)
+static void send_job(struct agent_server *server, struct known_copy *copy, const struct copy_recipient *recipient)
 {
     struct agent *agent = copy->agent;
     struct buffer bytes;
     struct error err = {.message = ""};
-    enum status status = runner_job_copy(hub->config.runner, &hub->view, copy->job->serial, recipient, &bytes, &err);
+    enum status status =
+        runner_job_copy(server->config.runner, &server->view, copy->job->serial, recipient, &bytes, &err);
     if (status == STATUS_OK) {
-        agent_send(hub, agent, LINK_JOB,
-                   &(struct link_order){copy->job->id, recipient->stamp, .copy = buffer_bytes(&bytes)});
-        copy->order = LINK_JOB;
+        agent_send(server, agent, PROTOCOL_JOB,
+                   &(struct protocol_order){copy->job->id, recipient->stamp, .copy = buffer_bytes(&bytes)});
+        copy->order = PROTOCOL_JOB;
         copy->order_epoch = recipient->row->epoch;
         copy->sent_stamp = recipient->stamp;
         copy->awaits_stamp = true;
     } else {
-        recheck_later(hub, agent, RECHECK_MS);
+        recheck_later(server, agent, RECHECK_MS);
         if (status == STATUS_TOO_LARGE || status == STATUS_INVALID)
-            fail(hub, copy, recipient->row, err.message);
+            fail(server, copy, recipient->row, err.message);
     }
     runner_assignment_release(&bytes);
 }
 
-static void send_drop(struct hub *hub, struct known_copy *copy, const struct copy_row *row)
+static void send_drop(struct agent_server *server, struct known_copy *copy, const struct copy_row *row)
 {
-    if (copy->order == LINK_DROP && copy->order_epoch == row->epoch)
+    if (copy->order == PROTOCOL_DROP && copy->order_epoch == row->epoch)
         return;
-    agent_send(hub, copy->agent, LINK_DROP, &(struct link_order){copy->job->id, .keeps_line = row->keeps_line != 0});
-    copy->order = LINK_DROP;
+    agent_send(server, copy->agent, PROTOCOL_DROP,
+               &(struct protocol_order){copy->job->id, .keeps_line = row->keeps_line != 0});
+    copy->order = PROTOCOL_DROP;
     copy->order_epoch = row->epoch;
     copy->sent_stamp = 0;
     copy->awaits_stamp = false;
@@ -349,94 +351,95 @@ static void send_drop(struct hub *hub, struct known_copy *copy, const struct cop
 }
 
 /* False: the state cannot be read now. */
-static bool obey(struct hub *hub, struct known_copy *copy, const struct copy_row *row)
+static bool obey(struct agent_server *server, struct known_copy *copy, const struct copy_row *row)
 {
     struct agent *agent = copy->agent;
     struct copy_recipient recipient = {.row = row, .is_drained = agent->copies.is_drained};
     enum copy_order order;
     struct error ignored; /* the caller tries again */
-    if (state_get_copy_order(&hub->view, row, &order, &recipient.start_after_ms, &ignored) != STATUS_OK ||
-        (copy->job->stale.queue != NULL && !refresh(hub, copy->job)))
+    if (state_get_copy_order(&server->view, row, &order, &recipient.start_after_ms, &ignored) != STATUS_OK ||
+        (copy->job->stale.queue != NULL && !refresh(server, copy->job)))
         return false;
     recipient.stamp = copy_stamp(copy->job->stamp, row->epoch, recipient.is_drained);
     copy->is_document_asked &= order == COPY_ORDER_FETCH;
     if (order == COPY_ORDER_DROP)
-        send_drop(hub, copy, row);
+        send_drop(server, copy, row);
     else if (order == COPY_ORDER_FETCH && !copy->is_document_asked)
-        return copy->is_document_asked = transfers_want_document(hub, agent, &row->job);
+        return copy->is_document_asked = transfers_want_document(server, agent, &row->job);
     else if (copy->job->serial != 0 && recipient.stamp != copy->sent_stamp &&
              (order == COPY_ORDER_SEND ||
               (order == COPY_ORDER_UPDATE && (copy->sent_stamp != 0 || recipient.stamp != (uint64_t)row->held.stamp))))
-        send_job(hub, copy, &recipient);
+        send_job(server, copy, &recipient);
     return true;
 }
 
 /* The state has no use for the copy. */
-static void let_go(struct hub *hub, struct known_copy *copy)
+static void let_go(struct agent_server *server, struct known_copy *copy)
 {
-    if (copy->stage != LINK_COPY_DROPPED || copy->has_results || copy->awaits_stamp)
+    if (copy->stage != PROTOCOL_COPY_DROPPED || copy->has_results || copy->awaits_stamp)
         return;
     if (copy->is_listed)
-        agent_send(hub, copy->agent, LINK_FORGET, &(struct link_order){.job = copy->job->id});
+        agent_send(server, copy->agent, PROTOCOL_FORGET, &(struct protocol_order){.job = copy->job->id});
     copy->agent->copies.listed -= copy->is_listed;
-    copy_free(hub, copy);
+    copy_free(server, copy);
 }
 
-static bool may_confirm(const struct hub *hub, const struct known_copy *copy)
+static bool may_confirm(const struct agent_server *server, const struct known_copy *copy)
 {
     if (copy->is_declined)
-        return agent_may_change(hub, copy->agent);
-    return copy->is_answer || hub_may_spend(hub, &copy->agent->spent.confirmations_ms, CONFIRM_BURST, CONFIRM_EVERY_MS);
+        return agent_may_change(server, copy->agent);
+    return copy->is_answer ||
+           agent_server_may_spend(server, &copy->agent->spent.confirmations_ms, CONFIRM_BURST, CONFIRM_EVERY_MS);
 }
 
 /* False: not now. */
-static bool compare(struct hub *hub, struct known_copy *copy)
+static bool compare(struct agent_server *server, struct known_copy *copy)
 {
     struct agent *agent = copy->agent;
     struct copy_row found;
     struct copy_confirmation item;
     struct error ignored; /* the caller tries again */
-    enum status status = state_get_copy(&hub->view, &copy->job->id, agent->serial, &found, &ignored);
+    enum status status = state_get_copy(&server->view, &copy->job->id, agent->serial, &found, &ignored);
     const struct copy_row *row = status == STATUS_OK ? &found : NULL;
     if (status != STATUS_OK && status != STATUS_NOT_FOUND)
         return false;
     copy->is_unknown = row != NULL && row->stage == COPY_UNKNOWN;
     if (copy->is_unconfirmed && describe(copy, row, &item) && copy_confirmation_is_news(row, &item)) {
-        if (!may_confirm(hub, copy))
+        if (!may_confirm(server, copy))
             return false;
-        lane_add(hub, LANE_COPY, &copy->place);
+        outbox_add(server, OUTBOX_COPY, &copy->place);
         return true;
     }
     if (copy->is_unconfirmed)
         note_confirmed(copy);
     if (row != NULL && row->stage != COPY_DROPPED)
-        return obey(hub, copy, row);
-    let_go(hub, copy);
+        return obey(server, copy, row);
+    let_go(server, copy);
     return true;
 }
 
 /* Adds the rows that the agent's list lacks. */
-static bool walk(struct hub *hub, struct agent *agent)
+static bool walk(struct agent_server *server, struct agent *agent)
 {
     struct agent_copies *copies = &agent->copies;
     struct copy_row row;
     struct error ignored; /* the caller tries again */
     for (int i = 0; i < COPIES_AT_ONCE; i++) {
         enum status status = state_next_copy_of_host(
-            &hub->view, agent->serial, id_is_zero(&copies->walked) ? NULL : &copies->walked, &row, &ignored);
+            &server->view, agent->serial, id_is_zero(&copies->walked) ? NULL : &copies->walked, &row, &ignored);
         copies->needs_walk = status != STATUS_NOT_FOUND;
         if (status != STATUS_OK)
             return !copies->needs_walk;
         copies->walked = row.job;
         if (row.stage != COPY_DROPPED)
-            (void)copy_need(hub, agent, &row.job);
+            (void)copy_need(server, agent, &row.job);
     }
-    agent_wake(hub, agent);
+    agent_wake(server, agent);
     return true;
 }
 
 /* An agent that has just started waits for this before it runs its copies. */
-static void tell_compared(struct hub *hub, struct agent *agent)
+static void tell_compared(struct agent_server *server, struct agent *agent)
 {
     struct agent_copies *copies = &agent->copies;
     const struct known_copy *copy;
@@ -447,28 +450,28 @@ static void tell_compared(struct hub *hub, struct agent *agent)
             return;
     copies->is_compared = true;
     if (copies->by_job.count > 0)
-        agent_send(hub, agent, LINK_COMPARED, NULL);
+        agent_send(server, agent, PROTOCOL_COMPARED, NULL);
 }
 
-void copies_work(struct hub *hub, struct agent *agent)
+void copies_work(struct agent_server *server, struct agent *agent)
 {
     struct agent_copies *copies = &agent->copies;
     if (!copies->is_listed)
         return;
-    if (copies->needs_walk && !walk(hub, agent))
-        recheck_later(hub, agent, 0);
+    if (copies->needs_walk && !walk(server, agent))
+        recheck_later(server, agent, 0);
     for (int i = 0; i < COPIES_AT_ONCE && copies->stale.first != NULL; i++) {
         struct known_copy *copy = OWNER_OF(copies->stale.first, known_copy, place);
-        if (channel_is_congested(agent->channel) || hub->channels.unsent > CHANNELS_UNSENT_MAX) {
+        if (channel_is_congested(agent->channel) || server->channels.unsent > CHANNELS_UNSENT_MAX) {
             agent->has_waiting = true;
             return;
         }
-        hub_queue_leave(&copy->place);
-        if (!compare(hub, copy))
-            recheck_later(hub, agent, 0);
+        server_queue_leave(&copy->place);
+        if (!compare(server, copy))
+            recheck_later(server, agent, 0);
     }
     if (copies->stale.first != NULL)
-        agent_wake(hub, agent);
+        agent_wake(server, agent);
     else
-        tell_compared(hub, agent);
+        tell_compared(server, agent);
 }

@@ -22,12 +22,12 @@ enum verdict {
     VERDICT_REJECT, /* spares the log what apply would ignore */
 };
 
-static enum verdict judge(const struct hub *hub, const struct agent *agent, const struct id *job)
+static enum verdict judge(const struct agent_server *server, const struct agent *agent, const struct id *job)
 {
     struct state_view view;
     struct copy_row row;
     struct error ignored; /* the report waits */
-    if (state_view_begin(cluster_state(hub->config.cluster), &view, &ignored) != STATUS_OK)
+    if (state_view_begin(cluster_state(server->config.cluster), &view, &ignored) != STATUS_OK)
         return VERDICT_WAIT;
     enum status status = state_get_copy(&view, job, agent->serial, &row, &ignored);
     state_view_end(&view);
@@ -39,178 +39,182 @@ static enum verdict judge(const struct hub *hub, const struct agent *agent, cons
     return status == STATUS_OK ? VERDICT_PROPOSE : VERDICT_REJECT;
 }
 
-static void give_back(struct hub *hub, struct agent *agent, const struct id *job)
+static void give_back(struct agent_server *server, struct agent *agent, const struct id *job)
 {
-    agent_send(hub, agent, LINK_KEEP, &(struct link_order){.job = *job});
+    agent_send(server, agent, PROTOCOL_KEEP, &(struct protocol_order){.job = *job});
 }
 
-/* `held`: one for a change of the state; or NULL. Returns NULL if the report is not taken. */
-static struct held *hold(struct hub *hub, struct agent *agent, struct held *held, const struct link_attempt *id,
-                         const struct id *job)
+/* `assigned`: one for a change of the state; or NULL. Returns NULL if the report is not taken. */
+static struct assigned *hold(struct agent_server *server, struct agent *agent, struct assigned *assigned,
+                             const struct protocol_attempt *id, const struct id *job)
 {
     if (agent->decided >= DECIDED_MAX) {
-        agent_refuse(hub, agent, LINK_REFUSED_BUSY, "the agent has too many results without an answer");
+        agent_refuse(server, agent, PROTOCOL_REFUSED_BUSY, "the agent has too many results without an answer");
         return NULL;
     }
-    if (held == NULL && (held = held_new(agent, id)) == NULL) {
-        channel_close(&hub->channels, agent->channel); /* the next link tries again */
+    if (assigned == NULL && (assigned = assigned_new(agent, id)) == NULL) {
+        channel_close(&server->channels, agent->channel); /* the next link tries again */
         return NULL;
     }
-    held->due.job = *job;
-    held->is_decided = held->is_known = true;
+    assigned->due.job = *job;
+    assigned->is_decided = assigned->is_known = true;
     agent->decided++;
-    hub->stats.attempts++;
-    return held;
+    server->stats.attempts++;
+    return assigned;
 }
 
-static void reject(struct hub *hub, struct agent *agent, const struct link_attempt *id, bool is_result)
+static void reject(struct agent_server *server, struct agent *agent, const struct protocol_attempt *id, bool is_result)
 {
-    hub->stats.foreign_reports++;
+    server->stats.foreign_reports++;
     if (is_result)
-        agent_send(hub, agent, LINK_ACK, id);
+        agent_send(server, agent, PROTOCOL_ACK, id);
 }
 
 /* False: the report has its answer. */
-static bool admit(struct hub *hub, struct agent *agent, const struct id *job, const struct link_attempt *id,
-                  bool is_result)
+static bool admit(struct agent_server *server, struct agent *agent, const struct id *job,
+                  const struct protocol_attempt *id, bool is_result)
 {
-    const enum verdict verdict = judge(hub, agent, job);
+    const enum verdict verdict = judge(server, agent, job);
     if (verdict == VERDICT_RETURN)
-        give_back(hub, agent, job);
+        give_back(server, agent, job);
     else if (verdict == VERDICT_REJECT)
-        reject(hub, agent, id, is_result);
+        reject(server, agent, id, is_result);
     return verdict == VERDICT_PROPOSE || verdict == VERDICT_WAIT;
 }
 
 /* Adds the attempt if it is new. NULL: the report has no effect. */
-static struct held *find_attempt(struct hub *hub, struct agent *agent, const struct link_report *message)
+static struct assigned *find_attempt(struct agent_server *server, struct agent *agent,
+                                     const struct protocol_report *message)
 {
-    const struct link_attempt id = {message->report.execution, message->report.attempt};
+    const struct protocol_attempt id = {message->report.execution, message->report.attempt};
     const struct id run = due_run_id(&message->job, message->due_ms);
-    struct held *held = held_find(agent, &id);
+    struct assigned *assigned = assigned_find(agent, &id);
     const bool is_result = message->report.kind != REPORT_STARTED;
     if (message->report.kind == REPORT_RELEASED || id_compare(&run, &id.run) != 0) {
-        reject(hub, agent, &id, is_result);
+        reject(server, agent, &id, is_result);
         return NULL;
     }
-    if ((held == NULL || !held->is_decided) && !admit(hub, agent, &message->job, &id, is_result))
+    if ((assigned == NULL || !assigned->is_decided) && !admit(server, agent, &message->job, &id, is_result))
         return NULL;
-    if (held != NULL && (held->stage != HELD_OPEN || (held->is_known && !held->is_decided)))
+    if (assigned != NULL && (assigned->stage != ASSIGNED_OPEN || (assigned->is_known && !assigned->is_decided)))
         return NULL; /* a repeat; or the cluster has assigned the same attempt, which has its own ACK */
-    return held != NULL && held->is_decided ? held : hold(hub, agent, held, &id, &message->job);
+    return assigned != NULL && assigned->is_decided ? assigned : hold(server, agent, assigned, &id, &message->job);
 }
 
-void decided_take_report(struct hub *hub, struct agent *agent, const struct link_report *message)
+void decided_take_report(struct agent_server *server, struct agent *agent, const struct protocol_report *message)
 {
-    struct link_report taken = *message;
-    struct held *held = find_attempt(hub, agent, message);
-    if (held == NULL)
+    struct protocol_report taken = *message;
+    struct assigned *assigned = find_attempt(server, agent, message);
+    if (assigned == NULL)
         return;
-    held->due = (struct held_due){.job = message->job,
-                                  .job_version = message->job_version,
-                                  .due_ms = message->due_ms,
-                                  .after_ms = message->after_ms,
-                                  .retry_at_ms = message->retry_at_ms,
-                                  .is_catchup = message->is_catchup,
-                                  .is_backlog = message->is_backlog,
-                                  .has_more = message->has_more};
+    assigned->due = (struct assigned_due){.job = message->job,
+                                          .job_version = message->job_version,
+                                          .due_ms = message->due_ms,
+                                          .after_ms = message->after_ms,
+                                          .retry_at_ms = message->retry_at_ms,
+                                          .is_catchup = message->is_catchup,
+                                          .is_backlog = message->is_backlog,
+                                          .has_more = message->has_more};
     /* Retention would never delete the output of a due time in the far future. */
-    held->is_granted = message->due_ms < cluster_wall_ms(hub->config.cluster) + REPORT_AHEAD_MAX_MS;
-    if (!held->is_granted)
+    assigned->is_granted = message->due_ms < cluster_wall_ms(server->config.cluster) + REPORT_AHEAD_MAX_MS;
+    if (!assigned->is_granted)
         taken.stream_bytes = 0;
-    hub_queue_leave(&held->of_agent); /* see result_before */
-    hub_queue_add(&agent->attempts, &held->of_agent);
-    reports_take(hub, agent, &taken);
+    server_queue_leave(&assigned->of_agent); /* see result_before */
+    server_queue_add(&agent->attempts, &assigned->of_agent);
+    reports_take(server, agent, &taken);
     if (message->report.kind == REPORT_STARTED)
-        agent_wake(hub, agent); /* it may have been cancelled */
+        agent_wake(server, agent); /* it may have been cancelled */
 }
 
-void decided_take_range(struct hub *hub, struct agent *agent, const struct link_range *range)
+void decided_take_range(struct agent_server *server, struct agent *agent, const struct protocol_range *range)
 {
-    const struct link_attempt id = {range->job, range->number};
+    const struct protocol_attempt id = {range->job, range->number};
     if (range->outcome >= RUN_STATUS_COUNT) {
-        reject(hub, agent, &id, true);
+        reject(server, agent, &id, true);
         return;
     }
-    struct held *held = admit(hub, agent, &range->job, &id, true) ? hold(hub, agent, NULL, &id, &range->job) : NULL;
-    if (held == NULL)
+    struct assigned *assigned =
+        admit(server, agent, &range->job, &id, true) ? hold(server, agent, NULL, &id, &range->job) : NULL;
+    if (assigned == NULL)
         return;
-    held->due = (struct held_due){.job = range->job,
-                                  .job_version = range->job_version,
-                                  .due_ms = range->first_ms,
-                                  .after_ms = range->after_ms,
-                                  .last_ms = range->last_ms,
-                                  .count = (int64_t)range->count,
-                                  .failed = (int64_t)range->failed,
-                                  .skipped = (int64_t)range->skipped,
-                                  .is_backlog = range->has_more || range->count > 1,
-                                  .has_more = range->has_more};
-    held->report =
+    assigned->due = (struct assigned_due){.job = range->job,
+                                          .job_version = range->job_version,
+                                          .due_ms = range->first_ms,
+                                          .after_ms = range->after_ms,
+                                          .last_ms = range->last_ms,
+                                          .count = (int64_t)range->count,
+                                          .failed = (int64_t)range->failed,
+                                          .skipped = (int64_t)range->skipped,
+                                          .is_backlog = range->has_more || range->count > 1,
+                                          .has_more = range->has_more};
+    assigned->report =
         (struct run_report){.outcome = (enum run_status)range->outcome,
                             .reason = range->reason < REASON_COUNT ? (enum reason)range->reason : REASON_NONE,
                             .exit_code = -1};
-    held->stage = HELD_REPORTING;
-    held->is_stale = false;
-    hub->stats.reports++;
-    decided_propose(hub, held);
+    assigned->stage = ASSIGNED_REPORTING;
+    assigned->is_stale = false;
+    server->stats.reports++;
+    decided_propose(server, assigned);
 }
 
 /* The newest result of the same job that came before this one, and has no ACK yet. NULL: none. */
-static const struct held *result_before(const struct held *held)
+static const struct assigned *result_before(const struct assigned *assigned)
 {
-    const struct hub_place *place = held->of_agent.previous;
+    const struct server_place *place = assigned->of_agent.previous;
     for (int i = 0; i < LOOK_BACK_MAX && place != NULL; i++, place = place->previous) {
-        const struct held *other = OWNER_OF(place, held, of_agent);
-        if (other->is_decided && other->stage != HELD_OPEN && id_compare(&other->due.job, &held->due.job) == 0)
+        const struct assigned *other = OWNER_OF(place, assigned, of_agent);
+        if (other->is_decided && other->stage != ASSIGNED_OPEN && id_compare(&other->due.job, &assigned->due.job) == 0)
             return other;
     }
     return NULL;
 }
 
 /* The results of a job keep their order, because the last one of a backlog causes the message about all. */
-static bool try_propose(struct hub *hub, struct held *held)
+static bool try_propose(struct agent_server *server, struct assigned *assigned)
 {
-    const struct lane *backlog = &hub->lanes[LANE_BACKLOG];
-    const struct held *before = held->stage != HELD_OPEN ? result_before(held) : NULL;
+    const struct outbox *backlog = &server->outboxes[OUTBOX_BACKLOG];
+    const struct assigned *before = assigned->stage != ASSIGNED_OPEN ? result_before(assigned) : NULL;
     if (before != NULL && before->place.queue == NULL)
         return false;
-    const enum verdict verdict = judge(hub, held->agent, &held->due.job);
+    const enum verdict verdict = judge(server, assigned->agent, &assigned->due.job);
     if (verdict == VERDICT_WAIT || verdict == VERDICT_RETURN)
         return false;
-    held->due.is_backlog |=
+    assigned->due.is_backlog |=
         before != NULL && (before->place.queue == &backlog->waiting || before->place.queue == &backlog->sent);
-    lane_add(hub, held->due.is_backlog ? LANE_BACKLOG : LANE_DECIDED, &held->place);
+    outbox_add(server, assigned->due.is_backlog ? OUTBOX_BACKLOG : OUTBOX_DECIDED, &assigned->place);
     return true;
 }
 
-void decided_propose(struct hub *hub, struct held *held)
+void decided_propose(struct agent_server *server, struct assigned *assigned)
 {
-    struct agent *agent = held->agent;
+    struct agent *agent = assigned->agent;
     int64_t spent_ms = agent->spent.reports_ms;
-    held->is_deferred = !hub_may_spend(hub, &spent_ms, REPORTS_BURST, REPORT_EVERY_MS) || !try_propose(hub, held);
-    agent->has_waiting |= held->is_deferred;
-    if (!held->is_deferred)
+    assigned->is_deferred =
+        !agent_server_may_spend(server, &spent_ms, REPORTS_BURST, REPORT_EVERY_MS) || !try_propose(server, assigned);
+    agent->has_waiting |= assigned->is_deferred;
+    if (!assigned->is_deferred)
         agent->spent.reports_ms = spent_ms;
 }
 
-bool decided_give_back(struct hub *hub, struct held *held)
+bool decided_give_back(struct agent_server *server, struct assigned *assigned)
 {
-    if (!held->is_decided || !(held->is_deferred || held->stage == HELD_FETCHING) ||
-        !copies_is_unknown(held->agent, &held->due.job) || judge(hub, held->agent, &held->due.job) != VERDICT_RETURN)
+    if (!assigned->is_decided || !(assigned->is_deferred || assigned->stage == ASSIGNED_FETCHING) ||
+        !copies_is_unknown(assigned->agent, &assigned->due.job) ||
+        judge(server, assigned->agent, &assigned->due.job) != VERDICT_RETURN)
         return false;
-    give_back(hub, held->agent, &held->due.job);
-    held_free(hub, held);
+    give_back(server, assigned->agent, &assigned->due.job);
+    assigned_free(server, assigned);
     return true;
 }
 
-static struct due_report describe(const struct held *held)
+static struct due_report describe(const struct assigned *assigned)
 {
-    const struct held_due *due = &held->due;
-    struct due_report item = {.kind = due->count > 0             ? DUE_RANGE
-                                      : held->stage == HELD_OPEN ? DUE_STARTED
-                                      : due->retry_at_ms != 0    ? DUE_RETRIES
-                                                                 : DUE_ENDED,
-                              .host = held->agent->serial,
+    const struct assigned_due *due = &assigned->due;
+    struct due_report item = {.kind = due->count > 0                     ? DUE_RANGE
+                                      : assigned->stage == ASSIGNED_OPEN ? DUE_STARTED
+                                      : due->retry_at_ms != 0            ? DUE_RETRIES
+                                                                         : DUE_ENDED,
+                              .host = assigned->agent->serial,
                               .job = due->job,
                               .job_version = due->job_version,
                               .due_ms = due->due_ms,
@@ -221,39 +225,39 @@ static struct due_report describe(const struct held *held)
                               .skipped = due->skipped,
                               .is_catchup = due->is_catchup,
                               .has_more = due->has_more,
-                              .has_output = held->stage == HELD_OPEN || held->has_output,
-                              .report = held->report};
-    const int64_t ended_ms = held->report.started_ms + held->report.duration_ms;
+                              .has_output = assigned->stage == ASSIGNED_OPEN || assigned->has_output,
+                              .report = assigned->report};
+    const int64_t ended_ms = assigned->report.started_ms + assigned->report.duration_ms;
     if (item.kind == DUE_RETRIES)
         item.report.retry_after_ms = due->retry_at_ms > ended_ms ? due->retry_at_ms - ended_ms : 0;
     return item;
 }
 
-void decided_encode(struct hub *hub, struct lane *lane, struct buffer *out)
+void decided_encode(struct agent_server *server, struct outbox *outbox, struct buffer *out)
 {
     struct due_report *items = malloc(DUE_REPORTS_MAX * sizeof *items);
-    struct hub_place *place;
+    struct server_place *place;
     uint32_t count = 0;
     for (size_t size = 0;
-         items != NULL && count < DUE_REPORTS_MAX && size < BATCH_TEXTS_MAX && (place = lane_take(lane)) != NULL;) {
+         items != NULL && count < DUE_REPORTS_MAX && size < BATCH_TEXTS_MAX && (place = outbox_take(outbox)) != NULL;) {
         const struct run_report *report = &items[count].report;
-        items[count] = describe(OWNER_OF(place, held, place));
+        items[count] = describe(OWNER_OF(place, assigned, place));
         size += report->error.size + report->output_head.size + report->output_tail.size;
         count += due_report_is_possible(&items[count]);
     }
     if (count > 0)
-        due_reports_encode(cluster_node_id(hub->config.cluster), items, count, out);
-    lane->is_needless = items != NULL && count == 0;
+        due_reports_encode(cluster_node_id(server->config.cluster), items, count, out);
+    outbox->is_needless = items != NULL && count == 0;
     free(items);
 }
 
-void decided_settle(struct hub *hub, struct hub_place *place, bool has_failed)
+void decided_settle(struct agent_server *server, struct server_place *place, bool has_failed)
 {
-    struct held *held = OWNER_OF(place, held, place);
+    struct assigned *assigned = OWNER_OF(place, assigned, place);
     if (has_failed) {
-        lane_add(hub, held->due.is_backlog ? LANE_BACKLOG : LANE_DECIDED, place);
-    } else if (held->stage == HELD_REPORTING) {
-        agent_send(hub, held->agent, LINK_ACK, &held->id);
-        held_free(hub, held);
+        outbox_add(server, assigned->due.is_backlog ? OUTBOX_BACKLOG : OUTBOX_DECIDED, place);
+    } else if (assigned->stage == ASSIGNED_REPORTING) {
+        agent_send(server, assigned->agent, PROTOCOL_ACK, &assigned->id);
+        assigned_free(server, assigned);
     }
 }

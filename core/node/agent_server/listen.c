@@ -21,7 +21,7 @@ static enum status listen_failed(int fd, const char *key, const char *where, str
     return status;
 }
 
-enum status hub_listen_tcp(const char *address, int *ret_fd, uint16_t *ret_port, struct error *err)
+enum status agent_server_listen_tcp(const char *address, int *ret_fd, uint16_t *ret_port, struct error *err)
 {
     const int on = 1;
     struct address parts;
@@ -54,7 +54,7 @@ static void remove_stale_socket(const struct sockaddr_un *name)
     (void)close(fd);
 }
 
-enum status hub_listen_unix(const char *path, int *ret_fd, struct error *err)
+enum status agent_server_listen_unix(const char *path, int *ret_fd, struct error *err)
 {
     struct sockaddr_un name = {.sun_family = AF_UNIX};
     (void)snprintf(name.sun_path, sizeof name.sun_path, "%s", path); /* the configuration limits it */

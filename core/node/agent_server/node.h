@@ -1,4 +1,4 @@
-/* Starting and stopping the hub, for the daemon. Loop thread. */
+/* Starting and stopping the agent server, for the daemon. Loop thread. */
 #ifndef CHRONOS_NODE_AGENT_SERVER_NODE_H
 #define CHRONOS_NODE_AGENT_SERVER_NODE_H
 
@@ -8,8 +8,8 @@
 #include "node/agent_server/server.h"
 #include "node/runner/runner.h"
 
-/* Everything is borrowed until hub_free. */
-struct hub_config {
+/* Everything is borrowed until agent_server_free. */
+struct agent_server_config {
     uv_loop_t *loop;
     const struct clock *clock;
     struct cluster *cluster;
@@ -24,14 +24,16 @@ struct hub_config {
     int64_t grace_ms; /* that the runner puts into assignments */
 };
 
-must_use enum status hub_new(const struct hub_config *config, struct hub **ret, struct error *err);
+must_use enum status agent_server_new(const struct agent_server_config *config, struct agent_server **ret,
+                                      struct error *err);
 /* Opens the sockets that the configuration names. */
-must_use enum status hub_listen(struct hub *hub, struct error *err);
-/* For cluster_attach, in place of runner_ops: the hub passes each call on to the runner. */
-struct runner_ops hub_runner_ops(struct hub *hub);
-void hub_keys_changed(struct hub *hub); /* the keyring was loaded again */
+must_use enum status agent_server_listen(struct agent_server *server, struct error *err);
+/* For cluster_attach, in place of runner_ops: the agent server passes each call on to the runner. */
+struct runner_ops agent_server_runner_ops(struct agent_server *server);
+void agent_server_keys_changed(struct agent_server *server); /* the keyring was loaded again */
 /* Sends the agents to other nodes, and closes sockets and handles. Their runs continue. */
-void hub_stop(struct hub *hub);
-void hub_free(struct hub *hub); /* after hub_stop, the end of the loop and cluster_free; accepts NULL */
+void agent_server_stop(struct agent_server *server);
+void agent_server_free(
+    struct agent_server *server); /* after agent_server_stop, the end of the loop and cluster_free; accepts NULL */
 
 #endif

@@ -5,18 +5,18 @@
 #include <stddef.h>
 #include <stdint.h>
 
-struct hub_place {
-    struct hub_place *next, *previous;
-    struct hub_queue *queue;
+struct server_place {
+    struct server_place *next, *previous;
+    struct server_queue *queue;
 };
-struct hub_queue {
-    struct hub_place *first, *last;
+struct server_queue {
+    struct server_place *first, *last;
     uint32_t count;
 };
 
 /* Appends the place, and takes it from another queue. It keeps its position if it is in this one. */
-void hub_queue_add(struct hub_queue *queue, struct hub_place *place);
-void hub_queue_leave(struct hub_place *place); /* no effect if it is in none */
+void server_queue_add(struct server_queue *queue, struct server_place *place);
+void server_queue_leave(struct server_place *place); /* no effect if it is in none */
 
 #define OWNER_OF(place, type, member) ((struct type *)(void *)((char *)(place)-offsetof(struct type, member)))
 

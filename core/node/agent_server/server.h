@@ -1,51 +1,53 @@
-/* The node's side of the links to agents (docs/internals/agents.md). Each node has a hub, also one that does not
- * listen. Loop thread. */
+/* The node's side of the links to agents (docs/internals/agents.md). Each node has a agent server, also one that does
+ * not listen. Loop thread. */
 #ifndef CHRONOS_NODE_AGENT_SERVER_SERVER_H
 #define CHRONOS_NODE_AGENT_SERVER_SERVER_H
 
 #include "exec/agent_protocol/message.h"
 #include "replication/cluster/cluster.h"
 
-struct hub;
+struct agent_server;
 
 /* Builds the command that creates the cluster key, or with `rotates` replaces it; the caller proposes it. `out` stays
  * empty if there is a key and `rotates` is false. If two nodes do this at once, one command gets STALE. A node that
  * listens creates the key by itself. */
-must_use enum status hub_key_command(struct hub *hub, bool rotates, struct buffer *out, struct error *err);
+must_use enum status agent_server_key_command(struct agent_server *server, bool rotates, struct buffer *out,
+                                              struct error *err);
 
 /* The node has agents.address, and the state still lacks that or the cluster key, so a token would be refused or
  * incomplete. True for at most two seconds after the first leader. Accepts NULL. */
-bool hub_is_starting(const struct hub *hub);
+bool agent_server_is_starting(const struct agent_server *server);
 
 /* Where agents reach the nodes, with commas; "": no node has agents.address. */
-void hub_addresses(const struct hub *hub, char out[LINK_ADDRESSES_SIZE]);
+void agent_server_addresses(const struct agent_server *server, char out[PROTOCOL_ADDRESSES_SIZE]);
 
 /* Makes a new secret. The text is for the user, the digest for the state. CONFLICT with a sentence: no node has
  * agents.address. NOT_READY: the cluster key does not exist yet. */
-must_use enum status hub_token_new(const struct hub *hub, char ret_text[LINK_TOKEN_TEXT_SIZE],
-                                   uint8_t ret_digest[LINK_DIGEST_SIZE], struct error *err);
+must_use enum status agent_server_token_new(const struct agent_server *server, char ret_text[PROTOCOL_TOKEN_TEXT_SIZE],
+                                            uint8_t ret_digest[PROTOCOL_DIGEST_SIZE], struct error *err);
 
 /* The id under which a node has the output of this host in that run: for runner_output and cluster_ask_output. It is on
  * disk, and keeps the time of the run's id. Any thread. */
 struct id host_output_id(const struct id *run, uint32_t host);
 
-struct hub_stats {
+struct agent_server_stats {
     bool is_listening;
     uint32_t connections, connections_max;
     uint32_t hosts;    /* connections that have got their welcome */
     uint32_t attempts; /* that agents hold */
     /* Counters since the start: */
     uint64_t handshakes_full, handshakes_resumed, handshakes_failed;
-    uint64_t refusals[LINK_REFUSED_COUNT]; /* by code, from 1; see link_refusal_name */
+    uint64_t refusals[PROTOCOL_REFUSED_COUNT]; /* by code, from 1; see protocol_refusal_name */
     uint64_t assignments, reports, foreign_reports;
 };
-void hub_stats_get(const struct hub *hub, struct hub_stats *ret); /* constant time */
+void agent_server_stats_get(const struct agent_server *server, struct agent_server_stats *ret); /* constant time */
 
 /* From the last beat of a host. */
-struct hub_load {
+struct agent_server_load {
     uint32_t load_thousandths, running;
     int64_t age_ms;
 };
-bool hub_host_load(const struct hub *hub, uint64_t serial, struct hub_load *ret); /* false: no link on this node */
+bool agent_server_host_load(const struct agent_server *server, uint64_t serial,
+                            struct agent_server_load *ret); /* false: no link on this node */
 
 #endif

@@ -8,16 +8,16 @@
 #include "state/hosts/read.h"
 
 enum {
-    HUB_TICK_MS = 250,
-    HUB_LEADERLESS_MS = 5000, /* then the node sends its agents elsewhere */
-    HUB_AWAY_MS = 2000,       /* after the end of its link a host gets no new runs; a restart is quicker */
-    HUB_PROBE_MS = 3000,      /* for the answer of a link whose host also calls with another boot id */
-    HUB_COMPARE_MS = 60000,   /* between the questions whether an agent still has its attempts */
-    HUB_CALLERS_MAX = 2048,   /* connections that are not judged yet, or are joining */
+    SERVER_TICK_MS = 250,
+    SERVER_LEADERLESS_MS = 5000, /* then the node sends its agents elsewhere */
+    SERVER_AWAY_MS = 2000,       /* after the end of its link a host gets no new runs; a restart is quicker */
+    SERVER_PROBE_MS = 3000,      /* for the answer of a link whose host also calls with another boot id */
+    SERVER_COMPARE_MS = 60000,   /* between the questions whether an agent still has its attempts */
+    SERVER_CALLERS_MAX = 2048,   /* connections that are not judged yet, or are joining */
     /* Log entries that one host can cause by hellos and facts: a burst, then one in so many ms. */
-    HUB_CHANGES_BURST = 20,
-    HUB_CHANGE_EVERY_MS = 2000,
-    HUB_INCARNATION_BOOT_SIZE = 8, /* an incarnation begins with a digest of the boot id alone */
+    SERVER_CHANGES_BURST = 20,
+    SERVER_CHANGE_EVERY_MS = 2000,
+    SERVER_INCARNATION_BOOT_SIZE = 8, /* an incarnation begins with a digest of the boot id alone */
 };
 
 enum agent_stage {
@@ -31,28 +31,28 @@ enum agent_stage {
 };
 
 struct agent_copies {
-    struct map by_job;      /* struct known_copy */
-    struct hub_queue stale; /* those that must be compared with the state */
-    uint32_t listed;        /* of which the agent has a record */
-    struct id walked;       /* the last row that the walk has read */
-    int64_t recheck_ms;     /* then all are compared again; 0: no */
+    struct map by_job;         /* struct known_copy */
+    struct server_queue stale; /* those that must be compared with the state */
+    uint32_t listed;           /* of which the agent has a record */
+    struct id walked;          /* the last row that the walk has read */
+    int64_t recheck_ms;        /* then all are compared again; 0: no */
     bool is_listed, is_compared, needs_walk, is_drained;
 };
 
 struct agent_transfers {
-    struct hub_place place; /* among the wishes */
+    struct server_place place; /* among the wishes */
     struct transfer *current;
-    struct id document;               /* that the state wants; zero: none */
-    uint8_t digest[LINK_DIGEST_SIZE]; /* of the inventory, as `size` */
+    struct id document;                   /* that the state wants; zero: none */
+    uint8_t digest[PROTOCOL_DIGEST_SIZE]; /* of the inventory, as `size` */
     uint32_t size;
     bool is_inventory_stale; /* the state may have another one */
 };
 
 /* One link of an agent. */
 struct agent {
-    struct hub_place all, place; /* `place`: in a lane */
-    struct hub_place due;        /* agent_work has something to do */
-    struct channel *channel;     /* NULL: GONE */
+    struct server_place all, place; /* `place`: in an outbox */
+    struct server_place due;        /* agent_work has something to do */
+    struct channel *channel;        /* NULL: GONE */
     enum agent_stage stage;
     uint32_t serial;  /* of its host; 0: not known yet */
     int64_t number;   /* `link` in the host's row */
@@ -66,9 +66,9 @@ struct agent {
     int64_t leaves_ms;       /* then it is sent elsewhere, because this node cannot store its output; 0: no */
     struct {
         int64_t changes_ms, confirmations_ms, reports_ms, inventories_ms;
-    } spent; /* see hub_may_spend; the host's next link on this node inherits them */
-    struct link_beat beat;
-    struct hub_queue attempts;
+    } spent; /* see agent_server_may_spend; the host's next link on this node inherits them */
+    struct protocol_beat beat;
+    struct server_queue attempts;
     uint32_t decided; /* of `attempts`: those with is_decided */
     struct agent_copies copies;
     struct agent_transfers transfers;
@@ -85,20 +85,20 @@ struct agent {
     uint32_t level;
     struct id incarnation;
     struct host_join identity;
-    struct link_facts facts;
+    struct protocol_facts facts;
 };
 
 enum attempt_stage {
-    HELD_OPEN,
-    HELD_FETCHING, /* it has a result, and its output is missing or not stored */
-    HELD_STORING,
-    HELD_UNSTORED,  /* that has failed; the agent keeps result and output for its next link */
-    HELD_REPORTING, /* its result is in the lane */
-    HELD_DONE,
+    ASSIGNED_OPEN,
+    ASSIGNED_FETCHING, /* it has a result, and its output is missing or not stored */
+    ASSIGNED_STORING,
+    ASSIGNED_UNSTORED,  /* that has failed; the agent keeps result and output for its next link */
+    ASSIGNED_REPORTING, /* its result is in the outbox */
+    ASSIGNED_DONE,
 };
 
-/* As in link_report and link_range. */
-struct held_due {
+/* As in protocol_report and protocol_range. */
+struct assigned_due {
     struct id job;
     uint32_t job_version;
     int64_t due_ms, after_ms, retry_at_ms;
@@ -107,10 +107,10 @@ struct held_due {
 };
 
 /* An attempt that the agent has, or is to get; or a range that it reports. */
-struct held {
-    struct hub_place of_agent, place; /* `place`: in the lane of reports */
+struct assigned {
+    struct server_place of_agent, place; /* `place`: in the outbox of reports */
     struct agent *agent;
-    struct link_attempt id;
+    struct protocol_attempt id;
     enum attempt_stage stage;
     bool is_stale;   /* it must be compared with the state */
     bool is_known;   /* the agent has it */
@@ -119,7 +119,7 @@ struct held {
     bool is_cancelled;
     bool is_decided;  /* by the agent; only then `due` counts */
     bool is_deferred; /* its report waits, for the limit of reports, an earlier result, or the row of the copy */
-    struct held_due due;
+    struct assigned_due due;
     bool has_output, is_output_broken; /* has_output: open in the runner, or stored */
     bool is_overdue;                   /* its result has waited too long for a node that stores the output */
     uint64_t output_size, stream_size;
@@ -130,20 +130,20 @@ struct held {
 };
 
 /* Work that goes to the leader in batches, one at a time: the busier the cluster, the larger the batch. */
-enum lane_kind {
-    LANE_READ,
-    LANE_JOIN,
-    LANE_PRESENCE,
-    LANE_REPORT,
-    LANE_SETUP,
-    LANE_COPY,
-    LANE_DECIDED,
-    LANE_BACKLOG,
-    LANE_COUNT
+enum outbox_kind {
+    OUTBOX_READ,
+    OUTBOX_JOIN,
+    OUTBOX_PRESENCE,
+    OUTBOX_REPORT,
+    OUTBOX_SETUP,
+    OUTBOX_COPY,
+    OUTBOX_DECIDED,
+    OUTBOX_BACKLOG,
+    OUTBOX_COUNT
 };
-struct lane {
-    struct hub_queue waiting, sent;
-    enum { LANE_IDLE, LANE_SENT, LANE_ANSWERED } stage;
+struct outbox {
+    struct server_queue waiting, sent;
+    enum { OUTBOX_IDLE, OUTBOX_SENT, OUTBOX_ANSWERED } stage;
     bool has_failed, is_void; /* is_void: apply has refused all of it */
     uint64_t index;           /* this node must have applied it before the batch is settled */
     bool is_needless;         /* set by the encoder: the batch is settled without a command */
@@ -152,13 +152,13 @@ struct lane {
 
 /* The encoded assignment that was sent last, kept for one step of work. */
 struct cached_assignment {
-    struct link_attempt id;
+    struct protocol_attempt id;
     struct buffer bytes;
     int64_t lease_grace_ms;
 };
 
-struct hub {
-    struct hub_config config;
+struct agent_server {
+    struct agent_server_config config;
     struct runner_ops runner;
     uv_async_t wakeup;
     uv_idle_t work;
@@ -169,11 +169,11 @@ struct hub {
     struct channels channels;
     bool is_stopped;
 
-    struct hub_queue agents, due;
+    struct server_queue agents, due;
     struct map by_number, by_serial; /* by_serial: the newest link of each host */
     uint32_t strangers, links;       /* CONFIRMING or JOINED; ANNOUNCING or SERVED */
-    uint64_t applied_index;          /* up to which the hub has seen the changes */
-    struct lane lanes[LANE_COUNT];
+    uint64_t applied_index;          /* up to which the agent server has seen the changes */
+    struct outbox outboxes[OUTBOX_COUNT];
     struct cached_assignment assignment;
     struct state_view view; /* open during a step of work */
     int64_t now_ms, ticked_ms;
@@ -184,118 +184,125 @@ struct hub {
 
     /* copies.c */
     struct map copied_jobs;
-    struct hub_queue stale_jobs; /* their stamps must be computed again */
+    struct server_queue stale_jobs; /* their stamps must be computed again */
 
     /* transfers.c */
-    struct hub_queue transfers, document_wishes, inventory_wishes;
+    struct server_queue transfers, document_wishes, inventory_wishes;
     size_t transfer_bytes;
     uint64_t transfers_begun;
 
     /* setup.c */
-    struct hub_place setup; /* in its lane: the state may lack something */
+    struct server_place setup; /* in its outbox: the state may lack something */
     bool is_setup_stale, has_complained;
     bool is_published;                      /* the state has had the key and the addresses of this node */
     int64_t first_led_ms;                   /* 0: no leader yet */
     int64_t context_version;                /* of the key that the acceptor has; 0: none */
     char own_addresses[HOST_ADDRESSES_MAX]; /* with commas */
-    struct link_welcome welcome;
+    struct protocol_welcome welcome;
     uint32_t welcome_version;
 
-    struct hub_stats stats;
-    int64_t refusal_logged_ms, inventory_logged_ms; /* see hub_may_log */
+    struct agent_server_stats stats;
+    int64_t refusal_logged_ms, inventory_logged_ms; /* see agent_server_may_log */
 };
 
-/* hub.c */
-void hub_wake(struct hub *hub);              /* a step of work follows in the next turn */
-uint64_t hub_session(const struct hub *hub); /* 0: not announced */
+/* agent server.c */
+void agent_server_wake(struct agent_server *server);              /* a step of work follows in the next turn */
+uint64_t agent_server_session(const struct agent_server *server); /* 0: not announced */
 /* Why this node serves no agent now; 0: it does. */
-enum link_refusal_code hub_obstacle(struct hub *hub, int64_t leaderless_ms, const char **ret_text);
+enum protocol_refusal_code agent_server_obstacle(struct agent_server *server, int64_t leaderless_ms,
+                                                 const char **ret_text);
 /* A token bucket: allows `burst` events, then one in `every_ms`. Counts the event. */
-bool hub_may_spend(const struct hub *hub, int64_t *spent_until_ms, int64_t burst, int64_t every_ms);
-bool hub_may_log(const struct hub *hub, int64_t *logged_ms); /* a line that an agent causes; counts it */
+bool agent_server_may_spend(const struct agent_server *server, int64_t *spent_until_ms, int64_t burst,
+                            int64_t every_ms);
+bool agent_server_may_log(const struct agent_server *server,
+                          int64_t *logged_ms); /* a line that an agent causes; counts it */
 
 /* agents.c */
-void agent_received(void *hub, struct channel *channel, const struct link_message *message);
-void agent_closed(void *hub, struct channel *channel);
-void agent_drained(void *hub, struct channel *channel);
-void agent_set_stage(struct hub *hub, struct agent *agent, enum agent_stage stage);
-void agent_send(struct hub *hub, struct agent *agent, enum link_type type, const void *body);
-void agent_send_welcome(struct hub *hub, struct agent *agent, enum link_type type);
+void agent_received(void *server, struct channel *channel, const struct protocol_message *message);
+void agent_closed(void *server, struct channel *channel);
+void agent_drained(void *server, struct channel *channel);
+void agent_set_stage(struct agent_server *server, struct agent *agent, enum agent_stage stage);
+void agent_send(struct agent_server *server, struct agent *agent, enum protocol_type type, const void *body);
+void agent_send_welcome(struct agent_server *server, struct agent *agent, enum protocol_type type);
 /* Ends the link. The agent is GONE afterwards, and stays valid until the next tick. */
-void agent_refuse(struct hub *hub, struct agent *agent, enum link_refusal_code code, const char *text);
-void agent_wake(struct hub *hub, struct agent *agent);
-void agent_work(struct hub *hub, struct agent *agent);
-bool agent_may_change(const struct hub *hub, struct agent *agent);        /* counts the change */
-int64_t agent_lease_ms(const struct hub *hub, const struct agent *agent); /* after its last beat; 0: none */
-void agent_follow_row(struct hub *hub, struct agent *agent, const struct host_row *row); /* NULL: it is removed */
-void agents_host_changed(struct hub *hub, uint32_t serial, struct bytes row);
-void agents_refuse_all(struct hub *hub, enum link_refusal_code code, const char *text);
-void agents_tick(struct hub *hub);
-void agent_free(struct hub *hub, struct agent *agent);
+void agent_refuse(struct agent_server *server, struct agent *agent, enum protocol_refusal_code code, const char *text);
+void agent_wake(struct agent_server *server, struct agent *agent);
+void agent_work(struct agent_server *server, struct agent *agent);
+bool agent_may_change(const struct agent_server *server, struct agent *agent);        /* counts the change */
+int64_t agent_lease_ms(const struct agent_server *server, const struct agent *agent); /* after its last beat; 0: none */
+void agent_follow_row(struct agent_server *server, struct agent *agent,
+                      const struct host_row *row); /* NULL: it is removed */
+void agents_host_changed(struct agent_server *server, uint32_t serial, struct bytes row);
+void agents_refuse_all(struct agent_server *server, enum protocol_refusal_code code, const char *text);
+void agents_tick(struct agent_server *server);
+void agent_free(struct agent_server *server, struct agent *agent);
 
 /* admission.c */
-void admission_begin(struct hub *hub, struct agent *agent, const struct link_message *message);
-void admission_judge(struct hub *hub, struct agent *agent);
+void admission_begin(struct agent_server *server, struct agent *agent, const struct protocol_message *message);
+void admission_judge(struct agent_server *server, struct agent *agent);
 
 /* attempts.c */
-struct held *held_find(const struct agent *agent, const struct link_attempt *id);
-struct held *held_add(struct agent *agent, const struct link_attempt *id); /* finds it, too; NULL: too many */
-struct held *held_new(struct agent *agent, const struct link_attempt *id); /* NULL: out of memory */
-void held_free(struct hub *hub, struct held *held);
-void attempts_changed(struct hub *hub, const struct state_change *change);
-void attempts_work(struct hub *hub, struct agent *agent);
-void attempts_probe(struct hub *hub, struct agent *agent); /* after a beat */
-void attempts_forget_assignment(struct hub *hub);
+struct assigned *assigned_find(const struct agent *agent, const struct protocol_attempt *id);
+struct assigned *assigned_add(struct agent *agent,
+                              const struct protocol_attempt *id); /* finds it, too; NULL: too many */
+struct assigned *assigned_new(struct agent *agent, const struct protocol_attempt *id); /* NULL: out of memory */
+void assigned_free(struct agent_server *server, struct assigned *assigned);
+void attempts_changed(struct agent_server *server, const struct state_change *change);
+void attempts_work(struct agent_server *server, struct agent *agent);
+void attempts_probe(struct agent_server *server, struct agent *agent); /* after a beat */
+void attempts_forget_assignment(struct agent_server *server);
 
 /* reports.c */
-void reports_take_output(struct hub *hub, struct agent *agent, const struct link_output *output);
-void reports_take(struct hub *hub, struct agent *agent, const struct link_report *message);
+void reports_take_output(struct agent_server *server, struct agent *agent, const struct protocol_output *output);
+void reports_take(struct agent_server *server, struct agent *agent, const struct protocol_report *message);
 /* Reports for the agent, which does not have the attempt. `error` NULL: RELEASED. */
-void reports_make(struct hub *hub, struct held *held, enum run_status outcome, const char *error);
-void reports_store(struct hub *hub, struct held *held); /* a FETCHING one goes on if it can */
-void reports_drop_output(struct hub *hub, struct held *held);
-void reports_encode(struct hub *hub, struct lane *lane, struct buffer *out);
-void reports_settle(struct hub *hub, struct hub_place *place, bool has_failed);
+void reports_make(struct agent_server *server, struct assigned *assigned, enum run_status outcome, const char *error);
+void reports_store(struct agent_server *server, struct assigned *assigned); /* a FETCHING one goes on if it can */
+void reports_drop_output(struct agent_server *server, struct assigned *assigned);
+void reports_encode(struct agent_server *server, struct outbox *outbox, struct buffer *out);
+void reports_settle(struct agent_server *server, struct server_place *place, bool has_failed);
 
 /* decided.c */
-void decided_take_report(struct hub *hub, struct agent *agent, const struct link_report *message);
-void decided_take_range(struct hub *hub, struct agent *agent, const struct link_range *range);
-void decided_propose(struct hub *hub, struct held *held); /* or defers it */
+void decided_take_report(struct agent_server *server, struct agent *agent, const struct protocol_report *message);
+void decided_take_range(struct agent_server *server, struct agent *agent, const struct protocol_range *range);
+void decided_propose(struct agent_server *server, struct assigned *assigned); /* or defers it */
 /* Frees a report that waits, if the cluster does not know its copy. The agent sends it again after an import. */
-bool decided_give_back(struct hub *hub, struct held *held);
-void decided_encode(struct hub *hub, struct lane *lane, struct buffer *out);
-void decided_settle(struct hub *hub, struct hub_place *place, bool has_failed);
+bool decided_give_back(struct agent_server *server, struct assigned *assigned);
+void decided_encode(struct agent_server *server, struct outbox *outbox, struct buffer *out);
+void decided_settle(struct agent_server *server, struct server_place *place, bool has_failed);
 
 /* copies.c */
-void copies_take(struct hub *hub, struct agent *agent, const struct link_copy *said);
-void copies_changed(struct hub *hub, const struct state_change *change);     /* any change */
+void copies_take(struct agent_server *server, struct agent *agent, const struct protocol_copy *said);
+void copies_changed(struct agent_server *server, const struct state_change *change); /* any change */
 bool copies_is_unconfirmed(const struct agent *agent, const struct id *job); /* the agent lists it; the state may not */
 bool copies_is_unknown(const struct agent *agent, const struct id *job); /* when it was last compared; reads no row */
-void copies_mark_all(struct hub *hub, struct agent *agent);
-void copies_refresh_jobs(struct hub *hub, struct turn_slice slice);
-void copies_work(struct hub *hub, struct agent *agent);
-void copies_forget(struct hub *hub, struct agent *agent); /* its link has ended */
-void confirmations_encode(struct hub *hub, struct lane *lane, struct buffer *out);
-void confirmations_settle(struct hub *hub, struct hub_place *place, bool has_failed);
+void copies_mark_all(struct agent_server *server, struct agent *agent);
+void copies_refresh_jobs(struct agent_server *server, struct turn_slice slice);
+void copies_work(struct agent_server *server, struct agent *agent);
+void copies_forget(struct agent_server *server, struct agent *agent); /* its link has ended */
+void confirmations_encode(struct agent_server *server, struct outbox *outbox, struct buffer *out);
+void confirmations_settle(struct agent_server *server, struct server_place *place, bool has_failed);
 
 /* transfers.c */
-void transfers_take_inventory(struct hub *hub, struct agent *agent, const struct link_piece *inventory);
-void transfers_take_piece(struct hub *hub, struct agent *agent, const struct link_piece *piece);
-bool transfers_want_document(struct hub *hub, struct agent *agent, const struct id *job); /* false: not now */
-void transfers_look(struct hub *hub, struct agent *agent);     /* queues the agent if something must be fetched */
-bool transfers_work(struct hub *hub, struct turn_slice slice); /* true: call it again in the next turn */
-void transfers_forget(struct hub *hub, struct agent *agent);
+void transfers_take_inventory(struct agent_server *server, struct agent *agent, const struct protocol_piece *inventory);
+void transfers_take_piece(struct agent_server *server, struct agent *agent, const struct protocol_piece *piece);
+bool transfers_want_document(struct agent_server *server, struct agent *agent,
+                             const struct id *job); /* false: not now */
+void transfers_look(struct agent_server *server,
+                    struct agent *agent); /* queues the agent if something must be fetched */
+bool transfers_work(struct agent_server *server, struct turn_slice slice); /* true: call it again in the next turn */
+void transfers_forget(struct agent_server *server, struct agent *agent);
 
-/* lanes.c */
-void lane_add(struct hub *hub, enum lane_kind kind, struct hub_place *place);
-struct hub_place *lane_take(struct lane *lane); /* moves the next one to `sent`; NULL: the batch is complete */
-void lanes_settle(struct hub *hub);
-void lanes_send(struct hub *hub);
-bool lanes_are_idle(const struct hub *hub);
+/* outboxes.c */
+void outbox_add(struct agent_server *server, enum outbox_kind kind, struct server_place *place);
+struct server_place *outbox_take(struct outbox *outbox); /* moves the next one to `sent`; NULL: the batch is complete */
+void outboxes_settle(struct agent_server *server);
+void outboxes_send(struct agent_server *server);
+bool outboxes_are_idle(const struct agent_server *server);
 
 /* setup.c */
-void setup_read(struct hub *hub);
-void setup_encode(struct hub *hub, struct lane *lane, struct buffer *out);
-void setup_settle(struct hub *hub, struct hub_place *place, bool has_failed);
+void setup_read(struct agent_server *server);
+void setup_encode(struct agent_server *server, struct outbox *outbox, struct buffer *out);
+void setup_settle(struct agent_server *server, struct server_place *place, bool has_failed);
 
 #endif

@@ -14,8 +14,8 @@ static bool is_present(const struct cluster_key_pair *pair)
     return pair->secret.size > 0;
 }
 
-static enum status open_pair(const struct hub *hub, const struct cluster_key_pair *pair, struct link_keypair *ret,
-                             struct error *err)
+static enum status open_pair(const struct agent_server *server, const struct cluster_key_pair *pair,
+                             struct protocol_keypair *ret, struct error *err)
 {
     char key[SECRET_KEY_NAME_SIZE];
     struct buffer seed;
@@ -25,11 +25,11 @@ static enum status open_pair(const struct hub *hub, const struct cluster_key_pai
         buffer_append(&seed, pair->secret.data, pair->secret.size);
     } else {
         (void)snprintf(key, sizeof key, "%.*s", (int)pair->sealed_with.size, (const char *)pair->sealed_with.data);
-        status = keyring_open(hub->config.keys, key, seal_context, pair->secret, &seed, err);
+        status = keyring_open(server->config.keys, key, seal_context, pair->secret, &seed, err);
     }
     if (status == STATUS_OK)
-        status = seed.size == LINK_KEY_SIZE ? link_keypair_from_seed((const uint8_t *)seed.data, ret, err)
-                                            : error_set(err, STATUS_CORRUPT, "the key is damaged");
+        status = seed.size == PROTOCOL_KEY_SIZE ? protocol_keypair_from_seed((const uint8_t *)seed.data, ret, err)
+                                                : error_set(err, STATUS_CORRUPT, "the key is damaged");
     if (seed.size > 0)
         explicit_bzero(seed.data, seed.size);
     buffer_deinit(&seed);
@@ -38,21 +38,21 @@ static enum status open_pair(const struct hub *hub, const struct cluster_key_pai
 
 /* Memory of a pair for the state. */
 struct sealed {
-    struct link_keypair plain;
+    struct protocol_keypair plain;
     char key[SECRET_KEY_NAME_SIZE];
     struct buffer text;
 };
 
-static enum status seal_pair(const struct hub *hub, struct sealed *sealed, struct cluster_key_pair *pair,
+static enum status seal_pair(const struct agent_server *server, struct sealed *sealed, struct cluster_key_pair *pair,
                              struct error *err)
 {
-    memcpy(pair->public_key, sealed->plain.public_key, LINK_KEY_SIZE);
-    pair->secret = (struct bytes){sealed->plain.seed, LINK_KEY_SIZE};
+    memcpy(pair->public_key, sealed->plain.public_key, PROTOCOL_KEY_SIZE);
+    pair->secret = (struct bytes){sealed->plain.seed, PROTOCOL_KEY_SIZE};
     pair->sealed_with = (struct bytes){0};
-    if (!keyring_current(hub->config.keys, sealed->key))
+    if (!keyring_current(server->config.keys, sealed->key))
         return STATUS_OK;
     buffer_init(&sealed->text, CLUSTER_KEY_SECRET_MAX);
-    enum status status = keyring_seal(hub->config.keys, seal_context, pair->secret, sealed->key, &sealed->text, err);
+    enum status status = keyring_seal(server->config.keys, seal_context, pair->secret, sealed->key, &sealed->text, err);
     pair->secret = buffer_bytes(&sealed->text);
     pair->sealed_with = (struct bytes){sealed->key, strlen(sealed->key)};
     return status;
@@ -60,12 +60,12 @@ static enum status seal_pair(const struct hub *hub, struct sealed *sealed, struc
 
 static void sealed_deinit(struct sealed *sealed)
 {
-    link_keypair_erase(&sealed->plain);
+    protocol_keypair_erase(&sealed->plain);
     buffer_deinit(&sealed->text);
 }
 
-static enum status encode_new_key(struct hub *hub, struct state_view *view, bool rotates, struct buffer *out,
-                                  struct error *err)
+static enum status encode_new_key(struct agent_server *server, struct state_view *view, bool rotates,
+                                  struct buffer *out, struct error *err)
 {
     struct cluster_key_row row = {0};
     struct sealed sealed = {0};
@@ -73,77 +73,78 @@ static enum status encode_new_key(struct hub *hub, struct state_view *view, bool
     if (status != STATUS_NOT_FOUND && (status != STATUS_OK || !rotates))
         return status;
     row.previous = row.current;
-    row.current.created_ms = cluster_wall_ms(hub->config.cluster);
+    row.current.created_ms = cluster_wall_ms(server->config.cluster);
     row.rotated_ms = is_present(&row.previous) ? row.current.created_ms : 0;
-    status = link_keypair_generate(&sealed.plain, err);
+    status = protocol_keypair_generate(&sealed.plain, err);
     if (status == STATUS_OK)
-        status = seal_pair(hub, &sealed, &row.current, err);
+        status = seal_pair(server, &sealed, &row.current, err);
     if (status == STATUS_OK)
         cluster_key_encode(&row, out);
     sealed_deinit(&sealed);
     return status;
 }
 
-enum status hub_key_command(struct hub *hub, bool rotates, struct buffer *out, struct error *err)
+enum status agent_server_key_command(struct agent_server *server, bool rotates, struct buffer *out, struct error *err)
 {
     struct state_view view;
-    enum status status = state_view_begin(cluster_state(hub->config.cluster), &view, err);
+    enum status status = state_view_begin(cluster_state(server->config.cluster), &view, err);
     if (status != STATUS_OK)
         return status;
-    status = encode_new_key(hub, &view, rotates, out, err);
+    status = encode_new_key(server, &view, rotates, out, err);
     state_view_end(&view);
     return status;
 }
 
 /* False: the pair is as it should be, or this node cannot open it. */
-static bool reseal(const struct hub *hub, struct cluster_key_pair *pair, struct sealed *sealed)
+static bool reseal(const struct agent_server *server, struct cluster_key_pair *pair, struct sealed *sealed)
 {
     struct error ignored; /* load_context logs it */
     struct cluster_key_pair changed = *pair;
-    if (!is_present(pair) || !keyring_current(hub->config.keys, sealed->key) ||
+    if (!is_present(pair) || !keyring_current(server->config.keys, sealed->key) ||
         (pair->sealed_with.size == strlen(sealed->key) &&
          memcmp(pair->sealed_with.data, sealed->key, pair->sealed_with.size) == 0) ||
-        open_pair(hub, pair, &sealed->plain, &ignored) != STATUS_OK ||
-        seal_pair(hub, sealed, &changed, &ignored) != STATUS_OK)
+        open_pair(server, pair, &sealed->plain, &ignored) != STATUS_OK ||
+        seal_pair(server, sealed, &changed, &ignored) != STATUS_OK)
         return false;
     *pair = changed;
     return true;
 }
 
 /* Only the leader does it, so that nodes with different key files do not take turns. */
-static void encode_resealed(struct hub *hub, struct buffer *out)
+static void encode_resealed(struct agent_server *server, struct buffer *out)
 {
     struct cluster_key_row row;
     struct sealed sealed[2] = {0};
     struct error ignored; /* the next change tries again */
-    if (cluster_leader_contact_ms(hub->config.cluster) != 0 ||
-        state_get_cluster_key(&hub->view, &row, &ignored) != STATUS_OK)
+    if (cluster_leader_contact_ms(server->config.cluster) != 0 ||
+        state_get_cluster_key(&server->view, &row, &ignored) != STATUS_OK)
         return;
-    bool has_changed = reseal(hub, &row.current, &sealed[0]);
-    if (reseal(hub, &row.previous, &sealed[1]) || has_changed)
+    bool has_changed = reseal(server, &row.current, &sealed[0]);
+    if (reseal(server, &row.previous, &sealed[1]) || has_changed)
         cluster_key_encode(&row, out);
     sealed_deinit(&sealed[0]);
     sealed_deinit(&sealed[1]);
 }
 
-static void load_context(struct hub *hub, const struct cluster_key_row *row)
+static void load_context(struct agent_server *server, const struct cluster_key_row *row)
 {
-    struct link_keypair keys[2];
-    struct link_context *context;
+    struct protocol_keypair keys[2];
+    struct protocol_context *context;
     struct error err, ignored; /* without the previous key, only agents that were away are refused */
-    enum status status = open_pair(hub, &row->current, &keys[0], &err);
-    bool has_previous = is_present(&row->previous) && open_pair(hub, &row->previous, &keys[1], &ignored) == STATUS_OK;
+    enum status status = open_pair(server, &row->current, &keys[0], &err);
+    bool has_previous =
+        is_present(&row->previous) && open_pair(server, &row->previous, &keys[1], &ignored) == STATUS_OK;
     if (status == STATUS_OK)
-        status = link_context_new_server(keys, has_previous ? 2 : 1, &context, &err);
+        status = protocol_context_new_server(keys, has_previous ? 2 : 1, &context, &err);
     explicit_bzero(keys, sizeof keys);
     if (status == STATUS_OK) {
-        acceptor_set_context(hub->acceptor, context);
-        hub->context_version = has_previous == is_present(&row->previous) ? row->version : -1;
-    } else if (!hub->has_complained) {
+        acceptor_set_context(server->acceptor, context);
+        server->context_version = has_previous == is_present(&row->previous) ? row->version : -1;
+    } else if (!server->has_complained) {
         LOG_ERROR("this node cannot open the cluster key for agents", LOG_ERROR_FIELD(&err),
                   LOG_HINT("give it the secrets.key_file of the other nodes"));
     }
-    hub->has_complained = status != STATUS_OK;
+    server->has_complained = status != STATUS_OK;
 }
 
 /* --- addresses --- */
@@ -159,36 +160,38 @@ static bool add_addresses(void *arg, const char *node, struct bytes addresses)
     const struct address_walk *walk = arg;
     for (const char *at = NULL; (at = texts_next(addresses, at)) != NULL;)
         if (walk->node == NULL || strcmp(node, walk->node) == 0)
-            (void)link_list_add(walk->list, walk->size, at); /* agents need only some of them */
+            (void)protocol_list_add(walk->list, walk->size, at); /* agents need only some of them */
     return true;
 }
 
-static enum status read_addresses(struct state_view *view, const char *node, char out[LINK_ADDRESSES_SIZE],
+static enum status read_addresses(struct state_view *view, const char *node, char out[PROTOCOL_ADDRESSES_SIZE],
                                   struct error *err)
 {
     out[0] = '\0';
-    return state_walk_node_addresses(view, add_addresses, &(struct address_walk){node, out, LINK_ADDRESSES_SIZE}, err);
+    return state_walk_node_addresses(view, add_addresses, &(struct address_walk){node, out, PROTOCOL_ADDRESSES_SIZE},
+                                     err);
 }
 
 static bool has_all(const char *list, const char *wanted)
 {
     char word[HOST_ADDRESSES_MAX];
-    while (link_list_next(&wanted, word, sizeof word))
-        if (!link_list_has(list, word))
+    while (protocol_list_next(&wanted, word, sizeof word))
+        if (!protocol_list_has(list, word))
             return false;
     return true;
 }
 
-static void encode_addresses(struct hub *hub, struct buffer *out)
+static void encode_addresses(struct agent_server *server, struct buffer *out)
 {
-    char stored[LINK_ADDRESSES_SIZE], texts[sizeof hub->own_addresses];
+    char stored[PROTOCOL_ADDRESSES_SIZE], texts[sizeof server->own_addresses];
     struct error ignored; /* the next change tries again */
-    const char *node = cluster_node_id(hub->config.cluster);
-    size_t size = strlen(hub->own_addresses);
-    if (read_addresses(&hub->view, node, stored, &ignored) != STATUS_OK || strcmp(stored, hub->own_addresses) == 0)
+    const char *node = cluster_node_id(server->config.cluster);
+    size_t size = strlen(server->own_addresses);
+    if (read_addresses(&server->view, node, stored, &ignored) != STATUS_OK ||
+        strcmp(stored, server->own_addresses) == 0)
         return;
     for (size_t i = 0; i <= size; i++)
-        texts[i] = hub->own_addresses[i] == ',' ? '\0' : hub->own_addresses[i];
+        texts[i] = server->own_addresses[i] == ',' ? '\0' : server->own_addresses[i];
     node_addresses_encode(node, (struct bytes){texts, size > 0 ? size + 1 : 0}, out);
 }
 
@@ -203,104 +206,105 @@ static bool add_removed(void *list, struct bytes key, struct bytes row)
     if (key.size <= prefix_size || memcmp(key.data, removed_prefix, prefix_size) != 0)
         return false;
     (void)snprintf(name, sizeof name, "%.*s", (int)(key.size - prefix_size), (const char *)key.data + prefix_size);
-    return link_list_add(list, LINK_REMOVED_SIZE, name);
+    return protocol_list_add(list, PROTOCOL_REMOVED_SIZE, name);
 }
 
 /* --- following the state --- */
 
-void setup_read(struct hub *hub)
+void setup_read(struct agent_server *server)
 {
-    struct link_welcome welcome = {.level = LINK_LEVEL}, *old = &hub->welcome;
+    struct protocol_welcome welcome = {.level = PROTOCOL_LEVEL}, *old = &server->welcome;
     struct cluster_key_row row;
     struct error ignored; /* the next tick tries again */
-    if (read_addresses(&hub->view, NULL, welcome.addresses, &ignored) != STATUS_OK ||
-        state_walk_table(&hub->view, STATE_META, (struct bytes){removed_prefix, sizeof removed_prefix - 1}, false,
+    if (read_addresses(&server->view, NULL, welcome.addresses, &ignored) != STATUS_OK ||
+        state_walk_table(&server->view, STATE_META, (struct bytes){removed_prefix, sizeof removed_prefix - 1}, false,
                          add_removed, welcome.removed, &ignored) != STATUS_OK)
         return;
-    enum status status = state_get_cluster_key(&hub->view, &row, &ignored);
+    enum status status = state_get_cluster_key(&server->view, &row, &ignored);
     if (status != STATUS_OK && status != STATUS_NOT_FOUND)
         return;
     if (status == STATUS_OK)
-        link_digest(row.current.public_key, LINK_KEY_SIZE, welcome.pin);
-    if (status == STATUS_OK && hub->acceptor != NULL && row.version != hub->context_version)
-        load_context(hub, &row);
-    (void)snprintf(welcome.node, sizeof welcome.node, "%s", cluster_node_id(hub->config.cluster));
-    hub->welcome_version += memcmp(welcome.pin, old->pin, sizeof old->pin) != 0 ||
-                            strcmp(welcome.addresses, old->addresses) != 0 ||
-                            strcmp(welcome.removed, old->removed) != 0;
-    hub->is_published |= status == STATUS_OK && has_all(welcome.addresses, hub->own_addresses);
+        protocol_digest(row.current.public_key, PROTOCOL_KEY_SIZE, welcome.pin);
+    if (status == STATUS_OK && server->acceptor != NULL && row.version != server->context_version)
+        load_context(server, &row);
+    (void)snprintf(welcome.node, sizeof welcome.node, "%s", cluster_node_id(server->config.cluster));
+    server->welcome_version += memcmp(welcome.pin, old->pin, sizeof old->pin) != 0 ||
+                               strcmp(welcome.addresses, old->addresses) != 0 ||
+                               strcmp(welcome.removed, old->removed) != 0;
+    server->is_published |= status == STATUS_OK && has_all(welcome.addresses, server->own_addresses);
     *old = welcome;
-    hub->is_setup_stale = false;
-    hub->lanes[LANE_SETUP].retry_ms = 0;
-    lane_add(hub, LANE_SETUP, &hub->setup);
+    server->is_setup_stale = false;
+    server->outboxes[OUTBOX_SETUP].retry_ms = 0;
+    outbox_add(server, OUTBOX_SETUP, &server->setup);
 }
 
-void setup_encode(struct hub *hub, struct lane *lane, struct buffer *out)
+void setup_encode(struct agent_server *server, struct outbox *outbox, struct buffer *out)
 {
     struct error ignored; /* the next change tries again */
-    bool needs_key = hub->acceptor != NULL && (hub->config.address != NULL || acceptor_wants_context(hub->acceptor));
-    (void)lane_take(lane);
-    if (cluster_feature_level(hub->config.cluster) < LINK_LEVEL || hub_session(hub) == 0) {
+    bool needs_key =
+        server->acceptor != NULL && (server->config.address != NULL || acceptor_wants_context(server->acceptor));
+    (void)outbox_take(outbox);
+    if (cluster_feature_level(server->config.cluster) < PROTOCOL_LEVEL || agent_server_session(server) == 0) {
         if (!needs_key)
-            hub_queue_leave(&hub->setup); /* otherwise the lane tries again */
+            server_queue_leave(&server->setup); /* otherwise the outbox tries again */
         return;
     }
-    if (needs_key && encode_new_key(hub, &hub->view, false, out, &ignored) != STATUS_OK)
+    if (needs_key && encode_new_key(server, &server->view, false, out, &ignored) != STATUS_OK)
         return;
     if (out->size == 0)
-        encode_addresses(hub, out);
+        encode_addresses(server, out);
     if (out->size == 0)
-        encode_resealed(hub, out);
+        encode_resealed(server, out);
     if (out->size == 0)
-        hub_queue_leave(&hub->setup);
+        server_queue_leave(&server->setup);
 }
 
-void setup_settle(struct hub *hub, struct hub_place *place, bool has_failed)
+void setup_settle(struct agent_server *server, struct server_place *place, bool has_failed)
 {
-    struct lane *lane = &hub->lanes[LANE_SETUP];
-    if (!has_failed && lane->is_void)
-        lane->retry_ms = hub->now_ms + HUB_TICK_MS;
-    lane_add(hub, LANE_SETUP, place);
+    struct outbox *outbox = &server->outboxes[OUTBOX_SETUP];
+    if (!has_failed && outbox->is_void)
+        outbox->retry_ms = server->now_ms + SERVER_TICK_MS;
+    outbox_add(server, OUTBOX_SETUP, place);
 }
 
 /* --- for the API --- */
 
-static enum status read_token(const struct hub *hub, struct link_token *ret, struct error *err)
+static enum status read_token(const struct agent_server *server, struct protocol_token *ret, struct error *err)
 {
     struct state_view view;
     struct cluster_key_row row;
-    enum status status = state_view_begin(cluster_state(hub->config.cluster), &view, err);
+    enum status status = state_view_begin(cluster_state(server->config.cluster), &view, err);
     if (status != STATUS_OK)
         return status;
     status = read_addresses(&view, NULL, ret->addresses, err);
     if (status == STATUS_OK && ret->addresses[0] == '\0')
-        memcpy(ret->addresses, hub->own_addresses, sizeof hub->own_addresses);
+        memcpy(ret->addresses, server->own_addresses, sizeof server->own_addresses);
     if (status == STATUS_OK && ret->addresses[0] == '\0')
         status = error_set(err, STATUS_CONFLICT, "no node listens for agents; set agents.address on the nodes");
     if (status == STATUS_OK)
         status = state_get_cluster_key(&view, &row, err);
     if (status == STATUS_OK)
-        link_digest(row.current.public_key, LINK_KEY_SIZE, ret->pin);
+        protocol_digest(row.current.public_key, PROTOCOL_KEY_SIZE, ret->pin);
     state_view_end(&view);
     return status == STATUS_NOT_FOUND ? error_set(err, STATUS_NOT_READY, "the cluster is still making its key")
                                       : status;
 }
 
-void hub_addresses(const struct hub *hub, char out[LINK_ADDRESSES_SIZE])
+void agent_server_addresses(const struct agent_server *server, char out[PROTOCOL_ADDRESSES_SIZE])
 {
-    memcpy(out, hub->welcome.addresses, LINK_ADDRESSES_SIZE);
+    memcpy(out, server->welcome.addresses, PROTOCOL_ADDRESSES_SIZE);
 }
 
-enum status hub_token_new(const struct hub *hub, char ret_text[LINK_TOKEN_TEXT_SIZE],
-                          uint8_t ret_digest[LINK_DIGEST_SIZE], struct error *err)
+enum status agent_server_token_new(const struct agent_server *server, char ret_text[PROTOCOL_TOKEN_TEXT_SIZE],
+                                   uint8_t ret_digest[PROTOCOL_DIGEST_SIZE], struct error *err)
 {
-    struct link_token token;
-    enum status status = read_token(hub, &token, err);
+    struct protocol_token token;
+    enum status status = read_token(server, &token, err);
     if (status != STATUS_OK)
         return status;
     random_bytes_secure(token.secret, sizeof token.secret);
-    link_digest(token.secret, sizeof token.secret, ret_digest);
-    link_token_format(&token, ret_text);
+    protocol_digest(token.secret, sizeof token.secret, ret_digest);
+    protocol_token_format(&token, ret_text);
     explicit_bzero(token.secret, sizeof token.secret);
     return STATUS_OK;
 }

@@ -24,7 +24,7 @@ struct api_config {
     struct cluster *cluster;
     struct scheduler *scheduler;
     struct runner *runner;
-    struct hub *hub;
+    struct agent_server *agent_server;
     struct trace *trace;        /* NULL: no traces are sent */
     const struct keyring *keys; /* of secret variables; borrowed until api_free; NULL: none */
     int64_t started_ms;

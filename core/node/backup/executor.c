@@ -233,7 +233,7 @@ static void *work(void *arg)
 
 /* --- the component --- */
 
-static bool is_of_slot(const char *trigger)
+static bool is_of_due_time(const char *trigger)
 {
     return strcmp(trigger, "schedule") == 0 || strcmp(trigger, "catchup") == 0;
 }
@@ -249,7 +249,7 @@ static int32_t start(void *self, const struct chronos_run *run, struct chronos_e
         executor.is_busy = true;
         executor.run =
             (struct run){.token = run->run_token,
-                         .named_ms = is_of_slot(run->trigger) ? run->scheduled_unix_ns / 1000000 : clock_wall_ms()};
+                         .named_ms = is_of_due_time(run->trigger) ? run->scheduled_unix_ns / 1000000 : clock_wall_ms()};
         atomic_store(&executor.stop.is_wanted, false);
     }
     wake_unlock(&executor.wake);

@@ -129,7 +129,7 @@ static void propose(struct backup_job *job, const struct buffer *command, const 
         LOG_DEBUG("the job of the backups is not changed yet", LOG_ERROR_FIELD(&err));
 }
 
-/* Slots of the old schedule that are due must not get lost. False: they are being decided now. */
+/* Due times of the old schedule that are due must not get lost. False: they are being decided now. */
 static bool find_due(const struct backup_job *job, uint64_t serial, int64_t now_ms, struct decision *decision,
                      const struct decision **ret)
 {

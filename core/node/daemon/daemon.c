@@ -83,9 +83,9 @@ static void begin_stopping(struct node *node)
     struct cluster_status cluster;
     node->stopping = true;
     cluster_status_get(node->cluster, &cluster);
-    node->leader.holds_slots = cluster.member_count <= 1;
+    node->leader.holds_due_times = cluster.member_count <= 1;
     api_drain(node->api);
-    hub_stop(node->hub);
+    agent_server_stop(node->agent_server);
     runner_drain(node->runner, node->config->server.shutdown_timeout_ms, on_withdrawn, on_drained, node);
 }
 
@@ -313,7 +313,7 @@ static enum status open_scheduler(struct node *node, struct error *err)
                                    .clock = node->clock,
                                    .keys = node->keys,
                                    .hold = {.cluster = node->cluster},
-                                   .holds_slots = node->restore.drill != DRILL_NONE};
+                                   .holds_due_times = node->restore.drill != DRILL_NONE};
     twin_hold_read(&node->leader.hold);
     return status;
 }
@@ -392,10 +392,10 @@ static enum status open_runner(struct node *node, struct error *err)
     return status;
 }
 
-static enum status open_hub(struct node *node, struct error *err)
+static enum status open_agent_server(struct node *node, struct error *err)
 {
     const struct config *config = node->config;
-    const struct hub_config hub = {
+    const struct agent_server_config agent_server = {
         .loop = &node->loop,
         .clock = node->clock,
         .cluster = node->cluster,
@@ -410,10 +410,10 @@ static enum status open_hub(struct node *node, struct error *err)
         .grace_ms = config->scheduler.grace_ms,
         .replicated_output_bytes = config->output.replicated_bytes,
     };
-    if (hub.address != NULL && hub.max_connections < config->agents.max_connections)
-        LOG_WARN("fewer agents than agents.max_connections", LOG_U64("connections", hub.max_connections),
+    if (agent_server.address != NULL && agent_server.max_connections < config->agents.max_connections)
+        LOG_WARN("fewer agents than agents.max_connections", LOG_U64("connections", agent_server.max_connections),
                  LOG_HINT("raise the limit of open files (ulimit -n, or LimitNOFILE= of the service)"));
-    return hub_new(&hub, &node->hub, err);
+    return agent_server_new(&agent_server, &node->agent_server, err);
 }
 
 static enum status read_output(void *arg, const struct output_range *range, struct buffer *out, uint64_t *ret_total,
@@ -440,7 +440,7 @@ static enum status open_server(struct node *node, struct error *err)
         .cluster = node->cluster,
         .scheduler = node->scheduler,
         .runner = node->runner,
-        .hub = node->hub,
+        .agent_server = node->agent_server,
         .trace = node->trace,
         .keys = node->keys,
         .started_ms = node->clock->wall_ms(node->clock->arg),
@@ -526,7 +526,7 @@ static enum status open_beside_scheduler(struct node *node, struct error *err)
     if (status == STATUS_OK)
         status = open_runner(node, err);
     if (status == STATUS_OK)
-        status = open_hub(node, err);
+        status = open_agent_server(node, err);
     if (status == STATUS_OK)
         status = open_server(node, err);
     enum status loaded = scheduler_loading_wait(&node->scheduler_loading, &not_loaded);
@@ -545,7 +545,7 @@ static enum status start(struct node *node, struct error *err)
         status = open_beside_scheduler(node, err);
     starting_end(&node->starting);
     if (status == STATUS_OK)
-        status = hub_listen(node->hub, err);
+        status = agent_server_listen(node->agent_server, err);
     if (status == STATUS_OK)
         status = listen_all(node, err);
     if (status == STATUS_OK)
@@ -553,12 +553,12 @@ static enum status start(struct node *node, struct error *err)
     if (status != STATUS_OK)
         return status;
     node->leader.api = node->api;
-    cluster_attach(node->cluster, leader_ops(&node->leader), hub_runner_ops(node->hub));
+    cluster_attach(node->cluster, leader_ops(&node->leader), agent_server_runner_ops(node->agent_server));
     cluster_attach_output(node->cluster, read_output, node->runner);
     cluster_attach_passed(node->cluster, api_passed, node->api);
     shutdown_handover_init(&node->handover, &node->loop, node->cluster);
     status = cluster_start(node->cluster, err);
-    if (status == STATUS_OK && !service_start(&node->service, &node->loop, node->cluster, node->hub))
+    if (status == STATUS_OK && !service_start(&node->service, &node->loop, node->cluster, node->agent_server))
         status = error_set(err, STATUS_INTERNAL, "make the timer of the service manager's watchdog");
     if (status == STATUS_OK && !zone_watch_start(&node->zone_watch, &node->loop, node->cluster, node->scheduler))
         status = error_set(err, STATUS_INTERNAL, "make the timer that checks time zones");
@@ -579,7 +579,7 @@ static enum status release(struct node *node, struct error *err)
     backup_executor_free();
     trace_free(node->trace);
     cluster_free(node->cluster);
-    hub_free(node->hub);
+    agent_server_free(node->agent_server);
     scheduler_free(node->scheduler);
     if (node->end.why == DAEMON_BEGINS_ANEW)
         status = cluster_move_aside(&node->cluster_config, node->aside, err);

@@ -80,7 +80,7 @@ void key_files_use(struct node *node, enum key_files_kind kind, struct key_files
         keyring_copy(node->keys, read->keys);
         LOG_INFO("keys of secret variables reloaded");
         scheduler_keys_changed(node->scheduler);
-        hub_keys_changed(node->hub);
+        agent_server_keys_changed(node->agent_server);
     } else if (kind == KEY_FILES_LINK_TLS) {
         cluster_set_tls(node->cluster, read->tls);
         LOG_INFO("certificate of the node links reloaded; links reconnect with it");

@@ -178,10 +178,10 @@ static int64_t on_run(void *arg, int64_t now)
     const struct scheduler_command *commands;
     struct cluster_status cluster;
     bool taken = true;
-    if (leader->holds_slots)
+    if (leader->holds_due_times)
         return INT64_MAX;
     if (!cluster_clock_agrees(leader->cluster))
-        return now + REFUSED_RETRY_MS; /* no slot is due by a wrong clock; the next heartbeat calls earlier */
+        return now + REFUSED_RETRY_MS; /* no due time is due by a wrong clock; the next heartbeat calls earlier */
     if (twin_hold_step(&leader->hold))
         return now + REFUSED_RETRY_MS;
     cluster_status_get(leader->cluster, &cluster);

@@ -23,7 +23,7 @@ struct leader {
     bool was_disk_low;
     struct twin_hold hold;
     struct outage_watch outages;
-    bool holds_slots; /* this node is alone and stops: its next start decides the pending due times */
+    bool holds_due_times; /* this node is alone and stops: its next start decides the pending due times */
 };
 
 struct leader_ops leader_ops(struct leader *leader);

@@ -37,7 +37,7 @@ struct node {
     struct shutdown_handover handover;
     struct trace *trace; /* NULL: tracing.otlp_endpoint is not set */
     struct runner *runner;
-    struct hub *hub;
+    struct agent_server *agent_server;
     struct api *api;
     struct http_server *server;
     uv_signal_t terminate, interrupt, hangup;

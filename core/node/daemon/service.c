@@ -50,7 +50,7 @@ static void look_whether_ready(struct service *service)
 {
     struct cluster_status status;
     cluster_status_get(service->cluster, &status);
-    bool is_ready = status.is_ready && !hub_is_starting(service->hub);
+    bool is_ready = status.is_ready && !agent_server_is_starting(service->agent_server);
     if (!is_ready && timer_now_ms(service->timer.loop) - service->started_ms < SERVICE_READY_WAIT_MS)
         return;
     tell_all(service, true);
@@ -67,9 +67,10 @@ static void on_timer(uv_timer_t *timer)
         look_whether_ready(service);
 }
 
-bool service_start(struct service *service, uv_loop_t *loop, struct cluster *cluster, const struct hub *hub)
+bool service_start(struct service *service, uv_loop_t *loop, struct cluster *cluster,
+                   const struct agent_server *agent_server)
 {
-    *service = (struct service){.is_used = service_manager_open(), .cluster = cluster, .hub = hub};
+    *service = (struct service){.is_used = service_manager_open(), .cluster = cluster, .agent_server = agent_server};
     uv_update_time(loop);
     service->started_ms = timer_now_ms(loop);
     service->timer.data = service;

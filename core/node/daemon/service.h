@@ -18,14 +18,15 @@ enum {
 struct service {
     uint64_t started_ms;
     struct cluster *cluster;
-    const struct hub *hub;
+    const struct agent_server *agent_server;
     uv_timer_t timer;
     bool is_used, is_ready, is_stopping;
 };
 
 /* Reports READY when the node is ready, or after SERVICE_READY_WAIT_MS; then feeds the watchdog while the loop runs.
  * Logs and ignores an invalid address. False: no timer. */
-must_use bool service_start(struct service *service, uv_loop_t *loop, struct cluster *cluster, const struct hub *hub);
+must_use bool service_start(struct service *service, uv_loop_t *loop, struct cluster *cluster,
+                            const struct agent_server *agent_server);
 /* Reports that the node stops, which may take server.shutdown_timeout, even if the manager's own limit is shorter. */
 void service_stopping(struct service *service);
 void service_close(struct service *service); /* call it once, and only after service_start */

@@ -47,8 +47,8 @@ void zone_watch_look(struct zone_watch *watch)
         return; /* all views are in use: the next check finds one */
     bool is_changed = scheduler_reload_zones(watch->scheduler, &view, cluster_wall_ms(watch->cluster), &events);
     state_view_end(&view);
-    /* The leader's timer still has the old next slot. A confirmed read ends with a run of the leader, which sets the
-     * timer again. */
+    /* The leader's timer still has the old next due time. A confirmed read ends with a run of the leader, which sets
+     * the timer again. */
     if (is_changed && cluster_read_index(watch->cluster, (struct waiter){on_read, NULL, 0}, &err) != STATUS_OK)
         LOG_DEBUG("the leader cannot reschedule after a change of time zones", LOG_ERROR_FIELD(&err));
 }

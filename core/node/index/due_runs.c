@@ -10,8 +10,8 @@
 #define MINUTE_MS INT64_C(60000)
 
 enum {
-    SLOTS_MAX = 1500,       /* that are computed for one schedule; the others are estimated */
-    SLOTS_OF_FREQUENT = 60, /* the same for one that has so many within FREQUENT_MS */
+    DUE_TIMES_MAX = 1500,       /* that are computed for one schedule; the others are estimated */
+    DUE_TIMES_OF_FREQUENT = 60, /* the same for one that has so many within FREQUENT_MS */
     FREQUENT_MS = 10 * 60 * 1000,
     KEY_MAX = JOB_SCHEDULES_MAX * (JOB_SCHEDULE_TEXT_MAX + 1) + ZONE_TEXT_SIZE + 8,
 };
@@ -36,30 +36,30 @@ struct counting {
     struct error *err;
 };
 
-/* --- slots --- */
+/* --- due times --- */
 
 /* The same number in each minute as on average before. */
-static void estimate(const struct counting *c, int64_t first_ms, int64_t last_ms, int64_t end_ms, uint64_t slots)
+static void estimate(const struct counting *c, int64_t first_ms, int64_t last_ms, int64_t end_ms, uint64_t due_times)
 {
     const uint64_t length_ms = (uint64_t)(last_ms - first_ms) + 1;
     uint64_t rest = 0;
     for (int64_t at_ms = last_ms / MINUTE_MS * MINUTE_MS + MINUTE_MS; at_ms < end_ms; at_ms += MINUTE_MS) {
-        rest += slots * (uint64_t)MINUTE_MS;
+        rest += due_times * (uint64_t)MINUTE_MS;
         minutes_add(c->minutes, at_ms, MINUTE_DUE, (uint32_t)(rest / length_ms));
         rest %= length_ms;
     }
 }
 
-static void count_slots(const struct counting *c, const struct schedule *schedule, int64_t start_ms, int64_t end_ms,
-                        uint32_t jobs)
+static void count_due_times(const struct counting *c, const struct schedule *schedule, int64_t start_ms, int64_t end_ms,
+                            uint32_t jobs)
 {
     int64_t at_ms = start_ms > c->span->from_ms ? start_ms - 1 : c->span->from_ms, first_ms = 0;
     const int64_t until_ms = end_ms > 0 && end_ms < c->span->until_ms ? end_ms : c->span->until_ms;
     for (uint32_t count = 1; schedule_next(schedule, at_ms, &at_ms) && at_ms < until_ms; count++) {
         first_ms = count == 1 ? at_ms : first_ms;
         minutes_add(c->minutes, at_ms, MINUTE_DUE, jobs);
-        bool is_frequent = count >= SLOTS_OF_FREQUENT && at_ms - first_ms <= FREQUENT_MS;
-        if (count < SLOTS_MAX && !is_frequent)
+        bool is_frequent = count >= DUE_TIMES_OF_FREQUENT && at_ms - first_ms <= FREQUENT_MS;
+        if (count < DUE_TIMES_MAX && !is_frequent)
             continue;
         estimate(c, first_ms, at_ms, until_ms, (uint64_t)(count - 1) * jobs);
         return;
@@ -147,7 +147,7 @@ static bool count_job(void *arg, struct bytes key, struct bytes row)
     if (write_key(&spec, &c->key)) {
         c->status = add_pattern(c, &spec);
     } else if (spec_compile(c->zones, &spec, &schedule, &ignored) == STATUS_OK) {
-        count_slots(c, schedule, spec.rules.start_ms, spec.rules.end_ms, 1);
+        count_due_times(c, schedule, spec.rules.start_ms, spec.rules.end_ms, 1);
         schedule_free(schedule);
     }
     return c->status == STATUS_OK;
@@ -159,7 +159,7 @@ static void end_patterns(struct counting *c)
     uint32_t cursor = 0;
     while ((pattern = map_next(&c->patterns, &cursor)) != NULL) {
         if (pattern->schedule != NULL)
-            count_slots(c, pattern->schedule, 0, 0, pattern->jobs);
+            count_due_times(c, pattern->schedule, 0, 0, pattern->jobs);
         schedule_free(pattern->schedule);
         free(pattern);
     }

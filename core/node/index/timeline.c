@@ -65,7 +65,7 @@ static void index_change(struct indexes *indexes, const struct state_change *cha
 {
     struct timeline *timeline = &indexes->timeline;
     struct ended ended = {
-        .index = change->index, .slot_ms = change->scheduled_ms, .last_ms = change->scheduled_ms, .count = 1};
+        .index = change->index, .due_time_ms = change->scheduled_ms, .last_ms = change->scheduled_ms, .count = 1};
     (void)slice;
     if (timeline->past == NULL && timeline->reading == 0)
         return;
@@ -78,7 +78,7 @@ static void index_change(struct indexes *indexes, const struct state_change *cha
         return;
     }
     if (timeline->past != NULL && ended.index > timeline->past_index)
-        minutes_spread(timeline->past, ended.slot_ms, ended.last_ms, ended.what, ended.count);
+        minutes_spread(timeline->past, ended.due_time_ms, ended.last_ms, ended.what, ended.count);
     if (timeline->reading > 0)
         keep_ended(timeline, &ended);
 }

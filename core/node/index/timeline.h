@@ -10,7 +10,7 @@ enum { TIMELINE_DAYS = 7, TIMELINE_BUCKETS_MAX = 1000 };
 
 struct ended {
     uint64_t index; /* of the log entry */
-    int64_t slot_ms, last_ms;
+    int64_t due_time_ms, last_ms;
     enum minute_count what;
     uint32_t count;
 };

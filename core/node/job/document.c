@@ -578,10 +578,10 @@ static void check_known(const struct parsing *p)
 /* Of a new job that starts together with many others. */
 static void warn_of_crowd(struct parsing *p)
 {
-    int64_t slot_ms;
+    int64_t due_time_ms;
     if (p->stored == NULL && p->job->spec.enabled && p->job->spec.rules.jitter_ms == 0 &&
-        schedule_next(p->schedule, p->defaults->now_ms, &slot_ms) &&
-        scheduler_is_crowded(p->defaults->scheduler, slot_ms))
+        schedule_next(p->schedule, p->defaults->now_ms, &due_time_ms) &&
+        scheduler_is_crowded(p->defaults->scheduler, due_time_ms))
         job_warnings_add(&p->job->warnings, "/schedule",
                          "more than %d jobs start at the same time; write H in place of the minute to spread them",
                          SCHEDULER_CROWD);
@@ -643,7 +643,7 @@ static void parse(struct parsing *p)
     expect_read(&p->fields, &p->job->spec, &p->out);
     json_object_end(&p->out);
     if (p->fields.errors->count == 0)
-        rules_check_slots(&p->fields, p->stored, p->defaults, p->schedule, &p->job->spec);
+        rules_check_due_times(&p->fields, p->stored, p->defaults, p->schedule, &p->job->spec);
     if (p->fields.errors->count == 0) {
         rules_warn_unused(p->schedule, p->job);
         bounds_warn_of_last_day(p->schedule, after_last_day_ms, p->job);

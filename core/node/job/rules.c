@@ -232,40 +232,40 @@ static struct calendar_rules calendar_rules_of(const struct rules_calendars *cal
                                    .only_count = calendars->only_count};
 }
 
-const char *rules_refuse(const struct rules_calendars *calendars, const struct zone *zone, int64_t slot_ms,
+const char *rules_refuse(const struct rules_calendars *calendars, const struct zone *zone, int64_t due_time_ms,
                          int64_t *ret_until_ms)
 {
     const struct calendar_rules rules = calendar_rules_of(calendars);
     if (rules.exclude_count + rules.only_count == 0)
         return NULL;
-    int index = calendar_rules_refuse(&rules, zone, slot_ms, ret_until_ms);
+    int index = calendar_rules_refuse(&rules, zone, due_time_ms, ret_until_ms);
     if (index < 0)
         return NULL;
     return (uint32_t)index < rules.exclude_count ? calendars->exclude_names[index] : calendars->only_names[0];
 }
 
-void rules_check_slots(const struct fields *document, const cJSON *stored, const struct job_defaults *defaults,
-                       const struct schedule *schedule, const struct job_spec *spec)
+void rules_check_due_times(const struct fields *document, const cJSON *stored, const struct job_defaults *defaults,
+                           const struct schedule *schedule, const struct job_spec *spec)
 {
     const struct job_rules *rules = &spec->rules;
     struct rules_calendars found;
     rules_find_calendars(defaults->scheduler, rules, &found);
     const struct calendar_rules calendars = calendar_rules_of(&found);
-    int64_t from_ms = rules->start_ms > defaults->now_ms ? rules->start_ms - 1 : defaults->now_ms, slot_ms;
+    int64_t from_ms = rules->start_ms > defaults->now_ms ? rules->start_ms - 1 : defaults->now_ms, due_time_ms;
     bool is_bounded = rules->start_ms != 0 || rules->end_ms != 0;
     if ((!is_bounded && calendars.exclude_count + calendars.only_count == 0) || schedule_is_manual(schedule) ||
         is_unchanged(stored, document->object, spec->timezone))
         return;
-    if (!schedule_next(schedule, from_ms, &slot_ms)) {
+    if (!schedule_next(schedule, from_ms, &due_time_ms)) {
         if (rules->start_ms != 0) /* otherwise it was over before */
             field_refuse(document, "start_at", "the schedule has no time after it");
-    } else if (rules->end_ms != 0 && slot_ms >= rules->end_ms)
+    } else if (rules->end_ms != 0 && due_time_ms >= rules->end_ms)
         field_refuse(document, "end_at", "the schedule has no time before it");
-    else if (!schedule_next_allowed(schedule, &calendars, from_ms, &slot_ms))
+    else if (!schedule_next_allowed(schedule, &calendars, from_ms, &due_time_ms))
         field_refuse(document, calendars.only_count > 0 ? "only" : "exclude",
                      "leaves no time of the schedule in the next %d years, counted from its first time",
                      SCHEDULE_YEARS_MAX);
-    else if (rules->end_ms != 0 && slot_ms >= rules->end_ms)
+    else if (rules->end_ms != 0 && due_time_ms >= rules->end_ms)
         field_refuse(document, calendars.only_count > 0 ? "only" : "exclude",
                      "leaves no time of the schedule before end_at");
 }

@@ -11,8 +11,8 @@
 void rules_read(const struct fields *document, const cJSON *stored, const struct job_defaults *defaults,
                 struct job_document *job, struct json_writer *out);
 /* Refuses bounds and calendars that leave no due time of the schedule, unless they are as before. */
-void rules_check_slots(const struct fields *document, const cJSON *stored, const struct job_defaults *defaults,
-                       const struct schedule *schedule, const struct job_spec *spec);
+void rules_check_due_times(const struct fields *document, const cJSON *stored, const struct job_defaults *defaults,
+                           const struct schedule *schedule, const struct job_spec *spec);
 /* Warns of fields that act only on the times of a schedule, in a job that has none. */
 void rules_warn_unused(const struct schedule *schedule, struct job_document *job);
 
@@ -26,7 +26,7 @@ void rules_find_calendars(const struct scheduler *scheduler, const struct job_ru
                           struct rules_calendars *ret);
 /* The name of the calendar that excludes the due time; for `only`, of the first one. NULL: none does. The answer holds
  * until *ret_until_ms. */
-const char *rules_refuse(const struct rules_calendars *calendars, const struct zone *zone, int64_t slot_ms,
+const char *rules_refuse(const struct rules_calendars *calendars, const struct zone *zone, int64_t due_time_ms,
                          int64_t *ret_until_ms);
 
 #endif

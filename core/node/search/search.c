@@ -1,5 +1,5 @@
-/* Each node has a lane with the items of its answers, and so have the records. The search takes the targets of a batch
- * in order, each from its lane, while the nodes work ahead. */
+/* Each node has a source with the items of its answers, and so have the records. The search takes the targets of a
+ * batch in order, each from its source, while the nodes work ahead. */
 #include "node/search/search.h"
 
 #include <stdio.h>
@@ -27,9 +27,9 @@ struct search *search_new(const struct search_query *query)
     search->query = *query;
     search->told_ns = now_ns(search);
     memset(&search->at, 0xff, sizeof search->at);
-    (void)snprintf(search->lanes[0].node, NODE_TEXT_SIZE, "%s", query->own_node); /* fits */
+    (void)snprintf(search->sources[0].node, NODE_TEXT_SIZE, "%s", query->own_node); /* fits */
     for (int i = 0; i <= IN_RECORD; i++)
-        buffer_init(&search->lanes[i].items, i == IN_RECORD ? RECORD_ITEMS_MAX : AHEAD_MAX + SEARCH_ANSWER_MAX);
+        buffer_init(&search->sources[i].items, i == IN_RECORD ? RECORD_ITEMS_MAX : AHEAD_MAX + SEARCH_ANSWER_MAX);
     buffer_init(&search->record, RECORD_MAX);
     return search;
 }
@@ -39,7 +39,7 @@ void search_free(struct search *search)
     if (search == NULL)
         return;
     for (int i = 0; i <= IN_RECORD; i++)
-        buffer_deinit(&search->lanes[i].items);
+        buffer_deinit(&search->sources[i].items);
     buffer_deinit(&search->record);
     free(search);
 }
@@ -47,12 +47,12 @@ void search_free(struct search *search)
 /* --- nodes --- */
 
 /* Output of a node that has left the cluster can only be here, as after a restore under another name. */
-static uint8_t find_lane(struct search *search, struct state_view *view, const char *node)
+static uint8_t find_source(struct search *search, struct state_view *view, const char *node)
 {
     struct node_row row;
     struct error ignored; /* the output then counts as deleted */
     for (uint8_t i = 0; i < SEARCH_NODES_MAX && node[0] != '\0'; i++) {
-        char *name = search->lanes[i].node;
+        char *name = search->sources[i].node;
         if (name[0] == '\0' && state_get_node(view, node, &row, &ignored) != STATUS_OK)
             break;
         if (name[0] == '\0')
@@ -63,53 +63,53 @@ static uint8_t find_lane(struct search *search, struct state_view *view, const c
     return 0;
 }
 
-static bool add_lane(void *arg, struct bytes key, struct bytes row)
+static bool add_source(void *arg, struct bytes key, struct bytes row)
 {
     struct search *search = arg;
     char node[NODE_TEXT_SIZE];
     (void)row;
     (void)snprintf(node, sizeof node, "%.*s", (int)key.size, (const char *)key.data); /* names fit */
-    for (struct lane *lane = search->lanes; lane < search->lanes + SEARCH_NODES_MAX; lane++) {
-        if (lane->node[0] == '\0')
-            memcpy(lane->node, node, sizeof node);
-        if (strcmp(lane->node, node) == 0)
+    for (struct source *source = search->sources; source < search->sources + SEARCH_NODES_MAX; source++) {
+        if (source->node[0] == '\0')
+            memcpy(source->node, node, sizeof node);
+        if (strcmp(source->node, node) == 0)
             break;
     }
     return true;
 }
 
-static uint32_t next_of_lane(const struct search *search, uint32_t lane, uint32_t from)
+static uint32_t next_of_source(const struct search *search, uint32_t source, uint32_t from)
 {
-    while (from < search->count && search->targets[from].lane != lane && search->targets[from].lane != ANY_NODE)
+    while (from < search->count && search->targets[from].source != source && search->targets[from].source != ANY_NODE)
         from++;
     return from;
 }
 
 const char *search_wanted(const struct search *search, uint32_t node, struct search_part *ret)
 {
-    const struct lane *lane = &search->lanes[node];
-    if (lane->node[0] == '\0' || lane->failure != 0 || lane->items.size - lane->taken > AHEAD_MAX)
+    const struct source *source = &search->sources[node];
+    if (source->node[0] == '\0' || source->failure != 0 || source->items.size - source->taken > AHEAD_MAX)
         return NULL;
     ret->text = search->query.text;
-    ret->position = lane->position;
+    ret->position = source->position;
     ret->count = 0;
-    for (uint32_t i = lane->next; (i = next_of_lane(search, node, i)) < search->count; i++) {
+    for (uint32_t i = source->next; (i = next_of_source(search, node, i)) < search->count; i++) {
         const struct target *target = &search->targets[i];
         ret->outputs[ret->count++] = (struct search_output){
             target->host != 0 ? search->query.host_output_id(&target->execution, target->host) : target->execution,
             target->attempt};
     }
-    return ret->count > 0 ? lane->node : NULL;
+    return ret->count > 0 ? source->node : NULL;
 }
 
 void search_failed(struct search *search, uint32_t node, enum search_failure why)
 {
-    search->lanes[node].failure = why;
+    search->sources[node].failure = why;
 }
 
 void search_answered(struct search *search, uint32_t node, struct bytes answer)
 {
-    struct lane *lane = &search->lanes[node];
+    struct source *source = &search->sources[node];
     struct reader r = reader_of(answer.data, answer.size);
     struct search_item item = {.kind = ITEM_MATCH};
     size_t size = 0;
@@ -119,17 +119,17 @@ void search_answered(struct search *search, uint32_t node, struct bytes answer)
         is_sound = search_item_take(&r, &item);
         if (item.kind == ITEM_PAUSE)
             break;
-        lane->next = next_of_lane(search, node, lane->next);
-        is_sound &= lane->next < search->count;
-        lane->next += item.kind == ITEM_END;
+        source->next = next_of_source(search, node, source->next);
+        is_sound &= source->next < search->count;
+        source->next += item.kind == ITEM_END;
     }
-    if (lane->taken > 0)
-        buffer_consume(&lane->items, lane->taken);
-    lane->taken = 0;
-    lane->position = item.position;
+    if (source->taken > 0)
+        buffer_consume(&source->items, source->taken);
+    source->taken = 0;
+    source->position = item.position;
     if (is_sound)
-        buffer_append(&lane->items, answer.data, size);
-    if (!is_sound || lane->items.failed != STATUS_OK)
+        buffer_append(&source->items, answer.data, size);
+    if (!is_sound || source->items.failed != STATUS_OK)
         search_failed(search, node, NODE_IS_AWAY);
 }
 
@@ -148,40 +148,40 @@ static void fill_batch(struct search *search, struct state_view *view, uint64_t 
     }
     bool needs_all = false;
     for (struct target *target = search->targets; target < search->targets + search->count; target++) {
-        needs_all |= target->lane == ANY_NODE;
-        if (target->lane < IN_RECORD)
-            target->lane = find_lane(search, view, target->node);
+        needs_all |= target->source == ANY_NODE;
+        if (target->source < IN_RECORD)
+            target->source = find_source(search, view, target->node);
     }
     if (needs_all)
-        search->gaps[GAP_ERROR] += state_walk_table(view, STATE_NODES, (struct bytes){NULL, 0}, false, add_lane, search,
-                                                    &ignored) != STATUS_OK;
+        search->gaps[GAP_ERROR] += state_walk_table(view, STATE_NODES, (struct bytes){NULL, 0}, false, add_source,
+                                                    search, &ignored) != STATUS_OK;
     for (int i = 0; i < SEARCH_NODES_MAX; i++)
-        search->lanes[i].next = 0;
+        search->sources[i].next = 0;
 }
 
-/* Puts the items of the current target into the lane of the records. False: the record is not all of the output. */
+/* Puts the items of the current target into the source of the records. False: the record is not all of the output. */
 static bool search_record(struct search *search, struct state_view *view)
 {
     struct target *target = &search->targets[search->current];
-    struct lane *lane = &search->lanes[IN_RECORD];
+    struct source *source = &search->sources[IN_RECORD];
     struct buffer *text = &search->record;
     struct search_position position = {.offset = 0};
     struct error ignored; /* the last item counts it */
     enum search_window_end end = WINDOW_DONE;
     bool is_whole = false;
     buffer_clear(text);
-    buffer_clear(&lane->items);
-    lane->taken = 0;
-    target->lane = IN_RECORD;
+    buffer_clear(&source->items);
+    source->taken = 0;
+    target->source = IN_RECORD;
     /* The record would repeat the matches that the node has sent. */
     const enum status status =
         search->has_matched ? STATUS_NOT_FOUND : target_read_record(search, view, target, text, &is_whole, &ignored);
     if (text->size > 0)
         end = search_window(&search->query.text, text->data, text->size, true, &position, search_item_put_match,
-                            &lane->items);
+                            &source->items);
     const bool has_failed =
         (status != STATUS_OK && status != STATUS_NOT_FOUND) || text->failed != STATUS_OK || end == WINDOW_FULL;
-    search_item_put_end(&lane->items,
+    search_item_put_end(&source->items,
                         has_failed               ? END_HAS_FAILED
                         : end == WINDOW_TOO_MANY ? END_HAS_MORE
                                                  : 0,
@@ -222,7 +222,7 @@ static void end_target(struct search *search, uint8_t flags, uint64_t bytes)
 }
 
 /* A node is done with a target that all are asked for. The first one that has the output counts. */
-static void end_lane(struct search *search, uint8_t flags, uint64_t bytes)
+static void end_source(struct search *search, uint8_t flags, uint64_t bytes)
 {
     if (!search->is_found && (flags & END_IS_MISSING) == 0)
         count_output(search, flags, bytes);
@@ -230,14 +230,14 @@ static void end_lane(struct search *search, uint8_t flags, uint64_t bytes)
     search->asked++;
 }
 
-static void take_item(struct search *search, struct state_view *view, struct lane *lane, struct buffer *out)
+static void take_item(struct search *search, struct state_view *view, struct source *source, struct buffer *out)
 {
-    struct reader r = reader_of(lane->items.data + lane->taken, lane->items.size - lane->taken);
+    struct reader r = reader_of(source->items.data + source->taken, source->items.size - source->taken);
     struct search_item item;
     const bool is_sound = search_item_take(&r, &item); /* unless memory was short */
-    lane->taken = is_sound ? lane->items.size - (size_t)(r.end - r.at) : lane->items.size;
-    if (search->targets[search->current].lane == ANY_NODE && (!is_sound || item.kind != ITEM_MATCH)) {
-        end_lane(search, is_sound ? item.flags : END_HAS_FAILED, is_sound ? item.position.offset : 0);
+    source->taken = is_sound ? source->items.size - (size_t)(r.end - r.at) : source->items.size;
+    if (search->targets[search->current].source == ANY_NODE && (!is_sound || item.kind != ITEM_MATCH)) {
+        end_source(search, is_sound ? item.flags : END_HAS_FAILED, is_sound ? item.position.offset : 0);
     } else if (!is_sound) {
         end_target(search, END_HAS_FAILED, 0);
     } else if (search->is_found) {
@@ -258,8 +258,8 @@ static void end_any_node(struct search *search, struct state_view *view)
 {
     bool has_failure = false;
     for (int i = 0; i < SEARCH_NODES_MAX && !search->is_found; i++) {
-        search->lanes[i].missed += search->lanes[i].failure != 0;
-        has_failure |= search->lanes[i].failure != 0;
+        search->sources[i].missed += search->sources[i].failure != 0;
+        has_failure |= search->sources[i].failure != 0;
     }
     if (search->is_found)
         end_target(search, 0, 0);
@@ -271,12 +271,12 @@ static void end_any_node(struct search *search, struct state_view *view)
 
 static bool advance_any_node(struct search *search, struct state_view *view, struct buffer *out)
 {
-    struct lane *lane = &search->lanes[search->asked];
-    if (search->asked == SEARCH_NODES_MAX || lane->node[0] == '\0')
+    struct source *source = &search->sources[search->asked];
+    if (search->asked == SEARCH_NODES_MAX || source->node[0] == '\0')
         end_any_node(search, view);
-    else if (lane->taken < lane->items.size)
-        take_item(search, view, lane, out);
-    else if (lane->failure != 0)
+    else if (source->taken < source->items.size)
+        take_item(search, view, source, out);
+    else if (source->failure != 0)
         search->asked++;
     else
         return false;
@@ -286,19 +286,19 @@ static bool advance_any_node(struct search *search, struct state_view *view, str
 /* False: the node of the current target has not answered yet. */
 static bool advance(struct search *search, struct state_view *view, struct buffer *out)
 {
-    if (search->targets[search->current].lane == ANY_NODE)
+    if (search->targets[search->current].source == ANY_NODE)
         return advance_any_node(search, view, out);
-    struct lane *lane = &search->lanes[search->targets[search->current].lane];
-    if (lane->taken < lane->items.size) {
-        take_item(search, view, lane, out);
-    } else if (lane == &search->lanes[IN_RECORD] && lane->items.failed != STATUS_OK) {
-        buffer_clear(&lane->items);
-        lane->taken = 0;
+    struct source *source = &search->sources[search->targets[search->current].source];
+    if (source->taken < source->items.size) {
+        take_item(search, view, source, out);
+    } else if (source == &search->sources[IN_RECORD] && source->items.failed != STATUS_OK) {
+        buffer_clear(&source->items);
+        source->taken = 0;
         end_target(search, END_HAS_FAILED, 0);
-    } else if (lane == &search->lanes[IN_RECORD]) {
+    } else if (source == &search->sources[IN_RECORD]) {
         search->gaps[GAP_CUT] += !search_record(search, view);
-    } else if (lane->failure != 0) {
-        lane->missed += !search_record(search, view);
+    } else if (source->failure != 0) {
+        source->missed += !search_record(search, view);
     } else {
         return false;
     }

@@ -22,7 +22,7 @@ struct target {
     uint32_t host;   /* serial; 0: none */
     char host_name[HOST_NAME_TEXT_SIZE], node[NODE_TEXT_SIZE];
     uint32_t attempt;
-    uint8_t lane;    /* or IN_RECORD; or ANY_NODE: the state has forgotten the node, so all are asked */
+    uint8_t source;  /* or IN_RECORD; or ANY_NODE: the state has forgotten the node, so all are asked */
     bool is_newest;  /* attempt, whose output the record has or will have */
     bool is_lost;    /* some of it never reached a node's store */
     bool is_expired; /* retention has deleted it */
@@ -30,8 +30,8 @@ struct target {
 };
 
 /* A node that keeps output. */
-struct lane {
-    char node[NODE_TEXT_SIZE]; /* "": the lane is free */
+struct source {
+    char node[NODE_TEXT_SIZE]; /* "": the source is free */
     uint32_t next;             /* it has searched its targets before this one */
     struct search_position position;
     struct buffer items; /* of its answers */
@@ -60,9 +60,9 @@ struct search {
     struct target targets[TARGETS_MAX];
     uint32_t count, current;
     bool has_matched; /* the current target */
-    uint8_t asked;    /* of a current target with ANY_NODE: the lanes before this one are done */
+    uint8_t asked;    /* of a current target with ANY_NODE: the sources before this one are done */
     bool is_found;    /* one of them had the output */
-    struct lane lanes[SEARCH_NODES_MAX + 1];
+    struct source sources[SEARCH_NODES_MAX + 1];
     struct buffer record; /* scratch */
     /* For the stream: */
     uint64_t runs, outputs, bytes, matches, gaps[GAP_COUNT];

@@ -108,9 +108,9 @@ void stream_write_end(const struct search *search, struct buffer *out)
     for (int i = 0; i < GAP_COUNT; i++)
         if (search->gaps[i] > 0)
             write_gap(&w, &gaps[i], NULL, search->gaps[i]);
-    for (const struct lane *lane = search->lanes; lane < search->lanes + SEARCH_NODES_MAX; lane++)
-        if (lane->missed > 0)
-            write_gap(&w, &failures[lane->failure], lane->node, lane->missed);
+    for (const struct source *source = search->sources; source < search->sources + SEARCH_NODES_MAX; source++)
+        if (source->missed > 0)
+            write_gap(&w, &failures[source->failure], source->node, source->missed);
     const bool is_complete = out->size == before;
     json_array_end(&w);
     json_member_bool(&w, "complete", is_complete);

@@ -117,14 +117,14 @@ static void add_open(struct search *search, struct target *target)
     const bool is_under_way = run->attempt > 0 && (run->phase == PHASE_ASSIGNED || run->phase == PHASE_RUNNING);
     target->attempt = run->attempt;
     target->is_newest = true;
-    target->lane = run->extras.reported_bytes > 0 ? IN_RECORD : 0;
+    target->source = run->extras.reported_bytes > 0 ? IN_RECORD : 0;
     memcpy(target->node, run->node, sizeof target->node);
-    if (target->lane == IN_RECORD || (is_under_way && run->node[0] != '\0'))
+    if (target->source == IN_RECORD || (is_under_way && run->node[0] != '\0'))
         add(search, target);
     for (uint32_t i = run->history_count; i-- > 0;) {
         const struct attempt_record *attempt = &run->history[i];
         target->attempt = attempt->attempt;
-        target->lane = 0;
+        target->source = 0;
         target->is_newest = false;
         target->is_lost = attempt->outcome == RUN_LOST || attempt->is_output_lost;
         target->absence = attempt->output_bytes > 0 ? ABSENCE_DELETED : ABSENCE_UNKNOWN;
@@ -150,7 +150,7 @@ static void add_ended(struct search *search, struct target *target, struct bytes
     }
     begins[count] = end;
     target->is_newest = true;
-    target->lane = IN_RECORD;
+    target->source = IN_RECORD;
     if (count == 0 && has_output)
         add(search, target);
     for (uint32_t i = count; i-- > 0; target->is_newest = false) {
@@ -159,7 +159,7 @@ static void add_ended(struct search *search, struct target *target, struct bytes
         const bool has_printed = target->is_newest ? has_output : !has_text(attempt, ",\"output_bytes\":0");
         copy_text(target->node, sizeof target->node, run_member(attempt, "node_id"));
         target->attempt = (uint32_t)strtoul(begins[i] + strlen(key), NULL, 10);
-        target->lane = target->is_newest && (is_whole || target->node[0] == '\0') ? IN_RECORD : 0;
+        target->source = target->is_newest && (is_whole || target->node[0] == '\0') ? IN_RECORD : 0;
         target->is_lost = has_text(attempt, ",\"outcome\":\"lost\"") || has_text(attempt, ",\"output_lost\":true");
         target->absence = is_known ? ABSENCE_DELETED : ABSENCE_UNKNOWN;
         if (has_printed || target->is_lost)
@@ -177,7 +177,7 @@ static bool take_host_run(void *arg, const struct host_run *run)
 static void place_packed(const struct search_query *query, struct target *target)
 {
     if (query->node[0] == '\0') {
-        target->lane = ANY_NODE;
+        target->source = ANY_NODE;
         return;
     }
     memcpy(target->node, query->node, sizeof target->node);
@@ -200,13 +200,13 @@ static enum status add_host_run(struct search *search, struct state_view *view, 
     target->is_newest = true;
     target->is_lost = target->status == RUN_LOST || target->status == HOST_STATUS_UNKNOWN;
     const enum status status = target_read_record(search, view, target, NULL, &is_whole, err);
-    target->lane = is_whole ? IN_RECORD : 0;
+    target->source = is_whole ? IN_RECORD : 0;
     target->absence = status == STATUS_OK || run->is_packed ? ABSENCE_DELETED : ABSENCE_EMPTY;
     if (run->is_packed && !is_whole)
         place_packed(&search->query, target);
     for (uint32_t i = 0; i < ATTEMPTS_KEPT && target->attempt > 0; i++, target->attempt--) {
         add(search, target);
-        target->lane = 0;
+        target->source = 0;
         target->is_newest = target->is_lost = false;
         target->absence = ABSENCE_UNKNOWN;
     }

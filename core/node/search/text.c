@@ -1,9 +1,9 @@
 #include "node/search/text.h"
 
-enum { ESCAPE = 0x1b, LANES = 16, CASE_BIT = 0x20 };
+enum { ESCAPE = 0x1b, STRIPES = 16, CASE_BIT = 0x20 };
 #define ELLIPSIS "\xe2\x80\xa6"
 
-typedef uint8_t lanes __attribute__((vector_size(LANES)));
+typedef uint8_t stripes __attribute__((vector_size(STRIPES)));
 
 /* --- escapes --- */
 
@@ -49,14 +49,14 @@ static char *strip_escapes(char *at, char *end)
 static uint32_t count_newlines(const char *at, const char *end)
 {
     uint32_t count = 0;
-    while (end - at >= 2 * LANES) {
-        lanes sums = {0}, a, b;
-        for (int i = 0; i < UINT8_MAX / 2 && end - at >= 2 * LANES; i++, at += 2 * LANES) {
-            memcpy(&a, at, LANES);
-            memcpy(&b, at + LANES, LANES);
-            sums -= (lanes)(a == '\n') + (lanes)(b == '\n');
+    while (end - at >= 2 * STRIPES) {
+        stripes sums = {0}, a, b;
+        for (int i = 0; i < UINT8_MAX / 2 && end - at >= 2 * STRIPES; i++, at += 2 * STRIPES) {
+            memcpy(&a, at, STRIPES);
+            memcpy(&b, at + STRIPES, STRIPES);
+            sums -= (stripes)(a == '\n') + (stripes)(b == '\n');
         }
-        for (int i = 0; i < LANES; i++)
+        for (int i = 0; i < STRIPES; i++)
             count += sums[i];
     }
     for (; at < end; at++)
@@ -85,20 +85,20 @@ static const char *find(const struct search_text *text, const char *at, const ch
 {
     const uint32_t middle = text->size / 2, last = text->size - 1;
     const uint8_t *bytes = (const uint8_t *)text->bytes;
-    const lanes fold = (lanes){0} | (uint8_t)(text->ignores_case ? CASE_BIT : 0);
-    const lanes firsts = fold | bytes[0], middles = fold | bytes[middle], lasts = fold | bytes[last];
-    for (; end - at >= (ptrdiff_t)(last + LANES); at += LANES) {
-        lanes a, b, c;
+    const stripes fold = (stripes){0} | (uint8_t)(text->ignores_case ? CASE_BIT : 0);
+    const stripes firsts = fold | bytes[0], middles = fold | bytes[middle], lasts = fold | bytes[last];
+    for (; end - at >= (ptrdiff_t)(last + STRIPES); at += STRIPES) {
+        stripes a, b, c;
         uint64_t halves[2];
-        memcpy(&a, at, LANES);
-        memcpy(&b, at + middle, LANES);
-        memcpy(&c, at + last, LANES);
-        const lanes fits =
-            (lanes)((a | fold) == firsts) & (lanes)((b | fold) == middles) & (lanes)((c | fold) == lasts);
-        memcpy(halves, &fits, LANES);
+        memcpy(&a, at, STRIPES);
+        memcpy(&b, at + middle, STRIPES);
+        memcpy(&c, at + last, STRIPES);
+        const stripes fits =
+            (stripes)((a | fold) == firsts) & (stripes)((b | fold) == middles) & (stripes)((c | fold) == lasts);
+        memcpy(halves, &fits, STRIPES);
         if ((halves[0] | halves[1]) == 0)
             continue;
-        for (int i = 0; i < LANES; i++)
+        for (int i = 0; i < STRIPES; i++)
             if (fits[i] != 0 && is_at(text, at + i))
                 return at + i;
     }

@@ -11,7 +11,7 @@
     X(WAITING, "waiting")                                                                                              \
     X(SKIPPED, "skipped")                                                                                              \
     X(DROPPED, "dropped")                                                                                              \
-    X(NOT_A_SLOT, "not_a_slot")                                                                                        \
+    X(NOT_A_DUE_TIME, "not_a_slot")                                                                                    \
     X(FUTURE, "future")                                                                                                \
     X(UNKNOWN, "unknown")
 #define X(symbol, text) EXPLAIN_##symbol,

@@ -256,12 +256,12 @@ enum status explain_run(struct explain_context *e, const struct found_run *run, 
     return status == STATUS_NOT_FOUND ? explain_whole(e, run, verdict) : status;
 }
 
-/* --- slots without a run --- */
+/* --- due times without a run --- */
 
 struct search {
     struct explain_context *e;
     uint8_t serial[SERIAL_SIZE];
-    int64_t slot_ms;
+    int64_t due_time_ms;
     struct dropped_range found; /* count 0: none */
     enum status status;
 };
@@ -277,19 +277,19 @@ static bool look_at_range(void *arg, struct bytes key, struct bytes row)
         return false;
     /* Pauses and calendars decide before an outage does, whose range can enclose theirs. */
     bool is_first = search->found.count == 0 || range.reason == REASON_PAUSED || range.reason == REASON_CALENDAR;
-    if (range.last_ms >= search->slot_ms && is_first)
+    if (range.last_ms >= search->due_time_ms && is_first)
         search->found = range;
     return true;
 }
 
-/* The range of dropped slots that has this one. Retention keeps their number small. */
-static enum status find_range(struct explain_context *e, int64_t slot_ms, struct dropped_range *ret)
+/* The range of dropped due times that has this one. Retention keeps their number small. */
+static enum status find_range(struct explain_context *e, int64_t due_time_ms, struct dropped_range *ret)
 {
-    struct search search = {.e = e, .slot_ms = slot_ms};
+    struct search search = {.e = e, .due_time_ms = due_time_ms};
     uint8_t from[RANGE_KEY_SIZE];
     store_be64(search.serial, e->timetable.job.serial);
     store_be64(from, e->timetable.job.serial);
-    store_be64(from + SERIAL_SIZE, (uint64_t)slot_ms);
+    store_be64(from + SERIAL_SIZE, (uint64_t)due_time_ms);
     enum status status = state_walk_table(e->timetable.view, STATE_RANGES, (struct bytes){from, sizeof from}, true,
                                           look_at_range, &search, e->err);
     *ret = search.found;
@@ -345,10 +345,10 @@ static bool look_at_pause(void *arg, struct bytes key, struct bytes bytes)
 }
 
 /* Which pause or calendar it is, as far as it is still there. False: none. */
-static enum status say_filter(struct explain_context *e, struct era *era, int64_t slot_ms, enum reason *ret,
+static enum status say_filter(struct explain_context *e, struct era *era, int64_t due_time_ms, enum reason *ret,
                               struct verdict *verdict)
 {
-    struct pause_search search = {.era = era, .job = e->timetable.spec.name, .at_ms = slot_ms};
+    struct pause_search search = {.era = era, .job = e->timetable.spec.name, .at_ms = due_time_ms};
     const struct resource_key from = {.bytes = {RESOURCE_PAUSE}, .size = 1};
     struct era_calendars calendars;
     *ret = REASON_NONE;
@@ -366,7 +366,7 @@ static enum status say_filter(struct explain_context *e, struct era *era, int64_
         status = era_calendars_open(&e->timetable, era, &calendars, e->err);
     if (status != STATUS_OK)
         return status;
-    const char *name = era_calendars_refuse(&calendars, slot_ms);
+    const char *name = era_calendars_refuse(&calendars, due_time_ms);
     if (name != NULL) {
         *ret = REASON_CALENDAR;
         verdict_say(verdict, "Calendar: \"%s\".", name);
@@ -375,33 +375,34 @@ static enum status say_filter(struct explain_context *e, struct era *era, int64_
     return STATUS_OK;
 }
 
-static enum status say_restore_of_slot(const struct explain_context *e, int64_t slot_ms,
-                                       const struct dropped_range *range, struct verdict *verdict)
+static enum status say_restore_of_due_time(const struct explain_context *e, int64_t due_time_ms,
+                                           const struct dropped_range *range, struct verdict *verdict)
 {
     struct restores restores;
     enum status status = state_get_restores(e->timetable.view, &restores, e->err);
     if (status == STATUS_OK)
-        say_restore(e, restores_find_dropping(&restores, slot_ms, range->decided_ms), verdict);
+        say_restore(e, restores_find_dropping(&restores, due_time_ms, range->decided_ms), verdict);
     return status;
 }
 
-static enum status judge_dropped(struct explain_context *e, struct era *era, int64_t slot_ms,
+static enum status judge_dropped(struct explain_context *e, struct era *era, int64_t due_time_ms,
                                  const struct dropped_range *range, struct verdict *verdict)
 {
     enum reason ignored;
     verdict_judge_reason(verdict, EXPLAIN_DROPPED, range->reason);
     if (range->reason == REASON_RESTORED)
-        return say_restore_of_slot(e, slot_ms, range, verdict);
+        return say_restore_of_due_time(e, due_time_ms, range, verdict);
     bool is_filtered = range->reason == REASON_PAUSED || range->reason == REASON_CALENDAR;
-    return is_filtered ? say_filter(e, era, slot_ms, &ignored, verdict) : STATUS_OK;
+    return is_filtered ? say_filter(e, era, due_time_ms, &ignored, verdict) : STATUS_OK;
 }
 
-static enum status judge_future(struct explain_context *e, struct era *era, int64_t slot_ms, struct verdict *verdict)
+static enum status judge_future(struct explain_context *e, struct era *era, int64_t due_time_ms,
+                                struct verdict *verdict)
 {
     struct verdict filter = {.reason = NULL};
     enum reason reason;
     buffer_init(&filter.detail, EXPLAIN_DETAIL_MAX);
-    enum status status = say_filter(e, era, slot_ms, &reason, &filter);
+    enum status status = say_filter(e, era, due_time_ms, &reason, &filter);
     verdict_judge_reason(verdict, EXPLAIN_FUTURE, reason);
     if (reason == REASON_NONE)
         verdict_say(verdict, "The job is due then.");
@@ -448,7 +449,7 @@ static void say_schedule(struct verdict *verdict, const struct era *era, int64_t
         [ABSENT_CLOCK] = "The clock shows this time twice, and dst_overlap chooses the other one.",
     };
     enum schedule_absence absence = schedule_absence(era->schedule, at_ms);
-    verdict_judge(verdict, EXPLAIN_NOT_A_SLOT,
+    verdict_judge(verdict, EXPLAIN_NOT_A_DUE_TIME,
                   not_due_name(absence == ABSENT_CLOCK ? NOT_DUE_CLOCK_CHANGE : NOT_DUE_SCHEDULE));
     verdict_say(verdict, "%s", excluded[absence]);
 }
@@ -464,25 +465,25 @@ static bool say_absence(struct explain_context *e, struct era *era, int64_t at_m
     char text[VERDICT_WHEN_SIZE];
     struct error problem;
     if (at_ms < e->timetable.job.created_ms) {
-        verdict_judge(verdict, EXPLAIN_NOT_A_SLOT, not_due_name(NOT_DUE_NOT_CREATED));
+        verdict_judge(verdict, EXPLAIN_NOT_A_DUE_TIME, not_due_name(NOT_DUE_NOT_CREATED));
         verdict_say(verdict, "The job was created at %s.", verdict_when(e, e->timetable.job.created_ms, text));
     } else if (era == NULL) {
         verdict_judge(verdict, EXPLAIN_UNKNOWN, NULL);
         verdict_say(verdict, "The version of the job that was in force then is no longer stored.");
     } else if (is_disabled(era, at_ms)) {
-        verdict_judge(verdict, EXPLAIN_NOT_A_SLOT, not_due_name(NOT_DUE_DISABLED));
+        verdict_judge(verdict, EXPLAIN_NOT_A_DUE_TIME, not_due_name(NOT_DUE_DISABLED));
         say_who(verdict, e, era);
     } else if (era_compile(&e->timetable, era, &problem) != STATUS_OK) {
         verdict_judge(verdict, EXPLAIN_UNKNOWN, NULL);
         verdict_say(verdict, "This node cannot read the schedule: %s.", problem.message);
     } else if (era->start_ms > 0 && at_ms < era->start_ms) {
-        verdict_judge(verdict, EXPLAIN_NOT_A_SLOT, not_due_name(NOT_DUE_START_AT));
+        verdict_judge(verdict, EXPLAIN_NOT_A_DUE_TIME, not_due_name(NOT_DUE_START_AT));
         verdict_say(verdict, "The job starts at %s (start_at).", verdict_when(e, era->start_ms, text));
     } else if (era->end_ms > 0 && at_ms >= era->end_ms) {
-        verdict_judge(verdict, EXPLAIN_NOT_A_SLOT, not_due_name(NOT_DUE_END_AT));
+        verdict_judge(verdict, EXPLAIN_NOT_A_DUE_TIME, not_due_name(NOT_DUE_END_AT));
         verdict_say(verdict, "The job ended at %s (end_at).", verdict_when(e, era->end_ms, text));
     } else if (cJSON_GetObjectItemCaseSensitive(cJSON_GetObjectItemCaseSensitive(era->document, "ping"), "every")) {
-        verdict_judge(verdict, EXPLAIN_NOT_A_SLOT, not_due_name(NOT_DUE_SCHEDULE));
+        verdict_judge(verdict, EXPLAIN_NOT_A_DUE_TIME, not_due_name(NOT_DUE_SCHEDULE));
         verdict_say(verdict,
                     "The history has no run for this time. The job is due when no ping has come for ping.every.");
     } else {
@@ -491,7 +492,7 @@ static bool say_absence(struct explain_context *e, struct era *era, int64_t at_m
     return true;
 }
 
-void explain_no_slot(struct explain_context *e, int64_t at_ms, struct verdict *verdict)
+void explain_no_due_time(struct explain_context *e, int64_t at_ms, struct verdict *verdict)
 {
     struct era *era = timetable_era(&e->timetable, at_ms);
     if (say_absence(e, era, at_ms, verdict))
@@ -500,7 +501,7 @@ void explain_no_slot(struct explain_context *e, int64_t at_ms, struct verdict *v
         say_schedule(verdict, era, at_ms);
         return;
     }
-    verdict_judge(verdict, EXPLAIN_NOT_A_SLOT, not_due_name(NOT_DUE_SCHEDULE));
+    verdict_judge(verdict, EXPLAIN_NOT_A_DUE_TIME, not_due_name(NOT_DUE_SCHEDULE));
     verdict_say(verdict, "The job runs after other jobs (depends_on), and none of them was due then.");
 }
 
@@ -522,21 +523,21 @@ enum status explain_left_out(struct explain_context *e, int64_t at_ms, struct ve
     return STATUS_OK;
 }
 
-enum status explain_slot(struct explain_context *e, int64_t slot_ms, struct verdict *verdict)
+enum status explain_due_time(struct explain_context *e, int64_t due_time_ms, struct verdict *verdict)
 {
-    struct era *era = timetable_era(&e->timetable, slot_ms);
+    struct era *era = timetable_era(&e->timetable, due_time_ms);
     struct dropped_range range;
-    enum status status = find_range(e, slot_ms, &range);
+    enum status status = find_range(e, due_time_ms, &range);
     if (status != STATUS_OK)
         return status;
-    status = slot_ms <= e->now_ms ? explain_reports(e, slot_ms, range.count > 0, verdict) : STATUS_NOT_FOUND;
+    status = due_time_ms <= e->now_ms ? explain_reports(e, due_time_ms, range.count > 0, verdict) : STATUS_NOT_FOUND;
     if (status != STATUS_NOT_FOUND)
         return status;
     if (range.count > 0)
-        return judge_dropped(e, era, slot_ms, &range, verdict);
-    if (slot_ms > e->now_ms)
-        return judge_future(e, era, slot_ms, verdict);
-    if (slot_ms > e->timetable.marks.mark_ms) {
+        return judge_dropped(e, era, due_time_ms, &range, verdict);
+    if (due_time_ms > e->now_ms)
+        return judge_future(e, era, due_time_ms, verdict);
+    if (due_time_ms > e->timetable.marks.mark_ms) {
         verdict_judge(verdict, EXPLAIN_WAITING, NULL);
         verdict_say(verdict, "The job was due, but the leader has not decided about it yet.");
     } else {
@@ -552,7 +553,7 @@ void explain_gap(struct explain_context *e, int64_t gap_end_ms, struct verdict *
     char text[VERDICT_WHEN_SIZE];
     int64_t next_ms;
     bool is_due_then = timetable_after(&e->timetable, gap_end_ms - 1, &next_ms) && next_ms == gap_end_ms;
-    verdict_judge(verdict, EXPLAIN_NOT_A_SLOT, not_due_name(NOT_DUE_CLOCK_CHANGE));
+    verdict_judge(verdict, EXPLAIN_NOT_A_DUE_TIME, not_due_name(NOT_DUE_CLOCK_CHANGE));
     verdict_say(verdict, "The clock skipped this time: it jumped forward at %s%s.", verdict_when(e, gap_end_ms, text),
                 is_due_then ? ", when the job is due instead" : "");
 }

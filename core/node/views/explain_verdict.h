@@ -36,7 +36,7 @@ struct found_runs {
 must_use enum status found_runs_add(struct found_runs *runs, const struct found_run *run, struct error *err);
 must_use enum status found_runs_read(struct explain_context *e, struct found_runs *runs); /* adds those of the job */
 /* The one that says most about this time, of *ret_count. NULL: there is none. */
-const struct found_run *found_runs_best(const struct found_runs *runs, int64_t slot_ms, uint32_t *ret_count);
+const struct found_run *found_runs_best(const struct found_runs *runs, int64_t due_time_ms, uint32_t *ret_count);
 
 enum { EXPLAIN_DETAIL_MAX = 4096 };
 struct verdict {
@@ -63,7 +63,7 @@ must_use enum status explain_step(struct explain_context *e, int64_t at_ms, stru
 must_use enum status explain_left_out(struct explain_context *e, int64_t at_ms, struct verdict *verdict, bool *ret);
 must_use enum status explain_run(struct explain_context *e, const struct found_run *run, struct verdict *verdict);
 /* The job was due, and has no run for that time. */
-must_use enum status explain_slot(struct explain_context *e, int64_t slot_ms, struct verdict *verdict);
+must_use enum status explain_due_time(struct explain_context *e, int64_t due_time_ms, struct verdict *verdict);
 /* From the ledgers of the hosts that had that due time. NOT_FOUND: none had it; with `is_dropped`: none ran it. */
 must_use enum status explain_reports(struct explain_context *e, int64_t due_ms, bool is_dropped,
                                      struct verdict *verdict);
@@ -72,7 +72,7 @@ must_use enum status explain_report(struct explain_context *e, uint32_t host, in
 /* Adds to the verdict of a run why its first host without a report has none. */
 must_use enum status explain_unreported(struct explain_context *e, const struct found_run *run,
                                         struct verdict *verdict);
-void explain_no_slot(struct explain_context *e, int64_t at_ms, struct verdict *verdict);
+void explain_no_due_time(struct explain_context *e, int64_t at_ms, struct verdict *verdict);
 /* Corrects the verdict "not due" for the times of `runs`, which has no run, by the job's calls. */
 must_use enum status explain_calls(struct explain_context *e, const struct found_runs *runs, struct verdict *verdict);
 /* A local time that the clock skipped: it jumped forward at gap_end_ms. */

@@ -113,7 +113,7 @@ struct era *timetable_era(struct timetable *timetable, int64_t at_ms)
     return NULL;
 }
 
-/* --- slots --- */
+/* --- due times --- */
 
 static int64_t time_of(const cJSON *document, const char *key)
 {
@@ -159,7 +159,7 @@ bool era_next(const struct era *era, int64_t from_ms, int64_t *ret_ms)
     return true;
 }
 
-/* When slots of the era end: the job may have disabled itself. */
+/* When due times of the era end: the job may have disabled itself. */
 static int64_t era_end(const struct era *era)
 {
     int64_t end_ms = era->until_ms;
@@ -168,7 +168,7 @@ static int64_t era_end(const struct era *era)
     return era->end_ms > 0 && era->end_ms < end_ms ? era->end_ms : end_ms;
 }
 
-static bool has_slots(struct timetable *timetable, struct era *era)
+static bool has_due_times(struct timetable *timetable, struct era *era)
 {
     struct error ignored;
     return (era->is_enabled || era->disabled_ms != 0) && era_compile(timetable, era, &ignored) == STATUS_OK;
@@ -179,7 +179,7 @@ bool timetable_before(struct timetable *timetable, int64_t at_ms, int64_t *ret_m
     for (uint32_t i = timetable->era_count; i-- > 0;) {
         struct era *era = &timetable->eras[i];
         int64_t found_ms, first_ms = era->from_ms;
-        if (at_ms <= era->from_ms || !has_slots(timetable, era))
+        if (at_ms <= era->from_ms || !has_due_times(timetable, era))
             continue;
         int64_t before_ms = at_ms < era_end(era) ? at_ms : era_end(era);
         first_ms = era->start_ms > first_ms ? era->start_ms : first_ms;
@@ -196,7 +196,7 @@ bool timetable_after(struct timetable *timetable, int64_t at_ms, int64_t *ret_ms
     for (uint32_t i = 0; i < timetable->era_count; i++) {
         struct era *era = &timetable->eras[i];
         int64_t found_ms, from_ms = at_ms > era->from_ms ? at_ms : era->from_ms;
-        if (at_ms >= era->until_ms || !has_slots(timetable, era))
+        if (at_ms >= era->until_ms || !has_due_times(timetable, era))
             continue;
         if (!era_next(era, from_ms, &found_ms) || found_ms >= era_end(era))
             continue;

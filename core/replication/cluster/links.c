@@ -57,7 +57,7 @@ static void on_up(void *arg, struct transport_link link, const struct hello *rem
     struct cluster *cluster = arg;
     note(cluster, remote);
     LOG_DEBUG("node link up", LOG_STRING("node", remote->name), LOG_BOOL("dialled", is_dialled),
-              LOG_INT("lane", remote->lane));
+              LOG_INT("lane", remote->channel));
     consensus_links_changed(cluster->consensus);
     membership_link_up(cluster->membership, link, remote, is_dialled);
 }
@@ -67,12 +67,12 @@ static void on_down(void *arg, struct transport_link link, const struct hello *r
     struct cluster *cluster = arg;
     note(cluster, remote); /* two followers send each other nothing: their link was the contact */
     LOG_DEBUG("node link down", LOG_STRING("node", remote->name), LOG_BOOL("dialled", is_dialled),
-              LOG_INT("lane", remote->lane));
+              LOG_INT("lane", remote->channel));
     consensus_links_changed(cluster->consensus);
     membership_link_down(cluster->membership, link, remote, is_dialled);
-    if (remote->lane == LANE_BULK)
+    if (remote->channel == CHANNEL_BULK)
         forward_bulk_lost(cluster->forward, remote->node);
-    if (remote->lane != LANE_CONTROL || !membership_is_peer(cluster->membership, remote))
+    if (remote->channel != CHANNEL_CONTROL || !membership_is_peer(cluster->membership, remote))
         return;
     consensus_link_lost(cluster->consensus, remote->node);
     forward_link_lost(cluster->forward, remote->node);

@@ -185,8 +185,8 @@ must_use bool consensus_receive(struct consensus *consensus, struct transport_li
 void consensus_diverged(struct consensus *consensus, const struct hello *remote); /* handles FRAME_DIVERGED */
 bool consensus_has_diverged(const struct consensus *consensus, uint64_t node);    /* that member has sent it */
 /* Sends a frame to another node; false: dropped. */
-bool consensus_send_frame(struct consensus *consensus, uint64_t node, enum transport_lane lane, enum cluster_frame type,
-                          struct bytes payload);
+bool consensus_send_frame(struct consensus *consensus, uint64_t node, enum transport_channel channel,
+                          enum cluster_frame type, struct bytes payload);
 bool consensus_reaches(const struct consensus *consensus, uint64_t node); /* a control link to the node is up */
 void consensus_links_changed(struct consensus *consensus);                /* a link came up or went down */
 void consensus_link_lost(struct consensus *consensus, uint64_t node);     /* the control link to the node went down */

@@ -23,7 +23,7 @@ static bool reaches_majority(const struct consensus *consensus, const struct raf
     int8_t votes[RAFT_MEMBERS_MAX];
     for (uint32_t i = 0; i < conf->count; i++) {
         uint64_t id = conf->members[i].id;
-        bool is_up = id == consensus->node || transport_is_up(consensus->transport, id, LANE_CONTROL);
+        bool is_up = id == consensus->node || transport_is_up(consensus->transport, id, CHANNEL_CONTROL);
         votes[i] = is_up ? 1 : -1;
     }
     return raft_quorum_tally(conf, votes) == RAFT_VOTE_WON;
@@ -110,7 +110,7 @@ bool contact_has_leader(const struct consensus *consensus)
 {
     uint64_t leader = raft_last(consensus->raft).index > 0 ? raft_leader(consensus->raft) : 0;
     return consensus->is_leader || (leader != 0 && leader != consensus->node && consensus->transport != NULL &&
-                                    transport_is_up(consensus->transport, leader, LANE_CONTROL));
+                                    transport_is_up(consensus->transport, leader, CHANNEL_CONTROL));
 }
 
 bool contact_is_cut_off(const struct consensus *consensus)

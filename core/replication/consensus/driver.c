@@ -159,13 +159,13 @@ static void note_unreachable(struct unreachable *list, uint64_t peer)
 
 bool consensus_send(struct consensus *consensus, const struct raft_message *message)
 {
-    enum transport_lane lane = message->type == RAFT_SNAPSHOT ? LANE_BULK : LANE_CONTROL;
+    enum transport_channel channel = message->type == RAFT_SNAPSHOT ? CHANNEL_BULK : CHANNEL_CONTROL;
     if (consensus->transport == NULL)
         return false;
     buffer_clear(&consensus->wire);
     message_encode(message, &consensus->wire);
     return consensus->wire.failed == STATUS_OK &&
-           transport_send(consensus->transport, message->to, lane, FRAME_MESSAGE, buffer_bytes(&consensus->wire));
+           transport_send(consensus->transport, message->to, channel, FRAME_MESSAGE, buffer_bytes(&consensus->wire));
 }
 
 static void send_messages(struct consensus *consensus, const struct raft_output *out, struct unreachable *lost)
@@ -382,15 +382,15 @@ void consensus_link_lost(struct consensus *consensus, uint64_t node)
     raft_report(consensus->raft, node, RAFT_LINK_DOWN);
 }
 
-bool consensus_send_frame(struct consensus *consensus, uint64_t node, enum transport_lane lane, enum cluster_frame type,
-                          struct bytes payload)
+bool consensus_send_frame(struct consensus *consensus, uint64_t node, enum transport_channel channel,
+                          enum cluster_frame type, struct bytes payload)
 {
-    return consensus->transport != NULL && transport_send(consensus->transport, node, lane, (uint8_t)type, payload);
+    return consensus->transport != NULL && transport_send(consensus->transport, node, channel, (uint8_t)type, payload);
 }
 
 bool consensus_reaches(const struct consensus *consensus, uint64_t node)
 {
-    return consensus->transport != NULL && transport_is_up(consensus->transport, node, LANE_CONTROL);
+    return consensus->transport != NULL && transport_is_up(consensus->transport, node, CHANNEL_CONTROL);
 }
 
 bool consensus_receive(struct consensus *consensus, struct transport_link link, const struct hello *remote,

@@ -22,7 +22,7 @@ enum status consensus_transfer(struct consensus *consensus, const char *name, st
     }
     if (consensus->handover.waiter.done != NULL)
         return error_set(err, STATUS_CONFLICT, "a leadership transfer is already running");
-    if (to != 0 && !transport_is_up(consensus->transport, to, LANE_CONTROL))
+    if (to != 0 && !transport_is_up(consensus->transport, to, CHANNEL_CONTROL))
         return error_set(err, STATUS_CONFLICT, "node \"%s\" cannot be reached", name);
     switch (raft_transfer(consensus->raft, to)) {
     case STATUS_OK:

@@ -155,7 +155,7 @@ static enum status send_request(struct forward *forward, uint64_t leader, struct
     struct request *request = &forward->requests[forward->free_request];
     if (forward->payload.failed != STATUS_OK)
         return error_set(err, STATUS_NO_MEMORY, "out of memory");
-    if (!consensus_send_frame(forward->config.consensus, leader, LANE_CONTROL, FRAME_REQUEST,
+    if (!consensus_send_frame(forward->config.consensus, leader, CHANNEL_CONTROL, FRAME_REQUEST,
                               buffer_bytes(&forward->payload)))
         return error_set(err, STATUS_OVERLOADED, "too much data already waits for the leader; try again in a second");
     forward->free_request = request->next;
@@ -350,7 +350,8 @@ static void send_answer(struct forward *forward, uint64_t node, uint64_t id, con
     answer_encode(&answer, &payload);
     /* If it is lost, the asking node reports an unknown outcome. */
     if (payload.failed == STATUS_OK)
-        (void)consensus_send_frame(forward->config.consensus, node, LANE_CONTROL, FRAME_ANSWER, buffer_bytes(&payload));
+        (void)consensus_send_frame(forward->config.consensus, node, CHANNEL_CONTROL, FRAME_ANSWER,
+                                   buffer_bytes(&payload));
     buffer_deinit(&payload);
 }
 

@@ -16,7 +16,7 @@ struct output_wait {
 };
 
 /* Output of runs: requested from other nodes, and served to them. Serving keeps no state between two requests.
- * Frames use the bulk lane, so that heartbeats do not wait for them. */
+ * Frames use the bulk channel, so that heartbeats do not wait for them. */
 struct outputs {
     struct output_wait waits[OUTPUT_REQUESTS_MAX];
     output_read read; /* NULL: this node keeps no output */

@@ -56,7 +56,7 @@ static enum status send_request(struct forward *forward, const struct output_wai
     struct buffer payload;
     buffer_init(&payload, ENVELOPE_MAX);
     output_request_encode(&request, &payload);
-    bool is_sent = payload.failed == STATUS_OK && consensus_send_frame(forward->config.consensus, node, LANE_BULK,
+    bool is_sent = payload.failed == STATUS_OK && consensus_send_frame(forward->config.consensus, node, CHANNEL_BULK,
                                                                        FRAME_OUTPUT_WANTED, buffer_bytes(&payload));
     buffer_deinit(&payload);
     return is_sent ? STATUS_OK : unavailable(wait->name, "cannot be reached from this one", err);
@@ -101,7 +101,7 @@ enum status forward_pass(struct forward *forward, const char *name, struct bytes
     buffer_init(&payload, request.size + sizeof(uint64_t));
     put_u64(&payload, next_id(forward, wait));
     buffer_append(&payload, request.data, request.size);
-    bool is_sent = payload.failed == STATUS_OK && consensus_send_frame(forward->config.consensus, node, LANE_BULK,
+    bool is_sent = payload.failed == STATUS_OK && consensus_send_frame(forward->config.consensus, node, CHANNEL_BULK,
                                                                        FRAME_PASSED, buffer_bytes(&payload));
     buffer_deinit(&payload);
     if (!is_sent)
@@ -228,7 +228,7 @@ bool outputs_requested(struct forward *forward, const struct hello *remote, stru
                utf8_cut(failure.message, strlen(failure.message), OUTPUT_MESSAGE_MAX - 1));
     output_answer_encode(&answer, &encoded);
     if (encoded.failed == STATUS_OK)
-        (void)consensus_send_frame(forward->config.consensus, remote->node, LANE_BULK, FRAME_OUTPUT,
+        (void)consensus_send_frame(forward->config.consensus, remote->node, CHANNEL_BULK, FRAME_OUTPUT,
                                    buffer_bytes(&encoded)); /* if it is lost, the asking node times out */
     buffer_deinit(&encoded);
     buffer_deinit(&piece);
@@ -267,7 +267,7 @@ void forward_answer_passed(struct forward *forward, uint64_t node, uint64_t id, 
     buffer_init(&encoded, OUTPUT_PIECE_MAX + ENVELOPE_MAX);
     output_answer_encode(&message, &encoded);
     if (encoded.failed == STATUS_OK)
-        (void)consensus_send_frame(forward->config.consensus, node, LANE_BULK, FRAME_OUTPUT,
+        (void)consensus_send_frame(forward->config.consensus, node, CHANNEL_BULK, FRAME_OUTPUT,
                                    buffer_bytes(&encoded)); /* if it is lost, the asking node times out */
     buffer_deinit(&encoded);
 }

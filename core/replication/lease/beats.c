@@ -113,7 +113,7 @@ static void answer(struct lease *lease, const struct heard_beat *beat, bool is_o
     put_answer(&payload, beat->seq, is_over, lease_own_clock_ms(lease), a_second_ago(lease));
     /* If it is lost, the next beat gets an answer. */
     if (payload.failed == STATUS_OK)
-        (void)consensus_send_frame(lease->config.consensus, beat->node, LANE_CONTROL, FRAME_BEAT_ANSWER,
+        (void)consensus_send_frame(lease->config.consensus, beat->node, CHANNEL_CONTROL, FRAME_BEAT_ANSWER,
                                    buffer_bytes(&payload));
     buffer_deinit(&payload);
 }
@@ -312,7 +312,7 @@ static void send_beat(struct lease *lease)
     put_beat(&payload, &beat, standing(lease)->applied_index);
     /* If it is lost, the next one follows soon. */
     if (payload.failed == STATUS_OK)
-        (void)consensus_send_frame(lease->config.consensus, beats->leader, LANE_CONTROL, FRAME_BEAT,
+        (void)consensus_send_frame(lease->config.consensus, beats->leader, CHANNEL_CONTROL, FRAME_BEAT,
                                    buffer_bytes(&payload));
     buffer_deinit(&payload);
 }

@@ -67,7 +67,7 @@ enum status invitation_begin(struct membership *membership, const char *name, co
     if (namesake != NULL && membership_is_draining(membership, namesake->id))
         return removal_undo(membership, namesake, waiter, err);
     bool answers = namesake != NULL && (namesake->id == membership->self.node ||
-                                        transport_is_up(membership->transport, namesake->id, LANE_CONTROL));
+                                        transport_is_up(membership->transport, namesake->id, CHANNEL_CONTROL));
     if (namesake != NULL && replacing_is_asked(membership, namesake))
         return answers ? error_set(err, STATUS_CONFLICT,
                                    "node \"%s\" answers, and another one asks for admission under its name: stop one "

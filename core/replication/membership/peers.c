@@ -217,7 +217,7 @@ void membership_link_up(struct membership *membership, struct transport_link lin
                         bool is_dialled)
 {
     levels_heard(membership, remote);
-    if (remote->lane != LANE_CONTROL)
+    if (remote->channel != CHANNEL_CONTROL)
         return;
     if (is_dialled) {
         membership_ask_on(membership, link);
@@ -231,9 +231,9 @@ void membership_link_up(struct membership *membership, struct transport_link lin
 void membership_link_down(struct membership *membership, struct transport_link link, const struct hello *remote,
                           bool is_dialled)
 {
-    if (remote->lane == LANE_CONTROL && is_dialled)
+    if (remote->channel == CHANNEL_CONTROL && is_dialled)
         membership_left(membership, link);
-    if (remote->lane == LANE_CONTROL && !is_dialled)
+    if (remote->channel == CHANNEL_CONTROL && !is_dialled)
         forget_acquaintance(membership, remote->node);
 }
 

@@ -180,10 +180,11 @@ must_use enum status forget_clock(struct apply *a);
 must_use enum status load_tally(struct apply *a, uint64_t serial, struct job_tally *ret);
 must_use enum status save_tally(struct apply *a, uint64_t serial, const struct job_tally *tally);
 /* *ret false: max_runs is reached, and the due time is dropped. */
-must_use enum status may_begin(struct apply *a, const struct job_spec *spec, const struct decided_slot *slot,
+must_use enum status may_begin(struct apply *a, const struct job_spec *spec, const struct decided_due_time *due_time,
                                bool *ret);
 /* The due time has a run that was not skipped: counts it towards max_runs. */
-must_use enum status count_slot(struct apply *a, const struct job_spec *spec, const struct decided_slot *slot);
+must_use enum status count_due_time(struct apply *a, const struct job_spec *spec,
+                                    const struct decided_due_time *due_time);
 /* Whether the job has had all its runs. */
 must_use enum status has_had_all_runs(struct apply *a, const struct job_spec *spec, bool *ret);
 /* The job disables itself; its version stays, because this is no edit. */
@@ -197,7 +198,8 @@ must_use enum status skip_waiting_runs(struct apply *a, uint64_t serial, struct 
 must_use enum status count_result(struct apply *a, uint64_t serial, struct job_marks *marks, enum run_status ended,
                                   int64_t scheduled_ms, const struct id *execution);
 /* Runs that level 2 has created under `placement: all`: combines *ret with the status of the due time's other runs. */
-must_use enum status end_of_slot(struct apply *a, const struct open_run *run, enum run_status *ret, bool *ret_is_last);
+must_use enum status end_of_due_time(struct apply *a, const struct open_run *run, enum run_status *ret,
+                                     bool *ret_is_last);
 /* The locks of an ended run, and its place in a backfill. */
 must_use enum status release_holdings(struct apply *a, const struct open_run *run, const struct run_end *end);
 /* Level 2: a run has ended and is in `executions`. */
@@ -281,7 +283,7 @@ must_use enum status forget_strikes(struct apply *a, uint64_t serial);
 /* A due time of a job that runs elsewhere: opens its run. */
 must_use enum status await_ping(struct apply *a, const struct job_spec *spec, struct open_run *run);
 /* Whether a ping came before the due time, so that its run exists. */
-must_use enum status is_reported_early(struct apply *a, const struct job_spec *spec, int64_t slot_ms, bool *ret);
+must_use enum status is_reported_early(struct apply *a, const struct job_spec *spec, int64_t due_time_ms, bool *ret);
 must_use enum status end_unreported(struct apply *a, struct open_run *run, struct job_marks *marks);
 /* An edit removed `ping`: no ping finds these runs any more. Changes `marks`; the caller saves it. */
 must_use enum status end_awaited_runs(struct apply *a, uint64_t serial, struct job_marks *marks);

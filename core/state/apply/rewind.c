@@ -43,7 +43,7 @@ enum status forget_clock(struct apply *a)
     return a->state->work.clock_behind_ms == 0 ? STATUS_OK : put_clock_behind(a, 0);
 }
 
-/* --- dropped slots that become undecided --- */
+/* --- dropped due times that become undecided --- */
 
 struct range_key {
     uint8_t bytes[RANGE_KEY_SIZE];
@@ -75,7 +75,7 @@ static enum status find_range(struct apply *a, uint64_t serial, int64_t mark_ms,
     return status;
 }
 
-/* The number of slots in a shortened range is unknown; it has at least its first one. */
+/* The number of due times in a shortened range is unknown; it has at least its first one. */
 static enum status cut_range(struct apply *a, struct dropped_range *range, int64_t mark_ms)
 {
     struct buffer *key = &a->state->key, *row = &a->state->row;

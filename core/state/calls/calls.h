@@ -74,13 +74,13 @@ enum { CALLS_TAKEN_MAX = 512 };
 struct calls_take {
     uint64_t serial;
     uint32_t job_version;
-    uint32_t node_count, slot_count;
+    uint32_t node_count, due_time_count;
     struct placement_node nodes[COMMAND_NODES_MAX];
-    struct call_slot {
+    struct call_due_time {
         struct id execution;
         uint8_t node;   /* index into nodes, or NODE_NONE */
         uint8_t reason; /* why it has no node */
-    } slots[CALLS_TAKEN_MAX];
+    } due_times[CALLS_TAKEN_MAX];
 };
 void calls_take_encode(const struct calls_take *take, struct buffer *out);
 

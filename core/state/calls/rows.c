@@ -306,10 +306,10 @@ void calls_take_encode(const struct calls_take *take, struct buffer *out)
     put_u64(out, take->serial);
     put_u32(out, take->job_version);
     put_nodes(out, take->nodes, take->node_count);
-    for (uint32_t i = 0; i < take->slot_count; i++) {
-        put_id(out, &take->slots[i].execution);
-        put_u8(out, take->slots[i].node);
-        put_u8(out, take->slots[i].reason);
+    for (uint32_t i = 0; i < take->due_time_count; i++) {
+        put_id(out, &take->due_times[i].execution);
+        put_u8(out, take->due_times[i].node);
+        put_u8(out, take->due_times[i].reason);
     }
     end_command(out);
 }

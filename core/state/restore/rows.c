@@ -26,10 +26,11 @@ int64_t restores_dropped_ms(const struct restores *restores)
     return latest_ms;
 }
 
-const struct past_restore *restores_find_dropping(const struct restores *restores, int64_t slot_ms, int64_t decided_ms)
+const struct past_restore *restores_find_dropping(const struct restores *restores, int64_t due_time_ms,
+                                                  int64_t decided_ms)
 {
     for (uint32_t i = 0; i < restores->count; i++)
-        if (restores->items[i].dropped_ms >= slot_ms)
+        if (restores->items[i].dropped_ms >= due_time_ms)
             return restores->items[i].dropped_ms <= decided_ms ? &restores->items[i] : NULL;
     return NULL;
 }

@@ -22,7 +22,8 @@ struct restores {
 void restores_add(struct restores *restores, struct past_restore restore);
 int64_t restores_dropped_ms(const struct restores *restores); /* the latest of all; 0: none */
 /* The restore that dropped this due time, by a decision at `decided_ms`. NULL: it is not kept. */
-const struct past_restore *restores_find_dropping(const struct restores *restores, int64_t slot_ms, int64_t decided_ms);
+const struct past_restore *restores_find_dropping(const struct restores *restores, int64_t due_time_ms,
+                                                  int64_t decided_ms);
 /* The newest restore up to this time. NULL: none is kept. */
 const struct past_restore *restores_find_before(const struct restores *restores, int64_t at_ms);
 

@@ -101,16 +101,16 @@ static const struct member_field extra_fields[] = {
 };
 static const struct member_field tally_fields[] = {
     INT(1, job_tally, runs),
-    INT(2, job_tally, counted_slot_ms),
+    INT(2, job_tally, counted_due_time_ms),
     INT(3, job_tally, failures),
     INT(4, job_tally, collected),
     INT(5, job_tally, round),
-    INT(6, job_tally, reported_slot_ms),
+    INT(6, job_tally, reported_due_time_ms),
     INT(7, job_tally, since_ms),
     INT(8, job_tally, is_silent),
     INT(9, job_tally, last_ping_ms),
     INT(10, job_tally, last_ping),
-    INT(11, job_tally, last_ping_slot_ms),
+    INT(11, job_tally, last_ping_due_time_ms),
     INT(12, job_tally, ended_rids[0]),
     INT(13, job_tally, ended_rids[1]),
     INT(14, job_tally, ended_rids[2]),
@@ -433,8 +433,8 @@ enum status backfill_row_decode(struct bytes row, struct backfill_row *ret, stru
 {
     struct backfill_row backfill = {.total = 0};
     enum status status = take_fields_row(row, "backfills", &backfill, backfill_fields, COUNT(backfill_fields), err);
-    if (!status && (backfill.total < 0 || backfill.total > BACKFILL_SLOTS_MAX || backfill.parallel < 1 ||
-                    backfill.left_out.size > (BACKFILL_SLOTS_MAX + 7) / 8))
+    if (!status && (backfill.total < 0 || backfill.total > BACKFILL_DUE_TIMES_MAX || backfill.parallel < 1 ||
+                    backfill.left_out.size > (BACKFILL_DUE_TIMES_MAX + 7) / 8))
         return error_set(err, STATUS_CORRUPT, "a row of backfills holds an impossible value");
     if (!status)
         *ret = backfill;

@@ -139,19 +139,19 @@ bool run_extras_are_used(const struct run_extras *extras);
 enum { ENDED_RIDS_KEPT = 4 };
 /* Table `tallies`, key = serial: counters of jobs that have rules which need them. */
 struct job_tally {
-    int64_t runs;             /* towards max_runs */
-    int64_t counted_slot_ms;  /* the newest of them: a run on each node counts once */
-    int64_t failures;         /* towards disable_on_failure */
-    int64_t collected;        /* parents that have ended as asked since the last start */
-    int64_t round;            /* of collecting; rows of `links` with another one are not collected */
-    int64_t reported_slot_ms; /* a ping came before this due time, and its run exists already; 0: none */
-    int64_t since_ms;         /* stamp of the newest success, or since when one is waited for: event silent */
-    int64_t is_silent;        /* 1: `silent` was reported, and no run succeeded since */
-    int64_t last_ping_ms;     /* stamp of the newest ping that ended a run */
-    int64_t last_ping;        /* and what it said: 1000 * enum ping_kind + 1 + exit code */
+    int64_t runs;                 /* towards max_runs */
+    int64_t counted_due_time_ms;  /* the newest of them: a run on each node counts once */
+    int64_t failures;             /* towards disable_on_failure */
+    int64_t collected;            /* parents that have ended as asked since the last start */
+    int64_t round;                /* of collecting; rows of `links` with another one are not collected */
+    int64_t reported_due_time_ms; /* a ping came before this due time, and its run exists already; 0: none */
+    int64_t since_ms;             /* stamp of the newest success, or since when one is waited for: event silent */
+    int64_t is_silent;            /* 1: `silent` was reported, and no run succeeded since */
+    int64_t last_ping_ms;         /* stamp of the newest ping that ended a run */
+    int64_t last_ping;            /* and what it said: 1000 * enum ping_kind + 1 + exit code */
     /* Level 3: the scheduled time of the run that it ended, and hashes of rid and result of the newest pings that had a
      * rid and ended a run, the newest first. */
-    int64_t last_ping_slot_ms;
+    int64_t last_ping_due_time_ms;
     int64_t ended_rids[ENDED_RIDS_KEPT];
     /* Feature level 3, of a join: */
     int64_t has_waited;                /* 1: the present collection has waited for a nearer run */

@@ -1,4 +1,4 @@
-/* Backfills: slots of the past that get their runs now, a few at a time. */
+/* Backfills: due times of the past that get their runs now, a few at a time. */
 #include <assert.h>
 #include <stdlib.h>
 #include <string.h>
@@ -7,7 +7,7 @@
 
 static_assert((int)COMMAND_NODES_MAX <= (int)BACKFILL_PARALLEL_MAX, "a slot with a run on each node fits");
 
-enum { SLOTS_AT_ONCE = 4096 }; /* that one turn looks at */
+enum { DUE_TIMES_AT_ONCE = 4096 }; /* that one turn looks at */
 
 struct backfill_run {
     struct backfill_key key;
@@ -81,8 +81,8 @@ void backfill_release(struct scheduler *s, const struct id *id)
         backfill->in_flight = false;
 }
 
-/* How many slots may begin now. Except under `allow` the job has one run at a time. With placement `all` a slot has a
- * run on each node, and the next one follows when they have ended. */
+/* How many due times may begin now. Except under `allow` the job has one run at a time. With placement `all` a due time
+ * has a run on each node, and the next one follows when they have ended. */
 static int64_t room_for(const struct job *job, const struct backfill_run *backfill)
 {
     const struct backfill_row *row = &backfill->row;
@@ -105,35 +105,35 @@ static bool is_left_out(const struct backfill_row *row, int64_t position)
 }
 
 /* `homes` of a job with placement `all`: one run on each. */
-static void add_slot(struct scheduler *s, struct job *job, int64_t slot_ms, struct backfill_slot *slots,
-                     struct backfill *command, int64_t now_ms)
+static void add_due_time(struct scheduler *s, struct job *job, int64_t due_time_ms, struct backfill_due_time *due_times,
+                         struct backfill *command, int64_t now_ms)
 {
     uint32_t homes = demand_is_for_all(job->demand) ? nodes_of_all(s, job) : 0;
     if (homes == 0)
-        slots[command->slot_count++] =
-            (struct backfill_slot){.execution = id_next(&s->ids, now_ms), .scheduled_ms = slot_ms};
+        due_times[command->due_time_count++] =
+            (struct backfill_due_time){.execution = id_next(&s->ids, now_ms), .scheduled_ms = due_time_ms};
     for (uint32_t i = 0; i < s->node_count; i++)
         if ((homes & 1U << i) != 0)
-            slots[command->slot_count++] = (struct backfill_slot){
-                .execution = id_next(&s->ids, now_ms), .scheduled_ms = slot_ms, .home = (uint8_t)(i + 1)};
+            due_times[command->due_time_count++] = (struct backfill_due_time){
+                .execution = id_next(&s->ids, now_ms), .scheduled_ms = due_time_ms, .home = (uint8_t)(i + 1)};
 }
 
-/* The next slots; cursor and position of `command` follow them. Calendars were asked when the backfill began: those
- * slots are in `left_out`. */
-static void take_slots(struct scheduler *s, struct job *job, const struct backfill_row *row, int64_t room,
-                       struct backfill_slot *slots, struct backfill *command, int64_t now_ms)
+/* The next due times; cursor and position of `command` follow them. Calendars were asked when the backfill began: those
+ * due times are in `left_out`. */
+static void take_due_times(struct scheduler *s, struct job *job, const struct backfill_row *row, int64_t room,
+                           struct backfill_due_time *due_times, struct backfill *command, int64_t now_ms)
 {
     struct backfill_row *at = &command->row;
-    for (int i = 0; i < SLOTS_AT_ONCE && (int64_t)command->slot_count < room; i++) {
-        int64_t slot_ms;
-        if (!job_next_slot(job, at->cursor_ms, &slot_ms) || slot_ms > row->to_ms) {
+    for (int i = 0; i < DUE_TIMES_AT_ONCE && (int64_t)command->due_time_count < room; i++) {
+        int64_t due_time_ms;
+        if (!job_next_due_time(job, at->cursor_ms, &due_time_ms) || due_time_ms > row->to_ms) {
             at->position = row->total;
             return;
         }
         bool is_done = is_left_out(row, at->position++);
-        at->cursor_ms = slot_ms;
+        at->cursor_ms = due_time_ms;
         if (!is_done)
-            add_slot(s, job, slot_ms, slots, command, now_ms);
+            add_due_time(s, job, due_time_ms, due_times, command, now_ms);
     }
 }
 
@@ -142,7 +142,7 @@ void backfills_propose(struct scheduler *s, int64_t now_ms)
     struct backfill_run *backfill;
     uint32_t cursor = 0;
     while ((backfill = map_next(&s->backfills, &cursor)) != NULL) {
-        struct backfill_slot slots[BACKFILL_PARALLEL_MAX];
+        struct backfill_due_time due_times[BACKFILL_PARALLEL_MAX];
         struct placement_node nodes[COMMAND_NODES_MAX];
         struct job *job = scheduler_job(s, backfill->serial);
         int64_t ignored, room = room_for(job, backfill);
@@ -155,14 +155,14 @@ void backfills_propose(struct scheduler *s, int64_t now_ms)
                                    .job = backfill->job,
                                    .id = backfill->id,
                                    .from_cursor_ms = backfill->row.cursor_ms,
-                                   .slots = slots,
+                                   .due_times = due_times,
                                    .nodes = nodes,
                                    .node_count = s->node_count,
                                    .row = {.parallel = 1,
                                            .total = backfill->row.total,
                                            .cursor_ms = backfill->row.cursor_ms,
                                            .position = backfill->row.position}};
-        take_slots(s, job, &backfill->row, room, slots, &command, now_ms);
+        take_due_times(s, job, &backfill->row, room, due_times, &command, now_ms);
         struct flight *flight = flight_begin(s, COMMAND_BACKFILL);
         if (flight == NULL || !flight_add(flight, (union flight_item){.execution = backfill->id}))
             return;

@@ -173,18 +173,18 @@ static void offer_runs(struct scheduler *s, struct flight *flight, struct job *j
                        struct calls_take *take)
 {
     uint32_t unplaced = count_unplaced(s, job->serial);
-    while (take->slot_count < count) {
+    while (take->due_time_count < count) {
         enum reason reason = REASON_NONE;
         const bool chooses = !job_needs_locks(job); /* otherwise the gate does */
         const int node = chooses && unplaced == 0 ? node_choose(s, job, false, &reason) : -1;
         if (node >= 0)
-            flight_place_slot(s, flight, job, node, false);
+            flight_place_due_time(s, flight, job, node, false);
         else if (chooses && unplaced++ >= UNPLACED_MAX)
             return;
         else if (chooses)
             reason = scheduler_waits_for(s, job->serial);
-        take->slots[take->slot_count++] =
-            (struct call_slot){id_next(&s->ids, s->wall_ms), node >= 0 ? (uint8_t)node : NODE_NONE, (uint8_t)reason};
+        take->due_times[take->due_time_count++] = (struct call_due_time){
+            id_next(&s->ids, s->wall_ms), node >= 0 ? (uint8_t)node : NODE_NONE, (uint8_t)reason};
     }
 }
 

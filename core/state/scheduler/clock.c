@@ -1,4 +1,4 @@
-/* Moves marks back after the wall clock was set back, as slot_mark_after_step says. */
+/* Moves marks back after the wall clock was set back, as due_time_mark_after_step says. */
 #include <stdlib.h>
 
 #include "state/level.h"
@@ -22,7 +22,7 @@ bool scheduler_clock_stepped(struct scheduler *s, struct scheduler_step *ret)
 }
 
 /* The old marks only count within one leadership. There, stamps follow the monotonic clock, so the wall clock only
- * gets closer to them when it is set. After a restart it gets closer just because time passes, and slots that no
+ * gets closer to them when it is set. After a restart it gets closer just because time passes, and due times that no
  * correct clock has reached would count as decided. */
 void passes_forget(struct scheduler *s)
 {
@@ -68,7 +68,8 @@ enum status pass_note(struct scheduler *s, struct job *job)
     return STATUS_OK;
 }
 
-/* The clock was set back and forward again, past some slots: those up to the old mark were decided the first time. */
+/* The clock was set back and forward again, past some due times: those up to the old mark were decided the first time.
+ */
 int64_t job_decided_ms(const struct scheduler *s, const struct job *job, int64_t now_ms)
 {
     const struct pass *pass = pass_of(s, job);
@@ -78,7 +79,7 @@ int64_t job_decided_ms(const struct scheduler *s, const struct job *job, int64_t
     return pass->mark_ms < now_ms ? pass->mark_ms : now_ms;
 }
 
-/* The slot of the job's newest run. A dropped slot after it is due again. */
+/* The due time of the job's newest run. A dropped due time after it is due again. */
 static int64_t newest_run_ms(const struct job *job)
 {
     int64_t newest_ms = job->last_run_ms;
@@ -92,7 +93,7 @@ static int64_t mark_after(const struct job *job, int64_t now_ms, int64_t back_ms
 {
     if (!job->enabled || job->deleted || job->mark_ms <= now_ms)
         return job->mark_ms;
-    return slot_mark_after_step(job->schedule, job->mark_ms, newest_run_ms(job), now_ms, back_ms);
+    return due_time_mark_after_step(job->schedule, job->mark_ms, newest_run_ms(job), now_ms, back_ms);
 }
 
 struct rewinding {

@@ -1,4 +1,4 @@
-/* Makes decisions about due slots, from the job's mark to now, by the rules of lib/schedule/walk.h. */
+/* Makes decisions about due due times, from the job's mark to now, by the rules of lib/schedule/walk.h. */
 #include <stddef.h>
 #include <stdlib.h>
 #include <string.h>
@@ -8,19 +8,21 @@
 
 /* --- the walk --- */
 
-static bool next_slot(void *arg, int64_t from_ms, int64_t *ret_ms)
+static bool next_due_time(void *arg, int64_t from_ms, int64_t *ret_ms)
 {
     const struct walk *walk = arg;
-    return job_next_slot(walk->job, from_ms, ret_ms);
+    return job_next_due_time(walk->job, from_ms, ret_ms);
 }
 
-static uint8_t refuse_slot(void *arg, int64_t slot_ms, int64_t *ret_until_ms)
+static uint8_t refuse_due_time(void *arg, int64_t due_time_ms, int64_t *ret_until_ms)
 {
     const struct walk *walk = arg;
-    return job_is_filtered(walk->s, walk->job) ? (uint8_t)job_refuses(walk->s, walk->job, slot_ms, ret_until_ms) : 0;
+    return job_is_filtered(walk->s, walk->job) ? (uint8_t)job_refuses(walk->s, walk->job, due_time_ms, ret_until_ms)
+                                               : 0;
 }
 
-/* All jobs have a gap after a restore, and the slots that are due wait for these walks. So the jobs share a budget. */
+/* All jobs have a gap after a restore, and the due times that are due wait for these walks. So the jobs share a budget.
+ */
 static uint64_t restored_count_max(const struct scheduler *s)
 {
     enum { COUNT_OF_ALL = 10 * 1000 * 1000, COUNT_MIN = 10 };
@@ -35,8 +37,8 @@ static uint32_t parts_of(const struct job *job)
            (given != NULL ? texts_count(given->exclude) + texts_count(given->only) : 0);
 }
 
-/* Its agents catch it up and report what was missed. After an outage the leader awaits the newest slot, so that a host
- * that has died meanwhile is noticed. */
+/* Its agents catch it up and report what was missed. After an outage the leader awaits the newest due time, so that a
+ * host that has died meanwhile is noticed. */
 static bool is_autonomous(const struct job *job)
 {
     return job->rules != NULL && job->rules->given.is_autonomous;
@@ -44,9 +46,9 @@ static bool is_autonomous(const struct job *job)
 
 static bool walk_begin(struct scheduler *s, struct walk *walk, struct job *job, int64_t now_ms)
 {
-    const struct slot_rules rules = {
-        .next = next_slot,
-        .refuse = refuse_slot,
+    const struct due_time_rules rules = {
+        .next = next_due_time,
+        .refuse = refuse_due_time,
         .arg = walk,
         .parts = parts_of(job),
         .keep = is_autonomous(job) ? 1 : missed_policy_keeps(job->missed_policy, job->catchup_limit),
@@ -58,7 +60,7 @@ static bool walk_begin(struct scheduler *s, struct walk *walk, struct job *job, 
         .expired_reason = REASON_CATCHUP_WINDOW,
         .restored_reason = REASON_RESTORED,
     };
-    if (!slot_walk_begin(&walk->slots, &rules, job_decided_ms(s, job, now_ms), now_ms))
+    if (!due_time_walk_begin(&walk->due_times, &rules, job_decided_ms(s, job, now_ms), now_ms))
         return false;
     walk->s = s;
     walk->job = job;
@@ -68,37 +70,37 @@ static bool walk_begin(struct scheduler *s, struct walk *walk, struct job *job, 
 
 /* --- the decision --- */
 
-static bool reserve_slots(struct scheduler *s, uint32_t count)
+static bool reserve_due_times(struct scheduler *s, uint32_t count)
 {
-    if (s->slot_capacity >= count)
+    if (s->due_time_capacity >= count)
         return true;
-    struct decided_slot *slots = realloc(s->slots, count * sizeof *slots);
-    if (slots == NULL)
+    struct decided_due_time *due_times = realloc(s->due_times, count * sizeof *due_times);
+    if (due_times == NULL)
         return false;
-    s->slots = slots;
-    s->slot_capacity = count;
+    s->due_times = due_times;
+    s->due_time_capacity = count;
     return true;
 }
 
-static void add_run(struct scheduler *s, struct decision *decision, int64_t slot_ms, enum run_trigger trigger,
+static void add_run(struct scheduler *s, struct decision *decision, int64_t due_time_ms, enum run_trigger trigger,
                     int64_t now_ms, uint32_t home)
 {
-    s->slots[decision->slot_count++] = (struct decided_slot){.execution = id_next(&s->ids, now_ms),
-                                                             .scheduled_ms = slot_ms,
-                                                             .trigger = trigger,
-                                                             .node = NODE_NONE,
-                                                             .home = (uint8_t)home};
+    s->due_times[decision->due_time_count++] = (struct decided_due_time){.execution = id_next(&s->ids, now_ms),
+                                                                         .scheduled_ms = due_time_ms,
+                                                                         .trigger = trigger,
+                                                                         .node = NODE_NONE,
+                                                                         .home = (uint8_t)home};
 }
 
 /* `homes`: bits of the nodes that get a run each; 0: one run, on any node. */
-static void add_slot(struct scheduler *s, struct decision *decision, int64_t slot_ms, enum run_trigger trigger,
-                     int64_t now_ms, uint32_t homes)
+static void add_due_time(struct scheduler *s, struct decision *decision, int64_t due_time_ms, enum run_trigger trigger,
+                         int64_t now_ms, uint32_t homes)
 {
     if (homes == 0)
-        add_run(s, decision, slot_ms, trigger, now_ms, 0);
+        add_run(s, decision, due_time_ms, trigger, now_ms, 0);
     for (uint32_t i = 0; i < s->node_count; i++)
         if ((homes & 1U << i) != 0)
-            add_run(s, decision, slot_ms, trigger, now_ms, i + 1);
+            add_run(s, decision, due_time_ms, trigger, now_ms, i + 1);
 }
 
 static uint32_t homes_of(struct scheduler *s, struct job *job)
@@ -106,7 +108,7 @@ static uint32_t homes_of(struct scheduler *s, struct job *job)
     return demand_is_for_all(job->demand) ? nodes_of_all(s, job) : 0;
 }
 
-static uint32_t runs_per_slot(uint32_t homes)
+static uint32_t runs_per_due_time(uint32_t homes)
 {
     uint32_t count = 0;
     for (; homes != 0; homes &= homes - 1)
@@ -120,15 +122,15 @@ struct taking {
     uint32_t homes;
 };
 
-static void take_run(void *arg, int64_t slot_ms, bool is_missed)
+static void take_run(void *arg, int64_t due_time_ms, bool is_missed)
 {
     const struct taking *taking = arg;
-    add_slot(taking->walk->s, taking->decision, slot_ms,
-             is_missed && !is_autonomous(taking->walk->job) ? TRIGGER_CATCHUP : TRIGGER_SCHEDULE,
-             taking->walk->slots.now_ms, taking->homes);
+    add_due_time(taking->walk->s, taking->decision, due_time_ms,
+                 is_missed && !is_autonomous(taking->walk->job) ? TRIGGER_CATCHUP : TRIGGER_SCHEDULE,
+                 taking->walk->due_times.now_ms, taking->homes);
 }
 
-static void take_range(void *arg, const struct slot_range *range)
+static void take_range(void *arg, const struct due_time_range *range)
 {
     const struct taking *taking = arg;
     if (is_autonomous(taking->walk->job) && range->reason != REASON_PAUSED && range->reason != REASON_CALENDAR)
@@ -138,7 +140,7 @@ static void take_range(void *arg, const struct slot_range *range)
 }
 
 /* Runs that wait for each other start in the order of the decision, and under `replace` the last one wins. Under
- * `queue` and at feature level 1 under `forbid`, a slot that is on time would be skipped behind missed ones. */
+ * `queue` and at feature level 1 under `forbid`, a due time that is on time would be skipped behind missed ones. */
 static bool is_oldest_first(const struct scheduler *s, const struct job *job)
 {
     return is_autonomous(job) || job->concurrency == CONCURRENCY_REPLACE || job->concurrency == CONCURRENCY_QUEUE_ALL ||
@@ -153,11 +155,13 @@ static void decide(struct scheduler *s, struct walk *walk, struct decision *ret)
     *ret = (struct decision){.serial = job->serial,
                              .job_version = job->version,
                              .from_mark_ms = walk->from_ms,
-                             .slots = s->slots,
+                             .due_times = s->due_times,
                              .ranges = s->ranges};
-    ret->to_mark_ms = slot_walk_end(&walk->slots, DECISION_SLOTS_MAX / runs_per_slot(taking.homes),
-                                    is_oldest_first(s, job), &(struct slot_sink){take_run, take_range, &taking});
-    ret->disable_after = job->schedule != NULL && job_has_end(job) && !job_next_slot(job, ret->to_mark_ms, &ignored);
+    ret->to_mark_ms =
+        due_time_walk_end(&walk->due_times, DECISION_DUE_TIMES_MAX / runs_per_due_time(taking.homes),
+                          is_oldest_first(s, job), &(struct due_time_sink){take_run, take_range, &taking});
+    ret->disable_after =
+        job->schedule != NULL && job_has_end(job) && !job_next_due_time(job, ret->to_mark_ms, &ignored);
 }
 
 /* Whether the job already has a run for which one at this home (0: anywhere) must wait. */
@@ -171,53 +175,53 @@ static bool is_taken(const struct job *job, uint8_t home)
     return false;
 }
 
-/* -1: no node; slot->reason says why. */
-static int place_for(struct scheduler *s, struct job *job, struct decided_slot *slot)
+/* -1: no node; due time->reason says why. */
+static int place_for(struct scheduler *s, struct job *job, struct decided_due_time *due_time)
 {
-    bool catchup = slot->trigger == TRIGGER_CATCHUP;
-    if (slot->home == 0)
-        return node_choose(s, job, catchup, &slot->reason);
-    return node_takes(s, job, slot->home - 1, catchup, &slot->reason) ? slot->home - 1 : -1;
+    bool catchup = due_time->trigger == TRIGGER_CATCHUP;
+    if (due_time->home == 0)
+        return node_choose(s, job, catchup, &due_time->reason);
+    return node_takes(s, job, due_time->home - 1, catchup, &due_time->reason) ? due_time->home - 1 : -1;
 }
 
 /* Its start is delayed, it has to get locks or an approval first, or no node runs it. */
-static bool starts_later(const struct job *job, struct decided_slot *slot)
+static bool starts_later(const struct job *job, struct decided_due_time *due_time)
 {
     if (job->rules == NULL)
         return false;
-    if (slot->trigger == TRIGGER_SCHEDULE && job_delay_ms(job, slot->scheduled_ms) > 0)
-        slot->reason = REASON_JITTER;
-    return slot->reason == REASON_JITTER || job->rules->given.locks.size > 0 || job->rules->given.ping_grace_ms > 0 ||
-           job->rules->given.approval_role != 0;
+    if (due_time->trigger == TRIGGER_SCHEDULE && job_delay_ms(job, due_time->scheduled_ms) > 0)
+        due_time->reason = REASON_JITTER;
+    return due_time->reason == REASON_JITTER || job->rules->given.locks.size > 0 ||
+           job->rules->given.ping_grace_ms > 0 || job->rules->given.approval_role != 0;
 }
 
 /* A run that will wait for other runs of its job needs no node yet. */
-static void place_slots(struct scheduler *s, struct flight *flight, struct job *job, struct decision *decision)
+static void place_due_times(struct scheduler *s, struct flight *flight, struct job *job, struct decision *decision)
 {
-    struct decided_slot *slots = s->slots;
+    struct decided_due_time *due_times = s->due_times;
     if (job_awaits_start(s, job) && !demand_is_for_all(job->demand))
         return;
-    uint32_t first = 0; /* the runs of the first slot wait for none of this decision */
-    while (first < decision->slot_count && slots[first].scheduled_ms == slots[0].scheduled_ms)
+    uint32_t first = 0; /* the runs of the first due time wait for none of this decision */
+    while (first < decision->due_time_count && due_times[first].scheduled_ms == due_times[0].scheduled_ms)
         first++;
-    for (uint32_t i = 0; i < decision->slot_count; i++) {
-        bool catchup = slots[i].trigger == TRIGGER_CATCHUP;
-        if (job->concurrency != CONCURRENCY_ALLOW && (i >= first || is_taken(job, slots[i].home)))
+    for (uint32_t i = 0; i < decision->due_time_count; i++) {
+        bool catchup = due_times[i].trigger == TRIGGER_CATCHUP;
+        if (job->concurrency != CONCURRENCY_ALLOW && (i >= first || is_taken(job, due_times[i].home)))
             continue;
-        if (starts_later(job, &slots[i]))
+        if (starts_later(job, &due_times[i]))
             continue;
-        int node = place_for(s, job, &slots[i]);
+        int node = place_for(s, job, &due_times[i]);
         if (node < 0)
             continue;
-        slots[i].node = (uint8_t)node;
-        flight_place_slot(s, flight, job, node, catchup);
+        due_times[i].node = (uint8_t)node;
+        flight_place_due_time(s, flight, job, node, catchup);
     }
 }
 
 struct deciding {
     struct flight *flight;
     struct decide_builder builder;
-    uint32_t slots;
+    uint32_t due_times;
     size_t begun_at;
 };
 
@@ -241,7 +245,7 @@ static bool begin_decisions(struct scheduler *s, struct deciding *deciding, int6
     nodes_encode(s, nodes);
     deciding->flight->now_ms = now_ms;
     deciding->begun_at = s->arena.size;
-    deciding->slots = 0;
+    deciding->due_times = 0;
     decide_begin(&deciding->builder, &s->arena, nodes, s->node_count);
     return true;
 }
@@ -250,17 +254,17 @@ static bool propose_decision(struct scheduler *s, struct deciding *deciding, str
 {
     struct decision decision;
     struct job *job = walk->job;
-    if (!reserve_slots(s, DECISION_SLOTS_MAX) || !begin_decisions(s, deciding, walk->slots.now_ms) ||
+    if (!reserve_due_times(s, DECISION_DUE_TIMES_MAX) || !begin_decisions(s, deciding, walk->due_times.now_ms) ||
         !flight_add(deciding->flight, (union flight_item){.serial = job->serial}))
         return false;
     decide(s, walk, &decision);
-    place_slots(s, deciding->flight, job, &decision);
+    place_due_times(s, deciding->flight, job, &decision);
     decide_add(&deciding->builder, &decision);
     job->in_flight = true;
     scheduler_dequeue_job(s, job);
-    s->stats.decided_slots += decision.slot_count;
-    deciding->slots += decision.slot_count;
-    if (deciding->flight->count >= DECISIONS_PER_ENTRY_MAX || deciding->slots >= DECISIONS_PER_ENTRY_MAX ||
+    s->stats.decided_due_times += decision.due_time_count;
+    deciding->due_times += decision.due_time_count;
+    if (deciding->flight->count >= DECISIONS_PER_ENTRY_MAX || deciding->due_times >= DECISIONS_PER_ENTRY_MAX ||
         s->arena.size - deciding->begun_at > DECISION_ENTRY_BYTES_MAX)
         flush_decisions(s, deciding);
     return true;
@@ -274,19 +278,19 @@ static struct job *next_due(struct scheduler *s, int64_t now_ms)
     return (struct job *)((char *)top - offsetof(struct job, due));
 }
 
-void slots_propose(struct scheduler *s, int64_t now_ms)
+void due_times_propose(struct scheduler *s, int64_t now_ms)
 {
     struct deciding deciding = {.flight = NULL};
     uint32_t total = WALK_BUDGET;
     struct job *job;
-    if (s->walk.slots.now_ms > now_ms)
+    if (s->walk.due_times.now_ms > now_ms)
         s->walk.job = NULL; /* the clock was set back in between */
     while ((job = s->walk.job != NULL ? s->walk.job : next_due(s, now_ms)) != NULL) {
         uint32_t budget = total < WALK_INSTANTS_PER_TURN ? total : WALK_INSTANTS_PER_TURN;
         if (s->walk.job == NULL && !walk_begin(s, &s->walk, job, now_ms))
             break;
         uint32_t before = budget;
-        bool complete = slot_walk_on(&s->walk.slots, &budget);
+        bool complete = due_time_walk_on(&s->walk.due_times, &budget);
         total -= before - budget;
         if (!complete) {
             s->again = true; /* the next call continues here */
@@ -305,17 +309,17 @@ void slots_propose(struct scheduler *s, int64_t now_ms)
 }
 
 /* Does the whole walk at once, for a user's edit. BUSY: it takes too long, or one decision cannot hold all due
- * slots. Then the leader's own decisions take them step by step, and the edit succeeds later. */
-enum status slots_due_now(struct scheduler *s, struct job *job, int64_t now_ms, struct decision *ret, bool *ret_any)
+ * due times. Then the leader's own decisions take them step by step, and the edit succeeds later. */
+enum status due_times_due_now(struct scheduler *s, struct job *job, int64_t now_ms, struct decision *ret, bool *ret_any)
 {
     struct walk walk = {.job = NULL};
     uint32_t budget = WALK_BUDGET;
     int64_t next_ms;
-    if (!reserve_slots(s, DECISION_SLOTS_MAX) || !walk_begin(s, &walk, job, now_ms)) {
-        slot_walk_deinit(&walk.slots);
+    if (!reserve_due_times(s, DECISION_DUE_TIMES_MAX) || !walk_begin(s, &walk, job, now_ms)) {
+        due_time_walk_deinit(&walk.due_times);
         return STATUS_NO_MEMORY;
     }
-    bool complete = slot_walk_on(&walk.slots, &budget);
+    bool complete = due_time_walk_on(&walk.due_times, &budget);
     if (complete)
         decide(s, &walk, ret);
     if (complete && homes_of(s, job) != 0) {
@@ -323,14 +327,14 @@ enum status slots_due_now(struct scheduler *s, struct job *job, int64_t now_ms, 
         ret->nodes = s->due_nodes;
         ret->node_count = s->node_count;
     }
-    slot_walk_deinit(&walk.slots);
-    if (!complete || (job_next_slot(job, ret->to_mark_ms, &next_ms) && next_ms <= now_ms))
+    due_time_walk_deinit(&walk.due_times);
+    if (!complete || (job_next_due_time(job, ret->to_mark_ms, &next_ms) && next_ms <= now_ms))
         return STATUS_BUSY;
-    for (uint32_t i = 0; complete && i < ret->slot_count; i++)
-        (void)starts_later(job, &s->slots[i]); /* notes the delay of its start */
-    ret->disable_after = false;                /* the edit itself says whether the job is enabled */
+    for (uint32_t i = 0; complete && i < ret->due_time_count; i++)
+        (void)starts_later(job, &s->due_times[i]); /* notes the delay of its start */
+    ret->disable_after = false;                    /* the edit itself says whether the job is enabled */
     *ret_any =
-        ret->slot_count > 0 || ret->range_count > 0 || (is_autonomous(job) && ret->to_mark_ms > ret->from_mark_ms);
+        ret->due_time_count > 0 || ret->range_count > 0 || (is_autonomous(job) && ret->to_mark_ms > ret->from_mark_ms);
     if (!*ret_any)
         ret->to_mark_ms = ret->from_mark_ms;
     return STATUS_OK;

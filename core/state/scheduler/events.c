@@ -203,10 +203,10 @@ static struct source_times times_after(const struct job *source, int64_t at_ms)
 {
     enum { GAPS = 4 };
     struct source_times times = {.next_ms = 0};
-    if (source == NULL || source->schedule == NULL || !job_next_slot(source, at_ms, &at_ms))
+    if (source == NULL || source->schedule == NULL || !job_next_due_time(source, at_ms, &at_ms))
         return times;
     times.next_ms = at_ms;
-    for (int64_t i = 0, next_ms; i < GAPS && job_next_slot(source, at_ms, &next_ms); i++, at_ms = next_ms)
+    for (int64_t i = 0, next_ms; i < GAPS && job_next_due_time(source, at_ms, &next_ms); i++, at_ms = next_ms)
         if (times.period_ms == 0 || next_ms - at_ms < times.period_ms)
             times.period_ms = next_ms - at_ms;
     return times;

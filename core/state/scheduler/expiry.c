@@ -1,4 +1,4 @@
-/* Ends runs that wait for a missing node for longer than the job's catch-up window, because older slots are not run
+/* Ends runs that wait for a missing node for longer than the job's catch-up window, because older due times are not run
  * either. */
 #include <stddef.h>
 

@@ -56,7 +56,7 @@ void flight_place(struct scheduler *s, struct flight *flight, const struct place
         team_served(s, request->demand->team);
 }
 
-void flight_place_slot(struct scheduler *s, struct flight *flight, struct job *job, int node, bool catchup)
+void flight_place_due_time(struct scheduler *s, struct flight *flight, struct job *job, int node, bool catchup)
 {
     flight_place(
         s, flight,
@@ -65,9 +65,9 @@ void flight_place_slot(struct scheduler *s, struct flight *flight, struct job *j
 
 void flight_end(struct scheduler *s, struct flight *flight)
 {
-    uint64_t slot = (uint64_t)(flight - s->flights);
+    uint64_t index = (uint64_t)(flight - s->flights);
     assert(s->arena.failed == STATUS_OK);
-    s->commands[s->command_count].token = ((uint64_t)flight->generation << 32) | slot;
+    s->commands[s->command_count].token = ((uint64_t)flight->generation << 32) | index;
     s->command_count++;
     s->offsets[s->command_count] = s->arena.size;
 }

@@ -134,7 +134,7 @@ static void complete(struct scheduler *s, struct flight *flight, struct job *job
         return;
     memcpy(offer->node.name, s->nodes[node].name, sizeof offer->node.name);
     offer->node.session = s->nodes[node].session;
-    flight_place_slot(s, flight, job, node, false);
+    flight_place_due_time(s, flight, job, node, false);
 }
 
 static void propose_list(struct scheduler *s, struct offer_list *list, int64_t now_ms)

@@ -4,7 +4,7 @@
 
 #include "state/scheduler/scheduler_internal.h"
 
-/* offers.c. Call it after runs_propose and slots_propose, so that an offer takes no place from an older run. */
+/* offers.c. Call it after runs_propose and due_times_propose, so that an offer takes no place from an older run. */
 void offers_propose(struct scheduler *s, int64_t now_ms);
 void offers_forget(struct scheduler *s);
 

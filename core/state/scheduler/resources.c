@@ -1,4 +1,4 @@
-/* Calendars and locks, which jobs refer to by name, and what calendars and pauses do to a slot. */
+/* Calendars and locks, which jobs refer to by name, and what calendars and pauses do to a due time. */
 #include <stdlib.h>
 #include <string.h>
 
@@ -148,7 +148,7 @@ static enum status put_lock(struct scheduler *s, const char *name, const cJSON *
     return STATUS_OK;
 }
 
-/* --- what a slot meets --- */
+/* --- what a due time meets --- */
 
 bool job_is_filtered(const struct scheduler *s, const struct job *job)
 {
@@ -185,11 +185,11 @@ bool job_leaves_out(struct scheduler *s, struct job *job, int64_t at_ms)
            calendar_rules_refuse(calendars_of(s, job->rules), schedule_zone(job->schedule), at_ms, &ignored) >= 0;
 }
 
-static bool skip_calendars(struct scheduler *s, struct job *job, struct schedule_cursor *cursor, int64_t *slot_ms)
+static bool skip_calendars(struct scheduler *s, struct job *job, struct schedule_cursor *cursor, int64_t *due_time_ms)
 {
     const struct calendar_rules *calendars = job->rules != NULL ? calendars_of(s, job->rules) : NULL;
     return calendars == NULL || calendars->exclude_count + calendars->only_count == 0 ||
-           rules_skip_refused(job->rules, cursor, slot_ms);
+           rules_skip_refused(job->rules, cursor, due_time_ms);
 }
 
 /* Times must not go back between calls. */
@@ -203,21 +203,21 @@ static bool pauses_refuse(struct pause_sweep *sweep, int64_t at_ms, uint32_t *ho
     return true;
 }
 
-bool job_next_running(struct scheduler *s, struct job *job, int64_t slot_ms, int64_t *ret_ms)
+bool job_next_running(struct scheduler *s, struct job *job, int64_t due_time_ms, int64_t *ret_ms)
 {
-    const int64_t limit_ms = slot_ms < INT64_MAX - SEARCH_MS ? slot_ms + SEARCH_MS : INT64_MAX;
+    const int64_t limit_ms = due_time_ms < INT64_MAX - SEARCH_MS ? due_time_ms + SEARCH_MS : INT64_MAX;
     struct pause_sweep sweep;
     int64_t until_ms;
     uint32_t hops = 0;
     struct schedule_cursor cursor = schedule_cursor_of(job->schedule);
-    bool is_found = skip_calendars(s, job, &cursor, &slot_ms);
-    job_sweep_begin(s, job->serial, slot_ms, &sweep);
-    while (is_found && pauses_refuse(&sweep, slot_ms, &hops, &until_ms))
-        is_found = until_ms <= limit_ms && job_next_slot(job, until_ms - 1, &slot_ms) &&
-                   skip_calendars(s, job, &cursor, &slot_ms);
+    bool is_found = skip_calendars(s, job, &cursor, &due_time_ms);
+    job_sweep_begin(s, job->serial, due_time_ms, &sweep);
+    while (is_found && pauses_refuse(&sweep, due_time_ms, &hops, &until_ms))
+        is_found = until_ms <= limit_ms && job_next_due_time(job, until_ms - 1, &due_time_ms) &&
+                   skip_calendars(s, job, &cursor, &due_time_ms);
     pause_sweep_end(&sweep);
     if (is_found)
-        *ret_ms = slot_ms;
+        *ret_ms = due_time_ms;
     return is_found;
 }
 
@@ -272,6 +272,6 @@ enum status resource_changed(struct scheduler *s, struct bytes change)
     else if ((status = resource_row_decode(row, &resource, &err)) == STATUS_OK)
         status = put_resource(s, kind, name, &resource);
     s->pauses_ms = s->events_ms = INT64_MIN; /* looked at anew */
-    s->walk.job = NULL;                      /* it has judged slots by what stood before */
+    s->walk.job = NULL;                      /* it has judged due times by what stood before */
     return status;
 }

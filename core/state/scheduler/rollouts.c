@@ -121,7 +121,7 @@ static int64_t next_time(const struct scheduler *s, const struct due_rollout *ro
     const struct job *job = rollout->begun_ms != 0 ? scheduler_job(s, rollout->serial) : NULL;
     int64_t next_ms;
     if (job == NULL || !job->enabled || job->schedule == NULL ||
-        !job_next_slot(job, rollout->begun_ms - s->now.stamp_ahead_ms, &next_ms))
+        !job_next_due_time(job, rollout->begun_ms - s->now.stamp_ahead_ms, &next_ms))
         return 0;
     return next_ms + s->now.stamp_ahead_ms;
 }

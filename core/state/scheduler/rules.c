@@ -101,7 +101,7 @@ enum status rules_set(struct scheduler *s, struct job *job, const struct job_spe
     return STATUS_OK;
 }
 
-bool rules_next_slot(const struct job *job, int64_t from_ms, int64_t *ret_ms)
+bool rules_next_due_time(const struct job *job, int64_t from_ms, int64_t *ret_ms)
 {
     const struct job_rules *given = &job->rules->given;
     int64_t next_ms;
@@ -113,22 +113,22 @@ bool rules_next_slot(const struct job *job, int64_t from_ms, int64_t *ret_ms)
     return true;
 }
 
-bool rules_skip_refused(struct rules *rules, struct schedule_cursor *cursor, int64_t *slot_ms)
+bool rules_skip_refused(struct rules *rules, struct schedule_cursor *cursor, int64_t *due_time_ms)
 {
     enum { STEPS_WORTH_KEEPING = 100 };
     struct long_search search = rules->searched;
-    if (*slot_ms < search.from_ms || *slot_ms > search.until_ms) {
+    if (*due_time_ms < search.from_ms || *due_time_ms > search.until_ms) {
         const uint64_t steps_before = cursor->steps;
-        search.from_ms = *slot_ms;
+        search.from_ms = *due_time_ms;
         search.is_found =
-            schedule_search_allowed(cursor, &rules->calendars, *slot_ms - 1, &search.until_ms) == SLOT_FOUND;
-        if (!search.is_found) /* the next search comes long before the first slot that this one has not seen */
+            schedule_search_allowed(cursor, &rules->calendars, *due_time_ms - 1, &search.until_ms) == DUE_TIME_FOUND;
+        if (!search.is_found) /* the next search comes long before the first due time that this one has not seen */
             search.until_ms -= (search.until_ms - search.from_ms) / 2;
         if (cursor->steps - steps_before >= STEPS_WORTH_KEEPING)
             rules->searched = search;
     }
-    *slot_ms = search.until_ms;
-    return search.is_found && (rules->given.end_ms == 0 || *slot_ms < rules->given.end_ms);
+    *due_time_ms = search.until_ms;
+    return search.is_found && (rules->given.end_ms == 0 || *due_time_ms < rules->given.end_ms);
 }
 
 bool job_has_end(const struct job *job)
@@ -142,14 +142,14 @@ bool job_has_ended(const struct job *job)
     return job->rules != NULL && job->next_ms == INT64_MAX && job_has_end(job) && !schedule_is_manual(job->schedule);
 }
 
-int64_t job_delay_ms(const struct job *job, int64_t slot_ms)
+int64_t job_delay_ms(const struct job *job, int64_t due_time_ms)
 {
     int64_t next_ms;
     if (job->rules == NULL || job->rules->given.jitter_ms == 0)
         return 0;
-    if (job->schedule == NULL || !job_next_slot(job, slot_ms, &next_ms))
+    if (job->schedule == NULL || !job_next_due_time(job, due_time_ms, &next_ms))
         next_ms = INT64_MAX;
-    return slot_jitter_ms(&job->rules->id, job->rules->given.jitter_ms, slot_ms, next_ms);
+    return due_time_jitter_ms(&job->rules->id, job->rules->given.jitter_ms, due_time_ms, next_ms);
 }
 
 /* --- open runs --- */
@@ -213,13 +213,15 @@ void ruled_clear(struct scheduler *s)
     s->awaited = 0;
 }
 
-/* Counted from the slot. If the clock was set back since, the slot seems to lie ahead, and the creation counts. */
+/* Counted from the due time. If the clock was set back since, the due time seems to lie ahead, and the creation counts.
+ */
 int64_t run_start_ms(const struct scheduler *s, const struct run *run)
 {
     bool may_wait = run->job != NULL && run->trigger == TRIGGER_SCHEDULE && run->attempt == 0;
     int64_t delay_ms = may_wait ? job_delay_ms(run->job, run->scheduled_ms) : 0;
     if (delay_ms == 0)
         return INT64_MIN;
-    int64_t by_slot_ms = run->scheduled_ms + delay_ms + s->now.stamp_ahead_ms, latest_ms = run->created_ms + delay_ms;
-    return by_slot_ms < latest_ms ? by_slot_ms : latest_ms;
+    int64_t by_due_time_ms = run->scheduled_ms + delay_ms + s->now.stamp_ahead_ms,
+            latest_ms = run->created_ms + delay_ms;
+    return by_due_time_ms < latest_ms ? by_due_time_ms : latest_ms;
 }

@@ -125,7 +125,7 @@ bool run_is_queued(const struct run *run)
     return run->phase == PHASE_WAITING && run->job != NULL && run->job->concurrency > CONCURRENCY_REPLACE;
 }
 
-/* `jitter`: a run that does not start with its slot. Retries are due by stamps, so this one is, too. */
+/* `jitter`: a run that does not start with its due time. Retries are due by stamps, so this one is, too. */
 static bool is_delayed(struct scheduler *s, struct run *run)
 {
     int64_t start_ms = run_start_ms(s, run);
@@ -375,7 +375,7 @@ static bool cancel_replaced(struct scheduler *s, struct job *job, int node)
     struct flight *flight = NULL;
     for (struct run *run = job->runs; run != NULL && count < DECISIONS_PER_ENTRY_MAX; run = run->job_next) {
         if (run->phase == PHASE_WAITING || run->in_flight || run->cancel != REASON_NONE ||
-            !run_shares_turn(run, node) || run->keeps_turn) /* due slots wait for it */
+            !run_shares_turn(run, node) || run->keeps_turn) /* due due times wait for it */
             continue;
         if (flight == NULL)
             flight = flight_begin(s, COMMAND_CANCEL);

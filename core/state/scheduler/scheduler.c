@@ -22,7 +22,7 @@ struct run *scheduler_find_run(const struct scheduler *s, const struct id *execu
     return map_get(&s->runs, execution->bytes, sizeof execution->bytes);
 }
 
-static void leave_slot(struct scheduler *s, const struct job *job)
+static void leave_due_time(struct scheduler *s, const struct job *job)
 {
     if (job->due.position != 0 && job->due.key == s->crowd_ms)
         s->crowd_ms = INT64_MIN;
@@ -30,7 +30,7 @@ static void leave_slot(struct scheduler *s, const struct job *job)
 
 void scheduler_dequeue_job(struct scheduler *s, struct job *job)
 {
-    leave_slot(s, job);
+    leave_due_time(s, job);
     heap_remove(&s->due, &job->due);
 }
 
@@ -40,7 +40,7 @@ void scheduler_queue_job(struct scheduler *s, struct job *job)
         job->enabled && !job->deleted && job->schedule != NULL && !job->in_flight && !job->awaits_handover;
     int64_t due_ms = job->next_ms != INT64_MAX || !may_decide || !job_has_ended(job) ? job->next_ms : job->mark_ms;
     if (due_ms != job->due.key)
-        leave_slot(s, job);
+        leave_due_time(s, job);
     if (!may_decide || due_ms == INT64_MAX)
         scheduler_dequeue_job(s, job);
     else if (heap_set(&s->due, &job->due, due_ms) != STATUS_OK)
@@ -101,7 +101,7 @@ static void hold(struct scheduler *s, struct job *job, const struct error *err)
         free(held);
 }
 
-/* @every counts from start_at, which is its first slot, or from the creation, which is none. */
+/* @every counts from start_at, which is its first due time, or from the creation, which is none. */
 enum status scheduler_compile(const struct scheduler *s, const struct job_spec *spec, struct schedule **ret,
                               struct error *err)
 {
@@ -157,7 +157,7 @@ static void set_mark(struct scheduler *s, struct job *job, const struct job_mark
     job->waiting = (uint16_t)(marks->waiting - marks->asking); /* 16 bits, as in the row */
     if (moved)
         stop_walk(s, job);
-    if ((moved || job->next_ms == 0) && (job->schedule == NULL || !job_next_slot(job, job->mark_ms, &job->next_ms)))
+    if ((moved || job->next_ms == 0) && (job->schedule == NULL || !job_next_due_time(job, job->mark_ms, &job->next_ms)))
         job->next_ms = INT64_MAX;
     scheduler_queue_job(s, job);
     scheduler_attend(s, job);
@@ -206,7 +206,7 @@ static enum status put_job(struct scheduler *s, uint64_t serial, struct bytes ro
     if (s->deadlines != NULL && is_edited)
         deadlines_follow_edits(s);
     if (is_edited)
-        pass_forget(s, job); /* the new schedule has other slots */
+        pass_forget(s, job); /* the new schedule has other due times */
     return STATUS_OK;
 }
 
@@ -443,7 +443,7 @@ static bool load_job(void *arg, struct bytes key, struct bytes row)
 {
     struct loading *loading = arg;
     uint64_t serial = 0;
-    /* The mark is not known yet. INT64_MAX avoids a search for the next slot, which the marks will trigger. */
+    /* The mark is not known yet. INT64_MAX avoids a search for the next due time, which the marks will trigger. */
     const struct job_marks none = {.mark_ms = INT64_MAX};
     for (size_t i = 0; i < key.size && i < 8; i++)
         serial = serial << 8 | ((const uint8_t *)key.data)[i];
@@ -693,8 +693,8 @@ void scheduler_free(struct scheduler *s)
     buffer_deinit(&s->arena);
     if (s->zones != NULL)
         zone_table_free(s->zones);
-    slot_walk_deinit(&s->walk.slots);
-    free(s->slots);
+    due_time_walk_deinit(&s->walk.due_times);
+    free(s->due_times);
     free(s);
 }
 
@@ -715,7 +715,7 @@ void scheduler_lead(struct scheduler *s, bool leading)
     passes_forget(s);
 }
 
-uint32_t scheduler_run(struct scheduler *s, int64_t now_ms, bool decide_slots,
+uint32_t scheduler_run(struct scheduler *s, int64_t now_ms, bool decide_due_times,
                        const struct scheduler_command **ret_commands)
 {
     s->command_count = 0;
@@ -739,9 +739,9 @@ uint32_t scheduler_run(struct scheduler *s, int64_t now_ms, bool decide_slots,
         deadlines_propose(s, now_ms);
     watched_propose(s, now_ms);
     backfills_propose(s, now_ms);
-    if (decide_slots) {
+    if (decide_due_times) {
         rewinds_propose(s, now_ms);
-        slots_propose(s, now_ms);
+        due_times_propose(s, now_ms);
         calls_propose(s, now_ms);
     }
     offers_propose(s, now_ms);
@@ -754,8 +754,8 @@ uint32_t scheduler_run(struct scheduler *s, int64_t now_ms, bool decide_slots,
 void scheduler_result(struct scheduler *s, uint64_t token, enum status status, const struct apply_result *result,
                       int64_t now_ms)
 {
-    uint32_t slot = (uint32_t)token;
-    struct flight *flight = slot < FLIGHTS_MAX ? &s->flights[slot] : NULL;
+    uint32_t index = (uint32_t)token;
+    struct flight *flight = index < FLIGHTS_MAX ? &s->flights[index] : NULL;
     if (flight == NULL || !flight->used || flight->generation != (uint32_t)(token >> 32))
         return; /* from an earlier leadership: its jobs and runs were released */
     if (status == STATUS_OK && result != NULL)
@@ -825,7 +825,7 @@ enum status scheduler_due(struct scheduler *s, uint64_t serial, int64_t now_ms, 
     *ret = false;
     if (!job->enabled || job->schedule == NULL || job->awaits_handover || job->next_ms > now_ms)
         return STATUS_OK;
-    return slots_due_now(s, job, now_ms, ret_decision, ret);
+    return due_times_due_now(s, job, now_ms, ret_decision, ret);
 }
 
 struct id scheduler_new_id(struct scheduler *s, int64_t now_ms)
@@ -848,22 +848,22 @@ bool scheduler_job_is_paused(struct scheduler *s, uint64_t serial, int64_t at_ms
 }
 
 /* Walks the part of the heap that is due by then. */
-bool scheduler_is_crowded(struct scheduler *s, int64_t slot_ms)
+bool scheduler_is_crowded(struct scheduler *s, int64_t due_time_ms)
 {
     enum { LOOKED_AT_MAX = 2000, DEPTH_MAX = 64 };
     uint32_t stack[DEPTH_MAX] = {1}, depth = 1, found = 0; /* positions from 1 */
-    if (slot_ms == s->crowd_ms)
+    if (due_time_ms == s->crowd_ms)
         return true;
     for (uint32_t looked = 0; depth > 0 && found < SCHEDULER_CROWD && looked < LOOKED_AT_MAX; looked++) {
         uint32_t at = stack[--depth];
-        if (at > s->due.count || s->due.nodes[at - 1]->key > slot_ms)
+        if (at > s->due.count || s->due.nodes[at - 1]->key > due_time_ms)
             continue;
-        found += s->due.nodes[at - 1]->key == slot_ms;
+        found += s->due.nodes[at - 1]->key == due_time_ms;
         stack[depth++] = 2 * at;
         stack[depth++] = 2 * at + 1;
     }
     if (found == SCHEDULER_CROWD)
-        s->crowd_ms = slot_ms;
+        s->crowd_ms = due_time_ms;
     return found == SCHEDULER_CROWD;
 }
 

@@ -1,5 +1,5 @@
 /* The scheduler decides on the leader which due times are run, missed or dropped, which node gets a run, and when
- * retries, releases and sweeps happen. In the code, a slot is one due time of a job. Apply decides about overlapping
+ * retries, releases and sweeps happen. Apply decides about overlapping
  * runs (docs/adr).
  *
  * The scheduler does no I/O: it gets the time and returns commands. It keeps an index of jobs, marks, open runs and
@@ -88,11 +88,11 @@ void scheduler_outage(struct scheduler *scheduler, int64_t from_ms, int64_t to_m
 
 /* Returns commands for everything that is due at `now_ms`, in as few commands as possible (DECISIONS_PER_ENTRY_MAX,
  * DECISION_ENTRY_BYTES_MAX). A job has at most one decision in flight; an open run has at most one assignment, close
- * or cancel in flight. `decide_slots` false (disk critical, clock held): only commands for open runs. Returns the
+ * or cancel in flight. `decide_due_times` false (disk critical, clock held): only commands for open runs. Returns the
  * number of commands in *ret_commands, at most SCHEDULER_COMMANDS_MAX; they are borrowed until the next call. Call
  * it again while it returns that many. 0 if this node does not lead. */
 enum { SCHEDULER_COMMANDS_MAX = 64 };
-uint32_t scheduler_run(struct scheduler *scheduler, int64_t now_ms, bool decide_slots,
+uint32_t scheduler_run(struct scheduler *scheduler, int64_t now_ms, bool decide_due_times,
                        const struct scheduler_command **ret_commands);
 /* status: OK with *result, or the reason why the command was not appended; then the scheduler returns it again
  * later, and `result` may be NULL. */
@@ -130,9 +130,9 @@ uint32_t scheduler_watch_leases(struct scheduler *scheduler, int64_t now_ms, con
 
 /* --- for client commands, on the leader --- */
 
-/* Slots of the job's old version that are due up to now, for `due` in job_put, job_delete and job_enable, so that an
- * edit loses none. *ret false: there are none, and `due` may be NULL. Borrowed until the next call. NOT_FOUND. BUSY:
- * a decision of the job is in flight, or more slots are due than one decision holds; try again after the next
+/* Due times of the job's old version that are due up to now, for `due` in job_put, job_delete and job_enable, so that
+ * an edit loses none. *ret false: there are none, and `due` may be NULL. Borrowed until the next call. NOT_FOUND. BUSY:
+ * a decision of the job is in flight, or more due times are due than one decision holds; try again after the next
  * change. */
 must_use enum status scheduler_due(struct scheduler *scheduler, uint64_t serial, int64_t now_ms,
                                    struct decision *ret_decision, bool *ret);
@@ -146,14 +146,15 @@ struct id scheduler_new_id(struct scheduler *scheduler, int64_t now_ms);
 
 /* --- for readers --- */
 
-/* The job's first slot after its mark that no calendar and no pause leaves out; false: none (manual, disabled, held).
+/* The job's first due time after its mark that no calendar and no pause leaves out; false: none (manual, disabled,
+ * held).
  */
 bool scheduler_job_next(struct scheduler *scheduler, uint64_t serial, int64_t *ret_ms);
 /* The answer holds until *ret_until_ms; INT64_MAX: without end. */
 bool scheduler_job_is_paused(struct scheduler *scheduler, uint64_t serial, int64_t at_ms, int64_t *ret_until_ms);
-/* Whether this is the next slot of SCHEDULER_CROWD jobs or more. A large cluster looks only at a part of them. */
+/* Whether this is the next due time of SCHEDULER_CROWD jobs or more. A large cluster looks only at a part of them. */
 enum { SCHEDULER_CROWD = 100 };
-bool scheduler_is_crowded(struct scheduler *scheduler, int64_t slot_ms);
+bool scheduler_is_crowded(struct scheduler *scheduler, int64_t due_time_ms);
 /* Compiles the schedule of a stored job. */
 must_use enum status scheduler_compile(const struct scheduler *scheduler, const struct job_spec *spec,
                                        struct schedule **ret, struct error *err);
@@ -206,7 +207,7 @@ void scheduler_count_runs(const struct scheduler *scheduler, uint64_t serial, st
 /* Notifiers do not count as jobs. */
 struct scheduler_stats {
     uint32_t jobs, jobs_enabled, jobs_held, open_runs, ready, running, backoff, decisions_in_flight;
-    uint64_t decided_slots, stale_decisions;
+    uint64_t decided_due_times, stale_decisions;
 };
 void scheduler_stats_get(const struct scheduler *scheduler, struct scheduler_stats *ret);
 

@@ -92,14 +92,15 @@ struct demand {
 };
 
 struct job {
-    struct heap_node due; /* key: next slot after the mark; not in the heap: no slot, disabled, held or in flight */
+    struct heap_node
+        due; /* key: next due time after the mark; not in the heap: no due time, disabled, held or in flight */
     uint64_t serial;
     struct schedule *schedule; /* NULL: held; jobs share it (schedule_pool_keep) */
     struct demand *demand;     /* of the job's current version */
     struct run *runs;          /* open runs, linked by job_next */
     struct rules *rules;       /* NULL: none */
     struct job *attention_next;
-    int64_t mark_ms, next_ms; /* next_ms INT64_MAX: no further slot */
+    int64_t mark_ms, next_ms; /* next_ms INT64_MAX: no further due time */
     int64_t last_run_ms;      /* see job_marks */
     int64_t catchup_window_ms;
     uint32_t version, active;
@@ -155,7 +156,7 @@ struct rules {
     struct calendar_rules calendars;
     struct long_search {           /* the last one in these calendars */
         int64_t from_ms, until_ms; /* a search that begins in between has the same result */
-        bool is_found;             /* until_ms is the slot */
+        bool is_found;             /* until_ms is the due time */
     } searched;
     struct heap_node silence; /* key: when `silent` is due */
     int64_t since_ms;         /* as in job_tally */
@@ -260,18 +261,18 @@ struct flight {
         uint64_t serial;
         struct id execution;
     } * items;
-    int64_t now_ms; /* DECIDE: the wall clock for which its slots were due */
+    int64_t now_ms; /* DECIDE: the wall clock for which its due times were due */
     struct place *places;
     uint32_t place_count, place_capacity;
 };
 enum { FLIGHTS_MAX = 256 };
 
-/* A long walk through a job's slots continues over several calls. */
+/* A long walk through a job's due times continues over several calls. */
 struct walk {
     struct job *job; /* NULL: no walk */
     struct scheduler *s;
     int64_t from_ms;
-    struct slot_walk slots;
+    struct due_time_walk due_times;
 };
 
 /* holds.c: the nodes as the leader saw them last, as bits, and its scan of all jobs after they changed. */
@@ -318,8 +319,8 @@ struct scheduler {
     int64_t watched_ms;  /* monotonic: last call of scheduler_watch_leases */
     bool leading, again; /* again: call scheduler_run again, because not everything fitted or was accepted */
     struct walk walk;
-    struct decided_slot *slots; /* of the current decision */
-    uint32_t slot_capacity;
+    struct decided_due_time *due_times; /* of the current decision */
+    uint32_t due_time_capacity;
     struct decided_range ranges[3 + 2 * REFUSED_RANGES_MAX];
     struct placement_node due_nodes[COMMAND_NODES_MAX]; /* of the decision for an edit */
     struct flight flights[FLIGHTS_MAX];
@@ -386,10 +387,10 @@ struct scheduler {
     struct scheduler_stats stats;
 };
 
-enum { DECISION_SLOTS_MAX = 512, WALK_BUDGET = 10 * WALK_INSTANTS_PER_TURN };
+enum { DECISION_DUE_TIMES_MAX = 512, WALK_BUDGET = 10 * WALK_INSTANTS_PER_TURN };
 
 /* Rows come from this node's own state. If one cannot be decoded or there is no memory, the index would lack a job
- * and lose its slots, so the process ends. */
+ * and lose its due times, so the process ends. */
 static inline void must_be(enum status status)
 {
     assert(status == STATUS_OK);
@@ -413,20 +414,21 @@ int64_t scheduler_wait_ms(const struct scheduler *s, int64_t ms); /* by wait_div
 bool job_sends_messages(const struct job *job); /* accepts NULL */
 must_use enum status rules_set(struct scheduler *s, struct job *job, const struct job_spec *spec);
 void rules_free(struct scheduler *s, struct job *job);
-bool rules_next_slot(const struct job *job, int64_t from_ms, int64_t *ret_ms);
-/* Moves *slot_ms to the first slot from there on that rules->calendars allow. False: there is none, or the cursor's
- * budget is used up. For readers only: decisions judge each slot when it is due. */
-bool rules_skip_refused(struct rules *rules, struct schedule_cursor *cursor, int64_t *slot_ms);
+bool rules_next_due_time(const struct job *job, int64_t from_ms, int64_t *ret_ms);
+/* Moves *due_time_ms to the first due time from there on that rules->calendars allow. False: there is none, or the
+ * cursor's budget is used up. For readers only: decisions judge each due time when it is due. */
+bool rules_skip_refused(struct rules *rules, struct schedule_cursor *cursor, int64_t *due_time_ms);
 /* As schedule_next, within start_at and end_at. */
-static inline bool job_next_slot(const struct job *job, int64_t from_ms, int64_t *ret_ms)
+static inline bool job_next_due_time(const struct job *job, int64_t from_ms, int64_t *ret_ms)
 {
-    return job->rules == NULL ? schedule_next(job->schedule, from_ms, ret_ms) : rules_next_slot(job, from_ms, ret_ms);
+    return job->rules == NULL ? schedule_next(job->schedule, from_ms, ret_ms)
+                              : rules_next_due_time(job, from_ms, ret_ms);
 }
-bool job_has_end(const struct job *job); /* a slot can be the last one */
-/* All slots are over, but the job is still enabled: an edit took the last one. */
+bool job_has_end(const struct job *job); /* a due time can be the last one */
+/* All due times are over, but the job is still enabled: an edit took the last one. */
 bool job_has_ended(const struct job *job);
-/* How long after its slot a scheduled run starts. */
-int64_t job_delay_ms(const struct job *job, int64_t slot_ms);
+/* How long after its due time a scheduled run starts. */
+int64_t job_delay_ms(const struct job *job, int64_t due_time_ms);
 /* The stamp at which a scheduled run may start; INT64_MIN: at once. */
 int64_t run_start_ms(const struct scheduler *s, const struct run *run);
 struct ruled_run *ruled_of(const struct scheduler *s, const struct run *run); /* NULL: none */
@@ -440,7 +442,7 @@ void resources_init(struct scheduler *s);
 void resources_deinit(struct scheduler *s);
 must_use enum status resource_changed(struct scheduler *s, struct bytes change);
 void resources_rezone(struct scheduler *s, const struct zone *before, const struct zone *after);
-/* Whether slots of the job may be refused at all. */
+/* Whether due times of the job may be refused at all. */
 bool job_is_filtered(const struct scheduler *s, const struct job *job);
 /* PAUSED, CALENDAR or NONE; the answer holds until *ret_until_ms. */
 enum reason job_refuses(struct scheduler *s, struct job *job, int64_t at_ms, int64_t *ret_until_ms);
@@ -456,8 +458,8 @@ must_use enum status paused_name_changed(struct scheduler *s, struct bytes chang
 struct pause_sweep;
 /* As pause_sweep_begin, for times from `from_ms` on. */
 void job_sweep_begin(struct scheduler *s, uint64_t serial, int64_t from_ms, struct pause_sweep *ret);
-/* The first slot from slot_ms on that is neither refused nor paused. */
-bool job_next_running(struct scheduler *s, struct job *job, int64_t slot_ms, int64_t *ret_ms);
+/* The first due time from due_time_ms on that is neither refused nor paused. */
+bool job_next_running(struct scheduler *s, struct job *job, int64_t due_time_ms, int64_t *ret_ms);
 struct lock *lock_find(struct scheduler *s, const char *name); /* NULL: no memory */
 struct lock {
     uint32_t capacity, users;
@@ -750,20 +752,21 @@ void rewind_result(struct scheduler *s, const struct flight *flight);
 must_use enum status pass_note(struct scheduler *s, struct job *job); /* the job's mark is about to move back */
 void pass_forget(struct scheduler *s, struct job *job);
 void passes_forget(struct scheduler *s); /* leadership begins or ends */
-/* The time up to which the job's slots are decided at `now_ms`. That is its mark, or the old mark if the clock was
+/* The time up to which the job's due times are decided at `now_ms`. That is its mark, or the old mark if the clock was
  * set back and forward again under this leadership. */
 int64_t job_decided_ms(const struct scheduler *s, const struct job *job, int64_t now_ms);
 
 /* decide.c */
-void slots_propose(struct scheduler *s, int64_t now_ms);
-enum status slots_due_now(struct scheduler *s, struct job *job, int64_t now_ms, struct decision *ret, bool *ret_any);
+void due_times_propose(struct scheduler *s, int64_t now_ms);
+enum status due_times_due_now(struct scheduler *s, struct job *job, int64_t now_ms, struct decision *ret,
+                              bool *ret_any);
 
 /* flight.c: commands in flight */
 bool flight_can_begin(const struct scheduler *s);
 struct flight *flight_begin(struct scheduler *s, enum command_type type); /* NULL: too many commands */
 bool flight_add(struct flight *flight, union flight_item item);
 void flight_place(struct scheduler *s, struct flight *flight, const struct place_request *request);
-void flight_place_slot(struct scheduler *s, struct flight *flight, struct job *job, int node, bool catchup);
+void flight_place_due_time(struct scheduler *s, struct flight *flight, struct job *job, int node, bool catchup);
 void flight_end(struct scheduler *s, struct flight *flight);     /* `arena` has the encoded command */
 void flight_release(struct scheduler *s, struct flight *flight); /* releases its jobs, runs and capacity */
 

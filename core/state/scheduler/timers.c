@@ -39,7 +39,7 @@ void timers_of_job_changed(struct scheduler *s, const struct job *job)
         silence_watch(s, job->rules);
 }
 
-/* `jitter` counts from the slot, which is a time of the wall clock. */
+/* `jitter` counts from the due time, which is a time of the wall clock. */
 void delays_follow_clock(struct scheduler *s)
 {
     enum { GRAIN_MS = 100 }; /* a clock that is adjusted slowly moves by less between two calls */

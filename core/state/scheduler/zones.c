@@ -7,7 +7,7 @@ struct reload {
     bool is_changed;
 };
 
-/* Computes the next slots of the zone's jobs again. A running walk used the old rules, so it starts again. */
+/* Computes the next due times of the zone's jobs again. A running walk used the old rules, so it starts again. */
 static void zone_changed(void *arg, const struct zone *before, const struct zone *after)
 {
     struct reload *reload = arg;
@@ -20,7 +20,7 @@ static void zone_changed(void *arg, const struct zone *before, const struct zone
         schedule_set_zone(job->schedule, after);
         if (s->walk.job == job)
             s->walk.job = NULL;
-        if (!job_next_slot(job, job->mark_ms, &job->next_ms))
+        if (!job_next_due_time(job, job->mark_ms, &job->next_ms))
             job->next_ms = INT64_MAX;
         scheduler_queue_job(s, job);
     }
@@ -35,7 +35,7 @@ static void zone_failed(void *arg, const char *name, const struct error *err)
     reload->events->failed(reload->events->arg, name, err);
 }
 
-/* As after an edit: compiles the schedule; slots since the job's mark are missed. */
+/* As after an edit: compiles the schedule; due times since the job's mark are missed. */
 static void release(struct scheduler *s, const struct job *job, const struct job_spec *spec)
 {
     struct buffer row;

@@ -177,11 +177,11 @@ void duties_job(struct sim *sim, struct model_job *job, const struct job_spec *s
 }
 
 /* A leader sees a pause when it applies it, which can be long after it was proposed. It may decide until then. */
-void duties_slot(struct sim *sim, const struct model_job *job, int64_t slot_ms, bool is_paused)
+void duties_due_time(struct sim *sim, const struct model_job *job, int64_t due_time_ms, bool is_paused)
 {
     enum { UNSEEN_MS = 10000 };
     const struct duties *duties = &sim->model->duties;
-    bool is_inside = slot_ms >= duties->paused_from_ms && slot_ms < duties->paused_until_ms;
+    bool is_inside = due_time_ms >= duties->paused_from_ms && due_time_ms < duties->paused_until_ms;
     bool is_settled = duties->changed_ms == 0 || sim->model->wall_ms - duties->changed_ms > UNSEEN_MS;
     if (is_inside != is_paused && is_settled && !sim->model->sets_clock)
         sim_fail(sim, "pauses: a slot of job %llu is decided as if there were %s pause",
@@ -222,11 +222,11 @@ static void check_delay(struct sim *sim, const struct model_job *job, const stru
                  (long long)(open->scheduled_ms + delay_ms - sim->model->wall_ms));
 }
 
-/* Level 2 counts a slot once if it runs again right after the clock was set back. Its results must not change. */
-static void count_run(struct sim *sim, struct model_job *job, int64_t slot_ms)
+/* Level 2 counts a due time once if it runs again right after the clock was set back. Its results must not change. */
+static void count_run(struct sim *sim, struct model_job *job, int64_t due_time_ms)
 {
-    job->counted += sim->model->level >= LEVEL_ROUNDS || job->counted == 0 || slot_ms != job->counted_slot_ms;
-    job->counted_slot_ms = slot_ms;
+    job->counted += sim->model->level >= LEVEL_ROUNDS || job->counted == 0 || due_time_ms != job->counted_due_time_ms;
+    job->counted_due_time_ms = due_time_ms;
     if (job->max_runs > 0 && job->counted > job->max_runs)
         sim_fail(sim, "max_runs: job %llu has %lld runs", (unsigned long long)job->serial, (long long)job->counted);
 }
@@ -234,8 +234,8 @@ static void count_run(struct sim *sim, struct model_job *job, int64_t slot_ms)
 void duties_open(struct sim *sim, struct model_job *job, struct model_run *run, const struct open_run *open)
 {
     struct duties *duties = &sim->model->duties;
-    bool is_new = run->phase == 0, is_slot = open->trigger == TRIGGER_SCHEDULE || open->trigger == TRIGGER_CATCHUP;
-    if (is_new && is_slot && !job->on_all)
+    bool is_new = run->phase == 0, is_due_time = open->trigger == TRIGGER_SCHEDULE || open->trigger == TRIGGER_CATCHUP;
+    if (is_new && is_due_time && !job->on_all)
         count_run(sim, job, open->scheduled_ms);
     if (is_new && open->trigger == TRIGGER_NOTIFICATION)
         duties->told += count_told(open);

@@ -28,7 +28,7 @@ struct model_run *model_find(struct sim *sim, const struct id *execution)
     return map_get(&sim->model->runs, execution->bytes, sizeof execution->bytes);
 }
 
-/* --- slots --- */
+/* --- due times --- */
 
 static int compare(const void *a, const void *b)
 {
@@ -36,30 +36,30 @@ static int compare(const void *a, const void *b)
     return (x > y) - (x < y);
 }
 
-static void add_slot(struct model_job *job, int64_t slot_ms)
+static void add_due_time(struct model_job *job, int64_t due_time_ms)
 {
-    if (job->slot_count == job->slot_capacity) {
-        job->slot_capacity = job->slot_capacity > 0 ? 2 * job->slot_capacity : 64;
-        job->slots = realloc(job->slots, job->slot_capacity * sizeof *job->slots);
-        if (job->slots == NULL)
+    if (job->due_time_count == job->due_time_capacity) {
+        job->due_time_capacity = job->due_time_capacity > 0 ? 2 * job->due_time_capacity : 64;
+        job->due_times = realloc(job->due_times, job->due_time_capacity * sizeof *job->due_times);
+        if (job->due_times == NULL)
             abort();
     }
-    job->slots[job->slot_count++] = slot_ms;
+    job->due_times[job->due_time_count++] = due_time_ms;
 }
 
-static void fail_slot(struct sim *sim, const struct model_job *job, int64_t slot_ms, const char *what)
+static void fail_due_time(struct sim *sim, const struct model_job *job, int64_t due_time_ms, const char *what)
 {
     sim_fail(sim, "slots: of job %llu %+lld ms %s (mark %+lld ms, before it went back %+lld ms; clock %+lld ms)",
-             (unsigned long long)job->serial, (long long)(slot_ms - WALL_START), what,
+             (unsigned long long)job->serial, (long long)(due_time_ms - WALL_START), what,
              (long long)(job->mark_ms - WALL_START), (long long)(job->passed_ms > 0 ? job->passed_ms - WALL_START : 0),
              (long long)(sim->model->wall_ms - WALL_START));
 }
 
-static uint32_t ranges_with(const struct model_job *job, int64_t slot, uint64_t *counted, bool *ret_is_paused)
+static uint32_t ranges_with(const struct model_job *job, int64_t due_time, uint64_t *counted, bool *ret_is_paused)
 {
     uint32_t places = 0;
     for (uint32_t i = 0; i < job->range_count; i++)
-        if (slot >= job->ranges[i].first_ms && slot <= job->ranges[i].last_ms) {
+        if (due_time >= job->ranges[i].first_ms && due_time <= job->ranges[i].last_ms) {
             counted[i]++;
             places++;
             *ret_is_paused = job->ranges[i].is_paused;
@@ -67,50 +67,51 @@ static uint32_t ranges_with(const struct model_job *job, int64_t slot, uint64_t 
     return places;
 }
 
-/* The clock was set back and forward again, past a slot that was already decided: the first decision counts. */
-static bool was_decided_before(const struct model *model, const struct model_job *job, int64_t slot_ms)
+/* The clock was set back and forward again, past a due time that was already decided: the first decision counts. */
+static bool was_decided_before(const struct model *model, const struct model_job *job, int64_t due_time_ms)
 {
-    return slot_ms <= job->passed_ms && model->behind_ms < job->behind_ms;
+    return due_time_ms <= job->passed_ms && model->behind_ms < job->behind_ms;
 }
 
-/* Each slot in (mark, to_ms] was decided exactly once, and no other slot was decided. */
-static void check_slots(struct sim *sim, struct model_job *job, int64_t to_ms)
+/* Each due time in (mark, to_ms] was decided exactly once, and no other due time was decided. */
+static void check_due_times(struct sim *sim, struct model_job *job, int64_t to_ms)
 {
     uint64_t counted[sizeof job->ranges / sizeof job->ranges[0]] = {0};
     uint32_t next = 0;
-    int64_t slot = job->mark_ms;
-    if (job->slot_count > 1)
-        qsort(job->slots, job->slot_count, sizeof *job->slots, compare);
-    while (job->enabled && job->schedule != NULL && schedule_next(job->schedule, slot, &slot) && slot <= to_ms) {
+    int64_t due_time = job->mark_ms;
+    if (job->due_time_count > 1)
+        qsort(job->due_times, job->due_time_count, sizeof *job->due_times, compare);
+    while (job->enabled && job->schedule != NULL && schedule_next(job->schedule, due_time, &due_time) &&
+           due_time <= to_ms) {
         bool is_paused = false;
-        uint32_t places = ranges_with(job, slot, counted, &is_paused);
+        uint32_t places = ranges_with(job, due_time, counted, &is_paused);
         uint32_t runs = 0;
-        for (; next < job->slot_count && job->slots[next] == slot; next++)
+        for (; next < job->due_time_count && job->due_times[next] == due_time; next++)
             runs++;
         /* with placement `all` there is one run per node, see check_home */
         places += job->on_all && runs > 0 ? 1 : runs;
-        duties_slot(sim, job, slot, is_paused);
-        if (places != 1 && (places > 1 || !was_decided_before(sim->model, job, slot)))
-            fail_slot(sim, job, slot, places == 0 ? "is lost" : "is decided twice");
+        duties_due_time(sim, job, due_time, is_paused);
+        if (places != 1 && (places > 1 || !was_decided_before(sim->model, job, due_time)))
+            fail_due_time(sim, job, due_time, places == 0 ? "is lost" : "is decided twice");
         sim->model->decided++;
     }
-    if (next < job->slot_count)
-        fail_slot(sim, job, job->slots[next], "is none of the schedule, or lies beyond the mark");
+    if (next < job->due_time_count)
+        fail_due_time(sim, job, job->due_times[next], "is none of the schedule, or lies beyond the mark");
     for (uint32_t i = 0; i < job->range_count; i++)
         if (job->ranges[i].at_least ? job->ranges[i].count > counted[i] : job->ranges[i].count != counted[i])
-            fail_slot(sim, job, job->ranges[i].first_ms, "begins a range that counts wrongly");
-    job->slot_count = job->range_count = 0;
+            fail_due_time(sim, job, job->ranges[i].first_ms, "begins a range that counts wrongly");
+    job->due_time_count = job->range_count = 0;
 }
 
 /* Fixed times that have run only run again if the clock was wrong by more than three hours. */
 static void check_runs_beyond(struct sim *sim, const struct model_job *job, int64_t mark_ms, bool may_repeat)
 {
     for (struct model_run *run = sim->model->first_run; run != NULL; run = run->next) {
-        bool has_slot = run->trigger == TRIGGER_SCHEDULE || run->trigger == TRIGGER_CATCHUP;
-        if (run->serial != job->serial || run->slot_ms <= mark_ms || !has_slot || run->is_void)
+        bool has_due_time = run->trigger == TRIGGER_SCHEDULE || run->trigger == TRIGGER_CATCHUP;
+        if (run->serial != job->serial || run->due_time_ms <= mark_ms || !has_due_time || run->is_void)
             continue;
         if (!may_repeat && run->status != RUN_SKIPPED)
-            fail_slot(sim, job, run->slot_ms, "is a fixed time that ran, and would run again");
+            fail_due_time(sim, job, run->due_time_ms, "is a fixed time that ran, and would run again");
         run->is_void = true;
     }
 }
@@ -123,8 +124,8 @@ static void mark_goes_back(struct sim *sim, struct model_job *job, int64_t mark_
     bool may_repeat =
         schedule_repeats_hourly(job->schedule) || model->behind_ms - model->clock_behind_ms > CORRECTION_MS;
     bool was_set_back = model->type == COMMAND_REWIND && model->behind_ms > model->clock_behind_ms;
-    if (!was_set_back || mark_ms < model->wall_ms || !job->enabled || job->slot_count > 0)
-        fail_slot(sim, job, mark_ms, "is where the mark goes back to");
+    if (!was_set_back || mark_ms < model->wall_ms || !job->enabled || job->due_time_count > 0)
+        fail_due_time(sim, job, mark_ms, "is where the mark goes back to");
     check_runs_beyond(sim, job, mark_ms, may_repeat);
     job->passed_ms = job->mark_ms;
     job->behind_ms = model->behind_ms;
@@ -137,7 +138,7 @@ static void mark_moves(struct sim *sim, struct model_job *job, int64_t mark_ms)
         mark_goes_back(sim, job, mark_ms);
         return;
     }
-    check_slots(sim, job, mark_ms);
+    check_due_times(sim, job, mark_ms);
     job->mark_ms = mark_ms;
 }
 
@@ -150,7 +151,7 @@ static void edit_moves_mark(struct sim *sim, struct model_job *job, int64_t mark
         return;
     }
     check_runs_beyond(sim, job, mark_ms, true);
-    job->slot_count = job->range_count = 0;
+    job->due_time_count = job->range_count = 0;
     job->mark_ms = mark_ms;
     job->passed_ms = 0;
 }
@@ -211,7 +212,7 @@ static bool find_range(void *arg, struct bytes key, struct bytes row)
     return false;
 }
 
-static void slots_dropped(struct sim *sim, struct node *node, const struct state_change *change)
+static void due_times_dropped(struct sim *sim, struct node *node, const struct state_change *change)
 {
     struct range_search search = {sim, change, model_job_of(sim, change->serial)};
     struct state_view view;
@@ -227,7 +228,7 @@ static void slots_dropped(struct sim *sim, struct node *node, const struct state
 }
 
 static struct model_run *add_run(struct sim *sim, const struct state_change *change, enum run_trigger trigger,
-                                 int64_t slot_ms)
+                                 int64_t due_time_ms)
 {
     struct model *model = sim->model;
     struct model_run *run = sim_alloc(sim, sizeof *run);
@@ -237,7 +238,7 @@ static struct model_run *add_run(struct sim *sim, const struct state_change *cha
                               .serial = change->serial,
                               .status = RUN_PENDING,
                               .trigger = trigger,
-                              .slot_ms = slot_ms,
+                              .due_time_ms = due_time_ms,
                               .created_at = model->applied,
                               .next = model->first_run};
     model->first_run = run;
@@ -246,20 +247,21 @@ static struct model_run *add_run(struct sim *sim, const struct state_change *cha
     if (map_put(&model->runs, run->execution.bytes, sizeof run->execution.bytes, run, NULL) != STATUS_OK)
         abort();
     if (trigger == TRIGGER_SCHEDULE || trigger == TRIGGER_CATCHUP)
-        add_slot(job, slot_ms);
+        add_due_time(job, due_time_ms);
     return run;
 }
 
-/* Placement `all`: a slot has at most one run on each node. */
+/* Placement `all`: a due time has at most one run on each node. */
 static void check_home(struct sim *sim, const struct model_run *run)
 {
     enum { NEWEST = 200 };
     const struct model_run *other = sim->model->first_run;
-    bool has_slot = run->trigger == TRIGGER_SCHEDULE || run->trigger == TRIGGER_CATCHUP;
-    for (uint32_t i = 0; i < NEWEST && other != NULL && has_slot; i++, other = other->next)
+    bool has_due_time = run->trigger == TRIGGER_SCHEDULE || run->trigger == TRIGGER_CATCHUP;
+    for (uint32_t i = 0; i < NEWEST && other != NULL && has_due_time; i++, other = other->next)
         sim_require(sim,
-                    other == run || other->serial != run->serial || other->slot_ms != run->slot_ms || !other->pinned ||
-                        other->trigger == TRIGGER_MANUAL || other->is_void || strcmp(other->node, run->node) != 0,
+                    other == run || other->serial != run->serial || other->due_time_ms != run->due_time_ms ||
+                        !other->pinned || other->trigger == TRIGGER_MANUAL || other->is_void ||
+                        strcmp(other->node, run->node) != 0,
                     "runs: a slot has one on a node", NULL);
 }
 
@@ -340,7 +342,7 @@ static void change_one(struct sim *sim, struct node *node, const struct state_ch
         break;
     case CHANGE_DROPPED:
         rules_dropped(sim, change);
-        slots_dropped(sim, node, change);
+        due_times_dropped(sim, node, change);
         break;
     case CHANGE_RESOURCE:
         duties_resource(sim, change->row);
@@ -417,7 +419,7 @@ void model_free(struct sim *sim)
     struct model *model = sim->model;
     for (uint32_t i = 0; i < model->job_count; i++) {
         schedule_free(model->jobs[i].schedule);
-        free(model->jobs[i].slots);
+        free(model->jobs[i].due_times);
     }
     sim->stats.decided += model->decided;
     sim->stats.runs += model->run_count;

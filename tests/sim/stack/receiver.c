@@ -93,10 +93,10 @@ static void end_message(struct sim *sim, const struct model_run *run)
 static void end_run(struct sim *sim, struct model_job *job, struct model_run *run)
 {
     const struct duties *duties = &sim->model->duties;
-    const bool is_newest = run->slot_ms > job->newest_ms && run->status != RUN_CANCELLED;
+    const bool is_newest = run->due_time_ms > job->newest_ms && run->status != RUN_CANCELLED;
     if (run->status == RUN_SKIPPED || !has_single_runs(job))
         return;
-    job->newest_ms = run->slot_ms > job->newest_ms ? run->slot_ms : job->newest_ms;
+    job->newest_ms = run->due_time_ms > job->newest_ms ? run->due_time_ms : job->newest_ms;
     job->result = is_newest && sim->model->level >= LEVEL_ROUNDS ? run->status : RUN_PENDING;
     run->is_untold =
         run_status_is_failure(job->result) && duties->notifier != 0 && duties->tells_repeats && !duties->has_pauses;

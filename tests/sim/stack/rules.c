@@ -9,8 +9,8 @@
 
 #include "state/command_decode.h"
 
-/* By slot; NODES_MAX: no node. */
-static uint32_t slot_of(const char *node)
+/* By due time; NODES_MAX: no node. */
+static uint32_t due_time_of(const char *node)
 {
     unsigned number = 0;
     return sscanf(node, "node-%u", &number) == 1 && number >= 1 && number <= NODES_MAX ? number - 1 : NODES_MAX;
@@ -61,17 +61,17 @@ void rules_node(struct sim *sim, const struct state_change *change)
 {
     struct node_row row;
     STACK_OK(sim, node_row_decode(change->row, &row, &stack_error));
-    uint32_t slot = slot_of(row.name);
-    if (slot < NODES_MAX && row.capacity == 0 && strcmp(row.version, LAST_WITHDRAWAL) == 0)
-        sim->model->withdrawn[slot] = row.session;
+    uint32_t due_time = due_time_of(row.name);
+    if (due_time < NODES_MAX && row.capacity == 0 && strcmp(row.version, LAST_WITHDRAWAL) == 0)
+        sim->model->withdrawn[due_time] = row.session;
 }
 
 static void check_given(struct sim *sim, const struct model_run *run, const struct open_run *open)
 {
-    uint32_t slot = slot_of(open->node);
+    uint32_t due_time = due_time_of(open->node);
     if (run->is_final)
         fail_run(sim, run->serial, open->node, "retry: what its executor ended for good goes on");
-    if (open->attempt > run->attempt && slot < NODES_MAX && open->session == sim->model->withdrawn[slot])
+    if (open->attempt > run->attempt && due_time < NODES_MAX && open->session == sim->model->withdrawn[due_time])
         fail_run(sim, run->serial, open->node, "stops: a node that has withdrawn is given a run");
 }
 
@@ -82,7 +82,7 @@ void rules_left(struct sim *sim, const struct node *node)
             fail_run(sim, run->serial, run->node, "stops: a node leaves what it was given");
 }
 
-/* The other nodes continue while one is away, so no slot waits long enough to be missed. */
+/* The other nodes continue while one is away, so no due time waits long enough to be missed. */
 static void check_missed(struct sim *sim, uint64_t serial)
 {
     if (sim->options.orderly && sim->options.voters > 2 && !sim->model->sets_clock)
@@ -110,8 +110,8 @@ static bool is_place_taken(const struct sim *sim, const struct model_run *run)
     return false;
 }
 
-/* Late slots wait for each other. A run overlaps a slot only if a node had it, and its turn had come, before the
- * slot was due. */
+/* Late due times wait for each other. A run overlaps a due time only if a node had it, and its turn had come, before
+ * the due time was due. */
 static void check_skipped(struct sim *sim, const struct state_change *change)
 {
     int64_t late_ms = sim->model->wall_ms > change->scheduled_ms ? sim->model->wall_ms - change->scheduled_ms : 0;

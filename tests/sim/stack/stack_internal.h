@@ -55,7 +55,7 @@ struct stack {
     struct scheduler *scheduler; /* while the node leads and has applied its no-op */
     uint64_t lead_term, lead_since;
     uint64_t follows_at[NODES_MAX],
-        follows_match[NODES_MAX]; /* by slot: when that node last got more of the log, or had all of it */
+        follows_match[NODES_MAX]; /* by due time: when that node last got more of the log, or had all of it */
     struct pending pending[PENDING_MAX];
     uint32_t pending_count;
     int64_t stamp_ms; /* the newest stamp that this node has seen, and when; see core/replication/consensus/stamps.c */
@@ -95,10 +95,10 @@ struct model_job {
     int64_t mark_ms;
     int64_t passed_ms, behind_ms;  /* the mark before it moved back, and how far the clock was behind the stamps then */
     bool enabled, deleted, on_all; /* on_all: placement `all` */
-    int64_t max_runs, counted, counted_slot_ms, jitter_ms;
-    bool lets_one_wait; /* `queue`: further slots are skipped */
-    int64_t *slots;     /* slots that became runs since the mark last moved */
-    uint32_t slot_count, slot_capacity;
+    int64_t max_runs, counted, counted_due_time_ms, jitter_ms;
+    bool lets_one_wait; /* `queue`: further due times are skipped */
+    int64_t *due_times; /* due times that became runs since the mark last moved */
+    uint32_t due_time_count, due_time_capacity;
     struct model_range ranges[140];
     uint32_t range_count;
     uint64_t created_at, enabled_at, disabled_at; /* indexes of entries; disabled_at 0: it is enabled */
@@ -117,12 +117,12 @@ struct model_run {
     enum run_status status; /* PENDING: open */
     enum run_phase phase;
     enum run_trigger trigger;
-    int64_t slot_ms;
+    int64_t due_time_ms;
     uint32_t attempt;
     int64_t turn_ms; /* stamp: when the run was decided, or stopped waiting for other runs of its job */
     bool is_final;   /* its executor ended it as lost, without a retry */
     bool pinned;
-    bool is_void;              /* it ran for a slot by a wrong clock, and that slot is still in the future */
+    bool is_void;              /* it ran for a due time by a wrong clock, and that due time is still in the future */
     char node[NODE_TEXT_SIZE]; /* of the newest attempt */
     uint64_t session;
     bool has_lock;
@@ -187,7 +187,7 @@ struct model {
     int64_t clock_ms; /* how far all wall clocks are ahead */
     struct id_source ids;
     uint64_t next_session;
-    uint64_t withdrawn[NODES_MAX]; /* by slot: the newest session that announced its last withdrawal */
+    uint64_t withdrawn[NODES_MAX]; /* by due time: the newest session that announced its last withdrawal */
 };
 
 /* --- stack.c --- */
@@ -246,7 +246,7 @@ bool duties_command(struct sim *sim, struct node *node, struct buffer *command);
 bool duties_stay(const struct sim *sim, const struct model_job *job);            /* the job is never disabled */
 void duties_resource(struct sim *sim, struct bytes change);
 void duties_job(struct sim *sim, struct model_job *job, const struct job_spec *spec);
-void duties_slot(struct sim *sim, const struct model_job *job, int64_t slot_ms, bool is_paused);
+void duties_due_time(struct sim *sim, const struct model_job *job, int64_t due_time_ms, bool is_paused);
 void duties_open(struct sim *sim, struct model_job *job, struct model_run *run, const struct open_run *open);
 void duties_closed(struct sim *sim, const struct state_change *change);
 void duties_follow(struct sim *sim, const struct model_run *run, const struct id *round); /* call it for a new run */

@@ -141,7 +141,7 @@ struct job_copy job_of(uint32_t job, const char *schedule)
                              .assignment = {.job_id = job_id(job), .executor = "shell"}};
 }
 
-void send_message(const struct link_message *message)
+void send_message(const struct protocol_message *message)
 {
     is_in_keeper = true;
     (void)copies_take(machine.copies, message);
@@ -153,15 +153,15 @@ void send_job(const struct job_copy *copy)
     struct buffer encoded;
     buffer_init(&encoded, JOB_COPY_MAX);
     job_copy_encode(copy, &encoded);
-    send_message(&(struct link_message){
-        .type = LINK_JOB,
+    send_message(&(struct protocol_message){
+        .type = PROTOCOL_JOB,
         .order = {.job = copy->spec.id, .stamp = copy->spec.version, .copy = buffer_bytes(&encoded)}});
     buffer_deinit(&encoded);
 }
 
-void send_order(enum link_type type, uint32_t job)
+void send_order(enum protocol_type type, uint32_t job)
 {
-    send_message(&(struct link_message){.type = type, .order = {.job = job_id(job)}});
+    send_message(&(struct protocol_message){.type = type, .order = {.job = job_id(job)}});
     turn();
 }
 
@@ -282,18 +282,18 @@ static void hear(struct heard heard)
         machine.most_unacknowledged = machine.heard_count - machine.acknowledged;
 }
 
-static void receive(void *arg, enum link_type type, const void *body)
+static void receive(void *arg, enum protocol_type type, const void *body)
 {
-    const struct link_report *a = body;
-    const struct link_range *r = body;
+    const struct protocol_report *a = body;
+    const struct protocol_range *r = body;
     (void)arg;
-    if (type == LINK_COPY)
-        machine.told = *(const struct link_copy *)body;
-    if (type == LINK_PIECE)
-        machine.piece = *(const struct link_piece *)body;
-    if (type == LINK_OUTPUT)
-        machine.output_received += ((const struct link_output *)body)->data.size;
-    if (type == LINK_RANGE)
+    if (type == PROTOCOL_COPY)
+        machine.told = *(const struct protocol_copy *)body;
+    if (type == PROTOCOL_PIECE)
+        machine.piece = *(const struct protocol_piece *)body;
+    if (type == PROTOCOL_OUTPUT)
+        machine.output_received += ((const struct protocol_output *)body)->data.size;
+    if (type == PROTOCOL_RANGE)
         hear((struct heard){number_of(&r->job),
                             0,
                             r->first_ms,
@@ -309,7 +309,7 @@ static void receive(void *arg, enum link_type type, const void *body)
                             r->has_more,
                             false,
                             {r->job, r->number}});
-    if (type == LINK_REPORT && a->report.kind == REPORT_FINISHED)
+    if (type == PROTOCOL_REPORT && a->report.kind == REPORT_FINISHED)
         hear((struct heard){number_of(&a->job),
                             a->report.attempt,
                             a->due_ms,
@@ -331,7 +331,8 @@ static bool acknowledge(void)
 {
     const bool has_any = machine.is_linked && !machine.withholds_acks && machine.acknowledged < machine.heard_count;
     while (has_any && machine.acknowledged < machine.heard_count)
-        send_message(&(struct link_message){.type = LINK_ACK, .ack = machine.heard[machine.acknowledged++].name});
+        send_message(
+            &(struct protocol_message){.type = PROTOCOL_ACK, .ack = machine.heard[machine.acknowledged++].name});
     return has_any;
 }
 

@@ -34,7 +34,7 @@ struct heard {
     enum run_status outcome;
     enum reason reason;
     bool is_backlog, has_more, has_output;
-    struct link_attempt name;
+    struct protocol_attempt name;
 };
 
 struct command_run {
@@ -62,8 +62,8 @@ extern struct simulated {
     struct heard heard[NOTED_MAX];
     uint32_t started_count, heard_count, acknowledged, syncs, most_running, most_unacknowledged;
     uint64_t output_received;
-    struct link_copy told;   /* the last COPY */
-    struct link_piece piece; /* the last PIECE, without its data */
+    struct protocol_copy told;   /* the last COPY */
+    struct protocol_piece piece; /* the last PIECE, without its data */
     struct command_run running[COPIES_RUNNING_MAX];
     uint32_t running_count;
 } machine;
@@ -74,9 +74,9 @@ int machine_tear_down(void **state);
 
 struct id job_id(uint32_t job);
 struct job_copy job_of(uint32_t job, const char *schedule); /* allows overlaps; execute_one; from now on */
-void send_message(const struct link_message *message);
+void send_message(const struct protocol_message *message);
 void send_job(const struct job_copy *copy);
-void send_order(enum link_type type, uint32_t job);
+void send_order(enum protocol_type type, uint32_t job);
 
 void turn(void);            /* until nothing is left to do now */
 void pass(int64_t ms);      /* the keeper runs for so long */

@@ -121,10 +121,10 @@ static void test_a_missing_zone_and_new_zone_data(void **state)
     strcpy(copy.spec.timezone, "Europe/Berlin");
     machine.zone = "No/Such";
     put(copy);
-    assert_int_equal(machine.told.stage, LINK_COPY_FAILED);
+    assert_int_equal(machine.told.stage, PROTOCOL_COPY_FAILED);
     machine.zone = NULL;
     pass(12 * HOUR);
-    assert_int_equal(machine.told.stage, LINK_COPY_ACTIVE);
+    assert_int_equal(machine.told.stage, PROTOCOL_COPY_ACTIVE);
     machine.zone = "Europe/Athens";
     pass(DAY);
     assert_int_equal(machine.started_count, 2);
@@ -151,7 +151,7 @@ static void test_calendars_follow_new_zone_data_and_survive_its_loss(void **stat
     job_copy_add_calendar(&calendars, false, (struct bytes){"{", 1});
     copy.calendars = buffer_bytes(&calendars);
     put(copy);
-    assert_int_equal(machine.told.stage, LINK_COPY_FAILED);
+    assert_int_equal(machine.told.stage, PROTOCOL_COPY_FAILED);
     buffer_deinit(&calendars);
 }
 
@@ -460,14 +460,14 @@ static void test_a_start_takes_the_orders_before_it_catches_up(void **state)
     copies_await_orders(machine.copies);
     pass(SECOND);
     assert_false(copies_are_settled(machine.copies)); /* no line goes back to cron */
-    send_order(LINK_DROP, DELETED);
+    send_order(PROTOCOL_DROP, DELETED);
     disabled.spec.enabled = false;
     disabled.spec.version = 2;
     put(disabled);
     pause_from(&paused, &pauses, START + SECOND);
     put(paused);
     buffer_deinit(&pauses);
-    send_order(LINK_COMPARED, 0);
+    send_order(PROTOCOL_COMPARED, 0);
     assert_true(machine.started_count == 1 && starts_of(UNCHANGED, AT(1)) == 1);
     assert_ended(DISABLED, AT(1), RUN_SKIPPED, REASON_DISABLED);
     assert_ended(PAUSED, AT(1), RUN_SKIPPED, REASON_PAUSED);
@@ -550,7 +550,7 @@ static void test_a_long_backlog_has_each_due_time_once(void **state)
     set_link(true);
     turn();
     assert_int_equal(machine.heard_count, BACKLOG_RESULTS_MAX);
-    assert_in_range(machine.most_unacknowledged, 1, LINK_BACKLOG_WINDOW);
+    assert_in_range(machine.most_unacknowledged, 1, PROTOCOL_BACKLOG_WINDOW);
     for (uint32_t i = 0; i < machine.heard_count; i++) {
         const struct heard *heard = &machine.heard[i];
         assert_true(heard->after_ms == AT((int64_t)count) && heard->first_ms == heard->after_ms + MINUTE);
@@ -594,8 +594,8 @@ static void test_output_goes_first(void **state)
     for (int minute = 1; minute <= 6; minute++)
         assert_true(heard_of(1, AT(minute))->attempt == 1 &&
                     heard_of(1, AT(minute))->has_output == (minute == 3 || minute >= 5));
-    const struct link_output from = {heard_of(1, AT(3))->name, machine.output_bytes - 100000, {NULL, 0}};
-    (void)copies_take(machine.copies, &(struct link_message){.type = LINK_RESEND, .output = from});
+    const struct protocol_output from = {heard_of(1, AT(3))->name, machine.output_bytes - 100000, {NULL, 0}};
+    (void)copies_take(machine.copies, &(struct protocol_message){.type = PROTOCOL_RESEND, .output = from});
     turn();
     assert_int_equal(machine.output_received, 100000);
 }
@@ -607,7 +607,7 @@ static void test_results_of_an_unknown_job_wait_for_its_import(void **state)
     put(copy);
     machine.withholds_acks = true;
     pass(MINUTE);
-    send_order(LINK_KEEP, 1);
+    send_order(PROTOCOL_KEEP, 1);
     pass(2 * MINUTE);
     assert_true(machine.started_count == 3 && machine.heard_count == 1);
     put(copy);
@@ -624,15 +624,15 @@ static void test_a_drop_tells_the_last_due_time_and_erases_the_job(void **state)
     machine.duration_ms = MINUTE;
     put(copy);
     pass(2 * MINUTE + SECOND); /* one runs, and one waits for its offset */
-    send_order(LINK_DROP, 1);
-    assert_true(machine.told.stage == LINK_COPY_DROPPED && machine.told.has_results);
+    send_order(PROTOCOL_DROP, 1);
+    assert_true(machine.told.stage == PROTOCOL_COPY_DROPPED && machine.told.has_results);
     assert_true(machine.told.last_due_ms == AT(2) - 1);
     assert_int_not_equal(access(file_of(1), F_OK), 0);
-    send_order(LINK_FORGET, 1);
+    send_order(PROTOCOL_FORGET, 1);
     restart(0);
     pass(5 * MINUTE);
     assert_true(machine.started_count == 1 && machine.heard_count == 1 && !machine.told.has_results);
-    send_order(LINK_FORGET, 1);
+    send_order(PROTOCOL_FORGET, 1);
     reboot(0, NULL);
     assert_int_equal(copies_count(machine.copies), 0);
 }
@@ -645,17 +645,17 @@ static void test_a_drop_is_confirmed_when_no_run_could_overlap(void **state)
     machine.duration_ms = 5 * MINUTE;
     put(copy);
     pass(MINUTE + SECOND);
-    send_order(LINK_DROP, 1);
-    assert_int_equal(machine.told.stage, LINK_COPY_DROPPING);
+    send_order(PROTOCOL_DROP, 1);
+    assert_int_equal(machine.told.stage, PROTOCOL_COPY_DROPPING);
     restart(0);
     pass(4 * MINUTE);
-    assert_int_equal(machine.told.stage, LINK_COPY_DROPPING);
+    assert_int_equal(machine.told.stage, PROTOCOL_COPY_DROPPING);
     machine.assigned = 1; /* a triggered run */
     pass(MINUTE);
-    assert_int_equal(machine.told.stage, LINK_COPY_DROPPING);
+    assert_int_equal(machine.told.stage, PROTOCOL_COPY_DROPPING);
     machine.assigned = 0;
     turn();
-    assert_true(machine.told.stage == LINK_COPY_DROPPED && machine.told.last_due_ms < AT(2));
+    assert_true(machine.told.stage == PROTOCOL_COPY_DROPPED && machine.told.last_due_ms < AT(2));
     assert_int_equal(machine.started_count, 1);
 }
 
@@ -671,7 +671,7 @@ static void test_damaged_files(void **state)
     assert_int_equal(truncate(file_of(1), 40), 0);
     restart(0);
     turn();
-    assert_true(machine.told.stage == LINK_COPY_FAILED && machine.told.stamp == 0);
+    assert_true(machine.told.stage == PROTOCOL_COPY_FAILED && machine.told.stamp == 0);
     put(job_of(1, EACH_MINUTE));
     pass(MINUTE);
     assert_int_equal(machine.started_count, 3);
@@ -682,7 +682,7 @@ static void test_damaged_files(void **state)
 static void cancel_run(uint32_t job, int64_t due_ms, enum reason reason)
 {
     const struct id id = job_id(job);
-    send_message(&(struct link_message){.type = LINK_CANCEL, .cancel = {{due_run_id(&id, due_ms), 1}, reason}});
+    send_message(&(struct protocol_message){.type = PROTOCOL_CANCEL, .cancel = {{due_run_id(&id, due_ms), 1}, reason}});
     turn();
 }
 
@@ -706,28 +706,28 @@ static void test_a_cancel_ends_only_its_run_and_a_lost_lease_none(void **state)
     assert_true(starts_of(1, AT(1)) == 1 && starts_of(1, AT(2)) == 0 && starts_of(1, AT(3)) == 1);
 }
 
-static struct link_piece ask(uint32_t job, uint32_t offset)
+static struct protocol_piece ask(uint32_t job, uint32_t offset)
 {
-    send_message(&(struct link_message){.type = LINK_ASK, .piece = {.job = job_id(job), .offset = offset}});
+    send_message(&(struct protocol_message){.type = PROTOCOL_ASK, .piece = {.job = job_id(job), .offset = offset}});
     return machine.piece;
 }
 
 static void test_the_document_of_a_job_comes_in_pieces(void **state)
 {
     enum { HEAD_SIZE = 9 }; /* the anchor, and whether the job is enabled */
-    static char document[LINK_PIECE_MAX + 100];
+    static char document[PROTOCOL_PIECE_MAX + 100];
     struct job_copy copy = job_of(1, EACH_MINUTE);
     (void)state;
     memset(document, ' ', sizeof document);
     copy.document = (struct bytes){document, sizeof document};
     put(copy);
-    const struct link_piece first = ask(1, 0), last = ask(1, LINK_PIECE_MAX), behind = ask(1, UINT32_MAX);
-    assert_true(first.size == HEAD_SIZE + sizeof document && first.data.size == LINK_PIECE_MAX);
-    assert_true(last.offset == LINK_PIECE_MAX && last.data.size == HEAD_SIZE + 100);
-    assert_memory_equal(first.digest, last.digest, LINK_DIGEST_SIZE);
+    const struct protocol_piece first = ask(1, 0), last = ask(1, PROTOCOL_PIECE_MAX), behind = ask(1, UINT32_MAX);
+    assert_true(first.size == HEAD_SIZE + sizeof document && first.data.size == PROTOCOL_PIECE_MAX);
+    assert_true(last.offset == PROTOCOL_PIECE_MAX && last.data.size == HEAD_SIZE + 100);
+    assert_memory_equal(first.digest, last.digest, PROTOCOL_DIGEST_SIZE);
     assert_true(behind.offset == first.size && behind.data.size == 0);
     assert_int_equal(ask(2, 0).size, 0);
-    send_order(LINK_DROP, 1);
+    send_order(PROTOCOL_DROP, 1);
     assert_int_equal(ask(1, 0).size, 0);
 }
 
@@ -737,20 +737,20 @@ static void test_wrong_orders_leave_other_jobs_running(void **state)
     struct buffer encoded;
     (void)state;
     put(job_of(1, EACH_MINUTE));
-    send_order(LINK_KEEP, 2);
-    send_order(LINK_FORGET, 2);
-    send_order(LINK_FORGET, 1); /* it is not dropped */
-    send_order(LINK_DROP, 2);
-    assert_int_equal(machine.told.stage, LINK_COPY_DROPPED);
+    send_order(PROTOCOL_KEEP, 2);
+    send_order(PROTOCOL_FORGET, 2);
+    send_order(PROTOCOL_FORGET, 1); /* it is not dropped */
+    send_order(PROTOCOL_DROP, 2);
+    assert_int_equal(machine.told.stage, PROTOCOL_COPY_DROPPED);
     buffer_init(&encoded, JOB_COPY_MAX);
     job_copy_encode(&other, &encoded);
     for (uint32_t job = 1; job <= 2; job++) {
         for (size_t size = encoded.size / 2; size <= encoded.size; size += (encoded.size + 1) / 2) {
-            machine.told.stage = LINK_COPY_ACTIVE;
-            send_message(
-                &(struct link_message){.type = LINK_JOB, .order = {job_id(job), 7, {encoded.data, size}, false}});
+            machine.told.stage = PROTOCOL_COPY_ACTIVE;
+            send_message(&(struct protocol_message){.type = PROTOCOL_JOB,
+                                                    .order = {job_id(job), 7, {encoded.data, size}, false}});
             turn();
-            assert_true(machine.told.stage == LINK_COPY_FAILED && machine.told.stamp == 7);
+            assert_true(machine.told.stage == PROTOCOL_COPY_FAILED && machine.told.stamp == 7);
         }
     }
     buffer_deinit(&encoded);
@@ -815,8 +815,8 @@ static void play_a_short_life(void)
     copy.spec.version++;
     put(copy);
     pass(MINUTE);
-    send_order(LINK_DROP, 1);
-    send_order(LINK_FORGET, 1);
+    send_order(PROTOCOL_DROP, 1);
+    send_order(PROTOCOL_FORGET, 1);
 }
 
 static void assert_no_attempt_started_twice(void)

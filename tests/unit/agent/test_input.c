@@ -117,9 +117,9 @@ static void a_token_is_found_however_it_was_pasted(void **state)
                                             {"\xe2\x80\x9c", "", "\xe2\x80\x9d"},
                                             {"", "\r\n  ", "\n"},
                                             {"sudo chronos agent join ", "", " --allow-user root"}};
-    struct link_token token = {.secret = {1}, .addresses = "a:1"}, found;
-    char word[LINK_TOKEN_TEXT_SIZE], text[2 * LINK_TOKEN_TEXT_SIZE];
-    link_token_format(&token, word);
+    struct protocol_token token = {.secret = {1}, .addresses = "a:1"}, found;
+    char word[PROTOCOL_TOKEN_TEXT_SIZE], text[2 * PROTOCOL_TOKEN_TEXT_SIZE];
+    protocol_token_format(&token, word);
     for (size_t i = 0; i < COUNT(around); i++) {
         (void)snprintf(text, sizeof text, "%s%.40s%s%s%s", around[i][0], word, around[i][1], word + 40, around[i][2]);
         assert_int_equal(join_token_find(bytes_of(text), &found, &err), STATUS_OK);

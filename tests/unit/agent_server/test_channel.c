@@ -27,7 +27,7 @@ static struct {
     struct acceptor *acceptor;
     struct channels channels;
     struct channel *channel;
-    struct link_session *session; /* of the client */
+    struct protocol_session *session; /* of the client */
     unsigned beats, bad, closed;
 } t;
 
@@ -36,7 +36,7 @@ static void wake(void *arg)
     (void)sem_post(arg);
 }
 
-static void on_received(void *arg, struct channel *channel, const struct link_message *message)
+static void on_received(void *arg, struct channel *channel, const struct protocol_message *message)
 {
     channel->owner = arg;
     t.channel = channel;
@@ -62,14 +62,14 @@ static int dial(void)
     return fd;
 }
 
-static void client_send(enum link_type type, const void *body, size_t size_max)
+static void client_send(enum protocol_type type, const void *body, size_t size_max)
 {
     struct buffer plain, wire;
     buffer_init(&plain, 1 << 20);
     buffer_init(&wire, 1 << 20);
-    link_encode(type, body, &plain);
-    OK(link_session_send(t.session, (struct bytes){plain.data, plain.size < size_max ? plain.size : size_max}, &wire,
-                         &err));
+    protocol_encode(type, body, &plain);
+    OK(protocol_session_send(t.session, (struct bytes){plain.data, plain.size < size_max ? plain.size : size_max},
+                             &wire, &err));
     assert_int_equal(write(t.client, wire.data, wire.size), wire.size);
     buffer_deinit(&plain);
     buffer_deinit(&wire);
@@ -79,21 +79,21 @@ static void shake_hands(void)
 {
     char data[4096];
     struct buffer plain, wire;
-    struct link_keypair key;
-    struct link_context *context;
+    struct protocol_keypair key;
+    struct protocol_context *context;
     bool has_ended;
     buffer_init(&plain, sizeof data);
     buffer_init(&wire, sizeof data);
-    OK(link_keypair_generate(&key, &err));
-    OK(link_context_new_client(&key, NULL, &context, &err));
-    OK(link_session_new(context, NULL, &t.session, &err));
-    link_context_free(context);
+    OK(protocol_keypair_generate(&key, &err));
+    OK(protocol_context_new_client(&key, NULL, &context, &err));
+    OK(protocol_session_new(context, NULL, &t.session, &err));
+    protocol_context_free(context);
     t.client = dial();
     for (ssize_t size = 0;; size = read(t.client, data, sizeof data), assert_true(size > 0)) {
-        OK(link_session_receive(t.session, (struct bytes){data, (size_t)size}, &plain, &wire, &has_ended, &err));
+        OK(protocol_session_receive(t.session, (struct bytes){data, (size_t)size}, &plain, &wire, &has_ended, &err));
         assert_int_equal(write(t.client, wire.data, wire.size), wire.size);
         buffer_clear(&wire);
-        if (link_session_is_ready(t.session))
+        if (protocol_session_is_ready(t.session))
             break;
     }
     buffer_deinit(&wire);
@@ -104,7 +104,7 @@ static void open_channel(void)
 {
     struct arrival arrival;
     shake_hands();
-    client_send(LINK_BEAT, &(struct link_beat){1, 0, 0}, SIZE_MAX);
+    client_send(PROTOCOL_BEAT, &(struct protocol_beat){1, 0, 0}, SIZE_MAX);
     while (!acceptor_take(t.acceptor, &arrival))
         (void)sem_wait(&t.woken);
     assert_true(arrival.is_privileged);
@@ -121,18 +121,18 @@ static void serve(int64_t now_ms)
 
 static int set_up(void **state)
 {
-    struct link_keypair key;
-    struct link_context *context;
+    struct protocol_keypair key;
+    struct protocol_context *context;
     (void)state;
     memset(&t, 0, sizeof t);
     assert_non_null(mkdtemp(strcpy(t.folder, "/tmp/chronos-hub-XXXXXX")));
     t.name.sun_family = AF_UNIX;
     (void)snprintf(t.name.sun_path, sizeof t.name.sun_path, "%s/s", t.folder);
-    OK(hub_listen_unix(t.name.sun_path, &t.listener, &err));
+    OK(agent_server_listen_unix(t.name.sun_path, &t.listener, &err));
     (void)sem_init(&t.woken, 0, 0);
     OK(acceptor_start(&(struct acceptor_config){{t.listener, -1}, 2, wake, &t.woken}, &t.acceptor, &err));
-    OK(link_keypair_generate(&key, &err));
-    OK(link_context_new_server(&key, 1, &context, &err));
+    OK(protocol_keypair_generate(&key, &err));
+    OK(protocol_context_new_server(&key, 1, &context, &err));
     acceptor_set_context(t.acceptor, context);
     t.channels = (struct channels){
         .epoll_fd = epoll_create1(0), .received = on_received, .drained = on_drained, .closed = on_closed, .arg = &t};
@@ -147,7 +147,7 @@ static int tear_down(void **state)
     channels_flush(&t.channels, turn_slice_begin());
     assert_int_equal(t.channels.all.count + t.channels.unsent, 0);
     acceptor_free(t.acceptor);
-    link_session_free(t.session);
+    protocol_session_free(t.session);
     return close(t.client) | close(t.listener) | close(t.channels.epoll_fd) | unlink(t.name.sun_path) | rmdir(t.folder);
 }
 
@@ -167,10 +167,10 @@ static void a_flood_is_paused_and_resumes(void **state)
     unsigned sent = 1;
     for (; t.channels.paused.count == 0; sent++) {
         assert_true(sent <= CHANNEL_RATE / CHANNEL_MESSAGE_COST);
-        client_send(LINK_BEAT, &(struct link_beat){1, 0, 0}, SIZE_MAX);
+        client_send(PROTOCOL_BEAT, &(struct protocol_beat){1, 0, 0}, SIZE_MAX);
         serve(0);
     }
-    client_send(LINK_BEAT, &(struct link_beat){1, 0, 0}, SIZE_MAX);
+    client_send(PROTOCOL_BEAT, &(struct protocol_beat){1, 0, 0}, SIZE_MAX);
     serve(0);
     assert_int_equal(t.beats, sent);
     serve(1000);
@@ -180,10 +180,10 @@ static void a_flood_is_paused_and_resumes(void **state)
 
 static void a_large_frame_is_refused_at_its_header(void **state)
 {
-    static char large[LINK_AGENT_FRAME_MAX];
+    static char large[PROTOCOL_AGENT_FRAME_MAX];
     (void)state;
     open_channel();
-    client_send(LINK_OUTPUT, &(struct link_output){.data = {large, sizeof large}}, 100);
+    client_send(PROTOCOL_OUTPUT, &(struct protocol_output){.data = {large, sizeof large}}, 100);
     serve(0);
     assert_true(t.bad == 1 && t.closed == 1);
 }
@@ -197,7 +197,8 @@ static void an_agent_that_does_not_read_is_closed(void **state)
     for (int i = 0; t.closed == 0; i++) {
         assert_true(i < 1000 && t.channels.unsent <= CHANNEL_UNSENT_MAX);
         was_congested = channel_is_congested(t.channel);
-        channel_send(&t.channels, t.channel, LINK_ASSIGN, &(struct link_assign){.assignment = {large, sizeof large}});
+        channel_send(&t.channels, t.channel, PROTOCOL_ASSIGN,
+                     &(struct protocol_assign){.assignment = {large, sizeof large}});
         serve(0);
     }
     assert_true(was_congested);

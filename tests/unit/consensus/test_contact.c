@@ -20,7 +20,7 @@ static struct {
 
 void __wrap_raft_status(const struct raft *r, struct raft_status *ret);
 enum raft_role __wrap_raft_role(const struct raft *r);
-bool __wrap_transport_is_up(const struct transport *transport, uint64_t peer, enum transport_lane lane);
+bool __wrap_transport_is_up(const struct transport *transport, uint64_t peer, enum transport_channel channel);
 
 void __wrap_raft_status(const struct raft *r, struct raft_status *ret)
 {
@@ -39,10 +39,10 @@ enum raft_role __wrap_raft_role(const struct raft *r)
     return world.role;
 }
 
-bool __wrap_transport_is_up(const struct transport *transport, uint64_t peer, enum transport_lane lane)
+bool __wrap_transport_is_up(const struct transport *transport, uint64_t peer, enum transport_channel channel)
 {
     (void)transport;
-    assert_int_equal(lane, LANE_CONTROL);
+    assert_int_equal(channel, CHANNEL_CONTROL);
     return (world.up >> peer & 1) != 0;
 }
 

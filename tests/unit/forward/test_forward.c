@@ -34,7 +34,7 @@ static struct {
 static struct open_edits open_edits; /* edits that the leader has appended */
 
 bool __wrap_consensus_reaches(const struct consensus *consensus, uint64_t node);
-bool __wrap_consensus_send_frame(struct consensus *consensus, uint64_t node, enum transport_lane lane,
+bool __wrap_consensus_send_frame(struct consensus *consensus, uint64_t node, enum transport_channel channel,
                                  enum cluster_frame type, struct bytes payload);
 enum status __wrap_forward_propose(struct forward *forward, enum proposal_class class, struct bytes command,
                                    struct waiter waiter, struct error *err);
@@ -65,11 +65,11 @@ bool __wrap_consensus_reaches(const struct consensus *consensus, uint64_t node)
     return node == LEADER && world.is_up;
 }
 
-bool __wrap_consensus_send_frame(struct consensus *consensus, uint64_t node, enum transport_lane lane,
+bool __wrap_consensus_send_frame(struct consensus *consensus, uint64_t node, enum transport_channel channel,
                                  enum cluster_frame type, struct bytes payload)
 {
     (void)consensus;
-    assert_int_equal(lane, LANE_CONTROL);
+    assert_int_equal(channel, CHANNEL_CONTROL);
     if (world.is_full)
         return false;
     world.sent++;

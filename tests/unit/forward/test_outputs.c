@@ -21,7 +21,7 @@ static struct {
     struct buffer payload; /* of the newest frame */
 } world;
 
-bool __wrap_consensus_send_frame(struct consensus *consensus, uint64_t node, enum transport_lane lane,
+bool __wrap_consensus_send_frame(struct consensus *consensus, uint64_t node, enum transport_channel channel,
                                  enum cluster_frame type, struct bytes payload);
 uint64_t __wrap_consensus_deadline_ns(struct consensus *consensus);
 
@@ -30,11 +30,11 @@ static void fill(struct raft_status *ret)
     *ret = (struct raft_status){.conf = &world.conf};
 }
 
-bool __wrap_consensus_send_frame(struct consensus *consensus, uint64_t node, enum transport_lane lane,
+bool __wrap_consensus_send_frame(struct consensus *consensus, uint64_t node, enum transport_channel channel,
                                  enum cluster_frame type, struct bytes payload)
 {
     (void)consensus;
-    assert_int_equal(lane, LANE_BULK);
+    assert_int_equal(channel, CHANNEL_BULK);
     if (world.is_down)
         return false;
     world.sent++;

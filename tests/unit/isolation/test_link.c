@@ -14,7 +14,7 @@
 enum { PIECE = 4096, PIECES = 1024 };
 
 /* The thread that writes lives as long as the process, so each test has a link of its own. */
-static struct host_link links[2], *link_;
+static struct process_messages links[2], *link_;
 static int node;
 static atomic_uint written;
 
@@ -24,7 +24,7 @@ static int setup(void **state)
     (void)state;
     assert_int_equal(socketpair(AF_UNIX, SOCK_STREAM, 0, sockets), 0);
     link_ = link_ == NULL ? links : link_ + 1;
-    host_link_init(link_, sockets[0]);
+    process_messages_init(link_, sockets[0]);
     node = sockets[1];
     atomic_store(&written, 0);
     return 0;
@@ -40,7 +40,7 @@ static void *write_output(void *arg)
     static const char piece[PIECE];
     (void)arg;
     for (int i = 0; i < PIECES; i++) {
-        (void)host_link_output(link_, 1, CHRONOS_STREAM_STDOUT, piece, sizeof piece);
+        (void)process_messages_output(link_, 1, CHRONOS_STREAM_STDOUT, piece, sizeof piece);
         atomic_fetch_add(&written, 1);
     }
     return NULL;
@@ -64,14 +64,14 @@ static void test_output_waits(void **state)
     bool is_broken = false;
     uint64_t bytes = 0, completed = 0;
     (void)state;
-    assert_true(host_link_add_run(link_, &flood) && host_link_add_run(link_, &calm));
+    assert_true(process_messages_add_run(link_, &flood) && process_messages_add_run(link_, &calm));
     assert_int_equal(pthread_create(&thread, NULL, write_output, NULL), 0);
     while (!is_waiting())
         ;
     uint64_t taken = (uint64_t)atomic_load(&written) * PIECE;
     assert_in_range(taken, PLUGIN_UNSENT_MAX, PLUGIN_UNSENT_MAX + (1 << 20)); /* and the socket's buffer */
-    assert_int_equal(host_link_output(link_, 2, CHRONOS_STREAM_STDOUT, "x", 1), CHRONOS_OK);
-    assert_int_equal(host_link_complete(link_, 2, &result), CHRONOS_OK);
+    assert_int_equal(process_messages_output(link_, 2, CHRONOS_STREAM_STDOUT, "x", 1), CHRONOS_OK);
+    assert_int_equal(process_messages_complete(link_, 2, &result), CHRONOS_OK);
 
     wire_stream_init(&stream);
     while (bytes < (uint64_t)PIECES * PIECE + 1) {
@@ -95,17 +95,17 @@ static void test_codes(void **state)
     const struct chronos_result result = {.struct_size = sizeof result, .outcome = CHRONOS_OUTCOME_SUCCESS};
     char job[JOB_NAME_MAX + 1];
     (void)state;
-    assert_int_equal(host_link_output(link_, 5, CHRONOS_STREAM_STDOUT, piece, 1), CHRONOS_NOTFOUND);
-    assert_true(host_link_add_run(link_, &run));
-    assert_int_equal(host_link_output(link_, 5, CHRONOS_STREAM_STDOUT, piece, PIECE), CHRONOS_OK);
-    assert_int_equal(host_link_output(link_, 5, CHRONOS_STREAM_STDOUT, piece, PIECE), CHRONOS_OK);
-    assert_int_equal(host_link_output(link_, 5, CHRONOS_STREAM_STDOUT, piece, 1), CHRONOS_TOOBIG);
-    assert_int_equal(host_link_complete(link_, 5, &result), CHRONOS_OK);
-    assert_int_equal(host_link_complete(link_, 5, &result), CHRONOS_MISUSE);
-    assert_int_equal(host_link_output(link_, 5, CHRONOS_STREAM_STDOUT, "", 0), CHRONOS_NOTFOUND);
-    host_link_name_job(link_, 5, job, sizeof job);
+    assert_int_equal(process_messages_output(link_, 5, CHRONOS_STREAM_STDOUT, piece, 1), CHRONOS_NOTFOUND);
+    assert_true(process_messages_add_run(link_, &run));
+    assert_int_equal(process_messages_output(link_, 5, CHRONOS_STREAM_STDOUT, piece, PIECE), CHRONOS_OK);
+    assert_int_equal(process_messages_output(link_, 5, CHRONOS_STREAM_STDOUT, piece, PIECE), CHRONOS_OK);
+    assert_int_equal(process_messages_output(link_, 5, CHRONOS_STREAM_STDOUT, piece, 1), CHRONOS_TOOBIG);
+    assert_int_equal(process_messages_complete(link_, 5, &result), CHRONOS_OK);
+    assert_int_equal(process_messages_complete(link_, 5, &result), CHRONOS_MISUSE);
+    assert_int_equal(process_messages_output(link_, 5, CHRONOS_STREAM_STDOUT, "", 0), CHRONOS_NOTFOUND);
+    process_messages_name_job(link_, 5, job, sizeof job);
     assert_string_equal(job, "nightly");
-    host_link_name_job(link_, 6, job, sizeof job);
+    process_messages_name_job(link_, 6, job, sizeof job);
     assert_string_equal(job, "");
 }
 

@@ -46,7 +46,7 @@ struct pair {
 };
 
 bool __wrap_consensus_reaches(const struct consensus *consensus, uint64_t node);
-bool __wrap_consensus_send_frame(struct consensus *consensus, uint64_t node, enum transport_lane lane,
+bool __wrap_consensus_send_frame(struct consensus *consensus, uint64_t node, enum transport_channel channel,
                                  enum cluster_frame type, struct bytes payload);
 enum status __wrap_consensus_read_for_beat(struct consensus *consensus, struct waiter waiter, struct error *err);
 
@@ -63,11 +63,11 @@ bool __wrap_consensus_reaches(const struct consensus *consensus, uint64_t node)
     return true;
 }
 
-bool __wrap_consensus_send_frame(struct consensus *consensus, uint64_t node, enum transport_lane lane,
+bool __wrap_consensus_send_frame(struct consensus *consensus, uint64_t node, enum transport_channel channel,
                                  enum cluster_frame type, struct bytes payload)
 {
     (void)consensus;
-    assert_int_equal(lane, LANE_CONTROL);
+    assert_int_equal(channel, CHANNEL_CONTROL);
     assert_true(world.frame_count < FRAMES && payload.size <= sizeof world.frames[0].data);
     world.frames[world.frame_count].to = node;
     world.frames[world.frame_count].type = type;

@@ -98,15 +98,15 @@ static void test_slot_is_the_key_and_lateness_is_counted(void **state)
     state_view_end(&view);
 
     struct placement_node place = {.name = NODE, .session = node->runner->session};
-    struct decided_slot slot = {.execution = id_next(&node->ids, clock_system.wall_ms(NULL)),
-                                .scheduled_ms = marks.mark_ms + 1,
-                                .trigger = TRIGGER_SCHEDULE};
+    struct decided_due_time due_time = {.execution = id_next(&node->ids, clock_system.wall_ms(NULL)),
+                                        .scheduled_ms = marks.mark_ms + 1,
+                                        .trigger = TRIGGER_SCHEDULE};
     struct decision decision = {.serial = row.serial,
                                 .job_version = 1,
                                 .from_mark_ms = marks.mark_ms,
                                 .to_mark_ms = marks.mark_ms + 1,
-                                .slot_count = 1,
-                                .slots = &slot};
+                                .due_time_count = 1,
+                                .due_times = &due_time};
     struct decide_builder builder;
     struct buffer command;
     buffer_init(&command, ENTRY_SIZE_MAX);
@@ -115,12 +115,12 @@ static void test_slot_is_the_key_and_lateness_is_counted(void **state)
     decide_end(&builder);
     assert_int_equal(node_propose(node, &command).status, STATUS_OK);
     buffer_deinit(&command);
-    node_wait(node, run_ended(node, &slot.execution));
-    assert_int_equal(run_outcome(node, &slot.execution), RUN_SUCCESS);
+    node_wait(node, run_ended(node, &due_time.execution));
+    assert_int_equal(run_outcome(node, &due_time.execution), RUN_SUCCESS);
 
     char id[ID_TEXT_SIZE], at[TIME_TEXT_SIZE], key[128];
     id_format(JOB_ID_PREFIX, &job, id);
-    time_format(slot.scheduled_ms, at);
+    time_format(due_time.scheduled_ms, at);
     (void)snprintf(key, sizeof key, "trigger=schedule key=%s:%s trace", id, at);
     assert_true(journal_has(node, key));
     struct runner_stats stats = stats_of(node);

@@ -176,14 +176,14 @@ static void test_search_finds_what_a_walk_finds(void **state)
         struct calendar_rules rules = {
             .exclude = all, .exclude_count = 1, .only = all + 1, .only_count = (uint32_t)random_below(&random, 3)};
         struct schedule *schedule = schedule_of(texts[round % 4], "Europe/Berlin", defaults);
-        int64_t from = instant_of("2027-02-20T00:00:00Z"), slot = from, found, ignored;
+        int64_t from = instant_of("2027-02-20T00:00:00Z"), due_time = from, found, ignored;
         for (int i = 0; i < 30; i++) {
             if (!schedule_next_allowed(schedule, &rules, from, &found))
                 break; /* `only` may hold none */
             do
-                assert_true(schedule_next(schedule, slot, &slot));
-            while (calendar_rules_refuse(&rules, schedule_zone(schedule), slot, &ignored) >= 0);
-            assert_int_equal(slot, found);
+                assert_true(schedule_next(schedule, due_time, &due_time));
+            while (calendar_rules_refuse(&rules, schedule_zone(schedule), due_time, &ignored) >= 0);
+            assert_int_equal(due_time, found);
             from = found;
         }
         schedule_free(schedule);
@@ -220,8 +220,8 @@ static void test_a_search_has_a_budget(void **state)
     struct schedule *schedule = schedule_of("*/15 0-15 * * *", "UTC", defaults);
     struct schedule_cursor cursor = schedule_cursor_of(schedule);
     int64_t reached, from = instant_of("2027-01-01T00:00:00Z");
-    assert_int_equal(schedule_search_allowed(&cursor, &rules, from, &reached), SLOT_UNKNOWN);
-    assert_int_equal(cursor.steps, SLOT_SEARCH_STEPS_MAX);
+    assert_int_equal(schedule_search_allowed(&cursor, &rules, from, &reached), DUE_TIME_UNKNOWN);
+    assert_int_equal(cursor.steps, DUE_TIME_SEARCH_STEPS_MAX);
     assert_true(reached > instant_of("2029-01-01T00:00:00Z"));
     assert_true(schedule_next_allowed(schedule, &rules, from, &reached));
     schedule_free(schedule);

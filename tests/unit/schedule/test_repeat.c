@@ -1,11 +1,11 @@
-/* ISO 8601 repeating intervals, and the search for the slot before an instant. */
+/* ISO 8601 repeating intervals, and the search for the due time before an instant. */
 #include "support.h"
 
 #include <stdio.h>
 
 static const struct schedule_options skip = {.dst_gap = DST_GAP_SKIP}, second = {.dst_overlap = DST_OVERLAP_SECOND};
 
-static void test_counts_slots_from_the_start(void **state)
+static void test_counts_due_times_from_the_start(void **state)
 {
     (void)state;
     assert_next("R3/2027-01-01T00:00:00Z/PT1H", "UTC", defaults, "2026-12-01T00:00:00Z", "2027-01-01T00:00:00Z",
@@ -76,7 +76,7 @@ static void test_knows_whether_it_ends(void **state)
     schedule_free(endless);
 }
 
-/* The slot before each instant is the last one that a walk from further back passes. */
+/* The due time before each instant is the last one that a walk from further back passes. */
 static void test_previous_is_the_last_of_a_walk(void **state)
 {
     static const char *const texts[] = {"* * * * *",    "* * * * * MON", "30 2 * * *",
@@ -104,9 +104,9 @@ static void test_previous_is_the_last_of_a_walk(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_counts_slots_from_the_start), cmocka_unit_test(test_months_end_where_they_end),
-        cmocka_unit_test(test_days_follow_the_local_clock), cmocka_unit_test(test_refuses_with_the_form),
-        cmocka_unit_test(test_knows_whether_it_ends),       cmocka_unit_test(test_previous_is_the_last_of_a_walk),
+        cmocka_unit_test(test_counts_due_times_from_the_start), cmocka_unit_test(test_months_end_where_they_end),
+        cmocka_unit_test(test_days_follow_the_local_clock),     cmocka_unit_test(test_refuses_with_the_form),
+        cmocka_unit_test(test_knows_whether_it_ends),           cmocka_unit_test(test_previous_is_the_last_of_a_walk),
     };
     return cmocka_run_group_tests(tests, NULL, support_release);
 }

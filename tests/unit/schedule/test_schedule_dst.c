@@ -14,7 +14,7 @@ static void test_new_york_gap(void **state)
     assert_next("30 2 * * *", new_york, defaults, from, "2024-03-10T03:00:00-04:00", "2024-03-11T02:30:00-04:00");
     assert_next("30 2 * * *", new_york, skip, from, "2024-03-11T02:30:00-04:00");
     assert_next("0 3 * * *", new_york, defaults, from, "2024-03-10T03:00:00-04:00", "2024-03-11T03:00:00-04:00");
-    /* Several skipped times and the first time after the gap are one slot. */
+    /* Several skipped times and the first time after the gap are one due time. */
     assert_next("0,20,40 2,3 * * *", new_york, defaults, from, "2024-03-10T03:00:00-04:00", "2024-03-10T03:20:00-04:00",
                 "2024-03-10T03:40:00-04:00", "2024-03-11T02:00:00-04:00");
     assert_next("10 15 2 10 3 *", new_york, defaults, from, "2024-03-10T03:00:00-04:00", "2025-03-10T02:15:10-04:00");

@@ -172,7 +172,7 @@ static void test_the_clock_is_set_forward(void **state)
     end(&place);
 }
 
-/* A change in the future, the usual case with new tzdata, moves no earlier slot. */
+/* A change in the future, the usual case with new tzdata, moves no earlier due time. */
 static void test_a_future_change(void **state)
 {
     struct place place;

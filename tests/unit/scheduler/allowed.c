@@ -68,47 +68,47 @@ void allowed_free(struct sim *sim)
         calendar_free(sim->resources[i].calendar);
 }
 
-/* --- slots --- */
+/* --- due times --- */
 
-bool allowed_slot(const struct sim_job *job, int64_t slot_ms)
+bool allowed_due_time(const struct sim_job *job, int64_t due_time_ms)
 {
-    return slot_ms >= job->rules.start_ms && (job->rules.end_ms == 0 || slot_ms < job->rules.end_ms);
+    return due_time_ms >= job->rules.start_ms && (job->rules.end_ms == 0 || due_time_ms < job->rules.end_ms);
 }
 
-static bool is_inside(const struct sim *sim, const struct sim_job *job, const char *calendar, int64_t slot_ms)
+static bool is_inside(const struct sim *sim, const struct sim_job *job, const char *calendar, int64_t due_time_ms)
 {
     int64_t ignored;
     for (size_t i = 0; i < sizeof sim->resources / sizeof sim->resources[0]; i++)
         if (sim->resources[i].kind == RESOURCE_CALENDAR && strcmp(sim->resources[i].name, calendar) == 0)
-            return calendar_contains(sim->resources[i].calendar, schedule_zone(job->schedule), slot_ms, &ignored);
+            return calendar_contains(sim->resources[i].calendar, schedule_zone(job->schedule), due_time_ms, &ignored);
     fail_msg("there is no calendar \"%s\"", calendar);
     return false;
 }
 
-enum reason allowed_reason(const struct sim *sim, const struct sim_job *job, int64_t slot_ms)
+enum reason allowed_reason(const struct sim *sim, const struct sim_job *job, int64_t due_time_ms)
 {
     for (size_t i = 0; i < sizeof sim->resources / sizeof sim->resources[0]; i++) {
         const struct sim_resource *pause = &sim->resources[i];
         bool covers = pause->job[0] == '\0' || strcmp(pause->job, job->name) == 0;
-        if (pause->kind == RESOURCE_PAUSE && pause->name[0] != '\0' && covers && slot_ms >= pause->from_ms &&
-            slot_ms < pause->until_ms)
+        if (pause->kind == RESOURCE_PAUSE && pause->name[0] != '\0' && covers && due_time_ms >= pause->from_ms &&
+            due_time_ms < pause->until_ms)
             return REASON_PAUSED;
     }
-    bool is_out = (job->exclude[0] != '\0' && is_inside(sim, job, job->exclude, slot_ms)) ||
-                  (job->only[0] != '\0' && !is_inside(sim, job, job->only, slot_ms));
+    bool is_out = (job->exclude[0] != '\0' && is_inside(sim, job, job->exclude, due_time_ms)) ||
+                  (job->only[0] != '\0' && !is_inside(sim, job, job->only, due_time_ms));
     return is_out ? REASON_CALENDAR : REASON_NONE;
 }
 
-/* `range` NULL: the slot has a run. A range that counts "at least" may span slots with other reasons. */
-void allowed_decision(const struct sim *sim, struct sim_job *job, int64_t slot_ms, const struct sim_range *range)
+/* `range` NULL: the due time has a run. A range that counts "at least" may span due times with other reasons. */
+void allowed_decision(const struct sim *sim, struct sim_job *job, int64_t due_time_ms, const struct sim_range *range)
 {
     bool is_refused = range != NULL && (range->reason == REASON_PAUSED || range->reason == REASON_CALENDAR);
-    enum reason given = is_refused ? range->reason : REASON_NONE, wanted = allowed_reason(sim, job, slot_ms);
+    enum reason given = is_refused ? range->reason : REASON_NONE, wanted = allowed_reason(sim, job, due_time_ms);
     bool has_changed = sim->changed_ms != 0 && sim->changed_ms >= sim->proposed_real_ms;
     char text[TIME_TEXT_SIZE];
     if (given == wanted || has_changed || (range != NULL && range->at_least))
         return;
-    time_format(slot_ms, text);
+    time_format(due_time_ms, text);
     fail_msg("job %s: the slot %s was decided with the reason \"%s\" instead of \"%s\"", job->name, text,
              reason_name(given), reason_name(wanted));
 }
@@ -117,23 +117,24 @@ void allowed_decision(const struct sim *sim, struct sim_job *job, int64_t slot_m
 
 void allowed_begins(struct sim *sim, struct sim_job *job, const struct sim_run *run)
 {
-    bool is_slot = run->trigger == TRIGGER_SCHEDULE || run->trigger == TRIGGER_CATCHUP;
+    bool is_due_time = run->trigger == TRIGGER_SCHEDULE || run->trigger == TRIGGER_CATCHUP;
     (void)sim;
-    if (!is_slot || job->rules.max_runs == 0 || (job->counted > 0 && job->counted_slot_ms == run->scheduled_ms))
+    if (!is_due_time || job->rules.max_runs == 0 || (job->counted > 0 && job->counted_due_time_ms == run->scheduled_ms))
         return;
     job->counted++;
-    job->counted_slot_ms = run->scheduled_ms;
+    job->counted_due_time_ms = run->scheduled_ms;
     assert_true(job->counted <= job->rules.max_runs);
 }
 
-static int64_t delay_of(const struct sim_job *job, int64_t slot_ms)
+static int64_t delay_of(const struct sim_job *job, int64_t due_time_ms)
 {
     int64_t next_ms, most_ms = job->rules.jitter_ms;
-    bool has_next = schedule_next(job->schedule, slot_ms, &next_ms) && allowed_slot(job, next_ms);
-    if (has_next && next_ms - slot_ms < most_ms)
-        most_ms = next_ms - slot_ms;
-    return most_ms == 0 ? 0
-                        : (int64_t)(hash64((uint64_t)slot_ms, job->id.bytes, sizeof job->id.bytes) % (uint64_t)most_ms);
+    bool has_next = schedule_next(job->schedule, due_time_ms, &next_ms) && allowed_due_time(job, next_ms);
+    if (has_next && next_ms - due_time_ms < most_ms)
+        most_ms = next_ms - due_time_ms;
+    return most_ms == 0
+               ? 0
+               : (int64_t)(hash64((uint64_t)due_time_ms, job->id.bytes, sizeof job->id.bytes) % (uint64_t)most_ms);
 }
 
 static void check_holders(struct sim *sim, const struct sim_run *run)

@@ -1,4 +1,4 @@
-/* What the tests about copies share: the commands of users and of the hub. */
+/* What the tests about copies share: the commands of users and of the agent server. */
 #ifndef CHRONOS_TESTS_SCHEDULER_COPY_CASES_H
 #define CHRONOS_TESTS_SCHEDULER_COPY_CASES_H
 

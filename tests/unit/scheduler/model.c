@@ -15,7 +15,7 @@ static struct sim_job *job_of(struct sim *sim, uint64_t serial)
     return NULL;
 }
 
-/* --- slots --- */
+/* --- due times --- */
 
 static int compare_instants(const void *a, const void *b)
 {
@@ -23,29 +23,29 @@ static int compare_instants(const void *a, const void *b)
     return (x > y) - (x < y);
 }
 
-static void add_pending(struct sim_job *job, int64_t slot_ms)
+static void add_pending(struct sim_job *job, int64_t due_time_ms)
 {
     if (job->pending_count == job->pending_capacity) {
         job->pending_capacity = job->pending_capacity ? job->pending_capacity * 2 : 64;
         job->pending = realloc(job->pending, job->pending_capacity * sizeof *job->pending);
         assert_non_null(job->pending);
     }
-    job->pending[job->pending_count++] = slot_ms;
+    job->pending[job->pending_count++] = due_time_ms;
 }
 
-static void fail_slot(const struct sim_job *job, int64_t slot_ms, const char *what)
+static void fail_due_time(const struct sim_job *job, int64_t due_time_ms, const char *what)
 {
     char text[TIME_TEXT_SIZE], mark[TIME_TEXT_SIZE];
-    time_format(slot_ms, text);
+    time_format(due_time_ms, text);
     time_format(job->mark_ms, mark);
     fail_msg("job %llu: the slot %s %s (the mark stood at %s)", (unsigned long long)job->serial, text, what, mark);
 }
 
-/* Under one leadership the clock was set back and forward again, past a slot that was already decided: the first
+/* Under one leadership the clock was set back and forward again, past a due time that was already decided: the first
  * decision counts. */
-static bool was_decided_before(const struct sim *sim, const struct sim_job *job, int64_t slot_ms)
+static bool was_decided_before(const struct sim *sim, const struct sim_job *job, int64_t due_time_ms)
 {
-    return slot_ms <= job->passed_ms && sim->proposed_under == job->passed_under &&
+    return due_time_ms <= job->passed_ms && sim->proposed_under == job->passed_under &&
            sim->proposed_behind_ms <= job->behind_ms + SIM_TOLERANCE_MS;
 }
 
@@ -59,24 +59,25 @@ static int64_t clock_behind(struct sim *sim)
     return behind_ms;
 }
 
-/* Each slot in (mark, to_ms] was decided exactly once, and no other slot was decided. */
-static void check_slots(const struct sim *sim, struct sim_job *job, int64_t to_ms)
+/* Each due time in (mark, to_ms] was decided exactly once, and no other due time was decided. */
+static void check_due_times(const struct sim *sim, struct sim_job *job, int64_t to_ms)
 {
     uint64_t counted[sizeof job->ranges / sizeof job->ranges[0]] = {0};
     uint32_t next = 0;
-    int64_t slot = job->mark_ms;
+    int64_t due_time = job->mark_ms;
     const struct sim_range *range = NULL, *spanned = NULL;
     if (job->pending_count > 1)
         qsort(job->pending, job->pending_count, sizeof *job->pending, compare_instants);
-    while (job->enabled && job->schedule != NULL && schedule_next(job->schedule, slot, &slot) && slot <= to_ms) {
+    while (job->enabled && job->schedule != NULL && schedule_next(job->schedule, due_time, &due_time) &&
+           due_time <= to_ms) {
         uint32_t places = 0;
-        if (!allowed_slot(job, slot))
+        if (!allowed_due_time(job, due_time))
             continue;
         range = spanned = NULL;
         for (uint32_t r = 0; r < job->range_count; r++)
-            if (slot >= job->ranges[r].first_ms && slot <= job->ranges[r].last_ms) {
+            if (due_time >= job->ranges[r].first_ms && due_time <= job->ranges[r].last_ms) {
                 counted[r]++;
-                if (job->ranges[r].at_least) { /* it may span slots that others count */
+                if (job->ranges[r].at_least) { /* it may span due times that others count */
                     spanned = &job->ranges[r];
                     continue;
                 }
@@ -84,20 +85,20 @@ static void check_slots(const struct sim *sim, struct sim_job *job, int64_t to_m
                 places++;
             }
         uint32_t runs = 0;
-        for (; next < job->pending_count && job->pending[next] == slot; next++)
+        for (; next < job->pending_count && job->pending[next] == due_time; next++)
             runs++;
         /* with placement `all` there is one run per node, see check_home */
         places += job->placement == PLACEMENT_ALL && runs > 0 ? 1 : runs;
-        if (places == 0 && spanned == NULL && !was_decided_before(sim, job, slot))
-            fail_slot(job, slot, "is lost");
+        if (places == 0 && spanned == NULL && !was_decided_before(sim, job, due_time))
+            fail_due_time(job, due_time, "is lost");
         if (places > 1)
-            fail_slot(job, slot, "was decided twice");
+            fail_due_time(job, due_time, "was decided twice");
         if (places == 1)
-            allowed_decision(sim, job, slot, range);
-        job->slots++;
+            allowed_decision(sim, job, due_time, range);
+        job->due_times++;
     }
     if (next < job->pending_count)
-        fail_slot(job, job->pending[next], "is none of the schedule, or lies beyond the mark");
+        fail_due_time(job, job->pending[next], "is none of the schedule, or lies beyond the mark");
     for (uint32_t r = 0; r < job->range_count; r++) {
         range = &job->ranges[r];
         if (range->at_least ? range->count > counted[r] : range->count != counted[r])
@@ -119,11 +120,11 @@ static void check_fixed_times(const struct sim *sim, const struct sim_job *job, 
         bool ran = run->status == RUN_PENDING || run->status == RUN_SUCCESS;
         if (run->serial == job->serial && run->trigger != TRIGGER_MANUAL && run->scheduled_ms > mark_ms && ran &&
             job->passed_ms == 0)
-            fail_slot(job, run->scheduled_ms, "is a fixed time that ran, and would run again");
+            fail_due_time(job, run->scheduled_ms, "is a fixed time that ran, and would run again");
     }
 }
 
-/* A mark moves back only to the current time, or to a slot that has run. */
+/* A mark moves back only to the current time, or to a due time that has run. */
 static void mark_goes_back(struct sim *sim, struct sim_job *job, int64_t mark_ms)
 {
     assert_true(sim->level_2 && job->enabled && job->pending_count == 0 && job->range_count == 0);
@@ -142,9 +143,10 @@ static void mark_moves(struct sim *sim, struct sim_job *job, int64_t mark_ms, bo
         return;
     }
     int64_t to = mark_ms;
-    if (edited && sim->proposed_ms < to) /* the log's time may be ahead of the clock, but slots are due by the clock */
+    if (edited &&
+        sim->proposed_ms < to) /* the log's time may be ahead of the clock, but due times are due by the clock */
         to = sim->proposed_ms;
-    check_slots(sim, job, to);
+    check_due_times(sim, job, to);
     job->mark_ms = mark_ms;
 }
 
@@ -168,7 +170,7 @@ static void job_changes(struct sim *sim, const struct state_change *change)
     if (job->version != spec.version)
         job->edited_ms = sim->real_ms;
     if (is_counted_anew)
-        job->counted = job->counted_slot_ms = 0;
+        job->counted = job->counted_due_time_ms = 0;
     job->id = spec.id;
     job->rules = spec.rules;
     (void)snprintf(job->name, sizeof job->name, "%s", spec.name);
@@ -219,7 +221,7 @@ static void marks_change(struct sim *sim, const struct state_change *change)
     mark_moves(sim, job, change->marks.mark_ms, false);
 }
 
-static void slots_dropped(struct sim *sim, const struct state_change *change)
+static void due_times_dropped(struct sim *sim, const struct state_change *change)
 {
     struct sim_job *job = job_of(sim, change->serial);
     struct state_view view;
@@ -298,7 +300,7 @@ static void check_overlap(struct sim *sim, const struct sim_job *job, const stru
     }
 }
 
-/* Placement `all`: a slot has at most one run on each node. */
+/* Placement `all`: a due time has at most one run on each node. */
 static void check_home(const struct sim *sim, const struct sim_job *job, const struct sim_run *run)
 {
     if (!run->pinned || job == NULL || run->trigger == TRIGGER_MANUAL)
@@ -419,7 +421,7 @@ void model_change(struct sim *sim, const struct state_change *change)
         run_closes(sim, change);
         break;
     case CHANGE_DROPPED:
-        slots_dropped(sim, change);
+        due_times_dropped(sim, change);
         break;
     case CHANGE_RESOURCE:
         allowed_resource(sim, change->row);

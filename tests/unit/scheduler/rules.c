@@ -52,7 +52,7 @@ static bool is_queue_full(const struct sim *sim, uint64_t serial)
     return false;
 }
 
-/* A run overlaps a slot only if a node had it, and its turn had come, before the slot was due. */
+/* A run overlaps a due time only if a node had it, and its turn had come, before the due time was due. */
 static void check_skipped(const struct sim *sim, const struct state_change *change)
 {
     int64_t late_ms = sim->proposed_ms > change->scheduled_ms ? sim->proposed_ms - change->scheduled_ms : 0;

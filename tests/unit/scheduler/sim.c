@@ -507,7 +507,7 @@ struct sim_job *sim_create(struct sim *sim, const struct job_spec *spec)
     return &sim->jobs[before];
 }
 
-/* The due slots are part of the command, so that an edit loses none. */
+/* The due due times are part of the command, so that an edit loses none. */
 static enum status due_of(struct sim *sim, const struct sim_job *job, struct decision *decision,
                           const struct decision **ret)
 {
@@ -622,10 +622,10 @@ static void lead(struct sim *sim)
     uint32_t calls = 0, idle = 0, count;
     const struct scheduler_command *commands;
     while (sim->hold_until_ms <= sim->real_ms &&
-           (sim->poke || (!sim->no_slots && scheduler_next_ms(sim->scheduler) <= sim_now(sim)))) {
+           (sim->poke || (!sim->no_due_times && scheduler_next_ms(sim->scheduler) <= sim_now(sim)))) {
         sim->poke = false;
         follow_clock(sim, sim->scheduler);
-        count = scheduler_run(sim->scheduler, sim_now(sim), !sim->no_slots, &commands);
+        count = scheduler_run(sim->scheduler, sim_now(sim), !sim->no_due_times, &commands);
         idle += count == 0;
         if (++calls > CALLS_MAX || idle > IDLE_CALLS_MAX)
             fail_msg("the scheduler spins: %u calls at one instant, %u of them without a command", calls, idle);
@@ -634,7 +634,7 @@ static void lead(struct sim *sim)
         while (apply_due(sim))
             ;
     }
-    if (sim->no_slots)
+    if (sim->no_due_times)
         sim->hold_until_ms = sim->real_ms + REFUSED_RETRY_MS;
     if (calls > sim->most_calls)
         sim->most_calls = calls;
@@ -801,7 +801,7 @@ void sim_check_settled(struct sim *sim)
     struct scheduler *other = new_leader(sim);
     sim->config.seed = seed;
     follow_clock(sim, other);
-    uint32_t count = scheduler_run(other, sim_now(sim), !sim->no_slots, &commands);
+    uint32_t count = scheduler_run(other, sim_now(sim), !sim->no_due_times, &commands);
     for (uint32_t i = 0; i < count; i++)
         if (!is_looked_at_later(sim, commands[i].command))
             fail_msg("another leader would propose a command of type %d", (int)command_type_of(commands[i].command));

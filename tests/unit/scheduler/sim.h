@@ -1,15 +1,16 @@
 /* A leader and its nodes in one thread: the real scheduler and state machine, with a simulated clock, simulated
  * nodes, and random faults. Every change is checked against a model that does not use the scheduler:
- * - when a mark moves, each slot between the old and the new mark became exactly one run or is in exactly one
- *   dropped range, and no other slot was decided; ranges have the exact count;
+ * - when a mark moves, each due time between the old and the new mark became exactly one run or is in exactly one
+ *   dropped range, and no other due time was decided; ranges have the exact count;
  * - an attempt goes to a node that has the executor and fits the job's placement;
  * - an attempt starts at most once, in the session that got it; attempt numbers of a run only increase;
  * - an ended run stays ended; under `forbid` and `replace` at most one run of a job is not waiting;
  * - the rules of rules.c about overlap, runs that are not retried, and nodes that stop;
- * - with placement `all` these limits hold per node, a slot has at most one run on each node, and that run never
+ * - with placement `all` these limits hold per node, a due time has at most one run on each node, and that run never
  *   leaves it;
- * - the rules of feature level 2 (allowed.c): bounds, pauses and calendars drop exactly the slots that they cover, a
- * job has at most max_runs runs, none starts before its delay is over, and a lock has at most its capacity of holders.
+ * - the rules of feature level 2 (allowed.c): bounds, pauses and calendars drop exactly the due times that they cover,
+ * a job has at most max_runs runs, none starts before its delay is over, and a lock has at most its capacity of
+ * holders.
  */
 #ifndef CHRONOS_TESTS_SCHEDULER_SIM_H
 #define CHRONOS_TESTS_SCHEDULER_SIM_H
@@ -77,10 +78,10 @@ struct sim_job {
     uint64_t serial;
     struct id id;
     char name[JOB_NAME_TEXT_SIZE];
-    struct job_rules rules;           /* without texts */
-    int64_t edited_ms;                /* real_ms of the newest edit */
-    char exclude[32], only[32];       /* the calendar, one at most; "": none */
-    int64_t counted, counted_slot_ms; /* towards max_runs */
+    struct job_rules rules;               /* without texts */
+    int64_t edited_ms;                    /* real_ms of the newest edit */
+    char exclude[32], only[32];           /* the calendar, one at most; "": none */
+    int64_t counted, counted_due_time_ms; /* towards max_runs */
     struct schedule *schedule;
     uint32_t version;
     char executor[EXECUTOR_TEXT_SIZE];
@@ -100,7 +101,7 @@ struct sim_job {
     struct sim_range ranges[140];
     uint32_t range_count;
     /* Totals. */
-    uint64_t slots, dropped[REASON_COUNT], skipped[REASON_COUNT];
+    uint64_t due_times, dropped[REASON_COUNT], skipped[REASON_COUNT];
     uint32_t range_total;
     struct sim_range last_range;
 };
@@ -175,7 +176,7 @@ struct sim {
     uint32_t refuse_percent;
     uint32_t lost_percent;               /* of the scheduler's entries: accepted, then reported as lost */
     bool has_one_flight;                 /* leaders from the next sim_rebuild on: see leave_one_flight */
-    bool no_slots;                       /* as if the disk were critical: no slots are decided */
+    bool no_due_times;                   /* as if the disk were critical: no due times are decided */
     int64_t start_delay_ms, duration_ms; /* of attempts */
     const char *slow_node;               /* attempts take an hour on this node; NULL: none */
     uint32_t fail_attempts;              /* number of failing first attempts per run */
@@ -228,7 +229,7 @@ struct sim_job *sim_depend(struct sim *sim, const struct job_spec *spec, const s
 /* A notifier of these events (bits) of all jobs. */
 struct sim_job *sim_notifier(struct sim *sim, const char *name, int64_t tells, bool repeats, int64_t group_wait_ms);
 void sim_ping(struct sim *sim, const struct sim_job *job, enum ping_kind kind);
-/* `total` slots from `from_ms` on. */
+/* `total` due times from `from_ms` on. */
 struct id sim_backfill(struct sim *sim, const struct sim_job *job, int64_t from_ms, int64_t to_ms, int64_t parallel,
                        int64_t total);
 /* All messages of a notifier so far. */
@@ -281,13 +282,13 @@ void sim_assert_all_ended(struct sim *sim);
 /* model.c */
 void model_change(struct sim *sim, const struct state_change *change);
 void model_free(struct sim *sim);
-/* allowed.c: what rules of feature level 2 do with a slot or a run */
+/* allowed.c: what rules of feature level 2 do with a due time or a run */
 void allowed_resource(struct sim *sim, struct bytes change);
 /* The time is inside start_at and end_at. */
-bool allowed_slot(const struct sim_job *job, int64_t slot_ms);
-/* What refuses the slot: PAUSED, CALENDAR, NONE. */
-enum reason allowed_reason(const struct sim *sim, const struct sim_job *job, int64_t slot_ms);
-void allowed_decision(const struct sim *sim, struct sim_job *job, int64_t slot_ms, const struct sim_range *range);
+bool allowed_due_time(const struct sim_job *job, int64_t due_time_ms);
+/* What refuses the due time: PAUSED, CALENDAR, NONE. */
+enum reason allowed_reason(const struct sim *sim, const struct sim_job *job, int64_t due_time_ms);
+void allowed_decision(const struct sim *sim, struct sim_job *job, int64_t due_time_ms, const struct sim_range *range);
 void allowed_begins(struct sim *sim, struct sim_job *job, const struct sim_run *run);
 void allowed_starts(struct sim *sim, const struct sim_job *job, struct sim_run *run, const struct open_run *open);
 void allowed_free(struct sim *sim);

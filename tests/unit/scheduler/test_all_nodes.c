@@ -81,12 +81,12 @@ static void beats(struct sim *sim, uint32_t heard, int64_t ms)
     }
 }
 
-static void test_each_slot_runs_on_each_node(void **state)
+static void test_each_due_time_runs_on_each_node(void **state)
 {
     struct sim *sim = *state;
     struct sim_job *job = create(sim, "* * * * *", CONCURRENCY_FORBID);
     sim_run_for(sim, 3 * MINUTE + SECOND);
-    assert_int_equal(job->slots, 3);
+    assert_int_equal(job->due_times, 3);
     expect_on(sim, job, 3, 3, 3, RUN_SUCCESS);
     sim_check_settled(sim);
 }
@@ -99,7 +99,7 @@ static void test_only_where_the_tags_are(void **state)
     struct sim_job *job = sim_create(sim, &spec);
     sim_run_for(sim, 2 * MINUTE + SECOND);
     expect_on(sim, job, 2, 0, 2, RUN_SUCCESS);
-    sim_node_up_tagged(sim, "n2", 10, NULL, "zone=a"); /* it gets a run from the next slot on */
+    sim_node_up_tagged(sim, "n2", 10, NULL, "zone=a"); /* it gets a run from the next due time on */
     sim_run_for(sim, 2 * MINUTE);
     expect_on(sim, job, 4, 2, 4, RUN_SUCCESS);
 }
@@ -196,7 +196,7 @@ static void test_replace_supersedes_on_each_node(void **state)
     assert_int_equal(run_on(sim, job, "n1", 3)->phase, PHASE_WAITING);
 }
 
-/* On each node, missed slots run one after the other, and no node waits for another. */
+/* On each node, missed due times run one after the other, and no node waits for another. */
 static void test_catch_up_on_each_node(void **state)
 {
     struct sim *sim = *state;
@@ -212,7 +212,7 @@ static void test_catch_up_on_each_node(void **state)
     sim_check_settled(sim);
 }
 
-/* A long gap: the limit of a decision counts runs, not slots. */
+/* A long gap: the limit of a decision counts runs, not due times. */
 static void test_a_long_gap(void **state)
 {
     struct sim *sim = *state;
@@ -227,7 +227,7 @@ static void test_a_long_gap(void **state)
     sim_check_settled(sim);
 }
 
-/* An edit has the due slots with the nodes of their runs. */
+/* An edit has the due due times with the nodes of their runs. */
 static void test_an_edit_loses_no_run(void **state)
 {
     struct sim *sim = *state;
@@ -342,7 +342,7 @@ static void test_no_node(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        TEST(test_each_slot_runs_on_each_node),
+        TEST(test_each_due_time_runs_on_each_node),
         TEST(test_only_where_the_tags_are),
         TEST(test_a_trigger_is_a_run_on_each_node),
         TEST(test_a_trigger_that_does_not_know_the_placement),

@@ -1,4 +1,4 @@
-/* Backfills: each slot of the range gets one run, a few at a time, also under new leaders. */
+/* Backfills: each due time of the range gets one run, a few at a time, also under new leaders. */
 #include "sim.h"
 
 #include <stdio.h>
@@ -97,7 +97,7 @@ static void several_at_a_time(void **state)
     expect_hours(sim, job, 7);
 }
 
-/* Runs beyond max_concurrent would be skipped, and their slots lost. */
+/* Runs beyond max_concurrent would be skipped, and their due times lost. */
 static void leaves_room_for_others(void **state)
 {
     struct sim *sim = *state;
@@ -128,7 +128,7 @@ static void leaves_out_what_is_done(void **state)
 {
     struct sim *sim = *state;
     struct sim_job *job = create(sim, "0 * * * *", CONCURRENCY_ALLOW);
-    const uint8_t bits[] = {0x0d}; /* the slots 0, 2 and 3 */
+    const uint8_t bits[] = {0x0d}; /* the due times 0, 2 and 3 */
     const struct backfill_row row = {.from_ms = FROM,
                                      .to_ms = FROM + 4 * HOUR,
                                      .parallel = 9,

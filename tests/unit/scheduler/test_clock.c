@@ -145,8 +145,8 @@ static void be_down(struct sim *sim, int64_t ms)
     sim_rebuild(sim, false, false);
 }
 
-/* Stamps are no longer ahead because time has passed, not because the clock was right before. So slots that were due
- * meanwhile are late. */
+/* Stamps are no longer ahead because time has passed, not because the clock was right before. So due times that were
+ * due meanwhile are late. */
 static void test_down_for_as_long_as_it_was_ahead(void **state)
 {
     struct sim *sim = *state;

@@ -8,7 +8,7 @@
 
 enum { HOSTS = 3, JOBS = 2, MINUTES = 30, MINUTES_MAX = MINUTES + 20, JOB_FOR_ALL = 0, JOB_FOR_ONE = 1 };
 
-/* One job on one host, and what the hub knows of it. */
+/* One job on one host, and what the agent server knows of it. */
 struct agent {
     bool has_job;
     int64_t last_due_ms;

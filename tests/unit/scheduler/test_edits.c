@@ -1,4 +1,5 @@
-/* Editing, disabling and deleting a job neither lose nor repeat a slot; the model checks each change of the mark. */
+/* Editing, disabling and deleting a job neither lose nor repeat a due time; the model checks each change of the mark.
+ */
 #include "sim.h"
 
 static int setup(void **state)
@@ -28,7 +29,7 @@ static void test_edit_takes_what_is_due(void **state)
     struct sim *sim = *state;
     struct job_spec spec = all_missed("* * * * *"), edited = all_missed("30 * * * *");
     struct sim_job *job = sim_create(sim, &spec);
-    sim_sleep(sim, 5 * MINUTE); /* five slots are due, none is decided */
+    sim_sleep(sim, 5 * MINUTE); /* five due times are due, none is decided */
     assert_int_equal(sim_edit(sim, job, &edited, true), STATUS_OK);
     assert_int_equal(sim_count(sim, job, -1, -1), 5);
     assert_true(job->mark_ms == sim_now(sim));
@@ -46,7 +47,7 @@ static void test_edit_of_something_else_leaves_the_mark(void **state)
     assert_int_equal(sim_edit(sim, job, &edited, false), STATUS_OK);
     assert_true(job->mark_ms == SIM_START);
     sim_sleep(sim, 2 * HOUR);
-    assert_int_equal(sim_edit(sim, job, &edited, false), STATUS_OK); /* the edit has two slots */
+    assert_int_equal(sim_edit(sim, job, &edited, false), STATUS_OK); /* the edit has two due times */
     assert_int_equal(sim_count(sim, job, -1, -1), 2);
     sim_run_for(sim, HOUR);
     assert_int_equal(sim_count(sim, job, -1, RUN_SUCCESS), 3);
@@ -67,7 +68,7 @@ static void test_edit_is_busy_while_a_decision_is_on_its_way(void **state)
     assert_int_equal(sim->stale, 0);
 }
 
-/* More slots are due than one decision holds: the edit waits for the leader's own decisions, and none is lost. */
+/* More due times are due than one decision holds: the edit waits for the leader's own decisions, and none is lost. */
 static void test_edit_waits_for_more_than_one_decision(void **state)
 {
     struct sim *sim = *state;
@@ -79,7 +80,7 @@ static void test_edit_waits_for_more_than_one_decision(void **state)
     sim_run_for(sim, 0);
     assert_int_equal(sim_edit(sim, job, &edited, true), STATUS_OK);
     assert_int_equal(sim_count(sim, job, TRIGGER_CATCHUP, -1), 900);
-    assert_int_equal(job->slots, 1800);
+    assert_int_equal(job->due_times, 1800);
 }
 
 static void test_edit_waits_for_a_long_walk(void **state)
@@ -92,7 +93,7 @@ static void test_edit_waits_for_a_long_walk(void **state)
     assert_int_equal(sim_edit(sim, job, &edited, true), STATUS_BUSY);
     sim_run_for(sim, 0);
     assert_int_equal(sim_edit(sim, job, &edited, true), STATUS_OK);
-    assert_int_equal(job->slots, 4 * 3600);
+    assert_int_equal(job->due_times, 4 * 3600);
 }
 
 static void test_disabled_time_is_not_missed(void **state)
@@ -112,7 +113,7 @@ static void test_disabled_time_is_not_missed(void **state)
     assert_true(next == sim_now(sim) + MINUTE);
     sim_run_for(sim, 2 * MINUTE + SECOND);
     assert_int_equal(sim_count(sim, job, TRIGGER_SCHEDULE, RUN_SUCCESS),
-                     3); /* the slot of the third minute is on time */
+                     3); /* the due time of the third minute is on time */
     assert_int_equal(sim_count(sim, job, -1, RUN_SUCCESS), 5);
     sim_check_settled(sim);
 }

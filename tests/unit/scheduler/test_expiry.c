@@ -43,7 +43,7 @@ static void silence(struct sim *sim, int64_t ms)
     }
 }
 
-static void test_slots_are_skipped_when_their_time_is_over(void **state)
+static void test_due_times_are_skipped_when_their_time_is_over(void **state)
 {
     struct sim *sim = *state;
     struct job_spec spec = spec_of("* * * * *", 5 * MINUTE);
@@ -166,7 +166,7 @@ static void test_runs_that_wait_for_others(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        TEST(test_slots_are_skipped_when_their_time_is_over),
+        TEST(test_due_times_are_skipped_when_their_time_is_over),
         TEST(test_an_unlimited_window),
         TEST(test_a_node_that_is_full),
         TEST(test_a_node_that_is_silent),

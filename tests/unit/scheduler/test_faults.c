@@ -44,7 +44,7 @@ static void test_all_refused_for_a_while(void **state)
     sim_run_for(sim, 2 * MINUTE);
     sim_check_settled(sim);
     for (uint32_t i = 0; i < 12; i++)
-        assert_int_equal(sim->jobs[i].slots, 12);
+        assert_int_equal(sim->jobs[i].due_times, 12);
     assert_int_equal(sim->stale, 0);
 }
 
@@ -72,22 +72,22 @@ static void test_refused_without_any_change(void **state)
     sim_check_settled(sim);
 }
 
-/* The disk is critical: no slot is decided, open runs continue, and the marks stay. */
-static void test_no_slots_while_the_disk_is_critical(void **state)
+/* The disk is critical: no due time is decided, open runs continue, and the marks stay. */
+static void test_no_due_times_while_the_disk_is_critical(void **state)
 {
     struct sim *sim = *state;
     some_jobs(sim, 3, "* * * * *");
     struct id id;
-    sim->no_slots = true;
+    sim->no_due_times = true;
     sim_run_for(sim, 5 * MINUTE);
     assert_int_equal(sim->run_count, 0);
     assert_int_equal(sim_trigger(sim, &sim->jobs[0], false, &id), STATUS_OK);
     sim_run_for(sim, 5 * SECOND);
     assert_int_equal(sim_find(sim, &id)->status, RUN_SUCCESS);
     assert_true(sim->jobs[0].mark_ms == SIM_START);
-    sim->no_slots = false;
+    sim->no_due_times = false;
     sim_run_for(sim, 10 * SECOND);
-    assert_int_equal(sim->jobs[0].slots, 5);
+    assert_int_equal(sim->jobs[0].due_times, 5);
     sim_check_settled(sim);
 }
 
@@ -159,7 +159,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         TEST(test_all_refused_for_a_while),
         TEST(test_refused_without_any_change),
-        TEST(test_no_slots_while_the_disk_is_critical),
+        TEST(test_no_due_times_while_the_disk_is_critical),
         TEST(test_new_leader_with_decisions_applied),
         TEST(test_late_decisions_are_stale),
         TEST(test_no_spin_when_nothing_more_can_be_on_its_way),

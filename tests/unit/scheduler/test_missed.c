@@ -1,4 +1,4 @@
-/* Missed slots: which run, which are dropped, and that the dropped ranges are exact. The model compares them with
+/* Missed due times: which run, which are dropped, and that the dropped ranges are exact. The model compares them with
  * the schedule at each change of the mark. */
 #include "sim.h"
 
@@ -81,12 +81,12 @@ static void test_execute_all_takes_the_newest_in_order(void **state)
     struct sim_job *job = job_of(sim, "* * * * *", MISSED_POLICY_EXECUTE_ALL, 100, 0);
     sim_sleep(sim, 3 * HOUR);
     sim_run_for(sim, SECOND);
-    assert_int_equal(sim_count(sim, job, TRIGGER_SCHEDULE, RUN_SUCCESS), 1); /* the slot of 11:00 is on time */
+    assert_int_equal(sim_count(sim, job, TRIGGER_SCHEDULE, RUN_SUCCESS), 1); /* the due time of 11:00 is on time */
     assert_int_equal(sim_count(sim, job, TRIGGER_CATCHUP, RUN_SUCCESS), 100);
     for (uint32_t i = 0; i < 100; i++)
         assert_true(sim_nth(sim, job, TRIGGER_CATCHUP, i)->scheduled_ms == SIM_START + (80 + i) * MINUTE);
     assert_int_equal(job->dropped[REASON_CATCHUP_LIMIT], 79);
-    assert_int_equal(job->slots, 180);
+    assert_int_equal(job->due_times, 180);
 }
 
 static void test_window_and_limit_give_two_ranges(void **state)
@@ -96,7 +96,8 @@ static void test_window_and_limit_give_two_ranges(void **state)
     sim_sleep(sim, 5 * HOUR + 30 * SECOND);
     sim_run_for(sim, SECOND);
     assert_int_equal(sim_count(sim, job, TRIGGER_CATCHUP, RUN_SUCCESS), 10);
-    assert_int_equal(job->dropped[REASON_CATCHUP_WINDOW], 240); /* the slot of 12:00 is an hour and half a minute old */
+    assert_int_equal(job->dropped[REASON_CATCHUP_WINDOW],
+                     240); /* the due time of 12:00 is an hour and half a minute old */
     assert_int_equal(job->dropped[REASON_CATCHUP_LIMIT], 50);
     assert_int_equal(job->range_total, 2);
 }
@@ -111,7 +112,7 @@ static void test_all_beyond_the_window(void **state)
     assert_int_equal(job->dropped[REASON_CATCHUP_WINDOW], 5);
 }
 
-/* More catch-up than one decision holds: strictly in order of time, and the mark never passes an undecided slot. */
+/* More catch-up than one decision holds: strictly in order of time, and the mark never passes an undecided due time. */
 static void test_catchup_limit_above_one_decision(void **state)
 {
     struct sim *sim = *state;
@@ -196,7 +197,7 @@ static void test_gap_beyond_counting(void **state)
     sim_check_settled(sim);
 }
 
-/* The newest missed slot is far from where the average distance predicts it, but it is found. */
+/* The newest missed due time is far from where the average distance predicts it, but it is found. */
 static void test_gap_beyond_counting_of_an_uneven_schedule(void **state)
 {
     for (int policy = 0; policy < MISSED_POLICY_COUNT; policy++) {
@@ -249,7 +250,7 @@ static void test_gap_again_and_again(void **state)
         sim_sleep(sim, (int64_t)random_below(&sim->random, (uint64_t)(HOUR)));
         sim_run_for(sim, (int64_t)random_below(&sim->random, (uint64_t)(MINUTE)));
     }
-    assert_true(job->slots > 10000); /* the model checks each of them */
+    assert_true(job->due_times > 10000); /* the model checks each of them */
 }
 
 int main(void)

@@ -1,4 +1,4 @@
-/* Slots that are due while a run of their job is active, and runs that wait for each other. */
+/* Due times that are due while a run of their job is active, and runs that wait for each other. */
 #include "sim.h"
 
 #include <stdio.h>
@@ -32,7 +32,7 @@ static void test_forbid_skips(void **state)
     struct sim_job *job = job_of(sim, "a", "* * * * *", CONCURRENCY_FORBID);
     sim->duration_ms = 150 * SECOND;
     sim_run_for(sim, 9 * MINUTE + SECOND);
-    assert_int_equal(job->skipped[REASON_OVERLAP], 6); /* two of three slots */
+    assert_int_equal(job->skipped[REASON_OVERLAP], 6); /* two of three due times */
     assert_int_equal(sim_count(sim, job, -1, RUN_SUCCESS), 2);
     sim_check_settled(sim);
 }
@@ -60,7 +60,7 @@ static void test_replace_cancels_and_goes_on(void **state)
     sim_check_settled(sim);
 }
 
-/* After an outage, one decision has a missed slot and late ones: the newest wins. */
+/* After an outage, one decision has a missed due time and late ones: the newest wins. */
 static void test_replace_runs_the_newest_after_an_outage(void **state)
 {
     struct sim *sim = *state;
@@ -83,7 +83,7 @@ static void test_replace_runs_the_newest_after_an_outage(void **state)
     assert_int_equal(open, 1);
 }
 
-/* The cancel does not succeed: newer slots replace the waiting run. */
+/* The cancel does not succeed: newer due times replace the waiting run. */
 static void test_replace_supersedes(void **state)
 {
     struct sim *sim = *state;
@@ -177,7 +177,7 @@ static void test_refused_release_keeps_the_order(void **state)
     assert_int_equal(sim->stale, 0);
 }
 
-/* Three missed slots: one is ready but has no node, and two wait for it. */
+/* Three missed due times: one is ready but has no node, and two wait for it. */
 static struct sim_job *two_that_wait(struct sim *sim)
 {
     struct sim_job *job = job_of(sim, "a", "* * * * *", CONCURRENCY_FORBID);

@@ -231,7 +231,7 @@ static void weather(struct sim *sim)
     sim->random_delay = below(sim, 2) == 0;
     sim->refuse_percent = below(sim, 4) == 0 ? (uint32_t)below(sim, 90) : 0;
     sim->refuse = below(sim, 12) == 0 ? STATUS_DISK_FULL : STATUS_OK;
-    sim->no_slots = below(sim, 12) == 0;
+    sim->no_due_times = below(sim, 12) == 0;
     sim->poke = true; /* the leader checks again when there is space */
     sim->lost_percent = below(sim, 5) == 0 ? (uint32_t)below(sim, 50) : 0;
 }
@@ -289,7 +289,7 @@ static void heal(struct sim *sim)
 {
     sim->refuse = STATUS_OK;
     sim->refuse_percent = sim->lost_percent = 0;
-    sim->no_slots = false;
+    sim->no_due_times = false;
     sim->delay_ms = 10;
     sim->random_delay = false;
     sim->random_runs = false;

@@ -148,7 +148,7 @@ static void test_catch_up_takes_half(void **state)
         sim_run_for(sim, 3 * SECOND);
         assert_in_range(under_way(sim, TRIGGER_CATCHUP), 0, 5);
         if (i == 0)
-            assert_int_equal(under_way(sim, -1), 6); /* including the slot that is on time */
+            assert_int_equal(under_way(sim, -1), 6); /* including the due time that is on time */
     }
     sim_run_for(sim, 3 * MINUTE);
     assert_int_equal(sim_count(sim, job, TRIGGER_CATCHUP, RUN_SUCCESS), 59);

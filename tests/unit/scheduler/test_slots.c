@@ -1,4 +1,4 @@
-/* Slots run at their time and only once, whatever the clock does. */
+/* Due times run at their time and only once, whatever the clock does. */
 #include "sim.h"
 
 #include <stdio.h>
@@ -157,7 +157,7 @@ static void test_clock_steps_back(void **state)
     sim_run_for(sim, 20 * MINUTE - 2 * SECOND); /* nothing runs twice */
     assert_int_equal(sim_count(sim, job, -1, -1), 30);
     sim_rebuild(sim, false, false);
-    sim_run_for(sim, MINUTE + 2 * SECOND); /* and slots after the mark run on time */
+    sim_run_for(sim, MINUTE + 2 * SECOND); /* and due times after the mark run on time */
     assert_int_equal(sim_count(sim, job, -1, -1), 31);
     sim_check_settled(sim);
 }
@@ -168,7 +168,7 @@ static void test_clock_steps_forward(void **state)
     struct job_spec spec = sim_spec("minutely", "* * * * *");
     struct sim_job *job = sim_create(sim, &spec);
     sim_run_for(sim, 5 * MINUTE + SECOND);
-    sim->skew_ms = HOUR; /* like any other gap: the slot of this minute, and the latest of 59 missed ones */
+    sim->skew_ms = HOUR; /* like any other gap: the due time of this minute, and the latest of 59 missed ones */
     sim_run_for(sim, SECOND);
     assert_int_equal(sim_count(sim, job, TRIGGER_SCHEDULE, RUN_SUCCESS), 6);
     assert_int_equal(sim_count(sim, job, TRIGGER_CATCHUP, RUN_SUCCESS), 1);
@@ -209,8 +209,8 @@ static void create_many(struct sim *sim, uint32_t count, const struct job_spec *
     }
 }
 
-/* An entry has at most DECISIONS_PER_ENTRY_MAX decisions or slots. That keeps it far below DECISION_ENTRY_BYTES_MAX,
- * even if each decision has a slot and both kinds of dropped ranges. */
+/* An entry has at most DECISIONS_PER_ENTRY_MAX decisions or due times. That keeps it far below
+ * DECISION_ENTRY_BYTES_MAX, even if each decision has a due time and both kinds of dropped ranges. */
 static void test_an_entry_has_limits(void **state)
 {
     struct sim *sim = *state;
@@ -226,7 +226,7 @@ static void test_an_entry_has_limits(void **state)
     assert_in_range(commands[0].command.size, DECISION_ENTRY_BYTES_MAX / 4, DECISION_ENTRY_BYTES_MAX);
 }
 
-static void test_an_entry_has_a_limit_of_slots(void **state)
+static void test_an_entry_has_a_limit_of_due_times(void **state)
 {
     struct sim *sim = *state;
     const struct scheduler_command *commands;
@@ -329,7 +329,7 @@ int main(void)
         TEST(test_clock_steps_forward),
         TEST(test_many_jobs_at_one_instant),
         TEST(test_an_entry_has_limits),
-        TEST(test_an_entry_has_a_limit_of_slots),
+        TEST(test_an_entry_has_a_limit_of_due_times),
         TEST(test_a_job_of_an_unknown_zone_is_held),
         TEST(test_not_leading_says_nothing),
     };

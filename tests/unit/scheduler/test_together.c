@@ -370,7 +370,7 @@ static void wait_for_pings(struct sim *sim, enum sim_trouble trouble)
 
 /* --- backfills --- */
 
-/* Slots that are due meanwhile wait for the runs of the backfill. */
+/* Due times that are due meanwhile wait for the runs of the backfill. */
 static void fill_one_by_one(struct sim *sim, enum sim_trouble trouble)
 {
     const struct sim_job *job = create(sim, "a", "*/5 * * * *", CONCURRENCY_FORBID, false);

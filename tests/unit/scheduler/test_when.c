@@ -17,9 +17,9 @@ static void each_minute(struct sim *sim, int first, int last, enum sim_trouble t
 
 /* --- jitter --- */
 
-static int64_t delay_of(const struct sim_job *job, int64_t slot_ms, int64_t most_ms)
+static int64_t delay_of(const struct sim_job *job, int64_t due_time_ms, int64_t most_ms)
 {
-    return (int64_t)(hash64((uint64_t)slot_ms, job->id.bytes, sizeof job->id.bytes) % (uint64_t)most_ms);
+    return (int64_t)(hash64((uint64_t)due_time_ms, job->id.bytes, sizeof job->id.bytes) % (uint64_t)most_ms);
 }
 
 static void start_later(struct sim *sim, enum sim_trouble trouble)
@@ -38,7 +38,7 @@ static void start_later(struct sim *sim, enum sim_trouble trouble)
     assert_true(llabs(run->assigned_ms - start_ms) <= 6 * SECOND);
 }
 
-/* Less than the time to the next slot, so that runs keep their order; with locks too. */
+/* Less than the time to the next due time, so that runs keep their order; with locks too. */
 static void start_later_than_its_turn(struct sim *sim, enum sim_trouble trouble)
 {
     static const char locks[] = "disk";
@@ -57,8 +57,8 @@ static void start_later_than_its_turn(struct sim *sim, enum sim_trouble trouble)
     assert_int_equal(job->skipped[REASON_OVERLAP], 0);
 }
 
-/* The slot that an edit takes with it is delayed, too. */
-static void delay_a_slot_of_an_edit(struct sim *sim, enum sim_trouble trouble)
+/* The due time that an edit takes with it is delayed, too. */
+static void delay_a_due_time_of_an_edit(struct sim *sim, enum sim_trouble trouble)
 {
     struct job_spec spec = sim_spec("a", "30 8 * * *");
     spec.rules.jitter_ms = 20 * MINUTE;
@@ -106,7 +106,7 @@ static void leave_after_the_last_run(struct sim *sim, enum sim_trouble trouble)
     assert_int_equal(sim_rows(sim, STATE_EVENTS), 0);
 }
 
-/* An edit takes the last slot with it, and says that the job is enabled. */
+/* An edit takes the last due time with it, and says that the job is enabled. */
 static void end_after_an_edit(struct sim *sim, enum sim_trouble trouble)
 {
     struct job_spec spec = sim_spec("a", "* * * * *");
@@ -254,7 +254,7 @@ static void fail_a_few_times(struct sim *sim, enum sim_trouble trouble)
     assert_false(job->enabled);
 }
 
-/* Long outages: refused slots are not looked at one by one. */
+/* Long outages: refused due times are not looked at one by one. */
 static void a_pause_of_weeks_takes_no_time(void **state)
 {
     struct sim *sim = sim_new(29);
@@ -279,7 +279,7 @@ static void a_pause_of_weeks_takes_no_time(void **state)
     }
 EACH(test_jitter, start_later)
 EACH(test_jitter_and_locks, start_later_than_its_turn)
-EACH(test_jitter_of_an_edit, delay_a_slot_of_an_edit)
+EACH(test_jitter_of_an_edit, delay_a_due_time_of_an_edit)
 EACH(test_bounds, stay_within_bounds)
 EACH(test_after_last, leave_after_the_last_run)
 EACH(test_after_last_and_an_edit, end_after_an_edit)

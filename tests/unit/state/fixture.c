@@ -430,18 +430,18 @@ struct apply_result decide(struct fixture *f, const struct decision *decision, c
 struct apply_result fire(struct fixture *f, uint64_t serial, enum run_trigger trigger_kind,
                          const struct placement_node *node, struct id *ret_execution)
 {
-    struct decided_slot slot = {.execution = fixture_id(f),
-                                .scheduled_ms = f->now_ms,
-                                .trigger = trigger_kind,
-                                .node = node ? 0 : NODE_NONE,
-                                .reason = node ? REASON_NONE : REASON_CAPACITY};
+    struct decided_due_time due_time = {.execution = fixture_id(f),
+                                        .scheduled_ms = f->now_ms,
+                                        .trigger = trigger_kind,
+                                        .node = node ? 0 : NODE_NONE,
+                                        .reason = node ? REASON_NONE : REASON_CAPACITY};
     struct decision decision = {.serial = serial,
                                 .job_version = spec_of(f, serial).version,
                                 .from_mark_ms = marks_of(f, serial).mark_ms,
                                 .to_mark_ms = f->now_ms,
-                                .slot_count = 1,
-                                .slots = &slot};
-    *ret_execution = slot.execution;
+                                .due_time_count = 1,
+                                .due_times = &due_time};
+    *ret_execution = due_time.execution;
     return decide(f, &decision, node);
 }
 

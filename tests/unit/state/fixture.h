@@ -83,10 +83,10 @@ struct apply_result put_job(struct fixture *f, const struct job_spec *spec, cons
 uint64_t create_job(struct fixture *f, const struct job_spec *spec, struct id *ret_id);
 struct apply_result delete_job(struct fixture *f, const struct id *id, bool cancel_running, const struct decision *due);
 struct apply_result enable_job(struct fixture *f, const struct id *id, bool enabled, const struct decision *due);
-/* Applies one decision with these slots, on `node` or without a node. It covers the time from the job's mark to the
- * last slot. */
+/* Applies one decision with these due times, on `node` or without a node. It covers the time from the job's mark to the
+ * last due time. */
 struct apply_result decide(struct fixture *f, const struct decision *decision, const struct placement_node *node);
-/* Creates a run for one slot at the current time. */
+/* Creates a run for one due time at the current time. */
 struct apply_result fire(struct fixture *f, uint64_t serial, enum run_trigger trigger,
                          const struct placement_node *node, struct id *ret_execution);
 struct placement_node node_up(struct fixture *f, const char *name, uint64_t session);

@@ -14,10 +14,10 @@
 
 static const struct id id_a = {{0xa}}, id_b = {{0xb}};
 static const struct placement_node nodes[2] = {{"n1", 11}, {"n2", 22}};
-static const struct decided_slot slots[2] = {{{{1}}, 100, TRIGGER_SCHEDULE, 1, REASON_NONE, 2},
-                                             {{{2}}, 200, TRIGGER_CATCHUP, NODE_NONE, REASON_CAPACITY, 0}};
+static const struct decided_due_time due_times[2] = {{{{1}}, 100, TRIGGER_SCHEDULE, 1, REASON_NONE, 2},
+                                                     {{{2}}, 200, TRIGGER_CATCHUP, NODE_NONE, REASON_CAPACITY, 0}};
 static const struct decided_range ranges[1] = {{1, 50, 9, true, REASON_MISSED}};
-static const struct decision decision = {7, 3, 10, 200, true, 2, 1, slots, ranges, 2, nodes};
+static const struct decision decision = {7, 3, 10, 200, true, 2, 1, due_times, ranges, 2, nodes};
 
 static void decision_same(struct decision_reader *got, uint32_t node_count, bool placed)
 {
@@ -27,20 +27,20 @@ static void decision_same(struct decision_reader *got, uint32_t node_count, bool
     assert_int_equal(got->decision.to_mark_ms, 200);
     assert_true(got->decision.disable_after);
     for (int i = 0; i < 2; i++) {
-        struct decided_slot slot = take_slot(&got->slots, node_count);
-        assert_memory_equal(slot.execution.bytes, slots[i].execution.bytes, 16);
-        assert_int_equal(slot.scheduled_ms, slots[i].scheduled_ms);
-        assert_int_equal(slot.trigger, slots[i].trigger);
-        assert_int_equal(slot.node, placed ? slots[i].node : NODE_NONE);
-        assert_int_equal(slot.reason, slots[i].reason);
-        assert_int_equal(slot.home, slots[i].home);
+        struct decided_due_time due_time = take_due_time(&got->due_times, node_count);
+        assert_memory_equal(due_time.execution.bytes, due_times[i].execution.bytes, 16);
+        assert_int_equal(due_time.scheduled_ms, due_times[i].scheduled_ms);
+        assert_int_equal(due_time.trigger, due_times[i].trigger);
+        assert_int_equal(due_time.node, placed ? due_times[i].node : NODE_NONE);
+        assert_int_equal(due_time.reason, due_times[i].reason);
+        assert_int_equal(due_time.home, due_times[i].home);
     }
     struct decided_range range = take_range(&got->ranges);
     assert_int_equal(range.first_ms, 1);
     assert_int_equal(range.last_ms, 50);
     assert_int_equal(range.count, 9);
     assert_true(range.at_least);
-    assert_true(reader_done(&got->slots) && reader_done(&got->ranges));
+    assert_true(reader_done(&got->due_times) && reader_done(&got->ranges));
 }
 
 /* Encodes a sample; decodes a body and compares it if it is complete. */
@@ -501,8 +501,8 @@ static void impossible_values(void **state)
     report_encode(&report, 1, &command);
     assert_false(decode(COMMAND_REPORT, command_body(buffer_bytes(&command))));
     buffer_clear(&command);
-    struct decided_slot slot = {.execution = id_a, .node = 2};
-    struct decision wrong = {.slot_count = 1, .slots = &slot};
+    struct decided_due_time due_time = {.execution = id_a, .node = 2};
+    struct decision wrong = {.due_time_count = 1, .due_times = &due_time};
     struct decide_builder builder;
     struct decision_reader got;
     decide_begin(&builder, &command, NULL, 0);
@@ -513,20 +513,21 @@ static void impossible_values(void **state)
     assert_int_equal(take_u32(&r), 1);
     take_decision(&r, &got);
     assert_false(r.failed);
-    (void)take_slot(&got.slots, 2);
-    assert_true(got.slots.failed);
+    (void)take_due_time(&got.due_times, 2);
+    assert_true(got.due_times.failed);
     buffer_clear(&command);
-    slot = (struct decided_slot){.execution = id_a, .node = NODE_NONE, .home = 3};
+    due_time = (struct decided_due_time){.execution = id_a, .node = NODE_NONE, .home = 3};
     job_delete_encode(
         &(struct job_delete){
-            .id = id_a, .due = &(struct decision){.slot_count = 1, .slots = &slot, .node_count = 2, .nodes = nodes}},
+            .id = id_a,
+            .due = &(struct decision){.due_time_count = 1, .due_times = &due_time, .node_count = 2, .nodes = nodes}},
         &command);
     struct job_delete delete;
     r = command_body(buffer_bytes(&command));
     take_job_delete(&r, &delete, &got);
     assert_true(reader_done(&r));
-    (void)take_slot(&got.slots, got.node_count);
-    assert_true(got.slots.failed);
+    (void)take_due_time(&got.due_times, got.node_count);
+    assert_true(got.due_times.failed);
     buffer_clear(&command);
     trigger_run_encode(&(struct trigger_run){.job = id_a, .execution = id_a, .home_count = 1, .homes = {{id_b, "n1"}}},
                        &command);

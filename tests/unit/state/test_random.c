@@ -14,7 +14,7 @@
 #include "state/runs/approval.h"
 #include "state/snapshot/snapshot.h"
 
-enum { JOBS = 6, NOTIFIER = JOBS - 1 /* its place among the jobs, from level 2 on */, NODES = 3, SLOTS_MAX = 4 };
+enum { JOBS = 6, NOTIFIER = JOBS - 1 /* its place among the jobs, from level 2 on */, NODES = 3, DUE_TIMES_MAX = 4 };
 
 struct world {
     bool has_approvals; /* at level 3; in half of the histories */
@@ -73,7 +73,7 @@ static bool find_job(struct world *w, const struct id *id, struct job_row *ret)
 
 struct due {
     struct decision decision;
-    struct decided_slot slots[SLOTS_MAX];
+    struct decided_due_time due_times[DUE_TIMES_MAX];
     struct decided_range range;
 };
 
@@ -89,30 +89,30 @@ static void make_decision(struct world *w, uint64_t serial, uint32_t version, st
                                       .job_version = version,
                                       .from_mark_ms = marks.mark_ms,
                                       .to_mark_ms = to,
-                                      .slot_count = below(w, SLOTS_MAX + 1),
-                                      .slots = ret->slots,
+                                      .due_time_count = below(w, DUE_TIMES_MAX + 1),
+                                      .due_times = ret->due_times,
                                       .range_count = chance(w, 20),
                                       .ranges = &ret->range,
                                       .disable_after = chance(w, 3)};
     if (chance(w, 10))
         ret->decision.from_mark_ms -= 1;
-    for (uint32_t i = 0; i < ret->decision.slot_count; i++)
-        ret->slots[i] = (struct decided_slot){.execution = fixture_id(w->f),
-                                              .scheduled_ms = to - i,
-                                              .trigger = triggers[below(w, ARRAY_COUNT(triggers))],
-                                              .node = chance(w, 70) ? (uint8_t)below(w, NODES) : NODE_NONE,
-                                              .reason = REASON_CAPACITY,
-                                              .home = (uint8_t)below(w, NODES + 1)};
+    for (uint32_t i = 0; i < ret->decision.due_time_count; i++)
+        ret->due_times[i] = (struct decided_due_time){.execution = fixture_id(w->f),
+                                                      .scheduled_ms = to - i,
+                                                      .trigger = triggers[below(w, ARRAY_COUNT(triggers))],
+                                                      .node = chance(w, 70) ? (uint8_t)below(w, NODES) : NODE_NONE,
+                                                      .reason = REASON_CAPACITY,
+                                                      .home = (uint8_t)below(w, NODES + 1)};
     ret->decision.node_count = NODES;
     ret->decision.nodes = w->nodes;
     ret->range = (struct decided_range){.first_ms = to, .last_ms = to, .count = 1, .reason = REASON_MISSED};
 }
 
 /* Parents have lower places, so that most edits make no cycle. */
-static void choose_rules(struct world *w, uint32_t slot, struct job_spec *spec, struct buffer *parents)
+static void choose_rules(struct world *w, uint32_t due_time, struct job_spec *spec, struct buffer *parents)
 {
     struct job_row row;
-    if (slot == NOTIFIER) {
+    if (due_time == NOTIFIER) {
         (void)snprintf(spec->name, sizeof spec->name, NOTIFIER_PREFIX "ops");
         spec->rules.tells = (1 << (EVENT_SILENT + 1)) - (1 << EVENT_FAILED);
         spec->concurrency = CONCURRENCY_ALLOW;
@@ -127,7 +127,7 @@ static void choose_rules(struct world *w, uint32_t slot, struct job_spec *spec, 
         spec->rules.approval_timeout_ms = below(w, 2) * 20000;
     }
     spec->rules.max_runs = chance(w, 10) ? 1 + below(w, 5) : 0;
-    for (uint32_t i = 0; i < slot; i++) {
+    for (uint32_t i = 0; i < due_time; i++) {
         if (!chance(w, 55) || !find_job(w, &w->jobs[i], &row))
             continue;
         buffer_append(parents, w->jobs[i].bytes, sizeof(struct id));
@@ -140,11 +140,11 @@ static void choose_rules(struct world *w, uint32_t slot, struct job_spec *spec, 
 static void gen_put(struct world *w, struct buffer *out)
 {
     static const struct bytes documents[] = {{"{\"a\":1}", 7}, {"{\"b\":[1,2,3]}", 13}};
-    uint32_t slot = below(w, JOBS);
+    uint32_t due_time = below(w, JOBS);
     struct job_row row = {.version = 0};
     struct due due;
-    bool exists = find_job(w, &w->jobs[slot], &row);
-    struct job_put put = {.id = w->jobs[slot],
+    bool exists = find_job(w, &w->jobs[due_time], &row);
+    struct job_put put = {.id = w->jobs[due_time],
                           .expected_version = exists ? row.version : 0,
                           .resets_mark = chance(w, 50),
                           .spec = spec_named("x"),
@@ -166,7 +166,7 @@ static void gen_put(struct world *w, struct buffer *out)
         put.expected_version++;
     struct buffer parents = command_buffer();
     if (w->level > 1)
-        choose_rules(w, slot, &put.spec, &parents);
+        choose_rules(w, due_time, &put.spec, &parents);
     job_put_encode(&put, out);
     if (w->level > 1)
         command_add_field(out, COMMAND_FIELD_DEPENDS, buffer_bytes(&parents));
@@ -175,21 +175,21 @@ static void gen_put(struct world *w, struct buffer *out)
 
 static void gen_delete_or_enable(struct world *w, struct buffer *out, bool delete)
 {
-    uint32_t slot = below(w, JOBS);
+    uint32_t due_time = below(w, JOBS);
     struct job_row row;
     struct due due;
     const struct decision *decision = NULL;
-    if (find_job(w, &w->jobs[slot], &row) && chance(w, 50)) {
+    if (find_job(w, &w->jobs[due_time], &row) && chance(w, 50)) {
         make_decision(w, row.serial, row.version, &due);
         decision = &due.decision;
     }
     if (delete) {
-        struct job_delete item = {.id = w->jobs[slot], .cancel_running = chance(w, 50), .due = decision};
+        struct job_delete item = {.id = w->jobs[due_time], .cancel_running = chance(w, 50), .due = decision};
         job_delete_encode(&item, out);
         if (chance(w, 50))
-            w->jobs[slot] = fixture_id(w->f);
+            w->jobs[due_time] = fixture_id(w->f);
     } else {
-        struct job_enable item = {.id = w->jobs[slot], .enabled = chance(w, 70), .due = decision};
+        struct job_enable item = {.id = w->jobs[due_time], .enabled = chance(w, 70), .due = decision};
         job_enable_encode(&item, out);
     }
 }

@@ -20,10 +20,10 @@ static void on_up(void *arg, struct transport_link link, const struct hello *rem
 {
     struct node *node = arg;
     struct side *side = is_dialled ? &node->dialled : &node->accepted;
-    side->up[remote->lane]++;
+    side->up[remote->channel]++;
     side->ups++;
     side->downs_since_up = 0;
-    side->newest[remote->lane] = link;
+    side->newest[remote->channel] = link;
 }
 
 static void on_down(void *arg, struct transport_link link, const struct hello *remote, bool is_dialled)
@@ -31,8 +31,8 @@ static void on_down(void *arg, struct transport_link link, const struct hello *r
     struct node *node = arg;
     struct side *side = is_dialled ? &node->dialled : &node->accepted;
     (void)link;
-    assert_true(side->up[remote->lane] > 0);
-    side->up[remote->lane]--;
+    assert_true(side->up[remote->channel] > 0);
+    side->up[remote->channel]--;
     side->downs++;
     side->downs_since_up++;
 }
@@ -178,8 +178,8 @@ bool are_linked(struct harness *h, int a, int b)
 {
     const struct node *nodes[] = {&h->nodes[a], &h->nodes[b]};
     for (int i = 0; i < 2; i++)
-        for (int lane = 0; lane < LANE_COUNT; lane++)
-            if (nodes[i]->dialled.up[lane] == 0 || nodes[i]->accepted.up[lane] == 0)
+        for (int channel = 0; channel < CHANNEL_COUNT; channel++)
+            if (nodes[i]->dialled.up[channel] == 0 || nodes[i]->accepted.up[channel] == 0)
                 return false;
     return true;
 }

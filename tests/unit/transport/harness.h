@@ -10,8 +10,8 @@
 enum { NODES_MAX = 4, KEPT_MAX = 1 << 22 };
 
 struct side { /* links that are up, according to the callbacks */
-    uint32_t up[LANE_COUNT], ups, downs, downs_since_up;
-    struct transport_link newest[LANE_COUNT];
+    uint32_t up[CHANNEL_COUNT], ups, downs, downs_since_up;
+    struct transport_link newest[CHANNEL_COUNT];
 };
 
 struct node {
@@ -62,6 +62,6 @@ void turn(struct harness *h); /* runs the loop once, waiting at most 20 ms */
                 fail_msg("never came true: %s", #condition);                                                           \
         }                                                                                                              \
     } while (0)
-bool are_linked(struct harness *h, int a, int b); /* in both directions, on both lanes */
+bool are_linked(struct harness *h, int a, int b); /* in both directions, on both channels */
 
 #endif

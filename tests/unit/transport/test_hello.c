@@ -9,7 +9,7 @@ static struct hello sample(void)
 {
     return (struct hello){.protocol_min = 1,
                           .protocol_max = 3,
-                          .lane = LANE_BULK,
+                          .channel = CHANNEL_BULK,
                           .cluster_id = {{1, 2, 3}},
                           .node = 7,
                           .session = 8,
@@ -53,7 +53,7 @@ static void there_and_back(void **state)
     assert_int_equal(hello_decode(buffer_bytes(&out), &got, &err), STATUS_OK);
     assert_int_equal(got.protocol_min, 1);
     assert_int_equal(got.protocol_max, 3);
-    assert_int_equal(got.lane, LANE_BULK);
+    assert_int_equal(got.channel, CHANNEL_BULK);
     assert_int_equal(id_compare(&got.cluster_id, &hello.cluster_id), 0);
     assert_int_equal(got.node, 7);
     assert_int_equal(got.session, 8);
@@ -152,7 +152,7 @@ static void what_no_node_would_say(void **state)
     hello.protocol_max = 0;
     refused(hello, "protocol");
     hello = sample();
-    hello.lane = LANE_COUNT;
+    hello.channel = CHANNEL_COUNT;
     refused(hello, "lane");
     hello = sample();
     hello.name[0] = '\0';

@@ -30,15 +30,15 @@ static void pause_reading(struct harness *h, int i, bool paused)
             link_set_reading(h->nodes[i].transport->links[l], !paused);
 }
 
-/* Bytes waiting on a lane to the only peer. */
-static size_t waiting(struct harness *h, int i, enum transport_lane lane)
+/* Bytes waiting on a channel to the only peer. */
+static size_t waiting(struct harness *h, int i, enum transport_channel channel)
 {
-    return link_waiting(h->nodes[i].transport->peers->dials[lane].link);
+    return link_waiting(h->nodes[i].transport->peers->dials[channel].link);
 }
 
-static bool send_text(struct harness *h, int from, int to, enum transport_lane lane, const char *text)
+static bool send_text(struct harness *h, int from, int to, enum transport_channel channel, const char *text)
 {
-    return transport_send(h->nodes[from].transport, (uint64_t)to + 1, lane, 20, (struct bytes){text, strlen(text)});
+    return transport_send(h->nodes[from].transport, (uint64_t)to + 1, channel, 20, (struct bytes){text, strlen(text)});
 }
 
 static void frames_both_ways(void **state)
@@ -46,9 +46,9 @@ static void frames_both_ways(void **state)
     struct harness h;
     (void)state;
     start_two(&h);
-    assert_true(send_text(&h, 0, 1, LANE_CONTROL, "one "));
-    assert_true(send_text(&h, 0, 1, LANE_CONTROL, "two "));
-    assert_true(send_text(&h, 1, 0, LANE_BULK, "three"));
+    assert_true(send_text(&h, 0, 1, CHANNEL_CONTROL, "one "));
+    assert_true(send_text(&h, 0, 1, CHANNEL_CONTROL, "two "));
+    assert_true(send_text(&h, 1, 0, CHANNEL_BULK, "three"));
     AWAIT(&h, h.nodes[1].frames == 2 && h.nodes[0].frames == 1);
     assert_memory_equal(h.nodes[1].kept.data, "one two ", 8);
     assert_int_equal(h.nodes[1].newest_from, 1);
@@ -56,7 +56,7 @@ static void frames_both_ways(void **state)
     assert_memory_equal(h.nodes[0].kept.data, "three", 5);
     assert_int_equal(node_stats(&h, 0).dialled_up, 2);
     assert_int_equal(node_stats(&h, 0).accepted_up, 2);
-    assert_false(send_text(&h, 0, 2, LANE_CONTROL, "to nobody"));
+    assert_false(send_text(&h, 0, 2, CHANNEL_CONTROL, "to nobody"));
     assert_int_equal(node_stats(&h, 0).frames_dropped, 1);
     harness_end(&h);
 }
@@ -70,14 +70,14 @@ static void every_byte_in_order(void **state)
     for (size_t i = 0; i < TRANSPORT_FRAME_MAX; i++)
         large[i] = (uint8_t)(i * 2654435761u >> 13);
     start_two(&h);
-    assert_true(transport_send(h.nodes[0].transport, 2, LANE_BULK, 20, (struct bytes){large, TRANSPORT_FRAME_MAX}));
+    assert_true(transport_send(h.nodes[0].transport, 2, CHANNEL_BULK, 20, (struct bytes){large, TRANSPORT_FRAME_MAX}));
     AWAIT(&h, h.nodes[1].frames == 1);
     assert_int_equal(h.nodes[1].kept.size, TRANSPORT_FRAME_MAX);
     assert_memory_equal(h.nodes[1].kept.data, large, TRANSPORT_FRAME_MAX);
     buffer_clear(&h.nodes[1].kept);
     for (size_t at = 0, size = 0; at + size <= 200000; at += size, size = size * 3 / 2 + 1)
-        assert_true(transport_send(h.nodes[0].transport, 2, LANE_BULK, 20, (struct bytes){large + at, size}));
-    AWAIT(&h, waiting(&h, 0, LANE_BULK) == 0 && h.nodes[1].kept.size > 100000);
+        assert_true(transport_send(h.nodes[0].transport, 2, CHANNEL_BULK, 20, (struct bytes){large + at, size}));
+    AWAIT(&h, waiting(&h, 0, CHANNEL_BULK) == 0 && h.nodes[1].kept.size > 100000);
     assert_memory_equal(h.nodes[1].kept.data, large, h.nodes[1].kept.size);
     free(large);
     harness_end(&h);
@@ -93,20 +93,20 @@ static void a_full_outbox(void **state)
     start_two(&h);
     pause_reading(&h, 1, true);
     for (int i = 0; i < 200; i++) {
-        if (transport_send(h.nodes[0].transport, 2, LANE_CONTROL, 20, (struct bytes){chunk, sizeof chunk}))
+        if (transport_send(h.nodes[0].transport, 2, CHANNEL_CONTROL, 20, (struct bytes){chunk, sizeof chunk}))
             taken++;
         transport_flush(h.nodes[0].transport);
     }
     assert_in_range(taken, (TRANSPORT_OUTBOX_MAX >> 20) - 1, TRANSPORT_OUTBOX_MAX >> 20);
-    assert_true(waiting(&h, 0, LANE_CONTROL) <= TRANSPORT_OUTBOX_MAX + (1 << 20));
+    assert_true(waiting(&h, 0, CHANNEL_CONTROL) <= TRANSPORT_OUTBOX_MAX + (1 << 20));
     assert_int_equal(node_stats(&h, 0).frames_dropped, 200 - taken);
-    assert_true(send_text(&h, 0, 1, LANE_BULK, "x")); /* the other lane still works */
+    assert_true(send_text(&h, 0, 1, CHANNEL_BULK, "x")); /* the other channel still works */
     pause_reading(&h, 1, false);
     buffer_deinit(&h.nodes[1].kept);
     buffer_init(&h.nodes[1].kept, 32 << 20);
     AWAIT(&h, h.nodes[1].frames == taken + 1);
     assert_int_equal(h.nodes[1].kept.size, (size_t)taken * sizeof chunk + 1);
-    assert_true(send_text(&h, 0, 1, LANE_CONTROL, "again"));
+    assert_true(send_text(&h, 0, 1, CHANNEL_CONTROL, "again"));
     AWAIT(&h, h.nodes[1].frames == taken + 2);
     harness_end(&h);
 }
@@ -118,13 +118,13 @@ static void a_peer_that_restarts(void **state)
     start_two(&h);
     for (int round = 0; round < 3; round++) {
         node_stop(&h, 1);
-        AWAIT(&h, h.nodes[0].dialled.up[LANE_CONTROL] == 0 && h.nodes[0].accepted.up[LANE_CONTROL] == 0);
-        assert_false(send_text(&h, 0, 1, LANE_CONTROL, "lost"));
+        AWAIT(&h, h.nodes[0].dialled.up[CHANNEL_CONTROL] == 0 && h.nodes[0].accepted.up[CHANNEL_CONTROL] == 0);
+        assert_false(send_text(&h, 0, 1, CHANNEL_CONTROL, "lost"));
         node_start(&h, 1, with_tls != NULL ? &tls_of[1] : NULL);
         node_dials(&h, 1, 1);
         AWAIT(&h, are_linked(&h, 0, 1));
     }
-    assert_true(send_text(&h, 0, 1, LANE_CONTROL, "found"));
+    assert_true(send_text(&h, 0, 1, CHANNEL_CONTROL, "found"));
     AWAIT(&h, h.nodes[1].frames == 1);
     assert_int_equal(h.nodes[0].dialled.ups - h.nodes[0].dialled.downs, 2);
     harness_end(&h);
@@ -135,12 +135,12 @@ static void a_member_that_leaves(void **state)
     struct harness h;
     (void)state;
     start_two(&h);
-    struct transport_link old = h.nodes[0].dialled.newest[LANE_CONTROL];
+    struct transport_link old = h.nodes[0].dialled.newest[CHANNEL_CONTROL];
     node_dials(&h, 0, 0);
-    assert_false(send_text(&h, 0, 1, LANE_CONTROL, "gone"));
+    assert_false(send_text(&h, 0, 1, CHANNEL_CONTROL, "gone"));
     assert_false(transport_answer(h.nodes[0].transport, old, 20, (struct bytes){"x", 1}));
     AWAIT(&h, h.nodes[0].dialled.downs == 2 && h.nodes[0].accepted.downs >= 2);
-    assert_true(h.nodes[0].dialled.up[LANE_CONTROL] == 0);
+    assert_true(h.nodes[0].dialled.up[CHANNEL_CONTROL] == 0);
     harness_end(&h);
 }
 
@@ -152,7 +152,7 @@ static void the_same_peers_again(void **state)
     node_dials(&h, 0, 2);
     turn(&h);
     assert_int_equal(h.nodes[0].dialled.downs, 0);
-    assert_true(send_text(&h, 0, 1, LANE_CONTROL, "still here"));
+    assert_true(send_text(&h, 0, 1, CHANNEL_CONTROL, "still here"));
     AWAIT(&h, h.nodes[1].frames == 1);
     harness_end(&h);
 }
@@ -167,7 +167,7 @@ static void a_peer_that_moves(void **state)
     h.nodes[1].port = 0;
     node_start(&h, 1, with_tls != NULL ? &tls_of[1] : NULL);
     node_dials(&h, 1, 1);
-    AWAIT(&h, h.nodes[0].accepted.up[LANE_CONTROL] == 1);
+    AWAIT(&h, h.nodes[0].accepted.up[CHANNEL_CONTROL] == 1);
     node_dials(&h, 0, 2);
     AWAIT(&h, are_linked(&h, 0, 1));
     harness_end(&h);
@@ -186,7 +186,7 @@ static void links_that_replace_others(void **state)
     node_dials(&h, 2, 2);
     AWAIT(&h, h.nodes[1].accepted.ups == 4);
     turn(&h);
-    assert_int_equal(h.nodes[1].accepted.downs, 0); /* one link of each lane is up, as before */
+    assert_int_equal(h.nodes[1].accepted.downs, 0); /* one link of each channel is up, as before */
     assert_int_equal(node_stats(&h, 1).accepted_up, 2);
     harness_end(&h);
 }
@@ -203,13 +203,13 @@ static void by_address_alone(void **state)
                                      {.address = h.nodes[1].address}}; /* the node itself too */
     assert_int_equal(transport_set_peers(h.nodes[0].transport, peers, 2, &err), STATUS_OK);
     AWAIT(&h, h.nodes[0].dialled.ups == 2);
-    assert_true(
-        transport_answer(h.nodes[0].transport, h.nodes[0].dialled.newest[LANE_CONTROL], 30, (struct bytes){"join", 4}));
+    assert_true(transport_answer(h.nodes[0].transport, h.nodes[0].dialled.newest[CHANNEL_CONTROL], 30,
+                                 (struct bytes){"join", 4}));
     AWAIT(&h, h.nodes[1].frames == 1);
     assert_int_equal(h.nodes[1].newest_type, 30);
     /* The answer comes on the same link. */
-    assert_true(
-        transport_answer(h.nodes[1].transport, h.nodes[1].accepted.newest[LANE_CONTROL], 31, (struct bytes){"ok", 2}));
+    assert_true(transport_answer(h.nodes[1].transport, h.nodes[1].accepted.newest[CHANNEL_CONTROL], 31,
+                                 (struct bytes){"ok", 2}));
     AWAIT(&h, h.nodes[0].frames == 1);
     assert_int_equal(h.nodes[0].dialled.ups, 2);
     harness_end(&h);
@@ -281,8 +281,8 @@ static void one_name_for_all(void **state)
     (void)snprintf(address, sizeof address, "many.test:%d", h.nodes[0].port);
     struct transport_peer peer = {.address = address};
     assert_int_equal(transport_set_peers(h.nodes[0].transport, &peer, 1, &err), STATUS_OK);
-    AWAIT(&h, h.nodes[0].dialled.up[LANE_CONTROL] == 1 && h.nodes[0].dialled.up[LANE_BULK] == 1);
-    assert_int_equal(h.nodes[1].accepted.ups, LANE_COUNT);
+    AWAIT(&h, h.nodes[0].dialled.up[CHANNEL_CONTROL] == 1 && h.nodes[0].dialled.up[CHANNEL_BULK] == 1);
+    assert_int_equal(h.nodes[1].accepted.ups, CHANNEL_COUNT);
     harness_end(&h);
 }
 
@@ -302,10 +302,10 @@ static void peers_that_cannot_be(void **state)
     for (uint32_t i = 0; i < COUNT_OF(many); i++)
         many[i] = (struct transport_peer){.id = 100 + i, .address = "127.0.0.1:1"};
     assert_int_equal(transport_set_peers(h.nodes[0].transport, many, TRANSPORT_PEERS_MAX + 1, &err), STATUS_TOO_MANY);
-    assert_true(send_text(&h, 0, 1, LANE_CONTROL, "as before"));
+    assert_true(send_text(&h, 0, 1, CHANNEL_CONTROL, "as before"));
     assert_int_equal(transport_set_peers(h.nodes[0].transport, many, TRANSPORT_PEERS_MAX, &err), STATUS_OK);
     AWAIT(&h, node_stats(&h, 0).dials_failed >= TRANSPORT_PEERS_MAX);
-    assert_true(TRANSPORT_PEERS_MAX * LANE_COUNT < TRANSPORT_LINKS_MAX);
+    assert_true(TRANSPORT_PEERS_MAX * CHANNEL_COUNT < TRANSPORT_LINKS_MAX);
     harness_end(&h);
 }
 
@@ -350,7 +350,7 @@ static void new_keys_for_new_links(void **state)
     wrong.key_file = tls_of[1].key_file;
     assert_int_equal(reload_tls(h.nodes[0].transport, &wrong, &err), STATUS_INVALID);
     assert_int_equal(reload_tls(h.nodes[0].transport, &tls_of[1], &err), STATUS_OK);
-    assert_true(send_text(&h, 0, 1, LANE_CONTROL, "no link is down"));
+    assert_true(send_text(&h, 0, 1, CHANNEL_CONTROL, "no link is down"));
     AWAIT(&h, h.nodes[1].frames == 1);
     assert_in_range(transport_tls_expires_s(h.nodes[0].transport) - time(NULL), 86400, 10 * 86400);
     node_stop(&h, 1);
@@ -374,14 +374,14 @@ static void keep_sending(struct harness *h, uint32_t ups)
     uint64_t until = uv_hrtime() + UINT64_C(30000000000);
     while (h->nodes[0].dialled.ups < ups || h->nodes[1].dialled.ups < ups || !is_one_of_each(h)) {
         for (int i = 0; i < 2; i++)
-            for (int lane = 0; lane < LANE_COUNT; lane++)
-                assert_true(transport_send(h->nodes[i].transport, (uint64_t)2 - (uint64_t)i, (enum transport_lane)lane,
-                                           20, (struct bytes){&sent, sizeof sent}));
+            for (int channel = 0; channel < CHANNEL_COUNT; channel++)
+                assert_true(transport_send(h->nodes[i].transport, (uint64_t)2 - (uint64_t)i,
+                                           (enum transport_channel)channel, 20, (struct bytes){&sent, sizeof sent}));
         sent++;
         turn(h);
         assert_true(uv_hrtime() < until);
     }
-    AWAIT(h, h->nodes[0].frames == LANE_COUNT * sent && h->nodes[1].frames == LANE_COUNT * sent);
+    AWAIT(h, h->nodes[0].frames == CHANNEL_COUNT * sent && h->nodes[1].frames == CHANNEL_COUNT * sent);
     for (int i = 0; i < 2; i++) {
         assert_int_equal(h->nodes[i].dialled.downs + h->nodes[i].accepted.downs, 0);
         assert_int_equal(node_stats(h, i).frames_dropped, 0);
@@ -439,7 +439,8 @@ static void new_keys_that_nobody_takes(void **state)
         AWAIT(&h, node_stats(&h, 0).dials_failed > 0 && node_stats(&h, 1).dials_failed > 0);
         for (int i = 0; i < 50; i++)
             turn(&h);
-        assert_int_equal(node_stats(&h, 0).dials_failed, 2); /* one try for each lane; the next one comes much later */
+        assert_int_equal(node_stats(&h, 0).dials_failed,
+                         2); /* one try for each channel; the next one comes much later */
         keep_sending(&h, 2);
         assert_int_equal(h.nodes[0].dialled.ups + h.nodes[1].dialled.ups, 4);
         assert_int_equal(reload_tls(h.nodes[0].transport, &tls_of[0], &err), STATUS_OK);
@@ -459,7 +460,7 @@ static void a_peer_dies_while_links_are_made_anew(void **state)
         for (int i = 0; i < turns; i++)
             turn(&h);
         node_stop(&h, 1);
-        AWAIT(&h, h.nodes[0].dialled.downs == LANE_COUNT && node_stats(&h, 0).dialled_up == 0);
+        AWAIT(&h, h.nodes[0].dialled.downs == CHANNEL_COUNT && node_stats(&h, 0).dialled_up == 0);
         node_start(&h, 1, &tls_of[1]);
         node_dials(&h, 1, 1);
         AWAIT(&h, are_linked(&h, 0, 1) && is_one_of_each(&h));

@@ -363,7 +363,7 @@ static void a_guest_that_does_not_read(void **state)
     (void)state;
     start(&h);
     struct caller caller = introduce(&h);
-    struct transport_link link = h.nodes[0].accepted.newest[LANE_CONTROL];
+    struct transport_link link = h.nodes[0].accepted.newest[CHANNEL_CONTROL];
     for (int i = 0; i < 100; i++)
         taken += transport_answer(h.nodes[0].transport, link, 20, (struct bytes){answer, sizeof answer});
     assert_in_range(taken, 1, 16); /* before anything is sent */

@@ -2,7 +2,7 @@
 
 #include <inttypes.h>
 
-#include "ctl/commands/round/lanes.h"
+#include "ctl/commands/round/tracks.h"
 #include "ctl/terminal/name_ranges.h"
 #include "ctl/terminal/show.h"
 #include "ctl/terminal/text.h"
@@ -20,8 +20,8 @@ enum {
 struct canvas {
     const struct round_drawing *how;
     struct drawn_steps steps;
-    struct lanes lanes;
-    bool has_lanes, has_bars, has_folds, has_side_steps;
+    struct tracks tracks;
+    bool has_tracks, has_bars, has_folds, has_side_steps;
     size_t graph_width, name_width, status_width, time_width, details_width;
     struct buffer text, *out;
 };
@@ -165,13 +165,13 @@ static enum cell_style style_of(const struct drawn_step *step)
 }
 
 /* `step` NULL: the row has only lines. */
-static void draw_lanes(struct canvas *c, const struct lane_row *row, const struct drawn_step *step)
+static void draw_tracks(struct canvas *c, const struct track_row *row, const struct drawn_step *step)
 {
     for (size_t i = 0; i < c->graph_width; i++) {
-        if (step != NULL && i == (c->has_lanes ? 2 * (size_t)c->lanes.column : 0))
+        if (step != NULL && i == (c->has_tracks ? 2 * (size_t)c->tracks.column : 0))
             (void)put(c, style_of(step), symbol_of(step), SIZE_MAX);
         else
-            buffer_append_string(c->out, c->has_lanes && row->cells[i] != NULL ? row->cells[i] : " ");
+            buffer_append_string(c->out, c->has_tracks && row->cells[i] != NULL ? row->cells[i] : " ");
     }
     pad(c, GAP);
 }
@@ -218,18 +218,18 @@ static void draw_step(struct canvas *c, const struct drawn_step *step)
 {
     char time[RELATIVE_TEXT_SIZE];
     format_time(step, time);
-    draw_lanes(c, &c->lanes.row, step);
+    draw_tracks(c, &c->tracks.row, step);
     put_column(c, CELL_PLAIN, step->name, c->name_width);
     put_column(c, style_of(step), step->status, c->status_width);
     buffer_appendf(c->out, "%*s%*s", (int)c->time_width, time, c->time_width > 0 ? GAP : 0, "");
     if (c->has_bars)
         draw_bar(c, step);
     step_details_append(step->json, &c->text);
-    if (!c->has_lanes)
+    if (!c->has_tracks)
         append_parents(c, &step->parents);
     put_rest(c, CELL_PLAIN, c->details_width);
-    if (c->has_lanes && c->lanes.has_below) {
-        draw_lanes(c, &c->lanes.below, NULL);
+    if (c->has_tracks && c->tracks.has_below) {
+        draw_tracks(c, &c->tracks.below, NULL);
         end_line(c);
     }
 }
@@ -246,14 +246,14 @@ static void count_status(cJSON *counts, const char *status)
 /* One row for the steps from `first` to `last`. */
 static void draw_fold(struct canvas *c, uint32_t first, uint32_t last)
 {
-    struct lane_row row = lanes_passing(&c->lanes, "┊");
+    struct track_row row = tracks_passing(&c->tracks, "┊");
     cJSON *names = cJSON_CreateArray(), *counts = cJSON_CreateObject();
     for (uint32_t i = first; i <= last && names != NULL && counts != NULL; i++) {
         (void)cJSON_AddItemToArray(names, cJSON_CreateStringReference(c->steps.items[i].name)); /* likewise */
         count_status(counts, c->steps.items[i].status);
     }
-    row.cells[2 * (size_t)(c->has_lanes ? c->lanes.column : 0)] = "┊";
-    draw_lanes(c, &row, NULL);
+    row.cells[2 * (size_t)(c->has_tracks ? c->tracks.column : 0)] = "┊";
+    draw_tracks(c, &row, NULL);
     buffer_appendf(&c->text, "%" PRIu32 " more (", last - first + 1);
     step_counts_append(counts, &c->text);
     buffer_append_string(&c->text, "): ");
@@ -274,10 +274,10 @@ static void widen(size_t *width, const char *text, size_t most)
 static void measure(struct canvas *c)
 {
     char time[RELATIVE_TEXT_SIZE];
-    c->has_lanes = true;
+    c->has_tracks = true;
     for (uint32_t i = 0; i < c->steps.count; i++) {
         const struct drawn_step *step = &c->steps.items[i];
-        c->has_lanes = c->has_lanes && lanes_add(&c->lanes, &c->steps, i);
+        c->has_tracks = c->has_tracks && tracks_add(&c->tracks, &c->steps, i);
         if (step->is_folded)
             continue;
         format_time(step, time);
@@ -285,8 +285,8 @@ static void measure(struct canvas *c)
         widen(&c->status_width, step->status, NAME_WIDTH_MAX);
         widen(&c->time_width, time, SIZE_MAX);
     }
-    c->graph_width = c->has_lanes ? c->lanes.width : 1;
-    c->lanes = (struct lanes){.width = 0};
+    c->graph_width = c->has_tracks ? c->tracks.width : 1;
+    c->tracks = (struct tracks){.width = 0};
     const size_t columns = c->how->columns;
     size_t used = c->graph_width + c->name_width + c->status_width + c->time_width + 4 * (size_t)GAP;
     c->has_bars = c->steps.count > 1 && c->steps.busy_ms > 0 &&
@@ -300,7 +300,7 @@ static void measure(struct canvas *c)
 static void draw_graph(struct canvas *c)
 {
     for (uint32_t i = 0, first_folded = 0; i < c->steps.count; i++) {
-        c->has_lanes = c->has_lanes && lanes_add(&c->lanes, &c->steps, i);
+        c->has_tracks = c->has_tracks && tracks_add(&c->tracks, &c->steps, i);
         if (!c->steps.items[i].is_folded) {
             draw_step(c, &c->steps.items[i]);
             first_folded = i + 1;

@@ -61,7 +61,7 @@ static enum status judge_lines(struct cron_request *r, struct plan *plan, bool *
     if (covered.failed != STATUS_OK)
         r->out.failed = covered.failed;
     else if (covered.size > front)
-        link_digest(covered.data, covered.size, plan->digest);
+        protocol_digest(covered.data, covered.size, plan->digest);
     buffer_deinit(&covered);
     return status;
 }

@@ -20,7 +20,7 @@ struct host_change {
     const struct host_change_type *type;
     char name[HOST_NAME_TEXT_SIZE];
     struct id execution, job;
-    char secret[LINK_TOKEN_TEXT_SIZE];
+    char secret[PROTOCOL_TOKEN_TEXT_SIZE];
     uint32_t kept, removed;
     bool has_if_match;
     bool has_etag; /* the answer has the version that apply gave the host */

@@ -5,24 +5,24 @@
 
 #include "state/results/ledger.h"
 
-/* How many spans begin at a slot, less those that have ended before it. */
+/* How many spans begin at a due time, less those that have ended before it. */
 struct edges {
     int32_t done, undone;
 };
 
 struct search {
-    const int64_t *slots;
+    const int64_t *due_times;
     uint32_t count;
-    struct edges *edges; /* one more than slots */
+    struct edges *edges; /* one more than due times */
 };
 
-/* The index of the first slot after this time. */
+/* The index of the first due time after this time. */
 static uint32_t seek(const struct search *search, int64_t after_ms)
 {
     uint32_t low = 0, high = search->count;
     while (low < high) {
         const uint32_t middle = low + (high - low) / 2;
-        if (search->slots[middle] <= after_ms)
+        if (search->due_times[middle] <= after_ms)
             low = middle + 1;
         else
             high = middle;
@@ -57,10 +57,10 @@ static enum status add_host(const struct search *search, struct state_view *view
     return status == STATUS_NOT_FOUND ? STATUS_OK : status;
 }
 
-enum status copies_find_done(struct state_view *view, const struct id *job, uint64_t serial, const int64_t *slots,
+enum status copies_find_done(struct state_view *view, const struct id *job, uint64_t serial, const int64_t *due_times,
                              uint32_t count, bool *out, struct error *err)
 {
-    const struct search search = {slots, count, calloc(count + 1, sizeof *search.edges)};
+    const struct search search = {due_times, count, calloc(count + 1, sizeof *search.edges)};
     struct copy_row copy = {.host = 0};
     struct edges open = {0, 0};
     enum status status = STATUS_OK;

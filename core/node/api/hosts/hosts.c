@@ -21,10 +21,10 @@ enum { SETTINGS_MAX = 256 * 1024 };
 const char *host_key_text(const uint8_t key[HOST_KEY_SIZE], char out[HOST_KEY_TEXT_SIZE])
 {
     static const uint8_t none[HOST_KEY_SIZE];
-    uint8_t digest[LINK_DIGEST_SIZE];
+    uint8_t digest[PROTOCOL_DIGEST_SIZE];
     if (memcmp(key, none, sizeof none) == 0)
         return NULL;
-    link_digest(key, HOST_KEY_SIZE, digest);
+    protocol_digest(key, HOST_KEY_SIZE, digest);
     strcpy(out, "sha256:");
     hex_format(digest, sizeof digest, out + strlen(out));
     return out;
@@ -109,7 +109,7 @@ static bool is_selected(const struct host_query *query, const struct host_row *h
 static bool look_at_host(void *arg, const struct host_row *host)
 {
     struct listing *listing = arg;
-    const enum host_state state = host_state_of(host);
+    const enum process_state state = host_state_of(host);
     if (!is_selected(listing->query, host))
         return true;
     listing->counts.all++;

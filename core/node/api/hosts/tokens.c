@@ -25,10 +25,10 @@ static enum status token_missing(const char *name, struct error *err)
     return error_set(err, STATUS_NOT_FOUND, "there is no host token \"%s\"", name);
 }
 
-/* A unit test has no hub. */
-static enum status check_hub(const struct api *api, struct error *err)
+/* A unit test has no agent server. */
+static enum status check_agent_server(const struct api *api, struct error *err)
 {
-    return api->config.hub != NULL ? STATUS_OK : error_set(err, STATUS_CONFLICT, "this node serves no agents");
+    return api->config.agent_server != NULL ? STATUS_OK : error_set(err, STATUS_CONFLICT, "this node serves no agents");
 }
 
 static enum status find_token(struct state_view *view, const char *name, struct host_token *ret, struct error *err)
@@ -185,9 +185,9 @@ static enum status encode_token(struct host_change *change, struct host_token *t
     struct buffer after;
     struct json_writer w = json_writer_on(&after);
     token->expires_ms = read_end(change);
-    enum status status = check_hub(change->api, err);
+    enum status status = check_agent_server(change->api, err);
     if (status == STATUS_OK)
-        status = hub_token_new(change->api->config.hub, change->secret, token->digest, err);
+        status = agent_server_token_new(change->api->config.agent_server, change->secret, token->digest, err);
     if (status != STATUS_OK)
         return status;
     host_token_add_encode(token, change->command);
@@ -265,7 +265,7 @@ static enum status build_replacement(struct host_change *change, struct state_vi
 static enum status answer_token(const struct host_change *change, struct state_view *view, struct buffer *out,
                                 struct error *err)
 {
-    char command[LINK_TOKEN_TEXT_SIZE + 32];
+    char command[PROTOCOL_TOKEN_TEXT_SIZE + 32];
     struct json_writer w = json_writer_on(out);
     struct host_token token;
     enum status status = find_token(view, change->name, &token, err);
@@ -349,8 +349,9 @@ static enum status build_rotation(struct host_change *change, struct state_view 
 {
     (void)view;
     host_change_audit(change, "host_key.rotate", &(struct audit_target){.type = "host_key"}, NULL, NULL);
-    const enum status status = check_hub(change->api, err);
-    return status == STATUS_OK ? hub_key_command(change->api->config.hub, true, change->command, err) : status;
+    const enum status status = check_agent_server(change->api, err);
+    return status == STATUS_OK ? agent_server_key_command(change->api->config.agent_server, true, change->command, err)
+                               : status;
 }
 
 static enum status answer_key(const struct host_change *change, struct state_view *view, struct buffer *out,

@@ -1,5 +1,5 @@
-/* Backfills: runs for times of the past. This file finds the slots and begins a backfill; the leader then starts the
- * runs (state/scheduler/backfills.c). */
+/* Backfills: runs for times of the past. This file finds the due times and begins a backfill; the leader then starts
+ * the runs (state/scheduler/backfills.c). */
 #include <stdlib.h>
 #include <string.h>
 
@@ -25,7 +25,7 @@
 #define BACKFILL_ID_PREFIX "backfill_"
 
 enum {
-    COUNTED_MAX = 1000000,                              /* slots that a refusal counts */
+    COUNTED_MAX = 1000000,                              /* due times that a refusal counts */
     BACKFILL_ROW_MAX = 1024 + 6 * RUN_PARAMS_BYTES_MAX, /* as JSON, with escapes */
     SERIAL_SIZE = 8,
     FAILED_ROUNDS_SHOWN = 50,
@@ -50,11 +50,11 @@ struct filling {
     bool has_other_params;          /* than the defaults */
     struct failed_round {
         struct id id;
-        int64_t slot_ms;
-    } failed[FAILED_ROUNDS_SHOWN]; /* of slots that are left out; the newest first */
+        int64_t due_time_ms;
+    } failed[FAILED_ROUNDS_SHOWN]; /* of due times that are left out; the newest first */
     uint32_t failed_count;
     struct id job_id, id;
-    int64_t total, left;          /* slots of the schedule; those that get a run */
+    int64_t total, left;          /* due times of the schedule; those that get a run */
     struct buffer left_out, text; /* text: the answer to a preview */
 };
 
@@ -115,9 +115,9 @@ static void read_fields(const cJSON *body, int64_t now_ms, struct filling *ret, 
         field_refuse(&fields, "from", "is after to");
 }
 
-/* --- on the thread pool: the slots --- */
+/* --- on the thread pool: the due times --- */
 
-struct done_slots {
+struct done_due_times {
     int64_t *times; /* ascending */
     uint32_t count, capacity;
 };
@@ -128,12 +128,13 @@ static int compare_times(const void *a, const void *b)
     return (x > y) - (x < y);
 }
 
-static bool done_slots_have(const struct done_slots *done, int64_t slot_ms)
+static bool done_due_times_have(const struct done_due_times *done, int64_t due_time_ms)
 {
-    return done->count > 0 && bsearch(&slot_ms, done->times, done->count, sizeof *done->times, compare_times) != NULL;
+    return done->count > 0 &&
+           bsearch(&due_time_ms, done->times, done->count, sizeof *done->times, compare_times) != NULL;
 }
 
-static enum status add_done(struct done_slots *done, int64_t slot_ms, struct error *err)
+static enum status add_done(struct done_due_times *done, int64_t due_time_ms, struct error *err)
 {
     if (done->count == done->capacity) {
         uint32_t capacity = done->capacity == 0 ? 256 : 2 * done->capacity;
@@ -143,11 +144,11 @@ static enum status add_done(struct done_slots *done, int64_t slot_ms, struct err
         done->times = times;
         done->capacity = capacity;
     }
-    done->times[done->count++] = slot_ms;
+    done->times[done->count++] = due_time_ms;
     return STATUS_OK;
 }
 
-static void sort_done(struct done_slots *done)
+static void sort_done(struct done_due_times *done)
 {
     if (done->count > 0)
         qsort(done->times, done->count, sizeof *done->times, compare_times);
@@ -180,37 +181,37 @@ static bool has_wanted(const struct filling *filling, struct bytes params)
     return true;
 }
 
-/* Keeps the slot in `failed` instead of `done` if a later step of its round did not succeed. */
+/* Keeps the due time in `failed` instead of `done` if a later step of its round did not succeed. */
 static enum status add_success(struct filling *filling, struct state_view *view, struct failed_round run,
-                               struct done_slots *done, struct error *err)
+                               struct done_due_times *done, struct error *err)
 {
     struct round_row round;
     const bool matters = !filling->no_dependents && filling->failed_count < FAILED_ROUNDS_SHOWN &&
-                         run.slot_ms >= filling->from_ms && run.slot_ms <= filling->to_ms;
+                         run.due_time_ms >= filling->from_ms && run.due_time_ms <= filling->to_ms;
     const enum status status = matters ? state_get_round(view, &run.id, &round, err) : STATUS_NOT_FOUND;
     if (status != STATUS_OK && status != STATUS_NOT_FOUND)
         return status;
     if (status != STATUS_OK || (round_status(&round) != RUN_FAILED && round_status(&round) != RUN_CANCELLED))
-        return add_done(done, run.slot_ms, err);
+        return add_done(done, run.due_time_ms, err);
     for (uint32_t i = 0; i < filling->failed_count; i++)
-        if (filling->failed[i].slot_ms == run.slot_ms)
+        if (filling->failed[i].due_time_ms == run.due_time_ms)
             return STATUS_OK;
     filling->failed[filling->failed_count++] = run;
     return STATUS_OK;
 }
 
-/* Drops the failed rounds whose slots have a better one. The slots of the others count as done, too. */
-static enum status settle_failed(struct filling *filling, struct done_slots *done, struct error *err)
+/* Drops the failed rounds whose due times have a better one. The due times of the others count as done, too. */
+static enum status settle_failed(struct filling *filling, struct done_due_times *done, struct error *err)
 {
     enum status status = STATUS_OK;
     uint32_t kept = 0;
     sort_done(done);
     for (uint32_t i = 0; i < filling->failed_count; i++)
-        if (!done_slots_have(done, filling->failed[i].slot_ms))
+        if (!done_due_times_have(done, filling->failed[i].due_time_ms))
             filling->failed[kept++] = filling->failed[i];
     filling->failed_count = kept;
     for (uint32_t i = 0; i < kept && status == STATUS_OK; i++)
-        status = add_done(done, filling->failed[i].slot_ms, err);
+        status = add_done(done, filling->failed[i].due_time_ms, err);
     return status;
 }
 
@@ -228,8 +229,8 @@ static void write_failed(struct json_writer *w, const struct filling *filling)
     json_array_end(w);
 }
 
-/* Slots with a run that has the wanted parameters, and has succeeded or not ended. */
-static enum status find_done(struct filling *filling, const struct timetable *timetable, struct done_slots *done,
+/* Due times with a run that has the wanted parameters, and has succeeded or not ended. */
+static enum status find_done(struct filling *filling, const struct timetable *timetable, struct done_due_times *done,
                              struct error *err)
 {
     static _Thread_local struct open_run open;
@@ -255,13 +256,13 @@ static enum status find_done(struct filling *filling, const struct timetable *ti
     return status == STATUS_OK || status == STATUS_NOT_FOUND ? settle_failed(filling, done, err) : status;
 }
 
-/* Adds the slots that autonomous hosts have done. Most of them have no run. */
+/* Adds the due times that autonomous hosts have done. Most of them have no run. */
 static enum status find_reported(const struct filling *filling, const struct timetable *timetable,
-                                 const struct era *era, struct done_slots *done, struct error *err)
+                                 const struct era *era, struct done_due_times *done, struct error *err)
 {
-    struct done_slots all = {.times = NULL};
+    struct done_due_times all = {.times = NULL};
     enum status status = STATUS_OK;
-    for (int64_t at_ms = filling->from_ms - 1; status == STATUS_OK && all.count < BACKFILL_SLOTS_MAX &&
+    for (int64_t at_ms = filling->from_ms - 1; status == STATUS_OK && all.count < BACKFILL_DUE_TIMES_MAX &&
                                                era_next(era, at_ms, &at_ms) && at_ms <= filling->to_ms;)
         status = add_done(&all, at_ms, err);
     bool *is_done = status == STATUS_OK ? calloc(all.count + 1, sizeof *is_done) : NULL;
@@ -282,22 +283,22 @@ static enum status refuse_number(const struct filling *filling, struct error *er
                            "the job has %s%lld due times in this range, and a backfill takes %d; choose a shorter one",
                            filling->total > COUNTED_MAX ? "more than " : "",
                            (long long)(filling->total > COUNTED_MAX ? COUNTED_MAX : filling->total),
-                           BACKFILL_SLOTS_MAX);
+                           BACKFILL_DUE_TIMES_MAX);
 }
 
 /* `list` NULL: only counts. */
-static enum status walk_slots(struct filling *filling, const struct era *era, const struct era_calendars *calendars,
-                              const struct done_slots *done, struct json_writer *list, struct error *err)
+static enum status walk_due_times(struct filling *filling, const struct era *era, const struct era_calendars *calendars,
+                                  const struct done_due_times *done, struct json_writer *list, struct error *err)
 {
-    uint8_t *bits = calloc(1, (BACKFILL_SLOTS_MAX + 7) / 8);
+    uint8_t *bits = calloc(1, (BACKFILL_DUE_TIMES_MAX + 7) / 8);
     if (bits == NULL)
         return error_set(err, STATUS_NO_MEMORY, "out of memory");
     int64_t at_ms = filling->from_ms - 1;
     while (filling->total <= COUNTED_MAX && era_next(era, at_ms, &at_ms) && at_ms <= filling->to_ms) {
         int64_t position = filling->total++;
-        if (position >= BACKFILL_SLOTS_MAX)
+        if (position >= BACKFILL_DUE_TIMES_MAX)
             continue;
-        bool is_done = !filling->with_done && done_slots_have(done, at_ms);
+        bool is_done = !filling->with_done && done_due_times_have(done, at_ms);
         if (is_done || era_calendars_refuse(calendars, at_ms) != NULL) {
             bits[position / 8] |= (uint8_t)(1U << position % 8);
             continue;
@@ -307,20 +308,21 @@ static enum status walk_slots(struct filling *filling, const struct era *era, co
             json_time(list, at_ms);
     }
     if (filling->left < filling->total)
-        buffer_append(&filling->left_out, bits,
-                      (size_t)((filling->total < BACKFILL_SLOTS_MAX ? filling->total : BACKFILL_SLOTS_MAX) + 7) / 8);
+        buffer_append(
+            &filling->left_out, bits,
+            (size_t)((filling->total < BACKFILL_DUE_TIMES_MAX ? filling->total : BACKFILL_DUE_TIMES_MAX) + 7) / 8);
     free(bits);
-    if (filling->total > BACKFILL_SLOTS_MAX)
+    if (filling->total > BACKFILL_DUE_TIMES_MAX)
         return refuse_number(filling, err);
     return filling->left_out.failed == STATUS_OK ? STATUS_OK : error_set(err, STATUS_NO_MEMORY, "out of memory");
 }
 
-static enum status find_slots(struct filling *filling, struct state_view *view, struct json_writer *list,
-                              struct error *err)
+static enum status find_due_times(struct filling *filling, struct state_view *view, struct json_writer *list,
+                                  struct error *err)
 {
     struct timetable timetable;
     struct era_calendars calendars = {.zone = NULL};
-    struct done_slots done = {.times = NULL};
+    struct done_due_times done = {.times = NULL};
     enum status status =
         timetable_open(&timetable, view, (struct bytes){filling->job, strlen(filling->job)}, filling->zones, err);
     if (status != STATUS_OK)
@@ -343,20 +345,20 @@ static enum status find_slots(struct filling *filling, struct state_view *view, 
         status = find_reported(filling, &timetable, newest, &done, err);
     sort_done(&done);
     if (status == STATUS_OK)
-        status = walk_slots(filling, newest, &calendars, &done, list, err);
+        status = walk_due_times(filling, newest, &calendars, &done, list, err);
     free(done.times);
     era_calendars_close(&calendars);
     timetable_close(&timetable);
     return status;
 }
 
-static enum status list_slots(struct filling *filling, struct state_view *view, struct error *err)
+static enum status list_due_times(struct filling *filling, struct state_view *view, struct error *err)
 {
     struct json_writer w = json_writer_on(&filling->text);
     json_object_begin(&w);
     json_key(&w, "slots");
     json_array_begin(&w);
-    enum status status = find_slots(filling, view, &w, err);
+    enum status status = find_due_times(filling, view, &w, err);
     json_array_end(&w);
     json_member_int(&w, "total", filling->left);
     json_member_int(&w, "left_out", filling->total - filling->left);
@@ -387,7 +389,7 @@ static enum status look(void *data, struct state_view *view, struct buffer *out,
         status = read_params(filling, view, &job, err);
     if (status != STATUS_OK)
         return status;
-    return filling->is_preview ? list_slots(filling, view, err) : find_slots(filling, view, NULL, err);
+    return filling->is_preview ? list_due_times(filling, view, err) : find_due_times(filling, view, NULL, err);
 }
 
 /* --- answers --- */

@@ -1,7 +1,7 @@
 /* Builds one log command from the current job or run.
  *
  * A command is a compare-and-set: apply refuses it if another edit or a decision of the scheduler came first, and the
- * driver builds it again. An edit that moves the job's mark includes the slots that are still due under the old
+ * driver builds it again. An edit that moves the job's mark includes the due times that are still due under the old
  * version. */
 #include "node/api/jobs/edit.h"
 
@@ -124,7 +124,7 @@ static bool read_present(struct edit *edit, struct job_current *ret, struct edit
     return true;
 }
 
-/* Slots that are still due under the old version. *ret_due NULL: none. */
+/* Due times that are still due under the old version. *ret_due NULL: none. */
 static bool find_due(const struct edit *edit, uint64_t serial, struct decision *decision,
                      const struct decision **ret_due, struct edit_next *next)
 {
@@ -511,8 +511,8 @@ static void build_create(struct edit *edit, struct edit_next *next)
     job_document_deinit(&job);
 }
 
-/* True if the new version has other slots than the old one, or drops others. */
-static bool moves_slots(const struct job_spec *before, const struct job_spec *after)
+/* True if the new version has other due times than the old one, or drops others. */
+static bool moves_due_times(const struct job_spec *before, const struct job_spec *after)
 {
     const struct job_rules *old = &before->rules, *new = &after->rules;
     if (old->start_ms != new->start_ms || old->end_ms != new->end_ms || !texts_equal(old->exclude, new->exclude) ||
@@ -535,7 +535,7 @@ static void build_new_version(struct edit *edit, const struct job_current *prese
     put.spec.id = edit->job;
     choose_ping_key(edit, &present->spec, job, &put.spec);
     edit->sends_depends = depends_differ(edit, present);
-    put.resets_mark = moves_slots(&present->spec, &job->spec);
+    put.resets_mark = moves_due_times(&present->spec, &job->spec);
     bool owes = present->row.enabled && (put.resets_mark || !job->spec.enabled);
     if (!owes || find_due(edit, present->row.serial, &decision, &put.due, next))
         propose_put(edit, &put, present, next);
@@ -587,7 +587,7 @@ static void build_put(struct edit *edit, struct edit_next *next)
         if (edit->kind == EDIT_PATCH)
             job_patch_warn(registry, &patched, edit->body, input, &edit->warnings);
         else if (field_get(&(struct fields){.object = input}, "enabled") == NULL)
-            job_finished_keep(&present, moves_slots(&present.spec, &job.spec), &job, &edit->warnings);
+            job_finished_keep(&present, moves_due_times(&present.spec, &job.spec), &job, &edit->warnings);
         bool agreed = check_rights(edit, &job, present.document, next) &&
                       check_users(edit, &present, input, &job, next) && check_calls(edit, &present, &job, next) &&
                       check_team(edit, &present, &job, next) &&

@@ -78,7 +78,7 @@ static void write_time(struct explaining *e, const char *key, bool is_there, int
     json_member_string(&e->w, local_key, is_there ? local : NULL);
 }
 
-static void write_runs(struct explaining *e, int64_t slot_ms, const struct found_run *best, uint32_t count)
+static void write_runs(struct explaining *e, int64_t due_time_ms, const struct found_run *best, uint32_t count)
 {
     char text[ID_TEXT_SIZE];
     if (best != NULL)
@@ -89,7 +89,7 @@ static void write_runs(struct explaining *e, int64_t slot_ms, const struct found
     json_key(&e->w, "executions");
     json_array_begin(&e->w);
     for (uint32_t i = 0; i < e->runs.count; i++) {
-        if (e->runs.items[i].scheduled_ms != slot_ms)
+        if (e->runs.items[i].scheduled_ms != due_time_ms)
             continue;
         id_format(EXECUTION_ID_PREFIX, &e->runs.items[i].execution, text);
         json_string(&e->w, text);
@@ -116,14 +116,14 @@ static void write_neighbours(struct explaining *e, int64_t at_ms, int64_t after_
 
 static enum status explain_time(struct explaining *e, int64_t at_ms, struct verdict *verdict)
 {
-    int64_t slot_ms;
+    int64_t due_time_ms;
     bool is_step = false;
-    if (timetable_after(&e->context.timetable, at_ms - 1, &slot_ms) && slot_ms == at_ms)
-        return explain_slot(&e->context, at_ms, verdict);
+    if (timetable_after(&e->context.timetable, at_ms - 1, &due_time_ms) && due_time_ms == at_ms)
+        return explain_due_time(&e->context, at_ms, verdict);
     e->budget = EXPLAIN_JOBS_MAX;
     enum status status = explain_step(&e->context, at_ms, verdict, &is_step);
     if (status == STATUS_OK && !is_step)
-        explain_no_slot(&e->context, at_ms, verdict);
+        explain_no_due_time(&e->context, at_ms, verdict);
     return status;
 }
 
@@ -164,8 +164,8 @@ static void say_of_hosts(struct explaining *e, const struct found_run *run, stru
         verdict_say(verdict, "The job is disabled now.");
 }
 
-/* `is_slot`: the job, or one above it, was due at that instant or has a run for it. */
-static enum status answer_at(struct explaining *e, int64_t at_ms, bool is_slot)
+/* `is_due_time`: the job, or one above it, was due at that instant or has a run for it. */
+static enum status answer_at(struct explaining *e, int64_t at_ms, bool is_due_time)
 {
     struct verdict verdict = {.result = EXPLAIN_UNKNOWN};
     uint32_t count;
@@ -176,11 +176,11 @@ static enum status answer_at(struct explaining *e, int64_t at_ms, bool is_slot)
         run = best_for_host(e, at_ms, run);
     if (run != NULL)
         status = explain_run(&e->context, run, &verdict);
-    else if (is_slot)
+    else if (is_due_time)
         status = explain_time(e, at_ms, &verdict);
     else
-        explain_no_slot(&e->context, at_ms, &verdict);
-    if (status == STATUS_OK && !is_slot && verdict.result == EXPLAIN_NOT_A_SLOT)
+        explain_no_due_time(&e->context, at_ms, &verdict);
+    if (status == STATUS_OK && !is_due_time && verdict.result == EXPLAIN_NOT_A_DUE_TIME)
         status = explain_calls(&e->context, &e->runs, &verdict);
     if (status == STATUS_OK && run != NULL)
         say_of_hosts(e, run, &verdict);
@@ -189,7 +189,7 @@ static enum status answer_at(struct explaining *e, int64_t at_ms, bool is_slot)
         write_time(e, "time", true, at_ms);
         write_verdict(e, &verdict);
         write_runs(e, at_ms, run, count);
-        write_neighbours(e, at_ms, is_slot ? at_ms : e->window.until_ms - 1);
+        write_neighbours(e, at_ms, is_due_time ? at_ms : e->window.until_ms - 1);
         json_object_end(&e->w);
     }
     buffer_deinit(&verdict.detail);
@@ -204,7 +204,7 @@ static void lower_to_next(const struct found_runs *times, int64_t from_ms, int64
             *ms = times->items[i].scheduled_ms;
 }
 
-/* The first instant after from_ms at which a version in force has a slot, or a run was due. */
+/* The first instant after from_ms at which a version in force has a due time, or a run was due. */
 static bool next_instant(struct explaining *e, int64_t from_ms, int64_t *ret_ms)
 {
     if (!timetable_after(&e->context.timetable, from_ms, ret_ms))

@@ -78,13 +78,13 @@ static bool has_failed_sibling(const struct found_runs *runs, const struct found
     return false;
 }
 
-const struct found_run *found_runs_best(const struct found_runs *runs, int64_t slot_ms, uint32_t *ret_count)
+const struct found_run *found_runs_best(const struct found_runs *runs, int64_t due_time_ms, uint32_t *ret_count)
 {
     const struct found_run *best = NULL;
     *ret_count = 0;
     for (uint32_t i = 0; i < runs->count; i++) {
         const struct found_run *run = &runs->items[i];
-        if (run->scheduled_ms != slot_ms)
+        if (run->scheduled_ms != due_time_ms)
             continue;
         (*ret_count)++;
         if (run->status == RUN_SUCCESS && has_failed_sibling(runs, run))

@@ -102,8 +102,8 @@ static enum lead lead_of_verdict(const struct verdict *verdict, enum link_on on)
         return verdict->result == EXPLAIN_FUTURE ? LEAD_FUTURE : LEAD_WAITS;
     if (verdict->result == EXPLAIN_UNKNOWN)
         return LEAD_UNKNOWN;
-    bool is_planned = verdict->result == EXPLAIN_NOT_A_SLOT ? reason != REASON_DISABLED
-                                                            : step_end_of(0, RUN_SKIPPED, reason).is_planned;
+    bool is_planned = verdict->result == EXPLAIN_NOT_A_DUE_TIME ? reason != REASON_DISABLED
+                                                                : step_end_of(0, RUN_SKIPPED, reason).is_planned;
     return is_planned || on == LINK_ON_FAILED ? LEAD_NOT_PLANNED : LEAD_BLOCKS;
 }
 
@@ -111,19 +111,19 @@ static enum status look_at_parent(struct explain_context *parent, int64_t at_ms,
 {
     struct found_runs runs = {.from_ms = at_ms, .until_ms = at_ms + 1};
     uint32_t ignored;
-    int64_t slot_ms;
+    int64_t due_time_ms;
     bool is_step = false;
     memcpy(ret->job, parent->timetable.spec.name, sizeof ret->job);
     ret->is_autonomous = parent->timetable.spec.rules.is_autonomous != 0;
     enum status status = found_runs_read(parent, &runs);
     const struct found_run *run = status == STATUS_OK ? found_runs_best(&runs, at_ms, &ignored) : NULL;
-    bool is_slot = timetable_after(&parent->timetable, at_ms - 1, &slot_ms) && slot_ms == at_ms;
+    bool is_due_time = timetable_after(&parent->timetable, at_ms - 1, &due_time_ms) && due_time_ms == at_ms;
     if (run != NULL) {
         status = take_run(parent, run, ret);
     } else if (status == STATUS_OK) {
-        status =
-            is_slot ? explain_slot(parent, at_ms, &ret->verdict) : explain_step(parent, at_ms, &ret->verdict, &is_step);
-        ret->lead = is_slot || is_step ? lead_of_verdict(&ret->verdict, ret->on) : LEAD_NONE;
+        status = is_due_time ? explain_due_time(parent, at_ms, &ret->verdict)
+                             : explain_step(parent, at_ms, &ret->verdict, &is_step);
+        ret->lead = is_due_time || is_step ? lead_of_verdict(&ret->verdict, ret->on) : LEAD_NONE;
     }
     free(runs.items);
     return status;
@@ -169,7 +169,7 @@ static void say_ended(const struct explain_context *e, const struct finding *f, 
 {
     const struct job_rules *rules = &e->timetable.spec.rules;
     if (rules->depends_count > 1 && !rules->depends_any) {
-        verdict_judge(verdict, EXPLAIN_NOT_A_SLOT, reason_name(REASON_PARENT));
+        verdict_judge(verdict, EXPLAIN_NOT_A_DUE_TIME, reason_name(REASON_PARENT));
         verdict_say(verdict,
                     "The job also needs its other parents, and its run has the time of the one that ends last.");
         return;
@@ -184,7 +184,7 @@ static void say_lead(const struct explain_context *e, const struct finding *f, s
 {
     static const enum explain_result results[] = {
         [LEAD_UNKNOWN] = EXPLAIN_UNKNOWN, [LEAD_ENDED] = EXPLAIN_UNKNOWN,  [LEAD_FUTURE] = EXPLAIN_FUTURE,
-        [LEAD_WAITS] = EXPLAIN_WAITING,   [LEAD_BLOCKS] = EXPLAIN_SKIPPED, [LEAD_NOT_PLANNED] = EXPLAIN_NOT_A_SLOT};
+        [LEAD_WAITS] = EXPLAIN_WAITING,   [LEAD_BLOCKS] = EXPLAIN_SKIPPED, [LEAD_NOT_PLANNED] = EXPLAIN_NOT_A_DUE_TIME};
     verdict_judge(verdict, results[f->lead], f->lead >= LEAD_WAITS ? reason_name(REASON_PARENT) : NULL);
     if (f->lead == LEAD_FUTURE || f->lead == LEAD_WAITS)
         verdict_say(verdict,

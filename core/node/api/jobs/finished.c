@@ -66,14 +66,14 @@ static bool is_unchanged(const struct job_current *present, const struct job_doc
     return same;
 }
 
-void job_finished_keep(const struct job_current *present, bool moves_slots, struct job_document *job,
+void job_finished_keep(const struct job_current *present, bool moves_due_times, struct job_document *job,
                        struct job_warnings *warnings)
 {
     const enum disabled_reason reason = present->row.disabled_reason;
     if (present->row.enabled || reason == DISABLED_NONE || reason == DISABLED_USER)
         return;
     const bool is_over = reason == DISABLED_ENDED || reason == DISABLED_MAX_RUNS;
-    const bool has_same_runs = !moves_slots && job->spec.rules.max_runs == present->spec.rules.max_runs;
+    const bool has_same_runs = !moves_due_times && job->spec.rules.max_runs == present->spec.rules.max_runs;
     if (is_over ? !has_same_runs : !is_unchanged(present, job))
         return;
     job->spec.enabled = false;

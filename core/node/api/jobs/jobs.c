@@ -1,4 +1,4 @@
-/* One job: writes it for clients, reads it, and lists its missed slots. */
+/* One job: writes it for clients, reads it, and lists its missed due times. */
 #include "node/api/jobs/jobs.h"
 
 #include <assert.h>
@@ -409,7 +409,7 @@ static void handle_job_get(void *arg, const struct http_request *request, const 
         answer_error(api, request->token, request->request_id, &err);
 }
 
-/* --- GET /jobs/{job}/missed: slots that were due but did not run, newest first --- */
+/* --- GET /jobs/{job}/missed: due times that were due but did not run, newest first --- */
 
 enum { MISSED_CURSOR = 'm', RANGE_KEY_SIZE = 16 };
 

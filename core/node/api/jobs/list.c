@@ -1,5 +1,5 @@
 /* GET /jobs: pages of jobs, with filters. Jobs are read, and cut to the selected fields, on the thread pool; the loop
- * adds the next slots. By name or age, the pool also finds the jobs; by their runs, the loop does. */
+ * adds the next due times. By name or age, the pool also finds the jobs; by their runs, the loop does. */
 #include <stdlib.h>
 #include <string.h>
 

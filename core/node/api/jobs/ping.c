@@ -61,8 +61,8 @@ static bool parse_kind(struct bytes text, struct ping *ret)
     return code <= EXIT_CODE_MAX;
 }
 
-/* A slot that is about to come, or that the leader has not decided yet. */
-static int64_t slot_for(const struct api *api, const struct job_spec *spec, int64_t now_ms)
+/* A due time that is about to come, or that the leader has not decided yet. */
+static int64_t due_time_for(const struct api *api, const struct job_spec *spec, int64_t now_ms)
 {
     int64_t next_ms, grace_ms = spec->rules.ping_grace_ms;
     bool is_near = scheduler_job_next(api->config.scheduler, spec->serial, &next_ms) && next_ms - now_ms <= grace_ms &&
@@ -82,7 +82,7 @@ static enum status find_job(const struct api *api, struct bytes key, int64_t now
     if (status == STATUS_OK)
         status = state_get_spec(&view, ret->serial, &spec, err);
     if (status == STATUS_OK)
-        ret->slot_ms = slot_for(api, &spec, now_ms);
+        ret->due_time_ms = due_time_for(api, &spec, now_ms);
     else if (status == STATUS_NOT_FOUND)
         (void)error_set(err, status, "no job has this ping_url");
     state_view_end(&view);

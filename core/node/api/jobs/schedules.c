@@ -43,7 +43,7 @@ static int64_t take_count(cJSON *body, struct field_errors *errors)
     return wanted;
 }
 
-/* Reads the time after which the next slots are listed. */
+/* Reads the time after which the next due times are listed. */
 static int64_t take_from(cJSON *body, int64_t now_ms, struct field_errors *errors)
 {
     cJSON *from = cJSON_DetachItemFromObjectCaseSensitive(body, "from");

@@ -17,7 +17,7 @@ enum { UPCOMING_DEFAULT = 10, UPCOMING_MAX = 512 * 1024 };
 #define SEARCH_MS ((int64_t)SCHEDULE_YEARS_MAX * 366 * 86400 * 1000)
 
 struct excluded {
-    int64_t slot_ms;
+    int64_t due_time_ms;
     char calendar[JOB_NAME_TEXT_SIZE]; /* "": a pause */
 };
 
@@ -25,10 +25,10 @@ struct upcoming {
     struct id job;
     int64_t at_ms; /* the search resumes after it */
     int64_t from_ms;
-    int64_t limit_ms; /* SEARCH_MS after the first slot; 0 before that is found */
+    int64_t limit_ms; /* SEARCH_MS after the first due time; 0 before that is found */
     uint64_t steps;
     uint32_t wanted, count, excluded_count;
-    int64_t slots[UPCOMING_COUNT_MAX];
+    int64_t due_times[UPCOMING_COUNT_MAX];
     /* of this slice: */
     struct scheduler *scheduler;
     const struct job_spec *spec;
@@ -37,22 +37,22 @@ struct upcoming {
     struct excluded excluded[]; /* `wanted` of them */
 };
 
-/* True: the slot runs. Otherwise nothing runs before *ret_until_ms. */
-static bool judge(struct upcoming *u, int64_t slot_ms, int64_t *ret_until_ms)
+/* True: the due time runs. Otherwise nothing runs before *ret_until_ms. */
+static bool judge(struct upcoming *u, int64_t due_time_ms, int64_t *ret_until_ms)
 {
-    const char *calendar = scheduler_job_is_paused(u->scheduler, u->spec->serial, slot_ms, ret_until_ms)
+    const char *calendar = scheduler_job_is_paused(u->scheduler, u->spec->serial, due_time_ms, ret_until_ms)
                                ? ""
-                               : rules_refuse(&u->calendars, schedule_zone(u->schedule), slot_ms, ret_until_ms);
+                               : rules_refuse(&u->calendars, schedule_zone(u->schedule), due_time_ms, ret_until_ms);
     if (calendar != NULL && u->excluded_count < u->wanted) {
         struct excluded *excluded = &u->excluded[u->excluded_count++];
-        excluded->slot_ms = slot_ms;
+        excluded->due_time_ms = due_time_ms;
         (void)snprintf(excluded->calendar, sizeof excluded->calendar, "%s", calendar);
     }
     return calendar == NULL;
 }
 
 /* False: the search is over. */
-static bool take_slot(struct upcoming *u, struct schedule_cursor *cursor)
+static bool take_due_time(struct upcoming *u, struct schedule_cursor *cursor)
 {
     const struct job_rules *rules = &u->spec->rules;
     const int64_t first_ms = rules->start_ms > u->from_ms ? rules->start_ms - 1 : u->from_ms;
@@ -64,7 +64,7 @@ static bool take_slot(struct upcoming *u, struct schedule_cursor *cursor)
         u->limit_ms = u->at_ms + SEARCH_MS;
     cursor->steps += u->calendars.exclude_count + u->calendars.only_count;
     if (judge(u, u->at_ms, &until_ms))
-        u->slots[u->count++] = u->at_ms;
+        u->due_times[u->count++] = u->at_ms;
     else if (until_ms >= u->limit_ms)
         return false;
     else if (u->excluded_count == u->wanted && until_ms - 1 > u->at_ms) /* until then, each time is listed */
@@ -73,13 +73,13 @@ static bool take_slot(struct upcoming *u, struct schedule_cursor *cursor)
 }
 
 /* False: the slice is over. */
-static bool find_slots(struct upcoming *u)
+static bool find_due_times(struct upcoming *u)
 {
     const struct turn_slice slice = turn_slice_begin();
     struct schedule_cursor cursor = schedule_cursor_of(u->schedule);
     bool has_more;
     do
-        has_more = take_slot(u, &cursor);
+        has_more = take_due_time(u, &cursor);
     while (has_more && !turn_slice_is_over(slice));
     u->steps += cursor.steps;
     return !has_more;
@@ -94,7 +94,7 @@ static void write_upcoming(struct json_writer *w, const struct upcoming *u)
     json_member_string(w, "job_name", u->spec->name);
     json_member_bool(w, "enabled", u->spec->enabled);
     json_member_string(w, "timezone", u->spec->timezone);
-    schedule_write_times(w, "upcoming", u->schedule, u->slots, u->count);
+    schedule_write_times(w, "upcoming", u->schedule, u->due_times, u->count);
     if (schedule_has_reboot(u->schedule))
         json_member_bool(w, "at_boot", true);
     if (u->excluded_count > 0) { /* clients of version 0.1 do not know it */
@@ -102,7 +102,7 @@ static void write_upcoming(struct json_writer *w, const struct upcoming *u)
         json_array_begin(w);
         for (uint32_t i = 0; i < u->excluded_count; i++) {
             json_object_begin(w);
-            json_member_time(w, "time", u->excluded[i].slot_ms);
+            json_member_time(w, "time", u->excluded[i].due_time_ms);
             json_member_string(w, "reason",
                                reason_name(u->excluded[i].calendar[0] != '\0' ? REASON_CALENDAR : REASON_PAUSED));
             if (u->excluded[i].calendar[0] != '\0')
@@ -135,7 +135,7 @@ static enum status search(struct api *api, struct state_view *view, struct upcom
     u->spec = &spec;
     u->schedule = schedule;
     rules_find_calendars(u->scheduler, &spec.rules, &u->calendars);
-    if (find_slots(u))
+    if (find_due_times(u))
         write_upcoming(&w, u);
     u->spec = NULL;
     schedule_free(schedule);

@@ -18,7 +18,7 @@ static void sample(struct buffer *out, const char *name, const char *label, cons
 
 void host_metrics_count(struct api *api, const struct state_change *change)
 {
-    if (change->host_phase == HOST_ENDED && change->is_new_status)
+    if (change->host_phase == PROCESS_ENDED && change->is_new_status)
         api->monitoring->host_runs_by_status[change->status]++;
 }
 
@@ -75,9 +75,9 @@ static void write_ends(const struct api *api, struct buffer *out)
 static void write_links(const struct api *api, struct buffer *out)
 {
     static const char handshakes[] = "chronos_agent_handshakes_total", refused[] = "chronos_agent_links_refused_total";
-    struct hub_stats stats = {.is_listening = false};
-    if (api->config.hub != NULL)
-        hub_stats_get(api->config.hub, &stats);
+    struct agent_server_stats stats = {.is_listening = false};
+    if (api->config.agent_server != NULL)
+        agent_server_stats_get(api->config.agent_server, &stats);
     gauge(out, "chronos_agent_links", "Connections of agents to this node.", stats.connections);
     gauge(out, "chronos_agent_links_max", "Their limit; 0 if this node takes no agents.",
           stats.is_listening ? stats.connections_max : 0);
@@ -86,8 +86,8 @@ static void write_links(const struct api *api, struct buffer *out)
     sample(out, handshakes, "kind", "resumed", stats.handshakes_resumed);
     metrics_head(out, refused, "counter", "Links of agents that were refused or closed, by reason.");
     sample(out, refused, "reason", "handshake", stats.handshakes_failed);
-    for (uint32_t code = 1; code < LINK_REFUSED_COUNT; code++)
-        sample(out, refused, "reason", link_refusal_name(code), stats.refusals[code]);
+    for (uint32_t code = 1; code < PROTOCOL_REFUSED_COUNT; code++)
+        sample(out, refused, "reason", protocol_refusal_name(code), stats.refusals[code]);
 }
 
 void host_metrics_write(const struct api *api, struct buffer *out)

@@ -150,13 +150,13 @@ static void scheduler_metrics(const struct api *api, struct buffer *out)
     gauge(out, "chronos_calls_failed", "Failed calls that nobody has repeated or dropped.",
           (double)calls.of[CALL_FAILED]);
     counter(out, "chronos_slots_decided_total", "Due times for which the scheduler proposed a run.",
-            stats.decided_slots);
+            stats.decided_due_times);
     counter(out, "chronos_decisions_stale_total", "Decisions that were repeated, because the state had changed.",
             stats.stale_decisions);
 }
 
-/* Shows the usual reasons for dropped slots from the start: Prometheus does not see the first increase of a series that
- * begins above 0. */
+/* Shows the usual reasons for dropped due times from the start: Prometheus does not see the first increase of a series
+ * that begins above 0. */
 static bool is_shown(const struct api *api, int reason)
 {
     return reason == REASON_MISSED || reason == REASON_CATCHUP_WINDOW || reason == REASON_CATCHUP_LIMIT ||

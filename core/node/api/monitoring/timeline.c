@@ -181,7 +181,7 @@ static void install(struct timeline *timeline, struct timeline_query *query)
         for (uint32_t i = 0; i < timeline->ended_count; i++) {
             const struct ended *ended = &timeline->ended[i];
             if (ended->index > query->index)
-                minutes_spread(query->past, ended->slot_ms, ended->last_ms, ended->what, ended->count);
+                minutes_spread(query->past, ended->due_time_ms, ended->last_ms, ended->what, ended->count);
         }
         timeline->past = query->past;
         timeline->past_index = query->index;

@@ -11,7 +11,7 @@
 #include "node/api/request/request_internal.h"
 #include "node/runner/check_here.h"
 
-enum { LANE_PARAMS_MAX = 1024 };
+enum { WORKER_PARAMS_MAX = 1024 };
 
 struct check {
     struct check *next;
@@ -25,9 +25,9 @@ struct check {
 
 static void run_checks(uv_work_t *work)
 {
-    const struct check_lane *lane = (const struct check_lane *)work;
+    const struct check_worker *worker = (const struct check_worker *)work;
     struct api *api = work->data;
-    for (struct check *check = lane->running; check != NULL; check = check->next) {
+    for (struct check *check = worker->running; check != NULL; check = check->next) {
         check->status = runner_validate(api->config.runner, check->executor, check->params.items, check->params.count,
                                         check->job_name, &check->err);
         if (check->status == STATUS_OK &&
@@ -51,27 +51,27 @@ static void end_check(struct api *api, struct check *check)
 
 static void on_checked(uv_work_t *work, int cancelled);
 
-/* The next executor with waiting checks that no lane runs; NULL: none. */
+/* The next executor with waiting checks that no worker runs; NULL: none. */
 static const char *next_executor(const struct api *api)
 {
     for (const struct check *check = api->pending->checks.waiting; check != NULL; check = check->next) {
         bool is_running = false;
-        for (int i = 0; i < CHECK_LANES; i++)
-            is_running |= api->pending->checks.lanes[i].running != NULL &&
-                          strcmp(api->pending->checks.lanes[i].running->executor, check->executor) == 0;
+        for (int i = 0; i < CHECK_WORKERS; i++)
+            is_running |= api->pending->checks.workers[i].running != NULL &&
+                          strcmp(api->pending->checks.workers[i].running->executor, check->executor) == 0;
         if (!is_running)
             return check->executor;
     }
     return NULL;
 }
 
-/* Moves its checks to the lane, in their order, but only as many as the loop can process in one turn. */
-static void take_waiting(struct api *api, struct check_lane *lane, const char *executor)
+/* Moves its checks to the worker, in their order, but only as many as the loop can process in one turn. */
+static void take_waiting(struct api *api, struct check_worker *worker, const char *executor)
 {
-    struct check **to = &lane->running, **at = &api->pending->checks.waiting, *check;
+    struct check **to = &worker->running, **at = &api->pending->checks.waiting, *check;
     size_t params = 0;
     while ((check = *at) != NULL) {
-        if (params >= LANE_PARAMS_MAX || strcmp(check->executor, executor) != 0) {
+        if (params >= WORKER_PARAMS_MAX || strcmp(check->executor, executor) != 0) {
             at = &check->next;
             continue;
         }
@@ -87,23 +87,24 @@ static void take_waiting(struct api *api, struct check_lane *lane, const char *e
 
 static void start_checks(struct api *api)
 {
-    for (int i = 0; i < CHECK_LANES; i++) {
-        struct check_lane *lane = &api->pending->checks.lanes[i];
-        const char *executor = lane->running == NULL ? next_executor(api) : NULL;
+    for (int i = 0; i < CHECK_WORKERS; i++) {
+        struct check_worker *worker = &api->pending->checks.workers[i];
+        const char *executor = worker->running == NULL ? next_executor(api) : NULL;
         if (executor == NULL)
             continue;
-        take_waiting(api, lane, executor);
-        (void)uv_queue_work(api->config.loop, &lane->work, run_checks, on_checked); /* fails only without a callback */
+        take_waiting(api, worker, executor);
+        (void)uv_queue_work(api->config.loop, &worker->work, run_checks,
+                            on_checked); /* fails only without a callback */
     }
 }
 
 static void on_checked(uv_work_t *work, int cancelled)
 {
-    struct check_lane *lane = (struct check_lane *)work;
+    struct check_worker *worker = (struct check_worker *)work;
     struct api *api = work->data;
-    struct check *next = lane->running;
+    struct check *next = worker->running;
     (void)cancelled; /* nothing cancels it */
-    lane->running = NULL;
+    worker->running = NULL;
     start_checks(api); /* the pool runs further checks while these jobs are proposed */
     for (struct check *check; (check = next) != NULL;) {
         next = check->next;
@@ -124,8 +125,8 @@ void checks_init(struct api *api)
     (void)uv_prepare_init(api->config.loop, &api->pending->checks.turn); /* cannot fail */
     api->pending->checks.turn.data = api;
     api->pending->checks.tail = &api->pending->checks.waiting;
-    for (int i = 0; i < CHECK_LANES; i++)
-        api->pending->checks.lanes[i].work.data = api;
+    for (int i = 0; i < CHECK_WORKERS; i++)
+        api->pending->checks.workers[i].work.data = api;
 }
 
 void checks_close(struct api *api)

@@ -5,8 +5,8 @@
 #include "node/api/request/operation.h"
 
 enum {
-    AUDIT_TEXTS = 4, /* target, before, after, action */
-    CHECK_LANES = 2, /* executors that check jobs at the same time */
+    AUDIT_TEXTS = 4,   /* target, before, after, action */
+    CHECK_WORKERS = 2, /* executors that check jobs at the same time */
 };
 
 struct pending {
@@ -32,10 +32,10 @@ struct pending {
     uint32_t scans_queued_count;
     struct {
         uv_prepare_t turn; /* starts the waiting checks */
-        struct check_lane {
+        struct check_worker {
             uv_work_t work;        /* first, because libuv passes it */
-            struct check *running; /* all of one executor; NULL: the lane is free */
-        } lanes[CHECK_LANES];
+            struct check *running; /* all of one executor; NULL: the worker is free */
+        } workers[CHECK_WORKERS];
         struct check *waiting, **tail;
         uint32_t waiting_count;
     } checks;

@@ -174,8 +174,8 @@ static bool check_end(const struct resource_edit *edit, struct state_view *view,
                            true);
 }
 
-/* DELETE ends a pause. Its row stays, because a slot that is decided late goes by the pauses of its own time. One that
- * has not begun goes at once. */
+/* DELETE ends a pause. Its row stays, because a due time that is decided late goes by the pauses of its own time. One
+ * that has not begun goes at once. */
 static void build_pause(struct resource_edit *edit, struct state_view *view, const struct resource *present,
                         struct buffer *command, struct resource_next *next)
 {

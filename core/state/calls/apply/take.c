@@ -2,7 +2,7 @@
 #include "state/calls/apply_internal.h"
 
 enum {
-    SLOT_SIZE = ID_SIZE + 2,
+    DUE_TIME_SIZE = ID_SIZE + 2,
     TURNS_MAX = 2 * CALLS_TAKEN_MAX, /* of one entry; a turn may start nothing */
     PURGED_MAX = 4096,               /* rows that one entry deletes */
     /* The leader comes a little late for each turn. A group makes up for this much, or it would not reach its rate. */
@@ -105,7 +105,7 @@ static enum status take_calls(struct taking *t)
     struct apply *a = t->q.a;
     const uint32_t active = t->marks.active;
     const int64_t room = t->q.counts.most - (active - t->marks.waiting),
-                  offered = (a->body.end - a->body.at) / SLOT_SIZE;
+                  offered = (a->body.end - a->body.at) / DUE_TIME_SIZE;
     enum status status = queue_review(&t->q, &t->spec.rules);
     t->left = room < offered ? room : offered;
     begin_runs_of_job(a);
@@ -139,7 +139,7 @@ enum status apply_calls_take(struct apply *a)
     const uint32_t version = take_u32(&a->body);
     struct taking t;
     enum status status = take_current_nodes(a, t.nodes, &t.node_count);
-    if (!status && (a->body.failed || (a->body.end - a->body.at) % SLOT_SIZE != 0))
+    if (!status && (a->body.failed || (a->body.end - a->body.at) % DUE_TIME_SIZE != 0))
         return apply_malformed(a);
     if (!status && (status = load_spec(a, serial, &t.spec)) == STATUS_NOT_FOUND)
         return purge(a, serial);

@@ -154,27 +154,29 @@ static enum status prune_versions(struct apply *a, uint64_t serial, uint32_t new
     return status ? status : walk_versions(a, serial, open_count, count - JOB_VERSIONS_KEPT, &count);
 }
 
-/* --- slots that were due under the old version --- */
+/* --- due times that were due under the old version --- */
 
 static bool due_fits(const struct decision *due, const struct job *job)
 {
     return !due || decision_fits(due, &job->spec, &job->marks);
 }
 
-static enum status run_due(struct apply *a, const struct decision *due, struct decision_reader *slots, struct job *job)
+static enum status run_due(struct apply *a, const struct decision *due, struct decision_reader *due_times,
+                           struct job *job)
 {
-    return due ? run_decision(a, slots, &job->spec, &job->marks, slots->nodes, slots->node_count) : STATUS_OK;
+    return due ? run_decision(a, due_times, &job->spec, &job->marks, due_times->nodes, due_times->node_count)
+               : STATUS_OK;
 }
 
-/* A person disables the job. Slots that were due before still start, unless they have to wait for other runs. */
-static enum status run_due_and_stop(struct apply *a, const struct decision *due, struct decision_reader *slots,
+/* A person disables the job. Due times that were due before still start, unless they have to wait for other runs. */
+static enum status run_due_and_stop(struct apply *a, const struct decision *due, struct decision_reader *due_times,
                                     struct job *job)
 {
     if (!a->is_level_3 || !job->spec.enabled)
-        return run_due(a, due, slots, job);
+        return run_due(a, due, due_times, job);
     enum status status = skip_waiting_runs(a, job->row.serial, &job->marks, REASON_DISABLED, false);
     if (!status)
-        status = run_due(a, due, slots, job);
+        status = run_due(a, due, due_times, job);
     return status || !due ? status : skip_waiting_runs(a, job->row.serial, &job->marks, REASON_DISABLED, true);
 }
 
@@ -186,7 +188,7 @@ static bool lies_far_ahead(int64_t ms, int64_t of_ms)
     return ms > of_ms && (uint64_t)ms - (uint64_t)of_ms > MARK_AHEAD_MENDED_MS;
 }
 
-/* Moves the mark to the proposer's clock, but not before slots that are already decided: a small step of the clock
+/* Moves the mark to the proposer's clock, but not before due times that are already decided: a small step of the clock
  * would decide them twice. If a wrong clock left the mark far ahead, an explicit edit corrects it (docs/adr 0009). */
 static void reset_mark(const struct apply *a, struct job_marks *marks, struct job_spec *spec, int64_t mark_ms)
 {
@@ -282,7 +284,7 @@ static void follow_tags(const struct apply *a, const struct job_put *put, struct
 
 static enum status put_new_job(struct apply *a, struct job_put *put)
 {
-    struct job_marks marks = {.last_status = RUN_PENDING, .mark_ms = INT64_MIN}; /* before any slot */
+    struct job_marks marks = {.last_status = RUN_PENDING, .mark_ms = INT64_MIN}; /* before any due time */
     struct job_row row = {.version = 1,
                           .enabled = put->spec.enabled,
                           .created_ms = a->wall_ms,
@@ -367,7 +369,7 @@ static enum status store_new_version(struct apply *a, struct job *job, const str
     return status ? status : prune_versions(a, spec->serial, spec->version);
 }
 
-static bool has_same_slots(const struct job_spec *x, const struct job_spec *y)
+static bool has_same_due_times(const struct job_spec *x, const struct job_spec *y)
 {
     if (x->schedule_count != y->schedule_count || strcmp(x->timezone, y->timezone) != 0 || x->dst_gap != y->dst_gap ||
         x->dst_overlap != y->dst_overlap || x->day_match != y->day_match || x->rules.start_ms != y->rules.start_ms ||
@@ -383,7 +385,7 @@ static bool has_same_slots(const struct job_spec *x, const struct job_spec *y)
 static enum status settle_new_version(struct apply *a, struct job *job, struct job_spec *spec)
 {
     enum status status = settle_edit(a, &job->spec, spec, &job->marks);
-    if (!status && a->is_tagged && !has_same_slots(&job->spec, spec))
+    if (!status && a->is_tagged && !has_same_due_times(&job->spec, spec))
         status = forget_backfills(a, spec->serial);
     return status;
 }
@@ -406,7 +408,7 @@ static enum status apply_policy(struct apply *a, struct job *job, const struct j
 
 static enum status edit_job(struct apply *a, struct job_put *put, struct decision_reader *due, struct job *job)
 {
-    /* Slots while the job was disabled are not missed, whatever the proposer says. */
+    /* Due times while the job was disabled are not missed, whatever the proposer says. */
     bool resets_mark = put->resets_mark || (put->spec.enabled && !job->spec.enabled);
     enum status status = put->spec.enabled ? run_due(a, put->due, due, job) : run_due_and_stop(a, put->due, due, job);
     if (!status)

@@ -1,7 +1,7 @@
 /* `after_last`: decides when a job that has had its last run is deleted. The leader deletes it (event LAST). */
 #include "state/rounds/apply/rounds_internal.h"
 
-/* A success from before the last slot, such as a trial, does not count if that slot got no run. */
+/* A success from before the last due time, such as a trial, does not count if that due time got no run. */
 static bool has_succeeded(const struct job_marks *marks, enum disabled_reason reason)
 {
     return marks->active == 0 && marks->last_status == RUN_SUCCESS &&

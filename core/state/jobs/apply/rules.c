@@ -41,40 +41,40 @@ enum status save_tally(struct apply *a, uint64_t serial, const struct job_tally 
 
 /* --- max_runs --- */
 
-static bool is_counted(const struct job_spec *spec, const struct decided_slot *slot)
+static bool is_counted(const struct job_spec *spec, const struct decided_due_time *due_time)
 {
-    return spec->rules.max_runs > 0 && (slot->trigger == TRIGGER_SCHEDULE || slot->trigger == TRIGGER_CATCHUP);
+    return spec->rules.max_runs > 0 && (due_time->trigger == TRIGGER_SCHEDULE || due_time->trigger == TRIGGER_CATCHUP);
 }
 
-/* A run on each node counts once. At level 3, a slot that runs again after the clock was set back counts again. */
+/* A run on each node counts once. At level 3, a due time that runs again after the clock was set back counts again. */
 static bool has_counted(const struct apply *a, const struct job_spec *spec, const struct job_tally *tally,
-                        const struct decided_slot *slot)
+                        const struct decided_due_time *due_time)
 {
     bool has_siblings = spec->placement == PLACEMENT_ALL || !a->is_level_3;
-    return has_siblings && tally->runs > 0 && tally->counted_slot_ms == slot->scheduled_ms;
+    return has_siblings && tally->runs > 0 && tally->counted_due_time_ms == due_time->scheduled_ms;
 }
 
-enum status may_begin(struct apply *a, const struct job_spec *spec, const struct decided_slot *slot, bool *ret)
+enum status may_begin(struct apply *a, const struct job_spec *spec, const struct decided_due_time *due_time, bool *ret)
 {
     struct job_tally tally;
     *ret = true;
-    if (!is_counted(spec, slot))
+    if (!is_counted(spec, due_time))
         return STATUS_OK;
     enum status status = load_tally(a, spec->serial, &tally);
-    *ret = status || has_counted(a, spec, &tally, slot) || tally.runs < spec->rules.max_runs;
+    *ret = status || has_counted(a, spec, &tally, due_time) || tally.runs < spec->rules.max_runs;
     return status;
 }
 
-enum status count_slot(struct apply *a, const struct job_spec *spec, const struct decided_slot *slot)
+enum status count_due_time(struct apply *a, const struct job_spec *spec, const struct decided_due_time *due_time)
 {
     struct job_tally tally;
-    if (!is_counted(spec, slot))
+    if (!is_counted(spec, due_time))
         return STATUS_OK;
     enum status status = load_tally(a, spec->serial, &tally);
-    if (status || has_counted(a, spec, &tally, slot))
+    if (status || has_counted(a, spec, &tally, due_time))
         return status;
     tally.runs++;
-    tally.counted_slot_ms = slot->scheduled_ms;
+    tally.counted_due_time_ms = due_time->scheduled_ms;
     return save_tally(a, spec->serial, &tally);
 }
 
@@ -207,9 +207,9 @@ enum status count_result(struct apply *a, uint64_t serial, struct job_marks *mar
     return status ? status : skip_waiting_runs(a, serial, marks, REASON_FAILURES, false);
 }
 
-/* `placement: all`: the slot's runs end together, with the last of them. Another one that is open keeps the status so
- * far. One command has created them, so their ids follow each other. */
-enum status end_of_slot(struct apply *a, const struct open_run *run, enum run_status *ret, bool *ret_is_last)
+/* `placement: all`: the due time's runs end together, with the last of them. Another one that is open keeps the status
+ * so far. One command has created them, so their ids follow each other. */
+enum status end_of_due_time(struct apply *a, const struct open_run *run, enum run_status *ret, bool *ret_is_last)
 {
     *ret_is_last = true;
     *ret = run_status_combine((enum run_status)run->extras.siblings, *ret);
@@ -236,7 +236,7 @@ enum status end_of_slot(struct apply *a, const struct open_run *run, enum run_st
 static enum status tell_dependents(struct apply *a, const struct open_run *run, enum run_status ended)
 {
     bool is_last = true;
-    enum status status = run->pinned ? end_of_slot(a, run, &ended, &is_last) : STATUS_OK;
+    enum status status = run->pinned ? end_of_due_time(a, run, &ended, &is_last) : STATUS_OK;
     if (status || !is_last || (ended != RUN_SUCCESS && !run_status_is_failure(ended)))
         return status;
     struct event_row event = {.kind = EVENT_DEPENDENTS,
@@ -310,7 +310,7 @@ static enum status restart_counts(struct apply *a, const struct job_spec *before
     old = tally;
     bool is_enabled_anew = after->enabled && (before == NULL || !before->enabled);
     if (is_enabled_anew || after->rules.max_runs != (before != NULL ? before->rules.max_runs : 0))
-        tally.runs = tally.counted_slot_ms = 0;
+        tally.runs = tally.counted_due_time_ms = 0;
     if (is_enabled_anew)
         tally.failures = 0;
     if (after->rules.max_silence_ms > 0 && (is_enabled_anew || before == NULL || before->rules.max_silence_ms == 0)) {

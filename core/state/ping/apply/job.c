@@ -23,7 +23,7 @@ enum status is_ping_key_taken(struct apply *a, const struct job_spec *before, co
     return is_linked(a, key.data, ret);
 }
 
-/* The mark never moves back, so that no slot is decided twice. */
+/* The mark never moves back, so that no due time is decided twice. */
 void begin_period(const struct apply *a, struct job_spec *spec, struct job_marks *marks)
 {
     spec->anchor_ms = a->wall_ms;

@@ -26,22 +26,22 @@ enum status await_ping(struct apply *a, const struct job_spec *spec, struct open
     return insert_open(a, run);
 }
 
-enum status is_reported_early(struct apply *a, const struct job_spec *spec, int64_t slot_ms, bool *ret)
+enum status is_reported_early(struct apply *a, const struct job_spec *spec, int64_t due_time_ms, bool *ret)
 {
     struct job_tally tally;
     if (spec->rules.ping_grace_ms == 0)
         return STATUS_OK;
     enum status status = load_tally(a, spec->serial, &tally);
-    *ret = !status && tally.reported_slot_ms == slot_ms;
+    *ret = !status && tally.reported_due_time_ms == due_time_ms;
     return status;
 }
 
 static bool comes_early(const struct ping *ping, const struct job_tally *tally)
 {
-    return ping->slot_ms != 0 && ping->slot_ms != tally->reported_slot_ms;
+    return ping->due_time_ms != 0 && ping->due_time_ms != tally->reported_due_time_ms;
 }
 
-/* A run that no slot has opened: a manual one, that of the slot that is about to come, or that of a ping within
+/* A run that no due time has opened: a manual one, that of the due time that is about to come, or that of a ping within
  * `ping.every`. */
 static enum status begin_reported(struct apply *a, const struct ping *ping, const struct job_spec *spec,
                                   struct job_tally *tally, struct job_marks *marks, struct open_run *ret)
@@ -53,7 +53,7 @@ static enum status begin_reported(struct apply *a, const struct ping *ping, cons
                              .job = spec->id,
                              .job_version = spec->version,
                              .trigger = is_early || is_periodic ? TRIGGER_SCHEDULE : TRIGGER_MANUAL,
-                             .scheduled_ms = is_early ? ping->slot_ms : a->wall_ms,
+                             .scheduled_ms = is_early ? ping->due_time_ms : a->wall_ms,
                              .created_ms = a->now_ms};
     memcpy(ret->job_name, spec->name, sizeof ret->job_name);
     memcpy(ret->executor, spec->executor, sizeof ret->executor);
@@ -65,7 +65,7 @@ static enum status begin_reported(struct apply *a, const struct ping *ping, cons
         status = deadlines_begin(a, spec, ret, (marks->flags & MARKS_HAS_DEPENDENTS) != 0);
     if (status || !is_early)
         return status;
-    tally->reported_slot_ms = ping->slot_ms;
+    tally->reported_due_time_ms = ping->due_time_ms;
     return save_tally(a, spec->serial, tally);
 }
 
@@ -144,7 +144,7 @@ static enum status remember(struct apply *a, const struct ping *ping, const stru
     tally->last_ping_ms = a->now_ms;
     tally->last_ping = said_by(ping);
     if (a->is_level_3)
-        tally->last_ping_slot_ms = run->scheduled_ms;
+        tally->last_ping_due_time_ms = run->scheduled_ms;
     if (ping->rid != 0) {
         memmove(tally->ended_rids + 1, tally->ended_rids, sizeof tally->ended_rids - sizeof tally->ended_rids[0]);
         tally->ended_rids[0] = rid_and_result(ping);
@@ -262,10 +262,10 @@ static int64_t repeat_window_ms(const struct ping *ping, const struct job_spec *
     int64_t window_ms = ping->rid != 0 ? spec->rules.ping_grace_ms : shorter(spec->rules.ping_grace_ms, PING_REPEAT_MS);
     if (spec->rules.ping_every_ms > 0)
         return shorter(window_ms, spec->rules.ping_every_ms / 2);
-    bool is_for_slot = run != NULL ? run->trigger != TRIGGER_MANUAL : comes_early(ping, tally);
-    int64_t slot_ms = run != NULL ? run->scheduled_ms : ping->slot_ms;
-    return is_for_slot && slot_ms > tally->last_ping_slot_ms
-               ? shorter(window_ms, (slot_ms - tally->last_ping_slot_ms) / 2)
+    bool is_for_due_time = run != NULL ? run->trigger != TRIGGER_MANUAL : comes_early(ping, tally);
+    int64_t due_time_ms = run != NULL ? run->scheduled_ms : ping->due_time_ms;
+    return is_for_due_time && due_time_ms > tally->last_ping_due_time_ms
+               ? shorter(window_ms, (due_time_ms - tally->last_ping_due_time_ms) / 2)
                : window_ms;
 }
 
@@ -327,7 +327,7 @@ enum status apply_ping(struct apply *a)
         return status;
     bool is_periodic = spec.rules.ping_every_ms > 0;
     if (is_periodic)
-        ping.slot_ms = 0; /* the ping moves that slot */
+        ping.due_time_ms = 0; /* the ping moves that due time */
     status = take(a, &ping, &spec, &marks);
     return status || !is_periodic || !is_ending(ping.kind) ? status : restart_period(a, ping.serial, &marks);
 }

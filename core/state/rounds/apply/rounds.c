@@ -416,7 +416,7 @@ static enum status end_without_step(struct apply *a, const struct open_run *run,
 {
     const struct buffer own = a->state->open_row;
     buffer_init(&a->state->open_row, own.limit);
-    enum status status = end_of_slot(a, run, ended, is_last);
+    enum status status = end_of_due_time(a, run, ended, is_last);
     buffer_deinit(&a->state->open_row);
     a->state->open_row = own;
     return status;

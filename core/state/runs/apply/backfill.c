@@ -29,49 +29,51 @@ static enum status drop(struct apply *a, const struct backfill_key *key)
     return status ? status : apply_delete(a, STATE_BACKFILLS, KEY_BYTES(*key));
 }
 
-/* The last run has ended, and no slot is left. One that a restore has stopped stays until somebody has seen to it. */
+/* The last run has ended, and no due time is left. One that a restore has stopped stays until somebody has seen to it.
+ */
 static bool is_done(const struct backfill_row *backfill)
 {
     return backfill->active == 0 && backfill->position >= backfill->total && backfill->stopped_ms == 0;
 }
 
-/* How many of the `left` slots that follow have this time: the runs on the other nodes. */
-static uint32_t count_siblings(struct reader slots, uint32_t left, uint32_t node_count, int64_t scheduled_ms)
+/* How many of the `left` due times that follow have this time: the runs on the other nodes. */
+static uint32_t count_siblings(struct reader due_times, uint32_t left, uint32_t node_count, int64_t scheduled_ms)
 {
     uint32_t count = 0;
-    while (count < left && take_backfill_slot(&slots, node_count).scheduled_ms == scheduled_ms && !slots.failed)
+    while (count < left && take_backfill_due_time(&due_times, node_count).scheduled_ms == scheduled_ms &&
+           !due_times.failed)
         count++;
     return count;
 }
 
-static enum status begin_runs(struct apply *a, const struct backfill *command, struct reader *slots,
+static enum status begin_runs(struct apply *a, const struct backfill *command, struct reader *due_times,
                               struct job_spec *spec, struct backfill_row *backfill)
 {
     struct job_marks marks;
     struct siblings siblings = {.left = 0};
     enum status status = need_marks(a, spec->serial, &marks);
     begin_runs_of_job(a);
-    for (uint32_t i = 0; i < command->slot_count && !status; i++) {
-        struct backfill_slot slot = take_backfill_slot(slots, command->node_count);
-        if (slots->failed)
+    for (uint32_t i = 0; i < command->due_time_count && !status; i++) {
+        struct backfill_due_time due_time = take_backfill_due_time(due_times, command->node_count);
+        if (due_times->failed)
             return apply_malformed(a);
-        struct open_run run = {.execution = slot.execution,
+        struct open_run run = {.execution = due_time.execution,
                                .trigger = TRIGGER_BACKFILL,
-                               .scheduled_ms = slot.scheduled_ms,
+                               .scheduled_ms = due_time.scheduled_ms,
                                .extras = {.backfill = {command->id.bytes, sizeof command->id.bytes},
                                           .no_dependents = backfill->no_dependents,
                                           .params = backfill->params,
                                           .triggered_by = backfill->asked_by,
                                           .round_flags = backfill->with_done ? STEP_REPEATS_DONE : 0}};
-        if ((slot.home != 0) != (spec->placement == PLACEMENT_ALL))
+        if ((due_time.home != 0) != (spec->placement == PLACEMENT_ALL))
             return apply_refuse(a, STATUS_STALE); /* the placement has changed; no run has begun yet */
-        run.pinned = slot.home != 0;
+        run.pinned = due_time.home != 0;
         if (run.pinned)
-            memcpy(run.node, command->nodes[slot.home - 1].name, sizeof run.node);
+            memcpy(run.node, command->nodes[due_time.home - 1].name, sizeof run.node);
         if (run.pinned && a->is_level_3)
-            status =
-                round_join(a, spec, &marks, &run, &siblings,
-                           count_siblings(*slots, command->slot_count - i - 1, command->node_count, slot.scheduled_ms));
+            status = round_join(a, spec, &marks, &run, &siblings,
+                                count_siblings(*due_times, command->due_time_count - i - 1, command->node_count,
+                                               due_time.scheduled_ms));
         if (!status)
             status = begin_run(a, spec, &marks, &run, false, NULL);
         backfill->active += run.phase != 0;
@@ -81,8 +83,8 @@ static enum status begin_runs(struct apply *a, const struct backfill *command, s
     return status ? status : save_marks(a, spec->serial, &marks);
 }
 
-static enum status go_on(struct apply *a, const struct backfill *command, struct reader *slots, struct job_spec *spec,
-                         const struct backfill_key *key)
+static enum status go_on(struct apply *a, const struct backfill *command, struct reader *due_times,
+                         struct job_spec *spec, const struct backfill_key *key)
 {
     struct backfill_row backfill;
     enum status status = load(a, key, &backfill);
@@ -96,7 +98,7 @@ static enum status go_on(struct apply *a, const struct backfill *command, struct
     buffer_init(&a->state->event_row, row.limit);
     backfill.cursor_ms = command->row.cursor_ms;
     backfill.position = command->row.position;
-    status = begin_runs(a, command, slots, spec, &backfill);
+    status = begin_runs(a, command, due_times, spec, &backfill);
     if (!status && !a->result->status) /* a refused entry leaves the cursor */
         status = is_done(&backfill) ? drop(a, key) : save(a, key, &backfill);
     buffer_deinit(&row);
@@ -178,11 +180,11 @@ enum status apply_backfill(struct apply *a)
 {
     struct placement_node nodes[COMMAND_NODES_MAX];
     struct backfill command;
-    struct reader slots;
+    struct reader due_times;
     struct job_row job;
     struct job_spec spec;
     struct bytes row;
-    take_backfill(&a->body, &command, nodes, &slots);
+    take_backfill(&a->body, &command, nodes, &due_times);
     if (!reader_done(&a->body))
         return apply_malformed(a);
     a->result->id = command.id;
@@ -196,7 +198,7 @@ enum status apply_backfill(struct apply *a)
     if (status)
         return status;
     if (command.step == BACKFILL_GO_ON)
-        return go_on(a, &command, &slots, &spec, &key);
+        return go_on(a, &command, &due_times, &spec, &key);
     status = apply_get(a, STATE_BACKFILLS, KEY_BYTES(key), &row);
     bool is_there = status == STATUS_OK;
     if (status && status != STATUS_NOT_FOUND)

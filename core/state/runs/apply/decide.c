@@ -14,55 +14,57 @@ bool decision_fits(const struct decision *decision, const struct job_spec *spec,
            decision->to_mark_ms >= decision->from_mark_ms;
 }
 
-/* The slots of a decision, while they get their runs. */
+/* The due times of a decision, while they get their runs. */
 struct beginning {
-    struct reader slots; /* those that follow the current one */
+    struct reader due_times; /* those that follow the current one */
     uint32_t left;
     const struct placement_node *nodes;
     uint32_t node_count;
     struct siblings siblings;
 };
 
-/* How many of the slots that follow have this time: the runs on the other nodes. */
+/* How many of the due times that follow have this time: the runs on the other nodes. */
 static uint32_t count_siblings(const struct beginning *b, int64_t scheduled_ms)
 {
-    struct reader slots = b->slots;
+    struct reader due_times = b->due_times;
     uint32_t count = 0;
-    while (count < b->left && take_slot(&slots, b->node_count).scheduled_ms == scheduled_ms && !slots.failed)
+    while (count < b->left && take_due_time(&due_times, b->node_count).scheduled_ms == scheduled_ms &&
+           !due_times.failed)
         count++;
     return count;
 }
 
 /* *ret_begun false: the run is skipped at once. */
-static enum status begin_slot(struct apply *a, const struct job_spec *spec, struct job_marks *marks,
-                              const struct decided_slot *slot, struct beginning *b, bool *ret_begun)
+static enum status begin_due_time(struct apply *a, const struct job_spec *spec, struct job_marks *marks,
+                                  const struct decided_due_time *due_time, struct beginning *b, bool *ret_begun)
 {
     const struct placement_node *nodes = b->nodes;
     struct open_run run = {
-        .execution = slot->execution,
-        .trigger = slot->trigger,
-        .reason = slot->reason,
-        .scheduled_ms = slot->scheduled_ms,
+        .execution = due_time->execution,
+        .trigger = due_time->trigger,
+        .reason = due_time->reason,
+        .scheduled_ms = due_time->scheduled_ms,
         .pinned = spec->placement == PLACEMENT_ALL,
     };
     bool is_done = false;
-    enum status status = is_reported_early(a, spec, slot->scheduled_ms, &is_done);
+    enum status status = is_reported_early(a, spec, due_time->scheduled_ms, &is_done);
     *ret_begun = is_done;
     if (status || is_done)
         return status;
     if (a->is_level_3 && !run.pinned && job_shares_run_ids(spec, marks))
-        return due_run_begin(a, spec, marks, &run, slot->node == NODE_NONE ? NULL : &nodes[slot->node], ret_begun);
-    if (run.pinned && slot->home != 0)
-        memcpy(run.node, nodes[slot->home - 1].name, sizeof run.node);
+        return due_run_begin(a, spec, marks, &run, due_time->node == NODE_NONE ? NULL : &nodes[due_time->node],
+                             ret_begun);
+    if (run.pinned && due_time->home != 0)
+        memcpy(run.node, nodes[due_time->home - 1].name, sizeof run.node);
     if (run.pinned && a->is_level_3)
-        status = round_join(a, spec, marks, &run, &b->siblings, count_siblings(b, slot->scheduled_ms));
+        status = round_join(a, spec, marks, &run, &b->siblings, count_siblings(b, due_time->scheduled_ms));
     if (!status)
-        status = begin_run(a, spec, marks, &run, false, slot->node == NODE_NONE ? NULL : &nodes[slot->node]);
+        status = begin_run(a, spec, marks, &run, false, due_time->node == NODE_NONE ? NULL : &nodes[due_time->node]);
     *ret_begun = run.phase != 0;
     return status;
 }
 
-/* Slots that a rule of level 2 drops one by one share a row while nothing else is decided between them. */
+/* Due times that a rule of level 2 drops one by one share a row while nothing else is decided between them. */
 static bool is_continued(enum reason reason)
 {
     return reason == REASON_PAUSED || reason == REASON_CALENDAR || reason == REASON_MAX_RUNS;
@@ -130,7 +132,7 @@ static enum status publish_dropped(struct apply *a, uint64_t serial, const struc
 static enum status follow_dropped(struct apply *a, uint64_t serial, struct job_marks *marks,
                                   const struct decision *decision, const struct decided_range *dropped)
 {
-    enum status status = health_miss(a, serial, dropped, decision->slot_count > 0);
+    enum status status = health_miss(a, serial, dropped, decision->due_time_count > 0);
     return status || (marks->flags & MARKS_HAS_DEPENDENTS) == 0 ? status : round_drop(a, serial, marks, dropped);
 }
 
@@ -138,7 +140,7 @@ static enum status drop_range(struct apply *a, const struct job_spec *spec, stru
                               const struct decision *decision, const struct decided_range *dropped)
 {
     uint64_t serial = spec->serial;
-    bool is_alone = decision->range_count == 1 && decision->slot_count == 0, joined = false;
+    bool is_alone = decision->range_count == 1 && decision->due_time_count == 0, joined = false;
     enum status status = note_missed(a, spec, dropped);
     if (!status && a->is_level_3)
         status = follow_dropped(a, serial, marks, decision, dropped);
@@ -160,13 +162,13 @@ static enum status drop_range(struct apply *a, const struct job_spec *spec, stru
     return status ? status : publish_dropped(a, serial, dropped);
 }
 
-/* Slots that max_runs leaves out of a decision; consecutive ones share a range. */
+/* Due times that max_runs leaves out of a decision; consecutive ones share a range. */
 struct left_out {
     struct apply *a;
     const struct job_spec *spec;
     struct job_marks *marks;
     const struct decision *decision;
-    struct reader ranges; /* of the decision: where one lies between two slots, they do not share a range */
+    struct reader ranges; /* of the decision: where one lies between two due times, they do not share a range */
     struct decided_range range;
 };
 
@@ -179,37 +181,38 @@ static enum status end_range(struct left_out *left)
     return status;
 }
 
-static bool is_next(const struct left_out *left, int64_t slot_ms)
+static bool is_next(const struct left_out *left, int64_t due_time_ms)
 {
     struct reader ranges = left->ranges;
-    bool is_next = left->range.count > 0 && slot_ms > left->range.last_ms;
+    bool is_next = left->range.count > 0 && due_time_ms > left->range.last_ms;
     for (uint32_t i = 0; i < left->decision->range_count && is_next; i++) {
         struct decided_range range = take_range(&ranges);
-        is_next = range.last_ms < left->range.last_ms || range.first_ms > slot_ms;
+        is_next = range.last_ms < left->range.last_ms || range.first_ms > due_time_ms;
     }
     return is_next;
 }
 
-static enum status leave_out(struct left_out *left, int64_t slot_ms)
+static enum status leave_out(struct left_out *left, int64_t due_time_ms)
 {
-    if (left->range.count > 0 && slot_ms == left->range.last_ms)
-        return STATUS_OK; /* the same slot on another node */
-    enum status status = is_next(left, slot_ms) ? STATUS_OK : end_range(left);
+    if (left->range.count > 0 && due_time_ms == left->range.last_ms)
+        return STATUS_OK; /* the same due time on another node */
+    enum status status = is_next(left, due_time_ms) ? STATUS_OK : end_range(left);
     if (left->range.count == 0)
-        left->range = (struct decided_range){.first_ms = slot_ms, .reason = REASON_MAX_RUNS};
-    left->range.last_ms = slot_ms;
+        left->range = (struct decided_range){.first_ms = due_time_ms, .reason = REASON_MAX_RUNS};
+    left->range.last_ms = due_time_ms;
     left->range.count++;
     return status;
 }
 
-static enum status begin_or_leave_out(struct left_out *left, const struct decided_slot *slot, struct beginning *b)
+static enum status begin_or_leave_out(struct left_out *left, const struct decided_due_time *due_time,
+                                      struct beginning *b)
 {
     bool takes, begun = true;
-    enum status status = may_begin(left->a, left->spec, slot, &takes);
+    enum status status = may_begin(left->a, left->spec, due_time, &takes);
     if (status || !takes)
-        return status ? status : leave_out(left, slot->scheduled_ms);
-    status = begin_slot(left->a, left->spec, left->marks, slot, b, &begun);
-    return status || !begun ? status : count_slot(left->a, left->spec, slot);
+        return status ? status : leave_out(left, due_time->scheduled_ms);
+    status = begin_due_time(left->a, left->spec, left->marks, due_time, b, &begun);
+    return status || !begun ? status : count_due_time(left->a, left->spec, due_time);
 }
 
 enum status run_decision(struct apply *a, struct decision_reader *decision, const struct job_spec *spec,
@@ -218,17 +221,19 @@ enum status run_decision(struct apply *a, struct decision_reader *decision, cons
     enum status status = STATUS_OK;
     struct left_out left = {
         .a = a, .spec = spec, .marks = marks, .decision = &decision->decision, .ranges = decision->ranges};
-    struct beginning b = {
-        .slots = decision->slots, .left = decision->decision.slot_count, .nodes = nodes, .node_count = node_count};
+    struct beginning b = {.due_times = decision->due_times,
+                          .left = decision->decision.due_time_count,
+                          .nodes = nodes,
+                          .node_count = node_count};
     begin_runs_of_job(a);
     for (uint32_t i = 0; !status && i < decision->decision.range_count; i++) {
         struct decided_range range = take_range(&decision->ranges);
         status = decision->ranges.failed ? apply_malformed(a) : drop_range(a, spec, marks, &decision->decision, &range);
     }
     while (!status && b.left > 0) {
-        struct decided_slot slot = take_slot(&b.slots, node_count);
+        struct decided_due_time due_time = take_due_time(&b.due_times, node_count);
         b.left--;
-        status = b.slots.failed ? apply_malformed(a) : begin_or_leave_out(&left, &slot, &b);
+        status = b.due_times.failed ? apply_malformed(a) : begin_or_leave_out(&left, &due_time, &b);
     }
     if (!status)
         status = end_range(&left);

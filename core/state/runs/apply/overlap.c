@@ -102,25 +102,25 @@ void begin_runs_of_job(struct apply *a)
 
 enum { TURN_MS = 2000 };
 
-/* A run that has waited counts as started as soon as its turn comes; otherwise slots of a frequent job would queue
+/* A run that has waited counts as started as soon as its turn comes; otherwise due times of a frequent job would queue
  * up faster than runs end. This holds only for a short time: if the run still has not started, there is a fault, and
- * new slots wait. */
+ * new due times wait. */
 static bool counts_as_begun(const struct apply *a, const struct run_in_front *front)
 {
     return front->has_waited && a->now_ms - front->created_ms <= TURN_MS;
 }
 
-/* The reason for skipping a slot because of the run in front of it; NONE: the slot waits. A run overlaps a slot only
- * if it had started when the slot was due. A run that started late itself does not count, nor one that its node
- * never started. */
-static enum reason skipped_for(const struct apply *a, const struct open_run *slot, const struct run_in_front *front)
+/* The reason for skipping a due time because of the run in front of it; NONE: the due time waits. A run overlaps a due
+ * time only if it had started when the due time was due. A run that started late itself does not count, nor one that
+ * its node never started. */
+static enum reason skipped_for(const struct apply *a, const struct open_run *due_time, const struct run_in_front *front)
 {
-    int64_t late_ms = a->wall_ms > slot->scheduled_ms ? a->wall_ms - slot->scheduled_ms : 0;
+    int64_t late_ms = a->wall_ms > due_time->scheduled_ms ? a->wall_ms - due_time->scheduled_ms : 0;
     if (!front->is_there || front->is_backfill || a->now_ms - front->created_ms <= late_ms)
         return REASON_NONE;
     if (front->started_ms == 0)
         return counts_as_begun(a, front) ? REASON_OVERLAP : front->held_by;
-    bool began_since = front->started_ms > slot->scheduled_ms && front->started_ms <= a->wall_ms;
+    bool began_since = front->started_ms > due_time->scheduled_ms && front->started_ms <= a->wall_ms;
     return began_since ? REASON_NONE : REASON_OVERLAP;
 }
 
@@ -168,7 +168,7 @@ static struct admission admit(const struct job_spec *spec, const struct job_mark
     static const struct admission start = {ADMIT_START, REASON_NONE}, wait = {ADMIT_WAIT, REASON_NONE};
     if (spec->rules.ping_every_ms > 0) /* one ping ends the silence, so one run waits for it */
         return marks->active == 0 ? start : skip(REASON_OVERLAP);
-    /* Each slot of a job that runs elsewhere waits for its own ping, also while others do. */
+    /* Each due time of a job that runs elsewhere waits for its own ping, also while others do. */
     switch (spec->rules.ping_grace_ms > 0 ? CONCURRENCY_ALLOW : spec->concurrency) {
     case CONCURRENCY_ALLOW:
         return lane->active < concurrent_max(spec) && marks->active < JOB_CONCURRENT_MAX ? start
@@ -255,7 +255,7 @@ static enum status begin_skipped(struct apply *a, struct job_marks *marks, const
     return finish_run(a, run, false, marks, &end);
 }
 
-/* Policy `forbid`. Missed slots of execute_all run one after the other; at level 2, so do slots that no run
+/* Policy `forbid`. Missed due times of execute_all run one after the other; at level 2, so do due times that no run
  * overlaps. */
 static enum status judge_turn(struct apply *a, const struct job_spec *spec, const struct open_run *run,
                               const struct lane *lane, enum reason *ret)

@@ -148,7 +148,7 @@ static void a_run_by_hand_counts(void **state)
 }
 
 /* As with placement `all`, or after a replay: the run that did its work decides. */
-static void several_runs_of_one_slot(void **state)
+static void several_runs_of_one_due_time(void **state)
 {
     (void)state;
     struct id first = fire_now("2027-01-15T09:00:00Z", &job.node);
@@ -286,7 +286,7 @@ static void what_has_left_is_unknown(void **state)
     expect("2027-01-15T08:20", "unknown", "", "is no longer stored");
 }
 
-static void a_minute_may_hold_several_slots(void **state)
+static void a_minute_may_hold_several_due_times(void **state)
 {
     (void)state;
     save("*/20 * * * * *", "UTC", "");
@@ -320,14 +320,14 @@ int main(void)
     const struct CMUnitTest tests[] = {
         TEST(runs_and_skips),
         TEST(a_run_by_hand_counts),
-        TEST(several_runs_of_one_slot),
+        TEST(several_runs_of_one_due_time),
         TEST(outages_pauses_and_calendars),
         TEST(an_edit_counts_from_its_moment),
         TEST(says_who_disabled_it),
         TEST(bounds),
         TEST(clock_changes),
         TEST(what_has_left_is_unknown),
-        TEST(a_minute_may_hold_several_slots),
+        TEST(a_minute_may_hold_several_due_times),
         TEST(other_texts_are_refused),
     };
     return RUN_ON_BACKENDS("explain", tests);

@@ -215,15 +215,15 @@ static void runs_by_the_hour(void **state)
             api_reloaded(world.api, state_applied(world.f->state));
     }
     run(&a, RUN_SUCCESS, "");
-    int64_t slot_ms = world.f->now_ms / HOUR_MS * HOUR_MS + HOUR_MS;
-    drop(serial, slot_ms, slot_ms + 2 * HOUR_MS, 3, REASON_CATCHUP_WINDOW);
-    drop(serial, slot_ms + 3 * HOUR_MS, slot_ms + 3 * HOUR_MS, 1, REASON_PAUSED);
+    int64_t due_time_ms = world.f->now_ms / HOUR_MS * HOUR_MS + HOUR_MS;
+    drop(serial, due_time_ms, due_time_ms + 2 * HOUR_MS, 3, REASON_CATCHUP_WINDOW);
+    drop(serial, due_time_ms + 3 * HOUR_MS, due_time_ms + 3 * HOUR_MS, 1, REASON_PAUSED);
     for (int i = 0; i < 2; i++) {
-        ask_timeline(begin_ms, slot_ms + 4 * HOUR_MS, HOUR_MS);
+        ask_timeline(begin_ms, due_time_ms + 4 * HOUR_MS, HOUR_MS);
         expect_bucket(begin_ms + HOUR_MS, "\"success\":2,\"running\":1,\"failed\":0,\"missed\":0,\"due\":0");
-        expect_bucket(slot_ms, "\"success\":0,\"running\":0,\"failed\":0,\"missed\":1,\"due\":0");
-        expect_bucket(slot_ms + 2 * HOUR_MS, "\"success\":0,\"running\":0,\"failed\":0,\"missed\":1,\"due\":0");
-        expect_bucket(slot_ms + 3 * HOUR_MS, "\"success\":0,\"running\":0,\"failed\":0,\"missed\":0,\"due\":0");
+        expect_bucket(due_time_ms, "\"success\":0,\"running\":0,\"failed\":0,\"missed\":1,\"due\":0");
+        expect_bucket(due_time_ms + 2 * HOUR_MS, "\"success\":0,\"running\":0,\"failed\":0,\"missed\":1,\"due\":0");
+        expect_bucket(due_time_ms + 3 * HOUR_MS, "\"success\":0,\"running\":0,\"failed\":0,\"missed\":0,\"due\":0");
         api_reloaded(world.api, state_applied(world.f->state));
     }
 }

@@ -4,7 +4,7 @@
 
 #include "../check.h"
 #include "ctl/commands/round/draw.h"
-#include "ctl/commands/round/lanes.h"
+#include "ctl/commands/round/tracks.h"
 
 static cJSON *new_round(void)
 {
@@ -85,12 +85,12 @@ static void test_a_long_chain_keeps_its_ends_and_the_running_step(void **state)
     free(text);
 }
 
-static void test_too_many_lanes_become_names(void **state)
+static void test_too_many_tracks_become_names(void **state)
 {
     (void)state;
     cJSON *round = new_round();
-    for (int i = 0; i < 2 * (LANES_MAX + 1); i++)
-        add_step(round, i, "success", i > LANES_MAX ? i - LANES_MAX - 1 : 0, i > LANES_MAX ? i - LANES_MAX : 0);
+    for (int i = 0; i < 2 * (TRACKS_MAX + 1); i++)
+        add_step(round, i, "success", i > TRACKS_MAX ? i - TRACKS_MAX - 1 : 0, i > TRACKS_MAX ? i - TRACKS_MAX : 0);
     char *text = drawn(round, (struct round_drawing){.columns = 80});
     assert_contains(text, "●  s13  success  after s0\n");
     free(text);
@@ -117,11 +117,11 @@ static bool is_one_of(const char *cell, const char *shapes)
     return cell != NULL && strstr(shapes, cell) != NULL;
 }
 
-/* `sources`: for each lane, the bits of the steps from which its line comes. Returns those that meet in this row. */
-static uint32_t read_row(const struct lane_row *row, uint32_t sources[LANES_MAX], size_t own)
+/* `sources`: for each track, the bits of the steps from which its line comes. Returns those that meet in this row. */
+static uint32_t read_row(const struct track_row *row, uint32_t sources[TRACKS_MAX], size_t own)
 {
     uint32_t met = 0;
-    for (size_t i = 0; i < LANES_MAX; i++) {
+    for (size_t i = 0; i < TRACKS_MAX; i++) {
         const char *cell = row->cells[2 * i];
         if (i == own + 1 && is_one_of(row->cells[2 * i - 1], "→"))
             continue;
@@ -135,17 +135,17 @@ static uint32_t read_row(const struct lane_row *row, uint32_t sources[LANES_MAX]
 
 static void read_picture(const struct drawn_steps *steps, const uint32_t *parents)
 {
-    struct lanes lanes = {.width = 0};
-    uint32_t sources[LANES_MAX] = {0};
+    struct tracks tracks = {.width = 0};
+    uint32_t sources[TRACKS_MAX] = {0};
     for (uint32_t i = 0; i < steps->count; i++) {
-        assert_true(lanes_add(&lanes, steps, i));
-        const size_t own = lanes.column;
-        assert_int_equal(read_row(&lanes.row, sources, own), parents[i]);
+        assert_true(tracks_add(&tracks, steps, i));
+        const size_t own = tracks.column;
+        assert_int_equal(read_row(&tracks.row, sources, own), parents[i]);
         if (steps->items[i].children.count > 0)
-            sources[own + is_one_of(lanes.row.cells[2 * own + 1], "→")] |= 1U << i;
-        const uint32_t moved = lanes.has_below ? read_row(&lanes.below, sources, LANES_MAX) : 0;
-        for (size_t k = 0; k < LANES_MAX && lanes.has_below; k++)
-            sources[k] = is_one_of(lanes.below.cells[2 * k], "├╭") ? moved : sources[k];
+            sources[own + is_one_of(tracks.row.cells[2 * own + 1], "→")] |= 1U << i;
+        const uint32_t moved = tracks.has_below ? read_row(&tracks.below, sources, TRACKS_MAX) : 0;
+        for (size_t k = 0; k < TRACKS_MAX && tracks.has_below; k++)
+            sources[k] = is_one_of(tracks.below.cells[2 * k], "├╭") ? moved : sources[k];
     }
 }
 
@@ -177,7 +177,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {cmocka_unit_test(test_a_wide_round_is_folded_around_its_failure),
                                        cmocka_unit_test(test_a_long_chain_keeps_its_ends_and_the_running_step),
-                                       cmocka_unit_test(test_too_many_lanes_become_names),
+                                       cmocka_unit_test(test_too_many_tracks_become_names),
                                        cmocka_unit_test(test_bars_leave_out_idle_time_and_text_is_safe),
                                        cmocka_unit_test(test_lines_are_the_dependencies)};
     return cmocka_run_group_tests(tests, NULL, NULL);

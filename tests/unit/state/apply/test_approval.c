@@ -172,16 +172,18 @@ static void waiting_runs_have_a_limit(void **state)
 {
     struct fixture *f = *state;
     struct job_spec spec = asking("a");
-    static struct decided_slot slots[JOB_WAITING_MAX + 1];
+    static struct decided_due_time due_times[JOB_WAITING_MAX + 1];
     const uint64_t serial = create_job(f, &spec, NULL);
-    struct decision decision = {.serial = serial, .job_version = 1, .slot_count = ARRAY_COUNT(slots), .slots = slots};
+    struct decision decision = {
+        .serial = serial, .job_version = 1, .due_time_count = ARRAY_COUNT(due_times), .due_times = due_times};
     decision.from_mark_ms = marks_of(f, serial).mark_ms;
-    for (uint32_t i = 0; i < ARRAY_COUNT(slots); i++)
-        slots[i] = (struct decided_slot){.execution = fixture_id(f), .scheduled_ms = ++f->now_ms, .node = NODE_NONE};
+    for (uint32_t i = 0; i < ARRAY_COUNT(due_times); i++)
+        due_times[i] =
+            (struct decided_due_time){.execution = fixture_id(f), .scheduled_ms = ++f->now_ms, .node = NODE_NONE};
     decision.to_mark_ms = f->now_ms;
     assert_int_equal(decide(f, &decision, NULL).status, STATUS_OK);
     assert_int_equal(marks_of(f, serial).asking, JOB_WAITING_MAX);
-    assert_ended(f, &slots[JOB_WAITING_MAX].execution, RUN_SKIPPED, "queue_full");
+    assert_ended(f, &due_times[JOB_WAITING_MAX].execution, RUN_SKIPPED, "queue_full");
 }
 
 #define TEST(name) cmocka_unit_test_setup_teardown(name, setup, fixture_teardown)

@@ -63,14 +63,14 @@ static const char *take(struct world *w, uint32_t count)
     static char keys[4096];
     struct buffer command = command_buffer();
     w->take = (struct calls_take){
-        .serial = w->serial, .job_version = 1 + w->edits, .node_count = 1, .nodes = {w->node}, .slot_count = count};
+        .serial = w->serial, .job_version = 1 + w->edits, .node_count = 1, .nodes = {w->node}, .due_time_count = count};
     for (uint32_t i = 0; i < count; i++)
-        w->take.slots[i].execution = fixture_id(w->f);
+        w->take.due_times[i].execution = fixture_id(w->f);
     calls_take_encode(&w->take, &command);
     (void)fixture_apply(w->f, &command);
     keys[0] = '\0';
     struct open_run run;
-    for (uint32_t i = 0; i < count && get_open(w->f, &w->take.slots[i].execution, &run); i++) {
+    for (uint32_t i = 0; i < count && get_open(w->f, &w->take.due_times[i].execution, &run); i++) {
         cJSON *json = text_of(w->f, &run.execution);
         const size_t size = strlen(keys);
         (void)snprintf(keys + size, sizeof keys - size, "%s ",
@@ -150,13 +150,13 @@ static void a_key_moves_a_waiting_call_and_no_other(void **state)
     assert_string_equal(take(&w, 4), "");
     w.f->now_ms += 1000;
     assert_string_equal(take(&w, 4), "a1 ");
-    const struct id first = w.take.slots[0].execution;
+    const struct id first = w.take.due_times[0].execution;
     put_many(&w, "a", 2, "", -99000);
     assert_int_equal(list(&w, CALL_WAITING)->items[0].at_ms, w.f->now_ms);
     assert_string_equal(take(&w, 4), "a0 a1 ");
     end(&w, first, RUN_SUCCESS);
-    end(&w, w.take.slots[0].execution, RUN_SUCCESS);
-    end(&w, w.take.slots[1].execution, RUN_SUCCESS);
+    end(&w, w.take.due_times[0].execution, RUN_SUCCESS);
+    end(&w, w.take.due_times[1].execution, RUN_SUCCESS);
     assert_int_equal(count_rows(w.f, STATE_CALLS), 0);
 }
 
@@ -167,13 +167,13 @@ static void groups_take_turns_within_their_limits(void **state)
     put_many(&w, "a", 20, "a", 0);
     put_many(&w, "b", 1, "b", 0);
     assert_string_equal(take(&w, 8), "a0 b0 a1 a2 ");
-    const struct id of_a = w.take.slots[0].execution;
+    const struct id of_a = w.take.due_times[0].execution;
     assert_int_equal(counts_of(&w).next_ms, 0);
     put_many(&w, "c", 2, "c", 0);
     assert_string_equal(take(&w, 8), "c0 "); /* max_concurrent */
     end(&w, of_a, RUN_SUCCESS);
     assert_string_equal(take(&w, 8), "c1 ");
-    end(&w, w.take.slots[0].execution, RUN_SUCCESS);
+    end(&w, w.take.due_times[0].execution, RUN_SUCCESS);
     assert_string_equal(take(&w, 8), "a3 ");
 }
 
@@ -183,7 +183,7 @@ static void by_default_a_group_leaves_places_for_the_others(void **state)
     begin(&w, state, (struct job_rules){0}, 6);
     put_many(&w, "a", 9, "down", 0);
     assert_string_equal(take(&w, 8), "a0 a1 a2 ");
-    const struct id of_a = w.take.slots[0].execution;
+    const struct id of_a = w.take.due_times[0].execution;
     assert_int_equal(counts_of(&w).next_ms, 0);
     put_many(&w, "b", 1, "up", 0);
     assert_string_equal(take(&w, 8), "b0 ");
@@ -219,14 +219,14 @@ static void the_rate_outlives_the_last_call(void **state)
     begin(&w, state, (struct job_rules){.calls_group_rate = 10, .calls_group_period_ms = 1000}, 10);
     put_many(&w, "a", 1, "a", 0);
     assert_string_equal(take(&w, 8), "a0 ");
-    end(&w, w.take.slots[0].execution, RUN_SUCCESS);
+    end(&w, w.take.due_times[0].execution, RUN_SUCCESS);
     put_many(&w, "b", 1, "a", 0);
     w.f->now_ms += 99;
     assert_string_equal(take(&w, 8), "");
     w.f->now_ms += 6; /* a late leader does not lower the rate */
     assert_string_equal(take(&w, 8), "b0 ");
     assert_int_equal(counts_of(&w).next_ms, w.f->now_ms + 95);
-    end(&w, w.take.slots[0].execution, RUN_SUCCESS);
+    end(&w, w.take.due_times[0].execution, RUN_SUCCESS);
     w.f->now_ms += 95;
     (void)take(&w, 0);
     assert_int_equal(count_rows(w.f, STATE_CALLS), 0);
@@ -292,7 +292,7 @@ static void a_lost_call_returns_until_it_has_failed(void **state)
     const struct id id = list(&w, CALL_WAITING)->items[0].id;
     for (int i = 0; i < CALL_LOSSES_MAX; i++) {
         assert_string_equal(take(&w, 1), "a0 ");
-        end(&w, w.take.slots[0].execution, RUN_LOST);
+        end(&w, w.take.due_times[0].execution, RUN_LOST);
     }
     const struct call failed = list(&w, CALL_FAILED)->items[0];
     assert_memory_equal(&failed.id, &id, sizeof id);
@@ -317,8 +317,8 @@ static void a_failed_call_names_no_deleted_run(void **state)
     begin(&w, state, (struct job_rules){0}, 10);
     put_many(&w, "a", 1, "", 0);
     (void)take(&w, 1);
-    end(&w, w.take.slots[0].execution, RUN_FAILED);
-    assert_memory_equal(&list(&w, CALL_FAILED)->items[0].execution, &w.take.slots[0].execution, ID_SIZE);
+    end(&w, w.take.due_times[0].execution, RUN_FAILED);
+    assert_memory_equal(&list(&w, CALL_FAILED)->items[0].execution, &w.take.due_times[0].execution, ID_SIZE);
     sweep_encode(&(struct sweep){.max_bytes = 1}, &command);
     assert_int_equal(fixture_apply(w.f, &command).status, STATUS_OK);
     const struct call call = list(&w, CALL_FAILED)->items[0];
@@ -337,7 +337,7 @@ static void a_call_heals_the_failure_of_a_trigger(void **state)
     assert_int_equal(health_of(&w).troubles, TROUBLE_FAILED);
     put_many(&w, "a", 1, "", 0);
     (void)take(&w, 1);
-    end(&w, w.take.slots[0].execution, RUN_SUCCESS);
+    end(&w, w.take.due_times[0].execution, RUN_SUCCESS);
     assert_int_equal(health_of(&w).troubles, 0);
 }
 
@@ -362,7 +362,7 @@ static void the_calls_of_a_deleted_job_go_in_steps(void **state)
     put_many(&w, "a", CALLS_PER_REQUEST_MAX, NULL, 0);
     put_many(&w, "b", 200, NULL, 0);
     (void)take(&w, 1);
-    const struct id running = w.take.slots[0].execution;
+    const struct id running = w.take.due_times[0].execution;
     assert_int_equal(delete_job(w.f, &w.job, false, NULL).status, STATUS_OK);
     assert_int_equal(change(&w, CALLS_PUT, &(struct call){.key = "k"}), STATUS_NOT_FOUND);
     (void)take(&w, 0);

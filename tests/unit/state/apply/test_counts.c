@@ -66,7 +66,7 @@ static uint32_t events_of(struct fixture *f, enum job_event kind, struct event_r
 
 /* --- max_runs --- */
 
-static void a_skipped_slot_does_not_count(void **state)
+static void a_skipped_due_time_does_not_count(void **state)
 {
     struct fixture *f = *state;
     struct placement_node node = node_up(f, "n1", 1);
@@ -165,27 +165,27 @@ static enum status depend(struct fixture *f, const char *name, const struct id *
     return fixture_apply(f, &command).status;
 }
 
-/* A run for the slot on each of two nodes. */
+/* A run for the due time on each of two nodes. */
 static void fire_on_both(struct fixture *f, uint64_t serial, const struct placement_node nodes[2], struct id runs[2])
 {
-    struct decided_slot slots[2];
+    struct decided_due_time due_times[2];
     struct buffer command = command_buffer();
     struct decide_builder builder;
     f->now_ms += 60000;
     for (uint8_t i = 0; i < 2; i++) {
         runs[i] = fixture_id(f);
-        slots[i] = (struct decided_slot){.execution = runs[i],
-                                         .scheduled_ms = f->now_ms,
-                                         .trigger = TRIGGER_SCHEDULE,
-                                         .node = i,
-                                         .home = (uint8_t)(i + 1)};
+        due_times[i] = (struct decided_due_time){.execution = runs[i],
+                                                 .scheduled_ms = f->now_ms,
+                                                 .trigger = TRIGGER_SCHEDULE,
+                                                 .node = i,
+                                                 .home = (uint8_t)(i + 1)};
     }
     struct decision decision = {.serial = serial,
                                 .job_version = 1,
                                 .from_mark_ms = marks_of(f, serial).mark_ms,
                                 .to_mark_ms = f->now_ms,
-                                .slot_count = 2,
-                                .slots = slots};
+                                .due_time_count = 2,
+                                .due_times = due_times};
     decide_begin(&builder, &command, nodes, 2);
     decide_add(&builder, &decision);
     decide_end(&builder);
@@ -314,7 +314,7 @@ static void a_search_that_takes_too_long_is_refused(void **state)
 
 /* --- rows of level 1 --- */
 
-static void a_missed_slot_has_the_row_of_level_1(void **state)
+static void a_missed_due_time_has_the_row_of_level_1(void **state)
 {
     struct fixture *f = *state;
     struct job_spec spec = spec_named("a");
@@ -344,10 +344,10 @@ int main(void)
 {
 #define TEST(name) cmocka_unit_test_setup_teardown(name, setup, fixture_teardown)
     const struct CMUnitTest tests[] = {
-        TEST(a_skipped_slot_does_not_count),           TEST(the_last_run_names_the_version),
+        TEST(a_skipped_due_time_does_not_count),       TEST(the_last_run_names_the_version),
         TEST(silence_counts_from_the_creation),        TEST(tallies_come_after_their_job),
         TEST(a_calendar_that_is_gone_is_refused),      TEST(a_parent_on_all_nodes_ends_with_its_last_run),
-        TEST(a_search_that_takes_too_long_is_refused), TEST(a_missed_slot_has_the_row_of_level_1),
+        TEST(a_search_that_takes_too_long_is_refused), TEST(a_missed_due_time_has_the_row_of_level_1),
         TEST(all_runs_that_wait_on_nodes_are_skipped), TEST(a_job_that_is_enabled_again_collects_anew),
     };
     return RUN_ON_BACKENDS("counts", tests);

@@ -4,7 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-static void first_slot_is_placed(void **state)
+static void first_due_time_is_placed(void **state)
 {
     struct fixture *f = *state;
     struct job_spec spec = spec_named("job");
@@ -49,15 +49,15 @@ static void compare_and_set(void **state)
 {
     struct fixture *f = *state;
     struct job_spec spec = spec_named("job"), off = spec_named("off");
-    struct decided_slot slot = {.execution = fixture_id(f), .scheduled_ms = START_MS, .node = NODE_NONE};
+    struct decided_due_time due_time = {.execution = fixture_id(f), .scheduled_ms = START_MS, .node = NODE_NONE};
     off.enabled = false;
     uint64_t serial = create_job(f, &spec, NULL), disabled = create_job(f, &off, NULL);
     const struct decision good = {.serial = serial,
                                   .job_version = 1,
                                   .from_mark_ms = START_MS,
                                   .to_mark_ms = START_MS + 10,
-                                  .slot_count = 1,
-                                  .slots = &slot};
+                                  .due_time_count = 1,
+                                  .due_times = &due_time};
     struct decision bad[] = {good, good, good, good, good};
     bad[0].serial = 99;
     bad[1].job_version = 2;
@@ -120,7 +120,7 @@ static void forbid(void **state)
     assert_ended(f, &released, RUN_SKIPPED, "overlap");
     struct job_marks marks = marks_of(f, serial);
     assert_int_equal(marks.executions, 3);
-    assert_int_equal(marks.last_status, RUN_SUCCESS); /* a skipped slot is not a run */
+    assert_int_equal(marks.last_status, RUN_SUCCESS); /* a skipped due time is not a run */
 }
 
 static void waiting_limit(void **state)
@@ -129,26 +129,26 @@ static void waiting_limit(void **state)
     enum { SLOTS = JOB_WAITING_MAX + 2 };
     struct job_spec spec = spec_named("job");
     uint64_t serial = create_job(f, &spec, NULL);
-    struct decided_slot *slots = calloc(SLOTS, sizeof *slots);
-    assert_non_null(slots);
+    struct decided_due_time *due_times = calloc(SLOTS, sizeof *due_times);
+    assert_non_null(due_times);
     for (uint32_t i = 0; i < SLOTS; i++)
-        slots[i] = (struct decided_slot){.execution = fixture_id(f),
-                                         .scheduled_ms = START_MS + i,
-                                         .trigger = TRIGGER_CATCHUP,
-                                         .node = NODE_NONE,
-                                         .reason = REASON_NO_NODE};
+        due_times[i] = (struct decided_due_time){.execution = fixture_id(f),
+                                                 .scheduled_ms = START_MS + i,
+                                                 .trigger = TRIGGER_CATCHUP,
+                                                 .node = NODE_NONE,
+                                                 .reason = REASON_NO_NODE};
     struct decision decision = {.serial = serial,
                                 .job_version = 1,
                                 .from_mark_ms = START_MS,
                                 .to_mark_ms = START_MS + SLOTS,
-                                .slot_count = SLOTS,
-                                .slots = slots};
+                                .due_time_count = SLOTS,
+                                .due_times = due_times};
     assert_int_equal(decide(f, &decision, NULL).status, STATUS_OK);
     assert_int_equal(marks_of(f, serial).waiting, JOB_WAITING_MAX);
     assert_int_equal(marks_of(f, serial).active, JOB_WAITING_MAX + 1);
-    assert_int_equal(need_open_run(f, &slots[0].execution).phase, PHASE_READY);
-    assert_ended(f, &slots[SLOTS - 1].execution, RUN_SKIPPED, "queue_full");
-    free(slots);
+    assert_int_equal(need_open_run(f, &due_times[0].execution).phase, PHASE_READY);
+    assert_ended(f, &due_times[SLOTS - 1].execution, RUN_SKIPPED, "queue_full");
+    free(due_times);
 }
 
 static void allow(void **state)
@@ -174,8 +174,8 @@ static void concurrent_limit(void **state)
     struct fixture *f = *state;
     static const uint32_t given[] = {0, JOB_CONCURRENT_MAX, JOB_CONCURRENT_MAX + 1};
     enum { SLOTS = JOB_CONCURRENT_MAX + 1 };
-    struct decided_slot *slots = calloc(SLOTS, sizeof *slots);
-    assert_non_null(slots);
+    struct decided_due_time *due_times = calloc(SLOTS, sizeof *due_times);
+    assert_non_null(due_times);
     for (size_t n = 0; n < ARRAY_COUNT(given); n++) {
         static const char *const names[] = {"a", "b", "c"};
         struct job_spec spec = spec_named(names[n]);
@@ -183,23 +183,23 @@ static void concurrent_limit(void **state)
         spec.max_concurrent = given[n];
         uint64_t serial = create_job(f, &spec, NULL);
         for (uint32_t i = 0; i < SLOTS; i++)
-            slots[i] = (struct decided_slot){.execution = fixture_id(f),
-                                             .scheduled_ms = START_MS + i,
-                                             .trigger = TRIGGER_SCHEDULE,
-                                             .node = NODE_NONE,
-                                             .reason = REASON_NO_NODE};
+            due_times[i] = (struct decided_due_time){.execution = fixture_id(f),
+                                                     .scheduled_ms = START_MS + i,
+                                                     .trigger = TRIGGER_SCHEDULE,
+                                                     .node = NODE_NONE,
+                                                     .reason = REASON_NO_NODE};
         struct decision decision = {.serial = serial,
                                     .job_version = 1,
                                     .from_mark_ms = START_MS,
                                     .to_mark_ms = START_MS + SLOTS,
-                                    .slot_count = SLOTS,
-                                    .slots = slots};
+                                    .due_time_count = SLOTS,
+                                    .due_times = due_times};
         assert_int_equal(decide(f, &decision, NULL).status, STATUS_OK);
         assert_int_equal(marks_of(f, serial).active, JOB_CONCURRENT_MAX);
-        assert_int_equal(need_open_run(f, &slots[SLOTS - 2].execution).phase, PHASE_READY);
-        assert_ended(f, &slots[SLOTS - 1].execution, RUN_SKIPPED, "max_concurrent");
+        assert_int_equal(need_open_run(f, &due_times[SLOTS - 2].execution).phase, PHASE_READY);
+        assert_ended(f, &due_times[SLOTS - 1].execution, RUN_SKIPPED, "max_concurrent");
     }
-    free(slots);
+    free(due_times);
 }
 
 static void replace(void **state)
@@ -385,7 +385,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
 #define T(test) cmocka_unit_test_setup_teardown(test, fixture_setup, fixture_teardown)
-        T(first_slot_is_placed),
+        T(first_due_time_is_placed),
         T(session_that_is_over),
         T(compare_and_set),
         T(a_void_decision_leaves_the_others),

@@ -6,7 +6,7 @@
 
 #include "lib/base/codec.h"
 
-static struct decision no_slots(uint64_t serial, uint32_t version, int64_t from, int64_t to)
+static struct decision no_due_times(uint64_t serial, uint32_t version, int64_t from, int64_t to)
 {
     return (struct decision){.serial = serial, .job_version = version, .from_mark_ms = from, .to_mark_ms = to};
 }
@@ -130,7 +130,7 @@ static void mark_follows_the_edit(void **state)
     spec.enabled = false;
     assert_int_equal(put_job(f, &spec, &id, 2, false, NULL).status, STATUS_OK);
     f->now_ms += 60000;
-    spec.enabled = true; /* enabling never makes past slots due, even if the proposer did not reset the mark */
+    spec.enabled = true; /* enabling never makes past due times due, even if the proposer did not reset the mark */
     assert_int_equal(put_job(f, &spec, &id, 3, false, NULL).status, STATUS_OK);
     assert_int_equal(marks_of(f, serial).mark_ms, f->now_ms);
 }
@@ -144,7 +144,7 @@ static void mark_far_ahead_is_mended(void **state)
         struct id id;
         uint64_t serial = create_job(f, &spec, &id);
         int64_t ahead = f->now_ms + MARK_AHEAD_MENDED_MS + extra;
-        struct decision decision = no_slots(serial, 1, f->now_ms, ahead);
+        struct decision decision = no_due_times(serial, 1, f->now_ms, ahead);
         assert_int_equal(decide(f, &decision, NULL).status, STATUS_OK);
         assert_int_equal(put_job(f, &spec, &id, 1, false, NULL).status, STATUS_OK);
         assert_int_equal(marks_of(f, serial).mark_ms, ahead); /* the edit did not ask for a change */
@@ -203,20 +203,20 @@ static void marks_at_the_ends_of_time(void **state)
     f->mark_ms = 0;
 }
 
-static void edit_with_due_slots(void **state)
+static void edit_with_due_due_times(void **state)
 {
     struct fixture *f = *state;
     struct job_spec spec = spec_named("due");
     struct id id;
     uint64_t serial = create_job(f, &spec, &id);
-    struct decided_slot slot = {.execution = fixture_id(f),
-                                .scheduled_ms = START_MS + 50,
-                                .trigger = TRIGGER_SCHEDULE,
-                                .node = NODE_NONE,
-                                .reason = REASON_CAPACITY};
-    struct decision due = no_slots(serial, 1, START_MS + 1, START_MS + 60);
-    due.slot_count = 1;
-    due.slots = &slot;
+    struct decided_due_time due_time = {.execution = fixture_id(f),
+                                        .scheduled_ms = START_MS + 50,
+                                        .trigger = TRIGGER_SCHEDULE,
+                                        .node = NODE_NONE,
+                                        .reason = REASON_CAPACITY};
+    struct decision due = no_due_times(serial, 1, START_MS + 1, START_MS + 60);
+    due.due_time_count = 1;
+    due.due_times = &due_time;
     f->now_ms += 100;
     /* another mark: the whole command is void */
     assert_int_equal(put_job(f, &spec, &id, 1, true, &due).status, STATUS_STALE);
@@ -224,12 +224,12 @@ static void edit_with_due_slots(void **state)
     assert_int_equal(count_rows(f, STATE_OPEN), 0);
     due.from_mark_ms = START_MS;
     assert_int_equal(put_job(f, &spec, &id, 1, true, &due).status, STATUS_OK);
-    struct open_run run = need_open_run(f, &slot.execution);
+    struct open_run run = need_open_run(f, &due_time.execution);
     assert_int_equal(run.job_version, 1); /* created under the old version */
     assert_int_equal(run.phase, PHASE_READY);
     assert_int_equal(run.reason, REASON_CAPACITY);
     assert_int_equal(marks_of(f, serial).mark_ms, f->now_ms);
-    due = no_slots(serial, 2, f->now_ms, f->now_ms + 7);
+    due = no_due_times(serial, 2, f->now_ms, f->now_ms + 7);
     assert_int_equal(put_job(f, &spec, &id, 2, false, &due).status, STATUS_OK);
     assert_int_equal(marks_of(f, serial).mark_ms, f->now_ms + 7);
 }
@@ -313,14 +313,14 @@ static void delete_with_version_and_due(void **state)
     struct buffer command = command_buffer();
     job_delete_encode(&item, &command);
     assert_int_equal(fixture_apply(f, &command).status, STATUS_VERSION_MISMATCH);
-    struct decided_slot slot = {.execution = fixture_id(f), .scheduled_ms = START_MS, .node = NODE_NONE};
-    struct decision due = no_slots(serial, 1, START_MS - 1, START_MS);
-    due.slot_count = 1;
-    due.slots = &slot;
+    struct decided_due_time due_time = {.execution = fixture_id(f), .scheduled_ms = START_MS, .node = NODE_NONE};
+    struct decision due = no_due_times(serial, 1, START_MS - 1, START_MS);
+    due.due_time_count = 1;
+    due.due_times = &due_time;
     assert_int_equal(delete_job(f, &id, false, &due).status, STATUS_STALE);
     due.from_mark_ms = START_MS;
     assert_int_equal(delete_job(f, &id, false, &due).status, STATUS_OK);
-    assert_ended(f, &slot.execution, RUN_CANCELLED, "job_deleted"); /* the skipped slot has a reason */
+    assert_ended(f, &due_time.execution, RUN_CANCELLED, "job_deleted"); /* the skipped due time has a reason */
     assert_false(has_marks(f, serial));
 }
 
@@ -337,7 +337,7 @@ static void enable_and_disable(void **state)
     assert_int_equal(result.version, 1); /* nothing to change */
     assert_int_equal(f->changes.count, 0);
     assert_int_equal(marks_of(f, serial).mark_ms, START_MS);
-    struct decision due = no_slots(serial, 1, START_MS, START_MS + 500);
+    struct decision due = no_due_times(serial, 1, START_MS, START_MS + 500);
     result = enable_job(f, &id, false, &due);
     assert_int_equal(result.version, 2);
     assert_false(spec_of(f, serial).enabled);
@@ -346,14 +346,14 @@ static void enable_and_disable(void **state)
     result = enable_job(f, &id, true, NULL);
     assert_int_equal(result.version, 3);
     assert_true(spec_of(f, serial).enabled);
-    assert_int_equal(marks_of(f, serial).mark_ms, f->now_ms); /* slots while disabled are not missed */
+    assert_int_equal(marks_of(f, serial).mark_ms, f->now_ms); /* due times while disabled are not missed */
     struct state_view view;
     struct job_spec kept;
     OK(state_view_begin(f->state, &view, &failure));
     OK(state_get_spec(&view, serial, &kept, &failure));
     assert_string_equal(kept.schedules[0], "* * * * *"); /* the borrowed rows were copied before they became invalid */
     state_view_end(&view);
-    due = no_slots(serial, 2, 0, 1);
+    due = no_due_times(serial, 2, 0, 1);
     assert_int_equal(enable_job(f, &id, false, &due).status, STATUS_STALE);
     assert_true(spec_of(f, serial).enabled);
 }
@@ -369,7 +369,7 @@ int main(void)
         T(replace_and_rename),
         T(mark_follows_the_edit),
         T(mark_far_ahead_is_mended),
-        T(edit_with_due_slots),
+        T(edit_with_due_due_times),
         T(versions_are_pruned_but_not_used_ones),
         T(stamp_far_ahead_is_no_anchor),
         T(marks_at_the_ends_of_time),

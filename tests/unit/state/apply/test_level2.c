@@ -1,4 +1,4 @@
-/* Where commands of feature level 2 differ from level 1: late slots, times after a clock was set back, reports. */
+/* Where commands of feature level 2 differ from level 1: late due times, times after a clock was set back, reports. */
 #include "../fixture.h"
 
 #include <string.h>
@@ -9,26 +9,26 @@
 
 enum { SECOND_MS = 1000 };
 
-/* Decides `count` slots in one command, a second apart, the last one at the leader's wall clock. */
+/* Decides `count` due times in one command, a second apart, the last one at the leader's wall clock. */
 static struct apply_result fire_late(struct fixture *f, uint64_t serial, const struct placement_node *node,
                                      uint32_t count, struct id ids[])
 {
-    struct decided_slot slots[8];
+    struct decided_due_time due_times[8];
     int64_t wall_ms = f->now_ms - f->behind_ms;
-    assert_true(count <= ARRAY_COUNT(slots));
+    assert_true(count <= ARRAY_COUNT(due_times));
     for (uint32_t i = 0; i < count; i++) {
         ids[i] = fixture_id(f);
-        slots[i] = (struct decided_slot){.execution = ids[i],
-                                         .scheduled_ms = wall_ms - (int64_t)(count - 1 - i) * SECOND_MS,
-                                         .trigger = TRIGGER_SCHEDULE,
-                                         .node = i == 0 ? 0 : NODE_NONE};
+        due_times[i] = (struct decided_due_time){.execution = ids[i],
+                                                 .scheduled_ms = wall_ms - (int64_t)(count - 1 - i) * SECOND_MS,
+                                                 .trigger = TRIGGER_SCHEDULE,
+                                                 .node = i == 0 ? 0 : NODE_NONE};
     }
     struct decision decision = {.serial = serial,
                                 .job_version = 1,
                                 .from_mark_ms = marks_of(f, serial).mark_ms,
                                 .to_mark_ms = wall_ms,
-                                .slot_count = count,
-                                .slots = slots};
+                                .due_time_count = count,
+                                .due_times = due_times};
     return decide(f, &decision, node);
 }
 
@@ -39,7 +39,7 @@ static void start(struct fixture *f, const struct id *run)
     assert_int_equal(report(f, &started).status, STATUS_OK);
 }
 
-static void late_slots_take_turns(void **state)
+static void late_due_times_take_turns(void **state)
 {
     struct fixture *f = *state;
     struct job_spec spec = spec_named("job");
@@ -55,16 +55,16 @@ static void late_slots_take_turns(void **state)
         assert_true(run.phase == PHASE_WAITING && run.trigger == TRIGGER_SCHEDULE);
     }
     start(f, &ids[0]);
-    f->now_ms += SECOND_MS; /* the first run is still active when the next slot is due, so that one overlaps */
+    f->now_ms += SECOND_MS; /* the first run is still active when the next due time is due, so that one overlaps */
     assert_int_equal(fire_late(f, serial, &node, 1, &next).status, STATUS_OK);
     assert_ended(f, &next, RUN_SKIPPED, "overlap");
     assert_int_equal(finish(f, &ids[0], RUN_SUCCESS).status, STATUS_OK);
-    f->now_ms += SECOND_MS; /* no run is active: the next slot waits behind the late ones */
+    f->now_ms += SECOND_MS; /* no run is active: the next due time waits behind the late ones */
     assert_int_equal(fire_late(f, serial, &node, 1, &next).status, STATUS_OK);
     assert_int_equal(need_open_run(f, &next).phase, PHASE_WAITING);
     assert_int_equal(assign(f, &ids[1], 0, &node).status, STATUS_OK);
     assert_int_equal(need_open_run(f, &ids[1]).created_ms, f->now_ms);
-    /* the run has had its turn, and commits are slow: otherwise more slots would wait than runs end */
+    /* the run has had its turn, and commits are slow: otherwise more due times would wait than runs end */
     f->now_ms += SECOND_MS;
     assert_int_equal(fire_late(f, serial, &node, 1, &next).status, STATUS_OK);
     assert_ended(f, &next, RUN_SKIPPED, "overlap");
@@ -74,7 +74,7 @@ static void late_slots_take_turns(void **state)
 }
 
 /* The same entries in the format of level 1. */
-static void late_slots_of_level_1_are_skipped(void **state)
+static void late_due_times_of_level_1_are_skipped(void **state)
 {
     struct fixture *f = *state;
     struct job_spec spec = spec_named("job");
@@ -104,8 +104,8 @@ static void a_run_from_before_overlaps(void **state)
         assert_ended(f, &ids[i], RUN_SKIPPED, "overlap");
 }
 
-/* The run is on a node that hangs: later slots wait until it has started on some node. If the run has no node, later
- * slots are skipped with its reason. */
+/* The run is on a node that hangs: later due times wait until it has started on some node. If the run has no node,
+ * later due times are skipped with its reason. */
 static void a_run_that_has_not_begun_is_no_overlap(void **state)
 {
     struct fixture *f = *state;
@@ -126,31 +126,31 @@ static void a_run_that_has_not_begun_is_no_overlap(void **state)
 }
 
 /* Placement `all`: each node is considered alone. */
-static void late_slots_take_turns_on_each_node(void **state)
+static void late_due_times_take_turns_on_each_node(void **state)
 {
     struct fixture *f = *state;
     struct job_spec spec = spec_named("job");
-    struct decided_slot slots[4];
+    struct decided_due_time due_times[4];
     spec.placement = PLACEMENT_ALL;
     uint64_t serial = create_job(f, &spec, NULL);
     struct placement_node node = node_up(f, "n1", 5);
     f->is_tagged = true;
     f->now_ms += 2 * SECOND_MS;
     for (uint32_t i = 0; i < 2; i++)
-        slots[i] = (struct decided_slot){.execution = fixture_id(f),
-                                         .scheduled_ms = f->now_ms - (1 - (int64_t)i) * SECOND_MS,
-                                         .trigger = TRIGGER_SCHEDULE,
-                                         .node = i == 0 ? 0 : NODE_NONE,
-                                         .home = 1};
+        due_times[i] = (struct decided_due_time){.execution = fixture_id(f),
+                                                 .scheduled_ms = f->now_ms - (1 - (int64_t)i) * SECOND_MS,
+                                                 .trigger = TRIGGER_SCHEDULE,
+                                                 .node = i == 0 ? 0 : NODE_NONE,
+                                                 .home = 1};
     struct decision decision = {.serial = serial,
                                 .job_version = 1,
                                 .from_mark_ms = marks_of(f, serial).mark_ms,
                                 .to_mark_ms = f->now_ms,
-                                .slot_count = 2,
-                                .slots = slots};
+                                .due_time_count = 2,
+                                .due_times = due_times};
     assert_int_equal(decide(f, &decision, &node).status, STATUS_OK);
-    assert_int_equal(need_open_run(f, &slots[0].execution).phase, PHASE_ASSIGNED);
-    assert_int_equal(need_open_run(f, &slots[1].execution).phase, PHASE_WAITING);
+    assert_int_equal(need_open_run(f, &due_times[0].execution).phase, PHASE_ASSIGNED);
+    assert_int_equal(need_open_run(f, &due_times[1].execution).phase, PHASE_WAITING);
 }
 
 static void lost_without_retry_is_over(void **state)
@@ -203,11 +203,11 @@ static void times_are_those_of_the_clock(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        T(late_slots_take_turns),
-        T(late_slots_of_level_1_are_skipped),
+        T(late_due_times_take_turns),
+        T(late_due_times_of_level_1_are_skipped),
         T(a_run_from_before_overlaps),
         T(a_run_that_has_not_begun_is_no_overlap),
-        T(late_slots_take_turns_on_each_node),
+        T(late_due_times_take_turns_on_each_node),
         T(lost_without_retry_is_over),
         T(times_are_those_of_the_clock),
     };

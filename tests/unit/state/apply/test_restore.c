@@ -110,7 +110,7 @@ static void everything_ends(void **state)
     int64_t now_ms = marks_of(s.f, s.serial).mark_ms;
     assert_true(now_ms >= START_MS + 3600000);
     assert_int_equal(marks_of(s.f, s.queued).mark_ms, now_ms);
-    /* marks do not move back, because the slots are decided */
+    /* marks do not move back, because the due times are decided */
     assert_int_equal(marks_of(s.f, s.ahead).mark_ms, ahead_ms);
 }
 
@@ -176,7 +176,7 @@ static void twice(void **state)
     assert_int_equal(count_rows(s.f, STATE_EXECUTIONS), executions);
 }
 
-/* The state works afterwards: the job's next slot is decided, gets a node with a new session, and ends. */
+/* The state works afterwards: the job's next due time is decided, gets a node with a new session, and ends. */
 static void life_goes_on(void **state)
 {
     struct scene s = scene_of(state);

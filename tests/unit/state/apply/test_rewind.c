@@ -25,7 +25,7 @@ static int64_t clock_behind(struct fixture *f)
     return behind_ms;
 }
 
-/* Moves the mark to `to_ms`; count > 0: `count` slots before that were dropped. */
+/* Moves the mark to `to_ms`; count > 0: `count` due times before that were dropped. */
 static void pass(struct fixture *f, uint64_t serial, int64_t first_ms, int64_t to_ms, uint64_t count)
 {
     struct decided_range range = {.first_ms = first_ms, .last_ms = to_ms, .count = count, .reason = REASON_MISSED};
@@ -116,7 +116,7 @@ static void anchors_go_back(void **state)
     assert_int_equal(spec_of(f, serial).version, 1); /* no user edited the job */
 }
 
-/* Slots that were dropped while the clock was ahead are not missed: they are decided again. */
+/* Due times that were dropped while the clock was ahead are not missed: they are decided again. */
 static void dropped_ranges_are_cut(void **state)
 {
     struct fixture *f = *state;

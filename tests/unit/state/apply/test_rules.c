@@ -68,8 +68,8 @@ static void max_runs_disables_the_job(void **state)
     assert_enabled(f, &id, true, DISABLED_NONE); /* counted anew */
 }
 
-/* Of one decision with three slots, two run and one is dropped. */
-static void slots_beyond_max_runs_are_dropped(void **state)
+/* Of one decision with three due times, two run and one is dropped. */
+static void due_times_beyond_max_runs_are_dropped(void **state)
 {
     struct fixture *f = *state;
     struct job_spec spec = spec_named("a");
@@ -77,20 +77,20 @@ static void slots_beyond_max_runs_are_dropped(void **state)
     spec.concurrency = CONCURRENCY_ALLOW;
     spec.rules.max_runs = 2;
     uint64_t serial = create_job(f, &spec, &id);
-    struct decided_slot slots[3];
+    struct decided_due_time due_times[3];
     int64_t mark = marks_of(f, serial).mark_ms;
     f->now_ms += 10000;
     for (int i = 0; i < 3; i++)
-        slots[i] = (struct decided_slot){.execution = fixture_id(f),
-                                         .scheduled_ms = mark + 1000 * (i + 1),
-                                         .trigger = TRIGGER_CATCHUP,
-                                         .node = NODE_NONE};
+        due_times[i] = (struct decided_due_time){.execution = fixture_id(f),
+                                                 .scheduled_ms = mark + 1000 * (i + 1),
+                                                 .trigger = TRIGGER_CATCHUP,
+                                                 .node = NODE_NONE};
     struct decision decision = {.serial = serial,
                                 .job_version = 1,
                                 .from_mark_ms = mark,
                                 .to_mark_ms = mark + 5000,
-                                .slot_count = 3,
-                                .slots = slots};
+                                .due_time_count = 3,
+                                .due_times = due_times};
     assert_int_equal(decide(f, &decision, NULL).status, STATUS_OK);
     assert_int_equal(marks_of(f, serial).active, 2);
     assert_int_equal(count_rows(f, STATE_RANGES), 1);
@@ -253,14 +253,14 @@ static void resources_have_versions(void **state)
 
 /* --- jobs that report by HTTP --- */
 
-static struct apply_result ping_with(struct fixture *f, uint64_t serial, enum ping_kind kind, int64_t slot_ms,
+static struct apply_result ping_with(struct fixture *f, uint64_t serial, enum ping_kind kind, int64_t due_time_ms,
                                      const char *text)
 {
     struct buffer command = command_buffer();
     struct ping item = {.serial = serial,
                         .kind = kind,
                         .exit_code = kind == PING_FAILED ? 3 : -1,
-                        .slot_ms = slot_ms,
+                        .due_time_ms = due_time_ms,
                         .execution = fixture_id(f),
                         .output = {text, strlen(text)},
                         .output_bytes = strlen(text)};
@@ -311,7 +311,8 @@ static void pings_end_runs(void **state)
     assert_ended(f, &manual.id, RUN_SUCCESS, ""); /* nobody waited for it */
 }
 
-/* A grace longer than the time between two slots, with the default policy: each slot notices that no ping comes. */
+/* A grace longer than the time between two due times, with the default policy: each due time notices that no ping
+ * comes. */
 static void runs_wait_for_pings_side_by_side(void **state)
 {
     struct fixture *f = *state;
@@ -347,30 +348,30 @@ static void runs_that_no_ping_can_reach_end(void **state)
     assert_int_equal(marks_of(f, serial).active, 0);
 }
 
-/* Clocks differ: a job elsewhere may begin before its slot. */
-static void a_ping_before_its_slot_counts_for_it(void **state)
+/* Clocks differ: a job elsewhere may begin before its due time. */
+static void a_ping_before_its_due_time_counts_for_it(void **state)
 {
     struct fixture *f = *state;
     struct job_spec spec = spec_named("a");
     struct id id, unused;
     spec.rules.ping_grace_ms = 30000;
     uint64_t serial = create_job(f, &spec, &id);
-    int64_t slot_ms = f->now_ms + 60000;
-    struct id run = ping_with(f, serial, PING_START, slot_ms, "").id;
-    assert_int_equal(need_open_run(f, &run).scheduled_ms, slot_ms);
+    int64_t due_time_ms = f->now_ms + 60000;
+    struct id run = ping_with(f, serial, PING_START, due_time_ms, "").id;
+    assert_int_equal(need_open_run(f, &run).scheduled_ms, due_time_ms);
     assert_int_equal(need_open_run(f, &run).trigger, TRIGGER_SCHEDULE);
     unused = fire_at(f, serial);
-    assert_int_equal(f->now_ms, slot_ms);
+    assert_int_equal(f->now_ms, due_time_ms);
     assert_false(get_open(f, &unused, &(struct open_run){.attempt = 0}));
     assert_int_equal(marks_of(f, serial).active, 1);
     assert_int_equal(ping(f, serial, PING_FAILED).status, STATUS_OK);
     assert_ended(f, &run, RUN_FAILED, "");
-    slot_ms += 60000;
+    due_time_ms += 60000;
     f->now_ms += 40000; /* otherwise it is a repeat */
-    run = ping_with(f, serial, PING_FAILED, slot_ms, "").id;
+    run = ping_with(f, serial, PING_FAILED, due_time_ms, "").id;
     assert_ended(f, &run, RUN_FAILED, "");
     f->now_ms += 20000;
-    run = ping_with(f, serial, PING_SUCCESS, slot_ms, "").id; /* again: that slot has its run */
+    run = ping_with(f, serial, PING_SUCCESS, due_time_ms, "").id; /* again: that due time has its run */
     cJSON *text = text_of(f, &run);
     assert_string_equal(cJSON_GetObjectItem(text, "trigger")->valuestring, "manual");
     cJSON_Delete(text);
@@ -468,15 +469,15 @@ static void a_key_leads_to_its_job(void **state)
 
 /* --- backfill and replay --- */
 
-static struct apply_result step(struct fixture *f, struct backfill *backfill, const int64_t *slots, uint32_t count,
+static struct apply_result step(struct fixture *f, struct backfill *backfill, const int64_t *due_times, uint32_t count,
                                 struct id *ret_runs)
 {
     struct buffer command = command_buffer();
-    struct backfill_slot items[4];
+    struct backfill_due_time items[4];
     for (uint32_t i = 0; i < count; i++)
-        items[i] = (struct backfill_slot){.execution = ret_runs[i] = fixture_id(f), .scheduled_ms = slots[i]};
-    backfill->slots = items;
-    backfill->slot_count = count;
+        items[i] = (struct backfill_due_time){.execution = ret_runs[i] = fixture_id(f), .scheduled_ms = due_times[i]};
+    backfill->due_times = items;
+    backfill->due_time_count = count;
     backfill_encode(backfill, &command);
     command_sign(&command, &(struct command_origin){.principal = "ann"});
     return fixture_apply(f, &command);
@@ -512,8 +513,8 @@ static void a_backfill_goes_on_from_its_cursor(void **state)
     assert_int_equal(count_rows(f, STATE_BACKFILLS), 0);
 }
 
-/* The leader chose the runs for the old placement: none begins, and the slots stay. */
-static void another_placement_leaves_the_slots(void **state)
+/* The leader chose the runs for the old placement: none begins, and the due times stay. */
+static void another_placement_leaves_the_due_times(void **state)
 {
     struct fixture *f = *state;
     struct job_spec spec = spec_named("a");
@@ -536,7 +537,7 @@ static void another_placement_leaves_the_slots(void **state)
     assert_int_equal(step(f, &backfill, (const int64_t[]){1000}, 1, &run).status, STATUS_OK);
 }
 
-/* Its bits count the slots, so every field that moves them ends it. */
+/* Its bits count the due times, so every field that moves them ends it. */
 static void another_schedule_ends_a_backfill(void **state)
 {
     struct fixture *f = *state;
@@ -634,7 +635,7 @@ static void a_job_knows_who_changed_it(void **state)
     state_view_end(&view);
 }
 
-/* Slots that a rule drops one by one share a row until something else is decided. */
+/* Due times that a rule drops one by one share a row until something else is decided. */
 static void drops_of_a_pause_share_a_range(void **state)
 {
     struct fixture *f = *state;
@@ -644,7 +645,7 @@ static void drops_of_a_pause_share_a_range(void **state)
     for (int i = 0; i < 6; i++) {
         int64_t mark = marks_of(f, serial).mark_ms;
         if (i == 3)
-            (void)fire_at(f, serial); /* a slot runs in between */
+            (void)fire_at(f, serial); /* a due time runs in between */
         mark = marks_of(f, serial).mark_ms;
         f->now_ms += 60000;
         struct decided_range range = {.first_ms = f->now_ms, .last_ms = f->now_ms, .count = 1, .reason = REASON_PAUSED};
@@ -664,7 +665,7 @@ int main(void)
 #define TEST(name) cmocka_unit_test_setup_teardown(name, setup, fixture_teardown)
     const struct CMUnitTest tests[] = {
         TEST(max_runs_disables_the_job),
-        TEST(slots_beyond_max_runs_are_dropped),
+        TEST(due_times_beyond_max_runs_are_dropped),
         TEST(failures_disable_the_job_and_its_queue),
         TEST(queues_hold_one_or_all),
         TEST(another_policy_applies_to_runs_that_wait),
@@ -674,12 +675,12 @@ int main(void)
         TEST(pings_end_runs),
         TEST(runs_wait_for_pings_side_by_side),
         TEST(runs_that_no_ping_can_reach_end),
-        TEST(a_ping_before_its_slot_counts_for_it),
+        TEST(a_ping_before_its_due_time_counts_for_it),
         TEST(a_repeated_ping_changes_nothing),
         TEST(what_pings_bring_is_the_output),
         TEST(a_key_leads_to_its_job),
         TEST(a_backfill_goes_on_from_its_cursor),
-        TEST(another_placement_leaves_the_slots),
+        TEST(another_placement_leaves_the_due_times),
         TEST(another_schedule_ends_a_backfill),
         TEST(an_ended_run_keeps_its_overrides),
         TEST(a_replay_has_its_old_version),

@@ -15,23 +15,23 @@ static struct apply_result sweep(struct fixture *f, const struct sweep *item)
 static void skip_runs(struct fixture *f, uint64_t serial, uint32_t count)
 {
     struct job_marks marks = marks_of(f, serial);
-    struct decided_slot *slots = calloc(count, sizeof *slots);
-    assert_non_null(slots);
+    struct decided_due_time *due_times = calloc(count, sizeof *due_times);
+    assert_non_null(due_times);
     for (uint32_t i = 0; i < count; i++)
-        slots[i] = (struct decided_slot){
+        due_times[i] = (struct decided_due_time){
             .execution = fixture_id(f), .scheduled_ms = f->now_ms, .trigger = TRIGGER_SCHEDULE, .node = NODE_NONE};
     struct decision decision = {.serial = serial,
                                 .job_version = 1,
                                 .from_mark_ms = marks.mark_ms,
                                 .to_mark_ms = f->now_ms,
-                                .slot_count = count,
-                                .slots = slots};
+                                .due_time_count = count,
+                                .due_times = due_times};
     assert_int_equal(decide(f, &decision, NULL).status, STATUS_OK);
-    free(slots);
+    free(due_times);
     f->now_ms += 1000;
 }
 
-/* A job with one open run, so that every further slot is skipped. */
+/* A job with one open run, so that every further due time is skipped. */
 static uint64_t busy_job(struct fixture *f, const char *name, struct id *ret_id)
 {
     struct job_spec spec = spec_named(name);

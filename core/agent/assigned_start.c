@@ -1,6 +1,6 @@
 /* Whether an assigned attempt starts. The order is what makes it start at most once: the journal, then the supervisor.
  */
-#include "agent/held.h"
+#include "agent/assigned.h"
 
 #include <stdlib.h>
 #include <unistd.h>
@@ -11,17 +11,17 @@
 #include "lib/base/system_clock.h"
 
 /* Slots are made ahead of need, so that so many runs start on a full disk. */
-enum { SPARE_SLOTS = 8, SLOTS_MAX = 2 * LINK_OPEN_MAX };
+enum { SPARE_SLOTS = 8, SLOTS_MAX = 2 * PROTOCOL_OPEN_MAX };
 
-static bool is_slot_held(const struct held_list *list, uint32_t number)
+static bool is_slot_assigned(const struct assigned_list *list, uint32_t number)
 {
-    for (const struct held *held = list->first; held != NULL; held = held->next)
-        if (held->index >= 0 && held->record.refusal[0] == '\0' && held->record.slot == number)
+    for (const struct assigned *assigned = list->first; assigned != NULL; assigned = assigned->next)
+        if (assigned->index >= 0 && assigned->record.refusal[0] == '\0' && assigned->record.slot == number)
             return true;
     return false;
 }
 
-void held_prepare_slots(struct held_list *list)
+void assigned_prepare_slots(struct assigned_list *list)
 {
     struct error err;
     for (; list->prepared < list->count + SPARE_SLOTS; list->prepared++)
@@ -30,10 +30,10 @@ void held_prepare_slots(struct held_list *list)
 }
 
 /* A slot that the journal lacks may still have a supervisor: after the loss of the journal. */
-static enum status find_slot(const struct held_list *list, uint32_t *ret, struct error *err)
+static enum status find_slot(const struct assigned_list *list, uint32_t *ret, struct error *err)
 {
     for (struct supervisor_slot slot = {list->folder, 0}; slot.number < SLOTS_MAX; slot.number++) {
-        if (is_slot_held(list, slot.number))
+        if (is_slot_assigned(list, slot.number))
             continue;
         int watch = supervisor_watch(slot);
         if (watch < 0) {
@@ -56,8 +56,8 @@ static struct supervisor_executor describe_executor(const char *name, const cJSO
     };
 }
 
-enum status held_launch(struct keeper *keeper, struct supervisor_slot slot, const struct run_assignment *assignment,
-                        int64_t lease_ms, int *ret_watch, struct error *err)
+enum status assigned_launch(struct keeper *keeper, struct supervisor_slot slot, const struct run_assignment *assignment,
+                            int64_t lease_ms, int *ret_watch, struct error *err)
 {
     const struct settings *settings = &keeper->settings;
     struct supervisor_executor executors[ALLOWED_MAX];
@@ -97,7 +97,7 @@ enum status held_launch(struct keeper *keeper, struct supervisor_slot slot, cons
 }
 
 /* Why the cluster gets the attempt back, to place it again; NULL: it does not. */
-static const char *release_cause(const struct keeper *keeper, const struct link_assign *assign)
+static const char *release_cause(const struct keeper *keeper, const struct protocol_assign *assign)
 {
     int64_t now_ms = clock_boot_ms();
     if (keeper->journal.is_paused)
@@ -109,7 +109,7 @@ static const char *release_cause(const struct keeper *keeper, const struct link_
     return NULL;
 }
 
-static enum status check(const struct keeper *keeper, const struct link_assign *assign,
+static enum status check(const struct keeper *keeper, const struct protocol_assign *assign,
                          const struct run_assignment *assignment, struct error *err)
 {
     if (assignment->attempt != assign->attempt.number || id_compare(&assignment->execution, &assign->attempt.run) != 0)
@@ -121,50 +121,51 @@ static enum status check(const struct keeper *keeper, const struct link_assign *
 }
 
 /* CANCELLED: released. */
-static enum status start(struct keeper *keeper, struct held *held, const struct link_assign *assign, struct error *err)
+static enum status start(struct keeper *keeper, struct assigned *assigned, const struct protocol_assign *assign,
+                         struct error *err)
 {
     struct run_assignment assignment;
     if (run_assignment_decode(assign->assignment, &assignment, err) != STATUS_OK)
         return err->code;
-    TEXT_COPY(held->record.job, assignment.job_name);
+    TEXT_COPY(assigned->record.job, assignment.job_name);
     const char *cause = release_cause(keeper, assign);
     if (cause != NULL)
         return error_set(err, STATUS_CANCELLED, "%s", cause);
     if (check(keeper, assign, &assignment, err) != STATUS_OK ||
-        find_slot(&keeper->held, &held->record.slot, err) != STATUS_OK ||
-        journal_add(&keeper->journal, &held->record, &held->index, err) != STATUS_OK)
+        find_slot(&keeper->assigned, &assigned->record.slot, err) != STATUS_OK ||
+        journal_add(&keeper->journal, &assigned->record, &assigned->index, err) != STATUS_OK)
         return err->code;
-    return held_launch(keeper, (struct supervisor_slot){keeper->held.folder, held->record.slot}, &assignment,
-                       assign->lease_boot_ms, &held->watch, err);
+    return assigned_launch(keeper, (struct supervisor_slot){keeper->assigned.folder, assigned->record.slot},
+                           &assignment, assign->lease_boot_ms, &assigned->watch, err);
 }
 
-static void refuse(struct keeper *keeper, struct held *held, struct error *err)
+static void refuse(struct keeper *keeper, struct assigned *assigned, struct error *err)
 {
-    held->record.outcome = err->code == STATUS_CANCELLED ? RUN_SKIPPED : RUN_FAILED;
-    held->record.has_lease = false;
+    assigned->record.outcome = err->code == STATUS_CANCELLED ? RUN_SKIPPED : RUN_FAILED;
+    assigned->record.has_lease = false;
     (void)error_wrap(err, "not started");
-    TEXT_COPY(held->record.refusal, err->message);
-    if ((held->index >= 0 ? journal_update(&keeper->journal, held->index, &held->record, err)
-                          : journal_add(&keeper->journal, &held->record, &held->index, err)) != STATUS_OK)
+    TEXT_COPY(assigned->record.refusal, err->message);
+    if ((assigned->index >= 0 ? journal_update(&keeper->journal, assigned->index, &assigned->record, err)
+                              : journal_add(&keeper->journal, &assigned->record, &assigned->index, err)) != STATUS_OK)
         LOG_ERROR("cannot write the journal", LOG_ERROR_FIELD(err));
 }
 
-void held_assign(struct keeper *keeper, const struct link_assign *assign)
+void assigned_assign(struct keeper *keeper, const struct protocol_assign *assign)
 {
     char run[ID_TEXT_SIZE];
     struct error err;
-    if (held_find(&keeper->held, &assign->attempt) != NULL ||
+    if (assigned_find(&keeper->assigned, &assign->attempt) != NULL ||
         journal_find(&keeper->journal, &assign->attempt.run, assign->attempt.number) >= 0) {
-        held_probe(keeper, &assign->attempt);
+        assigned_probe(keeper, &assign->attempt);
         return;
     }
-    struct held *held = held_append(&keeper->held);
-    if (held == NULL) {
+    struct assigned *assigned = assigned_append(&keeper->assigned);
+    if (assigned == NULL) {
         LOG_ERROR("cannot hold another attempt; the next link asks for it again");
         connection_restart(keeper);
         return;
     }
-    held->record = (struct journal_record){
+    assigned->record = (struct journal_record){
         .execution = assign->attempt.run,
         .attempt = assign->attempt.number,
         .is_open = true,
@@ -172,13 +173,13 @@ void held_assign(struct keeper *keeper, const struct link_assign *assign)
         .taken_ms = clock_wall_ms(),
         .exit_code = -1,
     };
-    keeper->held.needs_upkeep = true;
+    keeper->assigned.needs_upkeep = true;
     id_format("exec_", &assign->attempt.run, run);
-    if (start(keeper, held, assign, &err) == STATUS_OK) {
-        LOG_INFO("run started", LOG_STRING("job", held->record.job), LOG_STRING("run", run),
-                 LOG_U64("attempt", held->record.attempt));
+    if (start(keeper, assigned, assign, &err) == STATUS_OK) {
+        LOG_INFO("run started", LOG_STRING("job", assigned->record.job), LOG_STRING("run", run),
+                 LOG_U64("attempt", assigned->record.attempt));
         return;
     }
-    LOG_WARN("run not started", LOG_STRING("job", held->record.job), LOG_STRING("run", run), LOG_ERROR_FIELD(&err));
-    refuse(keeper, held, &err);
+    LOG_WARN("run not started", LOG_STRING("job", assigned->record.job), LOG_STRING("run", run), LOG_ERROR_FIELD(&err));
+    refuse(keeper, assigned, &err);
 }
