@@ -9,6 +9,7 @@
  *           reasons for what a restore drops (restores.h); fencing numbers (state/runs/apply/fencing.c)
  *           runs that wait for a connection or for their team (REPORT_WAITS); hosts (state/hosts/rows.h)
  *           attempts that outlive their node, and causes (state/runs/apply/detach.h)
+ *   4       one run policy on each placement (state/policy/old_rules.h)
  *
  * For a new type of entry, a changed meaning of one, or a new format of a row: add a level above and raise
  * FEATURE_LEVEL. Write it only once that level is in force; read it always. */
@@ -19,7 +20,7 @@
 
 #include "lib/base/error.h"
 
-enum { FEATURE_LEVEL = 3, LEVEL_ROUNDS = 3 };
+enum { FEATURE_LEVEL = 4, LEVEL_ROUNDS = 3, LEVEL_POLICY = 4 };
 
 /* The newest level that this node supports: FEATURE_LEVEL, or the value of CHRONOS_TEST_FEATURE_LEVEL (1 to 99). Any
  * thread. */

@@ -15,7 +15,7 @@ DOCS = Path(__file__).resolve().parents[2] / "docs"
 
 
 def level_2(node):
-    wait_for(lambda: node.get("/api/v1/cluster/status").json["feature_level"] == 3, "feature level 3")
+    wait_for(lambda: node.get("/api/v1/cluster/status").json["feature_level"] >= 3, "feature level 3")
 
 
 def lines(node, query=""):

@@ -273,7 +273,7 @@ class Edit(CtlCase):
 
 class Audit(CtlCase):
     def setUp(self):
-        wait_for(lambda: self.node.get("/api/v1/cluster/status").json["feature_level"] == 3, "feature level 3")
+        wait_for(lambda: self.node.get("/api/v1/cluster/status").json["feature_level"] >= 3, "feature level 3")
 
     def test_a_new_job_shows_its_command(self):
         self.node.create(name="nightly", description="Copies the data of all shops to the archive", schedule="@daily",

@@ -14,7 +14,7 @@ def log_bytes(node):
 class Origin(TestCase):
     def test_a_change_names_its_request(self):
         with Node() as node:
-            wait_for(lambda: node.get("/api/v1/cluster/status").json["feature_level"] == 3, "feature level 3")
+            wait_for(lambda: node.get("/api/v1/cluster/status").json["feature_level"] >= 3, "feature level 3")
             made = node.post("/api/v1/jobs", {"name": "traced", **QUIET}, headers={"X-Request-Id": "trace-4711"})
             self.assertEqual(made.status, 201)
             refused = node.post("/api/v1/jobs", {"name": "traced", **QUIET}, headers={"X-Request-Id": "trace-4712"})

@@ -41,7 +41,7 @@ class Owners(CtlCase):
     def setUpClass(cls):
         cls.node = guarded().start()
         cls.server = f"127.0.0.1:{cls.node.port}"
-        wait_for(lambda: cls.node.get("/api/v1/cluster/status").json["feature_level"] == 3, "feature level 3")
+        wait_for(lambda: cls.node.get("/api/v1/cluster/status").json["feature_level"] >= 3, "feature level 3")
         cls.tokens = {"root": ROOT_TOKEN}
         for name, scope in (("a", {"tags": A}), ("b", {"tags": B}), ("a-prod", {"tags": {**A, **PROD}}), ("all", {}),
                             ("prefix", {"name_prefix": "a-"}), ("viewer", {"tags": A, "role": "viewer"})):

@@ -32,7 +32,7 @@ class ClusterTest(TestCase):
         cluster = QuickCluster(3, extra=LEASE + config(place.work / "plugins"))
         self.addCleanup(cluster.__exit__)
         cluster.__enter__()
-        wait_for(lambda: cluster.leader().status()["feature_level"] == 3, "feature level 3")
+        wait_for(lambda: cluster.leader().status()["feature_level"] >= 3, "feature level 3")
         return cluster
 
     def begin(self, cluster, **job):

@@ -29,7 +29,7 @@ def run(node, job):
 
 class Variables(TestCase):
     def level_2(self, node):
-        wait_for(lambda: node.get("/api/v1/cluster/status").json["feature_level"] == 3, "feature level 3")
+        wait_for(lambda: node.get("/api/v1/cluster/status").json["feature_level"] >= 3, "feature level 3")
 
     def test_the_next_attempt_gets_the_new_value(self):
         with Node() as node:
@@ -122,7 +122,7 @@ class Commands(CtlCase):
         cls.node.environment["CHRONOS_SECRETS_KEY_FILE"] = str(keys)
         cls.node.start()
         cls.server = f"127.0.0.1:{cls.node.port}"
-        wait_for(lambda: cls.node.get("/api/v1/cluster/status").json["feature_level"] == 3, "feature level 3")
+        wait_for(lambda: cls.node.get("/api/v1/cluster/status").json["feature_level"] >= 3, "feature level 3")
 
     def tearDown(self):
         super().tearDown()
