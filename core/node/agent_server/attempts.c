@@ -66,7 +66,7 @@ void attempts_changed(struct agent_server *server, const struct state_change *ch
         struct assigned *assigned = OWNER_OF(place, assigned, of_agent);
         assigned->is_stale |= id_compare(&assigned->id.run, &change->execution) == 0;
     }
-    if (change->host_phase != PROCESS_ENDED &&
+    if (change->host_phase != HOST_ENDED &&
         assigned_add(agent, &(struct protocol_attempt){change->execution, (uint32_t)change->count}) == NULL)
         agent->needs_walk = true;
     agent_wake(server, agent);

@@ -9,7 +9,7 @@
 
 const char *const host_state_names[HOST_STATE_COUNT + 1] = {"up", "lost", "draining", "paused", "away", NULL};
 
-enum process_state host_state_of(const struct host_row *host)
+enum host_state host_state_of(const struct host_row *host)
 {
     return !host->is_up            ? HOST_STATE_LOST
            : host->is_draining     ? HOST_STATE_DRAINING

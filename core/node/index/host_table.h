@@ -8,7 +8,7 @@
 #include "state/hosts/read.h"
 
 /* The status that users see. These three work on any thread. */
-enum process_state {
+enum host_state {
     HOST_STATE_UP,
     HOST_STATE_LOST,
     HOST_STATE_DRAINING,
@@ -17,12 +17,12 @@ enum process_state {
     HOST_STATE_COUNT
 };
 extern const char *const host_state_names[HOST_STATE_COUNT + 1]; /* NULL-terminated */
-enum process_state host_state_of(const struct host_row *host);
+enum host_state host_state_of(const struct host_row *host);
 bool scope_sees_host(const struct scope *scope, struct bytes host_scopes);
 
 struct host_entry {
     uint32_t serial;
-    enum process_state state;
+    enum host_state state;
     bool is_draining, is_absent;
     int64_t since_ms;
     uint64_t change; /* number of its newest change */

@@ -93,7 +93,7 @@ static bool give_packed(struct merging *m, uint32_t until)
         if (m->range.first > m->after)
             m->is_stopped = !m->walk(m->arg, &(struct host_run){.execution = *m->execution,
                                                                 .host = m->range.first,
-                                                                .phase = PROCESS_ENDED,
+                                                                .phase = HOST_ENDED,
                                                                 .outcome = (enum run_status)m->range.outcome,
                                                                 .reason = (enum reason)m->range.reason,
                                                                 .group = m->range.group,

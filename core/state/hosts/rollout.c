@@ -95,7 +95,7 @@ unsigned host_run_status(const struct host_run *run)
 {
     if (run->phase == HOST_UNKNOWN || run->reason == REASON_RESTORED) /* the old cluster may have done its work */
         return HOST_STATUS_UNKNOWN;
-    return run->phase == PROCESS_ENDED ? run->outcome : run->phase == HOST_RUNNING ? RUN_RUNNING : RUN_PENDING;
+    return run->phase == HOST_ENDED ? run->outcome : run->phase == HOST_RUNNING ? RUN_RUNNING : RUN_PENDING;
 }
 
 bool host_run_is_sent(const struct host_run *run)
@@ -152,7 +152,7 @@ void host_run_encode(const struct host_run *run, struct buffer *out)
     put_string(out, run->name);
     put_string(out, run->node);
     put_string(out, run->error);
-    if (run->phase != PROCESS_ENDED) {
+    if (run->phase != HOST_ENDED) {
         put_i64(out, run->latest_start_ms);
         put_i64(out, run->timer_ms);
         put_id(out, &run->incarnation);
@@ -198,7 +198,7 @@ enum status host_run_decode(const struct id *execution, uint32_t host, struct by
     take_string(&r, run.name, sizeof run.name);
     take_string(&r, run.node, sizeof run.node);
     take_string(&r, run.error, sizeof run.error);
-    if (run.phase != PROCESS_ENDED) {
+    if (run.phase != HOST_ENDED) {
         run.latest_start_ms = take_i64(&r);
         run.timer_ms = take_i64(&r);
         run.incarnation = take_id(&r);

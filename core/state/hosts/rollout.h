@@ -20,7 +20,7 @@ enum host_phase {
     HOST_ASSIGNED,    /* the agent is to start `attempt` */
     HOST_RUNNING,
     HOST_UNKNOWN, /* the host was lost with `attempt`; a report on it still counts */
-    PROCESS_ENDED,
+    HOST_ENDED,
     HOST_AWAITED, /* the agent decides it, and has not reported it */
 };
 

@@ -91,7 +91,7 @@ static void check_assignment(struct sim *sim, struct host_round *round, const st
 static void follow_host_run(struct sim *sim, struct host_round *round, const struct state_change *change)
 {
     const uint32_t bit = 1U << change->host;
-    const bool has_ended = change->host_phase == PROCESS_ENDED, is_unknown = change->host_phase == HOST_UNKNOWN;
+    const bool has_ended = change->host_phase == HOST_ENDED, is_unknown = change->host_phase == HOST_UNKNOWN;
     if (change->host_phase == HOST_ASSIGNED && change->is_new_status)
         check_assignment(sim, round, change);
     round->sent &= has_ended ? ~bit : ~0U;

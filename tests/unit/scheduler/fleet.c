@@ -79,7 +79,7 @@ static void take_assignment(struct world *w, struct round *round, const struct s
 static void follow_host_run(struct world *w, const struct state_change *change)
 {
     struct round *round = round_of(w, change);
-    const bool has_ended = change->host_phase == PROCESS_ENDED;
+    const bool has_ended = change->host_phase == HOST_ENDED;
     if (change->host_phase == HOST_ASSIGNED && change->is_new_status) {
         take_assignment(w, round, change);
         return;

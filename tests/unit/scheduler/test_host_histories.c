@@ -82,7 +82,7 @@ static void check_round(struct world *w, const struct round *round)
             continue;
         struct host_run run;
         OK(state_get_host_run(&view, &round->execution, serial, &run, &failure));
-        assert_int_equal(run.phase, PROCESS_ENDED);
+        assert_int_equal(run.phase, HOST_ENDED);
         assert_true(round->attempts[serial] > 0 ? run_status_terminal(run.outcome) : run.reason != REASON_NONE);
     }
     state_view_end(&view);

@@ -86,7 +86,7 @@ static void backdate(struct world *w, const char *job, bool is_given_up)
     if (is_given_up) {
         set_presence(w, 2, PRESENCE_LOST);
         assert_int_equal(world_control(w, &run, ROLLOUT_GIVE_UP, 2), STATUS_OK);
-        assert_int_equal(host_run_of(w, &run, 2).phase, PROCESS_ENDED);
+        assert_int_equal(host_run_of(w, &run, 2).phase, HOST_ENDED);
     }
     host_report_encode("n1", &item, 1, &command);
     assert_int_equal(world_apply(w, &command).status, STATUS_OK);

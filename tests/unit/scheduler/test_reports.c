@@ -387,7 +387,7 @@ static void a_silent_host_is_missed_after_three_due_times_unless_it_runs_the_job
     pass_to(&s, 5);
     assert_int_equal(host_run_of(s.w, &second, 1).phase, HOST_AWAITED);
     pass_to(&s, 6);
-    assert_int_equal(host_run_of(s.w, &second, 1).phase, PROCESS_ENDED);
+    assert_int_equal(host_run_of(s.w, &second, 1).phase, HOST_ENDED);
     assert_int_equal(host_run_of(s.w, &second, 2).phase, HOST_AWAITED); /* it may be in a queue */
     succeed(&s, 2, 2, 1);
     assert_int_equal(troubles_of(s.w, s.serial), TROUBLE_MISSED);

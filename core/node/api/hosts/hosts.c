@@ -109,7 +109,7 @@ static bool is_selected(const struct host_query *query, const struct host_row *h
 static bool look_at_host(void *arg, const struct host_row *host)
 {
     struct listing *listing = arg;
-    const enum process_state state = host_state_of(host);
+    const enum host_state state = host_state_of(host);
     if (!is_selected(listing->query, host))
         return true;
     listing->counts.all++;

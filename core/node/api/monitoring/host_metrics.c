@@ -18,7 +18,7 @@ static void sample(struct buffer *out, const char *name, const char *label, cons
 
 void host_metrics_count(struct api *api, const struct state_change *change)
 {
-    if (change->host_phase == PROCESS_ENDED && change->is_new_status)
+    if (change->host_phase == HOST_ENDED && change->is_new_status)
         api->monitoring->host_runs_by_status[change->status]++;
 }
 

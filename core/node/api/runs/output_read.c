@@ -125,7 +125,7 @@ static enum status describe_named_host(struct state_view *view, struct reading *
         return status;
     reading->stored = host_output_id(&reading->execution, run.host);
     note_node(reading, run.node);
-    reading->is_open = reading->is_open && run.phase != PROCESS_ENDED;
+    reading->is_open = reading->is_open && run.phase != HOST_ENDED;
     reading->is_unplaced = run.is_packed && run.outcome != RUN_SKIPPED;
     reading->newest = run.is_packed ? 1 : run.attempt;
     if (reading->attempt == 0)

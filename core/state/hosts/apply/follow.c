@@ -193,7 +193,7 @@ enum status host_run_follow(struct rollout *r, struct host_run *run, const struc
     struct lane_verdict lane = {.is_replaced = false};
     enum status status = r->plan.concurrency == CONCURRENCY_REPLACE ? lane_judge(r, run->host, &lane) : STATUS_OK;
     const enum reason cancel = (enum reason)r->row.cancel;
-    if (status || run->phase == PROCESS_ENDED)
+    if (status || run->phase == HOST_ENDED)
         return status;
     if (host_run_is_sent(run)) {
         if (run->cancel == REASON_NONE)
@@ -218,7 +218,7 @@ enum status host_run_revisit(struct rollout *r, uint32_t serial, bool is_its_tur
     if (status)
         return status;
     *ret = before;
-    if (before.phase == PROCESS_ENDED)
+    if (before.phase == HOST_ENDED)
         return STATUS_OK;
     status = load_host(r->a, serial, &host);
     const struct host_row *found = status ? NULL : &host;

@@ -11,7 +11,7 @@ enum ready_class ready_class_of(const struct host_run *run)
 
 void host_run_end(const struct rollout *r, struct host_run *run, enum run_status status, enum reason reason)
 {
-    run->phase = PROCESS_ENDED;
+    run->phase = HOST_ENDED;
     run->outcome = status;
     run->reason = reason;
     if (run->completed_ms == 0)
@@ -41,7 +41,7 @@ struct entries {
 
 static struct entries entries_of(const struct host_run *run)
 {
-    if (run == NULL || run->phase == PROCESS_ENDED)
+    if (run == NULL || run->phase == HOST_ENDED)
         return (struct entries){-1, -1, -1, run != NULL ? run->group : 0};
     return (struct entries){.lane = run->phase == HOST_UNKNOWN   ? LANE_UNKNOWN
                                     : run->phase == HOST_AWAITED ? LANE_AWAITED
@@ -56,7 +56,7 @@ static void count(struct rollout *r, const struct host_run *run, int64_t step)
 {
     if (run == NULL)
         return;
-    const bool is_open = run->phase != PROCESS_ENDED;
+    const bool is_open = run->phase != HOST_ENDED;
     const unsigned status = is_open ? host_run_status(run) : run->outcome; /* `unknown` counts only open ones */
     r->row.counts[status] += step;
     r->row.skips_rest += !is_open && run->reason == REASON_SKIPS_REST ? step : 0;
@@ -104,11 +104,11 @@ static enum status write_entries(struct rollout *r, uint32_t host, struct entrie
 static enum status publish(struct rollout *r, const struct host_run *before, const struct host_run *after)
 {
     const struct host_run *run = after != NULL ? after : before;
-    const enum host_phase phase = after != NULL ? after->phase : PROCESS_ENDED;
+    const enum host_phase phase = after != NULL ? after->phase : HOST_ENDED;
     const bool is_same = before != NULL && before->phase == phase && before->cancel == run->cancel;
     const bool is_cancelled = (before != NULL ? before->cancel : REASON_NONE) != run->cancel;
     if (phase < HOST_ASSIGNED || phase == HOST_AWAITED || (phase == HOST_RUNNING && !is_cancelled) ||
-        (is_same && phase != PROCESS_ENDED))
+        (is_same && phase != HOST_ENDED))
         return STATUS_OK;
     (void)apply_new_row(r->a); /* the change has no row */
     struct state_change *change = publish_row(r->a, CHANGE_HOST_RUN, (uint64_t)r->row.serial);
@@ -119,7 +119,7 @@ static enum status publish(struct rollout *r, const struct host_run *before, con
     change->host_phase = (uint8_t)phase;
     change->count = run->attempt;
     change->status = run->outcome;
-    change->reason = phase == PROCESS_ENDED ? run->reason : run->cancel;
+    change->reason = phase == HOST_ENDED ? run->reason : run->cancel;
     change->is_new_status = after != NULL && (before == NULL || before->phase != phase);
     return STATUS_OK;
 }
@@ -127,7 +127,7 @@ static enum status publish(struct rollout *r, const struct host_run *before, con
 /* A round without any run has one reason: a lost due time counts before one that is left out by plan. */
 static void note_skip(struct rollout *r, const struct host_run *run)
 {
-    if (run->phase == PROCESS_ENDED && run->outcome == RUN_SKIPPED &&
+    if (run->phase == HOST_ENDED && run->outcome == RUN_SKIPPED &&
         (r->row.skipped_for == REASON_NONE || reason_loses_time(run->reason)))
         r->row.skipped_for = run->reason;
 }

@@ -73,11 +73,11 @@ static enum status finish(struct rollout *r, struct host_run *run, struct run_re
 
 void host_run_release(struct rollout *r, struct host_run *run)
 {
-    const bool is_late = run->phase == PROCESS_ENDED || r->row.has_ended;
+    const bool is_late = run->phase == HOST_ENDED || r->row.has_ended;
     run->error[0] = '\0';
     run->is_unanswered = run->has_place = false;
     run->has_begun = run->failures > 0;
-    if (run->phase == PROCESS_ENDED)
+    if (run->phase == HOST_ENDED)
         run->outcome = run->failures > 0 ? RUN_FAILED : RUN_PENDING;
     if (run->cancel != REASON_NONE)
         host_run_end(r, run, RUN_CANCELLED, run->cancel);
@@ -117,8 +117,7 @@ static bool fits(const struct rollout *r, const struct host_run *run, const stru
 static int64_t bounded_start(const struct rollout *r, const struct host_run *run, int64_t started_ms)
 {
     /* A host run that has ended does not keep the time of its assignment. */
-    const int64_t stamp_ms =
-        run->phase == PROCESS_ENDED ? r->row.begun_ms : run->latest_start_ms - HOST_START_WITHIN_MS;
+    const int64_t stamp_ms = run->phase == HOST_ENDED ? r->row.begun_ms : run->latest_start_ms - HOST_START_WITHIN_MS;
     const int64_t earliest_ms = stamp_ms - (r->a->now_ms - r->a->wall_ms);
     return started_ms > 0 && started_ms < earliest_ms ? earliest_ms : started_ms;
 }

@@ -178,7 +178,7 @@ static enum status give_up(struct rollout *r, uint32_t host)
     if (status)
         return status == STATUS_NOT_FOUND ? apply_refuse(r->a, status) : status;
     struct host_run run = before;
-    if (run.is_autonomous && run.phase != PROCESS_ENDED) {
+    if (run.is_autonomous && run.phase != HOST_ENDED) {
         run.is_unanswered = true;
         host_run_end(r, &run, RUN_SKIPPED, REASON_NOT_REPORTED);
     } else if (run.phase == HOST_UNKNOWN)

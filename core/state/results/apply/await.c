@@ -249,7 +249,7 @@ enum status host_run_await(struct rollout *r, struct host_run *run, const struct
 
 bool host_run_takes_report(const struct host_run *run)
 {
-    if (run->phase != PROCESS_ENDED)
+    if (run->phase != HOST_ENDED)
         return run->is_autonomous || run->attempt == 0;
     if (run->is_packed)
         return run->outcome == RUN_SKIPPED && run->reason == REASON_NOT_REPORTED;

@@ -21,7 +21,7 @@ static enum status follow_round(struct apply *a, struct recheck *c, const struct
     c->budget -= COST_CHANGE / 2;
     enum status status = range != NULL ? state_get_host_run(&view, id, c->host, &before, a->err) : STATUS_NOT_FOUND;
     if (status || !host_run_takes_report(&before) ||
-        (before.phase == PROCESS_ENDED && result_range_outcome(range, id_time_ms(id)) == RUN_PENDING))
+        (before.phase == HOST_ENDED && result_range_outcome(range, id_time_ms(id)) == RUN_PENDING))
         return or_absent(status);
     c->budget -= COST_ROUND;
     status = rollout_open(a, id, &r);

@@ -121,7 +121,7 @@ static enum status find_host_run(struct reporting *p, struct rollout *r, struct 
     *ret_exists = status == STATUS_OK;
     if (status != STATUS_NOT_FOUND)
         return status || (host_run_takes_report(ret) && is_progress(item, ret) &&
-                          (ret->phase != PROCESS_ENDED || item->kind == DUE_ENDED))
+                          (ret->phase != HOST_ENDED || item->kind == DUE_ENDED))
                    ? status
                    : STATUS_NOT_FOUND;
     if (!p->is_new || (!r->row.is_all && r->row.host != 0))
