@@ -19,6 +19,6 @@ sanitized_tests() {
 run_quick() {
     prepare
     suite build -j $((6 * jobs)) -LE long \
-        -R '^(unit|world|lint|abi|conformance|openapi|sim)\.|^power\.(kept|seeds)|^integration\.(runs|edits|resources|chronosctl|notifications)\.lmdb'
+        -R '^(unit|world|lint|abi|conformance|openapi|sim|replay)\.|^power\.(kept|seeds)|^integration\.(runs|edits|resources|chronosctl|notifications)\.lmdb'
     check "quick start" sh packaging/quickstart.sh --check
 }
