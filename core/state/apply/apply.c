@@ -38,9 +38,9 @@ static enum status apply_noop(struct apply *a)
 
 static enum status dispatch(struct apply *a, enum command_type type)
 {
-    if (type >= COMMAND_RESOURCE_PUT && type <= COMMAND_PING_EXTEND && !a->is_tagged)
+    if (type >= COMMAND_RESOURCE_PUT && type <= COMMAND_PING_EXTEND && !has_rule(a, RULE_JOB_RULES))
         return apply_malformed(a); /* these exist in format 2 alone */
-    if (type >= COMMAND_OWE && type <= COMMAND_INVENTORY && !a->is_level_3)
+    if (type >= COMMAND_OWE && type <= COMMAND_INVENTORY && !has_rule(a, RULE_HOSTS))
         return apply_malformed(a);
     switch (type) {
     case COMMAND_NOOP:
@@ -140,17 +140,17 @@ static enum status dispatch(struct apply *a, enum command_type type)
     case COMMAND_INVENTORY:
         return apply_inventory(a);
     case COMMAND_ROUND_CANCEL:
-        return a->is_level_3 ? apply_round_cancel(a) : apply_malformed(a);
+        return has_rule(a, RULE_ROUNDS) ? apply_round_cancel(a) : apply_malformed(a);
     case COMMAND_ROUND_RESUME:
-        return a->is_level_3 ? apply_round_resume(a) : apply_malformed(a);
+        return has_rule(a, RULE_ROUNDS) ? apply_round_resume(a) : apply_malformed(a);
     case COMMAND_APPROVE:
-        return a->is_level_3 ? apply_approve(a) : apply_malformed(a);
+        return has_rule(a, RULE_APPROVAL) ? apply_approve(a) : apply_malformed(a);
     case COMMAND_CALLS:
-        return a->is_level_3 ? apply_calls(a) : apply_malformed(a);
+        return has_rule(a, RULE_CALLS) ? apply_calls(a) : apply_malformed(a);
     case COMMAND_CALLS_TAKE:
-        return a->is_level_3 ? apply_calls_take(a) : apply_malformed(a);
+        return has_rule(a, RULE_CALLS) ? apply_calls_take(a) : apply_malformed(a);
     case COMMAND_DEADLINE:
-        return a->is_level_3 ? apply_deadline(a) : apply_malformed(a);
+        return has_rule(a, RULE_DEADLINES) ? apply_deadline(a) : apply_malformed(a);
     }
     return error_set(a->err, STATUS_NOT_IMPLEMENTED,
                      "the command has type %u, written by a newer version of Chronos; skipping it would let the "
@@ -224,8 +224,7 @@ static enum status apply_entry(struct apply *a, const struct state_entry *entry,
     a->result = result;
     a->now_ms = work->last_stamp; /* time never goes back, also if the leader changes */
     bool has_fields = command_format_of(entry->command) == COMMAND_FORMAT_TAGGED;
-    a->is_level_3 = work->feature_level >= LEVEL_ROUNDS;
-    a->is_tagged = has_fields || a->is_level_3;
+    a->level = work->feature_level >= LEVEL_ROUNDS ? work->feature_level : command_format_of(entry->command);
     a->wall_ms = has_fields ? command_wall_of(entry->command) : a->now_ms;
     a->body = command_body(entry->command);
     a->item_count = 0;

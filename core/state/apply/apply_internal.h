@@ -3,6 +3,7 @@
 #ifndef CHRONOS_STATE_APPLY_APPLY_INTERNAL_H
 #define CHRONOS_STATE_APPLY_APPLY_INTERNAL_H
 
+#include "state/policy/old_rules.h"
 #include "state/state_internal.h"
 
 /* The run that decides whether a later due time of the job overlaps: the oldest that has started; if none has started,
@@ -35,8 +36,7 @@ struct apply {
     /* Of the current entry. */
     struct apply_result *result;
     struct reader body;
-    bool is_tagged;  /* the command has format 2 (feature level 2), or level 3 is in force */
-    bool is_level_3; /* or a later one is in force */
+    uint32_t level; /* the feature level in force; below 3, the format of the command */
     struct command_origin origin;
     struct command_own own; /* fields of this type of command */
     struct bytes shown;     /* COMMAND_FIELD_SHOWN: the new document of a job; empty: not given */
@@ -49,6 +49,12 @@ struct apply {
     struct lane lanes[COMMAND_NODES_MAX];
     struct run_in_front front; /* of the current job, all nodes together */
 };
+
+/* Whether the current entry follows the rule. */
+static inline bool has_rule(const struct apply *a, enum rule rule)
+{
+    return level_has_rule(a->level, rule);
+}
 
 /* --- rows.c --- */
 

@@ -23,7 +23,7 @@ enum status check_credential(struct apply *a)
     char digest[DIGEST_TEXT_SIZE];
     struct resource_row resource;
     struct bytes row;
-    if (credential->kind == CREDENTIAL_NONE || !a->is_level_3)
+    if (credential->kind == CREDENTIAL_NONE || !has_rule(a, RULE_TEAMS))
         return STATUS_OK;
     if (is_token && a->origin.principal[0] == '\0')
         return apply_malformed(a);

@@ -20,7 +20,7 @@ enum status add_event(struct apply *a, const struct event_row *event)
     struct event_key key = event_key(a->result->index, a->event_count++);
     struct event_row named = *event;
     struct job_spec spec;
-    bool is_named = a->is_level_3 && job_event_is_message((enum job_event)event->kind);
+    bool is_named = has_rule(a, RULE_HEALTH) && job_event_is_message((enum job_event)event->kind);
     char host[NODE_LIST_SIZE] = "";
     enum status status = is_named && event->nodes.size == 0 ? rollout_name_host(a, event->executions, host) : STATUS_OK;
     if (host[0] != '\0')
@@ -74,7 +74,7 @@ enum status note_end(struct apply *a, const struct open_run *run, const struct r
                      uint32_t failures)
 {
     enum job_event kind = kind_of_end(end, failures);
-    if (!a->is_tagged || kind == EVENT_NONE || run->trigger == TRIGGER_NOTIFICATION)
+    if (!has_rule(a, RULE_JOB_RULES) || kind == EVENT_NONE || run->trigger == TRIGGER_NOTIFICATION)
         return STATUS_OK;
     bool has_notifier = a->state->work.notifier_count > 0;
     bool is_repeat = kind == EVENT_FAILED && failures > 0 && (marks->flags & MARKS_IS_UNTOLD) == 0;
@@ -117,7 +117,7 @@ enum status note_disabled(struct apply *a, const struct job_spec *spec, enum run
 
 enum status note_quarantined(struct apply *a, const struct job_spec *spec, const char *why)
 {
-    enum status status = a->is_level_3 ? health_quarantine(a, spec->serial, why) : STATUS_OK;
+    enum status status = has_rule(a, RULE_HEALTH) ? health_quarantine(a, spec->serial, why) : STATUS_OK;
     if (status || a->state->work.notifier_count == 0)
         return status;
     struct event_row event = {.kind = EVENT_FAILED,
@@ -137,7 +137,7 @@ enum status note_missed(struct apply *a, const struct job_spec *spec, const stru
     bool is_as_asked = range->reason == REASON_PAUSED || range->reason == REASON_CALENDAR ||
                        range->reason == REASON_MAX_RUNS || range->reason == REASON_IGNORED;
     bool is_untold = is_as_asked || range->reason == REASON_RESTORED; /* see health_untold */
-    if (!a->is_tagged || a->state->work.notifier_count == 0 || is_untold)
+    if (!has_rule(a, RULE_JOB_RULES) || a->state->work.notifier_count == 0 || is_untold)
         return STATUS_OK;
     struct event_row event = {.kind = EVENT_MISSED,
                               .serial = (int64_t)spec->serial,
@@ -164,7 +164,7 @@ static enum status note_running(struct apply *a, const struct note *note)
         status = need_marks(a, run.serial, &marks);
     if (status)
         return status;
-    run.extras.is_warned = a->is_level_3 && !marks.deleted ? WARNED_AS_SLOW : WARNED_AT_LEVEL_2;
+    run.extras.is_warned = has_rule(a, RULE_HEALTH) && !marks.deleted ? WARNED_AS_SLOW : WARNED_AT_LEVEL_2;
     struct event_row event = {.kind = EVENT_RUNNING_TOO_LONG,
                               .serial = (int64_t)run.serial,
                               .at_ms = a->wall_ms,

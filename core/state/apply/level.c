@@ -13,7 +13,7 @@ enum status raise_feature_level(struct apply *a, uint32_t level)
         return status;
     store_le32(row, level);
     work->feature_level = level;
-    if (level >= LEVEL_ROUNDS && !a->is_level_3)
+    if (level >= LEVEL_ROUNDS && !has_rule(a, RULE_ROUNDS))
         status = upgrade_to_rounds(a);
     return status ? status
                   : apply_put(a, STATE_META, (struct bytes){meta_feature_level, strlen(meta_feature_level)},

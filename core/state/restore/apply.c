@@ -72,7 +72,7 @@ static enum status forget_open_work(struct apply *a)
 {
     const struct bytes all = {NULL, 0};
     enum status status = apply_delete_range(a, STATE_HOLDERS, all, all);
-    if (!status && !a->is_level_3)
+    if (!status && !has_rule(a, RULE_RESTORE_REASON))
         status = apply_delete_range(a, STATE_BACKFILLS, all, all);
     if (!status)
         status = apply_each_key(a, STATE_EVENTS, forget_event);
@@ -139,8 +139,8 @@ static enum status move_marks(struct apply *a)
 
 static enum status enter_level_3(struct apply *a, const struct restore *restore)
 {
-    enum status status = a->is_level_3 ? STATUS_OK : raise_feature_level(a, LEVEL_ROUNDS);
-    a->is_level_3 = a->is_tagged = true;
+    enum status status = has_rule(a, RULE_ROUNDS) ? STATUS_OK : raise_feature_level(a, LEVEL_ROUNDS);
+    a->level = a->state->work.feature_level;
     a->wall_ms = restore->restored_ms;
     return status ? status : note_restore(a, restore);
 }
@@ -152,9 +152,9 @@ enum status apply_restore(struct apply *a)
         return apply_malformed(a);
     const bool has_times = restore.restored_ms != 0;
     enum status status = has_times ? enter_level_3(a, &restore) : STATUS_OK;
-    if (!status && a->is_level_3)
+    if (!status && has_rule(a, RULE_RESTORE_REASON))
         status = stop_backfills(a);
-    if (!status && a->is_level_3)
+    if (!status && has_rule(a, RULE_HOSTS))
         status = hosts_restore(a);
     if (!status)
         status = apply_each_key(a, STATE_OPEN, end_run);

@@ -25,7 +25,7 @@ static enum status look_for_older(struct apply *a, const struct execution_row *e
 {
     struct bytes ignored;
     *ret = false;
-    if (!a->is_tagged || id_is_zero(&execution->previous))
+    if (!has_rule(a, RULE_TAGGED_ROWS) || id_is_zero(&execution->previous))
         return STATUS_OK;
     enum status status = apply_get(a, STATE_EXECUTIONS, KEY_BYTES(execution->previous), &ignored);
     *ret = status == STATUS_OK;
@@ -51,11 +51,11 @@ static enum status delete_execution(struct apply *a, const struct id *id, const 
     enum status status = apply_delete(a, STATE_EXECUTIONS, KEY_BYTES(*id));
     if (!status && failed)
         status = apply_delete(a, STATE_FAILED, KEY_BYTES(*id));
-    if (!status && a->is_level_3)
+    if (!status && has_rule(a, RULE_HOSTS))
         status = rollout_expire(a, id);
-    if (!status && a->is_level_3 && (marks == NULL || (marks->flags & MARKS_HAS_USUAL) != 0))
+    if (!status && has_rule(a, RULE_TRENDS) && (marks == NULL || (marks->flags & MARKS_HAS_USUAL) != 0))
         status = unusual_forget_run(a, id);
-    if (!status && a->is_level_3)
+    if (!status && has_rule(a, RULE_ROUNDS))
         status = round_expire(a, round_of(id, execution), marks != NULL && !marks->deleted);
     if (status || !marks)
         return status ? status : deleted_job_lose_run(a, serial);
@@ -118,7 +118,7 @@ static enum status is_spared(struct apply *a, const struct sweep *sweep, const s
                              const struct execution_row *execution, bool *ret)
 {
     struct round_row round = {.active = 0};
-    enum status status = a->is_level_3 ? load_round(a, round_of(id, execution), &round) : STATUS_OK;
+    enum status status = has_rule(a, RULE_ROUNDS) ? load_round(a, round_of(id, execution), &round) : STATUS_OK;
     *ret = round.active > 0 ||
            (round.failures > 0 && (kept_per_job(a) > 0 || execution->completed_ms >= sweep->before_ms));
     return status == STATUS_NOT_FOUND ? STATUS_OK : status;
@@ -220,8 +220,9 @@ static enum status sweep_execution(struct apply *a, const struct sweep *sweep, s
     status = must_leave(a, sweep, &id, &execution, of_job, &leaves);
     if (status || leaves)
         return status ? status : delete_execution(a, &id, &execution, ID_SIZE + row.size, of_job);
-    return a->is_level_3 && of_job && !marks.deleted ? sweep_previous(a, sweep, &id, execution.previous, &marks)
-                                                     : STATUS_OK;
+    return has_rule(a, RULE_KEPT_RUNS) && of_job && !marks.deleted
+               ? sweep_previous(a, sweep, &id, execution.previous, &marks)
+               : STATUS_OK;
 }
 
 static enum status sweep_executions(struct apply *a, const struct sweep *sweep)
@@ -243,7 +244,7 @@ static enum status sweep_executions(struct apply *a, const struct sweep *sweep)
         status = sweep_execution(a, sweep, key, row);
     }
     store_cursor_close(&cursor);
-    if (status == STATUS_NOT_FOUND && a->is_tagged && is_beyond_bytes(a, sweep))
+    if (status == STATUS_NOT_FOUND && has_rule(a, RULE_TAGGED_ROWS) && is_beyond_bytes(a, sweep))
         result->sweep_next.bytes[ID_SIZE - 1] = 1; /* again from the beginning */
     return status == STATUS_NOT_FOUND ? STATUS_OK : status;
 }
@@ -342,7 +343,7 @@ static enum status sweep_rest(struct apply *a)
     enum status status = idempotency_expire(a, SWEEP_DELETE_MAX, &more_keys);
     if (!status)
         status = sweep_audit(a, &more_audit);
-    if (!status && a->is_level_3)
+    if (!status && has_rule(a, RULE_ROUNDS))
         status = rounds_sweep(a, &more_rounds);
     if (!status)
         status = trends_sweep(a, &more_trends);
@@ -357,7 +358,7 @@ enum status apply_sweep(struct apply *a)
     if (!reader_done(&a->body))
         return apply_malformed(a);
     enum status status = sweep_executions(a, &sweep);
-    if (!status && a->is_level_3)
+    if (!status && has_rule(a, RULE_DEADLINES))
         status = deadlines_sweep(a, &sweep.from, &a->result->sweep_next);
     if (!status)
         status = sweep_ranges(a, &sweep);

@@ -17,7 +17,7 @@ static bool takes_calls(const struct job_spec *spec)
 enum status calls_judge_edit(struct apply *a, const struct job_spec *before, const struct job_spec *after)
 {
     struct call_queue q;
-    if (!a->is_level_3 || takes_calls(after) || !takes_calls(before))
+    if (!has_rule(a, RULE_CALLS) || takes_calls(after) || !takes_calls(before))
         return STATUS_OK;
     const enum status status = queue_open(a, before, &q);
     buffer_deinit(&q.row);
@@ -29,9 +29,10 @@ enum status calls_judge_edit(struct apply *a, const struct job_spec *before, con
 enum status calls_follow_edit(struct apply *a, const struct job_spec *before, const struct job_spec *after)
 {
     struct call_queue q;
-    if (!a->is_level_3 || (before->max_concurrent == after->max_concurrent &&
-                           before->rules.calls_group_max_concurrent == after->rules.calls_group_max_concurrent &&
-                           calls_interval_us(&before->rules) == calls_interval_us(&after->rules)))
+    if (!has_rule(a, RULE_CALLS) ||
+        (before->max_concurrent == after->max_concurrent &&
+         before->rules.calls_group_max_concurrent == after->rules.calls_group_max_concurrent &&
+         calls_interval_us(&before->rules) == calls_interval_us(&after->rules)))
         return STATUS_OK;
     const enum status status = queue_open(a, after, &q);
     if (status || q.counts.tickets == 0) { /* it has no groups */

@@ -46,7 +46,7 @@ enum status copies_judge_edit(struct apply *a, const struct job_spec *before, co
 {
     const char *group = group_of(after), *old_group = group_of(before);
     bool is_refused = false;
-    if (!job_may_be_autonomous(after) || (after->rules.is_autonomous && !a->is_level_3) ||
+    if (!job_may_be_autonomous(after) || (after->rules.is_autonomous && !has_rule(a, RULE_HOSTS)) ||
         (before != NULL && !texts_equal(before->rules.cron_entry, after->rules.cron_entry)))
         return apply_refuse(a, STATUS_INVALID);
     if (group == NULL || (old_group != NULL && strcmp(group, old_group) == 0))
@@ -123,7 +123,8 @@ static enum status has_copies(struct apply *a, const struct job_spec *spec, bool
 {
     const struct fleet_key key = copies_key(COPIES_JOB, &spec->id, 0);
     struct bytes row;
-    enum status status = a->is_level_3 ? apply_get(a, STATE_COPIES, FLEET_BYTES(key), &row) : STATUS_NOT_FOUND;
+    enum status status =
+        has_rule(a, RULE_HOSTS) ? apply_get(a, STATE_COPIES, FLEET_BYTES(key), &row) : STATUS_NOT_FOUND;
     *ret = status == STATUS_OK || spec->rules.is_autonomous;
     return or_absent(status);
 }

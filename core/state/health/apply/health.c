@@ -514,8 +514,8 @@ enum status health_set_slow(struct apply *a, const struct open_run *run, bool is
 enum status health_set_silent(struct apply *a, uint64_t serial, int64_t since_ms)
 {
     struct health_row health;
-    enum status status = a->is_level_3 ? load_health(a, serial, &health) : STATUS_OK;
-    if (status || !a->is_level_3 || health.silent.since_ms == since_ms)
+    enum status status = has_rule(a, RULE_HEALTH) ? load_health(a, serial, &health) : STATUS_OK;
+    if (status || !has_rule(a, RULE_HEALTH) || health.silent.since_ms == since_ms)
         return status;
     health.troubles = (health.troubles & ~TROUBLE_SILENT) | (since_ms != 0 ? TROUBLE_SILENT : 0);
     health.silent.since_ms = since_ms;

@@ -141,7 +141,7 @@ static enum status take_event(struct apply *a, struct json_writer *w, const stru
     counts[event.kind]++;
     if (index < EVENTS_LISTED_MAX) {
         write_event(w, &event);
-        status = a->is_level_3 ? write_alert(a, w, notifier, &event) : STATUS_OK;
+        status = has_rule(a, RULE_HEALTH) ? write_alert(a, w, notifier, &event) : STATUS_OK;
         json_object_end(w);
     }
     return status ? status : mark_told(a, &item, &event, notifier->name);

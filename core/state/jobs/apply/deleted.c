@@ -50,7 +50,7 @@ static enum status set_runs(struct apply *a, uint64_t serial, const uint32_t *co
     const struct bytes at = {key.bytes, key.size};
     struct resource_row kept;
     struct bytes row;
-    enum status status = a->is_level_3 ? apply_get(a, STATE_RESOURCES, at, &row) : STATUS_NOT_FOUND;
+    enum status status = has_rule(a, RULE_NAMES_FOLLOW) ? apply_get(a, STATE_RESOURCES, at, &row) : STATUS_NOT_FOUND;
     if (status)
         return status == STATUS_NOT_FOUND ? STATUS_OK : status; /* it was deleted at an earlier level */
     if (resource_row_decode(row, &kept, a->err))

@@ -245,7 +245,7 @@ enum status set_depends(struct apply *a, uint64_t serial)
 {
     struct bytes items = depends_of(a);
     bool is_same = false, ignored;
-    enum status status = a->is_level_3 ? has_these_links(a, serial, &is_same) : STATUS_OK;
+    enum status status = has_rule(a, RULE_ROUNDS) ? has_these_links(a, serial, &is_same) : STATUS_OK;
     if (status || is_same)
         return status; /* a join keeps what it has collected */
     status = remove_links(a, LINK_PARENT, serial, &ignored);
@@ -264,7 +264,7 @@ enum status set_depends(struct apply *a, uint64_t serial)
         if (!status)
             status = flag_dependents(a, parent);
     }
-    if (!status && a->is_level_3 && items.size == 0)
+    if (!status && has_rule(a, RULE_HEALTH) && items.size == 0)
         status = health_unblock(a, serial, INT64_MAX);
     return status ? status : forget_collected(a, serial);
 }
@@ -364,7 +364,7 @@ static enum status drop_event(struct apply *a, const struct event_key *key, cons
     struct job_marks marks;
     uint64_t serial = (uint64_t)event->serial;
     enum status status = STATUS_OK;
-    if (!a->is_level_3 && event->kind == EVENT_FAILED && !event->is_repeat && event->told.size == 0) {
+    if (!has_rule(a, RULE_HEALTH) && event->kind == EVENT_FAILED && !event->is_repeat && event->told.size == 0) {
         status = load_marks(a, serial, &marks);
         if (!status && marks.failures > 0 && (marks.flags & MARKS_IS_UNTOLD) == 0) {
             marks.flags |= MARKS_IS_UNTOLD;

@@ -172,7 +172,7 @@ static enum status run_due(struct apply *a, const struct decision *due, struct d
 static enum status run_due_and_stop(struct apply *a, const struct decision *due, struct decision_reader *due_times,
                                     struct job *job)
 {
-    if (!a->is_level_3 || !job->spec.enabled)
+    if (!has_rule(a, RULE_DISABLE_SKIPS) || !job->spec.enabled)
         return run_due(a, due, due_times, job);
     enum status status = skip_waiting_runs(a, job->row.serial, &job->marks, REASON_DISABLED, false);
     if (!status)
@@ -204,17 +204,18 @@ static void reset_mark(const struct apply *a, struct job_marks *marks, struct jo
 static void sign_row(const struct apply *a, struct job_row *row)
 {
     const char *principal = a->origin.principal;
-    if (!a->is_tagged)
+    if (!has_rule(a, RULE_TAGGED_ROWS))
         return;
     row->updated_by = (struct bytes){principal, principal[0] != '\0' ? strlen(principal) + 1 : 0};
     row->disabled_reason = row->enabled ? DISABLED_NONE : DISABLED_USER;
-    row->disabled_ms = a->is_level_3 && !row->enabled ? a->wall_ms : 0;
+    row->disabled_ms = has_rule(a, RULE_HEALTH) && !row->enabled ? a->wall_ms : 0;
 }
 
 /* An edit that leaves the job disabled keeps the reason; at level 2 only a quarantine. */
 static void keep_disabled(const struct apply *a, const struct job_row *before, struct job_row *row)
 {
-    if (row->enabled || before->enabled || (!a->is_level_3 && before->disabled_reason != DISABLED_QUARANTINED))
+    if (row->enabled || before->enabled ||
+        (!has_rule(a, RULE_HEALTH) && before->disabled_reason != DISABLED_QUARANTINED))
         return;
     row->disabled_reason = before->disabled_reason;
     row->disabled_ms = before->disabled_ms;
@@ -222,7 +223,7 @@ static void keep_disabled(const struct apply *a, const struct job_row *before, s
 
 static enum status settle_strikes(struct apply *a, struct job *job, const struct job_spec *after)
 {
-    if (!a->is_tagged || !after->enabled || job->spec.enabled)
+    if (!has_rule(a, RULE_JOB_RULES) || !after->enabled || job->spec.enabled)
         return STATUS_OK;
     job->marks.flags &= (uint16_t) ~(MARKS_IS_QUARANTINED | MARKS_DISABLED_ITSELF);
     return forget_strikes(a, after->serial);
@@ -252,7 +253,7 @@ static enum status judge_names(struct apply *a, const struct job_put *put, const
 {
     enum status possible = STATUS_OK;
     bool is_taken = false;
-    if (!a->is_tagged)
+    if (!has_rule(a, RULE_JOB_RULES))
         return STATUS_OK;
     enum status status = check_there(a, RESOURCE_CALENDAR, put->spec.rules.exclude, &possible);
     if (!status && !possible)
@@ -273,7 +274,7 @@ static enum status judge_names(struct apply *a, const struct job_put *put, const
 static void follow_tags(const struct apply *a, const struct job_put *put, struct job_marks *marks)
 {
     static const char wanted[] = METRICS_TAG; /* a list of one text */
-    if (!a->is_tagged)
+    if (!has_rule(a, RULE_JOB_RULES))
         return;
     bool is_measured =
         !is_notifier(put->spec.name) && state_document_has_tags(put->document, (struct bytes){wanted, sizeof wanted});
@@ -302,7 +303,7 @@ static enum status put_new_job(struct apply *a, struct job_put *put)
     enum status status = settle_edit(a, NULL, &put->spec, &marks);
     if (!status)
         status = copies_follow_edit(a, NULL, &put->spec, &marks, false);
-    if (a->is_tagged && (marks.flags & (MARKS_HAS_MORE | MARKS_HAS_COPIES)) == 0) {
+    if (has_rule(a, RULE_JOB_RULES) && (marks.flags & (MARKS_HAS_MORE | MARKS_HAS_COPIES)) == 0) {
         a->result->plain_serial = row.serial;
         a->result->created_ms = row.created_ms;
     }
@@ -348,7 +349,7 @@ static enum status rename_job(struct apply *a, const struct job *job, const char
     if (strcmp(job->spec.name, name) == 0)
         return STATUS_OK;
     enum status status = delete_name(a, job->spec.name);
-    if (!status && a->is_level_3)
+    if (!status && has_rule(a, RULE_NAMES_FOLLOW))
         status = pauses_follow_name(a, job->spec.name, name);
     return status ? status : put_name(a, name, &job->spec.id);
 }
@@ -385,7 +386,7 @@ static bool has_same_due_times(const struct job_spec *x, const struct job_spec *
 static enum status settle_new_version(struct apply *a, struct job *job, struct job_spec *spec)
 {
     enum status status = settle_edit(a, &job->spec, spec, &job->marks);
-    if (!status && a->is_tagged && !has_same_due_times(&job->spec, spec))
+    if (!status && has_rule(a, RULE_JOB_RULES) && !has_same_due_times(&job->spec, spec))
         status = forget_backfills(a, spec->serial);
     return status;
 }
@@ -395,8 +396,8 @@ static enum status apply_policy(struct apply *a, struct job *job, const struct j
 {
     bool drops_ping = job->spec.rules.ping_grace_ms > 0 && spec->rules.ping_grace_ms == 0 && job->marks.active > 0;
     bool requeues = spec->concurrency != job->spec.concurrency && job->marks.waiting > 0;
-    bool withdraws = a->is_level_3 && spec->rules.ping_grace_ms > 0 && job->marks.waiting > 0;
-    if (!a->is_tagged || (!drops_ping && !requeues && !withdraws))
+    bool withdraws = has_rule(a, RULE_APPROVAL) && spec->rules.ping_grace_ms > 0 && job->marks.waiting > 0;
+    if (!has_rule(a, RULE_JOB_RULES) || (!drops_ping && !requeues && !withdraws))
         return STATUS_OK;
     enum status status = drops_ping ? end_awaited_runs(a, spec->serial, &job->marks) : STATUS_OK;
     if (!status && withdraws)
@@ -599,7 +600,7 @@ enum status apply_job_delete(struct apply *a)
         return apply_refuse(a, STATUS_VERSION_MISMATCH);
     if (!due_fits(command.due, &job))
         return apply_refuse(a, STATUS_STALE);
-    if (a->is_tagged && (job.marks.flags & MARKS_HAS_DEPENDENTS) != 0)
+    if (has_rule(a, RULE_JOB_RULES) && (job.marks.flags & MARKS_HAS_DEPENDENTS) != 0)
         return apply_refuse(a, STATUS_CONFLICT);
     if (is_notifier(job.spec.name))
         status = is_named(a, LINK_NOTIFIER, job.spec.name + sizeof NOTIFIER_PREFIX - 1, &is_used);
@@ -671,7 +672,7 @@ enum status apply_job_enable(struct apply *a)
         return apply_refuse(a, STATUS_VERSION_MISMATCH);
     /* A person who disables a job that has stopped by itself acknowledges its last result. */
     const bool acknowledges =
-        a->is_level_3 && !command.enabled &&
+        has_rule(a, RULE_HEALTH) && !command.enabled &&
         (job.marks.flags & (MARKS_DISABLED_ITSELF | MARKS_IS_QUARANTINED)) == MARKS_DISABLED_ITSELF;
     if (acknowledges)
         job.marks.flags &= (uint16_t)~MARKS_DISABLED_ITSELF;

@@ -25,11 +25,11 @@ enum status note_last(struct apply *a, const struct job_spec *spec, const struct
 {
     int64_t wanted = spec->rules.deletes_after_last;
     bool is_over = reason == DISABLED_ENDED || reason == DISABLED_MAX_RUNS;
-    if (!a->is_tagged || !is_over || wanted == AFTER_LAST_DISABLE ||
+    if (!has_rule(a, RULE_JOB_RULES) || !is_over || wanted == AFTER_LAST_DISABLE ||
         (wanted == AFTER_LAST_DELETE_ON_SUCCESS && !has_succeeded(marks, reason)))
         return STATUS_OK;
     bool stays = false;
-    enum status status = a->is_level_3 ? has_work_left(a, spec, &stays) : STATUS_OK;
+    enum status status = has_rule(a, RULE_ROUNDS) ? has_work_left(a, spec, &stays) : STATUS_OK;
     if (status || stays)
         return status;
     struct event_row event = {
@@ -42,7 +42,7 @@ enum status note_last_run(struct apply *a, uint64_t serial, const struct job_mar
     struct job_spec spec;
     struct job_row job;
     struct bytes row;
-    if (!a->is_level_3 || marks->active > 0 || marks->last_status != RUN_SUCCESS)
+    if (!has_rule(a, RULE_ROUNDS) || marks->active > 0 || marks->last_status != RUN_SUCCESS)
         return STATUS_OK;
     enum status status = peek_spec(a, serial, &spec);
     if (status || spec.enabled || spec.rules.deletes_after_last != AFTER_LAST_DELETE_ON_SUCCESS)

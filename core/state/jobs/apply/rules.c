@@ -50,7 +50,7 @@ static bool is_counted(const struct job_spec *spec, const struct decided_due_tim
 static bool has_counted(const struct apply *a, const struct job_spec *spec, const struct job_tally *tally,
                         const struct decided_due_time *due_time)
 {
-    bool has_siblings = spec->placement == PLACEMENT_ALL || !a->is_level_3;
+    bool has_siblings = spec->placement == PLACEMENT_ALL || !has_rule(a, RULE_ROUNDS);
     return has_siblings && tally->runs > 0 && tally->counted_due_time_ms == due_time->scheduled_ms;
 }
 
@@ -103,8 +103,8 @@ enum status disable_job(struct apply *a, struct job_spec *spec, struct job_marks
     if (status)
         return state_wrap_row(a->err, STATE_JOBS, KEY_BYTES(spec->id));
     job.enabled = false;
-    job.disabled_reason = a->is_tagged ? reason : DISABLED_NONE;
-    job.disabled_ms = a->is_tagged ? a->wall_ms : 0;
+    job.disabled_reason = has_rule(a, RULE_TAGGED_ROWS) ? reason : DISABLED_NONE;
+    job.disabled_ms = has_rule(a, RULE_TAGGED_ROWS) ? a->wall_ms : 0;
     buffer_clear(&a->state->row);
     job_row_encode(&job, &a->state->row);
     if (a->state->row.failed)
@@ -112,7 +112,7 @@ enum status disable_job(struct apply *a, struct job_spec *spec, struct job_marks
     status = apply_put(a, STATE_JOBS, KEY_BYTES(spec->id), buffer_bytes(&a->state->row));
     if (!status)
         status = save_spec(a, spec);
-    if (!status && a->is_level_3) {
+    if (!status && has_rule(a, RULE_HEALTH)) {
         marks->flags |= MARKS_DISABLED_ITSELF;
         status = store_marks(a, spec->serial, marks);
     }
@@ -126,7 +126,8 @@ enum status disable_job(struct apply *a, struct job_spec *spec, struct job_marks
 /* Triggers, replays and backfills continue when a person disables the job. */
 static bool is_skipped_for(const struct apply *a, const struct open_run *run, enum reason reason)
 {
-    bool was_tried = a->is_level_3 ? run->history_count > 0 : run->attempt > 0; /* not an attempt that was given back */
+    bool was_tried = has_rule(a, RULE_DISABLE_SKIPS) ? run->history_count > 0
+                                                     : run->attempt > 0; /* not an attempt that was given back */
     if (!rollout_has_begun(run) &&
         (was_tried || (run->phase == PHASE_ASSIGNED && !open_run_is_deferred(run)) || run->phase == PHASE_RUNNING))
         return false;
@@ -168,8 +169,9 @@ enum status skip_waiting_runs(struct apply *a, uint64_t serial, struct job_marks
 static enum status end_silence(struct apply *a, const struct job_spec *spec, struct job_tally *tally)
 {
     int64_t since_ms = a->now_ms;
-    enum status status =
-        a->is_level_3 && spec->rules.on_all_hosts ? rollouts_done_until(a, spec->serial, &since_ms) : STATUS_OK;
+    enum status status = has_rule(a, RULE_HOSTS) && spec->rules.on_all_hosts
+                             ? rollouts_done_until(a, spec->serial, &since_ms)
+                             : STATUS_OK;
     if (since_ms == a->now_ms || since_ms > tally->since_ms)
         tally->since_ms = since_ms;
     if (status || !tally->is_silent ||
@@ -260,7 +262,7 @@ enum status release_holdings(struct apply *a, const struct open_run *run, const 
 
 enum status settle_end(struct apply *a, const struct open_run *run, struct job_marks *marks, const struct run_end *end)
 {
-    if (!a->is_tagged)
+    if (!has_rule(a, RULE_JOB_RULES))
         return STATUS_OK;
     enum status status = release_holdings(a, run, end);
     if (status || marks->deleted)
@@ -317,7 +319,7 @@ static enum status restart_counts(struct apply *a, const struct job_spec *before
         tally.since_ms = a->now_ms;
         tally.is_silent = 0;
     }
-    if (a->is_level_3 && before != NULL &&
+    if (has_rule(a, RULE_HEALTH) && before != NULL &&
         (after->rules.max_silence_ms == 0 || after->rules.max_silence_ms > before->rules.max_silence_ms))
         tally.is_silent = 0; /* the leader notes it again if it still is */
     if (old.is_silent && !tally.is_silent)
@@ -329,7 +331,7 @@ static const struct job_rules no_rules;
 
 static bool have_rules(const struct apply *a, const struct job_spec *before, const struct job_spec *after)
 {
-    return a->is_tagged &&
+    return has_rule(a, RULE_JOB_RULES) &&
            ((before != NULL && job_rules_are_used(&before->rules)) || job_rules_are_used(&after->rules));
 }
 
@@ -356,7 +358,7 @@ enum status settle_counts(struct apply *a, const struct job_spec *before, const 
     if (!have_rules(a, before, after))
         return STATUS_OK;
     enum status status = restart_counts(a, before, after);
-    if (!status && a->is_level_3 && before != NULL && job_tracks_hosts(&before->rules) &&
+    if (!status && has_rule(a, RULE_HOSTS) && before != NULL && job_tracks_hosts(&before->rules) &&
         !job_tracks_hosts(&after->rules))
         status = host_health_forget(a, after->serial);
     /* Also when the job had disabled itself. */
@@ -370,24 +372,24 @@ enum status forget_rules(struct apply *a, const struct job_spec *spec)
     struct serial_key key = serial_key(spec->serial);
     struct bytes row;
     bool ignored;
-    if (!a->is_tagged)
+    if (!has_rule(a, RULE_JOB_RULES))
         return STATUS_OK;
     enum status status = forget_strikes(a, spec->serial);
-    if (!status && a->is_level_3)
+    if (!status && has_rule(a, RULE_HEALTH))
         status = forget_health(a, spec->serial);
     if (!status && spec->rules.deadline != 0)
         status = deadlines_follow_edit(a, spec->serial, NULL);
-    if (!status && a->is_level_3)
+    if (!status && has_rule(a, RULE_TRENDS))
         status = usual_forget_job(a, spec->serial);
-    if (!status && a->is_level_3)
+    if (!status && has_rule(a, RULE_HOSTS))
         status = results_forget(a, spec->serial);
-    if (!status && a->is_level_3)
+    if (!status && has_rule(a, RULE_ROUNDS))
         status = round_note_failure(a, spec->serial, NULL);
-    if (!status && a->is_level_3)
+    if (!status && has_rule(a, RULE_NAMES_FOLLOW))
         status = deleted_job_keep(a, spec);
-    if (!status && a->is_level_3)
+    if (!status && has_rule(a, RULE_HEALTH))
         status = alerts_keep_name(a, spec->serial, spec->name);
-    if (!status && a->is_level_3)
+    if (!status && has_rule(a, RULE_NAMES_FOLLOW))
         status = spec->rules.tells != 0 ? forget_alerts(a, spec->serial) : pauses_follow_name(a, spec->name, NULL);
     if (!status)
         status = link_lists(a, &spec->rules, spec->serial, false);

@@ -261,7 +261,7 @@ static enum status add_strike_beside_run(struct apply *a, const struct strike *s
 {
     const struct buffer own = a->state->open_row;
     bool ignored;
-    if (!a->is_level_3)
+    if (!has_rule(a, RULE_HEALTH))
         return add_strike(a, strike, spec, marks, &ignored);
     buffer_init(&a->state->open_row, own.limit);
     enum status status = add_strike(a, strike, spec, marks, &ignored);
@@ -275,7 +275,7 @@ enum status suspect_loss(struct apply *a, const struct open_run *run, struct job
     struct strike_key key = strike_key_job(run->serial);
     struct strike_row strikes;
     struct job_spec spec;
-    if (!a->is_tagged || marks->deleted)
+    if (!has_rule(a, RULE_JOB_RULES) || marks->deleted)
         return STATUS_OK;
     enum status status = get_strikes(a, &key, &strikes);
     if (status)

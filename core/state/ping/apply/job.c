@@ -17,7 +17,7 @@ enum status is_ping_key_taken(struct apply *a, const struct job_spec *before, co
 {
     struct bytes key = after->rules.ping_key;
     *ret = false;
-    if (key.size == 0 || key.size > PING_KEY_MAX + 1 || !a->is_level_3 ||
+    if (key.size == 0 || key.size > PING_KEY_MAX + 1 || !has_rule(a, RULE_PING_HISTORY) ||
         (before != NULL && before->rules.ping_key.size > 0))
         return STATUS_OK;
     return is_linked(a, key.data, ret);
@@ -33,7 +33,7 @@ void begin_period(const struct apply *a, struct job_spec *spec, struct job_marks
 
 void settle_ping(const struct apply *a, const struct job_spec *before, struct job_spec *after, struct job_marks *marks)
 {
-    if (after->rules.ping_grace_ms == 0 || !a->is_level_3)
+    if (after->rules.ping_grace_ms == 0 || !has_rule(a, RULE_PING_HISTORY))
         return;
     if (before->rules.ping_key.size > 0) /* the edit may have been built before a renewal */
         after->rules.ping_key = before->rules.ping_key;

@@ -61,7 +61,7 @@ static enum status begin_reported(struct apply *a, const struct ping *ping, cons
     marks->newest = ret->execution;
     await(a, spec, ret);
     enum status status = insert_open(a, ret);
-    if (!status && a->is_level_3)
+    if (!status && has_rule(a, RULE_DEADLINES))
         status = deadlines_begin(a, spec, ret, (marks->flags & MARKS_HAS_DEPENDENTS) != 0);
     if (status || !is_early)
         return status;
@@ -103,7 +103,7 @@ static enum status note(struct apply *a, const struct ping *ping, const struct j
     bool begins = ping->kind == PING_START && run->started_ms == 0;
     if (!begins && (ping->kind == PING_START || ping->output.size == 0))
         return STATUS_OK; /* told twice, or nothing */
-    if (a->is_level_3) {
+    if (has_rule(a, RULE_PING_HISTORY)) {
         status = ping_text_add(a, ping, &text, &run->extras);
     } else if (ping->output.size > 0) {
         buffer_init(&text.head, PING_OUTPUT_MAX + 1);
@@ -143,7 +143,7 @@ static enum status remember(struct apply *a, const struct ping *ping, const stru
 {
     tally->last_ping_ms = a->now_ms;
     tally->last_ping = said_by(ping);
-    if (a->is_level_3)
+    if (has_rule(a, RULE_PING_HISTORY))
         tally->last_ping_due_time_ms = run->scheduled_ms;
     if (ping->rid != 0) {
         memmove(tally->ended_rids + 1, tally->ended_rids, sizeof tally->ended_rids - sizeof tally->ended_rids[0]);
@@ -156,9 +156,9 @@ static enum status remember(struct apply *a, const struct ping *ping, const stru
 static enum status add_last_output(struct apply *a, const struct ping *ping, struct open_run *run,
                                    struct ping_text *text, struct run_end *end)
 {
-    enum status status = a->is_level_3 ? ping_text_add(a, ping, text, &run->extras) : STATUS_OK;
+    enum status status = has_rule(a, RULE_PING_HISTORY) ? ping_text_add(a, ping, text, &run->extras) : STATUS_OK;
     add_output(run, end);
-    if (a->is_level_3)
+    if (has_rule(a, RULE_PING_HISTORY))
         return status;
     end->output_tail = ping->output;
     end->output_bytes += ping->output_bytes;
@@ -275,7 +275,7 @@ static bool is_repeat(const struct apply *a, const struct ping *ping, const stru
     int64_t since_ms = a->now_ms - tally->last_ping_ms;
     if (!is_ending(ping->kind) || !says_the_same(ping, tally))
         return false;
-    if (!a->is_level_3)
+    if (!has_rule(a, RULE_PING_HISTORY))
         return run == NULL && since_ms < shorter(spec->rules.ping_grace_ms, PING_REPEAT_MS);
     return (run == NULL || !is_new_work(a, ping, tally, run)) && since_ms < repeat_window_ms(ping, spec, tally, run);
 }

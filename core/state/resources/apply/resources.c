@@ -21,7 +21,7 @@ static enum status load(struct apply *a, const struct resource_key *key, struct 
 
 static bool is_known(const struct apply *a, enum resource_kind kind)
 {
-    return kind != RESOURCE_DELETED_JOB && (kind != RESOURCE_TEAM || a->is_level_3);
+    return kind != RESOURCE_DELETED_JOB && (kind != RESOURCE_TEAM || has_rule(a, RULE_TEAMS));
 }
 
 static uint32_t limit_of(enum resource_kind kind)
@@ -82,8 +82,8 @@ enum status apply_resource_put(struct apply *a)
         return status;
     status = check_version(a, put.expected_version, is_new ? NULL : &present);
     if (!status && !a->result->status && is_new)
-        status = put.kind == RESOURCE_PAUSE && a->is_level_3 ? pauses_make_space(a, put.document, &fits)
-                                                             : has_room(a, put.kind, &fits);
+        status = put.kind == RESOURCE_PAUSE && has_rule(a, RULE_TEAMS) ? pauses_make_space(a, put.document, &fits)
+                                                                       : has_room(a, put.kind, &fits);
     if (status || a->result->status)
         return status;
     if (!fits)

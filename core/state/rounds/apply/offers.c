@@ -62,7 +62,7 @@ static enum status answer_start(struct apply *a, const struct event_key *key, st
 enum status follow_with_offers(struct apply *a, struct bytes field)
 {
     struct offer_list offers;
-    if (!a->is_level_3 || !offers_decode(field, &offers))
+    if (!has_rule(a, RULE_ROUNDS) || !offers_decode(field, &offers))
         return apply_malformed(a);
     enum status status = follow_entry(a, offers.index);
     for (uint32_t i = 0, count = a->event_count; i < count && !status; i++) {

@@ -270,7 +270,7 @@ enum status round_admit(struct apply *a, const struct job_spec *spec, const stru
         (run->trigger != TRIGGER_REPLAY && (spec->rules.is_autonomous || (marks->flags & MARKS_HAS_COPIES) != 0));
     const bool has_step = had_step || (starts && !may_be_reported);
     struct step step;
-    if (!a->is_level_3)
+    if (!has_rule(a, RULE_ROUNDS))
         return STATUS_OK;
     if (spec->rules.approval_role != 0)
         run->extras.round_flags |= ROUND_WAITS; /* a person may approve several rounds at once */

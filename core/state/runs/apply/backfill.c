@@ -70,7 +70,7 @@ static enum status begin_runs(struct apply *a, const struct backfill *command, s
         run.pinned = due_time.home != 0;
         if (run.pinned)
             memcpy(run.node, command->nodes[due_time.home - 1].name, sizeof run.node);
-        if (run.pinned && a->is_level_3)
+        if (run.pinned && has_rule(a, RULE_ROUNDS))
             status = round_join(a, spec, &marks, &run, &siblings,
                                 count_siblings(*due_times, command->due_time_count - i - 1, command->node_count,
                                                due_time.scheduled_ms));
@@ -172,7 +172,7 @@ static enum status begin(struct apply *a, const struct backfill *command, uint64
     struct backfill_row row = command->row;
     row.job = (struct bytes){command->job.bytes, sizeof command->job.bytes};
     row.created_ms = a->wall_ms;
-    row.asked_by = texts_one(a->is_level_3 ? a->origin.principal : "");
+    row.asked_by = texts_one(has_rule(a, RULE_APPROVAL) ? a->origin.principal : "");
     return save(a, key, &row);
 }
 

@@ -51,12 +51,12 @@ static enum status begin_due_time(struct apply *a, const struct job_spec *spec, 
     *ret_begun = is_done;
     if (status || is_done)
         return status;
-    if (a->is_level_3 && !run.pinned && job_shares_run_ids(spec, marks))
+    if (has_rule(a, RULE_HOSTS) && !run.pinned && job_shares_run_ids(spec, marks))
         return due_run_begin(a, spec, marks, &run, due_time->node == NODE_NONE ? NULL : &nodes[due_time->node],
                              ret_begun);
     if (run.pinned && due_time->home != 0)
         memcpy(run.node, nodes[due_time->home - 1].name, sizeof run.node);
-    if (run.pinned && a->is_level_3)
+    if (run.pinned && has_rule(a, RULE_ROUNDS))
         status = round_join(a, spec, marks, &run, &b->siblings, count_siblings(b, due_time->scheduled_ms));
     if (!status)
         status = begin_run(a, spec, marks, &run, false, due_time->node == NODE_NONE ? NULL : &nodes[due_time->node]);
@@ -142,7 +142,7 @@ static enum status drop_range(struct apply *a, const struct job_spec *spec, stru
     uint64_t serial = spec->serial;
     bool is_alone = decision->range_count == 1 && decision->due_time_count == 0, joined = false;
     enum status status = note_missed(a, spec, dropped);
-    if (!status && a->is_level_3)
+    if (!status && has_rule(a, RULE_ROUNDS))
         status = follow_dropped(a, serial, marks, decision, dropped);
     if (!status && is_alone && is_continued(dropped->reason))
         status = continue_range(a, serial, decision, dropped, &joined);
@@ -357,7 +357,7 @@ static enum status trigger_one(struct apply *a, struct triggering *t, struct ope
     run->job_version = t->cause.job_version;
     memcpy(run->executor, t->cause.executor, sizeof run->executor);
     run->extras = t->extras;
-    enum status status = a->is_level_3 && t->count > 0 ? begin_round(a, t, run) : STATUS_OK;
+    enum status status = has_rule(a, RULE_ROUNDS) && t->count > 0 ? begin_round(a, t, run) : STATUS_OK;
     if (status)
         return status;
     if (t->cause.trigger == TRIGGER_DEPENDENCY && t->command->reason == REASON_PAUSED)
@@ -458,7 +458,7 @@ static enum status take_cause(struct apply *a, struct triggering *t)
 {
     bool is_kept = true, are_there = true;
     t->cause = (struct trigger_cause){.trigger = TRIGGER_MANUAL};
-    if (!a->is_tagged)
+    if (!has_rule(a, RULE_JOB_RULES))
         return STATUS_OK;
     if (!take_trigger_cause(&a->own, &t->cause))
         return apply_malformed(a);
@@ -475,7 +475,7 @@ static enum status take_cause(struct apply *a, struct triggering *t)
     t->extras.no_dependents = t->cause.no_dependents;
     t->extras.link = t->cause.link;
     const struct bytes call = a->own.values[COMMAND_FIELD_CALL - COMMAND_FIELD_OWN];
-    if (a->is_level_3 && t->cause.trigger == TRIGGER_REPLAY && call.size == ID_SIZE)
+    if (has_rule(a, RULE_CALLS) && t->cause.trigger == TRIGGER_REPLAY && call.size == ID_SIZE)
         memcpy(t->extras.call_id.bytes, call.data, ID_SIZE);
     return status;
 }

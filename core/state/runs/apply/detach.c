@@ -28,8 +28,8 @@ static enum status may_detach(struct apply *a, const struct open_run *run, const
     const bool is_quarantined = (marks->flags & MARKS_IS_QUARANTINED) != 0;
     /* An attach that crashes its node must not go from node to node. */
     *ret = run_has_handle(run) && !(is_quarantined && run->extras.attachment.detached_ms != 0);
-    if (!a->is_level_3 || run_has_handle(run) || run->cancel != REASON_NONE || marks->deleted || is_quarantined ||
-        run->takeovers >= TAKEOVERS_MAX || reason_is_recall(run->reason) || (run->pinned && is_gone))
+    if (!has_rule(a, RULE_ATTEMPT_FACTS) || run_has_handle(run) || run->cancel != REASON_NONE || marks->deleted ||
+        is_quarantined || run->takeovers >= TAKEOVERS_MAX || reason_is_recall(run->reason) || (run->pinned && is_gone))
         return STATUS_OK;
     return executor_detaches(a, run, ret);
 }

@@ -75,7 +75,7 @@ enum status take_locks(struct apply *a, const struct job_spec *spec, struct open
         status = apply_insert(a, STATE_HOLDERS, (struct bytes){key.bytes, key.size}, (struct bytes){row, sizeof row});
     }
     run->extras.locks = spec->rules.locks;
-    bool is_fenced = a->is_level_3 && spec->rules.locks.size > 0;
+    bool is_fenced = has_rule(a, RULE_FENCING) && spec->rules.locks.size > 0;
     return status || !is_fenced ? status : next_fencing_number(a, &run->extras.fencing_number);
 }
 

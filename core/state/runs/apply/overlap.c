@@ -262,9 +262,9 @@ static enum status judge_turn(struct apply *a, const struct job_spec *spec, cons
 {
     const struct run_in_front *front;
     *ret = run->trigger == TRIGGER_CATCHUP || run->trigger == TRIGGER_BACKFILL ? REASON_NONE : REASON_OVERLAP;
-    bool is_step = a->is_level_3 && run->trigger == TRIGGER_DEPENDENCY;
-    if (!a->is_tagged || (run->trigger != TRIGGER_SCHEDULE && !is_step) || spec->concurrency != CONCURRENCY_FORBID ||
-        lane->active == 0)
+    bool is_step = has_rule(a, RULE_ROUNDS) && run->trigger == TRIGGER_DEPENDENCY;
+    if (!has_rule(a, RULE_LATE_TIMES_WAIT) || (run->trigger != TRIGGER_SCHEDULE && !is_step) ||
+        spec->concurrency != CONCURRENCY_FORBID || lane->active == 0)
         return STATUS_OK;
     enum status status = find_front(a, run->serial, lane, &front);
     if (!status && is_step)
@@ -421,9 +421,9 @@ enum status begin_run(struct apply *a, const struct job_spec *spec, struct job_m
     struct admission admission = {ADMIT_START, REASON_NONE};
     enum reason skipped_as = REASON_OVERLAP;
     const bool is_on_hosts =
-        a->is_level_3 && spec->rules.hosts.size > 0 && !run->pinned && spec->rules.ping_grace_ms == 0;
+        has_rule(a, RULE_HOSTS) && spec->rules.hosts.size > 0 && !run->pinned && spec->rules.ping_grace_ms == 0;
     const bool is_forced = force;
-    if (a->is_level_3 && needs_approval(spec, run, force))
+    if (has_rule(a, RULE_APPROVAL) && needs_approval(spec, run, force))
         return begin_asking(a, spec, marks, run, force, is_on_hosts);
     if (is_on_hosts && (spec->rules.on_all_hosts || spec->rules.is_autonomous)) {
         status = judge_round(a, spec, marks, run, force, &skipped_as);

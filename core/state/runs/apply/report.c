@@ -50,7 +50,7 @@ static int32_t status_code_of(const struct apply *a, const struct run_report *re
 {
     if (report->status_code > 0)
         return report->status_code;
-    return a->is_tagged && report->status_code < 0 ? 0 : -1;
+    return has_rule(a, RULE_TAGGED_ROWS) && report->status_code < 0 ? 0 : -1;
 }
 
 void describe_attempt(const struct apply *a, const struct run_report *report, struct attempt_record *record)
@@ -63,7 +63,7 @@ void describe_attempt(const struct apply *a, const struct run_report *report, st
     record->completed_ms =
         record->started_ms != 0 ? completed_at(a, record->started_ms, duration_of(report)) : a->wall_ms;
     report_copy_text(report->error, record->error);
-    if (!a->is_level_3)
+    if (!has_rule(a, RULE_ATTEMPT_FACTS))
         return;
     if (report->cause.size > 0)
         *(char *)mempcpy(record->cause, report->cause.data, report->cause.size) = '\0';
@@ -157,7 +157,8 @@ static enum status finish_attempt(struct apply *a, struct open_run *run, struct 
     struct run_report judged = *given;
     const struct run_report *report = &judged;
     struct job_spec spec;
-    enum status status = a->is_level_3 && given->exit_code > 0 ? glance_spec(a, run->serial, &spec) : STATUS_NOT_FOUND;
+    enum status status =
+        has_rule(a, RULE_ATTEMPT_FACTS) && given->exit_code > 0 ? glance_spec(a, run->serial, &spec) : STATUS_NOT_FOUND;
     if (status && status != STATUS_NOT_FOUND)
         return status;
     const bool skips_rest = !status && report_skips_rest(&spec.rules, &judged);
@@ -179,7 +180,7 @@ static enum status finish_attempt(struct apply *a, struct open_run *run, struct 
             return lose_attempt(a, run, marks, report->reason, false);
         return end_run(a, run, marks, report, RUN_CANCELLED, run->cancel != REASON_NONE ? run->cancel : report->reason);
     case RUN_LOST:
-        if (a->is_tagged && report->retry == CHRONOS_RETRY_NO && run->cancel == REASON_NONE)
+        if (has_rule(a, RULE_FINAL_LOSS) && report->retry == CHRONOS_RETRY_NO && run->cancel == REASON_NONE)
             return end_run(a, run, marks, report, RUN_LOST, report->reason);
         return lose_attempt(a, run, marks, report->reason == REASON_NONE ? REASON_NODE_LOSS : report->reason, false);
     case RUN_PENDING:
@@ -296,7 +297,7 @@ enum status apply_report(struct apply *a)
         take_report(&a->body, &report);
         if (a->body.failed)
             break;
-        if (report.kind >= REPORT_WAITS && !a->is_level_3)
+        if (report.kind >= REPORT_WAITS && !has_rule(a, RULE_ATTEMPT_FACTS))
             return apply_malformed(a);
         enum status status = report_one(a, &report);
         if (status)

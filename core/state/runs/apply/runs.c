@@ -44,7 +44,7 @@ static void note_times(const struct apply *a, struct job_marks *marks, const str
                        const struct run_end *end)
 {
     int64_t duration_ms = end->duration_ms >= 0 ? end->duration_ms : end->completed_ms - run->started_ms;
-    if (end->status == RUN_SUCCESS && !a->is_level_3)
+    if (end->status == RUN_SUCCESS && !has_rule(a, RULE_ROUNDS))
         marks->success_ms = later(marks->success_ms, end->completed_ms);
     if (run->started_ms != 0)
         marks->duration_ms = later(duration_ms, 1);
@@ -81,7 +81,7 @@ static enum status put_execution(struct apply *a, const struct open_run *run, co
         .scheduled_ms = run->scheduled_ms,
         .completed_ms = end->completed_ms,
         .json = buffer_bytes(&state->json),
-        .overrides = a->is_tagged ? run->overrides : (struct bytes){NULL, 0},
+        .overrides = has_rule(a, RULE_TAGGED_ROWS) ? run->overrides : (struct bytes){NULL, 0},
         .link = run->extras.link,
         .round = run->extras.round,
         .params = run->extras.params,
@@ -160,11 +160,11 @@ enum status finish_run(struct apply *a, const struct open_run *run, bool was_ope
     const struct run_end *end = &ended;
     enum status status = was_open ? leave_open(a, run, marks) : STATUS_OK;
     ended.completed_ms = later(given->completed_ms, run->started_ms);
-    ended.names_round = a->is_level_3;
+    ended.names_round = has_rule(a, RULE_ROUNDS);
     if (!status && run->extras.on_hosts)
         status = rollout_follow_end(a, &run->execution, end->reason);
     char unusual[ERROR_TEXT_SIZE];
-    if (!status && a->is_level_3)
+    if (!status && has_rule(a, RULE_TRENDS))
         status = unusual_note_end(a, run, &ended, marks, unusual);
     if (!status)
         status = put_execution(a, run, end);
@@ -175,12 +175,12 @@ enum status finish_run(struct apply *a, const struct open_run *run, bool was_ope
     if (status)
         return status;
     marks->executions++;
-    if (a->is_tagged)
+    if (has_rule(a, RULE_TAGGED_ROWS))
         note_times(a, marks, run, end);
     status = publish_closed(a, run, was_open, end);
     if (!status && run->trigger == TRIGGER_CALL)
         return call_end_run(a, run, marks, end);
-    if (status || a->is_level_3)
+    if (status || has_rule(a, RULE_ROUNDS))
         return status ? status : round_end_run(a, run, marks, end);
     uint32_t failures = marks->failures;
     count_end(marks, run, end->status);
@@ -304,7 +304,7 @@ enum status apply_node_gone(struct apply *a)
         return error_set(a->err, STATUS_NO_MEMORY, "out of memory for the changes of a batch");
     state_changes_row(a->changes, change, key);
     status = apply_delete(a, STATE_NODES, key);
-    return status || !a->is_level_3 ? status : forget_node_addresses(a, key);
+    return status || !has_rule(a, RULE_HOSTS) ? status : forget_node_addresses(a, key);
 }
 
 /* --- ASSIGN --- */
@@ -329,9 +329,9 @@ static enum status assign(struct apply *a, struct open_run *run, struct job_mark
     bool waited = run->phase == PHASE_WAITING;
     run->phase = PHASE_ASSIGNED;
     /* Until it starts: the overlap policy needs this reason. */
-    run->reason = waited && a->is_tagged ? REASON_WAITING : REASON_NONE;
+    run->reason = waited && has_rule(a, RULE_LATE_TIMES_WAIT) ? REASON_WAITING : REASON_NONE;
     run->attempt++;
-    if (waited && a->is_tagged)
+    if (waited && has_rule(a, RULE_LATE_TIMES_WAIT))
         run->created_ms = a->now_ms; /* its turn starts here: the overlap policy uses this time */
     run->attempt_started_ms = 0;
     run->next_attempt_ms = 0;
@@ -365,7 +365,7 @@ static enum status assign_one(struct apply *a, const struct assignment *item, co
     status = STATUS_OK;
     struct job_spec spec;          /* the run borrows from it what it locks */
     run.extras.fencing_number = 0; /* an edit may have taken the locks away */
-    if (fits && a->is_tagged && (marks.flags & MARKS_HAS_RULES) != 0) {
+    if (fits && has_rule(a, RULE_JOB_RULES) && (marks.flags & MARKS_HAS_RULES) != 0) {
         status = marks.deleted ? STATUS_OK : peek_spec(a, run.serial, &spec);
         if (!status && !marks.deleted)
             status = take_locks(a, &spec, &run, &fits);
@@ -431,8 +431,8 @@ static enum status cancel_one(struct apply *a, const struct cancel_run *item)
         status = apply_get(a, STATE_EXECUTIONS, KEY_BYTES(item->execution), &row);
     const bool has_ended = status == STATUS_OK;
     if (has_ended)
-        status = a->is_level_3 && item->reason == REASON_USER ? rollout_cancel_unknown(a, &item->execution)
-                                                              : STATUS_NOT_FOUND;
+        status = has_rule(a, RULE_HOSTS) && item->reason == REASON_USER ? rollout_cancel_unknown(a, &item->execution)
+                                                                        : STATUS_NOT_FOUND;
     if (status != STATUS_NOT_FOUND)
         return status;
     apply_void_item(a, has_ended ? STATUS_CONFLICT : STATUS_NOT_FOUND);

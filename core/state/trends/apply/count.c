@@ -64,7 +64,7 @@ enum status trends_count_run(struct apply *a, const struct open_run *run, const 
 {
     const uint32_t number = day_of_run(run);
     struct day day;
-    if (!a->is_level_3 || run->trigger == TRIGGER_NOTIFICATION || number < trends_first_day(a))
+    if (!has_rule(a, RULE_TRENDS) || run->trigger == TRIGGER_NOTIFICATION || number < trends_first_day(a))
         return STATUS_OK;
     enum status status = load_day(a, run->serial, number, &day);
     if (status)
@@ -95,7 +95,7 @@ enum status trends_mark_edit(struct apply *a, uint64_t serial, uint32_t version)
 {
     const uint32_t today = trend_day_of(a->wall_ms);
     struct day day;
-    if (!a->is_level_3 || today == TRENDS_DAY_DELETED)
+    if (!has_rule(a, RULE_TRENDS) || today == TRENDS_DAY_DELETED)
         return STATUS_OK;
     enum status status = load_day(a, serial, today, &day);
     if (status)

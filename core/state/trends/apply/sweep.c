@@ -34,7 +34,7 @@ enum status trends_forget_job(struct apply *a, uint64_t serial, int64_t created_
     const struct trend_span span = {first, end > first ? end - first : 0};
     const struct trend_key key = trend_key(TRENDS_DAY_DELETED, serial);
     uint8_t row[TREND_SPAN_SIZE];
-    if (!a->is_level_3 || a->state->work.trends_bytes == 0)
+    if (!has_rule(a, RULE_TRENDS) || a->state->work.trends_bytes == 0)
         return STATUS_OK;
     if (span.day_count <= YOUNG_DAYS_MAX)
         return delete_span(a, serial, span);
@@ -67,7 +67,7 @@ enum status trends_sweep(struct apply *a, bool *ret_more)
     const uint64_t max_bytes = limit.size == 8 ? load_le64(limit.data) : UINT64_MAX;
     enum status status = STATUS_OK;
     uint32_t work = 0;
-    while (a->is_level_3 && !status && work < SWEEP_DELETE_MAX) {
+    while (has_rule(a, RULE_TRENDS) && !status && work < SWEEP_DELETE_MAX) {
         struct trend_span span = {.day_count = 0};
         uint32_t day = 0;
         uint64_t serial = 0;

@@ -1,0 +1,50 @@
+/* The rules that entries of an old feature level do not follow. Each has the value of its first level, and its comment
+ * says what happens below that level. An entry of a released level must keep its result for ever (tests/replay/), so
+ * each change of a result gets a rule here, with the level that is not released. */
+#ifndef CHRONOS_STATE_POLICY_OLD_RULES_H
+#define CHRONOS_STATE_POLICY_OLD_RULES_H
+
+#include <stdbool.h>
+#include <stdint.h>
+
+enum rule {
+    RULE_TAGGED_ROWS = 2,     /* rows have no tagged fields: no author, overrides or times for metrics */
+    RULE_JOB_RULES = 2,       /* jobs have no locks, limits, dependencies, events or strikes */
+    RULE_LATE_TIMES_WAIT = 2, /* `forbid` skips a due time behind any open run, also if it was only decided late */
+    RULE_FINAL_LOSS = 2,      /* a lost attempt is repeated even if its executor forbids that */
+    RULE_REWIND = 2,          /* marks never go back */
+
+    RULE_ROUNDS = 3,         /* each run counts for its job and starts its dependents by itself */
+    RULE_HEALTH = 3,         /* no rows of health and alerts; each event is a message */
+    RULE_HOSTS = 3,          /* no hosts, copies or results of agents */
+    RULE_CALLS = 3,          /* no calls */
+    RULE_APPROVAL = 3,       /* no run waits for a person */
+    RULE_DEADLINES = 3,      /* no rows of deadlines */
+    RULE_TRENDS = 3,         /* no trends and no notes about unusual runs */
+    RULE_TEAMS = 3,          /* no teams, no limits of pauses by owner, and no check of a command's token */
+    RULE_NAMES_FOLLOW = 3,   /* pauses and retention forget a job that is renamed or deleted */
+    RULE_DISABLE_SKIPS = 3,  /* runs that wait still start after a person disables their job */
+    RULE_ATTEMPT_FACTS = 3,  /* an attempt has no cause, usage, handle or wait, and no skip_exit_codes */
+    RULE_PING_HISTORY = 3,   /* a ping has no key of its own, keeps only its head, and repeats by time alone */
+    RULE_FENCING = 3,        /* locks give no fencing numbers */
+    RULE_KEPT_RUNS = 3,      /* retention also deletes the newest runs of a job */
+    RULE_RESTORE_REASON = 3, /* a restore drops backfills and due times without a reason */
+
+    /* A run that is replaced between its retries is cancelled, except on all hosts. One that never had an attempt is
+     * cancelled if it waited for a node or host. A host run that is given up after a timeout forgets why. */
+    RULE_REPLACED_KEEPS_RESULT = 4,
+    /* On nodes, `allow` skips a catch-up at max_concurrent, and a run that waits there needs all others to end. An edit
+     * to `allow` or `queue` skips catch-ups that wait. */
+    RULE_CATCHUP_WAITS = 4,
+    /* On nodes, `forbid` counts the waiting runs of all nodes together, and `queue` and `replace` have no limit. */
+    RULE_ONE_QUEUE_LIMIT = 4,
+    /* On hosts, `queue` lets further due times wait if they were decided late. */
+    RULE_QUEUE_HAS_ONE_PLACE = 4,
+};
+
+static inline bool level_has_rule(uint32_t level, enum rule rule)
+{
+    return level >= (uint32_t)rule;
+}
+
+#endif
