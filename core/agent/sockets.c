@@ -36,17 +36,6 @@ bool fd_send_some(int fd, struct buffer *out)
     return sent >= 0 || errno == EAGAIN || errno == EINTR;
 }
 
-bool fd_write_all(int fd, struct bytes bytes)
-{
-    for (size_t done = 0; done < bytes.size;) {
-        const ssize_t size = write(fd, (const char *)bytes.data + done, bytes.size - done);
-        if (size < 0)
-            return false;
-        done += (size_t)size;
-    }
-    return true;
-}
-
 void fd_close(int *fd)
 {
     if (*fd >= 0)

@@ -13,8 +13,7 @@ bool fd_wait(int fd, short events, int64_t deadline_ms);
 bool fd_send_all(int fd, struct bytes data, int64_t deadline_ms);
 /* Sends what a nonblocking socket takes, and removes it with buffer_drop. False: the socket is broken. */
 bool fd_send_some(int fd, struct buffer *out);
-bool fd_write_all(int fd, struct bytes bytes); /* blocks; false: errno says why */
-void fd_close(int *fd);                        /* accepts -1, and sets it */
+void fd_close(int *fd); /* accepts -1, and sets it */
 
 /* As buffer_consume and buffer_deinit, for buffers with secrets: they overwrite the bytes. */
 void buffer_drop(struct buffer *buffer, size_t size);

@@ -10,6 +10,7 @@
 
 #include "agent/keeper.h"
 #include "agent/sockets.h"
+#include "lib/base/fd.h"
 #include "lib/base/system_clock.h"
 
 enum {

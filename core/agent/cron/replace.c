@@ -10,6 +10,7 @@
 #include <unistd.h>
 
 #include "agent/sockets.h"
+#include "lib/base/fd.h"
 
 /* Cron passes over names that begin with a dot. */
 #define DRAFT ".chronos-draft"

@@ -15,6 +15,21 @@ struct clock {
 };
 extern const struct clock clock_system; /* any thread */
 
+static inline int64_t clock_read_wall_ms(const struct clock *clock)
+{
+    return clock->wall_ms(clock->arg);
+}
+
+static inline uint64_t clock_read_monotonic_ns(const struct clock *clock)
+{
+    return clock->monotonic_ns(clock->arg);
+}
+
+static inline int64_t clock_read_monotonic_ms(const struct clock *clock)
+{
+    return (int64_t)(clock_read_monotonic_ns(clock) / 1000000);
+}
+
 /* RFC 3339, UTC, milliseconds: "2027-01-01T00:00:00.000Z". Clamps to the years 1 to 9999. */
 enum { TIME_TEXT_SIZE = 32 };
 void time_format(int64_t unix_ms, char out[TIME_TEXT_SIZE]);

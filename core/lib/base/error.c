@@ -83,6 +83,11 @@ enum status error_set_errno(struct error *err, enum status code, int sys_errno, 
     return code;
 }
 
+enum status error_no_memory(struct error *err)
+{
+    return error_set(err, STATUS_NO_MEMORY, "out of memory");
+}
+
 enum status error_wrap(struct error *err, const char *format, ...)
 {
     assert(err);

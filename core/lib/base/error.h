@@ -27,6 +27,8 @@ enum status error_set_errno(struct error *err, enum status code, int sys_errno, 
 /* As error_set with a field. */
 enum status error_set_field(struct error *err, enum status code, const char *field, const char *format, ...)
     __attribute__((format(printf, 4, 5)));
+/* error_set with NO_MEMORY and "out of memory". */
+enum status error_no_memory(struct error *err);
 /* Puts "<format>: " before the message; returns err->code. */
 enum status error_wrap(struct error *err, const char *format, ...) __attribute__((format(printf, 2, 3)));
 

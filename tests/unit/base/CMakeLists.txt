@@ -1,11 +1,13 @@
 # One test for each module: test_<name>.c.
-foreach(name relay turn address status error buffer codec encoding clock id heap map order json json_members json_write logging file data_dir scalar secret_reference job_graph written_time)
+foreach(name array escape fd json_get relay turn address status error buffer codec encoding clock id heap map order json json_members json_write logging file data_dir scalar secret_reference job_graph written_time)
   chronos_unit_test(base_${name} SOURCES test_${name}.c USES chronos_base)
 endforeach()
 
 # The steps of a durable write fail one by one: the linker replaces these calls by functions of the test.
 target_link_options(test_base_file PRIVATE
   -Wl,--wrap=write -Wl,--wrap=fchmod -Wl,--wrap=fsync -Wl,--wrap=rename)
+
+target_link_options(test_base_fd PRIVATE -Wl,--wrap=read -Wl,--wrap=write)
 
 # Every allocation fails once.
 chronos_unit_test(base_memory SOURCES test_memory.c USES chronos_base)

@@ -1,0 +1,50 @@
+#include "lib/base/json_get.h"
+
+#include <string.h>
+
+#include "lib/base/clock.h"
+
+static const double exact_max = 9e15; /* about 2^53 */
+
+cJSON *json_get_given(const cJSON *object, const char *name)
+{
+    cJSON *member = json_get(object, name);
+    return cJSON_IsNull(member) ? NULL : member;
+}
+
+const char *json_get_string(const cJSON *object, const char *name)
+{
+    return cJSON_GetStringValue(json_get(object, name));
+}
+
+const char *json_get_text(const cJSON *object, const char *name)
+{
+    const char *text = json_get_string(object, name);
+    return text != NULL ? text : "";
+}
+
+int64_t json_get_int(const cJSON *object, const char *name, int64_t if_missing)
+{
+    const cJSON *member = json_get(object, name);
+    if (cJSON_IsNumber(member) && member->valuedouble > -exact_max && member->valuedouble < exact_max)
+        return (int64_t)member->valuedouble;
+    return if_missing;
+}
+
+bool json_get_time(const cJSON *object, const char *name, int64_t *ret_unix_ms)
+{
+    const char *text = json_get_string(object, name);
+    struct error ignored;
+    return text != NULL && time_parse(text, strlen(text), ret_unix_ms, &ignored) == STATUS_OK;
+}
+
+bool json_has_true(const cJSON *object, const char *name)
+{
+    return cJSON_IsTrue(json_get(object, name));
+}
+
+bool json_has_string(const cJSON *object, const char *name, const char *text)
+{
+    const char *value = json_get_string(object, name);
+    return value != NULL && strcmp(value, text) == 0;
+}
