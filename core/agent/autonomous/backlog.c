@@ -3,6 +3,7 @@
 #include <stdlib.h>
 
 #include "agent/autonomous/copies_internal.h"
+#include "lib/base/array.h"
 
 enum { MERGED_MAX = BACKLOG_RESULTS_MAX - BACKLOG_RESULTS_WHOLE };
 
@@ -135,12 +136,11 @@ void backlog_add(struct copies *copies, struct copy *copy, struct due_result res
         return;
     if (copy->result_count == BACKLOG_RESULTS_MAX)
         make_room(copies, copy);
-    struct due_result *results = realloc(copy->results, (copy->result_count + 1) * sizeof *results);
-    if (results == NULL) { /* the cluster shows the due time as not reported */
+    if (!ARRAY_RESIZE(&copy->results, copy->result_count + 1)) { /* the cluster shows the due time as not reported */
         details_drop(copies, copy, &result);
         return;
     }
-    copy->results = results;
+    struct due_result *results = copy->results;
     const uint32_t at = position_of(copy, &result);
     memmove(results + at + 1, results + at, (copy->result_count++ - at) * sizeof *results);
     results[at] = result;

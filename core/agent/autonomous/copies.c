@@ -5,6 +5,7 @@
 #include "agent/autonomous/copies_internal.h"
 #include "agent/sockets.h"
 #include "agent/text.h"
+#include "lib/base/array.h"
 #include "lib/base/logging.h"
 
 /* No timer follows a step of the wall clock or a suspend, so the keeper looks at the clock this often. */
@@ -14,15 +15,9 @@ enum { CLOCK_LOOK_MS = 1000 };
 
 static uint32_t position_of(const struct copies *copies, const struct id *job)
 {
-    uint32_t low = 0, high = copies->count;
-    while (low < high) {
-        const uint32_t middle = (low + high) / 2;
-        if (id_compare(&copies->items[middle]->kept.id, job) < 0)
-            low = middle + 1;
-        else
-            high = middle;
-    }
-    return low;
+    uint32_t at;
+    BINARY_SEARCH(at, 0, copies->count, id_compare(&copies->items[at]->kept.id, job) >= 0);
+    return at;
 }
 
 struct kept_copy *copies_find(const struct copies *copies, const struct id *job)
@@ -48,10 +43,9 @@ uint64_t copies_generation(const struct copies *copies)
 
 bool copies_insert(struct copies *copies, struct copy *copy)
 {
-    struct copy **items = realloc(copies->items, (copies->count + 1) * sizeof(struct copy *));
-    if (items == NULL)
+    if (!ARRAY_RESIZE(&copies->items, copies->count + 1))
         return false;
-    copies->items = items;
+    struct copy **items = copies->items;
     const uint32_t at = position_of(copies, &copy->kept.id);
     memmove(items + at + 1, items + at, (copies->count++ - at) * sizeof(struct copy *));
     items[at] = copy;

@@ -5,6 +5,7 @@
 
 #include "agent/autonomous/copies_internal.h"
 #include "agent/sockets.h"
+#include "lib/base/array.h"
 #include "lib/base/logging.h"
 #include "state/results/report.h"
 
@@ -60,15 +61,12 @@ void runs_add(struct copies *copies, struct copy *copy, const struct due_run *ru
         is_open |= copy->runs[i].due_ms == run->due_ms;
     if (is_open)
         return;
-    struct due_run *runs =
-        copy->run_count < COPY_RUNS_MAX ? realloc(copy->runs, (copy->run_count + 1) * sizeof *runs) : NULL;
-    if (runs == NULL) {
+    if (copy->run_count >= COPY_RUNS_MAX || !ARRAY_RESIZE(&copy->runs, copy->run_count + 1)) {
         const bool is_parallel = copy->job->spec.concurrency == CONCURRENCY_ALLOW;
         backlog_add(copies, copy, result_of(run, RUN_SKIPPED, is_parallel ? REASON_MAX_CONCURRENT : REASON_QUEUE_FULL));
         return;
     }
-    copy->runs = runs;
-    runs[copy->run_count++] = *run;
+    copy->runs[copy->run_count++] = *run;
 }
 
 void runs_cancel(struct copies *copies, struct copy *copy, uint32_t index, enum reason reason)

@@ -10,6 +10,7 @@
 #include "ctl/manifest/json.h"
 #include "ctl/manifest/yaml_to_json.h"
 #include "ctl/terminal/show.h"
+#include "lib/base/array.h"
 #include "lib/base/encoding.h"
 #include "lib/base/file.h"
 #include "lib/base/json.h"
@@ -63,13 +64,8 @@ static enum status add_item(struct manifest *manifest, enum kind kind, const cha
     if (json_weight_of(json).values > MANIFEST_ITEM_VALUES_MAX)
         return error_set(err, STATUS_TOO_LARGE, "%s: a %s has more than %d values", place, kinds[kind].noun,
                          MANIFEST_ITEM_VALUES_MAX);
-    if ((manifest->count & (manifest->count - 1)) == 0) { /* doubles the array */
-        size_t capacity = manifest->count > 0 ? manifest->count * 2 : 1;
-        struct manifest_item *items = realloc(manifest->items, capacity * sizeof *items);
-        if (items == NULL)
-            return no_memory(err);
-        manifest->items = items;
-    }
+    if (!ARRAY_RESERVE(&manifest->items, &manifest->capacity, manifest->count + 1))
+        return error_no_memory(err);
     char *label = make_label(place, kind, name);
     if (label == NULL)
         return no_memory(err);

@@ -38,6 +38,7 @@ struct manifest {
     struct json_arena *arena; /* the memory of large JSON files; NULL: none */
     struct manifest_item *items;
     size_t count;
+    uint32_t capacity;
     struct map names[KIND_IN_FILES]; /* name: item; filled by manifest_read with `names` */
     bool may_be_empty;               /* a file may have `jobs: []` alone */
     const char *input;               /* set if a file was named "-", because standard input can be read only once */

@@ -7,6 +7,7 @@
 #include "ctl/manifest/json.h"
 #include "ctl/terminal/show.h"
 #include "ctl/terminal/text.h"
+#include "lib/base/array.h"
 #include "lib/base/clock.h"
 #include "lib/base/limits.h"
 #include "lib/base/zoneinfo.h"
@@ -145,14 +146,9 @@ static struct migrated_job *make_room(struct migration *migration, const cJSON *
         !migration_spend(migration, MIGRATE_VALUES, weight.values + weight.keys) ||
         !migration_spend(migration, MIGRATE_BYTES, weight.bytes))
         return NULL;
-    if ((migration->count & (migration->count - 1)) == 0) { /* doubles the array */
-        struct migrated_job *jobs =
-            realloc(migration->jobs, (migration->count > 0 ? migration->count * 2 : 1) * sizeof *jobs);
-        if (jobs == NULL) {
-            migration->failed = STATUS_NO_MEMORY;
-            return NULL;
-        }
-        migration->jobs = jobs;
+    if (!ARRAY_RESERVE(&migration->jobs, &migration->capacity, migration->count + 1)) {
+        migration->failed = STATUS_NO_MEMORY;
+        return NULL;
     }
     return &migration->jobs[migration->count];
 }

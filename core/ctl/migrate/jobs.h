@@ -57,6 +57,7 @@ struct migration {
     const char *nothing;    /* borrowed: the message for a file without anything to migrate */
     struct migrated_job *jobs;
     size_t count;
+    uint32_t capacity;
     size_t left_out;    /* lines or resources that were not converted */
     enum status failed; /* NO_MEMORY, or TOO_LARGE with `exceeded` */
     enum migrate_limit exceeded;

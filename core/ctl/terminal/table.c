@@ -6,8 +6,9 @@
 
 #include "ctl/terminal/text.h"
 #include "ctl/terminal/output.h"
+#include "lib/base/array.h"
 
-enum { COLUMN_GAP = 2, CELLS_FIRST = 256 };
+enum { COLUMN_GAP = 2 };
 
 static const char ellipsis[] = "\xe2\x80\xa6";
 
@@ -29,21 +30,6 @@ void table_deinit(struct table *table)
     *table = (struct table){.headers = NULL};
 }
 
-static bool grow(struct table *table)
-{
-    if (table->cell_count < table->cell_capacity)
-        return true;
-    size_t capacity = table->cell_capacity > 0 ? table->cell_capacity * 2 : CELLS_FIRST;
-    struct table_cell *cells = realloc(table->cells, capacity * sizeof *cells);
-    if (cells == NULL) {
-        table->text.failed = STATUS_NO_MEMORY;
-        return false;
-    }
-    table->cells = cells;
-    table->cell_capacity = capacity;
-    return true;
-}
-
 /* Cuts the last cell to `width` columns, including an ellipsis at the end. */
 static void cut_cell(struct table *table, size_t offset, size_t width)
 {
@@ -63,8 +49,10 @@ static void cut_cell(struct table *table, size_t offset, size_t width)
 void table_cell(struct table *table, enum cell_style style, const char *text)
 {
     size_t offset = table->text.size;
-    if (!grow(table))
+    if (!ARRAY_RESERVE(&table->cells, &table->cell_capacity, table->cell_count + 1)) {
+        table->text.failed = STATUS_NO_MEMORY;
         return;
+    }
     if (text == NULL || *text == '\0')
         text = "-";
     text_append_safe(&table->text, text, strlen(text), TEXT_ONE_LINE);

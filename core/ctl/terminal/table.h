@@ -23,7 +23,7 @@ struct table {
     size_t widths[TABLE_COLUMNS_MAX];
     struct buffer text; /* text of all cells */
     struct table_cell *cells;
-    size_t cell_count, cell_capacity;
+    uint32_t cell_count, cell_capacity;
     size_t cell_width_max; /* longer cells are cut; 0: no limit */
 };
 

@@ -11,6 +11,7 @@
 #include "exec/attempt/expectation.h"
 #include "exec/attempt/progress.h"
 #include "exec/attempt/run_values.h"
+#include "lib/base/array.h"
 #include "lib/base/limits.h"
 #include "state/calls/calls.h"
 
@@ -79,24 +80,20 @@ void attempts_deinit(struct attempts *attempts)
 
 static bool grow(struct attempts *attempts)
 {
-    uint32_t capacity = attempts->capacity == 0 ? FIRST_CAPACITY : attempts->capacity * 2;
-    uint32_t *free_slots = reallocarray(attempts->free_slots, capacity, sizeof *free_slots);
-    if (free_slots == NULL)
+    const uint32_t before = attempts->capacity, capacity = before == 0 ? FIRST_CAPACITY : before * 2;
+    if (!ARRAY_RESIZE(&attempts->free_slots, capacity))
         return false;
-    attempts->free_slots = free_slots;
     lock(attempts);
-    struct attempt **slots = reallocarray(attempts->slots, capacity, sizeof(struct attempt *));
-    if (slots != NULL) {
-        for (uint32_t i = attempts->capacity; i < capacity; i++)
-            slots[i] = NULL;
-        attempts->slots = slots;
+    const bool has_grown = ARRAY_RESIZE(&attempts->slots, capacity);
+    if (has_grown) {
+        for (uint32_t i = before; i < capacity; i++)
+            attempts->slots[i] = NULL;
+        attempts->capacity = capacity;
     }
-    uint32_t before = attempts->capacity;
-    attempts->capacity = slots != NULL ? capacity : before;
     unlock(attempts);
     for (uint32_t i = attempts->capacity; i > before; i--)
         attempts->free_slots[attempts->free_count++] = i - 1;
-    return slots != NULL;
+    return has_grown;
 }
 
 /* False: out of memory. */

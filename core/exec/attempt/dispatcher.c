@@ -7,6 +7,7 @@
 #include <chronos/ext/draft/reattach.h>
 #include <chronos/plugin_error.h>
 
+#include "lib/base/array.h"
 #include "lib/base/limits.h"
 #include "lib/base/logging.h"
 #include "lib/base/wake.h"
@@ -642,13 +643,7 @@ static bool reserve_cancel(struct dispatcher *dispatcher)
         dispatcher->cancel_first = 0;
         return true;
     }
-    uint32_t capacity = dispatcher->cancel_capacity == 0 ? 16 : dispatcher->cancel_capacity * 2;
-    struct short_call *cancels = reallocarray(dispatcher->cancels, capacity, sizeof *cancels);
-    if (cancels == NULL)
-        return false;
-    dispatcher->cancels = cancels;
-    dispatcher->cancel_capacity = capacity;
-    return true;
+    return ARRAY_RESERVE(&dispatcher->cancels, &dispatcher->cancel_capacity, used + 1);
 }
 
 /* Takes ownership of call->found. */

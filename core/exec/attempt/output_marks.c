@@ -2,9 +2,10 @@
 
 #include <stdlib.h>
 
+#include "lib/base/array.h"
 #include "lib/base/codec.h"
 
-enum { FORMAT = 1, FIRST_CAPACITY = 4, ENCODED_SIZE = 8 + 8 + 1 };
+enum { FORMAT = 1, ENCODED_SIZE = 8 + 8 + 1 };
 
 void output_marks_deinit(struct output_marks *marks)
 {
@@ -51,24 +52,13 @@ static void thin_out(struct output_marks *marks, uint32_t max)
         join_pairs(marks);
 }
 
-static bool grow(struct output_marks *marks)
-{
-    uint32_t capacity = marks->capacity > 0 ? marks->capacity * 2 : FIRST_CAPACITY;
-    struct output_mark *items = realloc(marks->items, capacity * sizeof *items);
-    if (items == NULL)
-        return false;
-    marks->items = items;
-    marks->capacity = capacity;
-    return true;
-}
-
 void output_marks_add(struct output_marks *marks, const struct output_mark *mark, uint32_t max)
 {
     if (marks->count > 0 && covers(&marks->items[marks->count - 1], mark, marks->span_ms))
         return;
     if (marks->count >= max)
         thin_out(marks, max);
-    if (marks->count == marks->capacity && !grow(marks)) {
+    if (!ARRAY_RESERVE(&marks->items, &marks->capacity, marks->count + 1)) {
         if (marks->count == 0)
             return;
         thin_out(marks, marks->count);

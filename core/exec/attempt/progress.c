@@ -6,6 +6,7 @@
 #include <chronos/plugin_context.h>
 
 #include "exec/attempt/attempts.h"
+#include "lib/base/array.h"
 
 size_t run_progress_size(const char *error)
 {
@@ -33,14 +34,13 @@ enum status run_progress_add(struct run_message *message, const struct attempt *
     uint64_t at = 0;
     if (attempt->progress == NULL)
         return STATUS_OK;
-    struct chronos_kv *items = reallocarray(message->items, (size_t)message->count + 1, sizeof *items);
-    if (items == NULL)
+    if (!ARRAY_RESIZE(&message->items, (size_t)message->count + 1))
         return error_set(err, STATUS_NO_MEMORY, "out of memory for a message");
+    struct chronos_kv *items = message->items;
     while (at < message->count && strcmp(items[at].key.data, "event") != 0)
         at++;
     memmove(items + at + 1, items + at, (size_t)(message->count - at) * sizeof *items);
     items[at] = (struct chronos_kv){{key, sizeof key - 1}, {attempt->progress, strlen(attempt->progress)}};
-    message->items = items;
     message->count++;
     return STATUS_OK;
 }

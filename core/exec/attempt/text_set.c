@@ -2,6 +2,7 @@
 
 #include <stdlib.h>
 
+#include "lib/base/array.h"
 #include "lib/base/limits.h"
 
 /* A beginning of texts. It belongs to the first text that has it. */
@@ -34,19 +35,6 @@ void text_set_deinit(struct text_set *set)
 
 /* --- collecting --- */
 
-static bool reserve_text(struct text_set *set)
-{
-    if (set->count < set->capacity)
-        return true;
-    uint32_t capacity = set->capacity == 0 ? 8 : set->capacity * 2;
-    struct set_text *texts = reallocarray(set->texts, capacity, sizeof *texts);
-    if (texts == NULL)
-        return false;
-    set->texts = texts;
-    set->capacity = capacity;
-    return true;
-}
-
 void text_set_add(struct text_set *set, struct bytes text)
 {
     set->size += text.size + sizeof(struct set_text);
@@ -54,7 +42,7 @@ void text_set_add(struct text_set *set, struct bytes text)
         set->failed = STATUS_TOO_LARGE;
     if (set->failed != STATUS_OK)
         return;
-    uint8_t *copy = reserve_text(set) ? malloc(text.size) : NULL;
+    uint8_t *copy = ARRAY_RESERVE(&set->texts, &set->capacity, set->count + 1) ? malloc(text.size) : NULL;
     if (copy == NULL) {
         set->failed = STATUS_NO_MEMORY;
         return;
@@ -112,15 +100,9 @@ static int byte_at(const struct text_set *set, uint32_t index, uint32_t at)
 /* The first text with this beginning whose next byte is at least `byte`. */
 static uint32_t find_first(const struct text_set *set, struct text_state state, int byte)
 {
-    uint32_t low = state.index, high = end_of(set, state);
-    while (low < high) {
-        uint32_t middle = low + (high - low) / 2;
-        if (byte_at(set, middle, state.size) < byte)
-            low = middle + 1;
-        else
-            high = middle;
-    }
-    return low;
+    uint32_t at;
+    BINARY_SEARCH(at, state.index, end_of(set, state), byte_at(set, at, state.size) >= byte);
+    return at;
 }
 
 /* Shortens *from until a text continues it with `byte`, and returns that state; size 0: none does. */
@@ -140,10 +122,8 @@ static bool reserve_node(struct set_text *text, uint32_t size)
     if (size <= text->capacity)
         return true;
     uint32_t capacity = size * 2 < text->size ? size * 2 : text->size;
-    struct node *nodes = reallocarray(text->nodes, capacity, sizeof *nodes);
-    if (nodes == NULL)
+    if (!ARRAY_RESIZE(&text->nodes, capacity))
         return false;
-    text->nodes = nodes;
     text->capacity = capacity;
     return true;
 }

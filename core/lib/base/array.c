@@ -1,6 +1,5 @@
 #include "lib/base/array.h"
 
-#include <assert.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -8,7 +7,8 @@ enum { FIRST_CAPACITY = 4 };
 
 bool array_resize(void *items, size_t item_size, size_t count)
 {
-    assert(count > 0);
+    if (count == 0) /* realloc() would free the memory */
+        return true;
     if (count > SIZE_MAX / item_size)
         return false;
     void *memory;

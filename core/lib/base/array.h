@@ -17,11 +17,11 @@
  *   list->items[list->count++] = item; */
 #define ARRAY_RESERVE(items, capacity, wanted) array_reserve(items, sizeof **(items), capacity, wanted)
 
-/* The same for an array without a capacity, which seldom changes: it gets space for exactly `count` items, at least 1.
- */
+/* The same for an array without a capacity, which seldom changes: it gets space for exactly `count` items. */
 #define ARRAY_RESIZE(items, count) array_resize(items, sizeof **(items), count)
 
-/* Sets the variable `at` to the first index in [low, high) for which `condition` holds, or to `high` if there is none.
+/* Sets the variable `at` to the first index in [low, high) for which `condition` holds, or to `high` if there is none
+ * (to `low` if that is larger).
  * `condition` is an expression of `at`. Once it holds for an index, it must hold for all higher ones.
  *
  *   uint32_t at;

@@ -3,6 +3,8 @@
 #include <assert.h>
 #include <stdlib.h>
 
+#include "lib/base/array.h"
+
 enum { FIRST_CAPACITY = 16 };
 
 void heap_init(struct heap *h)
@@ -22,10 +24,8 @@ enum status heap_reserve(struct heap *h, uint32_t capacity)
 {
     if (capacity <= h->capacity)
         return STATUS_OK;
-    struct heap_node **nodes = reallocarray(h->nodes, capacity, sizeof *nodes);
-    if (!nodes)
+    if (!ARRAY_RESIZE(&h->nodes, capacity))
         return STATUS_NO_MEMORY;
-    h->nodes = nodes;
     h->capacity = capacity;
     return STATUS_OK;
 }

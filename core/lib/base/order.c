@@ -5,6 +5,8 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "lib/base/array.h"
+
 enum { BLOCK_ITEMS = 256, JOINED_MAX = BLOCK_ITEMS / 2 };
 
 struct order_block {
@@ -35,29 +37,17 @@ int order_compare(struct order_item a, struct order_item b)
 /* The last block that begins at or before the pair; the first one if none does. */
 static uint32_t block_of(const struct order *order, struct order_item item)
 {
-    uint32_t low = 0, high = order->block_count;
-    while (high - low > 1) {
-        uint32_t middle = low + (high - low) / 2;
-        if (order_compare(order->blocks[middle]->items[0], item) <= 0)
-            low = middle;
-        else
-            high = middle;
-    }
-    return low;
+    uint32_t after;
+    BINARY_SEARCH(after, 1, order->block_count, order_compare(order->blocks[after]->items[0], item) > 0);
+    return after - 1;
 }
 
 /* The first place in the block whose pair is not less. */
 static uint32_t place_in(const struct order_block *block, struct order_item item)
 {
-    uint32_t low = 0, high = block->count;
-    while (low < high) {
-        uint32_t middle = low + (high - low) / 2;
-        if (order_compare(block->items[middle], item) < 0)
-            low = middle + 1;
-        else
-            high = middle;
-    }
-    return low;
+    uint32_t at;
+    BINARY_SEARCH(at, 0, block->count, order_compare(block->items[at], item) >= 0);
+    return at;
 }
 
 /* --- changes --- */
@@ -65,14 +55,8 @@ static uint32_t place_in(const struct order_block *block, struct order_item item
 /* An empty block at this place of the list. NULL: out of memory. */
 static struct order_block *insert_block(struct order *order, uint32_t at)
 {
-    if (order->block_count == order->block_capacity) {
-        uint32_t capacity = order->block_capacity > 0 ? order->block_capacity * 2 : 4;
-        struct order_block **blocks = realloc(order->blocks, capacity * sizeof(struct order_block *));
-        if (blocks == NULL)
-            return NULL;
-        order->blocks = blocks;
-        order->block_capacity = capacity;
-    }
+    if (!ARRAY_RESERVE(&order->blocks, &order->block_capacity, order->block_count + 1))
+        return NULL;
     struct order_block *block = malloc(sizeof *block);
     if (block == NULL)
         return NULL;

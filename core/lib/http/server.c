@@ -4,6 +4,7 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "lib/base/array.h"
 #include "lib/base/clock.h"
 #include "lib/base/system_clock.h"
 #include "lib/base/timer.h"
@@ -46,12 +47,10 @@ bool list_is_empty(const struct list *l)
 static bool slots_grow(struct http_server *server)
 {
     uint32_t count = server->slot_count == 0 ? 64 : server->slot_count * 2;
-    struct slot *slots = realloc(server->slots, count * sizeof *slots);
-    if (slots == NULL)
+    if (!ARRAY_RESIZE(&server->slots, count))
         return false;
     for (uint32_t i = server->slot_count; i < count; i++)
-        slots[i] = (struct slot){.next_free = i + 1};
-    server->slots = slots;
+        server->slots[i] = (struct slot){.next_free = i + 1};
     server->slot_free = server->slot_count;
     server->slot_count = count;
     return true;

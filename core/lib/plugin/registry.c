@@ -5,6 +5,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "lib/base/array.h"
 #include "lib/options/schema.h"
 #include "lib/plugin/plugin_internal.h"
 
@@ -83,14 +84,10 @@ static enum status check_unique(const struct plugin_registry *registry, const st
 
 static enum status reserve(struct plugin_registry *registry, size_t added, struct error *err)
 {
-    void *components =
-        realloc(registry->components, (registry->component_count + added) * sizeof *registry->components);
-    if (components)
-        registry->components = components;
-    void *files = realloc(registry->files, (registry->file_count + 1) * sizeof *registry->files);
-    if (files)
-        registry->files = files;
-    return components && files ? STATUS_OK : error_set(err, STATUS_NO_MEMORY, "out of memory");
+    if (!ARRAY_RESIZE(&registry->components, registry->component_count + added) ||
+        !ARRAY_RESIZE(&registry->files, registry->file_count + 1))
+        return error_no_memory(err);
+    return STATUS_OK;
 }
 
 static bool loaded_already(const struct plugin_registry *registry, const struct plugin_file *file)

@@ -5,6 +5,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "lib/base/array.h"
 #include "lib/base/codec.h"
 #include "lib/base/fatal.h"
 #include "lib/base/limits.h"
@@ -102,15 +103,13 @@ static enum status add_table(struct store *store, uint32_t id, const char *name,
 {
     if (!store->sealed || find_table(store, id))
         return STATUS_OK;
-    struct table *tables = realloc(store->tables, (store->table_count + 1) * sizeof *tables);
+    if (!ARRAY_RESIZE(&store->tables, store->table_count + 1))
+        return error_no_memory(err);
     char *copy = strdup(name);
-    if (tables)
-        store->tables = tables;
-    if (!tables || !copy) {
-        free(copy);
-        return error_set(err, STATUS_NO_MEMORY, "out of memory");
-    }
-    tables[store->table_count++] = (struct table){.id = id, .seed = crc32c(0, name, strlen(name) + 1), .name = copy};
+    if (!copy)
+        return error_no_memory(err);
+    store->tables[store->table_count++] =
+        (struct table){.id = id, .seed = crc32c(0, name, strlen(name) + 1), .name = copy};
     return STATUS_OK;
 }
 

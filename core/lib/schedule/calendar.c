@@ -2,6 +2,7 @@
 
 #include <stdlib.h>
 
+#include "lib/base/array.h"
 #include "lib/base/clock.h"
 #include "lib/base/limits.h"
 #include "lib/schedule/schedule_internal.h"
@@ -24,17 +25,11 @@ static void at_most(int64_t *left_s, int64_t seconds)
 /* *left_s: to the end of the range. */
 static bool in_days(const struct calendar *calendar, int64_t day, int64_t second, int64_t *left_s)
 {
-    uint32_t low = 0, high = calendar->day_count;
-    while (low < high) {
-        uint32_t middle = low + (high - low) / 2;
-        if (calendar->days[middle].last < day)
-            low = middle + 1;
-        else
-            high = middle;
-    }
-    if (low == calendar->day_count || calendar->days[low].first > day)
+    uint32_t at;
+    BINARY_SEARCH(at, 0, calendar->day_count, calendar->days[at].last >= day);
+    if (at == calendar->day_count || calendar->days[at].first > day)
         return false;
-    *left_s = (calendar->days[low].last + INT64_C(1) - day) * DAY_SECONDS - second;
+    *left_s = (calendar->days[at].last + INT64_C(1) - day) * DAY_SECONDS - second;
     return true;
 }
 
@@ -48,19 +43,13 @@ static bool in_year(const struct calendar *calendar, int64_t day)
 
 static bool in_periods(const struct period *periods, uint32_t count, int64_t at_ms, int64_t *ret_until_ms)
 {
-    uint32_t low = 0, high = count;
-    while (low < high) { /* the first that ends later */
-        uint32_t middle = low + (high - low) / 2;
-        if (periods[middle].to_ms <= at_ms)
-            low = middle + 1;
-        else
-            high = middle;
-    }
+    uint32_t at; /* the first that ends later */
+    BINARY_SEARCH(at, 0, count, periods[at].to_ms > at_ms);
     *ret_until_ms = INT64_MAX;
-    if (low == count)
+    if (at == count)
         return false;
-    bool inside = periods[low].from_ms <= at_ms;
-    *ret_until_ms = inside ? periods[low].to_ms : periods[low].from_ms;
+    bool inside = periods[at].from_ms <= at_ms;
+    *ret_until_ms = inside ? periods[at].to_ms : periods[at].from_ms;
     return inside;
 }
 

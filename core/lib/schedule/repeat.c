@@ -4,6 +4,7 @@
 #include <inttypes.h>
 #include <string.h>
 
+#include "lib/base/array.h"
 #include "lib/base/clock.h"
 #include "lib/base/limits.h"
 #include "lib/schedule/local_time.h"
@@ -161,17 +162,11 @@ static int64_t due_times_until(const struct repeat *repeat, int64_t ms)
 /* The first k whose due time lies after from_ms: due times never go back, so the distance is halved. */
 bool repeat_next(const struct schedule *schedule, const struct repeat *repeat, int64_t from_ms, int64_t *ret_ms)
 {
-    int64_t low = 0, high = due_times_until(repeat, from_ms);
     bool skipped;
-    while (low < high) {
-        int64_t middle = low + (high - low) / 2;
-        if (due_time_at(schedule, repeat, middle, &skipped) > from_ms)
-            high = middle;
-        else
-            low = middle + 1;
-    }
-    for (; repeat->count == 0 || low < repeat->count; low++) {
-        int64_t due_time_ms = due_time_at(schedule, repeat, low, &skipped);
+    int64_t k;
+    BINARY_SEARCH(k, 0, due_times_until(repeat, from_ms), due_time_at(schedule, repeat, k, &skipped) > from_ms);
+    for (; repeat->count == 0 || k < repeat->count; k++) {
+        int64_t due_time_ms = due_time_at(schedule, repeat, k, &skipped);
         if (due_time_ms > INSTANT_MS_MAX)
             return false;
         if (skipped || due_time_ms <= from_ms)

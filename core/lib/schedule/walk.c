@@ -2,6 +2,7 @@
 
 #include <stdlib.h>
 
+#include "lib/base/array.h"
 #include "lib/base/codec.h"
 
 static void range_add(struct due_time_range *range, int64_t first_ms, int64_t last_ms, uint64_t count, uint8_t reason)
@@ -52,14 +53,8 @@ static bool walk_next(struct due_time_walk *walk, int64_t from_ms, int64_t *ret_
 bool due_time_walk_begin(struct due_time_walk *walk, const struct due_time_rules *rules, int64_t from_ms,
                          int64_t now_ms)
 {
-    uint32_t capacity = rules->keep;
-    if (walk->kept_capacity < capacity) {
-        int64_t *kept = realloc(walk->kept, capacity * sizeof *kept);
-        if (kept == NULL)
-            return false;
-        walk->kept = kept;
-        walk->kept_capacity = capacity;
-    }
+    if (!ARRAY_RESERVE(&walk->kept, &walk->kept_capacity, rules->keep))
+        return false;
     walk->rules = *rules;
     walk->at_ms = from_ms;
     walk->now_ms = now_ms;

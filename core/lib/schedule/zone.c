@@ -4,6 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "lib/base/array.h"
 #include "lib/base/clock.h"
 #include "lib/base/limits.h"
 
@@ -340,15 +341,9 @@ int64_t zone_fold(const struct zone *zone, int64_t unix_s)
 
 uint32_t zone_span_at(const struct zone *zone, int64_t unix_s)
 {
-    uint32_t low = 0, high = zone->count; /* finds the number of changes at or before the time */
-    while (low < high) {
-        uint32_t middle = low + (high - low) / 2;
-        if (zone->at[middle] <= unix_s)
-            low = middle + 1;
-        else
-            high = middle;
-    }
-    return low;
+    uint32_t span; /* the number of changes at or before the time */
+    BINARY_SEARCH(span, 0, zone->count, zone->at[span] > unix_s);
+    return span;
 }
 
 int32_t zone_offset(const struct zone *zone, int64_t unix_s)

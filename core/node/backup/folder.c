@@ -10,6 +10,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "lib/base/array.h"
 #include "lib/base/clock.h"
 #include "lib/base/file.h"
 
@@ -119,7 +120,7 @@ enum status backup_store(const char *directory, const char *name, const char *so
 
 struct found {
     char (*names)[BACKUP_NAME_SIZE];
-    uint32_t count;
+    uint32_t count, capacity;
 };
 
 static int by_name(const void *a, const void *b)
@@ -129,12 +130,8 @@ static int by_name(const void *a, const void *b)
 
 static enum status note(struct found *found, const char *name, struct error *err)
 {
-    if ((found->count & (found->count - 1)) == 0) { /* full: its capacity is a power of two */
-        void *grown = reallocarray(found->names, found->count > 0 ? 2 * (size_t)found->count : 1, BACKUP_NAME_SIZE);
-        if (grown == NULL)
-            return error_set(err, STATUS_NO_MEMORY, "out of memory");
-        found->names = grown;
-    }
+    if (!ARRAY_RESERVE(&found->names, &found->capacity, found->count + 1))
+        return error_no_memory(err);
     memcpy(found->names[found->count++], name, strlen(name) + 1); /* rest_of knows its size */
     return STATUS_OK;
 }

@@ -3,11 +3,12 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "lib/base/array.h"
 #include "node/job/lookup.h"
 #include "node/job/scope.h"
 #include "node/index/job_filter.h"
 
-enum { FIRST_CAPACITY = 64, COPIES_BYTES_MAX = 256 << 20 };
+enum { COPIES_BYTES_MAX = 256 << 20 };
 
 void attention_scan_deinit(struct attention_scan *scan)
 {
@@ -23,34 +24,19 @@ void attention_scan_deinit(struct attention_scan *scan)
     scan->candidates = NULL;
 }
 
-/* For one more element. NULL: no memory, and `items` stays. */
-static void *make_space(void *items, uint32_t count, uint32_t *capacity, size_t size)
-{
-    if (count < *capacity)
-        return items;
-    uint32_t wanted = *capacity == 0 ? FIRST_CAPACITY : 2 * *capacity;
-    void *grown = realloc(items, wanted * size);
-    *capacity = grown != NULL ? wanted : *capacity;
-    return grown;
-}
-
 static bool add_candidate(struct attention_scan *scan, uint64_t serial)
 {
-    struct attention_candidate *all = make_space(scan->candidates, scan->count, &scan->capacity, sizeof *all);
-    if (all == NULL)
+    if (!ARRAY_RESERVE(&scan->candidates, &scan->capacity, scan->count + 1))
         return false;
-    scan->candidates = all;
-    all[scan->count++] = (struct attention_candidate){.serial = serial};
+    scan->candidates[scan->count++] = (struct attention_candidate){.serial = serial};
     return true;
 }
 
 static bool add_running(struct attention_scan *scan, uint64_t serial)
 {
-    uint64_t *all = make_space(scan->running, scan->counts.running_jobs, &scan->running_capacity, sizeof *all);
-    if (all == NULL)
+    if (!ARRAY_RESERVE(&scan->running, &scan->running_capacity, scan->counts.running_jobs + 1))
         return false;
-    scan->running = all;
-    all[scan->counts.running_jobs++] = serial;
+    scan->running[scan->counts.running_jobs++] = serial;
     return true;
 }
 

@@ -3,20 +3,15 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "lib/base/array.h"
 #include "lib/base/logging.h"
 #include "node/index/indexes.h"
 
 uint32_t copy_table_seek(const struct copy_table *table, const struct id *job)
 {
-    uint32_t low = 0, high = table->count;
-    while (low < high) {
-        const uint32_t middle = low + (high - low) / 2;
-        if (id_compare(&table->jobs[middle]->id, job) < 0)
-            low = middle + 1;
-        else
-            high = middle;
-    }
-    return low;
+    uint32_t at;
+    BINARY_SEARCH(at, 0, table->count, id_compare(&table->jobs[at]->id, job) >= 0);
+    return at;
 }
 
 struct copied_job *copy_table_find(const struct copy_table *table, const struct id *job)
@@ -27,45 +22,25 @@ struct copied_job *copy_table_find(const struct copy_table *table, const struct 
 
 uint32_t copied_job_seek(const struct copied_job *job, uint32_t host)
 {
-    uint32_t low = 0, high = job->count;
-    while (low < high) {
-        const uint32_t middle = low + (high - low) / 2;
-        if (job->items[middle].host < host)
-            low = middle + 1;
-        else
-            high = middle;
-    }
-    return low;
+    uint32_t at;
+    BINARY_SEARCH(at, 0, job->count, job->items[at].host >= host);
+    return at;
 }
 
 /* --- following the state --- */
 
-/* Returns the array with a free place at `at`. NULL: out of memory, and nothing has changed. */
-static void *open_place(void *items, size_t size, uint32_t at, uint32_t *count, uint32_t *capacity)
-{
-    char *bytes = items;
-    if (*count == *capacity) {
-        const uint32_t more = *capacity + *capacity / 2 + 1;
-        if ((bytes = realloc(items, more * size)) == NULL)
-            return NULL;
-        *capacity = more;
-    }
-    memmove(bytes + (at + 1) * size, bytes + at * size, (*count - at) * size);
-    ++*count;
-    return bytes;
-}
-
 static struct copied_job *add_job(struct copy_table *table, const struct id *id)
 {
-    const uint32_t at = copy_table_seek(table, id);
-    struct copied_job *job = calloc(1, sizeof *job), **jobs = NULL;
-    if (job == NULL || (jobs = open_place(table->jobs, sizeof *jobs, at, &table->count, &table->capacity)) == NULL) {
-        free(job);
+    if (!ARRAY_RESERVE(&table->jobs, &table->capacity, table->count + 1))
         return NULL;
-    }
+    struct copied_job *job = calloc(1, sizeof *job);
+    if (job == NULL)
+        return NULL;
     job->id = *id;
-    table->jobs = jobs;
-    return jobs[at] = job;
+    const uint32_t at = copy_table_seek(table, id);
+    memmove(table->jobs + at + 1, table->jobs + at, (table->count++ - at) * sizeof(struct copied_job *));
+    table->jobs[at] = job;
+    return job;
 }
 
 static void remove_copy(struct copy_table *table, const struct id *id, uint32_t host)
@@ -88,12 +63,13 @@ static void remove_copy(struct copy_table *table, const struct id *id, uint32_t 
 static bool put_entry(struct copied_job *job, const struct copy_row *copy)
 {
     const uint32_t at = copied_job_seek(job, copy->host);
-    struct copy_entry *items = job->items;
-    if ((at == job->count || items[at].host != copy->host) &&
-        (items = open_place(items, sizeof *items, at, &job->count, &job->capacity)) == NULL)
-        return false;
-    items[at] = (struct copy_entry){copy->host, (enum copy_stage)copy->stage, copy->epoch, (uint64_t)copy->held.stamp};
-    job->items = items;
+    if (at == job->count || job->items[at].host != copy->host) {
+        if (!ARRAY_RESERVE(&job->items, &job->capacity, job->count + 1))
+            return false;
+        memmove(job->items + at + 1, job->items + at, (job->count++ - at) * sizeof *job->items);
+    }
+    job->items[at] =
+        (struct copy_entry){copy->host, (enum copy_stage)copy->stage, copy->epoch, (uint64_t)copy->held.stamp};
     job->counted_in = 0;
     return true;
 }

@@ -4,6 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "lib/base/array.h"
 #include "node/job/lookup.h"
 #include "node/job/scope.h"
 #include "lib/base/logging.h"
@@ -180,17 +181,11 @@ void event_ring_add(struct event_ring *ring, const struct state_change *change)
 
 bool event_ring_find(const struct event_ring *ring, struct event_position position, uint64_t *ret)
 {
-    uint64_t low = ring->first, high = ring->next;
     if (event_position_compare(position, ring->lost) < 0)
         return false;
-    while (low < high) {
-        uint64_t middle = low + (high - low) / 2;
-        if (event_position_compare(event_ring_at(ring, middle)->position, position) <= 0)
-            low = middle + 1;
-        else
-            high = middle;
-    }
-    *ret = low;
+    uint64_t at;
+    BINARY_SEARCH(at, ring->first, ring->next, event_position_compare(event_ring_at(ring, at)->position, position) > 0);
+    *ret = at;
     return true;
 }
 

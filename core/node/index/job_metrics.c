@@ -3,6 +3,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "lib/base/array.h"
 #include "lib/base/codec.h"
 #include "lib/base/turn.h"
 
@@ -66,15 +67,9 @@ uint32_t job_metrics_count(const struct job_metrics *metrics)
 /* The place of the first one with this serial or a higher one. */
 static uint32_t place_of(const struct job_metrics *metrics, uint64_t serial)
 {
-    uint32_t low = 0, high = metrics->count;
-    while (low < high) {
-        uint32_t middle = (low + high) / 2;
-        if (metrics->items[middle]->serial < serial)
-            low = middle + 1;
-        else
-            high = middle;
-    }
-    return low;
+    uint32_t at;
+    BINARY_SEARCH(at, 0, metrics->count, metrics->items[at]->serial >= serial);
+    return at;
 }
 
 static struct figures *find(const struct job_metrics *metrics, uint64_t serial)
@@ -133,15 +128,9 @@ static uint64_t measured_at(const struct job_metrics *metrics, uint32_t index)
 /* The index of the first one with this serial or a higher one. */
 static uint32_t measured_place(const struct job_metrics *metrics, uint64_t serial)
 {
-    uint32_t low = 0, high = measured_count(metrics);
-    while (low < high) {
-        uint32_t middle = (low + high) / 2;
-        if (measured_at(metrics, middle) < serial)
-            low = middle + 1;
-        else
-            high = middle;
-    }
-    return low;
+    uint32_t at;
+    BINARY_SEARCH(at, 0, measured_count(metrics), measured_at(metrics, at) >= serial);
+    return at;
 }
 
 static bool is_measured(const struct job_metrics *metrics, uint64_t serial)

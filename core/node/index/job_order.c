@@ -3,6 +3,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "lib/base/array.h"
 #include "lib/base/codec.h"
 #include "lib/base/timer.h"
 #include "node/index/indexes.h"
@@ -62,12 +63,10 @@ static void add_to(struct job_order *order, struct order *to, struct order_item 
 static struct order *of_node(struct job_order *order, uint16_t node)
 {
     if (node > order->node_count) {
-        struct order *by_node = realloc(order->by_node, node * sizeof *by_node);
-        if (by_node == NULL)
+        if (!ARRAY_RESIZE(&order->by_node, node))
             return NULL;
         for (uint16_t i = order->node_count; i < node; i++)
-            order_init(&by_node[i]);
-        order->by_node = by_node;
+            order_init(&order->by_node[i]);
         order->node_count = node;
     }
     return &order->by_node[node - 1];

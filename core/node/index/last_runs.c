@@ -4,6 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "lib/base/array.h"
 #include "node/job/lookup.h"
 #include "lib/base/codec.h"
 
@@ -33,17 +34,12 @@ static uint64_t serial_at(const struct job_entry *entry)
 /* The first place with this serial or a higher one. */
 static uint32_t place_of(const struct last_runs *index, uint64_t serial)
 {
-    uint32_t low = 0, high = index->place_count;
-    if (high > 0 && serial_at(&index->entries[high - 1]) < serial)
-        return high; /* a new job */
-    while (low < high) {
-        uint32_t middle = low + (high - low) / 2;
-        if (serial_at(&index->entries[middle]) < serial)
-            low = middle + 1;
-        else
-            high = middle;
-    }
-    return low;
+    const uint32_t count = index->place_count;
+    if (count > 0 && serial_at(&index->entries[count - 1]) < serial)
+        return count; /* a new job */
+    uint32_t at;
+    BINARY_SEARCH(at, 0, count, serial_at(&index->entries[at]) >= serial);
+    return at;
 }
 
 struct job_entry *last_runs_find(const struct last_runs *index, uint64_t serial)
@@ -122,15 +118,9 @@ const struct job_entry *last_runs_next_notable(const struct last_runs *index, ui
 static bool grow(struct last_runs *index)
 {
     const uint32_t blocks = index->capacity / BLOCK, new_blocks = blocks == 0 ? 1 : blocks + (blocks + 1) / 2;
-    struct job_entry *entries = realloc(index->entries, (size_t)new_blocks * BLOCK * sizeof *entries);
-    if (entries == NULL)
+    if (!ARRAY_RESIZE(&index->entries, (size_t)new_blocks * BLOCK) || !ARRAY_RESIZE(&index->notable, new_blocks))
         return false;
-    index->entries = entries;
-    uint16_t *notable = realloc(index->notable, new_blocks * sizeof *notable);
-    if (notable == NULL)
-        return false;
-    memset(notable + blocks, 0, (new_blocks - blocks) * sizeof *notable);
-    index->notable = notable;
+    memset(index->notable + blocks, 0, (new_blocks - blocks) * sizeof *index->notable);
     index->capacity = new_blocks * BLOCK;
     return true;
 }
@@ -189,11 +179,9 @@ static uint16_t number_for(struct last_runs *index, const char *name)
     uint16_t known = name[0] != '\0' ? last_runs_node_number(index, name) : 0;
     if (known != 0 || name[0] == '\0' || index->node_count == NODES_MAX || strlen(name) >= sizeof index->nodes[0])
         return known;
-    char(*nodes)[NODE_TEXT_SIZE] = realloc(index->nodes, (index->node_count + 1U) * sizeof *nodes);
-    if (nodes == NULL)
+    if (!ARRAY_RESIZE(&index->nodes, index->node_count + 1U))
         return 0;
-    index->nodes = nodes;
-    memcpy(nodes[index->node_count], name, strlen(name) + 1);
+    memcpy(index->nodes[index->node_count], name, strlen(name) + 1);
     return ++index->node_count;
 }
 

@@ -5,6 +5,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "lib/base/array.h"
 #include "state/rows/members.h"
 
 enum {
@@ -80,17 +81,12 @@ static bool may_match(const struct names_block *block, const struct job_search *
 /* The last block that begins at or before the name; the first one if none does. */
 static uint32_t block_of(const struct search_blocks *names, struct bytes name)
 {
-    uint32_t low = 0, high = names->block_count;
-    if (high > 0 && compare(search_key_name(names->blocks[high - 1]->records), name) <= 0)
-        return high - 1;
-    while (high - low > 1) {
-        uint32_t middle = low + (high - low) / 2;
-        if (compare(search_key_name(names->blocks[middle]->records), name) <= 0)
-            low = middle;
-        else
-            high = middle;
-    }
-    return low;
+    const uint32_t count = names->block_count;
+    if (count > 0 && compare(search_key_name(names->blocks[count - 1]->records), name) <= 0)
+        return count - 1;
+    uint32_t after;
+    BINARY_SEARCH(after, 1, count, compare(search_key_name(names->blocks[after]->records), name) > 0);
+    return after - 1;
 }
 
 /* The first record with this name or a later one. */
@@ -113,14 +109,8 @@ static bool is_at(const struct names_block *block, uint32_t at, struct bytes nam
 
 static struct names_block *add_block(struct search_blocks *names, uint32_t at)
 {
-    if (names->block_count == names->block_capacity) {
-        uint32_t capacity = names->block_capacity > 0 ? 2 * names->block_capacity : 4;
-        struct names_block **blocks = realloc(names->blocks, capacity * sizeof(struct names_block *));
-        if (blocks == NULL)
-            return NULL;
-        names->blocks = blocks;
-        names->block_capacity = capacity;
-    }
+    if (!ARRAY_RESERVE(&names->blocks, &names->block_capacity, names->block_count + 1))
+        return NULL;
     struct names_block *block = malloc(sizeof *block);
     if (block == NULL)
         return NULL;

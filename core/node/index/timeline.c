@@ -2,9 +2,10 @@
 
 #include <stdlib.h>
 
+#include "lib/base/array.h"
 #include "node/index/indexes.h"
 
-enum { ENDED_MAX = 1000000 };
+enum { ENDED_MAX = 1 << 19 };
 
 static void index_reload(struct indexes *indexes)
 {
@@ -23,15 +24,10 @@ static void index_free(struct indexes *indexes)
 
 static void keep_ended(struct timeline *timeline, const struct ended *ended)
 {
-    if (timeline->ended_count == timeline->ended_capacity) {
-        uint32_t capacity = timeline->ended_capacity == 0 ? 256 : 2 * timeline->ended_capacity;
-        struct ended *all = capacity <= ENDED_MAX ? realloc(timeline->ended, capacity * sizeof *all) : NULL;
-        if (all == NULL) {
-            timeline->is_ended_lost = true;
-            return;
-        }
-        timeline->ended = all;
-        timeline->ended_capacity = capacity;
+    if (timeline->ended_count == ENDED_MAX ||
+        !ARRAY_RESERVE(&timeline->ended, &timeline->ended_capacity, timeline->ended_count + 1)) {
+        timeline->is_ended_lost = true;
+        return;
     }
     timeline->ended[timeline->ended_count++] = *ended;
 }

@@ -3,6 +3,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "lib/base/array.h"
 #include "lib/base/codec.h"
 #include "state/rows/members.h"
 
@@ -20,14 +21,9 @@ struct search {
 static bool add_user(struct search *search, uint64_t serial)
 {
     struct resource_users *users = search->users;
-    if (users->count == users->capacity) {
-        uint64_t *serials = realloc(users->serials, (2 * users->capacity + 16) * sizeof *serials);
-        if (serials == NULL) {
-            search->status = error_set(search->err, STATUS_NO_MEMORY, "out of memory");
-            return false;
-        }
-        users->serials = serials;
-        users->capacity = 2 * users->capacity + 16;
+    if (!ARRAY_RESERVE(&users->serials, &users->capacity, users->count + 1)) {
+        search->status = error_no_memory(search->err);
+        return false;
     }
     users->serials[users->count++] = serial;
     return users->count < search->most;

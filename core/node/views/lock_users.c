@@ -3,6 +3,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "lib/base/array.h"
 #include "node/job/scope.h"
 #include "node/job/json_slice.h"
 #include "state/rows/members.h"
@@ -98,13 +99,8 @@ static bool collect_run(void *arg, struct bytes key, struct bytes row)
 static bool add_uses(struct lock_uses *uses, const struct id *execution, const struct run_locks *locks)
 {
     for (const char *name = NULL; (name = texts_next((struct bytes){locks->names, locks->size}, name)) != NULL;) {
-        if (uses->count == uses->capacity) {
-            struct lock_use *items = realloc(uses->items, (2 * uses->capacity + 16) * sizeof *items);
-            if (items == NULL)
-                return false;
-            uses->items = items;
-            uses->capacity = 2 * uses->capacity + 16;
-        }
+        if (!ARRAY_RESERVE(&uses->items, &uses->capacity, uses->count + 1))
+            return false;
         struct lock_use *use = &uses->items[uses->count++];
         *use = (struct lock_use){.execution = *execution, .is_waiting = locks->is_waiting};
         memcpy(use->lock, name, strnlen(name, JOB_NAME_MAX));
@@ -143,15 +139,9 @@ enum status lock_uses_read(struct state_view *view, const struct scope *scope, s
 
 uint32_t lock_uses_find(const struct lock_uses *uses, const char *lock)
 {
-    uint32_t low = 0, high = uses->count;
-    while (low < high) {
-        uint32_t middle = low + (high - low) / 2;
-        if (strcmp(uses->items[middle].lock, lock) < 0)
-            low = middle + 1;
-        else
-            high = middle;
-    }
-    return low;
+    uint32_t at;
+    BINARY_SEARCH(at, 0, uses->count, strcmp(uses->items[at].lock, lock) >= 0);
+    return at;
 }
 
 /* --- a run that waits --- */

@@ -3,11 +3,12 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "lib/base/array.h"
 #include "lib/base/clock.h"
 #include "lib/base/codec.h"
 #include "node/job/schedule.h"
 
-enum { SERIAL_SIZE = 8, VERSION_KEY_SIZE = SERIAL_SIZE + 4, ERAS_AT_ONCE = 32 };
+enum { SERIAL_SIZE = 8, VERSION_KEY_SIZE = SERIAL_SIZE + 4 };
 
 /* --- versions --- */
 
@@ -22,13 +23,8 @@ struct collecting {
 static enum status add_era(struct collecting *c, const struct job_row *row)
 {
     struct timetable *timetable = c->timetable;
-    if (timetable->era_count == c->capacity) {
-        struct era *eras = realloc(timetable->eras, (c->capacity + ERAS_AT_ONCE) * sizeof *eras);
-        if (eras == NULL)
-            return error_set(c->err, STATUS_NO_MEMORY, "out of memory");
-        timetable->eras = eras;
-        c->capacity += ERAS_AT_ONCE;
-    }
+    if (!ARRAY_RESERVE(&timetable->eras, &c->capacity, timetable->era_count + 1))
+        return error_no_memory(c->err);
     struct era *era = &timetable->eras[timetable->era_count];
     *era = (struct era){.from_ms = row->updated_ms,
                         .until_ms = INT64_MAX,

@@ -3,6 +3,7 @@
 #include <assert.h>
 #include <stdlib.h>
 
+#include "lib/base/array.h"
 #include "lib/base/codec.h"
 
 /* The fields that follow, in this order. Other nodes read these bits: never renumber, add at the end. */
@@ -136,27 +137,15 @@ static struct raft_log_id take_id(struct reader *r)
     return id;
 }
 
-static enum status make_room(struct message_room *room, uint32_t count, struct error *err)
-{
-    if (count <= room->capacity)
-        return STATUS_OK;
-    uint32_t capacity = room->capacity * 2 > count ? room->capacity * 2 : count;
-    struct raft_entry *entries = realloc(room->entries, capacity * sizeof *entries);
-    if (entries == NULL)
-        return error_set(err, STATUS_NO_MEMORY, "out of memory for a message of %u entries", count);
-    room->entries = entries;
-    room->capacity = capacity;
-    return STATUS_OK;
-}
-
 static enum status take_entries(struct reader *r, struct message_room *room, struct raft_message *m, struct error *err)
 {
     uint32_t count = take_u32(r);
     if (r->failed || count == 0 || count > (size_t)(r->end - r->at) / ENTRY_SIZE_MIN)
         return error_set(err, STATUS_MALFORMED, "a message of consensus claims %u entries but is too short for them",
                          count);
-    enum status status = make_room(room, count, err);
-    for (uint32_t i = 0; i < count && status == STATUS_OK; i++) {
+    if (!ARRAY_RESERVE(&room->entries, &room->capacity, count))
+        return error_set(err, STATUS_NO_MEMORY, "out of memory for a message of %u entries", count);
+    for (uint32_t i = 0; i < count; i++) {
         struct raft_entry *entry = &room->entries[i];
         *entry = (struct raft_entry){.id = {.index = m->log.index + 1 + i, .term = take_u64(r)}};
         entry->hash = take_u64(r);
@@ -167,7 +156,7 @@ static enum status take_entries(struct reader *r, struct message_room *room, str
     }
     m->entries = room->entries;
     m->entry_count = count;
-    return status;
+    return STATUS_OK;
 }
 
 static enum status take_snapshot(struct reader *r, struct message_room *room, struct raft_message *m, struct error *err)

@@ -3,6 +3,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "lib/base/array.h"
 #include "lib/base/limits.h"
 
 /* A batch that returns to the pool frees memory above this, so that a burst does not keep it for ever. */
@@ -50,25 +51,11 @@ void entry_batch_clear(struct entry_batch *batch)
     batch->hard_changed = false;
 }
 
-static enum status grow(struct entry_batch *batch, struct error *err)
-{
-    uint32_t capacity = batch->capacity == 0 ? 16 : batch->capacity * 2;
-    struct batch_entry *items = realloc(batch->items, capacity * sizeof *items);
-    if (items == NULL)
-        return error_set(err, STATUS_NO_MEMORY, "out of memory");
-    batch->items = items;
-    batch->capacity = capacity;
-    return STATUS_OK;
-}
-
 enum status entry_batch_add(struct entry_batch *batch, const struct log_entry *entry, struct error *err)
 {
     struct bytes data = entry->data;
-    if (batch->count == batch->capacity) {
-        enum status status = grow(batch, err);
-        if (status != STATUS_OK)
-            return status;
-    }
+    if (!ARRAY_RESERVE(&batch->items, &batch->capacity, batch->count + 1))
+        return error_no_memory(err);
     size_t offset = batch->bytes.size;
     void *room = buffer_reserve(&batch->bytes, data.size);
     if (room == NULL) {

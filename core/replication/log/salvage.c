@@ -4,6 +4,7 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "lib/base/array.h"
 #include "lib/base/codec.h"
 #include "replication/log/format.h"
 #include "replication/log/store_internal.h"
@@ -36,14 +37,8 @@ static void end_at(struct scanning *s, uint64_t index)
 
 static enum status add_entry(struct log_salvage *log, const struct log_entry *entry, struct error *err)
 {
-    if (log->count == log->capacity) {
-        const size_t capacity = log->capacity == 0 ? 1024 : 2 * log->capacity;
-        struct log_entry *entries = realloc(log->entries, capacity * sizeof *entries);
-        if (entries == NULL)
-            return error_set(err, STATUS_NO_MEMORY, "out of memory");
-        log->entries = entries;
-        log->capacity = capacity;
-    }
+    if (!ARRAY_RESERVE(&log->entries, &log->capacity, log->count + 1))
+        return error_no_memory(err);
     log->entries[log->count++] = *entry;
     return STATUS_OK;
 }
@@ -211,15 +206,9 @@ void log_salvage_deinit(struct log_salvage *log)
 
 size_t log_salvage_after(const struct log_salvage *log, uint64_t index)
 {
-    size_t low = 0, high = log->count;
-    while (low < high) {
-        const size_t middle = low + (high - low) / 2;
-        if (log->entries[middle].index <= index)
-            low = middle + 1;
-        else
-            high = middle;
-    }
-    return low;
+    size_t at;
+    BINARY_SEARCH(at, 0, log->count, log->entries[at].index > index);
+    return at;
 }
 
 const struct log_entry *log_salvage_entry(const struct log_salvage *log, uint64_t index)

@@ -9,7 +9,8 @@
 
 struct log_salvage {
     struct log_entry *entries; /* intact ones, by ascending index, with gaps; their data is in `files` */
-    size_t count, capacity;
+    size_t count;
+    uint32_t capacity;
     struct bytes *files;
     uint32_t file_count;
     struct log_hard_state hard; /* the newest intact one; `conf`: the newest intact configuration; zero: none */

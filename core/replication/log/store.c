@@ -5,6 +5,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "lib/base/array.h"
 #include "lib/base/codec.h"
 #include "lib/base/limits.h"
 #include "replication/log/format.h"
@@ -41,14 +42,8 @@ enum status hard_body_decode(struct bytes body, struct log_hard_state *ret, bool
 
 enum status files_reserve(struct log_store *log, struct error *err)
 {
-    if (log->file_count < log->file_capacity)
-        return STATUS_OK;
-    uint32_t capacity = log->file_capacity == 0 ? 8 : 2 * log->file_capacity;
-    struct log_file *files = realloc(log->files, capacity * sizeof *files);
-    if (files == NULL)
-        return error_set(err, STATUS_NO_MEMORY, "out of memory");
-    log->files = files;
-    log->file_capacity = capacity;
+    if (!ARRAY_RESERVE(&log->files, &log->file_capacity, log->file_count + 1))
+        return error_no_memory(err);
     return STATUS_OK;
 }
 
@@ -76,16 +71,8 @@ void files_retire_void(struct log_store *log)
 
 enum status places_reserve(struct log_store *log, uint64_t count, struct error *err)
 {
-    if (count <= log->place_capacity)
-        return STATUS_OK;
-    size_t capacity = log->place_capacity == 0 ? 1024 : 2 * log->place_capacity;
-    while (capacity < count)
-        capacity *= 2;
-    uint64_t *places = realloc(log->places, capacity * sizeof *places);
-    if (places == NULL)
-        return error_set(err, STATUS_NO_MEMORY, "out of memory");
-    log->places = places;
-    log->place_capacity = capacity;
+    if (!ARRAY_RESERVE(&log->places, &log->place_capacity, count))
+        return error_no_memory(err);
     return STATUS_OK;
 }
 

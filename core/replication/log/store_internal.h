@@ -30,7 +30,7 @@ struct log_store {
     uint64_t committed;
     struct log_terms terms;
     uint64_t *places; /* of the entries after the base: number of the file and offset, see place_of */
-    size_t place_capacity;
+    uint32_t place_capacity;
     struct buffer out;     /* records of one write */
     struct buffer scratch; /* one body */
     /* Borrowed by the caller of log_store_boot. */

@@ -3,28 +3,14 @@
 #include <stdlib.h>
 #include <string.h>
 
-static enum status reserve(void **array, uint32_t *capacity, uint32_t count, size_t element, struct error *err)
-{
-    if (count <= *capacity)
-        return STATUS_OK;
-    uint32_t grown = *capacity == 0 ? 8 : *capacity * 2;
-    void *larger = realloc(*array, grown * element);
-    if (larger == NULL)
-        return error_set(err, STATUS_NO_MEMORY, "out of memory");
-    *array = larger;
-    *capacity = grown;
-    return STATUS_OK;
-}
+#include "lib/base/array.h"
 
 static enum status note_conf(struct log_terms *terms, const struct log_entry *entry, struct error *err)
 {
     if (entry->type != LOG_ENTRY_CONF)
         return STATUS_OK;
-    void *confs = terms->confs;
-    enum status status = reserve(&confs, &terms->conf_capacity, terms->conf_count + 1, sizeof terms->confs[0], err);
-    terms->confs = confs;
-    if (status != STATUS_OK)
-        return status;
+    if (!ARRAY_RESERVE(&terms->confs, &terms->conf_capacity, terms->conf_count + 1))
+        return error_no_memory(err);
     struct log_conf *to = &terms->confs[terms->conf_count];
     if (raft_conf_decode(entry->data, &to->conf) != STATUS_OK)
         return error_set(err, STATUS_CORRUPT, "log entry %llu holds a configuration that is damaged",
@@ -39,12 +25,10 @@ static enum status note_term(struct log_terms *terms, const struct log_entry *en
 {
     if (terms->run_count > 0 && terms->runs[terms->run_count - 1].term == entry->term)
         return STATUS_OK;
-    void *runs = terms->runs;
-    enum status status = reserve(&runs, &terms->run_capacity, terms->run_count + 1, sizeof terms->runs[0], err);
-    terms->runs = runs;
-    if (status == STATUS_OK)
-        terms->runs[terms->run_count++] = (struct raft_term_run){.term = entry->term, .first = entry->index};
-    return status;
+    if (!ARRAY_RESERVE(&terms->runs, &terms->run_capacity, terms->run_count + 1))
+        return error_no_memory(err);
+    terms->runs[terms->run_count++] = (struct raft_term_run){.term = entry->term, .first = entry->index};
+    return STATUS_OK;
 }
 
 enum status terms_note(struct log_terms *terms, const struct log_entry *entry, struct error *err)

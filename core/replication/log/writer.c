@@ -4,6 +4,7 @@
 #include <stdlib.h>
 #include <unistd.h>
 
+#include "lib/base/array.h"
 #include "lib/base/data_dir.h"
 #include "lib/base/fatal.h"
 #include "lib/base/file.h"
@@ -257,14 +258,8 @@ static bool gather_entry(void *arg, const struct log_entry *entry)
     size_t cost = fetch->bytes.size + entry->data.size + (fetch->count + 1) * sizeof fetch->entries[0];
     if (fetch->count > 0 && cost > fetch->max_bytes)
         return false;
-    if (fetch->count == fetch->capacity) {
-        uint32_t capacity = fetch->capacity == 0 ? 64 : fetch->capacity * 2;
-        struct raft_entry *entries = realloc(fetch->entries, capacity * sizeof *entries);
-        if (entries == NULL)
-            return false;
-        fetch->entries = entries;
-        fetch->capacity = capacity;
-    }
+    if (!ARRAY_RESERVE(&fetch->entries, &fetch->capacity, fetch->count + 1))
+        return false;
     buffer_append(&fetch->bytes, entry->data.data, entry->data.size);
     if (fetch->bytes.failed != STATUS_OK)
         return false;

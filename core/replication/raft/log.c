@@ -3,6 +3,7 @@
 #include <assert.h>
 #include <string.h>
 
+#include "lib/base/array.h"
 #include "lib/base/codec.h"
 
 enum { ENTRY_IDENTITY_SIZE = 21 };
@@ -74,17 +75,12 @@ static void extend_runs(struct raft_log *log, struct raft_log_id id)
 /* Finds the run of the entry at `index`. */
 static uint32_t run_of(const struct raft_log *log, uint64_t index)
 {
-    uint32_t low = 0, high = log->run_count - 1;
-    if (log->runs[high].first <= index)
-        return high; /* the usual case */
-    while (low + 1 < high) {
-        uint32_t middle = low + (high - low) / 2;
-        if (log->runs[middle].first <= index)
-            low = middle;
-        else
-            high = middle;
-    }
-    return low;
+    const uint32_t last = log->run_count - 1;
+    if (log->runs[last].first <= index)
+        return last; /* the usual case */
+    uint32_t after;
+    BINARY_SEARCH(after, 1, last, log->runs[after].first > index);
+    return after - 1;
 }
 
 uint64_t raft_log_term(const struct raft_log *log, uint64_t index)

@@ -3,6 +3,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "lib/base/array.h"
 #include "lib/base/jobs/job_file.h"
 
 void job_graph_init(struct job_graph *graph)
@@ -44,14 +45,8 @@ static struct job_node *find_or_add(struct job_graph *graph, const char *name)
 
 static bool add_parent(struct job_node *node, struct job_node *parent)
 {
-    if (node->parent_count == node->parent_capacity) {
-        const uint32_t capacity = node->parent_capacity > 0 ? 2 * node->parent_capacity : 1;
-        struct job_node **parents = realloc(node->parents, capacity * sizeof *parents);
-        if (parents == NULL)
-            return false;
-        node->parents = parents;
-        node->parent_capacity = capacity;
-    }
+    if (!ARRAY_RESERVE(&node->parents, &node->parent_capacity, node->parent_count + 1))
+        return false;
     node->parents[node->parent_count++] = parent;
     return true;
 }
