@@ -84,7 +84,7 @@ enum status assigned_launch(struct keeper *keeper, struct supervisor_slot slot, 
     };
     struct adopted_start start = {0};
     enum status status = options == NULL || plugins == NULL
-                             ? error_set(err, STATUS_NO_MEMORY, "out of memory")
+                             ? error_no_memory(err)
                              : adoptions_prepare(keeper->adoptions, assignment, &start, err);
     host.acts_as_cron = start.is_adopted;
     host.is_system_line = start.is_system_line;

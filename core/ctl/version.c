@@ -15,8 +15,7 @@ static int append_versions(struct invocation *invocation, const char *server, co
             !cJSON_AddItemToObject(versions, "server",
                                    version != NULL ? cJSON_CreateString(version) : cJSON_CreateNull())) {
             cJSON_Delete(versions);
-            complain(NULL, "out of memory");
-            return EXIT_CODE_REFUSED;
+            return complain_no_memory();
         }
         int code = invocation_show(invocation, versions);
         cJSON_Delete(versions);

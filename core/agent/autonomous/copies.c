@@ -117,8 +117,8 @@ enum status copy_set_job(struct copy *copy, uint64_t stamp, struct bytes encoded
     struct buffer bytes;
     buffer_init(&bytes, encoded.size + 1);
     buffer_append(&bytes, encoded.data, encoded.size);
-    const enum status status = job == NULL || bytes.failed ? error_set(err, STATUS_NO_MEMORY, "out of memory")
-                                                           : job_copy_decode(buffer_bytes(&bytes), job, err);
+    const enum status status =
+        job == NULL || bytes.failed ? error_no_memory(err) : job_copy_decode(buffer_bytes(&bytes), job, err);
     if (status != STATUS_OK) {
         buffer_erase(&bytes);
         free(job);
@@ -178,7 +178,7 @@ static enum status add_copy(struct copies *copies, const struct id *job, struct 
     struct copy *copy = copy_new(job);
     if (copy == NULL || !copies_insert(copies, copy)) {
         free(copy);
-        return error_set(err, STATUS_NO_MEMORY, "out of memory");
+        return error_no_memory(err);
     }
     *ret = copy;
     return STATUS_OK;
@@ -334,7 +334,7 @@ enum status copies_open(const struct copies_host *host, struct copies **ret, str
     struct copies *copies = calloc(1, sizeof *copies);
     bool is_new_boot = false;
     if (copies == NULL)
-        return error_set(err, STATUS_NO_MEMORY, "out of memory");
+        return error_no_memory(err);
     copies->host = *host;
     copies->records = copies->details = copies->slots = -1;
     copies->generation = 1;

@@ -192,12 +192,12 @@ static enum status load_record(struct copies *copies, uint32_t index, const char
     const struct bytes halves[2] = {{place, RECORD_SIZE}, {place + RECORD_SIZE, RECORD_SIZE}};
     struct copy *copy = copy_new(&(struct id){{0}});
     if (copy == NULL)
-        return error_set(err, STATUS_NO_MEMORY, "out of memory");
+        return error_no_memory(err);
     enum status status = record_decode(halves[record_sequence(halves[1]) > record_sequence(halves[0])], copy, err);
     if (status == STATUS_OK && copies_find(copies, &copy->kept.id) != NULL)
         status = STATUS_INVALID;
     if (status == STATUS_OK && !copies_insert(copies, copy))
-        status = error_set(err, STATUS_NO_MEMORY, "out of memory");
+        status = error_no_memory(err);
     if (status != STATUS_OK) {
         copy_free(copy);
         return status == STATUS_INVALID ? STATUS_OK : status; /* the place is free */
@@ -216,7 +216,7 @@ static enum status load_record(struct copies *copies, uint32_t index, const char
 static enum status load_records(struct copies *copies, struct error *err)
 {
     char *place = malloc(PLACE_SIZE);
-    enum status status = place == NULL ? error_set(err, STATUS_NO_MEMORY, "out of memory") : STATUS_OK;
+    enum status status = place == NULL ? error_no_memory(err) : STATUS_OK;
     (void)fdatasync(copies->records); /* the newer half of each place must be the durable one */
     for (uint32_t index = 0; status == STATUS_OK && index < PROTOCOL_COPIES_MAX; index++) {
         const ssize_t size = pread(copies->records, place, PLACE_SIZE, offset_of(index, 0));

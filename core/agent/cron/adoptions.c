@@ -266,7 +266,7 @@ enum status adoptions_open(const struct adoptions_config *config, struct adoptio
 {
     struct adoptions *adoptions = calloc(1, sizeof *adoptions);
     if (adoptions == NULL)
-        return error_set(err, STATUS_NO_MEMORY, "out of memory");
+        return error_no_memory(err);
     adoptions->config = *config;
     if (ledger_load(&adoptions->ledger, config->data_dir, err) != STATUS_OK) {
         adoptions_close(adoptions);

@@ -95,7 +95,7 @@ enum status crontab_load(const char *root, const char *path, struct crontab **re
         return error_set(err, STATUS_NOT_FOUND, "%.200s is not a crontab", path);
     struct crontab *crontab = calloc(1, sizeof *crontab);
     if (crontab == NULL)
-        return error_set(err, STATUS_NO_MEMORY, "out of memory");
+        return error_no_memory(err);
     TEXT_COPY(crontab->path, path);
     cron_system_read(root, &crontab->system);
     buffer_init(&crontab->memory, LINES_MAX * sizeof *crontab->lines);
@@ -216,8 +216,8 @@ enum status crontab_store(const struct crontab *crontab, crontab_restores *resto
     rewrite(crontab, restores, arg, &text);
     const struct replacement replacement = {crontab->system.root, crontab->path, &crontab->file,
                                             buffer_bytes(&text),  clock,         latest_ms};
-    const enum status status = text.failed != STATUS_OK ? error_set(err, STATUS_NO_MEMORY, "out of memory")
-                                                        : crontab_replace(&replacement, ret_ms, err);
+    const enum status status =
+        text.failed != STATUS_OK ? error_no_memory(err) : crontab_replace(&replacement, ret_ms, err);
     erase(&text);
     return status;
 }

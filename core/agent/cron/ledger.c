@@ -130,7 +130,7 @@ enum status ledger_sync(struct ledger *ledger, struct error *err)
     if (file.failed == STATUS_OK)
         store_le32(file.data, crc32c(0, file.data + CHECKSUM_SIZE, file.size - CHECKSUM_SIZE));
     const enum status status = file.failed != STATUS_OK
-                                   ? error_set(err, STATUS_NO_MEMORY, "out of memory")
+                                   ? error_no_memory(err)
                                    : file_write_atomic(ledger->path, file.data, file.size, 0600, err);
     buffer_deinit(&file);
     ledger->is_dirty = status != STATUS_OK;

@@ -60,7 +60,7 @@ static enum status refer_within(struct bytes secrets, bool is_edited, cJSON *val
     buffer_init(&text, RUN_ASSIGNMENT_MAX);
     enum status status = refer(secrets, is_edited, value->valuestring, &text, err);
     if (status == STATUS_OK && cJSON_SetValuestring(value, text.data) == NULL)
-        status = error_set(err, STATUS_NO_MEMORY, "out of memory");
+        status = error_no_memory(err);
     buffer_deinit(&text);
     return status;
 }
@@ -82,7 +82,7 @@ static enum status write_assignment(struct bytes secrets, const cJSON *config, s
 {
     char *text = cJSON_PrintUnformatted(config);
     if (text == NULL)
-        return error_set(err, STATUS_NO_MEMORY, "out of memory");
+        return error_no_memory(err);
     buffer_append_string(memory, text);
     cJSON_free(text);
     const size_t config_size = memory->size;

@@ -13,11 +13,6 @@
 #include "lib/base/process_start.h"
 #include "lib/base/secret_reference.h"
 
-static enum status no_memory(struct error *err)
-{
-    return error_set(err, STATUS_NO_MEMORY, "out of memory");
-}
-
 static enum status read_config(const struct run_assignment *assignment, cJSON **ret, struct error *err)
 {
     cJSON *config = NULL, *patch = NULL;
@@ -27,7 +22,7 @@ static enum status read_config(const struct run_assignment *assignment, cJSON **
     if (status == STATUS_OK && (!cJSON_IsObject(config) || (patch != NULL && !cJSON_IsObject(patch))))
         status = error_set(err, STATUS_INVALID, "config and overrides of a run must be JSON objects");
     if (status == STATUS_OK && (*ret = patch != NULL ? config_merge(config, patch) : config) == NULL)
-        status = no_memory(err);
+        status = error_no_memory(err);
     if (status != STATUS_OK || patch != NULL)
         cJSON_Delete(config);
     cJSON_Delete(patch);
@@ -136,11 +131,12 @@ static enum status prepare_command(const struct supervisor_host *host, const str
     if (account_choose(host, wanted[0] != '\0' ? wanted : NULL, &account, err) != STATUS_OK)
         return err->code;
     if (!give_user(setup, &account, wanted[0] != '\0'))
-        return no_memory(err);
+        return error_no_memory(err);
     account_guard_references(&account);
     if (open_session(host, &account, setup->config, err) != STATUS_OK)
         return err->code;
-    return !host->acts_as_cron || as_cron_prepare(setup->config, &account, assignment) ? STATUS_OK : no_memory(err);
+    return !host->acts_as_cron || as_cron_prepare(setup->config, &account, assignment) ? STATUS_OK
+                                                                                       : error_no_memory(err);
 }
 
 /* --- other executors --- */
@@ -181,7 +177,7 @@ enum status setup_make(const struct supervisor_host *host, const struct run_assi
         environ = no_variables; /* ${env:NAME} must not read what only root may */
     ret->options = cJSON_IsObject(executor->options) ? cJSON_Duplicate(executor->options, true) : cJSON_CreateObject();
     if (ret->options == NULL)
-        return no_memory(err);
+        return error_no_memory(err);
     if (read_config(assignment, &ret->config, err) != STATUS_OK)
         return err->code;
     if (strcmp(executor->name, "shell") != 0 || executor->file != NULL)

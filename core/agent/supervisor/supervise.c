@@ -103,9 +103,8 @@ static enum status add_attempt(struct supervisor *s, struct error *err)
     buffer_append(&attempt->variables, a->variables.data, a->variables.size);
     buffer_init(&attempt->values, RUN_ASSIGNMENT_MAX);
     buffer_append(&attempt->values, a->values.data, a->values.size);
-    return attempt->variables.failed == STATUS_OK && attempt->values.failed == STATUS_OK
-               ? STATUS_OK
-               : error_set(err, STATUS_NO_MEMORY, "out of memory");
+    return attempt->variables.failed == STATUS_OK && attempt->values.failed == STATUS_OK ? STATUS_OK
+                                                                                         : error_no_memory(err);
 }
 
 /* Ends the attempt without the executor's result, unless that has just arrived. */
@@ -292,7 +291,7 @@ static enum status prepare(struct supervisor *s, struct error *err)
     if (setup_make(s->given.host, s->given.assignment, &setup, err) != STATUS_OK || open_events(s, err) != STATUS_OK)
         return err->code;
     if (!plugin_schema_adapt(setup.component->schema, PLUGIN_SCOPE_NODE, setup.options))
-        return error_set(err, STATUS_NO_MEMORY, "out of memory");
+        return error_no_memory(err);
     s->job.config = setup.config;
     const struct dispatcher_config config = {.component = setup.component,
                                              .options = setup.options,

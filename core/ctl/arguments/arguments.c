@@ -328,10 +328,9 @@ enum status arguments_parse(const struct command_set *set, int argc, char **argv
     arguments.wants_help = scan.wants_help;
     arguments.given = calloc((size_t)argc + ARGUMENTS_ADDED_MAX, sizeof *arguments.given);
     arguments.operands = calloc((size_t)argc + 1, sizeof *arguments.operands);
-    enum status status = arguments.given == NULL || arguments.operands == NULL
-                             ? error_set(err, STATUS_NO_MEMORY, "out of memory")
-                         : scan.command == NULL ? without_command(&scan, &arguments, err)
-                                                : take_words(&scan, &arguments, err);
+    enum status status = arguments.given == NULL || arguments.operands == NULL ? error_no_memory(err)
+                         : scan.command == NULL                                ? without_command(&scan, &arguments, err)
+                                                                               : take_words(&scan, &arguments, err);
     if (status == STATUS_OK && scan.command != NULL && scan.command->operands_max == 0 &&
         arguments.operand_count == 1 && arguments_flag(scan.command, "job") != NULL &&
         !arguments_has(&arguments, "job"))

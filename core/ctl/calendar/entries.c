@@ -10,18 +10,13 @@
 
 enum { TEXT_SIZE = 64, DATE_SIZE = 10 };
 
-static enum status no_memory(struct error *err)
-{
-    return error_set(err, STATUS_NO_MEMORY, "out of memory");
-}
-
 /* Appends an entry unless the list has it; takes `entry`. */
 static enum status append(cJSON *calendar, const char *list_name, cJSON *entry, struct error *err)
 {
     cJSON *list = cJSON_GetObjectItemCaseSensitive(calendar, list_name);
     const cJSON *present;
     if (entry == NULL)
-        return no_memory(err);
+        return error_no_memory(err);
     if (!cJSON_IsArray(list)) {
         cJSON_DeleteItemFromObjectCaseSensitive(calendar, list_name);
         list = cJSON_AddArrayToObject(calendar, list_name);
@@ -40,7 +35,7 @@ static enum status append(cJSON *calendar, const char *list_name, cJSON *entry, 
     if (list != NULL && cJSON_AddItemToArray(list, entry))
         return STATUS_OK;
     cJSON_Delete(entry);
-    return no_memory(err);
+    return error_no_memory(err);
 }
 
 /* An object with the members `from` and `to`, and `days` unless that is NULL. */

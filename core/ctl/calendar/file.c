@@ -79,7 +79,7 @@ static enum status add_word(struct bytes text, const char *label, int *count, cJ
     char *word = strndup(text.data, text.size);
     const bool is_added = word != NULL && cJSON_AddItemToArray(words, cJSON_CreateString(word));
     free(word);
-    return is_added ? STATUS_OK : error_set(err, STATUS_NO_MEMORY, "out of memory");
+    return is_added ? STATUS_OK : error_no_memory(err);
 }
 
 /* The size of the day at the start of `text`, 2027-12-24 or 12-24; 0: there is none. */

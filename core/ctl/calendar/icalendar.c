@@ -95,7 +95,7 @@ static enum status write_entries(struct ics_import *import, cJSON *words)
                              "ones as \"SAT,SUN\" or \"MON 22:00-23:00\"",
                              import->options->label, CALENDAR_DAYS_MAX, CALENDAR_PERIODS_MAX);
         if (!add_word(&entries[i], words))
-            return error_set(import->err, STATUS_NO_MEMORY, "out of memory");
+            return error_no_memory(import->err);
     }
     return STATUS_OK;
 }

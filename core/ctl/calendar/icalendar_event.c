@@ -247,7 +247,7 @@ static enum status add_exception(struct reading *r, struct moment moment)
 {
     const int64_t key = key_of(moment);
     buffer_append(&r->exceptions, &key, sizeof key);
-    return r->exceptions.failed ? error_set(r->import->err, STATUS_NO_MEMORY, "out of memory") : STATUS_OK;
+    return r->exceptions.failed ? error_no_memory(r->import->err) : STATUS_OK;
 }
 
 static enum status add_entry(struct reading *r, struct ics_entry entry)

@@ -244,7 +244,7 @@ static enum status parse_lines(struct parser *p, size_t size)
         return error_set(p->err, STATUS_MALFORMED, "%u: the file ends before END:%.40s; it is incomplete", line,
                          p->open[p->depth - 1]);
     if (p->file.events.failed || p->file.observances.failed || p->file.properties.failed)
-        return error_set(p->err, STATUS_NO_MEMORY, "out of memory");
+        return error_no_memory(p->err);
     return STATUS_OK;
 }
 
@@ -252,7 +252,7 @@ enum status ics_file_parse(struct bytes text, struct ics_file *ret, struct error
 {
     struct parser p = {.file.text = malloc(text.size + 1), .err = err};
     if (p.file.text == NULL)
-        return error_set(err, STATUS_NO_MEMORY, "out of memory");
+        return error_no_memory(err);
     memcpy(p.file.text, text.data, text.size);
     p.file.text[text.size] = '\0';
     buffer_init(&p.file.events, SIZE_MAX); /* the size of the text bounds all three */

@@ -109,7 +109,7 @@ static enum status append_days(const struct ics_rule *rule, struct icalrecurrenc
         buffer_append(out, &day, sizeof day);
     }
     libical.end(iterator);
-    return out->failed == STATUS_OK ? STATUS_OK : error_set(err, STATUS_NO_MEMORY, "out of memory");
+    return out->failed == STATUS_OK ? STATUS_OK : error_no_memory(err);
 }
 
 enum status ics_rule_expand(const struct ics_rule *rule, struct buffer *out_days, struct error *err)

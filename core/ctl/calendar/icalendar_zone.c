@@ -182,7 +182,7 @@ enum status ics_zone_get(struct ics_import *import, const char *tzid, const stru
     const enum status status = is_new && *tzid != '\0' ? read_zone(import, tzid, &zone) : STATUS_OK;
     if (is_new && zone != NULL && map_put(&import->own_zones, tzid, strlen(tzid), zone, NULL) != STATUS_OK) {
         zone_free(zone);
-        return error_set(import->err, STATUS_NO_MEMORY, "out of memory");
+        return error_no_memory(import->err);
     }
     *ret = zone;
     return status;

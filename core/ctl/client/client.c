@@ -59,7 +59,7 @@ enum status client_new(const char *servers, int64_t timeout_ms, struct client **
 {
     struct client *client = calloc(1, sizeof *client);
     if (client == NULL)
-        return error_set(err, STATUS_NO_MEMORY, "out of memory");
+        return error_no_memory(err);
     client->timeout_ms = timeout_ms;
     enum status status = servers_parse(servers, client->servers, &client->server_count, err);
     if (status == STATUS_OK &&
@@ -93,7 +93,7 @@ static enum status keep_path(const char *flag, const char *path, char **ret, str
     if (access(path, R_OK) != 0)
         return error_set_errno(err, STATUS_INVALID, errno, "%s %s", flag, path);
     *ret = strdup(path);
-    return *ret != NULL ? STATUS_OK : error_set(err, STATUS_NO_MEMORY, "out of memory");
+    return *ret != NULL ? STATUS_OK : error_no_memory(err);
 }
 
 enum status client_set_tls(struct client *client, const char *ca_file, const char *cert_file, struct error *err)
@@ -533,7 +533,7 @@ static enum status not_reached(const struct client *client, const struct server 
     if (code == CURLE_URL_MALFORMAT)
         return error_set(err, STATUS_INVALID, "%s: the request's address is too long or malformed", server->shown);
     if (code == CURLE_OUT_OF_MEMORY)
-        return error_set(err, STATUS_NO_MEMORY, "out of memory");
+        return error_no_memory(err);
     if (code == CURLE_PEER_FAILED_VERIFICATION) {
         long verdict = X509_V_OK;
         (void)curl_easy_getinfo(client->curl, CURLINFO_SSL_VERIFYRESULT, &verdict); /* keeps the default */

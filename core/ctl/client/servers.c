@@ -84,11 +84,11 @@ static enum status take_parts(CURLU *url, bool has_scheme, const char *text, str
     else if (query != NULL || fragment != NULL)
         status = error_set(err, STATUS_INVALID, "server \"%s\": an address has no ? and no #", text);
     else if (port == NULL && !has_scheme && curl_url_set(url, CURLUPART_PORT, number, 0) != CURLUE_OK)
-        status = error_set(err, STATUS_NO_MEMORY, "out of memory");
+        status = error_no_memory(err);
     else if ((whole = part_of(url, CURLUPART_URL)) == NULL || curl_url_set(url, CURLUPART_USER, NULL, 0) != CURLUE_OK ||
              curl_url_set(url, CURLUPART_PASSWORD, NULL, 0) != CURLUE_OK ||
              (shown = part_of(url, CURLUPART_URL)) == NULL)
-        status = error_set(err, STATUS_NO_MEMORY, "out of memory");
+        status = error_no_memory(err);
     if (status == STATUS_OK) {
         copy_without_slash(server->base, whole);
         copy_without_slash(server->shown, shown);
@@ -107,7 +107,7 @@ static enum status parse_url(const char *text, struct server *server, struct err
     bool has_scheme = strstr(text, "://") != NULL;
     CURLU *url = curl_url();
     if (url == NULL)
-        return error_set(err, STATUS_NO_MEMORY, "out of memory");
+        return error_no_memory(err);
     (void)snprintf(with_scheme, sizeof with_scheme, "%s%s", has_scheme ? "" : "http://", text);
     enum status status = curl_url_set(url, CURLUPART_URL, with_scheme, CURLU_NON_SUPPORT_SCHEME) != CURLUE_OK
                              ? not_an_address(text, err)

@@ -164,7 +164,7 @@ enum status session_keep(const struct client *client, const cJSON *answer, int64
     enum status status = STATUS_OK;
     if (made == NULL || !cJSON_InsertItemInArray(sessions, 0, made)) { /* the newest one is found first */
         cJSON_Delete(made);
-        status = error_set(err, STATUS_NO_MEMORY, "out of memory");
+        status = error_no_memory(err);
     }
     if (status == STATUS_OK)
         status = write_sessions(sessions, err);

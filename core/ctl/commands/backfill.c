@@ -15,12 +15,6 @@
 
 enum { DUE_TIMES_SHOWN = 20 };
 
-static int no_memory(void)
-{
-    complain(NULL, "out of memory");
-    return EXIT_CODE_REFUSED;
-}
-
 /* --- the request --- */
 
 static int put_time(const struct invocation *invocation, const char *flag, const struct zone *zone, cJSON *body)
@@ -32,7 +26,7 @@ static int put_time(const struct invocation *invocation, const char *flag, const
     if (when_parse(text != NULL ? text : "now", zone, invocation->now_ms, WHEN_PAST, &when, &err) != STATUS_OK)
         return complain_usage("--%s: %s", flag, err.message);
     time_format(when.at_ms, exact);
-    return cJSON_AddStringToObject(body, flag, exact) != NULL ? EXIT_CODE_OK : no_memory();
+    return cJSON_AddStringToObject(body, flag, exact) != NULL ? EXIT_CODE_OK : complain_no_memory();
 }
 
 static int fill(const struct invocation *invocation, const struct zone *zone, cJSON *body)
@@ -52,7 +46,7 @@ static int fill(const struct invocation *invocation, const struct zone *zone, cJ
         done = cJSON_AddTrueToObject(body, "include_done") != NULL;
     if (done && arguments_switch(arguments, "no-dependents", false))
         done = cJSON_AddFalseToObject(body, "dependents") != NULL;
-    return done ? EXIT_CODE_OK : no_memory();
+    return done ? EXIT_CODE_OK : complain_no_memory();
 }
 
 static void show_preview(struct invocation *invocation, const cJSON *answer, const struct zone *zone)
@@ -148,7 +142,7 @@ static int begin(struct invocation *invocation, const char *reference)
     if (code != EXIT_CODE_OK)
         return code;
     cJSON *body = cJSON_CreateObject();
-    code = body != NULL ? fill(invocation, zone.zone, body) : no_memory();
+    code = body != NULL ? fill(invocation, zone.zone, body) : complain_no_memory();
     if (code == EXIT_CODE_OK)
         code = send(invocation, reference, zone.zone, body);
     cJSON_Delete(body);

@@ -13,12 +13,6 @@
 
 enum { MORE_SIZE = 128, CALENDAR_FILE_SIZE_MAX = 16 << 20 };
 
-static int no_memory(void)
-{
-    complain(NULL, "out of memory");
-    return EXIT_CODE_REFUSED;
-}
-
 static bool put_timezone(const struct arguments *arguments, cJSON *calendar)
 {
     if (!arguments_has(arguments, "timezone"))
@@ -43,7 +37,7 @@ static int store_words(struct invocation *invocation, const char *etag, cJSON *c
     if (count > 0 && calendar_put_entries(calendar, &words, arguments_switch(arguments, "add", false), &err))
         return complain_usage("%s", err.message);
     if (!put_timezone(arguments, calendar))
-        return no_memory();
+        return complain_no_memory();
     calendar_describe(calendar, more, sizeof more);
     return resource_store(invocation, KIND_CALENDAR, arguments->operands[0], etag, calendar, more);
 }
@@ -56,7 +50,7 @@ static int store_list(struct invocation *invocation, const char *etag, cJSON *ca
     const cJSON *word;
     size_t count = 0;
     if (list == NULL)
-        return no_memory();
+        return complain_no_memory();
     cJSON_ArrayForEach(word, words)
         list[count++] = word->valuestring;
     const int code = store_words(invocation, etag, calendar, list, count);
@@ -117,7 +111,7 @@ static int store_files_of_days(struct invocation *invocation, const struct file 
                                               .now_ms = invocation->now_ms,
                                               .expand = ics_rule_expand};
     cJSON *words = cJSON_CreateArray();
-    code = words != NULL ? EXIT_CODE_OK : no_memory();
+    code = words != NULL ? EXIT_CODE_OK : complain_no_memory();
     for (size_t i = 0; i < count && code == EXIT_CODE_OK; i++)
         code = read_words(&files[i], options, words);
     if (code == EXIT_CODE_OK)
@@ -151,7 +145,7 @@ static int store_files(struct invocation *invocation)
     struct file *files = calloc(count, sizeof *files);
     const struct file *whole = NULL;
     if (files == NULL)
-        return no_memory();
+        return complain_no_memory();
     int code = EXIT_CODE_OK;
     cursor = 0;
     for (size_t i = 0; i < count && code == EXIT_CODE_OK && whole == NULL; i++) {

@@ -14,12 +14,6 @@
 #include "lib/base/clock.h"
 #include "lib/base/json.h"
 
-static int no_memory(void)
-{
-    complain(NULL, "out of memory");
-    return EXIT_CODE_REFUSED;
-}
-
 /* The time of a flag on the clock of this machine; `from_ms` is the present for it. *ret_ms stays as it is if the flag
  * was not given. */
 static int put_time(const struct arguments *arguments, const char *flag, int64_t from_ms, cJSON *pause, int64_t *ret_ms)
@@ -38,7 +32,7 @@ static int put_time(const struct arguments *arguments, const char *flag, int64_t
         return complain_usage("--%s: %s", flag, err.message);
     time_format(when.at_ms, exact);
     *ret_ms = when.at_ms;
-    return cJSON_AddStringToObject(pause, flag, exact) != NULL ? EXIT_CODE_OK : no_memory();
+    return cJSON_AddStringToObject(pause, flag, exact) != NULL ? EXIT_CODE_OK : complain_no_memory();
 }
 
 static int put_end(const struct arguments *arguments, int64_t from_ms, cJSON *pause)
@@ -50,7 +44,7 @@ static int put_end(const struct arguments *arguments, int64_t from_ms, cJSON *pa
     if (arguments_has(arguments, "until"))
         return complain_usage("--for and --until exclude each other");
     time_format(from_ms + arguments_duration(arguments, "for", 0), exact);
-    return cJSON_AddStringToObject(pause, "until", exact) != NULL ? EXIT_CODE_OK : no_memory();
+    return cJSON_AddStringToObject(pause, "until", exact) != NULL ? EXIT_CODE_OK : complain_no_memory();
 }
 
 static int put_jobs(struct invocation *invocation, cJSON *pause)
@@ -62,7 +56,7 @@ static int put_jobs(struct invocation *invocation, cJSON *pause)
     for (size_t i = 0; i < arguments->operand_count && code == EXIT_CODE_OK; i++) {
         code = resolve_job(invocation, arguments->operands[i], reference);
         if (code == EXIT_CODE_OK && !cJSON_AddItemToArray(jobs, cJSON_CreateString(reference)))
-            code = no_memory();
+            code = complain_no_memory();
     }
     return code;
 }
@@ -81,7 +75,7 @@ static int fill(struct invocation *invocation, cJSON *pause)
         code = put_end(arguments, from_ms, pause);
     const char *reason = arguments_text(arguments, "reason");
     if (code == EXIT_CODE_OK && reason != NULL && cJSON_AddStringToObject(pause, "reason", reason) == NULL)
-        code = no_memory();
+        code = complain_no_memory();
     return code;
 }
 
@@ -115,7 +109,7 @@ static int run_pause_set(struct invocation *invocation)
             "pause set needs the jobs to pause: their names, --tag KEY=VALUE or --all; with --until or "
             "--for alone it pauses all jobs");
     cJSON *pause = cJSON_CreateObject();
-    int code = pause != NULL ? fill(invocation, pause) : no_memory();
+    int code = pause != NULL ? fill(invocation, pause) : complain_no_memory();
     if (code == EXIT_CODE_OK)
         code = send(invocation, pause);
     if (code == EXIT_CODE_OK)

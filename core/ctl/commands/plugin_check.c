@@ -64,10 +64,8 @@ static void become(const char **words)
 static int run_plugin_check(struct invocation *invocation)
 {
     struct words words = {.items = calloc(2 * invocation->arguments.given_count + WORDS_EXTRA, sizeof *words.items)};
-    if (words.items == NULL) {
-        complain(NULL, "out of memory");
-        return EXIT_CODE_REFUSED;
-    }
+    if (words.items == NULL)
+        return complain_no_memory();
     fill(&words, invocation);
     become(words.items);
     if (errno == ENOENT)

@@ -18,12 +18,6 @@
 
 enum { MORE_SIZE = 128 };
 
-static int no_memory(void)
-{
-    complain(NULL, "out of memory");
-    return EXIT_CODE_REFUSED;
-}
-
 /* --- from files --- */
 
 static int store_item(struct invocation *invocation, const struct manifest_item *item, const char *name)
@@ -36,7 +30,7 @@ static int store_item(struct invocation *invocation, const struct manifest_item 
         return code;
     document = cJSON_Duplicate(item->json, true);
     if (document == NULL)
-        return no_memory();
+        return complain_no_memory();
     cJSON_DeleteItemFromObjectCaseSensitive(document, "name"); /* the path has it */
     code = resource_store(invocation, item->kind, name, etag, document, NULL);
     cJSON_Delete(document);
@@ -89,7 +83,7 @@ int resource_get_document(struct invocation *invocation, enum kind kind, cJSON *
     job_strip(*ret);
     cJSON_DeleteItemFromObjectCaseSensitive(*ret, "name");
     if (*ret == NULL)
-        return no_memory();
+        return complain_no_memory();
     code = kind != KIND_NOTIFIER ? resource_put_scope(&invocation->arguments, *ret) : EXIT_CODE_OK;
     if (code != EXIT_CODE_OK)
         cJSON_Delete(*ret);
@@ -142,7 +136,7 @@ static int run_lock_set(struct invocation *invocation)
     (void)snprintf(more, sizeof more, "capacity %" PRId64, capacity);
     code = put(lock, "capacity", cJSON_CreateNumber((double)capacity))
                ? resource_store(invocation, KIND_LOCK, arguments->operands[0], etag, lock, more)
-               : no_memory();
+               : complain_no_memory();
     cJSON_Delete(lock);
     return code;
 }
@@ -260,10 +254,11 @@ static int put_executor(const struct arguments *arguments, cJSON *notifier)
     cJSON_DeleteItemFromObjectCaseSensitive(notifier, "config");
     if (!done) {
         cJSON_Delete(config);
-        return no_memory();
+        return complain_no_memory();
     }
     done = name == NULL || put(notifier, "executor", name);
-    return put(notifier, shorthand != NULL ? shorthand : "config", config) && done ? EXIT_CODE_OK : no_memory();
+    return put(notifier, shorthand != NULL ? shorthand : "config", config) && done ? EXIT_CODE_OK
+                                                                                   : complain_no_memory();
 }
 
 static int put_notifier_flags(const struct arguments *arguments, cJSON *notifier)
@@ -279,7 +274,7 @@ static int put_notifier_flags(const struct arguments *arguments, cJSON *notifier
     if (done && arguments_has(arguments, "description"))
         done = put(notifier, "description", cJSON_CreateString(arguments_text(arguments, "description")));
     if (!done)
-        return no_memory();
+        return complain_no_memory();
     if (job_flags_tags(arguments, notifier, &err) != STATUS_OK)
         return complain_usage("%s", err.message);
     return put_executor(arguments, notifier);
@@ -313,7 +308,7 @@ static int add_to_job(struct invocation *invocation, const char *text, const cha
     cJSON *job = NULL, *patch = cJSON_CreateObject(), *changed = NULL, *names = cJSON_AddArrayToObject(patch, "notify");
     const cJSON *name;
     struct buffer path;
-    int code = names != NULL ? resolve_job(invocation, text, reference) : no_memory();
+    int code = names != NULL ? resolve_job(invocation, text, reference) : complain_no_memory();
     api_path(&path, "jobs", code == EXIT_CODE_OK ? reference : NULL, NULL);
     if (code == EXIT_CODE_OK)
         code = rest_json(invocation, NULL, &(struct request){.method = "GET", .path = path.data}, &job, etag);
@@ -327,7 +322,7 @@ static int add_to_job(struct invocation *invocation, const char *text, const cha
             is_whole && cJSON_AddItemToArray(names, cJSON_CreateString(notifier))
                 ? send_job(invocation, NULL, &(struct request){.method = "PATCH", .path = path.data, .if_match = etag},
                            patch, &changed, NULL)
-                : no_memory();
+                : complain_no_memory();
     if (code == EXIT_CODE_OK && invocation->format == FORMAT_TABLE)
         buffer_appendf(&invocation->out, "job \"%s\" uses notifier \"%s\"\n", reference, notifier);
     buffer_deinit(&path);
@@ -346,7 +341,7 @@ static int limit_to_named_jobs(struct invocation *invocation, cJSON *notifier)
     if (code == EXIT_CODE_OK && cJSON_GetArraySize(cJSON_GetObjectItemCaseSensitive(caller, "tags")) == 0) {
         cJSON *tags = cJSON_CreateObject();
         const bool is_whole = cJSON_AddStringToObject(tags, "notify", invocation->arguments.operands[0]) != NULL;
-        code = put(notifier, "tags", tags) && is_whole ? EXIT_CODE_OK : no_memory();
+        code = put(notifier, "tags", tags) && is_whole ? EXIT_CODE_OK : complain_no_memory();
     }
     cJSON_Delete(caller);
     return code;

@@ -460,8 +460,7 @@ int resource_put_scope(const struct arguments *arguments, cJSON *document)
     cJSON_DeleteItemFromObjectCaseSensitive(document, "tags");
     if (cJSON_AddObjectToObject(document, "tags") != NULL)
         return EXIT_CODE_OK;
-    complain(NULL, "out of memory");
-    return EXIT_CODE_REFUSED;
+    return complain_no_memory();
 }
 
 /* *ret_is_same: the answer has the ETag `etag`. A dry run has it if nothing would change. */

@@ -187,7 +187,7 @@ static int check(struct invocation *invocation, const char *path)
     if (status != STATUS_OK)
         complain(NULL, "%s", err.message);
     else if (content.has_failed || (answer = describe(path, &info, &summary, &content)) == NULL)
-        complain(NULL, "out of memory");
+        (void)complain_no_memory();
     else
         code = show(invocation, answer);
     cJSON_Delete(answer);

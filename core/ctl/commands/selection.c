@@ -27,12 +27,6 @@ static const struct source {
     [SELECT_APPROVALS] = {"approvals", NULL, "id", NULL, "run that waits for approval"},
 };
 
-static int no_memory(void)
-{
-    complain(NULL, "out of memory");
-    return EXIT_CODE_REFUSED;
-}
-
 static int read_rows(struct invocation *invocation, const struct source *source, cJSON **ret)
 {
     const char *text = arguments_text(&invocation->arguments, "job");
@@ -99,7 +93,7 @@ static int run_with(struct invocation *invocation, enum selection selection, con
     struct job_graph graph;
     int code = EXIT_CODE_OK;
     if (keys == NULL)
-        return no_memory();
+        return complain_no_memory();
     job_graph_init(&graph);
     arguments->operands = keys;
     arguments->operand_count = take_keys(&sources[selection], rows, keys);
@@ -108,7 +102,7 @@ static int run_with(struct invocation *invocation, enum selection selection, con
         code = EXIT_CODE_NOT_FOUND;
     } else if (selection == SELECT_JOBS_TO_DELETE) {
         code = sort_dependents_first(rows, &graph, keys, arguments->operand_count) ? confirm_deletion(arguments)
-                                                                                   : no_memory();
+                                                                                   : complain_no_memory();
     }
     code = code == EXIT_CODE_OK ? run(invocation) : code;
     arguments->operands = given;

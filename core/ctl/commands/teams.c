@@ -84,7 +84,7 @@ static enum status fill(const struct arguments *arguments, cJSON *team, struct e
     for (size_t i = 0; i < sizeof texts / sizeof *texts && done; i++)
         done = put_value(arguments, texts[i][0], texts[i][1], team);
     if (!done)
-        return error_set(err, STATUS_NO_MEMORY, "out of memory");
+        return error_no_memory(err);
     enum status status = put_tags(arguments, "tag", "tags", team, err);
     return status == STATUS_OK ? put_tags(arguments, "node-tag", "node_tags", team, err) : status;
 }

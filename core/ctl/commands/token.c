@@ -15,12 +15,6 @@
 
 static const char collection[] = "tokens";
 
-static int no_memory(void)
-{
-    complain(NULL, "out of memory");
-    return EXIT_CODE_REFUSED;
-}
-
 /* "etl-*, team=backend"; nothing for a token without a scope */
 static void append_scope(struct buffer *out, const char *prefix, const cJSON *tags)
 {
@@ -48,7 +42,7 @@ static int fill(const struct arguments *arguments, cJSON *token)
                 (prefix == NULL || cJSON_AddStringToObject(token, "name_prefix", prefix) != NULL);
     if (done && job_flags_tags(arguments, token, &err) != STATUS_OK)
         return complain_usage("%s", err.message);
-    return done ? EXIT_CODE_OK : no_memory();
+    return done ? EXIT_CODE_OK : complain_no_memory();
 }
 
 /* "token "ci" created: role editor for the jobs team=backend, ends 2027-04-01T00:00:00.000Z (in 89d)" */
@@ -117,7 +111,7 @@ static int create(struct invocation *invocation, const cJSON *token, int file, c
     }
     if (code == EXIT_CODE_OK && file < 0 && invocation->format != FORMAT_TABLE && invocation->format != FORMAT_NAME &&
         cJSON_AddStringToObject(answer, "token", text) == NULL)
-        code = no_memory();
+        code = complain_no_memory();
     show_warnings(NULL, cJSON_GetObjectItemCaseSensitive(answer, "warnings"));
     if (code == EXIT_CODE_OK)
         code = show_created(invocation, answer, file < 0 ? text : NULL);
@@ -130,7 +124,7 @@ static int run_token_create(struct invocation *invocation)
 {
     const char *path = arguments_text(&invocation->arguments, "save");
     cJSON *token = cJSON_CreateObject();
-    int file = -1, code = token != NULL ? fill(&invocation->arguments, token) : no_memory();
+    int file = -1, code = token != NULL ? fill(&invocation->arguments, token) : complain_no_memory();
     if (code == EXIT_CODE_OK && path != NULL) { /* first, because the server shows the token only once */
         file = token_file_create(path);
         code = file >= 0 ? code : EXIT_CODE_REFUSED;

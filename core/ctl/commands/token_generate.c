@@ -51,7 +51,7 @@ static int show(struct invocation *invocation, const char *name, const char *tok
                     cJSON_AddStringToObject(answer, "line", line) != NULL;
         int code = made ? invocation_show(invocation, answer) : EXIT_CODE_REFUSED;
         if (!made)
-            complain(NULL, "out of memory");
+            (void)complain_no_memory();
         cJSON_Delete(answer);
         return code;
     }

@@ -36,15 +36,14 @@ static enum status fill_trigger(const struct arguments *arguments, cJSON *trigge
         done = cJSON_AddTrueToObject(trigger, "force") != NULL;
     if (done && arguments_switch(arguments, "no-dependents", false))
         done = cJSON_AddFalseToObject(trigger, "dependents") != NULL;
-    return done ? STATUS_OK : error_set(err, STATUS_NO_MEMORY, "out of memory");
+    return done ? STATUS_OK : error_no_memory(err);
 }
 
 static int write_trigger(const struct arguments *arguments, struct buffer *body)
 {
     struct error err;
     cJSON *trigger = cJSON_CreateObject();
-    const enum status status =
-        trigger != NULL ? fill_trigger(arguments, trigger, &err) : error_set(&err, STATUS_NO_MEMORY, "out of memory");
+    const enum status status = trigger != NULL ? fill_trigger(arguments, trigger, &err) : error_no_memory(&err);
     if (status == STATUS_OK)
         json_print(body, trigger);
     cJSON_Delete(trigger);
@@ -74,19 +73,13 @@ static int send_trigger(struct invocation *invocation, const char *text, cJSON *
 
 /* --- the runs --- */
 
-static int no_memory(void)
-{
-    complain(NULL, "out of memory");
-    return EXIT_CODE_REFUSED;
-}
-
 /* Takes ownership of `execution`. */
 static int add_run(cJSON *runs, cJSON *execution)
 {
     if (cJSON_AddItemToArray(runs, execution))
         return EXIT_CODE_OK;
     cJSON_Delete(execution);
-    return no_memory();
+    return complain_no_memory();
 }
 
 /* A job that runs on all nodes has one run on each. The answer describes the first and names all; `runs` gets them. */
@@ -95,7 +88,7 @@ static int gather(struct invocation *invocation, const cJSON *answer, cJSON *run
     const cJSON *ids = cJSON_GetObjectItemCaseSensitive(answer, "executions"), *id;
     cJSON *first = cJSON_Duplicate(answer, true);
     if (first == NULL)
-        return no_memory();
+        return complain_no_memory();
     cJSON_DeleteItemFromObjectCaseSensitive(first, "executions");
     int code = add_run(runs, first);
     for (id = ids != NULL && ids->child != NULL ? ids->child->next : NULL; id != NULL && code == EXIT_CODE_OK;
@@ -274,7 +267,7 @@ int follow_runs(struct invocation *invocation, cJSON *answer, const char *what)
         return code;
     }
     runs = cJSON_CreateArray();
-    code = runs == NULL ? no_memory() : gather(invocation, answer, runs);
+    code = runs == NULL ? complain_no_memory() : gather(invocation, answer, runs);
     cJSON_Delete(answer);
     if (code == EXIT_CODE_OK)
         code = wait ? wait_for_all(invocation, runs, what) : show_runs(invocation, runs, what, false);

@@ -76,7 +76,7 @@ static int store(struct invocation *invocation, const char *name, const char *et
     int code = EXIT_CODE_REFUSED;
     if (cJSON_AddStringToObject(document, "value", value) == NULL ||
         cJSON_AddBoolToObject(document, "secret", is_secret) == NULL)
-        complain(NULL, "out of memory");
+        (void)complain_no_memory();
     else
         code = strcmp(arguments->command->name, "set") == 0 ? resource_put_scope(arguments, document) : EXIT_CODE_OK;
     if (code == EXIT_CODE_OK)

@@ -153,10 +153,8 @@ static int diff(struct invocation *invocation, const char *reference, const cJSO
         if (changes != NULL && differences_add(changes, "", before, after) &&
             add_secrets(changes, versions, from, to)) {
             code = show_changes(invocation, answer, from, to);
-        } else {
-            complain(NULL, "out of memory");
-            code = EXIT_CODE_REFUSED;
-        }
+        } else
+            code = complain_no_memory();
     }
     cJSON_Delete(before);
     cJSON_Delete(after);

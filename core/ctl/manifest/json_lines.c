@@ -44,14 +44,14 @@ static enum status add_line(cJSON *lines, const char *at, size_t size, uint32_t 
     if (cJSON_AddItemToArray(lines, json))
         return STATUS_OK;
     cJSON_Delete(json);
-    return error_set(err, STATUS_NO_MEMORY, "out of memory");
+    return error_no_memory(err);
 }
 
 enum status json_lines_parse(const char *text, size_t size, const char *label, cJSON **ret, struct error *err)
 {
     size_t at = 0;
     cJSON *lines = cJSON_CreateArray();
-    enum status status = lines != NULL ? STATUS_OK : error_set(err, STATUS_NO_MEMORY, "out of memory");
+    enum status status = lines != NULL ? STATUS_OK : error_no_memory(err);
     for (uint32_t line = 1; status == STATUS_OK && at < size; line++) {
         size_t length = line_size(text + at, size - at);
         if (!is_blank(text + at, length))

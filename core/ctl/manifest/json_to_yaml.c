@@ -116,7 +116,7 @@ enum status json_to_yaml(const cJSON *value, struct buffer *out, struct error *e
 {
     yaml_emitter_t emitter;
     if (!yaml_emitter_initialize(&emitter))
-        return error_set(err, STATUS_NO_MEMORY, "out of memory");
+        return error_no_memory(err);
     yaml_emitter_set_output(&emitter, write_chunk, out);
     yaml_emitter_set_unicode(&emitter, 1);
     yaml_emitter_set_width(&emitter, -1);
@@ -127,7 +127,7 @@ enum status json_to_yaml(const cJSON *value, struct buffer *out, struct error *e
     else if (!done && emitter.error == YAML_EMITTER_ERROR)
         status = error_set(err, STATUS_INTERNAL, "YAML: %s", emitter.problem);
     else if (!done)
-        status = error_set(err, STATUS_NO_MEMORY, "out of memory");
+        status = error_no_memory(err);
     yaml_emitter_delete(&emitter);
     return status;
 }

@@ -21,11 +21,6 @@
 
 enum { READ_SIZE = 64 * 1024, ARENA_VALUES_MIN = 100000 };
 
-static enum status no_memory(struct error *err)
-{
-    return error_set(err, STATUS_NO_MEMORY, "out of memory");
-}
-
 /* Writes "file:line", or "file" if the line is unknown. */
 static void place_of(const char *file, const cJSON *value, char *out, size_t out_size)
 {
@@ -51,7 +46,7 @@ static enum status add_item(struct manifest *manifest, enum kind kind, const cha
     char place[MANIFEST_LABEL_SIZE / 2];
     cJSON *written = cJSON_GetObjectItemCaseSensitive(json, "name");
     if (written != NULL && !scalar_make_text(written)) /* a name such as 2024 */
-        return no_memory(err);
+        return error_no_memory(err);
     scalar_make_bool(
         cJSON_GetObjectItemCaseSensitive(json, "enabled")); /* servers of version 0.1 do not accept the text "True" */
     const char *name = member_string(json, "name");
@@ -68,7 +63,7 @@ static enum status add_item(struct manifest *manifest, enum kind kind, const cha
         return error_no_memory(err);
     char *label = make_label(place, kind, name);
     if (label == NULL)
-        return no_memory(err);
+        return error_no_memory(err);
     manifest->items[manifest->count++] =
         (struct manifest_item){.kind = kind, .json = json, .file = file, .label = label};
     return STATUS_OK;
@@ -180,7 +175,7 @@ static enum status parse_json(const char *text, size_t size, const char *label, 
     }
     cJSON_Delete(documents);
     cJSON_Delete(json);
-    return no_memory(err);
+    return error_no_memory(err);
 }
 
 /* A large tree gets an arena, which manifest_deinit frees. */
@@ -197,7 +192,7 @@ static enum status parse_bounded_json(struct manifest *manifest, const char *tex
         return parse_json(text, size, label, ret, err);
     struct json_arena *arena = json_arena_begin(manifest->arena, found.values, size);
     if (arena == NULL)
-        return no_memory(err);
+        return error_no_memory(err);
     const enum status status = parse_json(text, size, label, ret, err);
     json_arena_end();
     manifest->arena = status == STATUS_OK ? arena : json_arena_free(arena);
@@ -224,13 +219,13 @@ enum status manifest_add(struct manifest *manifest, const char *text, size_t siz
     if (text_is_utf16(text, size))
         return error_set(err, STATUS_MALFORMED, "%s: this is UTF-16; save the file as UTF-8", label);
     if (manifest->files == NULL && (manifest->files = cJSON_CreateArray()) == NULL)
-        return no_memory(err);
+        return error_no_memory(err);
     enum status status = parse_text(manifest, content.data, content.size, label, &documents, err);
     if (status != STATUS_OK)
         return status;
     if (!cJSON_AddItemToArray(manifest->files, documents)) {
         cJSON_Delete(documents);
-        return no_memory(err);
+        return error_no_memory(err);
     }
     cJSON_ArrayForEach(document, documents) {
         status = add_document(manifest, label, document, err);
@@ -250,7 +245,7 @@ static enum status read_input(struct buffer *out, struct error *err)
     for (;;) {
         char *at = buffer_reserve(out, READ_SIZE);
         if (at == NULL)
-            return out->failed == STATUS_NO_MEMORY ? no_memory(err) : out->failed;
+            return out->failed == STATUS_NO_MEMORY ? error_no_memory(err) : out->failed;
         ssize_t got = read(STDIN_FILENO, at, READ_SIZE);
         if (got < 0 && errno == EINTR)
             continue;
@@ -320,7 +315,7 @@ static enum status index_names(struct manifest *manifest, struct error *err)
         if (earlier != NULL)
             return error_set(err, STATUS_INVALID, "%s: the same name as %s", item->label, earlier->label);
         if (map_put(names, name, strlen(name), item, NULL) != STATUS_OK)
-            return no_memory(err);
+            return error_no_memory(err);
     }
     return manifest_sort(manifest, NULL, NULL, err);
 }

@@ -10,11 +10,6 @@
 
 enum { CYCLE_NAMES_SHOWN = 8 };
 
-static enum status no_memory(struct error *err)
-{
-    return error_set(err, STATUS_NO_MEMORY, "out of memory");
-}
-
 static struct manifest_item *find(const struct manifest *manifest, enum kind kind, const char *name)
 {
     return name != NULL ? map_get(&manifest->names[kind], name, strlen(name)) : NULL;
@@ -45,7 +40,7 @@ static enum status build_graph(const struct manifest *manifest, manifest_lookup 
         done = define(graph, node->name, job);
         cJSON_Delete(job);
     }
-    return done ? STATUS_OK : no_memory(err);
+    return done ? STATUS_OK : error_no_memory(err);
 }
 
 /* Each job with has_cycle has such a parent. */
@@ -123,7 +118,7 @@ enum status manifest_sort(struct manifest *manifest, manifest_lookup lookup, voi
     struct manifest_item *sorted = calloc(manifest->count + 1, sizeof *sorted);
     struct job_graph graph;
     job_graph_init(&graph);
-    const enum status status = sorted != NULL ? build_graph(manifest, lookup, arg, &graph, err) : no_memory(err);
+    const enum status status = sorted != NULL ? build_graph(manifest, lookup, arg, &graph, err) : error_no_memory(err);
     if (sorted != NULL && status == STATUS_OK)
         copy_sorted(manifest, &graph, sorted);
     job_graph_deinit(&graph);
@@ -137,7 +132,7 @@ enum status manifest_sort(struct manifest *manifest, manifest_lookup lookup, voi
         struct manifest_item *item = &manifest->items[i];
         const char *name = member_string(item->json, "name");
         if (map_put(&manifest->names[item->kind], name, strlen(name), item, NULL) != STATUS_OK)
-            return no_memory(err);
+            return error_no_memory(err);
     }
     return STATUS_OK;
 }
@@ -196,7 +191,7 @@ enum status manifest_cut_references(const struct manifest *manifest, const struc
         *ret = job;
     else
         cJSON_Delete(job);
-    return done ? STATUS_OK : no_memory(err);
+    return done ? STATUS_OK : error_no_memory(err);
 }
 
 /* The server stores a single reference as a list. */

@@ -99,7 +99,7 @@ static enum status write_body(const struct item_request *what, unsigned remedies
     if (status != STATUS_OK)
         return status;
     if (json == NULL && (json = cJSON_Duplicate(what->item->json, true)) == NULL)
-        return error_set(err, STATUS_NO_MEMORY, "out of memory");
+        return error_no_memory(err);
     if (what->item->kind == KIND_JOB)
         job_file_drop_enabled(json);
     if (what->item->kind == KIND_JOB && !name_changing(what, remedies, json))

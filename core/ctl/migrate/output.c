@@ -37,7 +37,7 @@ enum status migration_append_yaml(const struct migration *migration, struct buff
         cJSON *list = cJSON_CreateArray();
         if (list == NULL || !cJSON_AddItemReferenceToArray(list, job->json)) {
             cJSON_Delete(list);
-            return error_set(err, STATUS_NO_MEMORY, "out of memory");
+            return error_no_memory(err);
         }
         buffer_append_char(out, '\n');
         buffer_append(out, job->comments.data, job->comments.size);
@@ -148,7 +148,7 @@ static int show_json_file(struct invocation *invocation, const struct migration 
     if (done)
         show_json(answer, &invocation->out);
     else
-        complain(NULL, "out of memory");
+        (void)complain_no_memory();
     cJSON_Delete(answer);
     return done ? EXIT_CODE_OK : EXIT_CODE_REFUSED;
 }

@@ -78,7 +78,7 @@ static enum status start(const char *path, int *ret_code, struct error *err)
     if (size < 0 || (size_t)size >= sizeof command)
         return error_set(err, STATUS_INVALID, "the command of the editor is too long");
     if (setenv(file_variable, path, 1) != 0)
-        return error_set(err, STATUS_NO_MEMORY, "out of memory");
+        return error_no_memory(err);
     int state = system(command); /* ignores SIGINT meanwhile: it is for the editor */
     *ret_code = state == -1 || !WIFEXITED(state) ? -1 : WEXITSTATUS(state);
     if (*ret_code == NOT_FOUND_CODE)

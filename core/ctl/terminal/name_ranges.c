@@ -139,7 +139,7 @@ static enum status add_name(struct expansion *expansion, const char *name)
     if (++expansion->count > NAME_RANGES_NAMES_MAX)
         return error_set(expansion->err, STATUS_INVALID, "more than %d names", NAME_RANGES_NAMES_MAX);
     if (!cJSON_AddItemToArray(expansion->names, cJSON_CreateString(name)))
-        return error_set(expansion->err, STATUS_NO_MEMORY, "out of memory");
+        return error_no_memory(expansion->err);
     return STATUS_OK;
 }
 
@@ -205,7 +205,7 @@ enum status name_ranges_expand(const char *text, cJSON *names, struct error *err
             return error_set(err, STATUS_INVALID, "\"%s\" has an empty name", text);
         char *item = strndup(at, size);
         if (item == NULL)
-            return error_set(err, STATUS_NO_MEMORY, "out of memory");
+            return error_no_memory(err);
         if (strcspn(item, "[") + strlen(strchrnul(item, ']')) >= NAME_SIZE)
             status = error_set(err, STATUS_INVALID, "\"%.40s...\" is longer than any name", item);
         else

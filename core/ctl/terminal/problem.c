@@ -92,6 +92,12 @@ void complain_lines(const struct buffer *lines)
     buffer_deinit(&out);
 }
 
+int complain_no_memory(void)
+{
+    complain(NULL, "out of memory");
+    return EXIT_CODE_REFUSED;
+}
+
 int complain_usage(const char *format, ...)
 {
     char text[USAGE_TEXT_MAX];

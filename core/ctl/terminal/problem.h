@@ -22,6 +22,7 @@ void complain_lines(const struct buffer *lines); /* as complain for each line; t
 /* Until it gets NULL, all messages are appended to `sink` instead. */
 void complain_into(struct buffer *sink);
 int complain_error(const char *prefix, const struct error *err); /* returns the matching exit code */
+int complain_no_memory(void);                                    /* returns EXIT_CODE_REFUSED */
 int complain_usage(const char *format, ...) __attribute__((format(printf, 1, 2)));
 
 /* Reports a response that is not 2xx, from its problem document if it has one. Names fields of a job by the flags that

@@ -90,7 +90,7 @@ enum status protocol_session_new(const struct protocol_context *context, const s
         SSL_set_app_data(session->ssl, &session->identity) != 1) {
         BIO_free(bio);
         protocol_session_free(session);
-        return error_set(err, STATUS_NO_MEMORY, "out of memory");
+        return error_no_memory(err);
     }
     session->identity = context->identity;
     BIO_set_data(bio, session);

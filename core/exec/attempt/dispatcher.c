@@ -475,7 +475,7 @@ enum status dispatcher_new(const struct dispatcher_config *config, struct dispat
 {
     struct dispatcher *dispatcher = calloc(1, sizeof *dispatcher);
     if (dispatcher == NULL)
-        return error_set(err, STATUS_NO_MEMORY, "out of memory");
+        return error_no_memory(err);
     if (config->component->kind != CHRONOS_KIND_EXECUTOR) {
         free(dispatcher);
         return error_set(err, STATUS_MISUSE, "component \"%s\" is not an executor", config->component->id);

@@ -115,7 +115,7 @@ static enum status store(struct resolving *r, cJSON *item, struct error *err)
     if (r->text.failed == STATUS_TOO_LARGE || r->value.failed == STATUS_TOO_LARGE)
         return error_set(err, STATUS_TOO_LARGE, "the parameters are larger than %d bytes", PLUGIN_PARAMS_BYTES_MAX);
     if (r->text.failed || r->value.failed || cJSON_SetValuestring(item, r->value.data) == NULL)
-        return error_set(err, STATUS_NO_MEMORY, "out of memory");
+        return error_no_memory(err);
     return STATUS_OK;
 }
 

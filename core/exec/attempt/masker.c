@@ -47,7 +47,7 @@ enum status masker_new(struct text_set *secrets, struct masker **ret, struct err
         return status == STATUS_TOO_LARGE
                    ? error_set(err, status, "the secrets have more than %d MiB in all their encodings; use fewer",
                                RUN_SECRETS_BYTES_MAX >> 20)
-                   : error_set(err, STATUS_NO_MEMORY, "out of memory");
+                   : error_no_memory(err);
     }
     text_set_seal(secrets);
     masker->secrets = *secrets;

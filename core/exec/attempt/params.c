@@ -122,7 +122,7 @@ static enum status resolve_json(const struct plugin_schema *schema, const struct
     if (!json_references_exist(schema, *own != NULL ? *own : attempt->job->config))
         return STATUS_OK;
     if (*own == NULL && (*own = cJSON_Duplicate(attempt->job->config, true)) == NULL)
-        return error_set(err, STATUS_NO_MEMORY, "out of memory");
+        return error_no_memory(err);
     return json_references_resolve(schema, *own, resolver, err);
 }
 

@@ -206,8 +206,8 @@ static enum status describe(struct isolated_file *file, const struct wire_file *
     buffer_init(&frame, PLUGIN_FRAME_MAX);
     wire_begin(&frame, WIRE_DESCRIBE);
     wire_put_file(&frame, given);
-    enum status status = wire_end(&frame) ? ask(slash != NULL ? slash + 1 : given->path, &frame, &question)
-                                          : error_set(err, STATUS_NO_MEMORY, "out of memory");
+    enum status status =
+        wire_end(&frame) ? ask(slash != NULL ? slash + 1 : given->path, &frame, &question) : error_no_memory(err);
     buffer_deinit(&frame);
     return status == STATUS_OK || question.has_returned ? status : error_wrap(err, "plugin %.200s", given->path);
 }
@@ -223,7 +223,7 @@ enum status isolated_file_read(const char *directory, const char *path, const ch
     }
     if (file == NULL || file->components == NULL || (sha256 != NULL && file->sha256 == NULL)) {
         isolated_file_free(file);
-        return error_set(err, STATUS_NO_MEMORY, "out of memory");
+        return error_no_memory(err);
     }
     enum status status = describe(file, &given, err);
     if (status != STATUS_OK) {

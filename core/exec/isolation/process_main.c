@@ -125,7 +125,7 @@ static void describe(struct reader *body)
         if (wire_end(&frame))
             process_messages_send(&host.link, &frame);
         else
-            status = error_set(&err, STATUS_NO_MEMORY, "out of memory");
+            status = error_no_memory(&err);
     }
     buffer_deinit(&frame);
     answer_status(WIRE_DESCRIBE, status, 0, &err);

@@ -66,7 +66,7 @@ static enum status listener_start(struct http_server *server, int fd, const char
     char *path = unix_path != NULL ? strdup(unix_path) : NULL;
     enum status status = STATUS_OK;
     if (listener == NULL || (unix_path != NULL && path == NULL))
-        status = error_set(err, STATUS_NO_MEMORY, "out of memory");
+        status = error_no_memory(err);
     else if (listen(fd, LISTEN_BACKLOG) != 0)
         status = listen_failed(where, errno, err);
     int failed = status == STATUS_OK ? uv_poll_init(server->config.loop, &listener->poll, fd) : 0;

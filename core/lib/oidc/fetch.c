@@ -114,7 +114,7 @@ enum status fetch(const struct fetch *request, struct buffer *out, struct error 
     struct curl_slist *headers = make_headers(request);
     enum status status = STATUS_OK;
     if (curl == NULL || headers == NULL) {
-        status = error_set(err, STATUS_NO_MEMORY, "out of memory");
+        status = error_no_memory(err);
     } else {
         prepare(curl, request, headers, out, why);
         CURLcode code = curl_easy_perform(curl);

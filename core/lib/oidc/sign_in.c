@@ -22,7 +22,7 @@ enum status oidc_discover(const struct oidc_client *client, struct metadata *ret
     buffer_append_string(&url, "/.well-known/openid-configuration");
     enum status status =
         url.failed != STATUS_OK
-            ? error_set(err, STATUS_NO_MEMORY, "out of memory")
+            ? error_no_memory(err)
             : fetch(&(struct fetch){.url = url.data, .is_cancelled = client->is_cancelled}, &answer, err);
     if (status == STATUS_UNAUTHENTICATED)
         status = err->code = STATUS_PROVIDER_FAILED; /* no user was refused yet */
@@ -126,7 +126,7 @@ static enum status exchange(const struct oidc_client *client, const struct metad
     fetch_escape(&name, client->id);
     fetch_escape(&secret, client->secret);
     enum status status = form.failed != STATUS_OK || name.failed != STATUS_OK || secret.failed != STATUS_OK
-                             ? error_set(err, STATUS_NO_MEMORY, "out of memory")
+                             ? error_no_memory(err)
                              : ask(&(struct fetch){.url = metadata->token_endpoint,
                                                    .form = form.data,
                                                    .username = in_header ? name.data : NULL,
@@ -193,7 +193,7 @@ enum status oidc_identify(const struct oidc_client *client, const struct metadat
         access[strcspn(access, "\r\n")] == '\0')
         status = read_userinfo(client, metadata, access, claims, has_groups, &more, err);
     if (status == STATUS_OK && !identity_of(claims, more, client->groups_claim, ret))
-        status = error_set(err, STATUS_NO_MEMORY, "out of memory");
+        status = error_no_memory(err);
     cJSON_Delete(tokens);
     cJSON_Delete(claims);
     cJSON_Delete(more);

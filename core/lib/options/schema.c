@@ -172,7 +172,7 @@ static enum status parse_choices(struct schema_option *option, bool *ret_valid, 
     option->choices_text = strdup(option->limits);
     option->choices = calloc(count + 1, sizeof *option->choices);
     if (!option->choices_text || !option->choices)
-        return error_set(err, STATUS_NO_MEMORY, "out of memory");
+        return error_no_memory(err);
     char *at = option->choices_text;
     bool valid = true;
     for (size_t i = 0; i < count; i++) {
@@ -232,7 +232,7 @@ static enum status parse_default(struct schema_option *option, struct error *err
     if (default_is_text(option)) {
         option->default_value = cJSON_CreateString(option->def);
         if (!option->default_value)
-            return error_set(err, STATUS_NO_MEMORY, "out of memory");
+            return error_no_memory(err);
     } else if (json_parse(option->def, strlen(option->def), &option->default_value, err) != STATUS_OK) {
         err->code = STATUS_MISUSE;
         return error_wrap(err, "its default");
@@ -318,7 +318,7 @@ static enum status copy_text(const char *what, const char *text, char **out, str
     if (size > PLUGIN_TEXT_MAX || !utf8_valid(text, size, NULL))
         return error_set(err, STATUS_MISUSE, "its %s is not UTF-8 of at most %d bytes", what, PLUGIN_TEXT_MAX);
     *out = strdup(text);
-    return *out ? STATUS_OK : error_set(err, STATUS_NO_MEMORY, "out of memory");
+    return *out ? STATUS_OK : error_no_memory(err);
 }
 
 static enum status copy_texts(struct schema_option *option, const struct chronos_option *from, struct error *err)
@@ -341,7 +341,7 @@ static enum status read_option(const struct plugin_schema *schema, struct schema
         option->member = dot ? dot + 1 : option->name;
     }
     if (!option->name || !option->key)
-        return error_set(err, STATUS_NO_MEMORY, "out of memory");
+        return error_no_memory(err);
     option->type = from->type;
     option->flags = from->flags;
     enum status status = check_flags(option, err);
@@ -384,11 +384,11 @@ enum status plugin_schema_new(const struct chronos_option *options, uint32_t cou
         schema->options = calloc(count, sizeof *schema->options);
     if (!schema || (count && !schema->options)) {
         free(schema);
-        return error_set(err, STATUS_NO_MEMORY, "out of memory");
+        return error_no_memory(err);
     }
     enum status status = read_all(schema, options, count, stride, err);
     if (status == STATUS_OK && !schema_note_masked(schema))
-        status = error_set(err, STATUS_NO_MEMORY, "out of memory");
+        status = error_no_memory(err);
     if (status != STATUS_OK) {
         plugin_schema_free(schema);
         return status;

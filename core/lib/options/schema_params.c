@@ -157,7 +157,7 @@ static enum status add_param(struct builder *b, const struct schema_option *opti
     if (b->text.failed == STATUS_TOO_LARGE)
         return error_set(b->err, STATUS_TOO_LARGE, "the parameters are larger than %d bytes", PLUGIN_PARAMS_BYTES_MAX);
     if (b->text.failed || b->drafts.failed)
-        return error_set(b->err, STATUS_NO_MEMORY, "out of memory");
+        return error_no_memory(b->err);
     return STATUS_OK;
 }
 
@@ -236,7 +236,7 @@ static enum status finish(struct builder *b, struct plugin_params *ret)
         return error_set(b->err, b->text.failed, "the parameters are too large");
     struct chronos_param *items = count ? calloc(count, sizeof *items) : NULL;
     if (count && !items)
-        return error_set(b->err, STATUS_NO_MEMORY, "out of memory");
+        return error_no_memory(b->err);
     char *memory = count ? buffer_steal(&b->text, NULL) : NULL;
     for (size_t i = 0; i < count; i++) {
         struct draft draft;

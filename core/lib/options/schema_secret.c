@@ -70,7 +70,7 @@ static enum status append_file(int fd, struct buffer *out, struct error *err)
         return error_set(err, STATUS_INVALID, "not a regular file");
     char *data = malloc(PLUGIN_SECRET_MAX + 1);
     if (!data)
-        return error_set(err, STATUS_NO_MEMORY, "out of memory");
+        return error_no_memory(err);
     size_t size = 0;
     enum status status = read_secret(fd, data, &size, err);
     if (status == STATUS_OK && text_is_utf16(data, size))

@@ -26,16 +26,11 @@ static enum status refuse(struct unmasking *u)
                            "\"" PLUGIN_SECRET_MASK "\" keeps a stored value, but none is stored here; write the value");
 }
 
-static enum status no_memory(struct unmasking *u)
-{
-    return error_set(u->err, STATUS_NO_MEMORY, "out of memory");
-}
-
 static enum status replace(struct unmasking *u, cJSON *value, const char *text)
 {
     if (u->first_kept[0] == '\0')
         memcpy(u->first_kept, u->at.text, u->at.size + 1);
-    return cJSON_SetValuestring(value, text) != NULL ? STATUS_OK : no_memory(u);
+    return cJSON_SetValuestring(value, text) != NULL ? STATUS_OK : error_no_memory(u->err);
 }
 
 static bool is_as_shown(struct unmasking *u, const char *text, const char *stored, enum mask_rule rule)
@@ -169,7 +164,7 @@ static enum status restore_map(struct unmasking *u, cJSON *value, const cJSON *s
         if (status == STATUS_OK)
             status = map_put(&names, element->string, strlen(element->string), element, NULL);
     if (status != STATUS_OK)
-        status = no_memory(u);
+        status = error_no_memory(u->err);
     cJSON_ArrayForEach(element, value) {
         if (status != STATUS_OK)
             break;
@@ -203,7 +198,7 @@ static enum status restore_entries(struct unmasking *u, cJSON *value, const cJSO
     for (cJSON *old = beside; old != NULL && status == STATUS_OK; old = old->next) {
         const char *name = mask_entry_name(old);
         if (name != NULL && map_put(&names, name, strlen(name), old, NULL) != STATUS_OK)
-            status = no_memory(u);
+            status = error_no_memory(u->err);
     }
     for (cJSON *entry = value->child; entry != NULL && status == STATUS_OK; entry = entry->next) {
         status = restore_element(u, entry, schema_pointer_push_index(&u->at, index++),

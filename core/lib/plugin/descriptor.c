@@ -243,7 +243,7 @@ static enum status read_component(const struct chronos_plugin *plugin, const str
     memcpy(&from, given, given->struct_size < sizeof from ? given->struct_size : sizeof from);
     struct plugin_component *component = calloc(1, sizeof *component);
     if (!component)
-        return error_set(err, STATUS_NO_MEMORY, "out of memory");
+        return error_no_memory(err);
     *component = (struct plugin_component){.id = from.id,
                                            .summary = from.summary,
                                            .shorthand = from.shorthand,
@@ -328,7 +328,7 @@ enum status plugin_descriptor_read(const struct chronos_plugin *descriptor, cons
         return status;
     struct plugin_component **components = calloc(count, sizeof *components);
     if (!components)
-        return error_set(err, STATUS_NO_MEMORY, "out of memory");
+        return error_no_memory(err);
     status = read_components(descriptor, path, count, components, err);
     if (status != STATUS_OK) {
         free(components);

@@ -84,7 +84,7 @@ enum status plugin_extensions_init(struct plugin_extensions *extensions, int32_t
     if (kind != CHRONOS_KIND_EXECUTOR)
         return STATUS_OK;
     extensions->spawn = plugin_spawn_new();
-    return extensions->spawn ? STATUS_OK : error_set(err, STATUS_NO_MEMORY, "out of memory");
+    return extensions->spawn ? STATUS_OK : error_no_memory(err);
 }
 
 void plugin_extensions_deinit(struct plugin_extensions *extensions)

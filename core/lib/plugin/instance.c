@@ -33,7 +33,7 @@ static enum status keep_values(struct plugin_host_data *data, struct error *err)
     uint32_t count = data->params.count;
     data->values = count ? calloc(count, sizeof *data->values) : NULL;
     if (count && !data->values)
-        return error_set(err, STATUS_NO_MEMORY, "out of memory");
+        return error_no_memory(err);
     for (uint32_t i = 0; i < count; i++) {
         const struct chronos_param *param = &data->params.items[i];
         data->values[i] = (struct plugin_config_value){
@@ -83,7 +83,7 @@ static enum status data_new(const struct plugin_component *component, const char
     if (!data || !kept_label) {
         free(kept_label);
         free(data);
-        return error_set(err, STATUS_NO_MEMORY, "out of memory");
+        return error_no_memory(err);
     }
     data->component = component;
     data->label = kept_label;
@@ -235,7 +235,7 @@ static enum status instance_begin(const struct plugin_component *component, cons
 {
     struct plugin_instance *instance = calloc(1, sizeof *instance);
     if (!instance)
-        return error_set(err, STATUS_NO_MEMORY, "out of memory");
+        return error_no_memory(err);
     instance->component = component;
     enum status status = data_new(component, label, clock, sink, &instance->data, err);
     if (status != STATUS_OK) {

@@ -223,7 +223,7 @@ static enum status digest_file(int fd, unsigned char out[SHA256_SIZE], struct er
     char *block = malloc(HASH_BLOCK_SIZE);
     enum status status;
     if (!context || !block)
-        status = error_set(err, STATUS_NO_MEMORY, "out of memory");
+        status = error_no_memory(err);
     else if (EVP_DigestInit_ex(context, EVP_sha256(), NULL) != 1)
         status = error_set(err, STATUS_INTERNAL, "SHA-256 is not available");
     else
@@ -266,7 +266,7 @@ enum status plugin_file_open(const char *directory, const char *file, const char
         status = check_pin(fd, sha256, err);
     char *kept = status == STATUS_OK ? strdup(path) : NULL;
     if (status == STATUS_OK && !kept)
-        status = error_set(err, STATUS_NO_MEMORY, "out of memory");
+        status = error_no_memory(err);
     if (status != STATUS_OK) {
         if (fd >= 0)
             close(fd);

@@ -20,7 +20,7 @@ enum status plugin_registry_new(struct plugin_registry **ret, struct error *err)
 {
     struct plugin_registry *registry = calloc(1, sizeof *registry);
     if (!registry)
-        return error_set(err, STATUS_NO_MEMORY, "out of memory");
+        return error_no_memory(err);
     *ret = registry;
     return STATUS_OK;
 }

@@ -83,7 +83,7 @@ static enum status set_up_checksums(struct store *store, uint64_t max_value, str
     }
     store->sealed = malloc(sizeof *store->sealed);
     if (!store->sealed)
-        return error_set(err, STATUS_NO_MEMORY, "out of memory");
+        return error_no_memory(err);
     buffer_init(store->sealed, (size_t)max_value);
     return STATUS_OK;
 }
@@ -266,7 +266,7 @@ enum status store_open(const struct plugin_component *backend, const char *label
         return error_set(err, STATUS_MISUSE, "component \"%s\" is not a storage", backend->id);
     struct store *store = calloc(1, sizeof *store);
     if (!store)
-        return error_set(err, STATUS_NO_MEMORY, "out of memory");
+        return error_no_memory(err);
     const struct plugin_sink sink = {.failed = on_failed, .arg = store};
     enum status status = plugin_instance_new(backend, label, config, clock, &sink, &store->instance, err);
     if (status == STATUS_OK) {

@@ -218,7 +218,7 @@ static enum status open_with(const struct key *key, const char *context, struct 
     const size_t plain_size = size - NONCE_SIZE - TAG_SIZE;
     enum status status = STATUS_OK;
     if (bytes == NULL)
-        status = error_set(err, STATUS_NO_MEMORY, "out of memory");
+        status = error_no_memory(err);
     else if (!is_base64 || size < NONCE_SIZE + TAG_SIZE)
         status = error_set(err, STATUS_CORRUPT, "the text is not encrypted");
     else if ((at = (uint8_t *)buffer_reserve(out, plain_size)) == NULL)

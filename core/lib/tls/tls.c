@@ -490,7 +490,7 @@ enum status tls_session_receive(struct tls_session *session, struct bytes receiv
     assert(received.size <= RECEIVE_MAX && !session->failed);
     *ret_ended = false;
     if (received.size > 0 && BIO_write(session->in, received.data, (int)received.size) != (int)received.size)
-        return error_set(err, STATUS_NO_MEMORY, "out of memory");
+        return error_no_memory(err);
     enum status status = STATUS_OK;
     while (more && status == STATUS_OK)
         status = step(session, plain, &more, ret_ended, err);

@@ -203,7 +203,7 @@ enum status peer_new(struct transport *transport, const struct transport_peer *c
         return error_set(err, STATUS_INVALID, "\"%s\" is not an address: %s", config->address, wrong);
     struct peer *peer = calloc(1, sizeof *peer);
     if (peer == NULL)
-        return error_set(err, STATUS_NO_MEMORY, "out of memory");
+        return error_no_memory(err);
     *peer = (struct peer){.transport = transport,
                           .id = config->id,
                           .is_invited = config->is_invited,

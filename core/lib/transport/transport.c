@@ -68,7 +68,7 @@ enum status transport_new(const struct transport_config *config, struct transpor
     assert(config->self.node != 0 && config->self.name[0] != '\0');
     struct transport *transport = calloc(1, sizeof *transport);
     if (transport == NULL)
-        return error_set(err, STATUS_NO_MEMORY, "out of memory");
+        return error_no_memory(err);
     transport->config = *config;
     if (config->handshake_ms == 0)
         transport->config.handshake_ms = HANDSHAKE_MS;

@@ -245,7 +245,7 @@ enum status acceptor_start(const struct acceptor_config *config, struct acceptor
 {
     struct acceptor *a = calloc(1, sizeof *a);
     if (a == NULL)
-        return error_set(err, STATUS_NO_MEMORY, "out of memory");
+        return error_no_memory(err);
     a->config = *config;
     a->event_fd = eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK);
     (void)pthread_mutex_init(&a->mutex, NULL);

@@ -295,7 +295,7 @@ enum status agent_server_new(const struct agent_server_config *config, struct ag
     struct agent_server *server = calloc(1, sizeof *server);
     if (server == NULL || uv_async_init(config->loop, &server->wakeup, on_wakeup) != 0) {
         free(server);
-        return error_set(err, STATUS_NO_MEMORY, "out of memory");
+        return error_no_memory(err);
     }
     server->config = *config;
     server->started_stamp_ms = INT64_MAX;

@@ -150,7 +150,7 @@ enum status backup_command_run(const struct backup_command *command, int *ret_co
     if (variables == NULL) {
         (void)close(pipes[0]);
         (void)close(pipes[1]);
-        return error_set(err, STATUS_NO_MEMORY, "out of memory");
+        return error_no_memory(err);
     }
     int code = spawn(command, variables, pipes[1], &watching.pid);
     free(variables);

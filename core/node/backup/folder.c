@@ -59,7 +59,7 @@ static enum status copy(int from, const char *source, struct file_draft *to, con
                         struct error *err)
 {
     char *piece = malloc(PIECE_SIZE);
-    enum status status = piece != NULL ? STATUS_OK : error_set(err, STATUS_NO_MEMORY, "out of memory");
+    enum status status = piece != NULL ? STATUS_OK : error_no_memory(err);
     uint64_t copied = 0;
     while (status == STATUS_OK) {
         ssize_t got = read(from, piece, PIECE_SIZE);

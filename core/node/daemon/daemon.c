@@ -613,7 +613,7 @@ enum status daemon_run(const struct config *config, const struct config_sources 
         keys = keyring_new();
     node.keys = keys;
     if (status == STATUS_OK && keys == NULL)
-        status = error_set(err, STATUS_NO_MEMORY, "out of memory");
+        status = error_no_memory(err);
     if (status == STATUS_OK)
         status = checks_secret_keys(config, report, arg, node.keys, err);
     if (status == STATUS_OK)

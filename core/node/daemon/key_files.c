@@ -45,7 +45,7 @@ static enum status read_secret_keys(const char *path, struct key_files *ret)
 {
     ret->keys = keyring_new();
     if (ret->keys == NULL)
-        return error_set(&ret->err, STATUS_NO_MEMORY, "out of memory");
+        return error_no_memory(&ret->err);
     enum status status = keyring_load(ret->keys, path, &ret->err);
     if (status == STATUS_OK)
         warn_of_open_secret_keys(path);

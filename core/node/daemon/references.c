@@ -61,7 +61,7 @@ enum status references_guard(const struct config *config, const char *file, stru
         reference_guard_add(allowed[0] == '/' ? &guard.allowed_paths : &guard.allowed_names, allowed);
     }
     if (guard.own_paths.failed || guard.own_names.failed || guard.allowed_paths.failed || guard.allowed_names.failed)
-        return error_set(err, STATUS_NO_MEMORY, "out of memory");
+        return error_no_memory(err);
     plugin_secret_resolver_jobs.arg = &guard;
     return STATUS_OK;
 }

@@ -21,7 +21,7 @@ enum status checks_read_tokens(const struct config *config, struct tokens **ret,
 {
     *ret = config->auth.enabled && config->auth.tokens_file == NULL ? tokens_none() : NULL;
     if (*ret == NULL && config->auth.enabled && config->auth.tokens_file == NULL)
-        return error_set(err, STATUS_NO_MEMORY, "out of memory");
+        return error_no_memory(err);
     if (*ret != NULL || !config->auth.enabled || tokens_load(config->auth.tokens_file, ret, err) == STATUS_OK)
         return STATUS_OK;
     return error_wrap(err, "auth.tokens_file");
@@ -183,8 +183,7 @@ enum status checks_all(const struct config *config, config_report report, void *
     struct plugins plugins;
     struct tokens *tokens;
     struct keyring *keys = keyring_new();
-    enum status keys_status = keys != NULL ? checks_secret_keys(config, report, arg, keys, err)
-                                           : error_set(err, STATUS_NO_MEMORY, "out of memory");
+    enum status keys_status = keys != NULL ? checks_secret_keys(config, report, arg, keys, err) : error_no_memory(err);
     keyring_free(keys);
     enum status security = checks_security(config, report, arg, err),
                 shell = checks_shell(config, false, report, arg, err);

@@ -66,7 +66,7 @@ static enum status put_job(struct dump *dump, struct json_writer *w, struct byte
     cJSON *document = NULL;
     status = json_parse(job.document.data, job.document.size, &document, &dump->err);
     if (status == STATUS_OK && !masks_apply(dump->registry, document, PLUGIN_READER_KNOWN))
-        status = error_set(&dump->err, STATUS_NO_MEMORY, "out of memory");
+        status = error_no_memory(&dump->err);
     if (status == STATUS_OK) {
         json_key(w, "job");
         json_tree(w, document);

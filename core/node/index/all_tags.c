@@ -36,7 +36,7 @@ static enum status keep_text(struct map *texts, struct bytes text, struct error 
         return STATUS_OK;
     struct text *copy = malloc(sizeof *copy + text.size + 1);
     if (copy == NULL)
-        return error_set(err, STATUS_NO_MEMORY, "out of memory");
+        return error_no_memory(err);
     copy->size = text.size;
     memcpy(copy->bytes, text.data, text.size);
     copy->bytes[text.size] = '\0';
@@ -99,7 +99,7 @@ static enum status write_tags(const struct map *tags, struct buffer *out, struct
     struct text **sorted = calloc(tags->count + 1U, sizeof(struct text *)), *tag;
     uint32_t cursor = 0, count = 0;
     if (sorted == NULL)
-        return error_set(err, STATUS_NO_MEMORY, "out of memory");
+        return error_no_memory(err);
     while ((tag = map_next(tags, &cursor)) != NULL)
         sorted[count++] = tag;
     qsort(sorted, count, sizeof sorted[0], by_text);

@@ -103,7 +103,7 @@ static enum status take_scope(struct attention_scan *scan, struct state_view *vi
         scan->counts.enabled += entry->is_enabled && !entry->is_hidden;
         scan->counts.health[HEALTH_DISABLED] += job_entry_is_disabled(entry);
         if (!take_entry(scan, entry))
-            return error_set(err, STATUS_NO_MEMORY, "out of memory");
+            return error_no_memory(err);
     }
     return STATUS_OK;
 }

@@ -120,12 +120,12 @@ static enum status add_pattern(struct counting *c, const struct job_spec *spec)
     }
     pattern = malloc(sizeof *pattern + c->key.size);
     if (pattern == NULL)
-        return error_set(c->err, STATUS_NO_MEMORY, "out of memory");
+        return error_no_memory(c->err);
     *pattern = (struct pattern){.jobs = 1, .key_size = c->key.size};
     memcpy(pattern->key, c->key.data, c->key.size);
     if (map_put(&c->patterns, pattern->key, pattern->key_size, pattern, NULL) != STATUS_OK) {
         free(pattern);
-        return error_set(c->err, STATUS_NO_MEMORY, "out of memory");
+        return error_no_memory(c->err);
     }
     if (spec_compile(c->zones, spec, &pattern->schedule, &ignored) != STATUS_OK)
         pattern->schedule = NULL;

@@ -280,11 +280,6 @@ void job_metrics_change(struct job_metrics *metrics, const struct state_change *
 
 /* --- choosing --- */
 
-static enum status no_memory(struct error *err)
-{
-    return error_set(err, STATUS_NO_MEMORY, "out of memory for the metrics of jobs");
-}
-
 /* Of the items from place `at` on. */
 static enum status read_marks(struct figures *const *items, uint32_t at, uint32_t count, struct state_view *view,
                               struct error *err)
@@ -322,7 +317,7 @@ static bool look_at_next(void *arg, struct bytes key, struct bytes row)
         selection->status = job_spec_decode(serial, row, &spec, selection->err);
         struct figures *job = selection->status == STATUS_OK && !is_hidden(&spec) ? new_figures(serial, &spec) : NULL;
         if (selection->status == STATUS_OK && job == NULL && !is_hidden(&spec))
-            selection->status = no_memory(selection->err);
+            selection->status = error_no_memory(selection->err);
         if (selection->status != STATUS_OK)
             return false;
         if (job != NULL)
@@ -351,7 +346,7 @@ static enum status select_more(struct job_metrics *metrics, struct state_view *v
 static bool add(struct selection *selection, struct figures *job)
 {
     if (job == NULL)
-        selection->status = no_memory(selection->err);
+        selection->status = error_no_memory(selection->err);
     else
         selection->items[selection->count++] = job;
     return job != NULL;
@@ -413,7 +408,7 @@ static enum status select_all(struct job_metrics *metrics, struct state_view *vi
     enum status status = STATUS_OK;
     selection.items = calloc(metrics->max, sizeof selection.items[0]);
     if (selection.items == NULL)
-        return no_memory(err);
+        return error_no_memory(err);
     if (selection.others > 0)
         status = state_walk_table(view, STATE_SCHED, (struct bytes){NULL, 0}, false, look_at_job, &selection, err);
     if (status == STATUS_OK)

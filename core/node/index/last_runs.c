@@ -307,7 +307,7 @@ static bool load_job(void *arg, struct bytes key, struct bytes row)
         return loading->status == STATUS_OK;
     struct job_entry *entry = add(loading->index, load_be64(key.data));
     if (entry == NULL) {
-        loading->status = error_set(loading->err, STATUS_NO_MEMORY, "out of memory");
+        loading->status = error_no_memory(loading->err);
         return false;
     }
     entry->is_enabled = job.enabled;

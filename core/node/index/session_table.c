@@ -128,13 +128,13 @@ static enum status add_session(struct session_table *table, const struct session
         return error_wrap(err, "a stored session");
     struct session *session = malloc(sizeof *session);
     if (session == NULL)
-        return error_set(err, STATUS_NO_MEMORY, "out of memory");
+        return error_no_memory(err);
     *session = *own;
     session->version = resource.version;
     enum status status = session_read(resource.document, session, err);
     if (status == STATUS_OK &&
         map_put(&table->by_digest, session->digest, sizeof session->digest, session, NULL) != STATUS_OK)
-        status = error_set(err, STATUS_NO_MEMORY, "out of memory");
+        status = error_no_memory(err);
     if (status != STATUS_OK)
         session_free(session);
     table->has_work = true;

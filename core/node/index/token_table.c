@@ -70,7 +70,7 @@ static enum status add_token(struct token_table *table, const char *name, struct
         return error_wrap(err, "the stored token \"%s\"", name);
     struct issued_token *token = calloc(1, sizeof *token);
     if (token == NULL)
-        status = error_set(err, STATUS_NO_MEMORY, "out of memory");
+        status = error_no_memory(err);
     else if (strlen(name) >= sizeof token->caller.name || !read_document(document, token))
         status = error_set(err, STATUS_CORRUPT, "the stored token \"%s\" is damaged", name);
     cJSON_Delete(document);

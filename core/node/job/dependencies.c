@@ -48,7 +48,7 @@ enum status list_links(struct state_view *view, enum link_kind kind, uint64_t se
     struct link_key from = link_between(kind, serial, 0);
     *ret = (struct link_list){.most = most, .items = malloc(most * sizeof *ret->items), .err = err};
     if (ret->items == NULL)
-        return error_set(err, STATUS_NO_MEMORY, "out of memory");
+        return error_no_memory(err);
     memcpy(ret->prefix, from.bytes, sizeof ret->prefix);
     enum status status =
         state_walk_table(view, STATE_LINKS, (struct bytes){from.bytes, from.size}, false, take_link, ret, err);
@@ -479,12 +479,12 @@ enum status long_depends_read(struct long_depends *depends, struct state_view *v
 {
     depends->is_wanted = false;
     if (depends->list == NULL || (depends->errors = calloc(1, sizeof *depends->errors)) == NULL)
-        return error_set(err, STATUS_NO_MEMORY, "out of memory");
+        return error_no_memory(err);
     const struct fields fields = {.prefix = "", .errors = depends->errors};
     buffer_init(&depends->depends, DEPENDS_BYTES_MAX);
     read_list(&(struct reading){.fields = &fields, .view = view, .scope = scope, .own = depends->own}, depends->list,
               &depends->depends);
-    return depends->depends.failed == STATUS_OK ? STATUS_OK : error_set(err, STATUS_NO_MEMORY, "out of memory");
+    return depends->depends.failed == STATUS_OK ? STATUS_OK : error_no_memory(err);
 }
 
 static void take_long_list(const struct reading *r, struct long_depends *depends, const cJSON *list, struct buffer *out)

@@ -29,11 +29,6 @@ void given_deinit(struct given_values *given)
     buffer_deinit(&given->outputs);
 }
 
-static enum status no_memory(struct error *err)
-{
-    return error_set(err, STATUS_NO_MEMORY, "out of memory");
-}
-
 /* --- the declarations --- */
 
 struct taken {
@@ -70,7 +65,7 @@ static enum status take_from(struct taken *t, const struct job_spec *spec, bool 
         t->count++;
     }
     cJSON_Delete(declared);
-    return done ? STATUS_OK : no_memory(err);
+    return done ? STATUS_OK : error_no_memory(err);
 }
 
 /* Call taken_deinit also after an error. */
@@ -80,7 +75,7 @@ static enum status taken_init(struct taken *t, struct state_view *view, uint64_t
     struct job_spec spec;
     *t = (struct taken){.declarations = cJSON_CreateObject(), .names_for = names_for};
     lineage_init(&t->above, view, LINK_PARENT);
-    enum status status = t->declarations != NULL ? state_get_spec(view, serial, &spec, err) : no_memory(err);
+    enum status status = t->declarations != NULL ? state_get_spec(view, serial, &spec, err) : error_no_memory(err);
     if (status == STATUS_OK)
         status = take_from(t, &spec, true, err);
     t->own_count = t->count;
@@ -123,7 +118,7 @@ static enum status read_params(const struct taken *t, const cJSON *given, bool m
             status = error_set_field(err, STATUS_INVALID, field, "is required, because it has no default");
     }
     params_free(params);
-    return status == STATUS_OK && ret->defaults.failed != STATUS_OK ? no_memory(err) : status;
+    return status == STATUS_OK && ret->defaults.failed != STATUS_OK ? error_no_memory(err) : status;
 }
 
 static enum status read_output(struct taken *t, const struct scope *scope, const cJSON *member, struct buffer *out,
@@ -217,7 +212,7 @@ enum status given_describe(struct state_view *view, uint64_t serial, const struc
         json_object_end(&w);
     }
     if (status == STATUS_OK && (uses.failed != STATUS_OK || out->failed != STATUS_OK))
-        status = no_memory(err);
+        status = error_no_memory(err);
     buffer_deinit(&uses);
     taken_deinit(&taken);
     return status;

@@ -113,7 +113,7 @@ static enum status append_whole(const struct plugin_registry *registry, struct b
     if (masked)
         json_print(out, json);
     cJSON_Delete(json);
-    return masked ? STATUS_OK : error_set(err, STATUS_NO_MEMORY, "out of memory");
+    return masked ? STATUS_OK : error_no_memory(err);
 }
 
 /* Parses only the config: it is a small part of a document, and a list has thousands. */
@@ -129,7 +129,7 @@ enum status masks_append(const struct plugin_registry *registry, struct bytes do
         return error_wrap(err, "the config of a stored job");
     cJSON *masked = mask_config(find_schema(registry, executor), config, reader);
     if (masked == NULL)
-        return error_set(err, STATUS_NO_MEMORY, "out of memory");
+        return error_no_memory(err);
     const char *begin = document.data, *at = text.data;
     buffer_append(out, begin, (size_t)(at - begin));
     json_print(out, masked);
@@ -143,8 +143,8 @@ enum status masks_check_overrides(const struct plugin_component *executor, const
 {
     cJSON *shown = plugin_schema_mask(executor->schema, config, PLUGIN_READER_KNOWN);
     cJSON *merged = shown != NULL ? config_merge(shown, overrides) : NULL;
-    enum status status = merged != NULL ? plugin_schema_unmask(executor->schema, merged, config, err)
-                                        : error_set(err, STATUS_NO_MEMORY, "out of memory");
+    enum status status =
+        merged != NULL ? plugin_schema_unmask(executor->schema, merged, config, err) : error_no_memory(err);
     cJSON_Delete(merged);
     cJSON_Delete(shown);
     return status;

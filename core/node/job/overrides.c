@@ -22,7 +22,7 @@ enum status job_overrides_check(const struct plugin_component *executor, uint32_
     cJSON *given = cJSON_Duplicate(overrides, true);
     cJSON *merged = config_merge(config, overrides);
     enum status status = !is_adapted || given == NULL || merged == NULL
-                             ? error_set(&err, STATUS_NO_MEMORY, "out of memory")
+                             ? error_no_memory(&err)
                              : plugin_schema_unmask(schema, given, NULL, &err); /* a mask is no valid value here */
     if (status == STATUS_OK)
         status = masks_check_overrides(executor, config, overrides, &err);

@@ -256,7 +256,7 @@ enum status pause_document_end(struct bytes document, int64_t until_ms, struct b
     cJSON *until = cJSON_CreateString(text);
     if (until == NULL || !cJSON_ReplaceItemInObjectCaseSensitive(json, "until", until)) {
         cJSON_Delete(until);
-        status = error_set(err, STATUS_NO_MEMORY, "out of memory");
+        status = error_no_memory(err);
     } else {
         json_print(out, json);
     }

@@ -22,7 +22,7 @@ static enum status read_tags_alone(struct bytes document, cJSON **ret, struct er
     if (!cJSON_AddItemToObject(object, "tags", tags)) {
         cJSON_Delete(tags);
         cJSON_Delete(object);
-        return error_set(err, STATUS_NO_MEMORY, "out of memory");
+        return error_no_memory(err);
     }
     *ret = object;
     return STATUS_OK;

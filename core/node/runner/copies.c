@@ -26,8 +26,7 @@ static enum status take_pause(void *table, struct bytes key, struct bytes bytes,
     }
     if (resource_row_decode(bytes, &row, err) != STATUS_OK)
         return err->code;
-    return pause_table_put(table, id, &row) == STATUS_OK ? STATUS_OK
-                                                         : error_set(err, STATUS_NO_MEMORY, "out of memory");
+    return pause_table_put(table, id, &row) == STATUS_OK ? STATUS_OK : error_no_memory(err);
 }
 
 void runner_pauses_forget(struct runner *runner)
@@ -55,7 +54,7 @@ static enum status add_pauses(struct runner *runner, struct state_view *view, ui
     struct pause_sweep sweep;
     if (runner->pauses == NULL) {
         if ((runner->pauses = pause_table_new()) == NULL)
-            return error_set(err, STATUS_NO_MEMORY, "out of memory");
+            return error_no_memory(err);
         if (resource_rows_load(view, RESOURCE_PAUSE, take_pause, runner->pauses, err) != STATUS_OK) {
             runner_pauses_forget(runner);
             return err->code;
@@ -102,7 +101,7 @@ static enum status parts_read(struct runner *runner, struct state_view *view, ui
     if ((status = add_pauses(runner, view, serial, &ret->pauses, err)) != STATUS_OK)
         return status;
     if (ret->spec.failed != STATUS_OK || ret->pauses.failed != STATUS_OK)
-        return error_set(err, STATUS_NO_MEMORY, "out of memory");
+        return error_no_memory(err);
     if ((status = job_spec_decode(serial, buffer_bytes(&ret->spec), spec, err)) != STATUS_OK ||
         (status = state_get_job(view, &spec->id, &row, err)) != STATUS_OK ||
         (status = job_cache_get(&runner->jobs, view->state, serial, spec->version, &ret->job, err)) != STATUS_OK)

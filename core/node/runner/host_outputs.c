@@ -67,7 +67,7 @@ static struct host_output *open_output(struct runner *runner, const struct local
         map_put(&all->by_key, &output->key, sizeof *key, output, NULL) != STATUS_OK) {
         capture_unref(output != NULL ? output->capture : NULL);
         free(output);
-        (void)error_set(err, STATUS_NO_MEMORY, "out of memory");
+        (void)error_no_memory(err);
         return NULL;
     }
     output->all = all;

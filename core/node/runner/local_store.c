@@ -71,7 +71,7 @@ enum status local_store_open(const struct plugin_component *backend, const cJSON
         return error_wrap(err, "make the folder for output");
     struct local_store *local = calloc(1, sizeof *local);
     if (local == NULL)
-        return error_set(err, STATUS_NO_MEMORY, "out of memory");
+        return error_no_memory(err);
     memcpy(local->path, path, strlen(path) + 1);
     struct store_options opened = {.role = CHRONOS_STORAGE_STATE, .directory = path, .max_readers = LOCAL_READERS};
     uint32_t tables[LOCAL_TABLES] = {0}, count;

@@ -404,7 +404,7 @@ enum status local_writer_start(const struct local_writer_config *config, struct 
 {
     struct local_writer *writer = calloc(1, sizeof *writer);
     if (writer == NULL)
-        return error_set(err, STATUS_NO_MEMORY, "out of memory");
+        return error_no_memory(err);
     writer->config = *config;
     writer->tail = &writer->head;
     writer->sweep_again = true; /* look for old output at once */

@@ -26,7 +26,7 @@ enum status reports_init(struct reports *reports, struct error *err)
     buffer_init(&reports->outbox_rows, OUTBOX_ROWS_MAX);
     buffer_init(&reports->outbox_keys, OUTBOX_ROWS_MAX);
     if (reports->items == NULL || reports->attempts == NULL)
-        return error_set(err, STATUS_NO_MEMORY, "out of memory");
+        return error_no_memory(err);
     return STATUS_OK;
 }
 

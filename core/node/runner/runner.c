@@ -116,7 +116,7 @@ static enum status make_handles(struct runner *runner, struct error *err)
     uv_loop_t *loop = runner->config.loop;
     struct runner_handles *handles = calloc(1, sizeof *handles);
     if (handles == NULL)
-        return error_set(err, STATUS_NO_MEMORY, "out of memory");
+        return error_no_memory(err);
     uv_handle_t *all[] = {(uv_handle_t *)&handles->wakeup, (uv_handle_t *)&handles->deadlines,
                           (uv_handle_t *)&handles->retry,  (uv_handle_t *)&handles->watch,
                           (uv_handle_t *)&handles->drain,  (uv_handle_t *)&handles->lease,
@@ -188,7 +188,7 @@ static enum status make_instances(struct runner *runner, const struct runner_con
                          NODE_EXECUTORS_MAX);
     runner->instances = calloc(config->executor_count + 1, sizeof *runner->instances);
     if (runner->instances == NULL)
-        return error_set(err, STATUS_NO_MEMORY, "out of memory");
+        return error_no_memory(err);
     for (uint32_t i = 0; i < config->executor_count; i++) {
         struct dispatcher_config made = {
             .component = config->executors[i],
@@ -246,7 +246,7 @@ enum status runner_new(const struct runner_config *config, struct runner **ret, 
                                               100000, 250000, 500000, 1000000, 5000000, HISTOGRAM_END};
     struct runner *runner = calloc(1, sizeof *runner);
     if (runner == NULL)
-        return error_set(err, STATUS_NO_MEMORY, "out of memory");
+        return error_no_memory(err);
     enum status status = copy_config(runner, config, err);
     if (status == STATUS_OK)
         status = make_handles(runner, err);
@@ -273,7 +273,7 @@ enum status runner_new(const struct runner_config *config, struct runner **ret, 
     status = reports_init(&runner->reports, err);
     runner->replay.window = calloc(REPORTS_PER_COMMAND, sizeof *runner->replay.window);
     if (status == STATUS_OK && runner->replay.window == NULL)
-        status = error_set(err, STATUS_NO_MEMORY, "out of memory");
+        status = error_no_memory(err);
     if (status == STATUS_OK)
         status = open_local(runner, err);
     if (status == STATUS_OK)

@@ -59,7 +59,7 @@ static enum status replace_overrides(struct attempt *attempt, const cJSON *overr
         attempt->overrides_size = text.size;
     }
     buffer_deinit(&text);
-    return copy != NULL ? STATUS_OK : error_set(err, STATUS_NO_MEMORY, "out of memory");
+    return copy != NULL ? STATUS_OK : error_no_memory(err);
 }
 
 /* A system user is an option `user` that only administrators may set. The `user` of a container is none. */
@@ -69,7 +69,7 @@ static enum status give_user(struct attempt *attempt, const struct plugin_schema
     cJSON *overrides = NULL, *own = cJSON_CreateObject();
     enum status status = STATUS_OK;
     if (cJSON_AddStringToObject(own, "user", user) == NULL)
-        status = error_set(err, STATUS_NO_MEMORY, "out of memory");
+        status = error_no_memory(err);
     else if (attempt->overrides != NULL)
         status = json_parse(attempt->overrides, attempt->overrides_size, &overrides, err);
     if (status == STATUS_OK && plugin_schema_find_restricted(schema, own) != NULL &&
@@ -77,7 +77,7 @@ static enum status give_user(struct attempt *attempt, const struct plugin_schema
         cJSON_DeleteItemFromObjectCaseSensitive(overrides, "user");
         status = overrides == NULL || cJSON_AddStringToObject(overrides, "user", user) != NULL
                      ? replace_overrides(attempt, overrides != NULL ? overrides : own, err)
-                     : error_set(err, STATUS_NO_MEMORY, "out of memory");
+                     : error_no_memory(err);
     }
     cJSON_Delete(overrides);
     cJSON_Delete(own);

@@ -11,7 +11,7 @@ static enum status make_job(const struct trial *trial, struct job **ret, struct 
 {
     struct job *job = calloc(1, sizeof *job);
     if (job == NULL)
-        return error_set(err, STATUS_NO_MEMORY, "out of memory");
+        return error_no_memory(err);
     job->references = 1;
     job->timeout_ms = trial->timeout_ms;
     job->max_attempts = 1;

@@ -12,11 +12,6 @@
 #include "state/rounds/values.h"
 #include "state/values/params.h"
 
-static enum status no_memory(struct error *err)
-{
-    return error_set(err, STATUS_NO_MEMORY, "out of memory");
-}
-
 /* --- the job --- */
 
 enum status values_read_job(struct job *job, struct bytes document, struct error *err)
@@ -34,7 +29,7 @@ enum status values_read_job(struct job *job, struct bytes document, struct error
     expectation_encode(cJSON_GetObjectItemCaseSensitive(job->document, "expect"), &job->expect);
     job->has_references = value_reference_is_in(document);
     if (job->outputs.failed != STATUS_OK || job->skip_exit_codes.failed != STATUS_OK || job->expect.failed != STATUS_OK)
-        return no_memory(err);
+        return error_no_memory(err);
     return params != NULL ? params_compile(params, &job->params, err) : STATUS_OK;
 }
 
@@ -81,7 +76,7 @@ static enum status inherits_values(struct state_view *view, uint64_t serial, boo
             *ret = spec.rules.param_names.size > 0 || spec.rules.outputs.size > 0;
     }
     if (status == STATUS_OK && s.serials.failed != STATUS_OK)
-        status = no_memory(err);
+        status = error_no_memory(err);
     map_deinit(&s.seen);
     buffer_deinit(&s.serials);
     return status;
@@ -161,7 +156,7 @@ static enum status take_outputs_of_config(struct taking *t, const struct job *jo
     if (json_parse(t->run->overrides.data, t->run->overrides.size, &patch, t->err) != STATUS_OK)
         return error_wrap(t->err, "the overrides of this run");
     cJSON *config = config_merge(job->config, patch);
-    const enum status status = config != NULL ? take_outputs(t, config) : no_memory(t->err);
+    const enum status status = config != NULL ? take_outputs(t, config) : error_no_memory(t->err);
     cJSON_Delete(config);
     cJSON_Delete(patch);
     return status;
@@ -194,7 +189,7 @@ static enum status encode(const struct run_values *values, enum status used, str
         return error_set(err, STATUS_TOO_LARGE,
                          "the parameters and the outputs that the job refers to are larger than %d KiB",
                          RUN_VALUES_MAX / 1024);
-    return used == STATUS_OK && out->failed == STATUS_OK ? STATUS_OK : no_memory(err);
+    return used == STATUS_OK && out->failed == STATUS_OK ? STATUS_OK : error_no_memory(err);
 }
 
 /* A call has only values that its job declared. Without this check, it would run with the default of a renamed
@@ -231,7 +226,7 @@ enum status values_take(const struct state *state, const struct job *job, const 
         values.params = buffer_bytes(&accepted);
     if (status == STATUS_OK && run->trigger == TRIGGER_BACKFILL &&
         !run_values_digest(values.params, params_defaults(job->params), &values.params_digest))
-        status = no_memory(err);
+        status = error_no_memory(err);
     if (status == STATUS_OK && (job->has_references || value_reference_is_in(run->overrides)))
         status = follow_references(state, job, &t, &values);
     if (status == STATUS_OK)

@@ -134,7 +134,7 @@ enum status lock_uses_read(struct state_view *view, const struct scope *scope, s
     buffer_deinit(&ids);
     if (ret->count > 0)
         qsort(ret->items, ret->count, sizeof *ret->items, by_lock);
-    return has_memory ? status : error_set(err, STATUS_NO_MEMORY, "out of memory");
+    return has_memory ? status : error_no_memory(err);
 }
 
 uint32_t lock_uses_find(const struct lock_uses *uses, const char *lock)

@@ -31,7 +31,7 @@ enum status version_read(const struct plugin_registry *registry, enum plugin_rea
         cJSON_AddBoolToObject(ret->shown, "enabled", row->enabled) != NULL)
         return STATUS_OK;
     version_deinit(ret);
-    return error_set(err, STATUS_NO_MEMORY, "out of memory");
+    return error_no_memory(err);
 }
 
 /* --- differences --- */

@@ -96,7 +96,7 @@ enum status applier_open(const struct applier_config *config, struct applier **r
 {
     struct applier *applier = calloc(1, sizeof *applier);
     if (applier == NULL)
-        return error_set(err, STATUS_NO_MEMORY, "out of memory");
+        return error_no_memory(err);
     applier->store = config->store;
     applier->live = config->live;
     applier->used.store = config->opened;

@@ -64,7 +64,7 @@ static void begin_replay(struct replay *replay, struct state *state, uint64_t un
     state_changes_init(&replay->changes);
     buffer_init(&replay->bytes, APPLY_BYTES_MAX + ENTRY_SIZE_MAX);
     if (replay->entries == NULL || replay->results == NULL)
-        replay->status = error_set(err, STATUS_NO_MEMORY, "out of memory");
+        replay->status = error_no_memory(err);
 }
 
 static enum status end_replay(struct replay *replay)

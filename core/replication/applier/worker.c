@@ -226,7 +226,7 @@ enum status apply_worker_start(const struct apply_worker_config *config, struct 
 {
     struct apply_worker *worker = calloc(1, sizeof *worker);
     if (worker == NULL)
-        return error_set(err, STATUS_NO_MEMORY, "out of memory");
+        return error_no_memory(err);
     worker->config = *config;
     worker->done_tail = &worker->done_head;
     batch_queue_init(&worker->submitted);

@@ -375,7 +375,7 @@ enum status cluster_open(const struct cluster_config *config, struct cluster **r
 {
     struct cluster *cluster = calloc(1, sizeof *cluster);
     if (cluster == NULL)
-        return error_set(err, STATUS_NO_MEMORY, "out of memory");
+        return error_no_memory(err);
     cluster->config = *config;
     cluster->clock_fd = -1;
     enum status status = cluster_stores_open(config, &cluster->stores, err);

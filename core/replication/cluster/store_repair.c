@@ -363,7 +363,7 @@ enum status store_repair(const struct store_repair_config *config, state_problem
     struct data_dir data = {.lock_fd = -1}, log_dir = {.lock_fd = -1};
     struct repair *repair = calloc(1, sizeof *repair);
     if (repair == NULL)
-        return error_set(err, STATUS_NO_MEMORY, "out of memory");
+        return error_no_memory(err);
     repair->config = config;
     repair->store = (struct state_store_config){
         .backend = from->backend, .backend_options = from->backend_options, .clock = from->clock};

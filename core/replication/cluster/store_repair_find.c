@@ -81,7 +81,7 @@ static enum status read_store(const struct repair *repair, const char *directory
     struct error ignored; /* the end of the repair removes it, too */
     struct reading *shared = mmap(NULL, sizeof *shared, PROT_READ | PROT_WRITE, MAP_SHARED | MAP_ANONYMOUS, -1, 0);
     if (shared == MAP_FAILED)
-        return error_set(err, STATUS_NO_MEMORY, "out of memory");
+        return error_no_memory(err);
     *shared = *reading;
     enum status status = repair_scratch(repair, "store", shared->copy, err);
     if (status == STATUS_OK)

@@ -98,7 +98,7 @@ enum status consensus_open(const struct consensus_config *config, struct consens
 {
     struct consensus *consensus = calloc(1, sizeof *consensus);
     if (consensus == NULL)
-        return error_set(err, STATUS_NO_MEMORY, "out of memory");
+        return error_no_memory(err);
     consensus->config = *config;
     consensus->noop_index = UINT64_MAX;
     batch_queue_init(&consensus->durable);
@@ -107,8 +107,7 @@ enum status consensus_open(const struct consensus_config *config, struct consens
     buffer_init(&consensus->stamped, ENTRY_SIZE_MAX);
     buffer_init(&consensus->wire, TRANSPORT_FRAME_MAX);
     consensus->status = calloc(1, sizeof *consensus->status);
-    enum status status = consensus->status != NULL ? proposals_new(&consensus->proposals, err)
-                                                   : error_set(err, STATUS_NO_MEMORY, "out of memory");
+    enum status status = consensus->status != NULL ? proposals_new(&consensus->proposals, err) : error_no_memory(err);
     if (status == STATUS_OK)
         status = boot_settle(consensus, err);
     if (status == STATUS_OK)

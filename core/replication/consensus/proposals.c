@@ -24,7 +24,7 @@ enum status proposals_new(struct proposals **ret, struct error *err)
     if (proposals == NULL || ring == NULL) {
         free(proposals);
         free(ring);
-        return error_set(err, STATUS_NO_MEMORY, "out of memory");
+        return error_no_memory(err);
     }
     proposals->ring = ring;
     proposals->times.bounds_us = bounds_us;

@@ -10,7 +10,7 @@ static enum status propose_to_core(struct consensus *consensus, struct bytes com
     buffer_clear(&consensus->stamped);
     buffer_append(&consensus->stamped, command.data, command.size);
     if (consensus->stamped.failed != STATUS_OK)
-        return error_set(err, STATUS_NO_MEMORY, "out of memory");
+        return error_no_memory(err);
     int64_t stamp_ms = consensus_now_ms(consensus);
     stamps_write(consensus, &consensus->stamped, stamp_ms);
     struct bytes stamped = buffer_bytes(&consensus->stamped);
@@ -21,7 +21,7 @@ static enum status propose_to_core(struct consensus *consensus, struct bytes com
     case STATUS_BUSY:
         return error_set(err, STATUS_OVERLOADED, "too much data waits for the disk; try again in a second");
     case STATUS_NO_MEMORY:
-        return error_set(err, STATUS_NO_MEMORY, "out of memory");
+        return error_no_memory(err);
     case STATUS_CONFLICT:
         return error_set(err, STATUS_NO_LEADER, "a leadership transfer is running; try again in a second");
     default:
@@ -95,7 +95,7 @@ enum status consensus_change(struct consensus *consensus, const struct raft_conf
     case STATUS_INVALID:
         return error_set(err, STATUS_CONFLICT, "this membership change is not possible");
     case STATUS_NO_MEMORY:
-        return error_set(err, STATUS_NO_MEMORY, "out of memory");
+        return error_no_memory(err);
     default:
         return error_set(err, STATUS_NO_LEADER, "no leader is known yet; try again in a second");
     }

@@ -15,7 +15,7 @@ enum status forward_open(const struct forward_config *config, struct forward **r
 {
     struct forward *forward = calloc(1, sizeof *forward);
     if (forward == NULL)
-        return error_set(err, STATUS_NO_MEMORY, "out of memory");
+        return error_no_memory(err);
     for (uint32_t i = 0; i < FORWARDS_MAX; i++)
         forward->requests[i].next = forward->errands[i].next = i + 1;
     forward->config = *config;
@@ -154,7 +154,7 @@ static enum status send_request(struct forward *forward, uint64_t leader, struct
 {
     struct request *request = &forward->requests[forward->free_request];
     if (forward->payload.failed != STATUS_OK)
-        return error_set(err, STATUS_NO_MEMORY, "out of memory");
+        return error_no_memory(err);
     if (!consensus_send_frame(forward->config.consensus, leader, CHANNEL_CONTROL, FRAME_REQUEST,
                               buffer_bytes(&forward->payload)))
         return error_set(err, STATUS_OVERLOADED, "too much data already waits for the leader; try again in a second");

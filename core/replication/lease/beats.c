@@ -370,7 +370,7 @@ enum status lease_open(const struct lease_config *config, struct lease **ret, st
 {
     struct lease *lease = calloc(1, sizeof *lease);
     if (lease == NULL)
-        return error_set(err, STATUS_NO_MEMORY, "out of memory");
+        return error_no_memory(err);
     lease->config = *config;
     *ret = lease;
     return STATUS_OK;

@@ -13,7 +13,7 @@ enum status entry_batch_new(struct entry_batch **ret, struct error *err)
 {
     struct entry_batch *batch = calloc(1, sizeof *batch);
     if (batch == NULL)
-        return error_set(err, STATUS_NO_MEMORY, "out of memory");
+        return error_no_memory(err);
     buffer_init(&batch->bytes, PROPOSAL_BYTES_MAX);
     *ret = batch;
     return STATUS_OK;

@@ -22,7 +22,7 @@ static enum status allocate(const struct log_config *config, struct log **ret, s
 {
     struct log *log = calloc(1, sizeof *log);
     if (log == NULL)
-        return error_set(err, STATUS_NO_MEMORY, "out of memory");
+        return error_no_memory(err);
     log->config = *config;
     (void)snprintf(log->directory, sizeof log->directory, "%s",
                    config->directory); /* log_open has checked its length */

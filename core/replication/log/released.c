@@ -74,8 +74,7 @@ static enum status take_entry(struct copying *c, struct bytes key, struct bytes 
         status = flush(c, err);
     buffer_append(&c->bytes, entry.data.data, entry.data.size);
     c->batch[c->count++] = entry;
-    return status == STATUS_OK && c->bytes.failed != STATUS_OK ? error_set(err, STATUS_NO_MEMORY, "out of memory")
-                                                               : status;
+    return status == STATUS_OK && c->bytes.failed != STATUS_OK ? error_no_memory(err) : status;
 }
 
 static enum status copy_entries(struct copying *c, struct error *err)
@@ -138,7 +137,7 @@ enum status released_log_copy(struct store *store, struct log_store *to, struct 
         return status;
     c.batch = calloc(BATCH_ENTRIES, sizeof *c.batch);
     buffer_init(&c.bytes, BATCH_BYTES + ENTRY_SIZE_MAX);
-    status = c.batch != NULL ? copy(&c, err) : error_set(err, STATUS_NO_MEMORY, "out of memory");
+    status = c.batch != NULL ? copy(&c, err) : error_no_memory(err);
     free(c.batch);
     buffer_deinit(&c.bytes);
     store_abort(&c.txn);
@@ -161,7 +160,7 @@ static enum status export_record(struct exporting *e, enum record_type type, str
     buffer_clear(&e->out);
     e->record.previous = record_append(&e->out, &e->record);
     if (e->body.failed != STATUS_OK || e->out.failed != STATUS_OK)
-        return error_set(err, STATUS_NO_MEMORY, "out of memory");
+        return error_no_memory(err);
     buffer_clear(&e->body);
     return segment_append(&e->segment, buffer_bytes(&e->out), false, err);
 }

@@ -166,7 +166,7 @@ static enum status map_files(const char *directory, struct log_salvage *log, str
     uint32_t count = 0;
     enum status status = segment_list(directory, &numbers, &count, err);
     if (status == STATUS_OK && (log->files = calloc(count + 1, sizeof *log->files)) == NULL)
-        status = error_set(err, STATUS_NO_MEMORY, "out of memory");
+        status = error_no_memory(err);
     for (uint32_t i = 0; i < count && status == STATUS_OK; i++) {
         struct segment segment = {.fd = -1};
         status = segment_open(directory, numbers[i], true, &segment, err);

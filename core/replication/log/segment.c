@@ -73,7 +73,7 @@ enum status segment_list(const char *directory, uint64_t **ret, uint32_t *ret_co
     const struct dirent *entry;
     uint32_t count = 0;
     if (numbers == NULL)
-        return error_set(err, STATUS_NO_MEMORY, "out of memory");
+        return error_no_memory(err);
     DIR *folder = opendir(directory);
     if (folder == NULL) {
         free(numbers);

@@ -98,7 +98,7 @@ static enum status open_log(const char *directory, bool is_read_only, struct log
     struct log_store *log = calloc(1, sizeof *log);
     bool found = false;
     if (log == NULL)
-        return error_set(err, STATUS_NO_MEMORY, "out of memory");
+        return error_no_memory(err);
     (void)snprintf(log->directory, sizeof log->directory, "%s", directory);
     buffer_init(&log->out, OUT_MAX);
     buffer_init(&log->scratch, ENTRY_SIZE_MAX + LOG_ENTRY_HEADER_SIZE + ENTRY_BODY_HEAD);
@@ -493,7 +493,7 @@ static enum status list_confs(struct log_store *log, uint32_t first, struct erro
                                                    .size = (uint32_t)(log->boot_bytes.size - before)};
     }
     if (log->boot_entries == NULL || log->boot_bytes.failed != STATUS_OK)
-        return error_set(err, STATUS_NO_MEMORY, "out of memory");
+        return error_no_memory(err);
     const char *data = log->boot_bytes.data; /* the buffer is complete, so its data stays in place */
     for (uint32_t i = 0; i < count; data += log->boot_entries[i].size, i++)
         log->boot_entries[i].data = data;

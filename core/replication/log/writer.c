@@ -433,12 +433,12 @@ enum status log_writer_start(const struct log_writer_config *config, struct log_
 {
     struct log_writer *writer = calloc(1, sizeof *writer);
     if (writer == NULL)
-        return error_set(err, STATUS_NO_MEMORY, "out of memory");
+        return error_no_memory(err);
     writer->config = *config;
     writer->entries = calloc(TRANSACTION_ENTRIES_MAX, sizeof *writer->entries);
     if (writer->entries == NULL) {
         free(writer);
-        return error_set(err, STATUS_NO_MEMORY, "out of memory");
+        return error_no_memory(err);
     }
     batch_queue_init(&writer->submitted);
     batch_queue_init(&writer->done);

@@ -18,7 +18,7 @@ enum status membership_open(const struct membership_config *config, struct membe
 {
     struct membership *membership = calloc(1, sizeof *membership);
     if (membership == NULL)
-        return error_set(err, STATUS_NO_MEMORY, "out of memory");
+        return error_no_memory(err);
     membership->config = *config;
     origin_follow(membership, false);
     peers_describe_self(membership);

@@ -70,7 +70,7 @@ static enum status propose(struct membership *membership, uint64_t node, bool is
     drain_encode(&drain, &command);
     enum status status = STATUS_OK;
     if (command.failed != STATUS_OK)
-        status = error_set(err, STATUS_NO_MEMORY, "out of memory");
+        status = error_no_memory(err);
     else
         status = forward_propose(membership->config.forward, PROPOSE_CLIENT, buffer_bytes(&command), waiter, err);
     buffer_deinit(&command);

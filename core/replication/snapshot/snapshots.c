@@ -277,7 +277,7 @@ static void begin(struct snapshots *snapshots, const struct snapshot_situation *
     taking->stage = TAKE_HASH;
     if (log_read(snapshots->config.log, SNAPSHOT_LOG_READER, taking->view.applied.index + 1, 1) == STATUS_OK)
         return;
-    taking->status = error_set(&taking->err, STATUS_NO_MEMORY, "out of memory");
+    taking->status = error_no_memory(&taking->err);
     let_go(snapshots, taking);
     fail(snapshots, taking);
 }
@@ -455,7 +455,7 @@ enum status snapshots_open(const struct snapshots_config *config, struct snapsho
     struct snapshots *snapshots = calloc(1, sizeof *snapshots);
     char longest[DATA_DIR_PATH_SIZE];
     if (snapshots == NULL)
-        return error_set(err, STATUS_NO_MEMORY, "out of memory");
+        return error_no_memory(err);
     snapshots->config = *config;
     enum status status = data_dir_make(config->data_dir, "snapshots", snapshots->folder, err);
     if (status == STATUS_OK)

@@ -194,7 +194,7 @@ static int await_plan(struct invocation *invocation, const cJSON *preview, cJSON
     struct map afterwards;
     bool has_all_jobs = true;
     map_init(&afterwards);
-    int code = jobs != NULL ? cron_map_by_id(plan, "entries", &afterwards) : host_no_memory();
+    int code = jobs != NULL ? cron_map_by_id(plan, "entries", &afterwards) : complain_no_memory();
     FOR_EACH_IN(entry, preview, "entries")
         if (code == EXIT_CODE_OK && !await_entry(jobs, entry, cron_with_id_of(&afterwards, entry)))
             has_all_jobs = false;
@@ -213,7 +213,7 @@ static int order(struct invocation *invocation, cJSON *body, const cJSON *previe
                    cron_plural(tally->lines, "line", "lines")); /* fits */
     int code = cron_confirm(invocation, question);
     if (code == EXIT_CODE_OK && cJSON_AddStringToObject(body, "digest", text_of_member(preview, "digest")) == NULL)
-        code = host_no_memory();
+        code = complain_no_memory();
     if (code == EXIT_CODE_OK)
         code = cron_post(invocation, "/api/v1/cron/adopt", body, &plan);
     if (code == EXIT_CODE_OK)
@@ -269,7 +269,7 @@ static int run_cron_adopt(struct invocation *invocation)
     for (size_t i = 0; i < sizeof filters / sizeof *filters && code == EXIT_CODE_OK; i++) {
         const char *text = arguments_text(&invocation->arguments, filters[i]);
         if (text != NULL && cJSON_AddStringToObject(body, filters[i], text) == NULL)
-            code = host_no_memory();
+            code = complain_no_memory();
     }
     if (code == EXIT_CODE_OK)
         code = cron_post(invocation, "/api/v1/cron/adopt?dry_run=true", body, &preview);

@@ -45,7 +45,7 @@ static int tell_briefly(cJSON *notes)
 {
     cJSON *told = cJSON_CreateArray();
     if (told == NULL)
-        return host_no_memory();
+        return complain_no_memory();
     for (int i = 0; i < BRIEF_LINES_MAX && notes->child != NULL; i++)
         tell_first(notes, told);
     if (notes->child != NULL)

@@ -66,7 +66,7 @@ static int order(struct invocation *invocation, const cJSON *body, const cJSON *
     const cJSON *job;
     char question[80];
     (void)snprintf(question, sizeof question, "Release %d %s?", count, cron_plural(count, "job", "jobs")); /* fits */
-    int code = jobs != NULL ? cron_confirm(invocation, question) : host_no_memory();
+    int code = jobs != NULL ? cron_confirm(invocation, question) : complain_no_memory();
     if (code == EXIT_CODE_OK)
         code = cron_post(invocation, "/api/v1/cron/release", body, &plan);
     FOR_EACH_IN(job, plan, "jobs")

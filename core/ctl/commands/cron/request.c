@@ -16,7 +16,7 @@ int cron_hosts(struct invocation *invocation, cJSON **ret)
     struct error err;
     size_t cursor = 0;
     if (patterns == NULL)
-        return host_no_memory();
+        return complain_no_memory();
     for (const char *text; (text = arguments_next(&invocation->arguments, "hosts", &cursor)) != NULL;)
         if (name_ranges_expand(text, patterns, &err) != STATUS_OK) {
             cJSON_Delete(patterns);
@@ -54,7 +54,7 @@ static int fill_body(struct invocation *invocation, const char *list, cJSON *bod
                        : cJSON_CreateTrue();
     if (!cJSON_AddItemToObject(body, arguments->operand_count > 0 ? list : "all", named)) {
         cJSON_Delete(named);
-        return host_no_memory();
+        return complain_no_memory();
     }
     const int code = cron_hosts(invocation, &hosts);
     if (code != EXIT_CODE_OK)
@@ -64,7 +64,7 @@ static int fill_body(struct invocation *invocation, const char *list, cJSON *bod
         return EXIT_CODE_OK;
     cJSON_Delete(hosts);
     if (has_hosts)
-        return host_no_memory();
+        return complain_no_memory();
     return arguments_has(arguments, "hosts") ? complain_usage("--hosts is empty") : EXIT_CODE_OK;
 }
 
@@ -95,7 +95,7 @@ int cron_map_by_id(const cJSON *answer, const char *list, struct map *out)
     FOR_EACH_IN(item, answer, list) {
         const char *id = text_of_member(item, "id");
         if (map_put(out, id, strlen(id), item, NULL) != STATUS_OK)
-            return host_no_memory();
+            return complain_no_memory();
     }
     return EXIT_CODE_OK;
 }

@@ -114,7 +114,7 @@ static int look(struct invocation *invocation, const cJSON *jobs, bool adopts, s
     host_set_init(&p->busy);
     host_set_init(&p->hosts);
     map_init(&by_id);
-    int code = p->unfinished != NULL ? rest_json(invocation, NULL, &request, &p->answer, NULL) : host_no_memory();
+    int code = p->unfinished != NULL ? rest_json(invocation, NULL, &request, &p->answer, NULL) : complain_no_memory();
     if (code == EXIT_CODE_OK)
         code = cron_map_by_id(p->answer, "jobs", &by_id);
     for (const cJSON *job = jobs->child; job != NULL && code == EXIT_CODE_OK; job = job->next)

@@ -46,7 +46,7 @@ static int show_changed(struct invocation *invocation, const cJSON *names, const
 static int change_each(struct invocation *invocation, cJSON *names, const cJSON *patch, const char *what)
 {
     cJSON *answer = cJSON_CreateObject(), *hosts = cJSON_AddArrayToObject(answer, "hosts"), *name = names->child;
-    int code = hosts != NULL ? EXIT_CODE_OK : host_no_memory();
+    int code = hosts != NULL ? EXIT_CODE_OK : complain_no_memory();
     while (name != NULL && code == EXIT_CODE_OK) {
         cJSON *host = NULL;
         code = host_call(invocation, patch != NULL ? "PATCH" : "DELETE", "hosts", name->valuestring, NULL, patch,
@@ -83,10 +83,10 @@ static int fill_edit(const struct arguments *arguments, cJSON *patch)
         if (cJSON_GetObjectItemCaseSensitive(tags, key) != NULL)
             return complain_usage("the tag \"%s\" is given twice", key);
         if (cJSON_AddNullToObject(tags != NULL ? tags : cJSON_AddObjectToObject(patch, "tags"), key) == NULL)
-            return host_no_memory();
+            return complain_no_memory();
     }
     if (scope != NULL && scope[0] == '\0')
-        return cJSON_AddNullToObject(patch, "for") != NULL ? EXIT_CODE_OK : host_no_memory();
+        return cJSON_AddNullToObject(patch, "for") != NULL ? EXIT_CODE_OK : complain_no_memory();
     if (job_flags_pairs(arguments, "for", patch, "for", &err) != STATUS_OK)
         return complain_usage("%s", err.message);
     return patch->child != NULL ? EXIT_CODE_OK : complain_usage("host edit needs --tag, --remove-tag or --for");
@@ -129,7 +129,7 @@ static void tell_replaced(const cJSON *before, const cJSON *scope)
 static int run_host_edit(struct invocation *invocation)
 {
     cJSON *patch = cJSON_CreateObject(), *names = NULL, *before = NULL;
-    int code = patch != NULL ? fill_edit(&invocation->arguments, patch) : host_no_memory();
+    int code = patch != NULL ? fill_edit(&invocation->arguments, patch) : complain_no_memory();
     if (code == EXIT_CODE_OK)
         code = host_select(invocation, false, &names, NULL);
     if (code == EXIT_CODE_OK && arguments_has(&invocation->arguments, "for"))
@@ -176,7 +176,7 @@ static int run_host_drain(struct invocation *invocation)
     cJSON *patch = cJSON_CreateObject(), *names = NULL;
     int code = cJSON_AddBoolToObject(patch, "draining", !is_undone) != NULL
                    ? host_select(invocation, true, &names, NULL)
-                   : host_no_memory();
+                   : complain_no_memory();
     if (code == EXIT_CODE_OK)
         code = change_each(invocation, names, patch,
                            is_undone ? "will get new runs again" : "will get no new runs until host drain --undo");
@@ -199,7 +199,7 @@ static int confirm_removal(const cJSON *names)
     buffer_init(&subject, OUT_BYTES_MAX);
     append_subject(names, &subject);
     if (subject.failed != STATUS_OK) {
-        code = host_no_memory();
+        code = complain_no_memory();
     } else if (isatty(STDIN_FILENO) != 1) {
         code = complain_usage("nothing was changed: without a terminal to ask on, --yes removes %s", subject.data);
     } else if (!prompt_confirm("Remove %s? Each needs a new token to join again.", subject.data)) {

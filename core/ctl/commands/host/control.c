@@ -67,7 +67,7 @@ static int give_up(struct invocation *invocation, const char *id, const char *ho
     path_append(&tail, host);
     buffer_append_string(&tail, "/give-up");
     const int code = tail.failed == STATUS_OK ? host_call(invocation, "POST", "executions", id, tail.data, NULL, &newer)
-                                              : host_no_memory();
+                                              : complain_no_memory();
     if (code == EXIT_CODE_OK) {
         cJSON_Delete(*run);
         *run = newer;

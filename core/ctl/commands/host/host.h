@@ -14,7 +14,6 @@
 
 /* --- select.c --- */
 
-int host_no_memory(void);
 /* *ret is an array of the names and patterns in `words`, which may have commas and ranges. Free it with cJSON_Delete.
  */
 int host_patterns(const char *const *words, size_t count, cJSON **ret);

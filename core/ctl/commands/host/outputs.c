@@ -170,7 +170,7 @@ static int add_rows(struct reading *reading, const cJSON *rows)
                 is_done = add_single(reading, item);
         }
     free(grouped);
-    return is_done ? EXIT_CODE_OK : host_no_memory();
+    return is_done ? EXIT_CODE_OK : complain_no_memory();
 }
 
 static int add_other_hosts(struct reading *reading, const cJSON *counts)
@@ -239,7 +239,7 @@ static int merge_and_sort(cJSON *groups)
     cJSON **list = calloc((size_t)cJSON_GetArraySize(groups) + 1, sizeof(cJSON *));
     size_t count = 0, kept = 0;
     if (list == NULL)
-        return host_no_memory();
+        return complain_no_memory();
     while (groups->child != NULL)
         list[count++] = cJSON_DetachItemViaPointer(groups, groups->child);
     qsort(list, count, sizeof(cJSON *), compare_results);

@@ -117,7 +117,7 @@ static int append_grid(struct invocation *invocation, const cJSON *grid)
         return EXIT_CODE_OK;
     struct square *squares = calloc(strlen(letters), sizeof *squares);
     if (squares == NULL)
-        return host_no_memory();
+        return complain_no_memory();
     cJSON_ArrayForEach(name, cJSON_GetObjectItemCaseSensitive(grid, "names")) {
         if (letters[count] == '\0')
             break;

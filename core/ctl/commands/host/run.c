@@ -76,11 +76,11 @@ static int add_command(const struct arguments *arguments, size_t first, cJSON *j
     int code = EXIT_CODE_OK;
     if (!cJSON_AddItemToObject(job, "command", config)) {
         cJSON_Delete(config);
-        code = host_no_memory();
+        code = complain_no_memory();
     } else if (line.failed != STATUS_OK || line.size == 0 || !utf8_valid(line.data, line.size, NULL)) {
         code = complain_usage("the command is empty, longer than 1 MiB, or not UTF-8");
     } else if (cJSON_AddStringToObject(config, "command", line.data) == NULL) {
-        code = host_no_memory();
+        code = complain_no_memory();
     }
     buffer_deinit(&line);
     return code;
@@ -100,7 +100,7 @@ static int add_placement(const struct arguments *arguments, size_t count, cJSON 
     }
     if (!cJSON_AddItemToObject(placement, "hosts", patterns)) {
         cJSON_Delete(patterns);
-        return host_no_memory();
+        return complain_no_memory();
     }
     if (job_flags_tags(arguments, placement, &err) != STATUS_OK ||
         job_flags_pairs(arguments, "for", placement, "for", &err) != STATUS_OK)
@@ -109,7 +109,7 @@ static int add_placement(const struct arguments *arguments, size_t count, cJSON 
     if (cJSON_AddTrueToObject(placement, "all") == NULL ||
         (member(rollout, "wait_for_absent") == NULL &&
          cJSON_AddStringToObject(rollout, "wait_for_absent", "0s") == NULL))
-        return host_no_memory();
+        return complain_no_memory();
     return EXIT_CODE_OK;
 }
 
@@ -138,14 +138,14 @@ static int add_identity(const cJSON *session, cJSON *job)
         cJSON_IsObject(member(session, "tags")) ? cJSON_Duplicate(member(session, "tags"), true) : cJSON_CreateObject();
     if (!cJSON_AddItemToObject(job, "tags", tags)) {
         cJSON_Delete(tags);
-        return host_no_memory();
+        return complain_no_memory();
     }
     if (cJSON_AddStringToObject(tags, "chronosctl", "host-run") == NULL ||
         cJSON_AddStringToObject(job, "name", name) == NULL ||
         cJSON_AddStringToObject(job, "schedule", "@manually") == NULL ||
         cJSON_AddFalseToObject(job, "enabled") == NULL ||
         cJSON_AddStringToObject(job, "description", "Temporary job of chronosctl host run") == NULL)
-        return host_no_memory();
+        return complain_no_memory();
     return EXIT_CODE_OK;
 }
 
@@ -212,7 +212,7 @@ static int show_results(struct invocation *invocation, cJSON *run, cJSON *groups
     const cJSON *group;
     if (invocation->format == FORMAT_JSON || invocation->format == FORMAT_YAML)
         return cJSON_AddItemReferenceToObject(run, "outputs", groups) ? invocation_show(invocation, run)
-                                                                      : host_no_memory();
+                                                                      : complain_no_memory();
     if (invocation->format == FORMAT_TABLE)
         outputs_append(invocation, run, groups, OUTPUTS_WHOLE);
     cJSON_ArrayForEach(group, groups) {
@@ -289,7 +289,7 @@ static int check_names(struct invocation *invocation, const cJSON *job, const cJ
 static int run_host_run(struct invocation *invocation)
 {
     cJSON *job = cJSON_CreateObject(), *created = NULL;
-    int code = job != NULL ? make_job(invocation, job) : host_no_memory();
+    int code = job != NULL ? make_job(invocation, job) : complain_no_memory();
     if (code == EXIT_CODE_OK) {
         catch_signals();
         code = host_call(invocation, "POST", "jobs", NULL, NULL, job, &created);

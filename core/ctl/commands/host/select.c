@@ -13,18 +13,12 @@
 
 enum { QUERY_PATTERNS_MAX = 16 }; /* with more, chronosctl filters the list itself */
 
-int host_no_memory(void)
-{
-    complain(NULL, "out of memory");
-    return EXIT_CODE_REFUSED;
-}
-
 int host_patterns(const char *const *words, size_t count, cJSON **ret)
 {
     struct error err;
     cJSON *patterns = cJSON_CreateArray();
     if (patterns == NULL)
-        return host_no_memory();
+        return complain_no_memory();
     for (size_t i = 0; i < count; i++) {
         if (name_ranges_expand(words[i], patterns, &err) == STATUS_OK)
             continue;
@@ -136,7 +130,7 @@ static int take_names(const cJSON *rows, cJSON **ret)
         if (cJSON_AddItemToArray(names, cJSON_CreateString(member_string(row, "name"))))
             continue;
         cJSON_Delete(names);
-        return host_no_memory();
+        return complain_no_memory();
     }
     *ret = names;
     return EXIT_CODE_OK;

@@ -72,7 +72,7 @@ static int fill_token(const struct arguments *arguments, cJSON *body)
         !add_text(arguments, "names", body, "names") || !add_text(arguments, "expires-in", body, "expires_in") ||
         cJSON_AddNumberToObject(body, "uses", (double)arguments_number(arguments, "uses", 1)) == NULL ||
         cJSON_AddBoolToObject(body, "ephemeral", arguments_switch(arguments, "ephemeral", false)) == NULL)
-        return host_no_memory();
+        return complain_no_memory();
     if (job_flags_tags(arguments, body, &err) != STATUS_OK ||
         job_flags_pairs(arguments, "for", body, "for", &err) != STATUS_OK)
         return complain_usage("%s", err.message);
@@ -110,7 +110,7 @@ static int run_host_replace(struct invocation *invocation)
     api_path(&path, "hosts", invocation->arguments.operands[0], "/replace");
     int code = body != NULL && add_text(&invocation->arguments, "expires-in", body, "expires_in")
                    ? request_token(invocation, &path, body)
-                   : host_no_memory();
+                   : complain_no_memory();
     buffer_deinit(&path);
     cJSON_Delete(body);
     return code;

@@ -99,7 +99,7 @@ static int send_choice(struct invocation *invocation, const char *path, const cJ
                          cJSON_AddStringToObject(body, "host", member_string(copy, "host")) != NULL;
     const int code = is_made ? send_job(invocation, member_string(copy, "job_name"),
                                         &(struct request){.method = "POST", .path = path}, body, ret, NULL)
-                             : host_no_memory();
+                             : complain_no_memory();
     cJSON_Delete(body);
     return code;
 }

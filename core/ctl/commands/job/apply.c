@@ -36,8 +36,7 @@ static int plan(const struct applying *applying, cJSON *present, cJSON *wanted, 
     if ((!is_cut || manifest_restore_references(applying->item, wanted)) &&
         plan_add(applying->plan, applying->item, present, wanted))
         return EXIT_CODE_OK;
-    complain(NULL, "out of memory");
-    return EXIT_CODE_REFUSED;
+    return complain_no_memory();
 }
 
 static int read_answer(struct invocation *invocation, const struct applying *applying, struct response *response,

@@ -320,7 +320,7 @@ static cJSON *add_result(cJSON *results, const char *name)
         cJSON_AddItemToArray(results, result))
         return result;
     cJSON_Delete(result);
-    complain(NULL, "out of memory");
+    (void)complain_no_memory();
     return NULL;
 }
 

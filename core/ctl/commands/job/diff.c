@@ -119,10 +119,8 @@ static int diff_files(struct invocation *invocation)
         int shown = show_plan(invocation, answer, code == EXIT_CODE_OK); /* also after a failure: the rest is true */
         code = code == EXIT_CODE_OK ? shown : code;
         code = code == EXIT_CODE_OK && plan->child != NULL ? EXIT_CODE_DIFFERENT : code;
-    } else {
-        complain(NULL, "out of memory");
-        code = EXIT_CODE_REFUSED;
-    }
+    } else
+        code = complain_no_memory();
     cJSON_Delete(answer);
     manifest_deinit(&manifest);
     return code;

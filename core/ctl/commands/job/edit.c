@@ -151,8 +151,7 @@ static int place_bounds(struct invocation *invocation, const char *reference, cJ
         cJSON *value = *text != '\0' ? cJSON_CreateString(exact) : cJSON_CreateNull();
         if (value == NULL || !cJSON_ReplaceItemInObjectCaseSensitive(job, members[i], value)) {
             cJSON_Delete(value);
-            complain(NULL, "out of memory");
-            code = EXIT_CODE_REFUSED;
+            code = complain_no_memory();
         }
     }
     when_zone_close(&zone);
@@ -192,10 +191,8 @@ static int create_from_flags(struct invocation *invocation)
     code = place_bounds(invocation, NULL, job);
     if (code == EXIT_CODE_OK && add_executor(job, &executor)) {
         code = create_one(invocation, NULL, job);
-    } else if (code == EXIT_CODE_OK) {
-        complain(NULL, "out of memory");
-        code = EXIT_CODE_REFUSED;
-    }
+    } else if (code == EXIT_CODE_OK)
+        code = complain_no_memory();
     executor_flags_deinit(&executor);
     cJSON_Delete(job);
     return code;
@@ -298,8 +295,7 @@ static int patch_executor(struct invocation *invocation, const char *path, cJSON
     cJSON_Delete(job);
     if (done)
         return EXIT_CODE_OK;
-    complain(NULL, "out of memory");
-    return EXIT_CODE_REFUSED;
+    return complain_no_memory();
 }
 
 /* `job`: the answer to the change. */

@@ -94,8 +94,7 @@ static int get_jobs(struct invocation *invocation, cJSON **ret)
                  "more than %d jobs, which is what job import reads at once; export in parts: --name PREFIX, --tag",
                  MANIFEST_JOBS_MAX);
     else
-        complain(NULL, "out of memory");
-    return EXIT_CODE_REFUSED;
+        return complain_no_memory();
 }
 
 /* --- calendars, locks and notifiers --- */
@@ -199,7 +198,7 @@ static int add_resources(struct invocation *invocation, cJSON *jobs, cJSON **ret
         return EXIT_CODE_OK;
     }
     if (code == EXIT_CODE_OK)
-        complain(NULL, "out of memory");
+        (void)complain_no_memory();
     cJSON_Delete(list);
     cJSON_Delete(document);
     return code == EXIT_CODE_OK ? EXIT_CODE_REFUSED : code;
@@ -363,10 +362,8 @@ static int write_document(struct invocation *invocation, cJSON *document)
     int count = cJSON_GetArraySize(cJSON_GetObjectItemCaseSensitive(document, "jobs")), all = 0;
     cJSON_ArrayForEach(list, document)
         all += cJSON_GetArraySize(list);
-    if (!report_secrets(invocation, document, count)) {
-        complain(NULL, "out of memory");
-        return EXIT_CODE_REFUSED;
-    }
+    if (!report_secrets(invocation, document, count))
+        return complain_no_memory();
     int code = invocation_show(invocation, document);
     if (code == EXIT_CODE_OK && all == 0)
         complain(NULL, "there are no jobs to export");

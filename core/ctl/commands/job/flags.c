@@ -12,18 +12,13 @@
 
 enum { KEY_SIZE = 256 };
 
-static enum status no_memory(struct error *err)
-{
-    return error_set(err, STATUS_NO_MEMORY, "out of memory");
-}
-
 /* Takes ownership of `item`. */
 static enum status put(cJSON *object, const char *key, cJSON *item, struct error *err)
 {
     if (item != NULL && cJSON_AddItemToObject(object, key, item))
         return STATUS_OK;
     cJSON_Delete(item);
-    return no_memory(err);
+    return error_no_memory(err);
 }
 
 static enum status text_item(const char *flag, const char *text, cJSON **ret, struct error *err)
@@ -31,7 +26,7 @@ static enum status text_item(const char *flag, const char *text, cJSON **ret, st
     if (!utf8_valid(text, strlen(text), NULL))
         return error_set(err, STATUS_INVALID, "--%s is not UTF-8", flag);
     *ret = cJSON_CreateString(text);
-    return *ret != NULL ? STATUS_OK : no_memory(err);
+    return *ret != NULL ? STATUS_OK : error_no_memory(err);
 }
 
 static enum status put_text(const struct arguments *arguments, const char *flag, cJSON *object, const char *key,
@@ -50,11 +45,11 @@ static enum status put_schedule(const struct arguments *arguments, cJSON *job, s
     size_t cursor = 0;
     const char *text;
     cJSON *list = cJSON_CreateArray(), *item = NULL;
-    enum status status = list != NULL ? STATUS_OK : no_memory(err);
+    enum status status = list != NULL ? STATUS_OK : error_no_memory(err);
     while (status == STATUS_OK && (text = arguments_next(arguments, "schedule", &cursor)) != NULL) {
         status = text_item("schedule", text, &item, err);
         if (status == STATUS_OK && !cJSON_AddItemToArray(list, item))
-            status = no_memory(err);
+            status = error_no_memory(err);
     }
     int count = cJSON_GetArraySize(list);
     if (status == STATUS_OK && count == 1)
@@ -99,7 +94,7 @@ static enum status put_pairs(const struct arguments *arguments, const char *flag
     if (!arguments_has(arguments, flag))
         return STATUS_OK;
     cJSON *object = cJSON_CreateObject();
-    enum status status = object != NULL ? STATUS_OK : no_memory(err);
+    enum status status = object != NULL ? STATUS_OK : error_no_memory(err);
     while (status == STATUS_OK && (text = arguments_next(arguments, flag, &cursor)) != NULL)
         status = put_pair(flag, text, separator, object, err);
     if (status != STATUS_OK) {
@@ -148,14 +143,14 @@ static enum status put_names(const struct arguments *arguments, const char *flag
     if (!arguments_has(arguments, flag))
         return STATUS_OK;
     cJSON *list = cJSON_CreateArray();
-    enum status status = list != NULL ? STATUS_OK : no_memory(err);
+    enum status status = list != NULL ? STATUS_OK : error_no_memory(err);
     while (status == STATUS_OK && (text = arguments_next(arguments, flag, &cursor)) != NULL) {
         if (!utf8_valid(text, strlen(text), NULL))
             status = error_set(err, STATUS_INVALID, "--%s is not UTF-8", flag);
         else if (*text != '\0' &&
                  !cJSON_AddItemToArray(
                      list, strcmp(flag, "depends-on") == 0 ? make_dependency(text) : cJSON_CreateString(text)))
-            status = no_memory(err);
+            status = error_no_memory(err);
     }
     if (status != STATUS_OK) {
         cJSON_Delete(list);
@@ -197,7 +192,7 @@ static enum status put_value(const struct arguments *arguments, const struct fla
     if (field[0] != '\0') {
         object = cJSON_GetObjectItemCaseSensitive(job, field + 1);
         if (object == NULL && (object = cJSON_AddObjectToObject(job, field + 1)) == NULL)
-            return no_memory(err);
+            return error_no_memory(err);
     }
     if (flag->kind == FLAG_NUMBER)
         return put(object, key, cJSON_CreateNumber((double)arguments_number(arguments, flag->name, 0)), err);
@@ -232,7 +227,7 @@ enum status job_flags_values(const struct arguments *arguments, cJSON *job, stru
 enum status job_flags_document(const struct arguments *arguments, bool had_hosts, cJSON **ret, struct error *err)
 {
     cJSON *job = cJSON_CreateObject();
-    enum status status = job != NULL ? job_flags_values(arguments, job, err) : no_memory(err);
+    enum status status = job != NULL ? job_flags_values(arguments, job, err) : error_no_memory(err);
     if (status == STATUS_OK)
         status = put_schedule(arguments, job, err);
     if (status == STATUS_OK)
@@ -333,7 +328,7 @@ enum status job_flags_executor(const struct arguments *arguments, struct executo
         return status;
     bool given = flags.config != NULL;
     if (!given && (flags.config = cJSON_CreateObject()) == NULL)
-        return no_memory(err);
+        return error_no_memory(err);
     status = fill_config(arguments, flags.config, err);
     if (status != STATUS_OK) {
         executor_flags_deinit(&flags);

@@ -230,10 +230,8 @@ static int run_job_import(struct invocation *invocation)
         code = import_all(&import);
         int shown = import_show_end(&import);
         code = code == EXIT_CODE_OK ? shown : code;
-    } else {
-        complain(NULL, "out of memory");
-        code = EXIT_CODE_REFUSED;
-    }
+    } else
+        code = complain_no_memory();
     for (size_t i = 0; import.items != NULL && i < import.manifest.count; i++)
         free(import.items[i].new_ping_url);
     free(import.items);

@@ -124,7 +124,7 @@ static int show_document(struct import *import)
     if (done)
         code = invocation_show(import->invocation, answer);
     else
-        complain(NULL, "out of memory");
+        (void)complain_no_memory();
     cJSON_Delete(answer);
     return code;
 }

@@ -64,7 +64,7 @@ static enum status put_list(const struct arguments *arguments, const char *flag,
         if (!utf8_valid(text, strlen(text), NULL))
             return error_set(err, STATUS_INVALID, "--%s is not UTF-8", flag);
         if (list == NULL || !(is_params ? add_param : add_item)(list, text, is_patch))
-            return error_set(err, STATUS_NO_MEMORY, "out of memory");
+            return error_no_memory(err);
     }
     return STATUS_OK;
 }
@@ -83,7 +83,7 @@ static enum status put_approval(const struct arguments *arguments, cJSON *job, s
         approval = is_wanted ? cJSON_AddObjectToObject(job, "approval") : cJSON_AddNullToObject(job, "approval");
     const bool others_only = arguments_switch(arguments, "approval-others-only", false);
     if (approval == NULL || (has_others && cJSON_AddBoolToObject(approval, "others_only", others_only) == NULL))
-        return error_set(err, STATUS_NO_MEMORY, "out of memory");
+        return error_no_memory(err);
     return STATUS_OK;
 }
 

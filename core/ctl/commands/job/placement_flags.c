@@ -4,11 +4,6 @@
 #include "ctl/commands/job/flags.h"
 #include "ctl/terminal/name_ranges.h"
 
-static enum status no_memory(struct error *err)
-{
-    return error_set(err, STATUS_NO_MEMORY, "out of memory");
-}
-
 bool job_flags_have_placement(const struct arguments *arguments)
 {
     static const char *const flags[] = {"placement", "placement-tag", "hosts", "host-tag", "for"};
@@ -28,12 +23,12 @@ static enum status put_nodes(const struct arguments *arguments, cJSON *job, stru
         return error_set(err, STATUS_INVALID, "--for and --host-tag need hosts: --hosts 'web-*'");
     if (!arguments_has(arguments, "placement-tag"))
         return cJSON_AddStringToObject(job, "placement", word != NULL ? word : "any") != NULL ? STATUS_OK
-                                                                                              : no_memory(err);
+                                                                                              : error_no_memory(err);
     if (word != NULL && strcmp(word, "all") != 0)
         return error_set(err, STATUS_INVALID, "--placement %s and --placement-tag exclude each other", word);
     cJSON *placement = cJSON_AddObjectToObject(job, "placement");
     if (placement == NULL || (word != NULL && cJSON_AddTrueToObject(placement, "all") == NULL))
-        return no_memory(err);
+        return error_no_memory(err);
     return job_flags_pairs(arguments, "placement-tag", placement, "tags", err);
 }
 
@@ -43,7 +38,7 @@ static enum status put_nodes_again(const struct arguments *arguments, cJSON *job
     if (arguments_has(arguments, "placement-tag"))
         return error_set(err, STATUS_INVALID, "give --hosts '' first, and --placement-tag in a second command");
     if (!cJSON_HasObjectItem(job, "rollout") && cJSON_AddNullToObject(job, "rollout") == NULL)
-        return no_memory(err);
+        return error_no_memory(err);
     return put_nodes(arguments, job, err);
 }
 
@@ -53,7 +48,7 @@ static enum status put_patterns(const struct arguments *arguments, cJSON *placem
     size_t cursor = 0;
     const char *text;
     if (patterns == NULL)
-        return no_memory(err);
+        return error_no_memory(err);
     if (!arguments_has(arguments, "hosts"))
         return name_ranges_expand("*", patterns, err);
     while ((text = arguments_next(arguments, "hosts", &cursor)) != NULL)
@@ -72,7 +67,7 @@ static enum status put_choice(const char *word, bool had_hosts, cJSON *job, cJSO
     if (cJSON_AddBoolToObject(placement, "all", strcmp(word, "all") == 0) == NULL ||
         (had_hosts && strcmp(word, "any") == 0 && !cJSON_HasObjectItem(job, "rollout") &&
          cJSON_AddNullToObject(job, "rollout") == NULL))
-        return no_memory(err);
+        return error_no_memory(err);
     return STATUS_OK;
 }
 
@@ -82,7 +77,7 @@ static enum status put_hosts(const struct arguments *arguments, bool had_hosts, 
     if (has_host_tag && arguments_has(arguments, "placement-tag"))
         return error_set(err, STATUS_INVALID, "--host-tag and --placement-tag exclude each other");
     cJSON *placement = cJSON_AddObjectToObject(job, "placement");
-    enum status status = placement != NULL ? STATUS_OK : no_memory(err);
+    enum status status = placement != NULL ? STATUS_OK : error_no_memory(err);
     if (status == STATUS_OK && (!had_hosts || arguments_has(arguments, "hosts")))
         status = put_patterns(arguments, placement, err);
     if (status == STATUS_OK)

@@ -238,10 +238,8 @@ int prune_delete(struct invocation *invocation, const cJSON *jobs)
         return EXIT_CODE_OK;
     }
     cJSON *rest = cJSON_Duplicate(jobs, true);
-    if (rest == NULL) {
-        complain(NULL, "out of memory");
-        return EXIT_CODE_REFUSED;
-    }
+    if (rest == NULL)
+        return complain_no_memory();
     int code = delete_all(invocation, rest);
     cJSON_Delete(rest);
     if (code != EXIT_CODE_UNREACHABLE)

@@ -70,7 +70,7 @@ static enum status note_drop_in(struct drop_ins *found, const char *folder, cons
     if (found->count == UNIT_DROP_INS_MAX)
         return error_set(err, STATUS_TOO_LARGE, "%s has more than %d drop-ins", folder, UNIT_DROP_INS_MAX);
     if ((found->paths[found->count] = strdup(path)) == NULL)
-        return error_set(err, STATUS_NO_MEMORY, "out of memory");
+        return error_no_memory(err);
     found->count++;
     return STATUS_OK;
 }

@@ -25,11 +25,6 @@ void graph_deinit(struct graph *graph)
     buffer_deinit(&graph->link_memory);
 }
 
-static enum status no_memory(const struct graph *graph)
-{
-    return error_set(graph->err, STATUS_NO_MEMORY, "out of memory");
-}
-
 struct graph_node *graph_find(const struct graph *graph, uint64_t serial)
 {
     return map_get(&graph->by_serial, &serial, sizeof serial);
@@ -45,13 +40,14 @@ enum status graph_add(struct graph *graph, uint64_t serial, struct graph_node **
         buffer_append(&graph->node_memory, &node, sizeof(struct graph_node *));
     if (node == NULL || graph->node_memory.failed != STATUS_OK) {
         free(node);
-        return no_memory(graph);
+        return error_no_memory(graph->err);
     }
     graph->nodes = (void *)graph->node_memory.data;
     node->serial = serial;
     node->index = graph->count++;
     *ret = node;
-    return map_put(&graph->by_serial, &node->serial, sizeof serial, node, NULL) ? no_memory(graph) : STATUS_OK;
+    return map_put(&graph->by_serial, &node->serial, sizeof serial, node, NULL) ? error_no_memory(graph->err)
+                                                                                : STATUS_OK;
 }
 
 /* --- links --- */
@@ -91,7 +87,7 @@ enum status graph_read_links(struct graph *graph, enum link_kind kind, uint64_t 
                                           false, take_link, &walk, graph->err);
     graph->links = (void *)graph->link_memory.data;
     if (status == STATUS_OK)
-        status = graph->link_memory.failed != STATUS_OK ? no_memory(graph) : walk.status;
+        status = graph->link_memory.failed != STATUS_OK ? error_no_memory(graph->err) : walk.status;
     if (status != STATUS_OK)
         graph->link_count = 0;
     return status;
@@ -126,7 +122,7 @@ static enum status read_edges(struct graph *graph, struct graph_node *node)
         buffer_append(&graph->edge_memory, &edge, sizeof edge);
         node->unsorted_parents = ++node->parent_count;
     }
-    return graph->edge_memory.failed != STATUS_OK ? no_memory(graph) : status;
+    return graph->edge_memory.failed != STATUS_OK ? error_no_memory(graph->err) : status;
 }
 
 static int by_serial(const void *a, const void *b)
@@ -172,7 +168,7 @@ enum status graph_sort(struct graph *graph)
     }
     struct graph_node **order = calloc(graph->count, sizeof(struct graph_node *));
     if (order == NULL)
-        return no_memory(graph);
+        return error_no_memory(graph->err);
     if (order_nodes(graph, order) == graph->count)
         memcpy(graph->nodes, order, graph->node_memory.size);
     else
