@@ -8,6 +8,7 @@
 #include "agent/keeper.h"
 #include "agent/supervisor/supervisor.h"
 #include "agent/text.h"
+#include "lib/base/json_get.h"
 #include "lib/base/system_clock.h"
 
 /* Slots are made ahead of need, so that so many runs start on a full disk. */
@@ -47,12 +48,12 @@ static enum status find_slot(const struct assigned_list *list, uint32_t *ret, st
 
 static struct supervisor_executor describe_executor(const char *name, const cJSON *options, const cJSON *plugins)
 {
-    const cJSON *plugin = cJSON_GetObjectItemCaseSensitive(plugins, name);
+    const cJSON *plugin = json_get(plugins, name);
     return (struct supervisor_executor){
         .name = name,
-        .options = cJSON_GetObjectItemCaseSensitive(options, name),
-        .file = cJSON_GetStringValue(cJSON_GetObjectItemCaseSensitive(plugin, "path")),
-        .sha256 = cJSON_GetStringValue(cJSON_GetObjectItemCaseSensitive(plugin, "sha256")),
+        .options = json_get(options, name),
+        .file = json_get_string(plugin, "path"),
+        .sha256 = json_get_string(plugin, "sha256"),
     };
 }
 

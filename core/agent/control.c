@@ -209,9 +209,3 @@ enum status control_ask(const struct paths *paths, enum control_request request,
     fd_close(&folder);
     return status;
 }
-
-const char *control_text(const cJSON *answer, const char *key)
-{
-    const char *text = cJSON_GetStringValue(cJSON_GetObjectItemCaseSensitive(answer, key));
-    return text != NULL ? text : "";
-}

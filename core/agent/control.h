@@ -27,6 +27,5 @@ int64_t control_work(struct control *control); /* returns when to call it again 
 /* For the commands. Free *ret with cJSON_Delete. NOT_FOUND: no keeper runs. TIMEOUT: it does not answer. */
 must_use enum status control_ask(const struct paths *paths, enum control_request request, cJSON **ret,
                                  struct error *err);
-const char *control_text(const cJSON *answer, const char *key); /* "" if it is missing */
 
 #endif

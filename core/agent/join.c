@@ -17,6 +17,7 @@
 #include "agent/sockets.h"
 #include "agent/text.h"
 #include "agent/user.h"
+#include "lib/base/json_get.h"
 
 #define LOCAL_SOCKET "/run/chronos/agents.sock"
 
@@ -114,8 +115,8 @@ static void ask_keeper(struct join *join)
     struct error err;
     cJSON *answer = NULL;
     join->is_running = control_ask(join->paths, CONTROL_STATUS, &answer, &err) == STATUS_OK;
-    join->is_connected = strcmp(control_text(answer, "state"), "connected") == 0;
-    join->is_refused = strcmp(control_text(answer, "state"), "refused") == 0;
+    join->is_connected = strcmp(json_get_text(answer, "state"), "connected") == 0;
+    join->is_refused = strcmp(json_get_text(answer, "state"), "refused") == 0;
     cJSON_Delete(answer);
 }
 

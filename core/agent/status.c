@@ -11,17 +11,13 @@
 #include "agent/sockets.h"
 #include "agent/text.h"
 #include "lib/base/clock.h"
+#include "lib/base/json_get.h"
 
 enum { CLOCK_SKEW_SHOWN_MS = 5000 };
 
-static const cJSON *member(const cJSON *object, const char *key)
-{
-    return cJSON_GetObjectItemCaseSensitive(object, key);
-}
-
 static int64_t number(const cJSON *object, const char *key)
 {
-    return cJSON_IsNumber(member(object, key)) ? (int64_t)member(object, key)->valuedouble : 0;
+    return cJSON_IsNumber(json_get(object, key)) ? (int64_t)json_get(object, key)->valuedouble : 0;
 }
 
 static const char *in_seconds(int64_t ms, char out[DURATION_TEXT_SIZE])
@@ -33,22 +29,22 @@ static const char *in_seconds(int64_t ms, char out[DURATION_TEXT_SIZE])
 static void print_link(const cJSON *answer)
 {
     char time[DURATION_TEXT_SIZE];
-    const char *name = control_text(answer, "name"), *since = control_text(answer, "since");
-    if (member(answer, "node") != NULL)
-        (void)printf("%s is connected to %s (%s) since %.19sZ.\n", name, control_text(answer, "node"),
-                     control_text(answer, "address"), since);
-    else if (member(answer, "message") != NULL)
-        (void)printf("%s has no link since %.19sZ.\n  %s\n", name, since, control_text(answer, "message"));
+    const char *name = json_get_text(answer, "name"), *since = json_get_text(answer, "since");
+    if (json_get(answer, "node") != NULL)
+        (void)printf("%s is connected to %s (%s) since %.19sZ.\n", name, json_get_text(answer, "node"),
+                     json_get_text(answer, "address"), since);
+    else if (json_get(answer, "message") != NULL)
+        (void)printf("%s has no link since %.19sZ.\n  %s\n", name, since, json_get_text(answer, "message"));
     else
         (void)printf("%s is connecting.\n", name);
-    if (member(answer, "next_try_ms") != NULL)
+    if (json_get(answer, "next_try_ms") != NULL)
         (void)printf("The agent tries again in %s.\n", in_seconds(number(answer, "next_try_ms"), time));
     int64_t ahead_ms = number(answer, "clock_ahead_ms");
     if (llabs(ahead_ms) >= CLOCK_SKEW_SHOWN_MS)
         (void)printf("This host's clock was %s %s the cluster's when it connected; check NTP. %s\n",
                      in_seconds(llabs(ahead_ms), time), ahead_ms > 0 ? "ahead of" : "behind",
-                     member(answer, "autonomous") != NULL ? "Autonomous jobs follow the host's clock."
-                                                          : "Runs still start on time.");
+                     json_get(answer, "autonomous") != NULL ? "Autonomous jobs follow the host's clock."
+                                                            : "Runs still start on time.");
 }
 
 static void print_names(const char *label, const cJSON *names)
@@ -62,41 +58,41 @@ static void print_names(const char *label, const cJSON *names)
 
 static void print_run(const cJSON *run)
 {
-    const char *status = control_text(run, "status");
+    const char *status = json_get_text(run, "status");
     char job[JOURNAL_JOB_SIZE];
-    TEXT_COPY(job, control_text(run, "job"));
+    TEXT_COPY(job, json_get_text(run, "job"));
     text_make_printable(job);
-    (void)printf("%.19sZ  %-31s  %-9s  %s", control_text(run, "started_at"), control_text(run, "id"), status, job);
+    (void)printf("%.19sZ  %-31s  %-9s  %s", json_get_text(run, "started_at"), json_get_text(run, "id"), status, job);
     if (number(run, "attempt") > 1)
         (void)printf(", attempt %d", (int)number(run, "attempt"));
     if (number(run, "exit_code") > 0)
         (void)printf(", exit code %d", (int)number(run, "exit_code"));
-    if (member(run, "error") != NULL)
-        (void)printf(", %s", control_text(run, "error"));
-    (void)puts(cJSON_IsTrue(member(run, "reported")) || strcmp(status, "running") == 0 ? "" : ", not reported yet");
+    if (json_get(run, "error") != NULL)
+        (void)printf(", %s", json_get_text(run, "error"));
+    (void)puts(cJSON_IsTrue(json_get(run, "reported")) || strcmp(status, "running") == 0 ? "" : ", not reported yet");
 }
 
 static void print_copy(const cJSON *copy)
 {
     char name[JOURNAL_JOB_SIZE], message[ERROR_MESSAGE_SIZE];
-    const char *next = control_text(copy, "next_due_at");
-    TEXT_COPY(name, control_text(copy, "name"));
-    TEXT_COPY(message, control_text(copy, "message"));
+    const char *next = json_get_text(copy, "next_due_at");
+    TEXT_COPY(name, json_get_text(copy, "name"));
+    TEXT_COPY(message, json_get_text(copy, "message"));
     text_make_printable(name);
     text_make_printable(message);
     (void)printf("%-19.19s%c  %-10s  %7d  %7lld  %s%s%s\n", next[0] != '\0' ? next : "-", next[0] != '\0' ? 'Z' : ' ',
-                 control_text(copy, "stage"), (int)number(copy, "running"), (long long)number(copy, "backlog"), name,
+                 json_get_text(copy, "stage"), (int)number(copy, "running"), (long long)number(copy, "backlog"), name,
                  message[0] != '\0' ? ": " : "", message);
 }
 
 static void print_copies(const cJSON *autonomous)
 {
-    const cJSON *copy, *copies = member(autonomous, "jobs");
+    const cJSON *copy, *copies = json_get(autonomous, "jobs");
     const int hidden = (int)number(autonomous, "count") - cJSON_GetArraySize(copies);
     (void)printf("Autonomous jobs: %d. Due times that are not reported yet: %lld.\n", (int)number(autonomous, "count"),
                  (long long)number(autonomous, "backlog"));
-    if (member(autonomous, "problem") != NULL)
-        (void)printf("None of them starts: %s.\n", control_text(autonomous, "problem"));
+    if (json_get(autonomous, "problem") != NULL)
+        (void)printf("None of them starts: %s.\n", json_get_text(autonomous, "problem"));
     (void)printf("\n%-20s  %-10s  %7s  %7s  %s\n", "NEXT", "STAGE", "RUNNING", "BACKLOG", "JOB");
     cJSON_ArrayForEach(copy, copies)
         print_copy(copy);
@@ -106,17 +102,17 @@ static void print_copies(const cJSON *autonomous)
 
 static void print_answer(const cJSON *answer)
 {
-    const cJSON *run, *runs = member(answer, "runs");
+    const cJSON *run, *runs = json_get(answer, "runs");
     print_link(answer);
-    if (cJSON_IsTrue(member(answer, "paused")))
+    if (cJSON_IsTrue(json_get(answer, "paused")))
         (void)puts("The host is paused, so no run starts. `chronos agent resume` ends that.");
-    if (member(answer, "reload_error") != NULL)
+    if (json_get(answer, "reload_error") != NULL)
         (void)printf("The last reload failed, so the previous settings apply.\n  %s\n",
-                     control_text(answer, "reload_error"));
-    print_names("Users", member(answer, "users"));
-    print_names("Executors", member(answer, "executors"));
-    if (member(answer, "autonomous") != NULL)
-        print_copies(member(answer, "autonomous"));
+                     json_get_text(answer, "reload_error"));
+    print_names("Users", json_get(answer, "users"));
+    print_names("Executors", json_get(answer, "executors"));
+    if (json_get(answer, "autonomous") != NULL)
+        print_copies(json_get(answer, "autonomous"));
     else if (cJSON_GetArraySize(runs) == 0)
         (void)puts("No runs yet.");
     if (cJSON_GetArraySize(runs) > 0)
@@ -174,7 +170,7 @@ int status_main(const struct paths *paths, bool as_json)
     if (status != STATUS_OK)
         return complain(AGENT_EXIT_FAILED, "%s", err.message);
     (as_json ? print_json : print_answer)(answer);
-    const char *state = control_text(answer, "state");
+    const char *state = json_get_text(answer, "state");
     int code = strcmp(state, "connected") == 0 ? AGENT_EXIT_OK
                : strcmp(state, "refused") == 0 ? AGENT_EXIT_REFUSED
                                                : AGENT_EXIT_UNREACHABLE;
@@ -204,8 +200,8 @@ int pause_main(const struct paths *paths, bool is_paused)
     enum status status = control_ask(paths, is_paused ? CONTROL_PAUSE : CONTROL_RESUME, &answer, &err);
     if (status == STATUS_NOT_FOUND)
         status = pause_stopped(paths, is_paused, &err);
-    else if (member(answer, "error") != NULL)
-        status = error_set(&err, STATUS_IO, "%s", control_text(answer, "error"));
+    else if (json_get(answer, "error") != NULL)
+        status = error_set(&err, STATUS_IO, "%s", json_get_text(answer, "error"));
     int running = (int)number(answer, "running");
     bool is_stopped = answer == NULL;
     cJSON_Delete(answer);

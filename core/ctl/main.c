@@ -5,6 +5,7 @@
 #include <unistd.h>
 
 #include "lib/base/clock.h"
+#include "lib/base/json_get.h"
 #include "lib/base/limits.h"
 #include "lib/base/system_clock.h"
 #include "ctl/client/context.h"
@@ -92,7 +93,7 @@ static enum status give_files(struct invocation *invocation, struct error *err)
 static enum status give_session(struct invocation *invocation, bool *ret_is_there, struct error *err)
 {
     cJSON *session = session_find(invocation->client, invocation->context);
-    const char *token = member_string(session, "token");
+    const char *token = json_get_string(session, "token");
     enum status status =
         token != NULL ? client_set_session(invocation->client, (struct bytes){token, strlen(token)}, err) : STATUS_OK;
     *ret_is_there = token != NULL;

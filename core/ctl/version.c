@@ -6,6 +6,7 @@
 #include "ctl/terminal/show.h"
 #include "ctl/terminal/text.h"
 #include "lib/base/json.h"
+#include "lib/base/json_get.h"
 
 static int append_versions(struct invocation *invocation, const char *server, const char *version)
 {
@@ -41,7 +42,7 @@ static int run_version(struct invocation *invocation)
             STATUS_OK &&
         response.status == 200 && json_parse(response.body.data, response.body.size, &json, &err) != STATUS_OK)
         json = NULL; /* not a response of Chronos: it has no version */
-    int code = append_versions(invocation, client_server(invocation->client), member_string(json, "version"));
+    int code = append_versions(invocation, client_server(invocation->client), json_get_string(json, "version"));
     cJSON_Delete(json);
     response_deinit(&response);
     return code;

@@ -1,6 +1,7 @@
 /* The compiled schedule and calendars of a copy, by the host's zone data. */
 #include "agent/autonomous/copies_internal.h"
 #include "agent/text.h"
+#include "lib/base/json_get.h"
 #include "lib/base/logging.h"
 
 enum { ZONES_LOOK_MS = 60 * 1000 };
@@ -22,7 +23,7 @@ static enum status compile_calendar(struct zone_table *zones, struct bytes text,
     cJSON *document;
     if (json_parse(text.data, text.size, &document, err) != STATUS_OK)
         return err->code;
-    const char *name = cJSON_GetStringValue(cJSON_GetObjectItemCaseSensitive(document, "timezone"));
+    const char *name = json_get_string(document, "timezone");
     enum status status = name != NULL ? zone_table_get(zones, name, &zone, err) : STATUS_OK;
     if (status == STATUS_OK)
         status = calendar_parse(document, zone, ret, err);

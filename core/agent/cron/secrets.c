@@ -3,6 +3,7 @@
 #include <stdio.h>
 
 #include "lib/base/json.h"
+#include "lib/base/json_get.h"
 #include "lib/crontab/masks.h"
 
 #define MASK_BEGIN "${cron:"
@@ -114,7 +115,7 @@ static bool names_user(struct bytes text, const char *user, bool if_none)
     struct error ignored; /* the start reports it */
     if (text.size > 0 && json_parse(text.data, text.size, &options, &ignored) != STATUS_OK)
         return false;
-    const cJSON *named = cJSON_GetObjectItemCaseSensitive(options, "user");
+    const cJSON *named = json_get(options, "user");
     const bool is_user = named == NULL ? if_none : cJSON_IsString(named) && strcmp(named->valuestring, user) == 0;
     cJSON_Delete(options);
     return is_user;

@@ -11,6 +11,7 @@
 #include <unistd.h>
 
 #include "agent/supervisor/session.h"
+#include "lib/base/json_get.h"
 #include "lib/base/logging.h"
 #include "lib/base/secret_reference.h"
 #include "lib/crontab/system.h"
@@ -62,8 +63,7 @@ enum status as_cron_open_session(const struct supervisor_host *host, const struc
     for (char **entry = inherited; is_cronie() && *entry != NULL; entry++)
         if (strncmp(*entry, "LANG", strlen("LANG")) == 0 || strncmp(*entry, "LC_", strlen("LC_")) == 0)
             (void)putenv(*entry); /* without memory the variable is missing */
-    mail.is_mailto_ignored = !is_cronie() && cJSON_GetObjectItemCaseSensitive(
-                                                 cJSON_GetObjectItemCaseSensitive(config, "env"), "MAILTO") == NULL;
+    mail.is_mailto_ignored = !is_cronie() && json_get(json_get(config, "env"), "MAILTO") == NULL;
     return STATUS_OK;
 }
 
@@ -71,7 +71,7 @@ enum status as_cron_open_session(const struct supervisor_host *host, const struc
 
 static const char *variable(const char *name)
 {
-    return cJSON_GetStringValue(cJSON_GetObjectItemCaseSensitive(mail.variables, name));
+    return json_get_string(mail.variables, name);
 }
 
 static bool prepend(cJSON *list, const char *word)
@@ -85,8 +85,8 @@ static bool prepend(cJSON *list, const char *word)
  * that cron does not give. `command` also loses each CR at the end of a line, which cron keeps. */
 static bool wrap_command(cJSON *config)
 {
-    const char *command = cJSON_GetStringValue(cJSON_GetObjectItemCaseSensitive(config, "command"));
-    cJSON *argv = cJSON_GetObjectItemCaseSensitive(config, "argv");
+    const char *command = json_get_string(config, "command");
+    cJSON *argv = json_get(config, "argv");
     if (command != NULL && argv == NULL && strncmp(command, "#!", 2) != 0) {
         argv = cJSON_AddArrayToObject(config, "argv");
         if (argv == NULL || !prepend(argv, command) || !prepend(argv, "-c") || !prepend(argv, "/bin/sh"))
@@ -104,7 +104,7 @@ static bool wrap_command(cJSON *config)
 static bool replace_missing_home(cJSON *config, const struct account *account)
 {
     static const char spool[] = "/var/spool/cron";
-    const char *folder = cJSON_GetStringValue(cJSON_GetObjectItemCaseSensitive(config, "cwd"));
+    const char *folder = json_get_string(config, "cwd");
     const struct passwd *user = folder == NULL ? getpwnam(account->name) : NULL;
     const char *home = folder != NULL ? variable("HOME") : user != NULL ? user->pw_dir : NULL;
     if (is_cronie() || home == NULL || home[0] != '/' || (folder != NULL && strcmp(folder, home) != 0) ||
@@ -116,7 +116,7 @@ static bool replace_missing_home(cJSON *config, const struct account *account)
 
 bool as_cron_prepare(cJSON *config, const struct account *account, const struct run_assignment *assignment)
 {
-    cJSON *variables = cJSON_GetObjectItemCaseSensitive(config, "env");
+    cJSON *variables = json_get(config, "env");
     if (is_cronie()) /* it is always the user's name there */
         cJSON_DeleteItemFromObjectCaseSensitive(variables, "USER");
     mail.account = *account;

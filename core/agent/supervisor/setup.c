@@ -9,6 +9,7 @@
 #include "agent/supervisor/session.h"
 #include "exec/attempt/params.h"
 #include "exec/isolation/isolated.h"
+#include "lib/base/json_get.h"
 #include "lib/base/limits.h"
 #include "lib/base/process_start.h"
 #include "lib/base/secret_reference.h"
@@ -62,7 +63,7 @@ static enum status load(const struct supervisor_host *host, const struct supervi
 /* NULL: no memory, or the member is not an object. */
 static cJSON *object_in(cJSON *parent, const char *name)
 {
-    cJSON *member = cJSON_GetObjectItemCaseSensitive(parent, name);
+    cJSON *member = json_get(parent, name);
     return member == NULL ? cJSON_AddObjectToObject(parent, name) : cJSON_IsObject(member) ? member : NULL;
 }
 
@@ -84,7 +85,7 @@ static bool give_user(struct setup *setup, const struct account *account, bool i
 static bool is_for_job(const cJSON *variables, const char *name)
 {
     return name[0] != '\0' && strncmp(name, "CHRONOS_", strlen("CHRONOS_")) != 0 && strcmp(name, "TRACEPARENT") != 0 &&
-           cJSON_GetObjectItemCaseSensitive(variables, name) == NULL;
+           json_get(variables, name) == NULL;
 }
 
 /* Gives the command the variables of its session, such as those of /etc/environment. The job's own ones count more. */
@@ -123,7 +124,7 @@ static enum status open_session(const struct supervisor_host *host, const struct
 static enum status prepare_command(const struct supervisor_host *host, const struct run_assignment *assignment,
                                    struct setup *setup, struct error *err)
 {
-    const cJSON *named = cJSON_GetObjectItemCaseSensitive(setup->config, "user");
+    const cJSON *named = json_get(setup->config, "user");
     const char *wanted = named != NULL ? cJSON_GetStringValue(named) : assignment->team_user;
     struct account account;
     if (wanted == NULL || secret_text_has_reference(wanted))

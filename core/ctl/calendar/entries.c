@@ -6,6 +6,7 @@
 
 #include "ctl/arguments/when.h"
 #include "lib/base/clock.h"
+#include "lib/base/json_get.h"
 #include "lib/base/limits.h"
 
 enum { TEXT_SIZE = 64, DATE_SIZE = 10 };
@@ -13,7 +14,7 @@ enum { TEXT_SIZE = 64, DATE_SIZE = 10 };
 /* Appends an entry unless the list has it; takes `entry`. */
 static enum status append(cJSON *calendar, const char *list_name, cJSON *entry, struct error *err)
 {
-    cJSON *list = cJSON_GetObjectItemCaseSensitive(calendar, list_name);
+    cJSON *list = json_get(calendar, list_name);
     const cJSON *present;
     if (entry == NULL)
         return error_no_memory(err);
@@ -143,7 +144,7 @@ void calendar_describe(const cJSON *calendar, char *out, size_t out_size)
     size_t size = 0;
     (void)snprintf(out, out_size, "empty");
     for (int i = 0; i < 3; i++) {
-        int count = cJSON_GetArraySize(cJSON_GetObjectItemCaseSensitive(calendar, lists[i].list));
+        int count = cJSON_GetArraySize(json_get(calendar, lists[i].list));
         if (count > 0 && size < out_size)
             size += (size_t)snprintf(out + size, out_size - size, "%s%d %s", size > 0 ? ", " : "", count,
                                      count == 1 ? lists[i].one : lists[i].many);
@@ -164,12 +165,12 @@ bool calendar_last_date(const cJSON *calendar, int64_t now_ms, char out[CALENDAR
     const cJSON *entry;
     struct error ignored;
     int64_t last_ms;
-    cJSON_ArrayForEach(entry, cJSON_GetObjectItemCaseSensitive(calendar, "days")) {
+    cJSON_ArrayForEach(entry, json_get(calendar, "days")) {
         const char *text = cJSON_IsString(entry) ? entry->valuestring : "", *slash = strchr(text, '/');
         keep_later(slash != NULL ? slash + 1 : text, &last);
     }
-    cJSON_ArrayForEach(entry, cJSON_GetObjectItemCaseSensitive(calendar, "periods"))
-        keep_later(cJSON_GetStringValue(cJSON_GetObjectItemCaseSensitive(entry, "to")), &last);
+    cJSON_ArrayForEach(entry, json_get(calendar, "periods"))
+        keep_later(json_get_string(entry, "to"), &last);
     (void)snprintf(out, CALENDAR_LAST_DATE_SIZE, "%.*sT00:00:00Z", DATE_SIZE, last);
     const bool has_date = time_parse(out, strlen(out), &last_ms, &ignored) == STATUS_OK;
     const int days = has_date ? (int)(last_ms / DAY_MS - now_ms / DAY_MS) : NEAR_DAYS + 1;

@@ -13,6 +13,7 @@
 #include "ctl/manifest/yaml_to_json.h"
 #include "ctl/terminal/show.h"
 #include "lib/base/json.h"
+#include "lib/base/json_get.h"
 #include "lib/base/names.h"
 
 enum { CHOICE_MODE = 0600 };
@@ -170,7 +171,7 @@ static enum status read_context(const cJSON *json, struct context *ret, struct e
         return error_set(err, STATUS_INVALID, "config.yaml: the name of a context is one line of at most %d bytes",
                          CONTEXT_NAME_SIZE - 1);
     (void)snprintf(ret->name, sizeof ret->name, "%s", json->string);
-    if (!cJSON_IsObject(json) || cJSON_GetObjectItemCaseSensitive(json, "server") == NULL)
+    if (!cJSON_IsObject(json) || json_get(json, "server") == NULL)
         return refuse(ret, "server", "is missing: the URL of a server, or a list of them", err);
     cJSON_ArrayForEach(member, json)
         if (status == STATUS_OK)
@@ -202,7 +203,7 @@ static enum status find_context(const char *name, struct context *ret, struct er
     char path[FILE_PATH_SIZE];
     if (read_contexts(&file, &contexts, err) != STATUS_OK || context_path("config.yaml", path, err) != STATUS_OK)
         return err->code;
-    json = cJSON_GetObjectItemCaseSensitive(contexts, name);
+    json = json_get(contexts, name);
     enum status status = json != NULL ? read_context(json, ret, err) : no_context(contexts, name, path, err);
     cJSON_Delete(file);
     return status;
@@ -363,23 +364,23 @@ static bool add_context(cJSON *list, const struct context *context, bool is_used
 static int show_contexts(struct invocation *invocation, const cJSON *answer)
 {
     static const char *const headers[] = {"IN USE", "NAME", "SERVER", "TOKEN FILE", "CA FILE", NULL};
-    const cJSON *item, *list = cJSON_GetObjectItemCaseSensitive(answer, "contexts");
+    const cJSON *item, *list = json_get(answer, "contexts");
     struct table table;
     if (invocation->format == FORMAT_JSON || invocation->format == FORMAT_YAML)
         return invocation_show(invocation, answer);
     if (invocation->format == FORMAT_NAME) {
         cJSON_ArrayForEach(item, list)
-            buffer_appendf(&invocation->out, "%s\n", member_string(item, "name"));
+            buffer_appendf(&invocation->out, "%s\n", json_get_string(item, "name"));
         return EXIT_CODE_OK;
     }
     table_init(&table, headers);
     cJSON_ArrayForEach(item, list) {
-        bool is_used = member_true(item, "in_use");
+        bool is_used = json_has_true(item, "in_use");
         table_cell(&table, is_used ? CELL_GOOD : CELL_PLAIN, is_used ? "yes" : "");
-        table_cell(&table, CELL_PLAIN, member_string(item, "name"));
-        table_cell(&table, CELL_PLAIN, member_string(item, "server"));
-        table_cell(&table, CELL_PLAIN, member_string(item, "token_file"));
-        table_cell(&table, CELL_PLAIN, member_string(item, "ca_file"));
+        table_cell(&table, CELL_PLAIN, json_get_string(item, "name"));
+        table_cell(&table, CELL_PLAIN, json_get_string(item, "server"));
+        table_cell(&table, CELL_PLAIN, json_get_string(item, "token_file"));
+        table_cell(&table, CELL_PLAIN, json_get_string(item, "ca_file"));
     }
     return invocation_table(invocation, &table);
 }

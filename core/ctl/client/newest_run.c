@@ -5,6 +5,7 @@
 
 #include "ctl/client/rest.h"
 #include "ctl/terminal/show.h"
+#include "lib/base/json_get.h"
 
 #define ENDED "success,failed,timeout,cancelled,lost"
 
@@ -23,14 +24,8 @@ bool run_is_id(const char *text)
 
 bool run_awaits_ping(const cJSON *run)
 {
-    return member_is(run, "status", "pending") &&
-           (member_is(run, "reason", "ping") || member_is(run, "reason", "not_reported"));
-}
-
-static const char *text_of(const cJSON *run, const char *name)
-{
-    const char *text = member_string(run, name);
-    return text != NULL ? text : "";
+    return json_has_string(run, "status", "pending") &&
+           (json_has_string(run, "reason", "ping") || json_has_string(run, "reason", "not_reported"));
 }
 
 /* Takes the newest run that is better than the best so far. `statuses`, `round` and `is_better` may be NULL. */
@@ -46,7 +41,7 @@ static int look(struct search *search, const char *statuses, const char *round,
     if (round != NULL)
         query_append(&path, "round", round);
     const int code = rest_list(search->invocation, path.data, "executions", is_better != NULL ? RUNS_READ : 1, &answer);
-    cJSON *runs = cJSON_GetObjectItemCaseSensitive(answer, "executions"), *run = cJSON_GetArrayItem(runs, 0);
+    cJSON *runs = json_get(answer, "executions"), *run = cJSON_GetArrayItem(runs, 0);
     while (run != NULL && is_better != NULL && !is_better(run, search->run))
         run = run->next;
     if (run != NULL) {
@@ -60,19 +55,19 @@ static int look(struct search *search, const char *statuses, const char *round,
 
 static bool is_newer(const cJSON *run, const cJSON *best)
 {
-    return !run_awaits_ping(run) && strcmp(text_of(run, "id"), text_of(best, "id")) > 0;
+    return !run_awaits_ping(run) && strcmp(json_get_text(run, "id"), json_get_text(best, "id")) > 0;
 }
 
 static bool is_newer_retry(const cJSON *run, const cJSON *best)
 {
-    return is_newer(run, best) && cJSON_GetArraySize(cJSON_GetObjectItemCaseSensitive(run, "attempts")) > 0;
+    return is_newer(run, best) && cJSON_GetArraySize(json_get(run, "attempts")) > 0;
 }
 
 static bool is_on_other_node(const cJSON *run, const cJSON *best)
 {
-    return member_is(run, "trigger", text_of(best, "trigger")) &&
-           member_is(run, "scheduled_time", text_of(best, "scheduled_time")) &&
-           !member_is(run, "node_id", text_of(best, "node_id"));
+    return json_has_string(run, "trigger", json_get_text(best, "trigger")) &&
+           json_has_string(run, "scheduled_time", json_get_text(best, "scheduled_time")) &&
+           !json_has_string(run, "node_id", json_get_text(best, "node_id"));
 }
 
 static int choose(struct search *search, enum run_choice choice)
@@ -81,13 +76,13 @@ static int choose(struct search *search, enum run_choice choice)
                            : choice == RUN_CHOICE_ENDED ? ENDED
                                                         : "running," ENDED;
     int code = look(search, statuses, NULL, NULL);
-    if (code == EXIT_CODE_OK && choice != RUN_CHOICE_ENDED && !member_is(search->run, "status", "running"))
+    if (code == EXIT_CODE_OK && choice != RUN_CHOICE_ENDED && !json_has_string(search->run, "status", "running"))
         code = look(search, "pending", NULL, choice == RUN_CHOICE_BEGUN ? is_newer_retry : is_newer);
     if (code == EXIT_CODE_OK && choice == RUN_CHOICE_NEWEST && search->run == NULL)
         return look(search, NULL, NULL, NULL);
     /* With `placement: all`, the failure on one node is the result of all. */
-    const char *round = member_string(search->run, "round");
-    if (code == EXIT_CODE_OK && round != NULL && member_is(search->run, "status", "success"))
+    const char *round = json_get_string(search->run, "round");
+    if (code == EXIT_CODE_OK && round != NULL && json_has_string(search->run, "status", "success"))
         code = look(search, "failed,timeout,lost", round, is_on_other_node);
     return code;
 }
@@ -100,7 +95,7 @@ static int finish(struct search *search, int code, const char *which, const char
         code = EXIT_CODE_NOT_FOUND;
     }
     if (code == EXIT_CODE_OK)
-        (void)snprintf(ret, REFERENCE_SIZE, "%s", text_of(search->run, "id"));
+        (void)snprintf(ret, REFERENCE_SIZE, "%s", json_get_text(search->run, "id"));
     cJSON_Delete(search->run);
     return code;
 }

@@ -6,6 +6,7 @@
 #include "ctl/client/rest.h"
 #include "ctl/terminal/show.h"
 #include "lib/base/id.h"
+#include "lib/base/json_get.h"
 
 /* A kind of resource that has ids. */
 struct id_kind {
@@ -22,7 +23,7 @@ static int complain_ambiguous(const struct id_kind *kind, const char *text, cons
     int named = 0;
     buffer_init(&names, 64 * 1024);
     cJSON_ArrayForEach(row, rows) {
-        const char *id = member_string(row, "id"), *label = member_string(row, kind->label);
+        const char *id = json_get_string(row, "id"), *label = json_get_string(row, kind->label);
         if (id == NULL || strncmp(id, text, strlen(text)) != 0 || named++ >= CANDIDATES_MAX)
             continue;
         buffer_appendf(&names, "%s%s (%s)", names.size > 0 ? ", " : "", id, label != NULL ? label : "?");
@@ -43,9 +44,9 @@ static int find_prefix(struct invocation *invocation, const struct id_kind *kind
     int code = rest_list(invocation, kind->path, kind->member, RESOLVE_ROWS_MAX, &answer);
     if (code != EXIT_CODE_OK)
         return code;
-    const cJSON *rows = cJSON_GetObjectItemCaseSensitive(answer, kind->member);
+    const cJSON *rows = json_get(answer, kind->member);
     cJSON_ArrayForEach(row, rows) {
-        const char *id = member_string(row, "id");
+        const char *id = json_get_string(row, "id");
         if (id == NULL || strncmp(id, text, strlen(text)) != 0)
             continue;
         match = id;
@@ -57,7 +58,7 @@ static int find_prefix(struct invocation *invocation, const struct id_kind *kind
         code = complain_ambiguous(kind, text, rows, found);
     } else {
         complain(NULL, "no %s has an id that begins with \"%s\"%s", kind->noun, text,
-                 member_string(answer, "next_cursor") != NULL ? " among the newest; give the whole id" : "");
+                 json_get_string(answer, "next_cursor") != NULL ? " among the newest; give the whole id" : "");
         code = EXIT_CODE_NOT_FOUND;
     }
     cJSON_Delete(answer);

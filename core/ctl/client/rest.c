@@ -6,6 +6,7 @@
 
 #include "ctl/terminal/show.h"
 #include "lib/base/json.h"
+#include "lib/base/json_get.h"
 
 int rest_call(struct invocation *invocation, const char *prefix, const struct request *request, struct response *ret)
 {
@@ -102,7 +103,7 @@ static int get_page(struct invocation *invocation, const char *path, int64_t row
 
 static int take_rows(cJSON *page, const char *member, cJSON *list, int64_t *count)
 {
-    cJSON *rows = cJSON_GetObjectItemCaseSensitive(page, member);
+    cJSON *rows = json_get(page, member);
     if (!cJSON_IsArray(rows)) {
         complain(NULL, "the answer has no list of %s; is it Chronos?", member);
         return EXIT_CODE_REFUSED;
@@ -127,7 +128,7 @@ static int list_pages(struct invocation *invocation, const char *path, const cha
         code = get_page(invocation, path, rows, *cursor != '\0' ? cursor : NULL, &page);
         if (code == EXIT_CODE_OK)
             code = take_rows(page, member, list, &count);
-        const char *next = code == EXIT_CODE_OK ? member_string(page, "next_cursor") : NULL;
+        const char *next = code == EXIT_CODE_OK ? json_get_string(page, "next_cursor") : NULL;
         bool again = next != NULL && strcmp(next, cursor) == 0;
         if (again || (next != NULL && strlen(next) >= sizeof cursor)) {
             complain(NULL, "the server's cursor does not advance; the list ends after %" PRId64 " rows", count);

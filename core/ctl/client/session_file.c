@@ -8,6 +8,7 @@
 #include "ctl/terminal/show.h"
 #include "lib/auth/token.h"
 #include "lib/base/json.h"
+#include "lib/base/json_get.h"
 
 enum { SESSIONS_FILE_MAX = 1 << 20, FILE_MODE = 0600, FOLDER_MODE = 0700 };
 static const char file_name[] = "sessions.json";
@@ -72,7 +73,7 @@ static bool client_has(const struct client *client, const char *server)
 /* True if the session was begun with each server that could get its token. */
 static bool is_for(const cJSON *session, const struct client *client)
 {
-    const cJSON *server, *servers = cJSON_GetObjectItemCaseSensitive(session, "servers");
+    const cJSON *server, *servers = json_get(session, "servers");
     for (unsigned i = 0; i < client_server_count(client); i++) {
         bool is_there = false;
         cJSON_ArrayForEach(server, servers)
@@ -89,9 +90,9 @@ static bool is_done(const cJSON *session, const struct client *client, int64_t n
 {
     const cJSON *server;
     int64_t end_ms;
-    if (!member_time(session, "expires_at", &end_ms) || end_ms <= now_ms)
+    if (!json_get_time(session, "expires_at", &end_ms) || end_ms <= now_ms)
         return true;
-    cJSON_ArrayForEach(server, cJSON_GetObjectItemCaseSensitive(session, "servers"))
+    cJSON_ArrayForEach(server, json_get(session, "servers"))
         if (!client_has(client, cJSON_GetStringValue(server)))
             return false;
     return true;
@@ -99,7 +100,7 @@ static bool is_done(const cJSON *session, const struct client *client, int64_t n
 
 static bool is_of_context(const cJSON *session, const struct context *context)
 {
-    const cJSON *server, *servers = cJSON_GetObjectItemCaseSensitive(session, "servers");
+    const cJSON *server, *servers = json_get(session, "servers");
     cJSON_ArrayForEach(server, servers)
         if (!cJSON_IsString(server) || !context_has_servers(context, server->valuestring))
             return false;
@@ -110,7 +111,7 @@ cJSON *session_find(const struct client *client, const struct context *context)
 {
     cJSON *session, *found = NULL, *sessions = read_sessions();
     cJSON_ArrayForEach(session, sessions) {
-        const char *token = member_string(session, "token");
+        const char *token = json_get_string(session, "token");
         if (token == NULL || !token_is_sound((struct bytes){token, strlen(token)}))
             continue;
         if (is_for(session, client)) {
@@ -144,7 +145,7 @@ static cJSON *make_session(const struct client *client, const cJSON *answer)
     for (unsigned i = 0; i < client_server_count(client); i++)
         is_made = is_made && cJSON_AddItemToArray(servers, cJSON_CreateString(client_server_at(client, i)));
     for (size_t i = 0; i < sizeof members / sizeof *members; i++) {
-        const char *text = member_string(answer, members[i]);
+        const char *text = json_get_string(answer, members[i]);
         is_made = is_made && cJSON_AddStringToObject(session, members[i], text != NULL ? text : "") != NULL;
     }
     if (is_made)
@@ -176,7 +177,7 @@ enum status session_forget(const char *token, struct error *err)
 {
     cJSON *sessions = read_sessions();
     for (cJSON *session = sessions != NULL ? sessions->child : NULL, *next; session != NULL; session = next) {
-        const char *own = member_string(session, "token");
+        const char *own = json_get_string(session, "token");
         next = session->next;
         if (own != NULL && strcmp(own, token) == 0)
             cJSON_Delete(cJSON_DetachItemViaPointer(sessions, session));

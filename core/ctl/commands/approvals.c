@@ -11,6 +11,7 @@
 #include "ctl/commands/round/steps.h"
 #include "ctl/terminal/show.h"
 #include "ctl/terminal/text.h"
+#include "lib/base/json_get.h"
 #include "state/rows/record.h"
 #include "ctl/commands/selection.h"
 
@@ -37,10 +38,10 @@ static int get_approvals(struct invocation *invocation, const char *job, int64_t
 
 static void add_params(struct table *table, const cJSON *run)
 {
-    const cJSON *params = cJSON_GetObjectItemCaseSensitive(run, "params");
+    const cJSON *params = json_get(run, "params");
     struct buffer text;
     buffer_init(&text, CELL_TEXT_MAX);
-    if (member_true(run, "has_own_config"))
+    if (json_has_true(run, "has_own_config"))
         buffer_append_string(&text, params != NULL ? "(with --config) " : "(with --config)");
     step_values_append(params, &text);
     table_cell(table, CELL_PLAIN, text.size > 0 ? text.data : NULL);
@@ -55,17 +56,17 @@ static int show_approvals(struct invocation *invocation, const cJSON *runs)
     struct table table;
     table_init(&table, columns);
     cJSON_ArrayForEach(run, runs) {
-        const cJSON *approval = cJSON_GetObjectItemCaseSensitive(run, "approval");
-        table_cell(&table, CELL_PLAIN, member_string(run, "id"));
-        table_cell(&table, CELL_PLAIN, member_string(run, "job_name"));
+        const cJSON *approval = json_get(run, "approval");
+        table_cell(&table, CELL_PLAIN, json_get_string(run, "id"));
+        table_cell(&table, CELL_PLAIN, json_get_string(run, "job_name"));
         time_cell(invocation, &table, run, "scheduled_time");
-        table_cell(&table, CELL_PLAIN, member_string(approval, "triggered_by"));
-        table_cell(&table, CELL_PLAIN, member_string(approval, "role"));
+        table_cell(&table, CELL_PLAIN, json_get_string(approval, "triggered_by"));
+        table_cell(&table, CELL_PLAIN, json_get_string(approval, "role"));
         time_cell(invocation, &table, approval, "expires_at");
         table_cell(&table, CELL_PLAIN,
-                   member_true(run, "can_approve")  ? "approve, refuse"
-                   : member_true(run, "can_refuse") ? "refuse"
-                                                    : NULL);
+                   json_has_true(run, "can_approve")  ? "approve, refuse"
+                   : json_has_true(run, "can_refuse") ? "refuse"
+                                                      : NULL);
         add_params(&table, run);
     }
     return invocation_table(invocation, &table);
@@ -78,7 +79,7 @@ static int run_approvals(struct invocation *invocation)
     int code = get_approvals(invocation, arguments_text(&invocation->arguments, "job"), 0, &answer);
     if (code != EXIT_CODE_OK)
         return code;
-    const cJSON *runs = cJSON_GetObjectItemCaseSensitive(answer, "approvals");
+    const cJSON *runs = json_get(answer, "approvals");
     if (invocation->format == FORMAT_TABLE)
         code = show_approvals(invocation, runs);
     else if (invocation->format != FORMAT_NAME)
@@ -99,8 +100,8 @@ static int resolve_waiting(struct invocation *invocation, const char *text, char
     int code = get_approvals(invocation, text, 2, &answer);
     if (code != EXIT_CODE_OK)
         return code;
-    const cJSON *runs = cJSON_GetObjectItemCaseSensitive(answer, "approvals");
-    const char *id = member_string(cJSON_GetArrayItem(runs, 0), "id");
+    const cJSON *runs = json_get(answer, "approvals");
+    const char *id = json_get_string(cJSON_GetArrayItem(runs, 0), "id");
     if (id == NULL) {
         complain(NULL, "no run of job \"%s\" waits for approval", text);
         code = EXIT_CODE_NOT_FOUND;

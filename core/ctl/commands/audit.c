@@ -9,6 +9,7 @@
 #include "ctl/commands/job/jobs.h"
 #include "ctl/terminal/show.h"
 #include "ctl/terminal/differences.h"
+#include "lib/base/json_get.h"
 
 enum { SHOWN_DEFAULT = 50, CHANGE_TEXT_MAX = 1 << 20, CURSOR_MAX = 1024, FIELD_SIZE = 256 };
 
@@ -33,9 +34,9 @@ static int list_path(struct invocation *invocation, struct buffer *path)
 
 static void add_target_cell(struct table *table, const cJSON *target)
 {
-    const char *name = member_string(target, "name"), *type = member_string(target, "type");
-    name = name != NULL ? name : member_string(target, "job_name");
-    name = name != NULL ? name : member_string(target, "id");
+    const char *name = json_get_string(target, "name"), *type = json_get_string(target, "type");
+    name = name != NULL ? name : json_get_string(target, "job_name");
+    name = name != NULL ? name : json_get_string(target, "id");
     table_cellf(table, CELL_PLAIN, "%s%s%s", type != NULL ? type : "", name != NULL ? " " : "",
                 name != NULL ? name : "");
 }
@@ -65,8 +66,8 @@ static void append_changes(const char *field, const cJSON *before, const cJSON *
     for (int is_old = 0; is_old < 2; is_old++) {
         const cJSON *object = !is_old ? after : cJSON_IsObject(before) ? before : NULL;
         cJSON_ArrayForEach(member, object) {
-            const cJSON *from = cJSON_GetObjectItemCaseSensitive(before, member->string);
-            const cJSON *to = cJSON_GetObjectItemCaseSensitive(after, member->string);
+            const cJSON *from = json_get(before, member->string);
+            const cJSON *to = json_get(after, member->string);
             /* A field is in both only if it has changed, perhaps in a secret. Its members may be equal. */
             if (is_old ? to != NULL : field[0] != '\0' && cJSON_Compare(from, to, true))
                 continue;
@@ -82,11 +83,11 @@ static void append_changes(const char *field, const cJSON *before, const cJSON *
 /* Nothing for a deletion. */
 static void add_change_cell(struct table *table, const cJSON *entry)
 {
-    cJSON *after = cJSON_GetObjectItemCaseSensitive(entry, "after");
+    cJSON *after = json_get(entry, "after");
     struct buffer text;
     buffer_init(&text, CHANGE_TEXT_MAX);
     if (cJSON_IsObject(after)) {
-        const cJSON *before = cJSON_GetObjectItemCaseSensitive(entry, "before");
+        const cJSON *before = json_get(entry, "before");
         put_first(after, "schedule");
         put_first(after, "config");
         if (after->child != NULL || cJSON_IsObject(before))
@@ -105,10 +106,10 @@ static int show_entries(struct invocation *invocation, const cJSON *entries)
     table.cell_width_max = arguments_has(&invocation->arguments, "wide") ? 0 : 80;
     cJSON_ArrayForEach(entry, entries) {
         time_cell(invocation, &table, entry, "at");
-        table_cell(&table, CELL_PLAIN, member_string(entry, "principal"));
-        table_cell(&table, CELL_PLAIN, member_string(entry, "address"));
-        table_cell(&table, CELL_PLAIN, member_string(entry, "action"));
-        add_target_cell(&table, cJSON_GetObjectItemCaseSensitive(entry, "target"));
+        table_cell(&table, CELL_PLAIN, json_get_string(entry, "principal"));
+        table_cell(&table, CELL_PLAIN, json_get_string(entry, "address"));
+        table_cell(&table, CELL_PLAIN, json_get_string(entry, "action"));
+        add_target_cell(&table, json_get(entry, "target"));
         add_change_cell(&table, entry);
     }
     return invocation_table(invocation, &table);
@@ -138,9 +139,9 @@ static int run_audit_list(struct invocation *invocation)
     if (invocation->format == FORMAT_JSON || invocation->format == FORMAT_YAML)
         code = invocation_show(invocation, answer);
     else
-        code = show_entries(invocation, cJSON_GetObjectItemCaseSensitive(answer, "entries"));
+        code = show_entries(invocation, json_get(answer, "entries"));
     if (code == EXIT_CODE_OK && invocation->format == FORMAT_TABLE &&
-        cJSON_GetArraySize(cJSON_GetObjectItemCaseSensitive(answer, "entries")) == 0)
+        cJSON_GetArraySize(json_get(answer, "entries")) == 0)
         say_nothing_found(&invocation->arguments);
     cJSON_Delete(answer);
     return code;
@@ -164,11 +165,11 @@ static int export_page(struct invocation *invocation, const char *path, char cur
     buffer_deinit(&whole);
     if (code != EXIT_CODE_OK)
         return code;
-    cJSON_ArrayForEach(entry, cJSON_GetObjectItemCaseSensitive(page, "entries")) {
+    cJSON_ArrayForEach(entry, json_get(page, "entries")) {
         json_print(&invocation->out, entry); /* the same bytes as in the state, over which the hashes go */
         buffer_append_char(&invocation->out, '\n');
     }
-    const char *next = member_string(page, "next_cursor");
+    const char *next = json_get_string(page, "next_cursor");
     if (next != NULL && (strlen(next) >= CURSOR_MAX || strcmp(next, cursor) == 0)) {
         complain(NULL, "the server's cursor does not advance; the export is not complete");
         code = EXIT_CODE_REFUSED;

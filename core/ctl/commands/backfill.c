@@ -12,6 +12,7 @@
 #include "ctl/commands/job/times.h"
 #include "ctl/terminal/show.h"
 #include "lib/base/clock.h"
+#include "lib/base/json_get.h"
 
 enum { DUE_TIMES_SHOWN = 20 };
 
@@ -51,8 +52,8 @@ static int fill(const struct invocation *invocation, const struct zone *zone, cJ
 
 static void show_preview(struct invocation *invocation, const cJSON *answer, const struct zone *zone)
 {
-    const cJSON *due_time, *due_times = cJSON_GetObjectItemCaseSensitive(answer, "slots");
-    int64_t total = member_int(answer, "total", 0), left_out = member_int(answer, "left_out", 0);
+    const cJSON *due_time, *due_times = json_get(answer, "slots");
+    int64_t total = json_get_int(answer, "total", 0), left_out = json_get_int(answer, "left_out", 0);
     struct buffer *out = &invocation->out;
     int64_t at_ms;
     struct error err;
@@ -79,8 +80,8 @@ static void show_preview(struct invocation *invocation, const cJSON *answer, con
 
 static int show_begun(struct invocation *invocation, const cJSON *answer)
 {
-    const char *id = member_string(answer, "id");
-    int64_t total = member_int(answer, "total", 0);
+    const char *id = json_get_string(answer, "id");
+    int64_t total = json_get_int(answer, "total", 0);
     if (invocation->format == FORMAT_NAME)
         buffer_appendf(&invocation->out, "%s\n", id != NULL ? id : "?");
     else if (id == NULL)
@@ -97,7 +98,7 @@ static int show_begun(struct invocation *invocation, const cJSON *answer)
 
 static void advise_failed(const cJSON *answer)
 {
-    const cJSON *round, *rounds = cJSON_GetObjectItemCaseSensitive(answer, "failed_rounds");
+    const cJSON *round, *rounds = json_get(answer, "failed_rounds");
     struct buffer ids;
     buffer_init(&ids, TABLE_BYTES_MAX);
     cJSON_ArrayForEach(round, rounds)
@@ -126,7 +127,7 @@ static int send(struct invocation *invocation, const char *reference, const stru
     else
         code = show_begun(invocation, answer);
     advise_failed(answer);
-    if ((member_int(answer, "left_out", 0) > 0 || member_int(answer, "total", 0) == 0) &&
+    if ((json_get_int(answer, "left_out", 0) > 0 || json_get_int(answer, "total", 0) == 0) &&
         rollout_is_used(invocation, reference))
         complain(
             NULL,
@@ -163,9 +164,9 @@ static int get_backfills(struct invocation *invocation, const char *reference, c
 
 static void advise_stopped(struct invocation *invocation, const cJSON *row)
 {
-    const cJSON *stopped = cJSON_GetObjectItemCaseSensitive(row, "stopped");
-    const char *id = member_string(row, "id"), *to = member_string(row, "to");
-    const char *from = member_string(stopped, "continue_from"), *job = invocation->arguments.operands[0];
+    const cJSON *stopped = json_get(row, "stopped");
+    const char *id = json_get_string(row, "id"), *to = json_get_string(row, "to");
+    const char *from = json_get_string(stopped, "continue_from"), *job = invocation->arguments.operands[0];
     if (stopped == NULL || id == NULL || to == NULL)
         return;
     if (from == NULL) {
@@ -174,8 +175,8 @@ static void advise_stopped(struct invocation *invocation, const cJSON *row)
     }
     complain(NULL, "a restore ended %s at the time %s; the old cluster may have run later times", id, from);
     complain(NULL, "check that, then continue: chronosctl job backfill %s --from %s --to %s --parallel %" PRId64 "%s",
-             job, from, to, member_int(row, "parallel", 1),
-             member_true(stopped, "dependents") ? "" : " --no-dependents");
+             job, from, to, json_get_int(row, "parallel", 1),
+             json_has_true(stopped, "dependents") ? "" : " --no-dependents");
 }
 
 static int show_backfills(struct invocation *invocation, const char *reference)
@@ -194,7 +195,7 @@ static int show_backfills(struct invocation *invocation, const char *reference)
         cJSON_Delete(answer);
         return code;
     }
-    const cJSON *rows = cJSON_GetObjectItemCaseSensitive(answer, "backfills");
+    const cJSON *rows = json_get(answer, "backfills");
     if (cJSON_GetArraySize(rows) == 0) {
         complain(NULL, "the job has no active backfill; --from TIME starts one");
         cJSON_Delete(answer);
@@ -202,11 +203,11 @@ static int show_backfills(struct invocation *invocation, const char *reference)
     }
     table_init(&table, headers);
     cJSON_ArrayForEach(row, rows) {
-        table_cell(&table, CELL_PLAIN, member_string(row, "id"));
-        table_cell(&table, CELL_PLAIN, member_string(row, "from"));
-        table_cell(&table, CELL_PLAIN, member_string(row, "to"));
+        table_cell(&table, CELL_PLAIN, json_get_string(row, "id"));
+        table_cell(&table, CELL_PLAIN, json_get_string(row, "from"));
+        table_cell(&table, CELL_PLAIN, json_get_string(row, "to"));
         for (int i = 0; i < 4; i++)
-            table_cellf(&table, CELL_PLAIN, "%" PRId64, member_int(row, counts[i], 0));
+            table_cellf(&table, CELL_PLAIN, "%" PRId64, json_get_int(row, counts[i], 0));
         time_cell(invocation, &table, row, "created_at");
         table_cell(&table, CELL_PLAIN, cJSON_HasObjectItem(row, "stopped") ? "ended by a restore" : "running");
     }
@@ -242,11 +243,11 @@ static int end_backfills(struct invocation *invocation, const char *reference)
     int code = get_backfills(invocation, reference, &answer);
     if (code != EXIT_CODE_OK)
         return code;
-    const cJSON *rows = cJSON_GetObjectItemCaseSensitive(answer, "backfills");
+    const cJSON *rows = json_get(answer, "backfills");
     if (cJSON_GetArraySize(rows) == 0)
         complain(NULL, "the job has no backfill");
     cJSON_ArrayForEach(row, rows) {
-        const char *id = member_string(row, "id");
+        const char *id = json_get_string(row, "id");
         int one = id != NULL ? end_one(invocation, reference, id) : EXIT_CODE_OK;
         code = code == EXIT_CODE_OK ? one : code;
     }

@@ -10,6 +10,7 @@
 #include "ctl/commands/resources.h"
 #include "ctl/terminal/show.h"
 #include "lib/base/file.h"
+#include "lib/base/json_get.h"
 
 enum { MORE_SIZE = 128, CALENDAR_FILE_SIZE_MAX = 16 << 20 };
 
@@ -24,7 +25,7 @@ static bool put_timezone(const struct arguments *arguments, cJSON *calendar)
 static const char *timezone_of(const struct arguments *arguments, const cJSON *calendar)
 {
     const char *given = arguments_text(arguments, "timezone");
-    return given != NULL ? given : member_string(calendar, "timezone");
+    return given != NULL ? given : json_get_string(calendar, "timezone");
 }
 
 static int store_words(struct invocation *invocation, const char *etag, cJSON *calendar, const char *const *list,

@@ -14,6 +14,7 @@
 #include "ctl/terminal/show.h"
 #include "lib/base/clock.h"
 #include "lib/base/json.h"
+#include "lib/base/json_get.h"
 #include "lib/base/limits.h"
 
 enum { SHOWN_DEFAULT = 50, BATCH_BYTES = 48 * 1024, BODY_MAX = 1 << 20 };
@@ -103,14 +104,14 @@ static int add_one(struct invocation *invocation, const struct buffer *path, str
         return code;
     json_object_end(&w);
     code = post(invocation, NULL, path, body, &answer);
-    const char *key = cJSON_GetStringValue(cJSON_GetArrayItem(cJSON_GetObjectItemCaseSensitive(answer, "keys"), 0));
+    const char *key = cJSON_GetStringValue(cJSON_GetArrayItem(json_get(answer, "keys"), 0));
     if (code == EXIT_CODE_OK && wants_document(invocation))
         code = invocation_show(invocation, answer);
     else if (key != NULL && invocation->format == FORMAT_NAME)
         buffer_appendf(&invocation->out, "%s\n", key);
     else if (key != NULL)
         buffer_appendf(&invocation->out, "call %s %s\n", key,
-                       member_int(answer, "replaced", 0) > 0 ? "replaced" : "added");
+                       json_get_int(answer, "replaced", 0) > 0 ? "replaced" : "added");
     cJSON_Delete(answer);
     return code;
 }
@@ -128,8 +129,7 @@ static int report_batch(struct invocation *invocation, const struct batches *b, 
     static const char front[] = "/calls/";
     char prefix[96];
     cJSON *problem = cJSON_ParseWithLength(response->body.data, response->body.size);
-    const char *field =
-        member_string(cJSON_GetArrayItem(cJSON_GetObjectItemCaseSensitive(problem, "errors"), 0), "field");
+    const char *field = json_get_string(cJSON_GetArrayItem(json_get(problem, "errors"), 0), "field");
     const int64_t index =
         field != NULL && strncmp(field, front, strlen(front)) == 0 ? strtoll(field + strlen(front), NULL, 10) : -1;
     const bool is_known = index >= 0 && index < b->count;
@@ -157,7 +157,7 @@ static int send_batch(struct invocation *invocation, struct batches *b)
     const int code = response.status / 100 == 2 ? rest_parse(invocation, prefix, &response, &answer)
                                                 : report_batch(invocation, b, &response);
     response_deinit(&response);
-    b->replaced += member_int(answer, "replaced", 0);
+    b->replaced += json_get_int(answer, "replaced", 0);
     cJSON_Delete(answer);
     buffer_clear(b->body);
     b->added += b->count;
@@ -233,19 +233,19 @@ static int run_call_add(struct invocation *invocation)
 
 static void add_row(struct table *table, const cJSON *call)
 {
-    const char *status = member_string(call, "status");
-    const cJSON *params = cJSON_GetObjectItemCaseSensitive(call, "params");
+    const char *status = json_get_string(call, "status");
+    const cJSON *params = json_get(call, "params");
     struct buffer text;
     buffer_init(&text, CELL_TEXT_MAX);
     if (cJSON_GetArraySize(params) > 0)
         json_print(&text, params);
-    table_cell(table, CELL_PLAIN, member_string(call, "key"));
-    table_cell(table, CELL_PLAIN, member_string(call, "group"));
-    table_cell(table, CELL_PLAIN, member_string(call, "at"));
+    table_cell(table, CELL_PLAIN, json_get_string(call, "key"));
+    table_cell(table, CELL_PLAIN, json_get_string(call, "group"));
+    table_cell(table, CELL_PLAIN, json_get_string(call, "at"));
     table_cell(table, show_status_style(status), status);
     table_cell(table, CELL_PLAIN, text.data);
-    table_cell(table, CELL_PLAIN, member_string(call, "execution_id"));
-    table_cell(table, CELL_PLAIN, member_string(call, "error"));
+    table_cell(table, CELL_PLAIN, json_get_string(call, "execution_id"));
+    table_cell(table, CELL_PLAIN, json_get_string(call, "error"));
     buffer_deinit(&text);
 }
 
@@ -257,8 +257,8 @@ static int show_calls(struct invocation *invocation, const cJSON *answer, const 
     if (wants_document(invocation))
         return invocation_show(invocation, answer);
     if (invocation->format == FORMAT_NAME) {
-        for (const cJSON *call = first; call != NULL && member_string(call, "key") != NULL; call = call->next)
-            buffer_appendf(&invocation->out, "%s\n", member_string(call, "key"));
+        for (const cJSON *call = first; call != NULL && json_get_string(call, "key") != NULL; call = call->next)
+            buffer_appendf(&invocation->out, "%s\n", json_get_string(call, "key"));
         return EXIT_CODE_OK;
     }
     table_init(&table, headers);
@@ -276,7 +276,7 @@ static void hint_at_others(struct invocation *invocation)
         return;
     cJSON *job = copies_peek_at_job(invocation, reference);
     for (size_t i = 0; i < sizeof others / sizeof others[0]; i++) {
-        const int64_t count = member_int(cJSON_GetObjectItemCaseSensitive(job, "call_counts"), others[i], 0);
+        const int64_t count = json_get_int(json_get(job, "call_counts"), others[i], 0);
         if (count > 0)
             complain(NULL, "%s calls of the job: %" PRId64 "; list them with --status %s", others[i], count, others[i]);
     }
@@ -287,7 +287,7 @@ static void hint_at_others(struct invocation *invocation)
 static int read_calls(struct invocation *invocation, const char *status, cJSON **answer)
 {
     const struct arguments *arguments = &invocation->arguments;
-    cJSON *calls = cJSON_GetObjectItemCaseSensitive(*answer, "calls"), *more = NULL, *call;
+    cJSON *calls = json_get(*answer, "calls"), *more = NULL, *call;
     struct buffer path;
     int code = calls_path(invocation, NULL, &path);
     if (status != NULL)
@@ -297,7 +297,7 @@ static int read_calls(struct invocation *invocation, const char *status, cJSON *
     if (code == EXIT_CODE_OK)
         code = rest_list(invocation, path.data, "calls", arguments_number(arguments, "limit", SHOWN_DEFAULT),
                          calls != NULL ? &more : answer);
-    while ((call = cJSON_DetachItemFromArray(cJSON_GetObjectItemCaseSensitive(more, "calls"), 0)) != NULL)
+    while ((call = cJSON_DetachItemFromArray(json_get(more, "calls"), 0)) != NULL)
         (void)cJSON_AddItemToArray(calls, call); /* allocates nothing */
     if (calls != NULL)
         cJSON_DeleteItemFromObjectCaseSensitive(*answer, "next_cursor"); /* it belongs to one status */
@@ -319,7 +319,7 @@ static int run_call_list(struct invocation *invocation)
         code = read_calls(invocation, strsep(&rest, ","), &answer);
     while (code == EXIT_CODE_OK && rest != NULL);
     if (code == EXIT_CODE_OK)
-        code = show_calls(invocation, answer, cJSON_GetArrayItem(cJSON_GetObjectItemCaseSensitive(answer, "calls"), 0));
+        code = show_calls(invocation, answer, cJSON_GetArrayItem(json_get(answer, "calls"), 0));
     if (code == EXIT_CODE_OK && invocation->format == FORMAT_TABLE && !arguments_has(arguments, "status"))
         hint_at_others(invocation);
     cJSON_Delete(answer);
@@ -351,8 +351,8 @@ static void warn_if_running(struct invocation *invocation, const char *path)
         STATUS_OK)
         return;
     cJSON *call = cJSON_ParseWithLength(response.body.data, response.body.size);
-    const char *run = member_string(call, "execution_id");
-    if (run != NULL && member_is(call, "status", "running"))
+    const char *run = json_get_string(call, "execution_id");
+    if (run != NULL && json_has_string(call, "status", "running"))
         complain(NULL, "another call with this key has started; to end it: chronosctl run cancel %s", run);
     cJSON_Delete(call);
     response_deinit(&response);
@@ -410,10 +410,10 @@ static int run_call_settle(struct invocation *invocation)
         code = invocation_show(invocation, answer);
     else if (code == EXIT_CODE_OK)
         buffer_appendf(&invocation->out, "failed calls %s: %" PRId64 "\n", drops ? "dropped" : "repeated",
-                       member_int(answer, "count", 0));
+                       json_get_int(answer, "count", 0));
     const int64_t keys = (int64_t)arguments->operand_count - 1,
                   named = keys > 0 ? keys : arguments_has(arguments, "group");
-    if (code == EXIT_CODE_OK && member_int(answer, "count", 0) < named) {
+    if (code == EXIT_CODE_OK && json_get_int(answer, "count", 0) < named) {
         complain(NULL, "%s no failed call",
                  keys > 1   ? "some of these keys have"
                  : keys > 0 ? "this key has"

@@ -11,6 +11,7 @@
 #include "ctl/terminal/text.h"
 #include "lib/base/file.h"
 #include "lib/base/json.h"
+#include "lib/base/json_get.h"
 #include "lib/base/progress.h"
 
 enum { BODY_MAX = 4096, CELL_MAX = 64 * 1024, SNAPSHOT_MODE = 0600 /* all jobs with their secrets */ };
@@ -29,17 +30,17 @@ static int show_peers(struct invocation *invocation, const cJSON *status)
     static const char *const headers[] = {"NODE", "ADDRESS", "STATE", "REACHABLE", "VERSION", "LOG", NULL};
     struct table table;
     const cJSON *peer;
-    const char *removed = member_true(status, "removed") ? member_string(status, "node_id") : NULL;
+    const char *removed = json_has_true(status, "removed") ? json_get_string(status, "node_id") : NULL;
     table_init(&table, headers);
-    cJSON_ArrayForEach(peer, cJSON_GetObjectItemCaseSensitive(status, "peers")) {
-        const char *state = member_string(peer, "state"), *version = member_string(peer, "version");
-        const char *id = member_string(peer, "id");
+    cJSON_ArrayForEach(peer, json_get(status, "peers")) {
+        const char *state = json_get_string(peer, "state"), *version = json_get_string(peer, "version");
+        const char *id = json_get_string(peer, "id");
         if (removed != NULL && id != NULL && strcmp(id, removed) == 0)
             state = "Removed"; /* the node's own list of members is older */
-        bool is_reachable = member_true(peer, "reachable");
-        int64_t match = member_int(peer, "match_index", -1);
+        bool is_reachable = json_has_true(peer, "reachable");
+        int64_t match = json_get_int(peer, "match_index", -1);
         table_cell(&table, CELL_PLAIN, id);
-        table_cell(&table, CELL_PLAIN, member_string(peer, "address"));
+        table_cell(&table, CELL_PLAIN, json_get_string(peer, "address"));
         table_cell(&table, state_style(state), state);
         table_cell(&table, is_reachable ? CELL_PLAIN : CELL_BAD, is_reachable ? "yes" : "no");
         table_cell(&table, CELL_PLAIN, version != NULL ? version : "");
@@ -60,23 +61,23 @@ static void append_line(struct invocation *invocation, const char *name, const c
 
 static void append_summary(struct invocation *invocation, const cJSON *status)
 {
-    const char *leader = member_string(status, "leader_id"), *node = member_string(status, "node_id");
+    const char *leader = json_get_string(status, "leader_id"), *node = json_get_string(status, "node_id");
     append_line(invocation, "Asked:", node != NULL ? node : "-");
     append_line(invocation,
                 "Leader:", leader != NULL ? leader : "none: nothing can be changed until a leader is elected");
-    buffer_appendf(&invocation->out, "%-10s %" PRId64 "\n", "Term:", member_int(status, "term", 0));
+    buffer_appendf(&invocation->out, "%-10s %" PRId64 "\n", "Term:", json_get_int(status, "term", 0));
     buffer_appendf(&invocation->out, "%-10s committed %" PRId64 ", applied %" PRId64 "\n",
-                   "Log:", member_int(status, "commit_index", 0), member_int(status, "applied_index", 0));
+                   "Log:", json_get_int(status, "commit_index", 0), json_get_int(status, "applied_index", 0));
     buffer_appendf(&invocation->out, "%-10s feature level %" PRId64 "\n",
-                   "Level:", member_int(status, "feature_level", 1));
-    if (leader != NULL && !member_true(status, "is_leader"))
+                   "Level:", json_get_int(status, "feature_level", 1));
+    if (leader != NULL && !json_has_true(status, "is_leader"))
         append_line(invocation, "Note:", "only the leader knows the LOG column: send the request to it");
-    if (member_true(status, "removed"))
+    if (json_has_true(status, "removed"))
         append_line(invocation, "Note:", "this node was removed from the cluster");
-    else if (cJSON_GetArraySize(cJSON_GetObjectItemCaseSensitive(status, "peers")) == 0)
+    else if (cJSON_GetArraySize(json_get(status, "peers")) == 0)
         append_line(invocation, "Note:", "this node belongs to no cluster yet");
     const cJSON *warning;
-    cJSON_ArrayForEach(warning, cJSON_GetObjectItemCaseSensitive(status, "warnings"))
+    cJSON_ArrayForEach(warning, json_get(status, "warnings"))
         if (cJSON_IsString(warning))
             append_line(invocation, "Warning:", warning->valuestring);
     buffer_append_char(&invocation->out, '\n');
@@ -86,7 +87,7 @@ static void append_names(struct invocation *invocation, const cJSON *members)
 {
     const cJSON *member;
     cJSON_ArrayForEach(member, members) {
-        const char *id = member_string(member, "id");
+        const char *id = json_get_string(member, "id");
         if (id != NULL)
             text_append_safe(&invocation->out, id, strlen(id), TEXT_ONE_LINE);
         buffer_append_char(&invocation->out, '\n');
@@ -103,7 +104,7 @@ static int run_cluster_status(struct invocation *invocation)
     if (invocation->format == FORMAT_JSON || invocation->format == FORMAT_YAML) {
         code = invocation_show(invocation, status);
     } else if (invocation->format == FORMAT_NAME) {
-        append_names(invocation, cJSON_GetObjectItemCaseSensitive(status, "peers"));
+        append_names(invocation, json_get(status, "peers"));
     } else {
         append_summary(invocation, status);
         code = show_peers(invocation, status);
@@ -138,16 +139,16 @@ static int show_nodes(struct invocation *invocation, const cJSON *nodes)
     const cJSON *node;
     table_init(&table, headers);
     cJSON_ArrayForEach(node, nodes) {
-        const char *state = member_string(node, "state");
-        bool is_reachable = member_true(node, "reachable");
-        table_cell(&table, CELL_PLAIN, member_string(node, "id"));
-        table_cell(&table, CELL_PLAIN, member_string(node, "address"));
+        const char *state = json_get_string(node, "state");
+        bool is_reachable = json_has_true(node, "reachable");
+        table_cell(&table, CELL_PLAIN, json_get_string(node, "id"));
+        table_cell(&table, CELL_PLAIN, json_get_string(node, "address"));
         table_cell(&table, state_style(state), state);
         table_cell(&table, is_reachable ? CELL_PLAIN : CELL_BAD, is_reachable ? "yes" : "no");
-        table_cellf(&table, CELL_PLAIN, "%" PRId64, member_int(node, "capacity", 0));
-        list_cell(&table, cJSON_GetObjectItemCaseSensitive(node, "executors"));
-        list_cell(&table, cJSON_GetObjectItemCaseSensitive(node, "tags"));
-        table_cell(&table, CELL_PLAIN, member_string(node, "version"));
+        table_cellf(&table, CELL_PLAIN, "%" PRId64, json_get_int(node, "capacity", 0));
+        list_cell(&table, json_get(node, "executors"));
+        list_cell(&table, json_get(node, "tags"));
+        table_cell(&table, CELL_PLAIN, json_get_string(node, "version"));
     }
     return invocation_table(invocation, &table);
 }
@@ -159,7 +160,7 @@ static int list_nodes(struct invocation *invocation, bool is_bare)
         rest_json(invocation, NULL, &(struct request){.method = "GET", .path = "/api/v1/cluster/nodes"}, &answer, NULL);
     if (code != EXIT_CODE_OK)
         return code;
-    const cJSON *nodes = cJSON_GetObjectItemCaseSensitive(answer, "nodes");
+    const cJSON *nodes = json_get(answer, "nodes");
     if (invocation->format == FORMAT_JSON || invocation->format == FORMAT_YAML)
         code = invocation_show(invocation, is_bare ? nodes : answer);
     else if (invocation->format == FORMAT_NAME)
@@ -222,7 +223,7 @@ static const cJSON *find_node(const cJSON *nodes, const char *name)
 {
     const cJSON *node;
     cJSON_ArrayForEach(node, nodes) {
-        const char *id = member_string(node, "id");
+        const char *id = json_get_string(node, "id");
         if (id != NULL && strcmp(id, name) == 0)
             return node;
     }
@@ -234,8 +235,7 @@ static int run_cluster_join(struct invocation *invocation)
     const char *node = invocation->arguments.operands[0];
     cJSON *answer = NULL;
     int code = post(invocation, "/api/v1/cluster/join", node, invocation->arguments.operands[1], &answer);
-    bool votes =
-        member_true(find_node(cJSON_GetObjectItemCaseSensitive(answer, "peers"), node), "voter"); /* it was a member */
+    bool votes = json_has_true(find_node(json_get(answer, "peers"), node), "voter"); /* it was a member */
     if (code == EXIT_CODE_OK)
         code = say(invocation, answer, node,
                    votes ? "admitted; it votes already" : "admitted; it votes once it has caught up");
@@ -251,10 +251,10 @@ static int look_for_end(struct invocation *invocation, const char *name, bool *r
                          &status, NULL);
     if (code != EXIT_CODE_OK)
         return code;
-    const cJSON *node = find_node(cJSON_GetObjectItemCaseSensitive(status, "peers"), name);
-    bool is_out = node == NULL || member_true(status, "removed");
+    const cJSON *node = find_node(json_get(status, "peers"), name);
+    bool is_out = node == NULL || json_has_true(status, "removed");
     *ret = !is_out;
-    if (!is_out && !member_true(node, "draining")) {
+    if (!is_out && !json_has_true(node, "draining")) {
         complain(NULL, "node \"%s\" stays: its removal was cancelled", name);
         code = EXIT_CODE_REFUSED;
     }
@@ -318,8 +318,8 @@ static void on_saved(void *arg, uint64_t bytes)
 /* The file gets its name only when it is complete and synced. */
 static int download(struct invocation *invocation, const cJSON *snapshot, struct file_draft *draft)
 {
-    const char *id = member_string(snapshot, "id");
-    int64_t size = member_int(snapshot, "size_bytes", -1);
+    const char *id = json_get_string(snapshot, "id");
+    int64_t size = json_get_int(snapshot, "size_bytes", -1);
     struct response response;
     struct progress progress;
     struct buffer target;
@@ -346,8 +346,8 @@ static int download(struct invocation *invocation, const cJSON *snapshot, struct
 static void append_snapshot(struct invocation *invocation, const cJSON *answer, const char *path)
 {
     bool is_name = invocation->format != FORMAT_TABLE;
-    const char *shown = is_name ? member_string(answer, "id") : path != NULL ? path : member_string(answer, "file");
-    const char *node = member_string(answer, "node_id");
+    const char *shown = is_name ? json_get_string(answer, "id") : path != NULL ? path : json_get_string(answer, "file");
+    const char *node = json_get_string(answer, "node_id");
     if (shown != NULL)
         text_append_safe(&invocation->out, shown, strlen(shown), TEXT_ONE_LINE);
     if (!is_name && node != NULL) {
@@ -382,7 +382,7 @@ static int run_cluster_transfer(struct invocation *invocation)
     const char *node = invocation->arguments.operand_count > 0 ? invocation->arguments.operands[0] : NULL;
     cJSON *answer = NULL;
     int code = post(invocation, "/api/v1/cluster/transfer-leadership", node, NULL, &answer);
-    const char *leader = member_string(answer, "leader_id");
+    const char *leader = json_get_string(answer, "leader_id");
     if (code == EXIT_CODE_OK)
         code = say(invocation, answer, leader != NULL ? leader : "another one", "leads");
     cJSON_Delete(answer);

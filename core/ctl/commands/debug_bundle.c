@@ -11,6 +11,7 @@
 #include "ctl/terminal/terminal.h"
 #include "lib/base/clock.h"
 #include "lib/base/file.h"
+#include "lib/base/json_get.h"
 #include "lib/base/limits.h"
 
 enum { TAR_BLOCK = 512, TAR_NAME_SIZE = 100, BUNDLE_MAX = 512 << 20, BUNDLE_MODE = 0600, NAME_SIZE = 64 };
@@ -109,8 +110,8 @@ static int add_cluster(struct bundle *bundle, unsigned server, const char *node)
     if (code != EXIT_CODE_OK)
         return code;
     add_json(bundle, node, "status.json", status);
-    cJSON_ArrayForEach(member, cJSON_GetObjectItemCaseSensitive(status, "nodes"))
-        add_name(bundle->members, member_string(member, "node_id"));
+    cJSON_ArrayForEach(member, json_get(status, "nodes"))
+        add_name(bundle->members, json_get_string(member, "node_id"));
     cJSON_Delete(status);
     code = get(bundle, server, "/api/v1/cluster/nodes?limit=1000", &nodes);
     if (code != EXIT_CODE_OK)
@@ -127,15 +128,15 @@ static int add_node(struct bundle *bundle, unsigned server)
     int code = get(bundle, server, "/api/v1/debug", &answer);
     if (code != EXIT_CODE_OK)
         return code;
-    const char *node = member_string(answer, "node_id");
+    const char *node = json_get_string(answer, "node_id");
     if (node == NULL || strlen(node) > NODE_NAME_MAX || strchr(node, '/') != NULL || node[0] == '.') {
         complain(NULL, "%s answered something unexpected; is it Chronos?", client_server(bundle->invocation->client));
         code = EXIT_CODE_REFUSED;
     } else if (!has_name(bundle->found, node)) { /* a list of servers can have two addresses of a node */
         add_name(bundle->found, node);
-        add_text(bundle, node, "log.txt", cJSON_GetObjectItemCaseSensitive(answer, "log"));
-        add_text(bundle, node, "metrics.txt", cJSON_GetObjectItemCaseSensitive(answer, "metrics"));
-        const cJSON *configuration = cJSON_GetObjectItemCaseSensitive(answer, "configuration");
+        add_text(bundle, node, "log.txt", json_get(answer, "log"));
+        add_text(bundle, node, "metrics.txt", json_get(answer, "metrics"));
+        const cJSON *configuration = json_get(answer, "configuration");
         if (configuration != NULL && json_to_yaml(configuration, &bundle->piece, &err) != STATUS_OK)
             code = complain_error(NULL, &err);
         add_file(bundle, node, "configuration.yaml");

@@ -21,6 +21,7 @@
 #include "ctl/client/newest_run.h"
 #include "ctl/commands/selection.h"
 #include "ctl/terminal/output.h"
+#include "lib/base/json_get.h"
 
 enum { COLUMNS_WITH_IDS = 100 };
 
@@ -29,7 +30,7 @@ enum { LIST_DEFAULT = 50, BODY_MAX = 1 << 20, POLL_FIRST_MS = 100, POLL_LAST_MS 
 bool is_terminal(const cJSON *execution)
 {
     static const char *const open[] = {"pending", "running", NULL};
-    const char *status = member_string(execution, "status");
+    const char *status = json_get_string(execution, "status");
     for (size_t i = 0; status != NULL && open[i] != NULL; i++)
         if (strcmp(status, open[i]) == 0)
             return false;
@@ -145,9 +146,10 @@ static int list_path(struct invocation *invocation, struct buffer *path)
 void add_elapsed_cell(struct invocation *invocation, struct table *table, const cJSON *execution)
 {
     char text[RELATIVE_TEXT_SIZE] = "";
-    int64_t ms = member_int(execution, "duration_ms", -1), started_ms;
-    const char *status = member_string(execution, "status");
-    if (ms < 0 && status != NULL && strcmp(status, "running") == 0 && member_time(execution, "started_at", &started_ms))
+    int64_t ms = json_get_int(execution, "duration_ms", -1), started_ms;
+    const char *status = json_get_string(execution, "status");
+    if (ms < 0 && status != NULL && strcmp(status, "running") == 0 &&
+        json_get_time(execution, "started_at", &started_ms))
         ms = invocation->now_ms > started_ms ? invocation->now_ms - started_ms : 0;
     if (ms >= 0)
         show_elapsed(ms, text);
@@ -182,23 +184,25 @@ void append_run_error(const char *error, const char *status, struct buffer *out)
 
 static void add_outcome_cell(struct table *table, const cJSON *execution)
 {
-    const char *error = member_string(execution, "error"), *reason = member_string(execution, "reason");
-    const char *host = member_string(execution, "host"), *cause = member_string(execution, "cause");
-    const char *why = member_string(execution, "waiting_for");
-    int64_t exit_code = member_int(execution, "exit_code", -1), status_code = member_int(execution, "status_code", -1);
+    const char *error = json_get_string(execution, "error"), *reason = json_get_string(execution, "reason");
+    const char *host = json_get_string(execution, "host"), *cause = json_get_string(execution, "cause");
+    const char *why = json_get_string(execution, "waiting_for");
+    int64_t exit_code = json_get_int(execution, "exit_code", -1),
+            status_code = json_get_int(execution, "status_code", -1);
     if (cJSON_HasObjectItem(execution, "waits_for"))
-        add_wait_cell(table, cJSON_GetObjectItemCaseSensitive(execution, "waits_for"));
-    else if (member_true(execution, "detached"))
+        add_wait_cell(table, json_get(execution, "waits_for"));
+    else if (json_has_true(execution, "detached"))
         table_cellf(table, CELL_PLAIN, "detached: %s", why != NULL ? why : "waits for a node to attach");
     else if (why != NULL)
         table_cellf(table, CELL_PLAIN, "waits: %s", why);
     else if (cause != NULL)
         table_cellf(table, CELL_PLAIN, "%s%s%s", cause, error != NULL ? ": " : "", error != NULL ? error : "");
-    else if (member_is(execution, "status", "lost") && member_is(execution, "reason", "host_lost") && host != NULL)
+    else if (json_has_string(execution, "status", "lost") && json_has_string(execution, "reason", "host_lost") &&
+             host != NULL)
         table_cellf(table, CELL_PLAIN, "unknown on %s (host_lost)", host);
     else if (error != NULL)
         table_cell(table, CELL_PLAIN, error);
-    else if (member_int(rollout_counts(execution), "total", 0) > 0)
+    else if (json_get_int(rollout_counts(execution), "total", 0) > 0)
         add_counts_cell(table, rollout_counts(execution));
     else if (reason != NULL)
         table_cell(table, CELL_PLAIN, reason);
@@ -206,20 +210,21 @@ static void add_outcome_cell(struct table *table, const cJSON *execution)
         table_cellf(table, CELL_PLAIN, "HTTP %" PRId64, status_code);
     else if (exit_code >= 0)
         table_cellf(table, CELL_PLAIN, "exit %" PRId64 "%s", exit_code,
-                    member_true(execution, "output_lost") ? ", output lost" : "");
+                    json_has_true(execution, "output_lost") ? ", output lost" : "");
     else
         table_cell(table, CELL_PLAIN, NULL);
 }
 
 void add_result_cell(struct table *table, const cJSON *execution)
 {
-    const cJSON *deadline = cJSON_GetObjectItemCaseSensitive(execution, "deadline");
-    const char *unusual = member_string(execution, "unusual");
-    const bool is_missed = member_is(deadline, "state", "missed");
-    const bool is_well = member_is(execution, "status", "success") || member_is(execution, "status", "running");
+    const cJSON *deadline = json_get(execution, "deadline");
+    const char *unusual = json_get_string(execution, "unusual");
+    const bool is_missed = json_has_string(deadline, "state", "missed");
+    const bool is_well =
+        json_has_string(execution, "status", "success") || json_has_string(execution, "status", "running");
     if (unusual != NULL)
         table_cellf(table, CELL_BUSY, "unusual: %s%s", unusual, is_missed ? "; deadline missed" : "");
-    else if (is_well && (is_missed || member_is(deadline, "state", "at_risk")))
+    else if (is_well && (is_missed || json_has_string(deadline, "state", "at_risk")))
         table_cell(table, CELL_BAD, is_missed ? "deadline missed" : "deadline at risk");
     else
         add_outcome_cell(table, execution);
@@ -230,8 +235,8 @@ static void add_scheduled_cell(struct invocation *invocation, struct table *tabl
 {
     char due[RELATIVE_TEXT_SIZE], began[RELATIVE_TEXT_SIZE];
     int64_t due_ms, began_ms;
-    if (wide || !member_time(execution, "scheduled_time", &due_ms) ||
-        !member_time(execution, "started_at", &began_ms) || began_ms - due_ms < MUCH_LATER_MS) {
+    if (wide || !json_get_time(execution, "scheduled_time", &due_ms) ||
+        !json_get_time(execution, "started_at", &began_ms) || began_ms - due_ms < MUCH_LATER_MS) {
         time_cell(invocation, table, execution, "scheduled_time");
         return;
     }
@@ -243,21 +248,20 @@ static void add_scheduled_cell(struct invocation *invocation, struct table *tabl
 /* The cells after the ID. */
 static void add_execution_row(struct invocation *invocation, struct table *table, const cJSON *execution, bool wide)
 {
-    const char *status = member_string(execution, "status");
-    table_cell(table, CELL_PLAIN, member_string(execution, "job_name"));
+    const char *status = json_get_string(execution, "status");
+    table_cell(table, CELL_PLAIN, json_get_string(execution, "job_name"));
     add_scheduled_cell(invocation, table, execution, wide);
-    const char *key = member_string(cJSON_GetObjectItemCaseSensitive(execution, "call"), "key");
-    if (key != NULL && member_is(execution, "trigger", "call"))
+    const char *key = json_get_string(json_get(execution, "call"), "key");
+    if (key != NULL && json_has_string(execution, "trigger", "call"))
         table_cellf(table, CELL_PLAIN, "call %s", key);
     else
-        table_cell(table, CELL_PLAIN, member_string(execution, "trigger"));
+        table_cell(table, CELL_PLAIN, json_get_string(execution, "trigger"));
     table_cell(table, show_status_style(status), status);
     add_elapsed_cell(invocation, table, execution);
     if (wide) {
-        table_cellf(table, CELL_PLAIN, "%d",
-                    cJSON_GetArraySize(cJSON_GetObjectItemCaseSensitive(execution, "attempts")));
+        table_cellf(table, CELL_PLAIN, "%d", cJSON_GetArraySize(json_get(execution, "attempts")));
         table_cell(table, CELL_PLAIN,
-                   member_string(execution, member_string(execution, "host") != NULL ? "host" : "node_id"));
+                   json_get_string(execution, json_get_string(execution, "host") != NULL ? "host" : "node_id"));
         time_cell(invocation, table, execution, "started_at");
         time_cell(invocation, table, execution, "completed_at");
     }
@@ -287,7 +291,7 @@ int show_executions(struct invocation *invocation, const cJSON *rows)
     table.cell_width_max = wide ? 0 : 60;
     cJSON_ArrayForEach(row, rows) {
         if (has_ids)
-            table_cell(&table, CELL_PLAIN, member_string(row, "id"));
+            table_cell(&table, CELL_PLAIN, json_get_string(row, "id"));
         add_execution_row(invocation, &table, row, wide);
     }
     return invocation_table(invocation, &table);
@@ -295,7 +299,7 @@ int show_executions(struct invocation *invocation, const cJSON *rows)
 
 static void append_id(struct invocation *invocation, const cJSON *execution)
 {
-    const char *id = member_string(execution, "id");
+    const char *id = json_get_string(execution, "id");
     id = id != NULL ? id : "?";
     text_append_safe(&invocation->out, id, strlen(id), TEXT_ONE_LINE);
     buffer_append_char(&invocation->out, '\n');
@@ -365,7 +369,7 @@ static int run_execution_list(struct invocation *invocation)
     buffer_deinit(&path);
     if (code != EXIT_CODE_OK)
         return code;
-    const cJSON *rows = cJSON_GetObjectItemCaseSensitive(answer, "executions");
+    const cJSON *rows = json_get(answer, "executions");
     if (invocation->format == FORMAT_TABLE)
         code = show_executions(invocation, rows);
     else if (invocation->format != FORMAT_NAME)
@@ -374,7 +378,7 @@ static int run_execution_list(struct invocation *invocation)
         cJSON_ArrayForEach(row, rows)
             append_id(invocation, row);
     if (!limited && invocation->format == FORMAT_TABLE && invocation->out_is_terminal &&
-        member_string(answer, "next_cursor") != NULL)
+        json_get_string(answer, "next_cursor") != NULL)
         complain(NULL, "these are the newest %d; --limit shows more", cJSON_GetArraySize(rows));
     if (invocation->format == FORMAT_TABLE && cJSON_GetArraySize(rows) == 0 &&
         arguments_has(&invocation->arguments, "call"))
@@ -394,11 +398,11 @@ static void append_attempts(struct invocation *invocation, const cJSON *attempts
     const cJSON *attempt;
     table_init(&table, columns);
     cJSON_ArrayForEach(attempt, attempts) {
-        const char *outcome = member_string(attempt, "outcome");
-        table_cellf(&table, CELL_PLAIN, "%" PRId64, member_int(attempt, "attempt", 0));
-        table_cell(&table, CELL_PLAIN, member_string(attempt, "node_id"));
-        table_cell(&table, CELL_PLAIN, member_string(attempt, "started_at"));
-        table_cell(&table, CELL_PLAIN, member_string(attempt, "completed_at"));
+        const char *outcome = json_get_string(attempt, "outcome");
+        table_cellf(&table, CELL_PLAIN, "%" PRId64, json_get_int(attempt, "attempt", 0));
+        table_cell(&table, CELL_PLAIN, json_get_string(attempt, "node_id"));
+        table_cell(&table, CELL_PLAIN, json_get_string(attempt, "started_at"));
+        table_cell(&table, CELL_PLAIN, json_get_string(attempt, "completed_at"));
         table_cell(&table, show_status_style(outcome), outcome);
         add_result_cell(&table, attempt);
     }
@@ -427,8 +431,8 @@ static void append_values(struct invocation *invocation, const cJSON *values)
 
 static void describe_execution(struct invocation *invocation, const cJSON *execution)
 {
-    const cJSON *member, *attempts = cJSON_GetObjectItemCaseSensitive(execution, "attempts");
-    const char *output = member_string(execution, "output");
+    const cJSON *member, *attempts = json_get(execution, "attempts");
+    const char *output = json_get_string(execution, "output");
     cJSON_ArrayForEach(member, execution)
         if (strcmp(member->string, "params") == 0 || strcmp(member->string, "outputs") == 0)
             append_values(invocation, member);
@@ -475,9 +479,9 @@ static int run_execution_get(struct invocation *invocation)
 
 int show_execution_done(struct invocation *invocation, const cJSON *execution, const char *what)
 {
-    const char *id = member_string(execution, "id"), *job = member_string(execution, "job_name");
-    const char *status = member_string(execution, "status"), *reason = member_string(execution, "reason");
-    const char *error = member_string(execution, "error");
+    const char *id = json_get_string(execution, "id"), *job = json_get_string(execution, "job_name");
+    const char *status = json_get_string(execution, "status"), *reason = json_get_string(execution, "reason");
+    const char *error = json_get_string(execution, "error");
     struct buffer line;
     if (invocation->format != FORMAT_TABLE)
         return show_execution(invocation, execution);
@@ -488,14 +492,14 @@ int show_execution_done(struct invocation *invocation, const cJSON *execution, c
         buffer_appendf(&line, " (%s)", reason);
     if (error != NULL)
         append_run_error(error, status != NULL ? status : "?", &line);
-    if (member_string(execution, "unusual") != NULL)
-        buffer_appendf(&line, ", but unusual: %s", member_string(execution, "unusual"));
-    if (error == NULL && member_int(rollout_counts(execution), "total", 0) > 0) {
+    if (json_get_string(execution, "unusual") != NULL)
+        buffer_appendf(&line, ", but unusual: %s", json_get_string(execution, "unusual"));
+    if (error == NULL && json_get_int(rollout_counts(execution), "total", 0) > 0) {
         buffer_append_string(&line, ", ");
         rollout_append_counts(rollout_counts(execution), &line);
     }
-    if (member_string(execution, "host") != NULL)
-        buffer_appendf(&line, ", on host %s", member_string(execution, "host"));
+    if (json_get_string(execution, "host") != NULL)
+        buffer_appendf(&line, ", on host %s", json_get_string(execution, "host"));
     text_append_safe(&invocation->out, line.data, line.size, TEXT_ONE_LINE);
     buffer_append_char(&invocation->out, '\n');
     buffer_deinit(&line);
@@ -517,7 +521,7 @@ static int cancel_execution(struct invocation *invocation, const char *text)
     if (code != EXIT_CODE_OK)
         return code;
     const bool has_unknown =
-        member_int(rollout_counts(execution), "unknown", 0) > 0 || member_is(execution, "reason", "host_lost");
+        json_get_int(rollout_counts(execution), "unknown", 0) > 0 || json_has_string(execution, "reason", "host_lost");
     code = show_execution_done(invocation, execution,
                                !is_terminal(execution) ? "is being cancelled"
                                : has_unknown           ? "will be cancelled on each lost host that returns"

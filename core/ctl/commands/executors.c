@@ -7,12 +7,13 @@
 #include "ctl/terminal/show.h"
 #include "ctl/terminal/text.h"
 #include "lib/base/json.h"
+#include "lib/base/json_get.h"
 
 enum { VALUE_MAX = 64 * 1024 };
 
 static void append_name(struct invocation *invocation, const cJSON *executor)
 {
-    const char *name = member_string(executor, "name");
+    const char *name = json_get_string(executor, "name");
     if (name != NULL)
         text_append_safe(&invocation->out, name, strlen(name), TEXT_ONE_LINE);
     buffer_append_char(&invocation->out, '\n');
@@ -25,10 +26,10 @@ static int show_list(struct invocation *invocation, const cJSON *rows)
     const cJSON *row;
     table_init(&table, headers);
     cJSON_ArrayForEach(row, rows) {
-        table_cell(&table, CELL_PLAIN, member_string(row, "name"));
-        table_cell(&table, CELL_PLAIN, member_string(row, "shorthand"));
-        table_cell(&table, CELL_PLAIN, member_string(row, "version"));
-        table_cell(&table, CELL_PLAIN, member_string(row, "summary"));
+        table_cell(&table, CELL_PLAIN, json_get_string(row, "name"));
+        table_cell(&table, CELL_PLAIN, json_get_string(row, "shorthand"));
+        table_cell(&table, CELL_PLAIN, json_get_string(row, "version"));
+        table_cell(&table, CELL_PLAIN, json_get_string(row, "summary"));
     }
     return invocation_table(invocation, &table);
 }
@@ -41,7 +42,7 @@ static int list(struct invocation *invocation, int (*show)(struct invocation *in
         rest_json(invocation, NULL, &(struct request){.method = "GET", .path = "/api/v1/executors"}, &answer, NULL);
     if (code != EXIT_CODE_OK)
         return code;
-    const cJSON *rows = cJSON_GetObjectItemCaseSensitive(answer, "executors");
+    const cJSON *rows = json_get(answer, "executors");
     if (invocation->format == FORMAT_TABLE)
         code = show(invocation, rows);
     else if (invocation->format != FORMAT_NAME)
@@ -67,7 +68,7 @@ static int show_plugins(struct invocation *invocation, const cJSON *rows)
     table_init(&table, headers);
     cJSON_ArrayForEach(row, rows)
         for (size_t i = 0; i < sizeof members / sizeof members[0]; i++)
-            table_cell(&table, CELL_PLAIN, member_string(row, members[i]));
+            table_cell(&table, CELL_PLAIN, json_get_string(row, members[i]));
     return invocation_table(invocation, &table);
 }
 
@@ -80,9 +81,9 @@ static int run_plugin_list(struct invocation *invocation)
 static void add_default_cell(struct table *table, const cJSON *option)
 {
     struct buffer text;
-    const cJSON *value = cJSON_GetObjectItemCaseSensitive(option, "default");
+    const cJSON *value = json_get(option, "default");
     buffer_init(&text, VALUE_MAX);
-    if (member_true(option, "required"))
+    if (json_has_true(option, "required"))
         buffer_append_string(&text, "required");
     else if (cJSON_IsString(value))
         buffer_append_string(&text, value->valuestring);
@@ -102,18 +103,17 @@ static int show_options(struct invocation *invocation, const cJSON *executor)
             append_member(invocation, member);
     buffer_append_char(&invocation->out, '\n');
     table_init(&table, headers);
-    cJSON_ArrayForEach(
-        option, cJSON_GetObjectItemCaseSensitive(cJSON_GetObjectItemCaseSensitive(executor, "config"), "options")) {
-        const char *type = member_string(option, "type");
-        table_cell(&table, CELL_PLAIN, member_string(option, "name"));
+    cJSON_ArrayForEach(option, json_get(json_get(executor, "config"), "options")) {
+        const char *type = json_get_string(option, "type");
+        table_cell(&table, CELL_PLAIN, json_get_string(option, "name"));
         table_cellf(&table, CELL_PLAIN, "%s%s",
-                    member_true(option, "list")  ? "list of "
-                    : member_true(option, "map") ? "map of "
-                                                 : "",
+                    json_has_true(option, "list")  ? "list of "
+                    : json_has_true(option, "map") ? "map of "
+                                                   : "",
                     type != NULL ? type : "?");
         add_default_cell(&table, option);
-        table_cell(&table, CELL_PLAIN, member_string(option, "limits"));
-        table_cell(&table, CELL_PLAIN, member_string(option, "help"));
+        table_cell(&table, CELL_PLAIN, json_get_string(option, "limits"));
+        table_cell(&table, CELL_PLAIN, json_get_string(option, "help"));
     }
     return invocation_table(invocation, &table);
 }

@@ -12,6 +12,7 @@
 #include "ctl/terminal/show.h"
 #include "ctl/terminal/text.h"
 #include "lib/base/clock.h"
+#include "lib/base/json_get.h"
 #include "state/rows/record.h"
 
 enum { TEXT_MAX = 64 * 1024, WORDS_SIZE = 128, RUNS_NAMED = 3, NEAR_MS = 5000 };
@@ -68,7 +69,7 @@ static int ask_again(struct invocation *invocation, const char *reference, const
 /* Or about the time `before` of *answer, if that is later. */
 static int ask_about_newest_run(struct invocation *invocation, const char *reference, cJSON **answer)
 {
-    const cJSON *first = cJSON_GetArrayItem(cJSON_GetObjectItemCaseSensitive(*answer, "answers"), 0);
+    const cJSON *first = cJSON_GetArrayItem(json_get(*answer, "answers"), 0);
     int64_t due_ms, run_ms;
     struct buffer path;
     cJSON *list;
@@ -79,11 +80,11 @@ static int ask_about_newest_run(struct invocation *invocation, const char *refer
         cJSON_Delete(*answer);
         return code;
     }
-    const cJSON *run = cJSON_GetArrayItem(cJSON_GetObjectItemCaseSensitive(list, "executions"), 0);
+    const cJSON *run = cJSON_GetArrayItem(json_get(list, "executions"), 0);
     const bool is_due_later =
-        member_time(first, "before", &due_ms) && (!member_time(run, "scheduled_time", &run_ms) || run_ms < due_ms);
+        json_get_time(first, "before", &due_ms) && (!json_get_time(run, "scheduled_time", &run_ms) || run_ms < due_ms);
     code = ask_again(invocation, reference,
-                     is_due_later ? member_string(first, "before") : member_string(run, "scheduled_time"), answer);
+                     is_due_later ? json_get_string(first, "before") : json_get_string(run, "scheduled_time"), answer);
     cJSON_Delete(list);
     return code;
 }
@@ -97,9 +98,9 @@ static int ask_about_latest(struct invocation *invocation, const char *reference
     int code = ask(invocation, reference, at, ret);
     if (code != EXIT_CODE_OK)
         return code;
-    const cJSON *first = cJSON_GetArrayItem(cJSON_GetObjectItemCaseSensitive(*ret, "answers"), 0);
-    const char *before = member_string(first, "before");
-    if (arguments_has(&invocation->arguments, "host") || (before == NULL && member_string(first, "after") == NULL))
+    const cJSON *first = cJSON_GetArrayItem(json_get(*ret, "answers"), 0);
+    const char *before = json_get_string(first, "before");
+    if (arguments_has(&invocation->arguments, "host") || (before == NULL && json_get_string(first, "after") == NULL))
         return ask_about_newest_run(invocation, reference, ret);
     return ask_again(invocation, reference, before, ret);
 }
@@ -109,8 +110,8 @@ static int check_host(struct invocation *invocation, const cJSON *answer)
 {
     const char *host = arguments_text(&invocation->arguments, "host");
     const cJSON *one;
-    cJSON_ArrayForEach(one, cJSON_GetObjectItemCaseSensitive(answer, "answers"))
-        if (member_string(one, "execution") != NULL)
+    cJSON_ArrayForEach(one, json_get(answer, "answers"))
+        if (json_get_string(one, "execution") != NULL)
             return EXIT_CODE_OK;
     return host != NULL ? host_call(invocation, "GET", "hosts", host, NULL, NULL, NULL) : EXIT_CODE_OK;
 }
@@ -120,15 +121,16 @@ static int check_host(struct invocation *invocation, const cJSON *answer)
 /* The answer about the time of a run names the team and its setting, too. */
 static int add_detail(struct invocation *invocation, const char *reference, const cJSON *run, cJSON *group)
 {
-    const char *reason = member_string(run, "reason"), *detail = reason_sentence(reason_parse(reason));
+    const char *reason = json_get_string(run, "reason"), *detail = reason_sentence(reason_parse(reason));
     const cJSON *one;
     cJSON *answer;
-    int code = ask(invocation, reference, member_string(run, "scheduled_time"), &answer);
+    int code = ask(invocation, reference, json_get_string(run, "scheduled_time"), &answer);
     if (code != EXIT_CODE_OK)
         return code;
-    cJSON_ArrayForEach(one, cJSON_GetObjectItemCaseSensitive(answer, "answers"))
-        if (member_is(one, "result", "waiting") && member_is(one, "reason", reason) && member_string(one, "detail"))
-            detail = member_string(one, "detail");
+    cJSON_ArrayForEach(one, json_get(answer, "answers"))
+        if (json_has_string(one, "result", "waiting") && json_has_string(one, "reason", reason) &&
+            json_get_string(one, "detail"))
+            detail = json_get_string(one, "detail");
     (void)cJSON_AddStringToObject(group, "detail", detail); /* without memory the reason must do */
     cJSON_Delete(answer);
     return EXIT_CODE_OK;
@@ -137,14 +139,14 @@ static int add_detail(struct invocation *invocation, const char *reference, cons
 /* Appends {reason, executions, detail} to `groups`, for the runs with the reason of `first`. */
 static int add_group(struct invocation *invocation, const char *reference, const cJSON *first, cJSON *groups)
 {
-    const char *reason = member_string(first, "reason");
+    const char *reason = json_get_string(first, "reason");
     cJSON *group = cJSON_CreateObject();
     (void)cJSON_AddItemToArray(groups, group); /* cJSON accepts NULL; without memory, less is shown */
     (void)cJSON_AddStringToObject(group, "reason", reason);
     cJSON *ids = cJSON_AddArrayToObject(group, "executions");
     for (const cJSON *run = first; run != NULL && ids != NULL; run = run->next)
-        if (member_is(run, "reason", reason))
-            (void)cJSON_AddItemToArray(ids, cJSON_CreateString(member_string(run, "id")));
+        if (json_has_string(run, "reason", reason))
+            (void)cJSON_AddItemToArray(ids, cJSON_CreateString(json_get_string(run, "id")));
     return add_detail(invocation, reference, first, group);
 }
 
@@ -152,7 +154,7 @@ static bool has_group(const cJSON *groups, const char *reason)
 {
     const cJSON *group;
     cJSON_ArrayForEach(group, groups)
-        if (member_is(group, "reason", reason))
+        if (json_has_string(group, "reason", reason))
             return true;
     return false;
 }
@@ -166,8 +168,8 @@ static int add_waiting(struct invocation *invocation, const char *reference, cJS
     api_path(&path, "jobs", reference, "/executions?status=pending");
     int code = rest_list(invocation, path.data, "executions", JOB_WAITING_MAX + JOB_CONCURRENT_MAX, &list);
     buffer_deinit(&path);
-    cJSON_ArrayForEach(run, cJSON_GetObjectItemCaseSensitive(list, "executions")) {
-        const char *reason = member_string(run, "reason");
+    cJSON_ArrayForEach(run, json_get(list, "executions")) {
+        const char *reason = json_get_string(run, "reason");
         if (code != EXIT_CODE_OK || reason == NULL || has_group(groups, reason))
             continue;
         if (groups != NULL || (groups = cJSON_AddArrayToObject(answer, "waiting")) != NULL)
@@ -193,9 +195,9 @@ static void mark_left_out(struct invocation *invocation, const char *job, const 
     cJSON *answer;
     if (job == NULL || ask(invocation, job, at, &answer) != EXIT_CODE_OK)
         return;
-    const cJSON *one = cJSON_GetArrayItem(cJSON_GetObjectItemCaseSensitive(answer, "answers"), 0);
-    if (member_is(one, "reason", "calendar") || member_is(one, "reason", "paused"))
-        buffer_appendf(text, ", left out (%s)", member_string(one, "reason"));
+    const cJSON *one = cJSON_GetArrayItem(json_get(answer, "answers"), 0);
+    if (json_has_string(one, "reason", "calendar") || json_has_string(one, "reason", "paused"))
+        buffer_appendf(text, ", left out (%s)", json_get_string(one, "reason"));
     cJSON_Delete(answer);
 }
 
@@ -204,29 +206,29 @@ static void append_neighbour(struct invocation *invocation, const char *job, con
                              const char *timezone)
 {
     struct buffer text;
-    if (member_string(answer, member) == NULL)
+    if (json_get_string(answer, member) == NULL)
         return;
     buffer_init(&text, TEXT_MAX);
     append_job_time(invocation, answer, member, timezone, &text);
-    mark_left_out(invocation, job, member_string(answer, member), &text);
+    mark_left_out(invocation, job, json_get_string(answer, member), &text);
     append_line(invocation, member, &text);
     buffer_deinit(&text);
 }
 
 static void describe(struct invocation *invocation, const cJSON *answer, const char *timezone)
 {
-    const cJSON *runs = cJSON_GetObjectItemCaseSensitive(answer, "executions"), *run;
-    const char *result = member_string(answer, "result"), *reason = member_string(answer, "reason");
-    const char *detail = member_string(answer, "detail"), *execution = member_string(answer, "execution");
+    const cJSON *runs = json_get(answer, "executions"), *run;
+    const char *result = json_get_string(answer, "result"), *reason = json_get_string(answer, "reason");
+    const char *detail = json_get_string(answer, "detail"), *execution = json_get_string(answer, "execution");
     struct buffer text;
     char words[64];
     buffer_init(&text, TEXT_MAX);
-    if (member_is(answer, "result", "not_a_slot"))
+    if (json_has_string(answer, "result", "not_a_slot"))
         result = "not due";
     (void)snprintf(words, sizeof words, "%s", result != NULL ? result : "?");
     for (char *at = words; (at = strchr(at, '_')) != NULL;)
         *at = ' ';
-    if (member_string(answer, "time") != NULL) {
+    if (json_get_string(answer, "time") != NULL) {
         append_job_time(invocation, answer, "time", timezone, &text);
         buffer_append_string(&text, ": ");
     }
@@ -253,8 +255,8 @@ static void describe(struct invocation *invocation, const cJSON *answer, const c
 
 static void describe_waiting(struct invocation *invocation, const cJSON *group)
 {
-    const cJSON *runs = cJSON_GetObjectItemCaseSensitive(group, "executions");
-    const char *reason = member_string(group, "reason"), *detail = member_string(group, "detail");
+    const cJSON *runs = json_get(group, "executions");
+    const char *reason = json_get_string(group, "reason"), *detail = json_get_string(group, "detail");
     const int count = cJSON_GetArraySize(runs);
     struct buffer text;
     buffer_init(&text, TEXT_MAX);
@@ -277,12 +279,12 @@ static void describe_waiting(struct invocation *invocation, const cJSON *group)
 static const char *near_due_time(const cJSON *answer)
 {
     int64_t at_ms, before_ms, after_ms;
-    if (!member_is(answer, "result", "not_a_slot") || !member_time(answer, "time", &at_ms))
+    if (!json_has_string(answer, "result", "not_a_slot") || !json_get_time(answer, "time", &at_ms))
         return NULL;
-    if (member_time(answer, "before", &before_ms) && at_ms - before_ms <= NEAR_MS)
-        return member_string(answer, "before");
-    return member_time(answer, "after", &after_ms) && after_ms - at_ms <= NEAR_MS ? member_string(answer, "after")
-                                                                                  : NULL;
+    if (json_get_time(answer, "before", &before_ms) && at_ms - before_ms <= NEAR_MS)
+        return json_get_string(answer, "before");
+    return json_get_time(answer, "after", &after_ms) && after_ms - at_ms <= NEAR_MS ? json_get_string(answer, "after")
+                                                                                    : NULL;
 }
 
 static void describe_near(struct invocation *invocation, const char *job, const cJSON *answer, const char *timezone)
@@ -293,7 +295,7 @@ static void describe_near(struct invocation *invocation, const char *job, const 
     if (job == NULL || at == NULL || ask(invocation, job, at, &near) != EXIT_CODE_OK)
         return;
     buffer_append_string(&invocation->out, "Within 5 seconds of that time:\n");
-    cJSON_ArrayForEach(one, cJSON_GetObjectItemCaseSensitive(near, "answers"))
+    cJSON_ArrayForEach(one, json_get(near, "answers"))
         describe(invocation, one, timezone);
     cJSON_Delete(near);
 }
@@ -303,8 +305,8 @@ static int show_answer(struct invocation *invocation, const cJSON *answer)
     const cJSON *one;
     if (invocation->format == FORMAT_JSON || invocation->format == FORMAT_YAML)
         return invocation_show(invocation, answer);
-    const cJSON *answers = cJSON_GetObjectItemCaseSensitive(answer, "answers");
-    const char *job = member_string(answer, "job_id"), *timezone = member_string(answer, "timezone");
+    const cJSON *answers = json_get(answer, "answers");
+    const char *job = json_get_string(answer, "job_id"), *timezone = json_get_string(answer, "timezone");
     cJSON_ArrayForEach(one, answers) {
         describe(invocation, one, timezone);
         append_neighbour(invocation, one == answers->child ? job : NULL, one, "before", timezone);
@@ -312,7 +314,7 @@ static int show_answer(struct invocation *invocation, const cJSON *answer)
     }
     if (cJSON_GetArraySize(answers) == 1)
         describe_near(invocation, job, answers->child, timezone);
-    cJSON_ArrayForEach(one, cJSON_GetObjectItemCaseSensitive(answer, "waiting"))
+    cJSON_ArrayForEach(one, json_get(answer, "waiting"))
         describe_waiting(invocation, one);
     return EXIT_CODE_OK;
 }

@@ -12,6 +12,7 @@
 #include "ctl/terminal/show.h"
 #include "ctl/terminal/terminal.h"
 #include "lib/base/json.h"
+#include "lib/base/json_get.h"
 
 enum { BODY_MAX = 8192, PROMPT_TEXT_SIZE = 1024 };
 static const char path[] = "/api/v1/session";
@@ -47,7 +48,7 @@ static int sign_in(struct invocation *invocation, const char *name, const char *
 static int show_session(struct invocation *invocation, const cJSON *session)
 {
     struct buffer *out = &invocation->out;
-    const char *name = member_string(session, "name"), *role = member_string(session, "role");
+    const char *name = json_get_string(session, "name"), *role = json_get_string(session, "role");
     if (invocation->format == FORMAT_JSON || invocation->format == FORMAT_YAML)
         return invocation_show(invocation, session);
     if (invocation->format == FORMAT_NAME) {
@@ -55,7 +56,7 @@ static int show_session(struct invocation *invocation, const cJSON *session)
         return EXIT_CODE_OK;
     }
     buffer_appendf(out, "%s is signed in with the role %s, until ", name, role != NULL ? role : "-");
-    append_exact_time(invocation, member_string(session, "expires_at"), out);
+    append_exact_time(invocation, json_get_string(session, "expires_at"), out);
     buffer_append_string(out, " or one idle hour\n");
     return EXIT_CODE_OK;
 }
@@ -64,7 +65,7 @@ static int keep(struct invocation *invocation, cJSON *answer)
 {
     const char *variable = getenv("CHRONOS_TOKEN");
     struct error err;
-    if (member_string(answer, "token") == NULL || member_string(answer, "name") == NULL) {
+    if (json_get_string(answer, "token") == NULL || json_get_string(answer, "name") == NULL) {
         complain(NULL, "the answer has no token; is it Chronos?");
         return EXIT_CODE_REFUSED;
     }
@@ -130,7 +131,7 @@ static int run_logout(struct invocation *invocation)
     if (session == NULL)
         complain(NULL, "you are not signed in at %s", server);
     while (session != NULL && code == EXIT_CODE_OK) { /* an older one may have more servers */
-        const char *token = member_string(session, "token"), *name = member_string(session, "name");
+        const char *token = json_get_string(session, "token"), *name = json_get_string(session, "name");
         if (session_forget(token, &err) != STATUS_OK) {
             complain(NULL, "%s", err.message);
             code = EXIT_CODE_REFUSED;

@@ -8,6 +8,7 @@
 #include "ctl/commands/host/rollout.h"
 #include "ctl/commands/job/jobs.h"
 #include "ctl/terminal/show.h"
+#include "lib/base/json_get.h"
 #include "state/rows/record.h"
 
 enum { SHOWN_DEFAULT = 50, SKIPPED_READ_MAX = 1000 };
@@ -15,18 +16,18 @@ enum { SHOWN_DEFAULT = 50, SKIPPED_READ_MAX = 1000 };
 /* As the job's health counts them: not those that are skipped by plan, and not those that somebody triggered. */
 static bool is_missed(const cJSON *run)
 {
-    const char *trigger = member_string(run, "trigger");
-    return reason_loses_time(reason_parse(member_string(run, "reason"))) && trigger != NULL &&
+    const char *trigger = json_get_string(run, "trigger");
+    return reason_loses_time(reason_parse(json_get_string(run, "reason"))) && trigger != NULL &&
            strcmp(trigger, "manual") != 0;
 }
 
 /* Keeps the newest first, and at most `limit` (0: all). Takes ownership of `run`. */
 static void insert_run(cJSON *runs, cJSON *run, int64_t limit)
 {
-    const char *time = member_string(run, "scheduled_time"), *other;
+    const char *time = json_get_string(run, "scheduled_time"), *other;
     int at = 0;
     for (const cJSON *next = runs->child;
-         next != NULL && time != NULL && (other = member_string(next, "scheduled_time")) != NULL &&
+         next != NULL && time != NULL && (other = json_get_string(next, "scheduled_time")) != NULL &&
          strcmp(other, time) >= 0;
          next = next->next)
         at++;
@@ -42,12 +43,12 @@ static int add_skipped(struct invocation *invocation, const char *reference, con
                        cJSON *answer)
 {
     struct buffer path;
-    cJSON *list = NULL, *skipped = cJSON_GetObjectItemCaseSensitive(answer, "skipped");
+    cJSON *list = NULL, *skipped = json_get(answer, "skipped");
     api_path(&path, "jobs", reference, "/executions");
     query_append(&path, "status", status);
     int code = rest_list(invocation, path.data, "executions", SKIPPED_READ_MAX, &list);
     buffer_deinit(&path);
-    cJSON *runs = cJSON_GetObjectItemCaseSensitive(list, "executions");
+    cJSON *runs = json_get(list, "executions");
     for (cJSON *run = cJSON_GetArrayItem(runs, 0), *next; run != NULL; run = next) {
         next = run->next;
         if (!is_missed(run) && !rollout_was_missed(run))
@@ -61,14 +62,14 @@ static int add_skipped(struct invocation *invocation, const char *reference, con
 
 static void add_skipped_row(struct table *table, const cJSON *run)
 {
-    const char *reason = member_string(run, "reason"), *id = member_string(run, "id");
-    table_cell(table, CELL_PLAIN, member_string(run, "scheduled_time"));
-    table_cell(table, CELL_PLAIN, member_string(run, "scheduled_time"));
+    const char *reason = json_get_string(run, "reason"), *id = json_get_string(run, "id");
+    table_cell(table, CELL_PLAIN, json_get_string(run, "scheduled_time"));
+    table_cell(table, CELL_PLAIN, json_get_string(run, "scheduled_time"));
     table_cell(table, CELL_PLAIN, "1");
     table_cell(table, CELL_PLAIN, reason);
-    table_cell(table, CELL_PLAIN, member_string(run, "completed_at"));
-    if (rollout_was_missed(run) && member_string(run, "error") != NULL)
-        table_cellf(table, CELL_PLAIN, "%s: %s", id != NULL ? id : "The run", member_string(run, "error"));
+    table_cell(table, CELL_PLAIN, json_get_string(run, "completed_at"));
+    if (rollout_was_missed(run) && json_get_string(run, "error") != NULL)
+        table_cellf(table, CELL_PLAIN, "%s: %s", id != NULL ? id : "The run", json_get_string(run, "error"));
     else
         table_cellf(table, CELL_PLAIN, "%s was skipped. %s", id != NULL ? id : "The run",
                     reason_sentence(reason_parse(reason)));
@@ -77,7 +78,7 @@ static void add_skipped_row(struct table *table, const cJSON *run)
 /* Times of the API have one form, so they compare as texts. */
 static bool is_newer(const cJSON *run, const cJSON *row)
 {
-    const char *time = member_string(run, "scheduled_time"), *last = member_string(row, "last");
+    const char *time = json_get_string(run, "scheduled_time"), *last = json_get_string(row, "last");
     return time != NULL && last != NULL && strcmp(time, last) > 0;
 }
 
@@ -91,13 +92,13 @@ static int show_missed(struct invocation *invocation, const cJSON *rows, const c
     cJSON_ArrayForEach(row, rows) {
         for (; run != NULL && is_newer(run, row); run = run->next)
             add_skipped_row(&table, run);
-        table_cell(&table, CELL_PLAIN, member_string(row, "first"));
-        table_cell(&table, CELL_PLAIN, member_string(row, "last"));
-        table_cellf(&table, CELL_PLAIN, "%" PRId64 "%s", member_int(row, "count", 0),
-                    member_true(row, "at_least") ? " or more" : "");
-        table_cell(&table, CELL_PLAIN, member_string(row, "reason"));
-        table_cell(&table, CELL_PLAIN, member_string(row, "decided_at"));
-        table_cell(&table, CELL_PLAIN, member_string(row, "detail"));
+        table_cell(&table, CELL_PLAIN, json_get_string(row, "first"));
+        table_cell(&table, CELL_PLAIN, json_get_string(row, "last"));
+        table_cellf(&table, CELL_PLAIN, "%" PRId64 "%s", json_get_int(row, "count", 0),
+                    json_has_true(row, "at_least") ? " or more" : "");
+        table_cell(&table, CELL_PLAIN, json_get_string(row, "reason"));
+        table_cell(&table, CELL_PLAIN, json_get_string(row, "decided_at"));
+        table_cell(&table, CELL_PLAIN, json_get_string(row, "detail"));
     }
     for (; run != NULL; run = run->next)
         add_skipped_row(&table, run);
@@ -124,8 +125,7 @@ static int run_job_missed(struct invocation *invocation)
     if (code == EXIT_CODE_OK && (invocation->format == FORMAT_JSON || invocation->format == FORMAT_YAML))
         code = invocation_show(invocation, answer);
     else if (code == EXIT_CODE_OK)
-        code = show_missed(invocation, cJSON_GetObjectItemCaseSensitive(answer, "missed"),
-                           cJSON_GetObjectItemCaseSensitive(answer, "skipped"));
+        code = show_missed(invocation, json_get(answer, "missed"), json_get(answer, "skipped"));
     cJSON_Delete(answer);
     return code;
 }

@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "lib/base/clock.h"
+#include "lib/base/json_get.h"
 #include "lib/base/system_clock.h"
 #include "ctl/client/rest.h"
 #include "ctl/commands/host/copies.h"
@@ -31,7 +32,7 @@ static int get_quietly(struct invocation *invocation, const char *path, cJSON **
     *ret = cJSON_ParseWithLength(response.body.data, response.body.size);
     bool is_good = response.status == 200 && cJSON_IsObject(*ret);
     if (!is_good) {
-        const char *detail = member_string(*ret, "detail");
+        const char *detail = json_get_string(*ret, "detail");
         (void)snprintf(message, OVERVIEW_MESSAGE_SIZE, "%s answered %d%s%s", client_server(invocation->client),
                        response.status, detail != NULL ? ": " : "", detail != NULL ? detail : "");
         cJSON_Delete(*ret);
@@ -52,12 +53,12 @@ static int get(struct invocation *invocation, const char *path, cJSON **ret, cha
 bool overview_is_late(const cJSON *run, int64_t now_ms)
 {
     static const char *const planned[] = {"retry", "paused", "jitter", "ping", "not_reported", "approval", NULL};
-    const char *reason = member_string(run, "reason");
+    const char *reason = json_get_string(run, "reason");
     int64_t scheduled_ms;
     for (size_t i = 0; reason != NULL && planned[i] != NULL; i++)
         if (strcmp(reason, planned[i]) == 0)
             return false;
-    return member_time(run, "scheduled_time", &scheduled_ms) && now_ms - scheduled_ms > LATE_MS;
+    return json_get_time(run, "scheduled_time", &scheduled_ms) && now_ms - scheduled_ms > LATE_MS;
 }
 
 static void count_late(struct overview *overview, const char *job)
@@ -85,9 +86,9 @@ static int read_late(struct invocation *invocation, struct overview *overview, c
     cJSON *answer;
     (void)snprintf(path, sizeof path, "/api/v1/executions?status=pending&limit=%d", WAITING_MAX);
     int code = get(invocation, path, &answer, message);
-    cJSON_ArrayForEach(run, cJSON_GetObjectItemCaseSensitive(answer, "executions"))
+    cJSON_ArrayForEach(run, json_get(answer, "executions"))
         if (overview_is_late(run, now_ms))
-            count_late(overview, member_string(run, "job_name"));
+            count_late(overview, json_get_string(run, "job_name"));
     cJSON_Delete(answer);
     return code;
 }
@@ -104,9 +105,9 @@ static int read_starts(struct invocation *invocation, double *ret, char *message
     time_format(until_ms, until);
     (void)snprintf(path, sizeof path, "/api/v1/timeline?from=%s&until=%s&step_ms=60000", from, until);
     int code = get(invocation, path, &answer, message);
-    const cJSON *bucket = cJSON_GetArrayItem(cJSON_GetObjectItemCaseSensitive(answer, "buckets"), 0);
+    const cJSON *bucket = cJSON_GetArrayItem(json_get(answer, "buckets"), 0);
     for (size_t i = 0; i < sizeof started / sizeof started[0]; i++)
-        count += member_int(bucket, started[i], 0);
+        count += json_get_int(bucket, started[i], 0);
     *ret = (double)count / 60;
     cJSON_Delete(answer);
     return code;
@@ -114,7 +115,7 @@ static int read_starts(struct invocation *invocation, double *ret, char *message
 
 static const cJSON *copy_counts_of(const cJSON *attention)
 {
-    return cJSON_GetObjectItemCaseSensitive(cJSON_GetObjectItemCaseSensitive(attention, "counts"), "copies");
+    return json_get(json_get(attention, "counts"), "copies");
 }
 
 /* The node reads the whole inventory for it, which is too much for each turn of `top`. */
@@ -169,24 +170,24 @@ static void append_line(const struct invocation *invocation, struct buffer *out,
 
 static void append_cluster(const struct invocation *invocation, const cJSON *cluster, struct buffer *out)
 {
-    const cJSON *nodes = cJSON_GetObjectItemCaseSensitive(cluster, "nodes"), *node, *warning;
-    const char *leader = member_string(cluster, "leader_id");
+    const cJSON *nodes = json_get(cluster, "nodes"), *node, *warning;
+    const char *leader = json_get_string(cluster, "leader_id");
     int reachable = 0;
     struct buffer text;
     buffer_init(&text, LINE_MAX);
     cJSON_ArrayForEach(node, nodes)
-        reachable += member_true(node, "reachable");
+        reachable += json_has_true(node, "reachable");
     if (leader != NULL)
         buffer_appendf(&text, "%s leads", leader);
     else
         buffer_append_string(&text, "no leader: no job is started, and nothing can be changed");
     buffer_appendf(&text, "; %d of %d nodes reachable", reachable, cJSON_GetArraySize(nodes));
     cJSON_ArrayForEach(node, nodes)
-        if (!member_true(node, "reachable") && member_string(node, "id") != NULL)
-            buffer_appendf(&text, ", not %s", member_string(node, "id"));
+        if (!json_has_true(node, "reachable") && json_get_string(node, "id") != NULL)
+            buffer_appendf(&text, ", not %s", json_get_string(node, "id"));
     append_line(invocation, out,
                 "Cluster:", leader == NULL || reachable < cJSON_GetArraySize(nodes) ? CELL_BAD : CELL_PLAIN, &text);
-    cJSON_ArrayForEach(warning, cJSON_GetObjectItemCaseSensitive(cluster, "warnings")) {
+    cJSON_ArrayForEach(warning, json_get(cluster, "warnings")) {
         buffer_clear(&text);
         buffer_append_string(&text, cJSON_IsString(warning) ? warning->valuestring : "");
         append_line(invocation, out, "Warning:", CELL_BUSY, &text);
@@ -197,14 +198,14 @@ static void append_cluster(const struct invocation *invocation, const cJSON *clu
 /* "web-[001-010] and 110 more (3m ago)" */
 static void write_loss(const cJSON *loss, struct buffer *text)
 {
-    const cJSON *names = cJSON_GetObjectItemCaseSensitive(loss, "hosts");
-    const int64_t more = member_int(loss, "count", 0) - cJSON_GetArraySize(names);
+    const cJSON *names = json_get(loss, "hosts");
+    const int64_t more = json_get_int(loss, "count", 0) - cJSON_GetArraySize(names);
     char since[RELATIVE_TEXT_SIZE] = "";
     int64_t since_ms;
     name_ranges_fold(names, text);
     if (more > 0)
         buffer_appendf(text, " and %" PRId64 " more", more);
-    if (member_time(loss, "since", &since_ms)) {
+    if (json_get_time(loss, "since", &since_ms)) {
         show_relative(since_ms, clock_wall_ms(), since);
         buffer_appendf(text, " (%s)", since);
     }
@@ -213,19 +214,18 @@ static void write_loss(const cJSON *loss, struct buffer *text)
 static void append_hosts(const struct invocation *invocation, const cJSON *attention, struct buffer *out)
 {
     static const char *const states[] = {"up", "away", "lost", "draining", "paused"};
-    const cJSON *counts =
-        cJSON_GetObjectItemCaseSensitive(cJSON_GetObjectItemCaseSensitive(attention, "counts"), "hosts");
-    const cJSON *loss, *paused = cJSON_GetObjectItemCaseSensitive(attention, "paused_hosts");
+    const cJSON *counts = json_get(json_get(attention, "counts"), "hosts");
+    const cJSON *loss, *paused = json_get(attention, "paused_hosts");
     struct buffer text;
     int shown = 0;
-    if (member_int(counts, "all", 0) == 0)
+    if (json_get_int(counts, "all", 0) == 0)
         return;
     buffer_init(&text, LINE_MAX);
     for (size_t i = 0; i < sizeof states / sizeof *states; i++)
-        if (i == 0 || member_int(counts, states[i], 0) > 0)
-            buffer_appendf(&text, "%s%" PRId64 " %s", i > 0 ? ", " : "", member_int(counts, states[i], 0), states[i]);
-    append_line(invocation, out, "Hosts:", member_int(counts, "lost", 0) > 0 ? CELL_BAD : CELL_PLAIN, &text);
-    cJSON_ArrayForEach(loss, cJSON_GetObjectItemCaseSensitive(attention, "lost_hosts")) {
+        if (i == 0 || json_get_int(counts, states[i], 0) > 0)
+            buffer_appendf(&text, "%s%" PRId64 " %s", i > 0 ? ", " : "", json_get_int(counts, states[i], 0), states[i]);
+    append_line(invocation, out, "Hosts:", json_get_int(counts, "lost", 0) > 0 ? CELL_BAD : CELL_PLAIN, &text);
+    cJSON_ArrayForEach(loss, json_get(attention, "lost_hosts")) {
         buffer_clear(&text);
         if (shown++ < LOSSES_SHOWN)
             write_loss(loss, &text);
@@ -237,7 +237,7 @@ static void append_hosts(const struct invocation *invocation, const cJSON *atten
     if (cJSON_GetArraySize(paused) > 0) {
         buffer_clear(&text);
         name_ranges_fold(paused, &text);
-        buffer_append_string(&text, member_int(counts, "paused", 0) > cJSON_GetArraySize(paused) ? " and more" : "");
+        buffer_append_string(&text, json_get_int(counts, "paused", 0) > cJSON_GetArraySize(paused) ? " and more" : "");
         buffer_append_string(&text, "; on the host: sudo chronos agent resume");
         append_line(invocation, out, "Paused:", CELL_BUSY, &text);
     }
@@ -246,17 +246,17 @@ static void append_hosts(const struct invocation *invocation, const cJSON *atten
 
 static void append_copies(const struct invocation *invocation, const cJSON *attention, struct buffer *out)
 {
-    const cJSON *counts = copy_counts_of(attention), *stages = cJSON_GetObjectItemCaseSensitive(counts, "stages");
+    const cJSON *counts = copy_counts_of(attention), *stages = json_get(counts, "stages");
     struct buffer text;
     if (counts == NULL)
         return;
     buffer_init(&text, LINE_MAX);
     copies_append_counts(counts, &text);
-    if (copies_need_attention(counts) || member_int(stages, "stood_down", 0) > 0)
+    if (copies_need_attention(counts) || json_get_int(stages, "stood_down", 0) > 0)
         buffer_append_string(&text, "; see chronosctl host jobs");
-    if (member_int(stages, "stood_down", 0) > 0)
+    if (json_get_int(stages, "stood_down", 0) > 0)
         buffer_append_string(&text, ". Cron runs the lines that stood down");
-    if (member_int(stages, "unknown", 0) > 0)
+    if (json_get_int(stages, "unknown", 0) > 0)
         buffer_append_string(&text, ". Their hosts continue to run unknown jobs");
     append_line(invocation, out, "Copies:", copies_need_attention(counts) ? CELL_BAD : CELL_PLAIN, &text);
     buffer_deinit(&text);
@@ -268,15 +268,15 @@ static void append_lines(const struct invocation *invocation, const cJSON *page,
     const cJSON *entry, *group;
     struct buffer text;
     int64_t count = 0;
-    cJSON_ArrayForEach(entry, cJSON_GetObjectItemCaseSensitive(page, "entries"))
-        cJSON_ArrayForEach(group, cJSON_GetObjectItemCaseSensitive(entry, "groups"))
-            count += member_is(group, "reason", reason) ? member_int(group, "count", 0) : 0;
+    cJSON_ArrayForEach(entry, json_get(page, "entries"))
+        cJSON_ArrayForEach(group, json_get(entry, "groups"))
+            count += json_has_string(group, "reason", reason) ? json_get_int(group, "count", 0) : 0;
     if (count == 0)
         return;
     buffer_init(&text, LINE_MAX);
     buffer_appendf(&text, "%s%" PRId64 " marked %s %s; see chronosctl cron list --reason %s",
-                   member_string(page, "next_cursor") != NULL ? "at least " : "", count, count == 1 ? "line" : "lines",
-                   what, reason);
+                   json_get_string(page, "next_cursor") != NULL ? "at least " : "", count,
+                   count == 1 ? "line" : "lines", what, reason);
     append_line(invocation, out, "Cron:", CELL_BUSY, &text);
     buffer_deinit(&text);
 }
@@ -286,9 +286,9 @@ static void append_paused_rollouts(const struct invocation *invocation, const cJ
     const cJSON *rollout;
     struct buffer text;
     buffer_init(&text, LINE_MAX);
-    cJSON_ArrayForEach(rollout, cJSON_GetObjectItemCaseSensitive(attention, "paused_rollouts")) {
-        const char *job = member_string(rollout, "job_name"), *id = member_string(rollout, "execution");
-        const int64_t pending = member_int(rollout, "pending", 0);
+    cJSON_ArrayForEach(rollout, json_get(attention, "paused_rollouts")) {
+        const char *job = json_get_string(rollout, "job_name"), *id = json_get_string(rollout, "execution");
+        const int64_t pending = json_get_int(rollout, "pending", 0);
         buffer_clear(&text);
         buffer_appendf(&text, "rollout of %s, %" PRId64 " %s; chronosctl run resume %s", job != NULL ? job : "?",
                        pending, pending == 1 ? "host waits" : "hosts wait", id != NULL ? id : "RUN");
@@ -302,11 +302,11 @@ static void append_approvals(const struct invocation *invocation, const cJSON *a
     const cJSON *approval;
     struct buffer text;
     buffer_init(&text, LINE_MAX);
-    cJSON_ArrayForEach(approval, cJSON_GetObjectItemCaseSensitive(attention, "approvals")) {
-        const char *job = member_string(approval, "job_name"), *id = member_string(approval, "execution");
+    cJSON_ArrayForEach(approval, json_get(attention, "approvals")) {
+        const char *job = json_get_string(approval, "job_name"), *id = json_get_string(approval, "execution");
         char since[RELATIVE_TEXT_SIZE] = "?";
         int64_t since_ms;
-        if (member_time(approval, "since", &since_ms))
+        if (json_get_time(approval, "since", &since_ms))
             show_relative(since_ms, clock_wall_ms(), since);
         buffer_clear(&text);
         buffer_appendf(&text, "%s asked %s; chronosctl run approve %s", job != NULL ? job : "?", since,
@@ -318,7 +318,7 @@ static void append_approvals(const struct invocation *invocation, const cJSON *a
 
 static const char *text_in(const cJSON *item, const char *name)
 {
-    return member_string(item, name) != NULL ? member_string(item, name) : "?";
+    return json_get_string(item, name) != NULL ? json_get_string(item, name) : "?";
 }
 
 /* ", due 3h ago", if the item has that time. */
@@ -326,7 +326,7 @@ static void append_when(struct buffer *text, const char *words, const cJSON *ite
 {
     char when[RELATIVE_TEXT_SIZE];
     int64_t at_ms;
-    if (!member_time(item, name, &at_ms))
+    if (!json_get_time(item, name, &at_ms))
         return;
     show_relative(at_ms, clock_wall_ms(), when);
     buffer_appendf(text, ", %s %s", words, when);
@@ -337,16 +337,16 @@ static void append_deadlines(const struct invocation *invocation, const cJSON *a
     const cJSON *deadline;
     struct buffer text;
     buffer_init(&text, LINE_MAX);
-    cJSON_ArrayForEach(deadline, cJSON_GetObjectItemCaseSensitive(attention, "deadlines")) {
-        const bool is_missed = member_is(deadline, "state", "missed");
+    cJSON_ArrayForEach(deadline, json_get(attention, "deadlines")) {
+        const bool is_missed = json_has_string(deadline, "state", "missed");
         buffer_clear(&text);
         buffer_appendf(&text, "%s %s", text_in(deadline, "job_name"), is_missed ? "missed it" : "is at risk");
         append_when(&text, "due", deadline, "at");
-        if (member_string(deadline, "completed_at") != NULL)
+        if (json_get_string(deadline, "completed_at") != NULL)
             append_when(&text, "done", deadline, "completed_at");
         else
             append_when(&text, "expected", deadline, "expected_at");
-        if (member_string(deadline, "cause") != NULL)
+        if (json_get_string(deadline, "cause") != NULL)
             buffer_appendf(&text, ": %s", text_in(deadline, "cause"));
         append_line(invocation, out, "Deadline:", is_missed ? CELL_BAD : CELL_BUSY, &text);
     }
@@ -359,7 +359,7 @@ static void append_unusual(const struct invocation *invocation, const cJSON *att
     struct buffer text;
     int shown = 0;
     buffer_init(&text, LINE_MAX);
-    cJSON_ArrayForEach(run, cJSON_GetObjectItemCaseSensitive(attention, "unusual")) {
+    cJSON_ArrayForEach(run, json_get(attention, "unusual")) {
         buffer_clear(&text);
         if (shown++ < UNUSUAL_SHOWN) {
             buffer_append_string(&text, text_in(run, "job_name"));
@@ -376,25 +376,25 @@ static void append_unusual(const struct invocation *invocation, const cJSON *att
 
 static const char *reason_of(const cJSON *item)
 {
-    return member_string(cJSON_GetObjectItemCaseSensitive(item, "health"), "reason");
+    return json_get_string(json_get(item, "health"), "reason");
 }
 
 static void append_counts(const struct invocation *invocation, const struct overview *overview, struct buffer *out)
 {
-    const cJSON *counts = cJSON_GetObjectItemCaseSensitive(overview->attention, "counts");
-    const cJSON *health = cJSON_GetObjectItemCaseSensitive(counts, "health"), *notifier;
-    int64_t jobs = member_int(counts, "jobs", 0),
-            disabled = member_int(health, "disabled", jobs - member_int(counts, "enabled", 0)),
-            paused = member_int(health, "paused", 0);
-    int64_t needing = member_int(counts, "attention", 0);
+    const cJSON *counts = json_get(overview->attention, "counts");
+    const cJSON *health = json_get(counts, "health"), *notifier;
+    int64_t jobs = json_get_int(counts, "jobs", 0),
+            disabled = json_get_int(health, "disabled", jobs - json_get_int(counts, "enabled", 0)),
+            paused = json_get_int(health, "paused", 0);
+    int64_t needing = json_get_int(counts, "attention", 0);
     struct buffer text;
     buffer_init(&text, LINE_MAX);
     if (overview->starts_per_second >= 0)
         buffer_appendf(&text, "%.1f starts/s, ", overview->starts_per_second);
     if (cJSON_HasObjectItem(counts, "open_runs"))
-        append_open_runs(cJSON_GetObjectItemCaseSensitive(counts, "open_runs"), &text);
+        append_open_runs(json_get(counts, "open_runs"), &text);
     else
-        buffer_appendf(&text, "%" PRId64 " running", member_int(counts, "running", 0));
+        buffer_appendf(&text, "%" PRId64 " running", json_get_int(counts, "running", 0));
     buffer_appendf(&text, ", %" PRId64 " late", overview->late);
     if (overview->late_jobs[0] != '\0')
         buffer_appendf(&text, ": %s", overview->late_jobs);
@@ -410,8 +410,8 @@ static void append_counts(const struct invocation *invocation, const struct over
     else
         buffer_append_string(&text, jobs > 0 ? "; none needs attention" : "");
     append_line(invocation, out, "Jobs:", needing > 0 ? CELL_BAD : CELL_PLAIN, &text);
-    cJSON_ArrayForEach(notifier, cJSON_GetObjectItemCaseSensitive(overview->attention, "notifiers")) {
-        const char *name = member_string(notifier, "name"), *reason = reason_of(notifier);
+    cJSON_ArrayForEach(notifier, json_get(overview->attention, "notifiers")) {
+        const char *name = json_get_string(notifier, "name"), *reason = reason_of(notifier);
         buffer_clear(&text);
         buffer_appendf(&text, "%s can't deliver: %s", name != NULL ? name : "?", reason != NULL ? reason : "");
         append_line(invocation, out, "Notifier:", CELL_BAD, &text);
@@ -422,8 +422,8 @@ static void append_counts(const struct invocation *invocation, const struct over
 /* "failed 3 times", "missed", "still running" */
 static void add_problem(struct table *table, const cJSON *item)
 {
-    const char *kind = member_string(item, "kind");
-    const int64_t count = member_int(item, "count", 0);
+    const char *kind = json_get_string(item, "kind");
+    const int64_t count = json_get_int(item, "count", 0);
     if (kind != NULL && strcmp(kind, "failing") == 0 && count > 1)
         table_cellf(table, CELL_BAD, "failed %" PRId64 " times", count);
     else if (kind != NULL && strcmp(kind, "failing") == 0)
@@ -438,7 +438,7 @@ static void add_time(struct table *table, const cJSON *item, const char *name)
 {
     char text[RELATIVE_TEXT_SIZE] = "";
     int64_t at_ms;
-    if (member_time(item, name, &at_ms))
+    if (json_get_time(item, name, &at_ms))
         show_relative(at_ms, clock_wall_ms(), text);
     table_cell(table, CELL_PLAIN, text);
 }
@@ -454,10 +454,10 @@ static void add_output_line(struct table *table, const char *line)
 
 static void add_reason(struct table *table, const cJSON *item)
 {
-    const cJSON *run = cJSON_GetObjectItemCaseSensitive(item, "execution");
-    const char *line = member_string(item, "last_error"), *error = member_string(run, "error");
-    const int64_t exit_code = member_int(run, "exit_code", -1), status_code = member_int(run, "status_code", -1);
-    const bool names_nodes = cJSON_HasObjectItem(cJSON_GetObjectItemCaseSensitive(item, "health"), "nodes");
+    const cJSON *run = json_get(item, "execution");
+    const char *line = json_get_string(item, "last_error"), *error = json_get_string(run, "error");
+    const int64_t exit_code = json_get_int(run, "exit_code", -1), status_code = json_get_int(run, "status_code", -1);
+    const bool names_nodes = cJSON_HasObjectItem(json_get(item, "health"), "nodes");
     if (reason_of(item) != NULL &&
         (names_nodes || (line == NULL && error == NULL && status_code <= 0 && exit_code <= 0)))
         table_cell(table, CELL_PLAIN, reason_of(item));
@@ -468,13 +468,13 @@ static void add_reason(struct table *table, const cJSON *item)
     else if (exit_code > 0)
         table_cellf(table, CELL_PLAIN, "exit %" PRId64, exit_code);
     else
-        table_cell(table, CELL_PLAIN, member_string(item, "detail"));
+        table_cell(table, CELL_PLAIN, json_get_string(item, "detail"));
 }
 
 void overview_append(struct invocation *invocation, const struct overview *overview, struct buffer *out)
 {
     static const char *const headers[] = {"JOB", "PROBLEM", "SINCE", "NEXT RUN", "REASON", NULL};
-    const cJSON *items = cJSON_GetObjectItemCaseSensitive(overview->attention, "attention"), *item;
+    const cJSON *items = json_get(overview->attention, "attention"), *item;
     struct table table;
     append_cluster(invocation, overview->cluster, out);
     append_hosts(invocation, overview->attention, out);
@@ -492,7 +492,7 @@ void overview_append(struct invocation *invocation, const struct overview *overv
     table_init(&table, headers);
     table.cell_width_max = CELL_WIDTH_MAX;
     cJSON_ArrayForEach(item, items) {
-        table_cell(&table, CELL_PLAIN, member_string(item, "job_name"));
+        table_cell(&table, CELL_PLAIN, json_get_string(item, "job_name"));
         add_problem(&table, item);
         add_time(&table, item, "since");
         add_time(&table, item, "next_run");

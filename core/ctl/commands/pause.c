@@ -13,6 +13,7 @@
 #include "ctl/terminal/show.h"
 #include "lib/base/clock.h"
 #include "lib/base/json.h"
+#include "lib/base/json_get.h"
 
 /* The time of a flag on the clock of this machine; `from_ms` is the present for it. *ret_ms stays as it is if the flag
  * was not given. */
@@ -90,7 +91,7 @@ static int send(struct invocation *invocation, const cJSON *pause)
     int code = send_job(invocation, NULL, &request, pause, &answer, NULL);
     if (code != EXIT_CODE_OK)
         return code;
-    show_warnings(NULL, cJSON_GetObjectItemCaseSensitive(answer, "warnings"));
+    show_warnings(NULL, json_get(answer, "warnings"));
     code = show_pause(invocation, answer, dry_run ? "is valid and would be created" : "created");
     cJSON_Delete(answer);
     return code;

@@ -7,6 +7,7 @@
 #include "ctl/commands/executions.h"
 #include "ctl/terminal/show.h"
 #include "ctl/terminal/output.h"
+#include "lib/base/json_get.h"
 
 enum { TIME_WIDTH = 24 /* 2026-10-12T02:30:00.125Z */ };
 
@@ -19,7 +20,7 @@ static void append_number(struct buffer *path, const char *name, int64_t value)
 
 static void print_line(struct invocation *invocation, const cJSON *line)
 {
-    const char *at = member_string(line, "at"), *text = member_string(line, "text");
+    const char *at = json_get_string(line, "at"), *text = json_get_string(line, "text");
     buffer_appendf(&invocation->out, "%-*s  ", TIME_WIDTH, at != NULL ? at : "-");
     if (text != NULL && invocation->out_is_terminal)
         output_append(&invocation->out, text, strlen(text), invocation->colour && invocation->format == FORMAT_TABLE);
@@ -46,8 +47,8 @@ static int print_some(struct invocation *invocation, const char *execution, int6
     if (code != EXIT_CODE_OK)
         return code;
     *ret_count = 0;
-    *ret_complete = member_true(answer, "complete");
-    cJSON_ArrayForEach(line, cJSON_GetObjectItemCaseSensitive(answer, "lines")) {
+    *ret_complete = json_has_true(answer, "complete");
+    cJSON_ArrayForEach(line, json_get(answer, "lines")) {
         print_line(invocation, line);
         (*ret_count)++;
     }

@@ -12,6 +12,7 @@
 #include "ctl/terminal/output.h"
 #include "ctl/client/newest_run.h"
 #include "ctl/commands/selection.h"
+#include "lib/base/json_get.h"
 
 enum { CHUNK_LIMIT = 4 << 20 };
 
@@ -119,7 +120,7 @@ static int get_subject(struct invocation *invocation, const char *id, cJSON **re
     api_path(&path, "executions", id, "/hosts");
     query_append(&path, "name", host);
     int code = rest_list(invocation, path.data, "hosts", 1, &answer);
-    *ret = cJSON_DetachItemFromArray(cJSON_GetObjectItemCaseSensitive(answer, "hosts"), 0);
+    *ret = cJSON_DetachItemFromArray(json_get(answer, "hosts"), 0);
     if (code == EXIT_CODE_OK && *ret == NULL) {
         complain(NULL, "the run has no host \"%s\"; chronosctl run hosts %s lists them", host, id);
         code = EXIT_CODE_NOT_FOUND;
@@ -131,10 +132,10 @@ static int get_subject(struct invocation *invocation, const char *id, cJSON **re
 
 static int64_t newest_attempt(const cJSON *execution)
 {
-    int64_t newest = member_int(execution, "attempts", 0); /* a host run has only the number */
+    int64_t newest = json_get_int(execution, "attempts", 0); /* a host run has only the number */
     const cJSON *attempt;
-    cJSON_ArrayForEach(attempt, cJSON_GetObjectItemCaseSensitive(execution, "attempts")) {
-        int64_t number = member_int(attempt, "attempt", 0);
+    cJSON_ArrayForEach(attempt, json_get(execution, "attempts")) {
+        int64_t number = json_get_int(attempt, "attempt", 0);
         newest = number > newest ? number : newest;
     }
     return newest;
@@ -229,28 +230,29 @@ static int follow(struct invocation *invocation, struct following *following)
 /* The user has named a job, and does not know which run this is. */
 static void say_which_run(const struct invocation *invocation, const char *id, const cJSON *run)
 {
-    const char *status = member_string(run, "status"), *error = member_string(run, "error");
-    const char *place = member_string(run, member_string(run, "host") != NULL ? "host" : "node_id");
+    const char *status = json_get_string(run, "status"), *error = json_get_string(run, "error");
+    const char *place = json_get_string(run, json_get_string(run, "host") != NULL ? "host" : "node_id");
     char when[RELATIVE_TEXT_SIZE] = "";
     struct buffer line;
     int64_t at_ms;
     status = status != NULL ? status : "?";
     buffer_init(&line, CELL_TEXT_MAX);
     buffer_appendf(&line, "run %s", id);
-    if ((member_is(run, "trigger", "backfill") || member_is(run, "trigger", "replay")) &&
-        member_string(run, "scheduled_time") != NULL)
-        buffer_appendf(&line, " (%s, due %.19sZ)", member_string(run, "trigger"), member_string(run, "scheduled_time"));
-    if (member_time(run, "started_at", &at_ms)) {
+    if ((json_has_string(run, "trigger", "backfill") || json_has_string(run, "trigger", "replay")) &&
+        json_get_string(run, "scheduled_time") != NULL)
+        buffer_appendf(&line, " (%s, due %.19sZ)", json_get_string(run, "trigger"),
+                       json_get_string(run, "scheduled_time"));
+    if (json_get_time(run, "started_at", &at_ms)) {
         show_relative(at_ms, invocation->now_ms, when);
         buffer_appendf(&line, " started %s", when);
     }
     buffer_appendf(&line, "%s%s: %s", place != NULL ? " on " : "", place != NULL ? place : "", status);
     if (error != NULL)
         append_run_error(error, status, &line);
-    else if (member_string(run, "unusual") != NULL)
-        buffer_appendf(&line, ", but unusual: %s", member_string(run, "unusual"));
-    else if (member_string(run, "reason") != NULL)
-        buffer_appendf(&line, " (%s)", member_string(run, "reason"));
+    else if (json_get_string(run, "unusual") != NULL)
+        buffer_appendf(&line, ", but unusual: %s", json_get_string(run, "unusual"));
+    else if (json_get_string(run, "reason") != NULL)
+        buffer_appendf(&line, " (%s)", json_get_string(run, "reason"));
     complain(NULL, "%s", line.data != NULL ? line.data : id);
     buffer_deinit(&line);
 }
@@ -264,9 +266,9 @@ static int check_what_was_read(struct invocation *invocation, const struct follo
     int code = get_subject(invocation, following->id, &execution);
     if (code != EXIT_CODE_OK)
         return code;
-    int64_t written = member_int(execution, "output_bytes", 0), newest = newest_attempt(execution);
+    int64_t written = json_get_int(execution, "output_bytes", 0), newest = newest_attempt(execution);
     bool is_newest = following->attempt == 0 || following->attempt == newest;
-    const char *status = member_string(execution, "status");
+    const char *status = json_get_string(execution, "status");
     if (rollout_counts(execution) != NULL) { /* it has no output of its own */
         code = outputs_show(invocation, execution, OUTPUTS_WHOLE);
     } else if (arguments_has(&invocation->arguments, "host") && following->offset == 0 && status != NULL &&

@@ -13,6 +13,7 @@
 #include "ctl/commands/resources.h"
 #include "ctl/manifest/job_match.h"
 #include "ctl/terminal/show.h"
+#include "lib/base/json_get.h"
 #include "lib/options/forms.h"
 #include "ctl/client/resolve.h"
 
@@ -56,7 +57,7 @@ int resource_store_manifest(struct invocation *invocation, enum kind kind, struc
                                   manifest->items[i].label, kinds[kind].noun);
     for (size_t i = 0; i < manifest->count && code != EXIT_CODE_UNREACHABLE && code != EXIT_CODE_USAGE; i++) {
         const struct manifest_item *item = &manifest->items[i];
-        int one = store_item(invocation, item, name != NULL ? name : member_string(item->json, "name"));
+        int one = store_item(invocation, item, name != NULL ? name : json_get_string(item->json, "name"));
         code = one == EXIT_CODE_UNREACHABLE || code == EXIT_CODE_OK ? one : code;
     }
     manifest_deinit(manifest);
@@ -132,7 +133,7 @@ static int run_lock_set(struct invocation *invocation)
     if (code != EXIT_CODE_OK)
         return code;
     if (operand == NULL && !arguments_has(arguments, "capacity") && resource_has_scope_flags(arguments))
-        capacity = member_int(lock, "capacity", 1);
+        capacity = json_get_int(lock, "capacity", 1);
     (void)snprintf(more, sizeof more, "capacity %" PRId64, capacity);
     code = put(lock, "capacity", cJSON_CreateNumber((double)capacity))
                ? resource_store(invocation, KIND_LOCK, arguments->operands[0], etag, lock, more)
@@ -204,14 +205,13 @@ static bool put_form(const struct arguments *arguments, const struct notifier_fo
 {
     return put(config, "form", cJSON_CreateString(form->name)) &&
            put(config, form->member, cJSON_CreateString(arguments_text(arguments, form->name))) &&
-           (cJSON_GetObjectItemCaseSensitive(config, "url") != NULL ||
-            put(config, "url", cJSON_CreateString(form->url)));
+           (json_get(config, "url") != NULL || put(config, "url", cJSON_CreateString(form->url)));
 }
 
 /* The config that the flags change: that of the notifier if it has this executor already. */
 static cJSON *take_config(cJSON *notifier, const char *executor, cJSON *given)
 {
-    const char *present = member_string(notifier, "executor");
+    const char *present = json_get_string(notifier, "executor");
     bool same = present != NULL && executor != NULL && strcmp(present, executor) == 0;
     cJSON *config = same ? cJSON_DetachItemFromObjectCaseSensitive(notifier, "config") : cJSON_CreateObject();
     for (cJSON *member = given != NULL ? given->child : NULL, *next; member != NULL; member = next) {
@@ -243,7 +243,7 @@ static int put_executor(const struct arguments *arguments, cJSON *notifier)
     if (shorthand == NULL && executor == NULL && flags.config == NULL)
         return EXIT_CODE_OK;
     if (shorthand == NULL && executor == NULL) /* --config alone */
-        executor = member_string(notifier, "executor");
+        executor = json_get_string(notifier, "executor");
     cJSON *config = take_config(notifier, executor, flags.config), *name = NULL;
     executor_flags_deinit(&flags);
     bool done = config != NULL && (form == NULL || put_form(arguments, form, config)) &&
@@ -284,7 +284,7 @@ static bool can_send(const cJSON *notifier)
 {
     static const char *const members[] = {"executor", "webhook", "command"};
     for (size_t i = 0; i < sizeof members / sizeof *members; i++)
-        if (cJSON_GetObjectItemCaseSensitive(notifier, members[i]) != NULL)
+        if (json_get(notifier, members[i]) != NULL)
             return true;
     return false;
 }
@@ -313,7 +313,7 @@ static int add_to_job(struct invocation *invocation, const char *text, const cha
     if (code == EXIT_CODE_OK)
         code = rest_json(invocation, NULL, &(struct request){.method = "GET", .path = path.data}, &job, etag);
     bool is_there = false, is_whole = true;
-    cJSON_ArrayForEach(name, cJSON_GetObjectItemCaseSensitive(job, "notify")) {
+    cJSON_ArrayForEach(name, json_get(job, "notify")) {
         is_there = is_there || (cJSON_IsString(name) && strcmp(name->valuestring, notifier) == 0);
         is_whole = is_whole && cJSON_AddItemToArray(names, cJSON_Duplicate(name, true));
     }
@@ -338,7 +338,7 @@ static int limit_to_named_jobs(struct invocation *invocation, cJSON *notifier)
     cJSON *caller = NULL;
     int code =
         rest_json(invocation, NULL, &(struct request){.method = "GET", .path = "/api/v1/session"}, &caller, NULL);
-    if (code == EXIT_CODE_OK && cJSON_GetArraySize(cJSON_GetObjectItemCaseSensitive(caller, "tags")) == 0) {
+    if (code == EXIT_CODE_OK && cJSON_GetArraySize(json_get(caller, "tags")) == 0) {
         cJSON *tags = cJSON_CreateObject();
         const bool is_whole = cJSON_AddStringToObject(tags, "notify", invocation->arguments.operands[0]) != NULL;
         code = put(notifier, "tags", tags) && is_whole ? EXIT_CODE_OK : complain_no_memory();

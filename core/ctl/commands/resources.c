@@ -14,6 +14,7 @@
 #include "ctl/terminal/show.h"
 #include "ctl/terminal/text.h"
 #include "lib/base/json.h"
+#include "lib/base/json_get.h"
 
 enum { BODY_MAX = 4 << 20, CELL_WIDTH_MAX = 60, MESSAGES_SHOWN = 5 };
 
@@ -45,19 +46,19 @@ static void joined_cell(struct table *table, const cJSON *object, const char *me
 {
     struct buffer text;
     buffer_init(&text, CELL_TEXT_MAX);
-    append_joined(&text, cJSON_GetObjectItemCaseSensitive(object, member));
+    append_joined(&text, json_get(object, member));
     table_cell(table, CELL_PLAIN, text.size > 0 ? text.data : if_none);
     buffer_deinit(&text);
 }
 
 static void holders_cell(struct table *table, const cJSON *lock)
 {
-    const int64_t others = member_int(lock, "other_holders", 0);
+    const int64_t others = json_get_int(lock, "other_holders", 0);
     struct buffer text;
     buffer_init(&text, CELL_TEXT_MAX);
     if (others > 0) /* first, because a long cell is cut */
         buffer_appendf(&text, "%" PRId64 " outside of your scope", others);
-    append_joined(&text, cJSON_GetObjectItemCaseSensitive(lock, "holders"));
+    append_joined(&text, json_get(lock, "holders"));
     table_cell(table, CELL_PLAIN, text.size > 0 ? text.data : NULL);
     buffer_deinit(&text);
 }
@@ -68,9 +69,9 @@ static void weekly_cell(struct table *table, const cJSON *calendar)
     const cJSON *window;
     struct buffer text;
     buffer_init(&text, CELL_TEXT_MAX);
-    cJSON_ArrayForEach(window, cJSON_GetObjectItemCaseSensitive(calendar, "weekly")) {
-        const char *days = member_string(window, "days"), *from = member_string(window, "from");
-        const char *to = member_string(window, "to");
+    cJSON_ArrayForEach(window, json_get(calendar, "weekly")) {
+        const char *days = json_get_string(window, "days"), *from = json_get_string(window, "from");
+        const char *to = json_get_string(window, "to");
         buffer_appendf(&text, "%s%s%s%s-%s", text.size > 0 ? ", " : "", days != NULL ? days : "",
                        days != NULL ? " " : "", from != NULL ? from : "?", to != NULL ? to : "?");
     }
@@ -88,8 +89,8 @@ static void last_date_cell(struct table *table, const cJSON *calendar, int64_t n
 /* "nightly, report", "tag team=backend", "all" */
 static void append_scope(struct buffer *out, const cJSON *pause)
 {
-    const cJSON *jobs = cJSON_GetObjectItemCaseSensitive(pause, "jobs");
-    const cJSON *tags = cJSON_GetObjectItemCaseSensitive(pause, "tags");
+    const cJSON *jobs = json_get(pause, "jobs");
+    const cJSON *tags = json_get(pause, "tags");
     struct buffer text;
     buffer_init(&text, CELL_TEXT_MAX);
     append_joined(&text, tags);
@@ -104,40 +105,40 @@ static void append_scope(struct buffer *out, const cJSON *pause)
 static void add_row(struct invocation *invocation, struct table *table, enum kind kind, const cJSON *row)
 {
     struct buffer scope;
-    const char *state = member_string(row, "state");
+    const char *state = json_get_string(row, "state");
     if (kind != KIND_PAUSE)
-        table_cell(table, CELL_PLAIN, member_string(row, "name"));
+        table_cell(table, CELL_PLAIN, json_get_string(row, "name"));
     if (kind == KIND_CALENDAR) {
         joined_cell(table, row, "days", NULL);
         weekly_cell(table, row);
-        table_cellf(table, CELL_PLAIN, "%d", cJSON_GetArraySize(cJSON_GetObjectItemCaseSensitive(row, "periods")));
-        table_cell(table, CELL_PLAIN, member_string(row, "timezone"));
+        table_cellf(table, CELL_PLAIN, "%d", cJSON_GetArraySize(json_get(row, "periods")));
+        table_cell(table, CELL_PLAIN, json_get_string(row, "timezone"));
         last_date_cell(table, row, invocation->now_ms);
     } else if (kind == KIND_LOCK) {
-        table_cellf(table, CELL_PLAIN, "%" PRId64, member_int(row, "capacity", 1));
+        table_cellf(table, CELL_PLAIN, "%" PRId64, json_get_int(row, "capacity", 1));
         holders_cell(table, row);
         joined_cell(table, row, "waiters", NULL);
     } else if (kind == KIND_VARIABLE) {
-        table_cell(table, CELL_PLAIN, member_string(row, "value"));
-        table_cell(table, CELL_PLAIN, member_true(row, "secret") ? "yes" : "no");
+        table_cell(table, CELL_PLAIN, json_get_string(row, "value"));
+        table_cell(table, CELL_PLAIN, json_has_true(row, "secret") ? "yes" : "no");
         time_cell(invocation, table, row, "updated_at");
-        table_cell(table, CELL_PLAIN, member_string(row, "updated_by"));
+        table_cell(table, CELL_PLAIN, json_get_string(row, "updated_by"));
     } else if (kind == KIND_NOTIFIER) {
         joined_cell(table, row, "on", "all");
         joined_cell(table, row, "tags", "all");
-        table_cell(table, CELL_PLAIN, member_string(row, "executor"));
-        table_cell(table, CELL_PLAIN, member_string(cJSON_GetObjectItemCaseSensitive(row, "config"), "form"));
+        table_cell(table, CELL_PLAIN, json_get_string(row, "executor"));
+        table_cell(table, CELL_PLAIN, json_get_string(json_get(row, "config"), "form"));
         table_cell(table, show_status_style(show_health(row)), show_health(row));
     } else {
         buffer_init(&scope, CELL_TEXT_MAX);
         append_scope(&scope, row);
-        table_cell(table, CELL_PLAIN, member_string(row, "id"));
+        table_cell(table, CELL_PLAIN, json_get_string(row, "id"));
         table_cell(table, state != NULL && strcmp(state, "active") == 0 ? CELL_BUSY : CELL_FAINT, state);
         table_cell(table, CELL_PLAIN, scope.data);
         time_cell(invocation, table, row, "from");
         time_cell(invocation, table, row, "until");
-        table_cell(table, CELL_PLAIN, member_string(row, "reason"));
-        table_cell(table, CELL_PLAIN, member_string(row, "updated_by"));
+        table_cell(table, CELL_PLAIN, json_get_string(row, "reason"));
+        table_cell(table, CELL_PLAIN, json_get_string(row, "updated_by"));
         buffer_deinit(&scope);
     }
 }
@@ -146,8 +147,8 @@ static void add_row(struct invocation *invocation, struct table *table, enum kin
 
 static const char *name_of(const cJSON *row)
 {
-    const char *name = member_string(row, "name");
-    return name != NULL ? name : member_string(row, "id");
+    const char *name = json_get_string(row, "name");
+    return name != NULL ? name : json_get_string(row, "id");
 }
 
 static void append_name(struct invocation *invocation, const cJSON *row)
@@ -211,7 +212,7 @@ int resource_list(struct invocation *invocation, enum kind kind, resource_table 
     int code = resource_get_list(invocation, kind, &answer);
     if (code != EXIT_CODE_OK)
         return code;
-    const cJSON *rows = cJSON_GetObjectItemCaseSensitive(answer, kinds[kind].list);
+    const cJSON *rows = json_get(answer, kinds[kind].list);
     if (invocation->format == FORMAT_TABLE)
         code = show(invocation, rows);
     else if (invocation->format != FORMAT_NAME)
@@ -297,7 +298,7 @@ static int show_messages(struct invocation *invocation, const char *name)
     int code = get_messages(invocation, name, &answer);
     if (code != EXIT_CODE_OK)
         return code;
-    const cJSON *rows = cJSON_GetObjectItemCaseSensitive(answer, "executions");
+    const cJSON *rows = json_get(answer, "executions");
     buffer_append_string(&invocation->out, cJSON_GetArraySize(rows) > 0 ? "\nmessages:\n" : "");
     if (cJSON_GetArraySize(rows) > 0)
         code = show_executions(invocation, rows);
@@ -363,16 +364,16 @@ int run_resource_delete(struct invocation *invocation)
 
 static bool has_ended(const cJSON *pause)
 {
-    const char *state = member_string(pause, "state");
+    const char *state = json_get_string(pause, "state");
     return state != NULL && strcmp(state, "ended") == 0;
 }
 
 /* True if the pause is for this job alone. */
 static bool is_of_job(const cJSON *pause, const char *job)
 {
-    const cJSON *jobs = cJSON_GetObjectItemCaseSensitive(pause, "jobs"), *only = cJSON_GetArrayItem(jobs, 0);
+    const cJSON *jobs = json_get(pause, "jobs"), *only = cJSON_GetArrayItem(jobs, 0);
     return cJSON_GetArraySize(jobs) == 1 && cJSON_IsString(only) && strcmp(only->valuestring, job) == 0 &&
-           cJSON_GetArraySize(cJSON_GetObjectItemCaseSensitive(pause, "tags")) == 0;
+           cJSON_GetArraySize(json_get(pause, "tags")) == 0;
 }
 
 /* Ends the pauses of a job, those with exactly these tags, or all of them (both NULL). */
@@ -383,12 +384,12 @@ static int end_pauses(struct invocation *invocation, const char *job, const cJSO
     int ended = 0, others = 0, code = resource_get_list(invocation, KIND_PAUSE, &answer);
     if (code != EXIT_CODE_OK)
         return code;
-    cJSON_ArrayForEach(pause, cJSON_GetObjectItemCaseSensitive(answer, kinds[KIND_PAUSE].list)) {
-        const char *id = member_string(pause, "id");
+    cJSON_ArrayForEach(pause, json_get(answer, kinds[KIND_PAUSE].list)) {
+        const char *id = json_get_string(pause, "id");
         if (id == NULL || has_ended(pause))
             continue;
         if ((job != NULL && !is_of_job(pause, job)) ||
-            (tags != NULL && !cJSON_Compare(tags, cJSON_GetObjectItemCaseSensitive(pause, "tags"), true))) {
+            (tags != NULL && !cJSON_Compare(tags, json_get(pause, "tags"), true))) {
             others++;
             continue;
         }
@@ -412,7 +413,7 @@ static int end_tagged_pauses(struct invocation *invocation)
     struct error err = {.message = "out of memory"};
     cJSON *wanted = cJSON_CreateObject();
     const int code = wanted != NULL && job_flags_tags(&invocation->arguments, wanted, &err) == STATUS_OK
-                         ? end_pauses(invocation, NULL, cJSON_GetObjectItemCaseSensitive(wanted, "tags"))
+                         ? end_pauses(invocation, NULL, json_get(wanted, "tags"))
                          : complain_usage("%s", err.message);
     cJSON_Delete(wanted);
     return code;
@@ -497,7 +498,7 @@ int resource_store(struct invocation *invocation, enum kind kind, const char *na
     const char *result = *etag == '\0' ? "created" : compares && is_same ? "unchanged" : "updated";
     (void)snprintf(what, sizeof what, "%s%s%s%s", dry_run ? "is valid and would be " : "", result,
                    more != NULL ? ": " : "", more != NULL ? more : "");
-    show_warnings(NULL, cJSON_GetObjectItemCaseSensitive(answer, "warnings"));
+    show_warnings(NULL, json_get(answer, "warnings"));
     code = show_item_done(invocation, kind, answer, what);
     cJSON_Delete(answer);
     return code;
@@ -505,8 +506,8 @@ int resource_store(struct invocation *invocation, enum kind kind, const char *na
 
 int show_pause(struct invocation *invocation, const cJSON *pause, const char *what)
 {
-    const char *id = member_string(pause, "id"), *until = member_string(pause, "until");
-    const char *state = member_string(pause, "state");
+    const char *id = json_get_string(pause, "id"), *until = json_get_string(pause, "until");
+    const char *state = json_get_string(pause, "state");
     struct buffer line, scope;
     if (invocation->format != FORMAT_TABLE)
         return show_one(invocation, pause);
@@ -517,7 +518,7 @@ int show_pause(struct invocation *invocation, const cJSON *pause, const char *wh
                    strcmp(scope.data, "all") == 0 ? " jobs" : "");
     if (state != NULL && strcmp(state, "planned") == 0) {
         buffer_append_string(&line, ", from ");
-        append_exact_time(invocation, member_string(pause, "from"), &line);
+        append_exact_time(invocation, json_get_string(pause, "from"), &line);
     }
     buffer_append_string(&line, until != NULL ? ", until " : ", until `chronosctl pause delete` ends it");
     if (until != NULL)

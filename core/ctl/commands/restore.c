@@ -9,6 +9,7 @@
 #include "ctl/terminal/show.h"
 #include "ctl/terminal/text.h"
 #include "lib/base/clock.h"
+#include "lib/base/json_get.h"
 #include "lib/base/progress.h"
 #include "state/calls/calls.h"
 #include "state/snapshot/snapshot.h"
@@ -120,34 +121,33 @@ static void show_text(struct invocation *invocation, const cJSON *answer)
     char size[DURATION_TEXT_SIZE];
     struct buffer line;
     buffer_init(&line, LINE_MAX);
-    size_round(member_int(answer, "size_bytes", 0), size);
-    buffer_appendf(&line, "%s, %s", member_string(answer, "file"), size);
+    size_round(json_get_int(answer, "size_bytes", 0), size);
+    buffer_appendf(&line, "%s, %s", json_get_string(answer, "file"), size);
     append_line(invocation, "file", &line);
     buffer_clear(&line);
-    append_exact_time(invocation, member_string(answer, "created_at"), &line);
-    buffer_appendf(&line, " by node %s, Chronos %s", member_string(answer, "node_id"),
-                   member_string(answer, "version"));
+    append_exact_time(invocation, json_get_string(answer, "created_at"), &line);
+    buffer_appendf(&line, " by node %s, Chronos %s", json_get_string(answer, "node_id"),
+                   json_get_string(answer, "version"));
     append_line(invocation, "made", &line);
     buffer_clear(&line);
-    buffer_append_string(&line, member_string(answer, "cluster_id"));
+    buffer_append_string(&line, json_get_string(answer, "cluster_id"));
     append_line(invocation, "cluster", &line);
     buffer_clear(&line);
-    buffer_appendf(&line, "%d; -o name lists them",
-                   cJSON_GetArraySize(cJSON_GetObjectItemCaseSensitive(answer, "jobs")));
+    buffer_appendf(&line, "%d; -o name lists them", cJSON_GetArraySize(json_get(answer, "jobs")));
     append_line(invocation, "jobs", &line);
     buffer_clear(&line);
-    buffer_appendf(&line, "%" PRId64 " ended, %" PRId64 " running", member_int(answer, "ended_runs", 0),
-                   member_int(answer, "open_runs", 0));
+    buffer_appendf(&line, "%" PRId64 " ended, %" PRId64 " running", json_get_int(answer, "ended_runs", 0),
+                   json_get_int(answer, "open_runs", 0));
     append_line(invocation, "runs", &line);
     buffer_clear(&line);
-    const int64_t waiting = member_int(answer, "waiting_calls", 0), failed = member_int(answer, "failed_calls", 0);
+    const int64_t waiting = json_get_int(answer, "waiting_calls", 0), failed = json_get_int(answer, "failed_calls", 0);
     buffer_appendf(&line, "%" PRId64 " waiting, %" PRId64 " failed", waiting, failed);
     if (waiting + failed > 0)
         append_line(invocation, "calls", &line);
     buffer_clear(&line);
-    buffer_appendf(&line, "notifiers %d", cJSON_GetArraySize(cJSON_GetObjectItemCaseSensitive(answer, "notifiers")));
+    buffer_appendf(&line, "notifiers %d", cJSON_GetArraySize(json_get(answer, "notifiers")));
     for (size_t i = 0; i < sizeof others / sizeof *others; i++)
-        buffer_appendf(&line, ", %s %" PRId64, others[i], member_int(answer, others[i], 0));
+        buffer_appendf(&line, ", %s %" PRId64, others[i], json_get_int(answer, others[i], 0));
     append_line(invocation, "also", &line);
     buffer_append_string(&invocation->out, "no problems found\n");
     buffer_deinit(&line);
@@ -161,7 +161,7 @@ static int show(struct invocation *invocation, const cJSON *answer)
     if (invocation->format == FORMAT_TABLE)
         show_text(invocation, answer);
     else
-        cJSON_ArrayForEach(job, cJSON_GetObjectItemCaseSensitive(answer, "jobs"))
+        cJSON_ArrayForEach(job, json_get(answer, "jobs"))
             buffer_appendf(&invocation->out, "%s\n", job->valuestring);
     return EXIT_CODE_OK;
 }

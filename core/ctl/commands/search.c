@@ -11,6 +11,7 @@
 #include "ctl/terminal/text.h"
 #include "lib/base/id.h"
 #include "lib/base/json.h"
+#include "lib/base/json_get.h"
 #include "lib/base/limits.h"
 
 enum { UNREAD_MAX = 1 << 20 };
@@ -23,12 +24,6 @@ struct printer {
     cJSON *end; /* the last item */
     int code;
 };
-
-static const char *text_of(const cJSON *item, const char *name)
-{
-    const char *text = member_string(item, name);
-    return text != NULL ? text : "";
-}
 
 static void append_styled(struct invocation *invocation, enum cell_style style, const char *text, size_t size)
 {
@@ -43,7 +38,7 @@ static void append_styled(struct invocation *invocation, enum cell_style style, 
 static void append_named(struct invocation *invocation, enum cell_style style, const cJSON *item, const char *name,
                          const char *behind)
 {
-    append_styled(invocation, style, text_of(item, name), strlen(text_of(item, name)));
+    append_styled(invocation, style, json_get_text(item, name), strlen(json_get_text(item, name)));
     buffer_append_string(&invocation->out, behind);
 }
 
@@ -51,15 +46,15 @@ static void append_heading(struct invocation *invocation, const cJSON *match)
 {
     char ago[RELATIVE_TEXT_SIZE] = "";
     int64_t time_ms;
-    if (member_time(match, "time", &time_ms))
+    if (json_get_time(match, "time", &time_ms))
         show_relative(time_ms, invocation->now_ms, ago);
-    append_named(invocation, CELL_PLAIN, match, "job_name", member_string(match, "host") != NULL ? " on " : "");
+    append_named(invocation, CELL_PLAIN, match, "job_name", json_get_string(match, "host") != NULL ? " on " : "");
     append_named(invocation, CELL_PLAIN, match, "host", "  ");
-    append_named(invocation, show_status_style(text_of(match, "status")), match, "status", "  ");
+    append_named(invocation, show_status_style(json_get_text(match, "status")), match, "status", "  ");
     buffer_appendf(&invocation->out, "%s  ", ago);
     append_named(invocation, CELL_FAINT, match, "execution_id", "");
-    if (member_int(match, "attempt", 0) > 1)
-        buffer_appendf(&invocation->out, "  attempt %" PRId64, member_int(match, "attempt", 0));
+    if (json_get_int(match, "attempt", 0) > 1)
+        buffer_appendf(&invocation->out, "  attempt %" PRId64, json_get_int(match, "attempt", 0));
     buffer_append_char(&invocation->out, '\n');
 }
 
@@ -73,9 +68,9 @@ static const char *skip_points(const char *text, int64_t count)
 
 static void append_line(struct invocation *invocation, const cJSON *match)
 {
-    const char *text = text_of(match, "text"), *hit = skip_points(text, member_int(match, "match_start", 0));
-    const char *behind = skip_points(hit, member_int(match, "match_length", 0));
-    buffer_appendf(&invocation->out, "%6" PRId64 ": ", member_int(match, "line", 0));
+    const char *text = json_get_text(match, "text"), *hit = skip_points(text, json_get_int(match, "match_start", 0));
+    const char *behind = skip_points(hit, json_get_int(match, "match_length", 0));
+    buffer_appendf(&invocation->out, "%6" PRId64 ": ", json_get_int(match, "line", 0));
     append_styled(invocation, CELL_PLAIN, text, (size_t)(hit - text));
     append_styled(invocation, CELL_BAD, hit, (size_t)(behind - hit));
     append_styled(invocation, CELL_PLAIN, behind, strlen(behind));
@@ -85,7 +80,7 @@ static void append_line(struct invocation *invocation, const cJSON *match)
 static void print_match(struct printer *printer, const cJSON *match)
 {
     struct invocation *invocation = printer->invocation;
-    const bool is_new_run = strcmp(printer->run, text_of(match, "execution_id")) != 0;
+    const bool is_new_run = strcmp(printer->run, json_get_text(match, "execution_id")) != 0;
     if (invocation->format == FORMAT_NAME) {
         if (is_new_run)
             append_named(invocation, CELL_PLAIN, match, "execution_id", "\n");
@@ -96,14 +91,14 @@ static void print_match(struct printer *printer, const cJSON *match)
         buffer_append_string(&invocation->out, "---\n");
         printer->code = invocation_show(invocation, match);
     } else {
-        if (is_new_run || strcmp(printer->host, text_of(match, "host")) != 0 ||
-            printer->attempt != member_int(match, "attempt", 0))
+        if (is_new_run || strcmp(printer->host, json_get_text(match, "host")) != 0 ||
+            printer->attempt != json_get_int(match, "attempt", 0))
             append_heading(invocation, match);
         append_line(invocation, match);
     }
-    (void)snprintf(printer->run, sizeof printer->run, "%s", text_of(match, "execution_id")); /* only compared */
-    (void)snprintf(printer->host, sizeof printer->host, "%s", text_of(match, "host"));
-    printer->attempt = member_int(match, "attempt", 0);
+    (void)snprintf(printer->run, sizeof printer->run, "%s", json_get_text(match, "execution_id")); /* only compared */
+    (void)snprintf(printer->host, sizeof printer->host, "%s", json_get_text(match, "host"));
+    printer->attempt = json_get_int(match, "attempt", 0);
 }
 
 static void take_line(struct printer *printer, const char *line, size_t size)
@@ -112,9 +107,9 @@ static void take_line(struct printer *printer, const char *line, size_t size)
     if (size <= strlen(prefix) || memcmp(line, prefix, strlen(prefix)) != 0)
         return;
     cJSON *item = cJSON_ParseWithLength(line + strlen(prefix), size - strlen(prefix));
-    if (member_is(item, "type", "match"))
+    if (json_has_string(item, "type", "match"))
         print_match(printer, item);
-    if (member_is(item, "type", "end") && printer->end == NULL)
+    if (json_has_string(item, "type", "end") && printer->end == NULL)
         printer->end = item;
     else
         cJSON_Delete(item);
@@ -143,8 +138,8 @@ static bool on_piece(void *arg, const char *data, size_t size)
 /* Without a match, a node that did not search makes the command fail: another try may find something. */
 static int conclude(const cJSON *end)
 {
-    const int64_t runs = member_int(end, "runs", 0);
-    const bool has_matches = member_int(end, "matches", 0) > 0;
+    const int64_t runs = json_get_int(end, "runs", 0);
+    const bool has_matches = json_get_int(end, "matches", 0) > 0;
     const cJSON *gap;
     bool has_failed = false;
     if (end == NULL) {
@@ -153,9 +148,10 @@ static int conclude(const cJSON *end)
     }
     if (!has_matches)
         complain(NULL, "no match in the output of %" PRId64 " run%s", runs, runs == 1 ? "" : "s");
-    cJSON_ArrayForEach(gap, cJSON_GetObjectItemCaseSensitive(end, "gaps")) {
-        complain(NULL, "%s%s", text_of(gap, "message"), member_is(gap, "reason", "limit") ? " Raise --limit." : "");
-        has_failed |= member_string(gap, "node") != NULL || member_is(gap, "reason", "error");
+    cJSON_ArrayForEach(gap, json_get(end, "gaps")) {
+        complain(NULL, "%s%s", json_get_text(gap, "message"),
+                 json_has_string(gap, "reason", "limit") ? " Raise --limit." : "");
+        has_failed |= json_get_string(gap, "node") != NULL || json_has_string(gap, "reason", "error");
     }
     return has_matches ? EXIT_CODE_OK : has_failed ? EXIT_CODE_REFUSED : EXIT_CODE_NOT_FOUND;
 }
@@ -167,8 +163,8 @@ static bool is_listed(struct invocation *invocation, struct buffer *path, const 
     const cJSON *row;
     bool is_found = path->failed != STATUS_OK ||
                     rest_list(invocation, path->data, member, name == NULL ? 1 : 0, &list) != EXIT_CODE_OK;
-    cJSON_ArrayForEach(row, cJSON_GetObjectItemCaseSensitive(list, member))
-        is_found |= name == NULL || member_is(row, "id", name);
+    cJSON_ArrayForEach(row, json_get(list, member))
+        is_found |= name == NULL || json_has_string(row, "id", name);
     cJSON_Delete(list);
     buffer_deinit(path);
     return is_found;

@@ -10,6 +10,7 @@
 #include "ctl/terminal/show.h"
 #include "ctl/terminal/terminal.h"
 #include "lib/base/jobs/job_graph.h"
+#include "lib/base/json_get.h"
 
 enum { NAMES_SHOWN = 100 };
 
@@ -48,9 +49,10 @@ static size_t take_keys(const struct source *source, const cJSON *rows, const ch
     const cJSON *row;
     size_t count = 0;
     cJSON_ArrayForEach(row, rows) {
-        const cJSON *needed = source->needed != NULL ? cJSON_GetObjectItemCaseSensitive(row, source->needed) : row;
-        if (needed != NULL && !cJSON_IsNull(needed) && !run_awaits_ping(row) && member_string(row, source->key) != NULL)
-            out[count++] = member_string(row, source->key);
+        const cJSON *needed = source->needed != NULL ? json_get(row, source->needed) : row;
+        if (needed != NULL && !cJSON_IsNull(needed) && !run_awaits_ping(row) &&
+            json_get_string(row, source->key) != NULL)
+            out[count++] = json_get_string(row, source->key);
     }
     return count;
 }
@@ -60,8 +62,8 @@ static bool sort_dependents_first(const cJSON *rows, struct job_graph *graph, co
 {
     const cJSON *row;
     cJSON_ArrayForEach(row, rows) {
-        const char *name = member_string(row, "name");
-        if (name != NULL && job_graph_define(graph, name, cJSON_GetObjectItemCaseSensitive(row, "depends_on")) == NULL)
+        const char *name = json_get_string(row, "name");
+        if (name != NULL && job_graph_define(graph, name, json_get(row, "depends_on")) == NULL)
             return false;
     }
     for (const struct job_node *node = job_graph_sort(graph); node != NULL && count > 0; node = node->next_sorted)
@@ -125,7 +127,7 @@ int selection_run(struct invocation *invocation, enum selection selection, int (
         return run(invocation);
     int code = read_rows(invocation, &sources[selection], &answer);
     if (code == EXIT_CODE_OK)
-        code = run_with(invocation, selection, cJSON_GetObjectItemCaseSensitive(answer, sources[selection].list), run);
+        code = run_with(invocation, selection, json_get(answer, sources[selection].list), run);
     cJSON_Delete(answer);
     return code;
 }

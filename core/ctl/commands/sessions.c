@@ -7,6 +7,7 @@
 #include "ctl/commands/resources.h"
 #include "ctl/terminal/show.h"
 #include "lib/base/json.h"
+#include "lib/base/json_get.h"
 
 enum { ID_SHOWN = 12 };
 
@@ -17,10 +18,10 @@ static int show_table(struct invocation *invocation, const cJSON *rows)
     const cJSON *row;
     table_init(&table, headers);
     cJSON_ArrayForEach(row, rows) {
-        const char *id = member_string(row, "id"), *state = member_string(row, "state");
+        const char *id = json_get_string(row, "id"), *state = json_get_string(row, "state");
         table_cellf(&table, CELL_PLAIN, "%.*s", ID_SHOWN, id != NULL ? id : "?");
-        table_cell(&table, CELL_PLAIN, member_string(row, "name"));
-        table_cell(&table, CELL_PLAIN, member_string(row, "kind"));
+        table_cell(&table, CELL_PLAIN, json_get_string(row, "name"));
+        table_cell(&table, CELL_PLAIN, json_get_string(row, "kind"));
         table_cell(&table, state != NULL && strcmp(state, "valid") == 0 ? CELL_GOOD : CELL_FAINT, state);
         time_cell(invocation, &table, row, "created_at");
         time_cell(invocation, &table, row, "last_used_at");
@@ -36,14 +37,14 @@ static int run_session_list(struct invocation *invocation)
 
 static bool is_meant(const cJSON *session, const char *text)
 {
-    const char *id = member_string(session, "id"), *name = member_string(session, "name");
+    const char *id = json_get_string(session, "id"), *name = json_get_string(session, "name");
     return id != NULL && name != NULL &&
            (strcmp(name, text) == 0 || (strlen(text) >= ID_SHOWN && strncmp(id, text, strlen(text)) == 0));
 }
 
 static int end_one(struct invocation *invocation, const cJSON *session)
 {
-    const char *id = member_string(session, "id");
+    const char *id = json_get_string(session, "id");
     struct buffer path;
     struct response response;
     api_path(&path, kinds[KIND_SESSION].list, id, NULL);
@@ -79,7 +80,7 @@ static int run_session_end(struct invocation *invocation)
     int code = resource_get_list(invocation, KIND_SESSION, &answer);
     if (code != EXIT_CODE_OK)
         return code;
-    const cJSON *sessions = cJSON_GetObjectItemCaseSensitive(answer, kinds[KIND_SESSION].list);
+    const cJSON *sessions = json_get(answer, kinds[KIND_SESSION].list);
     for (size_t i = 0; i < invocation->arguments.operand_count; i++) {
         int one = end_all(invocation, sessions, invocation->arguments.operands[i]);
         code = code == EXIT_CODE_OK ? one : code;

@@ -2,6 +2,7 @@
 #include "ctl/commands/commands.h"
 #include "ctl/commands/overview.h"
 #include "ctl/terminal/show.h"
+#include "lib/base/json_get.h"
 
 enum { STATUS_JOBS = 10 };
 
@@ -10,7 +11,7 @@ static int show_values(struct invocation *invocation, struct overview *overview)
     static const char *const same[] = {"counts",       "attention",       "notifiers", "lost_hosts",
                                        "paused_hosts", "paused_rollouts", "unusual",   "deadlines"};
     cJSON *all = cJSON_CreateObject();
-    const char *leader = member_string(overview->cluster, "leader_id");
+    const char *leader = json_get_string(overview->cluster, "leader_id");
     (void)cJSON_AddItemToObject(all, "leader_id", leader != NULL ? cJSON_CreateString(leader) : cJSON_CreateNull());
     (void)cJSON_AddItemToObject(all, "nodes", cJSON_DetachItemFromObjectCaseSensitive(overview->cluster, "nodes"));
     (void)cJSON_AddNumberToObject(all, "starts_per_second", overview->starts_per_second);
@@ -27,7 +28,7 @@ static void append_names(struct invocation *invocation, const cJSON *items)
 {
     const cJSON *item;
     cJSON_ArrayForEach(item, items) {
-        const char *name = member_string(item, "job_name");
+        const char *name = json_get_string(item, "job_name");
         buffer_appendf(&invocation->out, "%s\n", name != NULL ? name : "?"); /* a name has only letters and digits */
     }
 }
@@ -41,7 +42,7 @@ static int run_status(struct invocation *invocation)
     if (invocation->format == FORMAT_TABLE)
         overview_append(invocation, &overview, &invocation->out);
     else if (invocation->format == FORMAT_NAME)
-        append_names(invocation, cJSON_GetObjectItemCaseSensitive(overview.attention, "attention"));
+        append_names(invocation, json_get(overview.attention, "attention"));
     else
         code = show_values(invocation, &overview);
     overview_deinit(&overview);

@@ -8,12 +8,13 @@
 #include "ctl/commands/resources.h"
 #include "ctl/terminal/show.h"
 #include "lib/base/json.h"
+#include "lib/base/json_get.h"
 
 /* --- list --- */
 
 static void limit_cell(struct table *table, const cJSON *team, const char *member)
 {
-    const int64_t limit = member_int(team, member, 0);
+    const int64_t limit = json_get_int(team, member, 0);
     if (limit > 0)
         table_cellf(table, CELL_PLAIN, "%lld", (long long)limit);
     else
@@ -28,14 +29,14 @@ static int show_table(struct invocation *invocation, const cJSON *rows)
     const cJSON *row;
     table_init(&table, headers);
     cJSON_ArrayForEach(row, rows) {
-        table_cell(&table, CELL_PLAIN, member_string(row, "name"));
-        scope_cell(&table, member_string(row, "name_prefix"), cJSON_GetObjectItemCaseSensitive(row, "tags"));
+        table_cell(&table, CELL_PLAIN, json_get_string(row, "name"));
+        scope_cell(&table, json_get_string(row, "name_prefix"), json_get(row, "tags"));
         limit_cell(&table, row, "max_jobs");
         limit_cell(&table, row, "max_running");
         limit_cell(&table, row, "max_pauses");
-        table_cell(&table, CELL_PLAIN, member_string(row, "min_interval"));
-        table_cell(&table, CELL_PLAIN, member_string(row, "user"));
-        scope_cell(&table, NULL, cJSON_GetObjectItemCaseSensitive(row, "node_tags"));
+        table_cell(&table, CELL_PLAIN, json_get_string(row, "min_interval"));
+        table_cell(&table, CELL_PLAIN, json_get_string(row, "user"));
+        scope_cell(&table, NULL, json_get(row, "node_tags"));
     }
     return invocation_table(invocation, &table);
 }

@@ -12,6 +12,7 @@
 #include "ctl/terminal/show.h"
 #include "lib/base/clock.h"
 #include "lib/base/json.h"
+#include "lib/base/json_get.h"
 
 static const char collection[] = "tokens";
 
@@ -48,12 +49,12 @@ static int fill(const struct arguments *arguments, cJSON *token)
 /* "token "ci" created: role editor for the jobs team=backend, ends 2027-04-01T00:00:00.000Z (in 89d)" */
 static void describe(struct invocation *invocation, const cJSON *token, struct buffer *out)
 {
-    const char *end = member_string(token, "expires_at");
+    const char *end = json_get_string(token, "expires_at");
     struct buffer scope;
     buffer_init(&scope, 4096);
-    append_scope(&scope, member_string(token, "name_prefix"), cJSON_GetObjectItemCaseSensitive(token, "tags"));
-    buffer_appendf(out, "token \"%s\" created: role %s%s%s, %s", member_string(token, "name"),
-                   member_string(token, "role"), scope.size > 0 ? " for the jobs " : "",
+    append_scope(&scope, json_get_string(token, "name_prefix"), json_get(token, "tags"));
+    buffer_appendf(out, "token \"%s\" created: role %s%s%s, %s", json_get_string(token, "name"),
+                   json_get_string(token, "role"), scope.size > 0 ? " for the jobs " : "",
                    scope.size > 0 ? scope.data : "", end != NULL ? "ends " : "without end");
     buffer_deinit(&scope);
     if (end != NULL)
@@ -68,7 +69,7 @@ static int show_created(struct invocation *invocation, const cJSON *token, const
     if (invocation->format == FORMAT_JSON || invocation->format == FORMAT_YAML)
         return invocation_show(invocation, token);
     if (invocation->format == FORMAT_NAME) {
-        buffer_appendf(out, "%s\n", secret != NULL ? secret : member_string(token, "name"));
+        buffer_appendf(out, "%s\n", secret != NULL ? secret : json_get_string(token, "name"));
         return EXIT_CODE_OK;
     }
     buffer_init(&text, 4096);
@@ -98,7 +99,7 @@ static int create(struct invocation *invocation, const cJSON *token, int file, c
     cJSON *secret = cJSON_DetachItemFromObjectCaseSensitive(answer, "token");
     const char *text = code == EXIT_CODE_OK && cJSON_IsString(secret) ? secret->valuestring : NULL;
     if (code == EXIT_CODE_OK &&
-        (text == NULL || member_string(answer, "name") == NULL || member_string(answer, "role") == NULL)) {
+        (text == NULL || json_get_string(answer, "name") == NULL || json_get_string(answer, "role") == NULL)) {
         complain(NULL, "the answer has no token; is it Chronos?");
         code = EXIT_CODE_REFUSED;
     }
@@ -112,7 +113,7 @@ static int create(struct invocation *invocation, const cJSON *token, int file, c
     if (code == EXIT_CODE_OK && file < 0 && invocation->format != FORMAT_TABLE && invocation->format != FORMAT_NAME &&
         cJSON_AddStringToObject(answer, "token", text) == NULL)
         code = complain_no_memory();
-    show_warnings(NULL, cJSON_GetObjectItemCaseSensitive(answer, "warnings"));
+    show_warnings(NULL, json_get(answer, "warnings"));
     if (code == EXIT_CODE_OK)
         code = show_created(invocation, answer, file < 0 ? text : NULL);
     cJSON_Delete(secret);
@@ -153,15 +154,15 @@ static int show_table(struct invocation *invocation, const cJSON *rows)
     const cJSON *row;
     table_init(&table, headers);
     cJSON_ArrayForEach(row, rows) {
-        const char *state = member_string(row, "state");
+        const char *state = json_get_string(row, "state");
         bool is_valid = state != NULL && strcmp(state, "valid") == 0;
         if (state != NULL && strcmp(state, "withdrawn") == 0)
             state = "revoked";
-        table_cell(&table, CELL_PLAIN, member_string(row, "name"));
-        table_cell(&table, CELL_PLAIN, member_string(row, "role"));
-        scope_cell(&table, member_string(row, "name_prefix"), cJSON_GetObjectItemCaseSensitive(row, "tags"));
+        table_cell(&table, CELL_PLAIN, json_get_string(row, "name"));
+        table_cell(&table, CELL_PLAIN, json_get_string(row, "role"));
+        scope_cell(&table, json_get_string(row, "name_prefix"), json_get(row, "tags"));
         table_cell(&table, is_valid ? CELL_GOOD : CELL_FAINT, state);
-        table_cell(&table, CELL_PLAIN, member_string(row, "created_by"));
+        table_cell(&table, CELL_PLAIN, json_get_string(row, "created_by"));
         time_cell(invocation, &table, row, "expires_at");
         time_cell(invocation, &table, row, "last_used_at");
     }

@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "lib/base/json.h"
+#include "lib/base/json_get.h"
 #include "lib/base/limits.h"
 #include "ctl/client/resolve.h"
 #include "ctl/client/rest.h"
@@ -85,7 +86,7 @@ static int add_run(cJSON *runs, cJSON *execution)
 /* A job that runs on all nodes has one run on each. The answer describes the first and names all; `runs` gets them. */
 static int gather(struct invocation *invocation, const cJSON *answer, cJSON *runs)
 {
-    const cJSON *ids = cJSON_GetObjectItemCaseSensitive(answer, "executions"), *id;
+    const cJSON *ids = json_get(answer, "executions"), *id;
     cJSON *first = cJSON_Duplicate(answer, true);
     if (first == NULL)
         return complain_no_memory();
@@ -115,10 +116,10 @@ static bool ignore_piece(void *arg, const char *data, size_t size)
 static int64_t report_attempts(const cJSON *run, const char *id, int64_t known)
 {
     const cJSON *attempt;
-    cJSON_ArrayForEach(attempt, cJSON_GetObjectItemCaseSensitive(run, "attempts")) {
-        const char *outcome = member_string(attempt, "outcome"), *error = member_string(attempt, "error");
-        const int64_t number = member_int(attempt, "attempt", 0);
-        if (number <= known || outcome == NULL || member_string(attempt, "completed_at") == NULL ||
+    cJSON_ArrayForEach(attempt, json_get(run, "attempts")) {
+        const char *outcome = json_get_string(attempt, "outcome"), *error = json_get_string(attempt, "error");
+        const int64_t number = json_get_int(attempt, "attempt", 0);
+        if (number <= known || outcome == NULL || json_get_string(attempt, "completed_at") == NULL ||
             (attempt->next == NULL && is_terminal(run)))
             continue;
         complain(NULL, "attempt %" PRId64 " of run %s ended: %s%s%s%s", number, id, outcome, error != NULL ? ", " : "",
@@ -134,7 +135,7 @@ static int wait_for_end(struct invocation *invocation, cJSON *runs, int index)
 {
     char id[REFERENCE_SIZE];
     const cJSON *run = cJSON_GetArrayItem(runs, index);
-    const char *text = member_string(run, "id");
+    const char *text = json_get_string(run, "id");
     int64_t pause_ms = 0, reported = 0;
     (void)snprintf(id, sizeof id, "%s", text != NULL ? text : "");
     bool is_polling = false;
@@ -174,7 +175,7 @@ static bool fetch_output(struct invocation *invocation, const cJSON *run, const 
 {
     struct buffer path;
     struct error ignored; /* the caller shows what the record has, and names the command that tells the error */
-    int64_t size = member_int(run, "output_bytes", 0);
+    int64_t size = json_get_int(run, "output_bytes", 0);
     if (size > WAIT_OUTPUT_MAX)
         return false;
     api_path(&path, "executions", id, "/output");
@@ -200,8 +201,8 @@ static void append_lines(struct invocation *invocation, const char *text, size_t
 /* The record of a run has the beginning and the end of its output. */
 static void show_output(struct invocation *invocation, const cJSON *run)
 {
-    const char *output = member_string(run, "output"), *id = member_string(run, "id");
-    bool is_cut = member_true(run, "output_truncated") && id != NULL;
+    const char *output = json_get_string(run, "output"), *id = json_get_string(run, "id");
+    bool is_cut = json_has_true(run, "output_truncated") && id != NULL;
     struct response whole;
     if (is_cut && fetch_output(invocation, run, id, &whole)) {
         append_lines(invocation, whole.body.data, whole.body.size);
@@ -223,7 +224,7 @@ static int show_runs(struct invocation *invocation, const cJSON *runs, const cha
     if (is_document(invocation) && count > 1)
         return invocation_show(invocation, runs);
     cJSON_ArrayForEach(run, runs) {
-        const char *node = member_string(run, "node_id");
+        const char *node = json_get_string(run, "node_id");
         (void)snprintf(where, sizeof where, "on %s %s", node != NULL ? node : "no node", what);
         code = code == EXIT_CODE_OK ? show_execution_done(invocation, run, count > 1 ? where : what) : code;
         if (!with_output || invocation->format != FORMAT_TABLE)
@@ -249,7 +250,7 @@ static int wait_for_all(struct invocation *invocation, cJSON *runs, const char *
     if (code != EXIT_CODE_OK)
         return code;
     cJSON_ArrayForEach(run, runs) {
-        const char *status = member_string(run, "status");
+        const char *status = json_get_string(run, "status");
         if (status == NULL || strcmp(status, "success") != 0 || rollout_was_missed(run))
             return EXIT_CODE_RUN_FAILED;
     }
@@ -280,17 +281,17 @@ int follow_first_attempt(struct invocation *invocation, cJSON *run)
     char id[REFERENCE_SIZE];
     int64_t pause_ms = 0;
     int code = invocation_print(invocation);
-    (void)snprintf(id, sizeof id, "%s", member_string(run, "id") != NULL ? member_string(run, "id") : "");
-    while (code == EXIT_CODE_OK && !is_terminal(run) && member_string(run, "next_attempt_at") == NULL) {
+    (void)snprintf(id, sizeof id, "%s", json_get_string(run, "id") != NULL ? json_get_string(run, "id") : "");
+    while (code == EXIT_CODE_OK && !is_terminal(run) && json_get_string(run, "next_attempt_at") == NULL) {
         cJSON_Delete(run);
         run = NULL;
         pause_ms = poll_pause(pause_ms);
         code = get_execution(invocation, id, &run);
     }
-    const cJSON *attempt = cJSON_GetArrayItem(cJSON_GetObjectItemCaseSensitive(run, "attempts"), 0);
-    const char *outcome = member_string(attempt, "outcome"), *error = member_string(attempt, "error");
-    outcome = outcome != NULL ? outcome : member_string(run, "status");
-    if (code == EXIT_CODE_OK && member_is(run, "status", "success")) {
+    const cJSON *attempt = cJSON_GetArrayItem(json_get(run, "attempts"), 0);
+    const char *outcome = json_get_string(attempt, "outcome"), *error = json_get_string(attempt, "error");
+    outcome = outcome != NULL ? outcome : json_get_string(run, "status");
+    if (code == EXIT_CODE_OK && json_has_string(run, "status", "success")) {
         if (invocation->format == FORMAT_TABLE)
             buffer_append_string(&invocation->out, "the test notification was sent\n");
     } else if (code == EXIT_CODE_OK) {
@@ -329,7 +330,7 @@ static int show_replay_preview(struct invocation *invocation, const cJSON *answe
 static int follow_replay(struct invocation *invocation, const char *old, cJSON *answer)
 {
     char id[REFERENCE_SIZE];
-    (void)snprintf(id, sizeof id, "%s", member_string(answer, "id") != NULL ? member_string(answer, "id") : "");
+    (void)snprintf(id, sizeof id, "%s", json_get_string(answer, "id") != NULL ? json_get_string(answer, "id") : "");
     const int code = round_follow_runs(invocation, answer, "started as a replay");
     if ((code == EXIT_CODE_OK || code == EXIT_CODE_RUN_FAILED) &&
         arguments_switch(&invocation->arguments, "wait", false) &&
@@ -367,7 +368,7 @@ static int run_execution_replay(struct invocation *invocation)
     if (arguments_switch(arguments, "failed-hosts", false) && !arguments_switch(arguments, "no-dependents", false))
         rollout_warn_of_dependents(invocation, id);
     if (!dry_run)
-        show_warnings(NULL, cJSON_GetObjectItemCaseSensitive(answer, "warnings"));
+        show_warnings(NULL, json_get(answer, "warnings"));
     if (!dry_run)
         return follow_replay(invocation, id, answer);
     code = show_replay_preview(invocation, answer);

@@ -12,6 +12,7 @@
 #include "ctl/terminal/show.h"
 #include "lib/base/file.h"
 #include "lib/base/json.h"
+#include "lib/base/json_get.h"
 #include "lib/base/limits.h"
 
 enum { READ_MAX = PLUGIN_SECRET_MAX + 2 }; /* with the end of its line */
@@ -89,7 +90,7 @@ static int store(struct invocation *invocation, const char *name, const char *et
 static int keep_value(struct invocation *invocation, const char *name, const char *etag, const cJSON *present,
                       bool is_secret)
 {
-    const char *value = member_string(present, "value");
+    const char *value = json_get_string(present, "value");
     if (value != NULL)
         return store(invocation, name, etag, value, is_secret);
     complain(NULL, "there is no variable \"%s\" whose value could be kept", name);
@@ -112,7 +113,7 @@ static int run_variable_set(struct invocation *invocation)
     int code = resource_find(invocation, KIND_VARIABLE, name, &present, etag);
     if (code != EXIT_CODE_OK)
         return code;
-    bool is_secret = arguments_switch(arguments, "secret", member_true(present, "secret"));
+    bool is_secret = arguments_switch(arguments, "secret", json_has_true(present, "secret"));
     if (keeps_value)
         code = keep_value(invocation, name, etag, present, is_secret);
     cJSON_Delete(present);
@@ -158,9 +159,9 @@ static int run_variable_rotate(struct invocation *invocation)
     buffer_deinit(&path);
     if (code != EXIT_CODE_OK)
         return code;
-    cJSON_ArrayForEach(variable, cJSON_GetObjectItemCaseSensitive(answer, kinds[KIND_VARIABLE].list)) {
-        const char *name = member_string(variable, "name");
-        int one = name != NULL && member_true(variable, "secret") ? rotate_one(invocation, name) : EXIT_CODE_OK;
+    cJSON_ArrayForEach(variable, json_get(answer, kinds[KIND_VARIABLE].list)) {
+        const char *name = json_get_string(variable, "name");
+        int one = name != NULL && json_has_true(variable, "secret") ? rotate_one(invocation, name) : EXIT_CODE_OK;
         code = code == EXIT_CODE_OK ? one : code;
         if (one == EXIT_CODE_UNREACHABLE)
             break;

@@ -12,6 +12,7 @@
 #include "ctl/manifest/job_match.h"
 #include "ctl/terminal/differences.h"
 #include "ctl/terminal/show.h"
+#include "lib/base/json_get.h"
 
 enum { CELL_WIDTH_MAX = 60 };
 
@@ -33,9 +34,9 @@ static void append_changes(struct buffer *out, const cJSON *changes)
     const cJSON *change;
     cJSON_ArrayForEach(change, changes) {
         buffer_appendf(out, "%s%s: ", out->size > 0 ? "; " : "", difference_field(change));
-        difference_append_value(out, cJSON_GetObjectItemCaseSensitive(change, "from"));
+        difference_append_value(out, json_get(change, "from"));
         buffer_append_string(out, " -> ");
-        difference_append_value(out, cJSON_GetObjectItemCaseSensitive(change, "to"));
+        difference_append_value(out, json_get(change, "to"));
     }
 }
 
@@ -56,16 +57,16 @@ static int run_job_versions(struct invocation *invocation)
     }
     table_init(&table, headers);
     table.cell_width_max = arguments_has(&invocation->arguments, "wide") ? 0 : CELL_WIDTH_MAX;
-    cJSON_ArrayForEach(row, cJSON_GetObjectItemCaseSensitive(answer, "versions")) {
+    cJSON_ArrayForEach(row, json_get(answer, "versions")) {
         struct buffer text;
-        int64_t version = member_int(row, "version", 0);
+        int64_t version = json_get_int(row, "version", 0);
         buffer_init(&text, CELL_TEXT_MAX);
-        append_changes(&text, cJSON_GetObjectItemCaseSensitive(row, "changes"));
+        append_changes(&text, json_get(row, "changes"));
         if (text.size == 0 && version == 1)
             buffer_append_string(&text, "created");
         table_cellf(&table, CELL_PLAIN, "%" PRId64, version);
         time_cell(invocation, &table, row, "updated_at");
-        table_cell(&table, CELL_PLAIN, member_string(row, "updated_by"));
+        table_cell(&table, CELL_PLAIN, json_get_string(row, "updated_by"));
         table_cell(&table, CELL_PLAIN, text.data);
         buffer_deinit(&text);
     }
@@ -95,15 +96,15 @@ static bool add_secrets(cJSON *changes, const cJSON *versions, int64_t from, int
     const cJSON *row, *change, *known;
     int64_t first = from < to ? from : to, last = from < to ? to : from;
     cJSON_ArrayForEach(row, versions) {
-        int64_t version = member_int(row, "version", 0);
+        int64_t version = json_get_int(row, "version", 0);
         if (version <= first || version > last)
             continue;
-        cJSON_ArrayForEach(change, cJSON_GetObjectItemCaseSensitive(row, "changes")) {
-            const cJSON *value = cJSON_GetObjectItemCaseSensitive(change, "to");
-            const char *field = member_string(change, "field");
-            bool is_hidden = cJSON_Compare(cJSON_GetObjectItemCaseSensitive(change, "from"), value, true);
+        cJSON_ArrayForEach(change, json_get(row, "changes")) {
+            const cJSON *value = json_get(change, "to");
+            const char *field = json_get_string(change, "field");
+            bool is_hidden = cJSON_Compare(json_get(change, "from"), value, true);
             cJSON_ArrayForEach(known, changes)
-                is_hidden = is_hidden && field != NULL && strcmp(member_string(known, "field"), field) != 0;
+                is_hidden = is_hidden && field != NULL && strcmp(json_get_string(known, "field"), field) != 0;
             if (is_hidden && field != NULL && !differences_add_one(changes, field, value, value))
                 return false;
         }
@@ -115,7 +116,7 @@ static int show_changes(struct invocation *invocation, const cJSON *answer, int6
 {
     char before[32], after[32];
     const char *const headers[] = {"FIELD", before, after, NULL};
-    const cJSON *change, *changes = cJSON_GetObjectItemCaseSensitive(answer, "changes");
+    const cJSON *change, *changes = json_get(answer, "changes");
     struct table table;
     if (invocation->format == FORMAT_JSON || invocation->format == FORMAT_YAML)
         return invocation_show(invocation, answer);
@@ -129,11 +130,11 @@ static int show_changes(struct invocation *invocation, const cJSON *answer, int6
     cJSON_ArrayForEach(change, changes) {
         struct buffer text;
         buffer_init(&text, CELL_TEXT_MAX);
-        difference_append_value(&text, cJSON_GetObjectItemCaseSensitive(change, "from"));
+        difference_append_value(&text, json_get(change, "from"));
         table_cell(&table, CELL_PLAIN, difference_field(change));
         table_cell(&table, CELL_PLAIN, text.data);
         buffer_clear(&text);
-        difference_append_value(&text, cJSON_GetObjectItemCaseSensitive(change, "to"));
+        difference_append_value(&text, json_get(change, "to"));
         table_cell(&table, CELL_PLAIN, text.data);
         buffer_deinit(&text);
     }
@@ -181,7 +182,7 @@ static int get_newest(struct invocation *invocation, char reference[REFERENCE_SI
     int code = get_versions(invocation, reference, ret);
     if (code != EXIT_CODE_OK)
         return code;
-    *ret_newest = member_int(cJSON_GetArrayItem(cJSON_GetObjectItemCaseSensitive(*ret, "versions"), 0), "version", 1);
+    *ret_newest = json_get_int(cJSON_GetArrayItem(json_get(*ret, "versions"), 0), "version", 1);
     if (*ret_newest > 1 || invocation->arguments.operand_count > 1)
         return EXIT_CODE_OK;
     cJSON_Delete(*ret);
@@ -201,7 +202,7 @@ int diff_versions(struct invocation *invocation)
     if (code == EXIT_CODE_OK)
         code = read_version(&invocation->arguments, 2, newest, &to);
     if (code == EXIT_CODE_OK)
-        code = diff(invocation, reference, cJSON_GetObjectItemCaseSensitive(answer, "versions"), from, to);
+        code = diff(invocation, reference, json_get(answer, "versions"), from, to);
     cJSON_Delete(answer);
     return code;
 }
@@ -233,7 +234,7 @@ static int run_job_rollback(struct invocation *invocation)
     buffer_deinit(&path);
     if (code != EXIT_CODE_OK)
         return code;
-    show_warnings(NULL, cJSON_GetObjectItemCaseSensitive(answer, "warnings"));
+    show_warnings(NULL, json_get(answer, "warnings"));
     code = show_job_done(invocation, answer, what);
     cJSON_Delete(answer);
     return code;

@@ -6,6 +6,7 @@
 
 #include "ctl/terminal/show.h"
 #include "lib/base/json.h"
+#include "lib/base/json_get.h"
 #include "state/jobs/selection.h"
 
 struct batch {
@@ -67,7 +68,7 @@ static void write_item(struct batch *batch, size_t at, struct buffer *out)
          manifest_cut_references(batch->manifest, item, MANIFEST_CUT_COMING, &cut, &ignored) != STATUS_OK))
         return;
     batch->items[at - batch->first].is_cut = cut != NULL;
-    batch->shows_jobs |= cJSON_GetObjectItemCaseSensitive(item->json, "ping") != NULL;
+    batch->shows_jobs |= json_get(item->json, "ping") != NULL;
     json_print(out, cut != NULL ? cut : item->json);
     cJSON_Delete(cut);
 }
@@ -134,15 +135,15 @@ static cJSON *parse_line(const struct batch *batch)
 static void take_line(struct batch *batch)
 {
     cJSON *line = parse_line(batch);
-    const double number = cJSON_GetNumberValue(cJSON_GetObjectItemCaseSensitive(line, "line"));
+    const double number = cJSON_GetNumberValue(json_get(line, "line"));
     struct batch_item *item =
         number >= 1 && number <= (double)(batch->end - batch->first) ? &batch->items[(size_t)number - 1] : NULL;
-    const enum batch_outcome outcome = outcome_of(member_string(line, "result"));
+    const enum batch_outcome outcome = outcome_of(json_get_string(line, "result"));
     if (item == NULL || !item->result.is_unknown) {
         cJSON_Delete(line);
     } else if (outcome == BATCH_NONE || (outcome == BATCH_UNCHANGED && item->is_cut)) {
-        const cJSON *problem = cJSON_GetObjectItemCaseSensitive(line, "problem");
-        item->result.is_unknown = !(cJSON_GetNumberValue(cJSON_GetObjectItemCaseSensitive(problem, "status")) < 500);
+        const cJSON *problem = json_get(line, "problem");
+        item->result.is_unknown = !(cJSON_GetNumberValue(json_get(problem, "status")) < 500);
         cJSON_Delete(line);
     } else {
         item->result = (struct batch_result){.outcome = outcome, .line = line};

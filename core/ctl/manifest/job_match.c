@@ -2,6 +2,7 @@
 
 #include <string.h>
 
+#include "lib/base/json_get.h"
 #include "lib/base/json_members.h"
 #include "lib/base/secret_reference.h"
 
@@ -72,7 +73,7 @@ static bool is_reference(const cJSON *value)
 /* The value in `other` that corresponds to `member`, which has number `index` in its parent. */
 static const cJSON *beside(const cJSON *other, const cJSON *member, int index)
 {
-    return member->string != NULL ? cJSON_GetObjectItemCaseSensitive(other, member->string)
+    return member->string != NULL ? json_get(other, member->string)
            : cJSON_IsArray(other) ? cJSON_GetArrayItem(other, index)
                                   : NULL;
 }
@@ -97,12 +98,12 @@ static bool gives_secret(const cJSON *file, const cJSON *shown)
  * lacks. It may be a text, which stands for one option. */
 static const cJSON *config_of(const cJSON *file, const cJSON *shown)
 {
-    const cJSON *config = cJSON_GetObjectItemCaseSensitive(file, "config"), *member;
+    const cJSON *config = json_get(file, "config"), *member;
     if (config != NULL)
         return config;
     cJSON_ArrayForEach(member, file)
         if ((cJSON_IsObject(member) || cJSON_IsString(member)) && !is_one_of(member->string, runtime_members) &&
-            !is_one_of(member->string, text_members) && cJSON_GetObjectItemCaseSensitive(shown, member->string) == NULL)
+            !is_one_of(member->string, text_members) && json_get(shown, member->string) == NULL)
             return member;
     return NULL;
 }
@@ -122,7 +123,7 @@ static bool text_gives_secret(const char *text, const cJSON *shown)
 
 bool job_gives_secret(const cJSON *file, const cJSON *shown)
 {
-    const cJSON *given = config_of(file, shown), *config = cJSON_GetObjectItemCaseSensitive(shown, "config");
+    const cJSON *given = config_of(file, shown), *config = json_get(shown, "config");
     return cJSON_IsString(given) ? text_gives_secret(given->valuestring, config) : gives_secret(given, config);
 }
 
@@ -185,7 +186,7 @@ static int append_all(struct buffer *out, const cJSON *job, const cJSON *present
     int count = 0;
     cJSON_ArrayForEach(member, job) {
         const struct place place = {.parent = NULL, .member = member};
-        const cJSON *shown = member == config ? cJSON_GetObjectItemCaseSensitive(present, "config") : NULL;
+        const cJSON *shown = member == config ? json_get(present, "config") : NULL;
         if (!is_one_of(member->string, text_members))
             count = append_places(out, &place, shown, test, count);
     }

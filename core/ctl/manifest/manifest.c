@@ -14,6 +14,7 @@
 #include "lib/base/encoding.h"
 #include "lib/base/file.h"
 #include "lib/base/json.h"
+#include "lib/base/json_get.h"
 #include "lib/base/limits.h"
 #include "lib/base/map.h"
 #include "lib/base/scalar.h"
@@ -44,12 +45,11 @@ static char *make_label(const char *place, enum kind kind, const char *name)
 static enum status add_item(struct manifest *manifest, enum kind kind, const char *file, cJSON *json, struct error *err)
 {
     char place[MANIFEST_LABEL_SIZE / 2];
-    cJSON *written = cJSON_GetObjectItemCaseSensitive(json, "name");
+    cJSON *written = json_get(json, "name");
     if (written != NULL && !scalar_make_text(written)) /* a name such as 2024 */
         return error_no_memory(err);
-    scalar_make_bool(
-        cJSON_GetObjectItemCaseSensitive(json, "enabled")); /* servers of version 0.1 do not accept the text "True" */
-    const char *name = member_string(json, "name");
+    scalar_make_bool(json_get(json, "enabled")); /* servers of version 0.1 do not accept the text "True" */
+    const char *name = json_get_string(json, "name");
     place_of(file, json, place, sizeof place);
     if (!cJSON_IsObject(json))
         return error_set(err, STATUS_MALFORMED, "%s: a %s is an object (name: ...%s), not %s", place, kinds[kind].noun,
@@ -120,9 +120,9 @@ static enum status add_envelope(struct manifest *manifest, const char *file, con
 static bool is_envelope(const cJSON *document)
 {
     const cJSON *member;
-    if (cJSON_GetObjectItemCaseSensitive(document, "jobs") != NULL)
+    if (json_get(document, "jobs") != NULL)
         return true;
-    if (cJSON_GetObjectItemCaseSensitive(document, "name") != NULL)
+    if (json_get(document, "name") != NULL)
         return false;
     cJSON_ArrayForEach(member, document)
         if (kind_of_list(member->string) != KIND_IN_FILES && cJSON_IsObject(cJSON_GetArrayItem(member, 0)))
@@ -232,7 +232,7 @@ enum status manifest_add(struct manifest *manifest, const char *text, size_t siz
         if (status != STATUS_OK)
             return status;
     }
-    const bool has_list = cJSON_IsArray(cJSON_GetObjectItemCaseSensitive(documents->child, "jobs"));
+    const bool has_list = cJSON_IsArray(json_get(documents->child, "jobs"));
     return manifest->count > before || (has_list && manifest->may_be_empty)
                ? STATUS_OK
                : error_set(err, STATUS_MALFORMED, "%s: there is no %s in it", label, kinds[manifest->plain].noun);
@@ -308,7 +308,7 @@ static enum status index_names(struct manifest *manifest, struct error *err)
     for (size_t i = 0; i < manifest->count; i++) {
         struct manifest_item *item = &manifest->items[i];
         struct map *names = &manifest->names[item->kind];
-        const char *name = member_string(item->json, "name");
+        const char *name = json_get_string(item->json, "name");
         if (name == NULL || *name == '\0')
             return no_name(item, err);
         const struct manifest_item *earlier = map_get(names, name, strlen(name));

@@ -2,6 +2,8 @@
 
 #include <string.h>
 
+#include "lib/base/json_get.h"
+
 enum { FEW_MEMBERS = 16 }; /* up to so many members are compared one by one */
 
 void object_index_deinit(struct object_index *index)
@@ -11,8 +13,7 @@ void object_index_deinit(struct object_index *index)
 
 cJSON *object_index_get(const struct object_index *index, const char *name)
 {
-    return index->has_names ? map_get(&index->names, name, strlen(name))
-                            : cJSON_GetObjectItemCaseSensitive(index->object, name);
+    return index->has_names ? map_get(&index->names, name, strlen(name)) : json_get(index->object, name);
 }
 
 static bool add_names(struct object_index *index, cJSON *from)

@@ -6,6 +6,7 @@
 #include "ctl/terminal/show.h"
 #include "lib/base/jobs/job_file.h"
 #include "lib/base/jobs/job_graph.h"
+#include "lib/base/json_get.h"
 #include "lib/base/limits.h"
 
 enum { CYCLE_NAMES_SHOWN = 8 };
@@ -19,7 +20,7 @@ static struct manifest_item *find(const struct manifest *manifest, enum kind kin
 
 static bool define(struct job_graph *graph, const char *name, const cJSON *job)
 {
-    return job_graph_define(graph, name, cJSON_GetObjectItemCaseSensitive(job, "depends_on")) != NULL;
+    return job_graph_define(graph, name, json_get(job, "depends_on")) != NULL;
 }
 
 static enum status build_graph(const struct manifest *manifest, manifest_lookup lookup, void *arg,
@@ -28,7 +29,7 @@ static enum status build_graph(const struct manifest *manifest, manifest_lookup 
     bool done = true;
     for (size_t i = 0; i < manifest->count && done; i++) {
         const struct manifest_item *item = &manifest->items[i];
-        done = item->kind != KIND_JOB || define(graph, member_string(item->json, "name"), item->json);
+        done = item->kind != KIND_JOB || define(graph, json_get_string(item->json, "name"), item->json);
         if (graph->names.count > MANIFEST_NAMES_MAX)
             return error_set(err, STATUS_TOO_LARGE, "%s: with depends_on, the files name more than %d jobs",
                              item->label, MANIFEST_NAMES_MAX);
@@ -130,7 +131,7 @@ enum status manifest_sort(struct manifest *manifest, manifest_lookup lookup, voi
     manifest->items = sorted;
     for (size_t i = 0; i < manifest->count; i++) {
         struct manifest_item *item = &manifest->items[i];
-        const char *name = member_string(item->json, "name");
+        const char *name = json_get_string(item->json, "name");
         if (map_put(&manifest->names[item->kind], name, strlen(name), item, NULL) != STATUS_OK)
             return error_no_memory(err);
     }
@@ -168,7 +169,7 @@ bool manifest_refers_to(const struct manifest *manifest, const struct manifest_i
 {
     for (enum kind kind = 0; kind < KIND_IN_FILES && item->kind == KIND_JOB; kind++)
         for (const char *const *field = references_to(kind); *field != NULL; field++) {
-            const cJSON *reference, *member = cJSON_GetObjectItemCaseSensitive(item->json, *field);
+            const cJSON *reference, *member = json_get(item->json, *field);
             JOB_FILE_EACH_REFERENCE(reference, member)
                 if (is_cut(&(struct cutting){manifest, kind, cuts}, job_file_reference_name(reference)))
                     return true;
@@ -208,10 +209,10 @@ static bool restore_member(const cJSON *written, cJSON *stored)
 
 bool manifest_restore_references(const struct manifest_item *item, cJSON *stored)
 {
-    const char *match = member_string(item->json, "depends_match");
+    const char *match = json_get_string(item->json, "depends_match");
     for (enum kind kind = 0; kind < KIND_IN_FILES; kind++)
         for (const char *const *field = references_to(kind); *field != NULL; field++) {
-            const cJSON *written = cJSON_GetObjectItemCaseSensitive(item->json, *field);
+            const cJSON *written = json_get(item->json, *field);
             if (written != NULL && (cJSON_IsString(written) || written->child != NULL) &&
                 !restore_member(written, stored))
                 return false;

@@ -8,6 +8,7 @@
 #include "lib/base/jobs/job_file.h"
 #include "lib/base/jobs/job_file_values.h"
 #include "lib/base/json.h"
+#include "lib/base/json_get.h"
 
 enum { BODY_BYTES_MAX = PATH_BYTES_MAX * 256 };
 
@@ -141,7 +142,7 @@ static unsigned remedies_for(const struct item_request *what, const struct respo
     if (response->status != 422 || item->kind != KIND_JOB)
         return 0;
     cJSON *problem = parse_body(response);
-    if (what->is_restored || cJSON_IsFalse(cJSON_GetObjectItemCaseSensitive(item->json, "enabled")))
+    if (what->is_restored || cJSON_IsFalse(json_get(item->json, "enabled")))
         remedies |= ALLOW_PAST;
     if (what->dry_run && manifest_refers_to(what->manifest, item, MANIFEST_CUT_CHANGING))
         remedies |= MANIFEST_CUT_CHANGING;
@@ -170,8 +171,8 @@ static void name_cycle(const struct item_request *what, struct response *respons
     struct buffer message;
     buffer_init(&message, BODY_BYTES_MAX);
     buffer_appendf(&message, JOB_FILE_CYCLE ": %s", what->item->cycle);
-    cJSON_ArrayForEach(error, cJSON_GetObjectItemCaseSensitive(problem, "errors")) {
-        if (message.failed != STATUS_OK || !lacks_job_of_cycle(what, member_string(error, "message")))
+    cJSON_ArrayForEach(error, json_get(problem, "errors")) {
+        if (message.failed != STATUS_OK || !lacks_job_of_cycle(what, json_get_string(error, "message")))
             continue;
         cJSON_DeleteItemFromObjectCaseSensitive(problem, "detail");
         cJSON_DeleteItemFromObjectCaseSensitive(error, "field");

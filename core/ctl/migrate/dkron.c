@@ -8,6 +8,7 @@
 #include "ctl/terminal/show.h"
 #include "lib/base/clock.h"
 #include "lib/base/json.h"
+#include "lib/base/json_get.h"
 #include "lib/base/system_clock.h"
 
 /* A job of the file, and the job of Chronos that it became. */
@@ -89,7 +90,7 @@ static void add_job(struct conversion *all, struct dkron_job *job, struct entry 
     added->reading = job->reading;
     added->has_reading = job->has_reading;
     all->in_local_zone += job->uses_local_zone;
-    entry->name = member_string(added->json, "name");
+    entry->name = json_get_string(added->json, "name");
     if (*job->name != '\0' && strcmp(entry->name, job->name) != 0)
         dkron_remark(job, "its name in dkron is %s", dkron_shown(job->name).text);
     migration_warn_lines(all->migration, added, 0, &job->remarks);

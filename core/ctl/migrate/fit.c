@@ -5,6 +5,7 @@
 #include "ctl/manifest/json.h"
 #include "ctl/migrate/jobs.h"
 #include "lib/base/json.h"
+#include "lib/base/json_get.h"
 #include "lib/base/limits.h"
 #include "lib/yaml/shown.h"
 
@@ -18,11 +19,6 @@ enum {
 };
 
 static const char mask[] = "********"; /* stands for a stored secret in requests */
-
-static cJSON *member(const cJSON *object, const char *name)
-{
-    return cJSON_GetObjectItemCaseSensitive(object, name);
-}
 
 static bool is_line(const char *text, size_t most)
 {
@@ -58,7 +54,7 @@ static bool is_variable(const cJSON *variable)
 static void fit_map(cJSON *job, const char *name, bool (*is_valid)(const cJSON *), size_t most, const char *sentence,
                     struct buffer *remarks)
 {
-    cJSON *map = member(job, name);
+    cJSON *map = json_get(job, name);
     size_t kept = 0;
     for (cJSON *one = map != NULL ? map->child : NULL, *next; one != NULL; one = next) {
         next = one->next;
@@ -76,7 +72,7 @@ static void fit_map(cJSON *job, const char *name, bool (*is_valid)(const cJSON *
 
 static void fit_description(cJSON *job, struct buffer *remarks)
 {
-    char *text = cJSON_GetStringValue(member(job, "description"));
+    char *text = cJSON_GetStringValue(json_get(job, "description"));
     if (text == NULL || strlen(text) <= JOB_DESCRIPTION_MAX)
         return;
     text[utf8_cut(text, strlen(text), JOB_DESCRIPTION_MAX)] = '\0';
@@ -85,7 +81,7 @@ static void fit_description(cJSON *job, struct buffer *remarks)
 
 static void fit_folder(cJSON *job, struct buffer *remarks)
 {
-    const char *folder = cJSON_GetStringValue(member(job, "cwd"));
+    const char *folder = cJSON_GetStringValue(json_get(job, "cwd"));
     if (folder == NULL || (*folder == '/' && strlen(folder) <= FOLDER_MAX))
         return;
     buffer_appendf(remarks, MIGRATE_DISABLED "the working directory \"%s\" is not an absolute path of at most %d bytes",
@@ -101,7 +97,7 @@ static bool is_entry(const cJSON *text)
 
 static bool has_valid_command(const cJSON *job)
 {
-    const cJSON *command = member(job, "command"), *argv = member(job, "argv"), *word;
+    const cJSON *command = json_get(job, "command"), *argv = json_get(job, "argv"), *word;
     if (command != NULL)
         return is_entry(command) && command->valuestring[strspn(command->valuestring, " \t\r\n")] != '\0';
     cJSON_ArrayForEach(word, argv)
@@ -135,7 +131,7 @@ static void fit_size(cJSON *job, struct buffer *remarks)
 {
     static const char *const parts[] = {"stdin", "env", "argv", "command"};
     for (size_t i = 0; i < sizeof parts / sizeof *parts; i++) {
-        if (member(job, parts[i]) == NULL || !migration_is_too_large(job))
+        if (json_get(job, parts[i]) == NULL || !migration_is_too_large(job))
             continue;
         buffer_appendf(remarks, MIGRATE_DISABLED "%s is left out, as a job has at most %d KiB", parts[i],
                        JOB_DOCUMENT_MAX / 1024);

@@ -11,6 +11,7 @@
 #include "ctl/terminal/show.h"
 #include "lib/base/clock.h"
 #include "lib/base/json.h"
+#include "lib/base/json_get.h"
 
 enum {
     START_MS = 20000,    /* Kubernetes has started a due time by then, or holds it back */
@@ -33,7 +34,7 @@ static struct time_text time_text(int64_t ms)
 static int64_t later(int64_t ms, const cJSON *object, const char *member)
 {
     int64_t other_ms;
-    return member_time(object, member, &other_ms) && other_ms > ms ? other_ms : ms;
+    return json_get_time(object, member, &other_ms) && other_ms > ms ? other_ms : ms;
 }
 
 static enum handover_result say(struct handover *h, enum handover_result result, const char *format, ...)
@@ -51,12 +52,12 @@ static enum handover_result say(struct handover *h, enum handover_result result,
 
 const char *handover_mark(const cJSON *cron_job)
 {
-    return member_string(source_peek(source_peek(cron_job, "metadata"), "annotations"), KUBE_SUSPENDED_FOR);
+    return json_get_string(source_peek(source_peek(cron_job, "metadata"), "annotations"), KUBE_SUSPENDED_FOR);
 }
 
 static bool is_suspended(const struct handover *h)
 {
-    return member_true(source_peek(h->cron_job, "spec"), "suspend");
+    return json_has_true(source_peek(h->cron_job, "spec"), "suspend");
 }
 
 static int64_t last_schedule_ms(const struct handover *h)
@@ -68,7 +69,7 @@ static int64_t last_schedule_ms(const struct handover *h)
 static int64_t due_after(const struct handover *h, int64_t last_ms, int64_t ms)
 {
     const cJSON *spec = source_peek(h->cron_job, "spec");
-    const char *text = member_string(spec, "schedule"), *name = member_string(spec, "timeZone");
+    const char *text = json_get_string(spec, "schedule"), *name = json_get_string(spec, "timeZone");
     struct kube_schedule schedule;
     const struct zone *zone;
     struct error ignored;
@@ -76,7 +77,7 @@ static int64_t due_after(const struct handover *h, int64_t last_ms, int64_t ms)
     const bool is_read = kube_schedule_read(text != NULL ? text : "", &schedule);
     name = schedule.timezone.size > 0 ? schedule.timezone.data
            : name != NULL             ? name
-                                      : member_string(h->job, "timezone");
+                                      : json_get_string(h->job, "timezone");
     if (is_read && !schedule.has_reading) {
         const char *period = schedule.schedule.data + strlen("@every ");
         if (duration_parse(period, strlen(period), &found_ms, &ignored) == STATUS_OK && found_ms > 0)
@@ -98,7 +99,7 @@ static struct json_writer begin_patch(const struct handover *h, const char *memb
     json_object_begin(&w);
     json_key(&w, "metadata");
     json_object_begin(&w);
-    json_member_string(&w, member, member_string(source_peek(h->cron_job, "metadata"), member));
+    json_member_string(&w, member, json_get_string(source_peek(h->cron_job, "metadata"), member));
     return w;
 }
 
@@ -167,14 +168,14 @@ static bool is_dry_run(const struct handover *h)
 static const char *find_obstacle(const struct handover *h)
 {
     const cJSON *tags = source_peek(h->job, "tags"), *health = source_peek(h->job, "health");
-    const char *uid = member_string(tags, KUBE_UID_TAG);
-    if (uid != NULL && !member_is(source_peek(h->cron_job, "metadata"), "uid", uid))
+    const char *uid = json_get_string(tags, KUBE_UID_TAG);
+    if (uid != NULL && !json_has_string(source_peek(h->cron_job, "metadata"), "uid", uid))
         return "was made from a CronJob with another UID; check the context of kubectl, or migrate it again";
-    if (!member_true(h->job, "enabled"))
+    if (!json_has_true(h->job, "enabled"))
         return "is disabled";
-    if (member_is(tags, MIGRATE_TAG, MIGRATE_TAG_VALUE))
+    if (json_has_string(tags, MIGRATE_TAG, MIGRATE_TAG_VALUE))
         return "has the tag " MIGRATE_TAG ": " MIGRATE_TAG_VALUE;
-    if (member_is(health, "state", "paused") || source_peek(health, "pause") != NULL)
+    if (json_has_string(health, "state", "paused") || source_peek(health, "pause") != NULL)
         return "is paused";
     return source_peek(h->job, "next_run") == NULL ? "has no next due time" : NULL;
 }
@@ -188,7 +189,7 @@ static void say_what_is_inexact(struct handover *h, int64_t begin_ms, int64_t un
     if (unstarted_ms < begin_ms)
         buffer_appendf(h->said, "; Kubernetes has not started the due time %s: trigger the job if it must run",
                        time_text(unstarted_ms).text);
-    if (active > 0 && !member_is(h->job, "concurrency", "allow"))
+    if (active > 0 && !json_has_string(h->job, "concurrency", "allow"))
         buffer_append_string(h->said, "; its Kubernetes Job still runs, and the job does not wait for it");
 }
 
@@ -196,7 +197,7 @@ enum handover_result handover_suspend(struct handover *h)
 {
     if (is_suspended(h) && handover_mark(h->cron_job) == NULL)
         return say(h, HANDOVER_NOTHING, "was suspended before");
-    if (is_suspended(h) && !member_true(h->job, "enabled"))
+    if (is_suspended(h) && !json_has_true(h->job, "enabled"))
         return say(h, HANDOVER_FAILED, "is suspended, but has no enabled job: nothing runs it");
     if (is_suspended(h))
         return say(h, HANDOVER_NOTHING, "is suspended already");
@@ -221,7 +222,7 @@ enum handover_result handover_suspend(struct handover *h)
         return say(h, is_dry_run(h) ? HANDOVER_NOTHING : HANDOVER_WAITS,
                    "%s until Kubernetes has started the due times before %s", is_dry_run(h) ? "would wait" : "waits",
                    time_text(begin_ms).text);
-    if (!set_suspended(h, member_string(h->job, "id"), is_dry_run(h)))
+    if (!set_suspended(h, json_get_string(h->job, "id"), is_dry_run(h)))
         return HANDOVER_REJECTED;
     buffer_append_string(h->said, is_dry_run(h) ? "would be suspended" : "suspended");
     say_what_is_inexact(h, begin_ms, due_after(h, last_ms, last_ms));
@@ -233,8 +234,8 @@ enum handover_result handover_suspend(struct handover *h)
 /* Disabling a job skips its waiting runs, so those are left to Kubernetes. */
 static bool has_taken_due_time(const cJSON *run)
 {
-    return (member_is(run, "trigger", "schedule") || member_is(run, "trigger", "catchup")) &&
-           !(member_is(run, "status", "skipped") && member_is(run, "reason", "disabled"));
+    return (json_has_string(run, "trigger", "schedule") || json_has_string(run, "trigger", "catchup")) &&
+           !(json_has_string(run, "status", "skipped") && json_has_string(run, "reason", "disabled"));
 }
 
 /* Disables the job, and moves *ms to the time up to which Chronos has taken the due times. A due time just before the
@@ -245,9 +246,9 @@ static int stop_job(struct handover *h, int64_t *ms)
     cJSON *changed = NULL, *list = NULL;
     const cJSON *run;
     int code = EXIT_CODE_OK;
-    const char *id = member_string(h->job, "id"), *name = member_string(h->job, "name");
+    const char *id = json_get_string(h->job, "id"), *name = json_get_string(h->job, "name");
     api_path(&path, "jobs", id, "/disable");
-    if (member_true(h->job, "enabled"))
+    if (json_has_true(h->job, "enabled"))
         code = rest_json(h->invocation, name,
                          &(struct request){.method = "POST", .path = path.data, .repeatable = true}, &changed, NULL);
     buffer_deinit(&path);

@@ -9,6 +9,7 @@
 #include "ctl/terminal/text.h"
 #include "lib/base/array.h"
 #include "lib/base/clock.h"
+#include "lib/base/json_get.h"
 #include "lib/base/limits.h"
 #include "lib/base/zoneinfo.h"
 
@@ -229,7 +230,7 @@ static void say(struct migration *migration, struct buffer *out, struct migrated
         buffer_appendf(out, ":%u", line);
     buffer_append_string(out, ": ");
     if (job != NULL)
-        buffer_appendf(out, "%s: ", member_string(job->json, "name"));
+        buffer_appendf(out, "%s: ", json_get_string(job->json, "name"));
     text_append_safe(out, text->data, text->size, TEXT_ONE_LINE);
     buffer_append_char(out, '\n');
     buffer_deinit(text);
@@ -265,7 +266,7 @@ void migration_note(struct migration *migration, const char *format, ...)
 
 static void disable(struct migration *migration, struct migrated_job *job)
 {
-    job->is_unfinished |= !cJSON_IsFalse(cJSON_GetObjectItemCaseSensitive(job->json, "enabled"));
+    job->is_unfinished |= !cJSON_IsFalse(json_get(job->json, "enabled"));
     cJSON_DeleteItemFromObjectCaseSensitive(job->json, "enabled");
     if (cJSON_AddFalseToObject(job->json, "enabled") == NULL)
         migration->failed = STATUS_NO_MEMORY;
@@ -293,27 +294,21 @@ bool migration_has_zone(struct migration *migration, const char *name)
     return zone_table_get(migration->zones, name, &zone, &err) == STATUS_OK;
 }
 
-static bool is_member(const cJSON *job, const char *member, const char *value)
-{
-    const char *text = member_string(job, member);
-    return text != NULL && strcmp(text, value) == 0;
-}
-
 enum status migration_schedule(struct migration *migration, const cJSON *job, struct schedule **ret, struct error *err)
 {
-    const cJSON *list = cJSON_GetObjectItemCaseSensitive(job, "schedule"), *one;
-    const char *texts[JOB_SCHEDULES_MAX] = {cJSON_GetStringValue(list)}, *zone_name = member_string(job, "timezone");
+    const cJSON *list = json_get(job, "schedule"), *one;
+    const char *texts[JOB_SCHEDULES_MAX] = {cJSON_GetStringValue(list)}, *zone_name = json_get_string(job, "timezone");
     size_t count = cJSON_IsArray(list) ? 0 : 1;
     cJSON_ArrayForEach(one, list)
         texts[count++] = one->valuestring;
     const struct zone *zone;
     struct schedule_options options = {
         .allows_reboot = true,
-        .dst_gap = is_member(job, "dst_gap", "skip") ? DST_GAP_SKIP : DST_GAP_FIRE,
-        .dst_overlap = is_member(job, "dst_overlap", "both") ? DST_OVERLAP_BOTH : DST_OVERLAP_FIRST,
-        .day_match = is_member(job, "day_match", "vixie") ? DAY_MATCH_VIXIE
-                     : is_member(job, "day_match", "all") ? DAY_MATCH_ALL
-                                                          : DAY_MATCH_ANY,
+        .dst_gap = json_has_string(job, "dst_gap", "skip") ? DST_GAP_SKIP : DST_GAP_FIRE,
+        .dst_overlap = json_has_string(job, "dst_overlap", "both") ? DST_OVERLAP_BOTH : DST_OVERLAP_FIRST,
+        .day_match = json_has_string(job, "day_match", "vixie") ? DAY_MATCH_VIXIE
+                     : json_has_string(job, "day_match", "all") ? DAY_MATCH_ALL
+                                                                : DAY_MATCH_ANY,
     };
     enum status status = zone_table_get(migration->zones, zone_name != NULL ? zone_name : "UTC", &zone, err);
     return status != STATUS_OK ? status : schedule_parse(texts, count, zone, options, 0, ret, err);
@@ -321,7 +316,7 @@ enum status migration_schedule(struct migration *migration, const cJSON *job, st
 
 static int64_t time_of(const cJSON *job, const char *member, int64_t missing)
 {
-    const char *text = member_string(job, member);
+    const char *text = json_get_string(job, member);
     struct error ignored;
     int64_t ms;
     return text != NULL && time_parse(text, strlen(text), &ms, &ignored) == STATUS_OK ? ms : missing;

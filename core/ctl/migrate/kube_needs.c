@@ -6,6 +6,7 @@
 #include "ctl/migrate/migrate.h"
 #include "ctl/migrate/source.h"
 #include "ctl/terminal/show.h"
+#include "lib/base/json_get.h"
 
 /* As in docs/reference/kubernetes.md; tests/integration/test_migrate_kubernetes.py compares them. */
 static const char rules[] = "rules:\n"
@@ -24,14 +25,14 @@ bool kube_is_name(const char *text, size_t size, bool may_have_dots)
 
 const char *kube_service_account(const cJSON *pod)
 {
-    const char *name = member_string(pod, "serviceAccountName"), *old = member_string(pod, "serviceAccount");
+    const char *name = json_get_string(pod, "serviceAccountName"), *old = json_get_string(pod, "serviceAccount");
     return name != NULL && *name != '\0' ? name : old != NULL && *old != '\0' ? old : "default";
 }
 
 /* NULL: the job runs no pod. */
 static const cJSON *config_of(const struct migrated_job *job)
 {
-    return member_is(job->json, "executor", "kubernetes") ? source_peek(job->json, "config") : NULL;
+    return json_has_string(job->json, "executor", "kubernetes") ? source_peek(job->json, "config") : NULL;
 }
 
 /* The names have valid characters, so the quotes need no escapes. */
@@ -51,7 +52,7 @@ void kube_needs_note(struct migration *migration)
     buffer_init(&accounts, MIGRATED_BYTES_MAX);
     for (size_t i = 0; i < migration->count; i++) {
         const cJSON *config = config_of(&migration->jobs[i]);
-        const char *space = member_string(config, "namespace");
+        const char *space = json_get_string(config, "namespace");
         if (space != NULL)
             add_once(&seen[0], NULL, space, &spaces);
         if (config != NULL)
@@ -97,7 +98,8 @@ enum status migrate_kubernetes_rights(const struct migration *migration, const c
     enum status status = STATUS_OK;
     for (size_t i = 0; i < migration->count && status == STATUS_OK; i++) {
         const cJSON *config = config_of(&migration->jobs[i]);
-        const char *space = member_string(config, "namespace"), *job = member_string(migration->jobs[i].json, "name");
+        const char *space = json_get_string(config, "namespace"),
+                   *job = json_get_string(migration->jobs[i].json, "name");
         if (config == NULL)
             continue;
         if (space == NULL)

@@ -5,6 +5,7 @@
 
 #include "ctl/migrate/source.h"
 #include "ctl/terminal/show.h"
+#include "lib/base/json_get.h"
 #include "lib/base/limits.h"
 #include "lib/base/secret_reference.h"
 #include "lib/base/value_reference.h"
@@ -169,7 +170,7 @@ static bool are_containers(const cJSON *list)
 {
     const cJSON *one;
     cJSON_ArrayForEach(one, list) {
-        const char *name = member_string(one, "name");
+        const char *name = json_get_string(one, "name");
         if (name == NULL || !kube_is_name(name, strlen(name), false) ||
             !is_missing_or(source_peek(one, "env"), cJSON_IsArray))
             return false;

@@ -9,6 +9,7 @@
 #include "ctl/migrate/source.h"
 #include "ctl/terminal/show.h"
 #include "lib/base/clock.h"
+#include "lib/base/json_get.h"
 #include "lib/yaml/shown.h"
 
 enum {
@@ -135,7 +136,7 @@ static void add_tags(const struct cron_job *from, cJSON *json)
 {
     const cJSON *labels = source_object(from->parts.metadata, "labels"), *label;
     cJSON *tags = cJSON_AddObjectToObject(json, "tags"); /* migration_fit removes an empty one */
-    const char *own = name_in(from->parts.metadata, "name"), *uid = member_string(from->parts.metadata, "uid");
+    const char *own = name_in(from->parts.metadata, "name"), *uid = json_get_string(from->parts.metadata, "uid");
     char key[KUBE_NAMESPACE_MAX + KUBE_NAME_MAX + 2];
     if (own != NULL && from->space != NULL) { /* first, so that migration_fit keeps them */
         (void)snprintf(key, sizeof key, "%s/%s", from->space, own);
@@ -328,7 +329,7 @@ static struct kube_parts open_parts(const cJSON *manifest)
 static bool has_only_image(const cJSON *container)
 {
     const cJSON *command = source_peek(container, "command");
-    const char *image = member_string(container, "image");
+    const char *image = json_get_string(container, "image");
     return image != NULL && *image != '\0' && (command == NULL || (cJSON_IsArray(command) && command->child == NULL));
 }
 
@@ -367,7 +368,7 @@ static void take_resource(struct migration *migration, const cJSON *manifest, co
                           unsigned line, bool in_list, int *others)
 {
     const cJSON *items = source_peek(manifest, "items"), *item;
-    const char *kind = member_string(manifest, "kind");
+    const char *kind = json_get_string(manifest, "kind");
     if (migration->failed != STATUS_OK)
         return;
     if (cJSON_IsArray(items) && kind != NULL && strlen(kind) >= 4 && strcmp(kind + strlen(kind) - 4, "List") == 0) {

@@ -7,6 +7,7 @@
 #include "ctl/migrate/jobs.h"
 #include "ctl/terminal/show.h"
 #include "lib/base/clock.h"
+#include "lib/base/json_get.h"
 #include "lib/base/limits.h"
 
 enum {
@@ -87,12 +88,12 @@ static struct times their_times(const struct migrated_job *job, const struct zon
 static void add_rows(struct migrated_job *job, const struct schedule *schedule, int64_t now_ms, int count,
                      struct table *table)
 {
-    const bool disabled = cJSON_IsFalse(cJSON_GetObjectItemCaseSensitive(job->json, "enabled"));
+    const bool disabled = cJSON_IsFalse(json_get(job->json, "enabled"));
     const struct zone *zone = schedule_zone(schedule);
-    const cJSON *given = cJSON_GetObjectItemCaseSensitive(job->json, "schedule"), *member = given->child;
+    const cJSON *given = json_get(job->json, "schedule"), *member = given->child;
     struct times ours = our_times(schedule, job->json, now_ms, disabled ? 0 : count);
     int64_t start_ms;
-    if (member_time(job->json, "start_at", &start_ms) && start_ms > now_ms)
+    if (json_get_time(job->json, "start_at", &start_ms) && start_ms > now_ms)
         now_ms = start_ms - 1;
     struct times theirs = their_times(job, zone, now_ms, disabled ? 0 : count);
     int rows = ours.count > theirs.count ? ours.count : theirs.count;
@@ -102,7 +103,7 @@ static void add_rows(struct migrated_job *job, const struct schedule *schedule, 
             i >= rows || !job->has_reading || (i < ours.count && i < theirs.count && ours.at[i] == theirs.at[i]);
         show_time(zone, &ours, i, our_time);
         show_time(zone, &theirs, i, their_time);
-        table_cell(table, CELL_PLAIN, i == 0 ? member_string(job->json, "name") : " ");
+        table_cell(table, CELL_PLAIN, i == 0 ? json_get_string(job->json, "name") : " ");
         table_cell(table, CELL_PLAIN, member != NULL ? member->valuestring : i == 0 ? given->valuestring : " ");
         member = member != NULL ? member->next : NULL;
         table_cell(table, CELL_PLAIN, our_time);
@@ -119,7 +120,7 @@ void migration_append_times(struct migration *migration, int64_t now_ms, int cou
         struct schedule *schedule;
         struct error err;
         if (migration_schedule(migration, migration->jobs[i].json, &schedule, &err) != STATUS_OK) {
-            complain(member_string(migration->jobs[i].json, "name"), "%s", err.message);
+            complain(json_get_string(migration->jobs[i].json, "name"), "%s", err.message);
             continue;
         }
         add_rows(&migration->jobs[i], schedule, now_ms, count < TIMES_SHOWN ? count : TIMES_SHOWN, table);
@@ -174,7 +175,7 @@ static int show_file(struct invocation *invocation, struct migration *migration)
 /* The new tag stands first, so that migration_fit keeps it. */
 static void put_tag(struct migration *migration, cJSON *job, const char *name, const char *value)
 {
-    cJSON *tags = cJSON_GetObjectItemCaseSensitive(job, "tags");
+    cJSON *tags = json_get(job, "tags");
     tags = tags != NULL ? tags : cJSON_AddObjectToObject(job, "tags");
     cJSON_DeleteItemFromObjectCaseSensitive(tags, name);
     cJSON *tag = cJSON_AddStringToObject(tags, name, value);
@@ -191,7 +192,7 @@ static int add_tags(const struct invocation *invocation, struct migration *migra
     struct error err;
     cJSON *given = cJSON_CreateObject(), *tag;
     const enum status status = job_flags_tags(&invocation->arguments, given, &err);
-    const cJSON *tags = cJSON_GetObjectItemCaseSensitive(given, "tags");
+    const cJSON *tags = json_get(given, "tags");
     for (size_t i = 0; i < migration->count && migration->failed == STATUS_OK; i++) {
         struct migrated_job *job = &migration->jobs[i];
         if (job->is_unfinished)
@@ -212,9 +213,9 @@ static void show_summary(const struct migration *migration)
     buffer_init(&rest, MIGRATED_BYTES_MAX);
     for (size_t i = 0; i < migration->count; i++) {
         const cJSON *job = migration->jobs[i].json;
-        if (cJSON_IsFalse(cJSON_GetObjectItemCaseSensitive(job, "enabled")) && disabled++ <= NAMES_SHOWN)
+        if (cJSON_IsFalse(json_get(job, "enabled")) && disabled++ <= NAMES_SHOWN)
             buffer_appendf(&rest, "%s %s", disabled == 1 ? ":" : ",",
-                           disabled <= NAMES_SHOWN ? member_string(job, "name") : "...");
+                           disabled <= NAMES_SHOWN ? json_get_string(job, "name") : "...");
     }
     if (migration->left_out > 0)
         buffer_appendf(&rest, "; %zu more left out", migration->left_out);

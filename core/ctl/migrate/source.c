@@ -4,6 +4,7 @@
 
 #include "ctl/migrate/jobs.h"
 #include "lib/base/json.h"
+#include "lib/base/json_get.h"
 #include "lib/yaml/shown.h"
 
 enum { MARK_SHIFT = 12, MARK_BITS = 0xf << MARK_SHIFT }; /* cJSON uses the lowest 10 bits of `type` */
@@ -21,7 +22,7 @@ void source_mark(const cJSON *value, enum source_mark mark)
 
 const cJSON *source_peek(const cJSON *object, const char *name)
 {
-    const cJSON *value = cJSON_IsObject(object) ? cJSON_GetObjectItemCaseSensitive(object, name) : NULL;
+    const cJSON *value = cJSON_IsObject(object) ? json_get(object, name) : NULL;
     return cJSON_IsNull(value) ? NULL : value;
 }
 

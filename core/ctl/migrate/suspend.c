@@ -11,6 +11,7 @@
 #include "ctl/migrate/suspend_internal.h"
 #include "ctl/terminal/show.h"
 #include "lib/base/clock.h"
+#include "lib/base/json_get.h"
 #include "lib/base/system_clock.h"
 
 enum {
@@ -52,15 +53,15 @@ static bool is_named(const struct arguments *arguments, const char *key)
 /* A write fails if the CronJob has changed since it was read. The same version twice means another cause. */
 static bool may_repeat(const cJSON *before, const char *version)
 {
-    return version != NULL && !member_is(source_peek(before, "open"), "version", version) &&
-           member_int(source_peek(before, "open"), "rejections", 0) < REJECTIONS_MAX;
+    return version != NULL && !json_has_string(source_peek(before, "open"), "version", version) &&
+           json_get_int(source_peek(before, "open"), "rejections", 0) < REJECTIONS_MAX;
 }
 
 static void record(struct suspension *s, const char *key, const struct handover *h, enum handover_result result)
 {
     const cJSON *before = object_index_get(&s->rows, key);
-    const char *version = member_string(source_peek(h->cron_job, "metadata"), "resourceVersion");
-    const char *job = member_string(h->job, "name"), *said = h->said->size > 0 ? h->said->data : "";
+    const char *version = json_get_string(source_peek(h->cron_job, "metadata"), "resourceVersion");
+    const char *job = json_get_string(h->job, "name"), *said = h->said->size > 0 ? h->said->data : "";
     const bool repeats = result == HANDOVER_REJECTED && may_repeat(before, version);
     cJSON *row = cJSON_CreateObject();
     (void)cJSON_AddStringToObject(row, "cronjob", key);
@@ -73,7 +74,7 @@ static void record(struct suspension *s, const char *key, const struct handover 
         const int64_t wake_ms = repeats ? 0 : h->wake_ms > h->now_ms ? h->wake_ms + POLL_MS : h->now_ms + POLL_MS;
         (void)cJSON_AddStringToObject(open, "version", repeats ? version : "");
         (void)cJSON_AddNumberToObject(open, "rejections",
-                                      (double)(member_int(source_peek(before, "open"), "rejections", 0) + repeats));
+                                      (double)(json_get_int(source_peek(before, "open"), "rejections", 0) + repeats));
         s->wake_ms = wake_ms < s->wake_ms ? wake_ms : s->wake_ms;
     }
     if (result == HANDOVER_WAITS && before == NULL)
@@ -91,8 +92,8 @@ static void take_cron_job(struct suspension *s, const cJSON *cron_job)
     struct handover h = {.invocation = s->invocation,
                          .migration = &s->migration,
                          .cron_job = cron_job,
-                         .space = member_string(metadata, "namespace"),
-                         .name = member_string(metadata, "name"),
+                         .space = json_get_string(metadata, "namespace"),
+                         .name = json_get_string(metadata, "name"),
                          .now_ms = clock_wall_ms(),
                          .deadline_ms = s->deadline_ms,
                          .said = &said};
@@ -121,7 +122,7 @@ static void index_jobs(struct suspension *s, const cJSON *list)
     cJSON *job;
     const cJSON *jobs = source_peek(list, "jobs");
     cJSON_ArrayForEach(job, jobs) {
-        const char *id = member_string(job, "id"), *key = member_string(source_peek(job, "tags"), KUBE_TAG);
+        const char *id = json_get_string(job, "id"), *key = json_get_string(source_peek(job, "tags"), KUBE_TAG);
         if (id != NULL && map_put(&s->jobs, id, strlen(id), job, NULL) != STATUS_OK)
             s->migration.failed = STATUS_NO_MEMORY;
         if (key != NULL && strchr(key, '/') != NULL &&
@@ -194,10 +195,10 @@ static int show_rows(struct suspension *s)
     cJSON_ArrayForEach(row, s->rows.object) {
         cJSON_DeleteItemFromObjectCaseSensitive(row, "open");
         (void)cJSON_AddItemReferenceToArray(list, row);
-        has_failed |= member_true(row, "failed");
+        has_failed |= json_has_true(row, "failed");
         table_cell(&table, CELL_PLAIN, row->string);
-        table_cell(&table, CELL_PLAIN, member_string(row, "job"));
-        table_cell(&table, member_true(row, "failed") ? CELL_BAD : CELL_PLAIN, member_string(row, "result"));
+        table_cell(&table, CELL_PLAIN, json_get_string(row, "job"));
+        table_cell(&table, json_has_true(row, "failed") ? CELL_BAD : CELL_PLAIN, json_get_string(row, "result"));
     }
     int code;
     if (s->invocation->format == FORMAT_TABLE) {

@@ -4,6 +4,7 @@
 
 #include "ctl/terminal/show.h"
 #include "lib/base/json.h"
+#include "lib/base/json_get.h"
 #include "lib/base/json_members.h"
 
 enum { FIELD_SIZE = 256 };
@@ -21,7 +22,7 @@ void difference_append_value(struct buffer *out, const cJSON *value)
 /* The server names fields by JSON pointers. */
 const char *difference_field(const cJSON *change)
 {
-    const char *field = member_string(change, "field");
+    const char *field = json_get_string(change, "field");
     return field == NULL ? "?" : field[0] == '/' ? field + 1 : field;
 }
 
@@ -49,10 +50,9 @@ bool differences_add(cJSON *changes, const char *field, const cJSON *from, const
         const cJSON *object = side == 0 ? from : to;
         cJSON_ArrayForEach(member, object) {
             char inner[FIELD_SIZE];
-            const cJSON *before = cJSON_GetObjectItemCaseSensitive(from, member->string);
+            const cJSON *before = json_get(from, member->string);
             (void)snprintf(inner, sizeof inner, "%s/%s", field, member->string);
-            if ((side == 0 || before == NULL) &&
-                !differences_add(changes, inner, before, cJSON_GetObjectItemCaseSensitive(to, member->string)))
+            if ((side == 0 || before == NULL) && !differences_add(changes, inner, before, json_get(to, member->string)))
                 return false;
         }
     }

@@ -10,6 +10,7 @@
 #include "ctl/terminal/repeats.h"
 #include "ctl/terminal/text.h"
 #include "lib/base/json.h"
+#include "lib/base/json_get.h"
 #include "lib/base/lookalike.h"
 
 enum { PROBLEM_TEXT_MAX = 1 << 20, USAGE_TEXT_MAX = 16384, BODY_SHOWN = 200 };
@@ -120,7 +121,7 @@ int complain_error(const char *prefix, const struct error *err)
 
 static const char *member_text(const cJSON *object, const char *name)
 {
-    const cJSON *member = cJSON_GetObjectItemCaseSensitive(object, name);
+    const cJSON *member = json_get(object, name);
     return cJSON_IsString(member) && member->valuestring[0] != '\0' ? member->valuestring : NULL;
 }
 
@@ -273,7 +274,7 @@ static void append_detail(struct buffer *out, const struct arguments *arguments,
 
 static void append_problem(struct buffer *out, const struct arguments *arguments, const cJSON *problem)
 {
-    const cJSON *error, *errors = cJSON_GetObjectItemCaseSensitive(problem, "errors"), *last = NULL;
+    const cJSON *error, *errors = json_get(problem, "errors"), *last = NULL;
     struct buffer line;
     int count = 0;
     cJSON_ArrayForEach(error, errors) {

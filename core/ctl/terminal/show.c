@@ -1,13 +1,12 @@
 #include "ctl/terminal/show.h"
 
 #include <inttypes.h>
-#include <math.h>
 #include <stdio.h>
 #include <string.h>
 
 #include "ctl/terminal/text.h"
-#include "lib/base/clock.h"
 #include "lib/base/json.h"
+#include "lib/base/json_get.h"
 
 enum { INDENT = 2, SCALAR_MAX = 64 << 20 };
 
@@ -141,35 +140,5 @@ enum cell_style show_status_style(const char *status)
 
 const char *show_health(const cJSON *object)
 {
-    return member_string(cJSON_GetObjectItemCaseSensitive(object, "health"), "state");
-}
-
-const char *member_string(const cJSON *object, const char *name)
-{
-    const cJSON *member = cJSON_GetObjectItemCaseSensitive(object, name);
-    return cJSON_IsString(member) ? member->valuestring : NULL;
-}
-
-int64_t member_int(const cJSON *object, const char *name, int64_t otherwise)
-{
-    const cJSON *member = cJSON_GetObjectItemCaseSensitive(object, name);
-    return cJSON_IsNumber(member) && fabs(member->valuedouble) < 9e15 ? (int64_t)member->valuedouble : otherwise;
-}
-
-bool member_is(const cJSON *object, const char *name, const char *text)
-{
-    const char *value = member_string(object, name);
-    return value != NULL && strcmp(value, text) == 0;
-}
-
-bool member_true(const cJSON *object, const char *name)
-{
-    return cJSON_IsTrue(cJSON_GetObjectItemCaseSensitive(object, name));
-}
-
-bool member_time(const cJSON *object, const char *name, int64_t *ret_ms)
-{
-    const char *text = member_string(object, name);
-    struct error err;
-    return text != NULL && time_parse(text, strlen(text), ret_ms, &err) == STATUS_OK;
+    return json_get_string(json_get(object, "health"), "state");
 }

@@ -26,11 +26,4 @@ const char *show_health(const cJSON *object);
 /* The colour for a run's status, or for a state of health. */
 enum cell_style show_status_style(const char *status);
 
-/* Members of an answer. NULL, `otherwise` or false if there is no such member of this type. */
-const char *member_string(const cJSON *object, const char *name);
-int64_t member_int(const cJSON *object, const char *name, int64_t otherwise);
-bool member_is(const cJSON *object, const char *name, const char *text); /* it is a string with this text */
-bool member_true(const cJSON *object, const char *name);
-bool member_time(const cJSON *object, const char *name, int64_t *ret_ms);
-
 #endif

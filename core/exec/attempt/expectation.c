@@ -9,6 +9,7 @@
 
 #include "lib/base/clock.h"
 #include "lib/base/codec.h"
+#include "lib/base/json_get.h"
 
 /* --- rules: i64 min_duration in ms, then for each text u8 is_wanted and a blob --- */
 
@@ -39,12 +40,12 @@ void expectation_encode(const cJSON *expect, struct buffer *out)
 {
     if (expect == NULL)
         return;
-    const char *duration = cJSON_GetStringValue(cJSON_GetObjectItemCaseSensitive(expect, "min_duration"));
+    const char *duration = json_get_string(expect, "min_duration");
     struct error ignored; /* valid since the job was saved */
     int64_t ms = 0;
     put_i64(out, duration != NULL && duration_parse(duration, strlen(duration), &ms, &ignored) == STATUS_OK ? ms : 0);
-    encode_texts(cJSON_GetObjectItemCaseSensitive(expect, "output_lacks"), false, out);
-    encode_texts(cJSON_GetObjectItemCaseSensitive(expect, "output_contains"), true, out);
+    encode_texts(json_get(expect, "output_lacks"), false, out);
+    encode_texts(json_get(expect, "output_contains"), true, out);
 }
 
 static bool decode(struct bytes encoded, struct rules *ret)

@@ -7,6 +7,7 @@
 
 #include "exec/attempt/attempts.h"
 #include "lib/base/clock.h"
+#include "lib/base/json_get.h"
 #include "lib/base/limits.h"
 #include "lib/base/scalar.h"
 #include "lib/sandbox/obstacles.h"
@@ -40,15 +41,9 @@ static const struct {
 };
 enum { KIND_COUNT = sizeof kinds / sizeof kinds[0] };
 
-static const char *text_of(const cJSON *object, const char *name)
-{
-    const char *text = cJSON_GetStringValue(cJSON_GetObjectItemCaseSensitive(object, name));
-    return text != NULL ? text : "";
-}
-
 static int number_of(const cJSON *object, const char *name)
 {
-    const cJSON *number = cJSON_GetObjectItemCaseSensitive(object, name);
+    const cJSON *number = json_get(object, name);
     return cJSON_IsNumber(number) ? number->valueint : 0;
 }
 
@@ -88,7 +83,7 @@ static void append_places(struct buffer *out, const cJSON *event)
 {
     const char *separator = " on ";
     const cJSON *node;
-    cJSON_ArrayForEach(node, cJSON_GetObjectItemCaseSensitive(event, "nodes")) {
+    cJSON_ArrayForEach(node, json_get(event, "nodes")) {
         buffer_append_string(out, separator);
         append_line(out, cJSON_IsString(node) ? node->valuestring : "", HOST_NAME_BYTES_MAX);
         separator = ", ";
@@ -104,16 +99,16 @@ static const char *loss_words(const char *reason)
 
 static void append_failure(struct buffer *out, const cJSON *event)
 {
-    const char *status = text_of(event, "status");
+    const char *status = json_get_text(event, "status");
     int count = number_of(event, "count");
-    if (strcmp(text_of(event, "reason"), reason_name(REASON_QUARANTINED)) == 0) {
+    if (strcmp(json_get_text(event, "reason"), reason_name(REASON_QUARANTINED)) == 0) {
         buffer_append_string(out, " is quarantined");
         return;
     }
-    const bool is_restored = strcmp(text_of(event, "reason"), reason_name(REASON_RESTORED)) == 0;
+    const bool is_restored = strcmp(json_get_text(event, "reason"), reason_name(REASON_RESTORED)) == 0;
     buffer_append_string(out, strcmp(status, "timeout") == 0 ? " timed out"
                               : is_restored                  ? " was lost in a restore"
-                              : strcmp(status, "lost") == 0  ? loss_words(text_of(event, "reason"))
+                              : strcmp(status, "lost") == 0  ? loss_words(json_get_text(event, "reason"))
                                                              : " failed");
     append_places(out, event);
     if (count > 1)
@@ -122,17 +117,17 @@ static void append_failure(struct buffer *out, const cJSON *event)
 
 static bool is_about_hosts(const cJSON *event)
 {
-    return strncmp(text_of(event, "event"), "hosts_", strlen("hosts_")) == 0;
+    return strncmp(json_get_text(event, "event"), "hosts_", strlen("hosts_")) == 0;
 }
 
 static bool is_about_deadline(const cJSON *event)
 {
-    return strncmp(text_of(event, "event"), "deadline_", strlen("deadline_")) == 0;
+    return strncmp(json_get_text(event, "event"), "deadline_", strlen("deadline_")) == 0;
 }
 
 static void append_miss(struct buffer *out, const cJSON *event)
 {
-    const char *reason = text_of(event, "reason");
+    const char *reason = json_get_text(event, "reason");
     const int count = number_of(event, "count");
     if (count > 1)
         buffer_appendf(out, " missed %d runs", count);
@@ -145,16 +140,16 @@ static void append_miss(struct buffer *out, const cJSON *event)
 /* Appends the event without the reason: "backup failed". */
 static void append_sentence(struct buffer *out, const cJSON *event)
 {
-    const char *kind = text_of(event, "event");
+    const char *kind = json_get_text(event, "event");
     if (is_about_hosts(event)) {
         buffer_append_string(out, strcmp(kind, "hosts_lost") == 0 ? "Hosts are lost" : "The hosts are back");
         return;
     }
-    append_line(out, text_of(event, "job"), JOB_NAME_MAX);
+    append_line(out, json_get_text(event, "job"), JOB_NAME_MAX);
     if (strcmp(kind, "failed") == 0) {
         append_failure(out, event);
     } else if (strcmp(kind, "recovered") == 0) {
-        buffer_append_string(out, text_of(event, "execution")[0] != '\0' ? " succeeded again" : " is ok again");
+        buffer_append_string(out, json_get_text(event, "execution")[0] != '\0' ? " succeeded again" : " is ok again");
     } else if (strcmp(kind, "held") == 0 || strcmp(kind, "blocked") == 0) {
         buffer_appendf(out, " is %s", kind);
     } else if (strcmp(kind, "approval") == 0) {
@@ -172,7 +167,7 @@ static void append_sentence(struct buffer *out, const cJSON *event)
         buffer_append_string(out, " is still running");
     } else if (strcmp(kind, "silent") == 0) {
         buffer_append_string(out, " had no success since ");
-        append_time(out, text_of(event, "scheduled_time"));
+        append_time(out, json_get_text(event, "scheduled_time"));
     } else {
         buffer_appendf(out, ": %s", kind);
     }
@@ -190,8 +185,8 @@ static const char *explain(const char *name)
 /* The error of a backlog begins with the host, which the sentence may have named. */
 static const char *error_of(const cJSON *event)
 {
-    const char *error = text_of(event, "error");
-    const char *host = cJSON_GetStringValue(cJSON_GetArrayItem(cJSON_GetObjectItemCaseSensitive(event, "nodes"), 0));
+    const char *error = json_get_text(event, "error");
+    const char *host = cJSON_GetStringValue(cJSON_GetArrayItem(json_get(event, "nodes"), 0));
     const size_t size = host != NULL ? strlen(host) : 0;
     return size > 0 && strncmp(error, host, size) == 0 && strncmp(error + size, ": ", 2) == 0 ? error + size + 2
                                                                                               : error;
@@ -199,7 +194,7 @@ static const char *error_of(const cJSON *event)
 
 static void append_cause(struct buffer *out, const cJSON *event)
 {
-    const char *error = error_of(event), *reason = explain(text_of(event, "reason"));
+    const char *error = error_of(event), *reason = explain(json_get_text(event, "reason"));
     if (error[0] == '\0' && reason[0] == '\0')
         return;
     buffer_append_string(out, ": ");
@@ -230,12 +225,12 @@ static bool add_urls(cJSON *events, struct bytes base)
     char url[PUBLIC_URL_MAX + sizeof "/#/jobs/" + JOB_NAME_MAX];
     cJSON *event;
     cJSON_ArrayForEach(event, events) {
-        const char *run = text_of(event, "execution");
-        if (base.size == 0 || strcmp(text_of(event, "event"), "deleted") == 0)
+        const char *run = json_get_text(event, "execution");
+        if (base.size == 0 || strcmp(json_get_text(event, "event"), "deleted") == 0)
             continue;
         (void)snprintf(url, sizeof url, "%.*s/#/%s/%s", (int)base.size, (const char *)base.data,
                        run[0] != '\0' ? "runs" : "jobs",
-                       run[0] != '\0' ? run : text_of(event, "job")); /* names need no encoding */
+                       run[0] != '\0' ? run : json_get_text(event, "job")); /* names need no encoding */
         if (cJSON_AddStringToObject(event, "url", url) == NULL)
             return false;
     }
@@ -246,7 +241,7 @@ static bool add_urls(cJSON *events, struct bytes base)
 static void append_output(struct buffer *out, const cJSON *event, const char *indent)
 {
     bool begins_line = true;
-    for (const char *at = text_of(event, "output"); *at != '\0'; at++) {
+    for (const char *at = json_get_text(event, "output"); *at != '\0'; at++) {
         if (begins_line)
             buffer_append_string(out, indent);
         begins_line = *at == '\n';
@@ -261,7 +256,7 @@ static void append_output(struct buffer *out, const cJSON *event, const char *in
 
 static void append_fact(struct buffer *out, const char *name, const cJSON *event, const char *member)
 {
-    const char *text = text_of(event, member);
+    const char *text = json_get_text(event, member);
     if (text[0] == '\0')
         return;
     buffer_append_string(out, name);
@@ -277,32 +272,32 @@ static void write_single(struct run_message *message, const cJSON *event)
     struct buffer *out = &message->text;
     int attempts = number_of(event, "attempts");
     append_sentence(&message->subject, event);
-    buffer_append_string(out, text_of(event, "summary"));
+    buffer_append_string(out, json_get_text(event, "summary"));
     buffer_append_string(out, "\n\n");
     if (!is_about_hosts(event))
         append_fact(out, "Job: ", event, "job");
-    if (text_of(event, "execution")[0] != '\0' || strcmp(text_of(event, "event"), "missed") == 0)
+    if (json_get_text(event, "execution")[0] != '\0' || strcmp(json_get_text(event, "event"), "missed") == 0)
         append_fact(out, "Scheduled: ", event, "scheduled_time");
     append_fact(out, "Noticed: ", event, "at");
     if (attempts > 0)
         buffer_appendf(out, "Attempts: %d\n", attempts);
     append_fact(out, "Cause: ", event, "cause");
     append_fact(out, "Execution: ", event, "execution");
-    if (text_of(event, "url")[0] != '\0')
-        buffer_appendf(out, "Link: %s\n", text_of(event, "url"));
-    if (text_of(event, "output")[0] != '\0')
+    if (json_get_text(event, "url")[0] != '\0')
+        buffer_appendf(out, "Link: %s\n", json_get_text(event, "url"));
+    if (json_get_text(event, "output")[0] != '\0')
         buffer_append_string(out, "\nLast lines of output:\n");
     append_output(out, event, "  ");
     const bool has_not_run =
-        strcmp(text_of(event, "event"), "missed") == 0 || strcmp(text_of(event, "status"), "skipped") == 0;
-    if (strcmp(text_of(event, "event"), "approval") == 0)
-        buffer_appendf(out, "\nTo decide: chronosctl run approve %s (or refuse)\n", text_of(event, "execution"));
-    else if (is_about_deadline(event) && text_of(event, "execution")[0] != '\0')
-        buffer_appendf(out, "\nTo see the round: chronosctl round get %s\n", text_of(event, "execution"));
-    else if (text_of(event, "execution")[0] != '\0')
+        strcmp(json_get_text(event, "event"), "missed") == 0 || strcmp(json_get_text(event, "status"), "skipped") == 0;
+    if (strcmp(json_get_text(event, "event"), "approval") == 0)
+        buffer_appendf(out, "\nTo decide: chronosctl run approve %s (or refuse)\n", json_get_text(event, "execution"));
+    else if (is_about_deadline(event) && json_get_text(event, "execution")[0] != '\0')
+        buffer_appendf(out, "\nTo see the round: chronosctl round get %s\n", json_get_text(event, "execution"));
+    else if (json_get_text(event, "execution")[0] != '\0')
         buffer_appendf(out, "\nTo see %s %s\n",
                        has_not_run ? "the run: chronosctl run get" : "its output: chronosctl run output",
-                       text_of(event, "execution"));
+                       json_get_text(event, "execution"));
 }
 
 /* --- several events --- */
@@ -310,7 +305,7 @@ static void write_single(struct run_message *message, const cJSON *event)
 static int kind_of(const cJSON *event)
 {
     int kind = 0;
-    while (kind < KIND_COUNT && strcmp(kinds[kind].name, text_of(event, "event")) != 0)
+    while (kind < KIND_COUNT && strcmp(kinds[kind].name, json_get_text(event, "event")) != 0)
         kind++;
     return kind;
 }
@@ -334,10 +329,10 @@ static void write_group(struct run_message *message, const cJSON *events, int ki
         if (kind_of(event) != kind)
             continue;
         buffer_append_string(&message->text, "- ");
-        buffer_append_string(&message->text, text_of(event, "summary"));
+        buffer_append_string(&message->text, json_get_text(event, "summary"));
         buffer_append_char(&message->text, '\n');
-        if (text_of(event, "url")[0] != '\0')
-            buffer_appendf(&message->text, "  %s\n", text_of(event, "url"));
+        if (json_get_text(event, "url")[0] != '\0')
+            buffer_appendf(&message->text, "  %s\n", json_get_text(event, "url"));
         append_output(&message->text, event, "    ");
     }
 }
@@ -372,16 +367,16 @@ static void add(struct run_message *message, const char *key, const char *value)
 
 static bool is_followed(const cJSON *event)
 {
-    const char *key = text_of(event, "alert_key");
+    const char *key = json_get_text(event, "alert_key");
     for (const cJSON *later = event->next; later != NULL && key[0] != '\0'; later = later->next)
-        if (strcmp(text_of(later, "alert_key"), key) == 0)
+        if (strcmp(json_get_text(later, "alert_key"), key) == 0)
             return true;
     return false;
 }
 
 static void count_down(cJSON *object, const char *name)
 {
-    cJSON *number = cJSON_GetObjectItemCaseSensitive(object, name);
+    cJSON *number = json_get(object, name);
     if (cJSON_IsNumber(number))
         (void)cJSON_SetNumberHelper(number, number->valuedouble - 1); /* returns the number */
 }
@@ -391,11 +386,11 @@ static void drop_outdated(cJSON *tree, cJSON *events)
 {
     for (cJSON *event = events->child, *next; event != NULL; event = next) {
         next = event->next;
-        if (strcmp(text_of(event, "event"), "recovered") != 0 || !is_followed(event))
+        if (strcmp(json_get_text(event, "event"), "recovered") != 0 || !is_followed(event))
             continue;
         cJSON_Delete(cJSON_DetachItemViaPointer(events, event));
         count_down(tree, "total");
-        count_down(cJSON_GetObjectItemCaseSensitive(tree, "counts"), "recovered");
+        count_down(json_get(tree, "counts"), "recovered");
     }
 }
 
@@ -433,7 +428,7 @@ static void write_json(struct run_message *message, const char *notifier, const 
 static bool list_items(struct run_message *message, const char *notifier, cJSON *events)
 {
     size_t count = WHOLE_ITEMS;
-    cJSON *event, *member, *total = cJSON_GetObjectItemCaseSensitive(message->tree, "total");
+    cJSON *event, *member, *total = json_get(message->tree, "total");
     cJSON_ArrayForEach(event, events)
         count += (size_t)cJSON_GetArraySize(event);
     message->items = calloc(count, sizeof *message->items);
@@ -456,7 +451,7 @@ static bool list_items(struct run_message *message, const char *notifier, cJSON 
 
 static enum status fill(struct run_message *message, const char *notifier, struct bytes public_url, struct error *err)
 {
-    cJSON *events = cJSON_GetObjectItemCaseSensitive(message->tree, "events");
+    cJSON *events = json_get(message->tree, "events");
     if (!cJSON_IsArray(events) || events->child == NULL || number_of(message->tree, "total") <= 0)
         return error_set(err, STATUS_CORRUPT, "the message of this run has no events");
     drop_outdated(message->tree, events);
@@ -465,7 +460,7 @@ static enum status fill(struct run_message *message, const char *notifier, struc
     if (is_whole && total <= 1)
         write_single(message, events->child);
     else if (is_whole)
-        write_several(message, events, cJSON_GetObjectItemCaseSensitive(message->tree, "counts"), total);
+        write_several(message, events, json_get(message->tree, "counts"), total);
     if (is_whole && !message->subject.failed && !message->text.failed)
         write_json(message, notifier, events, total);
     is_whole = is_whole && message->json.size > 0 && !message->json.failed && list_items(message, notifier, events);

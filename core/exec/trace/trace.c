@@ -6,6 +6,7 @@
 #include "exec/trace/otlp.h"
 #include "lib/base/clock.h"
 #include "lib/base/json.h"
+#include "lib/base/json_get.h"
 
 enum { SPAN_BYTES_MAX = 16 * 1024 };
 
@@ -37,7 +38,7 @@ static void copy_without_output(struct bytes json, struct buffer *out)
 
 static const char *text_of(const cJSON *object, const char *name) /* NULL: there is none */
 {
-    return cJSON_GetStringValue(cJSON_GetObjectItemCaseSensitive(object, name));
+    return json_get_string(object, name);
 }
 
 static int64_t time_of(const cJSON *object, const char *name, int64_t otherwise)
@@ -58,7 +59,7 @@ static void add_text(struct otlp_span *span, const char *key, const char *text)
 
 static void add_number(struct otlp_span *span, const char *key, const cJSON *object, const char *name)
 {
-    const cJSON *number = cJSON_GetObjectItemCaseSensitive(object, name);
+    const cJSON *number = json_get(object, name);
     if (cJSON_IsNumber(number))
         span->attributes[span->attribute_count++] = (struct otlp_attribute){key, NULL, (int64_t)number->valuedouble};
 }
@@ -127,8 +128,8 @@ static void send_attempts(const struct traced_run *run, int64_t since_ms, int64_
 {
     const cJSON *attempt;
     uint32_t last = 0;
-    cJSON_ArrayForEach(attempt, cJSON_GetObjectItemCaseSensitive(run->document, "attempts")) {
-        const cJSON *number = cJSON_GetObjectItemCaseSensitive(attempt, "attempt");
+    cJSON_ArrayForEach(attempt, json_get(run->document, "attempts")) {
+        const cJSON *number = json_get(attempt, "attempt");
         uint32_t this = cJSON_IsNumber(number) ? (uint32_t)number->valuedouble : last + 1;
         int64_t end_ms = time_of(attempt, "completed_at", completed_ms);
         int64_t start_ms = time_of(attempt, "started_at", end_ms);
@@ -152,7 +153,7 @@ static uint64_t find_parent_span(const struct traced_run *run, struct state_view
     const cJSON *item;
     if (memcmp(run->round, run->execution, sizeof id) == 0)
         return 0;
-    cJSON_ArrayForEach(item, cJSON_GetObjectItemCaseSensitive(run->document, "parents")) {
+    cJSON_ArrayForEach(item, json_get(run->document, "parents")) {
         if (!cJSON_IsString(item) ||
             !id_parse(EXECUTION_ID_PREFIX, item->valuestring, strlen(item->valuestring), &id) ||
             state_get_execution(view, &id, &row, &ignored) != STATUS_OK || row.completed_ms < last_ms ||

@@ -2,6 +2,8 @@
 
 #include <string.h>
 
+#include "lib/base/json_get.h"
+
 enum { SMALL = 16 }; /* members of an object that is searched without a map */
 
 void json_finder_init(struct json_finder *finder, const cJSON *object)
@@ -36,7 +38,7 @@ static bool fill(struct json_finder *finder)
 static cJSON *search(struct json_finder *finder, const char *name)
 {
     if (finder->is_small || (finder->names.count == 0 && !fill(finder)))
-        return cJSON_GetObjectItemCaseSensitive(finder->object, name);
+        return json_get(finder->object, name);
     return map_get(&finder->names, name, strlen(name));
 }
 

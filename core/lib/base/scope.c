@@ -3,6 +3,8 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "lib/base/json_get.h"
+
 bool scope_is_all(const struct scope *scope)
 {
     return scope->name_prefix[0] == '\0' && scope->tags_size == 0;
@@ -39,14 +41,14 @@ const char *scope_text(const struct scope *scope, char out[SCOPE_TEXT_SIZE])
 
 bool scope_read(const cJSON *document, struct scope *ret)
 {
-    const char *prefix = cJSON_GetStringValue(cJSON_GetObjectItemCaseSensitive(document, "name_prefix"));
+    const char *prefix = json_get_string(document, "name_prefix");
     struct scope scope = {.tags_size = 0};
     const cJSON *tag;
     if (prefix != NULL && strlen(prefix) >= sizeof scope.name_prefix)
         return false;
     if (prefix != NULL)
         memcpy(scope.name_prefix, prefix, strlen(prefix) + 1);
-    cJSON_ArrayForEach(tag, cJSON_GetObjectItemCaseSensitive(document, "tags"))
+    cJSON_ArrayForEach(tag, json_get(document, "tags"))
         if (!cJSON_IsString(tag) || tag->string == NULL || !scope_add_tag(&scope, tag->string, tag->valuestring))
             return false;
     *ret = scope;

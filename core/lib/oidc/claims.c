@@ -4,13 +4,14 @@
 #include <string.h>
 
 #include "lib/base/buffer.h"
+#include "lib/base/json_get.h"
 
 /* Members can have dots in their names, too: "resource_access.my.app.roles". */
 const cJSON *claim_find(const cJSON *claims, const char *name)
 {
     if (!cJSON_IsObject(claims))
         return NULL;
-    const cJSON *found = cJSON_GetObjectItemCaseSensitive(claims, name);
+    const cJSON *found = json_get(claims, name);
     for (const cJSON *member = claims->child; member != NULL && found == NULL; member = member->next) {
         size_t size = strlen(member->string);
         if (strncmp(name, member->string, size) == 0 && name[size] == '.')
@@ -85,7 +86,7 @@ static cJSON *copy_groups(const cJSON *value)
 
 bool identity_of(const cJSON *claims, const cJSON *more, const char *groups_claim, struct identity *ret)
 {
-    const cJSON *subject = cJSON_GetObjectItemCaseSensitive(claims, "sub");
+    const cJSON *subject = json_get(claims, "sub");
     cJSON *account = cJSON_CreateObject(), *groups = copy_groups(claim(claims, more, groups_claim));
     bool is_made = account != NULL && groups != NULL && cJSON_IsString(subject) &&
                    cJSON_AddStringToObject(account, "subject", subject->valuestring) != NULL;

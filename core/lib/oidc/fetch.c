@@ -6,6 +6,7 @@
 #include <curl/curl.h>
 
 #include "lib/base/json.h"
+#include "lib/base/json_get.h"
 #include "lib/base/limits.h"
 
 enum { CONNECT_MS = 5000, TOTAL_MS = 10000 };
@@ -78,8 +79,8 @@ static enum status explain(long http_status, struct bytes body, struct error *er
     struct error ignored; /* not every error has a JSON body */
     if (body.size == 0 || json_parse(body.data, body.size, &document, &ignored) != STATUS_OK)
         document = NULL;
-    const cJSON *code = cJSON_GetObjectItemCaseSensitive(document, "error");
-    const cJSON *words = cJSON_GetObjectItemCaseSensitive(document, "error_description");
+    const cJSON *code = json_get(document, "error");
+    const cJSON *words = json_get(document, "error_description");
     bool is_refusal = http_status >= 400 && http_status <= 403;
     enum status status = error_set(err, is_refusal ? STATUS_UNAUTHENTICATED : STATUS_PROVIDER_FAILED,
                                    "the identity provider answered with status %ld%s%.80s%s%.200s", http_status,

@@ -4,6 +4,7 @@
 
 #include "lib/base/encoding.h"
 #include "lib/base/json.h"
+#include "lib/base/json_get.h"
 #include "lib/oidc/keys.h"
 
 struct parts {
@@ -47,25 +48,20 @@ static cJSON *read_object(struct bytes text)
     return NULL;
 }
 
-static const char *text_of(const cJSON *object, const char *name)
-{
-    const cJSON *value = cJSON_GetObjectItemCaseSensitive(object, name);
-    return cJSON_IsString(value) ? value->valuestring : NULL;
-}
-
 static enum status check_signature(const struct parts *parts, const cJSON *keys, struct error *err)
 {
     struct buffer signature;
     cJSON *header = read_object(parts->header);
-    const char *algorithm = text_of(header, "alg");
+    const char *algorithm = json_get_string(header, "alg");
     enum status status = STATUS_OK;
     buffer_init(&signature, ID_TOKEN_MAX);
     if (algorithm == NULL || (strcmp(algorithm, "RS256") != 0 && strcmp(algorithm, "ES256") != 0))
         status = wrong(err, "is signed neither with RS256 nor with ES256");
-    else if (cJSON_GetObjectItemCaseSensitive(header, "crit") != NULL)
+    else if (json_get(header, "crit") != NULL)
         status = wrong(err, "has extensions that Chronos does not know");
     else if (!base64_read(BASE64_URL, parts->signature, &signature) ||
-             !keys_verify(keys, algorithm, text_of(header, "kid"), parts->signed_text, buffer_bytes(&signature)))
+             !keys_verify(keys, algorithm, json_get_string(header, "kid"), parts->signed_text,
+                          buffer_bytes(&signature)))
         status = wrong(err, "is not signed with any of the provider's keys");
     buffer_deinit(&signature);
     cJSON_Delete(header);
@@ -75,8 +71,8 @@ static enum status check_signature(const struct parts *parts, const cJSON *keys,
 /* One of several audiences is enough if the token was issued to this client. */
 static bool is_for(const cJSON *claims, const char *client_id)
 {
-    const cJSON *audience = cJSON_GetObjectItemCaseSensitive(claims, "aud"), *one;
-    const char *party = text_of(claims, "azp");
+    const cJSON *audience = json_get(claims, "aud"), *one;
+    const char *party = json_get_string(claims, "azp");
     bool is_named = cJSON_IsString(audience) && strcmp(audience->valuestring, client_id) == 0;
     if (cJSON_IsArray(audience))
         cJSON_ArrayForEach(one, audience)
@@ -89,13 +85,14 @@ static bool is_for(const cJSON *claims, const char *client_id)
 /* Whether the claim is a time from `from_s` to `to_s`. */
 static bool is_between(const cJSON *claims, const char *name, int64_t from_s, int64_t to_s)
 {
-    const cJSON *value = cJSON_GetObjectItemCaseSensitive(claims, name);
+    const cJSON *value = json_get(claims, name);
     return cJSON_IsNumber(value) && value->valuedouble >= (double)from_s && value->valuedouble <= (double)to_s;
 }
 
 static enum status check_claims(const cJSON *claims, const struct id_token_expected *expected, struct error *err)
 {
-    const char *issuer = text_of(claims, "iss"), *nonce = text_of(claims, "nonce"), *subject = text_of(claims, "sub");
+    const char *issuer = json_get_string(claims, "iss"), *nonce = json_get_string(claims, "nonce"),
+               *subject = json_get_string(claims, "sub");
     const int64_t now_s = expected->now_s, latest_s = INT64_C(1) << 40;
     if (issuer == NULL || strcmp(issuer, expected->issuer) != 0)
         return wrong(err, "is from another issuer than auth.oidc.issuer");
@@ -104,8 +101,7 @@ static enum status check_claims(const cJSON *claims, const struct id_token_expec
     if (!is_between(claims, "exp", now_s - ID_TOKEN_LEEWAY_S + 1, latest_s))
         return wrong(err, "has expired; check for clock skew between both machines");
     if (!is_between(claims, "iat", 0, now_s + ID_TOKEN_LEEWAY_S) ||
-        (cJSON_GetObjectItemCaseSensitive(claims, "nbf") != NULL &&
-         !is_between(claims, "nbf", 0, now_s + ID_TOKEN_LEEWAY_S)))
+        (json_get(claims, "nbf") != NULL && !is_between(claims, "nbf", 0, now_s + ID_TOKEN_LEEWAY_S)))
         return wrong(err, "is not valid yet; check for clock skew between both machines");
     if (nonce == NULL || strcmp(nonce, expected->nonce) != 0)
         return wrong(err, "belongs to another sign-in");

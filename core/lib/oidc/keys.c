@@ -6,18 +6,13 @@
 #include <openssl/param_build.h>
 
 #include "lib/base/encoding.h"
+#include "lib/base/json_get.h"
 
 enum { RSA_BITS_MIN = 2048, RSA_BITS_MAX = 8192, P256_SIZE = 32, NUMBER_MAX = RSA_BITS_MAX / 8 + 1 };
 
-static const char *text_of(const cJSON *key, const char *name)
-{
-    const cJSON *value = cJSON_GetObjectItemCaseSensitive(key, name);
-    return cJSON_IsString(value) ? value->valuestring : NULL;
-}
-
 static bool read_number(const cJSON *key, const char *name, struct buffer *out)
 {
-    const char *text = text_of(key, name);
+    const char *text = json_get_string(key, name);
     buffer_init(out, NUMBER_MAX);
     return text != NULL && base64_read(BASE64_URL, (struct bytes){text, strlen(text)}, out) && out->size > 0;
 }
@@ -63,7 +58,7 @@ static EVP_PKEY *make_p256(const cJSON *key)
     char group[] = "prime256v1";
     uint8_t point[1 + 2 * P256_SIZE] = {POINT_CONVERSION_UNCOMPRESSED};
     struct buffer x, y;
-    const char *curve = text_of(key, "crv");
+    const char *curve = json_get_string(key, "crv");
     bool is_read = read_number(key, "x", &x);
     is_read = read_number(key, "y", &y) && is_read;
     is_read = is_read && x.size == P256_SIZE && y.size == P256_SIZE && curve != NULL && strcmp(curve, "P-256") == 0;
@@ -110,13 +105,13 @@ static bool has_signed(EVP_PKEY *key, struct bytes text, const uint8_t *signatur
 /* A member that is missing allows every value. */
 static bool allows(const cJSON *key, const char *name, const char *value)
 {
-    const char *text = text_of(key, name);
+    const char *text = json_get_string(key, name);
     return text == NULL || value == NULL || strcmp(text, value) == 0;
 }
 
 bool keys_verify(const cJSON *set, const char *algorithm, const char *kid, struct bytes text, struct bytes signature)
 {
-    const cJSON *keys = cJSON_GetObjectItemCaseSensitive(set, "keys"), *key;
+    const cJSON *keys = json_get(set, "keys"), *key;
     const bool is_rsa = strcmp(algorithm, "RS256") == 0;
     bool is_verified = false;
     int count = 0, der_size = 0;
@@ -126,7 +121,7 @@ bool keys_verify(const cJSON *set, const char *algorithm, const char *kid, struc
     if (!is_rsa && (der == NULL || der_size <= 0))
         return false;
     cJSON_ArrayForEach(key, keys) {
-        const char *type = text_of(key, "kty");
+        const char *type = json_get_string(key, "kty");
         if (is_verified || count++ == PROVIDER_KEYS_MAX)
             break;
         if (type == NULL || strcmp(type, is_rsa ? "RSA" : "EC") != 0 || !allows(key, "use", "sig") ||

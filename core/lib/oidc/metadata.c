@@ -3,16 +3,12 @@
 #include <string.h>
 
 #include "lib/base/json.h"
-
-static const char *text_of(const cJSON *document, const char *name)
-{
-    const cJSON *value = cJSON_GetObjectItemCaseSensitive(document, name);
-    return cJSON_IsString(value) ? value->valuestring : NULL;
-}
+#include "lib/base/json_get.h"
 
 static enum status read_url(const cJSON *document, const char *name, char out[PROVIDER_URL_MAX + 1], struct error *err)
 {
-    const char *url = text_of(document, name), *problem = url != NULL ? provider_url_check(url, false) : "is missing";
+    const char *url = json_get_string(document, name),
+               *problem = url != NULL ? provider_url_check(url, false) : "is missing";
     if (problem == NULL && strlen(url) > PROVIDER_URL_MAX)
         problem = "is too long";
     if (problem != NULL)
@@ -24,7 +20,7 @@ static enum status read_url(const cJSON *document, const char *name, char out[PR
 /* `otherwise`: the answer if the provider has no such list. */
 static bool lists(const cJSON *document, const char *name, const char *word, bool otherwise)
 {
-    const cJSON *list = cJSON_GetObjectItemCaseSensitive(document, name), *one;
+    const cJSON *list = json_get(document, name), *one;
     if (!cJSON_IsArray(list))
         return otherwise;
     cJSON_ArrayForEach(one, list)
@@ -37,7 +33,7 @@ static enum status read_document(const cJSON *document, const char *issuer, cons
                                  struct metadata *ret, struct error *err)
 {
     static const char scopes[] = "scopes_supported", methods[] = "token_endpoint_auth_methods_supported";
-    const char *named = text_of(document, "issuer");
+    const char *named = json_get_string(document, "issuer");
     if (named == NULL || strcmp(named, issuer) != 0)
         return error_set(err, STATUS_PROVIDER_FAILED,
                          "the identity provider calls itself \"%.200s\"; write that as "
@@ -48,7 +44,7 @@ static enum status read_document(const cJSON *document, const char *issuer, cons
         status = read_url(document, "token_endpoint", ret->token_endpoint, err);
     if (status == STATUS_OK)
         status = read_url(document, "jwks_uri", ret->keys_url, err);
-    if (status == STATUS_OK && text_of(document, "userinfo_endpoint") != NULL)
+    if (status == STATUS_OK && json_get_string(document, "userinfo_endpoint") != NULL)
         status = read_url(document, "userinfo_endpoint", ret->userinfo_endpoint, err);
     if (status != STATUS_OK)
         return status;

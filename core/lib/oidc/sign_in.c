@@ -5,6 +5,7 @@
 #include <curl/curl.h>
 
 #include "lib/base/json.h"
+#include "lib/base/json_get.h"
 #include "lib/oidc/id_token.h"
 
 bool oidc_init(void)
@@ -139,12 +140,6 @@ static enum status exchange(const struct oidc_client *client, const struct metad
     return status;
 }
 
-static const char *text_of(const cJSON *object, const char *name)
-{
-    const cJSON *value = cJSON_GetObjectItemCaseSensitive(object, name);
-    return cJSON_IsString(value) ? value->valuestring : "";
-}
-
 static enum status read_claims(const struct oidc_client *client, const struct metadata *metadata,
                                const struct oidc_grant *grant, const char *token, cJSON **ret, struct error *err)
 {
@@ -170,7 +165,7 @@ static enum status read_userinfo(const struct oidc_client *client, const struct 
             &more, err);
     if (status != STATUS_OK && is_optional)
         return STATUS_OK;
-    if (status == STATUS_OK && strcmp(text_of(more, "sub"), text_of(claims, "sub")) != 0)
+    if (status == STATUS_OK && strcmp(json_get_text(more, "sub"), json_get_text(claims, "sub")) != 0)
         status = error_set(err, STATUS_UNAUTHENTICATED, "the userinfo of the identity provider is for another user");
     if (status == STATUS_OK)
         *ret = more;
@@ -185,8 +180,8 @@ enum status oidc_identify(const struct oidc_client *client, const struct metadat
     cJSON *tokens = NULL, *claims = NULL, *more = NULL;
     enum status status = exchange(client, metadata, grant, &tokens, err);
     if (status == STATUS_OK)
-        status = read_claims(client, metadata, grant, text_of(tokens, "id_token"), &claims, err);
-    const char *access = text_of(tokens, "access_token");
+        status = read_claims(client, metadata, grant, json_get_text(tokens, "id_token"), &claims, err);
+    const char *access = json_get_text(tokens, "access_token");
     bool has_groups = claim_find(claims, client->groups_claim) != NULL;
     bool is_enough = has_groups && (!client->needs_email || claim_verified_email(claims) != NULL);
     if (status == STATUS_OK && !is_enough && metadata->userinfo_endpoint[0] != '\0' && access[0] != '\0' &&

@@ -3,6 +3,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "lib/base/json_get.h"
 #include "lib/options/forms.h"
 #include "lib/options/schema_internal.h"
 #include "lib/options/secret_name.h"
@@ -41,7 +42,7 @@ static bool is_chat_form(const char *text, size_t size)
 
 bool schema_config_is_chat(const cJSON *config)
 {
-    const char *form = cJSON_GetStringValue(cJSON_GetObjectItemCaseSensitive(config, "form"));
+    const char *form = json_get_string(config, "form");
     return form != NULL && is_chat_form(form, strlen(form));
 }
 
@@ -72,7 +73,7 @@ enum secret_form mask_rule_form(enum mask_rule rule)
 
 const char *mask_entry_name(const cJSON *entry)
 {
-    return cJSON_IsObject(entry) ? cJSON_GetStringValue(cJSON_GetObjectItemCaseSensitive(entry, "name")) : NULL;
+    return cJSON_IsObject(entry) ? json_get_string(entry, "name") : NULL;
 }
 
 /* Names that users choose decide about masking. Names of options do not, because the plugin marks its secrets:

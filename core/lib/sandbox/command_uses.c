@@ -3,6 +3,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "lib/base/json_get.h"
 #include "lib/sandbox/command_words.h"
 
 enum { PATH_SIZE = 2 * COMMAND_WORD_SIZE, NESTING_MAX = 3 };
@@ -427,12 +428,12 @@ void command_append_quoted(struct buffer *out, const char *text)
 
 void command_of_config(const cJSON *config, struct buffer *out)
 {
-    const cJSON *command = cJSON_GetObjectItemCaseSensitive(config, "command"), *argument;
+    const cJSON *command = json_get(config, "command"), *argument;
     if (cJSON_IsString(command)) {
         buffer_append_string(out, command->valuestring);
         return;
     }
-    cJSON_ArrayForEach(argument, cJSON_GetObjectItemCaseSensitive(config, "argv")) {
+    cJSON_ArrayForEach(argument, json_get(config, "argv")) {
         command_append_quoted(out, cJSON_IsString(argument) ? argument->valuestring : "");
         buffer_append_char(out, ' ');
     }

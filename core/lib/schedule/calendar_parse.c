@@ -7,6 +7,7 @@
 #include <string.h>
 
 #include "lib/base/clock.h"
+#include "lib/base/json_get.h"
 #include "lib/base/limits.h"
 #include "lib/schedule/schedule_internal.h"
 #include "lib/schedule/zone_internal.h"
@@ -23,7 +24,7 @@ static enum status refuse(struct error *err, const char *list, int index, const 
 /* *ret_count 0: there is none, or it is empty. */
 static enum status list_size(const cJSON *document, const char *name, int max, int *ret_count, struct error *err)
 {
-    const cJSON *list = cJSON_GetObjectItemCaseSensitive(document, name);
+    const cJSON *list = json_get(document, name);
     char message[64];
     *ret_count = 0;
     if (list == NULL || cJSON_IsNull(list))
@@ -161,7 +162,7 @@ static enum status parse_days(const cJSON *document, struct calendar *calendar, 
         s = reserve((void **)&calendar->days, count, sizeof *calendar->days, err);
     if (s != STATUS_OK || count == 0)
         return s;
-    cJSON_ArrayForEach(item, cJSON_GetObjectItemCaseSensitive(document, "days")) {
+    cJSON_ArrayForEach(item, json_get(document, "days")) {
         struct error problem;
         const char *text = cJSON_IsString(item) ? item->valuestring : "";
         if (characters_check(text, strlen(text), &problem) != STATUS_OK)
@@ -200,7 +201,7 @@ static bool parse_time_of_day(const cJSON *value, int32_t *ret_s)
 
 static enum status parse_window(const cJSON *item, int index, struct weekly_window *ret, struct error *err)
 {
-    const cJSON *days = cJSON_GetObjectItemCaseSensitive(item, "days"), *member;
+    const cJSON *days = json_get(item, "days"), *member;
     struct error problem;
     *ret = (struct weekly_window){.weekdays = WEEKDAYS_ALL};
     cJSON_ArrayForEach(member, item)
@@ -211,8 +212,8 @@ static enum status parse_window(const cJSON *item, int index, struct weekly_wind
         return refuse(err, "weekly", index, "days must be text such as \"MON-FRI\"");
     if (days != NULL && weekdays_parse(days->valuestring, strlen(days->valuestring), &ret->weekdays, &problem))
         return refuse(err, "weekly", index, problem.message);
-    if (!parse_time_of_day(cJSON_GetObjectItemCaseSensitive(item, "from"), &ret->from_s) ||
-        !parse_time_of_day(cJSON_GetObjectItemCaseSensitive(item, "to"), &ret->to_s) || ret->from_s == DAY_SECONDS)
+    if (!parse_time_of_day(json_get(item, "from"), &ret->from_s) ||
+        !parse_time_of_day(json_get(item, "to"), &ret->to_s) || ret->from_s == DAY_SECONDS)
         return refuse(err, "weekly", index, "needs from and to as times of day such as \"22:00\"");
     if (ret->from_s == ret->to_s)
         return refuse(err, "weekly", index, "from and to are equal; 00:00 to 24:00 is a whole day");
@@ -242,7 +243,7 @@ static enum status parse_weekly(const cJSON *document, struct calendar *calendar
         s = reserve((void **)&calendar->weekly, count * WINDOW_PERIODS_MAX, sizeof *calendar->weekly, err);
     if (s != STATUS_OK || count == 0)
         return s;
-    cJSON_ArrayForEach(item, cJSON_GetObjectItemCaseSensitive(document, "weekly")) {
+    cJSON_ArrayForEach(item, json_get(document, "weekly")) {
         struct weekly_window window;
         s = parse_window(item, i, &window, err);
         if (s != STATUS_OK)
@@ -272,10 +273,10 @@ static enum status parse_periods(const cJSON *document, struct calendar *calenda
         s = reserve((void **)&calendar->periods, count, sizeof *calendar->periods, err);
     if (s != STATUS_OK || count == 0)
         return s;
-    cJSON_ArrayForEach(item, cJSON_GetObjectItemCaseSensitive(document, "periods")) {
+    cJSON_ArrayForEach(item, json_get(document, "periods")) {
         struct period *period = &calendar->periods[i];
-        if (!parse_instant(cJSON_GetObjectItemCaseSensitive(item, "from"), &period->from_ms) ||
-            !parse_instant(cJSON_GetObjectItemCaseSensitive(item, "to"), &period->to_ms))
+        if (!parse_instant(json_get(item, "from"), &period->from_ms) ||
+            !parse_instant(json_get(item, "to"), &period->to_ms))
             return refuse(err, "periods", i, "needs from and to as times such as \"2027-01-01T00:00:00Z\"");
         if (period->to_ms <= period->from_ms)
             return refuse(err, "periods", i, "ends before it begins");

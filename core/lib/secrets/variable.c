@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "lib/base/json.h"
+#include "lib/base/json_get.h"
 #include "lib/base/limits.h"
 
 /* Nonce and tag, in base64. */
@@ -40,10 +41,10 @@ static enum status read_document(const char *name, struct bytes document, cJSON 
     cJSON *json = NULL;
     struct variable variable = {.is_secret = false};
     enum status status = json_parse(document.data, document.size, &json, err);
-    const cJSON *key = cJSON_GetObjectItemCaseSensitive(json, "key");
-    if (status == STATUS_OK && !cJSON_IsString(cJSON_GetObjectItemCaseSensitive(json, "value")))
+    const cJSON *key = json_get(json, "key");
+    if (status == STATUS_OK && !cJSON_IsString(json_get(json, "value")))
         status = error_set(err, STATUS_CORRUPT, "it has no value");
-    variable.is_secret = cJSON_IsTrue(cJSON_GetObjectItemCaseSensitive(json, "secret"));
+    variable.is_secret = json_has_true(json, "secret");
     if (status == STATUS_OK && variable.is_secret &&
         (!cJSON_IsString(key) || strlen(key->valuestring) >= sizeof variable.key))
         status = error_set(err, STATUS_CORRUPT, "it names no key");
@@ -74,7 +75,7 @@ enum status variable_read(const struct keyring *keyring, const char *name, struc
     enum status status = read_document(name, document, &json, &variable, err);
     if (status != STATUS_OK)
         return status;
-    const char *text = cJSON_GetObjectItemCaseSensitive(json, "value")->valuestring;
+    const char *text = json_get(json, "value")->valuestring;
     if (variable.is_secret)
         status = keyring_open(keyring, variable.key, name, (struct bytes){text, strlen(text)}, value, err);
     else

@@ -5,6 +5,7 @@
 
 #include "lib/base/buffer.h"
 #include "lib/base/json.h"
+#include "lib/base/json_get.h"
 #include "lib/base/lookalike.h"
 #include "lib/base/scalar.h"
 #include "lib/yaml/commented.h"
@@ -148,7 +149,7 @@ static bool is_free_group(const struct loader *loader, const struct config_key *
         return false;
     if (value->kind == TREE_SCALAR && !tree_is_null(value))
         return wildcard->type == &config_type_executor_options &&
-               cJSON_GetObjectItemCaseSensitive(loader->config->executors.options, value->key);
+               json_get(loader->config->executors.options, value->key);
     struct names names;
     config_key_names(parent, &names);
     return nearest_word(value->key, names.items) == NULL;

@@ -2,6 +2,7 @@
 #include <math.h>
 #include <stdlib.h>
 
+#include "lib/base/json_get.h"
 #include "lib/base/limits.h"
 #include "lib/base/scalar.h"
 #include "lib/yaml/schema.h"
@@ -74,7 +75,7 @@ static cJSON *to_json(const struct tree *value)
 static bool fill_missing(cJSON *target, const cJSON *below)
 {
     for (const cJSON *item = below->child; item; item = item->next) {
-        cJSON *present = cJSON_GetObjectItemCaseSensitive(target, item->string);
+        cJSON *present = json_get(target, item->string);
         if (present) {
             if (cJSON_IsObject(present) && cJSON_IsObject(item) && !fill_missing(present, item))
                 return false;
@@ -95,7 +96,7 @@ static bool merge_group(struct loader *loader, cJSON *groups, const struct tree 
     cJSON *options = value->kind == TREE_MAPPING ? to_json(value) : cJSON_CreateObject();
     if (!options)
         return loader_out_of_memory(loader);
-    cJSON *before = cJSON_GetObjectItemCaseSensitive(groups, value->key);
+    cJSON *before = json_get(groups, value->key);
     if (before && !fill_missing(options, before)) {
         cJSON_Delete(options);
         return loader_out_of_memory(loader);
@@ -122,7 +123,7 @@ static bool check_group_name(struct loader *loader, const struct key_path *path,
     if (!text_is_component_id(value->key))
         return loader_refuse(loader, path->text, value->line,
                              "no %s has such a name; use 1 to 63 of a-z, 0-9, \"_\" and \"-\"", what);
-    if (cJSON_GetArraySize(groups) >= CONFIG_LIST_MAX && !cJSON_GetObjectItemCaseSensitive(groups, value->key))
+    if (cJSON_GetArraySize(groups) >= CONFIG_LIST_MAX && !json_get(groups, value->key))
         return loader_refuse(loader, path->text, value->line, "more than %d groups of options", CONFIG_LIST_MAX);
     return true;
 }
@@ -163,7 +164,7 @@ static bool set_executor_options(struct loader *loader, const struct config_key 
         return false;
     if (!unloads)
         return merge_group(loader, groups, value);
-    if (!cJSON_GetObjectItemCaseSensitive(groups, value->key))
+    if (!json_get(groups, value->key))
         return loader_refuse(loader, path.text, value->line, "there is no such executor to unload");
     cJSON_DeleteItemFromObjectCaseSensitive(groups, value->key);
     return true;

@@ -4,6 +4,7 @@
 
 #include "lib/base/codec.h"
 #include "lib/base/json.h"
+#include "lib/base/json_get.h"
 #include "lib/base/limits.h"
 #include "lib/base/logging.h"
 #include "lib/base/timer.h"
@@ -23,13 +24,12 @@ static bool check(const struct job_review *review, struct bytes document)
     cJSON *job = NULL;
     if (json_parse(document.data, document.size, &job, &err) != STATUS_OK)
         return true; /* its run says what is wrong */
-    const cJSON *name = cJSON_GetObjectItemCaseSensitive(job, "name");
-    const cJSON *executor = cJSON_GetObjectItemCaseSensitive(job, "executor");
+    const cJSON *name = json_get(job, "name");
+    const cJSON *executor = json_get(job, "executor");
     enum status status = STATUS_OK;
-    bool is_for_hosts = cJSON_HasObjectItem(cJSON_GetObjectItemCaseSensitive(job, "placement"), "hosts");
+    bool is_for_hosts = cJSON_HasObjectItem(json_get(job, "placement"), "hosts");
     if (cJSON_IsString(name) && cJSON_IsString(executor) && !is_for_hosts)
-        status = runner_review(review->runner, executor->valuestring, cJSON_GetObjectItemCaseSensitive(job, "config"),
-                               name->valuestring, &err);
+        status = runner_review(review->runner, executor->valuestring, json_get(job, "config"), name->valuestring, &err);
     if (status == STATUS_INVALID)
         LOG_WARN("job cannot run on this node", LOG_STRING("job", name->valuestring), LOG_ERROR_FIELD(&err));
     cJSON_Delete(job);

@@ -12,6 +12,7 @@
 
 #include <chronos/launcher_capabilities.h>
 
+#include "lib/base/json_get.h"
 #include "lib/base/process_start.h"
 #include "node/config/config.h"
 #include "node/config/warnings.h"
@@ -219,7 +220,7 @@ static const cJSON *find_option(const cJSON *options, const char *key)
     while (at != NULL && *key != '\0') {
         size_t size = strcspn(key, ".");
         (void)snprintf(part, sizeof part, "%.*s", (int)size, key);
-        at = cJSON_GetObjectItemCaseSensitive(at, part);
+        at = json_get(at, part);
         key += size + (key[size] == '.');
     }
     return at;

@@ -2,6 +2,7 @@
 
 #include <string.h>
 
+#include "lib/base/json_get.h"
 #include "lib/options/reference_guard.h"
 #include "lib/options/schema.h"
 
@@ -45,7 +46,7 @@ static void add_auth_files(struct buffer *list, const cJSON *executors)
 {
     const cJSON *options;
     cJSON_ArrayForEach(options, executors)
-        reference_guard_add(list, cJSON_GetStringValue(cJSON_GetObjectItemCaseSensitive(options, "auth_file")));
+        reference_guard_add(list, json_get_string(options, "auth_file"));
 }
 
 enum status references_guard(const struct config *config, const char *file, struct error *err)

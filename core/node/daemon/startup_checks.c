@@ -5,6 +5,7 @@
 
 #include "lib/base/clock.h"
 #include "lib/base/data_dir.h"
+#include "lib/base/json_get.h"
 #include "lib/base/system_clock.h"
 #include "lib/schedule/schedule.h"
 #include "node/daemon/plugins.h"
@@ -116,7 +117,7 @@ enum status checks_security(const struct config *config, config_report report, v
 
 bool checks_shell_is_open(const struct config *config)
 {
-    return !config->auth.enabled && cJSON_GetObjectItemCaseSensitive(config->executors.options, "shell") != NULL;
+    return !config->auth.enabled && json_get(config->executors.options, "shell") != NULL;
 }
 
 enum status checks_shell(const struct config *config, bool is_start, config_report report, void *arg, struct error *err)

@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "lib/base/array.h"
+#include "lib/base/json_get.h"
 #include "node/job/lookup.h"
 #include "node/job/scope.h"
 #include "lib/base/logging.h"
@@ -215,7 +216,7 @@ static bool selects_deleted(const struct id *id, const struct job_row *job, cons
                             const struct scope *scope)
 {
     cJSON *document = cJSON_ParseWithLength(job->document.data, job->document.size);
-    const cJSON *name = cJSON_GetObjectItemCaseSensitive(document, "name");
+    const cJSON *name = json_get(document, "name");
     bool selects = (wanted[0] == '\0' || (cJSON_IsString(name) && is_job(wanted, id, name->valuestring))) &&
                    scope_has_document(scope, document);
     cJSON_Delete(document);

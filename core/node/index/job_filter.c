@@ -4,6 +4,7 @@
 #include <string.h>
 #include <strings.h>
 
+#include "lib/base/json_get.h"
 #include "node/job/scope.h"
 #include "node/views/run_member.h"
 #include "node/job/json_slice.h"
@@ -43,9 +44,9 @@ bool text_holds(struct bytes text, const char *words)
 
 static bool tags_match(const struct job_filter *filter, const cJSON *document)
 {
-    const cJSON *tags = cJSON_GetObjectItemCaseSensitive(document, "tags");
+    const cJSON *tags = json_get(document, "tags");
     for (uint32_t i = 0; i < filter->tag_count; i++) {
-        const cJSON *value = cJSON_GetObjectItemCaseSensitive(tags, filter->tags[i].key);
+        const cJSON *value = json_get(tags, filter->tags[i].key);
         if (!cJSON_IsString(value) || strcmp(value->valuestring, filter->tags[i].value) != 0)
             return false;
     }
@@ -54,7 +55,7 @@ static bool tags_match(const struct job_filter *filter, const cJSON *document)
 
 static bool words_match(const struct job_filter *filter, const cJSON *document)
 {
-    const cJSON *text = cJSON_GetObjectItemCaseSensitive(document, "description");
+    const cJSON *text = json_get(document, "description");
     return cJSON_IsString(text) && strcasestr(text->valuestring, filter->words) != NULL;
 }
 

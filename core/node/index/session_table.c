@@ -5,6 +5,7 @@
 
 #include "lib/base/clock.h"
 #include "lib/base/json.h"
+#include "lib/base/json_get.h"
 #include "state/resources/rows.h"
 
 static const char *const kind_names[SESSION_KIND_COUNT] = {"password", "oidc", "code"};
@@ -62,16 +63,10 @@ void session_put(const struct session *session, int64_t expected_version, struct
     resource_put_encode(&put, command);
 }
 
-static const char *text_of(const cJSON *document, const char *key)
-{
-    const cJSON *value = cJSON_GetObjectItemCaseSensitive(document, key);
-    return cJSON_IsString(value) ? value->valuestring : "";
-}
-
 /* 0: it is missing, and the session has ended. */
 static int64_t time_of(const cJSON *document, const char *key)
 {
-    const char *text = text_of(document, key);
+    const char *text = json_get_text(document, key);
     struct error ignored; /* session_write wrote the time */
     int64_t ms;
     return time_parse(text, strlen(text), &ms, &ignored) == STATUS_OK ? ms : 0;
@@ -87,7 +82,7 @@ static bool copy_text(const char *text, char *out, size_t size)
 
 static bool read_document(cJSON *document, struct session *ret)
 {
-    const char *kind = text_of(document, "kind");
+    const char *kind = json_get_text(document, "kind");
     int found = 0;
     while (found < SESSION_KIND_COUNT && strcmp(kind, kind_names[found]) != 0)
         found++;
@@ -96,8 +91,8 @@ static bool read_document(cJSON *document, struct session *ret)
     ret->end_ms = time_of(document, "expires_at");
     ret->used_ms = time_of(document, "last_used_at");
     ret->account = cJSON_DetachItemFromObjectCaseSensitive(document, "account");
-    return found < SESSION_KIND_COUNT && copy_text(text_of(document, "name"), ret->name, sizeof ret->name) &&
-           copy_text(text_of(document, "mark"), ret->mark, sizeof ret->mark);
+    return found < SESSION_KIND_COUNT && copy_text(json_get_text(document, "name"), ret->name, sizeof ret->name) &&
+           copy_text(json_get_text(document, "mark"), ret->mark, sizeof ret->mark);
 }
 
 enum status session_read(struct bytes text, struct session *ret, struct error *err)

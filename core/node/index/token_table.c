@@ -5,6 +5,7 @@
 
 #include "lib/base/clock.h"
 #include "lib/base/json.h"
+#include "lib/base/json_get.h"
 #include "state/resources/rows.h"
 
 void token_table_init(struct token_table *table)
@@ -33,15 +34,9 @@ void token_table_deinit(struct token_table *table)
 
 /* --- rows --- */
 
-static const char *text_of(const cJSON *document, const char *key)
-{
-    const cJSON *value = cJSON_GetObjectItemCaseSensitive(document, key);
-    return cJSON_IsString(value) ? value->valuestring : "";
-}
-
 static int64_t time_of(const cJSON *document, const char *key, int64_t fallback_ms)
 {
-    const char *text = text_of(document, key);
+    const char *text = json_get_text(document, key);
     struct error ignored; /* node/api/access/tokens.c wrote the time */
     int64_t ms;
     return text[0] != '\0' && time_parse(text, strlen(text), &ms, &ignored) == STATUS_OK ? ms : fallback_ms;
@@ -49,13 +44,13 @@ static int64_t time_of(const cJSON *document, const char *key, int64_t fallback_
 
 static bool read_document(const cJSON *document, struct issued_token *ret)
 {
-    const char *digest = text_of(document, "digest");
+    const char *digest = json_get_text(document, "digest");
     int64_t withdrawn_ms = time_of(document, "withdrawn_at", INT64_MAX);
     ret->is_withdrawn = withdrawn_ms != INT64_MAX;
     ret->end_ms = time_of(document, "expires_at", INT64_MAX);
     ret->end_ms = withdrawn_ms < ret->end_ms ? withdrawn_ms : ret->end_ms;
     ret->used_ms = time_of(document, "last_used_at", 0);
-    return role_parse(text_of(document, "role"), &ret->caller.role) && scope_read(document, &ret->caller.scope) &&
+    return role_parse(json_get_text(document, "role"), &ret->caller.role) && scope_read(document, &ret->caller.scope) &&
            (ret->is_withdrawn || token_digest_parse((struct bytes){digest, strlen(digest)}, ret->digest));
 }
 

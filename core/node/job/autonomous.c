@@ -2,6 +2,7 @@
 
 #include <string.h>
 
+#include "lib/base/json_get.h"
 #include "node/job/hosts.h"
 #include "state/hosts/match.h"
 #include "state/rows/members.h"
@@ -10,7 +11,7 @@
 
 static const char *entry_of(const cJSON *document)
 {
-    return cJSON_GetStringValue(cJSON_GetObjectItemCaseSensitive(document, "cron_entry"));
+    return json_get_string(document, "cron_entry");
 }
 
 bool job_has_cron_entry(const cJSON *document)
@@ -100,7 +101,7 @@ static void check_adopted(const struct fields *document, const char *entry, cons
 static bool keeps_entry(const struct fields *document, const char *entry, const cJSON *stored)
 {
     const char *before = entry_of(stored);
-    const bool is_new = cJSON_GetObjectItemCaseSensitive(stored, "name") == NULL;
+    const bool is_new = json_get(stored, "name") == NULL;
     if (is_new || (before == NULL ? entry == NULL : entry != NULL && strcmp(entry, before) == 0))
         return true;
     if (before == NULL)

@@ -2,6 +2,7 @@
 
 #include <string.h>
 
+#include "lib/base/json_get.h"
 #include "lib/base/written_time.h"
 #include "lib/schedule/local_time.h"
 
@@ -10,7 +11,7 @@ static const int64_t day_ms = INT64_C(86400000);
 /* NULL: the job is refused because of its zone. */
 static const struct zone *zone_of(const cJSON *job, const struct job_defaults *defaults)
 {
-    const char *name = cJSON_GetStringValue(cJSON_GetObjectItemCaseSensitive(job, "timezone"));
+    const char *name = json_get_string(job, "timezone");
     const struct zone *zone = NULL;
     struct error ignored;
     if (name == NULL)
@@ -33,7 +34,7 @@ static int64_t instant_of(const struct zone *zone, int64_t local_ms)
 
 static bool normalise(cJSON *job, const char *key, const struct job_defaults *defaults, int64_t *ret_next_day_ms)
 {
-    const char *text = cJSON_GetStringValue(cJSON_GetObjectItemCaseSensitive(job, key));
+    const char *text = json_get_string(job, key);
     char exact[TIME_TEXT_SIZE];
     struct written_time time;
     struct error ignored;

@@ -3,6 +3,7 @@
 #include <stdbool.h>
 #include <string.h>
 
+#include "lib/base/json_get.h"
 #include "lib/base/lookalike.h"
 
 /* The closing quote, or the end of the text. */
@@ -41,7 +42,7 @@ static const struct lookalike *find_unquoted(const char *command)
 
 void command_warn_of_lookalike(const cJSON *config, struct job_warnings *warnings)
 {
-    const char *command = cJSON_GetStringValue(cJSON_GetObjectItemCaseSensitive(config, "command"));
+    const char *command = json_get_string(config, "command");
     if (command != NULL && strncmp(command, "\ufeff", 3) == 0) /* the executor skips it */
         command += 3;
     const struct lookalike *found = command != NULL ? find_unquoted(command) : NULL;

@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "lib/base/clock.h"
+#include "lib/base/json_get.h"
 #include "lib/base/limits.h"
 #include "lib/base/secret_reference.h"
 #include "lib/options/reference_guard.h"
@@ -58,7 +59,7 @@ static void warn_of_references(const cJSON *value, const char *pointer, bool is_
 
 void config_warn_references(const cJSON *config, bool is_on_hosts, struct job_warnings *warnings)
 {
-    const char *statement = cJSON_GetStringValue(cJSON_GetObjectItemCaseSensitive(config, "statement"));
+    const char *statement = json_get_string(config, "statement");
     warn_of_references(config, "/config", is_on_hosts, warnings);
     if (statement != NULL && secret_text_has_variable(statement))
         job_warnings_add(warnings, "/config/statement",
@@ -70,14 +71,14 @@ void config_warn_references(const cJSON *config, bool is_on_hosts, struct job_wa
 
 void config_warn_url(const cJSON *config, struct job_warnings *warnings)
 {
-    const char *url = cJSON_GetStringValue(cJSON_GetObjectItemCaseSensitive(config, "url"));
+    const char *url = json_get_string(config, "url");
     if (url == NULL)
         return;
     if (secret_url_has_unclear_password(url))
         job_warnings_add(
             warnings, "/config/url",
             "the password ends at the first @; put it into \"password\", or write @ as %%40 and / as %%2F");
-    if (strncmp(url, "mqtt://", 7) == 0 && cJSON_GetObjectItemCaseSensitive(config, "ca_file") != NULL)
+    if (strncmp(url, "mqtt://", 7) == 0 && json_get(config, "ca_file") != NULL)
         job_warnings_add(
             warnings, "/config/ca_file",
             "has no effect, because mqtt:// sends password and message unencrypted; for TLS, write mqtts://");
@@ -94,7 +95,7 @@ static bool names_interpreter(const char *line)
 
 void config_warn_interpreter(const cJSON *config, struct job_warnings *warnings)
 {
-    const cJSON *command = cJSON_GetObjectItemCaseSensitive(config, "command");
+    const cJSON *command = json_get(config, "command");
     if (!cJSON_IsString(command))
         return;
     const char *at = command->valuestring;

@@ -6,6 +6,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "lib/base/json_get.h"
 #include "node/job/scope.h"
 #include "lib/base/jobs/job_file.h"
 #include "lib/base/json_members.h"
@@ -274,7 +275,7 @@ static void refuse_item(const struct reading *r, int index, const char *member, 
 /* 0: it was refused. */
 static uint8_t read_on(const struct reading *r, const cJSON *item, int index)
 {
-    const cJSON *on = cJSON_GetObjectItemCaseSensitive(item, "on"), *member;
+    const cJSON *on = json_get(item, "on"), *member;
     cJSON_ArrayForEach(member, item)
         if (cJSON_IsObject(item) && strcmp(member->string, "job") != 0 && strcmp(member->string, "on") != 0) {
             refuse_item(r, index, "", "unknown field \"%.60s\"; there are \"job\" and \"on\"", member->string);
@@ -291,7 +292,7 @@ static uint8_t read_on(const struct reading *r, const cJSON *item, int index)
 
 static void read_item(struct reading *r, const cJSON *item, int index)
 {
-    const cJSON *job = cJSON_IsObject(item) ? cJSON_GetObjectItemCaseSensitive(item, "job") : item;
+    const cJSON *job = cJSON_IsObject(item) ? json_get(item, "job") : item;
     struct parent parent = {.on = read_on(r, item, index), .index = index};
     struct job_row row;
     struct error err;

@@ -4,6 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "lib/base/json_get.h"
 #include "lib/base/lookalike.h"
 #include "lib/base/names.h"
 #include "lib/base/scalar.h"
@@ -133,10 +134,9 @@ static void read_identity(struct parsing *p)
 /* A job whose @at has passed must still accept changes of other fields. */
 static bool is_schedule_unchanged(const struct parsing *p, const struct schedule_fields *from)
 {
-    const cJSON *zone = cJSON_GetObjectItemCaseSensitive(p->stored, "timezone");
+    const cJSON *zone = json_get(p->stored, "timezone");
     return p->stored != NULL && cJSON_IsString(zone) && strcmp(zone->valuestring, from->timezone) == 0 &&
-           cJSON_Compare(cJSON_GetObjectItemCaseSensitive(p->stored, "schedule"),
-                         cJSON_GetObjectItemCaseSensitive(p->input, "schedule"), true);
+           cJSON_Compare(json_get(p->stored, "schedule"), json_get(p->input, "schedule"), true);
 }
 
 /* rules_read reports its errors. */
@@ -291,10 +291,10 @@ static void report_config(void *arg, const char *field, const char *message)
 
 static const cJSON *stored_config(const struct parsing *p, const struct plugin_component *component)
 {
-    const cJSON *executor = cJSON_GetObjectItemCaseSensitive(p->stored, "executor");
+    const cJSON *executor = json_get(p->stored, "executor");
     if (!cJSON_IsString(executor) || strcmp(executor->valuestring, component->id) != 0)
         return NULL;
-    return cJSON_GetObjectItemCaseSensitive(p->stored, "config");
+    return json_get(p->stored, "config");
 }
 
 /* A lower bound of the size of all strings as JSON. */
@@ -314,14 +314,14 @@ static size_t text_size(const cJSON *value)
 static bool adapt_texts(cJSON *job)
 {
     static const char *const texts[] = {"name", "description"}, *const maps[] = {"tags", "tags", "hosts", "for"};
-    cJSON *placement = cJSON_GetObjectItemCaseSensitive(job, "placement");
+    cJSON *placement = json_get(job, "placement");
     cJSON *value, *tag;
     bool done = true;
     for (size_t i = 0; i < sizeof texts / sizeof *texts; i++)
-        if ((value = cJSON_GetObjectItemCaseSensitive(job, texts[i])) != NULL)
+        if ((value = json_get(job, texts[i])) != NULL)
             done = done && scalar_make_text(value);
     for (size_t i = 0; i < sizeof maps / sizeof *maps; i++) {
-        value = cJSON_GetObjectItemCaseSensitive(i == 0 ? job : placement, maps[i]);
+        value = json_get(i == 0 ? job : placement, maps[i]);
         cJSON_ArrayForEach(tag, value)
             done = done && scalar_make_text(tag);
     }
@@ -381,7 +381,7 @@ static void read_executor(struct parsing *p)
     }
     if (p->form.shorthand == NULL)
         component = find_executor(p);
-    cJSON *config = cJSON_GetObjectItemCaseSensitive(p->input, "config");
+    cJSON *config = json_get(p->input, "config");
     if (config == NULL || cJSON_IsNull(config)) {
         config = make_config(p);
     } else if (!cJSON_IsObject(config)) {
@@ -664,7 +664,7 @@ static void parse(struct parsing *p)
 
 void job_document_executor(const cJSON *input, const struct plugin_registry *registry, char out[EXECUTOR_TEXT_SIZE])
 {
-    const char *name = cJSON_GetStringValue(cJSON_GetObjectItemCaseSensitive(input, "executor"));
+    const char *name = json_get_string(input, "executor");
     const cJSON *member;
     cJSON_ArrayForEach(member, input) {
         const struct plugin_component *component =

@@ -4,6 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "lib/base/json_get.h"
 #include "node/job/fields.h"
 #include "node/job/tags.h"
 #include "node/job/values.h"
@@ -14,7 +15,7 @@ static const char *const nothing[] = {NULL};
 
 bool job_has_hosts(const cJSON *document)
 {
-    const struct fields placement = {.object = cJSON_GetObjectItemCaseSensitive(document, "placement")};
+    const struct fields placement = {.object = json_get(document, "placement")};
     return field_get(&placement, "hosts") != NULL;
 }
 

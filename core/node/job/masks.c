@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "exec/attempt/params.h"
+#include "lib/base/json_get.h"
 
 /* A quote inside a JSON string is escaped, so the first match is the member itself. The keys before it in a normalised
  * document are fixed. */
@@ -53,8 +54,8 @@ static cJSON *mask_config(const struct plugin_schema *schema, cJSON *config, enu
 
 bool masks_apply(const struct plugin_registry *registry, cJSON *document, enum plugin_reader reader)
 {
-    const cJSON *executor = cJSON_GetObjectItemCaseSensitive(document, "executor");
-    const cJSON *config = cJSON_GetObjectItemCaseSensitive(document, "config");
+    const cJSON *executor = json_get(document, "executor");
+    const cJSON *config = json_get(document, "config");
     const char *id = cJSON_IsString(executor) ? executor->valuestring : "";
     if (config == NULL)
         return true;

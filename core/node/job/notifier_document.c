@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "lib/base/clock.h"
+#include "lib/base/json_get.h"
 #include "lib/base/scalar.h"
 #include "node/job/fields.h"
 #include "node/job/read_member.h"
@@ -42,7 +43,7 @@ static int64_t event_bits(const char *name)
 
 static bool is_for_pagerduty(const cJSON *config)
 {
-    const char *form = cJSON_GetStringValue(cJSON_GetObjectItemCaseSensitive(config, "form"));
+    const char *form = json_get_string(config, "form");
     return form != NULL && strcmp(form, "pagerduty") == 0;
 }
 
@@ -164,7 +165,7 @@ static bool finish(struct notifier_document *document, const char *name, enum st
                    struct field_errors *errors)
 {
     struct job_spec *spec = &document->job.spec;
-    take_tags(cJSON_GetObjectItemCaseSensitive(document->input, "tags"), &document->tells_of);
+    take_tags(json_get(document->input, "tags"), &document->tells_of);
     spec->rules.tells_of = buffer_bytes(&document->tells_of);
     memcpy(spec->name, NOTIFIER_PREFIX, sizeof NOTIFIER_PREFIX - 1);
     memcpy(spec->name + sizeof NOTIFIER_PREFIX - 1, name, strlen(name) + 1);
@@ -228,14 +229,14 @@ bool notifier_document_show(const cJSON *document, struct buffer *out)
 {
     static const char *const shown[] = {"description", "on",         "tags",   "executor", "config",
                                         "repeat",      "group_wait", "output", NULL};
-    const cJSON *name = cJSON_GetObjectItemCaseSensitive(document, "name");
+    const cJSON *name = json_get(document, "name");
     if (!cJSON_IsString(name) || strncmp(name->valuestring, NOTIFIER_PREFIX, sizeof NOTIFIER_PREFIX - 1) != 0)
         return false;
     struct json_writer w = json_writer_on(out);
     json_object_begin(&w);
     json_member_string(&w, "name", name->valuestring + sizeof NOTIFIER_PREFIX - 1);
     for (const char *const *key = shown; *key != NULL; key++) {
-        const cJSON *value = cJSON_GetObjectItemCaseSensitive(document, *key);
+        const cJSON *value = json_get(document, *key);
         if (value == NULL)
             continue;
         json_key(&w, *key);

@@ -2,6 +2,7 @@
 
 #include <string.h>
 
+#include "lib/base/json_get.h"
 #include "node/job/document.h"
 #include "node/job/fields.h"
 #include "node/job/masks.h"
@@ -13,16 +14,14 @@
  * another user. Options at the patch's top level replace or remove the old ones. */
 static void drop_replaced_options(const struct plugin_component *component, cJSON *base, const cJSON *patch)
 {
-    const cJSON *executor = cJSON_GetObjectItemCaseSensitive(base, "executor");
-    const cJSON *given =
-        cJSON_GetObjectItemCaseSensitive(patch, component->shorthand); /* it may be an object of options */
-    cJSON *config = cJSON_GetObjectItemCaseSensitive(base, "config"), *next;
+    const cJSON *executor = json_get(base, "executor");
+    const cJSON *given = json_get(patch, component->shorthand); /* it may be an object of options */
+    cJSON *config = json_get(base, "config"), *next;
     bool is_same = cJSON_IsString(executor) && strcmp(executor->valuestring, component->id) == 0;
     for (cJSON *option = config != NULL ? config->child : NULL; option != NULL; option = next) {
         next = option->next;
         if (!is_same || !plugin_schema_needs_level_2(component->schema, option->string) ||
-            cJSON_GetObjectItemCaseSensitive(patch, option->string) != NULL ||
-            cJSON_GetObjectItemCaseSensitive(given, option->string) != NULL)
+            json_get(patch, option->string) != NULL || json_get(given, option->string) != NULL)
             cJSON_Delete(cJSON_DetachItemViaPointer(config, option));
     }
 }
@@ -40,20 +39,14 @@ static void drop_replaced_executor(const struct plugin_registry *registry, cJSON
     }
 }
 
-static bool is_given(const cJSON *patch, const char *key)
-{
-    const cJSON *member = cJSON_GetObjectItemCaseSensitive(patch, key);
-    return member != NULL && !cJSON_IsNull(member);
-}
-
 /* A job has either an executor or `ping`, and the newer one wins. */
 static void drop_other_kind(const struct plugin_registry *registry, cJSON *base, const cJSON *patch)
 {
     static const char *const of_executors[] = {"executor", "config",       "placement",       "rollout", "autonomous",
                                                "locks",    "retry_policy", "skip_exit_codes", "expect"};
     const cJSON *member;
-    bool names_executor = is_given(patch, "executor");
-    if (is_given(patch, "ping"))
+    bool names_executor = json_get_given(patch, "executor") != NULL;
+    if (json_get_given(patch, "ping") != NULL)
         for (size_t i = 0; i < sizeof of_executors / sizeof *of_executors; i++)
             cJSON_DeleteItemFromObjectCaseSensitive(base, of_executors[i]);
     cJSON_ArrayForEach(member, patch)
@@ -65,13 +58,12 @@ static void drop_other_kind(const struct plugin_registry *registry, cJSON *base,
 /* A job that leaves its hosts loses what only they have. */
 static void drop_host_fields(cJSON *base, const cJSON *patch)
 {
-    const cJSON *placement = cJSON_GetObjectItemCaseSensitive(patch, "placement");
-    if (placement == NULL ||
-        (cJSON_IsObject(placement) && !cJSON_IsNull(cJSON_GetObjectItemCaseSensitive(placement, "hosts"))))
+    const cJSON *placement = json_get(patch, "placement");
+    if (placement == NULL || (cJSON_IsObject(placement) && !cJSON_IsNull(json_get(placement, "hosts"))))
         return;
     cJSON_DeleteItemFromObjectCaseSensitive(base, "rollout");
     cJSON_DeleteItemFromObjectCaseSensitive(base, "autonomous");
-    cJSON_DeleteItemFromObjectCaseSensitive(cJSON_GetObjectItemCaseSensitive(base, "placement"), "for");
+    cJSON_DeleteItemFromObjectCaseSensitive(json_get(base, "placement"), "for");
 }
 
 static bool add_depends(cJSON *base, const cJSON *depends)
@@ -83,15 +75,15 @@ static bool add_depends(cJSON *base, const cJSON *depends)
 /* `approval: true` asks for approval, and must not weaken the rules that the job has. */
 static void keep_approval(const cJSON *base, cJSON *patch)
 {
-    if (cJSON_IsTrue(cJSON_GetObjectItemCaseSensitive(patch, "approval")) && is_given(base, "approval"))
+    if (json_has_true(patch, "approval") && json_get_given(base, "approval") != NULL)
         cJSON_DeleteItemFromObjectCaseSensitive(patch, "approval");
 }
 
 /* If a new schedule comes without day_match, warn as for a new job: the stored day_match may be the default. */
 static void drop_default_day_match(cJSON *base, const cJSON *patch)
 {
-    const cJSON *present = cJSON_GetObjectItemCaseSensitive(base, "day_match");
-    if (cJSON_GetObjectItemCaseSensitive(patch, "schedule") != NULL && cJSON_IsString(present) &&
+    const cJSON *present = json_get(base, "day_match");
+    if (json_get(patch, "schedule") != NULL && cJSON_IsString(present) &&
         strcmp(present->valuestring, job_field_word("day_match", DAY_MATCH_ANY)) == 0)
         cJSON_DeleteItemFromObjectCaseSensitive(base, "day_match");
 }
@@ -99,7 +91,7 @@ static void drop_default_day_match(cJSON *base, const cJSON *patch)
 /* Options at the patch's top level belong to the executor that the patch names, or else to the job's. */
 static bool lift_options(const struct plugin_registry *registry, const char *executor, cJSON *patch)
 {
-    const cJSON *named = cJSON_GetObjectItemCaseSensitive(patch, "executor");
+    const cJSON *named = json_get(patch, "executor");
     const struct plugin_component *component =
         plugin_find(registry, CHRONOS_KIND_EXECUTOR, cJSON_IsString(named) ? named->valuestring : executor);
     const cJSON *member;
@@ -137,14 +129,13 @@ void job_patch_warn(const struct plugin_registry *registry, const struct patched
 {
     const struct plugin_component *component = plugin_find(registry, CHRONOS_KIND_EXECUTOR, job->executor);
     const char *shorthand = component != NULL ? component->shorthand : NULL;
-    const cJSON *given = shorthand != NULL ? cJSON_GetObjectItemCaseSensitive(patch, shorthand) : NULL, *option;
+    const cJSON *given = shorthand != NULL ? json_get(patch, shorthand) : NULL, *option;
     if (given == NULL || cJSON_IsNull(given))
         return;
-    cJSON_ArrayForEach(option, cJSON_GetObjectItemCaseSensitive(job->document, "config")) {
+    cJSON_ArrayForEach(option, json_get(job->document, "config")) {
         char pointer[ERROR_FIELD_SIZE] = "/config";
-        if (cJSON_GetObjectItemCaseSensitive(cJSON_GetObjectItemCaseSensitive(after, "config"), option->string) !=
-                NULL ||
-            cJSON_GetObjectItemCaseSensitive(patch, option->string) != NULL) /* null removes the option on purpose */
+        if (json_get(json_get(after, "config"), option->string) != NULL ||
+            json_get(patch, option->string) != NULL) /* null removes the option on purpose */
             continue;
         pointer_append(pointer, sizeof pointer, option->string);
         job_warnings_add(warnings, pointer,

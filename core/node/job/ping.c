@@ -4,6 +4,7 @@
 #include <string.h>
 #include <strings.h>
 
+#include "lib/base/json_get.h"
 #include "node/job/fields.h"
 
 enum { PING_GRACE_MS = 5 * 60 * 1000, PING_KEY_MIN = 20 };
@@ -84,20 +85,13 @@ void ping_read(const struct fields *document, const struct job_defaults *default
     json_object_end(out);
 }
 
-static bool has_value(const cJSON *object, const char *key)
-{
-    const cJSON *member = cJSON_GetObjectItemCaseSensitive(object, key);
-    return member != NULL && !cJSON_IsNull(member);
-}
-
 void ping_drop_replaced(cJSON *base, const cJSON *patch)
 {
-    cJSON *ping = cJSON_GetObjectItemCaseSensitive(base, "ping");
-    const cJSON *schedule = cJSON_GetObjectItemCaseSensitive(base, "schedule");
-    if (has_value(cJSON_GetObjectItemCaseSensitive(patch, "ping"), "every"))
+    cJSON *ping = json_get(base, "ping");
+    const cJSON *schedule = json_get(base, "schedule");
+    if (has_value(json_get(patch, "ping"), "every"))
         cJSON_DeleteItemFromObjectCaseSensitive(base, "schedule");
-    else if (has_value(patch, "schedule") &&
-             !cJSON_Compare(schedule, cJSON_GetObjectItemCaseSensitive(patch, "schedule"), true))
+    else if (json_get_given(patch, "schedule") != NULL && !cJSON_Compare(schedule, json_get(patch, "schedule"), true))
         cJSON_DeleteItemFromObjectCaseSensitive(ping, "every");
 }
 
@@ -152,9 +146,8 @@ void ping_key_find(const struct state *state, uint32_t agreed_level, const struc
 void ping_warn_of_move(const struct teams *teams, const cJSON *stored, const struct team *team,
                        struct job_warnings *warnings)
 {
-    const char *name = cJSON_GetStringValue(cJSON_GetObjectItemCaseSensitive(stored, "name"));
-    const struct team *before =
-        teams_find(teams, name != NULL ? name : "", cJSON_GetObjectItemCaseSensitive(stored, "tags"));
+    const char *name = json_get_string(stored, "name");
+    const struct team *before = teams_find(teams, name != NULL ? name : "", json_get(stored, "tags"));
     if (before != NULL && before != team)
         job_warnings_add(warnings, "/ping_url",
                          "stays the same, and the team \"%s\" knows it; chronosctl job renew-ping-url replaces it",

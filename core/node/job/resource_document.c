@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "lib/base/clock.h"
+#include "lib/base/json_get.h"
 #include "lib/base/scalar.h"
 #include "lib/schedule/calendar.h"
 #include "node/job/document.h"
@@ -129,7 +130,7 @@ bool lock_document(cJSON *input, const char *name, struct buffer *out, struct fi
 {
     static const char *const known[] = {"capacity", "tags", NULL};
     const struct fields fields = {.object = input, .prefix = "", .errors = errors};
-    cJSON *capacity = cJSON_GetObjectItemCaseSensitive(input, "capacity");
+    cJSON *capacity = json_get(input, "capacity");
     double number = 1;
     resource_check_name(&fields, name);
     check_known(&fields, known);
@@ -218,7 +219,7 @@ bool pause_document(cJSON *input, const char *id, int64_t now_ms, struct buffer 
     cJSON *tag;
     struct json_writer w = json_writer_on(out);
     check_known(&fields, known);
-    cJSON_ArrayForEach(tag, cJSON_GetObjectItemCaseSensitive(input, "tags"))
+    cJSON_ArrayForEach(tag, json_get(input, "tags"))
         if (!scalar_make_text(tag)) /* a tag such as 2024, which is a number in JSON */
             field_errors_add(errors, "", "out of memory");
     json_object_begin(&w);

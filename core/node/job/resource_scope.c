@@ -3,9 +3,11 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "lib/base/json_get.h"
+
 const cJSON *resource_tags(const cJSON *document)
 {
-    const cJSON *tags = cJSON_GetObjectItemCaseSensitive(document, "tags");
+    const cJSON *tags = json_get(document, "tags");
     return cJSON_IsObject(tags) && tags->child != NULL ? tags : NULL;
 }
 
@@ -38,7 +40,7 @@ bool tags_include(const cJSON *of_job, const cJSON *of_resource)
 {
     const cJSON *tag;
     cJSON_ArrayForEach(tag, of_resource)
-        if (!cJSON_Compare(tag, cJSON_GetObjectItemCaseSensitive(of_job, tag->string), true))
+        if (!cJSON_Compare(tag, json_get(of_job, tag->string), true))
             return false;
     return true;
 }

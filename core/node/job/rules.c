@@ -4,6 +4,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "lib/base/json_get.h"
 #include "node/job/dependencies.h"
 #include "node/job/fields.h"
 #include "node/job/uses.h"
@@ -128,7 +129,7 @@ static void refuse_common(const struct reading *r)
 
 static const cJSON *get_value(const cJSON *object, const char *key)
 {
-    const cJSON *value = cJSON_GetObjectItemCaseSensitive(object, key);
+    const cJSON *value = json_get(object, key);
     if (cJSON_IsArray(value) && cJSON_GetArraySize(value) == 1)
         value = value->child; /* a name may stand without a list */
     return cJSON_IsNull(value) ? NULL : value;

@@ -3,6 +3,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "lib/base/json_get.h"
 #include "node/job/document.h"
 
 enum { KEY_SIZE = 32, LINT_MAX = 16, SENTENCE_MAX = 4 * JOB_SCHEDULE_TEXT_MAX };
@@ -30,7 +31,7 @@ static const char *canonical_text(const struct fields *fields, cJSON *value)
 
 static void read_schedule_texts(const struct fields *fields, struct schedule_fields *ret)
 {
-    cJSON *value = cJSON_GetObjectItemCaseSensitive(fields->object, "schedule"), *member;
+    cJSON *value = json_get(fields->object, "schedule"), *member;
     value = cJSON_IsNull(value) ? NULL : value;
     if (value == NULL && field_get(fields, "depends_on") != NULL) {
         ret->texts[ret->count++] = "@manually"; /* a job after others needs no times of its own */

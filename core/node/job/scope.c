@@ -2,6 +2,7 @@
 
 #include <string.h>
 
+#include "lib/base/json_get.h"
 #include "node/job/notifier_scope.h"
 #include "state/jobs/selection.h"
 
@@ -30,17 +31,11 @@ bool scope_has_run(struct state_view *view, const struct id *execution, const st
            scope_has_job(view, ended.serial, scope);
 }
 
-static const char *text_of(const cJSON *object, const char *key)
-{
-    const cJSON *value = cJSON_GetObjectItemCaseSensitive(object, key);
-    return cJSON_IsString(value) ? value->valuestring : NULL;
-}
-
 bool scope_has_document(const struct scope *scope, const cJSON *document)
 {
-    const char *name = text_of(document, "name");
-    return scope_is_all(scope) || (name != NULL && !job_name_is_hidden(name) &&
-                                   scope_matches(scope, name, cJSON_GetObjectItemCaseSensitive(document, "tags")));
+    const char *name = json_get_string(document, "name");
+    return scope_is_all(scope) ||
+           (name != NULL && !job_name_is_hidden(name) && scope_matches(scope, name, json_get(document, "tags")));
 }
 
 enum status scope_lookup(struct state_view *view, struct bytes text, const struct scope *scope, struct id *ret,

@@ -2,6 +2,7 @@
 
 #include <string.h>
 
+#include "lib/base/json_get.h"
 #include "lib/base/scalar.h"
 
 struct expanding {
@@ -24,7 +25,7 @@ static bool is_one_of(const char *text, const char *const *words)
 /* NULL: "config" is not an object, or out of memory. */
 static cJSON *open_config(cJSON *job)
 {
-    cJSON *config = cJSON_GetObjectItemCaseSensitive(job, "config");
+    cJSON *config = json_get(job, "config");
     if (cJSON_IsNull(config)) {
         cJSON_DeleteItemFromObjectCaseSensitive(job, "config");
         config = NULL;
@@ -47,7 +48,7 @@ static bool append_value(struct expanding *e, cJSON *to, const char *name, cJSON
 static bool join_group(struct expanding *e, cJSON *present, cJSON *group)
 {
     for (const cJSON *member = group->child; member != NULL; member = member->next)
-        if (cJSON_GetObjectItemCaseSensitive(present, member->string) != NULL)
+        if (json_get(present, member->string) != NULL)
             return false;
     while (group->child != NULL) {
         cJSON *member = cJSON_DetachItemViaPointer(group, group->child);
@@ -60,7 +61,7 @@ static bool join_group(struct expanding *e, cJSON *present, cJSON *group)
 /* Moves the value into "config" under the option's name. False: the option is there already, or out of memory. */
 static bool move_value(struct expanding *e, cJSON *parent, cJSON *member, const char *option)
 {
-    cJSON *present = cJSON_GetObjectItemCaseSensitive(e->config, option);
+    cJSON *present = json_get(e->config, option);
     if (cJSON_IsObject(present) && cJSON_IsObject(member) &&
         plugin_schema_has_job_group(e->component->schema, option) && join_group(e, present, member)) {
         cJSON_Delete(cJSON_DetachItemViaPointer(parent, member));
@@ -76,7 +77,7 @@ static bool move_value(struct expanding *e, cJSON *parent, cJSON *member, const 
 
 static void expand_shorthand(struct expanding *e, const struct plugin_component *component)
 {
-    cJSON *value = cJSON_GetObjectItemCaseSensitive(e->job, component->shorthand), *next;
+    cJSON *value = json_get(e->job, component->shorthand), *next;
     const char *option = plugin_schema_first_job_option(component->schema);
     if (!scalar_make_text(value)) {
         e->no_memory = true;
@@ -191,7 +192,7 @@ bool job_short_expand(cJSON *job, const struct plugin_registry *registry, const 
     e.component = ret->component;
     e.config = open_config(job);
     if (e.config == NULL) /* not an object: the later check reports it */
-        return cJSON_GetObjectItemCaseSensitive(job, "config") != NULL;
+        return json_get(job, "config") != NULL;
     if (by_shorthand != NULL)
         expand_shorthand(&e, by_shorthand);
     expand_options(&e, ret->component, own);
@@ -213,7 +214,7 @@ bool job_short_lift(cJSON *patch, const struct plugin_component *component, cons
         return true;
     e.config = open_config(patch);
     if (e.config == NULL)
-        return cJSON_GetObjectItemCaseSensitive(patch, "config") != NULL;
+        return json_get(patch, "config") != NULL;
     expand_options(&e, component, own);
     return !e.no_memory;
 }

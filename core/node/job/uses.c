@@ -2,6 +2,7 @@
 
 #include <string.h>
 
+#include "lib/base/json_get.h"
 #include "node/job/notifier_scope.h"
 #include "node/job/resource_scope.h"
 #include "state/jobs/selection.h"
@@ -45,7 +46,7 @@ static enum status read_document(struct state_view *view, enum resource_kind kin
 static bool named_before(const struct job_user *user, const char *list, const char *name)
 {
     const cJSON *item;
-    cJSON_ArrayForEach(item, cJSON_GetObjectItemCaseSensitive(user->stored, list))
+    cJSON_ArrayForEach(item, json_get(user->stored, list))
         if (cJSON_IsString(item) && strcmp(item->valuestring, name) == 0)
             return true;
     return false;

@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "lib/base/clock.h"
+#include "lib/base/json_get.h"
 #include "lib/base/limits.h"
 #include "node/runner/values.h"
 #include "node/runner/variables.h"
@@ -61,7 +62,7 @@ static void insert(struct job_cache *cache, struct job *job)
 
 static int64_t read_timeout(const cJSON *document, const struct job_spec *spec)
 {
-    const cJSON *timeout = cJSON_GetObjectItemCaseSensitive(document, "timeout");
+    const cJSON *timeout = json_get(document, "timeout");
     struct error ignored; /* valid since the job was saved; if it is missing, the job's default applies */
     int64_t ms;
     if (cJSON_IsString(timeout) &&
@@ -72,14 +73,14 @@ static int64_t read_timeout(const cJSON *document, const struct job_spec *spec)
 
 static bool read_outlives_lease(const cJSON *document)
 {
-    const cJSON *policy = cJSON_GetObjectItemCaseSensitive(document, "on_lease_loss");
+    const cJSON *policy = json_get(document, "on_lease_loss");
     return cJSON_IsString(policy) && strcmp(policy->valuestring, JOB_LEASE_LOSS_CONTINUE) == 0;
 }
 
 static uint32_t read_max_attempts(const cJSON *document, const struct job_spec *spec)
 {
-    const cJSON *policy = cJSON_GetObjectItemCaseSensitive(document, "retry_policy");
-    const cJSON *most = cJSON_GetObjectItemCaseSensitive(policy, "max_attempts");
+    const cJSON *policy = json_get(document, "retry_policy");
+    const cJSON *most = json_get(policy, "max_attempts");
     if (cJSON_IsNumber(most) && most->valuedouble >= 1 && most->valuedouble <= ATTEMPTS_MAX)
         return (uint32_t)most->valuedouble;
     return spec->retry.max_attempts > 0 ? spec->retry.max_attempts : 1;
@@ -106,7 +107,7 @@ static enum status read_document(struct job *job, struct bytes text, const struc
     enum status status = json_parse(text.data, text.size, &job->document, err);
     if (status != STATUS_OK)
         return status == STATUS_NO_MEMORY ? status : error_set(err, STATUS_CORRUPT, "the job's document is not JSON");
-    const cJSON *executor = cJSON_GetObjectItemCaseSensitive(job->document, "executor");
+    const cJSON *executor = json_get(job->document, "executor");
     if (!cJSON_IsString(executor) || strlen(executor->valuestring) >= sizeof job->executor)
         return error_set(err, STATUS_CORRUPT, "the job's document names no executor");
     memcpy(job->executor, executor->valuestring, strlen(executor->valuestring) + 1);

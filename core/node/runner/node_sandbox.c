@@ -7,6 +7,7 @@
 #include <unistd.h>
 
 #include "lib/base/file.h"
+#include "lib/base/json_get.h"
 #include "lib/sandbox/command_uses.h"
 #include "node/runner/runner_internal.h"
 
@@ -20,11 +21,6 @@ struct node_sandbox {
     cJSON *homes;    /* of its allowed_users, by the name in that list */
     char *jobs_user; /* of a job that names none; NULL: not known */
 };
-
-static const char *text_of(const cJSON *object, const char *name)
-{
-    return cJSON_GetStringValue(cJSON_GetObjectItemCaseSensitive(object, name));
-}
 
 static void read_mounts(struct node_sandbox *node)
 {
@@ -52,7 +48,7 @@ static void read_homes(struct node_sandbox *node, const cJSON *options)
 {
     const cJSON *user;
     node->homes = cJSON_CreateObject();
-    cJSON_ArrayForEach(user, cJSON_GetObjectItemCaseSensitive(options, "allowed_users")) {
+    cJSON_ArrayForEach(user, json_get(options, "allowed_users")) {
         struct passwd entry, *found = NULL;
         char memory[4096];
         if (cJSON_IsString(user) && getpwnam_r(user->valuestring, &entry, memory, sizeof memory, &found) == 0 &&
@@ -93,7 +89,7 @@ struct node_sandbox *node_sandbox_new(const struct runner_config *config)
         return NULL;
     }
     const cJSON *options = config->executor_options != NULL ? config->executor_options[at] : NULL;
-    node->defaults = cJSON_Duplicate(cJSON_GetObjectItemCaseSensitive(options, "defaults"), true);
+    node->defaults = cJSON_Duplicate(json_get(options, "defaults"), true);
     read_homes(node, options);
     node->jobs_user = read_jobs_user();
     return node;
@@ -123,7 +119,8 @@ static bool has_tags(const struct runner_config *config, const struct job_spec *
 
 static const char *option_of(const struct node_sandbox *node, const cJSON *config, const char *name)
 {
-    return text_of(config, name) != NULL ? text_of(config, name) : text_of(node->defaults, name);
+    return json_get_string(config, name) != NULL ? json_get_string(config, name)
+                                                 : json_get_string(node->defaults, name);
 }
 
 static const char *user_of(const struct node_sandbox *node, const cJSON *config)
@@ -141,8 +138,8 @@ const struct sandbox *runner_find_obstacles(const struct runner *runner, const s
     if (sandbox == NULL || !has_tags(&runner->config, spec))
         return NULL;
     const char *user = option_of(node, config, "user"), *cwd = option_of(node, config, "cwd");
-    const char *home = user != NULL ? text_of(node->homes, user) : NULL;
-    const cJSON *env = cJSON_GetObjectItemCaseSensitive(config, "env"), *variable;
+    const char *home = user != NULL ? json_get_string(node->homes, user) : NULL;
+    const cJSON *env = json_get(config, "env"), *variable;
     if (cwd == NULL)
         cwd = home;
     else if (strstr(cwd, "${") != NULL) /* a reference, which only the run resolves */
@@ -151,7 +148,8 @@ const struct sandbox *runner_find_obstacles(const struct runner *runner, const s
     buffer_init(&command, JOB_DOCUMENT_MAX);
     command_of_config(config, &command);
     if (command.size > 0)
-        obstacles_in_command(sandbox, command.data, text_of(env, "HOME") != NULL ? text_of(env, "HOME") : home, cwd,
+        obstacles_in_command(sandbox, command.data,
+                             json_get_string(env, "HOME") != NULL ? json_get_string(env, "HOME") : home, cwd,
                              obstacles);
     buffer_deinit(&command);
     cJSON_ArrayForEach(variable, env)
@@ -181,8 +179,8 @@ cJSON *node_sandbox_command(const cJSON *config)
     buffer_init(&text, JOB_DOCUMENT_MAX);
     command_of_config(config, &text);
     const char *const members[][2] = {{"command", text.size > 0 ? text.data : NULL},
-                                      {"user", text_of(config, "user")},
-                                      {"cwd", text_of(config, "cwd")}};
+                                      {"user", json_get_string(config, "user")},
+                                      {"cwd", json_get_string(config, "cwd")}};
     for (size_t i = 0; kept != NULL && i < sizeof members / sizeof *members; i++) {
         if (members[i][1] != NULL && cJSON_AddStringToObject(kept, members[i][0], members[i][1]) == NULL) {
             cJSON_Delete(kept);
@@ -207,7 +205,7 @@ static void conceal(const struct sandbox *sandbox, const char *command, const ch
 static void find_folder(const struct sandbox *sandbox, const cJSON *command, struct obstacle *read_only)
 {
     struct obstacles written = {0};
-    const char *text = text_of(command, "command"), *cwd = text_of(command, "cwd");
+    const char *text = json_get_string(command, "command"), *cwd = json_get_string(command, "cwd");
     if (!read_only->is_found || read_only->folder[0] != '\0' || text == NULL)
         return;
     obstacles_in_command(sandbox, text, NULL, cwd != NULL && strstr(cwd, "${") == NULL ? cwd : NULL, &written);
@@ -243,7 +241,7 @@ void node_sandbox_explain(struct node_sandbox *node, const cJSON *command, struc
     obstacles_in_output(sandbox, (struct bytes){error, strlen(error)}, &obstacles);
     if (output.size > 0)
         obstacles_in_output(sandbox, last_lines(output), &obstacles);
-    conceal(sandbox, text_of(command, "command"), error, &obstacles);
+    conceal(sandbox, json_get_string(command, "command"), error, &obstacles);
     find_folder(sandbox, command, read_only);
     buffer_init(&text, 8 * ERROR_TEXT_SIZE);
     read_only->user = user;

@@ -2,6 +2,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "lib/base/json_get.h"
 #include "node/runner/runner_internal.h"
 
 void runner_teams_change(struct runner *runner, struct bytes change)
@@ -43,8 +44,8 @@ static enum status find_team(struct runner *runner, const struct job *job, const
 
 static bool has_user(const cJSON *config, const cJSON *overrides)
 {
-    const cJSON *user = cJSON_GetObjectItemCaseSensitive(overrides, "user");
-    return cJSON_IsString(user != NULL ? user : cJSON_GetObjectItemCaseSensitive(config, "user"));
+    const cJSON *user = json_get(overrides, "user");
+    return cJSON_IsString(user != NULL ? user : json_get(config, "user"));
 }
 
 static enum status replace_overrides(struct attempt *attempt, const cJSON *overrides, struct error *err)

@@ -3,6 +3,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "lib/base/json_get.h"
 #include "node/runner/runner_internal.h"
 #include "node/runner/variables.h"
 
@@ -16,7 +17,7 @@ static enum status make_job(const struct trial *trial, struct job **ret, struct 
     job->timeout_ms = trial->timeout_ms;
     job->max_attempts = 1;
     enum status status = json_parse(trial->document.data, trial->document.size, &job->document, err);
-    const char *executor = cJSON_GetStringValue(cJSON_GetObjectItemCaseSensitive(job->document, "executor"));
+    const char *executor = json_get_string(job->document, "executor");
     if (status == STATUS_OK && (executor == NULL || strlen(executor) >= sizeof job->executor))
         status = error_set(err, STATUS_MISUSE, "the document names no executor");
     if (status != STATUS_OK) {
@@ -24,7 +25,7 @@ static enum status make_job(const struct trial *trial, struct job **ret, struct 
         return status;
     }
     memcpy(job->executor, executor, strlen(executor) + 1);
-    job->config = cJSON_GetObjectItemCaseSensitive(job->document, "config");
+    job->config = json_get(job->document, "config");
     buffer_init(&job->variables, JOB_DOCUMENT_MAX);
     status = variables_find(trial->document, &job->variables, err);
     if (status != STATUS_OK)

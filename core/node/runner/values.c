@@ -6,6 +6,7 @@
 #include "exec/attempt/params.h"
 #include "exec/attempt/run_values.h"
 #include "lib/base/codec.h"
+#include "lib/base/json_get.h"
 #include "lib/base/map.h"
 #include "lib/options/value_places.h"
 #include "state/rounds/read.h"
@@ -16,17 +17,17 @@
 
 enum status values_read_job(struct job *job, struct bytes document, struct error *err)
 {
-    const cJSON *params = cJSON_GetObjectItemCaseSensitive(job->document, "params"), *item;
+    const cJSON *params = json_get(job->document, "params"), *item;
     buffer_init(&job->outputs, RUN_VALUES_MAX);
     buffer_init(&job->skip_exit_codes, RUN_VALUES_MAX);
-    cJSON_ArrayForEach(item, cJSON_GetObjectItemCaseSensitive(job->document, "outputs"))
+    cJSON_ArrayForEach(item, json_get(job->document, "outputs"))
         if (cJSON_IsString(item))
             values_add(&job->outputs, item->string != NULL ? item->string : item->valuestring, VALUE_TEXT,
                        item->string != NULL ? item->valuestring : "");
-    cJSON_ArrayForEach(item, cJSON_GetObjectItemCaseSensitive(job->document, "skip_exit_codes"))
+    cJSON_ArrayForEach(item, json_get(job->document, "skip_exit_codes"))
         put_u8(&job->skip_exit_codes, (uint8_t)item->valueint);
     buffer_init(&job->expect, RUN_VALUES_MAX);
-    expectation_encode(cJSON_GetObjectItemCaseSensitive(job->document, "expect"), &job->expect);
+    expectation_encode(json_get(job->document, "expect"), &job->expect);
     job->has_references = value_reference_is_in(document);
     if (job->outputs.failed != STATUS_OK || job->skip_exit_codes.failed != STATUS_OK || job->expect.failed != STATUS_OK)
         return error_no_memory(err);

@@ -4,6 +4,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "lib/base/json_get.h"
 #include "node/views/host_runs.h"
 #include "node/views/quarantine.h"
 #include "lib/base/clock.h"
@@ -79,15 +80,9 @@ static void say_restore(const struct explain_context *e, const struct past_resto
 
 /* --- runs --- */
 
-static const char *text_of(const cJSON *object, const char *key)
-{
-    const cJSON *value = cJSON_GetObjectItemCaseSensitive(object, key);
-    return cJSON_IsString(value) ? value->valuestring : NULL;
-}
-
 static int64_t time_of(const cJSON *object, const char *key, int64_t fallback_ms)
 {
-    const char *text = text_of(object, key);
+    const char *text = json_get_string(object, key);
     struct error ignored;
     int64_t ms;
     return text != NULL && time_parse(text, strlen(text), &ms, &ignored) == STATUS_OK ? ms : fallback_ms;
@@ -105,10 +100,10 @@ static enum status say_restore_of_run(const struct explain_context *e, const cJS
 /* "It ran on chronos-1 and failed: the process exited with code 3" */
 static void say_end(struct verdict *verdict, const struct found_run *run, const cJSON *execution)
 {
-    const char *error = text_of(execution, "error");
+    const char *error = json_get_string(execution, "error");
     const char *node = cJSON_HasObjectItem(execution, "hosts")
                            ? "its hosts"
-                           : text_of(execution, cJSON_HasObjectItem(execution, "host") ? "host" : "node_id");
+                           : json_get_string(execution, cJSON_HasObjectItem(execution, "host") ? "host" : "node_id");
     const char *end = run->status == RUN_SUCCESS     ? "succeeded"
                       : run->status == RUN_FAILED    ? "failed"
                       : run->status == RUN_TIMEOUT   ? "took too long"
@@ -121,8 +116,8 @@ static void say_end(struct verdict *verdict, const struct found_run *run, const 
     else
         verdict_say(verdict, "It ran on %s and %s%s%s.", node != NULL ? node : "a node", end, error != NULL ? ": " : "",
                     error != NULL ? error : "");
-    if (run->status != RUN_RUNNING && text_of(execution, "cause") != NULL)
-        verdict_say(verdict, "The cause is %s.", text_of(execution, "cause"));
+    if (run->status != RUN_RUNNING && json_get_string(execution, "cause") != NULL)
+        verdict_say(verdict, "The cause is %s.", json_get_string(execution, "cause"));
     if (run->trigger == TRIGGER_MANUAL)
         verdict_say(verdict, "Somebody started it.");
     if (run->trigger == TRIGGER_CATCHUP)
@@ -148,7 +143,7 @@ static void say_hosts(struct verdict *verdict, const cJSON *hosts)
 {
     const char *separator = " Hosts: ";
     for (int i = 0; i < HOST_CLASS_COUNT; i++) {
-        const cJSON *count = cJSON_GetObjectItemCaseSensitive(hosts, host_class_names[i]);
+        const cJSON *count = json_get(hosts, host_class_names[i]);
         if (!cJSON_IsNumber(count) || count->valueint == 0)
             continue;
         buffer_appendf(&verdict->detail, "%s%d %s", separator, count->valueint, host_class_names[i]);
@@ -215,8 +210,8 @@ static enum status explain_whole(struct explain_context *e, const struct found_r
     buffer_deinit(&text);
     if (status != STATUS_OK)
         return status;
-    enum reason reason = reason_parse(text_of(execution, "reason"));
-    bool has_started = text_of(execution, "started_at") != NULL;
+    enum reason reason = reason_parse(json_get_string(execution, "reason"));
+    bool has_started = json_get_string(execution, "started_at") != NULL;
     if (run->status == RUN_PENDING) {
         verdict_judge_reason(verdict, EXPLAIN_WAITING, reason);
         if (reason == REASON_NONE)
@@ -226,7 +221,7 @@ static enum status explain_whole(struct explain_context *e, const struct found_r
             quarantine_explain_executor(e->timetable.view, e->timetable.spec.executor, &verdict->detail);
     } else if (run->status == RUN_SKIPPED || !has_started) {
         verdict_judge_reason(verdict, EXPLAIN_SKIPPED, reason);
-        const char *error = text_of(execution, "error");
+        const char *error = json_get_string(execution, "error");
         if (reason == REASON_PARENT && error != NULL)
             verdict_say(verdict, "It was skipped, because %s.", error);
         if (reason == REASON_NONE && error != NULL)
@@ -237,9 +232,9 @@ static enum status explain_whole(struct explain_context *e, const struct found_r
         if (reason != REASON_NONE)
             verdict_judge_reason(verdict, EXPLAIN_RAN, reason);
     }
-    if (text_of(execution, "waiting_for") != NULL)
-        verdict_say(verdict, "It waits: %s.", text_of(execution, "waiting_for"));
-    say_hosts(verdict, cJSON_GetObjectItemCaseSensitive(execution, "hosts"));
+    if (json_get_string(execution, "waiting_for") != NULL)
+        verdict_say(verdict, "It waits: %s.", json_get_string(execution, "waiting_for"));
+    say_hosts(verdict, json_get(execution, "hosts"));
     if (reason == REASON_RESTORED)
         status = say_restore_of_run(e, execution, verdict);
     if (reason_is_team(reason))
@@ -306,20 +301,19 @@ struct pause_search {
 
 static bool covers(const cJSON *pause, const struct pause_search *search)
 {
-    const cJSON *jobs = cJSON_GetObjectItemCaseSensitive(pause, "jobs"), *item;
-    const cJSON *tags = cJSON_GetObjectItemCaseSensitive(pause, "tags");
-    const cJSON *own = cJSON_GetObjectItemCaseSensitive(search->era->document, "tags");
+    const cJSON *jobs = json_get(pause, "jobs"), *item;
+    const cJSON *tags = json_get(pause, "tags");
+    const cJSON *own = json_get(search->era->document, "tags");
     bool is_named = cJSON_GetArraySize(jobs) == 0;
     cJSON_ArrayForEach(item, jobs)
         is_named = is_named || (cJSON_IsString(item) && strcmp(item->valuestring, search->job) == 0);
     cJSON_ArrayForEach(item, tags) {
-        const char *value = text_of(own, item->string);
+        const char *value = json_get_string(own, item->string);
         if (value == NULL || !cJSON_IsString(item) || strcmp(value, item->valuestring) != 0)
             return false;
     }
     struct scope scope;
-    return is_named && scope_read(cJSON_GetObjectItemCaseSensitive(pause, "owner"), &scope) &&
-           scope_matches(&scope, search->job, own);
+    return is_named && scope_read(json_get(pause, "owner"), &scope) && scope_matches(&scope, search->job, own);
 }
 
 static bool look_at_pause(void *arg, struct bytes key, struct bytes bytes)
@@ -337,7 +331,7 @@ static bool look_at_pause(void *arg, struct bytes key, struct bytes bytes)
         return true;
     search->is_paused = search->at_ms >= time_of(pause, "from", row.created_ms) &&
                         search->at_ms < time_of(pause, "until", INT64_MAX) && covers(pause, search);
-    const char *reason = text_of(pause, "reason");
+    const char *reason = json_get_string(pause, "reason");
     if (search->is_paused && reason != NULL)
         (void)snprintf(search->reason, sizeof search->reason, "%s", reason);
     cJSON_Delete(pause);
@@ -482,7 +476,7 @@ static bool say_absence(struct explain_context *e, struct era *era, int64_t at_m
     } else if (era->end_ms > 0 && at_ms >= era->end_ms) {
         verdict_judge(verdict, EXPLAIN_NOT_A_DUE_TIME, not_due_name(NOT_DUE_END_AT));
         verdict_say(verdict, "The job ended at %s (end_at).", verdict_when(e, era->end_ms, text));
-    } else if (cJSON_GetObjectItemCaseSensitive(cJSON_GetObjectItemCaseSensitive(era->document, "ping"), "every")) {
+    } else if (json_get(json_get(era->document, "ping"), "every")) {
         verdict_judge(verdict, EXPLAIN_NOT_A_DUE_TIME, not_due_name(NOT_DUE_SCHEDULE));
         verdict_say(verdict,
                     "The history has no run for this time. The job is due when no ping has come for ping.every.");

@@ -6,6 +6,7 @@
 #include "lib/base/array.h"
 #include "lib/base/clock.h"
 #include "lib/base/codec.h"
+#include "lib/base/json_get.h"
 #include "node/job/schedule.h"
 
 enum { SERIAL_SIZE = 8, VERSION_KEY_SIZE = SERIAL_SIZE + 4 };
@@ -113,12 +114,8 @@ struct era *timetable_era(struct timetable *timetable, int64_t at_ms)
 
 static int64_t time_of(const cJSON *document, const char *key)
 {
-    const cJSON *value = cJSON_GetObjectItemCaseSensitive(document, key);
-    struct error ignored;
     int64_t ms;
-    bool is_time =
-        cJSON_IsString(value) && time_parse(value->valuestring, strlen(value->valuestring), &ms, &ignored) == STATUS_OK;
-    return is_time ? ms : 0;
+    return json_get_time(document, key, &ms) ? ms : 0;
 }
 
 enum status era_compile(struct timetable *timetable, struct era *era, struct error *err)
@@ -223,7 +220,7 @@ static bool take_calendar(void *arg, struct bytes key, struct bytes bytes)
     sought->status = resource_row_decode(bytes, &row, sought->err);
     if (sought->status == STATUS_OK)
         sought->status = json_parse(row.document.data, row.document.size, &document, sought->err);
-    const cJSON *name = cJSON_GetObjectItemCaseSensitive(document, "timezone");
+    const cJSON *name = json_get(document, "timezone");
     if (sought->status == STATUS_OK && cJSON_IsString(name))
         sought->status = zone_table_get(sought->timetable->zones, name->valuestring, &zone, sought->err);
     if (sought->status == STATUS_OK)
@@ -237,7 +234,7 @@ static enum status add_calendars(struct timetable *timetable, const struct era *
                                  struct era_calendars *calendars, uint32_t *count, struct error *err)
 {
     const cJSON *name;
-    cJSON_ArrayForEach(name, cJSON_GetObjectItemCaseSensitive(era->document, key)) {
+    cJSON_ArrayForEach(name, json_get(era->document, key)) {
         uint32_t at = calendars->rules.exclude_count + calendars->rules.only_count;
         if (!cJSON_IsString(name) || strlen(name->valuestring) > JOB_NAME_MAX || at == ERA_CALENDARS_MAX)
             continue;

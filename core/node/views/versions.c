@@ -3,6 +3,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "lib/base/json_get.h"
 #include "node/job/masks.h"
 #include "node/job/read_member.h"
 #include "node/job/references.h"
@@ -43,10 +44,8 @@ struct place {
 
 static struct place place_in(const struct place *place, const char *name)
 {
-    return (struct place){cJSON_GetObjectItemCaseSensitive(place->before, name),
-                          cJSON_GetObjectItemCaseSensitive(place->after, name),
-                          cJSON_GetObjectItemCaseSensitive(place->before_shown, name),
-                          cJSON_GetObjectItemCaseSensitive(place->after_shown, name)};
+    return (struct place){json_get(place->before, name), json_get(place->after, name),
+                          json_get(place->before_shown, name), json_get(place->after_shown, name)};
 }
 
 static void write_side(struct json_writer *w, const char *key, const cJSON *value)

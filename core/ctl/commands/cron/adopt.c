@@ -7,6 +7,7 @@
 #include "ctl/commands/cron/cron.h"
 #include "ctl/commands/host/host.h"
 #include "ctl/terminal/show.h"
+#include "lib/base/json_get.h"
 
 enum { LEFT_SHOWN_MAX = 5, REASONS_MAX = 64 };
 
@@ -18,18 +19,18 @@ struct tally {
 
 static bool is_ordered(const cJSON *group)
 {
-    return member_is(group, "status", "adoptable") || member_is(group, "status", "failed") ||
-           member_is(group, "status", "stood_down");
+    return json_has_string(group, "status", "adoptable") || json_has_string(group, "status", "failed") ||
+           json_has_string(group, "status", "stood_down");
 }
 
 static bool is_awaited(const cJSON *group)
 {
-    return is_ordered(group) || member_is(group, "status", "adopting");
+    return is_ordered(group) || json_has_string(group, "status", "adopting");
 }
 
 static bool is_left(const cJSON *group)
 {
-    return member_is(group, "status", "blocked") || member_is(group, "status", "releasing");
+    return json_has_string(group, "status", "blocked") || json_has_string(group, "status", "releasing");
 }
 
 static const cJSON *first_ordered(const cJSON *entry)
@@ -54,7 +55,7 @@ static struct tally tally_of(const cJSON *plan)
                            : is_awaited(group) ? &tally.adopting
                            : is_left(group)    ? &tally.left
                                                : &tally.adopted;
-            *sum += member_int(group, "count", 0);
+            *sum += json_get_int(group, "count", 0);
             if (is_ordered(group))
                 host_set_add_group(&hosts, group);
         }
@@ -68,8 +69,8 @@ static struct tally tally_of(const cJSON *plan)
 
 static void add_line_cells(struct table *table, const cJSON *entry, const cJSON *group)
 {
-    table_cell(table, CELL_PLAIN, member_string(entry, "user"));
-    table_cell(table, CELL_PLAIN, member_string(entry, "schedule"));
+    table_cell(table, CELL_PLAIN, json_get_string(entry, "user"));
+    table_cell(table, CELL_PLAIN, json_get_string(entry, "schedule"));
     cron_place_cell(table, group);
     cron_command_cell(table, entry);
 }
@@ -84,11 +85,11 @@ static void show_ordered(struct invocation *invocation, const cJSON *plan, const
              cron_plural(tally->lines, "becomes", "become"), tally->jobs, cron_plural(tally->jobs, "job", "jobs"));
     cron_table_init(invocation, &table, columns);
     FOR_EACH_IN(entry, plan, "entries") {
-        const cJSON *job = cJSON_GetObjectItemCaseSensitive(entry, "job"), *group = first_ordered(entry);
+        const cJSON *job = json_get(entry, "job"), *group = first_ordered(entry);
         if (group == NULL)
             continue;
-        table_cellf(&table, CELL_GOOD, "%s%s", text_of_member(job, "name"),
-                    member_string(job, "id") != NULL ? " (exists)" : "");
+        table_cellf(&table, CELL_GOOD, "%s%s", json_get_text(job, "name"),
+                    json_get_string(job, "id") != NULL ? " (exists)" : "");
         cron_hosts_cell(&table, entry, is_ordered);
         add_line_cells(&table, entry, group);
     }
@@ -99,7 +100,7 @@ static void show_ordered(struct invocation *invocation, const cJSON *plan, const
 static void add_left_row(struct table *table, const cJSON *entry, const cJSON *group)
 {
     char id[CRON_SHORT_ID_SIZE];
-    table_cell(table, CELL_PLAIN, cron_short_id(text_of_member(entry, "id"), id));
+    table_cell(table, CELL_PLAIN, cron_short_id(json_get_text(entry, "id"), id));
     cron_group_cell(table, group);
     add_line_cells(table, entry, group);
 }
@@ -115,15 +116,15 @@ static void show_left(struct invocation *invocation, const cJSON *plan, const cJ
     cron_table_init(invocation, &table, columns);
     FOR_EACH_IN(entry, plan, "entries")
         FOR_EACH_IN(group, entry, "groups")
-            if (is_left(group) && member_is(group, "detail", text_of_member(like, "detail")) &&
+            if (is_left(group) && json_has_string(group, "detail", json_get_text(like, "detail")) &&
                 (rows++ < LEFT_SHOWN_MAX || shows_all))
                 add_left_row(&table, entry, group);
-    cron_say(invocation, CELL_BUSY, "Not adopted: %s.", text_of_member(like, "detail"));
+    cron_say(invocation, CELL_BUSY, "Not adopted: %s.", json_get_text(like, "detail"));
     cron_print_indented(invocation, &table);
     if (rows > LEFT_SHOWN_MAX && !shows_all)
         cron_say(invocation, CELL_FAINT, "  and %" PRId64 " more; --wide shows them", rows - LEFT_SHOWN_MAX);
-    if (member_string(like, "remedy") != NULL)
-        cron_say(invocation, CELL_PLAIN, "  Remedy: %s.", member_string(like, "remedy"));
+    if (json_get_string(like, "remedy") != NULL)
+        cron_say(invocation, CELL_PLAIN, "  Remedy: %s.", json_get_string(like, "remedy"));
     buffer_append_char(&invocation->out, '\n');
 }
 
@@ -135,11 +136,11 @@ static void show_all_left(struct invocation *invocation, const cJSON *plan)
     FOR_EACH_IN(entry, plan, "entries")
         FOR_EACH_IN(group, entry, "groups") {
             size_t i = 0;
-            while (i < count && !member_is(group, "detail", shown[i]))
+            while (i < count && !json_has_string(group, "detail", shown[i]))
                 i++;
             if (!is_left(group) || i < count || count == REASONS_MAX)
                 continue;
-            shown[count++] = text_of_member(group, "detail");
+            shown[count++] = json_get_text(group, "detail");
             show_left(invocation, plan, group);
         }
 }
@@ -153,11 +154,11 @@ static void show_preview(struct invocation *invocation, const cJSON *plan, const
     if (tally->adopted > 0)
         cron_say(invocation, CELL_PLAIN, "%" PRId64 " %s adopted already.", tally->adopted,
                  cron_plural(tally->adopted, "line is", "lines are"));
-    cron_say_edits(invocation, cJSON_GetObjectItemCaseSensitive(plan, "entries"));
+    cron_say_edits(invocation, json_get(plan, "entries"));
     if (tally->adopting > 0)
         cron_say(invocation, CELL_PLAIN, "%" PRId64 " %s from an earlier order.", tally->adopting,
                  cron_plural(tally->adopting, "line waits for its host", "lines wait for their hosts"));
-    if (member_true(plan, "more"))
+    if (json_has_true(plan, "more"))
         cron_say(invocation, CELL_BUSY, "There are more entries than one call takes; repeat the command afterwards.");
     if (tally->lines > 0)
         cron_say(invocation, CELL_PLAIN,
@@ -175,14 +176,14 @@ static void show_preview(struct invocation *invocation, const cJSON *plan, const
 /* Adds the entry's hosts to `jobs`. False: the cluster has refused its job. */
 static bool await_entry(cJSON *jobs, const cJSON *entry, const cJSON *afterwards)
 {
-    const cJSON *job = cJSON_GetObjectItemCaseSensitive(afterwards, "job");
+    const cJSON *job = json_get(afterwards, "job");
     char id[CRON_SHORT_ID_SIZE];
-    if (member_string(job, "id") != NULL || first_ordered(entry) == NULL) {
+    if (json_get_string(job, "id") != NULL || first_ordered(entry) == NULL) {
         cron_await(jobs, job, entry, is_awaited);
         return true;
     }
-    complain(cron_short_id(text_of_member(entry, "id"), id), "not adopted: %s",
-             member_string(job, "error") != NULL ? member_string(job, "error") : "the entry has gone meanwhile");
+    complain(cron_short_id(json_get_text(entry, "id"), id), "not adopted: %s",
+             json_get_string(job, "error") != NULL ? json_get_string(job, "error") : "the entry has gone meanwhile");
     return false;
 }
 
@@ -212,7 +213,7 @@ static int order(struct invocation *invocation, cJSON *body, const cJSON *previe
     (void)snprintf(question, sizeof question, "Adopt %" PRId64 " %s?", tally->lines,
                    cron_plural(tally->lines, "line", "lines")); /* fits */
     int code = cron_confirm(invocation, question);
-    if (code == EXIT_CODE_OK && cJSON_AddStringToObject(body, "digest", text_of_member(preview, "digest")) == NULL)
+    if (code == EXIT_CODE_OK && cJSON_AddStringToObject(body, "digest", json_get_text(preview, "digest")) == NULL)
         code = complain_no_memory();
     if (code == EXIT_CODE_OK)
         code = cron_post(invocation, "/api/v1/cron/adopt", body, &plan);
@@ -235,8 +236,8 @@ static bool has_refused_entry(struct invocation *invocation, const cJSON *plan)
         FOR_EACH_IN(group, entry, "groups")
             is_taken = is_taken || !is_left(group);
         if (!is_taken)
-            complain(NULL, member_int(entry, "count", 0) > 0 ? "no host can adopt %s" : "none of these hosts has %s",
-                     cron_short_id(text_of_member(entry, "id"), id));
+            complain(NULL, json_get_int(entry, "count", 0) > 0 ? "no host can adopt %s" : "none of these hosts has %s",
+                     cron_short_id(json_get_text(entry, "id"), id));
         has_one = has_one || !is_taken;
     }
     return has_one;

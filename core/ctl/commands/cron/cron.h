@@ -4,6 +4,7 @@
 #define CHRONOS_CTL_COMMANDS_CRON_CRON_H
 
 #include "ctl/client/invocation.h"
+#include "lib/base/json_get.h"
 #include "lib/base/map.h"
 
 /* clang-format off */
@@ -19,13 +20,12 @@
     {"wide", 0, FLAG_SWITCH, NULL, "shorten nothing in the preview"}
 /* clang-format on */
 
-#define FOR_EACH_IN(item, object, name) cJSON_ArrayForEach(item, cJSON_GetObjectItemCaseSensitive(object, name))
+#define FOR_EACH_IN(item, object, name) cJSON_ArrayForEach(item, json_get(object, name))
 
 enum { CRON_CELL_WIDTH_MAX = 64 };
 
 /* --- show.c --- */
 
-const char *text_of_member(const cJSON *object, const char *name); /* "": there is none */
 /* The beginning of an entry's id, without its prefix. */
 enum { CRON_SHORT_ID_SIZE = 9 };
 const char *cron_short_id(const char *id, char out[CRON_SHORT_ID_SIZE]);

@@ -8,6 +8,7 @@
 #include "ctl/commands/host/host.h"
 #include "ctl/commands/job/jobs.h"
 #include "ctl/terminal/show.h"
+#include "lib/base/json_get.h"
 
 enum { TWINS_SHOWN_MAX = 10, TWIN_HOSTS_WIDTH = 40 };
 
@@ -16,23 +17,23 @@ enum { TWINS_SHOWN_MAX = 10, TWIN_HOSTS_WIDTH = 40 };
 /* For a blocked, edited or unknown group, the reason says more than the status. */
 static const char *word_of(const cJSON *group)
 {
-    const bool has_reason =
-        member_is(group, "status", "blocked") || member_is(group, "reason", "unknown") || cron_group_is_edited(group);
-    return text_of_member(group, has_reason ? "reason" : "status");
+    const bool has_reason = json_has_string(group, "status", "blocked") ||
+                            json_has_string(group, "reason", "unknown") || cron_group_is_edited(group);
+    return json_get_text(group, has_reason ? "reason" : "status");
 }
 
 static int64_t count_word(const cJSON *from, const cJSON *end, const char *word)
 {
     int64_t count = 0;
     for (const cJSON *group = from; group != end; group = group->next)
-        count += strcmp(word_of(group), word) == 0 ? member_int(group, "count", 0) : 0;
+        count += strcmp(word_of(group), word) == 0 ? json_get_int(group, "count", 0) : 0;
     return count;
 }
 
 /* "adopted", or "19 adopted, 1 failed" */
 static void status_cell(struct table *table, const cJSON *entry)
 {
-    const cJSON *groups = cJSON_GetObjectItemCaseSensitive(entry, "groups"), *group;
+    const cJSON *groups = json_get(entry, "groups"), *group;
     enum cell_style style = CELL_PLAIN;
     struct buffer text;
     buffer_init(&text, CELL_TEXT_MAX);
@@ -40,11 +41,11 @@ static void status_cell(struct table *table, const cJSON *entry)
         const char *word = word_of(group);
         const int64_t count = count_word(group, NULL, word);
         const enum cell_style own =
-            member_is(group, "reason", "edited") ? CELL_BAD : cron_status_style(text_of_member(group, "status"));
+            json_has_string(group, "reason", "edited") ? CELL_BAD : cron_status_style(json_get_text(group, "status"));
         if (count_word(groups->child, group, word) > 0)
             continue;
         style = text.size == 0 || own == CELL_BAD ? own : style == CELL_BAD ? CELL_BAD : CELL_PLAIN;
-        if (count < member_int(entry, "count", 0))
+        if (count < json_get_int(entry, "count", 0))
             buffer_appendf(&text, "%s%" PRId64 " ", text.size > 0 ? ", " : "", count);
         buffer_append_string(&text, word);
     }
@@ -55,7 +56,7 @@ static void status_cell(struct table *table, const cJSON *entry)
 static void next_cell(struct invocation *invocation, struct table *table, const cJSON *entry)
 {
     cJSON *first = cJSON_CreateObject();
-    const char *next = cJSON_GetStringValue(cJSON_GetArrayItem(cJSON_GetObjectItemCaseSensitive(entry, "next"), 0));
+    const char *next = cJSON_GetStringValue(cJSON_GetArrayItem(json_get(entry, "next"), 0));
     if (next != NULL)
         (void)cJSON_AddStringToObject(first, "next", next); /* without memory, less is shown */
     time_cell(invocation, table, first, "next");
@@ -66,18 +67,18 @@ static void add_entry_row(struct invocation *invocation, struct table *table, co
 {
     const bool differs = cJSON_HasObjectItem(entry, "differs");
     char id[CRON_SHORT_ID_SIZE];
-    table_cellf(table, differs ? CELL_BUSY : CELL_PLAIN, "%s%s", cron_short_id(text_of_member(entry, "id"), id),
+    table_cellf(table, differs ? CELL_BUSY : CELL_PLAIN, "%s%s", cron_short_id(json_get_text(entry, "id"), id),
                 differs ? "*" : "");
     cron_hosts_cell(table, entry, NULL);
-    table_cell(table, CELL_PLAIN, member_string(entry, "user"));
-    table_cell(table, CELL_PLAIN, member_string(entry, "schedule"));
+    table_cell(table, CELL_PLAIN, json_get_string(entry, "user"));
+    table_cell(table, CELL_PLAIN, json_get_string(entry, "schedule"));
     next_cell(invocation, table, entry);
     status_cell(table, entry);
     if (has_jobs)
-        table_cell(table, CELL_PLAIN, member_string(cJSON_GetObjectItemCaseSensitive(entry, "job"), "name"));
+        table_cell(table, CELL_PLAIN, json_get_string(json_get(entry, "job"), "name"));
     if (arguments_has(&invocation->arguments, "wide")) {
-        table_cell(table, CELL_PLAIN, member_string(entry, "timezone"));
-        cron_place_cell(table, cJSON_GetArrayItem(cJSON_GetObjectItemCaseSensitive(entry, "groups"), 0));
+        table_cell(table, CELL_PLAIN, json_get_string(entry, "timezone"));
+        cron_place_cell(table, cJSON_GetArrayItem(json_get(entry, "groups"), 0));
     }
     cron_command_cell(table, entry);
 }
@@ -92,15 +93,15 @@ static void say_twin(struct invocation *invocation, const cJSON *entry, const cJ
     buffer_init(&text, OUT_BYTES_MAX);
     FOR_EACH_IN(item, entry, "groups")
         host_set_add_group(&hosts, item);
-    host_set_append(&hosts, member_int(entry, "count", 0), TWIN_HOSTS_WIDTH, &text);
+    host_set_append(&hosts, json_get_int(entry, "count", 0), TWIN_HOSTS_WIDTH, &text);
     buffer_appendf(&text, " differs from %s on %" PRId64 " hosts in its",
-                   cron_short_id(text_of_member(twin, "from"), other), member_int(twin, "hosts", 0));
+                   cron_short_id(json_get_text(twin, "from"), other), json_get_int(twin, "hosts", 0));
     FOR_EACH_IN(item, twin, "in")
         buffer_appendf(&text, " %s%s", cJSON_IsString(item) ? item->valuestring : "?",
                        item->next == NULL         ? ""
                        : item->next->next == NULL ? " and"
                                                   : ",");
-    cron_say(invocation, CELL_BUSY, "* %s on %s", cron_short_id(text_of_member(entry, "id"), own),
+    cron_say(invocation, CELL_BUSY, "* %s on %s", cron_short_id(json_get_text(entry, "id"), own),
              text.size > 0 ? text.data : "");
     buffer_deinit(&text);
     host_set_deinit(&hosts);
@@ -111,7 +112,7 @@ static void say_twins(struct invocation *invocation, const cJSON *entries)
     const cJSON *entry;
     int count = 0;
     cJSON_ArrayForEach(entry, entries) {
-        const cJSON *twin = cJSON_GetObjectItemCaseSensitive(entry, "differs");
+        const cJSON *twin = json_get(entry, "differs");
         if (twin != NULL && count++ == 0)
             buffer_append_char(&invocation->out, '\n');
         if (twin != NULL && (count <= TWINS_SHOWN_MAX || arguments_has(&invocation->arguments, "wide")))
@@ -129,7 +130,7 @@ static int entry_table(struct invocation *invocation, const cJSON *entries)
     struct table table;
     bool has_jobs = false;
     cJSON_ArrayForEach(entry, entries)
-        has_jobs = has_jobs || cJSON_IsObject(cJSON_GetObjectItemCaseSensitive(entry, "job"));
+        has_jobs = has_jobs || cJSON_IsObject(json_get(entry, "job"));
     if (has_jobs)
         columns[count++] = "JOB";
     if (arguments_has(&invocation->arguments, "wide")) {
@@ -170,7 +171,7 @@ static int run_cron_list(struct invocation *invocation)
         code = path.failed != STATUS_OK
                    ? complain_usage("the filters are too long")
                    : rest_list(invocation, path.data, "entries", arguments_number(arguments, "limit", 0), &answer);
-    const cJSON *entries = cJSON_GetObjectItemCaseSensitive(answer, "entries");
+    const cJSON *entries = json_get(answer, "entries");
     if (code == EXIT_CODE_OK && invocation->format == FORMAT_NAME)
         host_append_names(invocation, entries, "id");
     else if (code == EXIT_CODE_OK)
@@ -212,22 +213,22 @@ static void say_lists(struct invocation *invocation, const cJSON *entry)
 
 static void say_group(struct invocation *invocation, const cJSON *group)
 {
-    const char *status = text_of_member(group, "status");
+    const char *status = json_get_text(group, "status");
     struct host_set hosts;
     struct buffer text;
     host_set_init(&hosts);
     buffer_init(&text, OUT_BYTES_MAX);
     host_set_add_group(&hosts, group);
-    host_set_append(&hosts, member_int(group, "count", 0), 0, &text);
-    buffer_appendf(&text, ": %s", text_of_member(group, "path"));
-    if (member_int(group, "line", 0) > 0)
-        buffer_appendf(&text, ":%" PRId64, member_int(group, "line", 0));
+    host_set_append(&hosts, json_get_int(group, "count", 0), 0, &text);
+    buffer_appendf(&text, ": %s", json_get_text(group, "path"));
+    if (json_get_int(group, "line", 0) > 0)
+        buffer_appendf(&text, ":%" PRId64, json_get_int(group, "line", 0));
     buffer_append_char(&invocation->out, '\n');
     cron_say(invocation, cron_status_style(status), "%s on %s", status, text.size > 0 ? text.data : "");
-    if (member_string(group, "detail") != NULL)
-        cron_say(invocation, CELL_PLAIN, "  reason: %s", member_string(group, "detail"));
-    if (member_string(group, "remedy") != NULL)
-        cron_say(invocation, CELL_PLAIN, "  remedy: %s", member_string(group, "remedy"));
+    if (json_get_string(group, "detail") != NULL)
+        cron_say(invocation, CELL_PLAIN, "  reason: %s", json_get_string(group, "detail"));
+    if (json_get_string(group, "remedy") != NULL)
+        cron_say(invocation, CELL_PLAIN, "  remedy: %s", json_get_string(group, "remedy"));
     buffer_deinit(&text);
     host_set_deinit(&hosts);
 }
@@ -244,9 +245,9 @@ static void say_entry(struct invocation *invocation, const cJSON *entry)
                                              {"input:", "input"}};
     const cJSON *group;
     for (size_t i = 0; i < sizeof members / sizeof *members; i++)
-        say_member(invocation, members[i][0], member_string(entry, members[i][1]));
+        say_member(invocation, members[i][0], json_get_string(entry, members[i][1]));
     say_lists(invocation, entry);
-    say_member(invocation, "job:", member_string(cJSON_GetObjectItemCaseSensitive(entry, "job"), "name"));
+    say_member(invocation, "job:", json_get_string(json_get(entry, "job"), "name"));
     FOR_EACH_IN(group, entry, "groups")
         say_group(invocation, group);
 }
@@ -258,7 +259,7 @@ static int run_cron_get(struct invocation *invocation)
     if (code == EXIT_CODE_OK && invocation->format == FORMAT_TABLE)
         say_entry(invocation, entry);
     else if (code == EXIT_CODE_OK && invocation->format == FORMAT_NAME)
-        cron_say(invocation, CELL_PLAIN, "%s", text_of_member(entry, "id"));
+        cron_say(invocation, CELL_PLAIN, "%s", json_get_text(entry, "id"));
     else if (code == EXIT_CODE_OK)
         code = invocation_show(invocation, entry);
     cJSON_Delete(entry);

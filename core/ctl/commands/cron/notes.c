@@ -7,13 +7,15 @@
 #include "ctl/client/rest.h"
 #include "ctl/commands/host/host.h"
 #include "ctl/terminal/show.h"
+#include "lib/base/json_get.h"
 
 enum { BRIEF_NOTES_MAX = 20000, BRIEF_LINES_MAX = 5, BRIEF_HOSTS_WIDTH = 60 };
 
 static bool is_same(const cJSON *a, const cJSON *b)
 {
-    return member_is(a, "kind", text_of_member(b, "kind")) && member_int(a, "line", 0) == member_int(b, "line", 0) &&
-           strcmp(text_of_member(a, "path"), text_of_member(b, "path")) == 0;
+    return json_has_string(a, "kind", json_get_text(b, "kind")) &&
+           json_get_int(a, "line", 0) == json_get_int(b, "line", 0) &&
+           strcmp(json_get_text(a, "path"), json_get_text(b, "path")) == 0;
 }
 
 /* Reports the first note with all that equal it, and moves them to `told`. */
@@ -28,15 +30,15 @@ static void tell_first(cJSON *notes, cJSON *told)
         next = note->next;
         if (note != first && !is_same(note, first))
             continue;
-        host_set_add(&hosts, member_string(note, "host"));
+        host_set_add(&hosts, json_get_string(note, "host"));
         (void)cJSON_AddItemToArray(told, cJSON_DetachItemViaPointer(notes, note)); /* fails only for NULL */
     }
     host_set_append(&hosts, hosts.known.count, BRIEF_HOSTS_WIDTH, &where);
-    if (member_string(first, "path") != NULL)
-        buffer_appendf(&where, ": %s", member_string(first, "path"));
-    if (member_int(first, "line", 0) > 0)
-        buffer_appendf(&where, ":%" PRId64, member_int(first, "line", 0));
-    complain(where.data, "%s", text_of_member(first, "detail"));
+    if (json_get_string(first, "path") != NULL)
+        buffer_appendf(&where, ": %s", json_get_string(first, "path"));
+    if (json_get_int(first, "line", 0) > 0)
+        buffer_appendf(&where, ":%" PRId64, json_get_int(first, "line", 0));
+    complain(where.data, "%s", json_get_text(first, "detail"));
     buffer_deinit(&where);
     host_set_deinit(&hosts);
 }
@@ -60,16 +62,16 @@ static int show_all(struct invocation *invocation, const cJSON *answer)
     struct table table;
     const cJSON *note;
     if (invocation->format == FORMAT_NAME) {
-        host_append_names(invocation, cJSON_GetObjectItemCaseSensitive(answer, "notes"), "host");
+        host_append_names(invocation, json_get(answer, "notes"), "host");
         return EXIT_CODE_OK;
     }
     if (invocation->format != FORMAT_TABLE)
         return invocation_show(invocation, answer);
     table_init(&table, columns);
     FOR_EACH_IN(note, answer, "notes") {
-        table_cell(&table, CELL_PLAIN, member_string(note, "host"));
+        table_cell(&table, CELL_PLAIN, json_get_string(note, "host"));
         cron_place_cell(&table, note);
-        table_cell(&table, CELL_PLAIN, member_string(note, "detail"));
+        table_cell(&table, CELL_PLAIN, json_get_string(note, "detail"));
     }
     return invocation_table(invocation, &table);
 }
@@ -82,8 +84,7 @@ int cron_show_notes(struct invocation *invocation, bool is_brief)
     if (code == EXIT_CODE_OK)
         code = rest_list(invocation, path.data, "notes", is_brief ? BRIEF_NOTES_MAX : 0, &answer);
     if (code == EXIT_CODE_OK)
-        code =
-            is_brief ? tell_briefly(cJSON_GetObjectItemCaseSensitive(answer, "notes")) : show_all(invocation, answer);
+        code = is_brief ? tell_briefly(json_get(answer, "notes")) : show_all(invocation, answer);
     cJSON_Delete(answer);
     buffer_deinit(&path);
     return code;

@@ -7,6 +7,7 @@
 #include "ctl/commands/host/host.h"
 #include "ctl/terminal/show.h"
 #include "ctl/commands/selection.h"
+#include "lib/base/json_get.h"
 
 static bool is_any(const cJSON *group)
 {
@@ -19,19 +20,19 @@ static int64_t count_lines(const cJSON *plan)
     int64_t lines = 0;
     FOR_EACH_IN(job, plan, "jobs")
         FOR_EACH_IN(group, job, "groups")
-            lines += member_int(group, "count", 0);
+            lines += json_get_int(group, "count", 0);
     return lines;
 }
 
 static void warn_of(struct invocation *invocation, const cJSON *job)
 {
-    const char *name = text_of_member(job, "name"), *dependents = member_string(job, "dependents");
+    const char *name = json_get_text(job, "name"), *dependents = json_get_string(job, "dependents");
     if (dependents != NULL)
         cron_say(invocation, CELL_BUSY,
                  "These jobs depend on %s and will stop: %s. It counts as missed until you take it out of their "
                  "depends_on and delete it.",
                  name, dependents);
-    if (cJSON_IsFalse(cJSON_GetObjectItemCaseSensitive(job, "enabled")))
+    if (cJSON_IsFalse(json_get(job, "enabled")))
         cron_say(invocation, CELL_BUSY, "%s is disabled, but cron will run its line again.", name);
 }
 
@@ -45,10 +46,10 @@ static void show_preview(struct invocation *invocation, const cJSON *plan)
              cron_plural(lines, "line goes", "lines go"));
     cron_table_init(invocation, &table, columns);
     FOR_EACH_IN(job, plan, "jobs") {
-        table_cell(&table, CELL_PLAIN, member_string(job, "name"));
+        table_cell(&table, CELL_PLAIN, json_get_string(job, "name"));
         cron_hosts_cell(&table, job, NULL);
         table_cell(&table, CELL_PLAIN,
-                   member_true(job, "deleted")              ? "the job is deleted"
+                   json_has_true(job, "deleted")            ? "the job is deleted"
                    : cJSON_HasObjectItem(job, "dependents") ? "the job stays, without hosts"
                                                             : "the job stays on its other hosts");
     }
@@ -61,7 +62,7 @@ static void show_preview(struct invocation *invocation, const cJSON *plan)
 
 static int order(struct invocation *invocation, const cJSON *body, const cJSON *preview)
 {
-    const int count = cJSON_GetArraySize(cJSON_GetObjectItemCaseSensitive(preview, "jobs"));
+    const int count = cJSON_GetArraySize(json_get(preview, "jobs"));
     cJSON *plan = NULL, *jobs = cJSON_CreateArray();
     const cJSON *job;
     char question[80];
@@ -84,7 +85,7 @@ static int release_jobs(struct invocation *invocation)
     int code = cron_body(invocation, "jobs", &body);
     if (code == EXIT_CODE_OK)
         code = cron_post(invocation, "/api/v1/cron/release?dry_run=true", body, &preview);
-    const cJSON *jobs = cJSON_GetObjectItemCaseSensitive(preview, "jobs");
+    const cJSON *jobs = json_get(preview, "jobs");
     const bool has_jobs = cJSON_GetArraySize(jobs) > 0;
     if (code == EXIT_CODE_OK && invocation->format == FORMAT_TABLE && has_jobs)
         show_preview(invocation, preview);

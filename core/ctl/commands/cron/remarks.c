@@ -4,17 +4,19 @@
 #include <string.h>
 
 #include "ctl/terminal/show.h"
+#include "lib/base/json_get.h"
 
 enum { EDITS_SHOWN_MAX = 10, HOSTS_WIDTH = 40, NEIGHBOURS_MAX = 16 };
 
 bool cron_group_is_edited(const cJSON *group)
 {
-    return member_is(group, "reason", "edited") || member_is(group, "reason", "job_edited");
+    return json_has_string(group, "reason", "edited") || json_has_string(group, "reason", "job_edited");
 }
 
 static void say_group(struct invocation *invocation, const cJSON *entry, const cJSON *group)
 {
-    const bool is_by_hand = member_is(group, "reason", "edited"), is_bad = !member_is(group, "reason", "job_edited");
+    const bool is_by_hand = json_has_string(group, "reason", "edited"),
+               is_bad = !json_has_string(group, "reason", "job_edited");
     const char *cause = is_by_hand ? "the crontab was edited; " : is_bad ? "" : "the job was edited; ";
     char id[CRON_SHORT_ID_SIZE];
     struct host_set hosts;
@@ -22,12 +24,12 @@ static void say_group(struct invocation *invocation, const cJSON *entry, const c
     host_set_init(&hosts);
     buffer_init(&names, OUT_BYTES_MAX);
     host_set_add_group(&hosts, group);
-    host_set_append(&hosts, member_int(group, "count", 0), HOSTS_WIDTH, &names);
+    host_set_append(&hosts, json_get_int(group, "count", 0), HOSTS_WIDTH, &names);
     cron_say(invocation, is_bad ? CELL_BAD : CELL_PLAIN, "%s on %s: %s%s",
-             cron_short_id(text_of_member(entry, "id"), id), names.size > 0 ? names.data : "", cause,
-             text_of_member(group, "detail"));
+             cron_short_id(json_get_text(entry, "id"), id), names.size > 0 ? names.data : "", cause,
+             json_get_text(group, "detail"));
     if (is_bad)
-        cron_say(invocation, CELL_PLAIN, "  Remedy: %s.", text_of_member(group, "remedy"));
+        cron_say(invocation, CELL_PLAIN, "  Remedy: %s.", json_get_text(group, "remedy"));
     buffer_deinit(&names);
     host_set_deinit(&hosts);
 }
@@ -53,7 +55,7 @@ void cron_say_unknown(struct invocation *invocation, const cJSON *entries)
     int count = 0;
     cJSON_ArrayForEach(entry, entries)
         FOR_EACH_IN(group, entry, "groups")
-            if (member_is(group, "reason", "unknown") && count++ < EDITS_SHOWN_MAX)
+            if (json_has_string(group, "reason", "unknown") && count++ < EDITS_SHOWN_MAX)
                 say_group(invocation, entry, group);
     if (count > 0)
         cron_say(invocation, CELL_PLAIN, "chronosctl host jobs --unknown lists these jobs.");
@@ -63,7 +65,7 @@ void cron_say_unknown(struct invocation *invocation, const cJSON *entries)
 
 static bool have_same(const cJSON *a, const cJSON *b, const char *name)
 {
-    return cJSON_Compare(cJSON_GetObjectItemCaseSensitive(a, name), cJSON_GetObjectItemCaseSensitive(b, name), true);
+    return cJSON_Compare(json_get(a, name), json_get(b, name), true);
 }
 
 /* A host that has adopted the first entry, and whose cron runs the second. NULL: none. */
@@ -74,11 +76,11 @@ static const char *find_host(const cJSON *adopted, const cJSON *live)
     struct host_set hosts;
     host_set_init(&hosts);
     FOR_EACH_IN(group, adopted, "groups")
-        if (member_is(group, "status", "adopted"))
+        if (json_has_string(group, "status", "adopted"))
             host_set_add_group(&hosts, group);
     FOR_EACH_IN(group, live, "groups")
         FOR_EACH_IN(name, group, "hosts")
-            if (found == NULL && member_is(group, "status", "adoptable") && cJSON_IsString(name) &&
+            if (found == NULL && json_has_string(group, "status", "adoptable") && cJSON_IsString(name) &&
                 map_get(&hosts.known, name->valuestring, strlen(name->valuestring)) != NULL)
                 found = name->valuestring;
     host_set_deinit(&hosts);
@@ -91,8 +93,8 @@ static void say_double(struct invocation *invocation, const cJSON *adopted, cons
     const char *host = find_host(adopted, live);
     if (host != NULL)
         cron_say(invocation, CELL_BAD, "%s on %s: cron runs it beside the adopted %s, so the command runs twice",
-                 cron_short_id(text_of_member(live, "id"), own), host,
-                 cron_short_id(text_of_member(adopted, "id"), other));
+                 cron_short_id(json_get_text(live, "id"), own), host,
+                 cron_short_id(json_get_text(adopted, "id"), other));
 }
 
 /* The list is in the order of the commands. */

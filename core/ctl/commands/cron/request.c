@@ -9,6 +9,7 @@
 #include "ctl/commands/job/jobs.h"
 #include "ctl/terminal/name_ranges.h"
 #include "ctl/terminal/terminal.h"
+#include "lib/base/json_get.h"
 
 int cron_hosts(struct invocation *invocation, cJSON **ret)
 {
@@ -93,7 +94,7 @@ int cron_map_by_id(const cJSON *answer, const char *list, struct map *out)
 {
     cJSON *item;
     FOR_EACH_IN(item, answer, list) {
-        const char *id = text_of_member(item, "id");
+        const char *id = json_get_text(item, "id");
         if (map_put(out, id, strlen(id), item, NULL) != STATUS_OK)
             return complain_no_memory();
     }
@@ -102,7 +103,7 @@ int cron_map_by_id(const cJSON *answer, const char *list, struct map *out)
 
 const cJSON *cron_with_id_of(const struct map *by_id, const cJSON *item)
 {
-    const char *id = text_of_member(item, "id");
+    const char *id = json_get_text(item, "id");
     return map_get(by_id, id, strlen(id));
 }
 

@@ -8,15 +8,10 @@
 #include "ctl/terminal/name_ranges.h"
 #include "ctl/terminal/show.h"
 #include "ctl/terminal/text.h"
+#include "lib/base/json_get.h"
 #include "lib/crontab/entry.h"
 
 enum { HOSTS_WIDTH_MAX = 32 };
-
-const char *text_of_member(const cJSON *object, const char *name)
-{
-    const char *text = member_string(object, name);
-    return text != NULL ? text : "";
-}
 
 const char *cron_short_id(const char *id, char out[CRON_SHORT_ID_SIZE])
 {
@@ -80,19 +75,19 @@ void cron_print_indented(struct invocation *invocation, struct table *table)
 
 void cron_place_cell(struct table *table, const cJSON *object)
 {
-    if (member_int(object, "line", 0) > 0)
-        table_cellf(table, CELL_PLAIN, "%s:%" PRId64, text_of_member(object, "path"), member_int(object, "line", 0));
+    if (json_get_int(object, "line", 0) > 0)
+        table_cellf(table, CELL_PLAIN, "%s:%" PRId64, json_get_text(object, "path"), json_get_int(object, "line", 0));
     else
-        table_cell(table, CELL_PLAIN, member_string(object, "path"));
+        table_cell(table, CELL_PLAIN, json_get_string(object, "path"));
 }
 
 void cron_command_cell(struct table *table, const cJSON *entry)
 {
-    const char *input = text_of_member(entry, "input");
+    const char *input = json_get_text(entry, "input");
     if (input[0] == '\0')
-        table_cell(table, CELL_PLAIN, member_string(entry, "command"));
+        table_cell(table, CELL_PLAIN, json_get_string(entry, "command"));
     else
-        table_cellf(table, CELL_PLAIN, "%s [input after %%: %.*s]", text_of_member(entry, "command"),
+        table_cellf(table, CELL_PLAIN, "%s [input after %%: %.*s]", json_get_text(entry, "command"),
                     (int)strcspn(input, "\n"), input);
 }
 
@@ -156,7 +151,7 @@ void cron_group_cell(struct table *table, const cJSON *group)
     struct host_set set;
     host_set_init(&set);
     host_set_add_group(&set, group);
-    set_cell(table, &set, member_int(group, "count", 0));
+    set_cell(table, &set, json_get_int(group, "count", 0));
 }
 
 void cron_hosts_cell(struct table *table, const cJSON *owner, bool (*is_wanted)(const cJSON *group))
@@ -169,7 +164,7 @@ void cron_hosts_cell(struct table *table, const cJSON *owner, bool (*is_wanted)(
         if (is_wanted != NULL && !is_wanted(group))
             continue;
         host_set_add_group(&set, group);
-        count += member_int(group, "count", 0);
+        count += json_get_int(group, "count", 0);
     }
     set_cell(table, &set, count);
 }

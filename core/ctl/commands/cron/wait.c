@@ -8,6 +8,7 @@
 #include "ctl/commands/executions.h"
 #include "ctl/commands/host/host.h"
 #include "ctl/terminal/show.h"
+#include "lib/base/json_get.h"
 #include "lib/base/system_clock.h"
 
 enum { WAIT_DEFAULT_MS = 60000, EXPLAIN_AFTER_MS = 1000 };
@@ -26,8 +27,8 @@ void cron_await(cJSON *jobs, const cJSON *job, const cJSON *owner, bool (*is_wan
 {
     cJSON *item = cJSON_CreateObject(), *hosts = cJSON_AddArrayToObject(item, "hosts");
     const cJSON *group, *name;
-    (void)cJSON_AddStringToObject(item, "id", text_of_member(job, "id")); /* without memory, less is awaited */
-    (void)cJSON_AddStringToObject(item, "name", text_of_member(job, "name"));
+    (void)cJSON_AddStringToObject(item, "id", json_get_text(job, "id")); /* without memory, less is awaited */
+    (void)cJSON_AddStringToObject(item, "name", json_get_text(job, "name"));
     FOR_EACH_IN(group, owner, "groups")
         FOR_EACH_IN(name, group, "hosts")
             if (hosts != NULL && is_wanted(group) && cJSON_IsString(name))
@@ -41,12 +42,12 @@ static cJSON *add_unfinished(struct progress *p, const cJSON *job, const cJSON *
 {
     cJSON *item = cJSON_CreateObject();
     const char *detail =
-        group == NULL ? "the job was released meanwhile, or the host removed" : member_string(group, "detail");
-    (void)cJSON_AddStringToObject(item, "job", text_of_member(job, "name")); /* without memory, less is shown */
-    (void)cJSON_AddStringToObject(item, "status", group != NULL ? text_of_member(group, "status") : "failed");
+        group == NULL ? "the job was released meanwhile, or the host removed" : json_get_string(group, "detail");
+    (void)cJSON_AddStringToObject(item, "job", json_get_text(job, "name")); /* without memory, less is shown */
+    (void)cJSON_AddStringToObject(item, "status", group != NULL ? json_get_text(group, "status") : "failed");
     (void)cJSON_AddStringToObject(item, "detail", detail != NULL ? detail : "the host has not confirmed it yet");
-    if (member_string(group, "remedy") != NULL)
-        (void)cJSON_AddStringToObject(item, "remedy", member_string(group, "remedy"));
+    if (json_get_string(group, "remedy") != NULL)
+        (void)cJSON_AddStringToObject(item, "remedy", json_get_string(group, "remedy"));
     cJSON *hosts = cJSON_AddArrayToObject(item, "hosts");
     (void)cJSON_AddItemToArray(p->unfinished, item); /* fails only for NULL */
     return hosts;
@@ -55,10 +56,10 @@ static cJSON *add_unfinished(struct progress *p, const cJSON *job, const cJSON *
 /* Takes the group's hosts out of `open`. */
 static void judge_group(struct progress *p, const cJSON *job, const cJSON *group, struct map *open)
 {
-    const bool is_done = p->adopts && member_is(group, "status", "adopted");
+    const bool is_done = p->adopts && json_has_string(group, "status", "adopted");
     /* The release of a whole job reaches its copies in steps, so any status can still change. */
     const bool is_busy =
-        (!p->adopts || member_is(group, "status", "adopting")) && !member_is(group, "reason", "host_away");
+        (!p->adopts || json_has_string(group, "status", "adopting")) && !json_has_string(group, "reason", "host_away");
     const cJSON *name;
     cJSON *unfinished = NULL;
     FOR_EACH_IN(name, group, "hosts") {
@@ -127,15 +128,15 @@ static int look(struct invocation *invocation, const cJSON *jobs, bool adopts, s
 
 static void complain_of(const struct progress *p, const cJSON *item)
 {
-    const char *remedy = member_string(item, "remedy");
+    const char *remedy = json_get_string(item, "remedy");
     struct host_set hosts;
     struct buffer names;
     host_set_init(&hosts);
     buffer_init(&names, OUT_BYTES_MAX);
     host_set_add_group(&hosts, item);
     host_set_append(&hosts, hosts.known.count, 0, &names);
-    complain(names.data, "%s is not %s: %s%s%s", text_of_member(item, "job"), p->adopts ? "adopted" : "released",
-             text_of_member(item, "detail"), remedy != NULL ? "; " : "", remedy != NULL ? remedy : "");
+    complain(names.data, "%s is not %s: %s%s%s", json_get_text(item, "job"), p->adopts ? "adopted" : "released",
+             json_get_text(item, "detail"), remedy != NULL ? "; " : "", remedy != NULL ? remedy : "");
     buffer_deinit(&names);
     host_set_deinit(&hosts);
 }
@@ -152,7 +153,7 @@ static void say_result(struct invocation *invocation, const cJSON *jobs, const s
              cron_plural(hosts, "host", "hosts"));
     if (p->adopts && jobs->child != NULL)
         cron_say(invocation, CELL_PLAIN, "See the runs with: chronosctl run list --job %s",
-                 text_of_member(jobs->child, "name"));
+                 json_get_text(jobs->child, "name"));
 }
 
 static int show_result(struct invocation *invocation, const cJSON *jobs, const cJSON *answer)

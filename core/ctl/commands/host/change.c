@@ -12,6 +12,7 @@
 #include "ctl/terminal/show.h"
 #include "ctl/terminal/terminal.h"
 #include "ctl/terminal/text.h"
+#include "lib/base/json_get.h"
 
 /* `host "web-1"`, or "20 hosts (web-[01-20])" */
 static void append_subject(const cJSON *names, struct buffer *out)
@@ -77,10 +78,10 @@ static int fill_edit(const struct arguments *arguments, cJSON *patch)
     if (job_flags_tags(arguments, patch, &err) != STATUS_OK)
         return complain_usage("%s", err.message);
     while ((key = arguments_next(arguments, "remove-tag", &cursor)) != NULL) {
-        cJSON *tags = cJSON_GetObjectItemCaseSensitive(patch, "tags");
+        cJSON *tags = json_get(patch, "tags");
         if (strchr(key, '=') != NULL)
             return complain_usage("--remove-tag %s: write only the key", key);
-        if (cJSON_GetObjectItemCaseSensitive(tags, key) != NULL)
+        if (json_get(tags, key) != NULL)
             return complain_usage("the tag \"%s\" is given twice", key);
         if (cJSON_AddNullToObject(tags != NULL ? tags : cJSON_AddObjectToObject(patch, "tags"), key) == NULL)
             return complain_no_memory();
@@ -97,10 +98,10 @@ static void group_by_scope(const cJSON *host, cJSON *groups)
 {
     struct buffer scope;
     buffer_init(&scope, OUT_BYTES_MAX);
-    append_tags(cJSON_GetObjectItemCaseSensitive(host, "for"), &scope);
+    append_tags(json_get(host, "for"), &scope);
     if (scope.size > 0) {
-        cJSON *names = cJSON_GetObjectItemCaseSensitive(groups, scope.data);
-        cJSON *name = cJSON_CreateString(member_string(host, "name"));
+        cJSON *names = json_get(groups, scope.data);
+        cJSON *name = cJSON_CreateString(json_get_string(host, "name"));
         if (!cJSON_AddItemToArray(names != NULL ? names : cJSON_AddArrayToObject(groups, scope.data), name))
             cJSON_Delete(name); /* without memory, less is shown */
     }
@@ -113,8 +114,8 @@ static void tell_replaced(const cJSON *before, const cJSON *scope)
     cJSON *groups = cJSON_CreateObject();
     const cJSON *host, *names;
     struct buffer subject;
-    cJSON_ArrayForEach(host, cJSON_GetObjectItemCaseSensitive(before, "hosts"))
-        if (!cJSON_Compare(cJSON_GetObjectItemCaseSensitive(host, "for"), scope, true))
+    cJSON_ArrayForEach(host, json_get(before, "hosts"))
+        if (!cJSON_Compare(json_get(host, "for"), scope, true))
             group_by_scope(host, groups);
     buffer_init(&subject, OUT_BYTES_MAX);
     cJSON_ArrayForEach(names, groups) {
@@ -137,7 +138,7 @@ static int run_host_edit(struct invocation *invocation)
     if (code == EXIT_CODE_OK)
         code = change_each(invocation, names, patch, "updated");
     if (code == EXIT_CODE_OK)
-        tell_replaced(before, cJSON_GetObjectItemCaseSensitive(patch, "for"));
+        tell_replaced(before, json_get(patch, "for"));
     cJSON_Delete(before);
     cJSON_Delete(names);
     cJSON_Delete(patch);
@@ -151,8 +152,8 @@ static int wait_until_idle(struct invocation *invocation, const char *name)
     for (int64_t pause_ms = 0;; pause_ms = poll_pause(pause_ms)) {
         cJSON *host = NULL;
         const int code = host_call(invocation, "GET", "hosts", name, NULL, NULL, &host);
-        const int64_t running = member_int(host, "running", 0);
-        const char *status = member_string(host, "status");
+        const int64_t running = json_get_int(host, "running", 0);
+        const char *status = json_get_string(host, "status");
         const bool is_lost = status != NULL && strcmp(status, "lost") == 0;
         cJSON_Delete(host);
         if (is_lost && running > 0) {
@@ -214,8 +215,8 @@ static int warn_of_open_runs(struct invocation *invocation, const char *name, bo
 {
     cJSON *host = NULL;
     const int code = host_call(invocation, "GET", "hosts", name, NULL, NULL, &host);
-    const int64_t running = member_int(host, "running", 0);
-    if (member_int(host, "autonomous_jobs", 0) > 0 && member_string(host, "node_id") == NULL)
+    const int64_t running = json_get_int(host, "running", 0);
+    if (json_get_int(host, "autonomous_jobs", 0) > 0 && json_get_string(host, "node_id") == NULL)
         complain(name, "warning: the host goes on running its autonomous jobs until its agent calls a node");
     cJSON_Delete(host);
     if (running > 0)

@@ -11,6 +11,7 @@
 #include "ctl/commands/job/jobs.h"
 #include "ctl/terminal/name_ranges.h"
 #include "ctl/terminal/show.h"
+#include "lib/base/json_get.h"
 #include "state/hosts/match.h"
 
 enum { CELL_WIDTH_MAX = 70 };
@@ -19,9 +20,9 @@ enum { CELL_WIDTH_MAX = 70 };
 
 void copies_append_counts(const cJSON *counts, struct buffer *out)
 {
-    const int64_t lagging = member_int(counts, "lagging", 0), handovers = member_int(counts, "handovers", 0);
+    const int64_t lagging = json_get_int(counts, "lagging", 0), handovers = json_get_int(counts, "handovers", 0);
     const cJSON *stage;
-    cJSON_ArrayForEach(stage, cJSON_GetObjectItemCaseSensitive(counts, "stages"))
+    cJSON_ArrayForEach(stage, json_get(counts, "stages"))
         if (stage->valueint > 0)
             buffer_appendf(out, "%s%d %s", out->size > 0 ? ", " : "", stage->valueint, stage->string);
     if (out->size == 0)
@@ -34,8 +35,8 @@ void copies_append_counts(const cJSON *counts, struct buffer *out)
 
 void copies_append_handover(const cJSON *handover, struct buffer *out)
 {
-    const cJSON *names = cJSON_GetObjectItemCaseSensitive(handover, "hosts");
-    const int64_t more = member_int(handover, "count", 0) - cJSON_GetArraySize(names);
+    const cJSON *names = json_get(handover, "hosts");
+    const int64_t more = json_get_int(handover, "count", 0) - cJSON_GetArraySize(names);
     buffer_append_string(out, "waits for ");
     name_ranges_fold(names, out);
     if (more > 0)
@@ -48,9 +49,9 @@ bool copies_need_attention(const cJSON *counts)
 {
     static const char *const stages[] = {"failed", "unknown", "newer"};
     for (size_t i = 0; i < sizeof stages / sizeof *stages; i++)
-        if (member_int(cJSON_GetObjectItemCaseSensitive(counts, "stages"), stages[i], 0) > 0)
+        if (json_get_int(json_get(counts, "stages"), stages[i], 0) > 0)
             return true;
-    return member_int(counts, "handovers", 0) > 0;
+    return json_get_int(counts, "handovers", 0) > 0;
 }
 
 static void warn_of_hosts(const cJSON *copies, const char *job)
@@ -59,8 +60,8 @@ static void warn_of_hosts(const cJSON *copies, const char *job)
     const cJSON *copy;
     struct buffer text;
     cJSON_ArrayForEach(copy, copies)
-        if (names != NULL && (member_is(copy, "job_name", job) || member_is(copy, "job_id", job)))
-            (void)cJSON_AddItemToArray(names, cJSON_CreateString(member_string(copy, "host"))); /* accepts NULL */
+        if (names != NULL && (json_has_string(copy, "job_name", job) || json_has_string(copy, "job_id", job)))
+            (void)cJSON_AddItemToArray(names, cJSON_CreateString(json_get_string(copy, "host"))); /* accepts NULL */
     buffer_init(&text, CELL_TEXT_MAX);
     if (cJSON_GetArraySize(names) > 0)
         name_ranges_fold(names, &text);
@@ -72,10 +73,10 @@ static void warn_of_hosts(const cJSON *copies, const char *job)
 
 void copies_warn_of_lines(const cJSON *job, bool is_deleted)
 {
-    const int64_t hosts = member_int(cJSON_GetObjectItemCaseSensitive(job, "copies"), "all", 0);
-    if (member_string(job, "cron_entry") == NULL || hosts == 0)
+    const int64_t hosts = json_get_int(json_get(job, "copies"), "all", 0);
+    if (json_get_string(job, "cron_entry") == NULL || hosts == 0)
         return;
-    complain(member_string(job, "name"),
+    complain(json_get_string(job, "name"),
              "warning: its line %s back to cron on %" PRId64 " %s, and cron runs it again; %s",
              is_deleted ? "goes" : "would go", hosts, hosts == 1 ? "host" : "hosts",
              is_deleted ? "to stop it, remove the line, or adopt it again and use job disable"
@@ -108,7 +109,7 @@ void copies_warn_of_deleted(struct invocation *invocation, const cJSON *jobs)
         return;
     cJSON *answer = cJSON_ParseWithLength(response.body.data, response.body.size);
     cJSON_ArrayForEach(job, jobs)
-        warn_of_hosts(cJSON_GetObjectItemCaseSensitive(answer, "copies"), job->valuestring);
+        warn_of_hosts(json_get(answer, "copies"), job->valuestring);
     cJSON_Delete(answer);
     response_deinit(&response);
 }
@@ -141,20 +142,20 @@ int copies_list(struct invocation *invocation, struct buffer *path, cJSON **ret)
 
 static void add_copy_row(struct invocation *invocation, struct table *table, const cJSON *copy, bool has_job)
 {
-    const char *status = member_string(copy, "host_status"), *stage = member_string(copy, "stage");
-    const char *name = member_string(copy, "job_name");
-    table_cell(table, CELL_PLAIN, member_string(copy, "host"));
+    const char *status = json_get_string(copy, "host_status"), *stage = json_get_string(copy, "stage");
+    const char *name = json_get_string(copy, "job_name");
+    table_cell(table, CELL_PLAIN, json_get_string(copy, "host"));
     table_cell(table, show_status_style(status), status);
     if (has_job)
-        table_cell(table, CELL_PLAIN, name != NULL ? name : member_string(copy, "job_id"));
+        table_cell(table, CELL_PLAIN, name != NULL ? name : json_get_string(copy, "job_id"));
     table_cell(table, show_status_style(stage), stage);
-    if (member_int(copy, "version", 0) > 0)
-        table_cellf(table, CELL_PLAIN, "%" PRId64, member_int(copy, "version", 0));
+    if (json_get_int(copy, "version", 0) > 0)
+        table_cellf(table, CELL_PLAIN, "%" PRId64, json_get_int(copy, "version", 0));
     else
         table_cell(table, CELL_PLAIN, NULL);
-    table_cell(table, member_true(copy, "lags") ? CELL_BUSY : CELL_PLAIN, member_true(copy, "lags") ? "yes" : "no");
+    table_cell(table, json_has_true(copy, "lags") ? CELL_BUSY : CELL_PLAIN, json_has_true(copy, "lags") ? "yes" : "no");
     time_cell(invocation, table, copy, "last_reported");
-    table_cell(table, CELL_PLAIN, member_string(copy, "detail"));
+    table_cell(table, CELL_PLAIN, json_get_string(copy, "detail"));
 }
 
 static int show_copies(struct invocation *invocation, const cJSON *answer, bool has_job)
@@ -162,7 +163,7 @@ static int show_copies(struct invocation *invocation, const cJSON *answer, bool 
     static const char *const of_job[] = {"HOST", "STATUS", "STAGE", "VERSION", "LAGS", "REPORTED", "DETAIL", NULL};
     static const char *const of_all[] = {"HOST", "STATUS",   "JOB",    "STAGE", "VERSION",
                                          "LAGS", "REPORTED", "DETAIL", NULL};
-    const cJSON *rows = cJSON_GetObjectItemCaseSensitive(answer, "copies"), *row;
+    const cJSON *rows = json_get(answer, "copies"), *row;
     struct table table;
     if (invocation->format == FORMAT_NAME) {
         host_append_names(invocation, rows, has_job ? "job_name" : "host");
@@ -202,7 +203,7 @@ static int run_host_jobs(struct invocation *invocation)
 static int show_ranges(struct invocation *invocation, const cJSON *copy)
 {
     static const char *const columns[] = {"FIRST", "LAST", "DUE TIMES", "STATUS", "REASON", NULL};
-    const cJSON *member, *ranges = cJSON_GetObjectItemCaseSensitive(copy, "ranges");
+    const cJSON *member, *ranges = json_get(copy, "ranges");
     struct table table;
     cJSON_ArrayForEach(member, copy)
         if (member != ranges)
@@ -212,15 +213,15 @@ static int show_ranges(struct invocation *invocation, const cJSON *copy)
     buffer_append_char(&invocation->out, '\n');
     table_init(&table, columns);
     cJSON_ArrayForEach(member, ranges) {
-        table_cell(&table, CELL_PLAIN, member_string(member, "first"));
-        table_cell(&table, CELL_PLAIN, member_string(member, "last"));
-        table_cellf(&table, CELL_PLAIN, "%" PRId64, member_int(member, "count", 0));
-        if (member_string(member, "status") != NULL)
-            table_cell(&table, show_status_style(member_string(member, "status")), member_string(member, "status"));
+        table_cell(&table, CELL_PLAIN, json_get_string(member, "first"));
+        table_cell(&table, CELL_PLAIN, json_get_string(member, "last"));
+        table_cellf(&table, CELL_PLAIN, "%" PRId64, json_get_int(member, "count", 0));
+        if (json_get_string(member, "status") != NULL)
+            table_cell(&table, show_status_style(json_get_string(member, "status")), json_get_string(member, "status"));
         else
-            table_cellf(&table, CELL_PLAIN, "%" PRId64 " failed, %" PRId64 " skipped", member_int(member, "failed", 0),
-                        member_int(member, "skipped", 0));
-        table_cell(&table, CELL_PLAIN, member_string(member, "reason"));
+            table_cellf(&table, CELL_PLAIN, "%" PRId64 " failed, %" PRId64 " skipped",
+                        json_get_int(member, "failed", 0), json_get_int(member, "skipped", 0));
+        table_cell(&table, CELL_PLAIN, json_get_string(member, "reason"));
     }
     return invocation_table(invocation, &table);
 }

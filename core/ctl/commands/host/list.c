@@ -10,6 +10,7 @@
 #include "ctl/commands/job/jobs.h"
 #include "ctl/terminal/show.h"
 #include "ctl/commands/selection.h"
+#include "lib/base/json_get.h"
 
 enum { RUNS_DEFAULT = 50, CELL_WIDTH_MAX = 60 };
 
@@ -20,7 +21,7 @@ static void list_cell(struct table *table, const cJSON *host, const char *member
     struct buffer text;
     const cJSON *item;
     buffer_init(&text, CELL_TEXT_MAX);
-    cJSON_ArrayForEach(item, cJSON_GetObjectItemCaseSensitive(host, member))
+    cJSON_ArrayForEach(item, json_get(host, member))
         buffer_appendf(&text, "%s%s", text.size > 0 ? "," : "", cJSON_IsString(item) ? item->valuestring : "?");
     table_cell(table, CELL_PLAIN, text.data);
     buffer_deinit(&text);
@@ -28,21 +29,21 @@ static void list_cell(struct table *table, const cJSON *host, const char *member
 
 static void add_host_row(struct invocation *invocation, struct table *table, const cJSON *host, bool wide)
 {
-    const char *status = member_string(host, "status");
-    table_cell(table, CELL_PLAIN, member_string(host, "name"));
+    const char *status = json_get_string(host, "status");
+    table_cell(table, CELL_PLAIN, json_get_string(host, "name"));
     table_cell(table, show_status_style(status), status);
     time_cell(invocation, table, host, "since");
-    host_tags_cell(table, cJSON_GetObjectItemCaseSensitive(host, "tags"));
-    host_tags_cell(table, cJSON_GetObjectItemCaseSensitive(host, "for"));
-    table_cell(table, CELL_PLAIN, member_string(host, "version"));
+    host_tags_cell(table, json_get(host, "tags"));
+    host_tags_cell(table, json_get(host, "for"));
+    table_cell(table, CELL_PLAIN, json_get_string(host, "version"));
     if (!wide)
         return;
-    table_cell(table, CELL_PLAIN, member_string(host, "node_id"));
-    table_cell(table, CELL_PLAIN, member_string(host, "token"));
+    table_cell(table, CELL_PLAIN, json_get_string(host, "node_id"));
+    table_cell(table, CELL_PLAIN, json_get_string(host, "token"));
     list_cell(table, host, "users");
     list_cell(table, host, "executors");
-    table_cell(table, CELL_PLAIN, member_string(host, "architecture"));
-    table_cell(table, CELL_PLAIN, member_string(host, "system"));
+    table_cell(table, CELL_PLAIN, json_get_string(host, "architecture"));
+    table_cell(table, CELL_PLAIN, json_get_string(host, "system"));
 }
 
 static int host_table(struct invocation *invocation, const cJSON *rows)
@@ -73,7 +74,7 @@ static int run_host_list(struct invocation *invocation)
     int code = host_list(invocation, true, arguments_number(&invocation->arguments, "limit", 0), &answer);
     if (code != EXIT_CODE_OK)
         return code;
-    const cJSON *rows = cJSON_GetObjectItemCaseSensitive(answer, "hosts");
+    const cJSON *rows = json_get(answer, "hosts");
     if (invocation->format == FORMAT_NAME)
         host_append_names(invocation, rows, "name");
     else if (invocation->format == FORMAT_TABLE)
@@ -109,17 +110,17 @@ static int run_host_get(struct invocation *invocation)
 
 static void add_run_row(struct invocation *invocation, struct table *table, const cJSON *run, bool by_host)
 {
-    const char *status = member_string(run, "status");
-    table_cell(table, CELL_PLAIN, member_string(run, by_host ? "host" : "execution"));
+    const char *status = json_get_string(run, "status");
+    table_cell(table, CELL_PLAIN, json_get_string(run, by_host ? "host" : "execution"));
     if (!by_host) {
-        table_cell(table, CELL_PLAIN, member_string(run, "job_name"));
+        table_cell(table, CELL_PLAIN, json_get_string(run, "job_name"));
         time_cell(invocation, table, run, "scheduled_time");
     }
     table_cell(table, show_status_style(status), status);
     time_cell(invocation, table, run, "started_at");
     add_elapsed_cell(invocation, table, run);
-    if (member_int(run, "attempts", -1) >= 0)
-        table_cellf(table, CELL_PLAIN, "%" PRId64, member_int(run, "attempts", 0));
+    if (json_get_int(run, "attempts", -1) >= 0)
+        table_cellf(table, CELL_PLAIN, "%" PRId64, json_get_int(run, "attempts", 0));
     else
         table_cell(table, CELL_PLAIN, NULL);
     add_result_cell(table, run);
@@ -130,7 +131,7 @@ int host_show_runs(struct invocation *invocation, const cJSON *answer, const cha
     static const char *const of_run[] = {"HOST", "STATUS", "STARTED", "DURATION", "ATTEMPTS", "RESULT", NULL};
     static const char *const of_host[] = {"RUN",      "JOB",      "SCHEDULED", "STATUS", "STARTED",
                                           "DURATION", "ATTEMPTS", "RESULT",    NULL};
-    const cJSON *rows = cJSON_GetObjectItemCaseSensitive(answer, member), *row;
+    const cJSON *rows = json_get(answer, member), *row;
     struct table table;
     if (invocation->format == FORMAT_NAME) {
         host_append_names(invocation, rows, by_host ? "host" : "execution");

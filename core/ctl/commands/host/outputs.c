@@ -12,6 +12,7 @@
 #include "ctl/terminal/show.h"
 #include "ctl/terminal/text.h"
 #include "ctl/terminal/output.h"
+#include "lib/base/json_get.h"
 
 enum {
     BRIEF_READS = 20,       /* outputs of single hosts */
@@ -24,20 +25,9 @@ enum {
     UNREACHABLE_MAX = 3,    /* reads that fail, after which no more are tried */
 };
 
-static cJSON *member(const cJSON *object, const char *name)
-{
-    return cJSON_GetObjectItemCaseSensitive(object, name);
-}
-
-static const char *text_of(const cJSON *object, const char *name)
-{
-    const char *text = member_string(object, name);
-    return text != NULL ? text : "";
-}
-
 static bool is_success(const cJSON *group)
 {
-    return strcmp(text_of(group, "status"), "success") == 0;
+    return strcmp(json_get_text(group, "status"), "success") == 0;
 }
 
 /* --- hosts that are in no group --- */
@@ -94,8 +84,8 @@ static const char *find_shortened(const struct reading *reading, const cJSON *ro
 {
     const cJSON *group;
     cJSON_ArrayForEach(group, reading->shortened)
-        if (member_int(group, "group", -1) == member_int(row, "output_group", -2))
-            return member_string(group, "output");
+        if (json_get_int(group, "group", -1) == json_get_int(row, "output_group", -2))
+            return json_get_string(group, "output");
     return NULL;
 }
 
@@ -103,7 +93,7 @@ static const char *find_shortened(const struct reading *reading, const cJSON *ro
 static void add_output(struct reading *reading, const cJSON *row, cJSON *group)
 {
     bool is_whole;
-    cJSON *output = read_output(reading, text_of(row, "host"), &is_whole);
+    cJSON *output = read_output(reading, json_get_text(row, "host"), &is_whole);
     const char *shortened = is_whole && output->valuestring[0] != '\0' ? NULL : find_shortened(reading, row);
     if (shortened != NULL) {
         cJSON_Delete(output);
@@ -116,8 +106,8 @@ static void add_output(struct reading *reading, const cJSON *row, cJSON *group)
 
 static bool has_ended_attempt(const cJSON *row)
 {
-    const char *status = text_of(row, "status");
-    return member_int(row, "attempts", 1) > 0 && strcmp(status, "pending") != 0 && strcmp(status, "running") != 0 &&
+    const char *status = json_get_text(row, "status");
+    return json_get_int(row, "attempts", 1) > 0 && strcmp(status, "pending") != 0 && strcmp(status, "running") != 0 &&
            strcmp(status, "unknown") != 0 && strcmp(status, "skipped") != 0;
 }
 
@@ -126,10 +116,10 @@ static bool add_single(struct reading *reading, const cJSON *row)
     static const char *const copied[] = {"status", "reason", "exit_code", "error"};
     cJSON *group = cJSON_CreateObject();
     if (!cJSON_AddItemToArray(reading->groups, group) || cJSON_AddNumberToObject(group, "count", 1) == NULL ||
-        !cJSON_AddItemToArray(cJSON_AddArrayToObject(group, "hosts"), cJSON_CreateString(text_of(row, "host"))))
+        !cJSON_AddItemToArray(cJSON_AddArrayToObject(group, "hosts"), cJSON_CreateString(json_get_text(row, "host"))))
         return false;
     for (size_t i = 0; i < sizeof copied / sizeof *copied; i++)
-        (void)cJSON_AddItemToObject(group, copied[i], cJSON_Duplicate(member(row, copied[i]), true)); /* or NULL */
+        (void)cJSON_AddItemToObject(group, copied[i], cJSON_Duplicate(json_get(row, copied[i]), true)); /* or NULL */
     if (has_ended_attempt(row))
         add_output(reading, row, group);
     return true;
@@ -145,7 +135,7 @@ static size_t count_hosts(const cJSON *groups)
     const cJSON *group;
     size_t count = 0;
     cJSON_ArrayForEach(group, groups)
-        count += (size_t)cJSON_GetArraySize(member(group, "hosts"));
+        count += (size_t)cJSON_GetArraySize(json_get(group, "hosts"));
     return count;
 }
 
@@ -157,14 +147,14 @@ static int add_rows(struct reading *reading, const cJSON *rows)
     size_t count = 0;
     bool is_done = grouped != NULL;
     cJSON_ArrayForEach(group, reading->groups)
-        cJSON_ArrayForEach(item, member(group, "hosts"))
+        cJSON_ArrayForEach(item, json_get(group, "hosts"))
             if (is_done && cJSON_IsString(item))
                 grouped[count++] = item->valuestring;
     if (is_done)
         qsort(grouped, count, sizeof *grouped, compare_texts);
     for (int successes = 0; successes <= 1; successes++)
         cJSON_ArrayForEach(item, rows) {
-            const char *host = text_of(item, "host");
+            const char *host = json_get_text(item, "host");
             if (is_done && is_success(item) == (successes == 1) &&
                 bsearch(&host, grouped, count, sizeof *grouped, compare_texts) == NULL)
                 is_done = add_single(reading, item);
@@ -179,17 +169,17 @@ static int add_other_hosts(struct reading *reading, const cJSON *counts)
     const cJSON *group;
     cJSON *answer = NULL;
     int64_t successes = 0;
-    if ((int64_t)count_hosts(reading->groups) >= member_int(counts, "total", 0))
+    if ((int64_t)count_hosts(reading->groups) >= json_get_int(counts, "total", 0))
         return EXIT_CODE_OK;
     cJSON_ArrayForEach(group, reading->groups)
-        successes += is_success(group) ? cJSON_GetArraySize(member(group, "hosts")) : 0;
+        successes += is_success(group) ? cJSON_GetArraySize(json_get(group, "hosts")) : 0;
     api_path(&path, "executions", reading->id, "/hosts");
-    if (successes >= member_int(counts, "success", 0) && member_int(counts, "pending", 0) == 0 &&
-        member_int(counts, "running", 0) == 0)
+    if (successes >= json_get_int(counts, "success", 0) && json_get_int(counts, "pending", 0) == 0 &&
+        json_get_int(counts, "running", 0) == 0)
         query_append(&path, "status", "failed,unknown,skipped,cancelled");
     int code = rest_list(reading->invocation, path.data, "hosts", 0, &answer);
     if (code == EXIT_CODE_OK)
-        code = add_rows(reading, member(answer, "hosts"));
+        code = add_rows(reading, json_get(answer, "hosts"));
     cJSON_Delete(answer);
     buffer_deinit(&path);
     return code;
@@ -201,23 +191,23 @@ static int compare_results(const void *left, const void *right)
 {
     static const char *const texts[] = {"status", "reason", "error", "output"};
     const cJSON *a = *(cJSON *const *)left, *b = *(cJSON *const *)right;
-    const int64_t code_a = member_int(a, "exit_code", -1), code_b = member_int(b, "exit_code", -1);
+    const int64_t code_a = json_get_int(a, "exit_code", -1), code_b = json_get_int(b, "exit_code", -1);
     int order = (code_a > code_b) - (code_a < code_b);
     for (size_t i = 0; i < sizeof texts / sizeof *texts && order == 0; i++)
-        order = strcmp(text_of(a, texts[i]), text_of(b, texts[i]));
-    return order != 0 ? order : member_true(a, "output_truncated") - member_true(b, "output_truncated");
+        order = strcmp(json_get_text(a, texts[i]), json_get_text(b, texts[i]));
+    return order != 0 ? order : json_has_true(a, "output_truncated") - json_has_true(b, "output_truncated");
 }
 
 static const char *first_host(const cJSON *group)
 {
-    const char *name = cJSON_GetStringValue(cJSON_GetArrayItem(member(group, "hosts"), 0));
+    const char *name = cJSON_GetStringValue(cJSON_GetArrayItem(json_get(group, "hosts"), 0));
     return name != NULL ? name : "";
 }
 
 static int compare_places(const void *left, const void *right)
 {
     const cJSON *a = *(cJSON *const *)left, *b = *(cJSON *const *)right;
-    const int64_t count_a = member_int(a, "count", 0), count_b = member_int(b, "count", 0);
+    const int64_t count_a = json_get_int(a, "count", 0), count_b = json_get_int(b, "count", 0);
     if (is_success(a) != is_success(b))
         return is_success(a) ? -1 : 1;
     return count_a != count_b ? (count_a > count_b ? -1 : 1) : strverscmp(first_host(a), first_host(b));
@@ -226,11 +216,11 @@ static int compare_places(const void *left, const void *right)
 /* Frees `from`. */
 static void merge(cJSON *into, cJSON *from)
 {
-    cJSON *hosts = member(from, "hosts");
-    while (cJSON_IsArray(member(into, "hosts")) && hosts != NULL && hosts->child != NULL)
-        (void)cJSON_AddItemToArray(member(into, "hosts"), cJSON_DetachItemViaPointer(hosts, hosts->child));
-    (void)cJSON_SetNumberValue(member(into, "count"),
-                               (double)(member_int(into, "count", 0) + member_int(from, "count", 0)));
+    cJSON *hosts = json_get(from, "hosts");
+    while (cJSON_IsArray(json_get(into, "hosts")) && hosts != NULL && hosts->child != NULL)
+        (void)cJSON_AddItemToArray(json_get(into, "hosts"), cJSON_DetachItemViaPointer(hosts, hosts->child));
+    (void)cJSON_SetNumberValue(json_get(into, "count"),
+                               (double)(json_get_int(into, "count", 0) + json_get_int(from, "count", 0)));
     cJSON_Delete(from);
 }
 
@@ -265,7 +255,7 @@ static void take_shortened(struct reading *reading)
     reading->shortened = cJSON_CreateArray();
     for (cJSON *group = groups->child, *next; group != NULL && reading->shortened != NULL; group = next) {
         next = group->next;
-        if (member_true(group, "output_truncated") && member_int(group, "count", 0) <= SPLIT_HOSTS_MAX)
+        if (json_has_true(group, "output_truncated") && json_get_int(group, "count", 0) <= SPLIT_HOSTS_MAX)
             (void)cJSON_AddItemToArray(reading->shortened, cJSON_DetachItemViaPointer(groups, group));
     }
 }
@@ -273,7 +263,7 @@ static void take_shortened(struct reading *reading)
 int outputs_read(struct invocation *invocation, const cJSON *run, enum outputs_extent extent, cJSON **ret)
 {
     struct reading reading = {.invocation = invocation,
-                              .id = text_of(run, "id"),
+                              .id = json_get_text(run, "id"),
                               .reads_left = extent == OUTPUTS_WHOLE ? INT64_MAX : BRIEF_READS,
                               .bytes_left = extent == OUTPUTS_WHOLE ? READ_BUDGET : 0};
     cJSON *answer = NULL;
@@ -303,21 +293,21 @@ int outputs_read(struct invocation *invocation, const cJSON *run, enum outputs_e
 /* "web-[1-3] (3 hosts): failed, exit code 1" */
 static void write_heading(const cJSON *group, enum outputs_extent extent, struct buffer *out)
 {
-    const char *reason = member_string(group, "reason"), *error = member_string(group, "error");
-    name_ranges_fold(member(group, "hosts"), out);
+    const char *reason = json_get_string(group, "reason"), *error = json_get_string(group, "error");
+    name_ranges_fold(json_get(group, "hosts"), out);
     if (extent == OUTPUTS_BRIEF && out->size > BRIEF_NAMES_SIZE) {
         out->size = BRIEF_NAMES_SIZE;
         buffer_append_string(out, "...");
     }
-    if (member_int(group, "count", 0) > 1)
-        buffer_appendf(out, " (%" PRId64 " hosts)", member_int(group, "count", 0));
-    buffer_appendf(out, ": %s", text_of(group, "status"));
+    if (json_get_int(group, "count", 0) > 1)
+        buffer_appendf(out, " (%" PRId64 " hosts)", json_get_int(group, "count", 0));
+    buffer_appendf(out, ": %s", json_get_text(group, "status"));
     if (reason != NULL)
         buffer_appendf(out, " (%s)", reason);
     if (error != NULL && error[0] != '\0')
-        append_run_error(error, text_of(group, "status"), out);
-    else if (member_int(group, "exit_code", 0) > 0)
-        buffer_appendf(out, ", exit code %" PRId64, member_int(group, "exit_code", 0));
+        append_run_error(error, json_get_text(group, "status"), out);
+    else if (json_get_int(group, "exit_code", 0) > 0)
+        buffer_appendf(out, ", exit code %" PRId64, json_get_int(group, "exit_code", 0));
 }
 
 /* The indent keeps a host from writing the heading of another one. */
@@ -339,12 +329,12 @@ static void append_group(struct invocation *invocation, const char *id, const cJ
     buffer_init(&safe, OUT_BYTES_MAX);
     write_heading(group, extent, &heading);
     text_append_safe(&safe, heading.data, heading.size, TEXT_ONE_LINE);
-    style_append(out, show_status_style(member_string(group, "status")), invocation->colour, safe.data, safe.size);
+    style_append(out, show_status_style(json_get_string(group, "status")), invocation->colour, safe.data, safe.size);
     buffer_append_char(out, '\n');
-    append_indented(out, text_of(group, "output"), invocation->colour);
-    if (member_true(group, "output_truncated")) {
+    append_indented(out, json_get_text(group, "output"), invocation->colour);
+    if (json_has_true(group, "output_truncated")) {
         buffer_appendf(out, "(%s; see chronosctl run output %s --host ",
-                       member_string(group, "output") != NULL ? "the output is shortened" : "the output was not read",
+                       json_get_string(group, "output") != NULL ? "the output is shortened" : "the output was not read",
                        id);
         text_append_safe(out, first_host(group), strlen(first_host(group)), TEXT_ONE_LINE);
         buffer_append_string(out, ")\n");
@@ -359,13 +349,13 @@ void outputs_append(struct invocation *invocation, const cJSON *run, const cJSON
     int64_t shown[2] = {0, 0}, left_out = 0;
     cJSON_ArrayForEach(group, groups) {
         if (extent == OUTPUTS_BRIEF && shown[is_success(group)]++ >= BRIEF_GROUPS)
-            left_out += member_int(group, "count", 0);
+            left_out += json_get_int(group, "count", 0);
         else
-            append_group(invocation, text_of(run, "id"), group, extent);
+            append_group(invocation, json_get_text(run, "id"), group, extent);
     }
     if (left_out > 0)
         buffer_appendf(&invocation->out, "(%" PRId64 " more %s; see chronosctl run output %s)\n", left_out,
-                       left_out == 1 ? "host" : "hosts", text_of(run, "id"));
+                       left_out == 1 ? "host" : "hosts", json_get_text(run, "id"));
 }
 
 int outputs_show(struct invocation *invocation, const cJSON *run, enum outputs_extent extent)

@@ -14,6 +14,7 @@
 #include "ctl/terminal/show.h"
 #include "ctl/terminal/text.h"
 #include "lib/base/clock.h"
+#include "lib/base/json_get.h"
 #include "lib/base/system_clock.h"
 
 enum { LINE_BYTES_MAX = 1024, LOOK_MS = 1000, QUIET_LOOK_MS = 5000, BLOCK = 10, LABEL_WIDTH_MAX = 40 };
@@ -29,28 +30,29 @@ enum { STATE_COUNT = sizeof states / sizeof *states };
 
 const cJSON *rollout_counts(const cJSON *run)
 {
-    const cJSON *counts = cJSON_GetObjectItemCaseSensitive(run, "hosts");
+    const cJSON *counts = json_get(run, "hosts");
     return cJSON_IsObject(counts) ? counts : NULL;
 }
 
 bool rollout_was_missed(const cJSON *run)
 {
-    return rollout_counts(run) != NULL && member_is(run, "status", "success") && member_string(run, "reason") != NULL;
+    return rollout_counts(run) != NULL && json_has_string(run, "status", "success") &&
+           json_get_string(run, "reason") != NULL;
 }
 
 void rollout_append_counts(const cJSON *counts, struct buffer *out)
 {
-    const int64_t total = member_int(counts, "total", 0);
+    const int64_t total = json_get_int(counts, "total", 0);
     const char *separator = ": ";
     buffer_appendf(out, "%" PRId64 " %s", total, total == 1 ? "host" : "hosts");
     for (const struct state *state = states; state < states + STATE_COUNT; state++) {
-        if (member_int(counts, state->name, 0) == 0)
+        if (json_get_int(counts, state->name, 0) == 0)
             continue;
-        buffer_appendf(out, "%s%" PRId64 " %s", separator, member_int(counts, state->name, 0), state->name);
+        buffer_appendf(out, "%s%" PRId64 " %s", separator, json_get_int(counts, state->name, 0), state->name);
         separator = ", ";
     }
-    buffer_append_string(out, member_true(counts, "paused") ? "; paused" : "");
-    buffer_append_string(out, member_true(counts, "stopped") ? "; the rollout stopped" : "");
+    buffer_append_string(out, json_has_true(counts, "paused") ? "; paused" : "");
+    buffer_append_string(out, json_has_true(counts, "stopped") ? "; the rollout stopped" : "");
 }
 
 /* --- the grid --- */
@@ -110,7 +112,7 @@ static void append_legend(struct invocation *invocation, const char *letters)
 
 static int append_grid(struct invocation *invocation, const cJSON *grid)
 {
-    const char *letters = member_string(grid, "states");
+    const char *letters = json_get_string(grid, "states");
     const cJSON *name;
     size_t count = 0;
     if (letters == NULL || letters[0] == '\0')
@@ -118,7 +120,7 @@ static int append_grid(struct invocation *invocation, const cJSON *grid)
     struct square *squares = calloc(strlen(letters), sizeof *squares);
     if (squares == NULL)
         return complain_no_memory();
-    cJSON_ArrayForEach(name, cJSON_GetObjectItemCaseSensitive(grid, "names")) {
+    cJSON_ArrayForEach(name, json_get(grid, "names")) {
         if (letters[count] == '\0')
             break;
         squares[count] = (struct square){cJSON_IsString(name) ? name->valuestring : "?", letters[count]};
@@ -138,7 +140,7 @@ static bool is_job_paused(struct invocation *invocation, const cJSON *run)
     struct buffer path;
     struct response response = {.status = 0};
     struct error ignored; /* the job may be deleted */
-    api_path(&path, "jobs", member_string(run, "job_id"), NULL);
+    api_path(&path, "jobs", json_get_string(run, "job_id"), NULL);
     const struct request request = {.method = "GET", .path = path.data};
     if (client_call(invocation->client, &request, &response, &ignored) == STATUS_OK)
         job = cJSON_ParseWithLength(response.body.data, response.body.size);
@@ -152,25 +154,26 @@ static bool is_job_paused(struct invocation *invocation, const cJSON *run)
 /* A pause holds the hosts of all other runs. */
 static bool is_asked_for(const cJSON *run)
 {
-    const char *trigger = member_string(run, "trigger");
+    const char *trigger = json_get_string(run, "trigger");
     return trigger != NULL && (strcmp(trigger, "manual") == 0 || strcmp(trigger, "replay") == 0);
 }
 
 static void append_advice(struct invocation *invocation, const cJSON *run)
 {
     const cJSON *counts = rollout_counts(run);
-    const char *id = member_string(run, "id");
+    const char *id = json_get_string(run, "id");
     struct buffer *out = &invocation->out;
-    const bool is_paused = !is_terminal(run) && member_true(counts, "paused");
-    const bool is_restored = member_is(run, "reason", "restored");
-    const bool has_unknown = !is_restored && member_int(counts, "unknown", 0) > 0;
-    const bool has_failed = is_terminal(run) && !is_restored && !member_is(run, "status", "cancelled") &&
-                            (has_unknown || member_int(counts, "failed", 0) > 0);
+    const bool is_paused = !is_terminal(run) && json_has_true(counts, "paused");
+    const bool is_restored = json_has_string(run, "reason", "restored");
+    const bool has_unknown = !is_restored && json_get_int(counts, "unknown", 0) > 0;
+    const bool has_failed = is_terminal(run) && !is_restored && !json_has_string(run, "status", "cancelled") &&
+                            (has_unknown || json_get_int(counts, "failed", 0) > 0);
     const bool has_cancelled =
-        is_terminal(run) && member_int(counts, "cancelled", 0) > 0 && member_is(run, "reason", "user");
-    const bool has_missed = is_terminal(run) && !has_failed && member_int(counts, "skipped", 0) > 0 &&
-                            (member_is(run, "reason", "host_absent") || member_is(run, "reason", "host_paused") ||
-                             member_is(run, "reason", "host_lost") || member_is(run, "reason", "rollout"));
+        is_terminal(run) && json_get_int(counts, "cancelled", 0) > 0 && json_has_string(run, "reason", "user");
+    const bool has_missed =
+        is_terminal(run) && !has_failed && json_get_int(counts, "skipped", 0) > 0 &&
+        (json_has_string(run, "reason", "host_absent") || json_has_string(run, "reason", "host_paused") ||
+         json_has_string(run, "reason", "host_lost") || json_has_string(run, "reason", "rollout"));
     buffer_append_string(
         out, is_paused || is_restored || has_unknown || has_failed || has_missed || has_cancelled ? "\n" : "");
     if (is_restored)
@@ -193,9 +196,9 @@ static void append_advice(struct invocation *invocation, const cJSON *run)
 int rollout_describe(struct invocation *invocation, const cJSON *run)
 {
     cJSON *grid = NULL;
-    if (member_string(run, "id") == NULL || member_int(rollout_counts(run), "total", 0) == 0)
+    if (json_get_string(run, "id") == NULL || json_get_int(rollout_counts(run), "total", 0) == 0)
         return EXIT_CODE_OK;
-    int code = host_call(invocation, "GET", "executions", member_string(run, "id"), "/grid", NULL, &grid);
+    int code = host_call(invocation, "GET", "executions", json_get_string(run, "id"), "/grid", NULL, &grid);
     if (code == EXIT_CODE_OK)
         code = append_grid(invocation, grid);
     cJSON_Delete(grid);
@@ -218,14 +221,14 @@ static void warn_of_runs(struct invocation *invocation, const char *job, const c
     api_path(&path, job != NULL ? "jobs" : "executions", job, job != NULL ? "/executions" : NULL);
     query_append(&path, "status", status);
     (void)rest_list(invocation, path.data, "executions", OPEN_READ_MAX, &list); /* it reports its error */
-    cJSON_ArrayForEach(run, cJSON_GetObjectItemCaseSensitive(list, "executions")) {
-        const int64_t pending = member_int(rollout_counts(run), "pending", 0);
-        if (pending > 0 && !member_true(rollout_counts(run), "paused") && member_string(run, "id") != NULL &&
+    cJSON_ArrayForEach(run, json_get(list, "executions")) {
+        const int64_t pending = json_get_int(rollout_counts(run), "pending", 0);
+        if (pending > 0 && !json_has_true(rollout_counts(run), "paused") && json_get_string(run, "id") != NULL &&
             (job != NULL || (is_asked_for(run) && is_job_paused(invocation, run))))
-            complain(member_string(run, "job_name"),
+            complain(json_get_string(run, "job_name"),
                      "warning: a rollout goes on unchanged, and %" PRId64
                      " more %s start; to stop that: chronosctl run pause %s (or run cancel)",
-                     pending, pending == 1 ? "host can" : "hosts can", member_string(run, "id"));
+                     pending, pending == 1 ? "host can" : "hosts can", json_get_string(run, "id"));
     }
     cJSON_Delete(list);
     buffer_deinit(&path);
@@ -233,10 +236,10 @@ static void warn_of_runs(struct invocation *invocation, const char *job, const c
 
 void rollout_warn_of_open(struct invocation *invocation, const cJSON *job)
 {
-    if (job_hosts(job) == NULL || member_string(job, "id") == NULL || member_true(job, "autonomous"))
+    if (job_hosts(job) == NULL || json_get_string(job, "id") == NULL || json_has_true(job, "autonomous"))
         return; /* the hosts of an autonomous job start by themselves, and the server warns of absent ones */
-    warn_of_runs(invocation, member_string(job, "id"), "running");
-    warn_of_runs(invocation, member_string(job, "id"), "pending");
+    warn_of_runs(invocation, json_get_string(job, "id"), "running");
+    warn_of_runs(invocation, json_get_string(job, "id"), "pending");
 }
 
 void rollout_warn_of_paused(struct invocation *invocation)
@@ -250,8 +253,7 @@ bool rollout_is_used(struct invocation *invocation, const char *job)
 {
     cJSON *answer = NULL;
     const bool is_used = host_call(invocation, "GET", "jobs", job, NULL, NULL, &answer) == EXIT_CODE_OK &&
-                         job_hosts(answer) != NULL &&
-                         member_true(cJSON_GetObjectItemCaseSensitive(answer, "placement"), "all");
+                         job_hosts(answer) != NULL && json_has_true(json_get(answer, "placement"), "all");
     cJSON_Delete(answer);
     return is_used;
 }
@@ -259,9 +261,9 @@ bool rollout_is_used(struct invocation *invocation, const char *job)
 static bool is_child_of(const cJSON *run, const char *id)
 {
     const cJSON *parent;
-    cJSON_ArrayForEach(parent, cJSON_GetObjectItemCaseSensitive(run, "parents"))
+    cJSON_ArrayForEach(parent, json_get(run, "parents"))
         if (cJSON_IsString(parent) && strcmp(parent->valuestring, id) == 0)
-            return !member_is(run, "status", "skipped");
+            return !json_has_string(run, "status", "skipped");
     return false;
 }
 
@@ -272,13 +274,13 @@ void rollout_warn_of_dependents(struct invocation *invocation, const char *old)
     struct buffer path;
     api_path(&path, "executions", NULL, NULL);
     if (get_execution(invocation, old, &run) == EXIT_CODE_OK && rollout_was_missed(run)) {
-        query_append(&path, "round", member_string(run, "round") != NULL ? member_string(run, "round") : old);
+        query_append(&path, "round", json_get_string(run, "round") != NULL ? json_get_string(run, "round") : old);
         (void)rest_list(invocation, path.data, "executions", OPEN_READ_MAX, &list); /* it reports its error */
     }
-    cJSON_ArrayForEach(other, cJSON_GetObjectItemCaseSensitive(list, "executions"))
+    cJSON_ArrayForEach(other, json_get(list, "executions"))
         if (is_child_of(other, old))
             complain(
-                member_string(other, "job_name"),
+                json_get_string(other, "job_name"),
                 "warning: this job has run after the old run, and runs again after a replay without --no-dependents");
     buffer_deinit(&path);
     cJSON_Delete(list);
@@ -288,9 +290,9 @@ void rollout_warn_of_dependents(struct invocation *invocation, const char *old)
 /* Both grids are in the order of the hosts' serials, and the hosts of the replay are among the old ones. */
 static void find_left_out(const cJSON *old, const cJSON *replay, cJSON *names)
 {
-    const cJSON *name, *next = cJSON_GetArrayItem(cJSON_GetObjectItemCaseSensitive(replay, "names"), 0);
-    const char *letter = member_string(old, "states");
-    cJSON_ArrayForEach(name, cJSON_GetObjectItemCaseSensitive(old, "names")) {
+    const cJSON *name, *next = cJSON_GetArrayItem(json_get(replay, "names"), 0);
+    const char *letter = json_get_string(old, "states");
+    cJSON_ArrayForEach(name, json_get(old, "names")) {
         if (letter == NULL || *letter == '\0')
             return;
         if (cJSON_Compare(name, next, true))
@@ -372,9 +374,9 @@ static void clear_line(struct waiting *waiting)
 static void show_progress(struct waiting *waiting, const char *id, const cJSON *counts)
 {
     struct buffer line;
-    if (member_true(counts, "paused") && !waiting->has_told_pause)
+    if (json_has_true(counts, "paused") && !waiting->has_told_pause)
         complain(NULL, "the run is paused; chronosctl run resume %s continues it", id);
-    waiting->has_told_pause = member_true(counts, "paused");
+    waiting->has_told_pause = json_has_true(counts, "paused");
     buffer_init(&line, LINE_BYTES_MAX);
     rollout_append_counts(counts, &line);
     waiting->has_line = waiting->shows_progress && line.failed == STATUS_OK;

@@ -13,6 +13,7 @@
 #include "ctl/terminal/show.h"
 #include "lib/base/id.h"
 #include "lib/base/json.h"
+#include "lib/base/json_get.h"
 #include "lib/base/limits.h"
 #include "state/hosts/match.h"
 
@@ -34,11 +35,6 @@ static void catch_signals(void)
     for (size_t i = 0; i < sizeof numbers / sizeof *numbers; i++)
         if (sigaction(numbers[i], NULL, &before) == 0 && before.sa_handler != SIG_IGN)
             (void)sigaction(numbers[i], &own, NULL); /* fails only for an invalid number */
-}
-
-static cJSON *member(const cJSON *object, const char *name)
-{
-    return cJSON_GetObjectItemCaseSensitive(object, name);
 }
 
 /* --- the job --- */
@@ -88,7 +84,7 @@ static int add_command(const struct arguments *arguments, size_t first, cJSON *j
 
 static int add_placement(const struct arguments *arguments, size_t count, cJSON *job)
 {
-    cJSON *patterns = NULL, *placement = cJSON_AddObjectToObject(job, "placement"), *rollout = member(job, "rollout");
+    cJSON *patterns = NULL, *placement = cJSON_AddObjectToObject(job, "placement"), *rollout = json_get(job, "rollout");
     struct error err;
     const int code = host_patterns(arguments->operands, count, &patterns);
     if (code != EXIT_CODE_OK)
@@ -107,7 +103,7 @@ static int add_placement(const struct arguments *arguments, size_t count, cJSON 
         return complain_usage("%s", err.message);
     rollout = rollout != NULL ? rollout : cJSON_AddObjectToObject(job, "rollout");
     if (cJSON_AddTrueToObject(placement, "all") == NULL ||
-        (member(rollout, "wait_for_absent") == NULL &&
+        (json_get(rollout, "wait_for_absent") == NULL &&
          cJSON_AddStringToObject(rollout, "wait_for_absent", "0s") == NULL))
         return complain_no_memory();
     return EXIT_CODE_OK;
@@ -127,15 +123,15 @@ static struct bytes program_of(const char *line)
 /* Name and tags put the job into the caller's scope, which `session` describes. */
 static int add_identity(const cJSON *session, cJSON *job)
 {
-    const char *prefix = member_string(session, "name_prefix");
-    const struct bytes program = program_of(member_string(member(job, "command"), "command"));
+    const char *prefix = json_get_string(session, "name_prefix");
+    const struct bytes program = program_of(json_get_string(json_get(job, "command"), "command"));
     char name[2 * JOB_NAME_MAX];
     uint64_t random;
     random_bytes_secure(&random, sizeof random);
     (void)snprintf(name, sizeof name, "%.*shost-run-%.*s%s%012" PRIx64, JOB_NAME_MAX, prefix != NULL ? prefix : "",
                    (int)program.size, (const char *)program.data, program.size > 0 ? "-" : "", random >> 16);
-    cJSON *tags =
-        cJSON_IsObject(member(session, "tags")) ? cJSON_Duplicate(member(session, "tags"), true) : cJSON_CreateObject();
+    cJSON *tags = cJSON_IsObject(json_get(session, "tags")) ? cJSON_Duplicate(json_get(session, "tags"), true)
+                                                            : cJSON_CreateObject();
     if (!cJSON_AddItemToObject(job, "tags", tags)) {
         cJSON_Delete(tags);
         return complain_no_memory();
@@ -177,7 +173,7 @@ static bool has_match(const cJSON *groups, const char *pattern)
 {
     const cJSON *group, *name;
     cJSON_ArrayForEach(group, groups)
-        cJSON_ArrayForEach(name, member(group, "hosts"))
+        cJSON_ArrayForEach(name, json_get(group, "hosts"))
             if (cJSON_IsString(name) && host_pattern_matches(pattern, name->valuestring))
                 return true;
     return false;
@@ -186,19 +182,19 @@ static bool has_match(const cJSON *groups, const char *pattern)
 /* Says what went wrong. A name that is no host must not pass as a success of the others. */
 static int judge(const cJSON *job, const cJSON *run, const cJSON *groups)
 {
-    const cJSON *placement = member(job, "placement"), *counts = rollout_counts(run), *pattern;
-    const int64_t total = member_int(counts, "total", 0);
-    const bool has_tags = member(placement, "tags") != NULL;
+    const cJSON *placement = json_get(job, "placement"), *counts = rollout_counts(run), *pattern;
+    const int64_t total = json_get_int(counts, "total", 0);
+    const bool has_tags = json_get(placement, "tags") != NULL;
     int code = EXIT_CODE_OK;
     struct buffer line;
-    cJSON_ArrayForEach(pattern, member(placement, "hosts")) {
+    cJSON_ArrayForEach(pattern, json_get(placement, "hosts")) {
         if ((has_tags && total > 0) || has_match(groups, pattern->valuestring))
             continue;
         complain(NULL, "no host matches \"%s\"%s; chronosctl host list shows all", pattern->valuestring,
                  has_tags ? " and the tags" : "");
         code = EXIT_CODE_NOT_FOUND;
     }
-    if (member_int(counts, "success", 0) == total)
+    if (json_get_int(counts, "success", 0) == total)
         return code;
     buffer_init(&line, LINE_BYTES_MAX);
     rollout_append_counts(counts, &line);
@@ -216,9 +212,9 @@ static int show_results(struct invocation *invocation, cJSON *run, cJSON *groups
     if (invocation->format == FORMAT_TABLE)
         outputs_append(invocation, run, groups, OUTPUTS_WHOLE);
     cJSON_ArrayForEach(group, groups) {
-        const char *status = member_string(group, "status");
+        const char *status = json_get_string(group, "status");
         if (invocation->format == FORMAT_NAME && status != NULL && strcmp(status, "success") == 0)
-            host_append_names(invocation, member(group, "hosts"), NULL);
+            host_append_names(invocation, json_get(group, "hosts"), NULL);
     }
     return EXIT_CODE_OK;
 }
@@ -230,12 +226,12 @@ static int trigger_and_wait(struct invocation *invocation, const char *name, cJS
 {
     cJSON *run = NULL;
     int code = host_call(invocation, "POST", "jobs", name, "/trigger", NULL, &run);
-    if (code == EXIT_CODE_OK && (is_terminal(run) || member_string(run, "id") == NULL)) {
+    if (code == EXIT_CODE_OK && (is_terminal(run) || json_get_string(run, "id") == NULL)) {
         *ret = run;
         return EXIT_CODE_OK;
     }
     if (code == EXIT_CODE_OK)
-        code = rollout_wait(invocation, member_string(run, "id"), &caught, ret);
+        code = rollout_wait(invocation, json_get_string(run, "id"), &caught, ret);
     cJSON_Delete(run);
     return code;
 }
@@ -252,7 +248,7 @@ static int delete_job(struct invocation *invocation, const char *name)
 /* Deletes the job before it prints, because a pager can hold the output for any time. The runs outlive their job. */
 static int run_job(struct invocation *invocation, const cJSON *job)
 {
-    const char *name = member_string(job, "name");
+    const char *name = json_get_string(job, "name");
     cJSON *run = NULL, *groups = NULL;
     int code = caught == 0 ? trigger_and_wait(invocation, name, &run) : EXIT_CODE_REFUSED;
     const int deleted = delete_job(invocation, name);
@@ -275,12 +271,12 @@ static int run_job(struct invocation *invocation, const cJSON *job)
 static int check_names(struct invocation *invocation, const cJSON *job, const cJSON *created)
 {
     const cJSON *warning;
-    cJSON_ArrayForEach(warning, member(created, "warnings")) {
+    cJSON_ArrayForEach(warning, json_get(created, "warnings")) {
         const char *words = cJSON_IsString(warning) ? strstr(warning->valuestring, "no host matches") : NULL;
         if (words == NULL)
             continue;
         complain(NULL, "nothing was run: %s", words);
-        (void)delete_job(invocation, member_string(job, "name")); /* it reports its error */
+        (void)delete_job(invocation, json_get_string(job, "name")); /* it reports its error */
         return EXIT_CODE_NOT_FOUND;
     }
     return EXIT_CODE_OK;

@@ -8,6 +8,7 @@
 #include "ctl/terminal/name_ranges.h"
 #include "ctl/terminal/show.h"
 #include "ctl/terminal/text.h"
+#include "lib/base/json_get.h"
 #include "state/hosts/match.h"
 #include "ctl/commands/selection.h"
 
@@ -62,7 +63,7 @@ static void keep_matching(cJSON *rows, const cJSON *patterns, int64_t limit)
     int64_t kept = 0;
     for (cJSON *row = rows->child, *next; row != NULL; row = next) {
         next = row->next;
-        if ((limit == 0 || kept < limit) && matches_any(patterns, member_string(row, "name")))
+        if ((limit == 0 || kept < limit) && matches_any(patterns, json_get_string(row, "name")))
             kept++;
         else
             cJSON_Delete(cJSON_DetachItemViaPointer(rows, row));
@@ -87,7 +88,7 @@ static int list_matching(struct invocation *invocation, const cJSON *patterns, b
     if (code == EXIT_CODE_OK)
         code = rest_list(invocation, path.data, "hosts", is_long ? 0 : limit, ret);
     if (code == EXIT_CODE_OK && is_long)
-        keep_matching(cJSON_GetObjectItemCaseSensitive(*ret, "hosts"), patterns, limit);
+        keep_matching(json_get(*ret, "hosts"), patterns, limit);
     buffer_deinit(&path);
     return code;
 }
@@ -111,8 +112,8 @@ static int check_each_matches(const cJSON *patterns, const cJSON *rows, bool has
     }
     cJSON_ArrayForEach(pattern, patterns) {
         const cJSON *row = rows->child;
-        while (row != NULL && (member_string(row, "name") == NULL ||
-                               !host_pattern_matches(pattern->valuestring, member_string(row, "name"))))
+        while (row != NULL && (json_get_string(row, "name") == NULL ||
+                               !host_pattern_matches(pattern->valuestring, json_get_string(row, "name"))))
             row = row->next;
         if (row == NULL && !has_filter) {
             complain(NULL, "no host matches \"%s\"; chronosctl host list shows all", pattern->valuestring);
@@ -127,7 +128,7 @@ static int take_names(const cJSON *rows, cJSON **ret)
     const cJSON *row;
     cJSON *names = cJSON_CreateArray();
     cJSON_ArrayForEach(row, rows) {
-        if (cJSON_AddItemToArray(names, cJSON_CreateString(member_string(row, "name"))))
+        if (cJSON_AddItemToArray(names, cJSON_CreateString(json_get_string(row, "name"))))
             continue;
         cJSON_Delete(names);
         return complain_no_memory();
@@ -147,7 +148,7 @@ int host_select(struct invocation *invocation, bool is_filtered, cJSON **ret, bo
     int code = host_patterns(arguments->operands, arguments->operand_count, &patterns);
     if (code == EXIT_CODE_OK)
         code = list_matching(invocation, patterns, is_filtered, 0, &answer);
-    const cJSON *rows = cJSON_GetObjectItemCaseSensitive(answer, "hosts");
+    const cJSON *rows = json_get(answer, "hosts");
     if (code == EXIT_CODE_OK)
         code = check_each_matches(patterns, rows, has_filter);
     if (code == EXIT_CODE_OK)
@@ -193,7 +194,7 @@ void host_append_names(struct invocation *invocation, const cJSON *rows, const c
 {
     const cJSON *row;
     cJSON_ArrayForEach(row, rows) {
-        const char *text = cJSON_IsString(row) ? row->valuestring : member_string(row, name);
+        const char *text = cJSON_IsString(row) ? row->valuestring : json_get_string(row, name);
         if (text == NULL)
             continue;
         text_append_safe(&invocation->out, text, strlen(text), TEXT_ONE_LINE);

@@ -12,6 +12,7 @@
 #include "ctl/terminal/show.h"
 #include "ctl/terminal/terminal.h"
 #include "ctl/terminal/text.h"
+#include "lib/base/json_get.h"
 
 enum { TEXT_MAX = 16 * 1024 };
 
@@ -21,13 +22,13 @@ static const char collection[] = "host-tokens";
 
 static void describe_token(struct invocation *invocation, const cJSON *token, struct buffer *out)
 {
-    const int64_t uses = member_int(token, "uses_left", 1);
-    const char *names = member_string(token, "names");
+    const int64_t uses = json_get_int(token, "uses_left", 1);
+    const char *names = json_get_string(token, "names");
     buffer_appendf(out, "The token lets %" PRId64 " %s join", uses, uses == 1 ? "host" : "hosts");
     if (names != NULL && strcmp(names, "*") != 0)
         buffer_appendf(out, " as %s", names);
     buffer_append_string(out, ", until ");
-    append_exact_time(invocation, member_string(token, "expires_at"), out);
+    append_exact_time(invocation, json_get_string(token, "expires_at"), out);
     buffer_appendf(out,
                    ". It is shown only once.\n"
                    "Run this on %s machine. To let jobs run as root there, add --allow-user root.\n",
@@ -37,9 +38,9 @@ static void describe_token(struct invocation *invocation, const cJSON *token, st
 /* A file or pipe gets only the command. */
 static int show_token(struct invocation *invocation, const cJSON *token)
 {
-    const char *line = member_string(token, invocation->format == FORMAT_NAME ? "token" : "command");
+    const char *line = json_get_string(token, invocation->format == FORMAT_NAME ? "token" : "command");
     struct buffer text, *out = &invocation->out;
-    show_warnings(NULL, cJSON_GetObjectItemCaseSensitive(token, "warnings"));
+    show_warnings(NULL, json_get(token, "warnings"));
     if (invocation->format == FORMAT_JSON || invocation->format == FORMAT_YAML)
         return invocation_show(invocation, token);
     if (line == NULL) {
@@ -126,16 +127,16 @@ static int token_table(struct invocation *invocation, const cJSON *rows)
     const cJSON *row;
     table_init(&table, headers);
     cJSON_ArrayForEach(row, rows) {
-        const char *state = member_string(row, "state");
-        table_cell(&table, CELL_PLAIN, member_string(row, "name"));
-        table_cell(&table, CELL_PLAIN, member_string(row, "names"));
-        host_tags_cell(&table, cJSON_GetObjectItemCaseSensitive(row, "tags"));
-        host_tags_cell(&table, cJSON_GetObjectItemCaseSensitive(row, "for"));
-        table_cellf(&table, CELL_PLAIN, "%" PRId64, member_int(row, "uses_left", 0));
-        table_cellf(&table, CELL_PLAIN, "%" PRId64 "%s", member_int(row, "hosts", 0),
-                    member_true(row, "ephemeral") ? " (ephemeral)" : "");
+        const char *state = json_get_string(row, "state");
+        table_cell(&table, CELL_PLAIN, json_get_string(row, "name"));
+        table_cell(&table, CELL_PLAIN, json_get_string(row, "names"));
+        host_tags_cell(&table, json_get(row, "tags"));
+        host_tags_cell(&table, json_get(row, "for"));
+        table_cellf(&table, CELL_PLAIN, "%" PRId64, json_get_int(row, "uses_left", 0));
+        table_cellf(&table, CELL_PLAIN, "%" PRId64 "%s", json_get_int(row, "hosts", 0),
+                    json_has_true(row, "ephemeral") ? " (ephemeral)" : "");
         table_cell(&table, state != NULL && strcmp(state, "valid") == 0 ? CELL_GOOD : CELL_FAINT, state);
-        table_cell(&table, CELL_PLAIN, member_string(row, "created_by"));
+        table_cell(&table, CELL_PLAIN, json_get_string(row, "created_by"));
         time_cell(invocation, &table, row, "expires_at");
     }
     return invocation_table(invocation, &table);
@@ -147,7 +148,7 @@ static int run_token_list(struct invocation *invocation)
     int code = rest_list(invocation, "/api/v1/host-tokens", "host_tokens", 0, &answer);
     if (code != EXIT_CODE_OK)
         return code;
-    const cJSON *rows = cJSON_GetObjectItemCaseSensitive(answer, "host_tokens");
+    const cJSON *rows = json_get(answer, "host_tokens");
     if (invocation->format == FORMAT_NAME)
         host_append_names(invocation, rows, "name");
     else
@@ -162,7 +163,7 @@ static int ask_about_hosts(struct invocation *invocation, const char *name, bool
 {
     cJSON *token = NULL;
     const int code = host_call(invocation, "GET", collection, name, NULL, NULL, &token);
-    const int64_t count = member_int(token, "hosts", 0);
+    const int64_t count = json_get_int(token, "hosts", 0);
     cJSON_Delete(token);
     *ret_removes = count > 0 && prompt_confirm("%" PRId64 " %s joined with this token. Remove %s too?", count,
                                                count == 1 ? "host" : "hosts", count == 1 ? "it" : "them");
@@ -171,7 +172,7 @@ static int ask_about_hosts(struct invocation *invocation, const char *name, bool
 
 static void describe_revoked(struct invocation *invocation, const char *name, const cJSON *answer)
 {
-    const int64_t removed = member_int(answer, "removed_hosts", 0), kept = member_int(answer, "hosts", 0);
+    const int64_t removed = json_get_int(answer, "removed_hosts", 0), kept = json_get_int(answer, "hosts", 0);
     struct buffer *out = &invocation->out;
     buffer_appendf(out, "host token \"%s\" revoked", name); /* the server knew the name, so it is plain */
     if (removed > 0)
@@ -222,8 +223,8 @@ static int call_key(struct invocation *invocation, const char *method, const cha
     else if (invocation->format == FORMAT_TABLE)
         cJSON_ArrayForEach(member, key)
             append_member(invocation, member);
-    else if (member_string(key, "digest") != NULL)
-        buffer_appendf(&invocation->out, "%s\n", member_string(key, "digest"));
+    else if (json_get_string(key, "digest") != NULL)
+        buffer_appendf(&invocation->out, "%s\n", json_get_string(key, "digest"));
     cJSON_Delete(key);
     return code;
 }

@@ -10,12 +10,13 @@
 #include "ctl/terminal/show.h"
 #include "ctl/terminal/terminal.h"
 #include "ctl/terminal/text.h"
+#include "lib/base/json_get.h"
 
 typedef int (*copy_action)(struct invocation *invocation, const cJSON *copies, const cJSON *copy);
 
 static bool is_named(const cJSON *copy, const char *job)
 {
-    return member_is(copy, "job_name", job) || member_is(copy, "job_id", job);
+    return json_has_string(copy, "job_name", job) || json_has_string(copy, "job_id", job);
 }
 
 static bool is_chosen(const struct arguments *arguments, const cJSON *copy)
@@ -29,13 +30,13 @@ static bool is_chosen(const struct arguments *arguments, const cJSON *copy)
 /* Whether this copy stands for its job: the first one with the highest version. */
 static bool is_newest(const cJSON *copies, const cJSON *copy)
 {
-    const int64_t version = member_int(copy, "version", 0);
+    const int64_t version = json_get_int(copy, "version", 0);
     const cJSON *other;
     bool is_before = true;
     cJSON_ArrayForEach(other, copies) {
         is_before = is_before && other != copy;
-        if (member_is(other, "job_id", member_string(copy, "job_id")) &&
-            member_int(other, "version", 0) + is_before > version)
+        if (json_has_string(other, "job_id", json_get_string(copy, "job_id")) &&
+            json_get_int(other, "version", 0) + is_before > version)
             return false;
     }
     return true;
@@ -69,13 +70,13 @@ static int for_each_chosen(struct invocation *invocation, bool once_for_job, cop
     if (arguments_has(arguments, "host"))
         query_append(&path, "host", arguments_text(arguments, "host"));
     int code = rest_list(invocation, path.data, "copies", 0, &answer);
-    const cJSON *copies = cJSON_GetObjectItemCaseSensitive(answer, "copies");
+    const cJSON *copies = json_get(answer, "copies");
     if (code == EXIT_CODE_OK)
         code = check_operands(arguments, copies);
     if (code == EXIT_CODE_OK && copies->child == NULL)
         complain(NULL, "the cluster knows all jobs of the hosts");
     for (const cJSON *copy = code == EXIT_CODE_OK ? copies->child : NULL; copy != NULL; copy = copy->next) {
-        if (member_string(copy, "job_id") == NULL || member_string(copy, "host") == NULL ||
+        if (json_get_string(copy, "job_id") == NULL || json_get_string(copy, "host") == NULL ||
             !is_chosen(arguments, copy) || (once_for_job && !is_newest(copies, copy)))
             continue;
         const int one = action(invocation, copies, copy);
@@ -95,9 +96,9 @@ static int send_choice(struct invocation *invocation, const char *path, const cJ
     cJSON *body = cJSON_CreateObject();
     if (!cJSON_AddItemToObject(body, key, value))
         cJSON_Delete(value);
-    const bool is_made = cJSON_AddStringToObject(body, "job", member_string(copy, "job_id")) != NULL &&
-                         cJSON_AddStringToObject(body, "host", member_string(copy, "host")) != NULL;
-    const int code = is_made ? send_job(invocation, member_string(copy, "job_name"),
+    const bool is_made = cJSON_AddStringToObject(body, "job", json_get_string(copy, "job_id")) != NULL &&
+                         cJSON_AddStringToObject(body, "host", json_get_string(copy, "host")) != NULL;
+    const int code = is_made ? send_job(invocation, json_get_string(copy, "job_name"),
                                         &(struct request){.method = "POST", .path = path}, body, ret, NULL)
                              : complain_no_memory();
     cJSON_Delete(body);
@@ -108,9 +109,10 @@ static int send_choice(struct invocation *invocation, const char *path, const cJ
 
 static bool is_name_taken(struct invocation *invocation, const cJSON *copy)
 {
-    const char *name = member_string(copy, "job_name");
+    const char *name = json_get_string(copy, "job_name");
     cJSON *job = name != NULL ? copies_peek_at_job(invocation, name) : NULL;
-    const bool is_taken = member_string(job, "id") != NULL && !member_is(job, "id", member_string(copy, "job_id"));
+    const bool is_taken =
+        json_get_string(job, "id") != NULL && !json_has_string(job, "id", json_get_string(copy, "job_id"));
     cJSON_Delete(job);
     return is_taken;
 }
@@ -149,7 +151,7 @@ static int confirm(const cJSON *copy)
 {
     if (isatty(STDIN_FILENO) != 1)
         return complain_usage("nothing was changed: without a terminal to ask on, --yes imports the job");
-    complain(NULL, "this is for the copy of the host %s", member_string(copy, "host"));
+    complain(NULL, "this is for the copy of the host %s", json_get_string(copy, "host"));
     if (prompt_confirm("Import this job?"))
         return EXIT_CODE_OK;
     complain(NULL, "the job was not imported");
@@ -177,7 +179,7 @@ static int import_one(struct invocation *invocation, const cJSON *copy)
         code = confirm(copy);
     if (code != EXIT_CODE_OK || (code = send_import(invocation, copy, false, &job)) != EXIT_CODE_OK)
         return code;
-    show_warnings(member_string(job, "name"), cJSON_GetObjectItemCaseSensitive(job, "warnings"));
+    show_warnings(json_get_string(job, "name"), json_get(job, "warnings"));
     code = show_job_done(invocation, job, "imported");
     cJSON_Delete(job);
     return code;
@@ -186,16 +188,16 @@ static int import_one(struct invocation *invocation, const cJSON *copy)
 /* A new job takes all its copies. An adopted job that the cluster has takes only those that are imported. */
 static int import_job(struct invocation *invocation, const cJSON *copies, const cJSON *newest)
 {
-    const char *id = member_string(newest, "job_id");
+    const char *id = json_get_string(newest, "job_id");
     cJSON *before = copies_peek_at_job(invocation, id);
     const bool needs_each =
-        member_string(before, "cron_entry") != NULL && !arguments_switch(&invocation->arguments, "dry-run", false);
+        json_get_string(before, "cron_entry") != NULL && !arguments_switch(&invocation->arguments, "dry-run", false);
     const cJSON *copy;
     cJSON_Delete(before);
     int code = import_one(invocation, newest);
     cJSON_ArrayForEach(copy, copies)
-        if (code == EXIT_CODE_OK && needs_each && copy != newest && member_is(copy, "job_id", id) &&
-            member_is(copy, "stage", "unknown") && member_string(copy, "host") != NULL)
+        if (code == EXIT_CODE_OK && needs_each && copy != newest && json_has_string(copy, "job_id", id) &&
+            json_has_string(copy, "stage", "unknown") && json_get_string(copy, "host") != NULL)
             code = import_one(invocation, copy);
     return code;
 }
@@ -212,7 +214,7 @@ static int run_host_import(struct invocation *invocation)
 static int drop_one(struct invocation *invocation, const cJSON *copies, const cJSON *copy)
 {
     const bool keeps_line = arguments_switch(&invocation->arguments, "keep-cron-line", false);
-    const char *name = member_string(copy, member_string(copy, "job_name") != NULL ? "job_name" : "job_id");
+    const char *name = json_get_string(copy, json_get_string(copy, "job_name") != NULL ? "job_name" : "job_id");
     cJSON *answer = NULL;
     (void)copies;
     int code = send_choice(invocation, "/api/v1/host-jobs/drop", copy, "keep_cron_line", cJSON_CreateBool(keeps_line),
@@ -220,12 +222,12 @@ static int drop_one(struct invocation *invocation, const cJSON *copies, const cJ
     if (code == EXIT_CODE_OK && (invocation->format == FORMAT_JSON || invocation->format == FORMAT_YAML)) {
         code = invocation_show(invocation, answer);
     } else if (code == EXIT_CODE_OK) {
-        const char *host = member_string(copy, "host");
+        const char *host = json_get_string(copy, "host");
         text_append_safe(&invocation->out, host, strlen(host), TEXT_ONE_LINE);
         buffer_append_string(&invocation->out,
-                             member_is(copy, "stage", "newer") ? " gets the cluster's version of " : " drops ");
+                             json_has_string(copy, "stage", "newer") ? " gets the cluster's version of " : " drops ");
         text_append_safe(&invocation->out, name, strlen(name), TEXT_ONE_LINE);
-        if (member_true(copy, "adopted") && member_is(copy, "stage", "unknown"))
+        if (json_has_true(copy, "adopted") && json_has_string(copy, "stage", "unknown"))
             buffer_append_string(&invocation->out, keeps_line ? "; its line stays a comment, and nothing runs it"
                                                               : "; its line goes back to cron, which runs it again");
         buffer_append_char(&invocation->out, '\n');

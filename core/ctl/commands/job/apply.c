@@ -12,6 +12,7 @@
 #include "ctl/manifest/job_match.h"
 #include "ctl/manifest/send.h"
 #include "ctl/terminal/show.h"
+#include "lib/base/json_get.h"
 
 enum { APPLY_TRIES = 2 }; /* if somebody else edits the job in between, compare once more */
 
@@ -72,8 +73,8 @@ static int create(struct invocation *invocation, const struct applying *applying
     if (code != EXIT_CODE_OK)
         return code;
     item->is_coming = applying->dry_run;
-    manifest_drop_warnings(applying->manifest, cJSON_GetObjectItemCaseSensitive(answer, "warnings"));
-    show_warnings(item->label, cJSON_GetObjectItemCaseSensitive(answer, "warnings"));
+    manifest_drop_warnings(applying->manifest, json_get(answer, "warnings"));
+    show_warnings(item->label, json_get(answer, "warnings"));
     code = applying->plan != NULL
                ? plan(applying, NULL, answer, is_cut)
                : show_item_done(invocation, item->kind, answer, applying->dry_run ? "would be created" : "created");
@@ -108,7 +109,7 @@ static int replace(struct invocation *invocation, const struct applying *applyin
     response_deinit(&response);
     if (!done)
         return code;
-    show_warnings(applying->item->label, cJSON_GetObjectItemCaseSensitive(answer, "warnings"));
+    show_warnings(applying->item->label, json_get(answer, "warnings"));
     code = show_item_done(invocation, applying->item->kind, answer, moved || etag[0] == '\0' ? "updated" : "unchanged");
     if (moved)
         rollout_warn_of_open(invocation, answer);
@@ -119,9 +120,9 @@ static int replace(struct invocation *invocation, const struct applying *applyin
 /* A pipeline must not look as if such a job were running. */
 static void warn_of_failed(const struct manifest_item *item, const cJSON *job)
 {
-    const char *reason = member_string(job, "disabled_reason");
+    const char *reason = json_get_string(job, "disabled_reason");
     if (reason != NULL && (strcmp(reason, "failures") == 0 || strcmp(reason, "quarantined") == 0) &&
-        !cJSON_IsFalse(cJSON_GetObjectItemCaseSensitive(item->json, "enabled")))
+        !cJSON_IsFalse(json_get(item->json, "enabled")))
         complain(item->label, "warning: the job stays disabled (%s); enable it to start it again", reason);
 }
 
@@ -195,7 +196,7 @@ static int apply_item(struct invocation *invocation, const struct manifest *mani
 {
     struct applying applying = {.manifest = manifest,
                                 .item = item,
-                                .name = member_string(item->json, "name"),
+                                .name = json_get_string(item->json, "name"),
                                 .dry_run = plan != NULL || arguments_switch(&invocation->arguments, "dry-run", false),
                                 .plan = plan,
                                 .is_full = is_full};
@@ -234,14 +235,14 @@ static bool show_batched(struct invocation *invocation, const struct manifest *m
     static const char *const words[2][BATCH_SKIPPED] = {{"", "created", "updated", "unchanged"},
                                                         {"", "would be created", "would be updated", "unchanged"}};
     const bool dry_run = arguments_switch(&invocation->arguments, "dry-run", false);
-    cJSON *job = cJSON_GetObjectItemCaseSensitive(result.line, "job");
-    cJSON *warnings = cJSON_GetObjectItemCaseSensitive(result.line, "warnings");
+    cJSON *job = json_get(result.line, "job");
+    cJSON *warnings = json_get(result.line, "warnings");
     if (job == NULL || result.outcome == BATCH_SKIPPED || (plan != NULL && result.outcome != BATCH_UNCHANGED))
         return false;
     item->is_coming = dry_run && result.outcome == BATCH_CREATED;
     item->is_changing = dry_run && result.outcome == BATCH_REPLACED;
     manifest_drop_warnings(manifest, warnings);
-    manifest_drop_warnings(manifest, cJSON_GetObjectItemCaseSensitive(job, "warnings"));
+    manifest_drop_warnings(manifest, json_get(job, "warnings"));
     show_warnings(item->label, warnings);
     if (result.outcome == BATCH_UNCHANGED)
         warn_of_failed(item, job);
@@ -285,7 +286,7 @@ static void explain_kept(const cJSON *jobs, bool is_full)
     if (!is_full)
         return;
     cJSON_ArrayForEach(job, jobs)
-        complain(NULL, "job \"%s\" is in no file and stays beside the new jobs", member_string(job, "name"));
+        complain(NULL, "job \"%s\" is in no file and stays beside the new jobs", json_get_string(job, "name"));
     complain(NULL, "these jobs count for max_jobs: delete them with chronosctl job delete JOB..., then apply again");
 }
 

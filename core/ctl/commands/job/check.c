@@ -10,6 +10,7 @@
 #include "ctl/terminal/name_ranges.h"
 #include "ctl/terminal/show.h"
 #include "ctl/terminal/text.h"
+#include "lib/base/json_get.h"
 #include "lib/sandbox/obstacles.h"
 #include "node/job/node_refusal.h"
 
@@ -22,11 +23,6 @@ struct checking {
     const char *asked;     /* the node that answers */
     cJSON *results;
 };
-
-static const cJSON *member(const cJSON *object, const char *name)
-{
-    return cJSON_GetObjectItemCaseSensitive(object, name);
-}
 
 static bool is_text(const cJSON *value, const char *text)
 {
@@ -43,10 +39,10 @@ __attribute__((format(printf, 3, 4))) static void add(cJSON *result, const char 
     buffer_vappendf(&text, format, args);
     va_end(args);
     cJSON *sentence = cJSON_CreateString(text.size > 0 ? text.data : "?");
-    if (!cJSON_AddItemToArray(cJSON_GetObjectItemCaseSensitive(result, list), sentence))
+    if (!cJSON_AddItemToArray(json_get(result, list), sentence))
         cJSON_Delete(sentence);
     if (strcmp(list, "problems") == 0) /* also without memory for the sentence */
-        cJSON_GetObjectItemCaseSensitive(result, "can_start")->type = cJSON_False;
+        json_get(result, "can_start")->type = cJSON_False;
     buffer_deinit(&text);
 }
 
@@ -80,7 +76,7 @@ static int ask_server(struct checking *checking, struct manifest_item *item, cJS
     struct buffer path;
     struct response response;
     struct error err;
-    api_path(&path, kinds[item->kind].list, member_string(item->json, "name"), NULL);
+    api_path(&path, kinds[item->kind].list, json_get_string(item->json, "name"), NULL);
     const struct request request = {.method = "GET", .path = path.data};
     if (client_call(checking->invocation->client, &request, &response, &err) != STATUS_OK) {
         buffer_deinit(&path);
@@ -101,26 +97,26 @@ static int ask_server(struct checking *checking, struct manifest_item *item, cJS
 static bool is_problem(const cJSON *job, const char *warning)
 {
     return strstr(warning, SANDBOX_WORDS) != NULL ||
-           (strstr(warning, NODE_REFUSES_WORDS) != NULL && member(member(job, "placement"), "tags") == NULL);
+           (strstr(warning, NODE_REFUSES_WORDS) != NULL && json_get(json_get(job, "placement"), "tags") == NULL);
 }
 
 static void check_document(const struct checking *checking, const cJSON *written, cJSON *job, cJSON *result)
 {
     const cJSON *warning, *pause;
-    manifest_drop_warnings(&checking->manifest, cJSON_GetObjectItemCaseSensitive(job, "warnings"));
-    cJSON_ArrayForEach(warning, member(job, "warnings"))
+    manifest_drop_warnings(&checking->manifest, json_get(job, "warnings"));
+    cJSON_ArrayForEach(warning, json_get(job, "warnings"))
         if (cJSON_IsString(warning))
             add(result, is_problem(job, warning->valuestring) ? "problems" : "warnings", "%s", warning->valuestring);
-    if (cJSON_IsFalse(member(job, "enabled")))
+    if (cJSON_IsFalse(json_get(job, "enabled")))
         add(result, "problems",
             "migrate has disabled it, so nothing would run it; do what its warning says and enable it, or remove its tag \"" MIGRATE_TAG
             "\"");
     /* A dry run leaves out dependencies on jobs that do not exist yet. */
-    const cJSON *parents = member(written, "depends_on");
-    if (is_text(member(job, "schedule"), "@manually") && !cJSON_IsString(parents) && cJSON_GetArraySize(parents) == 0)
+    const cJSON *parents = json_get(written, "depends_on");
+    if (is_text(json_get(job, "schedule"), "@manually") && !cJSON_IsString(parents) && cJSON_GetArraySize(parents) == 0)
         add(result, "warnings", "it runs only when you trigger it");
-    cJSON_ArrayForEach(pause, member(checking->status, "pauses"))
-        if (member_true(pause, "all_jobs"))
+    cJSON_ArrayForEach(pause, json_get(checking->status, "pauses"))
+        if (json_has_true(pause, "all_jobs"))
             add(result, "problems", "a pause holds all jobs; see chronosctl pause list");
 }
 
@@ -130,14 +126,14 @@ static bool may_run_on(const struct checking *checking, const cJSON *job, const 
 {
     const cJSON *tag, *executor;
     bool has_executor = false;
-    cJSON_ArrayForEach(tag, member(member(job, "placement"), "tags"))
-        if (!is_text(member(member(node, "tags"), tag->string), cJSON_GetStringValue(tag)))
+    cJSON_ArrayForEach(tag, json_get(json_get(job, "placement"), "tags"))
+        if (!is_text(json_get(json_get(node, "tags"), tag->string), cJSON_GetStringValue(tag)))
             return false;
-    cJSON_ArrayForEach(executor, member(node, "executors"))
-        has_executor |= is_text(executor, member_string(job, "executor"));
-    return has_executor && !member_true(node, "draining") &&
-           (!is_text(member(job, "placement"), "leader") ||
-            is_text(member(node, "node_id"), member_string(checking->status, "leader_id")));
+    cJSON_ArrayForEach(executor, json_get(node, "executors"))
+        has_executor |= is_text(executor, json_get_string(job, "executor"));
+    return has_executor && !json_has_true(node, "draining") &&
+           (!is_text(json_get(job, "placement"), "leader") ||
+            is_text(json_get(node, "node_id"), json_get_string(checking->status, "leader_id")));
 }
 
 /* True: the asked node may run the job. */
@@ -147,8 +143,8 @@ static bool check_placement(const struct checking *checking, const cJSON *job, b
     struct buffer others;
     bool is_here = false;
     buffer_init(&others, LINE_BYTES_MAX);
-    cJSON_ArrayForEach(node, member(checking->nodes, "nodes")) {
-        const char *name = member_string(node, "node_id");
+    cJSON_ArrayForEach(node, json_get(checking->nodes, "nodes")) {
+        const char *name = json_get_string(node, "node_id");
         if (name == NULL || !may_run_on(checking, job, node))
             continue;
         if (strcmp(name, checking->asked) == 0)
@@ -178,20 +174,20 @@ static bool has_text(const cJSON *list, const char *text)
 
 static bool is_for_job(const cJSON *job, const cJSON *host)
 {
-    const cJSON *scope = member(member(job, "placement"), "for"), *tag;
+    const cJSON *scope = json_get(json_get(job, "placement"), "for"), *tag;
     if (scope == NULL)
         return true;
-    cJSON_ArrayForEach(tag, member(host, "for"))
-        if (!is_text(member(scope, tag->string), cJSON_GetStringValue(tag)))
+    cJSON_ArrayForEach(tag, json_get(host, "for"))
+        if (!is_text(json_get(scope, tag->string), cJSON_GetStringValue(tag)))
             return false;
-    return cJSON_GetArraySize(member(host, "for")) > 0;
+    return cJSON_GetArraySize(json_get(host, "for")) > 0;
 }
 
 static bool allows(const cJSON *job, const cJSON *host)
 {
-    const char *user = member_string(member(job, "config"), "user");
-    return has_text(member(host, "executors"), member_string(job, "executor")) &&
-           (user == NULL || !is_text(member(job, "executor"), "shell") || has_text(member(host, "users"), user));
+    const char *user = json_get_string(json_get(job, "config"), "user");
+    return has_text(json_get(host, "executors"), json_get_string(job, "executor")) &&
+           (user == NULL || !is_text(json_get(job, "executor"), "shell") || has_text(json_get(host, "users"), user));
 }
 
 static void judge_hosts(const cJSON *job, const cJSON *hosts, cJSON *result)
@@ -203,11 +199,11 @@ static void judge_hosts(const cJSON *job, const cJSON *hosts, cJSON *result)
     cJSON_ArrayForEach(host, hosts) {
         count += is_for_job(job, host);
         if (is_for_job(job, host) && !allows(job, host)) /* cJSON accepts NULL; without memory, less is shown */
-            (void)cJSON_AddItemToArray(refusing, cJSON_CreateString(member_string(host, "name")));
+            (void)cJSON_AddItemToArray(refusing, cJSON_CreateString(json_get_string(host, "name")));
     }
     buffer_init(&names, LINE_BYTES_MAX / 2);
     name_ranges_fold(refusing, &names);
-    const bool needs_each = member_true(member(job, "placement"), "all") || cJSON_GetArraySize(refusing) == count;
+    const bool needs_each = json_has_true(json_get(job, "placement"), "all") || cJSON_GetArraySize(refusing) == count;
     if (count == 0)
         add(result, "problems", "no host matches its placement; see chronosctl host list");
     else if (cJSON_GetArraySize(refusing) > 0)
@@ -227,7 +223,7 @@ static int check_hosts(const struct checking *checking, const cJSON *job, cJSON 
     api_path(&path, "hosts", NULL, NULL);
     host_query_patterns(&path, job_hosts(job));
     buffer_init(&key, LINE_BYTES_MAX);
-    cJSON_ArrayForEach(tag, member(member(job, "placement"), "tags")) {
+    cJSON_ArrayForEach(tag, json_get(json_get(job, "placement"), "tags")) {
         buffer_clear(&key);
         buffer_appendf(&key, "tag.%s", tag->string);
         if (cJSON_IsString(tag) && key.failed == STATUS_OK)
@@ -235,7 +231,7 @@ static int check_hosts(const struct checking *checking, const cJSON *job, cJSON 
     }
     const int code = rest_list(checking->invocation, path.data, "hosts", 0, &answer);
     if (code == EXIT_CODE_OK)
-        judge_hosts(job, member(answer, "hosts"), result);
+        judge_hosts(job, json_get(answer, "hosts"), result);
     else
         add(result, "problems", "the server did not list its hosts");
     cJSON_Delete(answer);
@@ -248,8 +244,8 @@ static int check_hosts(const struct checking *checking, const cJSON *job, cJSON 
 
 static void read_trial(const cJSON *trial, cJSON *result)
 {
-    const char *output = member_string(trial, "output"), *error = member_string(trial, "error");
-    if (is_text(member(trial, "status"), "success"))
+    const char *output = json_get_string(trial, "output"), *error = json_get_string(trial, "error");
+    if (is_text(json_get(trial, "status"), "success"))
         return;
     if (output == NULL || output[0] == '\0')
         add(result, "problems", "%s", error != NULL ? error : "the test has failed");
@@ -283,9 +279,9 @@ static int check_start(struct checking *checking, const struct manifest_item *it
 static bool runs_commands(const struct checking *checking)
 {
     const cJSON *node, *executor;
-    cJSON_ArrayForEach(node, member(checking->nodes, "nodes"))
-        cJSON_ArrayForEach(executor, member(node, "executors"))
-            if (is_text(member(node, "node_id"), checking->asked) && is_text(executor, "shell"))
+    cJSON_ArrayForEach(node, json_get(checking->nodes, "nodes"))
+        cJSON_ArrayForEach(executor, json_get(node, "executors"))
+            if (is_text(json_get(node, "node_id"), checking->asked) && is_text(executor, "shell"))
                 return true;
     return false;
 }
@@ -294,12 +290,12 @@ static bool runs_commands(const struct checking *checking)
 static int check_other(struct checking *checking, const struct manifest_item *item, const cJSON *job, bool is_here,
                        cJSON *result)
 {
-    cJSON *probe = job_probe_references(member(job, "config"));
-    bool has_references = probe == NULL || cJSON_GetArraySize(member(probe, "env")) > 0;
+    cJSON *probe = job_probe_references(json_get(job, "config"));
+    bool has_references = probe == NULL || cJSON_GetArraySize(json_get(probe, "env")) > 0;
     bool can_resolve = is_here && runs_commands(checking);
     add(result, "warnings", "not checked: %swhether the node reaches %s",
         has_references && !can_resolve ? "its ${file:...} and ${env:...}, and " : "",
-        is_text(member(job, "executor"), "container") ? "the socket of the container engine" : "the job's target");
+        is_text(json_get(job, "executor"), "container") ? "the socket of the container engine" : "the job's target");
     if (!has_references || !can_resolve) {
         cJSON_Delete(probe);
         return EXIT_CODE_OK;
@@ -327,25 +323,25 @@ static cJSON *add_result(cJSON *results, const char *name)
 /* The tag may remain on a job that was enabled, and has ended since. */
 static bool is_unfinished(const cJSON *job)
 {
-    const char *reason = member_string(job, "disabled_reason"); /* a new job has none */
-    return is_text(member(member(job, "tags"), MIGRATE_TAG), MIGRATE_TAG_VALUE) &&
+    const char *reason = json_get_string(job, "disabled_reason"); /* a new job has none */
+    return is_text(json_get(json_get(job, "tags"), MIGRATE_TAG), MIGRATE_TAG_VALUE) &&
            (reason == NULL || strcmp(reason, "user") == 0);
 }
 
 static int check_job(struct checking *checking, const struct manifest_item *item, cJSON *job, cJSON *result)
 {
-    bool is_command = is_text(member(job, "executor"), "shell");
-    if (cJSON_IsFalse(member(job, "enabled")) && !is_unfinished(job))
+    bool is_command = is_text(json_get(job, "executor"), "shell");
+    if (cJSON_IsFalse(json_get(job, "enabled")) && !is_unfinished(job))
         return cJSON_AddTrueToObject(result, "disabled") != NULL ? EXIT_CODE_OK : EXIT_CODE_REFUSED;
     check_document(checking, item->json, job, result);
-    if (member(job, "executor") == NULL) /* it reports by ping */
+    if (json_get(job, "executor") == NULL) /* it reports by ping */
         return EXIT_CODE_OK;
     if (job_hosts(job) != NULL)
         return check_hosts(checking, job, result);
     bool is_here = check_placement(checking, job, is_command, result);
     if (!is_command)
         return check_other(checking, item, job, is_here, result);
-    int code = is_here ? check_start(checking, item, job_probe_config(member(job, "config")), result) : EXIT_CODE_OK;
+    int code = is_here ? check_start(checking, item, job_probe_config(json_get(job, "config")), result) : EXIT_CODE_OK;
     if (code != EXIT_CODE_OK)
         add(result, "problems", "the node did not test it");
     return code;
@@ -364,20 +360,20 @@ static void show_lines(struct buffer *out, const char *prefix, const cJSON *line
 /* -o name lists the jobs that cannot start. */
 static int show_result(struct invocation *invocation, const cJSON *result)
 {
-    const char *name = member_string(result, "name");
-    bool can_start = member_true(result, "can_start"), is_table = invocation->format == FORMAT_TABLE;
+    const char *name = json_get_string(result, "name");
+    bool can_start = json_has_true(result, "can_start"), is_table = invocation->format == FORMAT_TABLE;
     if (!is_table && (invocation->format != FORMAT_NAME || can_start))
         return EXIT_CODE_OK;
     buffer_append_string(&invocation->out, is_table ? "job \"" : "");
     text_append_safe(&invocation->out, name, strlen(name), TEXT_ONE_LINE);
     buffer_append_string(&invocation->out, !is_table ? "\n"
-                                           : member_true(result, "disabled")
+                                           : json_has_true(result, "disabled")
                                                ? "\" is disabled or has ended; not checked\n"
                                            : can_start ? "\" can start\n"
                                                        : "\" cannot start\n");
     if (is_table) {
-        show_lines(&invocation->out, "  ", member(result, "problems"));
-        show_lines(&invocation->out, "  warning: ", member(result, "warnings"));
+        show_lines(&invocation->out, "  ", json_get(result, "problems"));
+        show_lines(&invocation->out, "  warning: ", json_get(result, "warnings"));
     }
     return invocation_print(invocation);
 }
@@ -386,7 +382,7 @@ static int check_item(struct checking *checking, struct manifest_item *item)
 {
     cJSON *job = NULL;
     int code = ask_server(checking, item, &job);
-    cJSON *result = item->kind == KIND_JOB ? add_result(checking->results, member_string(item->json, "name")) : NULL;
+    cJSON *result = item->kind == KIND_JOB ? add_result(checking->results, json_get_string(item->json, "name")) : NULL;
     if (result != NULL && code == EXIT_CODE_OK)
         code = check_job(checking, item, job, result);
     else if (result != NULL)
@@ -395,7 +391,7 @@ static int check_item(struct checking *checking, struct manifest_item *item)
     int shown = result != NULL ? show_result(checking->invocation, result) : EXIT_CODE_OK;
     if (code != EXIT_CODE_OK || item->kind != KIND_JOB)
         return code;
-    return member_true(result, "can_start") ? shown : EXIT_CODE_REFUSED;
+    return json_has_true(result, "can_start") ? shown : EXIT_CODE_REFUSED;
 }
 
 static int check_items(struct checking *checking)
@@ -430,7 +426,8 @@ static int run_job_check(struct invocation *invocation)
                          &checking.status, NULL);
     if (code == EXIT_CODE_OK)
         code = rest_list(invocation, "/api/v1/cluster/nodes", "nodes", 0, &checking.nodes);
-    checking.asked = member_string(checking.status, "node_id") != NULL ? member_string(checking.status, "node_id") : "";
+    checking.asked =
+        json_get_string(checking.status, "node_id") != NULL ? json_get_string(checking.status, "node_id") : "";
     if (code == EXIT_CODE_OK)
         code = check_items(&checking);
     cJSON_Delete(checking.nodes);

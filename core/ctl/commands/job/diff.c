@@ -9,6 +9,7 @@
 #include "ctl/terminal/differences.h"
 #include "ctl/terminal/show.h"
 #include "ctl/terminal/text.h"
+#include "lib/base/json_get.h"
 
 enum { LINE_TEXT_MAX = 8 << 20, OPERANDS_MAX = 3 };
 
@@ -19,7 +20,7 @@ static void keep_given(cJSON *wanted, const cJSON *file)
     for (cJSON *member = wanted->child, *next; member != NULL; member = next) {
         next = member->next;
         if (strcmp(member->string, "name") == 0 ||
-            (cJSON_GetObjectItemCaseSensitive(file, member->string) == NULL && strcmp(member->string, "config") != 0))
+            (json_get(file, member->string) == NULL && strcmp(member->string, "config") != 0))
             cJSON_Delete(cJSON_DetachItemViaPointer(wanted, member));
     }
 }
@@ -27,9 +28,9 @@ static void keep_given(cJSON *wanted, const cJSON *file)
 bool plan_add(cJSON *plan, const struct manifest_item *item, cJSON *present, cJSON *wanted)
 {
     cJSON *entry = cJSON_CreateObject(), *nothing = cJSON_CreateObject();
-    const char *name = member_string(item->json, "name");
+    const char *name = json_get_string(item->json, "name");
     /* The server says in a dry run that a masked value differs. */
-    bool has_secret = member_true(wanted, "secrets_differ");
+    bool has_secret = json_has_true(wanted, "secrets_differ");
     cJSON_DeleteItemFromObjectCaseSensitive(wanted, "secrets_differ");
     job_strip(wanted);
     if (present != NULL)
@@ -41,7 +42,7 @@ bool plan_add(cJSON *plan, const struct manifest_item *item, cJSON *present, cJS
                              cJSON_AddStringToObject(entry, "action", present != NULL ? "update" : "create") != NULL
                          ? cJSON_AddArrayToObject(entry, "changes")
                          : NULL;
-    bool has_config = cJSON_GetObjectItemCaseSensitive(wanted, "config") != NULL;
+    bool has_config = json_get(wanted, "config") != NULL;
     bool done = changes != NULL && (!has_config || cJSON_AddObjectToObject(nothing, "config") != NULL) &&
                 (!has_secret || cJSON_AddTrueToObject(entry, "secrets_differ") != NULL) &&
                 differences_add(changes, "", present != NULL ? present : nothing, wanted) &&
@@ -63,24 +64,24 @@ static void append_line(struct buffer *out, const char *indent, const struct buf
 
 static void append_entry(struct buffer *out, const cJSON *entry)
 {
-    const cJSON *change, *changes = cJSON_GetObjectItemCaseSensitive(entry, "changes");
-    bool is_new = strcmp(member_string(entry, "action"), "create") == 0;
+    const cJSON *change, *changes = json_get(entry, "changes");
+    bool is_new = strcmp(json_get_string(entry, "action"), "create") == 0;
     struct buffer line;
     buffer_init(&line, LINE_TEXT_MAX);
-    buffer_appendf(&line, "%s \"%s\" would be %s", member_string(entry, "kind"), member_string(entry, "name"),
+    buffer_appendf(&line, "%s \"%s\" would be %s", json_get_string(entry, "kind"), json_get_string(entry, "name"),
                    is_new ? "created" : "updated");
     append_line(out, "", &line);
     cJSON_ArrayForEach(change, changes) {
         buffer_clear(&line);
         buffer_appendf(&line, "%s: ", difference_field(change));
         if (!is_new) {
-            difference_append_value(&line, cJSON_GetObjectItemCaseSensitive(change, "from"));
+            difference_append_value(&line, json_get(change, "from"));
             buffer_append_string(&line, " -> ");
         }
-        difference_append_value(&line, cJSON_GetObjectItemCaseSensitive(change, "to"));
+        difference_append_value(&line, json_get(change, "to"));
         append_line(out, "  ", &line);
     }
-    if (member_true(entry, "secrets_differ") || (!is_new && cJSON_GetArraySize(changes) == 0))
+    if (json_has_true(entry, "secrets_differ") || (!is_new && cJSON_GetArraySize(changes) == 0))
         buffer_append_string(out, "  the value of a secret\n");
     if (line.failed != STATUS_OK && out->failed == STATUS_OK)
         out->failed = line.failed;
@@ -90,11 +91,11 @@ static void append_entry(struct buffer *out, const cJSON *entry)
 /* `is_whole`: every item could be compared. */
 static int show_plan(struct invocation *invocation, const cJSON *answer, bool is_whole)
 {
-    const cJSON *entry, *plan = cJSON_GetObjectItemCaseSensitive(answer, "changes");
+    const cJSON *entry, *plan = json_get(answer, "changes");
     if (invocation->format == FORMAT_JSON || invocation->format == FORMAT_YAML)
         return invocation_show(invocation, answer);
     cJSON_ArrayForEach(entry, plan) {
-        const char *name = member_string(entry, "name");
+        const char *name = json_get_string(entry, "name");
         if (invocation->format == FORMAT_NAME) {
             text_append_safe(&invocation->out, name, strlen(name), TEXT_ONE_LINE);
             buffer_append_char(&invocation->out, '\n');

@@ -14,6 +14,7 @@
 #include "ctl/terminal/show.h"
 #include "lib/base/clock.h"
 #include "lib/base/json.h"
+#include "lib/base/json_get.h"
 #include "lib/base/limits.h"
 
 enum { BODY_MAX = 4 << 20 };
@@ -64,7 +65,7 @@ static int create_one(struct invocation *invocation, const char *prefix, const c
     int code = send_job(invocation, prefix, &request, job, &answer, NULL);
     if (code != EXIT_CODE_OK)
         return code;
-    show_warnings(prefix, cJSON_GetObjectItemCaseSensitive(answer, "warnings"));
+    show_warnings(prefix, json_get(answer, "warnings"));
     code = show_job_done(invocation, answer, dry_run ? "is valid and would be created" : "created");
     cJSON_Delete(answer);
     return code;
@@ -107,7 +108,7 @@ static bool add_executor(cJSON *job, struct executor_flags *flags)
 /* The zone of a job that exists, that the flags give, or that the server gives to new jobs. */
 static int open_zone(struct invocation *invocation, const char *reference, const cJSON *job, struct when_zone *ret)
 {
-    const char *name = member_string(job, "timezone");
+    const char *name = json_get_string(job, "timezone");
     cJSON *answer = NULL;
     if (name == NULL && reference != NULL)
         return job_zone_open(invocation, reference, ret);
@@ -117,7 +118,7 @@ static int open_zone(struct invocation *invocation, const char *reference, const
         int code = rest_json(invocation, NULL, &request, &answer, NULL);
         if (code != EXIT_CODE_OK)
             return code;
-        name = member_string(answer, "timezone");
+        name = json_get_string(answer, "timezone");
     }
     when_zone_open(name != NULL ? name : "UTC", ret);
     cJSON_Delete(answer);
@@ -132,7 +133,7 @@ static int place_bounds(struct invocation *invocation, const char *reference, cJ
     struct when_zone zone = {.table = NULL};
     int code = EXIT_CODE_OK;
     for (int i = 0; i < 2 && code == EXIT_CODE_OK; i++) {
-        const char *text = member_string(job, members[i]);
+        const char *text = json_get_string(job, members[i]);
         char exact[TIME_TEXT_SIZE];
         struct when when;
         struct error err;
@@ -245,8 +246,8 @@ static int find_shorthand(struct invocation *invocation, const char *shorthand, 
     if (code != EXIT_CODE_OK)
         return code;
     out[0] = '\0';
-    cJSON_ArrayForEach(executor, cJSON_GetObjectItemCaseSensitive(answer, "executors")) {
-        const char *own = member_string(executor, "shorthand"), *name = member_string(executor, "name");
+    cJSON_ArrayForEach(executor, json_get(answer, "executors")) {
+        const char *own = json_get_string(executor, "shorthand"), *name = json_get_string(executor, "name");
         if (own != NULL && name != NULL && strcmp(own, shorthand) == 0)
             (void)snprintf(out, out_size, "%s", name);
     }
@@ -262,9 +263,8 @@ static int find_shorthand(struct invocation *invocation, const char *shorthand, 
 static bool drop_old_config(cJSON *config, const cJSON *job)
 {
     const cJSON *member;
-    cJSON_ArrayForEach(member, cJSON_GetObjectItemCaseSensitive(job, "config"))
-        if (cJSON_GetObjectItemCaseSensitive(config, member->string) == NULL &&
-            cJSON_AddNullToObject(config, member->string) == NULL)
+    cJSON_ArrayForEach(member, json_get(job, "config"))
+        if (json_get(config, member->string) == NULL && cJSON_AddNullToObject(config, member->string) == NULL)
             return false;
     return true;
 }
@@ -284,7 +284,7 @@ static int patch_executor(struct invocation *invocation, const char *path, cJSON
     code = rest_json(invocation, NULL, &(struct request){.method = "GET", .path = path}, &job, NULL);
     if (code != EXIT_CODE_OK)
         return code;
-    const char *present = member_string(job, "executor");
+    const char *present = json_get_string(job, "executor");
     bool other = present == NULL || strcmp(present, wanted) != 0;
     bool done = flags->config != NULL || (flags->config = cJSON_CreateObject()) != NULL;
     if (done && other)
@@ -302,9 +302,9 @@ static int patch_executor(struct invocation *invocation, const char *path, cJSON
 static int force_handover(struct invocation *invocation, const char *reference, cJSON *job)
 {
     cJSON *answer = NULL;
-    const char *id = member_string(job, "id");
+    const char *id = json_get_string(job, "id");
     const int code = copies_force_handover(invocation, id != NULL ? id : reference, &answer);
-    if (member_int(answer, "hosts", 0) > 0)
+    if (json_get_int(answer, "hosts", 0) > 0)
         complain(NULL, "the job waits for no old host; until those are back, a due time may run twice");
     cJSON_DeleteItemFromObjectCaseSensitive(job, "handover");
     cJSON_Delete(answer);
@@ -331,7 +331,7 @@ static int send_patch(struct invocation *invocation, const char *reference, cJSO
     buffer_deinit(&path);
     if (code != EXIT_CODE_OK)
         return code;
-    show_warnings(NULL, cJSON_GetObjectItemCaseSensitive(answer, "warnings"));
+    show_warnings(NULL, json_get(answer, "warnings"));
     if (!dry_run && arguments_switch(&invocation->arguments, "force", false))
         code = force_handover(invocation, reference, answer);
     if (code == EXIT_CODE_OK)

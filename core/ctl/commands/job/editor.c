@@ -15,6 +15,7 @@
 #include "ctl/terminal/show.h"
 #include "ctl/terminal/text.h"
 #include "lib/base/json.h"
+#include "lib/base/json_get.h"
 #include "lib/yaml/read.h"
 
 enum {
@@ -48,7 +49,7 @@ static int get_job(struct editing *editing, cJSON **ret)
     int code =
         rest_json(editing->invocation, NULL, &(struct request){.method = "GET", .path = path.data}, ret, editing->etag);
     buffer_deinit(&path);
-    const char *id = code == EXIT_CODE_OK ? member_string(*ret, "id") : NULL;
+    const char *id = code == EXIT_CODE_OK ? json_get_string(*ret, "id") : NULL;
     if (id != NULL && strlen(id) < sizeof editing->reference)
         (void)snprintf(editing->reference, sizeof editing->reference, "%s", id);
     return code;
@@ -155,7 +156,7 @@ static bool is_saved(struct editing *editing, const cJSON *job)
 
 static void write_conflict(struct editing *editing, cJSON *newer)
 {
-    const char *author = member_string(newer, "updated_by");
+    const char *author = json_get_string(newer, "updated_by");
     struct buffer line;
     cJSON *changes = cJSON_CreateArray();
     const cJSON *change;
@@ -172,9 +173,9 @@ static void write_conflict(struct editing *editing, cJSON *newer)
     cJSON_ArrayForEach(change, changes) {
         buffer_clear(&line);
         buffer_appendf(&line, "  %s: ", difference_field(change));
-        difference_append_value(&line, cJSON_GetObjectItemCaseSensitive(change, "from"));
+        difference_append_value(&line, json_get(change, "from"));
         buffer_append_string(&line, " -> ");
-        difference_append_value(&line, cJSON_GetObjectItemCaseSensitive(change, "to"));
+        difference_append_value(&line, json_get(change, "to"));
         append_note(&editing->notes, line.data, line.size);
     }
     buffer_append_string(
@@ -236,7 +237,7 @@ static enum next take_answer(struct editing *editing, const cJSON *job, struct r
         *ret_code = EXIT_CODE_REFUSED;
         return NEXT_STOP;
     }
-    show_warnings(NULL, cJSON_GetObjectItemCaseSensitive(answer, "warnings"));
+    show_warnings(NULL, json_get(answer, "warnings"));
     *ret_code = show_job_done(invocation, answer, moved ? "updated" : "unchanged");
     cJSON_Delete(answer);
     return NEXT_SAVED;

@@ -14,6 +14,7 @@
 #include "lib/base/jobs/job_file.h"
 #include "lib/base/jobs/job_graph.h"
 #include "lib/base/json.h"
+#include "lib/base/json_get.h"
 #include "lib/base/limits.h"
 #include "lib/yaml/read.h"
 
@@ -36,10 +37,10 @@ static bool sort_jobs(cJSON *jobs)
     job_graph_init(&graph);
     map_init(&named);
     cJSON_ArrayForEach(job, jobs) {
-        const char *name = member_string(job, "name");
+        const char *name = json_get_string(job, "name");
         if (name != NULL && done)
             done = job_file_sort_depends(job) && map_put(&named, name, strlen(name), job, NULL) == STATUS_OK &&
-                   job_graph_define(&graph, name, cJSON_GetObjectItemCaseSensitive(job, "depends_on")) != NULL;
+                   job_graph_define(&graph, name, json_get(job, "depends_on")) != NULL;
     }
     for (const struct job_node *node = done ? job_graph_sort(&graph) : NULL; node != NULL; node = node->next_sorted)
         if ((job = map_get(&named, node->name, strlen(node->name))) != NULL)
@@ -86,7 +87,7 @@ static int get_jobs(struct invocation *invocation, cJSON **ret)
     cJSON *rest = cJSON_DetachItemFromObjectCaseSensitive(*ret, "next_cursor");
     bool more = cJSON_IsString(rest);
     cJSON_Delete(rest);
-    if (!more && prepare_jobs(invocation, cJSON_GetObjectItemCaseSensitive(*ret, "jobs")))
+    if (!more && prepare_jobs(invocation, json_get(*ret, "jobs")))
         return EXIT_CODE_OK;
     cJSON_Delete(*ret);
     if (more)
@@ -126,7 +127,7 @@ static bool is_used(const cJSON *jobs, enum kind kind, const char *name)
     const cJSON *job;
     cJSON_ArrayForEach(job, jobs)
         for (const char *const *member = kinds[kind].job_fields; *member != NULL; member++)
-            if (is_named_in(cJSON_GetObjectItemCaseSensitive(job, *member), name))
+            if (is_named_in(json_get(job, *member), name))
                 return true;
     return false;
 }
@@ -159,9 +160,10 @@ static int add_kind(struct invocation *invocation, enum kind kind, const cJSON *
         json_print(&text, document);
     }
     for (cJSON *item = list->child, *next; item != NULL; item = next) {
-        const char *name = member_string(item, "name");
+        const char *name = json_get_string(item, "name");
         next = item->next;
-        const bool is_stored = kind != KIND_LOCK || member_int(item, "version", 0) > 0; /* or only runs name the lock */
+        const bool is_stored =
+            kind != KIND_LOCK || json_get_int(item, "version", 0) > 0; /* or only runs name the lock */
         job_strip(item);
         if (kind == KIND_VARIABLE)
             cJSON_DeleteItemFromObjectCaseSensitive(item, "key"); /* means nothing to another cluster */
@@ -236,7 +238,7 @@ static bool hold_masked(cJSON *job, const struct buffer *places)
 
 static void examine_item(struct secrets *secrets, enum kind kind, cJSON *job, bool is_json)
 {
-    const char *name = member_string(job, "name");
+    const char *name = json_get_string(job, "name");
     struct buffer places, safe;
     buffer_init(&places, MASKED_TEXT_MAX);
     buffer_init(&safe, 8 * MASKED_TEXT_MAX);
@@ -278,14 +280,14 @@ static bool report_secrets(struct invocation *invocation, cJSON *document, int c
 {
     struct secrets secrets = {.masked_count = 0};
     const bool is_json = invocation->format == FORMAT_JSON;
-    const cJSON *notifiers = cJSON_GetObjectItemCaseSensitive(document, kinds[KIND_NOTIFIER].list);
-    const cJSON *variables = cJSON_GetObjectItemCaseSensitive(document, kinds[KIND_VARIABLE].list);
+    const cJSON *notifiers = json_get(document, kinds[KIND_NOTIFIER].list);
+    const cJSON *variables = json_get(document, kinds[KIND_VARIABLE].list);
     const char *noun = notifiers != NULL || variables != NULL ? "item" : "job"; /* of a file with several kinds */
     cJSON *item;
     buffer_init(&secrets.masked, OUT_BYTES_MAX);
     buffer_init(&secrets.references, OUT_BYTES_MAX);
     for (enum kind kind = KIND_VARIABLE; kind <= KIND_JOB; kind++)
-        cJSON_ArrayForEach(item, cJSON_GetObjectItemCaseSensitive(document, kinds[kind].list))
+        cJSON_ArrayForEach(item, json_get(document, kinds[kind].list))
             examine_item(&secrets, kind, item, is_json);
     if (!is_json && document->child->child != NULL)
         write_comment(&invocation->out, &secrets, count);
@@ -359,7 +361,7 @@ static int write_document(struct invocation *invocation, cJSON *document)
     const cJSON *list;
     const char *path = arguments_text(&invocation->arguments, "file");
     struct buffer *out = &invocation->out;
-    int count = cJSON_GetArraySize(cJSON_GetObjectItemCaseSensitive(document, "jobs")), all = 0;
+    int count = cJSON_GetArraySize(json_get(document, "jobs")), all = 0;
     cJSON_ArrayForEach(list, document)
         all += cJSON_GetArraySize(list);
     if (!report_secrets(invocation, document, count))

@@ -7,6 +7,7 @@
 #include "ctl/terminal/show.h"
 #include "lib/base/buffer.h"
 #include "lib/base/json.h"
+#include "lib/base/json_get.h"
 #include "node/job/fields.h"
 #include "state/rows/rules.h"
 
@@ -80,7 +81,7 @@ static enum status put_pair(const char *flag, const char *text, char separator, 
         at++;
     if (!utf8_valid(key, strlen(key), NULL))
         return error_set(err, STATUS_INVALID, "--%s is not UTF-8", flag);
-    if (cJSON_GetObjectItemCaseSensitive(object, key) != NULL)
+    if (json_get(object, key) != NULL)
         return error_set(err, STATUS_INVALID, "--%s: \"%s\" is given twice", flag, key);
     enum status status = text_item(flag, at, &item, err);
     return status == STATUS_OK ? put(object, key, item, err) : status;
@@ -190,7 +191,7 @@ static enum status put_value(const struct arguments *arguments, const struct fla
     char *key = strrchr(field, '/');
     *key++ = '\0';
     if (field[0] != '\0') {
-        object = cJSON_GetObjectItemCaseSensitive(job, field + 1);
+        object = json_get(job, field + 1);
         if (object == NULL && (object = cJSON_AddObjectToObject(job, field + 1)) == NULL)
             return error_no_memory(err);
     }

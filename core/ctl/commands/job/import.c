@@ -13,6 +13,7 @@
 #include "ctl/terminal/show.h"
 #include "lib/base/jobs/job_file.h"
 #include "lib/base/json.h"
+#include "lib/base/json_get.h"
 
 enum {
     IMPORT_TRIES = 3, /* attempts after edits by others, and after unknown outcomes */
@@ -35,7 +36,7 @@ void import_clear_progress(struct import *import)
 
 void import_note_ping_url(struct import_item *item, const struct manifest_item *job, const cJSON *stored)
 {
-    const char *url = item->has_ping_url ? NULL : job_file_new_ping_url(stored, member_string(job->json, "ping_url"));
+    const char *url = item->has_ping_url ? NULL : job_file_new_ping_url(stored, json_get_string(job->json, "ping_url"));
     free(item->new_ping_url);
     item->new_ping_url = url != NULL ? strdup(url) : NULL;
     /* A dry run shows only a ping_url that is kept. */
@@ -55,7 +56,7 @@ static void note_ping_url(struct import_item *item, const struct manifest_item *
 {
     struct error ignored; /* the job is stored, and the result of the dry run stays */
     cJSON *answer = NULL;
-    if (cJSON_GetObjectItemCaseSensitive(job->json, "ping") != NULL &&
+    if (json_get(job->json, "ping") != NULL &&
         json_parse(response->body.data, response->body.size, &answer, &ignored) == STATUS_OK)
         import_note_ping_url(item, job, answer);
     cJSON_Delete(answer);
@@ -72,7 +73,7 @@ static int send(struct import *import, size_t at, bool last_try, bool *ret_again
     struct buffer path;
     bool creates = item->fate == FATE_CREATE, posts = creates && job->kind == KIND_JOB;
     int code = EXIT_CODE_OK;
-    api_path(&path, kinds[job->kind].list, posts ? NULL : member_string(job->json, "name"), NULL);
+    api_path(&path, kinds[job->kind].list, posts ? NULL : json_get_string(job->json, "name"), NULL);
     const struct request request = {.method = posts ? "POST" : "PUT",
                                     .path = path.data,
                                     .if_match = creates || item->etag[0] == '\0' ? NULL : item->etag,
@@ -109,7 +110,7 @@ static int carry_out(struct import *import, size_t at, struct batch_result batch
     bool again = batched.outcome == BATCH_NONE;
     if (batched.outcome == BATCH_CREATED || batched.outcome == BATCH_REPLACED) {
         item->fate = batched.outcome == BATCH_CREATED ? FATE_CREATE : FATE_REPLACE;
-        import_note_ping_url(item, &import->manifest.items[at], cJSON_GetObjectItemCaseSensitive(batched.line, "job"));
+        import_note_ping_url(item, &import->manifest.items[at], json_get(batched.line, "job"));
     } else if (batched.outcome == BATCH_UNCHANGED) {
         item->fate = FATE_UNCHANGED;
     }

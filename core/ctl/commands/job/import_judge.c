@@ -7,6 +7,7 @@
 #include "ctl/manifest/job_match.h"
 #include "ctl/manifest/send.h"
 #include "ctl/terminal/show.h"
+#include "lib/base/json_get.h"
 
 enum { MASKED_TEXT_MAX = 64 * 1024 };
 
@@ -75,7 +76,7 @@ static int judge_absent(struct import *import, size_t at, const char *path)
     item->fate = FATE_CREATE;
     bool is_job = job->kind == KIND_JOB;
     int code = try_out(import, at, is_job ? "POST" : "PUT", is_job ? "/api/v1/jobs" : path, &trial);
-    warn_once(import, at, cJSON_GetObjectItemCaseSensitive(trial.wanted, "warnings"));
+    warn_once(import, at, json_get(trial.wanted, "warnings"));
     cJSON_Delete(trial.wanted);
     return code;
 }
@@ -86,7 +87,7 @@ static enum import_fate judge_same(struct import *import, size_t at, const struc
     cJSON *wanted = trial->wanted;
     /* The server, which knows the secrets, says that nothing changes. */
     bool same = trial->same_as[0] != '\0' && strcmp(trial->same_as, import->items[at].etag) == 0;
-    bool hidden = cJSON_IsTrue(cJSON_GetObjectItemCaseSensitive(wanted, "secrets_differ"));
+    bool hidden = json_has_true(wanted, "secrets_differ");
     bool equal = job_is_equal(wanted, present) && !trial->is_cut;
     bool secret = !same && (job->kind == KIND_VARIABLE || job_gives_secret(job->json, wanted));
     if (equal && (!secret || import->items[at].was_sent))
@@ -161,8 +162,8 @@ bool import_judge_batched(struct import *import, size_t at, struct batch_result 
         return false; /* the message, or the news about its ping_url, need the stored job */
     import->items[at].fate = fates[result.outcome];
     if (result.outcome == BATCH_CREATED)
-        import_note_ping_url(&import->items[at], job, cJSON_GetObjectItemCaseSensitive(result.line, "job"));
-    warn_once(import, at, cJSON_GetObjectItemCaseSensitive(result.line, "warnings"));
+        import_note_ping_url(&import->items[at], job, json_get(result.line, "job"));
+    warn_once(import, at, json_get(result.line, "warnings"));
     return true;
 }
 
@@ -175,7 +176,7 @@ int import_judge(struct import *import, size_t at)
     struct error err;
     cJSON *present;
     int code = EXIT_CODE_OK;
-    api_path(&path, kinds[job->kind].list, member_string(job->json, "name"), NULL);
+    api_path(&path, kinds[job->kind].list, json_get_string(job->json, "name"), NULL);
     buffer_init(&look, PATH_BYTES_MAX);
     buffer_append_string(&look, path.data);
     query_append(&look, "consistent", "true");

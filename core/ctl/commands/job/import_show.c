@@ -5,6 +5,7 @@
 #include "ctl/manifest/yaml_to_json.h"
 #include "ctl/terminal/show.h"
 #include "ctl/terminal/text.h"
+#include "lib/base/json_get.h"
 
 static const char *const fate_words[] = {
     [FATE_NOT_DONE] = "not done", [FATE_CREATE] = "created",      [FATE_REPLACE] = "replaced",
@@ -40,7 +41,7 @@ static void append_item(struct import *import, size_t at)
 {
     struct buffer *out = &import->invocation->out;
     const struct manifest_item *job = &import->manifest.items[at];
-    const char *name = member_string(job->json, "name");
+    const char *name = json_get_string(job->json, "name");
     enum import_fate fate = import->items[at].fate;
     if (fate == FATE_FAIL || fate == FATE_NOT_DONE)
         return;
@@ -89,7 +90,7 @@ static bool add_row(cJSON *rows, const struct import *import, size_t at)
     const char *url = gets_ping_url(&import->items[at]) ? import->items[at].new_ping_url : NULL;
     uint32_t line = yaml_line_of(job->json);
     bool done =
-        row != NULL && cJSON_AddStringToObject(row, "name", member_string(job->json, "name")) != NULL &&
+        row != NULL && cJSON_AddStringToObject(row, "name", json_get_string(job->json, "name")) != NULL &&
         cJSON_AddStringToObject(row, "file", job->file) != NULL &&
         (line > 0 ? cJSON_AddNumberToObject(row, "line", line) : cJSON_AddNullToObject(row, "line")) != NULL &&
         cJSON_AddStringToObject(row, "result", import_fate_word(import->items[at].fate, import->would)) != NULL &&
@@ -102,7 +103,7 @@ static bool add_row(cJSON *rows, const struct import *import, size_t at)
 /* The list of the rows of this kind; NULL: out of memory. */
 static cJSON *rows_of(cJSON *answer, enum kind kind)
 {
-    cJSON *rows = cJSON_GetObjectItemCaseSensitive(answer, kinds[kind].list);
+    cJSON *rows = json_get(answer, kinds[kind].list);
     return rows != NULL ? rows : cJSON_AddArrayToObject(answer, kinds[kind].list);
 }
 

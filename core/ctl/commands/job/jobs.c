@@ -16,6 +16,7 @@
 #include "ctl/terminal/show.h"
 #include "ctl/terminal/text.h"
 #include "ctl/commands/selection.h"
+#include "lib/base/json_get.h"
 
 enum { LONG_LIST = 10000, UPCOMING_SHOWN = 5, KEY_WIDTH = 18 };
 
@@ -39,7 +40,7 @@ void time_cell(struct invocation *invocation, struct table *table, const cJSON *
 {
     char exact[TIME_TEXT_SIZE], relative[RELATIVE_TEXT_SIZE];
     int64_t at_ms;
-    if (!member_time(object, member, &at_ms)) {
+    if (!json_get_time(object, member, &at_ms)) {
         table_cell(table, CELL_PLAIN, NULL);
         return;
     }
@@ -70,13 +71,13 @@ void append_tags(const cJSON *tags, struct buffer *out)
 
 const cJSON *job_hosts(const cJSON *job)
 {
-    const cJSON *hosts = cJSON_GetObjectItemCaseSensitive(cJSON_GetObjectItemCaseSensitive(job, "placement"), "hosts");
+    const cJSON *hosts = json_get(json_get(job, "placement"), "hosts");
     return cJSON_IsArray(hosts) ? hosts : NULL;
 }
 
 int show_item_done(struct invocation *invocation, enum kind kind, const cJSON *item, const char *what)
 {
-    const char *name = member_string(item, "name"), *id = member_string(item, "id");
+    const char *name = json_get_string(item, "name"), *id = json_get_string(item, "id");
     struct buffer line;
     if (invocation->format == FORMAT_JSON || invocation->format == FORMAT_YAML)
         return invocation_show(invocation, item);
@@ -84,7 +85,7 @@ int show_item_done(struct invocation *invocation, enum kind kind, const cJSON *i
     if (invocation->format == FORMAT_NAME) {
         buffer_append_string(&line, name != NULL ? name : "?");
     } else {
-        const char *next = member_string(item, "next_run"), *ping = member_string(item, "ping_url");
+        const char *next = json_get_string(item, "next_run"), *ping = json_get_string(item, "ping_url");
         buffer_appendf(&line, "%s \"%s\" %s", kinds[kind].noun, name != NULL ? name : "?", what);
         if (id != NULL)
             buffer_appendf(&line, " (%s)", id);
@@ -153,7 +154,7 @@ static void append_names(struct invocation *invocation, const cJSON *rows)
 {
     const cJSON *row;
     cJSON_ArrayForEach(row, rows) {
-        const char *name = member_string(row, "name");
+        const char *name = json_get_string(row, "name");
         if (name == NULL)
             continue;
         text_append_safe(&invocation->out, name, strlen(name), TEXT_ONE_LINE);
@@ -164,24 +165,24 @@ static void append_names(struct invocation *invocation, const cJSON *rows)
 static void add_wide_cells(struct table *table, const cJSON *job)
 {
     struct buffer tags;
-    table_cell(table, CELL_PLAIN, member_string(job, "timezone"));
-    table_cell(table, CELL_PLAIN, member_string(job, "concurrency"));
+    table_cell(table, CELL_PLAIN, json_get_string(job, "timezone"));
+    table_cell(table, CELL_PLAIN, json_get_string(job, "concurrency"));
     buffer_init(&tags, CELL_TEXT_MAX);
-    append_tags(cJSON_GetObjectItemCaseSensitive(job, "tags"), &tags);
+    append_tags(json_get(job, "tags"), &tags);
     table_cell(table, CELL_PLAIN, tags.data);
     buffer_deinit(&tags);
-    table_cellf(table, CELL_PLAIN, "%" PRId64, member_int(job, "version", 0));
-    table_cell(table, CELL_PLAIN, member_string(job, "id"));
+    table_cellf(table, CELL_PLAIN, "%" PRId64, json_get_int(job, "version", 0));
+    table_cell(table, CELL_PLAIN, json_get_string(job, "id"));
 }
 
 void append_causes(const cJSON *job, struct buffer *out)
 {
-    const cJSON *parents = cJSON_GetObjectItemCaseSensitive(job, "depends_on"), *parent;
-    const char *schedule = member_string(job, "schedule");
+    const cJSON *parents = json_get(job, "depends_on"), *parent;
+    const char *schedule = json_get_string(job, "schedule");
     if (cJSON_GetArraySize(parents) == 0 || schedule == NULL || strcmp(schedule, "@manually") != 0)
-        append_schedule(cJSON_GetObjectItemCaseSensitive(job, "schedule"), out);
+        append_schedule(json_get(job, "schedule"), out);
     cJSON_ArrayForEach(parent, parents) {
-        const char *name = cJSON_IsString(parent) ? parent->valuestring : member_string(parent, "job");
+        const char *name = cJSON_IsString(parent) ? parent->valuestring : json_get_string(parent, "job");
         if (out->size > CELL_TEXT_MAX / 2)
             return; /* the cell is cut long before */
         buffer_appendf(out, "%s%s",
@@ -195,14 +196,14 @@ void append_causes(const cJSON *job, struct buffer *out)
 static void add_job_row(struct invocation *invocation, struct table *table, const cJSON *job, bool wide)
 {
     struct buffer schedule;
-    const char *status = member_string(job, "last_status");
-    bool enabled = member_true(job, "enabled");
+    const char *status = json_get_string(job, "last_status");
+    bool enabled = json_has_true(job, "enabled");
     buffer_init(&schedule, CELL_TEXT_MAX);
     append_causes(job, &schedule);
-    table_cell(table, CELL_PLAIN, member_string(job, "name"));
+    table_cell(table, CELL_PLAIN, json_get_string(job, "name"));
     table_cell(table, CELL_PLAIN, schedule.data);
     table_cell(table, enabled ? CELL_PLAIN : CELL_FAINT, enabled ? "yes" : "no");
-    table_cell(table, CELL_PLAIN, member_string(job, "executor"));
+    table_cell(table, CELL_PLAIN, json_get_string(job, "executor"));
     time_cell(invocation, table, job, "next_run");
     time_cell(invocation, table, job, "last_run");
     table_cell(table, show_status_style(status), status);
@@ -246,7 +247,7 @@ static int run_job_list(struct invocation *invocation)
     buffer_deinit(&path);
     if (code != EXIT_CODE_OK)
         return code;
-    const cJSON *rows = cJSON_GetObjectItemCaseSensitive(answer, "jobs");
+    const cJSON *rows = json_get(answer, "jobs");
     if (invocation->format == FORMAT_NAME)
         append_names(invocation, rows);
     else if (invocation->format == FORMAT_TABLE)
@@ -271,8 +272,8 @@ static bool is_time(const char *name)
 
 static void append_health(const cJSON *health, struct buffer *out)
 {
-    const char *state = member_string(health, "state"), *reason = member_string(health, "reason");
-    const char *run = member_string(health, "execution");
+    const char *state = json_get_string(health, "state"), *reason = json_get_string(health, "reason");
+    const char *run = json_get_string(health, "execution");
     buffer_append_string(out, state != NULL ? state : "-");
     if (reason != NULL && reason[0] != '\0')
         buffer_appendf(out, ": %s", reason);
@@ -285,12 +286,11 @@ static void append_join(const cJSON *rounds, struct buffer *out)
 {
     const cJSON *round, *item;
     cJSON_ArrayForEach(round, rounds) {
-        const cJSON *has = cJSON_GetObjectItemCaseSensitive(round, "has"),
-                    *waits = cJSON_GetObjectItemCaseSensitive(round, "waits_for");
+        const cJSON *has = json_get(round, "has"), *waits = json_get(round, "waits_for");
         buffer_append_string(out, round != rounds->child ? "; " : "");
         cJSON_ArrayForEach(item, has) {
-            const char *job = member_string(item, "job"), *status = member_string(item, "status"),
-                       *time = member_string(item, "scheduled_time");
+            const char *job = json_get_string(item, "job"), *status = json_get_string(item, "status"),
+                       *time = json_get_string(item, "scheduled_time");
             buffer_appendf(out, "%s%s (%s, %s), ", item == has->child ? "has " : "", job != NULL ? job : "?",
                            status != NULL ? status : "?", time != NULL ? time : "-");
         }
@@ -302,31 +302,31 @@ static void append_join(const cJSON *rounds, struct buffer *out)
 
 void append_lock_wait(const cJSON *wait, struct buffer *out)
 {
-    const cJSON *holders = cJSON_GetObjectItemCaseSensitive(wait, "holders"), *holder;
-    const char *lock = member_string(wait, "lock");
+    const cJSON *holders = json_get(wait, "holders"), *holder;
+    const char *lock = json_get_string(wait, "lock");
     buffer_appendf(out, "lock %s", lock != NULL ? lock : "?");
     cJSON_ArrayForEach(holder, holders) {
-        const char *job = member_string(holder, "job");
+        const char *job = json_get_string(holder, "job");
         buffer_appendf(out, "%s%s", holder == holders->child ? ", held by " : ", ", job != NULL ? job : "?");
     }
 }
 
 void append_open_runs(const cJSON *counts, struct buffer *out)
 {
-    const int64_t waiting = member_int(counts, "waiting", 0), some = member_int(counts, "with_reason", 0);
-    const char *reason = member_string(counts, "reason");
-    const int64_t detached = member_int(counts, "detached", 0), held = member_int(counts, "waiting_in_executor", 0);
-    buffer_appendf(out, "%" PRId64 " running", member_int(counts, "running", 0));
+    const int64_t waiting = json_get_int(counts, "waiting", 0), some = json_get_int(counts, "with_reason", 0);
+    const char *reason = json_get_string(counts, "reason");
+    const int64_t detached = json_get_int(counts, "detached", 0), held = json_get_int(counts, "waiting_in_executor", 0);
+    buffer_appendf(out, "%" PRId64 " running", json_get_int(counts, "running", 0));
     if (detached > 0)
         buffer_appendf(out, " (%" PRId64 " detached)", detached);
     if (held > 0)
         buffer_appendf(out, " (%" PRId64 " waiting in the executor)", held);
     buffer_appendf(out, ", %" PRId64 " waiting", waiting);
-    if (member_is(counts, "reason", "waiting") && some >= waiting)
+    if (json_has_string(counts, "reason", "waiting") && some >= waiting)
         buffer_append_string(out, " for earlier runs");
     else if (reason != NULL && some < waiting)
         buffer_appendf(out, " (%" PRId64 " for %s)", some,
-                       member_is(counts, "reason", "waiting") ? "earlier runs" : reason);
+                       json_has_string(counts, "reason", "waiting") ? "earlier runs" : reason);
     else if (reason != NULL)
         buffer_appendf(out, " (%s)", reason);
 }
@@ -336,17 +336,17 @@ static void append_approval(const cJSON *approval, struct buffer *text)
 {
     static const char *const parts[][2] = {{"by", " by "}, {"at", " at "}, {"comment", ": "}};
     static const char *const waits[][2] = {{"role", " for the role "}, {"expires_at", " until "}, {"", ""}};
-    const char *const(*shown)[2] = member_is(approval, "state", "waiting") ? waits : parts;
-    buffer_append_string(text, member_string(approval, "state"));
+    const char *const(*shown)[2] = json_has_string(approval, "state", "waiting") ? waits : parts;
+    buffer_append_string(text, json_get_string(approval, "state"));
     for (size_t i = 0; i < sizeof parts / sizeof *parts; i++)
-        if (member_string(approval, shown[i][0]) != NULL)
-            buffer_appendf(text, "%s%s", shown[i][1], member_string(approval, shown[i][0]));
+        if (json_get_string(approval, shown[i][0]) != NULL)
+            buffer_appendf(text, "%s%s", shown[i][1], json_get_string(approval, shown[i][0]));
 }
 
 /* "processor 1.2s, peak memory 34 MB" */
 static void append_usage(const cJSON *usage, struct buffer *out)
 {
-    const int64_t cpu_ms = member_int(usage, "cpu_ms", -1), bytes = member_int(usage, "peak_memory_bytes", -1);
+    const int64_t cpu_ms = json_get_int(usage, "cpu_ms", -1), bytes = json_get_int(usage, "peak_memory_bytes", -1);
     char text[RELATIVE_TEXT_SIZE];
     if (cpu_ms >= 0) {
         show_elapsed(cpu_ms, text);
@@ -363,15 +363,15 @@ static void append_deadline(struct invocation *invocation, const cJSON *deadline
 {
     static const char *const times[][2] = {
         {"at", " is due "}, {"expected_at", ", expected "}, {"completed_at", ", done "}};
-    const char *job = member_string(deadline, "job_name");
-    for (const char *at = member_string(deadline, "state"); *at != '\0'; at++)
+    const char *job = json_get_string(deadline, "job_name");
+    for (const char *at = json_get_string(deadline, "state"); *at != '\0'; at++)
         buffer_append_char(out, *at == '_' ? ' ' : *at);
     buffer_appendf(out, ": %s", job != NULL ? job : "it");
     for (size_t i = 0; i < sizeof times / sizeof *times; i++) {
-        if (member_string(deadline, times[i][0]) == NULL)
+        if (json_get_string(deadline, times[i][0]) == NULL)
             continue;
         buffer_append_string(out, times[i][1]);
-        append_exact_time(invocation, member_string(deadline, times[i][0]), out);
+        append_exact_time(invocation, json_get_string(deadline, times[i][0]), out);
     }
 }
 
@@ -402,12 +402,12 @@ void append_member(struct invocation *invocation, const cJSON *member)
         copies_append_handover(member, &text);
     else if (strcmp(member->string, "join") == 0)
         append_join(member, &text);
-    else if (strcmp(member->string, "approval") == 0 && member_string(member, "state") != NULL)
+    else if (strcmp(member->string, "approval") == 0 && json_get_string(member, "state") != NULL)
         append_approval(member, &text);
     else if (strcmp(member->string, "usage") == 0 &&
              (cJSON_HasObjectItem(member, "cpu_ms") || cJSON_HasObjectItem(member, "peak_memory_bytes")))
         append_usage(member, &text);
-    else if (strcmp(member->string, "deadline") == 0 && member_string(member, "state") != NULL)
+    else if (strcmp(member->string, "deadline") == 0 && json_get_string(member, "state") != NULL)
         append_deadline(invocation, member, &text);
     else if (strcmp(member->string, "waits_for") == 0)
         append_lock_wait(member, &text);
@@ -443,11 +443,11 @@ static int get_upcoming(struct invocation *invocation, const char *job, int64_t 
 /* Times that a calendar or a pause leaves out. */
 static void append_excluded(struct invocation *invocation, const cJSON *answer)
 {
-    const cJSON *list = cJSON_GetObjectItemCaseSensitive(answer, "excluded"), *item;
+    const cJSON *list = json_get(answer, "excluded"), *item;
     if (cJSON_GetArraySize(list) > 0)
         buffer_append_string(&invocation->out, "left out:\n");
     cJSON_ArrayForEach(item, list) {
-        const char *time = member_string(item, "time"), *calendar = member_string(item, "calendar");
+        const char *time = json_get_string(item, "time"), *calendar = json_get_string(item, "calendar");
         buffer_append_string(&invocation->out, "  ");
         append_exact_time(invocation, time, &invocation->out);
         buffer_append_string(&invocation->out, calendar != NULL ? "  calendar " : "  paused");
@@ -493,12 +493,12 @@ static int describe_job(struct invocation *invocation, const cJSON *job, const c
             append_params(invocation, member);
         else if (!has_waiting || strcmp(member->string, "running") != 0)
             append_member(invocation, member);
-    if (!member_true(job, "enabled"))
+    if (!json_has_true(job, "enabled"))
         return EXIT_CODE_OK;
     int code = get_upcoming(invocation, reference, UPCOMING_SHOWN, &answer);
     if (code != EXIT_CODE_OK)
         return code;
-    const cJSON *instants = cJSON_GetObjectItemCaseSensitive(answer, "upcoming");
+    const cJSON *instants = json_get(answer, "upcoming");
     buffer_append_string(&invocation->out, cJSON_GetArraySize(instants) > 0 ? "upcoming:\n" : "upcoming:          -\n");
     append_instants(invocation, answer, "upcoming");
     append_excluded(invocation, answer);
@@ -560,8 +560,8 @@ static int delete_job(struct invocation *invocation, const char *text)
     if (keeps_line)
         query_append(&path, "keep_cron_line", "true");
     cJSON *job = copies_peek_at_job(invocation, reference);
-    const cJSON *calls = cJSON_GetObjectItemCaseSensitive(job, "call_counts");
-    const int64_t waiting = member_int(calls, "waiting", 0), failed = member_int(calls, "failed", 0);
+    const cJSON *calls = json_get(job, "call_counts");
+    const int64_t waiting = json_get_int(calls, "waiting", 0), failed = json_get_int(calls, "failed", 0);
     code = rest_call(invocation, NULL, &(struct request){.method = "DELETE", .path = path.data}, &response);
     buffer_deinit(&path);
     if (code == EXIT_CODE_OK && !keeps_line)
@@ -611,11 +611,11 @@ static int post_to_job(struct invocation *invocation, const char *text, const ch
     if (code != EXIT_CODE_OK)
         return code;
     code = show_job_done(invocation, job, done);
-    show_warnings(member_string(job, "name"), cJSON_GetObjectItemCaseSensitive(job, "warnings"));
+    show_warnings(json_get_string(job, "name"), json_get(job, "warnings"));
     if (strcmp(action, "/disable") == 0)
         rollout_warn_of_open(invocation, job);
     if (strcmp(action, "/enable") == 0 && show_health(job) != NULL && strcmp(show_health(job), "paused") == 0)
-        complain(NULL, "job \"%s\" stays paused: see `chronosctl pause list`", member_string(job, "name"));
+        complain(NULL, "job \"%s\" stays paused: see `chronosctl pause list`", json_get_string(job, "name"));
     cJSON_Delete(job);
     return code;
 }
@@ -676,14 +676,14 @@ static int run_job_upcoming(struct invocation *invocation)
         code = get_upcoming(invocation, reference, arguments_number(&invocation->arguments, "count", 10), &answer);
     if (code != EXIT_CODE_OK)
         return code;
-    const cJSON *instants = cJSON_GetObjectItemCaseSensitive(answer, "upcoming");
+    const cJSON *instants = json_get(answer, "upcoming");
     if (invocation->format == FORMAT_JSON || invocation->format == FORMAT_YAML) {
         code = invocation_show(invocation, answer);
     } else {
-        if (cJSON_IsFalse(cJSON_GetObjectItemCaseSensitive(answer, "enabled")))
+        if (cJSON_IsFalse(json_get(answer, "enabled")))
             complain(NULL, "the job is disabled: this is when it would run");
-        if (cJSON_GetArraySize(instants) == 0 && cJSON_GetObjectItemCaseSensitive(answer, "excluded") == NULL)
-            complain(NULL, member_true(answer, "at_boot")
+        if (cJSON_GetArraySize(instants) == 0 && json_get(answer, "excluded") == NULL)
+            complain(NULL, json_has_true(answer, "at_boot")
                                ? "the job runs at each boot of its hosts, and when it is triggered"
                                : "the job has no further due times; it runs only when it is triggered");
         append_instants(invocation, answer, "upcoming");
@@ -695,13 +695,13 @@ static int run_job_upcoming(struct invocation *invocation)
 
 static void describe_schedule(struct invocation *invocation, const cJSON *answer)
 {
-    const char *words = member_string(answer, "description");
-    const cJSON *warning, *next = cJSON_GetObjectItemCaseSensitive(answer, "next");
+    const char *words = json_get_string(answer, "description");
+    const cJSON *warning, *next = json_get(answer, "next");
     if (words != NULL)
         text_append_safe(&invocation->out, words, strlen(words), TEXT_ONE_LINE);
     buffer_append_string(&invocation->out, cJSON_GetArraySize(next) > 0 ? "\nnext:\n" : "\n");
     append_instants(invocation, answer, "next");
-    cJSON_ArrayForEach(warning, cJSON_GetObjectItemCaseSensitive(answer, "warnings")) {
+    cJSON_ArrayForEach(warning, json_get(answer, "warnings")) {
         if (!cJSON_IsString(warning))
             continue;
         buffer_append_string(&invocation->out, "warning: ");

@@ -4,6 +4,7 @@
 
 #include "ctl/commands/job/flags.h"
 #include "lib/base/buffer.h"
+#include "lib/base/json_get.h"
 
 enum { NAME_SIZE = 128 };
 
@@ -43,7 +44,7 @@ static bool add_item(cJSON *list, const char *text, bool is_patch)
 /* NULL: out of memory. */
 static cJSON *expect_of(cJSON *job)
 {
-    cJSON *expect = cJSON_GetObjectItemCaseSensitive(job, "expect");
+    cJSON *expect = json_get(job, "expect");
     return expect != NULL ? expect : cJSON_AddObjectToObject(job, "expect");
 }
 
@@ -72,7 +73,7 @@ static enum status put_list(const struct arguments *arguments, const char *flag,
 /* job_flags_values has written role and timeout. */
 static enum status put_approval(const struct arguments *arguments, cJSON *job, struct error *err)
 {
-    cJSON *approval = cJSON_GetObjectItemCaseSensitive(job, "approval");
+    cJSON *approval = json_get(job, "approval");
     const bool has_others = arguments_has(arguments, "approval-others-only");
     const bool is_wanted = arguments_switch(arguments, "approval", true);
     if (!has_others && !arguments_has(arguments, "approval"))

@@ -3,6 +3,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "lib/base/json_get.h"
 #include "lib/base/limits.h"
 #include "lib/sandbox/command_uses.h"
 
@@ -91,7 +92,7 @@ cJSON *job_probe_config(const cJSON *config)
     cJSON *probe = cJSON_Duplicate(config, true);
     for (size_t i = 0; i < sizeof dropped / sizeof *dropped; i++)
         cJSON_DeleteItemFromObjectCaseSensitive(probe, dropped[i]);
-    drop_masks(cJSON_GetObjectItemCaseSensitive(probe, "env"));
+    drop_masks(json_get(probe, "env"));
     buffer_init(&command, 4 * JOB_DOCUMENT_MAX);
     buffer_init(&script, 4 * JOB_DOCUMENT_MAX);
     command_of_config(config, &command);

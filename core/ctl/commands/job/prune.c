@@ -10,6 +10,7 @@
 #include "ctl/terminal/show.h"
 #include "ctl/terminal/terminal.h"
 #include "ctl/terminal/text.h"
+#include "lib/base/json_get.h"
 #include "lib/base/scalar.h"
 
 /* --- which jobs --- */
@@ -19,7 +20,7 @@ static bool has_tag(const cJSON *job, const char *tag)
     const char *equals = strchr(tag, '=');
     const cJSON *member;
     bool found = false;
-    cJSON_ArrayForEach(member, cJSON_GetObjectItemCaseSensitive(job, "tags")) {
+    cJSON_ArrayForEach(member, json_get(job, "tags")) {
         if (strncmp(member->string, tag, (size_t)(equals - tag)) != 0 || member->string[equals - tag] != '\0')
             continue;
         cJSON *value = cJSON_Duplicate(member, false); /* a file may have a number */
@@ -62,9 +63,9 @@ static int check_files(const struct arguments *arguments, const struct manifest 
 static void keep_pruned(const struct arguments *arguments, const struct manifest *manifest, cJSON *rows)
 {
     for (cJSON *job = rows->child, *next; job != NULL; job = next) {
-        const char *name = member_string(job, "name");
+        const char *name = json_get_string(job, "name");
         next = job->next;
-        if (name == NULL || member_string(job, "id") == NULL || !has_all_tags(arguments, job) ||
+        if (name == NULL || json_get_string(job, "id") == NULL || !has_all_tags(arguments, job) ||
             map_get(&manifest->names[KIND_JOB], name, strlen(name)) != NULL)
             cJSON_Delete(cJSON_DetachItemViaPointer(rows, job));
     }
@@ -74,7 +75,7 @@ static void keep_pruned(const struct arguments *arguments, const struct manifest
 static void add_adoption(struct invocation *invocation, cJSON *row)
 {
     static const char *const names[] = {"cron_entry", "copies"};
-    cJSON *job = copies_peek_at_job(invocation, member_string(row, "id"));
+    cJSON *job = copies_peek_at_job(invocation, json_get_string(row, "id"));
     for (size_t i = 0; i < sizeof names / sizeof *names; i++) {
         cJSON *member = cJSON_DetachItemFromObjectCaseSensitive(job, names[i]);
         if (!cJSON_AddItemToObject(row, names[i], member))
@@ -107,13 +108,13 @@ static int list_pruned(struct invocation *invocation, const struct manifest *man
 
 static void show_job(struct invocation *invocation, const cJSON *job, const char *what)
 {
-    const char *name = member_string(job, "name");
+    const char *name = json_get_string(job, "name");
     if (invocation->format != FORMAT_NAME && invocation->format != FORMAT_TABLE)
         return;
     buffer_append_string(&invocation->out, invocation->format == FORMAT_NAME ? "" : "job \"");
     text_append_safe(&invocation->out, name, strlen(name), TEXT_ONE_LINE);
     if (invocation->format == FORMAT_TABLE)
-        buffer_appendf(&invocation->out, "\" %s (%s)", what, member_string(job, "id"));
+        buffer_appendf(&invocation->out, "\" %s (%s)", what, json_get_string(job, "id"));
     buffer_append_char(&invocation->out, '\n');
 }
 
@@ -128,7 +129,7 @@ static int ask(const struct invocation *invocation, const cJSON *jobs)
     const cJSON *job;
     int count = cJSON_GetArraySize(jobs);
     cJSON_ArrayForEach(job, jobs) {
-        complain(NULL, "job \"%s\" is in no file and would be deleted", member_string(job, "name"));
+        complain(NULL, "job \"%s\" is in no file and would be deleted", json_get_string(job, "name"));
         copies_warn_of_lines(job, false);
     }
     if (isatty(STDIN_FILENO) != 1)
@@ -172,9 +173,9 @@ static int delete_one(struct invocation *invocation, const cJSON *job, bool last
     struct buffer path;
     struct response response;
     struct error err;
-    (void)snprintf(prefix, sizeof prefix, "job \"%.128s\"", member_string(job, "name"));
-    (void)snprintf(etag, sizeof etag, "\"%" PRId64 "\"", member_int(job, "version", 0));
-    api_path(&path, "jobs", member_string(job, "id"), NULL);
+    (void)snprintf(prefix, sizeof prefix, "job \"%.128s\"", json_get_string(job, "name"));
+    (void)snprintf(etag, sizeof etag, "\"%" PRId64 "\"", json_get_int(job, "version", 0));
+    api_path(&path, "jobs", json_get_string(job, "id"), NULL);
     const struct request request = {.method = "DELETE", .path = path.data, .if_match = etag};
     enum status status = client_call(invocation->client, &request, &response, &err);
     buffer_deinit(&path);
@@ -222,7 +223,7 @@ static void warn_of_absent_hosts(struct invocation *invocation, const cJSON *job
     const cJSON *job;
     cJSON_ArrayForEach(job, jobs)
         if (names != NULL)
-            (void)cJSON_AddItemToArray(names, cJSON_CreateString(member_string(job, "name"))); /* accepts NULL */
+            (void)cJSON_AddItemToArray(names, cJSON_CreateString(json_get_string(job, "name"))); /* accepts NULL */
     copies_warn_of_deleted(invocation, names);
     cJSON_Delete(names);
 }

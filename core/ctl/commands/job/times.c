@@ -7,6 +7,7 @@
 #include "ctl/terminal/show.h"
 #include "ctl/terminal/text.h"
 #include "lib/base/clock.h"
+#include "lib/base/json_get.h"
 
 enum { LINE_MAX_SIZE = 64 * 1024 };
 
@@ -19,7 +20,7 @@ int job_zone_open(struct invocation *invocation, const char *reference, struct w
     buffer_deinit(&path);
     if (code != EXIT_CODE_OK)
         return code;
-    const char *name = member_string(job, "timezone");
+    const char *name = json_get_string(job, "timezone");
     when_zone_open(name != NULL ? name : "UTC", ret);
     cJSON_Delete(job);
     return EXIT_CODE_OK;
@@ -40,12 +41,12 @@ static void append_local(struct buffer *out, const char *text, const char *zone)
 
 void append_instants(struct invocation *invocation, const cJSON *answer, const char *member)
 {
-    const cJSON *instants = cJSON_GetObjectItemCaseSensitive(answer, member), *instant;
-    const char *zone = member_string(answer, "timezone");
+    const cJSON *instants = json_get(answer, member), *instant;
+    const char *zone = json_get_string(answer, "timezone");
     char local_member[32];
     struct buffer line;
     (void)snprintf(local_member, sizeof local_member, "%s_local", member);
-    const cJSON *local = cJSON_GetObjectItemCaseSensitive(answer, local_member);
+    const cJSON *local = json_get(answer, local_member);
     local = cJSON_IsArray(local) ? local->child : NULL;
     buffer_init(&line, LINE_MAX_SIZE);
     cJSON_ArrayForEach(instant, instants) {
@@ -92,8 +93,8 @@ void append_job_time(struct invocation *invocation, const cJSON *object, const c
     char local_member[32];
     int64_t at_ms;
     (void)snprintf(local_member, sizeof local_member, "%s_local", member);
-    if (member_time(object, member, &at_ms))
-        append_both(invocation, at_ms, member_string(object, local_member), timezone, out);
+    if (json_get_time(object, member, &at_ms))
+        append_both(invocation, at_ms, json_get_string(object, local_member), timezone, out);
     else
         buffer_append_char(out, '-');
 }

@@ -9,18 +9,14 @@
 #include "ctl/commands/executions.h"
 #include "ctl/terminal/show.h"
 #include "lib/base/clock.h"
+#include "lib/base/json_get.h"
 
 enum { BAR_WIDTH = 16, DAY_TEXT_LENGTH = 10, NOTES_SIZE_MAX = 1024 };
-
-static const cJSON *member(const cJSON *object, const char *name)
-{
-    return cJSON_GetObjectItemCaseSensitive(object, name);
-}
 
 /* -1: the day has none. */
 static int64_t figure(const cJSON *day, const char *measure, const char *name)
 {
-    return member_int(member(day, measure), name, -1);
+    return json_get_int(json_get(day, measure), name, -1);
 }
 
 static void time_cell(struct table *table, int64_t ms)
@@ -48,7 +44,7 @@ static void bar_cell(struct table *table, int64_t ms, int64_t longest_ms)
 
 static bool is_on_day(const cJSON *edit, const char *day)
 {
-    const char *at = member_string(edit, "at");
+    const char *at = json_get_string(edit, "at");
     return at != NULL && day != NULL && strncmp(at, day, DAY_TEXT_LENGTH) <= 0;
 }
 
@@ -60,16 +56,16 @@ static void notes_cell(struct table *table, const cJSON *day, const cJSON **edit
     enum cell_style style = CELL_PLAIN;
     int64_t version = 0;
     buffer_init(&text, NOTES_SIZE_MAX);
-    cJSON_ArrayForEach(result, member(day, "results")) {
+    cJSON_ArrayForEach(result, json_get(day, "results")) {
         if (result->string == NULL || strcmp(result->string, "success") == 0)
             continue;
         buffer_appendf(&text, ", %.0f %s", result->valuedouble, result->string);
         style = show_status_style(result->string) == CELL_BAD ? CELL_BAD : style;
     }
-    if (member_int(day, "unusual", 0) > 0)
-        buffer_appendf(&text, ", %" PRId64 " unusual", member_int(day, "unusual", 0));
-    for (; *edit != NULL && is_on_day(*edit, member_string(day, "day")); *edit = (*edit)->next)
-        version = member_int(*edit, "version", 0);
+    if (json_get_int(day, "unusual", 0) > 0)
+        buffer_appendf(&text, ", %" PRId64 " unusual", json_get_int(day, "unusual", 0));
+    for (; *edit != NULL && is_on_day(*edit, json_get_string(day, "day")); *edit = (*edit)->next)
+        version = json_get_int(*edit, "version", 0);
     if (version > 0)
         buffer_appendf(&text, ", edited (version %" PRId64 ")", version);
     table_cell(table, style, text.size > 2 ? text.data + 2 : NULL);
@@ -80,16 +76,16 @@ static int show_days(struct invocation *invocation, const cJSON *answer)
 {
     static const char *const headers[] = {"DAY",    "RUNS", "MEDIAN", "",      "LONGEST", "LATE",
                                           "OUTPUT", "CPU",  "MEMORY", "NOTES", NULL};
-    const cJSON *day, *edit = cJSON_GetArrayItem(member(answer, "edits"), 0);
+    const cJSON *day, *edit = cJSON_GetArrayItem(json_get(answer, "edits"), 0);
     struct table table;
     int64_t longest_ms = 1;
-    cJSON_ArrayForEach(day, member(answer, "days"))
+    cJSON_ArrayForEach(day, json_get(answer, "days"))
         if (figure(day, "duration_ms", "median") > longest_ms)
             longest_ms = figure(day, "duration_ms", "median");
     table_init(&table, headers);
-    cJSON_ArrayForEach(day, member(answer, "days")) {
-        table_cell(&table, CELL_PLAIN, member_string(day, "day"));
-        table_cellf(&table, CELL_PLAIN, "%" PRId64, member_int(day, "runs", 0));
+    cJSON_ArrayForEach(day, json_get(answer, "days")) {
+        table_cell(&table, CELL_PLAIN, json_get_string(day, "day"));
+        table_cellf(&table, CELL_PLAIN, "%" PRId64, json_get_int(day, "runs", 0));
         time_cell(&table, figure(day, "duration_ms", "median"));
         bar_cell(&table, figure(day, "duration_ms", "median"), longest_ms);
         time_cell(&table, figure(day, "duration_ms", "max"));
@@ -113,20 +109,20 @@ static int64_t version_at(const cJSON *answer, const char *day)
     (void)snprintf(text, sizeof text, "%.10sT00:00:00Z", day);
     if (time_parse(text, strlen(text), &day_ms, &ignored) != STATUS_OK)
         return 0;
-    cJSON_ArrayForEach(edit, member(answer, "edits"))
-        if (member_time(edit, "at", &at_ms) && at_ms >= day_ms - one_day_ms && at_ms < day_ms + one_day_ms)
-            version = member_int(edit, "version", 0);
+    cJSON_ArrayForEach(edit, json_get(answer, "edits"))
+        if (json_get_time(edit, "at", &at_ms) && at_ms >= day_ms - one_day_ms && at_ms < day_ms + one_day_ms)
+            version = json_get_int(edit, "version", 0);
     return version;
 }
 
 static void show_change(struct buffer *out, const cJSON *answer)
 {
-    const cJSON *change = member(answer, "change");
-    const char *since = member_string(change, "since");
-    const int64_t from_ms = member_int(change, "from_ms", 0), to_ms = member_int(change, "to_ms", 0);
+    const cJSON *change = json_get(answer, "change");
+    const char *since = json_get_string(change, "since");
+    const int64_t from_ms = json_get_int(change, "from_ms", 0), to_ms = json_get_int(change, "to_ms", 0);
     char from[RELATIVE_TEXT_SIZE], to[RELATIVE_TEXT_SIZE];
     if (since == NULL) {
-        buffer_append_string(out, cJSON_GetArraySize(member(answer, "days")) < 7
+        buffer_append_string(out, cJSON_GetArraySize(json_get(answer, "days")) < 7
                                       ? "\nToo few days to show a change of the duration.\n"
                                       : "\nNo lasting change of the duration in these days.\n");
         return;
@@ -144,7 +140,7 @@ static int show_trends(struct invocation *invocation, const cJSON *answer)
 {
     if (invocation->format == FORMAT_JSON || invocation->format == FORMAT_YAML)
         return invocation_show(invocation, answer);
-    if (cJSON_GetArraySize(member(answer, "days")) == 0) {
+    if (cJSON_GetArraySize(json_get(answer, "days")) == 0) {
         buffer_append_string(&invocation->out, "No runs in these days. --since 400d shows all that is kept.\n");
         return EXIT_CODE_OK;
     }

@@ -9,6 +9,7 @@
 #include "ctl/commands/job/jobs.h"
 #include "ctl/commands/overview.h"
 #include "ctl/terminal/show.h"
+#include "lib/base/json_get.h"
 
 enum { CELL_WIDTH_MAX = 70, ROWS_LEAST = 2, TABLE_LINES = 2 /* an empty line and the head */, PATH_SIZE = 160 };
 
@@ -31,14 +32,14 @@ static void add_duration(struct table *table, int64_t ms)
 
 static void add_open(struct invocation *invocation, struct table *table, const cJSON *run)
 {
-    const bool is_running = member_is(run, "status", "running");
+    const bool is_running = json_has_string(run, "status", "running");
     const bool is_late = !is_running && overview_is_late(run, invocation->now_ms);
-    table_cell(table, CELL_PLAIN, member_string(run, "job_name"));
+    table_cell(table, CELL_PLAIN, json_get_string(run, "job_name"));
     table_cell(table, is_late ? CELL_BAD : CELL_BUSY, is_running ? "running" : is_late ? "late" : "waiting");
     time_cell(invocation, table, run, is_running ? "started_at" : "scheduled_time");
-    add_duration(table, member_int(run, "typical_ms", -1));
+    add_duration(table, json_get_int(run, "typical_ms", -1));
     time_cell(invocation, table, run, "expected_at");
-    table_cell(table, CELL_PLAIN, member_string(run, member_string(run, "host") != NULL ? "host" : "node_id"));
+    table_cell(table, CELL_PLAIN, json_get_string(run, json_get_string(run, "host") != NULL ? "host" : "node_id"));
     add_result_cell(table, run);
 }
 
@@ -47,24 +48,24 @@ static void add_coming(struct invocation *invocation, struct table *table, const
     struct buffer schedule;
     buffer_init(&schedule, CELL_TEXT_MAX);
     append_causes(job, &schedule);
-    table_cell(table, CELL_PLAIN, member_string(job, "name"));
+    table_cell(table, CELL_PLAIN, json_get_string(job, "name"));
     time_cell(invocation, table, job, "next_run");
-    table_cell(table, show_status_style(member_string(job, "last_status")), member_string(job, "last_status"));
+    table_cell(table, show_status_style(json_get_string(job, "last_status")), json_get_string(job, "last_status"));
     table_cell(table, CELL_PLAIN, schedule.data);
     buffer_deinit(&schedule);
 }
 
 static void add_ended(struct invocation *invocation, struct table *table, const cJSON *run)
 {
-    const cJSON *usage = cJSON_GetObjectItemCaseSensitive(run, "usage");
+    const cJSON *usage = json_get(run, "usage");
     char memory[RELATIVE_TEXT_SIZE] = "";
-    if (member_int(usage, "peak_memory_bytes", -1) >= 0)
-        show_bytes(member_int(usage, "peak_memory_bytes", 0), memory);
-    table_cell(table, CELL_PLAIN, member_string(run, "job_name"));
-    table_cell(table, show_status_style(member_string(run, "status")), member_string(run, "status"));
+    if (json_get_int(usage, "peak_memory_bytes", -1) >= 0)
+        show_bytes(json_get_int(usage, "peak_memory_bytes", 0), memory);
+    table_cell(table, CELL_PLAIN, json_get_string(run, "job_name"));
+    table_cell(table, show_status_style(json_get_string(run, "status")), json_get_string(run, "status"));
     time_cell(invocation, table, run, "completed_at");
     add_elapsed_cell(invocation, table, run);
-    add_duration(table, member_int(usage, "cpu_ms", -1));
+    add_duration(table, json_get_int(usage, "cpu_ms", -1));
     table_cell(table, CELL_PLAIN, memory);
     add_result_cell(table, run);
 }
@@ -82,7 +83,8 @@ static const struct section ended = {
 
 static bool is_shown(const cJSON *row)
 {
-    return !run_awaits_ping(row) && (member_string(row, "status") != NULL || member_string(row, "next_run") != NULL);
+    return !run_awaits_ping(row) &&
+           (json_get_string(row, "status") != NULL || json_get_string(row, "next_run") != NULL);
 }
 
 /* Moves the rows of one page to `rows`. */
@@ -92,7 +94,7 @@ static bool read_rows(struct invocation *invocation, const char *list, const cha
     cJSON *answer = NULL, *row;
     (void)snprintf(path, sizeof path, "/api/v1/%s?%s&limit=%d", list, query, limit);
     const int code = rest_json(invocation, NULL, &(struct request){.method = "GET", .path = path}, &answer, NULL);
-    while ((row = cJSON_DetachItemFromArray(cJSON_GetObjectItemCaseSensitive(answer, list), 0)) != NULL)
+    while ((row = cJSON_DetachItemFromArray(json_get(answer, list), 0)) != NULL)
         if (!is_shown(row) || !cJSON_AddItemToArray(rows, row))
             cJSON_Delete(row);
     cJSON_Delete(answer);
@@ -117,11 +119,11 @@ static void add_note_targets(struct board *board, const cJSON *items, const char
     int line = 0;
     for (const char *at = text->data, *end; item != NULL && at != NULL && (end = strchr(at, '\n')) != NULL;
          at = end + 1, line++) {
-        const char *name = member_string(item, "job_name");
+        const char *name = json_get_string(item, "job_name");
         if (strncmp(at, label, strlen(label)) != 0)
             continue;
         if (name != NULL && memmem(at, (size_t)(end - at), name, strlen(name)) != NULL) /* not "and more" */
-            add_target(board, line, member_string(item, key));
+            add_target(board, line, json_get_string(item, key));
         item = item->next;
     }
 }
@@ -133,8 +135,8 @@ static void add_attention_targets(struct board *board, const cJSON *items, const
     int line = 0;
     for (const char *at = text->data, *end; item != NULL && at != NULL && (end = strchr(at, '\n')) != NULL;
          at = end + 1, line++) {
-        const char *name = member_string(item, "job_name");
-        const char *run = member_string(cJSON_GetObjectItemCaseSensitive(item, "execution"), "id");
+        const char *name = json_get_string(item, "job_name");
+        const char *run = json_get_string(json_get(item, "execution"), "id");
         const size_t size = strcspn(at, " \xe2\n"); /* a long name is cut with an ellipsis */
         if (name == NULL || size == 0 || strncmp(at, name, size) != 0 || (name[size] != '\0' && at[size] != '\xe2'))
             continue;
@@ -160,7 +162,7 @@ static void append_section(struct board *board, struct invocation *invocation, c
     table.cell_width_max = CELL_WIDTH_MAX;
     for (const cJSON *row = rows->child; row != NULL && shown < room - tells_rest; row = row->next) {
         section->add_row(invocation, &table, row);
-        add_target(board, first + shown++, member_string(row, section->key));
+        add_target(board, first + shown++, json_get_string(row, section->key));
     }
     table_print(&table, invocation->colour, text);
     table_deinit(&table);
@@ -214,9 +216,8 @@ void board_read(struct board *board, struct invocation *invocation, struct buffe
         overview.starts_per_second = board->starts_per_second;
     overview_append(invocation, &overview, text);
     for (size_t i = 0; i < sizeof notes / sizeof *notes; i++)
-        add_note_targets(board, cJSON_GetObjectItemCaseSensitive(overview.attention, notes[i][0]), notes[i][1],
-                         notes[i][2], text);
-    add_attention_targets(board, cJSON_GetObjectItemCaseSensitive(overview.attention, "attention"), text);
+        add_note_targets(board, json_get(overview.attention, notes[i][0]), notes[i][1], notes[i][2], text);
+    add_attention_targets(board, json_get(overview.attention, "attention"), text);
     overview_deinit(&overview);
     complain_into(text);
     append_tables(board, invocation, text);

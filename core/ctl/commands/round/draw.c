@@ -6,6 +6,7 @@
 #include "ctl/terminal/name_ranges.h"
 #include "ctl/terminal/show.h"
 #include "ctl/terminal/text.h"
+#include "lib/base/json_get.h"
 
 enum {
     GAP = 2,
@@ -76,7 +77,7 @@ static void put_rest(struct canvas *c, enum cell_style style, size_t most)
 
 static const char *text_of(const cJSON *object, const char *name)
 {
-    const char *text = member_string(object, name);
+    const char *text = json_get_string(object, name);
     return text != NULL ? text : "?";
 }
 
@@ -85,13 +86,13 @@ static const char *text_of(const cJSON *object, const char *name)
 static void append_times(struct canvas *c, const cJSON *round)
 {
     char text[RELATIVE_TEXT_SIZE];
-    const int64_t duration_ms = member_int(round, "duration_ms", -1), resumes = member_int(round, "resumes", 0);
+    const int64_t duration_ms = json_get_int(round, "duration_ms", -1), resumes = json_get_int(round, "resumes", 0);
     int64_t at_ms;
-    if (member_time(round, "scheduled_time", &at_ms)) {
+    if (json_get_time(round, "scheduled_time", &at_ms)) {
         show_relative(at_ms, c->how->now_ms, text);
         buffer_appendf(&c->text, ", due %s (%s)", text_of(round, "scheduled_time"), text);
     }
-    if (duration_ms >= 0 || member_time(round, "started_at", &at_ms)) {
+    if (duration_ms >= 0 || json_get_time(round, "started_at", &at_ms)) {
         show_elapsed(duration_ms >= 0 ? duration_ms : c->how->now_ms - at_ms, text);
         buffer_appendf(&c->text, duration_ms >= 0 ? ", took %s" : ", %s so far", text);
     }
@@ -103,7 +104,7 @@ static void append_time(struct canvas *c, const char *words, const cJSON *object
 {
     char text[RELATIVE_TEXT_SIZE];
     int64_t at_ms;
-    if (!member_time(object, name, &at_ms))
+    if (!json_get_time(object, name, &at_ms))
         return;
     show_relative(at_ms, c->how->now_ms, text);
     buffer_appendf(&c->text, "%s %s (%s)", words, text_of(object, name), text);
@@ -111,7 +112,7 @@ static void append_time(struct canvas *c, const char *words, const cJSON *object
 
 static void draw_outlook(struct canvas *c, const cJSON *round)
 {
-    const cJSON *deadline = cJSON_GetObjectItemCaseSensitive(round, "deadline");
+    const cJSON *deadline = json_get(round, "deadline");
     append_time(c, "expected to end", round, "expected_at");
     if (c->text.size > 0)
         put_rest(c, CELL_PLAIN, SIZE_MAX);
@@ -124,13 +125,13 @@ static void draw_outlook(struct canvas *c, const cJSON *round)
 
 static void draw_heading(struct canvas *c, const cJSON *round)
 {
-    const cJSON *params = cJSON_GetObjectItemCaseSensitive(round, "params");
-    const char *status = text_of(round, "status"), *by = member_string(round, "triggered_by");
+    const cJSON *params = json_get(round, "params");
+    const char *status = text_of(round, "status"), *by = json_get_string(round, "triggered_by");
     buffer_appendf(&c->text, "round %s of job \"%s\": ", text_of(round, "id"), step_name(round));
     (void)put(c, CELL_PLAIN, c->text.size > 0 ? c->text.data : "", SIZE_MAX);
     (void)put(c, show_status_style(status), status, SIZE_MAX);
     buffer_clear(&c->text);
-    buffer_append_string(&c->text, member_is(round, "reason", "approval") ? ", waits for approval" : "");
+    buffer_append_string(&c->text, json_has_string(round, "reason", "approval") ? ", waits for approval" : "");
     put_rest(c, CELL_PLAIN, SIZE_MAX);
     buffer_appendf(&c->text, "%s%s%s", text_of(round, "trigger"), by != NULL ? " by " : "", by != NULL ? by : "");
     append_times(c, round);
@@ -178,7 +179,7 @@ static void draw_tracks(struct canvas *c, const struct track_row *row, const str
 
 static void draw_bar(struct canvas *c, const struct drawn_step *step)
 {
-    const bool is_critical = member_true(step->json, "is_critical");
+    const bool is_critical = json_has_true(step->json, "is_critical");
     const double scale = (double)BAR_WIDTH / (double)c->steps.busy_ms;
     size_t begin = 0, end = 0;
     if (step->duration_ms >= 0) {
@@ -236,7 +237,7 @@ static void draw_step(struct canvas *c, const struct drawn_step *step)
 
 static void count_status(cJSON *counts, const char *status)
 {
-    cJSON *count = cJSON_GetObjectItemCaseSensitive(counts, status);
+    cJSON *count = json_get(counts, status);
     if (count != NULL)
         (void)cJSON_SetNumberHelper(count, count->valuedouble + 1);
     else
@@ -316,7 +317,7 @@ static void draw_legend(struct canvas *c, const cJSON *round)
 {
     end_line(c);
     buffer_appendf(&c->text, "%" PRIu32 " step%s: ", c->steps.count, c->steps.count == 1 ? "" : "s");
-    step_counts_append(cJSON_GetObjectItemCaseSensitive(round, "counts"), &c->text);
+    step_counts_append(json_get(round, "counts"), &c->text);
     buffer_append_string(&c->text, c->has_side_steps ? "; █ decided the total time" : "");
     buffer_append_string(&c->text, c->has_folds ? "; round get --all lists all" : "");
     put_rest(c, CELL_PLAIN, SIZE_MAX);
@@ -326,7 +327,7 @@ static void advise_on(struct canvas *c, bool (*is_meant)(const cJSON *step), con
 {
     for (uint32_t i = 0, shown = 0; i < c->steps.count && shown < ADVICE_MAX; i++) {
         const struct drawn_step *step = &c->steps.items[i];
-        const char *run = member_string(step->json, "execution_id");
+        const char *run = json_get_string(step->json, "execution_id");
         if (run == NULL || !is_meant(step->json))
             continue;
         buffer_appendf(&c->text, "%s %s: chronosctl run %s %s", step->name, words, verb, run);
@@ -339,9 +340,9 @@ static void draw_advice(struct canvas *c, const cJSON *round)
 {
     advise_on(c, step_has_failed, "failed", "output");
     advise_on(c, step_awaits_approval, "waits for approval", "approve");
-    if (member_true(round, "lost_parts"))
+    if (json_has_true(round, "lost_parts"))
         buffer_append_string(&c->text, "retention has deleted parts of this round, so it cannot be resumed");
-    else if (member_true(round, "can_resume"))
+    else if (json_has_true(round, "can_resume"))
         buffer_appendf(&c->text, "to go on: chronosctl round resume %s", text_of(round, "id"));
     if (c->text.size > 0)
         put_rest(c, CELL_PLAIN, SIZE_MAX);

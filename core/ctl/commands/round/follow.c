@@ -12,6 +12,7 @@
 #include "ctl/terminal/show.h"
 #include "ctl/terminal/text.h"
 #include "lib/base/clock.h"
+#include "lib/base/json_get.h"
 #include "lib/base/map.h"
 #include "lib/base/system_clock.h"
 
@@ -37,7 +38,7 @@ static void draw(const struct invocation *invocation, const cJSON *round, bool i
 
 int round_show(struct invocation *invocation, const cJSON *round, bool is_whole)
 {
-    const char *id = member_string(round, "id");
+    const char *id = json_get_string(round, "id");
     if (invocation->format == FORMAT_TABLE) {
         draw(invocation, round, is_whole, &invocation->out);
     } else if (invocation->format != FORMAT_NAME) {
@@ -53,7 +54,7 @@ int round_show(struct invocation *invocation, const cJSON *round, bool is_whole)
 
 static const cJSON *steps_of(const cJSON *round)
 {
-    return cJSON_GetObjectItemCaseSensitive(round, "steps");
+    return json_get(round, "steps");
 }
 
 static bool is_large(const cJSON *round)
@@ -63,27 +64,27 @@ static bool is_large(const cJSON *round)
 
 static bool is_news(const cJSON *step, const cJSON *before, bool only_trouble)
 {
-    const char *status = member_string(step, "status");
+    const char *status = json_get_string(step, "status");
     if (step_awaits_approval(step))
         return !step_awaits_approval(before);
-    if (status == NULL || member_is(before, "status", status))
+    if (status == NULL || json_has_string(before, "status", status))
         return false;
     return only_trouble ? step_has_failed(step) : strcmp(status, "waiting") != 0 && strcmp(status, "pending") != 0;
 }
 
 static void report_step(const cJSON *step)
 {
-    const char *run = member_string(step, "execution_id");
+    const char *run = json_get_string(step, "execution_id");
     char time[RELATIVE_TEXT_SIZE] = "";
     struct buffer details;
     buffer_init(&details, CELL_TEXT_MAX);
-    if (member_int(step, "duration_ms", -1) >= 0)
-        show_elapsed(member_int(step, "duration_ms", 0), time);
+    if (json_get_int(step, "duration_ms", -1) >= 0)
+        show_elapsed(json_get_int(step, "duration_ms", 0), time);
     if (step_awaits_approval(step) && run != NULL)
         buffer_appendf(&details, "waits for chronosctl run approve %s", run);
-    else if (!member_is(step, "status", "success"))
+    else if (!json_has_string(step, "status", "success"))
         step_details_append(step, &details);
-    complain(NULL, "step %s: %s%s%s%s%s", step_name(step), member_string(step, "status"), time[0] ? " after " : "",
+    complain(NULL, "step %s: %s%s%s%s%s", step_name(step), json_get_string(step, "status"), time[0] ? " after " : "",
              time, details.size > 0 ? ", " : "", details.size > 0 ? details.data : "");
     buffer_deinit(&details);
 }
@@ -98,10 +99,11 @@ static bool report_changes(const cJSON *round, const cJSON *before)
     int count = 0;
     map_init(&known);
     cJSON_ArrayForEach(step, steps_of(before))
-        if ((job = member_string(step, "job_id")) != NULL && map_put(&known, job, strlen(job), step, NULL) != STATUS_OK)
+        if ((job = json_get_string(step, "job_id")) != NULL &&
+            map_put(&known, job, strlen(job), step, NULL) != STATUS_OK)
             break; /* the others are reported again */
     cJSON_ArrayForEach(step, steps_of(round))
-        if ((job = member_string(step, "job_id")) != NULL &&
+        if ((job = json_get_string(step, "job_id")) != NULL &&
             is_news(step, map_get(&known, job, strlen(job)), only_trouble) && count++ < NEWS_MAX)
             report_step(step);
     map_deinit(&known);
@@ -170,7 +172,7 @@ int round_follow(struct invocation *invocation, const char *id)
         code = wait_for_end(invocation, id, &round);
     if (code == EXIT_CODE_OK)
         code = round_show(invocation, round, false);
-    if (code == EXIT_CODE_OK && !member_is(round, "status", "success"))
+    if (code == EXIT_CODE_OK && !json_has_string(round, "status", "success"))
         code = is_terminal(round) ? EXIT_CODE_RUN_FAILED : EXIT_CODE_REFUSED;
     cJSON_Delete(round);
     return code;
@@ -178,7 +180,7 @@ int round_follow(struct invocation *invocation, const char *id)
 
 int round_follow_runs(struct invocation *invocation, cJSON *answer, const char *what)
 {
-    const char *id = member_string(answer, "id");
+    const char *id = json_get_string(answer, "id");
     if (!arguments_switch(&invocation->arguments, "round", false) || id == NULL)
         return follow_runs(invocation, answer, what);
     int code = invocation->format == FORMAT_TABLE ? show_execution_done(invocation, answer, what) : EXIT_CODE_OK;

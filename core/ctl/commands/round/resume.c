@@ -7,6 +7,7 @@
 #include "ctl/commands/round/steps.h"
 #include "ctl/terminal/show.h"
 #include "lib/base/json.h"
+#include "lib/base/json_get.h"
 
 enum { BODY_MAX = 1 << 20 };
 
@@ -121,13 +122,13 @@ static int send_resume(struct invocation *invocation, const char *id, bool is_dr
 
 static const char *action_words(const cJSON *step)
 {
-    if (step_is_deleted(step) && !member_is(step, "action", "keep"))
+    if (step_is_deleted(step) && !json_has_string(step, "action", "keep"))
         return "is left out";
-    if (member_is(step, "action", "run"))
+    if (json_has_string(step, "action", "run"))
         return "runs now";
-    if (member_is(step, "action", "mark_done"))
+    if (json_has_string(step, "action", "mark_done"))
         return "is marked as done";
-    return member_is(step, "action", "follow") ? "follows its parents" : "keeps its result";
+    return json_has_string(step, "action", "follow") ? "follows its parents" : "keeps its result";
 }
 
 static void add_remarks(struct table *table, const cJSON *step)
@@ -136,9 +137,9 @@ static void add_remarks(struct table *table, const cJSON *step)
     struct buffer text;
     buffer_init(&text, CELL_TEXT_MAX);
     buffer_append_string(&text, step_is_deleted(step) ? "; deleted" : "");
-    buffer_append_string(&text, member_true(step, "changed") ? "; changed since its run" : "");
-    buffer_append_string(&text, member_true(step, "has_newer_success") ? "; has succeeded for a later time" : "");
-    cJSON_ArrayForEach(name, cJSON_GetObjectItemCaseSensitive(step, "missing_outputs"))
+    buffer_append_string(&text, json_has_true(step, "changed") ? "; changed since its run" : "");
+    buffer_append_string(&text, json_has_true(step, "has_newer_success") ? "; has succeeded for a later time" : "");
+    cJSON_ArrayForEach(name, json_get(step, "missing_outputs"))
         buffer_appendf(&text, "; would fail without --with-output %s=VALUE",
                        cJSON_IsString(name) ? name->valuestring : "?");
     table_cell(table, CELL_PLAIN, text.size > 0 ? text.data + 2 : NULL);
@@ -148,7 +149,7 @@ static void add_remarks(struct table *table, const cJSON *step)
 static int show_preview(struct invocation *invocation, const cJSON *answer)
 {
     static const char *const columns[] = {"STEP", "ACTION", "JOB", NULL};
-    const cJSON *steps = cJSON_GetObjectItemCaseSensitive(answer, "steps"), *step;
+    const cJSON *steps = json_get(answer, "steps"), *step;
     const bool is_large = cJSON_GetArraySize(steps) > STEPS_SHOWN_MAX;
     struct table table;
     int left_out = 0;
@@ -157,7 +158,7 @@ static int show_preview(struct invocation *invocation, const cJSON *answer)
     table_init(&table, columns);
     table.cell_width_max = 0;
     cJSON_ArrayForEach(step, steps) {
-        const bool is_kept = member_is(step, "action", "keep");
+        const bool is_kept = json_has_string(step, "action", "keep");
         left_out += is_kept && is_large;
         if (is_kept && is_large)
             continue;

@@ -7,6 +7,7 @@
 #include "ctl/commands/round/steps.h"
 #include "ctl/terminal/show.h"
 #include "ctl/commands/selection.h"
+#include "lib/base/json_get.h"
 
 enum { LIST_DEFAULT = 50, CELL_WIDTH_MAX = 60 };
 
@@ -39,7 +40,7 @@ int round_resolve(struct invocation *invocation, const char *text, char ret[REFE
     int code = list_rounds(invocation, text, false, 1, &answer);
     if (code != EXIT_CODE_OK)
         return code;
-    const char *id = member_string(cJSON_GetArrayItem(cJSON_GetObjectItemCaseSensitive(answer, "rounds"), 0), "id");
+    const char *id = json_get_string(cJSON_GetArrayItem(json_get(answer, "rounds"), 0), "id");
     if (id == NULL)
         complain(NULL, "job \"%s\" has no round; chronosctl job trigger begins one", text);
     code = id != NULL ? resolve_execution(invocation, id, ret) : EXIT_CODE_NOT_FOUND;
@@ -51,19 +52,19 @@ int round_resolve(struct invocation *invocation, const char *text, char ret[REFE
 
 static void add_row(struct invocation *invocation, struct table *table, const cJSON *round)
 {
-    const char *status = member_string(round, "status");
+    const char *status = json_get_string(round, "status");
     struct buffer text;
     buffer_init(&text, CELL_TEXT_MAX);
-    table_cell(table, CELL_PLAIN, member_string(round, "id"));
+    table_cell(table, CELL_PLAIN, json_get_string(round, "id"));
     table_cell(table, CELL_PLAIN, step_name(round));
     time_cell(invocation, table, round, "scheduled_time");
-    table_cell(table, CELL_PLAIN, member_string(round, "trigger"));
-    table_cell(table, show_status_style(status), member_is(round, "reason", "approval") ? "approval" : status);
+    table_cell(table, CELL_PLAIN, json_get_string(round, "trigger"));
+    table_cell(table, show_status_style(status), json_has_string(round, "reason", "approval") ? "approval" : status);
     add_elapsed_cell(invocation, table, round);
-    step_counts_append(cJSON_GetObjectItemCaseSensitive(round, "counts"), &text);
+    step_counts_append(json_get(round, "counts"), &text);
     table_cell(table, CELL_PLAIN, text.size > 0 ? text.data : NULL);
     buffer_clear(&text);
-    step_values_append(cJSON_GetObjectItemCaseSensitive(round, "params"), &text);
+    step_values_append(json_get(round, "params"), &text);
     table_cell(table, CELL_PLAIN, text.size > 0 ? text.data : NULL);
     buffer_deinit(&text);
 }
@@ -90,7 +91,7 @@ static int run_round_list(struct invocation *invocation)
                            arguments_number(arguments, "limit", LIST_DEFAULT), &answer);
     if (code != EXIT_CODE_OK)
         return code;
-    const cJSON *rounds = cJSON_GetObjectItemCaseSensitive(answer, "rounds");
+    const cJSON *rounds = json_get(answer, "rounds");
     if (invocation->format == FORMAT_TABLE)
         code = show_table(invocation, rounds);
     else if (invocation->format != FORMAT_NAME)
@@ -99,7 +100,7 @@ static int run_round_list(struct invocation *invocation)
         cJSON_ArrayForEach(round, rounds)
             code = round_show(invocation, round, false);
     if (!arguments_has(arguments, "limit") && invocation->format == FORMAT_TABLE && invocation->out_is_terminal &&
-        member_string(answer, "next_cursor") != NULL)
+        json_get_string(answer, "next_cursor") != NULL)
         complain(NULL, "these are the newest %d; --limit shows more", cJSON_GetArraySize(rounds));
     cJSON_Delete(answer);
     return code;

@@ -5,6 +5,7 @@
 
 #include "ctl/terminal/show.h"
 #include "lib/base/json.h"
+#include "lib/base/json_get.h"
 
 enum { FOLD_MIN = 3, NOTABLE_MAX = 8, SIBLINGS_KEPT = 2, ENDS_KEPT = 5, CRITICAL_KEPT = 12 };
 
@@ -12,32 +13,32 @@ enum { FOLD_MIN = 3, NOTABLE_MAX = 8, SIBLINGS_KEPT = 2, ENDS_KEPT = 5, CRITICAL
 
 bool step_has_failed(const cJSON *step)
 {
-    return member_is(step, "status", "failed") || member_is(step, "status", "timeout") ||
-           member_is(step, "status", "lost");
+    return json_has_string(step, "status", "failed") || json_has_string(step, "status", "timeout") ||
+           json_has_string(step, "status", "lost");
 }
 
 bool step_awaits_approval(const cJSON *step)
 {
-    return member_is(step, "status", "pending") && member_is(step, "reason", "approval");
+    return json_has_string(step, "status", "pending") && json_has_string(step, "reason", "approval");
 }
 
 bool step_is_deleted(const cJSON *step)
 {
-    return cJSON_IsNull(cJSON_GetObjectItemCaseSensitive(step, "job_id")) && member_string(step, "job_name") != NULL;
+    return cJSON_IsNull(json_get(step, "job_id")) && json_get_string(step, "job_name") != NULL;
 }
 
 const char *step_name(const cJSON *step)
 {
-    const char *name = member_string(step, "job_name");
+    const char *name = json_get_string(step, "job_name");
     return name != NULL ? name : "(hidden)";
 }
 
 const char *deadline_words(const cJSON *deadline)
 {
-    return member_is(deadline, "state", "missed")    ? "missed"
-           : member_is(deadline, "state", "at_risk") ? "at risk"
-           : member_is(deadline, "state", "met")     ? "met"
-                                                     : "on time";
+    return json_has_string(deadline, "state", "missed")    ? "missed"
+           : json_has_string(deadline, "state", "at_risk") ? "at risk"
+           : json_has_string(deadline, "state", "met")     ? "met"
+                                                           : "on time";
 }
 
 void step_counts_append(const cJSON *counts, struct buffer *out)
@@ -68,30 +69,31 @@ void step_values_append(const cJSON *values, struct buffer *out)
 
 static const char *cause_of(const cJSON *step)
 {
-    const char *error = member_string(step, "error"), *reason = member_string(step, "reason");
-    if (member_true(step, "marked_done"))
+    const char *error = json_get_string(step, "error"), *reason = json_get_string(step, "reason");
+    if (json_has_true(step, "marked_done"))
         return "marked as done";
     if (step_awaits_approval(step))
         return "waits for approval";
-    if (member_is(step, "reason", "skips_rest"))
+    if (json_has_string(step, "reason", "skips_rest"))
         return "skips the steps below";
-    if (error == NULL && (member_is(step, "reason", "user") || member_is(step, "reason", "round_cancelled")))
+    if (error == NULL &&
+        (json_has_string(step, "reason", "user") || json_has_string(step, "reason", "round_cancelled")))
         return "by a user";
-    if (member_is(step, "status", "waiting"))
-        return member_true(step, "needs_approval") ? "will need approval" : NULL;
-    if (member_is(step, "status", "not_planned") && member_is(step, "reason", "parent"))
+    if (json_has_string(step, "status", "waiting"))
+        return json_has_true(step, "needs_approval") ? "will need approval" : NULL;
+    if (json_has_string(step, "status", "not_planned") && json_has_string(step, "reason", "parent"))
         return NULL;
     return error != NULL ? error : reason;
 }
 
 void step_details_append(const cJSON *step, struct buffer *out)
 {
-    const cJSON *outputs = cJSON_GetObjectItemCaseSensitive(step, "outputs");
-    const cJSON *conditions = cJSON_GetObjectItemCaseSensitive(step, "conditions");
-    const cJSON *deadline = cJSON_GetObjectItemCaseSensitive(step, "deadline");
+    const cJSON *outputs = json_get(step, "outputs");
+    const cJSON *conditions = json_get(step, "conditions");
+    const cJSON *deadline = json_get(step, "deadline");
     const char *cause = cause_of(step), *on = conditions != NULL ? cJSON_GetStringValue(conditions->child) : NULL;
-    const int64_t attempts = member_int(step, "attempts", 0), others = member_int(step, "other_parents", 0);
-    const char *earlier = member_string(step, "earlier_execution_id");
+    const int64_t attempts = json_get_int(step, "attempts", 0), others = json_get_int(step, "other_parents", 0);
+    const char *earlier = json_get_string(step, "earlier_execution_id");
     const size_t begin = out->size;
     buffer_append_string(out, cause != NULL ? cause : "");
     if (deadline != NULL)
@@ -126,7 +128,7 @@ static void read_parents(struct drawn_steps *steps, uint32_t index, uint32_t *sp
     struct step_list *parents = &steps->items[index].parents;
     const cJSON *parent;
     uint32_t count = 0;
-    cJSON_ArrayForEach(parent, cJSON_GetObjectItemCaseSensitive(steps->items[index].json, "parents"))
+    cJSON_ArrayForEach(parent, json_get(steps->items[index].json, "parents"))
         if (cJSON_IsNumber(parent) && parent->valueint >= 0 && (uint32_t)parent->valueint < index)
             space[count++] = (uint32_t)parent->valueint;
     qsort(space, count, sizeof *space, by_index);
@@ -188,10 +190,10 @@ static int by_start(const void *a, const void *b)
 static void read_times(struct drawn_step *step, int64_t now_ms)
 {
     step->duration_ms = -1;
-    if (!member_time(step->json, "started_at", &step->offset_ms))
+    if (!json_get_time(step->json, "started_at", &step->offset_ms))
         return;
-    step->duration_ms = member_int(step->json, "duration_ms", -1);
-    if (step->duration_ms < 0 && member_string(step->json, "completed_at") == NULL)
+    step->duration_ms = json_get_int(step->json, "duration_ms", -1);
+    if (step->duration_ms < 0 && json_get_string(step->json, "completed_at") == NULL)
         step->duration_ms = now_ms > step->offset_ms ? now_ms - step->offset_ms : 0;
 }
 
@@ -221,17 +223,17 @@ static bool remove_idle_times(struct drawn_steps *steps)
 
 bool drawn_steps_init(struct drawn_steps *steps, const cJSON *round, int64_t now_ms)
 {
-    const cJSON *list = cJSON_GetObjectItemCaseSensitive(round, "steps"), *json;
+    const cJSON *list = json_get(round, "steps"), *json;
     size_t edge_count = 0;
     cJSON_ArrayForEach(json, list)
-        edge_count += (size_t)cJSON_GetArraySize(cJSON_GetObjectItemCaseSensitive(json, "parents"));
+        edge_count += (size_t)cJSON_GetArraySize(json_get(json, "parents"));
     *steps = (struct drawn_steps){.items = calloc((size_t)cJSON_GetArraySize(list) + 1, sizeof *steps->items),
                                   .edges = calloc(2 * edge_count + 1, sizeof *steps->edges)};
     if (steps->items == NULL || steps->edges == NULL)
         return false;
     cJSON_ArrayForEach(json, list) {
         struct drawn_step *step = &steps->items[steps->count++];
-        const char *status = member_string(json, "status");
+        const char *status = json_get_string(json, "status");
         *step = (struct drawn_step){.json = json, .name = step_name(json), .status = status != NULL ? status : "?"};
         read_times(step, now_ms);
     }
@@ -258,7 +260,7 @@ static void unfold_notable(struct drawn_steps *steps)
             (step_awaits_approval(step->json) && asking++ < NOTABLE_MAX) ||
             (strcmp(step->status, "running") == 0 && running++ < NOTABLE_MAX) ||
             (strcmp(step->status, "cancelled") == 0 && cancelled++ < SIBLINGS_KEPT) ||
-            (member_true(step->json, "is_critical") && critical++ < CRITICAL_KEPT))
+            (json_has_true(step->json, "is_critical") && critical++ < CRITICAL_KEPT))
             step->is_folded = false;
     }
 }

@@ -3,17 +3,13 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "lib/base/json_get.h"
 #include "lib/base/map.h"
 #include "lib/base/scalar.h"
 
-static const char *text_of(const cJSON *object, const char *member)
-{
-    return cJSON_GetStringValue(cJSON_GetObjectItemCaseSensitive(object, member));
-}
-
 const char *job_file_reference_name(const cJSON *reference)
 {
-    return cJSON_IsString(reference) ? reference->valuestring : text_of(reference, "job");
+    return cJSON_IsString(reference) ? reference->valuestring : json_get_string(reference, "job");
 }
 
 /* --- cutting references --- */
@@ -26,10 +22,10 @@ static bool is_condition(const cJSON *on)
 
 static bool is_well_formed(const cJSON *reference, bool is_dependency)
 {
-    const cJSON *on = cJSON_GetObjectItemCaseSensitive(reference, "on");
+    const cJSON *on = json_get(reference, "on");
     if (cJSON_IsString(reference))
         return true;
-    return is_dependency && text_of(reference, "job") != NULL &&
+    return is_dependency && json_get_string(reference, "job") != NULL &&
            cJSON_GetArraySize(reference) == (on != NULL ? 2 : 1) && (on == NULL || is_condition(on));
 }
 
@@ -52,8 +48,8 @@ static bool move_references(cJSON *list, bool is_dependency, job_file_test is_cu
 
 static bool add_manual_schedule(cJSON *job)
 {
-    const cJSON *schedule = cJSON_GetObjectItemCaseSensitive(job, "schedule");
-    const cJSON *every = cJSON_GetObjectItemCaseSensitive(cJSON_GetObjectItemCaseSensitive(job, "ping"), "every");
+    const cJSON *schedule = json_get(job, "schedule");
+    const cJSON *every = json_get(json_get(job, "ping"), "every");
     if ((schedule != NULL && !cJSON_IsNull(schedule)) || (every != NULL && !cJSON_IsNull(every)))
         return true;
     cJSON_DeleteItemFromObjectCaseSensitive(job, "schedule");
@@ -63,7 +59,7 @@ static bool add_manual_schedule(cJSON *job)
 bool job_file_cut(cJSON *job, const char *member, job_file_test is_cut, const void *arg, bool *is_changed)
 {
     const bool is_dependency = strcmp(member, "depends_on") == 0;
-    cJSON *value = cJSON_GetObjectItemCaseSensitive(job, member), cut = {.type = cJSON_Array};
+    cJSON *value = json_get(job, member), cut = {.type = cJSON_Array};
     bool done = true, is_empty;
     if (cJSON_IsArray(value)) {
         done = move_references(value, is_dependency, is_cut, arg, &cut);
@@ -83,7 +79,7 @@ bool job_file_cut(cJSON *job, const char *member, job_file_test is_cut, const vo
 
 void job_file_drop_enabled(cJSON *job)
 {
-    cJSON *enabled = cJSON_GetObjectItemCaseSensitive(job, "enabled");
+    cJSON *enabled = json_get(job, "enabled");
     scalar_make_bool(enabled);
     if (cJSON_IsTrue(enabled))
         cJSON_Delete(cJSON_DetachItemViaPointer(job, enabled));
@@ -97,7 +93,7 @@ static int compare_references(const void *a, const void *b)
 
 bool job_file_sort_depends(cJSON *job)
 {
-    cJSON *list = cJSON_GetObjectItemCaseSensitive(job, "depends_on");
+    cJSON *list = json_get(job, "depends_on");
     const size_t count = cJSON_IsArray(list) ? (size_t)cJSON_GetArraySize(list) : 0;
     if (count < 2)
         return true;
@@ -117,8 +113,8 @@ bool job_file_sort_depends(cJSON *job)
 
 bool job_file_is_cycle(const cJSON *problem)
 {
-    const cJSON *first = cJSON_GetArrayItem(cJSON_GetObjectItemCaseSensitive(problem, "errors"), 0);
-    const char *field = text_of(first, "field"), *message = text_of(first, "message");
+    const cJSON *first = cJSON_GetArrayItem(json_get(problem, "errors"), 0);
+    const char *field = json_get_string(first, "field"), *message = json_get_string(first, "message");
     return field != NULL && message != NULL && strcmp(field, "/depends_on") == 0 &&
            strncmp(message, JOB_FILE_CYCLE, sizeof JOB_FILE_CYCLE - 1) == 0;
 }
@@ -131,6 +127,6 @@ static const char *key_of(const char *url)
 
 const char *job_file_new_ping_url(const cJSON *answer, const char *before)
 {
-    const char *url = text_of(answer, "ping_url");
+    const char *url = json_get_string(answer, "ping_url");
     return url != NULL && (before == NULL || strcmp(key_of(url), key_of(before)) != 0) ? url : NULL;
 }

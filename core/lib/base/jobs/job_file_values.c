@@ -3,16 +3,11 @@
 #include <stdio.h>
 
 #include "lib/base/jobs/job_file.h"
+#include "lib/base/json_get.h"
 #include "lib/base/limits.h"
 #include "lib/base/value_reference.h"
 
 enum { VISITS_MAX = 1000 }; /* jobs in which the search for a parameter looks; beyond it the dry run accepts it */
-
-static const cJSON *member_of(const cJSON *job, const char *key)
-{
-    const cJSON *member = cJSON_GetObjectItemCaseSensitive(job, key);
-    return cJSON_IsNull(member) ? NULL : member;
-}
 
 static bool is_text(struct bytes bytes, const char *text)
 {
@@ -31,7 +26,7 @@ static bool declares(const cJSON *declared, struct bytes name)
 
 static bool add_name(cJSON *job, const char *name)
 {
-    cJSON *list = cJSON_GetObjectItemCaseSensitive(job, "changing");
+    cJSON *list = json_get(job, "changing");
     if (list == NULL)
         list = cJSON_AddArrayToObject(job, "changing");
     cJSON *item = cJSON_CreateString(name);
@@ -71,7 +66,7 @@ struct sources {
 /* `param` NULL: any parameter or output. */
 static bool has_value(const cJSON *job, const struct bytes *param)
 {
-    const cJSON *params = member_of(job, "params"), *outputs = member_of(job, "outputs");
+    const cJSON *params = json_get_given(job, "params"), *outputs = json_get_given(job, "outputs");
     if (param != NULL)
         return declares(params, *param);
     return cJSON_GetArraySize(params) + cJSON_GetArraySize(outputs) > 0 || cJSON_IsString(outputs);
@@ -80,7 +75,7 @@ static bool has_value(const cJSON *job, const struct bytes *param)
 /* A job that the file lacks may declare any parameter, but the server itself sees such a direct parent. */
 static bool inherits(struct sources *s, const cJSON *job, const struct bytes *param)
 {
-    const cJSON *depends = member_of(job, "depends_on"), *reference;
+    const cJSON *depends = json_get_given(job, "depends_on"), *reference;
     s->visits = job == s->job ? 0 : s->visits;
     JOB_FILE_EACH_REFERENCE(reference, depends) {
         const char *name = job_file_reference_name(reference);
@@ -95,7 +90,7 @@ static bool inherits(struct sources *s, const cJSON *job, const struct bytes *pa
 
 static bool is_parent(const cJSON *job, struct bytes name)
 {
-    const cJSON *depends = member_of(job, "depends_on"), *reference;
+    const cJSON *depends = json_get_given(job, "depends_on"), *reference;
     JOB_FILE_EACH_REFERENCE(reference, depends)
         if (is_text(name, job_file_reference_name(reference)))
             return true;
@@ -109,7 +104,7 @@ static bool is_provided(struct sources *s, const struct value_reference *referen
         return inherits(s, s->job, &reference->name);
     (void)snprintf(name, sizeof name, "%.*s", (int)reference->job.size, (const char *)reference->job.data);
     const cJSON *source = s->find(s->arg, name);
-    return source != NULL ? declares(member_of(source, "outputs"), reference->name)
+    return source != NULL ? declares(json_get_given(source, "outputs"), reference->name)
                           : !is_parent(s->job, reference->job);
 }
 
@@ -126,7 +121,7 @@ static bool name_source(void *arg, const struct value_reference *reference)
 
 bool job_file_name_sources(cJSON *job, job_file_find find, const void *arg)
 {
-    return member_of(job, "depends_on") == NULL ||
+    return json_get_given(job, "depends_on") == NULL ||
            visit_references(job, name_source, &(struct sources){job, find, arg, 0});
 }
 
@@ -135,8 +130,8 @@ bool job_file_name_sources(cJSON *job, job_file_find find, const void *arg)
 bool job_file_is_in_use(const cJSON *problem)
 {
     const cJSON *error;
-    cJSON_ArrayForEach(error, member_of(problem, "errors")) {
-        const char *message = cJSON_GetStringValue(member_of(error, "message"));
+    cJSON_ArrayForEach(error, json_get_given(problem, "errors")) {
+        const char *message = cJSON_GetStringValue(json_get_given(error, "message"));
         if (message != NULL && strstr(message, JOB_FILE_IN_USE) != NULL)
             return true;
     }
@@ -146,12 +141,12 @@ bool job_file_is_in_use(const cJSON *problem)
 static bool is_served(void *arg, const struct value_reference *reference)
 {
     const cJSON *job = arg;
-    return !is_text(reference->job, cJSON_GetStringValue(member_of(job, "name"))) ||
-           declares(member_of(job, "outputs"), reference->name);
+    return !is_text(reference->job, cJSON_GetStringValue(json_get_given(job, "name"))) ||
+           declares(json_get_given(job, "outputs"), reference->name);
 }
 
 bool job_file_name_user(cJSON *job, const cJSON *other)
 {
-    const char *name = cJSON_GetStringValue(member_of(other, "name"));
+    const char *name = cJSON_GetStringValue(json_get_given(other, "name"));
     return name == NULL || !visit_references(other, is_served, job) || add_name(job, name);
 }

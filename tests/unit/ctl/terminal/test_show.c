@@ -152,31 +152,6 @@ static void test_problem_in_words_of_the_command_line(void **state)
                    "chronosctl: another user changed the job in the meantime: check it, then repeat the command\n");
 }
 
-static void test_members(void **state)
-{
-    cJSON *value;
-    struct error err;
-    int64_t at_ms = 5;
-    const char text[] = "{\"s\":\"x\",\"n\":7,\"big\":1e300,\"t\":true,\"f\":false,"
-                        "\"time\":\"1970-01-01T00:00:01Z\",\"no\":null}";
-    (void)state;
-    assert_int_equal(json_parse(text, strlen(text), &value, &err), STATUS_OK);
-    assert_string_equal(member_string(value, "s"), "x");
-    assert_null(member_string(value, "n"));
-    assert_null(member_string(NULL, "s"));
-    assert_int_equal(member_int(value, "n", -1), 7);
-    assert_int_equal(member_int(value, "big", -1), -1);
-    assert_int_equal(member_int(value, "s", -1), -1);
-    assert_true(member_true(value, "t"));
-    assert_false(member_true(value, "f"));
-    assert_false(member_true(value, "absent"));
-    assert_true(member_time(value, "time", &at_ms));
-    assert_int_equal(at_ms, 1000);
-    assert_false(member_time(value, "no", &at_ms));
-    assert_false(member_time(value, "s", &at_ms));
-    cJSON_Delete(value);
-}
-
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -185,7 +160,6 @@ int main(void)
         cmocka_unit_test(test_json),
         cmocka_unit_test(test_problem),
         cmocka_unit_test(test_problem_in_words_of_the_command_line),
-        cmocka_unit_test(test_members),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
