@@ -8,6 +8,7 @@
 
 #include "agent/autonomous/copies_internal.h"
 #include "agent/sockets.h"
+#include "lib/base/fd.h"
 
 enum {
     NAME_SIZE = 16,
@@ -59,9 +60,9 @@ static bool drop_one(struct copies *copies)
     return chosen != NULL;
 }
 
-static bool write_all(int fd, const struct buffer *data)
+static bool write_buffer(int fd, const struct buffer *data)
 {
-    return !data->failed && write(fd, data->data, data->size) == (ssize_t)data->size;
+    return !data->failed && fd_write_all(fd, buffer_bytes(data));
 }
 
 static bool copy_stream(int fd, struct supervisor_slot slot, uint64_t size)
@@ -73,7 +74,7 @@ static bool copy_stream(int fd, struct supervisor_slot slot, uint64_t size)
     while (at < size &&
            supervisor_read_output(slot, at, (size_t)time_min((int64_t)(size - at), PROTOCOL_OUTPUT_PIECE_MAX), &piece,
                                   &err) == STATUS_OK &&
-           piece.size > 0 && write_all(fd, &piece)) {
+           piece.size > 0 && write_buffer(fd, &piece)) {
         at += piece.size;
         buffer_clear(&piece);
     }
@@ -92,7 +93,7 @@ static uint32_t write_file(struct copies *copies, const struct buffer *frame, co
     copies->last_detail = copies->last_detail % UINT32_MAX + 1;
     int fd =
         openat(copies->details, name_of(copies->last_detail, name), O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0600);
-    const bool is_written = fd >= 0 && write_all(fd, frame) && copy_stream(fd, *slot, stream_bytes);
+    const bool is_written = fd >= 0 && write_buffer(fd, frame) && copy_stream(fd, *slot, stream_bytes);
     fd_close(&fd);
     if (!is_written)
         (void)unlinkat(copies->details, name, 0);

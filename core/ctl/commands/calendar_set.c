@@ -2,6 +2,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <unistd.h>
 
 #include "ctl/calendar/calendar.h"
 #include "ctl/calendar/entries.h"
@@ -9,6 +10,7 @@
 #include "ctl/commands/resource_set.h"
 #include "ctl/commands/resources.h"
 #include "ctl/terminal/show.h"
+#include "lib/base/fd.h"
 #include "lib/base/file.h"
 #include "lib/base/json_get.h"
 
@@ -64,12 +66,9 @@ static int store_list(struct invocation *invocation, const char *etag, cJSON *ca
 static int read_calendar_text(const char *file, struct buffer *out)
 {
     struct error err;
-    char block[4096];
     if (strcmp(file, "-") != 0)
         return file_read(file, out, &err) == STATUS_OK ? EXIT_CODE_OK : complain_usage("%s", err.message);
-    for (size_t size; out->failed == STATUS_OK && (size = fread(block, 1, sizeof block, stdin)) > 0;)
-        buffer_append(out, block, size);
-    if (out->failed != STATUS_OK || ferror(stdin))
+    if (fd_read_to_end(STDIN_FILENO, out) != STATUS_OK)
         return complain_usage("standard input cannot be read, or is larger than %d MiB", CALENDAR_FILE_SIZE_MAX >> 20);
     return EXIT_CODE_OK;
 }

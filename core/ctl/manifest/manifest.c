@@ -12,6 +12,7 @@
 #include "ctl/terminal/show.h"
 #include "lib/base/array.h"
 #include "lib/base/encoding.h"
+#include "lib/base/fd.h"
 #include "lib/base/file.h"
 #include "lib/base/json.h"
 #include "lib/base/json_get.h"
@@ -242,19 +243,10 @@ enum status manifest_add(struct manifest *manifest, const char *text, size_t siz
 
 static enum status read_input(struct buffer *out, struct error *err)
 {
-    for (;;) {
-        char *at = buffer_reserve(out, READ_SIZE);
-        if (at == NULL)
-            return out->failed == STATUS_NO_MEMORY ? error_no_memory(err) : out->failed;
-        ssize_t got = read(STDIN_FILENO, at, READ_SIZE);
-        if (got < 0 && errno == EINTR)
-            continue;
-        if (got < 0)
-            return error_set_errno(err, STATUS_MALFORMED, errno, "read standard input");
-        if (got == 0)
-            return STATUS_OK;
-        buffer_commit(out, (size_t)got);
-    }
+    const enum status status = fd_read_to_end(STDIN_FILENO, out);
+    if (status == STATUS_IO)
+        return error_set_errno(err, STATUS_MALFORMED, errno, "read standard input");
+    return status == STATUS_NO_MEMORY ? error_no_memory(err) : status;
 }
 
 static enum status add_file(struct manifest *manifest, const char *file, struct error *err)

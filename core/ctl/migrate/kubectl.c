@@ -10,8 +10,9 @@
 #include <unistd.h>
 
 #include "lib/base/buffer.h"
+#include "lib/base/fd.h"
 
-enum { MESSAGE_SIZE = 400, CHUNK_SIZE = 16384 };
+enum { MESSAGE_SIZE = 400 };
 
 /* Returns an errno. */
 static int start(const char *context, const char *const *words, int out, int messages, pid_t *ret)
@@ -32,14 +33,6 @@ static int start(const char *context, const char *const *words, int out, int mes
         problem = posix_spawnp(ret, argv[0], &actions, NULL, (char *const *)(uintptr_t)argv, environ);
     (void)posix_spawn_file_actions_destroy(&actions);
     return problem;
-}
-
-static void read_all(int fd, struct buffer *out)
-{
-    char chunk[CHUNK_SIZE];
-    for (ssize_t size;
-         out->failed == STATUS_OK && ((size = read(fd, chunk, sizeof chunk)) > 0 || (size < 0 && errno == EINTR));)
-        buffer_append(out, chunk, size > 0 ? (size_t)size : 0);
 }
 
 /* kubectl gives the cause last, after its warnings. */
@@ -67,15 +60,16 @@ static enum status run(const char *context, const char *const *words, int messag
         return error_set_errno(err, STATUS_IO, errno, "start kubectl");
     const int problem = start(context, words, ends[1], messages, &child);
     (void)close(ends[1]);
-    if (problem == 0)
-        read_all(ends[0], out);
+    const enum status status = problem == 0 ? fd_read_to_end(ends[0], out) : STATUS_OK;
     (void)close(ends[0]);
     if (problem != 0)
         return error_set_errno(err, STATUS_IO, problem, "start kubectl, which must be in PATH");
     while (waitpid(child, &state, 0) < 0 && errno == EINTR)
         continue;
-    if (out->failed != STATUS_OK)
-        return error_set(err, out->failed, "the answer of kubectl is too large; give --namespace");
+    if (status == STATUS_IO)
+        return error_set(err, status, "cannot read the answer of kubectl");
+    if (status != STATUS_OK)
+        return error_set(err, status, "the answer of kubectl is too large; give --namespace");
     return state == 0 ? STATUS_OK : fail_with_last_line(messages, err);
 }
 

@@ -13,9 +13,10 @@
 #include <sys/statvfs.h>
 #include <unistd.h>
 
+#include "lib/base/fd.h"
 #include "lib/base/id.h"
 
-enum { READ_CHUNK = 64 * 1024, TEMP_NAME_TRIES = 16 };
+enum { TEMP_NAME_TRIES = 16 };
 static_assert(FILE_PATH_SIZE <= PATH_MAX, "a directory's name fits where a path does");
 
 static enum status status_of_errno(int code)
@@ -38,26 +39,16 @@ static enum status fail(struct error *err, const char *what, const char *path)
     return error_set_errno(err, status_of_errno(code), code, "%s %s", what, path);
 }
 
-/* Reads one byte more than the limit, to tell a file that just fits from a larger one. */
-static enum status read_all(int fd, const char *path, struct buffer *out, struct error *err)
+static enum status read_open(int fd, const char *path, struct buffer *out, struct error *err)
 {
-    for (;;) {
-        size_t left = out->limit - out->size, wanted = left < READ_CHUNK ? left : READ_CHUNK;
-        char probe;
-        char *at = wanted > 0 ? buffer_reserve(out, wanted) : &probe;
-        if (!at)
-            return error_set(err, out->failed, "read %s: out of memory", path);
-        ssize_t got = read(fd, at, wanted > 0 ? wanted : 1);
-        if (got < 0 && errno == EINTR)
-            continue;
-        if (got < 0)
-            return fail(err, "read", path);
-        if (got == 0)
-            return STATUS_OK;
-        if (wanted == 0)
-            return error_set(err, STATUS_TOO_LARGE, "read %s: larger than %zu bytes", path, out->limit);
-        buffer_commit(out, (size_t)got);
-    }
+    const enum status status = fd_read_to_end(fd, out);
+    if (status == STATUS_IO)
+        return fail(err, "read", path);
+    if (status == STATUS_TOO_LARGE)
+        return error_set(err, status, "read %s: larger than %zu bytes", path, out->limit);
+    if (status != STATUS_OK)
+        return error_set(err, status, "read %s: out of memory", path);
+    return STATUS_OK;
 }
 
 enum status file_read(const char *path, struct buffer *out, struct error *err)
@@ -68,7 +59,7 @@ enum status file_read(const char *path, struct buffer *out, struct error *err)
     if (fd < 0)
         return fail(err, "open", path);
     size_t before = out->size;
-    enum status status = read_all(fd, path, out, err);
+    enum status status = read_open(fd, path, out, err);
     if (status != STATUS_OK) {
         /* On failure the buffer keeps its old content only. */
         out->size = before;
@@ -78,21 +69,6 @@ enum status file_read(const char *path, struct buffer *out, struct error *err)
     }
     (void)close(fd); /* nothing was written */
     return status;
-}
-
-static enum status write_all(int fd, const char *path, const void *data, size_t size, struct error *err)
-{
-    const char *at = data;
-    while (size > 0) {
-        ssize_t put = write(fd, at, size);
-        if (put < 0 && errno == EINTR)
-            continue;
-        if (put < 0)
-            return fail(err, "write", path);
-        at += put;
-        size -= (size_t)put;
-    }
-    return STATUS_OK;
 }
 
 /* Closes the draft's descriptor in every case. */
@@ -134,7 +110,9 @@ enum status file_draft_open(const char *path, struct file_draft *ret, struct err
 
 enum status file_draft_write(struct file_draft *draft, const void *data, size_t size, struct error *err)
 {
-    return write_all(draft->fd, draft->path, data, size, err);
+    if (!fd_write_all(draft->fd, (struct bytes){data, size}))
+        return fail(err, "write", draft->path);
+    return STATUS_OK;
 }
 
 void file_draft_discard(struct file_draft *draft)
@@ -202,17 +180,16 @@ enum status file_write_atomic(const char *path, const void *data, size_t size, u
 static enum status copy_into(int fd, const char *from, struct file_draft *draft, struct error *err)
 {
     char block[64 << 10];
-    enum status status = STATUS_OK;
-    while (status == STATUS_OK) {
-        const ssize_t size = read(fd, block, sizeof block);
+    for (;;) {
+        const ssize_t size = fd_read_full(fd, block, sizeof block);
+        if (size < 0)
+            return error_set_errno(err, errno == EIO ? STATUS_CORRUPT : STATUS_IO, errno, "read %s", from);
         if (size == 0)
-            break;
-        if (size > 0)
-            status = file_draft_write(draft, block, (size_t)size, err);
-        else if (errno != EINTR)
-            status = error_set_errno(err, errno == EIO ? STATUS_CORRUPT : STATUS_IO, errno, "read %s", from);
+            return STATUS_OK;
+        const enum status status = file_draft_write(draft, block, (size_t)size, err);
+        if (status != STATUS_OK)
+            return status;
     }
-    return status;
 }
 
 enum status file_copy(const char *from, const char *to, struct error *err)

@@ -6,6 +6,7 @@
 #include <stdio.h>
 #include <unistd.h>
 
+#include "lib/base/fd.h"
 #include "lib/base/zoneinfo.h"
 #include "lib/crontab/crontab_internal.h"
 
@@ -29,16 +30,12 @@ static enum status check_kind(struct cron_file *file, const char *path, struct e
 
 static enum status read_open(int fd, struct cron_file *file, const char *path, struct error *err)
 {
-    char piece[16 << 10];
-    ssize_t size;
     if (fstat(fd, &file->status) != 0)
         return refuse(file, CRON_NOTE_UNREADABLE, path, err);
     if (check_kind(file, path, err) != STATUS_OK)
         return err->code;
     buffer_expect(&file->text, (size_t)file->status.st_size);
-    while ((size = read(fd, piece, sizeof piece)) > 0 && file->text.failed == STATUS_OK)
-        buffer_append(&file->text, piece, (size_t)size);
-    if (size < 0 || file->text.failed != STATUS_OK)
+    if (fd_read_to_end(fd, &file->text) != STATUS_OK)
         return refuse(file, file->text.failed == STATUS_TOO_LARGE ? CRON_NOTE_HUGE : CRON_NOTE_UNREADABLE, path, err);
     return STATUS_OK;
 }

@@ -7,6 +7,7 @@
 #include <unistd.h>
 
 #include "lib/base/encoding.h"
+#include "lib/base/fd.h"
 #include "lib/base/limits.h"
 #include "lib/options/reference_guard.h"
 #include "lib/options/schema_internal.h"
@@ -34,18 +35,10 @@ static enum status resolve_env(const struct reference_guard *guard, const char *
 /* Reads at most one byte more than allowed, to detect a longer file. */
 static enum status read_secret(int fd, char *into, size_t *ret_size, struct error *err)
 {
-    size_t size = 0;
-    while (size <= PLUGIN_SECRET_MAX) {
-        ssize_t got = read(fd, into + size, PLUGIN_SECRET_MAX + 1 - size);
-        if (got < 0 && errno == EINTR)
-            continue;
-        if (got < 0)
-            return error_set_errno(err, STATUS_IO, errno, "cannot read");
-        if (got == 0)
-            break;
-        size += (size_t)got;
-    }
-    *ret_size = size;
+    const ssize_t size = fd_read_full(fd, into, PLUGIN_SECRET_MAX + 1);
+    if (size < 0)
+        return error_set_errno(err, STATUS_IO, errno, "cannot read");
+    *ret_size = (size_t)size;
     return STATUS_OK;
 }
 

@@ -29,6 +29,7 @@
 #include <unistd.h>
 
 #include "lib/base/encoding.h"
+#include "lib/base/fd.h"
 #include "lib/plugin/plugin_internal.h"
 
 /* -- names --------------------------------------------------------------------------------------------------------- */
@@ -204,9 +205,7 @@ enum { SHA256_SIZE = 32, HASH_BLOCK_SIZE = 64 * 1024 };
 static enum status hash_all(int fd, EVP_MD_CTX *context, char *block, struct error *err)
 {
     for (off_t offset = 0;;) {
-        ssize_t got = pread(fd, block, HASH_BLOCK_SIZE, offset);
-        if (got < 0 && errno == EINTR)
-            continue;
+        ssize_t got = fd_read_full_at(fd, block, HASH_BLOCK_SIZE, (uint64_t)offset);
         if (got < 0)
             return error_set_errno(err, STATUS_IO, errno, "cannot read the file");
         if (got == 0)

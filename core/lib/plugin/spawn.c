@@ -18,6 +18,7 @@
 
 #include <chronos/plugin_error.h>
 
+#include "lib/base/fd.h"
 #include "lib/base/map.h"
 #include "lib/base/process_cgroup.h"
 #include "lib/base/wake.h"
@@ -138,22 +139,15 @@ static int open_input(const struct chronos_bytes *input)
     if (input->size == 0)
         return open("/dev/null", O_RDONLY | O_CLOEXEC);
     int fd = memfd_create("input", MFD_CLOEXEC);
-    const char *at = input->data;
-    for (uint64_t left = input->size; fd >= 0 && left > 0;) {
-        ssize_t size = write(fd, at, left);
-        if (size < 0 && errno == EINTR)
-            continue;
-        if (size < 0) {
-            int failed = errno;
-            (void)close(fd);
-            errno = failed;
-            return -1;
-        }
-        at += size;
-        left -= (uint64_t)size;
+    if (fd < 0)
+        return -1;
+    if (!fd_write_all(fd, (struct bytes){input->data, (size_t)input->size})) {
+        int failed = errno;
+        (void)close(fd);
+        errno = failed;
+        return -1;
     }
-    if (fd >= 0)
-        (void)lseek(fd, 0, SEEK_SET); /* cannot fail for a memory file */
+    (void)lseek(fd, 0, SEEK_SET); /* cannot fail for a memory file */
     return fd;
 }
 

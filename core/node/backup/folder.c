@@ -12,6 +12,7 @@
 
 #include "lib/base/array.h"
 #include "lib/base/clock.h"
+#include "lib/base/fd.h"
 #include "lib/base/file.h"
 
 enum {
@@ -62,9 +63,7 @@ static enum status copy(int from, const char *source, struct file_draft *to, con
     enum status status = piece != NULL ? STATUS_OK : error_no_memory(err);
     uint64_t copied = 0;
     while (status == STATUS_OK) {
-        ssize_t got = read(from, piece, PIECE_SIZE);
-        if (got < 0 && errno == EINTR)
-            continue;
+        ssize_t got = fd_read_full(from, piece, PIECE_SIZE);
         if (got < 0)
             status = error_set_errno(err, STATUS_IO, errno, "read %s", source);
         if (got <= 0)

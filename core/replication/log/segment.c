@@ -13,6 +13,8 @@
 #include <sys/uio.h>
 #include <unistd.h>
 
+#include "lib/base/fd.h"
+
 enum {
     PAGE = 4096,
     FILL_FIRST = 64 << 10, /* zeros ahead of the records: as many as the file has, within these bounds */
@@ -171,8 +173,8 @@ void segment_remove_unused(const char *directory, uint64_t next)
 
 /* --- writing --- */
 
-static enum status write_all(const struct segment *segment, struct iovec *parts, int count, uint64_t at,
-                             struct error *err)
+static enum status write_parts(const struct segment *segment, struct iovec *parts, int count, uint64_t at,
+                               struct error *err)
 {
     while (count > 0) {
         ssize_t put = pwritev(segment->fd, parts, count, (off_t)at);
@@ -217,11 +219,11 @@ enum status segment_append(struct segment *segment, struct bytes data, bool is_s
     parts[count++] = (struct iovec){.iov_base = (void *)(uintptr_t)data.data, .iov_len = data.size};
     for (; left > 0; left -= parts[count++].iov_len)
         parts[count] = (struct iovec){.iov_base = (void *)(uintptr_t)zeros, .iov_len = left < ZEROS ? left : ZEROS};
-    enum status status = write_all(segment, parts, count, segment->end, err);
+    enum status status = write_parts(segment, parts, count, segment->end, err);
     if (status == STATUS_NO_SPACE && count > 1) { /* perhaps the data alone fits */
         parts[0] = (struct iovec){.iov_base = (void *)(uintptr_t)data.data, .iov_len = data.size};
         filled = end;
-        status = write_all(segment, parts, 1, segment->end, err);
+        status = write_parts(segment, parts, 1, segment->end, err);
     }
     if (status == STATUS_OK && is_synced)
         status = segment_sync(segment, err);
@@ -240,7 +242,7 @@ enum status segment_fill(struct segment *segment, uint64_t size, struct error *e
     assert(size % ZEROS == 0 && size <= FILL_STEP_MAX);
     for (int i = 0; i < count; i++)
         parts[i] = (struct iovec){.iov_base = (void *)(uintptr_t)zeros, .iov_len = ZEROS};
-    enum status status = write_all(segment, parts, count, segment->filled, err);
+    enum status status = write_parts(segment, parts, count, segment->filled, err);
     if (status == STATUS_OK)
         status = segment_sync(segment, err);
     if (status == STATUS_OK)
@@ -252,18 +254,11 @@ enum status segment_fill(struct segment *segment, uint64_t size, struct error *e
 
 enum status segment_read(const struct segment *segment, uint64_t at, void *out, size_t size, struct error *err)
 {
-    char *to = out;
-    while (size > 0) {
-        ssize_t got = pread(segment->fd, to, size, (off_t)at);
-        if (got < 0 && errno == EINTR)
-            continue;
-        if (got <= 0)
-            return got == 0 ? error_set(err, STATUS_CORRUPT, "a file of the log is shorter than it was")
-                            : fail(err, "read", "the log");
-        to += got;
-        at += (uint64_t)got;
-        size -= (size_t)got;
-    }
+    const ssize_t got = fd_read_full_at(segment->fd, out, size, at);
+    if (got < 0)
+        return fail(err, "read", "the log");
+    if ((size_t)got < size)
+        return error_set(err, STATUS_CORRUPT, "a file of the log is shorter than it was");
     return STATUS_OK;
 }
 

@@ -6,6 +6,7 @@
 #include <unistd.h>
 
 #include "lib/base/fatal.h"
+#include "lib/base/fd.h"
 #include "lib/base/logging.h"
 #include "replication/snapshot/snapshots_internal.h"
 
@@ -17,14 +18,7 @@ static void read_chunk(uv_work_t *work)
     int fd = open(sending->path, O_RDONLY | O_CLOEXEC | O_NOFOLLOW);
     if (fd < 0)
         return;
-    size_t done = 0;
-    while (done < sending->size) {
-        ssize_t got = pread(fd, sending->data + done, sending->size - done, (off_t)(sending->offset + done));
-        if (got <= 0)
-            break;
-        done += (size_t)got;
-    }
-    sending->is_read = done == sending->size;
+    sending->is_read = fd_read_full_at(fd, sending->data, sending->size, sending->offset) == (ssize_t)sending->size;
     (void)close(fd); /* only read, so nothing can be lost */
 }
 
@@ -86,20 +80,6 @@ void snapshots_send(struct snapshots *snapshots, const struct raft_chunk_wanted 
 
 /* --- receiving --- */
 
-static bool write_all(int fd, const uint8_t *data, size_t size, uint64_t offset)
-{
-    size_t done = 0;
-    while (done < size) {
-        ssize_t put = pwrite(fd, data + done, size - done, (off_t)(offset + done));
-        if (put < 0 && errno == EINTR)
-            continue;
-        if (put <= 0)
-            return false;
-        done += (size_t)put;
-    }
-    return true;
-}
-
 /* The file is complete: checks that it is what the leader sent, and a valid state of this cluster. */
 static enum status check_whole(struct storing *storing)
 {
@@ -126,7 +106,7 @@ static enum status write_chunk(struct storing *storing, int fd)
     bool is_last = storing->offset + storing->size == storing->meta.size;
     if (storing->offset == 0 && ftruncate(fd, 0) != 0)
         return error_set_errno(err, STATUS_IO, errno, "empty it");
-    if (!write_all(fd, storing->data, storing->size, storing->offset))
+    if (!fd_write_all_at(fd, (struct bytes){storing->data, storing->size}, storing->offset))
         return error_set_errno(err, errno == ENOSPC ? STATUS_NO_SPACE : STATUS_IO, errno, "write it");
     if (!is_last)
         return STATUS_OK;

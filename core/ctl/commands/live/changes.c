@@ -10,6 +10,7 @@
 #include <unistd.h>
 
 #include "lib/base/clock.h"
+#include "lib/base/fd.h"
 #include "lib/base/system_clock.h"
 
 enum { AFTER_CHANGE_MS = 1000, QUIET_MS = 5000, EVENT_MAX = 1 << 20 };
@@ -23,11 +24,7 @@ struct events {
 
 static bool pass_on(int fd, char letter)
 {
-    ssize_t written;
-    do
-        written = write(fd, &letter, 1);
-    while (written < 0 && errno == EINTR);
-    return written == 1;
+    return fd_write_all(fd, (struct bytes){&letter, 1});
 }
 
 /* 's': a run has started; 'c': another change. */
