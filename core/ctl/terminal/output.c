@@ -4,7 +4,9 @@
 #include <stdlib.h>
 #include <string.h>
 
-enum { ESCAPE = 0x1b, BELL = 7, ATTRIBUTE_LAST = 4, STYLE_SIZE_MAX = 16 + 2 * OUTPUT_COLOUR_SIZE };
+#include "lib/base/escape.h"
+
+enum { ATTRIBUTE_LAST = 4, STYLE_SIZE_MAX = 16 + 2 * OUTPUT_COLOUR_SIZE };
 
 /* --- styles --- */
 
@@ -89,26 +91,20 @@ size_t output_style_size(const char *at, size_t size)
     return end < size && at[end] == 'm' ? end + 1 : 0;
 }
 
-/* --- sequences, as in ECMA-48 --- */
+/* --- sequences --- */
 
 /* False: the byte ends the sequence, and is no part of it. */
 static bool take_byte(struct output_filter *filter, struct buffer *out, uint8_t byte)
 {
-    const bool is_string = filter->state == OUTPUT_STRING;
-    if (byte == '\n' || byte == ESCAPE || filter->size == OUTPUT_SEQUENCE_MAX ||
-        (!is_string && (byte < ' ' || byte > '~'))) {
-        filter->state = OUTPUT_TEXT;
+    const enum escape_state before = filter->state;
+    if (byte == ESCAPE || filter->size == OUTPUT_SEQUENCE_MAX || !escape_take(&filter->state, byte)) {
+        filter->state = ESCAPE_NONE;
         return false;
     }
-    if (filter->state == OUTPUT_ESCAPE && filter->size == 0 && strchr("[]PX^_", byte) != NULL) {
-        filter->state = byte == '[' ? OUTPUT_CONTROL : OUTPUT_STRING;
-    } else if (is_string ? byte == BELL : byte >= (filter->state == OUTPUT_CONTROL ? '@' : '0')) {
-        if (filter->state == OUTPUT_CONTROL && byte == 'm')
-            take_style(filter, out);
-        filter->state = OUTPUT_TEXT;
-    } else {
+    if (before == ESCAPE_CONTROL && byte == 'm')
+        take_style(filter, out);
+    else if (filter->state == before || filter->state == ESCAPE_SHORT) /* neither opens nor ends the sequence */
         filter->sequence[filter->size++] = (char)byte;
-    }
     return true;
 }
 
@@ -127,7 +123,7 @@ static size_t take_text(struct output_filter *filter, struct buffer *out, const 
     }
     text_filter_end(&filter->text, out);
     if (*data == ESCAPE) {
-        filter->state = OUTPUT_ESCAPE;
+        filter->state = ESCAPE_BEGUN;
         filter->size = 0;
         return 1;
     }
@@ -142,7 +138,7 @@ static size_t take_text(struct output_filter *filter, struct buffer *out, const 
 void output_filter_feed(struct output_filter *filter, struct buffer *out, const char *data, size_t size)
 {
     for (size_t at = 0; at < size;)
-        at += filter->state == OUTPUT_TEXT ? take_text(filter, out, data + at, size - at)
+        at += filter->state == ESCAPE_NONE ? take_text(filter, out, data + at, size - at)
                                            : take_byte(filter, out, (uint8_t)data[at]);
     end_style(filter, out);
 }

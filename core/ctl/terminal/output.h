@@ -5,6 +5,7 @@
 #define CHRONOS_CTL_TERMINAL_OUTPUT_H
 
 #include "ctl/terminal/text.h"
+#include "lib/base/escape.h"
 
 enum {
     OUTPUT_SEQUENCE_MAX = 2048, /* bytes of an escape sequence; it also ends with its line */
@@ -14,7 +15,7 @@ enum {
 /* Start with a zeroed one, and set `colour`. */
 struct output_filter {
     bool colour;
-    enum { OUTPUT_TEXT, OUTPUT_ESCAPE, OUTPUT_CONTROL, OUTPUT_STRING } state;
+    enum escape_state state;
     bool has_return; /* "\r" came last; it is dropped at the end of a line */
     bool is_styled;  /* the style was written */
     char sequence[OUTPUT_SEQUENCE_MAX + 1];

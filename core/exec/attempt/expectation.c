@@ -9,6 +9,7 @@
 
 #include "lib/base/clock.h"
 #include "lib/base/codec.h"
+#include "lib/base/escape.h"
 #include "lib/base/json_get.h"
 
 /* --- rules: i64 min_duration in ms, then for each text u8 is_wanted and a blob --- */
@@ -72,13 +73,10 @@ bool expectation_is_valid(struct bytes rules)
 
 /* --- the watch --- */
 
-enum { STREAMS = 3, PIECE_SIZE = 8192, CARRY_MAX = EXPECT_TEXT_MAX - 1, ESCAPE = 0x1b };
-
-/* ECMA-48: a control sequence begins with ESC [, a string with ESC ] and some others. */
-enum escape { IN_TEXT, AFTER_ESCAPE, IN_SHORT_ESCAPE, IN_SEQUENCE, IN_STRING };
+enum { STREAMS = 3, PIECE_SIZE = 8192, CARRY_MAX = EXPECT_TEXT_MAX - 1 };
 
 struct watched_stream {
-    enum escape escape;
+    enum escape_state escape;
     size_t carried; /* the last bytes of text, where a match may have begun */
     uint8_t carry[CARRY_MAX];
 };
@@ -122,45 +120,11 @@ void output_watch_unref(struct output_watch *watch)
     free(watch);
 }
 
-/* True: the byte belongs to an escape sequence. None goes beyond its line, so a broken one hides little. */
-static bool skips(enum escape *escape, uint8_t byte)
-{
-    const enum escape before = *escape;
-    const bool is_ascii = byte >= ' ' && byte <= '~';
-    if (byte == ESCAPE)
-        *escape = AFTER_ESCAPE;
-    else if (before == IN_STRING)
-        *escape = byte == '\a' || byte == '\n' ? IN_TEXT : IN_STRING;
-    else if (before == IN_TEXT || !is_ascii)
-        *escape = IN_TEXT;
-    else if (before == IN_SEQUENCE)
-        *escape = byte < '@' ? IN_SEQUENCE : IN_TEXT;
-    else if (before == AFTER_ESCAPE && strchr("[]PX^_", byte) != NULL)
-        *escape = byte == '[' ? IN_SEQUENCE : IN_STRING;
-    else
-        *escape = byte < '0' ? IN_SHORT_ESCAPE : IN_TEXT;
-    return byte == ESCAPE || (before == IN_STRING ? byte != '\n' : before != IN_TEXT && is_ascii);
-}
-
-/* Returns the number of bytes in `out`. */
-static size_t copy_text(enum escape *escape, const uint8_t *data, size_t size, uint8_t *out)
-{
-    size_t kept = 0;
-    if (*escape == IN_TEXT && memchr(data, ESCAPE, size) == NULL) {
-        memcpy(out, data, size);
-        return size;
-    }
-    for (size_t i = 0; i < size; i++)
-        if (!skips(escape, data[i]))
-            out[kept++] = data[i];
-    return kept;
-}
-
 static void search_piece(struct output_watch *watch, struct watched_stream *stream, const uint8_t *data, size_t size)
 {
     uint8_t window[CARRY_MAX + PIECE_SIZE];
     memcpy(window, stream->carry, stream->carried);
-    const size_t filled = stream->carried + copy_text(&stream->escape, data, size, window + stream->carried);
+    const size_t filled = stream->carried + escape_strip(&stream->escape, data, size, window + stream->carried);
     for (uint32_t i = 0; i < watch->rules.count; i++) {
         const struct bytes text = watch->rules.texts[i].text;
         if ((watch->found >> i & 1) == 0 && memmem(window, filled, text.data, text.size) != NULL)

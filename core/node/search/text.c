@@ -1,48 +1,11 @@
 #include "node/search/text.h"
 
-enum { ESCAPE = 0x1b, STRIPES = 16, CASE_BIT = 0x20 };
+#include "lib/base/escape.h"
+
+enum { STRIPES = 16, CASE_BIT = 0x20 };
 #define ELLIPSIS "\xe2\x80\xa6"
 
 typedef uint8_t stripes __attribute__((vector_size(STRIPES)));
-
-/* --- escapes --- */
-
-static bool is_between(char c, char first, char last)
-{
-    return c >= first && c <= last;
-}
-
-/* The end of the sequence whose ESC stands before `at` (ECMA-48). It never has a newline. */
-static char *skip_escape(char *at, const char *end)
-{
-    if (at < end && *at != '\0' && strchr("]PX^_", *at) != NULL) {
-        while (at < end && *at != '\a' && *at != ESCAPE && *at != '\n')
-            at++;
-        return at + (at < end && *at == '\a');
-    }
-    const bool is_control = at < end && *at == '[';
-    at += is_control;
-    while (at < end && is_between(*at, ' ', is_control ? '?' : '/'))
-        at++;
-    return at + (at < end && is_between(*at, '0', '~'));
-}
-
-/* Returns the new end. */
-static char *strip_escapes(char *at, char *end)
-{
-    char *to = at = memchr(at, ESCAPE, (size_t)(end - at));
-    if (to == NULL)
-        return end;
-    while (at < end) {
-        at = skip_escape(at + 1, end);
-        char *next = memchr(at, ESCAPE, (size_t)(end - at));
-        const size_t size = (size_t)((next != NULL ? next : end) - at);
-        memmove(to, at, size);
-        to += size;
-        at += size;
-    }
-    return to;
-}
 
 /* --- the two passes over all bytes --- */
 
@@ -66,7 +29,7 @@ static uint32_t count_newlines(const char *at, const char *end)
 
 static char lower(char c)
 {
-    return is_between(c, 'A', 'Z') ? (char)(c | CASE_BIT) : c;
+    return c >= 'A' && c <= 'Z' ? (char)(c | CASE_BIT) : c;
 }
 
 static bool is_at(const struct search_text *text, const char *at)
@@ -164,7 +127,8 @@ enum search_window_end search_window(const struct search_text *text, char *windo
     const char *newline = is_last ? NULL : memrchr(window + size - SEARCH_OVERLAP, '\n', SEARCH_OVERLAP);
     if (newline != NULL)
         size = (size_t)(newline + 1 - window);
-    const char *at = window, *end = strip_escapes(window, window + size), *hit;
+    enum escape_state escape = ESCAPE_NONE;
+    const char *at = window, *end = window + escape_strip(&escape, window, size, window), *hit;
     uint32_t line = position->newlines + 1;
     while ((hit = find(text, at, end)) != NULL) {
         const char *begin = memrchr(at, '\n', (size_t)(hit - at)), *behind = hit + text->size;
