@@ -6,6 +6,7 @@
 #include "agent/cron/release.h"
 #include "agent/cron/replace.h"
 #include "agent/text.h"
+#include "lib/base/clock.h"
 #include "lib/base/logging.h"
 
 enum {
@@ -19,7 +20,7 @@ enum {
 
 int64_t adoptions_now_ms(const struct adoptions *adoptions)
 {
-    return adoptions->config.clock->wall_ms(adoptions->config.clock->arg);
+    return clock_read_wall_ms(adoptions->config.clock);
 }
 
 static void work_soon(struct adoptions *adoptions)

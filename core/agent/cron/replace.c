@@ -10,6 +10,7 @@
 #include <unistd.h>
 
 #include "agent/sockets.h"
+#include "lib/base/clock.h"
 #include "lib/base/fd.h"
 
 /* Cron passes over names that begin with a dot. */
@@ -162,7 +163,7 @@ static enum status publish(const struct replacement *replacement, const struct f
 {
     if (!holds_old(replacement, files, files->name))
         return changed(err);
-    if (replacement->clock->wall_ms(replacement->clock->arg) > replacement->latest_ms)
+    if (clock_read_wall_ms(replacement->clock) > replacement->latest_ms)
         return error_set(err, STATUS_STALE, "the minute is nearly over");
     if (exchange(files))
         return holds_old(replacement, files, DRAFT) || !exchange(files) ? STATUS_OK : changed(err);
@@ -177,7 +178,7 @@ static enum status publish(const struct replacement *replacement, const struct f
 static int64_t time_of_rename(const struct replacement *replacement, const struct files *files, int64_t before_ms)
 {
     struct stat file;
-    const int64_t after_ms = replacement->clock->wall_ms(replacement->clock->arg);
+    const int64_t after_ms = clock_read_wall_ms(replacement->clock);
     const int64_t at_ms = fstat(files->draft, &file) == 0
                               ? (int64_t)file.st_ctime * 1000 + file.st_ctim.tv_nsec / 1000000 - CRON_WAKES_MS
                               : before_ms;
@@ -198,7 +199,7 @@ static enum status open_old(const struct replacement *replacement, struct files 
 static enum status replace(const struct replacement *replacement, struct files *files, int64_t *ret_ms,
                            struct error *err)
 {
-    const int64_t before_ms = replacement->clock->wall_ms(replacement->clock->arg);
+    const int64_t before_ms = clock_read_wall_ms(replacement->clock);
     if (replacement->text.size > CRON_FILE_SIZE_MAX)
         return error_set(err, STATUS_TOO_LARGE, "it would be larger than %d MiB", CRON_FILE_SIZE_MAX >> 20);
     if (open_folder(replacement->root, replacement->path, files, err) != STATUS_OK ||

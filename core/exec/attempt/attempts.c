@@ -12,6 +12,7 @@
 #include "exec/attempt/progress.h"
 #include "exec/attempt/run_values.h"
 #include "lib/base/array.h"
+#include "lib/base/clock.h"
 #include "lib/base/limits.h"
 #include "state/calls/calls.h"
 
@@ -343,15 +344,10 @@ void attempts_stop_posting(struct attempts *attempts)
 
 /* --- calls of start() --- */
 
-static uint64_t now_ns(const struct attempts *attempts)
-{
-    return attempts->clock->monotonic_ns(attempts->clock->arg);
-}
-
 void attempts_call_begins(struct attempts *attempts, struct attempt *attempt)
 {
-    int64_t wall_ms = attempts->clock->wall_ms(attempts->clock->arg);
-    uint64_t started_ns = now_ns(attempts), before_ns = 0;
+    int64_t wall_ms = clock_read_wall_ms(attempts->clock);
+    uint64_t started_ns = clock_read_monotonic_ns(attempts->clock), before_ns = 0;
     if (attempt->is_found && attempt->found_started_ms != 0 && attempt->found_started_ms < wall_ms)
         before_ns = (uint64_t)(wall_ms - attempt->found_started_ms) * NS_PER_MS;
     lock(attempts);
@@ -396,7 +392,7 @@ bool attempts_call_failed(struct attempts *attempts, struct attempt *attempt, en
         attempt->detaching->news.is_refused = true;
     if (!contradicts) {
         attempt->completed = true;
-        attempt->ended_ns = now_ns(attempts);
+        attempt->ended_ns = clock_read_monotonic_ns(attempts->clock);
         if (!attempt->written_off) {
             attempt->result = (struct chronos_result){.struct_size = sizeof attempt->result,
                                                       .outcome = CHRONOS_OUTCOME_FAILED,
@@ -446,7 +442,7 @@ static void lose(struct attempts *attempts, struct attempt *attempt, const char 
 uint32_t attempts_lose(struct attempts *attempts, const struct dispatcher *dispatcher, uint64_t suspect,
                        const char *message, struct id **ret_suspects)
 {
-    uint64_t now = now_ns(attempts);
+    uint64_t now = clock_read_monotonic_ns(attempts->clock);
     uint32_t active = 0, count = 0;
     lock(attempts);
     for (uint32_t i = 0; i < attempts->capacity; i++)
@@ -554,7 +550,7 @@ static void close_outlet(const struct attempts *attempts, const struct outlet *o
     if (outlet->capture == NULL)
         return;
     for (int32_t stream = 1; outlet->masker != NULL && stream <= STREAMS; stream++)
-        (void)outlet_write(outlet, attempts->clock->wall_ms(attempts->clock->arg), stream, NULL); /* best effort */
+        (void)outlet_write(outlet, clock_read_wall_ms(attempts->clock), stream, NULL); /* best effort */
     capture_close(outlet->capture);
 }
 
@@ -594,7 +590,7 @@ static enum status take_outputs(struct attempts *attempts, uint64_t token, const
 int32_t attempts_complete(struct attempts *attempts, const struct dispatcher *dispatcher, uint64_t token,
                           const struct chronos_result *result)
 {
-    uint64_t now = now_ns(attempts);
+    uint64_t now = clock_read_monotonic_ns(attempts->clock);
     int32_t code = CHRONOS_MISUSE; /* completed before, never started, or of another instance */
     char masked[ERROR_TEXT_SIZE];
     struct buffer outputs = {.size = 0};
@@ -675,8 +671,8 @@ static int32_t open_outlet(struct attempts *attempts, const struct dispatcher *d
 static void end_wait(struct attempts *attempts, struct attempt *attempt)
 {
     attempt->waits = false;
-    attempt->started_ms = attempts->clock->wall_ms(attempts->clock->arg);
-    attempt->started_ns = now_ns(attempts);
+    attempt->started_ms = clock_read_wall_ms(attempts->clock);
+    attempt->started_ns = clock_read_monotonic_ns(attempts->clock);
     if (attempt->start_returned)
         post(attempts, attempt);
 }
@@ -757,7 +753,7 @@ bool attempts_note_kept(struct attempts *attempts, const struct dispatcher *disp
 int32_t attempts_output(struct attempts *attempts, const struct dispatcher *dispatcher, uint64_t token, int32_t stream,
                         const void *data, uint64_t size)
 {
-    int64_t at_ms = attempts->clock->wall_ms(attempts->clock->arg);
+    int64_t at_ms = clock_read_wall_ms(attempts->clock);
     struct outlet outlet = {.capture = NULL};
     int32_t code = open_outlet(attempts, dispatcher, token, &outlet);
     if (code != CHRONOS_OK)

@@ -8,6 +8,7 @@
 #include <chronos/plugin_error.h>
 
 #include "lib/base/array.h"
+#include "lib/base/clock.h"
 #include "lib/base/limits.h"
 #include "lib/base/logging.h"
 #include "lib/base/wake.h"
@@ -61,11 +62,6 @@ struct dispatcher {
     bool failed;
     char failed_message[ERROR_TEXT_SIZE];
 };
-
-static uint64_t now_ns(const struct dispatcher *dispatcher)
-{
-    return dispatcher->config.clock->monotonic_ns(dispatcher->config.clock->arg);
-}
 
 /* --- calls --- */
 
@@ -269,7 +265,7 @@ static bool has_work(const struct dispatcher *dispatcher)
 /* Both are called with the mutex held; it is not held during the call. */
 static uint64_t call_begins(struct dispatcher *dispatcher, const char *call, uint64_t starting)
 {
-    uint64_t began = now_ns(dispatcher);
+    uint64_t began = clock_read_monotonic_ns(dispatcher->config.clock);
     dispatcher->starting = starting;
     dispatcher->call = call;
     dispatcher->busy_since_ns = began;
@@ -279,7 +275,7 @@ static uint64_t call_begins(struct dispatcher *dispatcher, const char *call, uin
 
 static void call_ends(struct dispatcher *dispatcher, const char *job, uint64_t began)
 {
-    int64_t took_ms = (int64_t)((now_ns(dispatcher) - began) / NS_PER_MS);
+    int64_t took_ms = (int64_t)((clock_read_monotonic_ns(dispatcher->config.clock) - began) / NS_PER_MS);
     if (took_ms > SLOW_CALL_MS)
         LOG_WARN("slow plugin call", LOG_STRING("executor", dispatcher->config.component->id),
                  LOG_STRING("call", dispatcher->call), LOG_STRING("job", job),
@@ -521,9 +517,9 @@ enum status dispatcher_new(const struct dispatcher_config *config, struct dispat
 /* Waits for a flag that the thread sets, with the lock held. */
 static bool wait_for(struct dispatcher *dispatcher, const bool *flag, int64_t ms)
 {
-    uint64_t began = now_ns(dispatcher);
+    uint64_t began = clock_read_monotonic_ns(dispatcher->config.clock);
     for (;;) {
-        int64_t waited_ms = (int64_t)((now_ns(dispatcher) - began) / NS_PER_MS);
+        int64_t waited_ms = (int64_t)((clock_read_monotonic_ns(dispatcher->config.clock) - began) / NS_PER_MS);
         if (*flag || waited_ms >= ms)
             return *flag;
         wake_wait(&dispatcher->wake, ms - waited_ms);
@@ -712,7 +708,7 @@ void dispatcher_drain(struct dispatcher *dispatcher, int64_t grace_ms)
 
 struct dispatcher_look dispatcher_look(struct dispatcher *dispatcher)
 {
-    uint64_t now = now_ns(dispatcher);
+    uint64_t now = clock_read_monotonic_ns(dispatcher->config.clock);
     wake_lock(&dispatcher->wake);
     uint64_t since = dispatcher->busy_since_ns;
     struct dispatcher_look look = {

@@ -8,6 +8,7 @@
 #include "exec/isolation/isolated.h"
 #include "exec/isolation/plugin_process.h"
 #include "exec/isolation/process_note.h"
+#include "lib/base/clock.h"
 #include "lib/base/wake.h"
 
 enum {
@@ -63,17 +64,12 @@ struct remote {
     char reason[ERROR_MESSAGE_SIZE]; /* why the last process has ended */
 };
 
-static uint64_t now_ns(const struct remote *remote)
-{
-    return remote->node.clock->monotonic_ns(remote->node.clock->arg);
-}
-
 /* --- calls --- */
 
 /* The process reads a check only between two calls of the other queue, so the time of these does not count. */
 static int64_t time_left_ms(const struct remote *remote, const struct call *call, enum queue queue)
 {
-    uint64_t now = now_ns(remote), since_ns = call->since_ns;
+    uint64_t now = clock_read_monotonic_ns(remote->node.clock), since_ns = call->since_ns;
     if (queue == QUEUE_CHECKS && remote->calls[QUEUE_RUNS] != NULL)
         return REMOTE_CALL_MS;
     if (queue == QUEUE_CHECKS && remote->runs_queue_returned_ns > since_ns)
@@ -106,7 +102,7 @@ static bool begin_call(struct remote *remote, struct call *call, enum queue queu
 {
     wake_lock(&remote->wake);
     bool works = remote->state == REMOTE_WORKS;
-    call->since_ns = now_ns(remote);
+    call->since_ns = clock_read_monotonic_ns(remote->node.clock);
     if (works)
         remote->calls[queue] = call;
     else
@@ -324,7 +320,7 @@ static bool take_returned(struct remote *remote, struct reader *body)
         call->is_over = true;
         remote->calls[queue] = NULL;
         if (queue == QUEUE_RUNS)
-            remote->runs_queue_returned_ns = now_ns(remote);
+            remote->runs_queue_returned_ns = clock_read_monotonic_ns(remote->node.clock);
         wake_signal_all(&remote->wake);
     }
     wake_unlock(&remote->wake);
@@ -615,7 +611,7 @@ static void set_state(struct remote *remote, enum remote_state state)
 static bool create(struct remote *remote, const struct process_watcher *watcher, struct call *call,
                    enum process_state *ret_state)
 {
-    call->since_ns = now_ns(remote);
+    call->since_ns = clock_read_monotonic_ns(remote->node.clock);
     wake_lock(&remote->wake);
     remote->calls[QUEUE_RUNS] = call;
     wake_unlock(&remote->wake);
@@ -716,9 +712,9 @@ static void run_process(struct remote *remote, int64_t pause_ms)
 /* False: the instance is to end. */
 static bool rest(struct remote *remote, int64_t ms)
 {
-    uint64_t until_ns = now_ns(remote) + (uint64_t)ms * NS_PER_MS, now;
+    uint64_t until_ns = clock_read_monotonic_ns(remote->node.clock) + (uint64_t)ms * NS_PER_MS, now;
     wake_lock(&remote->wake);
-    while (!remote->is_stopping && (now = now_ns(remote)) < until_ns)
+    while (!remote->is_stopping && (now = clock_read_monotonic_ns(remote->node.clock)) < until_ns)
         wake_wait(&remote->wake, (int64_t)((until_ns - now) / NS_PER_MS) + 1);
     bool goes_on = !remote->is_stopping;
     wake_unlock(&remote->wake);
@@ -731,9 +727,9 @@ static void *live(void *arg)
     int64_t pause_ms = REMOTE_RESTART_MIN_MS;
     (void)pthread_setname_np(pthread_self(), "plugin"); /* a name for debugging tools */
     for (;;) {
-        uint64_t began_ns = now_ns(remote);
+        uint64_t began_ns = clock_read_monotonic_ns(remote->node.clock);
         run_process(remote, pause_ms);
-        int64_t lived_ms = (int64_t)((now_ns(remote) - began_ns) / NS_PER_MS);
+        int64_t lived_ms = (int64_t)((clock_read_monotonic_ns(remote->node.clock) - began_ns) / NS_PER_MS);
         if (!rest(remote, pause_ms))
             return NULL;
         pause_ms = lived_ms > REMOTE_RESTART_MAX_MS ? REMOTE_RESTART_MIN_MS : 2 * pause_ms;
@@ -757,9 +753,9 @@ static void release(struct remote *remote)
 /* A node whose plugin takes long starts without it. */
 static void wait_for_first(struct remote *remote)
 {
-    uint64_t until_ns = now_ns(remote) + (uint64_t)FIRST_WAIT_MS * NS_PER_MS, now;
+    uint64_t until_ns = clock_read_monotonic_ns(remote->node.clock) + (uint64_t)FIRST_WAIT_MS * NS_PER_MS, now;
     wake_lock(&remote->wake);
-    while (!remote->has_tried && (now = now_ns(remote)) < until_ns)
+    while (!remote->has_tried && (now = clock_read_monotonic_ns(remote->node.clock)) < until_ns)
         wake_wait(&remote->wake, (int64_t)((until_ns - now) / NS_PER_MS) + 1);
     wake_unlock(&remote->wake);
 }

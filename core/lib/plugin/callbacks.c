@@ -10,6 +10,7 @@
 #include <chronos/ext/draft/secrets.h>
 #include <chronos/plugin_error.h>
 
+#include "lib/base/clock.h"
 #include "lib/base/fatal.h"
 #include "lib/base/limits.h"
 #include "lib/base/logging.h"
@@ -24,7 +25,7 @@ enum { NS_PER_SECOND = 1000000000, LOG_INTERVAL_NS = NS_PER_SECOND / PLUGIN_LOG_
 void plugin_log_limit_init(struct plugin_log_limit *limit, const struct clock *clock)
 {
     *limit =
-        (struct plugin_log_limit){.credit_ns = LOG_CREDIT_MAX_NS, .refilled_at_ns = clock->monotonic_ns(clock->arg)};
+        (struct plugin_log_limit){.credit_ns = LOG_CREDIT_MAX_NS, .refilled_at_ns = clock_read_monotonic_ns(clock)};
     pthread_mutex_init(&limit->lock, NULL);
 }
 
@@ -81,7 +82,7 @@ static void log_limited(struct plugin_host_data *data, enum log_level level, con
                         const char *text)
 {
     uint64_t dropped = 0;
-    if (!log_enabled(level) || !limit_take(&data->limit, data->clock.monotonic_ns(data->clock.arg), &dropped))
+    if (!log_enabled(level) || !limit_take(&data->limit, clock_read_monotonic_ns(&data->clock), &dropped))
         return;
     if (dropped)
         say_dropped(data, dropped);
@@ -303,8 +304,8 @@ static int64_t host_now(const struct chronos_host *host, int32_t clock)
 {
     const struct plugin_host_data *data = host->data;
     if (clock == CHRONOS_CLOCK_WALL)
-        return data->clock.wall_ms(data->clock.arg) * 1000000;
-    return (int64_t)data->clock.monotonic_ns(data->clock.arg);
+        return clock_read_wall_ms(&data->clock) * 1000000;
+    return (int64_t)clock_read_monotonic_ns(&data->clock);
 }
 
 /* Stored before the memory that alloc returns, so that release knows its size. */

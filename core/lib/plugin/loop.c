@@ -6,6 +6,7 @@
 #include <sys/timerfd.h>
 #include <unistd.h>
 
+#include "lib/base/clock.h"
 #include "lib/base/heap.h"
 #include "lib/base/map.h"
 
@@ -151,7 +152,7 @@ static void call_ready(const struct watch *watch, uint32_t found)
 
 static int64_t now_ns(const struct plugin_loop *loop)
 {
-    return (int64_t)loop->clock->monotonic_ns(loop->clock->arg);
+    return (int64_t)clock_read_monotonic_ns(loop->clock);
 }
 
 /* The host's clock decides, and the descriptor only wakes the thread: if it comes too early, it is set again. */

@@ -8,6 +8,7 @@
 #include <unistd.h>
 
 #include "lib/base/address.h"
+#include "lib/base/clock.h"
 #include "lib/base/logging.h"
 #include "lib/base/timer.h"
 #include "node/agent_server/listen.h"
@@ -17,14 +18,9 @@
 enum { STALL_MS = 2000, STARTING_MAX_MS = 2000, LOG_EVERY_MS = 10 * 1000 };
 static const char work_name[] = "agents";
 
-static int64_t read_clock(const struct agent_server *server)
-{
-    return (int64_t)(server->config.clock->monotonic_ns(server->config.clock->arg) / 1000000);
-}
-
 static void update_now(struct agent_server *server)
 {
-    server->now_ms = read_clock(server);
+    server->now_ms = clock_read_monotonic_ms(server->config.clock);
 }
 
 uint64_t agent_server_session(const struct agent_server *server)
@@ -236,7 +232,7 @@ static void on_lead(void *arg, bool leading)
     struct agent_server *server = arg;
     server->runner.lead(server->runner.arg, leading);
     if (leading && server->first_led_ms == 0) {
-        server->first_led_ms = read_clock(server);
+        server->first_led_ms = clock_read_monotonic_ms(server->config.clock);
         server->started_stamp_ms = newest_stamp_ms(server);
     }
     agent_server_keys_changed(server);
@@ -424,7 +420,7 @@ void agent_server_free(struct agent_server *server)
 bool agent_server_is_starting(const struct agent_server *server)
 {
     return server != NULL && server->config.address != NULL && !server->is_published &&
-           read_clock(server) - server->first_led_ms < STARTING_MAX_MS;
+           clock_read_monotonic_ms(server->config.clock) - server->first_led_ms < STARTING_MAX_MS;
 }
 
 void agent_server_stats_get(const struct agent_server *server, struct agent_server_stats *ret)
@@ -442,6 +438,6 @@ bool agent_server_host_load(const struct agent_server *server, uint64_t serial, 
     if (agent == NULL || agent->stage != AGENT_SERVED)
         return false;
     *ret = (struct agent_server_load){agent->beat.load_thousandths, agent->beat.running,
-                                      read_clock(server) - agent->heard_ms};
+                                      clock_read_monotonic_ms(server->config.clock) - agent->heard_ms};
     return true;
 }

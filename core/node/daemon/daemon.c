@@ -443,7 +443,7 @@ static enum status open_server(struct node *node, struct error *err)
         .agent_server = node->agent_server,
         .trace = node->trace,
         .keys = node->keys,
-        .started_ms = node->clock->wall_ms(node->clock->arg),
+        .started_ms = clock_read_wall_ms(node->clock),
         .is_drill = node->restore.drill != DRILL_NONE,
     };
     enum status status = api_new(&api, &node->api, err);

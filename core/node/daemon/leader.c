@@ -3,6 +3,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "lib/base/clock.h"
 #include "lib/base/fatal.h"
 #include "lib/base/logging.h"
 #include "lib/base/turn.h"
@@ -128,15 +129,10 @@ static void on_lead(void *arg, bool leading)
                                   nodes[i]); /* a removed node stays in the state until its lease ends */
 }
 
-static int64_t now_ms(const struct leader *leader)
-{
-    return leader->clock->wall_ms(leader->clock->arg);
-}
-
 static void on_outcome(void *arg, uint64_t token, const struct outcome *outcome)
 {
     struct leader *leader = arg;
-    scheduler_result(leader->scheduler, token, outcome->status, &outcome->result, now_ms(leader));
+    scheduler_result(leader->scheduler, token, outcome->status, &outcome->result, clock_read_wall_ms(leader->clock));
 }
 
 /* If a command is refused, the scheduler produces it again after the next change, or when the disk has space again. */
@@ -149,7 +145,7 @@ static bool propose(struct leader *leader, const struct scheduler_command *comma
     if (status == STATUS_OK)
         return true;
     LOG_DEBUG("decision not taken", LOG_ERROR_FIELD(&err));
-    scheduler_result(leader->scheduler, command->token, status, NULL, now_ms(leader));
+    scheduler_result(leader->scheduler, command->token, status, NULL, clock_read_wall_ms(leader->clock));
     return false;
 }
 
@@ -210,15 +206,11 @@ static bool on_reported(void *arg, struct bytes command, uint64_t index)
 
 /* --- nodes --- */
 
-static int64_t monotonic_ms(const struct leader *leader)
-{
-    return (int64_t)(leader->clock->monotonic_ns(leader->clock->arg) / 1000000);
-}
-
 static bool on_beat(void *arg, const char *node, uint64_t session, bool is_announced, bool is_behind)
 {
     struct leader *leader = arg;
-    return scheduler_node_beat(leader->scheduler, node, session, is_announced, is_behind, monotonic_ms(leader));
+    return scheduler_node_beat(leader->scheduler, node, session, is_announced, is_behind,
+                               clock_read_monotonic_ms(leader->clock));
 }
 
 static void on_silent(void *arg, const char *node)
@@ -271,7 +263,7 @@ static bool on_watch(void *arg)
 {
     struct leader *leader = arg;
     const char *lost[COMMAND_NODES_MAX];
-    uint32_t count = scheduler_watch_leases(leader->scheduler, monotonic_ms(leader), lost);
+    uint32_t count = scheduler_watch_leases(leader->scheduler, clock_read_monotonic_ms(leader->clock), lost);
     for (uint32_t i = 0; i < count; i++)
         LOG_WARN("a node sent no heartbeat and its lease expired: its runs move to other nodes",
                  LOG_STRING("node", lost[i]));

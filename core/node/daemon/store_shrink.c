@@ -4,6 +4,7 @@
 
 #include <string.h>
 
+#include "lib/base/clock.h"
 #include "lib/base/codec.h"
 #include "node/runner/local_store.h"
 #include "replication/cluster/store_convert.h"
@@ -36,7 +37,7 @@ void store_shrink_output(const struct config *config, const struct plugin_compon
 {
     struct state_view view;
     struct error ignored; /* the start reads the state again */
-    struct retention retention = {.before_ms = clock->wall_ms(clock->arg) - config->output.retention_ms,
+    struct retention retention = {.before_ms = clock_read_wall_ms(clock) - config->output.retention_ms,
                                   .view = config->storage.executions_kept > 0 ? &view : NULL};
     const struct store_convert_config stores = {.data_dir = config->cluster.data_dir,
                                                 .from = backend,

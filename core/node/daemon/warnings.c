@@ -5,6 +5,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "lib/base/clock.h"
 #include "lib/base/logging.h"
 #include "lib/base/timer.h"
 #include "node/daemon/startup_checks.h"
@@ -42,7 +43,7 @@ void warn_of_open_http_key(const char *path)
 static int64_t warn_of_expiry(const struct node *node, int64_t expires_s, const char *what, const char *file,
                               int64_t limit_ms)
 {
-    const int64_t left_s = expires_s - node->clock->wall_ms(node->clock->arg) / 1000;
+    const int64_t left_s = expires_s - clock_read_wall_ms(node->clock) / 1000;
     if (left_s <= 0)
         LOG_WARN(what, LOG_STRING("file", file), LOG_HINT("write a new one there"));
     return left_s > 0 && left_s < limit_ms / 1000 ? left_s * 1000 : limit_ms;

@@ -3,6 +3,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "lib/base/clock.h"
 #include "lib/base/logging.h"
 #include "node/runner/node_sandbox.h"
 #include "node/runner/runner_internal.h"
@@ -219,7 +220,7 @@ bool attempt_write_off(struct runner *runner, struct attempt *attempt, enum run_
     if (!attempts_write_off(&runner->attempts, attempt))
         return false;
     struct attempt_times times = attempts_times(&runner->attempts, attempt);
-    uint64_t now_ns = runner->config.clock->monotonic_ns(runner->config.clock->arg);
+    uint64_t now_ns = clock_read_monotonic_ns(runner->config.clock);
     base_report(runner, attempt, REPORT_FINISHED);
     verdict_without_result(attempt, &times, now_ns, outcome, reason, error);
     keep_output(runner, attempt);

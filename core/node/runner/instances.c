@@ -3,6 +3,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "lib/base/clock.h"
 #include "lib/base/logging.h"
 #include "lib/base/timer.h"
 #include "node/runner/runner_internal.h"
@@ -61,7 +62,7 @@ void runner_node(const struct runner *runner, struct node_row *ret)
     struct node_row node = {.session = runner->session};
     memcpy(node.name, runner->node_id, sizeof node.name);
     node.capacity = runner->stage == RUNNER_OPEN ? runner->config.max_concurrent : 0;
-    node.since_ms = runner->config.clock->wall_ms(runner->config.clock->arg);
+    node.since_ms = clock_read_wall_ms(runner->config.clock);
     node.lease_ms = runner->config.lease_ms;
     memcpy(node.version, CHRONOS_VERSION, sizeof CHRONOS_VERSION);
     for (uint32_t i = 0; i < runner->instance_count; i++) {

@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "exec/attempt/output_marks.h"
+#include "lib/base/clock.h"
 #include "lib/base/codec.h"
 #include "lib/base/logging.h"
 #include "lib/base/wake.h"
@@ -56,11 +57,6 @@ struct local_writer {
     struct id sweep_from; /* older output was deleted or kept */
     bool dirty, sweep_again;
 };
-
-static uint64_t now_ns(const struct local_writer *writer)
-{
-    return writer->config.clock->monotonic_ns(writer->config.clock->arg);
-}
 
 static void free_operation(struct operation *operation)
 {
@@ -184,8 +180,9 @@ static void note_outcome(struct local_writer *writer, enum status status, bool d
     wake_lock(&writer->wake);
     bool was_full = writer->full, was_broken = writer->broken;
     if (dropped)
-        writer->full_at_ns = now_ns(writer);
-    writer->full = dropped || (was_full && now_ns(writer) - writer->full_at_ns < (uint64_t)FULL_RETRY_MS * NS_PER_MS);
+        writer->full_at_ns = clock_read_monotonic_ns(writer->config.clock);
+    writer->full = dropped || (was_full && clock_read_monotonic_ns(writer->config.clock) - writer->full_at_ns <
+                                               (uint64_t)FULL_RETRY_MS * NS_PER_MS);
     bool returned = was_full && !writer->full;
     writer->broken = failed;
     writer->commits++;
@@ -219,7 +216,7 @@ static bool write_batch(struct local_writer *writer, const struct operation *fir
 
 static bool passed(const struct local_writer *writer, uint64_t since_ns, int64_t ms)
 {
-    return now_ns(writer) - since_ns >= (uint64_t)ms * NS_PER_MS;
+    return clock_read_monotonic_ns(writer->config.clock) - since_ns >= (uint64_t)ms * NS_PER_MS;
 }
 
 static bool keeps_output(void *view, const struct id *execution)
@@ -236,13 +233,13 @@ static void sweep(struct local_writer *writer, struct state_view *view)
     struct error err;
     uint64_t count = 0;
     bool has_more = false;
-    writer->swept_at_ns = now_ns(writer);
+    writer->swept_at_ns = clock_read_monotonic_ns(writer->config.clock);
     if (view == NULL || (!writer->sweep_again && passed(writer, writer->swept_all_at_ns, SWEEP_KEPT_EVERY_MS))) {
         writer->sweep_from = (struct id){{0}};
         writer->swept_all_at_ns = writer->swept_at_ns;
     }
     struct local_sweep step = {
-        .before_ms = writer->config.clock->wall_ms(writer->config.clock->arg) - writer->config.output_retention_ms,
+        .before_ms = clock_read_wall_ms(writer->config.clock) - writer->config.output_retention_ms,
         .from = writer->sweep_from,
         .keeps = view != NULL ? keeps_output : NULL,
         .arg = view};
@@ -284,7 +281,7 @@ static void sweep_as_asked(struct local_writer *writer)
 static void sync_store(struct local_writer *writer)
 {
     struct error err;
-    writer->synced_at_ns = now_ns(writer);
+    writer->synced_at_ns = clock_read_monotonic_ns(writer->config.clock);
     writer->dirty = false;
     enum status status = local_sync(writer->config.local, &err);
     if (status != STATUS_OK && status != STATUS_NO_SPACE)
@@ -408,7 +405,7 @@ enum status local_writer_start(const struct local_writer_config *config, struct 
     writer->config = *config;
     writer->tail = &writer->head;
     writer->sweep_again = true; /* look for old output at once */
-    writer->synced_at_ns = now_ns(writer);
+    writer->synced_at_ns = clock_read_monotonic_ns(writer->config.clock);
     wake_init(&writer->wake);
     int failed = pthread_create(&writer->thread, NULL, run, writer);
     if (failed != 0) {

@@ -6,6 +6,7 @@
 #include <sys/prctl.h>
 #include <unistd.h>
 
+#include "lib/base/clock.h"
 #include "lib/base/file.h"
 #include "lib/base/json_get.h"
 #include "lib/sandbox/command_uses.h"
@@ -30,7 +31,7 @@ static void read_mounts(struct node_sandbox *node)
     bool is_read = file_read("/proc/self/mountinfo", &text, &ignored) == STATUS_OK && text.size > 0;
     sandbox_deinit(&node->sandbox);
     sandbox_init(&node->sandbox, is_read ? text.data : "", prctl(PR_GET_NO_NEW_PRIVS, 0, 0, 0, 0) == 1);
-    node->read_ns = node->clock->monotonic_ns(node->clock->arg);
+    node->read_ns = clock_read_monotonic_ns(node->clock);
     buffer_deinit(&text);
 }
 
@@ -38,7 +39,7 @@ static const struct sandbox *present(struct node_sandbox *node)
 {
     if (node == NULL)
         return NULL;
-    if (node->clock->monotonic_ns(node->clock->arg) - node->read_ns > (uint64_t)FRESH_MS * NS_PER_MS)
+    if (clock_read_monotonic_ns(node->clock) - node->read_ns > (uint64_t)FRESH_MS * NS_PER_MS)
         read_mounts(node);
     return node->sandbox.unit[0] != '\0' ? &node->sandbox : NULL;
 }

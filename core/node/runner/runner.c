@@ -7,6 +7,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "lib/base/clock.h"
 #include "lib/base/logging.h"
 #include "lib/plugin/call.h"
 #include "lib/plugin/thread.h"
@@ -14,7 +15,7 @@
 
 int64_t runner_now_ms(const struct runner *runner)
 {
-    return (int64_t)(runner->config.clock->monotonic_ns(runner->config.clock->arg) / NS_PER_MS);
+    return clock_read_monotonic_ms(runner->config.clock);
 }
 
 /* --- changes from dispatchers and plugins --- */

@@ -3,6 +3,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "lib/base/clock.h"
 #include "lib/base/json_get.h"
 #include "node/runner/runner_internal.h"
 #include "node/runner/variables.h"
@@ -42,7 +43,7 @@ static enum status add(struct runner *runner, const struct trial *trial, struct 
                            .job = trial->id,
                            .trigger = TRIGGER_MANUAL,
                            .attempt = 1,
-                           .scheduled_ms = clock->wall_ms(clock->arg)};
+                           .scheduled_ms = clock_read_wall_ms(clock)};
     size_t size = utf8_cut(trial->name, strlen(trial->name), sizeof run.job_name - 1);
     memcpy(run.job_name, trial->name, size);
     return attempts_add(&runner->attempts, &run, ret, err);

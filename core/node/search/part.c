@@ -1,5 +1,7 @@
 #include "node/search/part.h"
 
+#include "lib/base/clock.h"
+
 enum {
     WINDOW_SIZE = 256 * 1024,         /* stays in the processor's cache for all passes */
     SPARE_SIZE = 2 * SEARCH_LINE_MAX, /* for a match, an end and a pause */
@@ -121,7 +123,7 @@ static bool search_next_window(const struct search_part *part, struct buffer *wi
 void search_part_run(const struct search_part *part, search_read read, void *arg, const struct clock *clock,
                      struct buffer *answer)
 {
-    const uint64_t until_ns = clock->monotonic_ns(clock->arg) + SEARCH_SLICE_NS;
+    const uint64_t until_ns = clock_read_monotonic_ns(clock) + SEARCH_SLICE_NS;
     struct search_position position = part->position;
     struct buffer window;
     buffer_init(&window, WINDOW_SIZE);
@@ -135,7 +137,7 @@ void search_part_run(const struct search_part *part, search_read read, void *arg
             position = (struct search_position){.offset = 0};
             index++;
         }
-        if (clock->monotonic_ns(clock->arg) >= until_ns)
+        if (clock_read_monotonic_ns(clock) >= until_ns)
             break;
     }
     put_u8(answer, ITEM_PAUSE);

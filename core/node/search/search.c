@@ -5,6 +5,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 
+#include "lib/base/clock.h"
 #include "node/search/search_internal.h"
 
 enum {
@@ -14,18 +15,13 @@ enum {
     PROGRESS_EVERY_NS = 250 * 1000 * 1000,
 };
 
-static uint64_t now_ns(const struct search *search)
-{
-    return search->query.clock->monotonic_ns(search->query.clock->arg);
-}
-
 struct search *search_new(const struct search_query *query)
 {
     struct search *search = calloc(1, sizeof *search);
     if (search == NULL)
         return NULL;
     search->query = *query;
-    search->told_ns = now_ns(search);
+    search->told_ns = clock_read_monotonic_ns(search->query.clock);
     memset(&search->at, 0xff, sizeof search->at);
     (void)snprintf(search->sources[0].node, NODE_TEXT_SIZE, "%s", query->own_node); /* fits */
     for (int i = 0; i <= IN_RECORD; i++)
@@ -143,7 +139,7 @@ static void fill_batch(struct search *search, struct state_view *view, uint64_t 
     while (status != STATUS_NOT_FOUND && !search->is_walked) {
         status = targets_add(search, view, &ignored);
         search->gaps[GAP_ERROR] += status != STATUS_OK && status != STATUS_NOT_FOUND;
-        if (now_ns(search) >= until_ns)
+        if (clock_read_monotonic_ns(search->query.clock) >= until_ns)
             break;
     }
     bool needs_all = false;
@@ -307,7 +303,7 @@ static bool advance(struct search *search, struct state_view *view, struct buffe
 
 enum search_state search_step(struct search *search, struct state_view *view, struct buffer *out)
 {
-    const uint64_t begun_ns = now_ns(search), until_ns = begun_ns + SEARCH_SLICE_NS;
+    const uint64_t begun_ns = clock_read_monotonic_ns(search->query.clock), until_ns = begun_ns + SEARCH_SLICE_NS;
     if (begun_ns - search->told_ns >= PROGRESS_EVERY_NS) {
         search->told_ns = begun_ns;
         stream_write_progress(search, out);
@@ -322,6 +318,6 @@ enum search_state search_step(struct search *search, struct state_view *view, st
             fill_batch(search, view, until_ns);
         else if (!advance(search, view, out))
             return SEARCH_WAITS;
-    } while (out->size < SEARCH_STEP_MAX / 2 && now_ns(search) < until_ns);
+    } while (out->size < SEARCH_STEP_MAX / 2 && clock_read_monotonic_ns(search->query.clock) < until_ns);
     return SEARCH_GOES_ON;
 }

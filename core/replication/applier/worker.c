@@ -3,6 +3,7 @@
 #include <pthread.h>
 #include <stdlib.h>
 
+#include "lib/base/clock.h"
 #include "lib/base/fatal.h"
 #include "lib/base/limits.h"
 #include "lib/base/logging.h"
@@ -26,11 +27,6 @@ struct apply_worker {
     struct state_entry *entries;
     bool is_synced; /* at the end of the thread */
 };
-
-static uint64_t now_ns(const struct apply_worker *worker)
-{
-    return worker->config.clock->monotonic_ns(worker->config.clock->arg);
-}
 
 static bool sync_state(struct apply_worker *worker)
 {
@@ -79,7 +75,7 @@ static bool apply_entries(struct apply_worker *worker, struct applied *applied, 
 {
     struct error err;
     for (;;) {
-        uint64_t began = now_ns(worker);
+        uint64_t began = clock_read_monotonic_ns(worker->config.clock);
         enum status status =
             state_apply(worker->config.state, worker->entries, count, applied->results, &applied->changes, &err);
         if (status == STATUS_OK) {
@@ -92,7 +88,7 @@ static bool apply_entries(struct apply_worker *worker, struct applied *applied, 
             worker->stats.out_of_space = false;
             worker->stats.batches++;
             worker->stats.entries += count;
-            worker->stats.apply_ns += now_ns(worker) - began;
+            worker->stats.apply_ns += clock_read_monotonic_ns(worker->config.clock) - began;
             wake_unlock(&worker->wake);
             if (was_full)
                 LOG_INFO("disk space has returned: the state grows again");

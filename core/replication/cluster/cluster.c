@@ -6,6 +6,7 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "lib/base/clock.h"
 #include "lib/base/logging.h"
 #include "lib/base/system_clock.h"
 #include "lib/base/timer.h"
@@ -19,7 +20,7 @@ enum { TIMER_MAX_MS = 24 * 60 * 60 * 1000 }; /* a longer wait is shortened to a 
 
 int64_t cluster_own_clock_ms(const struct cluster *cluster)
 {
-    return cluster->config.clock->wall_ms(cluster->config.clock->arg);
+    return clock_read_wall_ms(cluster->config.clock);
 }
 
 int64_t cluster_wall_ms(const struct cluster *cluster)

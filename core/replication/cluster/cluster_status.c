@@ -2,6 +2,7 @@
 #include <assert.h>
 #include <stdio.h>
 
+#include "lib/base/clock.h"
 #include "replication/cluster/cluster_internal.h"
 
 bool cluster_has_member(const struct cluster *cluster, const char *name)
@@ -29,7 +30,7 @@ static void describe_contact(const struct cluster *cluster, const struct raft_st
     else if (heard == NULL)
         to->last_contact_ms = -1;
     else
-        to->last_contact_ms = (int64_t)(clock->monotonic_ns(clock->arg) / 1000000) - heard->heard_ms;
+        to->last_contact_ms = clock_read_monotonic_ms(clock) - heard->heard_ms;
 }
 
 static void describe_members(const struct cluster *cluster, const struct raft_status *raft, struct cluster_status *ret)

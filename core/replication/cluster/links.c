@@ -1,13 +1,14 @@
 /* Passes frames of other nodes to the module that handles them. Used only with cluster.raft.address. */
 #include <assert.h>
 
+#include "lib/base/clock.h"
 #include "lib/base/logging.h"
 #include "replication/cluster/cluster_internal.h"
 
 static void note(struct cluster *cluster, const struct hello *remote)
 {
     const struct clock *clock = cluster->config.clock;
-    heard_note(&cluster->heard, remote, (int64_t)(clock->monotonic_ns(clock->arg) / 1000000));
+    heard_note(&cluster->heard, remote, clock_read_monotonic_ms(clock));
 }
 
 static bool on_admit(void *arg, const struct hello *remote, bool is_dialled, struct error *err)

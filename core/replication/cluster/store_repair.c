@@ -11,6 +11,7 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "lib/base/clock.h"
 #include "lib/base/file.h"
 #include "replication/applier/replay.h"
 #include "replication/applier/state_mark.h"
@@ -110,7 +111,7 @@ static void describe(const struct repair *repair, struct log_position at, struct
     *ret = (struct snapshot_info){.cluster_id = repair->cluster_id,
                                   .last = {at.index, at.term},
                                   .hash = at.hash != 0 ? at.hash : 1,
-                                  .created_ms = clock->wall_ms(clock->arg)};
+                                  .created_ms = clock_read_wall_ms(clock)};
     (void)snprintf(ret->node, sizeof ret->node, "%s", self != NULL ? self->name : repair->config->node_id);
     if (id_is_zero(&ret->cluster_id))
         random_bytes_secure(&ret->cluster_id, sizeof ret->cluster_id);

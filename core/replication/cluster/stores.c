@@ -1,6 +1,7 @@
 #include <inttypes.h>
 #include <stdio.h>
 
+#include "lib/base/clock.h"
 #include "lib/base/data_dir.h"
 #include "lib/base/file.h"
 #include "lib/base/logging.h"
@@ -68,7 +69,7 @@ enum status cluster_move_aside(const struct cluster_config *config, const char *
     enum status status = node_dirs_open(config->data_dir, config->log_dir, config->backend->id, &dirs, err);
     if (status != STATUS_OK)
         return status;
-    status = restore_move_aside(&dirs, reason, config->clock->wall_ms(config->clock->arg), err);
+    status = restore_move_aside(&dirs, reason, clock_read_wall_ms(config->clock), err);
     node_dirs_close(&dirs);
     return status;
 }

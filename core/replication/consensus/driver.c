@@ -2,6 +2,7 @@
 #include <assert.h>
 #include <stdlib.h>
 
+#include "lib/base/clock.h"
 #include "lib/base/fatal.h"
 #include "lib/base/logging.h"
 #include "lib/base/timer.h"
@@ -18,7 +19,7 @@ enum {
 
 uint64_t consensus_monotonic_ns(const struct consensus *consensus)
 {
-    return consensus->config.clock->monotonic_ns(consensus->config.clock->arg);
+    return clock_read_monotonic_ns(consensus->config.clock);
 }
 
 int64_t consensus_monotonic_ms(const struct consensus *consensus)
@@ -28,7 +29,7 @@ int64_t consensus_monotonic_ms(const struct consensus *consensus)
 
 int64_t consensus_clock_ms(const struct consensus *consensus)
 {
-    return consensus->config.clock->wall_ms(consensus->config.clock->arg);
+    return clock_read_wall_ms(consensus->config.clock);
 }
 
 static void on_expire(uv_timer_t *timer);

@@ -2,6 +2,7 @@
 
 #include <stdlib.h>
 
+#include "lib/base/clock.h"
 #include "lib/base/codec.h"
 #include "lib/base/logging.h"
 #include "lib/base/timer.h"
@@ -363,7 +364,7 @@ void lease_follow(struct lease *lease)
 
 int64_t lease_monotonic_ms(const struct lease *lease)
 {
-    return (int64_t)(lease->config.clock->monotonic_ns(lease->config.clock->arg) / 1000000);
+    return clock_read_monotonic_ms(lease->config.clock);
 }
 
 enum status lease_open(const struct lease_config *config, struct lease **ret, struct error *err)

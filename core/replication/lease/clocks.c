@@ -2,6 +2,7 @@
 
 #include <stdlib.h>
 
+#include "lib/base/clock.h"
 #include "lib/base/logging.h"
 #include "replication/lease/lease_internal.h"
 
@@ -113,7 +114,7 @@ enum clock_verdict clocks_judge(const struct clocks *clocks, const struct raft_c
 
 int64_t lease_own_clock_ms(const struct lease *lease)
 {
-    return lease->config.clock->wall_ms(lease->config.clock->arg);
+    return clock_read_wall_ms(lease->config.clock);
 }
 
 static enum clock_verdict verdict(const struct lease *lease, int64_t *ret_middle_ms)

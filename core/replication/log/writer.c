@@ -5,6 +5,7 @@
 #include <unistd.h>
 
 #include "lib/base/array.h"
+#include "lib/base/clock.h"
 #include "lib/base/data_dir.h"
 #include "lib/base/fatal.h"
 #include "lib/base/file.h"
@@ -38,11 +39,6 @@ struct log_writer {
     bool is_low; /* the disk of the log */
 };
 
-static uint64_t now_ns(const struct log_writer *writer)
-{
-    return writer->config.clock->monotonic_ns(writer->config.clock->arg);
-}
-
 /* The file system with the least free space counts. */
 static int64_t least_free(const struct log_writer *writer, const char **ret_directory)
 {
@@ -72,7 +68,7 @@ static void adjust_reserves(const struct log_writer *writer)
 static void look_at_disk(struct log_writer *writer)
 {
     const char *directory = writer->config.directories[0];
-    uint64_t now = now_ns(writer);
+    uint64_t now = clock_read_monotonic_ns(writer->config.clock);
     if (writer->looked_at_ns != 0 && now - writer->looked_at_ns < (uint64_t)DISK_LOOK_MS * 1000000)
         return;
     writer->looked_at_ns = now;
@@ -183,14 +179,14 @@ static bool write_batches(struct log_writer *writer, const struct entry_batch *f
     for (const struct entry_batch *batch = first; batches > 0; batch = batch->next, batches--)
         log_store_commit(writer->config.log, batch->committed);
     for (;;) {
-        uint64_t began = now_ns(writer);
+        uint64_t began = clock_read_monotonic_ns(writer->config.clock);
         enum status status = first->install != NULL
                                  ? log_store_install(writer->config.log, first->install, &err)
                                  : log_store_replace(writer->config.log, first->truncate_from, entries, count,
                                                      hard_changed ? &hard : NULL, &err);
         if (status == STATUS_OK) {
             wake_lock(&writer->wake);
-            writer->stats.commit_ns += now_ns(writer) - began;
+            writer->stats.commit_ns += clock_read_monotonic_ns(writer->config.clock) - began;
             writer->stats.commits++;
             writer->stats.entries += count;
             publish_log(writer);

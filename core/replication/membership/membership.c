@@ -2,11 +2,12 @@
 
 #include <stdlib.h>
 
+#include "lib/base/clock.h"
 #include "replication/membership/membership_internal.h"
 
 uint64_t membership_now_ns(const struct membership *membership)
 {
-    return membership->config.clock->monotonic_ns(membership->config.clock->arg);
+    return clock_read_monotonic_ns(membership->config.clock);
 }
 
 int64_t membership_now_ms(const struct membership *membership)

@@ -1,5 +1,6 @@
 #include "replication/membership/origin.h"
 
+#include "lib/base/clock.h"
 #include "lib/base/logging.h"
 #include "replication/membership/membership_internal.h"
 
@@ -37,7 +38,7 @@ void origin_follow(struct membership *membership, bool is_led)
     struct origin *origin = &membership->origin;
     const struct clock *clock = membership->config.clock;
     if (is_led && !origin->is_held && own_since_ms(membership) == 0)
-        origin->running_since_ms = clock->wall_ms(clock->arg);
+        origin->running_since_ms = clock_read_wall_ms(clock);
     if (is_led)
         origin->leaderless_ns = 0;
     else if (origin->leaderless_ns == 0)

@@ -2,6 +2,7 @@
 
 #include <sys/stat.h>
 
+#include "lib/base/clock.h"
 #include "lib/base/logging.h"
 #include "lib/base/progress.h"
 
@@ -16,7 +17,7 @@ struct loading {
 static uint64_t now_ms(const struct loading *loading)
 {
     const struct clock *clock = loading->config->clock;
-    return clock->monotonic_ns(clock->arg) / 1000000;
+    return clock_read_monotonic_ns(clock) / 1000000;
 }
 
 static bool on_loaded(void *arg, uint64_t bytes)

@@ -7,6 +7,7 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "lib/base/clock.h"
 #include "lib/base/file.h"
 #include "lib/base/logging.h"
 #include "replication/applier/state_mark.h"
@@ -195,7 +196,7 @@ static enum status describe(const struct rebuild_config *config, struct log *log
     *ret = (struct snapshot_info){.cluster_id = log_hard(log)->cluster_id,
                                   .hash = at.hash,
                                   .conf_index = boot.conf_index,
-                                  .created_ms = config->store.clock->wall_ms(config->store.clock->arg)};
+                                  .created_ms = clock_read_wall_ms(config->store.clock)};
     (void)snprintf(ret->node, sizeof ret->node, "%s", config->node_id);
     buffer_init(&conf, sizeof ret->conf);
     raft_conf_encode(&boot.conf, &conf);

@@ -15,6 +15,7 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "lib/base/clock.h"
 #include "lib/base/file.h"
 #include "lib/base/logging.h"
 #include "replication/applier/applier.h"
@@ -184,7 +185,7 @@ static enum status forget_the_past(const struct restore_config *config, struct s
     struct apply_result result;
     struct state_changes changes;
     struct buffer command;
-    int64_t now_ms = config->store.clock->wall_ms(config->store.clock->arg), stamp_ms = state_last_stamp(state);
+    int64_t now_ms = clock_read_wall_ms(config->store.clock), stamp_ms = state_last_stamp(state);
     if (feature_level_known() >= LEVEL_ROUNDS) {
         restore.snapshot_ms = info->created_ms;
         restore.restored_ms = now_ms;
@@ -317,7 +318,7 @@ enum status restore_run(const struct restore_config *config, struct node_dirs *d
     if (status == STATUS_OK)
         status = file_write_atomic(mark, "", 0, 0600, err);
     if (status == STATUS_OK && found == FOUND_OTHER)
-        status = restore_move_aside(dirs, config->reason, config->store.clock->wall_ms(config->store.clock->arg), err);
+        status = restore_move_aside(dirs, config->reason, clock_read_wall_ms(config->store.clock), err);
     if (status == STATUS_OK)
         status = begin_anew(config, dirs, err);
     return status == STATUS_OK ? status : error_wrap(err, "restore %s", config->file);

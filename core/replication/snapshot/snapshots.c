@@ -9,6 +9,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "lib/base/clock.h"
 #include "lib/base/file.h"
 #include "lib/base/limits.h"
 #include "lib/base/logging.h"
@@ -38,16 +39,6 @@ bool snapshots_go_on(void *arg, uint64_t bytes)
     struct snapshots *snapshots = arg;
     (void)bytes;
     return !atomic_load(&snapshots->is_stopping);
-}
-
-static int64_t wall_ms(const struct snapshots *snapshots)
-{
-    return snapshots->config.clock->wall_ms(snapshots->config.clock->arg);
-}
-
-static int64_t monotonic_ms(const struct snapshots *snapshots)
-{
-    return (int64_t)(snapshots->config.clock->monotonic_ns(snapshots->config.clock->arg) / 1000000);
 }
 
 /* --- events --- */
@@ -156,7 +147,7 @@ static void let_go(struct snapshots *snapshots, struct taking *taking)
 
 static void fail(struct snapshots *snapshots, struct taking *taking)
 {
-    snapshots->retry_ms = monotonic_ms(snapshots) + RETRY_MS;
+    snapshots->retry_ms = clock_read_monotonic_ms(snapshots->config.clock) + RETRY_MS;
     if (taking->status == STATUS_CANCELLED) { /* snapshots_go_on cancelled it */
         answer_waiters(taking, STATUS_SHUTTING_DOWN, shutting_down);
         return;
@@ -212,7 +203,8 @@ static void on_written(struct task *task)
     }
     tell_written(snapshots, taking);
     LOG_INFO("snapshot written", LOG_STRING("file", taking->path), LOG_U64("index", taking->info.last.index),
-             LOG_U64("bytes", taking->summary.size), LOG_MS("took", monotonic_ms(snapshots) - taking->began_ms));
+             LOG_U64("bytes", taking->summary.size),
+             LOG_MS("took", clock_read_monotonic_ms(snapshots->config.clock) - taking->began_ms));
     answer_waiters(taking, STATUS_OK, "");
 }
 
@@ -220,8 +212,9 @@ static void describe_self(const struct snapshots *snapshots, const struct snapsh
                           struct snapshot_info *ret)
 {
     struct buffer conf;
-    struct snapshot_info info = {
-        .cluster_id = *snapshots->config.cluster_id, .conf_index = now->conf_index, .created_ms = wall_ms(snapshots)};
+    struct snapshot_info info = {.cluster_id = *snapshots->config.cluster_id,
+                                 .conf_index = now->conf_index,
+                                 .created_ms = clock_read_wall_ms(snapshots->config.clock)};
     buffer_init(&conf, sizeof info.conf);
     raft_conf_encode(now->conf, &conf);
     if (conf.failed == STATUS_OK) {
@@ -265,7 +258,7 @@ static void begin(struct snapshots *snapshots, const struct snapshot_situation *
         fail(snapshots, taking);
         return;
     }
-    taking->began_ms = monotonic_ms(snapshots);
+    taking->began_ms = clock_read_monotonic_ms(snapshots->config.clock);
     describe_self(snapshots, now, &taking->info);
     taking->info.last = taking->view.applied;
     snapshots_path(snapshots, taking->view.applied.index, taking->path);
@@ -323,7 +316,8 @@ enum status snapshots_want(struct snapshots *snapshots, struct waiter waiter, ui
 
 bool snapshots_is_idle(const struct snapshots *snapshots)
 {
-    return snapshots->taking.stage == TAKE_NONE && monotonic_ms(snapshots) >= snapshots->retry_ms;
+    return snapshots->taking.stage == TAKE_NONE &&
+           clock_read_monotonic_ms(snapshots->config.clock) >= snapshots->retry_ms;
 }
 
 static struct snapshot_file newest_of(const struct snapshots *snapshots)
@@ -353,7 +347,7 @@ bool snapshots_is_due(struct snapshots *snapshots, uint64_t applied_index)
     if (since == 0 || !is_time || log.is_state_disk_low)
         return false;
     /* Early while the snapshot has less than half of all entries: the first one comes soon, and they get rare. */
-    const int64_t age_ms = wall_ms(snapshots) - newest.created_ms;
+    const int64_t age_ms = clock_read_wall_ms(snapshots->config.clock) - newest.created_ms;
     if (age_ms >= snapshots->config.interval_ms || (age_ms >= EARLY_MS && since >= newest.index))
         return true;
     const uint64_t bytes = log.log_offset - snapshots->taken_offset, state = applier_bytes(snapshots->config.applier);
@@ -483,7 +477,7 @@ void snapshots_start(struct snapshots *snapshots)
     struct log_stats log;
     log_stats(snapshots->config.log, &log);
     snapshots->taken_offset = log.log_offset;
-    snapshots->made_ms = data_dir_made_ms(snapshots->config.data_dir, wall_ms(snapshots));
+    snapshots->made_ms = data_dir_made_ms(snapshots->config.data_dir, clock_read_wall_ms(snapshots->config.clock));
     (void)uv_timer_init(snapshots->config.loop, &snapshots->timer); /* cannot fail */
     if (uv_async_init(snapshots->config.loop, &snapshots->wakeup, on_wakeup) != 0)
         abort(); /* the loop already has the descriptors that this needs */
