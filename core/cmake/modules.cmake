@@ -3,7 +3,7 @@ set(chronos_cold_sources
   "(auth|backup|cluster|config|crontab|views|isolation|membership|oidc|sandbox|secrets|tls|trace)/"
   "api/(access|calls|cluster|cron|hosts|monitoring|openapi|resources|rounds|runs)/"
   "api/jobs/(audit|backfill|delegate|explain|finished|overview|ping|replay|schedules|upcoming|versions)"
-  "daemon/(crash|daemon|drill|job_review|main|options|plugins|references|reload|service|shutdown|start|store|twin|warnings|zone)"
+  "daemon/(crash|daemon|drill|job_review|main|options|parts|plugins|references|reload|service|shutdown|start|store|twin|warnings|zone)"
   "api/search/"
   "search/(part|search|stream|targets)"
   "attempt/(crash_notes|message)"

@@ -14,7 +14,7 @@ from harness import DEADLINE_S, Node, TestCase, wait_for
 JOBS = "/api/v1/jobs"
 KEEP_BYTES = 1 << 20
 READ_TIMEOUT_S = 60
-HEADER_TIMEOUT_S = 10  # core/node/daemon/daemon.c
+HEADER_TIMEOUT_S = 10  # core/node/daemon/parts.c
 CONFIG = f"server: {{http: {{read_timeout: {READ_TIMEOUT_S}s, idle_timeout: 1h, max_body_bytes: 64KiB}}}}\n"
 
 

@@ -3,32 +3,27 @@
 #include <pthread.h>
 #include <signal.h>
 #include <stdio.h>
-#include <string.h>
 #include <sys/resource.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "exec/attempt/crash_notes.h"
-#include "lib/base/address.h"
 #include "lib/base/logging.h"
 #include "lib/base/timer.h"
-#include "lib/base/zoneinfo.h"
 #include "node/daemon/bus_error.h"
 #include "node/daemon/crash_handlers.h"
 #include "node/daemon/drill.h"
 #include "node/daemon/log_output.h"
 #include "node/daemon/node_internal.h"
+#include "node/daemon/parts.h"
 #include "node/daemon/references.h"
 #include "node/daemon/reload.h"
 #include "node/daemon/startup_checks.h"
-#include "node/daemon/store_shrink.h"
 #include "node/daemon/warnings.h"
 #include "node/runner/runner.h"
 #include "replication/cluster/cluster.h"
 #include "replication/cluster/members.h"
-#include "state/scheduler/scheduler.h"
 
-enum { DRILL_LOOK_MS = 20, LOCAL_AGENTS_MAX = 64 };
+enum { DRILL_LOOK_MS = 20 };
 
 /* --- stopping: wait for the runs, then stop the cluster, then close the server --- */
 
@@ -169,32 +164,6 @@ static void raise_file_limit(void)
     (void)setrlimit(RLIMIT_NOFILE, &limit); /* on failure the limit stays, and the node accepts fewer connections */
 }
 
-/* Agents get at most half of the descriptors; on the Unix socket alone, a few. */
-static uint32_t agents_at_most(const struct config *config)
-{
-    struct rlimit limit;
-    uint32_t wanted = config->agents.max_connections;
-    if (config->agents.address == NULL)
-        return config->agents.socket == NULL ? 0 : wanted < LOCAL_AGENTS_MAX ? wanted : LOCAL_AGENTS_MAX;
-    return getrlimit(RLIMIT_NOFILE, &limit) != 0 || limit.rlim_cur / 2 >= wanted ? wanted
-                                                                                 : (uint32_t)(limit.rlim_cur / 2);
-}
-
-/* Reserves a quarter of the descriptors for runs, stores and node links, and the share of the agents. */
-static uint32_t connections_at_most(const struct config *config)
-{
-    struct rlimit limit;
-    uint32_t wanted = config->server.max_connections;
-    uint32_t agents = config->agents.address != NULL ? agents_at_most(config) : 0;
-    if (getrlimit(RLIMIT_NOFILE, &limit) != 0 || limit.rlim_cur - limit.rlim_cur / 4 - agents >= wanted)
-        return wanted;
-    uint32_t allowed = (uint32_t)(limit.rlim_cur - limit.rlim_cur / 4 - agents);
-    LOG_WARN("fewer HTTP connections than server.http.max_connections", LOG_U64("connections", allowed),
-             LOG_U64("wanted", wanted),
-             LOG_HINT("raise the limit of open files (ulimit -n, or LimitNOFILE= of the service)"));
-    return allowed > 0 ? allowed : 1;
-}
-
 /* Affects the calling thread and the threads that it starts later. */
 static void mask_hangups(int how)
 {
@@ -224,338 +193,19 @@ static enum status start_signals(struct node *node, struct error *err)
     return failed == 0 ? STATUS_OK : error_set(err, STATUS_INTERNAL, "install signal handlers");
 }
 
-/* The lock and marker of data_dir also protect the default directory, data_dir/log. */
-const char *daemon_log_dir(const struct config *config)
-{
-    size_t size = strlen(config->cluster.data_dir);
-    bool is_default = strncmp(config->storage.log_dir, config->cluster.data_dir, size) == 0 &&
-                      strcmp(config->storage.log_dir + size, "/log") == 0;
-    return is_default ? NULL : config->storage.log_dir;
-}
-
-static void on_rebuilding(void *arg, uint64_t done, uint64_t total)
-{
-    struct node *node = arg;
-    starting_tell(&node->starting, done, total);
-}
-
-static enum status open_cluster(struct node *node, struct error *err)
-{
-    const struct config *config = node->config;
-    node->raft_tls = checks_tls_files(config);
-    node->cluster_config = (struct cluster_config){
-        .loop = &node->loop,
-        .clock = node->clock,
-        .node_id = config->cluster.node_id,
-        .data_dir = config->cluster.data_dir,
-        .log_dir = daemon_log_dir(config),
-        .backend = node->plugins.backend,
-        .backend_options = config->storage.options,
-        .min_free_bytes = config->storage.min_free_bytes,
-        .raft_address = config->cluster_raft.address,
-        .raft_advertise = config->cluster_raft.advertise,
-        .peers = (const char *const *)config->cluster_raft.peers,
-        .peer_count = config->cluster_raft.peer_count,
-        .bootstrap = config->cluster_raft.bootstrap,
-        .is_bootstrap_default = config->cluster_raft.is_bootstrap_default,
-        .bootstrap_expect = config->cluster_raft.bootstrap_expect,
-        .restore_file = node->restore.file,
-        .restore_catch_up = node->restore.catch_up,
-        .rebuilding = on_rebuilding,
-        .rebuilding_arg = node,
-        .superseded = on_superseded,
-        .second = on_second,
-        .invited = on_invited,
-        .superseded_arg = node,
-        .heartbeat_timeout_ms = config->cluster_raft.heartbeat_timeout_ms,
-        .election_timeout_ms = config->cluster_raft.election_timeout_ms,
-        .lease_timeout_ms = config->executors.lease_timeout_ms,
-        .clock_tolerance_ms = config->scheduler.clock_tolerance_ms,
-        .snapshot_threshold = config->cluster_raft.snapshot_threshold,
-        .snapshot_interval_ms = config->cluster_raft.snapshot_interval_ms,
-        .retain_snapshots = config->cluster_raft.retain_snapshots,
-        .tls = node->raft_tls.cert_file != NULL ? &node->raft_tls : NULL,
-    };
-    node->starting.config = config;
-    enum status status = cluster_open(&node->cluster_config, &node->cluster, err);
-    starting_rebuilt(&node->starting);
-    return status;
-}
-
-static enum status open_scheduler(struct node *node, struct error *err)
-{
-    const struct config *config = node->config;
-    struct scheduler_config scheduler = {
-        .zones = {.load = zoneinfo_load, .nearest = zoneinfo_nearest, .stamp = zoneinfo_stamp},
-        .held = zone_watch_log_held,
-        .node_id = config->cluster.node_id,
-        .misfire_threshold_ms = config->scheduler.misfire_threshold_ms,
-        .retention_ms = config->storage.execution_retention_ms,
-        .audit_retention_ms = config->auth.audit_retention_ms,
-        .executions_per_job = config->storage.executions_per_job,
-        .executions_kept = config->storage.executions_kept,
-        .executions_max_bytes = (uint64_t)config->storage.executions_max_bytes,
-        .trends_max_bytes = (uint64_t)config->storage.trends_max_bytes,
-        .selects = leader_selects_job,
-        .read_label = leader_read_label,
-        .begin_view = leader_begin_view,
-        .team_of = leader_team_of,
-        .arg = node->cluster,
-        .lacks_key = leader_lacks_key,
-        .key_arg = &node->leader,
-    };
-    enum status status = scheduler_new(&scheduler, &node->scheduler, err);
-    if (status != STATUS_OK)
-        return status;
-    scheduler_loading_start(&node->scheduler_loading, node->scheduler, cluster_state(node->cluster));
-    node->leader = (struct leader){.scheduler = node->scheduler,
-                                   .cluster = node->cluster,
-                                   .clock = node->clock,
-                                   .keys = node->keys,
-                                   .hold = {.cluster = node->cluster},
-                                   .holds_due_times = node->restore.drill != DRILL_NONE};
-    twin_hold_read(&node->leader.hold);
-    return status;
-}
-
-/* Nodes without backups in their configuration do not have the executor, so they never get such a run. */
-static enum status open_backups(struct node *node, struct error *err)
-{
-    const struct config *config = node->config;
-    struct plugins *plugins = &node->plugins;
-    enum status status = STATUS_OK;
-    node->backup = (struct backup_config){.schedule = config->backup.schedule,
-                                          .timezone = config->scheduler.timezone,
-                                          .directory = config->backup.directory,
-                                          .command = config->backup.command,
-                                          .keep = config->backup.keep,
-                                          .is_drilled = config->backup.drill,
-                                          .config_file = node->sources->file,
-                                          .data_dir = config->cluster.data_dir,
-                                          .min_free_bytes = config->storage.min_free_bytes};
-    backup_job_init(&node->leader.backup, &node->backup, node->cluster, node->scheduler);
-    if (config->backup.schedule == NULL)
-        return STATUS_OK;
-    if (plugins->executor_count == EXECUTORS_MAX)
-        return error_set(err, STATUS_TOO_MANY, "backup: at most %d executors can be loaded", EXECUTORS_MAX - 1);
-    status = backup_executor_new(&node->backup, &node->loop, node->cluster,
-                                 &plugins->executors[plugins->executor_count], err);
-    plugins->executor_count += status == STATUS_OK;
-    return status;
-}
-
-static enum status open_trace(struct node *node, struct error *err)
-{
-    const struct config *config = node->config;
-    const struct trace_config trace = {.endpoint = config->tracing.otlp_endpoint,
-                                       .node_id = config->cluster.node_id,
-                                       .sample_rate = config->tracing.sample_rate_thousandths};
-    if (trace.endpoint == NULL)
-        return STATUS_OK;
-    enum status status = trace_new(&trace, &node->trace, err);
-    node->leader.trace = node->trace;
-    return status;
-}
-
-static enum status open_runner(struct node *node, struct error *err)
-{
-    const struct config *config = node->config;
-    struct runner_config runner = {
-        .loop = &node->loop,
-        .clock = node->clock,
-        .node_id = config->cluster.node_id,
-        .data_dir = config->cluster.data_dir,
-        .backend = node->plugins.backend,
-        .backend_options = config->storage.options,
-        .executors = node->plugins.executors,
-        .executor_options = node->plugins.executor_options,
-        .executor_count = node->plugins.executor_count,
-        .tags = (const char *const *)config->cluster.tags,
-        .tag_count = config->cluster.tag_count,
-        .max_concurrent = config->executors.max_concurrent,
-        .grace_ms = config->scheduler.grace_ms,
-        .lease_ms = config->executors.lease_timeout_ms,
-        .misfire_threshold_ms = config->scheduler.misfire_threshold_ms,
-        .replicated_output_bytes = config->output.replicated_bytes,
-        .captured_output_bytes = config->output.captured_bytes,
-        .output_retention_ms = config->output.retention_ms,
-        .keeps_newest_output = config->storage.executions_kept > 0,
-        .trace_sample_rate = node->trace != NULL ? config->tracing.sample_rate_thousandths : 0,
-        .keys = node->keys,
-        .public_url = config_public_url(config),
-    };
-    store_shrink_output(config, node->plugins.backend, node->clock, cluster_state(node->cluster));
-    crash_notes_open(config->cluster.data_dir);
-    enum status status = runner_new(&runner, &node->runner, err);
-    if (status == STATUS_OK)
-        runner_attach(node->runner, node->cluster);
-    return status;
-}
-
-static enum status open_agent_server(struct node *node, struct error *err)
-{
-    const struct config *config = node->config;
-    const struct agent_server_config agent_server = {
-        .loop = &node->loop,
-        .clock = node->clock,
-        .cluster = node->cluster,
-        .runner = node->runner,
-        .keys = node->keys,
-        .address = config->agents.address,
-        .socket = config->agents.socket,
-        .public_addresses = (const char *const *)config->agents.public_addresses,
-        .public_address_count = config->agents.public_address_count,
-        .raft_advertise = config->cluster_raft.advertise,
-        .max_connections = agents_at_most(config),
-        .grace_ms = config->scheduler.grace_ms,
-        .replicated_output_bytes = config->output.replicated_bytes,
-    };
-    if (agent_server.address != NULL && agent_server.max_connections < config->agents.max_connections)
-        LOG_WARN("fewer agents than agents.max_connections", LOG_U64("connections", agent_server.max_connections),
-                 LOG_HINT("raise the limit of open files (ulimit -n, or LimitNOFILE= of the service)"));
-    return agent_server_new(&agent_server, &node->agent_server, err);
-}
-
-static enum status read_output(void *arg, const struct output_range *range, struct buffer *out, uint64_t *ret_total,
-                               bool *ret_is_complete, struct error *err)
-{
-    if (range->offset == OUTPUT_MARKS_AT) {
-        enum status status = runner_output_marks(arg, &range->execution, range->attempt, out, err);
-        *ret_total = OUTPUT_MARKS_AT + out->size;
-        *ret_is_complete = true;
-        return status;
-    }
-    return runner_output(arg, &range->execution, range->attempt, range->offset, range->size_max, out, ret_total,
-                         ret_is_complete, err);
-}
-
-static enum status open_server(struct node *node, struct error *err)
-{
-    const struct config *config = node->config;
-    struct api_config api = {
-        .loop = &node->loop,
-        .clock = node->clock,
-        .config = config,
-        .registry = node->plugins.registry,
-        .cluster = node->cluster,
-        .scheduler = node->scheduler,
-        .runner = node->runner,
-        .agent_server = node->agent_server,
-        .trace = node->trace,
-        .keys = node->keys,
-        .started_ms = clock_read_wall_ms(node->clock),
-        .is_drill = node->restore.drill != DRILL_NONE,
-    };
-    enum status status = api_new(&api, &node->api, err);
-    if (status != STATUS_OK)
-        return status;
-    api_set_tokens(node->api, node->tokens);
-    node->tokens = NULL;
-    const uint32_t connections = connections_at_most(config);
-    struct http_server_config server = {
-        .loop = &node->loop,
-        .limits = {.header_timeout_ms = config->server.read_timeout_ms < 10000 ? config->server.read_timeout_ms : 10000,
-                   .body_timeout_ms = config->server.read_timeout_ms,
-                   .idle_timeout_ms = config->server.idle_timeout_ms,
-                   .write_timeout_ms = config->server.write_timeout_ms,
-                   .handshake_timeout_ms = HTTP_HANDSHAKE_MS,
-                   .max_connections = connections,
-                   .max_connections_per_ip = (connections + 1) / 2, /* one client must not use every connection */
-                   .max_body_bytes = (uint64_t)config->server.max_body_bytes,
-                   .max_bodies_total_bytes = (uint64_t)config->server.max_body_bytes * 64,
-                   .max_output_total_bytes = HTTP_OUTPUT_TOTAL_MAX},
-        .handler = api_handle,
-        .handler_arg = node->api,
-        .admit = config->auth.enabled ? api_admit : NULL,
-        .admit_arg = node->api,
-        .kept_part = api_kept_part,
-        .problem = api_problem,
-        .problem_arg = node->api,
-        .common_headers = api_common_headers,
-        .common_headers_arg = node->api,
-    };
-    status = http_server_new(&server, &node->server, err);
-    if (status == STATUS_OK)
-        status = load_http_tls(node, err);
-    if (status == STATUS_OK)
-        api_set_server(node->api, node->server);
-    return status;
-}
-
-/* Other nodes show it, so that a page of a node that is cut off can link to them. */
-static void publish_http(const struct node *node, int port)
-{
-    const struct config *config = node->config;
-    struct address address;
-    char text[ADDRESS_HOST_SIZE + 32];
-    bool has_host = address_split(config->server.http_address, &address) == NULL && address.kind != ADDRESS_NO_HOST &&
-                    strcmp(address.host, "0.0.0.0") != 0 && strcmp(address.host, "::") != 0;
-    (void)snprintf(text, sizeof text, address.kind == ADDRESS_IPV6 && has_host ? "%s://[%s]:%d" : "%s://%s:%d",
-                   config->server.tls_cert_file != NULL ? "https" : "http", has_host ? address.host : "", port);
-    if (strlen(text) <= NODE_ADDRESS_MAX)
-        cluster_publish_http(node->cluster, text);
-}
-
-static enum status listen_all(struct node *node, struct error *err)
-{
-    int port = 0;
-    const bool has_port = node->config->server.http_address[0] != '\0'; /* a drill may have none */
-    enum status status =
-        has_port ? http_server_listen(node->server, node->config->server.http_address, &port, err) : STATUS_OK;
-    if (status != STATUS_OK)
-        return error_wrap(err, "server.http.address");
-    publish_http(node, port);
-    if (node->config->server.unix_socket != NULL) {
-        status = http_server_listen_unix(node->server, node->config->server.unix_socket, err);
-        if (status != STATUS_OK)
-            return error_wrap(err, "server.http.unix_socket");
-    }
-    if (has_port)
-        LOG_INFO("listening", LOG_STRING("address", node->config->server.http_address), LOG_INT("port", port),
-                 LOG_STRING("protocol", node->config->server.tls_cert_file != NULL ? "https" : "http"));
-    return STATUS_OK;
-}
-
-/* The API loads its own index of the jobs meanwhile: with 1,000,000 jobs, each takes more than a second. */
-static enum status open_beside_scheduler(struct node *node, struct error *err)
-{
-    struct error not_loaded;
-    enum status status = open_backups(node, err);
-    if (status == STATUS_OK)
-        status = open_trace(node, err);
-    if (status == STATUS_OK)
-        status = open_runner(node, err);
-    if (status == STATUS_OK)
-        status = open_agent_server(node, err);
-    if (status == STATUS_OK)
-        status = open_server(node, err);
-    enum status loaded = scheduler_loading_wait(&node->scheduler_loading, &not_loaded);
-    if (status != STATUS_OK || loaded == STATUS_OK)
-        return status;
-    *err = not_loaded;
-    return loaded;
-}
-
 static enum status start(struct node *node, struct error *err)
 {
-    enum status status = open_cluster(node, err);
-    if (status == STATUS_OK)
-        status = open_scheduler(node, err);
-    if (status == STATUS_OK)
-        status = open_beside_scheduler(node, err);
+    static const struct parts_endings endings = {
+        .superseded = on_superseded, .second = on_second, .invited = on_invited};
+    enum status status = parts_open(node, &endings, err);
     starting_end(&node->starting);
     if (status == STATUS_OK)
-        status = agent_server_listen(node->agent_server, err);
-    if (status == STATUS_OK)
-        status = listen_all(node, err);
+        status = parts_listen(node, err);
     if (status == STATUS_OK)
         status = start_signals(node, err);
     if (status != STATUS_OK)
         return status;
-    node->leader.api = node->api;
-    cluster_attach(node->cluster, leader_ops(&node->leader), agent_server_runner_ops(node->agent_server));
-    cluster_attach_output(node->cluster, read_output, node->runner);
-    cluster_attach_passed(node->cluster, api_passed, node->api);
+    parts_attach(node);
     shutdown_handover_init(&node->handover, &node->loop, node->cluster);
     status = cluster_start(node->cluster, err);
     if (status == STATUS_OK && !service_start(&node->service, &node->loop, node->cluster, node->agent_server))
@@ -569,18 +219,10 @@ static enum status start(struct node *node, struct error *err)
     return status;
 }
 
-static enum status release(struct node *node, struct error *err)
+static enum status finish(struct node *node, struct error *err)
 {
     enum status status = STATUS_OK;
-    if (node->api != NULL)
-        api_free(node->api);
-    if (node->runner != NULL)
-        runner_free(node->runner);
-    backup_executor_free();
-    trace_free(node->trace);
-    cluster_free(node->cluster);
-    agent_server_free(node->agent_server);
-    scheduler_free(node->scheduler);
+    parts_free(node);
     if (node->end.why == DAEMON_BEGINS_ANEW)
         status = cluster_move_aside(&node->cluster_config, node->aside, err);
     config_free(node->reloaded);
@@ -639,7 +281,7 @@ enum status daemon_run(const struct config *config, const struct config_sources 
     turn_watch_start(&node.turn_watch, &node.loop);
     timer_run_loop(&node.loop);
     *ret_end = node.end;
-    status = release(&node, err);
+    status = finish(&node, err);
     LOG_INFO("stopped");
     return status;
 }

@@ -1,4 +1,4 @@
-/* One node: creates its parts and starts and stops them in order. */
+/* One node: checks its configuration, starts its parts (parts.h), handles signals, and stops in order. */
 #ifndef CHRONOS_NODE_DAEMON_DAEMON_H
 #define CHRONOS_NODE_DAEMON_DAEMON_H
 
