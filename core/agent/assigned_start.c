@@ -140,7 +140,7 @@ static enum status start(struct keeper *keeper, struct assigned *assigned, const
                            &assignment, assign->lease_boot_ms, &assigned->watch, err);
 }
 
-static void refuse(struct keeper *keeper, struct assigned *assigned, struct error *err)
+static void record_not_started(struct keeper *keeper, struct assigned *assigned, struct error *err)
 {
     assigned->record.outcome = err->code == STATUS_CANCELLED ? RUN_SKIPPED : RUN_FAILED;
     assigned->record.has_lease = false;
@@ -182,5 +182,5 @@ void assigned_assign(struct keeper *keeper, const struct protocol_assign *assign
         return;
     }
     LOG_WARN("run not started", LOG_STRING("job", assigned->record.job), LOG_STRING("run", run), LOG_ERROR_FIELD(&err));
-    refuse(keeper, assigned, &err);
+    record_not_started(keeper, assigned, &err);
 }

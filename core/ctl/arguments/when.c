@@ -210,7 +210,7 @@ static int64_t place_local(const struct written *written, int64_t now_s, enum wh
     return day * DAY_S + written->time_s;
 }
 
-static enum status refuse(const char *text, struct error *err)
+static enum status fail_not_a_time(const char *text, struct error *err)
 {
     return error_set(err, STATUS_INVALID,
                      "\"%.80s\" is not a time; write 18:00, \"yesterday 02:00\", \"2026-12-24 02:00\", 2h or "
@@ -242,7 +242,7 @@ enum status when_parse(const char *text, const struct zone *zone, int64_t now_ms
     int64_t now_s = now_ms / 1000, found_s[2], gap_end_s;
     size_t size = strlen(text);
     if (size >= sizeof lower)
-        return refuse(text, err);
+        return fail_not_a_time(text, err);
     for (size_t i = 0; i <= size; i++)
         lower[i] = (char)tolower((unsigned char)text[i]);
     when.has_seconds = time_parse(text, size, &when.at_ms, err) == STATUS_OK;
@@ -252,7 +252,7 @@ enum status when_parse(const char *text, const struct zone *zone, int64_t now_ms
     }
     int64_t offset_s = zone != NULL ? zone_offset(zone, now_s) : 0;
     if (!read_words(lower, floor_day(now_s + offset_s), &written))
-        return refuse(text, err);
+        return fail_not_a_time(text, err);
     when.has_seconds = written.has_seconds;
     if (written.has_offset) {
         when.at_ms = (place_local(&written, now_s + written.offset_s, side) - written.offset_s) * 1000;

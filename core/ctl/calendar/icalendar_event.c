@@ -24,7 +24,7 @@ struct reading {
     struct buffer exceptions; /* int64_t of day_key and instant_key, sorted */
 };
 
-static enum status refuse(struct reading *r, const struct ics_property *property, const char *problem)
+static enum status fail_at_property(struct reading *r, const struct ics_property *property, const char *problem)
 {
     r->import->line = property->line;
     return error_set(r->import->err, STATUS_MALFORMED, "%s %s", property->name, problem);
@@ -88,7 +88,7 @@ static enum status parse_time(struct reading *r, const struct ics_property *prop
 {
     if (ics_time_parse(text.data, text.size, ret))
         return STATUS_OK;
-    return refuse(r, property, "is not a day such as 20271225 or a time such as 20271225T090000Z");
+    return fail_at_property(r, property, "is not a day such as 20271225 or a time such as 20271225T090000Z");
 }
 
 static struct bytes value_of(const struct ics_property *property)
@@ -163,7 +163,8 @@ static enum status read_end(struct reading *r, const struct ics_property *proper
         r->length.days = ics_time_day(end.time) + (!end.time.is_utc && end.time.second > 0) - r->start.time.day;
     else
         r->length.seconds = instant_of(end) - instant_of(r->start);
-    return r->length.days >= 0 && r->length.seconds >= 0 ? STATUS_OK : refuse(r, property, "is before DTSTART");
+    return r->length.days >= 0 && r->length.seconds >= 0 ? STATUS_OK
+                                                         : fail_at_property(r, property, "is before DTSTART");
 }
 
 static int64_t seconds_of(struct ics_duration duration)
@@ -176,13 +177,13 @@ static enum status read_length(struct reading *r)
     const struct ics_property *end = find(r, "DTEND", NULL), *duration = find(r, "DURATION", NULL);
     struct ics_duration given = {0, 0};
     if (duration != NULL && !ics_duration_parse(duration->value, &given))
-        return refuse(r, duration, "is not a duration such as P1D or PT2H");
+        return fail_at_property(r, duration, "is not a duration such as P1D or PT2H");
     if (end == NULL)
         r->length = given;
     const enum status status = end != NULL ? read_end(r, end) : STATUS_OK;
     /* Thunderbird writes DURATION:PT0S beside DTEND. */
     if (status == STATUS_OK && seconds_of(given) != 0 && seconds_of(given) != seconds_of(r->length))
-        return refuse(r, duration, "and DTEND differ; delete one of them");
+        return fail_at_property(r, duration, "and DTEND differ; delete one of them");
     if (status != STATUS_OK || !r->is_all_day)
         return status;
     r->length.days += (r->length.seconds + ICS_DAY_SECONDS - 1) / ICS_DAY_SECONDS;
@@ -198,11 +199,11 @@ static enum status check_properties(struct reading *r)
     const struct ics_property *found;
     for (size_t i = 0; i < sizeof single / sizeof *single; i++)
         if ((found = find(r, single[i], NULL)) != NULL && (found = find(r, single[i], found)) != NULL)
-            return refuse(r, found, "occurs twice in one event");
+            return fail_at_property(r, found, "occurs twice in one event");
     if ((found = find(r, "EXRULE", NULL)) != NULL)
-        return refuse(r, found, "is not supported; list the days in EXDATE");
+        return fail_at_property(r, found, "is not supported; list the days in EXDATE");
     if (r->event->is_override && (found = find(r, "RRULE", NULL)) != NULL)
-        return refuse(r, found, "with RECURRENCE-ID is not supported; split the series into two events");
+        return fail_at_property(r, found, "with RECURRENCE-ID is not supported; split the series into two events");
     return STATUS_OK;
 }
 
@@ -282,9 +283,9 @@ static enum status each_value(struct reading *r, const struct ics_property *prop
 {
     enum status status = STATUS_OK;
     if (property->has_range)
-        return refuse(r, property, "with RANGE is not supported; split the series into two events");
+        return fail_at_property(r, property, "with RANGE is not supported; split the series into two events");
     if (strchr(property->value, '/') != NULL)
-        return refuse(r, property, "with periods is not supported; write an event for each");
+        return fail_at_property(r, property, "with periods is not supported; write an event for each");
     for (const char *at = property->value; *at != '\0' && status == STATUS_OK;) {
         const size_t size = strcspn(at, ",");
         struct moment moment;
@@ -310,7 +311,7 @@ static enum status read_exceptions(struct reading *r, const struct ics_event *ov
     enum status status = each_date(r, "EXDATE", add_exception);
     for (size_t i = 0; i < override_count && status == STATUS_OK; i++) {
         const struct ics_property *id = ics_find(&r->import->file, &overrides[i], "RECURRENCE-ID", NULL);
-        status = strchr(id->value, ',') != NULL ? refuse(r, id, "is a list; write an event for each day")
+        status = strchr(id->value, ',') != NULL ? fail_at_property(r, id, "is a list; write an event for each day")
                                                 : each_value(r, id, add_exception);
     }
     if (r->exceptions.size > 0)
@@ -378,7 +379,8 @@ static enum status read_until(struct reading *r, const struct ics_property *rule
     const struct bytes text = rule_part(rule->value, "UNTIL=");
     struct ics_time until = {.day = INT64_MAX, .is_date = true};
     if (text.data != NULL && !ics_time_parse(text.data, text.size, &until))
-        return refuse(r, rule, "has an UNTIL that is not a day such as 20271225 or a time such as 20271225T090000Z");
+        return fail_at_property(r, rule,
+                                "has an UNTIL that is not a day such as 20271225 or a time such as 20271225T090000Z");
     if (until.is_utc && !r->is_all_day) {
         const int64_t until_s = until.day * ICS_DAY_SECONDS + until.second;
         for (until.day++; instant_of(start_on(r, until.day)) > until_s;)
@@ -446,11 +448,11 @@ static enum status expand_rule(struct reading *r, const struct ics_property *pro
     struct buffer days;
     int64_t until_day = 0;
     if (has_times_of_day(property->value))
-        return refuse(r, property,
-                      "with hours, minutes or seconds is not supported; write an event for each time of day");
+        return fail_at_property(r, property,
+                                "with hours, minutes or seconds is not supported; write an event for each time of day");
     const char *problem = find_unsupported(property->value);
     if (problem != NULL)
-        return refuse(r, property, problem);
+        return fail_at_property(r, property, problem);
     const struct bytes scale = rule_part(property->value, "RSCALE=");
     if (scale.data != NULL && !part_is(scale, "GREGORIAN"))
         note(r, NOTE_OTHER_SCALE);

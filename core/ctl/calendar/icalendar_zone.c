@@ -16,7 +16,7 @@ struct change {
     int32_t from, to;
 };
 
-static enum status refuse(struct ics_import *import, uint32_t line, const char *problem)
+static enum status fail_at_line(struct ics_import *import, uint32_t line, const char *problem)
 {
     import->line = line;
     return error_set(import->err, STATUS_MALFORMED, "this part of a VTIMEZONE %s", problem);
@@ -50,7 +50,7 @@ static enum status add_rule(struct ics_import *import, const struct ics_property
     int month, day;
     if (strcasestr(property->value, "FREQ=YEARLY") == NULL || strcasestr(property->value, "COUNT=") != NULL ||
         (end != NULL && !ics_time_parse(end + strlen("UNTIL="), strcspn(end, ";") - strlen("UNTIL="), &until)))
-        return refuse(import, property->line, "needs FREQ=YEARLY, no COUNT, and a time if it has UNTIL");
+        return fail_at_line(import, property->line, "needs FREQ=YEARLY, no COUNT, and a time if it has UNTIL");
     civil_from_days(start.day, &year, &month, &day);
     const int64_t last_day = import->last_day + DAYS_AHEAD, until_day = until.day + until.is_utc; /* east of UTC */
     const struct ics_rule rule = {property->value, import->options->label, property->line,
@@ -76,12 +76,12 @@ static enum status add_observance(struct ics_import *import, const struct ics_ev
     if (property == NULL || !ics_time_parse(property->value, strlen(property->value), &start) ||
         !read_offset(ics_find(file, part, "TZOFFSETFROM", NULL), &change.from) ||
         !read_offset(ics_find(file, part, "TZOFFSETTO", NULL), &change.to))
-        return refuse(import, part->line, "needs a valid DTSTART, TZOFFSETFROM and TZOFFSETTO");
+        return fail_at_line(import, part->line, "needs a valid DTSTART, TZOFFSETFROM and TZOFFSETTO");
     add_change(changes, change, start);
     for (property = NULL; (property = ics_find(file, part, "RDATE", property)) != NULL;)
         for (const char *at = property->value; *at != '\0'; at += *at == ',') {
             if (!ics_time_parse(at, strcspn(at, ","), &time))
-                return refuse(import, property->line, "is not a time such as 20270328T020000");
+                return fail_at_line(import, property->line, "is not a time such as 20270328T020000");
             add_change(changes, change, time);
             at += strcspn(at, ",");
         }
@@ -166,7 +166,7 @@ static enum status read_zone(struct ics_import *import, const char *tzid, struct
             status = add_observance(import, &parts[i], &changes);
         }
     if (status == STATUS_OK && changes.failed != STATUS_OK)
-        status = refuse(import, import->line, "has too many changes");
+        status = fail_at_line(import, import->line, "has too many changes");
     if (status == STATUS_OK && changes.size > 0)
         status = make_zone((void *)changes.data, changes.size / sizeof(struct change), ret, import->err);
     if (status == STATUS_OK)

@@ -103,7 +103,7 @@ static enum status read_contexts(cJSON **ret_file, const cJSON **ret, struct err
 
 /* --- one context --- */
 
-static enum status refuse(const struct context *context, const char *key, const char *what, struct error *err)
+static enum status fail_at_key(const struct context *context, const char *key, const char *what, struct error *err)
 {
     return error_set(err, STATUS_INVALID, "config.yaml: context \"%s\": %s %s", context->name, key, what);
 }
@@ -115,7 +115,7 @@ static enum status take_path(const struct context *context, const cJSON *value, 
     char base[FILE_PATH_SIZE];
     const char *text = cJSON_IsString(value) ? value->valuestring : "", *home = getenv("HOME");
     if (*text == '\0')
-        return refuse(context, value->string, "must be the name of a file", err);
+        return fail_at_key(context, value->string, "must be the name of a file", err);
     if (strncmp(text, "~/", 2) == 0 && home != NULL)
         return path_join(out, FILE_PATH_SIZE, home, text + 2, err);
     if (context_path("", base, err) != STATUS_OK)
@@ -132,12 +132,12 @@ static enum status take_servers(struct context *context, const cJSON *value, str
     const cJSON *item = cJSON_IsArray(value) ? value->child : value;
     for (; item != NULL; item = cJSON_IsArray(value) ? item->next : NULL) {
         if (!cJSON_IsString(item) || size + strlen(item->valuestring) + 2 > sizeof context->servers)
-            return refuse(context, "server", "must be the URL of a server, or a list of them", err);
+            return fail_at_key(context, "server", "must be the URL of a server, or a list of them", err);
         size += (size_t)snprintf(context->servers + size, sizeof context->servers - size, "%s%s", size > 0 ? "," : "",
                                  item->valuestring);
     }
     if (size == 0)
-        return refuse(context, "server", "is missing: the URL of a server, or a list of them", err);
+        return fail_at_key(context, "server", "is missing: the URL of a server, or a list of them", err);
     return servers_parse(context->servers, servers, &count, err) == STATUS_OK
                ? STATUS_OK
                : error_wrap(err, "config.yaml: context \"%s\"", context->name);
@@ -172,7 +172,7 @@ static enum status read_context(const cJSON *json, struct context *ret, struct e
                          CONTEXT_NAME_SIZE - 1);
     (void)snprintf(ret->name, sizeof ret->name, "%s", json->string);
     if (!cJSON_IsObject(json) || json_get(json, "server") == NULL)
-        return refuse(ret, "server", "is missing: the URL of a server, or a list of them", err);
+        return fail_at_key(ret, "server", "is missing: the URL of a server, or a list of them", err);
     cJSON_ArrayForEach(member, json)
         if (status == STATUS_OK)
             status = take_member(ret, member, err);

@@ -304,7 +304,7 @@ static int run_cluster_remove(struct invocation *invocation)
 
 /* --- snapshots: uses the path that servers of version 0.1 know too --- */
 
-static int refuse(const struct error *err)
+static int complain_refused(const struct error *err)
 {
     complain(NULL, "%s", err->message);
     return EXIT_CODE_REFUSED;
@@ -339,7 +339,7 @@ static int download(struct invocation *invocation, const cJSON *snapshot, struct
         complain(NULL, "received %" PRIu64 " of %" PRId64 " bytes: the file was not kept", saved, size);
         return EXIT_CODE_REFUSED;
     }
-    return file_draft_publish(draft, SNAPSHOT_MODE, &err) == STATUS_OK ? EXIT_CODE_OK : refuse(&err);
+    return file_draft_publish(draft, SNAPSHOT_MODE, &err) == STATUS_OK ? EXIT_CODE_OK : complain_refused(&err);
 }
 
 /* Shows where the snapshot is: on the node, or in the local file `path`. */

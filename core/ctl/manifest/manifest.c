@@ -21,7 +21,7 @@
 #include "lib/base/scalar.h"
 #include "lib/yaml/read.h"
 
-enum { READ_SIZE = 64 * 1024, ARENA_VALUES_MIN = 100000 };
+enum { ARENA_VALUES_MIN = 100000 };
 
 /* Writes "file:line", or "file" if the line is unknown. */
 static void place_of(const char *file, const cJSON *value, char *out, size_t out_size)
@@ -259,7 +259,7 @@ static enum status add_file(struct manifest *manifest, const char *file, struct 
     if (!is_input && stat(file, &facts) == 0 && S_ISDIR(facts.st_mode))
         return error_set(err, STATUS_INVALID, "%s is a folder; name its files: -f %s/*.yaml", file, file);
     manifest->input = is_input ? file : manifest->input;
-    buffer_init(&text, YAML_FILE_SIZE_MAX + READ_SIZE);
+    buffer_init(&text, YAML_FILE_SIZE_MAX);
     enum status status = is_input ? read_input(&text, err) : file_read(file, &text, err);
     if (status == STATUS_TOO_LARGE)
         (void)error_set(err, status, "%s: larger than %d MiB", is_input ? "standard input" : file,

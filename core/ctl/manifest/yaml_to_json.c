@@ -80,7 +80,7 @@ struct refusal {
     struct error *err;
 };
 
-static void refuse(void *arg, const struct yaml_fault *fault)
+static void report_fault(void *arg, const struct yaml_fault *fault)
 {
     const struct refusal *refusal = arg;
     struct buffer sentence;
@@ -101,7 +101,7 @@ static void refuse(void *arg, const struct yaml_fault *fault)
 enum status yaml_to_json(const char *text, size_t size, const char *label, cJSON **ret, struct error *err)
 {
     struct refusal refusal = {.label = label, .err = err};
-    struct tree *documents = yaml_read(text, size, YAML_JOBS, refuse, &refusal);
+    struct tree *documents = yaml_read(text, size, YAML_JOBS, report_fault, &refusal);
     if (documents == NULL)
         return err->code;
     cJSON *json = json_of(documents);

@@ -229,7 +229,8 @@ static const char *document_end(const char *text)
     return *line == '\n' ? line + 1 : line;
 }
 
-static void refuse(struct migration *migration, const struct nodes *nodes, unsigned line, const char *text, size_t size)
+static void leave_out_document(struct migration *migration, const struct nodes *nodes, unsigned line, const char *text,
+                               size_t size)
 {
     const char *template = memmem(text, size, "{{", 2), *star = memmem(text, size, "schedule: *", 11);
     unsigned at = line + nodes->problem_line;
@@ -297,7 +298,7 @@ static cJSON *read_document(struct migration *migration, const char *text, size_
     struct reader reader = {.migration = migration, .first_line = line};
     const struct nodes nodes = parse_document(migration, text, size);
     if (nodes.problem != NULL)
-        refuse(migration, &nodes, line, text, size);
+        leave_out_document(migration, &nodes, line, text, size);
     cJSON *value = nodes.root != NULL ? value_of(&reader, nodes.root) : NULL;
     nodes_free(nodes.root);
     if (!is_over(&reader))

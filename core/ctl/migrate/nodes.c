@@ -30,7 +30,7 @@ void nodes_free(struct node *root)
     }
 }
 
-static bool refuse(struct parsing *parsing, const char *problem, bool is_limit, yaml_mark_t mark)
+static bool record_problem(struct parsing *parsing, const char *problem, bool is_limit, yaml_mark_t mark)
 {
     parsing->result.problem = problem != NULL ? problem : "out of memory";
     parsing->result.is_limit = is_limit;
@@ -44,8 +44,8 @@ static bool next_event(struct parsing *parsing, yaml_event_t *ret)
     if (yaml_parser_parse(&parsing->parser, ret))
         return true;
     return parsing->input.refusal != NULL
-               ? refuse(parsing, parsing->input.refusal, true, parsing->parser.mark)
-               : refuse(parsing, parsing->parser.problem, false, parsing->parser.problem_mark);
+               ? record_problem(parsing, parsing->input.refusal, true, parsing->parser.mark)
+               : record_problem(parsing, parsing->parser.problem, false, parsing->parser.problem_mark);
 }
 
 /* --- anchors --- */
@@ -61,14 +61,14 @@ static bool add_anchor(struct parsing *parsing, const yaml_char_t *name, struct 
     const size_t size = strlen((const char *)name);
     struct anchor *anchor = malloc(sizeof *anchor + size);
     if (anchor == NULL)
-        return refuse(parsing, NULL, false, mark);
+        return record_problem(parsing, NULL, false, mark);
     if (parsing->newest == NULL)
         map_init(&parsing->anchors);
     *anchor = (struct anchor){.next = parsing->newest, .node = node};
     memcpy(anchor->name, name, size);
     parsing->newest = anchor;
     return map_put(&parsing->anchors, anchor->name, size, anchor, NULL) == STATUS_OK ||
-           refuse(parsing, NULL, false, mark);
+           record_problem(parsing, NULL, false, mark);
 }
 
 /* --- nodes --- */
@@ -121,14 +121,14 @@ static bool make_node(struct parsing *parsing, const yaml_event_t *event, struct
         return false;
     struct node *node = *ret = malloc(sizeof *node + size);
     if (node == NULL)
-        return refuse(parsing, NULL, false, event->start_mark);
+        return record_problem(parsing, NULL, false, event->start_mark);
     *node = (struct node){.kind = head.kind, .line = (uint32_t)event->start_mark.line};
     memcpy(node->text, head.text, size);
     if (head.kind != NODE_ALIAS)
         return head.anchor == NULL || add_anchor(parsing, head.anchor, node, event->start_mark);
     const struct anchor *anchor = find_anchor(parsing, event->data.alias.anchor);
     node->first = anchor != NULL ? anchor->node : NULL;
-    return anchor != NULL || refuse(parsing, "found undefined alias", false, event->start_mark);
+    return anchor != NULL || record_problem(parsing, "found undefined alias", false, event->start_mark);
 }
 
 /* Reads nodes to the end of their list, object or document. */
@@ -146,7 +146,7 @@ static bool read_children(struct parsing *parsing, struct node **end, unsigned d
         if (!is_made)
             return !is_node;
         if (opens && depth == YAML_INPUT_DEPTH_MAX)
-            return refuse(parsing, YAML_INPUT_TOO_DEEP, true, mark);
+            return record_problem(parsing, YAML_INPUT_TOO_DEEP, true, mark);
         if (opens && !read_children(parsing, &(*end)->first, depth + 1))
             return false;
         end = &(*end)->next;
@@ -163,7 +163,7 @@ static bool read_end(struct parsing *parsing)
     const bool is_end = event.type == YAML_STREAM_END_EVENT || event.type == YAML_NO_EVENT;
     const yaml_mark_t mark = event.start_mark;
     yaml_event_delete(&event);
-    return is_end || refuse(parsing, "found a second document", false, mark);
+    return is_end || record_problem(parsing, "found a second document", false, mark);
 }
 
 struct nodes nodes_parse(struct migration *migration, struct bytes text)

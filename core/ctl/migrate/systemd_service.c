@@ -30,7 +30,7 @@ static const char *expanded(struct service *s, const char *text)
     return s->value.size > 0 ? s->value.data : "";
 }
 
-static void refuse(struct service *s, const char *key)
+static void disable_for_key(struct service *s, const char *key)
 {
     buffer_appendf(s->remarks, MIGRATE_DISABLED "%s=%.80s is left out", strchr(key, '.') + 1, unit_value(s->unit, key));
 }
@@ -39,7 +39,7 @@ static void add_name(struct service *s, const char *member, const char *key, con
 {
     const char *given = unit_value(s->unit, key), *name = given != NULL ? expanded(s, given) : missing;
     if (given != NULL && (*name == '\0' || strlen(name) > USER_MAX))
-        refuse(s, key);
+        disable_for_key(s, key);
     else if (name != NULL)
         (void)cJSON_AddItemToObject(s->job, member, shell_literal(name));
 }
@@ -87,7 +87,7 @@ static void add_numbers(struct service *s)
     if (nice != NULL && read_number(nice, 10, -20, 19, &number))
         (void)cJSON_AddNumberToObject(s->job, "nice", (double)number);
     if (!read_number(mask != NULL ? mask : "022", 8, 0, 0777, &number))
-        return refuse(s, "Service.UMask");
+        return disable_for_key(s, "Service.UMask");
     (void)snprintf(text, sizeof text, "%03o", (unsigned)number & 0777);
     (void)cJSON_AddStringToObject(s->job, "umask", text);
 }
@@ -105,7 +105,7 @@ static void add_exit_codes(struct service *s, unsigned commands)
             if ((is_same = read_number(at, 10, 0, EXIT_CODE_MAX, &code)))
                 is_success[code] = true;
     if (!is_same)
-        return refuse(s, key);
+        return disable_for_key(s, key);
     cJSON *codes = cJSON_AddArrayToObject(s->job, "success_exit_codes");
     for (int i = 0; i <= EXIT_CODE_MAX; i++)
         if (is_success[i])
@@ -127,7 +127,7 @@ static void add_timeout(struct service *s)
     (void)cJSON_AddStringToObject(s->job, "timeout", text);
     if (type != NULL && !is_oneshot && strcmp(type, "simple") != 0 && strcmp(type, "exec") != 0 &&
         strcmp(type, "idle") != 0)
-        refuse(s, "Service.Type");
+        disable_for_key(s, "Service.Type");
 }
 
 void systemd_add_service(const struct unit *service, const char *user, cJSON *job, struct buffer *remarks)

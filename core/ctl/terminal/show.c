@@ -117,7 +117,7 @@ void show_json(const cJSON *value, struct buffer *out)
     buffer_append_char(out, '\n');
 }
 
-/* --- members --- */
+/* --- states --- */
 
 enum cell_style show_status_style(const char *status)
 {

@@ -65,8 +65,8 @@ struct dispatcher {
 
 /* --- calls --- */
 
-static void refuse(struct dispatcher *dispatcher, struct attempt *attempt, enum chronos_retry retry,
-                   const char *message)
+static void fail_start(struct dispatcher *dispatcher, struct attempt *attempt, enum chronos_retry retry,
+                       const char *message)
 {
     if (attempts_call_failed(dispatcher->config.attempts, attempt, retry, message))
         LOG_WARN("plugin misbehaviour", LOG_STRING("executor", dispatcher->config.component->id),
@@ -170,7 +170,7 @@ static void call_start(struct dispatcher *dispatcher, struct attempt *attempt)
     struct run_message message;
     struct error err;
     if (check_detaching(dispatcher, attempt, &err) != STATUS_OK) {
-        refuse(dispatcher, attempt, CHRONOS_RETRY_NO, err.message);
+        fail_start(dispatcher, attempt, CHRONOS_RETRY_NO, err.message);
         return;
     }
     enum status status = run_message_init(&message, attempt, dispatcher->config.public_url, &err);
@@ -186,8 +186,8 @@ static void call_start(struct dispatcher *dispatcher, struct attempt *attempt)
     }
     if (status != STATUS_OK) {
         run_message_deinit(&message);
-        refuse(dispatcher, attempt, status == STATUS_INVALID ? CHRONOS_RETRY_NO : CHRONOS_RETRY_BY_OUTCOME,
-               err.message);
+        fail_start(dispatcher, attempt, status == STATUS_INVALID ? CHRONOS_RETRY_NO : CHRONOS_RETRY_BY_OUTCOME,
+                   err.message);
         return;
     }
     struct run_environment env;
@@ -204,8 +204,8 @@ static void call_start(struct dispatcher *dispatcher, struct attempt *attempt)
         attempts_call_given_back(attempts, attempt); /* as above */
     } else {
         (void)plugin_status(code, &from, &err); /* any failure; only the message is needed */
-        refuse(dispatcher, attempt, from.flags & CHRONOS_ERROR_RETRYABLE ? CHRONOS_RETRY_YES : CHRONOS_RETRY_NO,
-               err.message);
+        fail_start(dispatcher, attempt, from.flags & CHRONOS_ERROR_RETRYABLE ? CHRONOS_RETRY_YES : CHRONOS_RETRY_NO,
+                   err.message);
     }
     plugin_params_deinit(&params);
     run_message_deinit(&message);

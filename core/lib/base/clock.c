@@ -186,7 +186,7 @@ static int64_t scan_time(struct scan *s)
     return unix_seconds * MS_PER_SECOND + ms;
 }
 
-static enum status refuse(struct error *err, const char *text, size_t size, const char *what)
+static enum status fail_with_quote(struct error *err, const char *text, size_t size, const char *what)
 {
     size_t kept = utf8_cut(text, size, QUOTED_MAX);
     return error_set(err, STATUS_INVALID, "\"%.*s%s\" is not %s", (int)kept, kept > 0 ? text : "",
@@ -198,7 +198,7 @@ enum status time_parse(const char *text, size_t size, int64_t *ret_unix_ms, stru
     struct scan s = {.at = text, .end = text + size};
     int64_t ms = scan_time(&s);
     if (s.failed || s.at != s.end || ms < first_ms() || ms > last_ms())
-        return refuse(err, text, size, "a time such as \"2027-01-31T08:00:00Z\"");
+        return fail_with_quote(err, text, size, "a time such as \"2027-01-31T08:00:00Z\"");
     *ret_unix_ms = ms;
     return STATUS_OK;
 }
@@ -253,7 +253,7 @@ enum status duration_parse(const char *text, size_t size, int64_t *ret_ms, struc
         int unit = scan_unit(&s, duration_units, DURATION_UNIT_COUNT);
         if (s.failed || unit <= previous || __builtin_mul_overflow(number, duration_units[unit].factor, &part) ||
             __builtin_add_overflow(total, part, &total))
-            return refuse(err, text, size, what);
+            return fail_with_quote(err, text, size, what);
         previous = unit;
     } while (s.at < s.end);
     *ret_ms = total;
@@ -312,7 +312,7 @@ static enum status refuse_size(struct error *err, const char *text, size_t size)
     bool is_short = letter != NULL && digits > 0 && digits <= SIZE_DIGITS_SHOWN &&
                     (size == digits + 1 || (size == digits + 2 && unit[1] == 'i'));
     if (!is_short)
-        return refuse(err, text, size, "a size such as \"64KiB\", \"256MiB\" or \"4GiB\"");
+        return fail_with_quote(err, text, size, "a size such as \"64KiB\", \"256MiB\" or \"4GiB\"");
     return error_set(err, STATUS_INVALID, "\"%.*s\" has no complete unit; write \"%.*s%ciB\"", (int)size, text,
                      (int)digits, text, *unit & ~0x20);
 }

@@ -32,7 +32,7 @@ struct scanner {
     enum status code; /* MALFORMED or TOO_LARGE */
 };
 
-static bool refuse(struct scanner *s, const char *at, const char *problem)
+static bool record_malformed(struct scanner *s, const char *at, const char *problem)
 {
     s->bad_at = at;
     s->problem = problem;
@@ -42,7 +42,7 @@ static bool refuse(struct scanner *s, const char *at, const char *problem)
 
 static bool refuse_size(struct scanner *s, const char *at, const char *problem)
 {
-    (void)refuse(s, at, problem);
+    (void)record_malformed(s, at, problem);
     s->code = STATUS_TOO_LARGE;
     return false;
 }
@@ -82,11 +82,11 @@ static bool scan_unicode_escape(struct scanner *s)
     const char *begin = s->at - 2;
     int unit = hex_quad(s);
     if (unit < 0)
-        return refuse(s, begin, "\"\\u\" must be followed by four hexadecimal digits");
+        return record_malformed(s, begin, "\"\\u\" must be followed by four hexadecimal digits");
     if (unit == 0)
-        return refuse(s, begin, "a string must not hold NUL");
+        return record_malformed(s, begin, "a string must not hold NUL");
     if (unit >= 0xDC00 && unit <= 0xDFFF)
-        return refuse(s, begin, "a low surrogate without a high one before it");
+        return record_malformed(s, begin, "a low surrogate without a high one before it");
     if (unit < 0xD800 || unit > 0xDBFF)
         return true;
     int low = -1;
@@ -95,7 +95,7 @@ static bool scan_unicode_escape(struct scanner *s)
         low = hex_quad(s);
     }
     if (low < 0xDC00 || low > 0xDFFF)
-        return refuse(s, begin, "a high surrogate without a low one after it");
+        return record_malformed(s, begin, "a high surrogate without a low one after it");
     return true;
 }
 
@@ -106,11 +106,11 @@ static bool scan_string(struct scanner *s)
         s->at += plain_text_size(s->at, (size_t)(s->end - s->at));
         int c = peek(s);
         if (c < 0)
-            return refuse(s, begin, "a string without its closing '\"'");
+            return record_malformed(s, begin, "a string without its closing '\"'");
         if (c == 0)
-            return refuse(s, s->at, "a string must not hold NUL");
+            return record_malformed(s, s->at, "a string must not hold NUL");
         if (c < 0x20)
-            return refuse(s, s->at, "a control character in a string must be escaped");
+            return record_malformed(s, s->at, "a control character in a string must be escaped");
         s->at++;
         if (c == '"')
             return true;
@@ -118,7 +118,7 @@ static bool scan_string(struct scanner *s)
             continue;
         int escape = peek(s);
         if (escape <= 0 || !strchr("\"\\/bfnrtu", escape))
-            return refuse(s, s->at - 1, "\"\\\" must be followed by one of \" \\ / b f n r t u");
+            return record_malformed(s, s->at - 1, "\"\\\" must be followed by one of \" \\ / b f n r t u");
         s->at++;
         if (escape == 'u' && !scan_unicode_escape(s))
             return false;
@@ -128,7 +128,7 @@ static bool scan_string(struct scanner *s)
 static bool scan_digits(struct scanner *s)
 {
     if (!is_digit(peek(s)))
-        return refuse(s, s->at, "expected a digit");
+        return record_malformed(s, s->at, "expected a digit");
     while (is_digit(peek(s)))
         s->at++;
     return true;
@@ -156,7 +156,7 @@ static bool scan_number(struct scanner *s)
     if (!scan_digits(s))
         return false;
     if (zero && s->at - begin > 1 + (*begin == '-'))
-        return refuse(s, begin, "a number must not begin with 0");
+        return record_malformed(s, begin, "a number must not begin with 0");
     if (peek(s) == '.') {
         s->at++;
         if (!scan_digits(s))
@@ -170,9 +170,9 @@ static bool scan_number(struct scanner *s)
             return false;
     }
     if (s->at - begin > NUMBER_TEXT_MAX)
-        return refuse(s, begin, "a number must have at most 63 characters");
+        return record_malformed(s, begin, "a number must have at most 63 characters");
     if (!is_finite_number(begin, (size_t)(s->at - begin)))
-        return refuse(s, begin, "the number is too large");
+        return record_malformed(s, begin, "the number is too large");
     s->keeps_numbers |= !scalar_number_is_plain(begin, (size_t)(s->at - begin));
     return true;
 }
@@ -181,7 +181,7 @@ static bool scan_word(struct scanner *s, const char *word)
 {
     size_t size = strlen(word);
     if ((size_t)(s->end - s->at) < size || memcmp(s->at, word, size) != 0)
-        return refuse(s, s->at, "expected a value");
+        return record_malformed(s, s->at, "expected a value");
     s->at += size;
     return true;
 }
@@ -192,7 +192,7 @@ static bool scan_key(struct scanner *s)
 {
     skip_space(s);
     if (peek(s) != '"')
-        return refuse(s, s->at, "expected a key in double quotes");
+        return record_malformed(s, s->at, "expected a key in double quotes");
     if (s->keys_left > 0 && --s->keys_left == 0) {
         s->found = s->at;
         return false;
@@ -201,7 +201,7 @@ static bool scan_key(struct scanner *s)
         return false;
     skip_space(s);
     if (peek(s) != ':')
-        return refuse(s, s->at, "expected \":\" after a key");
+        return record_malformed(s, s->at, "expected \":\" after a key");
     s->at++;
     return true;
 }
@@ -210,7 +210,7 @@ static bool scan_key(struct scanner *s)
 static bool scan_members(struct scanner *s, int depth, bool object)
 {
     if (depth > JSON_DEPTH_MAX)
-        return refuse(s, s->at, "nested too deeply");
+        return record_malformed(s, s->at, "nested too deeply");
     const char *begin = s->at;
     int close = object ? '}' : ']';
     uint32_t members = 0;
@@ -230,14 +230,14 @@ static bool scan_members(struct scanner *s, int depth, bool object)
         skip_space(s);
         int c = peek(s);
         if (c != ',' && c != close)
-            return refuse(s, s->at,
-                          object ? "expected \",\" or \"}\" after a value" : "expected \",\" or \"]\" after a value");
+            return record_malformed(
+                s, s->at, object ? "expected \",\" or \"}\" after a value" : "expected \",\" or \"]\" after a value");
         const char *comma = s->at++;
         if (c == close)
             return true;
         skip_space(s);
         if (peek(s) == close)
-            return refuse(s, comma, "JSON allows no comma after the last value; remove it");
+            return record_malformed(s, comma, "JSON allows no comma after the last value; remove it");
     }
 }
 
@@ -263,7 +263,7 @@ static bool scan_value(struct scanner *s, int depth)
     default:
         if (c == '-' || is_digit(c))
             return scan_number(s);
-        return refuse(s, s->at, "expected a value");
+        return record_malformed(s, s->at, "expected a value");
     }
 }
 
@@ -271,12 +271,12 @@ static bool scan_document(struct scanner *s)
 {
     size_t bad = 0;
     if (!utf8_valid(s->begin, (size_t)(s->end - s->begin), &bad))
-        return refuse(s, s->begin + bad, "not valid UTF-8");
+        return record_malformed(s, s->begin + bad, "not valid UTF-8");
     if (!scan_value(s, 0))
         return false;
     skip_space(s);
     if (s->at < s->end)
-        return refuse(s, s->at, "unexpected text after the value");
+        return record_malformed(s, s->at, "unexpected text after the value");
     return true;
 }
 

@@ -12,7 +12,7 @@
 
 /* --- files --- */
 
-static enum status refuse(struct cron_file *file, enum cron_note_kind note, const char *path, struct error *err)
+static enum status fail_with_note(struct cron_file *file, enum cron_note_kind note, const char *path, struct error *err)
 {
     file->note = note;
     if (note != CRON_NOTE_UNREADABLE)
@@ -24,19 +24,20 @@ static enum status refuse(struct cron_file *file, enum cron_note_kind note, cons
 static enum status check_kind(struct cron_file *file, const char *path, struct error *err)
 {
     if (!S_ISREG(file->status.st_mode))
-        return refuse(file, S_ISLNK(file->status.st_mode) ? CRON_NOTE_LINK : CRON_NOTE_SPECIAL, path, err);
-    return file->status.st_size > CRON_FILE_SIZE_MAX ? refuse(file, CRON_NOTE_HUGE, path, err) : STATUS_OK;
+        return fail_with_note(file, S_ISLNK(file->status.st_mode) ? CRON_NOTE_LINK : CRON_NOTE_SPECIAL, path, err);
+    return file->status.st_size > CRON_FILE_SIZE_MAX ? fail_with_note(file, CRON_NOTE_HUGE, path, err) : STATUS_OK;
 }
 
 static enum status read_open(int fd, struct cron_file *file, const char *path, struct error *err)
 {
     if (fstat(fd, &file->status) != 0)
-        return refuse(file, CRON_NOTE_UNREADABLE, path, err);
+        return fail_with_note(file, CRON_NOTE_UNREADABLE, path, err);
     if (check_kind(file, path, err) != STATUS_OK)
         return err->code;
     buffer_expect(&file->text, (size_t)file->status.st_size);
     if (fd_read_to_end(fd, &file->text) != STATUS_OK)
-        return refuse(file, file->text.failed == STATUS_TOO_LARGE ? CRON_NOTE_HUGE : CRON_NOTE_UNREADABLE, path, err);
+        return fail_with_note(file, file->text.failed == STATUS_TOO_LARGE ? CRON_NOTE_HUGE : CRON_NOTE_UNREADABLE, path,
+                              err);
     return STATUS_OK;
 }
 
@@ -47,12 +48,12 @@ enum status cron_file_read(const char *root, const char *path, struct cron_file 
     buffer_init(&ret->text, CRON_FILE_SIZE_MAX);
     errno = ENAMETOOLONG;
     if (!cron_rooted(root, path, full) || lstat(full, &ret->status) != 0)
-        return refuse(ret, CRON_NOTE_UNREADABLE, path, err);
+        return fail_with_note(ret, CRON_NOTE_UNREADABLE, path, err);
     if (check_kind(ret, path, err) != STATUS_OK)
         return err->code;
     const int fd = open(full, O_RDONLY | O_NOFOLLOW | O_NONBLOCK | O_NOCTTY | O_CLOEXEC);
     if (fd < 0)
-        return refuse(ret, CRON_NOTE_UNREADABLE, path, err);
+        return fail_with_note(ret, CRON_NOTE_UNREADABLE, path, err);
     const enum status status = read_open(fd, ret, path, err);
     close(fd);
     return status;

@@ -11,7 +11,7 @@ void chunk_decoder_init(struct chunk_decoder *decoder)
     *decoder = (struct chunk_decoder){.state = CHUNK_SIZE};
 }
 
-static bool refuse(struct request_reject *ret, enum status code, int http_status, const char *detail)
+static bool reject_body(struct request_reject *ret, enum status code, int http_status, const char *detail)
 {
     *ret = (struct request_reject){code, http_status, detail};
     return false;
@@ -19,7 +19,7 @@ static bool refuse(struct request_reject *ret, enum status code, int http_status
 
 static bool malformed(struct request_reject *ret, const char *detail)
 {
-    return refuse(ret, STATUS_MALFORMED, 400, detail);
+    return reject_body(ret, STATUS_MALFORMED, 400, detail);
 }
 
 static bool size_byte(struct chunk_decoder *d, char c, struct request_reject *ret_reject)
@@ -30,7 +30,7 @@ static bool size_byte(struct chunk_decoder *d, char c, struct request_reject *re
             return malformed(ret_reject, "a chunk size has too many digits");
         d->remaining = d->remaining * 16 + (uint64_t)value;
         if (d->remaining > HTTP_CHUNK_SIZE_MAX)
-            return refuse(ret_reject, STATUS_TOO_LARGE, 413, "a chunk is larger than 256 MiB");
+            return reject_body(ret_reject, STATUS_TOO_LARGE, 413, "a chunk is larger than 256 MiB");
         return true;
     }
     if (d->digit_count == 0 || (c != ';' && c != '\r'))
@@ -80,7 +80,7 @@ static bool fixed_byte(struct chunk_decoder *d, char c, char expected, enum chun
 static bool framing_byte(struct chunk_decoder *d, char c, struct request_reject *ret_reject)
 {
     if (d->state >= CHUNK_TRAILER && ++d->trailer_size > HTTP_TRAILER_MAX)
-        return refuse(ret_reject, STATUS_HEADERS_TOO_LARGE, 431, "the trailers are larger than 4 KiB");
+        return reject_body(ret_reject, STATUS_HEADERS_TOO_LARGE, 431, "the trailers are larger than 4 KiB");
     switch (d->state) {
     case CHUNK_SIZE:
         return size_byte(d, c, ret_reject);
@@ -108,7 +108,7 @@ static bool take_data(struct chunk_decoder *d, const char *at, size_t size, stru
     size_t taken = d->remaining < size ? (size_t)d->remaining : size;
     buffer_append(body, at, taken);
     if (body->failed != STATUS_OK)
-        return refuse(ret_reject, STATUS_OVERLOADED, 503, "out of memory for the body");
+        return reject_body(ret_reject, STATUS_OVERLOADED, 503, "out of memory for the body");
     d->remaining -= taken;
     if (d->remaining == 0)
         d->state = CHUNK_DATA_CR;
@@ -137,7 +137,7 @@ static bool step(struct chunk_decoder *d, const char *at, size_t size, uint64_t 
         d->state == CHUNK_DATA ? take_data(d, at, size, body, ret_taken, ret_reject) : framing_byte(d, *at, ret_reject);
     /* Refuses a chunk that cannot fit as soon as its size is known. */
     if (is_good && d->remaining > limit - body->size)
-        return refuse(ret_reject, STATUS_TOO_LARGE, 413, "the body is larger than this server accepts");
+        return reject_body(ret_reject, STATUS_TOO_LARGE, 413, "the body is larger than this server accepts");
     return is_good;
 }
 

@@ -20,7 +20,7 @@ static bool has_mask(const char *text)
     return strstr(text, PLUGIN_SECRET_MASK) != NULL;
 }
 
-static enum status refuse(struct unmasking *u)
+static enum status fail_nothing_stored(struct unmasking *u)
 {
     return error_set_field(u->err, STATUS_INVALID, u->at.text,
                            "\"" PLUGIN_SECRET_MASK "\" keeps a stored value, but none is stored here; write the value");
@@ -68,9 +68,9 @@ static enum status restore_text(struct unmasking *u, cJSON *value, const cJSON *
     if (!has_mask(text))
         return STATUS_OK;
     if (strcmp(text, PLUGIN_SECRET_MASK) == 0)
-        return before != NULL ? replace(u, value, before) : refuse(u);
+        return before != NULL ? replace(u, value, before) : fail_nothing_stored(u);
     if (rule == MASK_NAMED) /* such as "Bearer ********" */
-        return refuse(u);
+        return fail_nothing_stored(u);
     if (!mask_rule_is_partial(rule)) /* the stars belong to a new value */
         return STATUS_OK;
     if (before != NULL &&

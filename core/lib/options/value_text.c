@@ -76,7 +76,7 @@ static enum status add_secret(struct writer *w, const struct secret_piece *piece
     return status;
 }
 
-static enum status refuse(const struct writer *w, const struct value_reference *reference, const char *why)
+static enum status fail_at_reference(const struct writer *w, const struct value_reference *reference, const char *why)
 {
     return error_set(w->err, STATUS_INVALID, "the %s %.*s %s", reference->job.size > 0 ? "output" : "parameter",
                      (int)reference->name.size, (const char *)reference->name.data, why);
@@ -96,11 +96,11 @@ static enum status add_value(struct writer *w, const struct value_reference *ref
     bool is_json = false;
     const char *value = resolver->find_value(resolver->arg, reference, &is_json);
     if (value == NULL)
-        return refuse(w, reference, "has no value in this run");
+        return fail_at_reference(w, reference, "has no value in this run");
     if (w->out->failed != STATUS_OK)
         return STATUS_OK; /* the caller checks `out` */
     if (!is_place_for_value(w))
-        return refuse(w, reference, "cannot stand in this place");
+        return fail_at_reference(w, reference, "cannot stand in this place");
     const size_t at = w->out->size;
     const bool stands_alone = w->escape == VALUE_IN_JSON && !w->is_in_string;
     const bool is_itself = stands_alone && (reference->job.size > 0 ? is_one_json_value(value) : is_json);

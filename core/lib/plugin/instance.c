@@ -297,7 +297,7 @@ struct refusals {
     void *arg;
 };
 
-static void refuse(void *arg, const char *option, const char *sentence)
+static void report_option_problem(void *arg, const char *option, const char *sentence)
 {
     const struct refusals *refusals = arg;
     char field[PLUGIN_OPTION_NAME_MAX + 2] = "/", text[ERROR_MESSAGE_SIZE];
@@ -321,7 +321,7 @@ enum status plugin_instance_check(const struct plugin_component *component, cons
         status = keep_values(data, err);
     if (status == STATUS_OK) {
         const struct chronos_host host = {.ops = &plugin_host_ops, .data = data};
-        component->check(&host, refuse, &refusals);
+        component->check(&host, report_option_problem, &refusals);
     }
     data_free(data);
     return status;

@@ -12,7 +12,7 @@
 #include "lib/schedule/schedule_internal.h"
 #include "lib/schedule/zone_internal.h"
 
-static enum status refuse(struct error *err, const char *list, int index, const char *message)
+static enum status fail_at_item(struct error *err, const char *list, int index, const char *message)
 {
     char field[ERROR_FIELD_SIZE];
     (void)snprintf(field, sizeof field, index < 0 ? "/%s" : "/%s/%d", list, index);
@@ -30,11 +30,11 @@ static enum status list_size(const cJSON *document, const char *name, int max, i
     if (list == NULL || cJSON_IsNull(list))
         return STATUS_OK;
     if (!cJSON_IsArray(list))
-        return refuse(err, name, -1, "must be a list");
+        return fail_at_item(err, name, -1, "must be a list");
     int count = cJSON_GetArraySize(list);
     (void)snprintf(message, sizeof message, "has %d members; at most %d are allowed", count, max);
     if (count > max)
-        return refuse(err, name, -1, message);
+        return fail_at_item(err, name, -1, message);
     *ret_count = count;
     return STATUS_OK;
 }
@@ -166,11 +166,11 @@ static enum status parse_days(const cJSON *document, struct calendar *calendar, 
         struct error problem;
         const char *text = cJSON_IsString(item) ? item->valuestring : "";
         if (characters_check(text, strlen(text), &problem) != STATUS_OK)
-            return refuse(err, "days", i, problem.message);
+            return fail_at_item(err, "days", i, problem.message);
         if (!parse_day(text, calendar))
-            return refuse(err, "days", i,
-                          "must be a day such as \"2027-12-24\" or \"12-25\" (each year), or a range such as "
-                          "\"2027-12-24/2028-01-02\" or \"12-24/01-02\"");
+            return fail_at_item(err, "days", i,
+                                "must be a day such as \"2027-12-24\" or \"12-25\" (each year), or a range such as "
+                                "\"2027-12-24/2028-01-02\" or \"12-24/01-02\"");
         i++;
     }
     merge_days(calendar);
@@ -207,16 +207,16 @@ static enum status parse_window(const cJSON *item, int index, struct weekly_wind
     cJSON_ArrayForEach(member, item)
         if (strcmp(member->string, "days") != 0 && strcmp(member->string, "from") != 0 &&
             strcmp(member->string, "to") != 0)
-            return refuse(err, "weekly", index, "has an unknown field; days, from and to are allowed");
+            return fail_at_item(err, "weekly", index, "has an unknown field; days, from and to are allowed");
     if (days != NULL && !cJSON_IsString(days))
-        return refuse(err, "weekly", index, "days must be text such as \"MON-FRI\"");
+        return fail_at_item(err, "weekly", index, "days must be text such as \"MON-FRI\"");
     if (days != NULL && weekdays_parse(days->valuestring, strlen(days->valuestring), &ret->weekdays, &problem))
-        return refuse(err, "weekly", index, problem.message);
+        return fail_at_item(err, "weekly", index, problem.message);
     if (!parse_time_of_day(json_get(item, "from"), &ret->from_s) ||
         !parse_time_of_day(json_get(item, "to"), &ret->to_s) || ret->from_s == DAY_SECONDS)
-        return refuse(err, "weekly", index, "needs from and to as times of day such as \"22:00\"");
+        return fail_at_item(err, "weekly", index, "needs from and to as times of day such as \"22:00\"");
     if (ret->from_s == ret->to_s)
-        return refuse(err, "weekly", index, "from and to are equal; 00:00 to 24:00 is a whole day");
+        return fail_at_item(err, "weekly", index, "from and to are equal; 00:00 to 24:00 is a whole day");
     if (ret->to_s < ret->from_s)
         ret->to_s += DAY_SECONDS;
     return STATUS_OK;
@@ -277,9 +277,9 @@ static enum status parse_periods(const cJSON *document, struct calendar *calenda
         struct period *period = &calendar->periods[i];
         if (!parse_instant(json_get(item, "from"), &period->from_ms) ||
             !parse_instant(json_get(item, "to"), &period->to_ms))
-            return refuse(err, "periods", i, "needs from and to as times such as \"2027-01-01T00:00:00Z\"");
+            return fail_at_item(err, "periods", i, "needs from and to as times such as \"2027-01-01T00:00:00Z\"");
         if (period->to_ms <= period->from_ms)
-            return refuse(err, "periods", i, "ends before it begins");
+            return fail_at_item(err, "periods", i, "ends before it begins");
         i++;
     }
     calendar->period_count = (uint32_t)count;

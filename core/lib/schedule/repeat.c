@@ -12,7 +12,7 @@
 
 enum { SECOND_MS = 1000, COUNT_MAX = 1000000000, YEARS_MAX = 10 };
 
-static enum status refuse(const char *problem, struct error *err)
+static enum status fail_with_form(const char *problem, struct error *err)
 {
     return error_set(err, STATUS_INVALID,
                      "repeating interval: %s; the form is R5/2027-01-01T00:00:00Z/PT1H, or R/... without an end",
@@ -48,10 +48,10 @@ static enum status check_period(const struct repeat *repeat, struct error *err)
 {
     int64_t days = repeat->months * INT64_C(31) + repeat->days;
     if (days == 0 && repeat->elapsed_ms == 0)
-        return refuse("the period is empty", err);
+        return fail_with_form("the period is empty", err);
     if (repeat->months > 12 * YEARS_MAX || days > (YEARS_MAX + 1) * INT64_C(366) ||
         repeat->elapsed_ms > (int64_t)SCHEDULE_EVERY_DAYS_MAX * DAY_SECONDS * SECOND_MS)
-        return refuse("the longest period is 10 years", err);
+        return fail_with_form("the longest period is 10 years", err);
     return STATUS_OK;
 }
 
@@ -60,7 +60,7 @@ static enum status parse_period(const char *text, size_t size, struct repeat *re
     size_t at = 1, next = 0;
     bool is_time = false, has_unit = false;
     if (size < 2 || ascii_upper(text[0]) != 'P')
-        return refuse("the last part is not a period such as PT1H or P1D", err);
+        return fail_with_form("the last part is not a period such as PT1H or P1D", err);
     while (at < size) {
         int64_t value = 0;
         size_t begin = at;
@@ -73,17 +73,17 @@ static enum status parse_period(const char *text, size_t size, struct repeat *re
         for (; at < size && text[at] >= '0' && text[at] <= '9' && value < COUNT_MAX; at++)
             value = value * 10 + (text[at] - '0');
         if (at < size && (text[at] == '.' || text[at] == ','))
-            return refuse("the period has a fraction; whole numbers are allowed", err);
+            return fail_with_form("the period has a fraction; whole numbers are allowed", err);
         const struct unit *unit = at < size && at > begin ? find_unit(text[at], is_time, &next) : NULL;
         if (unit == NULL || value >= COUNT_MAX)
-            return refuse("the period is not understood; write PnYnMnWnDTnHnMnS", err);
+            return fail_with_form("the period is not understood; write PnYnMnWnDTnHnMnS", err);
         ret->months += (int32_t)(value > 12 * (YEARS_MAX + 1) ? 12 * (YEARS_MAX + 1) : value) * unit->months;
         ret->days += (int32_t)(value > 5000 ? 5000 : value) * unit->days; /* more is refused below */
         ret->elapsed_ms += value * unit->ms;
         has_unit = true;
         at++;
     }
-    return has_unit ? check_period(ret, err) : refuse("the period ends in T", err);
+    return has_unit ? check_period(ret, err) : fail_with_form("the period ends in T", err);
 }
 
 enum status repeat_parse(const char *text, size_t size, struct repeat *ret, struct error *err)
@@ -93,18 +93,18 @@ enum status repeat_parse(const char *text, size_t size, struct repeat *ret, stru
     struct repeat repeat = {.kind = MEMBER_REPEAT};
     int64_t count = 0;
     if (start == NULL || period == NULL)
-        return refuse("a start and a period are needed", err);
+        return fail_with_form("a start and a period are needed", err);
     for (const char *digit = text + 1; digit < start && count < COUNT_MAX; digit++)
         count = count * 10 + (*digit - '0');
     if (start > text + 1 && (count == 0 || count > COUNT_MAX))
-        return refuse("the number after R is from 1 to 1000000000", err);
+        return fail_with_form("the number after R is from 1 to 1000000000", err);
     if (ascii_upper(start[1]) == 'P')
-        return refuse("an end is not supported; write the start first", err);
+        return fail_with_form("an end is not supported; write the start first", err);
     enum status s = time_parse(start + 1, (size_t)(period - start - 1), &repeat.start_ms, err);
     if (s != STATUS_OK)
         return error_wrap(err, "repeating interval: start");
     if (repeat.start_ms < INSTANT_MS_MIN || repeat.start_ms > INSTANT_MS_MAX)
-        return refuse("the start is outside the years 1 to 9999", err);
+        return fail_with_form("the start is outside the years 1 to 9999", err);
     s = parse_period(period + 1, (size_t)(end - period - 1), &repeat, err);
     if (s != STATUS_OK)
         return s;

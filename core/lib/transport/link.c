@@ -249,7 +249,7 @@ static enum transport_refusal refusal_of(enum status status)
 }
 
 /* Sends the reason, then closes the link. */
-static void refuse(struct link *link, enum refusal reason, const struct error *why)
+static void send_refusal(struct link *link, enum refusal reason, const struct error *why)
 {
     const char *message = why->message;
     char payload[1 + REFUSAL_MAX] = {(char)reason};
@@ -362,13 +362,13 @@ static void take_hello(struct link *link, const struct frame *frame)
         status = error_set(&err, STATUS_MALFORMED, "its introduction is another node's");
     if (status == STATUS_OK && remote.node == link->transport->config.self.node) {
         (void)error_set(&err, STATUS_CONFLICT, "this is the node itself"); /* sent to the other node */
-        refuse(link, REFUSAL_SELF, &err);
+        send_refusal(link, REFUSAL_SELF, &err);
         return;
     }
     if (status == STATUS_OK)
         status = check_hello(link, &remote, &err);
     if (status != STATUS_OK) {
-        refuse(link, REFUSAL_OTHER, &err);
+        send_refusal(link, REFUSAL_OTHER, &err);
         return;
     }
     link->remote = remote;
@@ -418,13 +418,13 @@ static void take_frame(struct link *link, const struct frame *frame)
         take_hello(link, frame);
     } else if (link->state == LINK_GREETING || frame->from != link->remote.node) {
         (void)error_set(&err, STATUS_MALFORMED, "it sends before it has introduced itself, or for another node");
-        refuse(link, REFUSAL_OTHER, &err);
+        send_refusal(link, REFUSAL_OTHER, &err);
     } else if (frame->type == FRAME_RENEW && link->is_dialled) {
         renew_wanted(link);
     } else if (frame->type >= TRANSPORT_TYPE_FIRST) { /* skips types below that, which a newer protocol may add */
         if (!ops->frame(ops->arg, link->name, &link->remote, link->is_dialled, frame->type, frame->payload, &err)) {
             accept_refused(transport, TRANSPORT_REFUSED_PROTOCOL, link->where, err.message);
-            refuse(link, REFUSAL_OTHER, &err);
+            send_refusal(link, REFUSAL_OTHER, &err);
         }
     }
 }
@@ -448,7 +448,7 @@ static size_t take_frames(struct link *link, struct bytes input)
         if (found == FRAME_PARTIAL)
             return used;
         if (found == FRAME_BAD) {
-            refuse(link, REFUSAL_OTHER, &err);
+            send_refusal(link, REFUSAL_OTHER, &err);
             break;
         }
         used += size;
@@ -487,7 +487,7 @@ static void refuse_plain(struct link *link)
     tls_session_free(link->tls);
     link->tls = NULL;
     buffer_clear(&link->wire);
-    refuse(link, REFUSAL_OTHER, &err);
+    send_refusal(link, REFUSAL_OTHER, &err);
 }
 
 static void receive_tls(struct link *link, struct bytes received)

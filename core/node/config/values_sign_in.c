@@ -19,7 +19,7 @@ static struct key_path path_of(const struct user_reader *reader, const char *mem
     return path;
 }
 
-static bool refuse(const struct user_reader *reader, const char *member, uint32_t line, const char *what)
+static bool report_member(const struct user_reader *reader, const char *member, uint32_t line, const char *what)
 {
     struct key_path path = path_of(reader, member);
     return loader_refuse(reader->loader, path.text, line, "%s", what);
@@ -58,8 +58,8 @@ static bool take_role_member(const struct user_reader *reader, struct user *ret)
     const struct tree *value = tree_member(reader->value, "role");
     struct key_path path = path_of(reader, "role");
     if (value == NULL)
-        return refuse(reader, "role", reader->value->line,
-                      "is missing; write viewer, operator, editor or administrator");
+        return report_member(reader, "role", reader->value->line,
+                             "is missing; write viewer, operator, editor or administrator");
     return take_role(reader->loader, path.text, value, &ret->role);
 }
 
@@ -88,8 +88,8 @@ static bool take_prefix(const struct user_reader *reader, struct user *ret)
     if (text == NULL)
         return false;
     if (strlen(text) > JOB_NAME_MAX || text[strspn(text, allowed)] != '\0')
-        return refuse(reader, "name_prefix", value->line,
-                      "has 1 to 128 letters, digits, \".\", \"_\" and \"-\", as names of jobs do");
+        return report_member(reader, "name_prefix", value->line,
+                             "has 1 to 128 letters, digits, \".\", \"_\" and \"-\", as names of jobs do");
     memcpy(ret->scope.name_prefix, text, strlen(text) + 1);
     return true;
 }
@@ -101,13 +101,13 @@ static bool take_tags(const struct user_reader *reader, struct user *ret)
     if (value == NULL || tree_is_null(value))
         return true;
     if (value->kind != TREE_MAPPING)
-        return refuse(reader, "tags", value->line, "must be a map, such as {team: backend}");
+        return report_member(reader, "tags", value->line, "must be a map, such as {team: backend}");
     for (const struct tree *tag = value->first; tag != NULL; tag = tag->next) {
         const char *text = value_text(reader->loader, path.text, tag);
         if (text == NULL)
             return false;
         if (!scope_add_tag(&ret->scope, tag->key, text))
-            return refuse(reader, "tags", tag->line, "has more than 512 bytes");
+            return report_member(reader, "tags", tag->line, "has more than 512 bytes");
     }
     return true;
 }
@@ -134,7 +134,8 @@ static bool take_user(struct loader *loader, const struct config_key *key, const
     good = take_prefix(&reader, ret) && good;
     good = take_tags(&reader, ret) && good;
     if (good && ret->role == ROLE_ADMINISTRATOR && !scope_is_all(&ret->scope))
-        return refuse(&reader, "role", value->line, "an administrator has no scope; leave out tags and name_prefix");
+        return report_member(&reader, "role", value->line,
+                             "an administrator has no scope; leave out tags and name_prefix");
     return good;
 }
 

@@ -24,7 +24,7 @@ struct loading {
 };
 
 /* Reports the problem with file, line and key, and continues, so that a user sees all problems at once. */
-static void refuse(struct loading *loading, const char *key, struct error *err)
+static void report_key(struct loading *loading, const char *key, struct error *err)
 {
     int line = config_line_of(loading->config, key);
     if (line > 0)
@@ -149,7 +149,7 @@ static void load_listed(struct loading *loading)
         struct error err;
         (void)snprintf(key, sizeof key, "plugins.load.%u", i);
         if (load_foreign(loading, wanted->path, wanted->sha256, wanted->isolation, &err) != STATUS_OK)
-            refuse(loading, key, &err);
+            report_key(loading, key, &err);
     }
 }
 
@@ -252,7 +252,7 @@ static void refuse_option(void *arg, const char *field, const char *message)
     for (char *slash = strchr(full, '/'); slash != NULL; slash = strchr(slash, '/'))
         *slash = '.';
     (void)error_set(&err, STATUS_INVALID, "%s", message);
-    refuse(checking->loading, full, &err);
+    report_key(checking->loading, full, &err);
 }
 
 static void check_options(struct loading *loading, const struct plugin_component *component, const char *key,
@@ -275,7 +275,7 @@ static void load_backend(struct loading *loading)
     struct error err;
     const char *backend = loading->config->storage.backend;
     if (find_or_load(loading, CHRONOS_KIND_STORAGE, "storage", backend, &loading->plugins.backend, &err) != STATUS_OK) {
-        refuse(loading, "storage.backend", &err);
+        report_key(loading, "storage.backend", &err);
         return;
     }
     (void)snprintf(key, sizeof key, "storage.%s", backend);
@@ -295,7 +295,7 @@ static void load_executor(struct loading *loading, cJSON *options)
     if (status == STATUS_OK)
         status = find_or_load(loading, CHRONOS_KIND_EXECUTOR, "executor", options->string, &executor, &err);
     if (status != STATUS_OK) {
-        refuse(loading, key, &err);
+        report_key(loading, key, &err);
         return;
     }
     check_options(loading, executor, key, options);

@@ -36,9 +36,10 @@ void pointer_append(char *pointer, size_t size, const char *part)
 }
 
 /* Names a character of `text` (NULL: of the message, which quotes the text) that only looks like ASCII. */
-static void refuse(const struct fields *fields, const char *key, const char *text, const char *format, va_list args)
-    __attribute__((format(printf, 4, 0)));
-static void refuse(const struct fields *fields, const char *key, const char *text, const char *format, va_list args)
+static void add_member_error(const struct fields *fields, const char *key, const char *text, const char *format,
+                             va_list args) __attribute__((format(printf, 4, 0)));
+static void add_member_error(const struct fields *fields, const char *key, const char *text, const char *format,
+                             va_list args)
 {
     char pointer[ERROR_FIELD_SIZE], message[ERROR_MESSAGE_SIZE];
     (void)snprintf(pointer, sizeof pointer, "%s", fields->prefix);
@@ -53,7 +54,7 @@ void field_refuse(const struct fields *fields, const char *key, const char *form
 {
     va_list args;
     va_start(args, format);
-    refuse(fields, key, NULL, format, args);
+    add_member_error(fields, key, NULL, format, args);
     va_end(args);
 }
 
@@ -64,7 +65,7 @@ static void refuse_value(const struct fields *fields, const char *key, const cha
 {
     va_list args;
     va_start(args, format);
-    refuse(fields, key, cJSON_GetStringValue(field_get(fields, key)), format, args);
+    add_member_error(fields, key, cJSON_GetStringValue(field_get(fields, key)), format, args);
     va_end(args);
 }
 

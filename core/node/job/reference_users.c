@@ -72,7 +72,7 @@ static bool keeps(struct search *s, uint64_t user, const char *use)
     return is_kept;
 }
 
-static void refuse(struct search *s, uint64_t user, const char *use, struct field_errors *errors)
+static void add_in_use_error(struct search *s, uint64_t user, const char *use, struct field_errors *errors)
 {
     const char *dot = strrchr(use, '.'), *name = dot != NULL ? dot + 1 : use;
     struct job_spec spec;
@@ -98,7 +98,7 @@ static bool check_user(struct search *s, uint64_t user, struct field_errors *err
     buffer_append(&s->uses, spec.rules.value_uses.data, spec.rules.value_uses.size);
     for (const char *use = NULL; (use = texts_next(texts_of(&s->uses), use)) != NULL;)
         if (is_taken_away(s, use) && !keeps(s, user, use)) {
-            refuse(s, user, use, errors);
+            add_in_use_error(s, user, use, errors);
             return false;
         }
     return true;

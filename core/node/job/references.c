@@ -56,8 +56,8 @@ static void copy_text(struct bytes text, char out[USE_SIZE])
 
 /* --- one reference --- */
 
-static void refuse(const struct binding *b, const char *format, ...) __attribute__((format(printf, 2, 3)));
-static void refuse(const struct binding *b, const char *format, ...)
+static void report_reference(const struct binding *b, const char *format, ...) __attribute__((format(printf, 2, 3)));
+static void report_reference(const struct binding *b, const char *format, ...)
 {
     char message[ERROR_MESSAGE_SIZE];
     va_list args;
@@ -74,7 +74,7 @@ static bool add_use(struct binding *b, const char *use)
     if (b->count > JOB_VALUE_USES_MAX || texts_have(texts_of(&b->uses), use))
         return false;
     if (++b->count > JOB_VALUE_USES_MAX)
-        refuse(b, "a job can refer to %d parameters and outputs", JOB_VALUE_USES_MAX);
+        report_reference(b, "a job can refer to %d parameters and outputs", JOB_VALUE_USES_MAX);
     texts_add(&b->uses, use);
     return true;
 }
@@ -96,8 +96,9 @@ static void check_param(struct binding *b, const char *name)
         return;
     b->needs_round = true;
     if (!is_in_file(b, NULL, name) && !lineage_declares(&b->above, name))
-        refuse(b, "neither this job nor one before it declares the parameter \"%s\"; for plain text, write $${param:",
-               name);
+        report_reference(
+            b,
+            "neither this job nor one before it declares the parameter \"%s\"; for plain text, write $${param:", name);
 }
 
 /* Outputs of a job outside of the caller's scope are not theirs to read, unless the job uses them already. */
@@ -127,11 +128,12 @@ static void bind_output(struct binding *b, const struct value_reference *referen
     if (!add_use(b, use) || is_in_file(b, is_above ? spec.name : job, name))
         return;
     if (!is_above && b->trusts_file) /* the dry run lacks the parents that are new */
-        refuse(b, "no job \"%s\" before this one declares an output \"%s\"", job, name);
+        report_reference(b, "no job \"%s\" before this one declares an output \"%s\"", job, name);
     else if (!is_above)
-        refuse(b, "no job \"%s\" runs before this one; add it to depends_on, or for plain text write $${output:", job);
+        report_reference(
+            b, "no job \"%s\" runs before this one; add it to depends_on, or for plain text write $${output:", job);
     else if (!is_declared)
-        refuse(b, "the job \"%s\" declares no output \"%s\"", spec.name, name);
+        report_reference(b, "the job \"%s\" declares no output \"%s\"", spec.name, name);
 }
 
 /* --- the config --- */
@@ -155,7 +157,7 @@ static void bind_text(struct binding *b, cJSON *value)
     }
     buffer_append_string(&bound, rest.data);
     if (bound.failed == STATUS_TOO_LARGE)
-        refuse(b, "is too large");
+        report_reference(b, "is too large");
     else
         b->no_memory |= bound.failed != STATUS_OK || cJSON_SetValuestring(value, bound.data) == NULL;
     buffer_deinit(&bound);
@@ -220,7 +222,7 @@ static void bind_config(struct binding *b, cJSON *config)
     if (b->needs_round && b->job->has_schedule)
         warn(b, "", "uses values of the jobs before this one, so runs by its own schedule will fail");
     if (b->above.status != STATUS_OK && lineage_error(&b->above, &err) != STATUS_OK)
-        refuse(b, "%s", err.message);
+        report_reference(b, "%s", err.message);
 }
 
 static void read_known(struct binding *b, const struct id *job)

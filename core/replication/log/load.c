@@ -155,7 +155,7 @@ static enum status read_records(struct log_store *log, struct bytes data, uint64
     return status;
 }
 
-static enum status refuse(const struct loading *loading, const struct log_file *file, uint64_t at)
+static enum status fail_damaged_record(const struct loading *loading, const struct log_file *file, uint64_t at)
 {
     char path[DATA_DIR_PATH_SIZE];
     const struct log_store *log = loading->log;
@@ -171,8 +171,9 @@ static enum status look_for_synced(const struct loading *loading, const struct l
 {
     const struct log_store *log = loading->log;
     struct bytes rest = {(const char *)data.data + at, data.size - at};
-    return record_find_synced(rest, log->hard.node, log->number + 1) < rest.size ? refuse(loading, file, at)
-                                                                                 : STATUS_OK;
+    return record_find_synced(rest, log->hard.node, log->number + 1) < rest.size
+               ? fail_damaged_record(loading, file, at)
+               : STATUS_OK;
 }
 
 /* The file begins with the hard state of another node. A record whose number is below that of its file is left over in

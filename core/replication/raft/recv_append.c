@@ -4,7 +4,7 @@
 
 /* The hint is the last entry whose term is at most the refused one's, so that the leader goes back by terms, not by
  * entries. */
-static void refuse(struct raft *r, const struct raft_message *m)
+static void send_rejection(struct raft *r, const struct raft_message *m)
 {
     raft_send(r, (struct raft_message){.type = RAFT_APPEND_RESPONSE,
                                        .to = m->from,
@@ -114,7 +114,7 @@ enum status raft_recv_append(struct raft *r, const struct raft_message *m, bool 
         return STATUS_OK;
     }
     if (!raft_log_matches(&r->log, m->log)) {
-        refuse(r, m);
+        send_rejection(r, m);
         return STATUS_OK;
     }
     if (history_differs(r, m->log, m->log_hash)) {

@@ -14,12 +14,6 @@ struct loading {
     uint64_t total, told_ms;
 };
 
-static uint64_t now_ms(const struct loading *loading)
-{
-    const struct clock *clock = loading->config->clock;
-    return clock_read_monotonic_ns(clock) / 1000000;
-}
-
 static bool on_loaded(void *arg, uint64_t bytes)
 {
     struct loading *loading = arg;
@@ -27,9 +21,9 @@ static bool on_loaded(void *arg, uint64_t bytes)
     if (config->told != NULL)
         config->told(config->told_arg, bytes, loading->total);
     progress_show(&loading->progress, bytes);
-    if (now_ms(loading) - loading->told_ms < TELL_MS)
+    if ((uint64_t)clock_read_monotonic_ms(loading->config->clock) - loading->told_ms < TELL_MS)
         return true;
-    loading->told_ms = now_ms(loading);
+    loading->told_ms = (uint64_t)clock_read_monotonic_ms(loading->config->clock);
     progress_clear(&loading->progress);
     LOG_INFO("loading a snapshot into the state", LOG_U64("bytes", bytes), LOG_U64("of", loading->total));
     return true;
