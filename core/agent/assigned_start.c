@@ -98,7 +98,7 @@ enum status assigned_launch(struct keeper *keeper, struct supervisor_slot slot, 
 }
 
 /* Why the cluster gets the attempt back, to place it again; NULL: it does not. */
-static const char *release_cause(const struct keeper *keeper, const struct protocol_assign *assign)
+static const char *give_back_cause(const struct keeper *keeper, const struct protocol_assign *assign)
 {
     int64_t now_ms = clock_boot_ms();
     if (keeper->journal.is_paused)
@@ -129,7 +129,7 @@ static enum status start(struct keeper *keeper, struct assigned *assigned, const
     if (run_assignment_decode(assign->assignment, &assignment, err) != STATUS_OK)
         return err->code;
     TEXT_COPY(assigned->record.job, assignment.job_name);
-    const char *cause = release_cause(keeper, assign);
+    const char *cause = give_back_cause(keeper, assign);
     if (cause != NULL)
         return error_set(err, STATUS_CANCELLED, "%s", cause);
     if (check(keeper, assign, &assignment, err) != STATUS_OK ||

@@ -171,7 +171,7 @@ static enum uplink_event take_result(struct uplink *uplink, struct error *err)
     return UPLINK_FAILED;
 }
 
-static void release_taken(struct uplink *uplink)
+static void drop_taken(struct uplink *uplink)
 {
     buffer_drop(&uplink->in, uplink->taken);
     uplink->taken = 0;
@@ -183,7 +183,7 @@ static void release_taken(struct uplink *uplink)
 
 enum uplink_event uplink_next(struct uplink *uplink, struct protocol_message *ret, struct error *err)
 {
-    release_taken(uplink);
+    drop_taken(uplink);
     if (!uplink->is_open && uplink->in.size >= sizeof(struct network_result))
         return take_result(uplink, err);
     if (uplink->is_open && uplink->in.size > 0) {

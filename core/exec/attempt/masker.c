@@ -138,7 +138,7 @@ static void add_span(const struct pass *pass, uint32_t size)
 }
 
 /* Writes what is certain: no further secret begins before the bytes that are held back. */
-static void release(const struct pass *pass)
+static void write_certain(const struct pass *pass)
 {
     struct stream *stream = pass->stream;
     const uint64_t certain = stream->size - stream->state.size;
@@ -175,10 +175,10 @@ static void scan(const struct pass *pass, size_t end)
             continue;
         stream->size = pass->start + at + 1;
         add_span(pass, found);
-        release(pass);
+        write_certain(pass);
     }
     stream->size = pass->start + end;
-    release(pass);
+    write_certain(pass);
 }
 
 static void mask_cut(const struct pass *pass)
@@ -192,7 +192,7 @@ static void finish(const struct pass *pass, bool is_cut)
     if (is_cut)
         mask_cut(pass);
     pass->stream->state = (struct text_state){0, 0};
-    release(pass);
+    write_certain(pass);
 }
 
 /* --- output and messages --- */

@@ -54,7 +54,7 @@ static void answer(enum wire_kind kind, const struct wire_return *returned)
     if (!wire_end(&frame))
         abort(); /* out of memory: the node starts the process again */
     if (kind == WIRE_START || kind == WIRE_ATTACH)
-        process_messages_release(&host.link, &frame);
+        process_messages_send_held(&host.link, &frame);
     else
         process_messages_send(&host.link, &frame);
     buffer_deinit(&frame);

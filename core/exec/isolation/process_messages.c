@@ -153,7 +153,7 @@ void process_messages_hold(struct process_messages *link)
     wake_unlock(&link->wake);
 }
 
-void process_messages_release(struct process_messages *link, const struct buffer *frame)
+void process_messages_send_held(struct process_messages *link, const struct buffer *frame)
 {
     wake_lock(&link->wake);
     struct iovec parts[] = {{link->held.data, link->held.size}, {frame->data, frame->size}};

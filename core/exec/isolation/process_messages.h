@@ -30,10 +30,10 @@ struct process_messages {
 void process_messages_init(struct process_messages *link, int socket);
 /* `frame` is complete. If the node has gone, the process ends. */
 void process_messages_send(struct process_messages *link, const struct buffer *frame);
-/* Until process_messages_release, completions by this thread wait, and then go with `frame`: the node wakes once for
+/* Until process_messages_send_held, completions by this thread wait, and then go with `frame`: the node wakes once for
  * both. */
 void process_messages_hold(struct process_messages *link);
-void process_messages_release(struct process_messages *link, const struct buffer *frame);
+void process_messages_send_held(struct process_messages *link, const struct buffer *frame);
 void process_messages_flush(struct process_messages *link); /* waits until everything is sent */
 
 /* Call it before the plugin knows the run. False: out of memory. */

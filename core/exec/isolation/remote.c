@@ -739,7 +739,7 @@ static void *live(void *arg)
 
 /* --- the instance --- */
 
-static void release(struct remote *remote)
+static void remote_free_memory(struct remote *remote)
 {
     for (int queue = 0; queue < QUEUE_COUNT; queue++) {
         buffer_deinit(&remote->queues[queue].frame);
@@ -778,7 +778,7 @@ int32_t remote_create(const struct chronos_host *host, void **self, struct chron
     wake_init(&remote->wake);
     int failed = pthread_create(&remote->thread, NULL, live, remote);
     if (failed != 0) {
-        release(remote);
+        remote_free_memory(remote);
         call.sys_errno = failed;
         (void)snprintf(call.message, sizeof call.message, "start a thread: %s", strerror(failed));
         return fill_error(&call, CHRONOS_NOMEM, 0, err);
@@ -803,5 +803,5 @@ void remote_destroy(void *self)
     (void)make_call(remote, &call, QUEUE_RUNS); /* without a process there is nothing to destroy */
     leave_queue(remote, QUEUE_RUNS);
     (void)pthread_join(remote->thread, NULL); /* cannot fail: it is joined only here */
-    release(remote);
+    remote_free_memory(remote);
 }

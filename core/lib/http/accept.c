@@ -41,7 +41,7 @@ static bool address_take(struct http_server *server, struct connection *connecti
     return true;
 }
 
-void server_address_release(struct http_server *server, struct connection *connection)
+void server_address_unref(struct http_server *server, struct connection *connection)
 {
     if (!connection->has_address)
         return;

@@ -65,7 +65,7 @@ static void move_to(struct connection *connection, enum connection_state next)
 
 /* --- the end --- */
 
-static void release_body(struct connection *connection)
+static void free_body(struct connection *connection)
 {
     connection->server->bodies_bytes -= connection->body.size;
     buffer_deinit(&connection->body);
@@ -73,7 +73,7 @@ static void release_body(struct connection *connection)
     connection->body_left_out = 0;
 }
 
-static void release_input(struct connection *connection)
+static void free_input(struct connection *connection)
 {
     buffer_deinit(&connection->input);
 }
@@ -83,8 +83,8 @@ static void connection_closed(uv_handle_t *handle)
     struct connection *connection = handle->data;
     struct http_server *server = connection->server;
     stream_closed(connection);
-    release_body(connection);
-    release_input(connection);
+    free_body(connection);
+    free_input(connection);
     buffer_deinit(&connection->unread);
     secure_free(connection);
     server->stats.connections_open--;
@@ -108,7 +108,7 @@ void connection_close(struct connection *connection)
     list_remove(&connection->write_link);
     list_remove(&connection->ready_link);
     server_slot_give(server, connection);
-    server_address_release(server, connection);
+    server_address_unref(server, connection);
     if (connection->is_admitted)
         server->admitted_count--;
     connection->is_admitted = false;
@@ -246,7 +246,7 @@ static void dispatch_kept(struct connection *connection)
     assert(is_good);
     (void)is_good; /* used only by the assertion */
     dispatch(connection, head, buffer_bytes(&connection->body));
-    release_body(connection);
+    free_body(connection);
 }
 
 static const struct request_reject body_too_large = {STATUS_TOO_LARGE, 413,
@@ -385,7 +385,7 @@ static size_t step_body(struct connection *connection, const char *data, size_t 
         is_good = false;
     }
     if (!is_good) {
-        release_body(connection);
+        free_body(connection);
         connection_refuse(connection, &why);
         return 0;
     }
@@ -446,7 +446,7 @@ static void keep_input(struct connection *connection, const char *data, size_t s
 static void drop_input(struct connection *connection, size_t used)
 {
     if (used == connection->input.size)
-        release_input(connection); /* an idle connection keeps no buffer */
+        free_input(connection); /* an idle connection keeps no buffer */
     else
         buffer_consume(&connection->input, used);
 }
@@ -628,7 +628,7 @@ void connection_settle(struct connection *connection)
     if (connection->state == CONNECTION_CLOSING)
         return;
     if (connection->state == CONNECTION_LAST) {
-        release_input(connection);
+        free_input(connection);
         begin_shutdown(connection);
         if (connection->state == CONNECTION_CLOSING)
             return;
@@ -702,7 +702,7 @@ void connection_expire(struct connection *connection)
         return;
     }
     const struct request_reject *why = connection->state == CONNECTION_HEADER ? &header_timeout : &body_timeout;
-    release_body(connection);
+    free_body(connection);
     connection_refuse(connection, why);
 }
 

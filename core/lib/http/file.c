@@ -20,7 +20,7 @@ struct file_body {
     char *piece;
 };
 
-static void release(struct file_body *file)
+static void file_body_free(struct file_body *file)
 {
     file->server->files_open--;
     (void)close(file->fd); /* opened read-only */
@@ -36,7 +36,7 @@ void file_body_abandon(struct connection *connection)
         return;
     file->connection = NULL;
     if (!file->is_reading)
-        release(file);
+        file_body_free(file);
 }
 
 static void finish(struct connection *connection)
@@ -72,7 +72,7 @@ static void on_read(uv_fs_t *request)
     uv_fs_req_cleanup(request);
     file->is_reading = false;
     if (file->connection == NULL)
-        release(file);
+        file_body_free(file);
     else
         take_piece(file, size);
     server_handle_closed(server);

@@ -195,7 +195,7 @@ void listeners_retry(struct http_server *server); /* resumes the paused ones */
 void server_spares_init(struct http_server *server);
 void server_spares_close(struct http_server *server);
 void server_descriptor_freed(struct http_server *server); /* call it after a connection has closed */
-void server_address_release(struct http_server *server, struct connection *connection);
+void server_address_unref(struct http_server *server, struct connection *connection);
 
 /* --- connection.c --- */
 /* `refusal`: the only response that the client gets; NULL: it may send requests. */

@@ -223,7 +223,7 @@ static enum status create(struct plugin_instance *instance, bool is_watched, str
     return STATUS_OK;
 }
 
-static void instance_release(struct plugin_instance *instance)
+static void instance_free(struct plugin_instance *instance)
 {
     data_free(instance->data);
     free(instance);
@@ -256,7 +256,7 @@ static enum status instance_finish(struct plugin_instance *instance, enum status
     if (status == STATUS_OK)
         *ret = instance;
     else
-        instance_release(instance);
+        instance_free(instance);
     return status;
 }
 
@@ -353,7 +353,7 @@ void plugin_instance_free(struct plugin_instance *instance)
     call_destroy(instance);
     plugin_log_limit_report(instance->data);
     report_leaks(instance->data);
-    instance_release(instance);
+    instance_free(instance);
 }
 
 uint64_t plugin_instance_memory(const struct plugin_instance *instance)

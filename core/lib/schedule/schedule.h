@@ -124,6 +124,6 @@ void schedule_pool_deinit(struct schedule_pool *pool); /* frees those that can b
 /* Takes the schedule over, and returns it or an equal one. Release it instead of freeing it. schedule_set_zone changes
  * it for all its users: call it for all schedules of the old zone. */
 struct schedule *schedule_pool_keep(struct schedule_pool *pool, struct schedule *schedule);
-void schedule_pool_release(struct schedule_pool *pool, struct schedule *schedule); /* accepts NULL */
+void schedule_pool_unref(struct schedule_pool *pool, struct schedule *schedule); /* accepts NULL */
 
 #endif

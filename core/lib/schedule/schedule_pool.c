@@ -133,7 +133,7 @@ static void close_gap(struct schedule_pool *pool, uint32_t gap)
     pool->hashes[gap] = 0;
 }
 
-void schedule_pool_release(struct schedule_pool *pool, struct schedule *schedule)
+void schedule_pool_unref(struct schedule_pool *pool, struct schedule *schedule)
 {
     if (schedule == NULL || (schedule->references > 0 && --schedule->references > 0))
         return;

@@ -363,7 +363,7 @@ enum status tls_context_new(const struct tls_files *files, struct tls_context **
     return STATUS_OK;
 }
 
-void tls_thread_release(void)
+void tls_thread_deinit(void)
 {
     OPENSSL_thread_stop();
 }

@@ -26,7 +26,7 @@ struct tls_context;
 must_use enum status tls_context_new(const struct tls_files *files, struct tls_context **ret, struct error *err);
 void tls_context_free(struct tls_context *context); /* accepts NULL */
 /* Frees what OpenSSL keeps for the calling thread. For threads of the pool, which end after OpenSSL's cleanup. */
-void tls_thread_release(void);
+void tls_thread_deinit(void);
 /* Expiry of this node's certificate, Unix time; 0: it cannot be read. */
 int64_t tls_context_expires_s(const struct tls_context *context);
 

@@ -68,7 +68,7 @@ static void on_connection(uv_stream_t *stream, int status)
     else
         link = link_new(transport, NULL, &err);
     if (link == NULL) {
-        /* The connection stays in the backlog: libuv continues only after uv_accept, which transport_released calls. */
+        /* The connection stays in the backlog: libuv continues only after uv_accept, which transport_unref calls. */
         transport->is_accept_owed = true;
         accept_refused(transport, TRANSPORT_REFUSED_ROOM, "?", err.message);
         return;
@@ -117,7 +117,7 @@ static enum status bind_to(struct transport *transport, const char *text, struct
 
 static void on_listener_closed(uv_handle_t *handle)
 {
-    transport_released(handle->data);
+    transport_unref(handle->data);
 }
 
 void accept_stop(struct transport *transport)

@@ -134,7 +134,7 @@ static void on_looked_up(uv_getaddrinfo_t *request, int status, struct addrinfo 
     }
     uv_freeaddrinfo(list);
     free(lookup);
-    transport_released(transport);
+    transport_unref(transport);
 }
 
 static void look_up(struct dial *dial)

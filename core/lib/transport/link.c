@@ -76,7 +76,7 @@ static void on_closed(uv_handle_t *handle)
     buffer_deinit(&link->wire);
     buffer_deinit(&link->sending);
     free(link);
-    transport_released(transport);
+    transport_unref(transport);
 }
 
 void link_close(struct link *link, const char *why)

@@ -90,7 +90,7 @@ enum status transport_new(const struct transport_config *config, struct transpor
     return STATUS_OK;
 }
 
-void transport_released(struct transport *transport)
+void transport_unref(struct transport *transport)
 {
     assert(transport->pending > 0);
     transport->pending--;
@@ -106,7 +106,7 @@ void transport_released(struct transport *transport)
 
 static void on_timer_closed(uv_handle_t *handle)
 {
-    transport_released(handle->data);
+    transport_unref(handle->data);
 }
 
 static void free_peers(struct peer *peers)

@@ -140,7 +140,7 @@ struct transport {
 };
 
 /* --- transport.c --- */
-void transport_released(struct transport *transport);   /* a handle or lookup has finished */
+void transport_unref(struct transport *transport);      /* a handle or lookup has finished */
 void transport_reschedule(struct transport *transport); /* deadlines or connection times have changed */
 uint64_t transport_now(const struct transport *transport);
 struct peer *transport_find_peer(const struct transport *transport, uint64_t id);

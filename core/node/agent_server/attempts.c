@@ -110,7 +110,7 @@ static enum status load_assignment(struct agent_server *server, const struct pro
             cached->id = *id;
         else
             status = error_set(err, cached->bytes.failed, "the job and its variables are too large for an agent");
-        runner_assignment_release(&memory);
+        runner_assignment_deinit(&memory);
     }
     return status;
 }

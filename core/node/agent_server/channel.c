@@ -15,7 +15,7 @@ enum {
 };
 
 /* An idle channel holds no memory in its buffers. */
-static void release_if_empty(struct buffer *buffer)
+static void free_if_empty(struct buffer *buffer)
 {
     size_t limit = buffer->limit;
     if (buffer->size > 0)
@@ -54,7 +54,7 @@ static void deliver(struct channels *channels, struct channel *channel)
     }
     if (used > 0)
         buffer_consume(input, used);
-    release_if_empty(input);
+    free_if_empty(input);
 }
 
 void channel_open(struct channels *channels, const struct arrival *arrival, int64_t now_ms)
@@ -176,8 +176,8 @@ static bool transmit(struct channels *channels, struct channel *channel)
     else if (sent < 0 && errno != EAGAIN && errno != EINTR)
         is_good = false;
     channels->unsent += wire->size;
-    release_if_empty(plain);
-    release_if_empty(wire);
+    free_if_empty(plain);
+    free_if_empty(wire);
     return is_good && !(channels->unsent > 2 * (size_t)CHANNELS_UNSENT_MAX && wire->size > 0);
 }
 

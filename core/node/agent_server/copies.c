@@ -334,7 +334,7 @@ static void send_job(struct agent_server *server, struct known_copy *copy, const
         if (status == STATUS_TOO_LARGE || status == STATUS_INVALID)
             fail(server, copy, recipient->row, err.message);
     }
-    runner_assignment_release(&bytes);
+    runner_assignment_deinit(&bytes);
 }
 
 static void send_drop(struct agent_server *server, struct known_copy *copy, const struct copy_row *row)

@@ -16,7 +16,7 @@ static void look_at(const struct config *config, enum key_files_kind kind, struc
     if (watched->seen == watched->known || watched->seen != before)
         return;
     key_files_read(config, kind, &watched->read);
-    tls_thread_release();
+    tls_thread_deinit();
     watched->seen = key_files_stamp(config, kind);
     watched->is_read = watched->seen == before;
 }

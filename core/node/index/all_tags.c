@@ -173,7 +173,7 @@ static void on_read(uv_work_t *work, int cancelled)
     struct reading *reading = work->data;
     struct all_tags *tags = &reading->indexes->tags;
     (void)cancelled; /* nothing cancels it */
-    cluster_state_release(reading->indexes->cluster, reading->state);
+    cluster_state_unref(reading->indexes->cluster, reading->state);
     tags->is_reading = false;
     tags->learned_ns = clock_monotonic_ns(); /* after a failure, too: the next list tries again after the pause */
     if (reading->status == STATUS_OK)
@@ -192,7 +192,7 @@ static void begin_reading(struct indexes *indexes)
         return;
     *reading = (struct reading){.work.data = reading,
                                 .indexes = indexes,
-                                .state = cluster_state_hold(indexes->cluster),
+                                .state = cluster_state_ref(indexes->cluster),
                                 .edits = indexes->jobs.edits,
                                 .since_ns = clock_monotonic_ns()};
     buffer_init(&reading->text, ALL_TAGS_BYTES_MAX);

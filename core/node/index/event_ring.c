@@ -59,7 +59,7 @@ void event_ring_init(struct event_ring *ring, uint64_t applied_index)
     ring->newest = ring->lost;
 }
 
-static void release(struct event_ring *ring, struct event *event)
+static void free_texts(struct event_ring *ring, struct event *event)
 {
     ring->bytes -= event->row.size + event->text.size;
     free((void *)(uintptr_t)event->row.data);
@@ -79,7 +79,7 @@ static void drop_first(struct event_ring *ring)
     if (event->kind == CHANGE_JOB_DELETED)
         (void)map_remove(&ring->deleted, &event->serial, sizeof event->serial);
     ring->lost = event->position;
-    release(ring, event);
+    free_texts(ring, event);
     ring->first++;
 }
 

@@ -100,7 +100,7 @@ static bool begin_step(struct job_catalog *catalog)
     step->work.data = step;
     memcpy(step->at, catalog->at, sizeof step->at);
     buffer_init(&step->records, (size_t)STEP_JOBS * RECORD_MAX);
-    step->state = cluster_state_hold(step->cluster);
+    step->state = cluster_state_ref(step->cluster);
     catalog->step = step;
     (void)uv_queue_work(step->loop, &step->work, run_step, on_step); /* fails only without a callback */
     return true;
@@ -195,7 +195,7 @@ static void on_step(uv_work_t *work, int cancelled)
     struct step *step = work->data;
     struct job_catalog *catalog = step->catalog;
     (void)cancelled; /* nothing cancels it */
-    cluster_state_release(step->cluster, step->state);
+    cluster_state_unref(step->cluster, step->state);
     if (catalog != NULL) {
         catalog->step = NULL;
         bool is_good = !step->has_failed && adopt(catalog, step);

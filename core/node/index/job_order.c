@@ -302,7 +302,7 @@ static void on_searched(uv_work_t *work, int cancelled);
 static void go_on_searching(struct search *search)
 {
     struct indexes *indexes = search->order->indexes;
-    search->state = cluster_state_hold(indexes->cluster);
+    search->state = cluster_state_ref(indexes->cluster);
     (void)uv_queue_work(indexes->loop, &search->work, run_search, on_searched); /* fails only without a callback */
 }
 
@@ -325,7 +325,7 @@ static void on_searched(uv_work_t *work, int cancelled)
     struct search *search = work->data;
     struct job_order *order = search->order;
     (void)cancelled; /* nothing cancels it */
-    cluster_state_release(order->indexes->cluster, search->state);
+    cluster_state_unref(order->indexes->cluster, search->state);
     if (order->is_closed || search->has_failed || search->generation != order->generation) {
         end_search(search);
         return;

@@ -203,7 +203,7 @@ enum status team_census_reserve(struct team_census *census, const struct id *job
     return status;
 }
 
-void team_census_release(struct team_census *census, struct team_reservation *reservation)
+void team_census_unreserve(struct team_census *census, struct team_reservation *reservation)
 {
     if (reservation->is_held)
         follow_job(census, &reservation->job);

@@ -17,6 +17,6 @@ struct team_reservation {
 must_use enum status team_census_reserve(struct team_census *census, const struct id *job, const struct team *team,
                                          struct team_reservation *ret);
 /* Counts the job as the state has it. Accepts a zeroed reservation. */
-void team_census_release(struct team_census *census, struct team_reservation *reservation);
+void team_census_unreserve(struct team_census *census, struct team_reservation *reservation);
 
 #endif

@@ -9,7 +9,7 @@
 enum { FIXED_FIELDS_MAX = 1024 }; /* encoded bytes of all but config, overrides, variables and values */
 static_assert((int)TEAM_USER_SIZE == (int)RUN_ASSIGNMENT_USER_SIZE, "the user fits");
 
-void runner_assignment_release(struct buffer *memory)
+void runner_assignment_deinit(struct buffer *memory)
 {
     if (memory->size > 0)
         explicit_bzero(memory->data, memory->size);
@@ -111,7 +111,7 @@ enum status runner_assignment(struct runner *runner, const struct open_run *run,
             *ret = assignment;
     }
     if (status != STATUS_OK)
-        runner_assignment_release(memory);
+        runner_assignment_deinit(memory);
     job_unref(job);
     return status;
 }

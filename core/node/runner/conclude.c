@@ -204,7 +204,7 @@ void attempt_drop(struct runner *runner, struct attempt *attempt)
     attempts_forget(&runner->attempts, attempt);
 }
 
-void attempt_release(struct runner *runner, struct attempt *attempt, enum reason reason)
+void attempt_give_back(struct runner *runner, struct attempt *attempt, enum reason reason)
 {
     leave_dispatcher(runner, attempt);
     const bool is_takeover = attempt->detaching != NULL && attempt->detaching->number > 0;

@@ -267,7 +267,7 @@ enum status runner_job_copy(struct runner *runner, struct state_view *view, uint
         address_copy(copy, recipient);
         status = encode_copy(view, copy, out, err);
     }
-    runner_assignment_release(&memory);
+    runner_assignment_deinit(&memory);
     parts_deinit(&parts);
     return status;
 }

@@ -22,7 +22,7 @@ struct copy_recipient {
     int64_t start_after_ms;
     bool is_drained;
 };
-/* Initialises `out`, and encodes the copy into it. It has secrets: release it with runner_assignment_release, also
+/* Initialises `out`, and encodes the copy into it. It has secrets: free it with runner_assignment_deinit, also
  * after an error. NOT_FOUND: the job is deleted. TOO_LARGE. INVALID: this node cannot decrypt a variable; such a copy
  * must not replace one that works. */
 must_use enum status runner_job_copy(struct runner *runner, struct state_view *view, uint64_t serial,

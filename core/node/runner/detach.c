@@ -151,7 +151,7 @@ void attempt_detach(struct runner *runner, struct attempt *attempt, enum reason 
     if (attempt->phase > ATTEMPT_RUNNING)
         return;
     if (dispatcher_take_back(attempt->dispatcher, attempt)) {
-        attempt_release(runner, attempt, reason);
+        attempt_give_back(runner, attempt, reason);
     } else if (attempts_write_off(&runner->attempts, attempt)) {
         dispatcher_detach(attempt->dispatcher, attempt->token);
         instances_watch(runner);
@@ -172,7 +172,7 @@ void detach_all(struct runner *runner, enum reason reason)
 
 /* --- the end --- */
 
-static void release(struct runner *runner, const struct attempt *attempt)
+static void release_handle(struct runner *runner, const struct attempt *attempt)
 {
     if (attempt->detaching->stored.size == 0 || attempt->dispatcher == NULL ||
         !dispatcher_detaches(attempt->dispatcher))
@@ -194,7 +194,7 @@ void detach_forget(struct runner *runner, struct attempt *attempt)
     const enum status status = state_get_open(&view, &attempt->execution, &run, &ignored);
     const bool is_same = status == STATUS_OK && run.attempt == attempt->number;
     if (status == STATUS_NOT_FOUND || (status == STATUS_OK && (!is_same || run.extras.attachment.handle.size == 0)))
-        release(runner, attempt);
+        release_handle(runner, attempt);
     /* The node did not take it while this attempt was in the way. */
     const bool is_back = attempt->phase == ATTEMPT_FINISHED && is_same &&
                          (run.extras.attachment.number != d->number || run.session != d->session);

@@ -185,7 +185,7 @@ void runner_drain(struct runner *runner, int64_t timeout_ms, void (*withdrawn)(v
     announce(runner);
     if (!lease_is_held(runner))
         starts_walk(runner); /* gives back the runs that waited for a lease */
-    instances_release_queues(runner, REASON_SHUTDOWN);
+    instances_give_back_queues(runner, REASON_SHUTDOWN);
     detach_all(runner, REASON_SHUTDOWN);
     deferred_recall_reported(runner);
     for (uint32_t i = 0; i < runner->instance_count; i++)

@@ -133,17 +133,17 @@ static void announce_anew(struct runner *runner)
 
 /* --- instances that do not answer --- */
 
-static void release_queue(struct runner *runner, struct instance *instance, enum reason reason)
+static void give_back_queue(struct runner *runner, struct instance *instance, enum reason reason)
 {
     struct attempt *attempt;
     while ((attempt = dispatcher_take_back_any(instance->dispatcher)) != NULL)
-        attempt_release(runner, attempt, reason);
+        attempt_give_back(runner, attempt, reason);
 }
 
-void instances_release_queues(struct runner *runner, enum reason reason)
+void instances_give_back_queues(struct runner *runner, enum reason reason)
 {
     for (uint32_t i = 0; i < runner->instance_count; i++)
-        release_queue(runner, &runner->instances[i], reason);
+        give_back_queue(runner, &runner->instances[i], reason);
 }
 
 /* start() does not return, so the run's timeout has not been set yet. */
@@ -173,7 +173,7 @@ static void look_at(struct runner *runner, struct instance *instance, const stru
     bool changed = wedged != instance->wedged;
     instance->wedged = wedged;
     if (wedged) {
-        release_queue(runner, instance, REASON_EXECUTOR_FAILED);
+        give_back_queue(runner, instance, REASON_EXECUTOR_FAILED);
         if (look->starting != 0)
             watch_start(runner, look->starting);
     }
@@ -214,7 +214,7 @@ void instance_quarantine(struct runner *runner, struct instance *instance, bool 
         return;
     instance->quarantined = is_quarantined;
     if (is_quarantined)
-        release_queue(runner, instance, REASON_EXECUTOR_FAILED);
+        give_back_queue(runner, instance, REASON_EXECUTOR_FAILED);
     announce_anew(runner);
 }
 
@@ -240,7 +240,7 @@ static void check_failed(struct runner *runner, struct instance *instance)
     if (instance->failed || !dispatcher_failed(instance->dispatcher, message))
         return;
     instance->failed = true;
-    release_queue(runner, instance, REASON_EXECUTOR_FAILED);
+    give_back_queue(runner, instance, REASON_EXECUTOR_FAILED);
     fail_attempts(runner, instance, message);
     announce_anew(runner);
 }
@@ -258,7 +258,7 @@ static void check_process(struct runner *runner, struct instance *instance)
         free(end.suspects);
     }
     if (is_down)
-        release_queue(runner, instance, REASON_EXECUTOR_FAILED);
+        give_back_queue(runner, instance, REASON_EXECUTOR_FAILED);
     if (is_down == instance->is_down)
         return;
     instance->is_down = is_down;

@@ -8,7 +8,7 @@ enum { LOOK_MS = 250 };
 void output_retention_end(struct runner *runner)
 {
     if (runner->swept_state != NULL)
-        cluster_state_release(runner->cluster, runner->swept_state);
+        cluster_state_unref(runner->cluster, runner->swept_state);
     runner->swept_state = NULL;
 }
 
@@ -16,7 +16,7 @@ static void on_timer(uv_timer_t *timer)
 {
     struct runner *runner = timer->data;
     if (runner->swept_state == NULL) {
-        runner->swept_state = cluster_state_hold(runner->cluster);
+        runner->swept_state = cluster_state_ref(runner->cluster);
         local_writer_sweep(runner->writer, runner->swept_state);
     } else if (!local_writer_is_sweeping(runner->writer)) {
         output_retention_end(runner);

@@ -270,7 +270,7 @@ static void on_ignored(void *arg, uint64_t token, const struct outcome *outcome)
     (void)outcome;
 }
 
-void report_release_unknown(struct runner *runner, const struct open_run *run)
+void report_give_back_unknown(struct runner *runner, const struct open_run *run)
 {
     struct error err;
     struct run_report report = {.execution = run->execution,

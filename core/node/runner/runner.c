@@ -29,7 +29,7 @@ static void take_news(struct runner *runner, struct attempt *attempt)
         return;
     }
     if (has_returned && times.is_given_back && attempt->phase == ATTEMPT_QUEUED)
-        attempt_release(runner, attempt, REASON_EXECUTOR_FAILED);
+        attempt_give_back(runner, attempt, REASON_EXECUTOR_FAILED);
     else if (has_returned)
         attempt_started(runner, attempt);
     deferred_follow(runner, attempt, &times);
@@ -37,7 +37,7 @@ static void take_news(struct runner *runner, struct attempt *attempt)
         detach_follow(runner, attempt);
     const enum reason given_back = times.completed ? deferred_given_back_for(attempt, &times) : REASON_NONE;
     if (given_back != REASON_NONE)
-        attempt_release(runner, attempt, given_back);
+        attempt_give_back(runner, attempt, given_back);
     else if (times.completed && attempt->phase <= ATTEMPT_RUNNING)
         attempt_completed(runner, attempt);
     attempts_reap(&runner->attempts, attempt);

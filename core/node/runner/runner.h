@@ -87,11 +87,11 @@ struct open_run;
 struct run_assignment;
 /* Makes the assignment (exec/attempt/assignment.h) of an attempt of this run, from the applied state. It has the
  * variables that the job names, decrypted; those whose tags the job lacks are withheld. Sets no `is_on_all`. It is the
- * same for all hosts of the run. *ret borrows from `memory`, which this function initialises; release it with
- * runner_assignment_release. An error (the version is gone, TOO_LARGE) fails the attempt. */
+ * same for all hosts of the run. *ret borrows from `memory`, which this function initialises; free it with
+ * runner_assignment_deinit. An error (the version is gone, TOO_LARGE) fails the attempt. */
 must_use enum status runner_assignment(struct runner *runner, const struct open_run *run, uint32_t attempt,
                                        struct run_assignment *ret, struct buffer *memory, struct error *err);
-void runner_assignment_release(struct buffer *memory); /* wipes it */
+void runner_assignment_deinit(struct buffer *memory); /* wipes it */
 
 /* The output of an attempt on a host, which runner_output and runner_output_marks serve under `id` and `attempt`. The
  * id must begin with the time of the run's id (its first 6 bytes), because retention reads it.

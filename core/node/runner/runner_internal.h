@@ -167,7 +167,7 @@ void attempt_completed(struct runner *runner, struct attempt *attempt);
 void attempt_never_ran(struct runner *runner, struct attempt *attempt, enum run_status outcome, enum reason reason,
                        const char *error);
 /* Gives the attempt back; it must not be in a queue any more. */
-void attempt_release(struct runner *runner, struct attempt *attempt, enum reason reason);
+void attempt_give_back(struct runner *runner, struct attempt *attempt, enum reason reason);
 /* The executor does not watch the attempt any more; `error` may be attempt->message. */
 void attempt_report_detached(struct runner *runner, struct attempt *attempt, enum reason reason, const char *error);
 /* Forgets an attempt that no executor has, without a report. Frees it. */
@@ -204,7 +204,7 @@ void instances_watch(struct runner *runner); /* checks running calls into plugin
 void instances_check(struct runner *runner); /* looks for failed ones, and for processes that have ended */
 /* False: it would give back each run. */
 bool instance_takes_runs(const struct instance *instance);
-void instances_release_queues(struct runner *runner, enum reason reason);
+void instances_give_back_queues(struct runner *runner, enum reason reason);
 void instance_quarantine(struct runner *runner, struct instance *instance, bool is_quarantined);
 void announce(struct runner *runner); /* proposes a NODE_UP with the node's current capabilities */
 void on_watch(uv_timer_t *timer);
@@ -214,7 +214,7 @@ must_use enum status reports_init(struct reports *reports, struct error *err);
 void reports_deinit(struct reports *reports);
 void report_queue(struct runner *runner, struct attempt *attempt);
 /* Gives back a run because the table is full, in a command of its own. */
-void report_release_unknown(struct runner *runner, const struct open_run *run);
+void report_give_back_unknown(struct runner *runner, const struct open_run *run);
 void reports_flush(struct runner *runner);           /* now or within some ms */
 bool reports_idle(const struct runner *runner);      /* no report to send, and none in flight */
 bool reports_in_flight(const struct runner *runner); /* a proposal has no result yet */

@@ -65,19 +65,19 @@ static void start(struct runner *runner, struct attempt *attempt, const struct o
     attempt->timeout_ms = attempt->job->timeout_ms;
     attempt->outlives_lease = attempt->job->outlives_lease;
     if (!instance_takes_runs(instance)) {
-        attempt_release(runner, attempt, REASON_EXECUTOR_FAILED);
+        attempt_give_back(runner, attempt, REASON_EXECUTOR_FAILED);
         return;
     }
     if (dispatcher_detaches(instance->dispatcher) && cluster_feature_level(runner->cluster) >= DETACH_LEVEL &&
         !detach_prepare(runner, attempt, run)) {
-        attempt_release(runner, attempt, REASON_CAPACITY);
+        attempt_give_back(runner, attempt, REASON_CAPACITY);
         return;
     }
     attempt->cluster_id = cluster_id_of(runner);
     attempt_set_places(runner, attempt);
     attempt->in_dispatcher = true;
     if (!dispatcher_start(instance->dispatcher, attempt))
-        attempt_release(runner, attempt, REASON_CAPACITY);
+        attempt_give_back(runner, attempt, REASON_CAPACITY);
     else
         instances_watch(runner);
 }
@@ -88,20 +88,20 @@ static void begin(struct runner *runner, const struct open_run *run)
     struct attempt *attempt;
     if (attempts_add(&runner->attempts, run, &attempt, &err) != STATUS_OK) {
         LOG_ERROR("run given back", LOG_STRING("job", run->job_name), LOG_ERROR_FIELD(&err));
-        report_release_unknown(runner, run);
+        report_give_back_unknown(runner, run);
         return;
     }
     runner->active++;
     if (detach_is_takeover(run) && !detach_prepare(runner, attempt, run)) {
         attempt_drop(runner, attempt);
-        report_release_unknown(runner, run);
+        report_give_back_unknown(runner, run);
         return;
     }
     attempt->cancel = detach_is_takeover(run) ? run->cancel : REASON_NONE;
     if (run->cancel != REASON_NONE && !detach_is_takeover(run))
         attempt_never_ran(runner, attempt, RUN_CANCELLED, run->cancel, "");
     else if (runner->stage != RUNNER_OPEN)
-        attempt_release(runner, attempt, REASON_SHUTDOWN);
+        attempt_give_back(runner, attempt, REASON_SHUTDOWN);
     else
         start(runner, attempt, run);
 }

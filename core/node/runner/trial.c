@@ -90,7 +90,7 @@ enum status runner_try(struct runner *runner, const struct trial *trial, struct 
     attempt_set_places(runner, attempt);
     attempt->in_dispatcher = true;
     if (!dispatcher_start(instance->dispatcher, attempt))
-        attempt_release(runner, attempt, REASON_CAPACITY);
+        attempt_give_back(runner, attempt, REASON_CAPACITY);
     else
         instances_watch(runner);
     return STATUS_OK;

@@ -325,13 +325,13 @@ const struct state *applier_state(const struct applier *applier)
     return applier->used.state;
 }
 
-const struct state *applier_hold(struct applier *applier)
+const struct state *applier_state_ref(struct applier *applier)
 {
     applier->used.readers++;
     return applier->used.state;
 }
 
-void applier_release(struct applier *applier, const struct state *state)
+void applier_state_unref(struct applier *applier, const struct state *state)
 {
     if (state == applier->used.state)
         applier->used.readers--;

@@ -72,7 +72,7 @@ bool applier_may_load(struct applier *applier);
 void applier_load(struct applier *applier, const struct applier_snapshot *snapshot);
 /* True once after loading has ended, with its result. */
 bool applier_take_loaded(struct applier *applier, enum status *ret, struct error *err);
-/* Switches to the loaded state. The old one is deleted after its last applier_hold is released. */
+/* Switches to the loaded state. The old one is deleted after its last applier_state_ref is released. */
 void applier_switch(struct applier *applier);
 uint64_t applier_live(const struct applier *applier);  /* state-<live> is in use */
 uint64_t applier_bytes(const struct applier *applier); /* of its files */
@@ -81,7 +81,7 @@ uint64_t applier_bytes(const struct applier *applier); /* of its files */
 
 const struct state *applier_state(const struct applier *applier); /* for views that end in the same turn of the loop */
 /* For views on other threads or over several turns: keeps the state until it is released. */
-const struct state *applier_hold(struct applier *applier);
-void applier_release(struct applier *applier, const struct state *state);
+const struct state *applier_state_ref(struct applier *applier);
+void applier_state_unref(struct applier *applier, const struct state *state);
 
 #endif

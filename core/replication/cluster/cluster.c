@@ -582,14 +582,14 @@ const struct state *cluster_state(const struct cluster *cluster)
     return applier_state(cluster->stores.applier);
 }
 
-const struct state *cluster_state_hold(struct cluster *cluster)
+const struct state *cluster_state_ref(struct cluster *cluster)
 {
-    return applier_hold(cluster->stores.applier);
+    return applier_state_ref(cluster->stores.applier);
 }
 
-void cluster_state_release(struct cluster *cluster, const struct state *state)
+void cluster_state_unref(struct cluster *cluster, const struct state *state)
 {
-    applier_release(cluster->stores.applier, state);
+    applier_state_unref(cluster->stores.applier, state);
 }
 
 const char *cluster_node_id(const struct cluster *cluster)

@@ -43,8 +43,8 @@ bool cluster_clock_agrees(const struct cluster *cluster);
 
 const struct state *cluster_state(const struct cluster *cluster); /* for views that end in the same turn of the loop */
 /* For views on other threads or over several turns: keeps the state until it is released. Loop thread. */
-const struct state *cluster_state_hold(struct cluster *cluster);
-void cluster_state_release(struct cluster *cluster, const struct state *state);
+const struct state *cluster_state_ref(struct cluster *cluster);
+void cluster_state_unref(struct cluster *cluster, const struct state *state);
 bool cluster_awaits_admission(const struct cluster *cluster); /* this node has no entry of a cluster yet */
 const char *cluster_node_id(const struct cluster *cluster);
 /* Time since the leader last sent something to this node; 0: this node leads; -1: never since the start. Cheap

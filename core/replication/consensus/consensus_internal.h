@@ -112,7 +112,7 @@ void entries_take_durable(struct consensus *consensus); /* tells the core what i
 void entries_take_fetched(struct consensus *consensus); /* passes entries read from the log to the core */
 void entries_want(struct consensus *consensus, const struct raft_output *out);
 void entries_recycle(struct consensus *consensus);
-void entries_release_held(struct consensus *consensus); /* the snapshot was installed, or installing it failed */
+void entries_write_held(struct consensus *consensus); /* the snapshot was installed, or installing it failed */
 void entries_forget_log(struct consensus *consensus);
 /* Records whether the cluster has removed this node, also for the next start. */
 void entries_note_removed(struct consensus *consensus, bool removed);

@@ -275,7 +275,7 @@ void consensus_replaced(struct consensus *consensus)
         fatal("the applier cannot be started", &err);
     raft_installed(consensus->raft, true);
     entries_forget_log(consensus);
-    entries_release_held(consensus);
+    entries_write_held(consensus);
     ops->replaced(ops->arg);
 }
 

@@ -187,7 +187,7 @@ void entries_write(struct consensus *consensus, const struct raft_output *out)
         write_batch(consensus, batch);
 }
 
-void entries_release_held(struct consensus *consensus)
+void entries_write_held(struct consensus *consensus)
 {
     struct entry_batch *batch;
     while ((batch = batch_queue_pop(&consensus->held)) != NULL)

@@ -33,7 +33,7 @@ static void give_up(struct consensus *consensus, struct installing *installing, 
     if (consensus_start_applier(consensus, &err) != STATUS_OK)
         fatal("the applier cannot be started again", &err);
     raft_installed(consensus->raft, false);
-    entries_release_held(consensus);
+    entries_write_held(consensus);
 }
 
 static uint64_t known_index(const struct consensus *consensus)

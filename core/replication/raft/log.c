@@ -41,15 +41,15 @@ static void free_entries(struct raft_log *log, uint32_t from, uint32_t count)
     for (uint32_t i = 0; i < count; i++) {
         struct raft_entry *entry = &log->entries[log->head + from + i];
         log->cached_bytes -= raft_entry_cost(entry);
-        raft_memory_release(log->memory, (void *)(uintptr_t)entry->data);
+        raft_memory_free(log->memory, (void *)(uintptr_t)entry->data);
     }
 }
 
 void raft_log_deinit(struct raft_log *log)
 {
     free_entries(log, 0, log->cached);
-    raft_memory_release(log->memory, log->entries);
-    raft_memory_release(log->memory, log->runs);
+    raft_memory_free(log->memory, log->entries);
+    raft_memory_free(log->memory, log->runs);
 }
 
 /* --- runs of terms --- */
@@ -188,7 +188,7 @@ enum status raft_log_append(struct raft_log *log, const struct raft_entry *entri
         assert(entries[i].id.index == log->last.index + 1 + i);
         if (!copy_data(log, &entries[i], &to[i])) {
             while (i-- > 0)
-                raft_memory_release(log->memory, (void *)(uintptr_t)to[i].data);
+                raft_memory_free(log->memory, (void *)(uintptr_t)to[i].data);
             return STATUS_NO_MEMORY;
         }
     }

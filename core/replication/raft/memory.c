@@ -9,7 +9,7 @@ static void *allocate(void *arg, size_t size)
     return malloc(size);
 }
 
-static void release(void *arg, void *memory)
+static void system_free(void *arg, void *memory)
 {
     (void)arg;
     free(memory);
@@ -17,7 +17,7 @@ static void release(void *arg, void *memory)
 
 void raft_memory_init(struct raft_memory *memory, const struct raft_alloc *alloc)
 {
-    memory->alloc = alloc != NULL ? *alloc : (struct raft_alloc){allocate, release, NULL};
+    memory->alloc = alloc != NULL ? *alloc : (struct raft_alloc){allocate, system_free, NULL};
 }
 
 void *raft_memory_get(const struct raft_memory *memory, size_t size)
@@ -28,10 +28,10 @@ void *raft_memory_get(const struct raft_memory *memory, size_t size)
     return pointer;
 }
 
-void raft_memory_release(const struct raft_memory *memory, void *pointer)
+void raft_memory_free(const struct raft_memory *memory, void *pointer)
 {
     if (pointer != NULL)
-        memory->alloc.release(memory->alloc.arg, pointer);
+        memory->alloc.free(memory->alloc.arg, pointer);
 }
 
 bool raft_memory_reserve(const struct raft_memory *memory, void **array, uint32_t *capacity, uint32_t count,
@@ -50,7 +50,7 @@ bool raft_memory_reserve(const struct raft_memory *memory, void **array, uint32_
         return false;
     if (*array != NULL)
         memcpy(larger, *array, *capacity * element);
-    raft_memory_release(memory, *array);
+    raft_memory_free(memory, *array);
     *array = larger;
     *capacity = grown;
     return true;

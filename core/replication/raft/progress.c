@@ -17,8 +17,8 @@ enum status raft_progress_init(struct raft_progress *p, const struct raft_memory
 void raft_progress_drop_fetched(struct raft_progress *p, const struct raft_memory *memory)
 {
     for (uint32_t i = 0; i < p->fetched_count; i++)
-        raft_memory_release(memory, (void *)(uintptr_t)p->fetched[i].data);
-    raft_memory_release(memory, p->fetched);
+        raft_memory_free(memory, (void *)(uintptr_t)p->fetched[i].data);
+    raft_memory_free(memory, p->fetched);
     p->fetched = NULL;
     p->fetched_count = 0;
 }
@@ -26,7 +26,7 @@ void raft_progress_drop_fetched(struct raft_progress *p, const struct raft_memor
 void raft_progress_deinit(struct raft_progress *p, const struct raft_memory *memory)
 {
     raft_progress_drop_fetched(p, memory);
-    raft_memory_release(memory, p->inflight);
+    raft_memory_free(memory, p->inflight);
     *p = (struct raft_progress){0};
 }
 

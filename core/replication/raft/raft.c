@@ -439,11 +439,11 @@ void raft_free(struct raft *r)
     for (uint32_t i = 0; i < RAFT_MEMBERS_MAX; i++)
         raft_progress_deinit(&r->progress[i], &memory);
     raft_log_deinit(&r->log);
-    raft_memory_release(&memory, r->chunk_data);
-    raft_memory_release(&memory, r->reads);
-    raft_memory_release(&memory, r->read_answers);
-    raft_memory_release(&memory, r->queue);
-    raft_memory_release(&memory, r->messages);
-    raft_memory_release(&memory, r->batches);
-    raft_memory_release(&memory, r);
+    raft_memory_free(&memory, r->chunk_data);
+    raft_memory_free(&memory, r->reads);
+    raft_memory_free(&memory, r->read_answers);
+    raft_memory_free(&memory, r->queue);
+    raft_memory_free(&memory, r->messages);
+    raft_memory_free(&memory, r->batches);
+    raft_memory_free(&memory, r);
 }

@@ -128,7 +128,7 @@ struct raft_term_run {
 /* Allocates all memory of a core. If it returns NULL, the core refuses the input that needed the memory. */
 struct raft_alloc {
     void *(*allocate)(void *arg, size_t size);
-    void (*release)(void *arg, void *memory); /* accepts NULL */
+    void (*free)(void *arg, void *memory); /* accepts NULL */
     void *arg;
 };
 

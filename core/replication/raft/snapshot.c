@@ -167,7 +167,7 @@ static bool needless(struct raft *r, const struct raft_snapshot_meta *snapshot)
 
 static bool keep_chunk(struct raft *r, const struct raft_message *m)
 {
-    raft_memory_release(&r->memory, r->chunk_data);
+    raft_memory_free(&r->memory, r->chunk_data);
     r->chunk_data = m->chunk.size > 0 ? raft_memory_get(&r->memory, m->chunk.size) : NULL;
     if (m->chunk.size > 0 && r->chunk_data == NULL)
         return false;

@@ -144,7 +144,7 @@ static bool outdated(const struct raft *r, const struct raft_message *m)
            (m->type == RAFT_APPEND_RESPONSE || m->type == RAFT_VOTE || m->type == RAFT_VOTE_RESPONSE);
 }
 
-static void release_messages(struct raft *r)
+static void move_sendable_messages(struct raft *r)
 {
     uint32_t kept = 0;
     for (uint32_t i = 0; i < r->queue_count; i++) {
@@ -211,7 +211,7 @@ void raft_take(struct raft *r, struct raft_output *ret)
     raft_log_evict(&r->log, kept_bytes, evictable);
     if (r->role == RAFT_LEADER)
         raft_send_entries(r);
-    release_messages(r);
+    move_sendable_messages(r);
     give_writes(r, &out);
     give_applies(r, &out);
     out.messages = r->messages;

@@ -37,7 +37,7 @@ enum status loading_run(const struct loading_config *config, const char *file, s
     const struct snapshot_watch watch = {on_loaded, &loading};
     (void)stat(file, &about); /* the reader reports a missing file */
     loading.total = (uint64_t)about.st_size;
-    loading.told_ms = now_ms(&loading);
+    loading.told_ms = (uint64_t)clock_read_monotonic_ms(loading.config->clock);
     progress_init(&loading.progress, config->what, loading.total, PROGRESS_BYTES);
     enum status status = snapshot_load(file, store, &watch, ret_info, ret, err);
     progress_clear(&loading.progress);

@@ -142,7 +142,7 @@ static void answer_waiters(struct taking *taking, enum status status, const char
 static void let_go(struct snapshots *snapshots, struct taking *taking)
 {
     state_view_end(&taking->view);
-    applier_release(snapshots->config.applier, taking->state);
+    applier_state_unref(snapshots->config.applier, taking->state);
 }
 
 static void fail(struct snapshots *snapshots, struct taking *taking)
@@ -251,10 +251,10 @@ static void begin(struct snapshots *snapshots, const struct snapshot_situation *
     struct taking *taking = &snapshots->taking;
     if (taking->stage != TAKE_WANTED || now->applied_index < now->conf_index || !now->may_begin)
         return;
-    taking->state = applier_hold(snapshots->config.applier);
+    taking->state = applier_state_ref(snapshots->config.applier);
     taking->status = state_view_begin(taking->state, &taking->view, &taking->err);
     if (taking->status != STATUS_OK) {
-        applier_release(snapshots->config.applier, taking->state);
+        applier_state_unref(snapshots->config.applier, taking->state);
         fail(snapshots, taking);
         return;
     }

@@ -15,7 +15,7 @@ enum { SNAPSHOT_CHUNK_BYTES = 512 << 10 };
 struct taking {
     enum { TAKE_NONE, TAKE_WANTED, TAKE_HASH, TAKE_WRITING } stage;
     struct task task;
-    const struct state *state; /* held with applier_hold */
+    const struct state *state; /* held with applier_state_ref */
     struct state_view view;
     struct snapshot_info info;
     struct snapshot_summary summary;

@@ -125,7 +125,7 @@ static void compile(struct scheduler *s, struct job *job, const struct job_spec 
 {
     struct error err;
     struct schedule *schedule;
-    schedule_pool_release(&s->schedules, job->schedule);
+    schedule_pool_unref(&s->schedules, job->schedule);
     job->schedule = NULL;
     release(s, job);
     if (scheduler_compile(s, spec, &schedule, &err) == STATUS_OK)
@@ -228,7 +228,7 @@ static void free_job(struct scheduler *s, struct job *job)
         s->holds.cursor % BLOCK_JOBS + (s->holds.cursor >= BLOCK_JOBS ? BLOCK_JOBS : 0); /* a block may go */
     demand_release(s, job->demand);
     rules_free(s, job);
-    schedule_pool_release(&s->schedules, job->schedule);
+    schedule_pool_unref(&s->schedules, job->schedule);
     release(s, job);
     pass_forget(s, job);
     job_table_remove(&s->jobs, job);
@@ -502,7 +502,7 @@ static void drop_rows(struct scheduler *s)
     passes_forget(s);
     for (cursor = 0; (job = job_table_next(&s->jobs, &cursor)) != NULL;) {
         rules_free(s, job);
-        schedule_pool_release(&s->schedules, job->schedule);
+        schedule_pool_unref(&s->schedules, job->schedule);
     }
     job_table_deinit(&s->jobs);
     schedule_pool_deinit(&s->schedules);

@@ -19,8 +19,8 @@ endfunction()
 # With a real state; the linker replaces the calls to the cluster by functions of world.c.
 function(api_world_test module path)
   api_plugin_test(${module} ${path} ../api/world.c ../state/fixture.c)
-  target_link_options(${target} PRIVATE -Wl,--wrap=cluster_state -Wl,--wrap=cluster_state_hold
-    -Wl,--wrap=cluster_state_release -Wl,--wrap=cluster_node_id -Wl,--wrap=cluster_status_get
+  target_link_options(${target} PRIVATE -Wl,--wrap=cluster_state -Wl,--wrap=cluster_state_ref
+    -Wl,--wrap=cluster_state_unref -Wl,--wrap=cluster_node_id -Wl,--wrap=cluster_status_get
     -Wl,--wrap=cluster_propose -Wl,--wrap=cluster_read_index -Wl,--wrap=http_respond -Wl,--wrap=runner_validates_quickly
     -Wl,--wrap=runner_validate -Wl,--wrap=cluster_wall_ms -Wl,--wrap=cluster_awaits_admission
     -Wl,--wrap=clock_monotonic_ns -Wl,--wrap=cluster_twin -Wl,--wrap=cluster_tls_expires_s

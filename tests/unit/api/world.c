@@ -20,8 +20,8 @@ static struct pending {
 static uint32_t pending_count;
 
 const struct state *__wrap_cluster_state(const struct cluster *cluster);
-const struct state *__wrap_cluster_state_hold(struct cluster *cluster);
-void __wrap_cluster_state_release(struct cluster *cluster, const struct state *state);
+const struct state *__wrap_cluster_state_ref(struct cluster *cluster);
+void __wrap_cluster_state_unref(struct cluster *cluster, const struct state *state);
 const char *__wrap_cluster_node_id(const struct cluster *cluster);
 int64_t __wrap_cluster_wall_ms(const struct cluster *cluster);
 bool __wrap_cluster_awaits_admission(const struct cluster *cluster);
@@ -52,12 +52,12 @@ const struct state *__wrap_cluster_state(const struct cluster *cluster)
     return world.f->state;
 }
 
-const struct state *__wrap_cluster_state_hold(struct cluster *cluster)
+const struct state *__wrap_cluster_state_ref(struct cluster *cluster)
 {
     return __wrap_cluster_state(cluster);
 }
 
-void __wrap_cluster_state_release(struct cluster *cluster, const struct state *state)
+void __wrap_cluster_state_unref(struct cluster *cluster, const struct state *state)
 {
     (void)cluster;
     (void)state;

@@ -149,7 +149,7 @@ static void test_an_assignment_has_config_and_overrides(void **state)
     assert_true(assignment.config.size == 12 && assignment.overrides.size == 7 && assignment.variables.size == 0);
     assert_memory_equal(assignment.config.data, "{\"output\":5}", 12);
     assert_memory_equal(assignment.overrides.data, "{\"a\":1}", 7);
-    runner_assignment_release(&memory);
+    runner_assignment_deinit(&memory);
     run.job_version = 99;
     assert_int_equal(runner_assignment(node.runner, &run, 1, &assignment, &memory, &failure), STATUS_NOT_FOUND);
 }

@@ -17,7 +17,7 @@ static void equal_ones_are_shared(void **state)
     assert_ptr_equal(keep(&pool, "0  2 * * *", "UTC"), first);
     assert_ptr_not_equal(keep(&pool, "0 2 * * *", "Europe/Berlin"), first);
     assert_ptr_not_equal(keep(&pool, "0 3 * * *", "UTC"), first);
-    schedule_pool_release(&pool, first);
+    schedule_pool_unref(&pool, first);
     assert_ptr_equal(keep(&pool, "0 2 * * *", "UTC"), first);
     schedule_pool_deinit(&pool);
 }
@@ -32,9 +32,9 @@ static void a_job_keeps_its_anchor(void **state)
     assert_ptr_not_equal(a, b);
     assert_true(schedule_next(a, instant_of("2024-01-01T00:05:00Z"), &next));
     assert_int_equal(next, instant_of("2024-01-01T00:10:00Z"));
-    schedule_pool_release(&pool, a);
-    schedule_pool_release(&pool, b);
-    schedule_pool_release(&pool, NULL);
+    schedule_pool_unref(&pool, a);
+    schedule_pool_unref(&pool, b);
+    schedule_pool_unref(&pool, NULL);
     assert_int_equal(pool.count, 0);
     schedule_pool_deinit(&pool);
 }
@@ -58,8 +58,8 @@ static void the_rest_is_found_after_releases(void **state)
     assert_int_equal(pool.count, COUNT);
     for (int i = 0; i < COUNT; i++)
         if (i % STEP != 0) {
-            schedule_pool_release(&pool, kept[i]);
-            schedule_pool_release(&pool, kept[i]);
+            schedule_pool_unref(&pool, kept[i]);
+            schedule_pool_unref(&pool, kept[i]);
         }
     assert_int_equal(pool.count, (COUNT + STEP - 1) / STEP);
     for (int i = 0; i < COUNT; i += STEP) {

@@ -95,7 +95,8 @@ static int get_jobs(struct invocation *invocation, cJSON **ret)
                  "more than %d jobs, which is what job import reads at once; export in parts: --name PREFIX, --tag",
                  MANIFEST_JOBS_MAX);
     else
-        return complain_no_memory();
+        (void)complain_no_memory();
+    return EXIT_CODE_REFUSED;
 }
 
 /* --- calendars, locks and notifiers --- */

@@ -277,7 +277,7 @@ static bool check_team(struct edit *edit, const struct job_current *present, con
     struct error *err = &next->refusal.err;
     const struct team *team = NULL;
     bool is_new = false;
-    team_census_release(edit->api->indexes.team_census, &edit->reservation);
+    team_census_unreserve(edit->api->indexes.team_census, &edit->reservation);
     enum status status = team_check_entry(edit->api, &entrant, &team, &is_new, err);
     if (status == STATUS_OK && team != NULL && (is_new || has_new_schedule(&present->spec, &job->spec)))
         status = team_check_interval(edit->api, team, &job->spec, &edit->job, err);

@@ -29,7 +29,7 @@ struct edit *edit_new(struct api *api, enum edit_kind kind)
 
 void edit_free(struct edit *edit)
 {
-    team_census_release(edit->api->indexes.team_census, &edit->reservation);
+    team_census_unreserve(edit->api->indexes.team_census, &edit->reservation);
     cJSON_Delete(edit->body);
     edit->api->edits_bytes -= edit->text.size;
     buffer_deinit(&edit->text);

@@ -71,7 +71,7 @@ static void on_scanned(uv_work_t *work, int cancelled)
     (void)cancelled; /* nothing cancels it */
     const char *before = turn_switch(scan->route);
     api->pending->scans_running--;
-    cluster_state_release(api->config.cluster, scan->state);
+    cluster_state_unref(api->config.cluster, scan->state);
     if (scan->operation != NULL && api->server != NULL)
         scan->done(scan->operation, scan->status, &scan->err);
     else if (scan->operation != NULL || scan->is_quiet) /* closed in the meantime: api_free discards the operation */
@@ -101,7 +101,7 @@ static void start_next(struct api *api)
             continue;
         }
         api->pending->scans_running++;
-        scan->state = cluster_state_hold(api->config.cluster);
+        scan->state = cluster_state_ref(api->config.cluster);
         (void)uv_queue_work(api->config.loop, &scan->work, run_scan, on_scanned); /* fails only without a callback */
     }
 }
