@@ -8,10 +8,10 @@
 #include <unistd.h>
 
 #include "ctl/client/invocation.h"
+#include "ctl/client/listing.h"
 #include "ctl/client/servers.h"
 #include "ctl/commands/commands.h"
 #include "ctl/manifest/yaml_to_json.h"
-#include "ctl/terminal/show.h"
 #include "lib/base/json.h"
 #include "lib/base/json_get.h"
 #include "lib/base/names.h"
@@ -361,11 +361,19 @@ static bool add_context(cJSON *list, const struct context *context, bool is_used
     return done;
 }
 
+static void cell_in_use(struct cell *cell)
+{
+    if (json_has_true(cell->object, "in_use"))
+        cell_put(cell, CELL_GOOD, "yes");
+}
+
 static int show_contexts(struct invocation *invocation, const cJSON *answer)
 {
-    static const char *const headers[] = {"IN USE", "NAME", "SERVER", "TOKEN FILE", "CA FILE", NULL};
+    static const struct column columns[] = {
+        {"IN USE", .write = cell_in_use},       {"NAME", .member = "name"},       {"SERVER", .member = "server"},
+        {"TOKEN FILE", .member = "token_file"}, {"CA FILE", .member = "ca_file"}, END_OF_COLUMNS,
+    };
     const cJSON *item, *list = json_get(answer, "contexts");
-    struct table table;
     if (invocation->format == FORMAT_JSON || invocation->format == FORMAT_YAML)
         return invocation_show(invocation, answer);
     if (invocation->format == FORMAT_NAME) {
@@ -373,16 +381,7 @@ static int show_contexts(struct invocation *invocation, const cJSON *answer)
             buffer_appendf(&invocation->out, "%s\n", json_get_string(item, "name"));
         return EXIT_CODE_OK;
     }
-    table_init(&table, headers);
-    cJSON_ArrayForEach(item, list) {
-        bool is_used = json_has_true(item, "in_use");
-        table_cell(&table, is_used ? CELL_GOOD : CELL_PLAIN, is_used ? "yes" : "");
-        table_cell(&table, CELL_PLAIN, json_get_string(item, "name"));
-        table_cell(&table, CELL_PLAIN, json_get_string(item, "server"));
-        table_cell(&table, CELL_PLAIN, json_get_string(item, "token_file"));
-        table_cell(&table, CELL_PLAIN, json_get_string(item, "ca_file"));
-    }
-    return invocation_table(invocation, &table);
+    return listing_show(invocation, (struct layout){.columns = columns}, list);
 }
 
 static int run_context_list(struct invocation *invocation)

@@ -2,6 +2,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "ctl/client/listing.h"
 #include "lib/base/json.h"
 #include "ctl/client/resolve.h"
 #include "ctl/client/rest.h"
@@ -9,7 +10,6 @@
 #include "ctl/commands/executions.h"
 #include "ctl/commands/job/jobs.h"
 #include "ctl/commands/round/steps.h"
-#include "ctl/terminal/show.h"
 #include "ctl/terminal/text.h"
 #include "lib/base/json_get.h"
 #include "state/rows/record.h"
@@ -36,40 +36,36 @@ static int get_approvals(struct invocation *invocation, const char *job, int64_t
     return code;
 }
 
-static void add_params(struct table *table, const cJSON *run)
+static void cell_decisions(struct cell *cell)
 {
-    const cJSON *params = json_get(run, "params");
-    struct buffer text;
-    buffer_init(&text, CELL_TEXT_MAX);
-    if (json_has_true(run, "has_own_config"))
-        buffer_append_string(&text, params != NULL ? "(with --config) " : "(with --config)");
-    step_values_append(params, &text);
-    table_cell(table, CELL_PLAIN, text.size > 0 ? text.data : NULL);
-    buffer_deinit(&text);
+    if (json_has_true(cell->object, "can_approve"))
+        buffer_append_string(cell->text, "approve, refuse");
+    else if (json_has_true(cell->object, "can_refuse"))
+        buffer_append_string(cell->text, "refuse");
+}
+
+static void cell_params(struct cell *cell)
+{
+    const cJSON *params = json_get(cell->object, "params");
+    if (json_has_true(cell->object, "has_own_config"))
+        buffer_append_string(cell->text, params != NULL ? "(with --config) " : "(with --config)");
+    step_values_append(params, cell->text);
 }
 
 static int show_approvals(struct invocation *invocation, const cJSON *runs)
 {
-    static const char *const columns[] = {"ID",      "JOB",        "SCHEDULED", "TRIGGERED BY", "ROLE", "EXPIRES",
-                                          "YOU CAN", "PARAMETERS", NULL};
-    const cJSON *run;
-    struct table table;
-    table_init(&table, columns);
-    cJSON_ArrayForEach(run, runs) {
-        const cJSON *approval = json_get(run, "approval");
-        table_cell(&table, CELL_PLAIN, json_get_string(run, "id"));
-        table_cell(&table, CELL_PLAIN, json_get_string(run, "job_name"));
-        time_cell(invocation, &table, run, "scheduled_time");
-        table_cell(&table, CELL_PLAIN, json_get_string(approval, "triggered_by"));
-        table_cell(&table, CELL_PLAIN, json_get_string(approval, "role"));
-        time_cell(invocation, &table, approval, "expires_at");
-        table_cell(&table, CELL_PLAIN,
-                   json_has_true(run, "can_approve")  ? "approve, refuse"
-                   : json_has_true(run, "can_refuse") ? "refuse"
-                                                      : NULL);
-        add_params(&table, run);
-    }
-    return invocation_table(invocation, &table);
+    static const struct column columns[] = {
+        {"ID", .member = "id"},
+        {"JOB", .member = "job_name"},
+        {"SCHEDULED", .member = "scheduled_time", .write = cell_time},
+        {"TRIGGERED BY", .within = "approval", .member = "triggered_by"},
+        {"ROLE", .within = "approval", .member = "role"},
+        {"EXPIRES", .within = "approval", .member = "expires_at", .write = cell_time},
+        {"YOU CAN", .write = cell_decisions},
+        {"PARAMETERS", .write = cell_params},
+        END_OF_COLUMNS,
+    };
+    return listing_show(invocation, (struct layout){.columns = columns}, runs);
 }
 
 static int run_approvals(struct invocation *invocation)

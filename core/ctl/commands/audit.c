@@ -2,16 +2,16 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "ctl/client/listing.h"
 #include "lib/base/json.h"
 #include "ctl/client/rest.h"
 #include "ctl/commands/commands.h"
 #include "ctl/commands/executions.h"
 #include "ctl/commands/job/jobs.h"
-#include "ctl/terminal/show.h"
 #include "ctl/terminal/differences.h"
 #include "lib/base/json_get.h"
 
-enum { SHOWN_DEFAULT = 50, CHANGE_TEXT_MAX = 1 << 20, CURSOR_MAX = 1024, FIELD_SIZE = 256 };
+enum { SHOWN_DEFAULT = 50, CELL_WIDTH_MAX = 80, CURSOR_MAX = 1024, FIELD_SIZE = 256 };
 
 static int list_path(struct invocation *invocation, struct buffer *path)
 {
@@ -32,13 +32,15 @@ static int list_path(struct invocation *invocation, struct buffer *path)
 
 /* --- list --- */
 
-static void add_target_cell(struct table *table, const cJSON *target)
+static void cell_target(struct cell *cell)
 {
-    const char *name = json_get_string(target, "name"), *type = json_get_string(target, "type");
+    const cJSON *target = json_get(cell->object, "target");
+    const char *name = json_get_string(target, "name");
     name = name != NULL ? name : json_get_string(target, "job_name");
     name = name != NULL ? name : json_get_string(target, "id");
-    table_cellf(table, CELL_PLAIN, "%s%s%s", type != NULL ? type : "", name != NULL ? " " : "",
-                name != NULL ? name : "");
+    buffer_append_string(cell->text, json_get_text(target, "type"));
+    if (name != NULL)
+        buffer_appendf(cell->text, " %s", name);
 }
 
 /* A new job has many members, and a cell is cut: its command and its times come first. */
@@ -81,38 +83,30 @@ static void append_changes(const char *field, const cJSON *before, const cJSON *
 }
 
 /* Nothing for a deletion. */
-static void add_change_cell(struct table *table, const cJSON *entry)
+static void cell_change(struct cell *cell)
 {
-    cJSON *after = json_get(entry, "after");
-    struct buffer text;
-    buffer_init(&text, CHANGE_TEXT_MAX);
-    if (cJSON_IsObject(after)) {
-        const cJSON *before = json_get(entry, "before");
-        put_first(after, "schedule");
-        put_first(after, "config");
-        if (after->child != NULL || cJSON_IsObject(before))
-            append_changes("", before, after, &text);
-    }
-    table_cell(table, CELL_PLAIN, text.size > 0 && text.failed == STATUS_OK ? text.data : NULL);
-    buffer_deinit(&text);
+    const cJSON *before = json_get(cell->object, "before");
+    cJSON *after = json_get(cell->object, "after");
+    if (!cJSON_IsObject(after))
+        return;
+    put_first(after, "schedule");
+    put_first(after, "config");
+    if (after->child != NULL || cJSON_IsObject(before))
+        append_changes("", before, after, cell->text);
 }
 
 static int show_entries(struct invocation *invocation, const cJSON *entries)
 {
-    static const char *const columns[] = {"TIME", "WHO", "FROM", "ACTION", "TARGET", "CHANGE", NULL};
-    struct table table;
-    const cJSON *entry;
-    table_init(&table, columns);
-    table.cell_width_max = arguments_has(&invocation->arguments, "wide") ? 0 : 80;
-    cJSON_ArrayForEach(entry, entries) {
-        time_cell(invocation, &table, entry, "at");
-        table_cell(&table, CELL_PLAIN, json_get_string(entry, "principal"));
-        table_cell(&table, CELL_PLAIN, json_get_string(entry, "address"));
-        table_cell(&table, CELL_PLAIN, json_get_string(entry, "action"));
-        add_target_cell(&table, json_get(entry, "target"));
-        add_change_cell(&table, entry);
-    }
-    return invocation_table(invocation, &table);
+    static const struct column columns[] = {
+        {"TIME", .member = "at", .write = cell_time},
+        {"WHO", .member = "principal"},
+        {"FROM", .member = "address"},
+        {"ACTION", .member = "action"},
+        {"TARGET", .write = cell_target},
+        {"CHANGE", .write = cell_change},
+        END_OF_COLUMNS,
+    };
+    return listing_show(invocation, (struct layout){.columns = columns, .cell_width_max = CELL_WIDTH_MAX}, entries);
 }
 
 /* A mistyped name has no entries, and neither has a job without changes. */

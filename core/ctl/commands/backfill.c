@@ -3,6 +3,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "ctl/client/listing.h"
 #include "ctl/client/resolve.h"
 #include "ctl/client/rest.h"
 #include "ctl/commands/commands.h"
@@ -10,7 +11,6 @@
 #include "ctl/commands/job/flags.h"
 #include "ctl/commands/job/jobs.h"
 #include "ctl/commands/job/times.h"
-#include "ctl/terminal/show.h"
 #include "lib/base/clock.h"
 #include "lib/base/json_get.h"
 
@@ -179,12 +179,25 @@ static void advise_stopped(struct invocation *invocation, const cJSON *row)
              json_has_true(stopped, "dependents") ? "" : " --no-dependents");
 }
 
+static void cell_state(struct cell *cell)
+{
+    buffer_append_string(cell->text, cJSON_HasObjectItem(cell->object, "stopped") ? "ended by a restore" : "running");
+}
+
 static int show_backfills(struct invocation *invocation, const char *reference)
 {
-    static const char *const headers[] = {"ID",     "FROM",   "TO",    "RUNS",  "ENDED",
-                                          "FAILED", "ACTIVE", "BEGAN", "STATE", NULL};
-    static const char *const counts[] = {"total", "ended", "failed", "active"};
-    struct table table;
+    static const struct column columns[] = {
+        {"ID", .member = "id"},
+        {"FROM", .member = "from"},
+        {"TO", .member = "to"},
+        {"RUNS", .member = "total", .write = cell_count},
+        {"ENDED", .member = "ended", .write = cell_count},
+        {"FAILED", .member = "failed", .write = cell_count},
+        {"ACTIVE", .member = "active", .write = cell_count},
+        {"BEGAN", .member = "created_at", .write = cell_time},
+        {"STATE", .write = cell_state},
+        END_OF_COLUMNS,
+    };
     cJSON *answer;
     const cJSON *row;
     int code = get_backfills(invocation, reference, &answer);
@@ -201,17 +214,7 @@ static int show_backfills(struct invocation *invocation, const char *reference)
         cJSON_Delete(answer);
         return EXIT_CODE_OK;
     }
-    table_init(&table, headers);
-    cJSON_ArrayForEach(row, rows) {
-        table_cell(&table, CELL_PLAIN, json_get_string(row, "id"));
-        table_cell(&table, CELL_PLAIN, json_get_string(row, "from"));
-        table_cell(&table, CELL_PLAIN, json_get_string(row, "to"));
-        for (int i = 0; i < 4; i++)
-            table_cellf(&table, CELL_PLAIN, "%" PRId64, json_get_int(row, counts[i], 0));
-        time_cell(invocation, &table, row, "created_at");
-        table_cell(&table, CELL_PLAIN, cJSON_HasObjectItem(row, "stopped") ? "ended by a restore" : "running");
-    }
-    code = invocation_table(invocation, &table);
+    code = listing_show(invocation, (struct layout){.columns = columns}, rows);
     if (code == EXIT_CODE_OK)
         code = invocation_print(invocation);
     cJSON_ArrayForEach(row, rows)

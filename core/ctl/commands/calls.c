@@ -6,12 +6,12 @@
 #include <string.h>
 
 #include "ctl/arguments/when.h"
+#include "ctl/client/listing.h"
 #include "ctl/client/resolve.h"
 #include "ctl/client/rest.h"
 #include "ctl/commands/commands.h"
 #include "ctl/commands/host/copies.h"
 #include "ctl/commands/selection.h"
-#include "ctl/terminal/show.h"
 #include "lib/base/clock.h"
 #include "lib/base/json.h"
 #include "lib/base/json_get.h"
@@ -231,29 +231,26 @@ static int run_call_add(struct invocation *invocation)
 
 /* --- list, get --- */
 
-static void add_row(struct table *table, const cJSON *call)
+static void cell_params(struct cell *cell)
 {
-    const char *status = json_get_string(call, "status");
-    const cJSON *params = json_get(call, "params");
-    struct buffer text;
-    buffer_init(&text, CELL_TEXT_MAX);
-    if (cJSON_GetArraySize(params) > 0)
-        json_print(&text, params);
-    table_cell(table, CELL_PLAIN, json_get_string(call, "key"));
-    table_cell(table, CELL_PLAIN, json_get_string(call, "group"));
-    table_cell(table, CELL_PLAIN, json_get_string(call, "at"));
-    table_cell(table, show_status_style(status), status);
-    table_cell(table, CELL_PLAIN, text.data);
-    table_cell(table, CELL_PLAIN, json_get_string(call, "execution_id"));
-    table_cell(table, CELL_PLAIN, json_get_string(call, "error"));
-    buffer_deinit(&text);
+    if (cJSON_GetArraySize(cell_value(cell)) > 0)
+        json_print(cell->text, cell_value(cell));
 }
 
 /* `first` and the calls that follow it. */
 static int show_calls(struct invocation *invocation, const cJSON *answer, const cJSON *first)
 {
-    static const char *const headers[] = {"KEY", "GROUP", "AT", "STATUS", "PARAMETERS", "RUN", "ERROR", NULL};
-    struct table table;
+    static const struct column columns[] = {
+        {"KEY", .member = "key"},
+        {"GROUP", .member = "group"},
+        {"AT", .member = "at"},
+        {"STATUS", .member = "status", .write = cell_status},
+        {"PARAMETERS", .member = "params", .write = cell_params},
+        {"RUN", .member = "execution_id"},
+        {"ERROR", .member = "error"},
+        END_OF_COLUMNS,
+    };
+    struct listing listing;
     if (wants_document(invocation))
         return invocation_show(invocation, answer);
     if (invocation->format == FORMAT_NAME) {
@@ -261,10 +258,10 @@ static int show_calls(struct invocation *invocation, const cJSON *answer, const 
             buffer_appendf(&invocation->out, "%s\n", json_get_string(call, "key"));
         return EXIT_CODE_OK;
     }
-    table_init(&table, headers);
+    listing_init(&listing, invocation, (struct layout){.columns = columns});
     for (const cJSON *call = first; call != NULL; call = call->next)
-        add_row(&table, call);
-    return invocation_table(invocation, &table);
+        listing_add(&listing, call);
+    return invocation_table(invocation, &listing.table);
 }
 
 /* The list has only the waiting calls. */

@@ -3,10 +3,10 @@
 #include <string.h>
 
 #include "ctl/client/invocation.h"
+#include "ctl/client/listing.h"
 #include "ctl/client/rest.h"
 #include "ctl/commands/commands.h"
 #include "ctl/commands/executions.h"
-#include "ctl/terminal/show.h"
 #include "ctl/terminal/terminal.h"
 #include "ctl/terminal/text.h"
 #include "lib/base/file.h"
@@ -14,42 +14,49 @@
 #include "lib/base/json_get.h"
 #include "lib/base/progress.h"
 
-enum { BODY_MAX = 4096, CELL_MAX = 64 * 1024, SNAPSHOT_MODE = 0600 /* all jobs with their secrets */ };
+enum { BODY_MAX = 4096, SNAPSHOT_MODE = 0600 /* all jobs with their secrets */ };
 
 /* --- showing --- */
 
-static enum cell_style state_style(const char *state)
+/* `arg` is the id of the node that answers if it was removed, otherwise NULL. */
+static void cell_state(struct cell *cell)
 {
-    if (state != NULL && strcmp(state, "Leader") == 0)
-        return CELL_GOOD;
-    return state != NULL && strcmp(state, "Learner") == 0 ? CELL_BUSY : CELL_PLAIN;
+    const char *removed = cell->arg, *state = json_get_text(cell->object, "state");
+    if (removed != NULL && json_has_string(cell->object, "id", removed))
+        cell_put(cell, CELL_PLAIN, "Removed"); /* the node's own list of members is older */
+    else if (strcmp(state, "Leader") == 0)
+        cell_put(cell, CELL_GOOD, state);
+    else
+        cell_put(cell, strcmp(state, "Learner") == 0 ? CELL_BUSY : CELL_PLAIN, state);
+}
+
+static void cell_reachable(struct cell *cell)
+{
+    cell_yes_no(cell);
+    if (!json_has_true(cell->object, cell->member))
+        cell->style = CELL_BAD;
+}
+
+static void cell_log_index(struct cell *cell)
+{
+    cell_number(cell);
+    if (cell->text->size == 0)
+        cell->style = CELL_FAINT;
 }
 
 static int show_peers(struct invocation *invocation, const cJSON *status)
 {
-    static const char *const headers[] = {"NODE", "ADDRESS", "STATE", "REACHABLE", "VERSION", "LOG", NULL};
-    struct table table;
-    const cJSON *peer;
+    static const struct column columns[] = {
+        {"NODE", .member = "id"},
+        {"ADDRESS", .member = "address"},
+        {"STATE", .write = cell_state},
+        {"REACHABLE", .member = "reachable", .write = cell_reachable},
+        {"VERSION", .member = "version"},
+        {"LOG", .member = "match_index", .write = cell_log_index},
+        END_OF_COLUMNS,
+    };
     const char *removed = json_has_true(status, "removed") ? json_get_string(status, "node_id") : NULL;
-    table_init(&table, headers);
-    cJSON_ArrayForEach(peer, json_get(status, "peers")) {
-        const char *state = json_get_string(peer, "state"), *version = json_get_string(peer, "version");
-        const char *id = json_get_string(peer, "id");
-        if (removed != NULL && id != NULL && strcmp(id, removed) == 0)
-            state = "Removed"; /* the node's own list of members is older */
-        bool is_reachable = json_has_true(peer, "reachable");
-        int64_t match = json_get_int(peer, "match_index", -1);
-        table_cell(&table, CELL_PLAIN, id);
-        table_cell(&table, CELL_PLAIN, json_get_string(peer, "address"));
-        table_cell(&table, state_style(state), state);
-        table_cell(&table, is_reachable ? CELL_PLAIN : CELL_BAD, is_reachable ? "yes" : "no");
-        table_cell(&table, CELL_PLAIN, version != NULL ? version : "");
-        if (match >= 0)
-            table_cellf(&table, CELL_PLAIN, "%" PRId64, match);
-        else
-            table_cell(&table, CELL_FAINT, "");
-    }
-    return invocation_table(invocation, &table);
+    return listing_show(invocation, (struct layout){.columns = columns, .arg = removed}, json_get(status, "peers"));
 }
 
 static void append_line(struct invocation *invocation, const char *name, const char *value)
@@ -114,43 +121,33 @@ static int run_cluster_status(struct invocation *invocation)
 }
 
 /* Shows a list as "a, b" and a map as "k=v, l=w". */
-static void list_cell(struct table *table, const cJSON *list)
+static void cell_list(struct cell *cell)
 {
-    struct buffer text;
     const cJSON *item;
-    buffer_init(&text, CELL_MAX);
-    cJSON_ArrayForEach(item, list) {
+    cJSON_ArrayForEach(item, cell_value(cell)) {
         if (!cJSON_IsString(item))
             continue;
-        buffer_appendf(&text, "%s%s%s%s", text.size > 0 ? ", " : "", item->string != NULL ? item->string : "",
-                       item->string != NULL ? "=" : "", item->valuestring);
+        buffer_append_string(cell->text, cell->text->size > 0 ? ", " : "");
+        if (item->string != NULL)
+            buffer_appendf(cell->text, "%s=", item->string);
+        buffer_append_string(cell->text, item->valuestring);
     }
-    if (text.failed != STATUS_OK)
-        table->text.failed = text.failed;
-    table_cell(table, CELL_PLAIN, text.size > 0 ? text.data : "");
-    buffer_deinit(&text);
 }
 
 static int show_nodes(struct invocation *invocation, const cJSON *nodes)
 {
-    static const char *const headers[] = {"NODE",      "ADDRESS", "STATE",   "REACHABLE", "CAPACITY",
-                                          "EXECUTORS", "TAGS",    "VERSION", NULL};
-    struct table table;
-    const cJSON *node;
-    table_init(&table, headers);
-    cJSON_ArrayForEach(node, nodes) {
-        const char *state = json_get_string(node, "state");
-        bool is_reachable = json_has_true(node, "reachable");
-        table_cell(&table, CELL_PLAIN, json_get_string(node, "id"));
-        table_cell(&table, CELL_PLAIN, json_get_string(node, "address"));
-        table_cell(&table, state_style(state), state);
-        table_cell(&table, is_reachable ? CELL_PLAIN : CELL_BAD, is_reachable ? "yes" : "no");
-        table_cellf(&table, CELL_PLAIN, "%" PRId64, json_get_int(node, "capacity", 0));
-        list_cell(&table, json_get(node, "executors"));
-        list_cell(&table, json_get(node, "tags"));
-        table_cell(&table, CELL_PLAIN, json_get_string(node, "version"));
-    }
-    return invocation_table(invocation, &table);
+    static const struct column columns[] = {
+        {"NODE", .member = "id"},
+        {"ADDRESS", .member = "address"},
+        {"STATE", .write = cell_state},
+        {"REACHABLE", .member = "reachable", .write = cell_reachable},
+        {"CAPACITY", .member = "capacity", .write = cell_count},
+        {"EXECUTORS", .member = "executors", .write = cell_list},
+        {"TAGS", .member = "tags", .write = cell_list},
+        {"VERSION", .member = "version"},
+        END_OF_COLUMNS,
+    };
+    return listing_show(invocation, (struct layout){.columns = columns}, nodes);
 }
 
 static int list_nodes(struct invocation *invocation, bool is_bare)

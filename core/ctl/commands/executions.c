@@ -25,7 +25,14 @@
 
 enum { COLUMNS_WITH_IDS = 100 };
 
-enum { LIST_DEFAULT = 50, BODY_MAX = 1 << 20, POLL_FIRST_MS = 100, POLL_LAST_MS = 1000, MUCH_LATER_MS = 600000 };
+enum {
+    LIST_DEFAULT = 50,
+    CELL_WIDTH_MAX = 60,
+    BODY_MAX = 1 << 20,
+    POLL_FIRST_MS = 100,
+    POLL_LAST_MS = 1000,
+    MUCH_LATER_MS = 600000
+};
 
 bool is_terminal(const cJSON *execution)
 {
@@ -143,36 +150,30 @@ static int list_path(struct invocation *invocation, struct buffer *path)
     return code;
 }
 
-void add_elapsed_cell(struct invocation *invocation, struct table *table, const cJSON *execution)
+void cell_elapsed(struct cell *cell)
 {
-    char text[RELATIVE_TEXT_SIZE] = "";
-    int64_t ms = json_get_int(execution, "duration_ms", -1), started_ms;
-    const char *status = json_get_string(execution, "status");
-    if (ms < 0 && status != NULL && strcmp(status, "running") == 0 &&
-        json_get_time(execution, "started_at", &started_ms))
-        ms = invocation->now_ms > started_ms ? invocation->now_ms - started_ms : 0;
-    if (ms >= 0)
-        show_elapsed(ms, text);
-    table_cell(table, CELL_PLAIN, text);
+    char text[RELATIVE_TEXT_SIZE];
+    const int64_t now_ms = cell->invocation->now_ms;
+    int64_t ms = json_get_int(cell->object, "duration_ms", -1), started_ms;
+    if (ms < 0 && json_has_string(cell->object, "status", "running") &&
+        json_get_time(cell->object, "started_at", &started_ms))
+        ms = now_ms > started_ms ? now_ms - started_ms : 0;
+    if (ms < 0)
+        return;
+    show_elapsed(ms, text);
+    buffer_append_string(cell->text, text);
 }
 
-static void add_wait_cell(struct table *table, const cJSON *wait)
+void cell_machine(struct cell *cell)
 {
-    struct buffer text;
-    buffer_init(&text, CELL_TEXT_MAX);
-    buffer_append_string(&text, "waits for ");
-    append_lock_wait(wait, &text);
-    table_cell(table, CELL_PLAIN, text.data);
-    buffer_deinit(&text);
+    const char *host = json_get_string(cell->object, "host");
+    buffer_append_string(cell->text, host != NULL ? host : json_get_text(cell->object, "node_id"));
 }
 
-static void add_counts_cell(struct table *table, const cJSON *counts)
+static void append_wait(const cJSON *wait, struct buffer *out)
 {
-    struct buffer text;
-    buffer_init(&text, CELL_TEXT_MAX);
-    rollout_append_counts(counts, &text);
-    table_cell(table, CELL_PLAIN, text.data);
-    buffer_deinit(&text);
+    buffer_append_string(out, "waits for ");
+    append_lock_wait(wait, out);
 }
 
 void append_run_error(const char *error, const char *status, struct buffer *out)
@@ -182,7 +183,7 @@ void append_run_error(const char *error, const char *status, struct buffer *out)
     buffer_appendf(out, ", %s", repeats ? error + size + 2 : error);
 }
 
-static void add_outcome_cell(struct table *table, const cJSON *execution)
+static void append_outcome(const cJSON *execution, struct buffer *out)
 {
     const char *error = json_get_string(execution, "error"), *reason = json_get_string(execution, "reason");
     const char *host = json_get_string(execution, "host"), *cause = json_get_string(execution, "cause");
@@ -190,82 +191,67 @@ static void add_outcome_cell(struct table *table, const cJSON *execution)
     int64_t exit_code = json_get_int(execution, "exit_code", -1),
             status_code = json_get_int(execution, "status_code", -1);
     if (cJSON_HasObjectItem(execution, "waits_for"))
-        add_wait_cell(table, json_get(execution, "waits_for"));
+        append_wait(json_get(execution, "waits_for"), out);
     else if (json_has_true(execution, "detached"))
-        table_cellf(table, CELL_PLAIN, "detached: %s", why != NULL ? why : "waits for a node to attach");
+        buffer_appendf(out, "detached: %s", why != NULL ? why : "waits for a node to attach");
     else if (why != NULL)
-        table_cellf(table, CELL_PLAIN, "waits: %s", why);
+        buffer_appendf(out, "waits: %s", why);
     else if (cause != NULL)
-        table_cellf(table, CELL_PLAIN, "%s%s%s", cause, error != NULL ? ": " : "", error != NULL ? error : "");
+        buffer_appendf(out, "%s%s%s", cause, error != NULL ? ": " : "", error != NULL ? error : "");
     else if (json_has_string(execution, "status", "lost") && json_has_string(execution, "reason", "host_lost") &&
              host != NULL)
-        table_cellf(table, CELL_PLAIN, "unknown on %s (host_lost)", host);
+        buffer_appendf(out, "unknown on %s (host_lost)", host);
     else if (error != NULL)
-        table_cell(table, CELL_PLAIN, error);
+        buffer_append_string(out, error);
     else if (json_get_int(rollout_counts(execution), "total", 0) > 0)
-        add_counts_cell(table, rollout_counts(execution));
+        rollout_append_counts(rollout_counts(execution), out);
     else if (reason != NULL)
-        table_cell(table, CELL_PLAIN, reason);
+        buffer_append_string(out, reason);
     else if (status_code >= 0)
-        table_cellf(table, CELL_PLAIN, "HTTP %" PRId64, status_code);
+        buffer_appendf(out, "HTTP %" PRId64, status_code);
     else if (exit_code >= 0)
-        table_cellf(table, CELL_PLAIN, "exit %" PRId64 "%s", exit_code,
-                    json_has_true(execution, "output_lost") ? ", output lost" : "");
-    else
-        table_cell(table, CELL_PLAIN, NULL);
+        buffer_appendf(out, "exit %" PRId64 "%s", exit_code,
+                       json_has_true(execution, "output_lost") ? ", output lost" : "");
 }
 
-void add_result_cell(struct table *table, const cJSON *execution)
+void cell_result(struct cell *cell)
 {
-    const cJSON *deadline = json_get(execution, "deadline");
+    const cJSON *execution = cell->object, *deadline = json_get(execution, "deadline");
     const char *unusual = json_get_string(execution, "unusual");
     const bool is_missed = json_has_string(deadline, "state", "missed");
     const bool is_well =
         json_has_string(execution, "status", "success") || json_has_string(execution, "status", "running");
-    if (unusual != NULL)
-        table_cellf(table, CELL_BUSY, "unusual: %s%s", unusual, is_missed ? "; deadline missed" : "");
-    else if (is_well && (is_missed || json_has_string(deadline, "state", "at_risk")))
-        table_cell(table, CELL_BAD, is_missed ? "deadline missed" : "deadline at risk");
-    else
-        add_outcome_cell(table, execution);
+    if (unusual != NULL) {
+        cell->style = CELL_BUSY;
+        buffer_appendf(cell->text, "unusual: %s%s", unusual, is_missed ? "; deadline missed" : "");
+    } else if (is_well && (is_missed || json_has_string(deadline, "state", "at_risk"))) {
+        cell_put(cell, CELL_BAD, is_missed ? "deadline missed" : "deadline at risk");
+    } else {
+        append_outcome(execution, cell->text);
+    }
 }
 
 /* A replay and its dependents have the due time of an old run. */
-static void add_scheduled_cell(struct invocation *invocation, struct table *table, const cJSON *execution, bool wide)
+static void cell_scheduled(struct cell *cell)
 {
     char due[RELATIVE_TEXT_SIZE], began[RELATIVE_TEXT_SIZE];
     int64_t due_ms, began_ms;
-    if (wide || !json_get_time(execution, "scheduled_time", &due_ms) ||
-        !json_get_time(execution, "started_at", &began_ms) || began_ms - due_ms < MUCH_LATER_MS) {
-        time_cell(invocation, table, execution, "scheduled_time");
+    cell_time(cell);
+    if (cell->is_wide || !json_get_time(cell->object, cell->member, &due_ms) ||
+        !json_get_time(cell->object, "started_at", &began_ms) || began_ms - due_ms < MUCH_LATER_MS)
         return;
-    }
-    show_relative(due_ms, invocation->now_ms, due);
-    show_relative(began_ms, invocation->now_ms, began);
-    table_cellf(table, CELL_PLAIN, strcmp(due, began) != 0 ? "%s, began %s" : "%s%.0s", due, began);
+    show_relative(due_ms, cell->invocation->now_ms, due);
+    show_relative(began_ms, cell->invocation->now_ms, began);
+    if (strcmp(due, began) != 0)
+        buffer_appendf(cell->text, ", began %s", began);
 }
 
-/* The cells after the ID. */
-static void add_execution_row(struct invocation *invocation, struct table *table, const cJSON *execution, bool wide)
+static void cell_trigger(struct cell *cell)
 {
-    const char *status = json_get_string(execution, "status");
-    table_cell(table, CELL_PLAIN, json_get_string(execution, "job_name"));
-    add_scheduled_cell(invocation, table, execution, wide);
-    const char *key = json_get_string(json_get(execution, "call"), "key");
-    if (key != NULL && json_has_string(execution, "trigger", "call"))
-        table_cellf(table, CELL_PLAIN, "call %s", key);
-    else
-        table_cell(table, CELL_PLAIN, json_get_string(execution, "trigger"));
-    table_cell(table, show_status_style(status), status);
-    add_elapsed_cell(invocation, table, execution);
-    if (wide) {
-        table_cellf(table, CELL_PLAIN, "%d", cJSON_GetArraySize(json_get(execution, "attempts")));
-        table_cell(table, CELL_PLAIN,
-                   json_get_string(execution, json_get_string(execution, "host") != NULL ? "host" : "node_id"));
-        time_cell(invocation, table, execution, "started_at");
-        time_cell(invocation, table, execution, "completed_at");
-    }
-    add_result_cell(table, execution);
+    const char *key = json_get_string(json_get(cell->object, "call"), "key");
+    cell_string(cell);
+    if (key != NULL && json_has_string(cell->object, cell->member, "call"))
+        buffer_appendf(cell->text, " %s", key);
 }
 
 /* The screen of --watch cuts long lines. An ID takes 33 columns, and the other cells say more. */
@@ -280,21 +266,23 @@ static bool lacks_room_for_ids(const struct invocation *invocation)
 
 int show_executions(struct invocation *invocation, const cJSON *rows)
 {
-    static const char *const columns[] = {"ID", "JOB", "SCHEDULED", "TRIGGER", "STATUS", "DURATION", "RESULT", NULL};
-    static const char *const wide_columns[] = {"ID",       "JOB",  "SCHEDULED", "TRIGGER",   "STATUS", "DURATION",
-                                               "ATTEMPTS", "NODE", "STARTED",   "COMPLETED", "RESULT", NULL};
-    bool wide = arguments_has(&invocation->arguments, "wide");
-    struct table table;
-    const cJSON *row;
-    const bool has_ids = wide || !lacks_room_for_ids(invocation);
-    table_init(&table, wide ? wide_columns : has_ids ? columns : columns + 1);
-    table.cell_width_max = wide ? 0 : 60;
-    cJSON_ArrayForEach(row, rows) {
-        if (has_ids)
-            table_cell(&table, CELL_PLAIN, json_get_string(row, "id"));
-        add_execution_row(invocation, &table, row, wide);
-    }
-    return invocation_table(invocation, &table);
+    static const struct column columns[] = {
+        {"ID", .member = "id", .shown = SHOWN_IF_WANTED},
+        {"JOB", .member = "job_name"},
+        {"SCHEDULED", .member = "scheduled_time", .write = cell_scheduled},
+        {"TRIGGER", .member = "trigger", .write = cell_trigger},
+        {"STATUS", .member = "status", .write = cell_status},
+        {"DURATION", .write = cell_elapsed},
+        {"ATTEMPTS", .member = "attempts", .write = cell_length, .shown = SHOWN_IF_WIDE},
+        {"NODE", .write = cell_machine, .shown = SHOWN_IF_WIDE},
+        {"STARTED", .member = "started_at", .write = cell_time, .shown = SHOWN_IF_WIDE},
+        {"COMPLETED", .member = "completed_at", .write = cell_time, .shown = SHOWN_IF_WIDE},
+        {"RESULT", .write = cell_result},
+        END_OF_COLUMNS,
+    };
+    const bool has_ids = arguments_has(&invocation->arguments, "wide") || !lacks_room_for_ids(invocation);
+    const struct layout layout = {.columns = columns, .cell_width_max = CELL_WIDTH_MAX, .wants_optional = has_ids};
+    return listing_show(invocation, layout, rows);
 }
 
 static void append_id(struct invocation *invocation, const cJSON *execution)
@@ -393,20 +381,16 @@ static int run_execution_list(struct invocation *invocation)
 
 static void append_attempts(struct invocation *invocation, const cJSON *attempts)
 {
-    static const char *const columns[] = {"ATTEMPT", "NODE", "STARTED", "COMPLETED", "OUTCOME", "RESULT", NULL};
-    struct table table;
-    const cJSON *attempt;
-    table_init(&table, columns);
-    cJSON_ArrayForEach(attempt, attempts) {
-        const char *outcome = json_get_string(attempt, "outcome");
-        table_cellf(&table, CELL_PLAIN, "%" PRId64, json_get_int(attempt, "attempt", 0));
-        table_cell(&table, CELL_PLAIN, json_get_string(attempt, "node_id"));
-        table_cell(&table, CELL_PLAIN, json_get_string(attempt, "started_at"));
-        table_cell(&table, CELL_PLAIN, json_get_string(attempt, "completed_at"));
-        table_cell(&table, show_status_style(outcome), outcome);
-        add_result_cell(&table, attempt);
-    }
-    (void)invocation_table(invocation, &table); /* a lack of memory shows in `out` */
+    static const struct column columns[] = {
+        {"ATTEMPT", .member = "attempt", .write = cell_count},
+        {"NODE", .member = "node_id"},
+        {"STARTED", .member = "started_at"},
+        {"COMPLETED", .member = "completed_at"},
+        {"OUTCOME", .member = "outcome", .write = cell_status},
+        {"RESULT", .write = cell_result},
+        END_OF_COLUMNS,
+    };
+    (void)listing_show(invocation, (struct layout){.columns = columns}, attempts); /* a lack of memory shows in `out` */
 }
 
 /* One line for each parameter or output. */

@@ -3,13 +3,15 @@
 #define CHRONOS_CTL_COMMANDS_EXECUTIONS_H
 
 #include "ctl/client/invocation.h"
+#include "ctl/client/listing.h"
 
 bool is_terminal(const cJSON *execution); /* also true for an unknown status, because waiting could never end */
 int get_execution(struct invocation *invocation, const char *id, cJSON **ret);
 int show_executions(struct invocation *invocation, const cJSON *rows); /* a table */
-/* Cells for a run or a host run: its duration so far; the most useful part of its result, such as "exit 3". */
-void add_elapsed_cell(struct invocation *invocation, struct table *table, const cJSON *execution);
-void add_result_cell(struct table *table, const cJSON *execution);
+/* Writers for a run or a host run. */
+void cell_elapsed(struct cell *cell); /* its duration so far */
+void cell_result(struct cell *cell);  /* the most useful part of its result, such as "exit 3" */
+void cell_machine(struct cell *cell); /* its host or its node */
 /* Appends ", " and the error of a run, behind its status: without "cancelled: " if that is the status. */
 void append_run_error(const char *error, const char *status, struct buffer *out);
 /* Adds --host to the query, if it was given. */

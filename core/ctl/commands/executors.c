@@ -1,15 +1,13 @@
 /* Commands for executors: the list, and the options of one. */
 #include <string.h>
 
+#include "ctl/client/listing.h"
 #include "ctl/client/rest.h"
 #include "ctl/commands/commands.h"
 #include "ctl/commands/job/jobs.h"
-#include "ctl/terminal/show.h"
 #include "ctl/terminal/text.h"
 #include "lib/base/json.h"
 #include "lib/base/json_get.h"
-
-enum { VALUE_MAX = 64 * 1024 };
 
 static void append_name(struct invocation *invocation, const cJSON *executor)
 {
@@ -21,17 +19,14 @@ static void append_name(struct invocation *invocation, const cJSON *executor)
 
 static int show_list(struct invocation *invocation, const cJSON *rows)
 {
-    static const char *const headers[] = {"NAME", "SHORTHAND", "VERSION", "SUMMARY", NULL};
-    struct table table;
-    const cJSON *row;
-    table_init(&table, headers);
-    cJSON_ArrayForEach(row, rows) {
-        table_cell(&table, CELL_PLAIN, json_get_string(row, "name"));
-        table_cell(&table, CELL_PLAIN, json_get_string(row, "shorthand"));
-        table_cell(&table, CELL_PLAIN, json_get_string(row, "version"));
-        table_cell(&table, CELL_PLAIN, json_get_string(row, "summary"));
-    }
-    return invocation_table(invocation, &table);
+    static const struct column columns[] = {
+        {"NAME", .member = "name"},
+        {"SHORTHAND", .member = "shorthand"},
+        {"VERSION", .member = "version"},
+        {"SUMMARY", .member = "summary"},
+        END_OF_COLUMNS,
+    };
+    return listing_show(invocation, (struct layout){.columns = columns}, rows);
 }
 
 static int list(struct invocation *invocation, int (*show)(struct invocation *invocation, const cJSON *rows))
@@ -61,15 +56,13 @@ static int run_executor_list(struct invocation *invocation)
 
 static int show_plugins(struct invocation *invocation, const cJSON *rows)
 {
-    static const char *const headers[] = {"EXECUTOR", "PLUGIN", "VERSION", "ABI", "ISOLATION", "HEALTH", "ERROR", NULL};
-    static const char *const members[] = {"name", "plugin", "version", "abi", "isolation", "health", "error"};
-    struct table table;
-    const cJSON *row;
-    table_init(&table, headers);
-    cJSON_ArrayForEach(row, rows)
-        for (size_t i = 0; i < sizeof members / sizeof members[0]; i++)
-            table_cell(&table, CELL_PLAIN, json_get_string(row, members[i]));
-    return invocation_table(invocation, &table);
+    static const struct column columns[] = {
+        {"EXECUTOR", .member = "name"},       {"PLUGIN", .member = "plugin"},
+        {"VERSION", .member = "version"},     {"ABI", .member = "abi"},
+        {"ISOLATION", .member = "isolation"}, {"HEALTH", .member = "health"},
+        {"ERROR", .member = "error"},         END_OF_COLUMNS,
+    };
+    return listing_show(invocation, (struct layout){.columns = columns}, rows);
 }
 
 static int run_plugin_list(struct invocation *invocation)
@@ -77,45 +70,40 @@ static int run_plugin_list(struct invocation *invocation)
     return list(invocation, show_plugins);
 }
 
-/* Shows "required" or the default. */
-static void add_default_cell(struct table *table, const cJSON *option)
+static void cell_type(struct cell *cell)
 {
-    struct buffer text;
-    const cJSON *value = json_get(option, "default");
-    buffer_init(&text, VALUE_MAX);
-    if (json_has_true(option, "required"))
-        buffer_append_string(&text, "required");
+    const char *type = json_get_string(cell->object, "type");
+    if (json_has_true(cell->object, "list"))
+        buffer_append_string(cell->text, "list of ");
+    else if (json_has_true(cell->object, "map"))
+        buffer_append_string(cell->text, "map of ");
+    buffer_append_string(cell->text, type != NULL ? type : "?");
+}
+
+/* Shows "required" or the default. */
+static void cell_default(struct cell *cell)
+{
+    const cJSON *value = json_get_given(cell->object, "default");
+    if (json_has_true(cell->object, "required"))
+        buffer_append_string(cell->text, "required");
     else if (cJSON_IsString(value))
-        buffer_append_string(&text, value->valuestring);
-    else if (value != NULL && !cJSON_IsNull(value))
-        json_print(&text, value);
-    table_cell(table, CELL_PLAIN, text.data);
-    buffer_deinit(&text);
+        buffer_append_string(cell->text, value->valuestring);
+    else if (value != NULL)
+        json_print(cell->text, value);
 }
 
 static int show_options(struct invocation *invocation, const cJSON *executor)
 {
-    static const char *const headers[] = {"OPTION", "TYPE", "DEFAULT", "LIMITS", "HELP", NULL};
-    const cJSON *member, *option;
-    struct table table;
+    static const struct column columns[] = {
+        {"OPTION", .member = "name"},   {"TYPE", .write = cell_type}, {"DEFAULT", .write = cell_default},
+        {"LIMITS", .member = "limits"}, {"HELP", .member = "help"},   END_OF_COLUMNS,
+    };
+    const cJSON *member, *options = json_get(json_get(executor, "config"), "options");
     cJSON_ArrayForEach(member, executor)
         if (strcmp(member->string, "config") != 0)
             append_member(invocation, member);
     buffer_append_char(&invocation->out, '\n');
-    table_init(&table, headers);
-    cJSON_ArrayForEach(option, json_get(json_get(executor, "config"), "options")) {
-        const char *type = json_get_string(option, "type");
-        table_cell(&table, CELL_PLAIN, json_get_string(option, "name"));
-        table_cellf(&table, CELL_PLAIN, "%s%s",
-                    json_has_true(option, "list")  ? "list of "
-                    : json_has_true(option, "map") ? "map of "
-                                                   : "",
-                    type != NULL ? type : "?");
-        add_default_cell(&table, option);
-        table_cell(&table, CELL_PLAIN, json_get_string(option, "limits"));
-        table_cell(&table, CELL_PLAIN, json_get_string(option, "help"));
-    }
-    return invocation_table(invocation, &table);
+    return listing_show(invocation, (struct layout){.columns = columns}, options);
 }
 
 static int run_executor_get(struct invocation *invocation)

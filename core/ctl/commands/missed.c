@@ -1,13 +1,12 @@
 /* job missed: lists the due times at which a job did not run. */
-#include <inttypes.h>
 #include <string.h>
 
+#include "ctl/client/listing.h"
 #include "ctl/client/resolve.h"
 #include "ctl/client/rest.h"
 #include "ctl/commands/commands.h"
 #include "ctl/commands/host/rollout.h"
 #include "ctl/commands/job/jobs.h"
-#include "ctl/terminal/show.h"
 #include "lib/base/json_get.h"
 #include "state/rows/record.h"
 
@@ -60,6 +59,14 @@ static int add_skipped(struct invocation *invocation, const char *reference, con
     return code;
 }
 
+static void cell_due_times(struct cell *cell)
+{
+    cell_count(cell);
+    if (json_has_true(cell->object, "at_least"))
+        buffer_append_string(cell->text, " or more");
+}
+
+/* A skipped run has other members than a range, so it fills the columns itself. */
 static void add_skipped_row(struct table *table, const cJSON *run)
 {
     const char *reason = json_get_string(run, "reason"), *id = json_get_string(run, "id");
@@ -85,24 +92,26 @@ static bool is_newer(const cJSON *run, const cJSON *row)
 /* Both lists have the newest first. */
 static int show_missed(struct invocation *invocation, const cJSON *rows, const cJSON *skipped)
 {
-    static const char *const headers[] = {"FIRST", "LAST", "SLOTS", "REASON", "DECIDED", "WHY", NULL};
-    struct table table;
+    static const struct column columns[] = {
+        {"FIRST", .member = "first"},
+        {"LAST", .member = "last"},
+        {"SLOTS", .member = "count", .write = cell_due_times},
+        {"REASON", .member = "reason"},
+        {"DECIDED", .member = "decided_at"},
+        {"WHY", .member = "detail"},
+        END_OF_COLUMNS,
+    };
+    struct listing listing;
     const cJSON *row, *run = cJSON_GetArrayItem(skipped, 0);
-    table_init(&table, headers);
+    listing_init(&listing, invocation, (struct layout){.columns = columns});
     cJSON_ArrayForEach(row, rows) {
         for (; run != NULL && is_newer(run, row); run = run->next)
-            add_skipped_row(&table, run);
-        table_cell(&table, CELL_PLAIN, json_get_string(row, "first"));
-        table_cell(&table, CELL_PLAIN, json_get_string(row, "last"));
-        table_cellf(&table, CELL_PLAIN, "%" PRId64 "%s", json_get_int(row, "count", 0),
-                    json_has_true(row, "at_least") ? " or more" : "");
-        table_cell(&table, CELL_PLAIN, json_get_string(row, "reason"));
-        table_cell(&table, CELL_PLAIN, json_get_string(row, "decided_at"));
-        table_cell(&table, CELL_PLAIN, json_get_string(row, "detail"));
+            add_skipped_row(&listing.table, run);
+        listing_add(&listing, row);
     }
     for (; run != NULL; run = run->next)
-        add_skipped_row(&table, run);
-    return invocation_table(invocation, &table);
+        add_skipped_row(&listing.table, run);
+    return invocation_table(invocation, &listing.table);
 }
 
 static int run_job_missed(struct invocation *invocation)

@@ -4,6 +4,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "ctl/client/listing.h"
 #include "lib/base/clock.h"
 #include "lib/base/json_get.h"
 #include "lib/base/system_clock.h"
@@ -420,62 +421,64 @@ static void append_counts(const struct invocation *invocation, const struct over
 }
 
 /* "failed 3 times", "missed", "still running" */
-static void add_problem(struct table *table, const cJSON *item)
+static void cell_problem(struct cell *cell)
 {
-    const char *kind = json_get_string(item, "kind");
-    const int64_t count = json_get_int(item, "count", 0);
-    if (kind != NULL && strcmp(kind, "failing") == 0 && count > 1)
-        table_cellf(table, CELL_BAD, "failed %" PRId64 " times", count);
-    else if (kind != NULL && strcmp(kind, "failing") == 0)
-        table_cell(table, CELL_BAD, "failed");
-    else if (kind != NULL && strcmp(kind, "slow") == 0)
-        table_cell(table, CELL_BUSY, "running too long");
-    else
-        table_cell(table, CELL_BAD, kind);
+    const char *kind = json_get_text(cell->object, "kind");
+    const int64_t count = json_get_int(cell->object, "count", 0);
+    if (strcmp(kind, "slow") == 0) {
+        cell_put(cell, CELL_BUSY, "running too long");
+    } else if (strcmp(kind, "failing") == 0) {
+        cell_put(cell, CELL_BAD, "failed");
+        if (count > 1)
+            buffer_appendf(cell->text, " %" PRId64 " times", count);
+    } else {
+        cell_put(cell, CELL_BAD, kind);
+    }
 }
 
-static void add_time(struct table *table, const cJSON *item, const char *name)
+static void cell_from_now(struct cell *cell)
 {
-    char text[RELATIVE_TEXT_SIZE] = "";
+    char text[RELATIVE_TEXT_SIZE];
     int64_t at_ms;
-    if (json_get_time(item, name, &at_ms))
-        show_relative(at_ms, clock_wall_ms(), text);
-    table_cell(table, CELL_PLAIN, text);
+    if (!json_get_time(cell->object, cell->member, &at_ms))
+        return;
+    show_relative(at_ms, clock_wall_ms(), text);
+    buffer_append_string(cell->text, text);
 }
 
-static void add_output_line(struct table *table, const char *line)
+static void cell_reason(struct cell *cell)
 {
-    struct buffer plain;
-    buffer_init(&plain, CELL_TEXT_MAX);
-    output_append(&plain, line, strlen(line), false);
-    table_cell(table, CELL_PLAIN, plain.data);
-    buffer_deinit(&plain);
-}
-
-static void add_reason(struct table *table, const cJSON *item)
-{
-    const cJSON *run = json_get(item, "execution");
+    const cJSON *item = cell->object, *run = json_get(item, "execution");
     const char *line = json_get_string(item, "last_error"), *error = json_get_string(run, "error");
     const int64_t exit_code = json_get_int(run, "exit_code", -1), status_code = json_get_int(run, "status_code", -1);
     const bool names_nodes = cJSON_HasObjectItem(json_get(item, "health"), "nodes");
     if (reason_of(item) != NULL &&
         (names_nodes || (line == NULL && error == NULL && status_code <= 0 && exit_code <= 0)))
-        table_cell(table, CELL_PLAIN, reason_of(item));
-    else if (line != NULL || error != NULL)
-        add_output_line(table, line != NULL ? line : error);
+        cell_put(cell, CELL_PLAIN, reason_of(item));
+    else if (line != NULL)
+        output_append(cell->text, line, strlen(line), false);
+    else if (error != NULL)
+        output_append(cell->text, error, strlen(error), false);
     else if (status_code > 0)
-        table_cellf(table, CELL_PLAIN, "HTTP %" PRId64, status_code);
+        buffer_appendf(cell->text, "HTTP %" PRId64, status_code);
     else if (exit_code > 0)
-        table_cellf(table, CELL_PLAIN, "exit %" PRId64, exit_code);
+        buffer_appendf(cell->text, "exit %" PRId64, exit_code);
     else
-        table_cell(table, CELL_PLAIN, json_get_string(item, "detail"));
+        cell_put(cell, CELL_PLAIN, json_get_string(item, "detail"));
 }
 
 void overview_append(struct invocation *invocation, const struct overview *overview, struct buffer *out)
 {
-    static const char *const headers[] = {"JOB", "PROBLEM", "SINCE", "NEXT RUN", "REASON", NULL};
+    static const struct column columns[] = {
+        {"JOB", .member = "job_name"},
+        {"PROBLEM", .write = cell_problem},
+        {"SINCE", .member = "since", .write = cell_from_now},
+        {"NEXT RUN", .member = "next_run", .write = cell_from_now},
+        {"REASON", .write = cell_reason},
+        END_OF_COLUMNS,
+    };
     const cJSON *items = json_get(overview->attention, "attention"), *item;
-    struct table table;
+    struct listing listing;
     append_cluster(invocation, overview->cluster, out);
     append_hosts(invocation, overview->attention, out);
     append_copies(invocation, overview->attention, out);
@@ -489,15 +492,9 @@ void overview_append(struct invocation *invocation, const struct overview *overv
     if (cJSON_GetArraySize(items) == 0)
         return;
     buffer_append_char(out, '\n');
-    table_init(&table, headers);
-    table.cell_width_max = CELL_WIDTH_MAX;
-    cJSON_ArrayForEach(item, items) {
-        table_cell(&table, CELL_PLAIN, json_get_string(item, "job_name"));
-        add_problem(&table, item);
-        add_time(&table, item, "since");
-        add_time(&table, item, "next_run");
-        add_reason(&table, item);
-    }
-    table_print(&table, invocation->colour, out);
-    table_deinit(&table);
+    listing_init(&listing, invocation, (struct layout){.columns = columns, .cell_width_max = CELL_WIDTH_MAX});
+    cJSON_ArrayForEach(item, items)
+        listing_add(&listing, item);
+    table_print(&listing.table, invocation->colour, out);
+    table_deinit(&listing.table);
 }

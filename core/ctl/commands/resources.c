@@ -6,12 +6,12 @@
 #include <string.h>
 
 #include "ctl/calendar/entries.h"
+#include "ctl/client/listing.h"
 #include "ctl/client/resolve.h"
 #include "ctl/client/rest.h"
 #include "ctl/commands/executions.h"
 #include "ctl/commands/job/flags.h"
 #include "ctl/commands/job/jobs.h"
-#include "ctl/terminal/show.h"
 #include "ctl/terminal/text.h"
 #include "lib/base/json.h"
 #include "lib/base/json_get.h"
@@ -42,48 +42,41 @@ static void append_joined(struct buffer *out, const cJSON *values)
     }
 }
 
-static void joined_cell(struct table *table, const cJSON *object, const char *member, const char *if_none)
+static void cell_joined(struct cell *cell)
 {
-    struct buffer text;
-    buffer_init(&text, CELL_TEXT_MAX);
-    append_joined(&text, json_get(object, member));
-    table_cell(table, CELL_PLAIN, text.size > 0 ? text.data : if_none);
-    buffer_deinit(&text);
+    append_joined(cell->text, cell_value(cell));
 }
 
-static void holders_cell(struct table *table, const cJSON *lock)
+static void cell_capacity(struct cell *cell)
 {
-    const int64_t others = json_get_int(lock, "other_holders", 0);
-    struct buffer text;
-    buffer_init(&text, CELL_TEXT_MAX);
+    buffer_append_int(cell->text, json_get_int(cell->object, "capacity", 1));
+}
+
+static void cell_holders(struct cell *cell)
+{
+    const int64_t others = json_get_int(cell->object, "other_holders", 0);
     if (others > 0) /* first, because a long cell is cut */
-        buffer_appendf(&text, "%" PRId64 " outside of your scope", others);
-    append_joined(&text, json_get(lock, "holders"));
-    table_cell(table, CELL_PLAIN, text.size > 0 ? text.data : NULL);
-    buffer_deinit(&text);
+        buffer_appendf(cell->text, "%" PRId64 " outside of your scope", others);
+    append_joined(cell->text, json_get(cell->object, "holders"));
 }
 
 /* "MON-FRI 22:00-06:00, 12:00-13:00" */
-static void weekly_cell(struct table *table, const cJSON *calendar)
+static void cell_weekly(struct cell *cell)
 {
     const cJSON *window;
-    struct buffer text;
-    buffer_init(&text, CELL_TEXT_MAX);
-    cJSON_ArrayForEach(window, json_get(calendar, "weekly")) {
+    cJSON_ArrayForEach(window, json_get(cell->object, "weekly")) {
         const char *days = json_get_string(window, "days"), *from = json_get_string(window, "from");
         const char *to = json_get_string(window, "to");
-        buffer_appendf(&text, "%s%s%s%s-%s", text.size > 0 ? ", " : "", days != NULL ? days : "",
+        buffer_appendf(cell->text, "%s%s%s%s-%s", cell->text->size > 0 ? ", " : "", days != NULL ? days : "",
                        days != NULL ? " " : "", from != NULL ? from : "?", to != NULL ? to : "?");
     }
-    table_cell(table, CELL_PLAIN, text.data);
-    buffer_deinit(&text);
 }
 
-static void last_date_cell(struct table *table, const cJSON *calendar, int64_t now_ms)
+static void cell_last_date(struct cell *cell)
 {
     char text[CALENDAR_LAST_DATE_SIZE];
-    const bool is_near = calendar_last_date(calendar, now_ms, text);
-    table_cell(table, is_near ? CELL_BAD : CELL_PLAIN, text[0] != '\0' ? text : NULL);
+    const bool is_near = calendar_last_date(cell->object, cell->invocation->now_ms, text);
+    cell_put(cell, is_near ? CELL_BAD : CELL_PLAIN, text);
 }
 
 /* "nightly, report", "tag team=backend", "all" */
@@ -102,46 +95,63 @@ static void append_scope(struct buffer *out, const cJSON *pause)
     buffer_deinit(&text);
 }
 
-static void add_row(struct invocation *invocation, struct table *table, enum kind kind, const cJSON *row)
+static void cell_pause_scope(struct cell *cell)
 {
-    struct buffer scope;
-    const char *state = json_get_string(row, "state");
-    if (kind != KIND_PAUSE)
-        table_cell(table, CELL_PLAIN, json_get_string(row, "name"));
-    if (kind == KIND_CALENDAR) {
-        joined_cell(table, row, "days", NULL);
-        weekly_cell(table, row);
-        table_cellf(table, CELL_PLAIN, "%d", cJSON_GetArraySize(json_get(row, "periods")));
-        table_cell(table, CELL_PLAIN, json_get_string(row, "timezone"));
-        last_date_cell(table, row, invocation->now_ms);
-    } else if (kind == KIND_LOCK) {
-        table_cellf(table, CELL_PLAIN, "%" PRId64, json_get_int(row, "capacity", 1));
-        holders_cell(table, row);
-        joined_cell(table, row, "waiters", NULL);
-    } else if (kind == KIND_VARIABLE) {
-        table_cell(table, CELL_PLAIN, json_get_string(row, "value"));
-        table_cell(table, CELL_PLAIN, json_has_true(row, "secret") ? "yes" : "no");
-        time_cell(invocation, table, row, "updated_at");
-        table_cell(table, CELL_PLAIN, json_get_string(row, "updated_by"));
-    } else if (kind == KIND_NOTIFIER) {
-        joined_cell(table, row, "on", "all");
-        joined_cell(table, row, "tags", "all");
-        table_cell(table, CELL_PLAIN, json_get_string(row, "executor"));
-        table_cell(table, CELL_PLAIN, json_get_string(json_get(row, "config"), "form"));
-        table_cell(table, show_status_style(show_health(row)), show_health(row));
-    } else {
-        buffer_init(&scope, CELL_TEXT_MAX);
-        append_scope(&scope, row);
-        table_cell(table, CELL_PLAIN, json_get_string(row, "id"));
-        table_cell(table, state != NULL && strcmp(state, "active") == 0 ? CELL_BUSY : CELL_FAINT, state);
-        table_cell(table, CELL_PLAIN, scope.data);
-        time_cell(invocation, table, row, "from");
-        time_cell(invocation, table, row, "until");
-        table_cell(table, CELL_PLAIN, json_get_string(row, "reason"));
-        table_cell(table, CELL_PLAIN, json_get_string(row, "updated_by"));
-        buffer_deinit(&scope);
-    }
+    append_scope(cell->text, cell->object);
 }
+
+static void cell_pause_state(struct cell *cell)
+{
+    cell_string(cell);
+    cell->style = json_has_string(cell->object, cell->member, "active") ? CELL_BUSY : CELL_FAINT;
+}
+
+static const struct column calendar_columns[] = {
+    {"NAME", .member = "name"},
+    {"DAYS", .member = "days", .write = cell_joined},
+    {"WEEKLY", .write = cell_weekly},
+    {"PERIODS", .member = "periods", .write = cell_length},
+    {"TIMEZONE", .member = "timezone"},
+    {"LAST DATE", .write = cell_last_date},
+    {"TAGS", .member = "tags", .write = cell_joined, .if_empty = "shared", .shown = SHOWN_IF_WANTED},
+    END_OF_COLUMNS,
+};
+static const struct column lock_columns[] = {
+    {"NAME", .member = "name"},
+    {"CAPACITY", .write = cell_capacity},
+    {"HELD BY", .write = cell_holders},
+    {"WAITING", .member = "waiters", .write = cell_joined},
+    {"TAGS", .member = "tags", .write = cell_joined, .if_empty = "shared", .shown = SHOWN_IF_WANTED},
+    END_OF_COLUMNS,
+};
+static const struct column variable_columns[] = {
+    {"NAME", .member = "name"},
+    {"VALUE", .member = "value"},
+    {"SECRET", .member = "secret", .write = cell_yes_no},
+    {"CHANGED", .member = "updated_at", .write = cell_time},
+    {"BY", .member = "updated_by"},
+    {"TAGS", .member = "tags", .write = cell_joined, .if_empty = "shared", .shown = SHOWN_IF_WANTED},
+    END_OF_COLUMNS,
+};
+static const struct column notifier_columns[] = {
+    {"NAME", .member = "name"},
+    {"EVENTS", .member = "on", .write = cell_joined, .if_empty = "all"},
+    {"JOBS WITH TAG", .member = "tags", .write = cell_joined, .if_empty = "all"},
+    {"EXECUTOR", .member = "executor"},
+    {"FORM", .within = "config", .member = "form"},
+    {"HEALTH", .within = "health", .member = "state", .write = cell_status},
+    END_OF_COLUMNS,
+};
+static const struct column pause_columns[] = {
+    {"ID", .member = "id"},
+    {"STATE", .member = "state", .write = cell_pause_state},
+    {"JOBS", .write = cell_pause_scope},
+    {"FROM", .member = "from", .write = cell_time},
+    {"UNTIL", .member = "until", .write = cell_time},
+    {"REASON", .member = "reason"},
+    {"BY", .member = "updated_by"},
+    END_OF_COLUMNS,
+};
 
 /* --- list --- */
 
@@ -158,42 +168,17 @@ static void append_name(struct invocation *invocation, const cJSON *row)
     buffer_append_char(&invocation->out, '\n');
 }
 
-/* Notifiers and pauses have a column for their tags anyway. */
-static bool needs_tags(enum kind kind, const cJSON *rows)
-{
-    const cJSON *row;
-    cJSON_ArrayForEach(row, rows)
-        if (kind < KIND_NOTIFIER && cJSON_HasObjectItem(row, "tags"))
-            return true;
-    return false;
-}
-
 static int show_table(struct invocation *invocation, const cJSON *rows)
 {
-    const enum kind kind = resource_kind(invocation);
-    static const char *const headers[][8] = {
-        [KIND_CALENDAR] = {"NAME", "DAYS", "WEEKLY", "PERIODS", "TIMEZONE", "LAST DATE", NULL},
-        [KIND_LOCK] = {"NAME", "CAPACITY", "HELD BY", "WAITING", NULL},
-        [KIND_VARIABLE] = {"NAME", "VALUE", "SECRET", "CHANGED", "BY", NULL},
-        [KIND_NOTIFIER] = {"NAME", "EVENTS", "JOBS WITH TAG", "EXECUTOR", "FORM", "HEALTH", NULL},
-        [KIND_PAUSE] = {"ID", "STATE", "JOBS", "FROM", "UNTIL", "REASON", "BY", NULL},
+    static const struct column *const columns[] = {
+        [KIND_CALENDAR] = calendar_columns, [KIND_LOCK] = lock_columns,   [KIND_VARIABLE] = variable_columns,
+        [KIND_NOTIFIER] = notifier_columns, [KIND_PAUSE] = pause_columns,
     };
-    struct table table;
+    struct layout layout = {.columns = columns[resource_kind(invocation)], .cell_width_max = CELL_WIDTH_MAX};
     const cJSON *row;
-    const bool has_tags = needs_tags(kind, rows);
-    const char *columns[sizeof headers[0] / sizeof headers[0][0]] = {NULL};
-    size_t count = 0;
-    for (; headers[kind][count] != NULL; count++)
-        columns[count] = headers[kind][count];
-    columns[count] = has_tags ? "TAGS" : NULL;
-    table_init(&table, columns);
-    table.cell_width_max = arguments_has(&invocation->arguments, "wide") ? 0 : CELL_WIDTH_MAX;
-    cJSON_ArrayForEach(row, rows) {
-        add_row(invocation, &table, kind, row);
-        if (has_tags)
-            joined_cell(&table, row, "tags", "shared");
-    }
-    return invocation_table(invocation, &table);
+    cJSON_ArrayForEach(row, rows)
+        layout.wants_optional |= cJSON_HasObjectItem(row, "tags");
+    return listing_show(invocation, layout, rows);
 }
 
 int resource_get_list(struct invocation *invocation, enum kind kind, cJSON **ret)

@@ -3,6 +3,7 @@
 #define CHRONOS_CTL_COMMANDS_RESOURCES_H
 
 #include "ctl/client/invocation.h"
+#include "ctl/client/listing.h"
 #include "ctl/manifest/kinds.h"
 
 enum kind resource_kind(const struct invocation *invocation); /* of the group that the command belongs to */
@@ -26,8 +27,9 @@ int resource_find(struct invocation *invocation, enum kind kind, const char *nam
 int resource_store(struct invocation *invocation, enum kind kind, const char *name, const char *etag,
                    const cJSON *document, const char *more);
 
-/* "etl-*, team=backend", or "all" (token.c). Both may be NULL. */
-void scope_cell(struct table *table, const char *prefix, const cJSON *tags);
+/* The jobs of a token or a team, "etl-*, team=backend"; nothing for all jobs (token.c). */
+void cell_scope(struct cell *cell);
+void cell_scope_tags(struct cell *cell); /* the column's member, in the same form */
 
 /* Whether the command line has --tag or --shared. */
 bool resource_has_scope_flags(const struct arguments *arguments);

@@ -1,33 +1,35 @@
 /* session list and end: the sessions of all users, for administrators. login.c has the caller's own. */
 #include <string.h>
 
+#include "ctl/client/listing.h"
 #include "ctl/client/rest.h"
 #include "ctl/commands/commands.h"
 #include "ctl/commands/job/jobs.h"
 #include "ctl/commands/resources.h"
-#include "ctl/terminal/show.h"
 #include "lib/base/json.h"
 #include "lib/base/json_get.h"
 
 enum { ID_SHOWN = 12 };
 
+static void cell_short_id(struct cell *cell)
+{
+    const char *id = json_get_string(cell->object, "id");
+    buffer_appendf(cell->text, "%.*s", ID_SHOWN, id != NULL ? id : "?");
+}
+
 static int show_table(struct invocation *invocation, const cJSON *rows)
 {
-    static const char *const headers[] = {"ID", "NAME", "KIND", "STATE", "BEGAN", "LAST USE", "ENDS", NULL};
-    struct table table;
-    const cJSON *row;
-    table_init(&table, headers);
-    cJSON_ArrayForEach(row, rows) {
-        const char *id = json_get_string(row, "id"), *state = json_get_string(row, "state");
-        table_cellf(&table, CELL_PLAIN, "%.*s", ID_SHOWN, id != NULL ? id : "?");
-        table_cell(&table, CELL_PLAIN, json_get_string(row, "name"));
-        table_cell(&table, CELL_PLAIN, json_get_string(row, "kind"));
-        table_cell(&table, state != NULL && strcmp(state, "valid") == 0 ? CELL_GOOD : CELL_FAINT, state);
-        time_cell(invocation, &table, row, "created_at");
-        time_cell(invocation, &table, row, "last_used_at");
-        time_cell(invocation, &table, row, "expires_at");
-    }
-    return invocation_table(invocation, &table);
+    static const struct column columns[] = {
+        {"ID", .write = cell_short_id},
+        {"NAME", .member = "name"},
+        {"KIND", .member = "kind"},
+        {"STATE", .member = "state", .write = cell_validity},
+        {"BEGAN", .member = "created_at", .write = cell_time},
+        {"LAST USE", .member = "last_used_at", .write = cell_time},
+        {"ENDS", .member = "expires_at", .write = cell_time},
+        END_OF_COLUMNS,
+    };
+    return listing_show(invocation, (struct layout){.columns = columns}, rows);
 }
 
 static int run_session_list(struct invocation *invocation)

@@ -6,39 +6,25 @@
 #include "ctl/commands/job/flags.h"
 #include "ctl/commands/job/jobs.h"
 #include "ctl/commands/resources.h"
-#include "ctl/terminal/show.h"
 #include "lib/base/json.h"
 #include "lib/base/json_get.h"
 
 /* --- list --- */
 
-static void limit_cell(struct table *table, const cJSON *team, const char *member)
-{
-    const int64_t limit = json_get_int(team, member, 0);
-    if (limit > 0)
-        table_cellf(table, CELL_PLAIN, "%lld", (long long)limit);
-    else
-        table_cell(table, CELL_PLAIN, NULL);
-}
-
 static int show_table(struct invocation *invocation, const cJSON *rows)
 {
-    static const char *const headers[] = {"NAME",         "JOBS", "MAX JOBS", "MAX RUNNING", "MAX PAUSES",
-                                          "MIN INTERVAL", "USER", "NODES",    NULL};
-    struct table table;
-    const cJSON *row;
-    table_init(&table, headers);
-    cJSON_ArrayForEach(row, rows) {
-        table_cell(&table, CELL_PLAIN, json_get_string(row, "name"));
-        scope_cell(&table, json_get_string(row, "name_prefix"), json_get(row, "tags"));
-        limit_cell(&table, row, "max_jobs");
-        limit_cell(&table, row, "max_running");
-        limit_cell(&table, row, "max_pauses");
-        table_cell(&table, CELL_PLAIN, json_get_string(row, "min_interval"));
-        table_cell(&table, CELL_PLAIN, json_get_string(row, "user"));
-        scope_cell(&table, NULL, json_get(row, "node_tags"));
-    }
-    return invocation_table(invocation, &table);
+    static const struct column columns[] = {
+        {"NAME", .member = "name"},
+        {"JOBS", .write = cell_scope, .if_empty = "all"},
+        {"MAX JOBS", .member = "max_jobs", .write = cell_positive},
+        {"MAX RUNNING", .member = "max_running", .write = cell_positive},
+        {"MAX PAUSES", .member = "max_pauses", .write = cell_positive},
+        {"MIN INTERVAL", .member = "min_interval"},
+        {"USER", .member = "user"},
+        {"NODES", .member = "node_tags", .write = cell_scope_tags, .if_empty = "all"},
+        END_OF_COLUMNS,
+    };
+    return listing_show(invocation, (struct layout){.columns = columns}, rows);
 }
 
 static int run_team_list(struct invocation *invocation)

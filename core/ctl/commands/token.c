@@ -9,7 +9,6 @@
 #include "ctl/commands/job/flags.h"
 #include "ctl/commands/job/jobs.h"
 #include "ctl/commands/resources.h"
-#include "ctl/terminal/show.h"
 #include "lib/base/clock.h"
 #include "lib/base/json.h"
 #include "lib/base/json_get.h"
@@ -138,35 +137,37 @@ static int run_token_create(struct invocation *invocation)
 
 /* --- list --- */
 
-void scope_cell(struct table *table, const char *prefix, const cJSON *tags)
+void cell_scope(struct cell *cell)
 {
-    struct buffer text;
-    buffer_init(&text, 4096);
-    append_scope(&text, prefix, tags);
-    table_cell(table, CELL_PLAIN, text.size > 0 ? text.data : "all");
-    buffer_deinit(&text);
+    append_scope(cell->text, json_get_string(cell->object, "name_prefix"), json_get(cell->object, "tags"));
+}
+
+void cell_scope_tags(struct cell *cell)
+{
+    append_scope(cell->text, NULL, cell_value(cell));
+}
+
+static void cell_state(struct cell *cell)
+{
+    if (json_has_string(cell->object, cell->member, "withdrawn"))
+        cell_put(cell, CELL_FAINT, "revoked");
+    else
+        cell_validity(cell);
 }
 
 static int show_table(struct invocation *invocation, const cJSON *rows)
 {
-    static const char *const headers[] = {"NAME", "ROLE", "JOBS", "STATE", "BY", "ENDS", "LAST USE", NULL};
-    struct table table;
-    const cJSON *row;
-    table_init(&table, headers);
-    cJSON_ArrayForEach(row, rows) {
-        const char *state = json_get_string(row, "state");
-        bool is_valid = state != NULL && strcmp(state, "valid") == 0;
-        if (state != NULL && strcmp(state, "withdrawn") == 0)
-            state = "revoked";
-        table_cell(&table, CELL_PLAIN, json_get_string(row, "name"));
-        table_cell(&table, CELL_PLAIN, json_get_string(row, "role"));
-        scope_cell(&table, json_get_string(row, "name_prefix"), json_get(row, "tags"));
-        table_cell(&table, is_valid ? CELL_GOOD : CELL_FAINT, state);
-        table_cell(&table, CELL_PLAIN, json_get_string(row, "created_by"));
-        time_cell(invocation, &table, row, "expires_at");
-        time_cell(invocation, &table, row, "last_used_at");
-    }
-    return invocation_table(invocation, &table);
+    static const struct column columns[] = {
+        {"NAME", .member = "name"},
+        {"ROLE", .member = "role"},
+        {"JOBS", .write = cell_scope, .if_empty = "all"},
+        {"STATE", .member = "state", .write = cell_state},
+        {"BY", .member = "created_by"},
+        {"ENDS", .member = "expires_at", .write = cell_time},
+        {"LAST USE", .member = "last_used_at", .write = cell_time},
+        END_OF_COLUMNS,
+    };
+    return listing_show(invocation, (struct layout){.columns = columns}, rows);
 }
 
 static int run_token_list(struct invocation *invocation)

@@ -4,6 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "ctl/client/listing.h"
 #include "ctl/client/resolve.h"
 #include "ctl/client/rest.h"
 #include "ctl/commands/commands.h"
@@ -11,7 +12,6 @@
 #include "ctl/commands/job/jobs.h"
 #include "ctl/manifest/job_match.h"
 #include "ctl/terminal/differences.h"
-#include "ctl/terminal/show.h"
 #include "lib/base/json_get.h"
 
 enum { CELL_WIDTH_MAX = 60 };
@@ -40,38 +40,34 @@ static void append_changes(struct buffer *out, const cJSON *changes)
     }
 }
 
+static void cell_changes(struct cell *cell)
+{
+    append_changes(cell->text, json_get(cell->object, "changes"));
+    if (cell->text->size == 0 && json_get_int(cell->object, "version", 0) == 1)
+        buffer_append_string(cell->text, "created");
+}
+
 static int run_job_versions(struct invocation *invocation)
 {
-    static const char *const headers[] = {"VERSION", "CHANGED", "BY", "CHANGES", NULL};
+    static const struct column columns[] = {
+        {"VERSION", .member = "version", .write = cell_count},
+        {"CHANGED", .member = "updated_at", .write = cell_time},
+        {"BY", .member = "updated_by"},
+        {"CHANGES", .write = cell_changes},
+        END_OF_COLUMNS,
+    };
+    const struct layout layout = {.columns = columns, .cell_width_max = CELL_WIDTH_MAX};
     char reference[REFERENCE_SIZE];
-    struct table table;
     cJSON *answer;
-    const cJSON *row;
     int code = get_versions(invocation, reference, &answer);
     if (code != EXIT_CODE_OK)
         return code;
-    if (invocation->format == FORMAT_JSON || invocation->format == FORMAT_YAML) {
+    if (invocation->format == FORMAT_JSON || invocation->format == FORMAT_YAML)
         code = invocation_show(invocation, answer);
-        cJSON_Delete(answer);
-        return code;
-    }
-    table_init(&table, headers);
-    table.cell_width_max = arguments_has(&invocation->arguments, "wide") ? 0 : CELL_WIDTH_MAX;
-    cJSON_ArrayForEach(row, json_get(answer, "versions")) {
-        struct buffer text;
-        int64_t version = json_get_int(row, "version", 0);
-        buffer_init(&text, CELL_TEXT_MAX);
-        append_changes(&text, json_get(row, "changes"));
-        if (text.size == 0 && version == 1)
-            buffer_append_string(&text, "created");
-        table_cellf(&table, CELL_PLAIN, "%" PRId64, version);
-        time_cell(invocation, &table, row, "updated_at");
-        table_cell(&table, CELL_PLAIN, json_get_string(row, "updated_by"));
-        table_cell(&table, CELL_PLAIN, text.data);
-        buffer_deinit(&text);
-    }
+    else
+        code = listing_show(invocation, layout, json_get(answer, "versions"));
     cJSON_Delete(answer);
-    return invocation_table(invocation, &table);
+    return code;
 }
 
 /* --- diff --- */
@@ -112,12 +108,26 @@ static bool add_secrets(cJSON *changes, const cJSON *versions, int64_t from, int
     return true;
 }
 
+static void cell_field(struct cell *cell)
+{
+    cell_put(cell, CELL_PLAIN, difference_field(cell->object));
+}
+
+static void cell_field_value(struct cell *cell)
+{
+    difference_append_value(cell->text, cell_value(cell));
+}
+
 static int show_changes(struct invocation *invocation, const cJSON *answer, int64_t from, int64_t to)
 {
     char before[32], after[32];
-    const char *const headers[] = {"FIELD", before, after, NULL};
-    const cJSON *change, *changes = json_get(answer, "changes");
-    struct table table;
+    const struct column columns[] = {
+        {"FIELD", .write = cell_field},
+        {before, .member = "from", .write = cell_field_value},
+        {after, .member = "to", .write = cell_field_value},
+        END_OF_COLUMNS,
+    };
+    const cJSON *changes = json_get(answer, "changes");
     if (invocation->format == FORMAT_JSON || invocation->format == FORMAT_YAML)
         return invocation_show(invocation, answer);
     if (cJSON_GetArraySize(changes) == 0) {
@@ -126,19 +136,7 @@ static int show_changes(struct invocation *invocation, const cJSON *answer, int6
     }
     (void)snprintf(before, sizeof before, "VERSION %" PRId64, from);
     (void)snprintf(after, sizeof after, "VERSION %" PRId64, to);
-    table_init(&table, headers);
-    cJSON_ArrayForEach(change, changes) {
-        struct buffer text;
-        buffer_init(&text, CELL_TEXT_MAX);
-        difference_append_value(&text, json_get(change, "from"));
-        table_cell(&table, CELL_PLAIN, difference_field(change));
-        table_cell(&table, CELL_PLAIN, text.data);
-        buffer_clear(&text);
-        difference_append_value(&text, json_get(change, "to"));
-        table_cell(&table, CELL_PLAIN, text.data);
-        buffer_deinit(&text);
-    }
-    return invocation_table(invocation, &table);
+    return listing_show(invocation, (struct layout){.columns = columns}, changes);
 }
 
 static int diff(struct invocation *invocation, const char *reference, const cJSON *versions, int64_t from, int64_t to)

@@ -3,13 +3,13 @@
 #include <string.h>
 #include <time.h>
 
+#include "ctl/client/listing.h"
 #include "ctl/client/rest.h"
 #include "ctl/commands/commands.h"
 #include "ctl/migrate/kube_internal.h"
 #include "ctl/migrate/kubectl.h"
 #include "ctl/migrate/source.h"
 #include "ctl/migrate/suspend_internal.h"
-#include "ctl/terminal/show.h"
 #include "lib/base/clock.h"
 #include "lib/base/json_get.h"
 #include "lib/base/system_clock.h"
@@ -185,28 +185,38 @@ static int check_operands(const struct suspension *s)
     return code;
 }
 
+static void cell_key(struct cell *cell)
+{
+    cell_put(cell, CELL_PLAIN, cell->object->string);
+}
+
+static void cell_outcome(struct cell *cell)
+{
+    cell_string(cell);
+    if (json_has_true(cell->object, "failed"))
+        cell->style = CELL_BAD;
+}
+
 static int show_rows(struct suspension *s)
 {
-    static const char *const headers[] = {"CRONJOB", "JOB", "RESULT", NULL};
+    static const struct column columns[] = {
+        {"CRONJOB", .write = cell_key},
+        {"JOB", .member = "job"},
+        {"RESULT", .member = "result", .write = cell_outcome},
+        END_OF_COLUMNS,
+    };
     cJSON *answer = cJSON_CreateObject(), *list = cJSON_AddArrayToObject(answer, "cronjobs"), *row;
-    struct table table;
     bool has_failed = false;
-    table_init(&table, headers);
     cJSON_ArrayForEach(row, s->rows.object) {
         cJSON_DeleteItemFromObjectCaseSensitive(row, "open");
         (void)cJSON_AddItemReferenceToArray(list, row);
         has_failed |= json_has_true(row, "failed");
-        table_cell(&table, CELL_PLAIN, row->string);
-        table_cell(&table, CELL_PLAIN, json_get_string(row, "job"));
-        table_cell(&table, json_has_true(row, "failed") ? CELL_BAD : CELL_PLAIN, json_get_string(row, "result"));
     }
     int code;
-    if (s->invocation->format == FORMAT_TABLE) {
-        code = invocation_table(s->invocation, &table);
-    } else {
-        table_deinit(&table);
+    if (s->invocation->format == FORMAT_TABLE)
+        code = listing_show(s->invocation, (struct layout){.columns = columns}, s->rows.object);
+    else
         code = invocation_show(s->invocation, answer);
-    }
     cJSON_Delete(answer);
     return code == EXIT_CODE_OK && has_failed ? EXIT_CODE_REFUSED : code;
 }

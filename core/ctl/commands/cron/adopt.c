@@ -6,7 +6,6 @@
 #include "ctl/commands/commands.h"
 #include "ctl/commands/cron/cron.h"
 #include "ctl/commands/host/host.h"
-#include "ctl/terminal/show.h"
 #include "lib/base/json_get.h"
 
 enum { LEFT_SHOWN_MAX = 5, REASONS_MAX = 64 };
@@ -67,60 +66,91 @@ static struct tally tally_of(const cJSON *plan)
 
 /* --- the preview --- */
 
-static void add_line_cells(struct table *table, const cJSON *entry, const cJSON *group)
+static void cell_job(struct cell *cell)
 {
-    table_cell(table, CELL_PLAIN, json_get_string(entry, "user"));
-    table_cell(table, CELL_PLAIN, json_get_string(entry, "schedule"));
-    cron_place_cell(table, group);
-    cron_command_cell(table, entry);
+    const cJSON *job = json_get(cell->object, "job");
+    cell_put(cell, CELL_GOOD, json_get_string(job, "name"));
+    if (json_get_string(job, "id") != NULL)
+        buffer_append_string(cell->text, " (exists)");
+}
+
+static void cell_ordered_hosts(struct cell *cell)
+{
+    cell_put_hosts(cell, is_ordered);
+}
+
+static void cell_ordered_place(struct cell *cell)
+{
+    cron_append_place(first_ordered(cell->object), cell->text);
 }
 
 static void show_ordered(struct invocation *invocation, const cJSON *plan, const struct tally *tally)
 {
-    static const char *const columns[] = {"JOB", "HOSTS", "USER", "SCHEDULE", "FILE", "COMMAND", NULL};
+    static const struct column columns[] = {
+        {"JOB", .write = cell_job},
+        {"HOSTS", .write = cell_ordered_hosts},
+        {"USER", .member = "user"},
+        {"SCHEDULE", .member = "schedule"},
+        {"FILE", .write = cell_ordered_place},
+        {"COMMAND", .write = cell_cron_command},
+        END_OF_COLUMNS,
+    };
     const cJSON *entry;
-    struct table table;
+    struct listing listing;
     cron_say(invocation, CELL_PLAIN, "%" PRId64 " %s on %" PRId64 " %s %s %" PRId64 " %s:", tally->lines,
              cron_plural(tally->lines, "line", "lines"), tally->hosts, cron_plural(tally->hosts, "host", "hosts"),
              cron_plural(tally->lines, "becomes", "become"), tally->jobs, cron_plural(tally->jobs, "job", "jobs"));
-    cron_table_init(invocation, &table, columns);
-    FOR_EACH_IN(entry, plan, "entries") {
-        const cJSON *job = json_get(entry, "job"), *group = first_ordered(entry);
-        if (group == NULL)
-            continue;
-        table_cellf(&table, CELL_GOOD, "%s%s", json_get_text(job, "name"),
-                    json_get_string(job, "id") != NULL ? " (exists)" : "");
-        cron_hosts_cell(&table, entry, is_ordered);
-        add_line_cells(&table, entry, group);
-    }
-    cron_print_indented(invocation, &table);
+    listing_init(&listing, invocation, (struct layout){.columns = columns, .cell_width_max = CRON_CELL_WIDTH_MAX});
+    FOR_EACH_IN(entry, plan, "entries")
+        if (first_ordered(entry) != NULL)
+            listing_add(&listing, entry);
+    cron_print_indented(invocation, &listing.table);
     buffer_append_char(&invocation->out, '\n');
 }
 
-static void add_left_row(struct table *table, const cJSON *entry, const cJSON *group)
+static void cell_short_id(struct cell *cell)
 {
     char id[CRON_SHORT_ID_SIZE];
-    table_cell(table, CELL_PLAIN, cron_short_id(json_get_text(entry, "id"), id));
-    cron_group_cell(table, group);
-    add_line_cells(table, entry, group);
+    buffer_append_string(cell->text, cron_short_id(json_get_text(cell->object, "id"), id));
+}
+
+/* For this writer and the next, `arg` is the group of the entry that is left. */
+static void cell_left_hosts(struct cell *cell)
+{
+    cell_put_group(cell, cell->arg);
+}
+
+static void cell_left_place(struct cell *cell)
+{
+    cron_append_place(cell->arg, cell->text);
 }
 
 /* All lines that are left for the same reason as `like`. */
 static void show_left(struct invocation *invocation, const cJSON *plan, const cJSON *like)
 {
-    static const char *const columns[] = {"ENTRY", "HOSTS", "USER", "SCHEDULE", "FILE", "COMMAND", NULL};
+    static const struct column columns[] = {
+        {"ENTRY", .write = cell_short_id},
+        {"HOSTS", .write = cell_left_hosts},
+        {"USER", .member = "user"},
+        {"SCHEDULE", .member = "schedule"},
+        {"FILE", .write = cell_left_place},
+        {"COMMAND", .write = cell_cron_command},
+        END_OF_COLUMNS,
+    };
     const bool shows_all = arguments_has(&invocation->arguments, "wide") || invocation->arguments.operand_count > 0;
     const cJSON *entry, *group;
-    struct table table;
+    struct listing listing;
     int64_t rows = 0;
-    cron_table_init(invocation, &table, columns);
+    listing_init(&listing, invocation, (struct layout){.columns = columns, .cell_width_max = CRON_CELL_WIDTH_MAX});
     FOR_EACH_IN(entry, plan, "entries")
         FOR_EACH_IN(group, entry, "groups")
             if (is_left(group) && json_has_string(group, "detail", json_get_text(like, "detail")) &&
-                (rows++ < LEFT_SHOWN_MAX || shows_all))
-                add_left_row(&table, entry, group);
+                (rows++ < LEFT_SHOWN_MAX || shows_all)) {
+                listing.layout.arg = group;
+                listing_add(&listing, entry);
+            }
     cron_say(invocation, CELL_BUSY, "Not adopted: %s.", json_get_text(like, "detail"));
-    cron_print_indented(invocation, &table);
+    cron_print_indented(invocation, &listing.table);
     if (rows > LEFT_SHOWN_MAX && !shows_all)
         cron_say(invocation, CELL_FAINT, "  and %" PRId64 " more; --wide shows them", rows - LEFT_SHOWN_MAX);
     if (json_get_string(like, "remedy") != NULL)

@@ -4,6 +4,7 @@
 #define CHRONOS_CTL_COMMANDS_CRON_CRON_H
 
 #include "ctl/client/invocation.h"
+#include "ctl/client/listing.h"
 #include "lib/base/json_get.h"
 #include "lib/base/map.h"
 
@@ -36,9 +37,8 @@ void cron_say(struct invocation *invocation, enum cell_style style, const char *
     __attribute__((format(printf, 3, 4)));
 /* Prints the table after two blanks, and frees it. */
 void cron_print_indented(struct invocation *invocation, struct table *table);
-void cron_table_init(struct invocation *invocation, struct table *table, const char *const *headers);
-void cron_place_cell(struct table *table, const cJSON *object);  /* "path:line" */
-void cron_command_cell(struct table *table, const cJSON *entry); /* with the input */
+void cron_append_place(const cJSON *object, struct buffer *out); /* "path:line" */
+void cell_cron_command(struct cell *cell);                       /* of an entry, with the input */
 
 /* Names of hosts, each once. They are borrowed from an answer. */
 struct host_set {
@@ -52,9 +52,10 @@ void host_set_add_group(struct host_set *set, const cJSON *group);
 /* Appends "web-[01-20]", or "20 hosts" if the set has fewer than `count` names or they need more than `width` bytes
  * (0: no limit). Escapes nothing. */
 void host_set_append(const struct host_set *set, int64_t count, size_t width, struct buffer *out);
-void cron_group_cell(struct table *table, const cJSON *group); /* its hosts */
-/* A cell with the hosts of those groups of `owner` that `is_wanted` accepts (NULL: all). */
-void cron_hosts_cell(struct table *table, const cJSON *owner, bool (*is_wanted)(const cJSON *group));
+void cell_put_group(struct cell *cell, const cJSON *group); /* its hosts */
+/* The hosts of those groups of the row that `is_wanted` accepts (NULL: all). */
+void cell_put_hosts(struct cell *cell, bool (*is_wanted)(const cJSON *group));
+void cell_cron_hosts(struct cell *cell); /* of all groups */
 
 /* --- request.c --- */
 

@@ -7,7 +7,6 @@
 #include "ctl/commands/cron/cron.h"
 #include "ctl/commands/host/host.h"
 #include "ctl/commands/job/jobs.h"
-#include "ctl/terminal/show.h"
 #include "lib/base/json_get.h"
 
 enum { TWINS_SHOWN_MAX = 10, TWIN_HOSTS_WIDTH = 40 };
@@ -31,12 +30,9 @@ static int64_t count_word(const cJSON *from, const cJSON *end, const char *word)
 }
 
 /* "adopted", or "19 adopted, 1 failed" */
-static void status_cell(struct table *table, const cJSON *entry)
+static void cell_entry_status(struct cell *cell)
 {
-    const cJSON *groups = json_get(entry, "groups"), *group;
-    enum cell_style style = CELL_PLAIN;
-    struct buffer text;
-    buffer_init(&text, CELL_TEXT_MAX);
+    const cJSON *entry = cell->object, *groups = json_get(entry, "groups"), *group;
     cJSON_ArrayForEach(group, groups) {
         const char *word = word_of(group);
         const int64_t count = count_word(group, NULL, word);
@@ -44,43 +40,32 @@ static void status_cell(struct table *table, const cJSON *entry)
             json_has_string(group, "reason", "edited") ? CELL_BAD : cron_status_style(json_get_text(group, "status"));
         if (count_word(groups->child, group, word) > 0)
             continue;
-        style = text.size == 0 || own == CELL_BAD ? own : style == CELL_BAD ? CELL_BAD : CELL_PLAIN;
+        if (cell->text->size == 0 || own == CELL_BAD)
+            cell->style = own;
+        else if (cell->style != CELL_BAD)
+            cell->style = CELL_PLAIN;
         if (count < json_get_int(entry, "count", 0))
-            buffer_appendf(&text, "%s%" PRId64 " ", text.size > 0 ? ", " : "", count);
-        buffer_append_string(&text, word);
+            buffer_appendf(cell->text, "%s%" PRId64 " ", cell->text->size > 0 ? ", " : "", count);
+        buffer_append_string(cell->text, word);
     }
-    table_cell(table, style, text.data);
-    buffer_deinit(&text);
 }
 
-static void next_cell(struct invocation *invocation, struct table *table, const cJSON *entry)
+static void cell_first_time(struct cell *cell)
 {
-    cJSON *first = cJSON_CreateObject();
-    const char *next = cJSON_GetStringValue(cJSON_GetArrayItem(json_get(entry, "next"), 0));
-    if (next != NULL)
-        (void)cJSON_AddStringToObject(first, "next", next); /* without memory, less is shown */
-    time_cell(invocation, table, first, "next");
-    cJSON_Delete(first);
+    cell_put_time(cell, cJSON_GetStringValue(cJSON_GetArrayItem(cell_value(cell), 0)));
 }
 
-static void add_entry_row(struct invocation *invocation, struct table *table, const cJSON *entry, bool has_jobs)
+static void cell_entry(struct cell *cell)
 {
-    const bool differs = cJSON_HasObjectItem(entry, "differs");
     char id[CRON_SHORT_ID_SIZE];
-    table_cellf(table, differs ? CELL_BUSY : CELL_PLAIN, "%s%s", cron_short_id(json_get_text(entry, "id"), id),
-                differs ? "*" : "");
-    cron_hosts_cell(table, entry, NULL);
-    table_cell(table, CELL_PLAIN, json_get_string(entry, "user"));
-    table_cell(table, CELL_PLAIN, json_get_string(entry, "schedule"));
-    next_cell(invocation, table, entry);
-    status_cell(table, entry);
-    if (has_jobs)
-        table_cell(table, CELL_PLAIN, json_get_string(json_get(entry, "job"), "name"));
-    if (arguments_has(&invocation->arguments, "wide")) {
-        table_cell(table, CELL_PLAIN, json_get_string(entry, "timezone"));
-        cron_place_cell(table, cJSON_GetArrayItem(json_get(entry, "groups"), 0));
-    }
-    cron_command_cell(table, entry);
+    buffer_append_string(cell->text, cron_short_id(json_get_text(cell->object, "id"), id));
+    if (cJSON_HasObjectItem(cell->object, "differs"))
+        cell_put(cell, CELL_BUSY, "*");
+}
+
+static void cell_first_place(struct cell *cell)
+{
+    cron_append_place(cJSON_GetArrayItem(cell_value(cell), 0), cell->text);
 }
 
 static void say_twin(struct invocation *invocation, const cJSON *entry, const cJSON *twin)
@@ -124,24 +109,24 @@ static void say_twins(struct invocation *invocation, const cJSON *entries)
 
 static int entry_table(struct invocation *invocation, const cJSON *entries)
 {
-    const char *columns[TABLE_COLUMNS_MAX] = {"ENTRY", "HOSTS", "USER", "SCHEDULE", "NEXT", "STATUS"};
-    size_t count = 6;
+    static const struct column columns[] = {
+        {"ENTRY", .write = cell_entry},
+        {"HOSTS", .write = cell_cron_hosts},
+        {"USER", .member = "user"},
+        {"SCHEDULE", .member = "schedule"},
+        {"NEXT", .member = "next", .write = cell_first_time},
+        {"STATUS", .write = cell_entry_status},
+        {"JOB", .within = "job", .member = "name", .shown = SHOWN_IF_WANTED},
+        {"TIMEZONE", .member = "timezone", .shown = SHOWN_IF_WIDE},
+        {"FILE", .member = "groups", .write = cell_first_place, .shown = SHOWN_IF_WIDE},
+        {"COMMAND", .write = cell_cron_command},
+        END_OF_COLUMNS,
+    };
+    struct layout layout = {.columns = columns, .cell_width_max = CRON_CELL_WIDTH_MAX};
     const cJSON *entry;
-    struct table table;
-    bool has_jobs = false;
     cJSON_ArrayForEach(entry, entries)
-        has_jobs = has_jobs || cJSON_IsObject(json_get(entry, "job"));
-    if (has_jobs)
-        columns[count++] = "JOB";
-    if (arguments_has(&invocation->arguments, "wide")) {
-        columns[count++] = "TIMEZONE";
-        columns[count++] = "FILE";
-    }
-    columns[count] = "COMMAND";
-    cron_table_init(invocation, &table, columns);
-    cJSON_ArrayForEach(entry, entries)
-        add_entry_row(invocation, &table, entry, has_jobs);
-    int code = invocation_table(invocation, &table);
+        layout.wants_optional |= cJSON_IsObject(json_get(entry, "job"));
+    int code = listing_show(invocation, layout, entries);
     say_twins(invocation, entries);
     cron_say_edits(invocation, entries);
     cron_say_unknown(invocation, entries);

@@ -6,7 +6,6 @@
 
 #include "ctl/client/rest.h"
 #include "ctl/commands/host/host.h"
-#include "ctl/terminal/show.h"
 #include "lib/base/json_get.h"
 
 enum { BRIEF_NOTES_MAX = 20000, BRIEF_LINES_MAX = 5, BRIEF_HOSTS_WIDTH = 60 };
@@ -56,24 +55,26 @@ static int tell_briefly(cJSON *notes)
     return EXIT_CODE_OK;
 }
 
+static void cell_place(struct cell *cell)
+{
+    cron_append_place(cell->object, cell->text);
+}
+
 static int show_all(struct invocation *invocation, const cJSON *answer)
 {
-    static const char *const columns[] = {"HOST", "FILE", "NOTE", NULL};
-    struct table table;
-    const cJSON *note;
+    static const struct column columns[] = {
+        {"HOST", .member = "host"},
+        {"FILE", .write = cell_place},
+        {"NOTE", .member = "detail"},
+        END_OF_COLUMNS,
+    };
     if (invocation->format == FORMAT_NAME) {
         host_append_names(invocation, json_get(answer, "notes"), "host");
         return EXIT_CODE_OK;
     }
     if (invocation->format != FORMAT_TABLE)
         return invocation_show(invocation, answer);
-    table_init(&table, columns);
-    FOR_EACH_IN(note, answer, "notes") {
-        table_cell(&table, CELL_PLAIN, json_get_string(note, "host"));
-        cron_place_cell(&table, note);
-        table_cell(&table, CELL_PLAIN, json_get_string(note, "detail"));
-    }
-    return invocation_table(invocation, &table);
+    return listing_show(invocation, (struct layout){.columns = columns}, json_get(answer, "notes"));
 }
 
 int cron_show_notes(struct invocation *invocation, bool is_brief)

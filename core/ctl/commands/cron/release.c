@@ -5,7 +5,6 @@
 #include "ctl/commands/commands.h"
 #include "ctl/commands/cron/cron.h"
 #include "ctl/commands/host/host.h"
-#include "ctl/terminal/show.h"
 #include "ctl/commands/selection.h"
 #include "lib/base/json_get.h"
 
@@ -36,24 +35,33 @@ static void warn_of(struct invocation *invocation, const cJSON *job)
         cron_say(invocation, CELL_BUSY, "%s is disabled, but cron will run its line again.", name);
 }
 
+static void cell_afterwards(struct cell *cell)
+{
+    if (json_has_true(cell->object, "deleted"))
+        buffer_append_string(cell->text, "the job is deleted");
+    else if (cJSON_HasObjectItem(cell->object, "dependents"))
+        buffer_append_string(cell->text, "the job stays, without hosts");
+    else
+        buffer_append_string(cell->text, "the job stays on its other hosts");
+}
+
 static void show_preview(struct invocation *invocation, const cJSON *plan)
 {
-    static const char *const columns[] = {"JOB", "HOSTS", "AFTERWARDS", NULL};
+    static const struct column columns[] = {
+        {"JOB", .member = "name"},
+        {"HOSTS", .write = cell_cron_hosts},
+        {"AFTERWARDS", .write = cell_afterwards},
+        END_OF_COLUMNS,
+    };
     const int64_t lines = count_lines(plan);
     const cJSON *job;
-    struct table table;
+    struct listing listing;
     cron_say(invocation, CELL_PLAIN, "%" PRId64 " %s back to cron:", lines,
              cron_plural(lines, "line goes", "lines go"));
-    cron_table_init(invocation, &table, columns);
-    FOR_EACH_IN(job, plan, "jobs") {
-        table_cell(&table, CELL_PLAIN, json_get_string(job, "name"));
-        cron_hosts_cell(&table, job, NULL);
-        table_cell(&table, CELL_PLAIN,
-                   json_has_true(job, "deleted")            ? "the job is deleted"
-                   : cJSON_HasObjectItem(job, "dependents") ? "the job stays, without hosts"
-                                                            : "the job stays on its other hosts");
-    }
-    cron_print_indented(invocation, &table);
+    listing_init(&listing, invocation, (struct layout){.columns = columns, .cell_width_max = CRON_CELL_WIDTH_MAX});
+    FOR_EACH_IN(job, plan, "jobs")
+        listing_add(&listing, job);
+    cron_print_indented(invocation, &listing.table);
     buffer_append_char(&invocation->out, '\n');
     cron_say(invocation, CELL_PLAIN, "Cron runs each line as it was written, without later changes of the job.");
     FOR_EACH_IN(job, plan, "jobs")

@@ -6,7 +6,6 @@
 #include <string.h>
 
 #include "ctl/terminal/name_ranges.h"
-#include "ctl/terminal/show.h"
 #include "ctl/terminal/text.h"
 #include "lib/base/json_get.h"
 #include "lib/crontab/entry.h"
@@ -52,12 +51,6 @@ void cron_say(struct invocation *invocation, enum cell_style style, const char *
     buffer_deinit(&safe);
 }
 
-void cron_table_init(struct invocation *invocation, struct table *table, const char *const *headers)
-{
-    table_init(table, headers);
-    table->cell_width_max = arguments_has(&invocation->arguments, "wide") ? 0 : CRON_CELL_WIDTH_MAX;
-}
-
 void cron_print_indented(struct invocation *invocation, struct table *table)
 {
     struct buffer text;
@@ -73,22 +66,19 @@ void cron_print_indented(struct invocation *invocation, struct table *table)
     table_deinit(table);
 }
 
-void cron_place_cell(struct table *table, const cJSON *object)
+void cron_append_place(const cJSON *object, struct buffer *out)
 {
+    buffer_append_string(out, json_get_text(object, "path"));
     if (json_get_int(object, "line", 0) > 0)
-        table_cellf(table, CELL_PLAIN, "%s:%" PRId64, json_get_text(object, "path"), json_get_int(object, "line", 0));
-    else
-        table_cell(table, CELL_PLAIN, json_get_string(object, "path"));
+        buffer_appendf(out, ":%" PRId64, json_get_int(object, "line", 0));
 }
 
-void cron_command_cell(struct table *table, const cJSON *entry)
+void cell_cron_command(struct cell *cell)
 {
-    const char *input = json_get_text(entry, "input");
-    if (input[0] == '\0')
-        table_cell(table, CELL_PLAIN, json_get_string(entry, "command"));
-    else
-        table_cellf(table, CELL_PLAIN, "%s [input after %%: %.*s]", json_get_text(entry, "command"),
-                    (int)strcspn(input, "\n"), input);
+    const char *input = json_get_text(cell->object, "input");
+    buffer_append_string(cell->text, json_get_text(cell->object, "command"));
+    if (input[0] != '\0')
+        buffer_appendf(cell->text, " [input after %%: %.*s]", (int)strcspn(input, "\n"), input);
 }
 
 /* --- hosts --- */
@@ -136,35 +126,36 @@ void host_set_append(const struct host_set *set, int64_t count, size_t width, st
     buffer_deinit(&folded);
 }
 
-static void set_cell(struct table *table, struct host_set *set, int64_t count)
+static void put_set(struct cell *cell, struct host_set *set, int64_t count)
 {
-    struct buffer text;
-    buffer_init(&text, CELL_TEXT_MAX);
-    host_set_append(set, count, table->cell_width_max > 0 ? HOSTS_WIDTH_MAX : 0, &text);
-    table_cell(table, CELL_PLAIN, text.data);
-    buffer_deinit(&text);
+    host_set_append(set, count, cell->is_wide ? 0 : HOSTS_WIDTH_MAX, cell->text);
     host_set_deinit(set);
 }
 
-void cron_group_cell(struct table *table, const cJSON *group)
+void cell_put_group(struct cell *cell, const cJSON *group)
 {
     struct host_set set;
     host_set_init(&set);
     host_set_add_group(&set, group);
-    set_cell(table, &set, json_get_int(group, "count", 0));
+    put_set(cell, &set, json_get_int(group, "count", 0));
 }
 
-void cron_hosts_cell(struct table *table, const cJSON *owner, bool (*is_wanted)(const cJSON *group))
+void cell_put_hosts(struct cell *cell, bool (*is_wanted)(const cJSON *group))
 {
     struct host_set set;
     const cJSON *group;
     int64_t count = 0;
     host_set_init(&set);
-    FOR_EACH_IN(group, owner, "groups") {
+    FOR_EACH_IN(group, cell->object, "groups") {
         if (is_wanted != NULL && !is_wanted(group))
             continue;
         host_set_add_group(&set, group);
         count += json_get_int(group, "count", 0);
     }
-    set_cell(table, &set, count);
+    put_set(cell, &set, count);
+}
+
+void cell_cron_hosts(struct cell *cell)
+{
+    cell_put_hosts(cell, NULL);
 }

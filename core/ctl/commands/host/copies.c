@@ -4,13 +4,13 @@
 #include <inttypes.h>
 #include <string.h>
 
+#include "ctl/client/listing.h"
 #include "ctl/client/resolve.h"
 #include "ctl/client/rest.h"
 #include "ctl/commands/commands.h"
 #include "ctl/commands/host/host.h"
 #include "ctl/commands/job/jobs.h"
 #include "ctl/terminal/name_ranges.h"
-#include "ctl/terminal/show.h"
 #include "lib/base/json_get.h"
 #include "state/hosts/match.h"
 
@@ -140,42 +140,41 @@ int copies_list(struct invocation *invocation, struct buffer *path, cJSON **ret)
     return rest_list(invocation, path->data, "copies", arguments_number(arguments, "limit", 0), ret);
 }
 
-static void add_copy_row(struct invocation *invocation, struct table *table, const cJSON *copy, bool has_job)
+static void cell_job(struct cell *cell)
 {
-    const char *status = json_get_string(copy, "host_status"), *stage = json_get_string(copy, "stage");
-    const char *name = json_get_string(copy, "job_name");
-    table_cell(table, CELL_PLAIN, json_get_string(copy, "host"));
-    table_cell(table, show_status_style(status), status);
-    if (has_job)
-        table_cell(table, CELL_PLAIN, name != NULL ? name : json_get_string(copy, "job_id"));
-    table_cell(table, show_status_style(stage), stage);
-    if (json_get_int(copy, "version", 0) > 0)
-        table_cellf(table, CELL_PLAIN, "%" PRId64, json_get_int(copy, "version", 0));
-    else
-        table_cell(table, CELL_PLAIN, NULL);
-    table_cell(table, json_has_true(copy, "lags") ? CELL_BUSY : CELL_PLAIN, json_has_true(copy, "lags") ? "yes" : "no");
-    time_cell(invocation, table, copy, "last_reported");
-    table_cell(table, CELL_PLAIN, json_get_string(copy, "detail"));
+    const char *name = json_get_string(cell->object, "job_name");
+    buffer_append_string(cell->text, name != NULL ? name : json_get_text(cell->object, "job_id"));
+}
+
+static void cell_lags(struct cell *cell)
+{
+    cell_yes_no(cell);
+    if (json_has_true(cell->object, cell->member))
+        cell->style = CELL_BUSY;
 }
 
 static int show_copies(struct invocation *invocation, const cJSON *answer, bool has_job)
 {
-    static const char *const of_job[] = {"HOST", "STATUS", "STAGE", "VERSION", "LAGS", "REPORTED", "DETAIL", NULL};
-    static const char *const of_all[] = {"HOST", "STATUS",   "JOB",    "STAGE", "VERSION",
-                                         "LAGS", "REPORTED", "DETAIL", NULL};
-    const cJSON *rows = json_get(answer, "copies"), *row;
-    struct table table;
+    static const struct column columns[] = {
+        {"HOST", .member = "host"},
+        {"STATUS", .member = "host_status", .write = cell_status},
+        {"JOB", .write = cell_job, .shown = SHOWN_IF_WANTED},
+        {"STAGE", .member = "stage", .write = cell_status},
+        {"VERSION", .member = "version", .write = cell_positive},
+        {"LAGS", .member = "lags", .write = cell_lags},
+        {"REPORTED", .member = "last_reported", .write = cell_time},
+        {"DETAIL", .member = "detail"},
+        END_OF_COLUMNS,
+    };
+    const struct layout layout = {.columns = columns, .cell_width_max = CELL_WIDTH_MAX, .wants_optional = has_job};
+    const cJSON *rows = json_get(answer, "copies");
     if (invocation->format == FORMAT_NAME) {
         host_append_names(invocation, rows, has_job ? "job_name" : "host");
         return EXIT_CODE_OK;
     }
     if (invocation->format != FORMAT_TABLE)
         return invocation_show(invocation, answer);
-    table_init(&table, has_job ? of_all : of_job);
-    table.cell_width_max = arguments_has(&invocation->arguments, "wide") ? 0 : CELL_WIDTH_MAX;
-    cJSON_ArrayForEach(row, rows)
-        add_copy_row(invocation, &table, row, has_job);
-    return invocation_table(invocation, &table);
+    return listing_show(invocation, layout, rows);
 }
 
 static int list_and_show(struct invocation *invocation, struct buffer *path, bool has_job)
@@ -200,30 +199,33 @@ static int run_host_jobs(struct invocation *invocation)
 
 /* --- one copy --- */
 
+static void cell_range_status(struct cell *cell)
+{
+    if (json_get_string(cell->object, cell->member) != NULL)
+        cell_status(cell);
+    else
+        buffer_appendf(cell->text, "%" PRId64 " failed, %" PRId64 " skipped", json_get_int(cell->object, "failed", 0),
+                       json_get_int(cell->object, "skipped", 0));
+}
+
 static int show_ranges(struct invocation *invocation, const cJSON *copy)
 {
-    static const char *const columns[] = {"FIRST", "LAST", "DUE TIMES", "STATUS", "REASON", NULL};
+    static const struct column columns[] = {
+        {"FIRST", .member = "first"},
+        {"LAST", .member = "last"},
+        {"DUE TIMES", .member = "count", .write = cell_count},
+        {"STATUS", .member = "status", .write = cell_range_status},
+        {"REASON", .member = "reason"},
+        END_OF_COLUMNS,
+    };
     const cJSON *member, *ranges = json_get(copy, "ranges");
-    struct table table;
     cJSON_ArrayForEach(member, copy)
         if (member != ranges)
             append_member(invocation, member);
     if (cJSON_GetArraySize(ranges) == 0)
         return EXIT_CODE_OK;
     buffer_append_char(&invocation->out, '\n');
-    table_init(&table, columns);
-    cJSON_ArrayForEach(member, ranges) {
-        table_cell(&table, CELL_PLAIN, json_get_string(member, "first"));
-        table_cell(&table, CELL_PLAIN, json_get_string(member, "last"));
-        table_cellf(&table, CELL_PLAIN, "%" PRId64, json_get_int(member, "count", 0));
-        if (json_get_string(member, "status") != NULL)
-            table_cell(&table, show_status_style(json_get_string(member, "status")), json_get_string(member, "status"));
-        else
-            table_cellf(&table, CELL_PLAIN, "%" PRId64 " failed, %" PRId64 " skipped",
-                        json_get_int(member, "failed", 0), json_get_int(member, "skipped", 0));
-        table_cell(&table, CELL_PLAIN, json_get_string(member, "reason"));
-    }
-    return invocation_table(invocation, &table);
+    return listing_show(invocation, (struct layout){.columns = columns}, ranges);
 }
 
 static int get_copy(struct invocation *invocation, struct buffer *path, const char *host)

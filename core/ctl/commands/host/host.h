@@ -33,8 +33,6 @@ int host_call(struct invocation *invocation, const char *method, const char *col
               const char *tail, const cJSON *body, cJSON **ret);
 /* Appends the member `name` of each row, one on a line. */
 void host_append_names(struct invocation *invocation, const cJSON *rows, const char *name);
-/* A cell with "role=web,dc=2". */
-void host_tags_cell(struct table *table, const cJSON *tags);
 
 /* --- list.c --- */
 

@@ -1,14 +1,13 @@
 /* host list, get and runs. */
-#include <inttypes.h>
 #include <string.h>
 
+#include "ctl/client/listing.h"
 #include "ctl/client/resolve.h"
 #include "ctl/client/rest.h"
 #include "ctl/commands/commands.h"
 #include "ctl/commands/executions.h"
 #include "ctl/commands/host/host.h"
 #include "ctl/commands/job/jobs.h"
-#include "ctl/terminal/show.h"
 #include "ctl/commands/selection.h"
 #include "lib/base/json_get.h"
 
@@ -16,50 +15,32 @@ enum { RUNS_DEFAULT = 50, CELL_WIDTH_MAX = 60 };
 
 /* --- list --- */
 
-static void list_cell(struct table *table, const cJSON *host, const char *member)
+static void cell_names(struct cell *cell)
 {
-    struct buffer text;
     const cJSON *item;
-    buffer_init(&text, CELL_TEXT_MAX);
-    cJSON_ArrayForEach(item, json_get(host, member))
-        buffer_appendf(&text, "%s%s", text.size > 0 ? "," : "", cJSON_IsString(item) ? item->valuestring : "?");
-    table_cell(table, CELL_PLAIN, text.data);
-    buffer_deinit(&text);
-}
-
-static void add_host_row(struct invocation *invocation, struct table *table, const cJSON *host, bool wide)
-{
-    const char *status = json_get_string(host, "status");
-    table_cell(table, CELL_PLAIN, json_get_string(host, "name"));
-    table_cell(table, show_status_style(status), status);
-    time_cell(invocation, table, host, "since");
-    host_tags_cell(table, json_get(host, "tags"));
-    host_tags_cell(table, json_get(host, "for"));
-    table_cell(table, CELL_PLAIN, json_get_string(host, "version"));
-    if (!wide)
-        return;
-    table_cell(table, CELL_PLAIN, json_get_string(host, "node_id"));
-    table_cell(table, CELL_PLAIN, json_get_string(host, "token"));
-    list_cell(table, host, "users");
-    list_cell(table, host, "executors");
-    table_cell(table, CELL_PLAIN, json_get_string(host, "architecture"));
-    table_cell(table, CELL_PLAIN, json_get_string(host, "system"));
+    cJSON_ArrayForEach(item, cell_value(cell))
+        buffer_appendf(cell->text, "%s%s", cell->text->size > 0 ? "," : "",
+                       cJSON_IsString(item) ? item->valuestring : "?");
 }
 
 static int host_table(struct invocation *invocation, const cJSON *rows)
 {
-    static const char *const columns[] = {"NAME", "STATUS", "SINCE", "TAGS", "FOR", "VERSION", NULL};
-    static const char *const wide_columns[] = {"NAME",         "STATUS", "SINCE", "TAGS",  "FOR",
-                                               "VERSION",      "NODE",   "TOKEN", "USERS", "EXECUTORS",
-                                               "ARCHITECTURE", "SYSTEM", NULL};
-    const bool wide = arguments_has(&invocation->arguments, "wide");
-    struct table table;
-    const cJSON *row;
-    table_init(&table, wide ? wide_columns : columns);
-    table.cell_width_max = wide ? 0 : CELL_WIDTH_MAX;
-    cJSON_ArrayForEach(row, rows)
-        add_host_row(invocation, &table, row, wide);
-    return invocation_table(invocation, &table);
+    static const struct column columns[] = {
+        {"NAME", .member = "name"},
+        {"STATUS", .member = "status", .write = cell_status},
+        {"SINCE", .member = "since", .write = cell_time},
+        {"TAGS", .member = "tags", .write = cell_tags},
+        {"FOR", .member = "for", .write = cell_tags},
+        {"VERSION", .member = "version"},
+        {"NODE", .member = "node_id", .shown = SHOWN_IF_WIDE},
+        {"TOKEN", .member = "token", .shown = SHOWN_IF_WIDE},
+        {"USERS", .member = "users", .write = cell_names, .shown = SHOWN_IF_WIDE},
+        {"EXECUTORS", .member = "executors", .write = cell_names, .shown = SHOWN_IF_WIDE},
+        {"ARCHITECTURE", .member = "architecture", .shown = SHOWN_IF_WIDE},
+        {"SYSTEM", .member = "system", .shown = SHOWN_IF_WIDE},
+        END_OF_COLUMNS,
+    };
+    return listing_show(invocation, (struct layout){.columns = columns, .cell_width_max = CELL_WIDTH_MAX}, rows);
 }
 
 static bool is_unfiltered(const struct arguments *arguments)
@@ -108,42 +89,37 @@ static int run_host_get(struct invocation *invocation)
 
 /* --- runs --- */
 
-static void add_run_row(struct invocation *invocation, struct table *table, const cJSON *run, bool by_host)
-{
-    const char *status = json_get_string(run, "status");
-    table_cell(table, CELL_PLAIN, json_get_string(run, by_host ? "host" : "execution"));
-    if (!by_host) {
-        table_cell(table, CELL_PLAIN, json_get_string(run, "job_name"));
-        time_cell(invocation, table, run, "scheduled_time");
-    }
-    table_cell(table, show_status_style(status), status);
-    time_cell(invocation, table, run, "started_at");
-    add_elapsed_cell(invocation, table, run);
-    if (json_get_int(run, "attempts", -1) >= 0)
-        table_cellf(table, CELL_PLAIN, "%" PRId64, json_get_int(run, "attempts", 0));
-    else
-        table_cell(table, CELL_PLAIN, NULL);
-    add_result_cell(table, run);
-}
-
 int host_show_runs(struct invocation *invocation, const cJSON *answer, const char *member, bool by_host)
 {
-    static const char *const of_run[] = {"HOST", "STATUS", "STARTED", "DURATION", "ATTEMPTS", "RESULT", NULL};
-    static const char *const of_host[] = {"RUN",      "JOB",      "SCHEDULED", "STATUS", "STARTED",
-                                          "DURATION", "ATTEMPTS", "RESULT",    NULL};
-    const cJSON *rows = json_get(answer, member), *row;
-    struct table table;
+    static const struct column of_host[] = {
+        {"RUN", .member = "execution"},
+        {"JOB", .member = "job_name"},
+        {"SCHEDULED", .member = "scheduled_time", .write = cell_time},
+        {"STATUS", .member = "status", .write = cell_status},
+        {"STARTED", .member = "started_at", .write = cell_time},
+        {"DURATION", .write = cell_elapsed},
+        {"ATTEMPTS", .member = "attempts", .write = cell_number},
+        {"RESULT", .write = cell_result},
+        END_OF_COLUMNS,
+    };
+    static const struct column of_run[] = {
+        {"HOST", .member = "host"},
+        {"STATUS", .member = "status", .write = cell_status},
+        {"STARTED", .member = "started_at", .write = cell_time},
+        {"DURATION", .write = cell_elapsed},
+        {"ATTEMPTS", .member = "attempts", .write = cell_number},
+        {"RESULT", .write = cell_result},
+        END_OF_COLUMNS,
+    };
+    const struct layout layout = {.columns = by_host ? of_run : of_host, .cell_width_max = CELL_WIDTH_MAX};
+    const cJSON *rows = json_get(answer, member);
     if (invocation->format == FORMAT_NAME) {
         host_append_names(invocation, rows, by_host ? "host" : "execution");
         return EXIT_CODE_OK;
     }
     if (invocation->format != FORMAT_TABLE)
         return invocation_show(invocation, answer);
-    table_init(&table, by_host ? of_run : of_host);
-    table.cell_width_max = arguments_has(&invocation->arguments, "wide") ? 0 : CELL_WIDTH_MAX;
-    cJSON_ArrayForEach(row, rows)
-        add_run_row(invocation, &table, row, by_host);
-    return invocation_table(invocation, &table);
+    return listing_show(invocation, layout, rows);
 }
 
 static int run_host_runs(struct invocation *invocation)

@@ -6,7 +6,6 @@
 #include "ctl/client/rest.h"
 #include "ctl/commands/job/jobs.h"
 #include "ctl/terminal/name_ranges.h"
-#include "ctl/terminal/show.h"
 #include "ctl/terminal/text.h"
 #include "lib/base/json_get.h"
 #include "state/hosts/match.h"
@@ -200,13 +199,4 @@ void host_append_names(struct invocation *invocation, const cJSON *rows, const c
         text_append_safe(&invocation->out, text, strlen(text), TEXT_ONE_LINE);
         buffer_append_char(&invocation->out, '\n');
     }
-}
-
-void host_tags_cell(struct table *table, const cJSON *tags)
-{
-    struct buffer text;
-    buffer_init(&text, CELL_TEXT_MAX);
-    append_tags(tags, &text);
-    table_cell(table, CELL_PLAIN, text.data);
-    buffer_deinit(&text);
 }

@@ -4,12 +4,12 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "ctl/client/listing.h"
 #include "ctl/client/rest.h"
 #include "ctl/commands/commands.h"
 #include "ctl/commands/host/host.h"
 #include "ctl/commands/job/flags.h"
 #include "ctl/commands/job/jobs.h"
-#include "ctl/terminal/show.h"
 #include "ctl/terminal/terminal.h"
 #include "ctl/terminal/text.h"
 #include "lib/base/json_get.h"
@@ -119,27 +119,28 @@ static int run_host_replace(struct invocation *invocation)
 
 /* --- list --- */
 
+static void cell_hosts(struct cell *cell)
+{
+    cell_count(cell);
+    if (json_has_true(cell->object, "ephemeral"))
+        buffer_append_string(cell->text, " (ephemeral)");
+}
+
 static int token_table(struct invocation *invocation, const cJSON *rows)
 {
-    static const char *const headers[] = {"NAME",  "NAMES", "TAGS", "FOR",  "USES LEFT",
-                                          "HOSTS", "STATE", "BY",   "ENDS", NULL};
-    struct table table;
-    const cJSON *row;
-    table_init(&table, headers);
-    cJSON_ArrayForEach(row, rows) {
-        const char *state = json_get_string(row, "state");
-        table_cell(&table, CELL_PLAIN, json_get_string(row, "name"));
-        table_cell(&table, CELL_PLAIN, json_get_string(row, "names"));
-        host_tags_cell(&table, json_get(row, "tags"));
-        host_tags_cell(&table, json_get(row, "for"));
-        table_cellf(&table, CELL_PLAIN, "%" PRId64, json_get_int(row, "uses_left", 0));
-        table_cellf(&table, CELL_PLAIN, "%" PRId64 "%s", json_get_int(row, "hosts", 0),
-                    json_has_true(row, "ephemeral") ? " (ephemeral)" : "");
-        table_cell(&table, state != NULL && strcmp(state, "valid") == 0 ? CELL_GOOD : CELL_FAINT, state);
-        table_cell(&table, CELL_PLAIN, json_get_string(row, "created_by"));
-        time_cell(invocation, &table, row, "expires_at");
-    }
-    return invocation_table(invocation, &table);
+    static const struct column columns[] = {
+        {"NAME", .member = "name"},
+        {"NAMES", .member = "names"},
+        {"TAGS", .member = "tags", .write = cell_tags},
+        {"FOR", .member = "for", .write = cell_tags},
+        {"USES LEFT", .member = "uses_left", .write = cell_count},
+        {"HOSTS", .member = "hosts", .write = cell_hosts},
+        {"STATE", .member = "state", .write = cell_validity},
+        {"BY", .member = "created_by"},
+        {"ENDS", .member = "expires_at", .write = cell_time},
+        END_OF_COLUMNS,
+    };
+    return listing_show(invocation, (struct layout){.columns = columns}, rows);
 }
 
 static int run_token_list(struct invocation *invocation)

@@ -36,19 +36,6 @@ void append_exact_time(struct invocation *invocation, const char *text, struct b
     buffer_appendf(out, "%s (%s)", exact, relative);
 }
 
-void time_cell(struct invocation *invocation, struct table *table, const cJSON *object, const char *member)
-{
-    char exact[TIME_TEXT_SIZE], relative[RELATIVE_TEXT_SIZE];
-    int64_t at_ms;
-    if (!json_get_time(object, member, &at_ms)) {
-        table_cell(table, CELL_PLAIN, NULL);
-        return;
-    }
-    time_format(at_ms, exact);
-    show_relative(at_ms, invocation->now_ms, relative);
-    table_cell(table, CELL_PLAIN, arguments_has(&invocation->arguments, "wide") ? exact : relative);
-}
-
 /* Joins a list of strings with "; "; shows other values as JSON. */
 static void append_schedule(const cJSON *schedule, struct buffer *out)
 {
@@ -162,22 +149,15 @@ static void append_names(struct invocation *invocation, const cJSON *rows)
     }
 }
 
-static void add_wide_cells(struct table *table, const cJSON *job)
+void cell_tags(struct cell *cell)
 {
-    struct buffer tags;
-    table_cell(table, CELL_PLAIN, json_get_string(job, "timezone"));
-    table_cell(table, CELL_PLAIN, json_get_string(job, "concurrency"));
-    buffer_init(&tags, CELL_TEXT_MAX);
-    append_tags(json_get(job, "tags"), &tags);
-    table_cell(table, CELL_PLAIN, tags.data);
-    buffer_deinit(&tags);
-    table_cellf(table, CELL_PLAIN, "%" PRId64, json_get_int(job, "version", 0));
-    table_cell(table, CELL_PLAIN, json_get_string(job, "id"));
+    append_tags(cell_value(cell), cell->text);
 }
 
-void append_causes(const cJSON *job, struct buffer *out)
+void cell_causes(struct cell *cell)
 {
-    const cJSON *parents = json_get(job, "depends_on"), *parent;
+    struct buffer *out = cell->text;
+    const cJSON *job = cell->object, *parents = json_get(job, "depends_on"), *parent;
     const char *schedule = json_get_string(job, "schedule");
     if (cJSON_GetArraySize(parents) == 0 || schedule == NULL || strcmp(schedule, "@manually") != 0)
         append_schedule(json_get(job, "schedule"), out);
@@ -193,41 +173,32 @@ void append_causes(const cJSON *job, struct buffer *out)
     }
 }
 
-static void add_job_row(struct invocation *invocation, struct table *table, const cJSON *job, bool wide)
+static void cell_enabled(struct cell *cell)
 {
-    struct buffer schedule;
-    const char *status = json_get_string(job, "last_status");
-    bool enabled = json_has_true(job, "enabled");
-    buffer_init(&schedule, CELL_TEXT_MAX);
-    append_causes(job, &schedule);
-    table_cell(table, CELL_PLAIN, json_get_string(job, "name"));
-    table_cell(table, CELL_PLAIN, schedule.data);
-    table_cell(table, enabled ? CELL_PLAIN : CELL_FAINT, enabled ? "yes" : "no");
-    table_cell(table, CELL_PLAIN, json_get_string(job, "executor"));
-    time_cell(invocation, table, job, "next_run");
-    time_cell(invocation, table, job, "last_run");
-    table_cell(table, show_status_style(status), status);
-    buffer_deinit(&schedule);
-    if (wide)
-        add_wide_cells(table, job);
-    table_cell(table, show_status_style(show_health(job)), show_health(job));
+    cell_yes_no(cell);
+    if (!json_has_true(cell->object, cell->member))
+        cell->style = CELL_FAINT;
 }
 
 static int job_table(struct invocation *invocation, const cJSON *rows)
 {
-    static const char *const columns[] = {"NAME",     "SCHEDULE",    "ENABLED", "EXECUTOR", "NEXT RUN",
-                                          "LAST RUN", "LAST STATUS", "HEALTH",  NULL};
-    static const char *const wide_columns[] = {"NAME",     "SCHEDULE",    "ENABLED",  "EXECUTOR",    "NEXT RUN",
-                                               "LAST RUN", "LAST STATUS", "TIMEZONE", "CONCURRENCY", "TAGS",
-                                               "VERSION",  "ID",          "HEALTH",   NULL};
-    bool wide = arguments_has(&invocation->arguments, "wide");
-    struct table table;
-    const cJSON *row;
-    table_init(&table, wide ? wide_columns : columns);
-    table.cell_width_max = wide ? 0 : 60;
-    cJSON_ArrayForEach(row, rows)
-        add_job_row(invocation, &table, row, wide);
-    return invocation_table(invocation, &table);
+    static const struct column columns[] = {
+        {"NAME", .member = "name"},
+        {"SCHEDULE", .write = cell_causes},
+        {"ENABLED", .member = "enabled", .write = cell_enabled},
+        {"EXECUTOR", .member = "executor"},
+        {"NEXT RUN", .member = "next_run", .write = cell_time},
+        {"LAST RUN", .member = "last_run", .write = cell_time},
+        {"LAST STATUS", .member = "last_status", .write = cell_status},
+        {"TIMEZONE", .member = "timezone", .shown = SHOWN_IF_WIDE},
+        {"CONCURRENCY", .member = "concurrency", .shown = SHOWN_IF_WIDE},
+        {"TAGS", .member = "tags", .write = cell_tags, .shown = SHOWN_IF_WIDE},
+        {"VERSION", .member = "version", .write = cell_count, .shown = SHOWN_IF_WIDE},
+        {"ID", .member = "id", .shown = SHOWN_IF_WIDE},
+        {"HEALTH", .within = "health", .member = "state", .write = cell_status},
+        END_OF_COLUMNS,
+    };
+    return listing_show(invocation, (struct layout){.columns = columns, .cell_width_max = 60}, rows);
 }
 
 static int run_job_list(struct invocation *invocation)

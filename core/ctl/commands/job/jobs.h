@@ -5,6 +5,7 @@
 #include <cjson/cJSON.h>
 
 #include "ctl/client/invocation.h"
+#include "ctl/client/listing.h"
 #include "ctl/manifest/manifest.h"
 
 /* Reports the result for a job in the chosen format: `job "x" created (job_...), next run ...`, its document, or its
@@ -38,14 +39,13 @@ void append_member(struct invocation *invocation, const cJSON *member);
 void append_open_runs(const cJSON *counts, struct buffer *out);
 /* `waits_for` of a run: "lock db, held by backup". */
 void append_lock_wait(const cJSON *wait, struct buffer *out);
-/* "0 2 * * *", "after extract, load", or both; `out` must be empty. */
-void append_causes(const cJSON *job, struct buffer *out);
+/* "0 2 * * *", "after extract, load", or both, for a job. */
+void cell_causes(struct cell *cell);
 /* "role=web,dc=2"; `out` must be empty. */
 void append_tags(const cJSON *tags, struct buffer *out);
 /* The list placement.hosts of a job as the server shows it; NULL: the job runs on nodes. */
 const cJSON *job_hosts(const cJSON *job);
-/* A cell: relative, or exact with --wide. */
-void time_cell(struct invocation *invocation, struct table *table, const cJSON *object, const char *member);
+void cell_tags(struct cell *cell); /* the column's member as "role=web,dc=2" */
 
 /* --- probe.c --- */
 

@@ -3,6 +3,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "ctl/client/listing.h"
 #include "ctl/client/resolve.h"
 #include "ctl/client/rest.h"
 #include "ctl/commands/commands.h"
@@ -11,7 +12,7 @@
 #include "lib/base/clock.h"
 #include "lib/base/json_get.h"
 
-enum { BAR_WIDTH = 16, DAY_TEXT_LENGTH = 10, NOTES_SIZE_MAX = 1024 };
+enum { BAR_WIDTH = 16, DAY_TEXT_LENGTH = 10 };
 
 /* -1: the day has none. */
 static int64_t figure(const cJSON *day, const char *measure, const char *name)
@@ -19,27 +20,19 @@ static int64_t figure(const cJSON *day, const char *measure, const char *name)
     return json_get_int(json_get(day, measure), name, -1);
 }
 
-static void time_cell(struct table *table, int64_t ms)
-{
-    char text[RELATIVE_TEXT_SIZE] = "";
-    if (ms >= 0)
-        show_elapsed(ms, text);
-    table_cell(table, CELL_PLAIN, text);
-}
+/* The `arg` of the writers. */
+struct days {
+    int64_t longest_ms; /* of the medians */
+    const cJSON **edit; /* the first one that no row shows yet */
+};
 
-static void size_cell(struct table *table, int64_t bytes)
-{
-    char text[RELATIVE_TEXT_SIZE] = "";
-    if (bytes >= 0)
-        show_bytes(bytes, text);
-    table_cell(table, CELL_PLAIN, text);
-}
-
-static void bar_cell(struct table *table, int64_t ms, int64_t longest_ms)
+static void cell_bar(struct cell *cell)
 {
     static const char full[] = "████████████████", *const parts[] = {"", "▏", "▎", "▍", "▌", "▋", "▊", "▉"};
-    const int eighths = ms < 0 ? 0 : 1 + (int)((8 * BAR_WIDTH - 1) * (double)ms / (double)longest_ms);
-    table_cellf(table, CELL_PLAIN, "%.*s%s", eighths / 8 * (int)strlen("█"), full, parts[eighths % 8]);
+    const struct days *days = cell->arg;
+    const int64_t ms = json_get_int(cell->object, cell->member, -1);
+    const int eighths = ms < 0 ? 0 : 1 + (int)((8 * BAR_WIDTH - 1) * (double)ms / (double)days->longest_ms);
+    buffer_appendf(cell->text, "%.*s%s", eighths / 8 * (int)strlen("█"), full, parts[eighths % 8]);
 }
 
 static bool is_on_day(const cJSON *edit, const char *day)
@@ -48,54 +41,53 @@ static bool is_on_day(const cJSON *edit, const char *day)
     return at != NULL && day != NULL && strncmp(at, day, DAY_TEXT_LENGTH) <= 0;
 }
 
-/* Takes the edits up to this day from *edit on: a day without runs has no line. */
-static void notes_cell(struct table *table, const cJSON *day, const cJSON **edit)
+static const char *separator(const struct cell *cell)
 {
-    struct buffer text;
-    const cJSON *result;
-    enum cell_style style = CELL_PLAIN;
+    return cell->text->size > 0 ? ", " : "";
+}
+
+/* Takes all edits up to this day: a day without runs has no line. */
+static void cell_notes(struct cell *cell)
+{
+    const struct days *days = cell->arg;
+    const cJSON *day = cell->object, *result, **edit = days->edit;
     int64_t version = 0;
-    buffer_init(&text, NOTES_SIZE_MAX);
     cJSON_ArrayForEach(result, json_get(day, "results")) {
         if (result->string == NULL || strcmp(result->string, "success") == 0)
             continue;
-        buffer_appendf(&text, ", %.0f %s", result->valuedouble, result->string);
-        style = show_status_style(result->string) == CELL_BAD ? CELL_BAD : style;
+        buffer_appendf(cell->text, "%s%.0f %s", separator(cell), result->valuedouble, result->string);
+        if (show_status_style(result->string) == CELL_BAD)
+            cell->style = CELL_BAD;
     }
     if (json_get_int(day, "unusual", 0) > 0)
-        buffer_appendf(&text, ", %" PRId64 " unusual", json_get_int(day, "unusual", 0));
+        buffer_appendf(cell->text, "%s%" PRId64 " unusual", separator(cell), json_get_int(day, "unusual", 0));
     for (; *edit != NULL && is_on_day(*edit, json_get_string(day, "day")); *edit = (*edit)->next)
         version = json_get_int(*edit, "version", 0);
     if (version > 0)
-        buffer_appendf(&text, ", edited (version %" PRId64 ")", version);
-    table_cell(table, style, text.size > 2 ? text.data + 2 : NULL);
-    buffer_deinit(&text);
+        buffer_appendf(cell->text, "%sedited (version %" PRId64 ")", separator(cell), version);
 }
 
 static int show_days(struct invocation *invocation, const cJSON *answer)
 {
-    static const char *const headers[] = {"DAY",    "RUNS", "MEDIAN", "",      "LONGEST", "LATE",
-                                          "OUTPUT", "CPU",  "MEMORY", "NOTES", NULL};
+    static const struct column columns[] = {
+        {"DAY", .member = "day"},
+        {"RUNS", .member = "runs", .write = cell_count},
+        {"MEDIAN", .within = "duration_ms", .member = "median", .write = cell_duration},
+        {"", .within = "duration_ms", .member = "median", .write = cell_bar},
+        {"LONGEST", .within = "duration_ms", .member = "max", .write = cell_duration},
+        {"LATE", .within = "late_ms", .member = "median", .write = cell_duration},
+        {"OUTPUT", .within = "output_bytes", .member = "median", .write = cell_size},
+        {"CPU", .within = "cpu_ms", .member = "median", .write = cell_duration},
+        {"MEMORY", .within = "peak_memory_bytes", .member = "max", .write = cell_size},
+        {"NOTES", .write = cell_notes},
+        END_OF_COLUMNS,
+    };
     const cJSON *day, *edit = cJSON_GetArrayItem(json_get(answer, "edits"), 0);
-    struct table table;
-    int64_t longest_ms = 1;
+    struct days days = {.longest_ms = 1, .edit = &edit};
     cJSON_ArrayForEach(day, json_get(answer, "days"))
-        if (figure(day, "duration_ms", "median") > longest_ms)
-            longest_ms = figure(day, "duration_ms", "median");
-    table_init(&table, headers);
-    cJSON_ArrayForEach(day, json_get(answer, "days")) {
-        table_cell(&table, CELL_PLAIN, json_get_string(day, "day"));
-        table_cellf(&table, CELL_PLAIN, "%" PRId64, json_get_int(day, "runs", 0));
-        time_cell(&table, figure(day, "duration_ms", "median"));
-        bar_cell(&table, figure(day, "duration_ms", "median"), longest_ms);
-        time_cell(&table, figure(day, "duration_ms", "max"));
-        time_cell(&table, figure(day, "late_ms", "median"));
-        size_cell(&table, figure(day, "output_bytes", "median"));
-        time_cell(&table, figure(day, "cpu_ms", "median"));
-        size_cell(&table, figure(day, "peak_memory_bytes", "max"));
-        notes_cell(&table, day, &edit);
-    }
-    return invocation_table(invocation, &table);
+        if (figure(day, "duration_ms", "median") > days.longest_ms)
+            days.longest_ms = figure(day, "duration_ms", "median");
+    return listing_show(invocation, (struct layout){.columns = columns, .arg = &days}, json_get(answer, "days"));
 }
 
 /* The newest edit on the day of the change or on the day before; 0: none. */

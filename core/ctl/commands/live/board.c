@@ -3,81 +3,71 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "ctl/client/listing.h"
 #include "ctl/client/newest_run.h"
 #include "ctl/client/rest.h"
 #include "ctl/commands/executions.h"
 #include "ctl/commands/job/jobs.h"
 #include "ctl/commands/overview.h"
-#include "ctl/terminal/show.h"
 #include "lib/base/json_get.h"
 
 enum { CELL_WIDTH_MAX = 70, ROWS_LEAST = 2, TABLE_LINES = 2 /* an empty line and the head */, PATH_SIZE = 160 };
 
 struct section {
-    const char *const *columns;
+    const struct column *columns;
     const char *nothing; /* in place of an empty table */
     const char *key;     /* the member that a row opens */
-    void (*add_row)(struct invocation *invocation, struct table *table, const cJSON *row);
 };
 
 /* --- rows --- */
 
-static void add_duration(struct table *table, int64_t ms)
+static void cell_open_status(struct cell *cell)
 {
-    char text[RELATIVE_TEXT_SIZE] = "";
-    if (ms >= 0)
-        show_elapsed(ms, text);
-    table_cell(table, CELL_PLAIN, text);
+    if (json_has_string(cell->object, "status", "running"))
+        cell_put(cell, CELL_BUSY, "running");
+    else if (overview_is_late(cell->object, cell->invocation->now_ms))
+        cell_put(cell, CELL_BAD, "late");
+    else
+        cell_put(cell, CELL_BUSY, "waiting");
 }
 
-static void add_open(struct invocation *invocation, struct table *table, const cJSON *run)
+static void cell_since(struct cell *cell)
 {
-    const bool is_running = json_has_string(run, "status", "running");
-    const bool is_late = !is_running && overview_is_late(run, invocation->now_ms);
-    table_cell(table, CELL_PLAIN, json_get_string(run, "job_name"));
-    table_cell(table, is_late ? CELL_BAD : CELL_BUSY, is_running ? "running" : is_late ? "late" : "waiting");
-    time_cell(invocation, table, run, is_running ? "started_at" : "scheduled_time");
-    add_duration(table, json_get_int(run, "typical_ms", -1));
-    time_cell(invocation, table, run, "expected_at");
-    table_cell(table, CELL_PLAIN, json_get_string(run, json_get_string(run, "host") != NULL ? "host" : "node_id"));
-    add_result_cell(table, run);
+    const bool is_running = json_has_string(cell->object, "status", "running");
+    cell_put_time(cell, json_get_string(cell->object, is_running ? "started_at" : "scheduled_time"));
 }
 
-static void add_coming(struct invocation *invocation, struct table *table, const cJSON *job)
-{
-    struct buffer schedule;
-    buffer_init(&schedule, CELL_TEXT_MAX);
-    append_causes(job, &schedule);
-    table_cell(table, CELL_PLAIN, json_get_string(job, "name"));
-    time_cell(invocation, table, job, "next_run");
-    table_cell(table, show_status_style(json_get_string(job, "last_status")), json_get_string(job, "last_status"));
-    table_cell(table, CELL_PLAIN, schedule.data);
-    buffer_deinit(&schedule);
-}
+static const struct column open_columns[] = {
+    {"NOW", .member = "job_name"},
+    {"STATUS", .write = cell_open_status},
+    {"SINCE", .write = cell_since},
+    {"USUALLY", .member = "typical_ms", .write = cell_duration},
+    {"ENDS", .member = "expected_at", .write = cell_time},
+    {"ON", .write = cell_machine},
+    {"NOTE", .write = cell_result},
+    END_OF_COLUMNS,
+};
+static const struct column coming_columns[] = {
+    {"COMING", .member = "name"},
+    {"STARTS", .member = "next_run", .write = cell_time},
+    {"LAST STATUS", .member = "last_status", .write = cell_status},
+    {"SCHEDULE", .write = cell_causes},
+    END_OF_COLUMNS,
+};
+static const struct column ended_columns[] = {
+    {"ENDED", .member = "job_name"},
+    {"STATUS", .member = "status", .write = cell_status},
+    {"WHEN", .member = "completed_at", .write = cell_time},
+    {"DURATION", .write = cell_elapsed},
+    {"CPU", .within = "usage", .member = "cpu_ms", .write = cell_duration},
+    {"MEMORY", .within = "usage", .member = "peak_memory_bytes", .write = cell_size},
+    {"RESULT", .write = cell_result},
+    END_OF_COLUMNS,
+};
 
-static void add_ended(struct invocation *invocation, struct table *table, const cJSON *run)
-{
-    const cJSON *usage = json_get(run, "usage");
-    char memory[RELATIVE_TEXT_SIZE] = "";
-    if (json_get_int(usage, "peak_memory_bytes", -1) >= 0)
-        show_bytes(json_get_int(usage, "peak_memory_bytes", 0), memory);
-    table_cell(table, CELL_PLAIN, json_get_string(run, "job_name"));
-    table_cell(table, show_status_style(json_get_string(run, "status")), json_get_string(run, "status"));
-    time_cell(invocation, table, run, "completed_at");
-    add_elapsed_cell(invocation, table, run);
-    add_duration(table, json_get_int(usage, "cpu_ms", -1));
-    table_cell(table, CELL_PLAIN, memory);
-    add_result_cell(table, run);
-}
-
-static const struct section open_runs = {
-    (const char *const[]){"NOW", "STATUS", "SINCE", "USUALLY", "ENDS", "ON", "NOTE", NULL},
-    "No run is running or waiting.", "id", add_open};
-static const struct section coming = {(const char *const[]){"COMING", "STARTS", "LAST STATUS", "SCHEDULE", NULL},
-                                      "No run is coming.", "name", add_coming};
-static const struct section ended = {
-    (const char *const[]){"ENDED", "STATUS", "WHEN", "DURATION", "CPU", "MEMORY", "RESULT", NULL}, "No run has ended.",
-    "id", add_ended};
+static const struct section open_runs = {open_columns, "No run is running or waiting.", "id"};
+static const struct section coming = {coming_columns, "No run is coming.", "name"};
+static const struct section ended = {ended_columns, "No run has ended.", "id"};
 
 /* --- reading --- */
 
@@ -151,21 +141,20 @@ static void append_section(struct board *board, struct invocation *invocation, c
 {
     const int count = cJSON_GetArraySize(rows), first = pager_count_lines(text) + TABLE_LINES;
     const bool tells_rest = section == &open_runs && count > room;
-    struct table table;
+    struct listing listing;
     int shown = 0;
     buffer_append_char(text, '\n');
     if (count == 0) {
         buffer_appendf(text, "%s\n", section->nothing);
         return;
     }
-    table_init(&table, section->columns);
-    table.cell_width_max = CELL_WIDTH_MAX;
+    listing_init(&listing, invocation, (struct layout){.columns = section->columns, .cell_width_max = CELL_WIDTH_MAX});
     for (const cJSON *row = rows->child; row != NULL && shown < room - tells_rest; row = row->next) {
-        section->add_row(invocation, &table, row);
+        listing_add(&listing, row);
         add_target(board, first + shown++, json_get_string(row, section->key));
     }
-    table_print(&table, invocation->colour, text);
-    table_deinit(&table);
+    table_print(&listing.table, invocation->colour, text);
+    table_deinit(&listing.table);
     if (tells_rest)
         buffer_append_string(text, "and more; press a\n");
 }

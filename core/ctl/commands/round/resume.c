@@ -1,11 +1,11 @@
 /* round resume. */
 #include <stdio.h>
 
+#include "ctl/client/listing.h"
 #include "ctl/client/rest.h"
 #include "ctl/commands/commands.h"
 #include "ctl/commands/round/round.h"
 #include "ctl/commands/round/steps.h"
-#include "ctl/terminal/show.h"
 #include "lib/base/json.h"
 #include "lib/base/json_get.h"
 
@@ -131,42 +131,54 @@ static const char *action_words(const cJSON *step)
     return json_has_string(step, "action", "follow") ? "follows its parents" : "keeps its result";
 }
 
-static void add_remarks(struct table *table, const cJSON *step)
+static void cell_action(struct cell *cell)
 {
-    const cJSON *name;
-    struct buffer text;
-    buffer_init(&text, CELL_TEXT_MAX);
-    buffer_append_string(&text, step_is_deleted(step) ? "; deleted" : "");
-    buffer_append_string(&text, json_has_true(step, "changed") ? "; changed since its run" : "");
-    buffer_append_string(&text, json_has_true(step, "has_newer_success") ? "; has succeeded for a later time" : "");
-    cJSON_ArrayForEach(name, json_get(step, "missing_outputs"))
-        buffer_appendf(&text, "; would fail without --with-output %s=VALUE",
-                       cJSON_IsString(name) ? name->valuestring : "?");
-    table_cell(table, CELL_PLAIN, text.size > 0 ? text.data + 2 : NULL);
-    buffer_deinit(&text);
+    cell_put(cell, json_has_string(cell->object, "action", "keep") ? CELL_FAINT : CELL_PLAIN,
+             action_words(cell->object));
+}
+
+static void add_remark(struct cell *cell, const char *remark)
+{
+    buffer_appendf(cell->text, "%s%s", cell->text->size > 0 ? "; " : "", remark);
+}
+
+static void cell_remarks(struct cell *cell)
+{
+    const cJSON *step = cell->object, *name;
+    if (step_is_deleted(step))
+        add_remark(cell, "deleted");
+    if (json_has_true(step, "changed"))
+        add_remark(cell, "changed since its run");
+    if (json_has_true(step, "has_newer_success"))
+        add_remark(cell, "has succeeded for a later time");
+    cJSON_ArrayForEach(name, json_get(step, "missing_outputs")) {
+        add_remark(cell, "would fail without --with-output");
+        buffer_appendf(cell->text, " %s=VALUE", cJSON_IsString(name) ? name->valuestring : "?");
+    }
 }
 
 static int show_preview(struct invocation *invocation, const cJSON *answer)
 {
-    static const char *const columns[] = {"STEP", "ACTION", "JOB", NULL};
+    static const struct column columns[] = {
+        {"STEP", .write = cell_step_name},
+        {"ACTION", .write = cell_action},
+        {"JOB", .write = cell_remarks},
+        END_OF_COLUMNS,
+    };
     const cJSON *steps = json_get(answer, "steps"), *step;
     const bool is_large = cJSON_GetArraySize(steps) > STEPS_SHOWN_MAX;
-    struct table table;
+    struct listing listing;
     int left_out = 0;
     if (invocation->format != FORMAT_TABLE)
         return invocation->format == FORMAT_NAME ? EXIT_CODE_OK : invocation_show(invocation, answer);
-    table_init(&table, columns);
-    table.cell_width_max = 0;
+    listing_init(&listing, invocation, (struct layout){.columns = columns});
     cJSON_ArrayForEach(step, steps) {
-        const bool is_kept = json_has_string(step, "action", "keep");
-        left_out += is_kept && is_large;
-        if (is_kept && is_large)
-            continue;
-        table_cell(&table, CELL_PLAIN, step_name(step));
-        table_cell(&table, is_kept ? CELL_FAINT : CELL_PLAIN, action_words(step));
-        add_remarks(&table, step);
+        if (is_large && json_has_string(step, "action", "keep"))
+            left_out++;
+        else
+            listing_add(&listing, step);
     }
-    const int code = invocation_table(invocation, &table);
+    const int code = invocation_table(invocation, &listing.table);
     if (left_out > 0)
         buffer_appendf(&invocation->out, "other steps that keep their results: %d\n", left_out);
     return code;

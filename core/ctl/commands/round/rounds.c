@@ -1,4 +1,5 @@
 /* round list, get and cancel. */
+#include "ctl/client/listing.h"
 #include "ctl/client/rest.h"
 #include "ctl/commands/commands.h"
 #include "ctl/commands/executions.h"
@@ -50,36 +51,37 @@ int round_resolve(struct invocation *invocation, const char *text, char ret[REFE
 
 /* --- list --- */
 
-static void add_row(struct invocation *invocation, struct table *table, const cJSON *round)
+static void cell_round_status(struct cell *cell)
 {
-    const char *status = json_get_string(round, "status");
-    struct buffer text;
-    buffer_init(&text, CELL_TEXT_MAX);
-    table_cell(table, CELL_PLAIN, json_get_string(round, "id"));
-    table_cell(table, CELL_PLAIN, step_name(round));
-    time_cell(invocation, table, round, "scheduled_time");
-    table_cell(table, CELL_PLAIN, json_get_string(round, "trigger"));
-    table_cell(table, show_status_style(status), json_has_string(round, "reason", "approval") ? "approval" : status);
-    add_elapsed_cell(invocation, table, round);
-    step_counts_append(json_get(round, "counts"), &text);
-    table_cell(table, CELL_PLAIN, text.size > 0 ? text.data : NULL);
-    buffer_clear(&text);
-    step_values_append(json_get(round, "params"), &text);
-    table_cell(table, CELL_PLAIN, text.size > 0 ? text.data : NULL);
-    buffer_deinit(&text);
+    const char *status = json_get_string(cell->object, "status");
+    cell_put(cell, show_status_style(status),
+             json_has_string(cell->object, "reason", "approval") ? "approval" : status);
+}
+
+static void cell_step_counts(struct cell *cell)
+{
+    step_counts_append(cell_value(cell), cell->text);
+}
+
+static void cell_values(struct cell *cell)
+{
+    step_values_append(cell_value(cell), cell->text);
 }
 
 static int show_table(struct invocation *invocation, const cJSON *rounds)
 {
-    static const char *const columns[] = {"ID",       "JOB",   "SCHEDULED",  "TRIGGER", "STATUS",
-                                          "DURATION", "STEPS", "PARAMETERS", NULL};
-    struct table table;
-    const cJSON *round;
-    table_init(&table, columns);
-    table.cell_width_max = arguments_has(&invocation->arguments, "wide") ? 0 : CELL_WIDTH_MAX;
-    cJSON_ArrayForEach(round, rounds)
-        add_row(invocation, &table, round);
-    return invocation_table(invocation, &table);
+    static const struct column columns[] = {
+        {"ID", .member = "id"},
+        {"JOB", .write = cell_step_name},
+        {"SCHEDULED", .member = "scheduled_time", .write = cell_time},
+        {"TRIGGER", .member = "trigger"},
+        {"STATUS", .write = cell_round_status},
+        {"DURATION", .write = cell_elapsed},
+        {"STEPS", .member = "counts", .write = cell_step_counts},
+        {"PARAMETERS", .member = "params", .write = cell_values},
+        END_OF_COLUMNS,
+    };
+    return listing_show(invocation, (struct layout){.columns = columns, .cell_width_max = CELL_WIDTH_MAX}, rounds);
 }
 
 static int run_round_list(struct invocation *invocation)

@@ -33,6 +33,11 @@ const char *step_name(const cJSON *step)
     return name != NULL ? name : "(hidden)";
 }
 
+void cell_step_name(struct cell *cell)
+{
+    buffer_append_string(cell->text, step_name(cell->object));
+}
+
 const char *deadline_words(const cJSON *deadline)
 {
     return json_has_string(deadline, "state", "missed")    ? "missed"

@@ -4,6 +4,7 @@
 
 #include <cjson/cJSON.h>
 
+#include "ctl/client/listing.h"
 #include "lib/base/buffer.h"
 #include "lib/base/error.h"
 
@@ -41,6 +42,7 @@ bool step_has_failed(const cJSON *step);
 bool step_awaits_approval(const cJSON *step);
 bool step_is_deleted(const cJSON *step);
 const char *step_name(const cJSON *step);
+void cell_step_name(struct cell *cell);
 const char *deadline_words(const cJSON *deadline); /* its state: "at risk" */
 /* Appends "4 success, 1 failed" for `counts` of a round. */
 void step_counts_append(const cJSON *counts, struct buffer *out);
