@@ -114,8 +114,8 @@ size_t schedule_memory(const struct schedule *schedule); /* in bytes, without th
 
 /* Keeps equal cron schedules once, for an owner of many. One thread. */
 struct schedule_pool {
-    struct schedule **due_times; /* open addressing, power of two */
-    uint32_t *hashes;            /* 0: the due time is empty */
+    struct schedule **slots; /* open addressing, power of two */
+    uint32_t *hashes;        /* 0: the slot is empty */
     uint32_t count, capacity;
     uint64_t seed;
 };
