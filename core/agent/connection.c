@@ -7,7 +7,7 @@
 #include "agent/keeper.h"
 #include "agent/machine.h"
 #include "agent/text.h"
-#include "lib/base/service_manager.h"
+#include "lib/base/process/service_manager.h"
 #include "lib/base/system_clock.h"
 
 /* Timeouts. A host with a lease gives a node less time, so that it can try another before the lease ends. */

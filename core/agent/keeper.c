@@ -12,7 +12,7 @@
 #include "agent/machine.h"
 #include "agent/sockets.h"
 #include "agent/text.h"
-#include "lib/base/service_manager.h"
+#include "lib/base/process/service_manager.h"
 #include "lib/base/system_clock.h"
 
 enum { AT_SIGNALS, AT_LINK, AT_INVENTORY, AT_CONTROL, AT_ASSIGNED };

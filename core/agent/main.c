@@ -8,7 +8,7 @@
 #include "agent/join.h"
 #include "agent/keeper.h"
 #include "agent/status.h"
-#include "lib/base/process_start.h"
+#include "lib/base/process/start.h"
 
 /* Otherwise the journal could get the number of standard error. */
 static void open_standard_files(void)

@@ -17,7 +17,7 @@
 
 #include "call_note.h"
 #include "kit.h"
-#include "lib/base/process_start.h"
+#include "lib/base/process/start.h"
 
 enum { MAX_OVERRIDES = 32, TIMEOUT_FACTOR_MAX = 100 };
 

@@ -15,7 +15,7 @@ ALLOWED = {
     "lib/base/system_clock.c": "is the interface",
     "lib/base/timer.c": "is the interface",
     "lib/base/turn.c": "measures the processor time of turns",
-    "lib/base/process_cgroup.c": "waits for the kernel to remove killed processes",
+    "lib/base/process/cgroup.c": "waits for the kernel to remove killed processes",
     "lib/plugin/loop.c": "has the timers of plugins",
 }
 

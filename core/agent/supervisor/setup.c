@@ -11,7 +11,7 @@
 #include "exec/isolation/isolated.h"
 #include "lib/base/json_get.h"
 #include "lib/base/limits.h"
-#include "lib/base/process_start.h"
+#include "lib/base/process/start.h"
 #include "lib/base/secret_reference.h"
 
 static enum status read_config(const struct run_assignment *assignment, cJSON **ret, struct error *err)

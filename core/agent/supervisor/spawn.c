@@ -18,7 +18,7 @@
 #include "agent/supervisor/supervise.h"
 #include "lib/base/file.h"
 #include "lib/base/logging.h"
-#include "lib/base/process_start.h"
+#include "lib/base/process/start.h"
 
 enum { FIRST_FILE = 3, FILE_COUNT = 3, CGROUP_LIST_MAX = 16 * 1024 };
 

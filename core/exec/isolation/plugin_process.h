@@ -4,7 +4,7 @@
 #define CHRONOS_EXEC_ISOLATION_PLUGIN_PROCESS_H
 
 #include "exec/isolation/wire.h"
-#include "lib/base/process_cgroup.h"
+#include "lib/base/process/cgroup.h"
 
 enum { PRINTED_LINE_MAX = 1024 };
 

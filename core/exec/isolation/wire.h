@@ -11,7 +11,7 @@
 #include "lib/base/codec.h"
 #include "lib/base/limits.h"
 #include "lib/base/logging.h"
-#include "lib/base/process_start.h"
+#include "lib/base/process/start.h"
 #include "lib/plugin/instance.h"
 
 /* Raise it with each change of the messages, or of enum status: after an upgrade, an old node can meet a new program.

@@ -14,7 +14,7 @@
 #include "lib/base/fatal.h"
 #include "lib/base/limits.h"
 #include "lib/base/logging.h"
-#include "lib/base/process_start.h"
+#include "lib/base/process/start.h"
 #include "lib/plugin/plugin_internal.h"
 
 /* -- log ----------------------------------------------------------------------------------------------------------- */

@@ -20,7 +20,7 @@
 
 #include "lib/base/fd.h"
 #include "lib/base/map.h"
-#include "lib/base/process_cgroup.h"
+#include "lib/base/process/cgroup.h"
 #include "lib/base/wake.h"
 #include "lib/plugin/spawn_child.h"
 

@@ -11,7 +11,7 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
-#include "lib/base/process_start.h"
+#include "lib/base/process/start.h"
 
 enum { MS_PER_SECOND = 1000, FIRST_OTHER_FD = 3, EXIT_NOT_STARTED = 127 };
 #ifndef CLOSE_RANGE_CLOEXEC

@@ -13,7 +13,7 @@
 #include <chronos/launcher_capabilities.h>
 
 #include "lib/base/json_get.h"
-#include "lib/base/process_start.h"
+#include "lib/base/process/start.h"
 #include "node/config/config.h"
 #include "node/config/warnings.h"
 #include "node/daemon/daemon.h"

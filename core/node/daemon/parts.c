@@ -6,6 +6,7 @@
 
 #include "exec/attempt/crash_notes.h"
 #include "lib/base/address.h"
+#include "lib/base/clock.h"
 #include "lib/base/logging.h"
 #include "lib/base/zoneinfo.h"
 #include "node/daemon/reload.h"

@@ -3,7 +3,7 @@
 #include <inttypes.h>
 #include <stdio.h>
 
-#include "lib/base/service_manager.h"
+#include "lib/base/process/service_manager.h"
 #include "lib/base/timer.h"
 
 enum { MESSAGE_SIZE = 512, MICROSECONDS = 1000 };

@@ -10,7 +10,7 @@
 
 #include "exec/isolation/isolated.h"
 #include "fixture.h"
-#include "lib/base/process_cgroup.h"
+#include "lib/base/process/cgroup.h"
 #include "lib/base/wake.h"
 #include "lib/plugin/instance.h"
 

@@ -9,7 +9,7 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "lib/base/process_start.h"
+#include "lib/base/process/start.h"
 #include "lib/plugin/instance.h"
 #include "lib/plugin/thread.h"
 

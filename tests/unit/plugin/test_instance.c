@@ -13,7 +13,7 @@
 #include "lib/base/fatal.h"
 #include "lib/base/limits.h"
 #include "lib/base/logging.h"
-#include "lib/base/process_start.h"
+#include "lib/base/process/start.h"
 #include "lib/plugin/instance.h"
 
 /* -- a component of the test --------------------------------------------------------------------------------------- */

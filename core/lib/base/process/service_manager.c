@@ -1,4 +1,4 @@
-#include "lib/base/service_manager.h"
+#include "lib/base/process/service_manager.h"
 
 #include <errno.h>
 #include <stddef.h>

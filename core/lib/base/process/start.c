@@ -1,4 +1,4 @@
-#include "lib/base/process_start.h"
+#include "lib/base/process/start.h"
 
 #include <signal.h>
 #include <stddef.h>

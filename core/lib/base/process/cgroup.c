@@ -1,4 +1,4 @@
-#include "lib/base/process_cgroup.h"
+#include "lib/base/process/cgroup.h"
 
 #include <dirent.h>
 #include <errno.h>
