@@ -89,7 +89,7 @@ void ping_drop_replaced(cJSON *base, const cJSON *patch)
 {
     cJSON *ping = json_get(base, "ping");
     const cJSON *schedule = json_get(base, "schedule");
-    if (has_value(json_get(patch, "ping"), "every"))
+    if (json_get_given(json_get(patch, "ping"), "every") != NULL)
         cJSON_DeleteItemFromObjectCaseSensitive(base, "schedule");
     else if (json_get_given(patch, "schedule") != NULL && !cJSON_Compare(schedule, json_get(patch, "schedule"), true))
         cJSON_DeleteItemFromObjectCaseSensitive(ping, "every");
