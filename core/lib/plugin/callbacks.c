@@ -363,7 +363,7 @@ static void host_fail(const struct chronos_host *host, const struct chronos_erro
     data->sink.failed(data->sink.arg, &from);
 }
 
-struct chronos_process_start plugin_process_start(void)
+struct chronos_process_start plugin_start_settings(void)
 {
     const struct process_start *start = process_start_get();
     return (struct chronos_process_start){.struct_size = sizeof(struct chronos_process_start),

@@ -88,7 +88,7 @@ static enum status data_new(const struct plugin_component *component, const char
     data->component = component;
     data->label = kept_label;
     data->clock = *clock;
-    data->process_start = plugin_process_start();
+    data->process_start = plugin_start_settings();
     if (sink)
         data->sink = *sink;
     plugin_log_limit_init(&data->limit, clock);

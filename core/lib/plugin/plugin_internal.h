@@ -74,7 +74,7 @@ struct plugin_host_data {
 static_assert(offsetof(struct plugin_host_data, extensions) == 0, "see lib/plugin/extensions.h");
 
 extern const struct chronos_host_ops plugin_host_ops;
-struct chronos_process_start plugin_process_start(void);
+struct chronos_process_start plugin_start_settings(void);
 void plugin_log_limit_init(struct plugin_log_limit *limit, const struct clock *clock);
 void plugin_log_limit_deinit(struct plugin_log_limit *limit);
 /* Logs how many lines were dropped since the last report, if any. */
