@@ -1,5 +1,4 @@
 /* Arrays that grow, and the binary search. */
-#include <stdbool.h>
 #include <stdlib.h>
 
 #include "check.h"

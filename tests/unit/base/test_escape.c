@@ -1,6 +1,4 @@
 /* Escape sequences of terminals. */
-#include <stdbool.h>
-
 #include "check.h"
 #include "lib/base/escape.h"
 

@@ -2,7 +2,6 @@
  * interrupted.
  */
 #include <errno.h>
-#include <stdbool.h>
 #include <sys/mman.h>
 
 #include "check.h"

@@ -1,6 +1,4 @@
 /* The members of a JSON object, by type. */
-#include <stdbool.h>
-
 #include "check.h"
 #include "lib/base/json_get.h"
 
