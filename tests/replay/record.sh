@@ -10,8 +10,7 @@ cd "$tree/build"
 compile() { cc -O1 -D_GNU_SOURCE -I../core -I../sdk/include -I/usr/include/cjson "$@"; }
 
 tap() { # TARGET
-    link=$(ninja -t commands "$1" | tail -1)
-    eval "${link%% && :*} $work/tap.o -Wl,--wrap=state_apply"
+    eval "$(ninja -t commands "$1" | tail -1 | sed "s|/cc |&$work/tap.o -Wl,--wrap=state_apply |")"
 }
 
 # keep SOURCE COUNT COMMAND...: runs the command, and keeps the COUNT longest different logs below 1 MiB.

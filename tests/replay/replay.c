@@ -74,7 +74,7 @@ static bool apply_next(struct replay *r, struct reader *log, uint32_t *ret_check
     store_le32(numbers + 4, result.version);
     store_le32(numbers + 8, result.replayed_status);
     store_le32(numbers + 12, result.stale_count);
-    *ret_checksum = crc32c(crc32c(0, numbers, sizeof numbers), result.id.bytes, ID_SIZE);
+    *ret_checksum = crc32c(crc32c(0, numbers, sizeof numbers), result.id.bytes, sizeof result.id.bytes);
     return true;
 }
 
