@@ -5,7 +5,7 @@ import subprocess
 import unittest
 from pathlib import Path
 
-from harness import ROOT, Node
+from harness import ROOT, Node, wait_for
 from web_page import MARKUP, PageCase
 
 LONG = {"job": "n" * 128, "notifier": "o" * 64, "variable": "V" * 128, "calendar": "c" * 128, "lock": "l" * 128, "token": "t" * 60}
@@ -75,7 +75,8 @@ class Views(PageCase):
                     page.sees(text)
                     for width in (320, 390, 1600):
                         page.look(width)
-                        self.assertLessEqual(page.script("return document.documentElement.scrollWidth"), width)
+                        # Charts follow the new width only after the browser has reported it.
+                        wait_for(lambda width=width: page.script("return document.documentElement.scrollWidth") <= width, f"the view to fit into {width} pixels")
                         self.assertRegex(page.script("return document.querySelector('header').innerText"), r"\d\d:\d\d (UTC|.* time)")
                         if width in AXE_WIDTHS:
                             self.check(width)

@@ -33,6 +33,18 @@ static void expect_notable(const struct last_runs *index)
     assert_null(last_runs_next_notable(index, &notable_at));
 }
 
+/* Not `node`, which only the changes tell, and not the unused bits behind the flags. */
+static void expect_equal(const struct job_entry *a, const struct job_entry *b)
+{
+    assert_memory_equal(a, b, offsetof(struct job_entry, node));
+    assert_int_equal(a->last_status, b->last_status);
+    assert_int_equal(a->is_enabled, b->is_enabled);
+    assert_int_equal(a->disabled_itself, b->disabled_itself);
+    assert_int_equal(a->has_trouble, b->has_trouble);
+    assert_int_equal(a->is_hidden, b->is_hidden);
+    assert_int_equal(a->is_quarantined, b->is_quarantined);
+}
+
 static void expect_the_same_as_the_state(void)
 {
     struct last_runs loaded;
@@ -46,11 +58,9 @@ static void expect_the_same_as_the_state(void)
     state_view_end(&view);
     assert_int_equal(loaded.count, world.api->indexes.jobs.count);
     while ((entry = last_runs_next(&world.api->indexes.jobs, &at)) != NULL) {
-        struct job_entry expected = *entry;
         other = last_runs_next(&loaded, &other_at);
         assert_non_null(other);
-        expected.node = 0; /* only the changes tell it */
-        assert_memory_equal(&expected, other, sizeof expected);
+        expect_equal(entry, other);
     }
     assert_null(last_runs_next(&loaded, &other_at));
     assert_int_equal(loaded.shown, world.api->indexes.jobs.shown);
