@@ -6,3 +6,6 @@ chronos_unit_test(agent_copies SOURCES test_copies.c machine.c USES chronos_agen
 target_link_options(test_agent_copies PRIVATE -Wl,--wrap=fsync,--wrap=fdatasync
   -Wl,--wrap=malloc,--wrap=calloc,--wrap=realloc,--wrap=write,--wrap=pwrite,--wrap=open,--wrap=openat)
 target_link_options(test_agent_journal PRIVATE -Wl,--wrap=pwrite,--wrap=fdatasync,--wrap=realloc)
+chronos_unit_test(agent_assigned SOURCES test_assigned.c USES chronos_agent)
+target_link_options(test_agent_assigned PRIVATE
+  -Wl,--wrap=uplink_send,--wrap=uplink_has_room,--wrap=uplink_flush,--wrap=connection_restart,--wrap=keeper_running,--wrap=pwrite)
