@@ -1,0 +1,104 @@
+"""For tests of rolling upgrades: builds a release from its commit, and compares the states of nodes. It needs a git clone with its history."""
+import ctypes
+import struct
+import subprocess
+import tempfile
+import unittest
+from pathlib import Path
+
+from harness import BUILD, ROOT, TestCase, wait_for
+from members import Cluster
+
+NEW = BUILD / "bin" / "chronos"
+PLUGINS = ("storage_lmdb", "executor_shell", "executor_http", "executor_smtp")  # those that a node loads by default
+TABLE_META, TABLE_AUDIT = 10, 21
+MEND = "run the test in a clone with its history: git fetch --unshallow"
+
+
+def git(*arguments):
+    done = subprocess.run(["git", "-c", f"safe.directory={ROOT}", "-C", str(ROOT), *arguments], stdout=subprocess.PIPE,
+                          stderr=subprocess.PIPE)
+    if done.returncode != 0:
+        raise AssertionError(f"git {' '.join(arguments)}: {done.stderr.decode().strip()} ({MEND})")
+    return done
+
+
+def build(commit, *targets):
+    """Builds the node of that commit and further targets. Returns the folder of the build, which lasts as long as the test module."""
+    folder = unittest.enterModuleContext(tempfile.TemporaryDirectory(prefix="chronos-upgrade-"))
+    packed = Path(folder) / "sources.tar"
+    git("archive", "-o", str(packed), commit)
+    subprocess.run(["tar", "-x", "-f", str(packed), "-C", folder], check=True)
+    made = Path(folder) / "build"
+    steps = (["cmake", "-G", "Ninja", "-S", folder, "-B", str(made), "-DCMAKE_BUILD_TYPE=Debug", "-DCMAKE_C_FLAGS_DEBUG=-O0",
+              "-DCHRONOS_TESTS=OFF", f"-DCHRONOS_PLUGINS={';'.join(PLUGINS)}"],
+             ["ninja", "-C", str(made), "-j2", "chronos", *targets, *PLUGINS])
+    for step in steps:
+        done = subprocess.run(step, stdout=subprocess.PIPE, stderr=subprocess.STDOUT)
+        if done.returncode != 0:
+            raise AssertionError(f"{commit} cannot be built:\n{done.stdout.decode()[-4000:]}")
+    return made
+
+
+def take_snapshot(node):
+    answer = node.post("/api/v1/cluster/snapshot", timeout=60)
+    assert answer.status in (200, 201), answer
+    return node.data_dir / "snapshots" / answer.json["id"]
+
+
+def blocks_of(snapshot):
+    """Decompressed; see "Snapshot file" in docs/internals/formats.md."""
+    zstd = ctypes.CDLL("libzstd.so.1")
+    at = 16 + struct.unpack_from("<I", snapshot, 12)[0]
+    while True:
+        stored, size = struct.unpack_from("<II", snapshot, at)
+        if size == 0:
+            return
+        block = ctypes.create_string_buffer(size)
+        assert zstd.ZSTD_decompress(block, ctypes.c_size_t(size), snapshot[at + 12:], ctypes.c_size_t(stored)) == size
+        yield block.raw
+        at += 12 + stored
+
+
+def state_of(node):
+    """The rows of a new snapshot as (table, key, row), without the tables that each snapshot changes."""
+    assert node.get("/api/v1/jobs?consistent=true").status == 200
+    data, rows, at = b"".join(blocks_of(take_snapshot(node).read_bytes())), set(), 0
+    while at < len(data):
+        table, key_size, row_size = struct.unpack_from("<BHI", data, at)
+        key_at, row_at, at = at + 7, at + 7 + key_size, at + 7 + key_size + row_size
+        if table not in (TABLE_META, TABLE_AUDIT):
+            rows.add((table, data[key_at:row_at], data[row_at:at]))
+    return rows
+
+
+class UpgradeCase(TestCase):
+    def found(self, old, extra=""):
+        self.cluster = Cluster(extra=extra)
+        for node in self.cluster.nodes:
+            node.program = old
+
+    def at_level(self, level):
+        wait_for(lambda: all(n.status()["feature_level"] == level for n in self.cluster.nodes), f"feature level {level}")
+
+    def become(self, node, program):
+        self.assertEqual(node.stop(), 0, node.log()[-2000:])
+        node.program = program
+        node.start()
+        self.cluster.settle()
+
+    def lead(self, node):
+        if not node.status()["is_leader"]:
+            answer = node.post("/api/v1/cluster/transfer-leadership", {"node_id": node.name})
+            self.assertEqual(answer.status, 200, answer)
+        self.assertIs(self.cluster.settle(), node)
+
+    def states_agree(self, what):
+        """In a quiet cluster. Returns the rows."""
+        def while_unchanged():
+            *states, again = map(state_of, [*self.cluster.nodes, self.cluster.nodes[0]])
+            return states[0] == again and states
+        first, *others = wait_for(while_unchanged, "a quiet cluster")
+        for other in others:
+            self.assertEqual(other, first, what)
+        return first
