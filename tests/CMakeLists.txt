@@ -2,6 +2,10 @@
 set(Python3_ROOT_DIR /usr)
 find_package(Python3 REQUIRED COMPONENTS Interpreter)
 
+# Stops a program at a broken invariant. The linker takes this object, and so never pulls that of chronos_base.
+add_library(chronos_invariants OBJECT lib/invariant.c)
+target_link_libraries(chronos_invariants PRIVATE chronos_flags chronos_base)
+
 add_subdirectory(clock)
 # Unit tests: one folder for each module, built with that module.
 foreach(module ${modules})

@@ -83,7 +83,7 @@ set(chronos_release_unit_tests http_limits https_limits cluster_upgrade cluster_
 function(chronos_unit_test name)
   cmake_parse_arguments(arg "" "" "SOURCES;USES;ARGUMENTS" ${ARGN})
   add_executable(test_${name} ${arg_SOURCES})
-  target_link_libraries(test_${name} PRIVATE chronos_flags ${arg_USES} PkgConfig::CMOCKA)
+  target_link_libraries(test_${name} PRIVATE chronos_flags chronos_invariants ${arg_USES} PkgConfig::CMOCKA)
   # The sources of the test compile in a third of the time. -Wno-cpp: _FORTIFY_SOURCE has no effect then, and says so.
   target_compile_options(test_${name} PRIVATE -O0 -g1 -Wno-cpp)
   set_target_properties(test_${name} PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${PROJECT_BINARY_DIR}/tests)

@@ -1,7 +1,7 @@
 # Logs of releases, and the states that they gave there. See README.md.
 add_executable(chronos-replay replay.c)
 target_compile_definitions(chronos-replay PRIVATE ABI_FIXTURE_DIR="${ABI_FIXTURE_DIR}")
-target_link_libraries(chronos-replay PRIVATE chronos_flags chronos_state PkgConfig::ZSTD)
+target_link_libraries(chronos-replay PRIVATE chronos_flags chronos_invariants chronos_state PkgConfig::ZSTD)
 add_dependencies(chronos-replay abi_fixtures)
 
 file(GLOB files CONFIGURE_DEPENDS logs/*.zst)

@@ -10,7 +10,7 @@ add_executable(chronos-sim $<TARGET_OBJECTS:sim_world>
   stack/flow.c stack/rounds.c stack/receiver.c stack/hosts.c)
 target_include_directories(chronos-sim PRIVATE ${CMAKE_CURRENT_SOURCE_DIR})
 target_compile_definitions(chronos-sim PRIVATE ABI_FIXTURE_DIR="${ABI_FIXTURE_DIR}")
-target_link_libraries(chronos-sim PRIVATE chronos_flags chronos_raft chronos_scheduler chronos_state_check)
+target_link_libraries(chronos-sim PRIVATE chronos_flags chronos_invariants chronos_raft chronos_scheduler chronos_state_check)
 target_link_options(chronos-sim PRIVATE -Wl,--wrap=random_bytes_secure)
 add_dependencies(chronos-sim abi_fixtures)
 # Only consensus, which builds in a second, for mutants.sh.

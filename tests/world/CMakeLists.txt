@@ -18,10 +18,10 @@ set_source_files_properties(${agent_main} PROPERTIES COMPILE_OPTIONS "-Dmain=age
 # The agent is a library with its own copy of each module, as it is a program of its own.
 add_library(world_agent SHARED agent_threads.c ${agent_main})
 target_compile_definitions(world_agent PRIVATE WORLD_PLUGINS="${plugins}")
-target_link_libraries(world_agent PRIVATE chronos_flags chronos_agent)
+target_link_libraries(world_agent PRIVATE chronos_flags chronos_invariants chronos_agent)
 target_link_options(world_agent PRIVATE -Wl,--wrap=uplink_dial -Wl,--wrap=supervisor_start -Wl,--wrap=setup_make)
 add_executable(chronos-world main.c ${node_main})
-target_link_libraries(chronos-world PRIVATE chronos_flags world_threads world_agent chronos_daemon)
+target_link_libraries(chronos-world PRIVATE chronos_flags chronos_invariants world_threads world_agent chronos_daemon)
 target_link_options(chronos-world PRIVATE -Wl,--wrap=clock_watch_open -Wl,--wrap=clock_watch_take)
 set_target_properties(chronos-world PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${world}/bin)
 

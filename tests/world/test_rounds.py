@@ -61,6 +61,24 @@ class JoinTest(StageCase):
     def test_a_replay_repairs_the_round(self):
         self.assert_repairs(lambda: self.then("POST", f"/executions/{self.newest('fast')['id']}/replay"))
 
+    def test_a_join_that_ran_by_hand_follows_a_repair_in_each_order(self):
+        self.diamond()
+        for ends_first in ("fast", "slow"):
+            with self.subTest(ends_first):
+                self.commands.set_fault("fast")
+                self.commands.hold("slow")
+                self.trigger("top")
+                self.commands.set_fault("fast", None)
+                self.trigger("last")
+                self.assertCountEqual(self.started(), ["top", "fast", "slow", "last"])
+                if ends_first == "slow":
+                    self.release("slow")
+                self.trigger("fast")
+                if ends_first == "fast":
+                    self.release("slow")
+                self.assertEqual(self.started(), ["fast", "last"])
+                self.assert_parents("last", self.newest("fast"), self.newest("slow"))
+
     def test_triggers_that_repair_nothing(self):
         self.diamond()
         for body in ({"dependents": False}, {"config": {"env": {"OTHER": "1"}}}):

@@ -1,24 +1,39 @@
 /* The due times of a copy that run or wait: `concurrency`, starts, ends and retries. The order is what makes an attempt
  * start at most once: runs_choose, the sync of the records, runs_launch. */
-#include <chronos/executor.h>
 #include <stdlib.h>
 
 #include "agent/autonomous/copies_internal.h"
 #include "agent/sockets.h"
 #include "lib/base/array.h"
+#include "lib/base/invariant.h"
 #include "lib/base/logging.h"
+#include "state/policy/policy.h"
 #include "state/results/report.h"
 
 enum {
     STARTS_PER_TURN = 64, /* the link gets its turn between them */
     SPARE_SLOTS = 8,      /* so many runs start on a full disk */
-    RETRY_AFTER_MAX_MS = 24 * 3600 * 1000,
     LOOK_FIRST_MS = 50,
 };
 
 static struct supervisor_slot slot_of(const struct copies *copies, uint32_t number)
 {
     return (struct supervisor_slot){copies->slots, FIRST_SLOT + number};
+}
+
+static void due_run_move(struct due_run *run, enum due_phase phase)
+{
+    /* A start that did not happen is taken back. */
+    static const uint32_t moves[] = {
+        [DUE_DELAYED] = TO(DUE_QUEUED) | TO(DUE_READY),
+        [DUE_QUEUED] = TO(DUE_READY),
+        [DUE_READY] = TO(DUE_STARTING),
+        [DUE_STARTING] = TO(DUE_RUNNING) | TO(DUE_READY) | TO(DUE_BACKOFF),
+        [DUE_RUNNING] = TO(DUE_BACKOFF) | TO(DUE_READY),
+        [DUE_BACKOFF] = TO(DUE_STARTING),
+    };
+    invariant_of_move(moves, run->phase, phase);
+    run->phase = (uint8_t)phase;
 }
 
 /* --- the list --- */
@@ -44,14 +59,21 @@ static struct due_result result_of(const struct due_run *run, enum run_status ou
                                .reason = (uint8_t)reason};
 }
 
+static enum run_status last_outcome(const struct due_run *run)
+{
+    return run->attempt > 0 ? run->failure : RUN_PENDING;
+}
+
 /* Ends a run that has no supervisor. */
+static void end_run(struct copies *copies, struct copy *copy, uint32_t index, struct run_result result)
+{
+    backlog_add(copies, copy, result_of(&copy->runs[index], result.status, result.reason));
+    runs_remove(copy, index);
+}
+
 static void give_up(struct copies *copies, struct copy *copy, uint32_t index, enum reason reason)
 {
-    const struct due_run *run = &copy->runs[index];
-    const bool is_cancelled = reason == REASON_USER || (run->attempt > 0 && reason == REASON_REPLACED);
-    const enum run_status outcome = is_cancelled ? RUN_CANCELLED : run->attempt > 0 ? run->failure : RUN_SKIPPED;
-    backlog_add(copies, copy, result_of(run, outcome, reason));
-    runs_remove(copy, index);
+    end_run(copies, copy, index, policy_give_up(last_outcome(&copy->runs[index]), reason));
 }
 
 void runs_add(struct copies *copies, struct copy *copy, const struct due_run *run)
@@ -72,7 +94,9 @@ void runs_add(struct copies *copies, struct copy *copy, const struct due_run *ru
 void runs_cancel(struct copies *copies, struct copy *copy, uint32_t index, enum reason reason)
 {
     struct due_run *run = &copy->runs[index];
-    if (run->phase != DUE_RUNNING) {
+    if (run->phase != DUE_RUNNING && (reason == REASON_USER || reason == REASON_REPLACED)) {
+        end_run(copies, copy, index, policy_cancel(last_outcome(run), reason));
+    } else if (run->phase != DUE_RUNNING) {
         give_up(copies, copy, index, reason);
     } else if (run->cancel == REASON_NONE) {
         run->cancel = (uint8_t)reason;
@@ -88,12 +112,9 @@ static int64_t retry_at(const struct copies *copies, const struct copy *copy, co
                         const struct run_report *report)
 {
     const struct job_retry *retry = copy->job != NULL ? &copy->job->spec.retry : NULL;
-    if (retry == NULL || (report->outcome != RUN_FAILED && report->outcome != RUN_TIMEOUT) ||
-        report->retry == CHRONOS_RETRY_NO || run->cancel != REASON_NONE || run->attempt >= retry->max_attempts ||
-        run->attempt >= ATTEMPTS_MAX)
+    if (retry == NULL || !policy_retries(retry, run->attempt, run->cancel, report))
         return 0;
-    return copies->now_ms + time_max(job_retry_delay_ms(retry, run->attempt, &report->execution),
-                                     time_min(report->retry_after_ms, RETRY_AFTER_MAX_MS));
+    return copies->now_ms + policy_retry_delay_ms(retry, run->attempt, &report->execution, report);
 }
 
 static void end_attempt(struct copies *copies, struct copy *copy, uint32_t index, const struct run_report *report,
@@ -115,7 +136,7 @@ static void end_attempt(struct copies *copies, struct copy *copy, uint32_t index
     id_format(EXECUTION_ID_PREFIX, &report->execution, id);
     LOG_INFO("run ended", LOG_STRING("job", copy->name), LOG_STRING("run", id), LOG_U64("attempt", run->attempt),
              LOG_STRING("status", run_status_name(report->outcome)), LOG_INT("exit_code", report->exit_code));
-    run->phase = DUE_BACKOFF;
+    due_run_move(run, DUE_BACKOFF);
     run->failure = (uint8_t)report->outcome;
     run->at_ms = result.retry_at_ms;
     if (result.retry_at_ms == 0)
@@ -160,7 +181,7 @@ static void take_end(struct copies *copies, struct copy *copy, uint32_t index, b
 static void take_back(struct copies *copies, struct due_run *run)
 {
     free_slot(copies, run);
-    run->phase = --run->attempt > 0 ? DUE_BACKOFF : DUE_READY;
+    due_run_move(run, --run->attempt > 0 ? DUE_BACKOFF : DUE_READY);
 }
 
 /* In the same boot, the record has each write of the keeper: it had not begun to launch an attempt that is STARTING. */
@@ -179,7 +200,7 @@ void runs_resume(struct copies *copies, struct copy *copy, bool is_new_boot)
             take_back(copies, run);
             continue;
         }
-        run->phase = DUE_RUNNING;
+        due_run_move(run, DUE_RUNNING);
         run->look_every_ms = LOOK_FIRST_MS;
         take_end(copies, copy, i, is_new_boot);
     }
@@ -212,46 +233,41 @@ void copies_handle(struct copies *copies, const struct pollfd *fds, uint32_t cou
 
 /* --- concurrency --- */
 
-struct crowd {
-    uint32_t active, queued;
-    bool overlaps; /* one of the active runs had its turn before the new one was to start */
+struct lane {
+    uint32_t active; /* runs that have their turn */
+    struct crowd crowd;
 };
 
-static struct crowd crowd_of(const struct copies *copies, const struct copy *copy, int64_t at_ms)
+/* For a run that was to start at `at_ms`. */
+static struct lane count_lane(const struct copies *copies, const struct copy *copy, int64_t at_ms)
 {
-    struct crowd crowd = {.active = copies->host.assigned(copies->host.arg, copy->name)};
-    crowd.overlaps = crowd.active > 0;
+    struct lane lane = {.active = copies->host.assigned(copies->host.arg, copy->name)};
+    bool overlaps = lane.active > 0;
     for (uint32_t i = 0; i < copy->run_count; i++) {
         const struct due_run *run = &copy->runs[i];
-        crowd.queued += run->phase == DUE_QUEUED;
-        crowd.active += run->phase > DUE_QUEUED;
-        crowd.overlaps |=
-            run->phase > DUE_QUEUED && (run->at_ms < at_ms || run->attempt > 1 || run->phase == DUE_BACKOFF);
+        lane.crowd.waiting += run->phase == DUE_QUEUED;
+        lane.active += run->phase > DUE_QUEUED;
+        overlaps |= run->phase > DUE_QUEUED && (run->at_ms < at_ms || run->attempt > 1 || run->phase == DUE_BACKOFF);
     }
-    return crowd;
+    lane.crowd.overlap = overlaps ? REASON_OVERLAP : REASON_NONE;
+    return lane;
 }
 
-/* Why the run is skipped; NONE: it starts, or waits for its turn. */
-static enum reason judge(const struct job_spec *spec, const struct due_run *run, const struct crowd *crowd)
+static uint32_t places_of(const struct copy *copy)
 {
-    const bool overlaps = crowd->overlaps && !run->is_catchup;
-    if (spec->concurrency == CONCURRENCY_ALLOW)
-        return spec->max_concurrent > 0 && crowd->active >= spec->max_concurrent ? REASON_MAX_CONCURRENT : REASON_NONE;
-    if (spec->concurrency == CONCURRENCY_FORBID || (spec->concurrency == CONCURRENCY_QUEUE && crowd->queued > 0))
-        return overlaps ? REASON_OVERLAP : REASON_NONE;
-    return REASON_NONE;
+    return policy_places(copy->job->spec.concurrency, copy->job->spec.max_concurrent);
 }
 
 static void replace_older(struct copies *copies, struct copy *copy, uint32_t index)
 {
     copies->host.replace_assigned(copies->host.arg, copy->name);
     while (index-- > 0)
-        runs_cancel(copies, copy, index, copy->runs[index].attempt > 0 ? REASON_REPLACED : REASON_SUPERSEDED);
+        runs_cancel(copies, copy, index, REASON_REPLACED);
 }
 
 static void make_ready(const struct copies *copies, struct due_run *run)
 {
-    run->phase = DUE_READY;
+    due_run_move(run, DUE_READY);
     run->at_ms = copies->now_ms;
 }
 
@@ -259,28 +275,33 @@ static void make_ready(const struct copies *copies, struct due_run *run)
 static void admit(struct copies *copies, struct copy *copy, uint32_t index)
 {
     struct due_run *run = &copy->runs[index];
-    const struct job_spec *spec = &copy->job->spec;
-    const struct crowd crowd = crowd_of(copies, copy, run->at_ms);
-    const enum reason reason = judge(spec, run, &crowd);
+    const enum concurrency concurrency = copy->job->spec.concurrency;
+    const struct lane lane = count_lane(copies, copy, run->at_ms);
     copy_changed(copies, copy);
+    if (lane.active + lane.crowd.waiting < places_of(copy)) {
+        make_ready(copies, run);
+        return;
+    }
+    const bool keeps_turn = policy_keeps_turn(concurrency, run->is_catchup ? TRIGGER_CATCHUP : TRIGGER_SCHEDULE);
+    const enum reason reason = policy_skip_reason(concurrency, &lane.crowd, keeps_turn);
     if (reason != REASON_NONE) {
         give_up(copies, copy, index, reason);
-    } else if (spec->concurrency == CONCURRENCY_ALLOW || crowd.active + crowd.queued == 0) {
-        make_ready(copies, run);
-    } else {
-        run->phase = DUE_QUEUED;
-        if (spec->concurrency == CONCURRENCY_REPLACE)
-            replace_older(copies, copy, index);
+        return;
     }
+    due_run_move(run, DUE_QUEUED);
+    if (policy_replaces(concurrency, keeps_turn))
+        replace_older(copies, copy, index);
 }
 
-static void give_turn(struct copies *copies, struct copy *copy)
+static void give_turns(struct copies *copies, struct copy *copy)
 {
-    uint32_t i = 0;
-    while (i < copy->run_count && copy->runs[i].phase != DUE_QUEUED)
-        i++;
-    if (i < copy->run_count && crowd_of(copies, copy, 0).active == 0)
+    for (uint32_t i = 0; i < copy->run_count; i++) {
+        if (copy->runs[i].phase != DUE_QUEUED)
+            continue;
+        if (count_lane(copies, copy, 0).active >= places_of(copy))
+            return;
         make_ready(copies, &copy->runs[i]);
+    }
 }
 
 static bool is_paused_at(const struct copy *copy, int64_t at_ms)
@@ -330,7 +351,7 @@ int64_t runs_advance(struct copies *copies, struct copy *copy)
     }
     if (copy->job == NULL)
         return next_ms;
-    give_turn(copies, copy);
+    give_turns(copies, copy);
     for (uint32_t left = copy->run_count; left > 0; left--) { /* counted from the end, which stays */
         const uint32_t index = copy->run_count - left;
         const struct due_run *run = &copy->runs[index];
@@ -344,7 +365,7 @@ int64_t runs_advance(struct copies *copies, struct copy *copy)
             admit(copies, copy, index);
         }
     }
-    give_turn(copies, copy);
+    give_turns(copies, copy);
     wait_in_pause(copies, copy);
     return next_ms;
 }
@@ -409,7 +430,7 @@ uint32_t runs_choose(struct copies *copies)
         return 0;
     while (count < STARTS_PER_TURN && copies->running < places && (run = next_to_start(copies, &copy)) != NULL &&
            take_slot(copies, &run->slot)) {
-        run->phase = DUE_STARTING;
+        due_run_move(run, DUE_STARTING);
         run->attempt++;
         copy_changed(copies, copy);
         count++;
@@ -449,7 +470,7 @@ static void launch(struct copies *copies, struct copy *copy, uint32_t index)
     assignment.attempt = run->attempt;
     assignment.trigger = run->is_catchup ? TRIGGER_CATCHUP : TRIGGER_SCHEDULE;
     assignment.scheduled_ms = run->due_ms;
-    run->phase = DUE_RUNNING;
+    due_run_move(run, DUE_RUNNING);
     run->is_start_sent = false;
     run->flow = (struct output_flow){0, 0};
     run->look_every_ms = LOOK_FIRST_MS;

@@ -11,6 +11,7 @@
 #include "node/views/versions.h"
 #include "node/job/scope.h"
 #include "node/views/run_json.h"
+#include "state/runs/typical.h"
 
 #define DAY_MS (INT64_C(24) * 3600 * 1000)
 
@@ -39,19 +40,21 @@ struct findings {
 static enum status look_back(struct state_view *view, uint64_t serial, struct findings *ret, struct error *err)
 {
     struct run_history run;
+    enum { RUNS_READ_MAX = 100, SUCCESSES_MAX = 20 };
+    uint32_t successes = 0;
     bool is_there = true;
     *ret = (struct findings){.since_ms = 0};
     enum status status = run_history_begin(&run, view, serial, err);
-    for (uint32_t i = 0; i < TYPICAL_READ_MAX && ret->typical.count < TYPICAL_RUNS && status == STATUS_OK; i++) {
+    for (uint32_t i = 0; i < RUNS_READ_MAX && successes < SUCCESSES_MAX && status == STATUS_OK; i++) {
         status = run_history_next(&run, &is_there, err);
         if (status != STATUS_OK || !is_there)
             break;
-        typical_add(&ret->typical, &run);
+        successes += run.status == RUN_SUCCESS;
         if (run.status == RUN_RUNNING && id_is_zero(&ret->running))
             ret->running = run.execution;
         if (run_status_is_failure(run.status) && id_is_zero(&ret->failed))
             ret->failed = run.execution;
-        if (run_status_is_failure(run.status) && ret->typical.count == 0)
+        if (run_status_is_failure(run.status) && successes == 0)
             ret->since_ms = run.scheduled_ms;
     }
     run_history_end(&run);
@@ -158,7 +161,7 @@ static enum status write_placement(struct json_writer *w, struct state_view *vie
 static void write_head(struct json_writer *w, const struct job_spec *spec, struct findings *f,
                        const struct job_health *health)
 {
-    int64_t usual_ms = typical_ms(&f->typical);
+    int64_t usual_ms = f->typical.ms;
     json_object_begin(w);
     write_id(w, "job_id", JOB_ID_PREFIX, &spec->id);
     json_member_string(w, "job_name", spec->name);
@@ -207,6 +210,8 @@ enum status attention_write(const struct attention_reader *reader, struct state_
     status = state_get_spec(view, serial, &spec, err);
     if (status == STATUS_OK)
         status = look_back(view, serial, &findings, err);
+    if (status == STATUS_OK)
+        status = typical_duration(view, serial, reader->health.now_ms, &findings.typical, err);
     if (status != STATUS_OK)
         return status;
     if (health.state == HEALTH_FAILING && id_is_zero(&health.execution)) /* a quarantine, or level 2 */

@@ -10,6 +10,7 @@
 #include "lib/base/codec.h"
 #include "node/views/run_history.h"
 #include "state/rows/members.h"
+#include "state/runs/typical.h"
 
 enum { OPEN_RUNS_READ_MAX = 32 };
 
@@ -145,7 +146,7 @@ static bool collect_open(void *arg, struct bytes key, struct bytes row)
 }
 
 /* *usual_ms: 0 until it is needed. */
-static enum status judge_run(struct judging *j, const struct id *execution, int64_t *usual_ms)
+static enum status judge_run(struct judging *j, const struct id *execution)
 {
     static _Thread_local struct open_run run;
     char text[DURATION_TEXT_SIZE];
@@ -162,10 +163,11 @@ static enum status judge_run(struct judging *j, const struct id *execution, int6
     }
     if (run.phase != PHASE_RUNNING || run_is_old(&run) || elapsed_ms <= SLOW_MIN_MS)
         return STATUS_OK;
-    status = *usual_ms == 0 ? run_history_typical(j->view, j->serial, usual_ms, j->err) : STATUS_OK;
-    if (status != STATUS_OK || *usual_ms < 0 || elapsed_ms / SLOW_FACTOR <= *usual_ms)
+    struct typical usual;
+    status = typical_duration(j->view, j->serial, run.scheduled_ms, &usual, j->err);
+    if (status != STATUS_OK || usual.ms < 0 || elapsed_ms / SLOW_FACTOR <= usual.ms)
         return status;
-    duration_format(*usual_ms < 1000 ? *usual_ms : *usual_ms / 1000 * 1000, text);
+    duration_format(usual.ms < 1000 ? usual.ms : usual.ms / 1000 * 1000, text);
     set(j->health, HEALTH_SLOW, started_ms, execution);
     say(j->health, "a run takes much longer than the usual %s", text);
     return STATUS_OK;
@@ -175,12 +177,11 @@ static enum status judge_run(struct judging *j, const struct id *execution, int6
 static enum status judge_runs(struct judging *j)
 {
     struct open_ids open = {.count = 0};
-    int64_t usual_ms = 0;
     store_be64(open.serial, j->serial);
     enum status status = state_walk_table(j->view, STATE_OPEN_BY_JOB, (struct bytes){open.serial, sizeof open.serial},
                                           false, collect_open, &open, j->err);
     for (uint32_t i = 0; i < open.count && status == STATUS_OK && j->health->state == HEALTH_OK; i++)
-        status = judge_run(j, &open.ids[i], &usual_ms);
+        status = judge_run(j, &open.ids[i]);
     return status;
 }
 

@@ -1,9 +1,9 @@
 #include "node/views/run_history.h"
 
-#include <stdlib.h>
 #include <string.h>
 
 #include "node/job/json_slice.h"
+#include "state/runs/typical.h"
 
 enum { RUN_TEXT_MAX = 1 << 20, RECENT_RUNS = 20 };
 
@@ -70,31 +70,6 @@ enum status run_history_next(struct run_history *history, bool *ret, struct erro
     return STATUS_OK;
 }
 
-/* --- the usual duration --- */
-
-void typical_add(struct typical *typical, const struct run_history *run)
-{
-    int64_t ms =
-        run->status == RUN_SUCCESS && typical->count < TYPICAL_RUNS ? json_member_number(run->json, "duration_ms") : -1;
-    if (ms >= 0)
-        typical->durations_ms[typical->count++] = ms;
-}
-
-static int by_size(const void *a, const void *b)
-{
-    const int64_t *x = a, *y = b;
-    return (*x > *y) - (*x < *y);
-}
-
-int64_t typical_ms(struct typical *typical)
-{
-    const uint32_t count = typical->count;
-    if (count == 0)
-        return -1;
-    qsort(typical->durations_ms, count, sizeof typical->durations_ms[0], by_size);
-    return (typical->durations_ms[(count - 1) / 2] + typical->durations_ms[count / 2]) / 2;
-}
-
 static void write_run(const struct run_history *run, bool is_first, struct buffer *out)
 {
     static const char *const shown[] = {"id", "status", "reason", "scheduled_time", "started_at", "duration_ms", NULL};
@@ -103,40 +78,20 @@ static void write_run(const struct run_history *run, bool is_first, struct buffe
     buffer_append_char(out, '}');
 }
 
-/* `out` NULL: only the duration is wanted. */
-static enum status read_runs(struct state_view *view, uint64_t serial, struct buffer *out, int64_t *ret_typical_ms,
-                             struct error *err)
+enum status run_history_write(struct state_view *view, uint64_t serial, struct buffer *out, struct error *err)
 {
     struct run_history run;
-    struct typical typical = {.count = 0};
     bool is_there = true;
     enum status status = run_history_begin(&run, view, serial, err);
-    for (uint32_t i = 0; i < TYPICAL_READ_MAX && status == STATUS_OK; i++) {
-        if ((out == NULL || i >= RECENT_RUNS) && typical.count == TYPICAL_RUNS)
-            break;
+    buffer_append_char(out, '[');
+    for (uint32_t i = 0; i < RECENT_RUNS && status == STATUS_OK; i++) {
         status = run_history_next(&run, &is_there, err);
         if (status != STATUS_OK || !is_there)
             break;
-        if (out != NULL && i < RECENT_RUNS)
-            write_run(&run, i == 0, out);
-        typical_add(&typical, &run);
+        write_run(&run, i == 0, out);
     }
-    run_history_end(&run);
-    *ret_typical_ms = typical_ms(&typical);
-    return status;
-}
-
-enum status run_history_typical(struct state_view *view, uint64_t serial, int64_t *ret_ms, struct error *err)
-{
-    return read_runs(view, serial, NULL, ret_ms, err);
-}
-
-enum status run_history_write(struct state_view *view, uint64_t serial, struct buffer *out, int64_t *ret_typical_ms,
-                              struct error *err)
-{
-    buffer_append_char(out, '[');
-    enum status status = read_runs(view, serial, out, ret_typical_ms, err);
     buffer_append_char(out, ']');
+    run_history_end(&run);
     return status;
 }
 
@@ -149,14 +104,11 @@ void typical_write(int64_t usual_ms, struct buffer *out)
         buffer_append_string(out, "null");
 }
 
-enum status run_history_add_typical(struct state_view *view, uint64_t serial, struct buffer *out, struct error *err)
+enum status typical_append(struct state_view *view, uint64_t serial, int64_t due_ms, struct buffer *out,
+                           struct error *err)
 {
-    int64_t usual_ms;
-    enum status status = run_history_typical(view, serial, &usual_ms, err);
-    if (status != STATUS_OK || out->size == 0)
-        return status;
-    out->size--; /* the closing brace */
-    typical_write(usual_ms, out);
-    buffer_append_char(out, '}');
-    return STATUS_OK;
+    struct typical typical;
+    const enum status status = typical_duration(view, serial, due_ms, &typical, err);
+    typical_write(typical.ms, out);
+    return status;
 }

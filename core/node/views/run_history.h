@@ -21,25 +21,13 @@ must_use enum status run_history_begin(struct run_history *history, struct state
 must_use enum status run_history_next(struct run_history *history, bool *ret, struct error *err);
 void run_history_end(struct run_history *history);
 
-/* The median of some durations. */
-enum { TYPICAL_RUNS = 20, TYPICAL_READ_MAX = 100 /* runs that a search for successes reads */ };
-struct typical {
-    int64_t durations_ms[TYPICAL_RUNS];
-    uint32_t count;
-};
-void typical_add(struct typical *typical, const struct run_history *run); /* ignores runs that were no success */
-int64_t typical_ms(struct typical *typical);                              /* -1: there was no success */
-
-/* Of the newest 20 successes of a job; -1: none. */
-must_use enum status run_history_typical(struct state_view *view, uint64_t serial, int64_t *ret_ms, struct error *err);
-/* The same, and appends the newest 20 runs as a JSON array of their most important members. */
-must_use enum status run_history_write(struct state_view *view, uint64_t serial, struct buffer *out,
-                                       int64_t *ret_typical_ms, struct error *err);
+/* Appends the newest 20 runs as a JSON array of their most important members. */
+must_use enum status run_history_write(struct state_view *view, uint64_t serial, struct buffer *out, struct error *err);
 
 /* Appends the member `typical_ms` after a comma. */
 void typical_write(int64_t typical_ms, struct buffer *out);
-/* Adds `typical_ms` of the run's job to the JSON of a run at the end of `out`. */
-must_use enum status run_history_add_typical(struct state_view *view, uint64_t serial, struct buffer *out,
-                                             struct error *err);
+/* The same for the estimate of state/runs/typical.h. */
+must_use enum status typical_append(struct state_view *view, uint64_t serial, int64_t due_ms, struct buffer *out,
+                                    struct error *err);
 
 #endif

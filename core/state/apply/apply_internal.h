@@ -4,6 +4,7 @@
 #define CHRONOS_STATE_APPLY_APPLY_INTERNAL_H
 
 #include "state/policy/old_rules.h"
+#include "state/policy/phases.h"
 #include "state/state_internal.h"
 
 /* The run that decides whether a later due time of the job overlaps: the oldest that has started; if none has started,
@@ -150,6 +151,8 @@ must_use enum status rewrite_execution(struct apply *a, struct open_run *run, st
                                        bool *ret_had_failed);
 /* The end of a run without a result of its own. */
 struct run_end plain_end(const struct apply *a, enum run_status status, enum reason reason);
+/* The end of a run that is cancelled while no attempt is under way. */
+struct run_end cancelled_end(const struct apply *a, const struct open_run *run, enum reason reason);
 /* The node has lost the attempt, whose record is already added. The job's on_node_loss decides whether the run
  * becomes READY again or ends; a run that is pinned to a node that is `gone` ends. Saves all rows. */
 must_use enum status lose_attempt(struct apply *a, struct open_run *run, struct job_marks *marks, enum reason reason,
@@ -369,9 +372,6 @@ must_use enum status forget_node_addresses(struct apply *a, struct bytes node);
 int64_t report_started_at(const struct apply *a, const struct run_report *report);
 /* Sets times, outcome, codes and error. `started_ms` of *record is that of an earlier report, or 0. */
 void describe_attempt(const struct apply *a, const struct run_report *report, struct attempt_record *record);
-/* The stamp of the next attempt. */
-int64_t retry_at(const struct apply *a, const struct job_retry *retry, uint32_t failures, const struct id *seed,
-                 const struct run_report *report);
 
 /* --- one function for each command --- */
 

@@ -7,47 +7,30 @@
 #include "state/retention/history.h"
 #include "state/rounds/apply/rounds_internal.h"
 #include "state/rows/members.h"
+#include "state/runs/ended.h"
 
 enum { RUNS_READ_MAX = 100 };
 
 /* --- troubles --- */
 
-static enum status read_answer(struct apply *a, struct bytes json, enum reason *ret_reason, char error[ERROR_TEXT_SIZE])
-{
-    cJSON *run = NULL;
-    enum status status = json_parse(json.data, json.size, &run, a->err);
-    if (status)
-        return error_wrap(a->err, "a stored execution");
-    const char *text = cJSON_GetStringValue(cJSON_GetObjectItemCaseSensitive(run, "error"));
-    (void)snprintf(error, ERROR_TEXT_SIZE, "%s", text != NULL ? text : "");
-    *ret_reason = reason_parse(cJSON_GetStringValue(cJSON_GetObjectItemCaseSensitive(run, "reason")));
-    cJSON_Delete(run);
-    return STATUS_OK;
-}
-
 static enum status take_failure(struct apply *a, const struct id *id, const struct execution_row *run,
                                 struct health_row *health)
 {
-    enum reason reason = REASON_NONE;
     health->failed.since_ms = run->scheduled_ms;
     if (!id_is_zero(&health->failed.execution))
         return STATUS_OK;
-    enum status status = read_answer(a, run->json, &reason, health->failed.error);
     health->failed.execution = *id;
     health->failed.scheduled_ms = run->scheduled_ms;
     health->failed.status = run->status;
-    health->failed.reason = reason;
-    return status;
+    health->failed.reason = ended_reason(run);
+    return ended_error(run, health->failed.error, a->err);
 }
 
-static enum status take_skip(struct apply *a, const struct id *id, const struct execution_row *run,
-                             struct health_row *health)
+static enum status take_skip(const struct id *id, const struct execution_row *run, struct health_row *health)
 {
-    char ignored[ERROR_TEXT_SIZE];
-    enum reason reason = REASON_NONE;
-    enum status status = read_answer(a, run->json, &reason, ignored);
-    if (status || !reason_loses_time(reason))
-        return status;
+    const enum reason reason = ended_reason(run);
+    if (!reason_loses_time(reason))
+        return STATUS_OK;
     health->troubles |= TROUBLE_MISSED;
     health->missed.since_ms = health->missed.scheduled_ms = run->scheduled_ms;
     health->missed.reason = reason;
@@ -69,7 +52,7 @@ static enum status look_back(struct apply *a, const struct job_marks *marks, str
             continue;
         }
         if (!status && i == 0 && run.status == RUN_SKIPPED && run.scheduled_ms > marks->last_run_ms)
-            status = take_skip(a, &at, &run, health);
+            status = take_skip(&at, &run, health);
         if (status || run.status == RUN_SUCCESS || marks->failures == 0)
             break;
         if (run_status_is_failure(run.status))

@@ -5,16 +5,12 @@
 
 #include "lib/base/codec.h"
 #include "lib/base/map.h"
-#include "state/jobs/selection.h"
 #include "state/rounds/read.h"
+#include "state/runs/ended.h"
+#include "state/runs/typical.h"
 #include "state/trends/trends.h"
 
-enum {
-    USUAL_RUNS = 7,
-    USUAL_READ_MAX = 32,  /* runs that the search for successes reads */
-    THOROUGH_STEPS = 200, /* further steps are expected to take as long as their last run */
-    WEEKDAY_FACTOR = 2,   /* a weekday has its own usual time if it differs so much from the days next to it */
-};
+enum { THOROUGH_STEPS = 200 }; /* further steps are expected to take as long as their last run */
 
 static int64_t later(int64_t a_ms, int64_t b_ms)
 {
@@ -23,57 +19,12 @@ static int64_t later(int64_t a_ms, int64_t b_ms)
 
 /* --- usual times; -1: unknown --- */
 
-static void insert_duration(struct bytes run, int64_t *sorted, uint32_t *count)
+static enum status last_time(struct outlook_reader *r, uint64_t serial, struct typical *ret)
 {
-    const struct bytes text = document_member(run, "duration_ms");
-    if (text.size == 0)
-        return;
-    const int64_t ms = strtoll(text.data, NULL, 10); /* a comma follows */
-    uint32_t at = (*count)++;
-    for (; at > 0 && sorted[at - 1] > ms; at--)
-        sorted[at] = sorted[at - 1];
-    sorted[at] = ms;
-}
-
-/* The median of the newest successes, from the run `at` back. */
-static enum status recent_time(struct outlook_reader *r, struct id at, int64_t *ret_ms)
-{
-    int64_t sorted[USUAL_RUNS];
-    uint32_t count = 0;
-    enum status status = STATUS_OK;
-    for (int i = 0; i < USUAL_READ_MAX && count < USUAL_RUNS && !status && !id_is_zero(&at); i++, r->work++) {
-        struct execution_row ended;
-        struct open_run open;
-        status = state_get_execution(r->view, &at, &ended, r->err);
-        if (!status && ended.status == RUN_SUCCESS)
-            insert_duration(ended.json, sorted, &count);
-        if (!status)
-            at = ended.previous;
-        else if (status == STATUS_NOT_FOUND && !(status = state_get_open(r->view, &at, &open, r->err)))
-            at = open.previous;
-    }
-    *ret_ms = count > 0 ? sorted[(count - 1) / 2] / 2 + (sorted[count / 2] + 1) / 2 : -1;
+    struct job_marks marks;
+    const enum status status = state_get_marks(r->view, serial, &marks, r->err);
+    *ret = (struct typical){.ms = !status && marks.last_status == RUN_SUCCESS ? marks.duration_ms : -1};
     return or_absent(status);
-}
-
-static int64_t time_of_day(struct outlook_reader *r, uint64_t serial, uint32_t day)
-{
-    struct trend_day row;
-    struct error ignored; /* the trends of the job report it */
-    r->work++;
-    return trends_get_day(r->view, serial, day, &row, &ignored) == STATUS_OK && row.duration_ms.count > 0
-               ? row.duration_ms.median
-               : -1;
-}
-
-/* The time of that day if it stands out from the days next to it. */
-static int64_t time_apart(struct outlook_reader *r, uint64_t serial, uint32_t day)
-{
-    const int64_t ms = time_of_day(r, serial, day);
-    const int64_t before = ms < 0 ? -1 : time_of_day(r, serial, day - 1);
-    const int64_t after = ms < 0 ? -1 : time_of_day(r, serial, day + 1);
-    const int64_t most = later(before, after), least = before < 0 || after < 0 ? most : before + after - most;
-    return most >= 0 && (ms / WEEKDAY_FACTOR > most || ms < least / WEEKDAY_FACTOR) ? ms : -1;
 }
 
 static enum status usual_time(struct outlook_reader *r, uint64_t serial, int64_t due_ms, bool is_thorough,
@@ -81,20 +32,16 @@ static enum status usual_time(struct outlook_reader *r, uint64_t serial, int64_t
 {
     struct usual_time *known = &r->known[serial % OUTLOOK_KNOWN_JOBS];
     const uint32_t day = trend_day_of(due_ms);
-    struct job_marks marks;
+    struct typical typical;
     *ret_ms = known->ms;
     if (known->serial == serial && known->day == day)
         return STATUS_OK;
-    *ret_ms = is_thorough ? time_apart(r, serial, day - 7) : -1;
-    enum status status = STATUS_OK;
-    if (*ret_ms < 0 || time_apart(r, serial, day - 14) < 0) {
-        status = state_get_marks(r->view, serial, &marks, r->err);
-        *ret_ms = !status && marks.last_status == RUN_SUCCESS ? marks.duration_ms : -1;
-        if (!status && is_thorough)
-            status = recent_time(r, marks.newest, ret_ms);
-    }
-    *known = (struct usual_time){serial, day, *ret_ms};
-    return or_absent(status);
+    const enum status status =
+        is_thorough ? typical_duration(r->view, serial, due_ms, &typical, r->err) : last_time(r, serial, &typical);
+    r->work += typical.work;
+    *known = (struct usual_time){serial, day, typical.ms};
+    *ret_ms = typical.ms;
+    return status;
 }
 
 /* --- one run --- */
@@ -197,12 +144,10 @@ static bool is_left_out(const struct survey *s, uint64_t serial, const struct st
     return end->status == RUN_SKIPPED && (end->is_planned || (is_off && serial == s->top));
 }
 
-static bool has_host_reason(struct bytes run)
+static bool has_host_reason(const struct execution_row *success)
 {
-    const struct bytes text = document_member(run, "reason");
-    const char *plain = reason_name(REASON_SKIPS_REST), *quoted = text.data;
-    return text.size > 0 && quoted[0] == '"' &&
-           (text.size != strlen(plain) + 2 || memcmp(quoted + 1, plain, text.size - 2) != 0);
+    const enum reason reason = ended_reason(success);
+    return reason != REASON_NONE && reason != REASON_SKIPS_REST;
 }
 
 /* Whether the job's newest success can stand for another run: a call or a run that hosts missed cannot. */
@@ -210,13 +155,13 @@ static bool can_stand_in(struct outlook_reader *r, const struct job_marks *marks
 {
     struct id at = marks->newest;
     struct error ignored; /* lists of the runs report it */
-    for (int i = 0; i < USUAL_READ_MAX && !id_is_zero(&at); i++, r->work++) {
+    for (int i = 0; i < TYPICAL_READ_MAX && !id_is_zero(&at); i++, r->work++) {
         struct execution_row ended;
         struct open_run open;
         if (state_get_execution(r->view, &at, &ended, &ignored) != STATUS_OK)
             at = state_get_open(r->view, &at, &open, &ignored) == STATUS_OK ? open.previous : (struct id){{0}};
         else if (ended.status == RUN_SUCCESS && ended.completed_ms == marks->success_ms)
-            return ended.trigger != TRIGGER_CALL && !has_host_reason(ended.json);
+            return ended.trigger != TRIGGER_CALL && !has_host_reason(&ended);
         else
             at = ended.previous;
     }

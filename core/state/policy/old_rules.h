@@ -4,8 +4,7 @@
 #ifndef CHRONOS_STATE_POLICY_OLD_RULES_H
 #define CHRONOS_STATE_POLICY_OLD_RULES_H
 
-#include <stdbool.h>
-#include <stdint.h>
+#include "state/policy/policy.h"
 
 enum rule {
     RULE_TAGGED_ROWS = 2,     /* rows have no tagged fields: no author, overrides or times for metrics */
@@ -34,17 +33,34 @@ enum rule {
      * cancelled if it waited for a node or host. A host run that is given up after a timeout forgets why. */
     RULE_REPLACED_KEEPS_RESULT = 4,
     /* On nodes, `allow` skips a catch-up at max_concurrent, and a run that waits there needs all others to end. An edit
-     * to `allow` or `queue` skips catch-ups that wait. */
+     * to another policy than `forbid` treats catch-ups that wait as other runs. */
     RULE_CATCHUP_WAITS = 4,
+    RULE_CATCHUP_IS_REPLACED = 4, /* on all hosts, `replace` lets catch-ups run to their end */
     /* On nodes, `forbid` counts the waiting runs of all nodes together, and `queue` and `replace` have no limit. */
     RULE_ONE_QUEUE_LIMIT = 4,
     /* On hosts, `queue` lets further due times wait if they were decided late. */
     RULE_QUEUE_HAS_ONE_PLACE = 4,
+    /* A join that a person has run ignores the repair of a parent while another parent has not ended. */
+    RULE_JOIN_KEEPS_REPAIR = 4,
 };
 
 static inline bool level_has_rule(uint32_t level, enum rule rule)
 {
     return level >= (uint32_t)rule;
 }
+
+/* The functions of policy.h, where an engine differed from them at an old level. */
+
+bool level_keeps_turn_on_nodes(uint32_t level, enum concurrency concurrency, enum run_trigger trigger);
+bool level_keeps_turn_on_hosts(uint32_t level, enum concurrency concurrency, enum run_trigger trigger);
+struct node_newcomer {
+    enum run_trigger trigger;
+    bool keeps_turn;         /* run_keeps_turn */
+    uint32_t waiting_in_job; /* in all lanes */
+};
+enum reason level_skip_reason_on_nodes(uint32_t level, enum concurrency concurrency, const struct crowd *crowd,
+                                       const struct node_newcomer *run);
+struct run_result level_cancel(uint32_t level, enum run_status last, enum reason reason);
+struct run_result level_give_up_on_host(uint32_t level, enum run_status last, enum reason reason);
 
 #endif

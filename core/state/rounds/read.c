@@ -4,6 +4,7 @@
 
 #include "lib/base/clock.h"
 #include "state/jobs/selection.h"
+#include "state/runs/ended.h"
 #include "state/state_internal.h"
 
 static enum status get(struct state_view *view, struct round_key key, struct bytes *ret, struct error *err)
@@ -24,36 +25,20 @@ enum status state_get_round(struct state_view *view, const struct id *round, str
 
 /* --- a run without rows --- */
 
-static void copy_member(struct bytes run, const char *name, char *out, size_t out_size)
-{
-    cJSON *member = document_member_parse(run, name);
-    (void)snprintf(out, out_size, "%s", cJSON_IsString(member) ? member->valuestring : "");
-    cJSON_Delete(member);
-}
-
 static void take_ended(const struct execution_row *run, struct round *round)
 {
     struct step_row *step = &round->single;
-    struct error ignored;
-    char reason[32];
-    const struct bytes started = document_member_text(run->json, "started_at");
-    cJSON *version = document_member_parse(run->json, "job_version");
-    cJSON *attempts = document_member_parse(run->json, "attempts");
-    const cJSON *last =
-        cJSON_GetObjectItemCaseSensitive(cJSON_GetArrayItem(attempts, cJSON_GetArraySize(attempts) - 1), "attempt");
-    copy_member(run->json, "reason", reason, sizeof reason);
-    copy_member(run->json, "error", step->error, sizeof step->error);
-    step->end = step_end_of(run->serial, run->status, reason_parse(reason));
+    struct error ignored; /* the run itself shows its error */
+    if (ended_error(run, step->error, &ignored) != STATUS_OK)
+        step->error[0] = '\0';
+    step->end = step_end_of(run->serial, run->status, ended_reason(run));
     step->execution = round->id;
     step->results = round->row.runs = 1;
     step->followed = INT64_MAX;
-    step->attempts = last != NULL ? last->valueint : 0;
-    step->job_version = version != NULL && run->overrides.size == 0 ? version->valueint : 0;
-    if (started.size == 0 || time_parse(started.data, started.size, &step->started_ms, &ignored))
-        step->started_ms = 0;
+    step->attempts = ended_attempts(run);
+    step->job_version = run->overrides.size == 0 ? ended_job_version(run) : 0;
+    step->started_ms = ended_started_ms(run);
     round->row.completed_ms = step->completed_ms = run->completed_ms;
-    cJSON_Delete(version);
-    cJSON_Delete(attempts);
 }
 
 /* `run` has the status PENDING if it is open. */

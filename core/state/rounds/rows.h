@@ -46,6 +46,7 @@ enum {
     STEP_IS_FORCED = 4096,      /* ... and it runs whatever the results of its parents are */
     STEP_IS_TO_MARK = 8192,     /* ... and it succeeds without a run */
     STEP_IS_OBSTRUCTED = 16384, /* a collected join: a parent in another round had not ended as asked */
+    STEP_OWES_REPAIR = 32768,   /* a join with a result: a parent was repaired, and another one had not ended yet */
 };
 
 /* How a step counts in its round: an enum run_status, or one of these. RUN_PENDING: it has an open run, or is about to

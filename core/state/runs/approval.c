@@ -21,11 +21,15 @@ bool approval_bars(const struct run_approval *approval, const char *principal)
     return approval->others_only && (principal[0] == '\0' || texts_have(approval->askers, principal));
 }
 
+bool approval_is_of_same_time(const struct open_run *a, const struct open_run *b)
+{
+    return a->pinned && b->pinned && a->serial == b->serial && a->created_ms == b->created_ms &&
+           a->job_version == b->job_version && id_compare(run_round(a), run_round(b)) == 0;
+}
+
 bool approval_is_shared(const struct open_run *a, const struct open_run *b)
 {
-    return a->pinned && b->pinned && a->phase == PHASE_APPROVAL && b->phase == PHASE_APPROVAL &&
-           a->serial == b->serial && a->created_ms == b->created_ms && a->job_version == b->job_version &&
-           id_compare(run_round(a), run_round(b)) == 0;
+    return a->phase == PHASE_APPROVAL && b->phase == PHASE_APPROVAL && approval_is_of_same_time(a, b);
 }
 
 void approval_write(struct json_writer *w, const struct run_approval *approval, bool has_ended)

@@ -19,6 +19,7 @@ void approve_encode(const struct approve *command, struct buffer *out);
 bool approval_bars(const struct run_approval *approval, const char *principal);
 /* Whether one decision covers both runs, which wait for approval. */
 bool approval_is_shared(const struct open_run *a, const struct open_run *b);
+bool approval_is_of_same_time(const struct open_run *a, const struct open_run *b); /* the same, in any phase */
 /* Writes the member "approval" of a run, if the run has one. */
 void approval_write(struct json_writer *w, const struct run_approval *approval, bool has_ended);
 

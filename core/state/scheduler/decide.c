@@ -1,4 +1,4 @@
-/* Makes decisions about due due times, from the job's mark to now, by the rules of lib/schedule/walk.h. */
+/* Makes decisions about due times, from the job's mark to now, by the rules of lib/schedule/walk.h. */
 #include <stddef.h>
 #include <stdlib.h>
 #include <string.h>

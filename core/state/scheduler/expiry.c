@@ -59,7 +59,7 @@ static enum expiry judge(struct scheduler *s, const struct run *run)
     bool is_queued = run->phase == PHASE_WAITING && run->job != NULL && run->job->concurrency > CONCURRENCY_REPLACE;
     if (is_queued || run->list == &s->gated)
         return EXPIRED; /* it waited for other runs, or for a lock */
-    if (run->phase == PHASE_WAITING && run_is_blocked(run))
+    if (run->phase == PHASE_WAITING && run_is_blocked(s, run))
         return EXPIRY_NEVER; /* it waits for other runs of its job again */
     return demand_has_node(s, run->demand) ? EXPIRY_LATER : EXPIRED;
 }

@@ -124,7 +124,7 @@ struct run *gate_next(struct scheduler *s, struct run *at, int *ret_node)
     for (struct run *next; at != NULL && !pause_pass_ends_turn(s); at = next) {
         next = at->next;
         /* An edit took the job's locks away, or the job has another active run again. */
-        if (needed_by(at).size == 0 || (at->phase == PHASE_WAITING && run_is_blocked(at))) {
+        if (needed_by(at).size == 0 || (at->phase == PHASE_WAITING && run_is_blocked(s, at))) {
             run_classify(s, at);
             continue;
         }

@@ -1,6 +1,7 @@
 /* The next action for each open run, and the commands for it. */
 #include <stddef.h>
 
+#include "state/policy/old_rules.h"
 #include "state/runs/recall.h"
 #include "state/scheduler/scheduler_internal.h"
 
@@ -252,7 +253,7 @@ static bool assign(struct scheduler *s, struct assigning *assigning, struct run 
 /* False: it has left its queue. */
 static bool is_ready(struct scheduler *s, struct run *run)
 {
-    if (run->phase == PHASE_WAITING && run_is_blocked(run))
+    if (run->phase == PHASE_WAITING && run_is_blocked(s, run))
         run_classify(s, run); /* its job has another active run again */
     else if (run->phase == PHASE_READY && waits_for_start(s, run))
         run_unlist(s, run);
@@ -375,7 +376,7 @@ static bool cancel_replaced(struct scheduler *s, struct job *job, int node)
     struct flight *flight = NULL;
     for (struct run *run = job->runs; run != NULL && count < DECISIONS_PER_ENTRY_MAX; run = run->job_next) {
         if (run->phase == PHASE_WAITING || run->in_flight || run->cancel != REASON_NONE ||
-            !run_shares_turn(run, node) || run->keeps_turn) /* due due times wait for it */
+            !run_shares_turn(run, node) || run->keeps_turn) /* due times wait for it */
             continue;
         if (flight == NULL)
             flight = flight_begin(s, COMMAND_CANCEL);
@@ -418,20 +419,22 @@ static void release_waiting(struct scheduler *s, struct job *job, int at)
     scheduler_attend(s, job); /* the next change checks the job again */
 }
 
-/* Whether a run is active for which others must wait. */
-static bool is_busy(const struct job *job, int node)
+/* Whether the runs that have their turn take all places of the lane. */
+static bool is_busy(const struct scheduler *s, const struct job *job, int node)
 {
+    const bool has_places = level_has_rule(s->now.feature_level, RULE_CATCHUP_WAITS) && !job->deleted;
+    const uint32_t places = has_places ? job->places : 1;
     if (node < 0)
-        return job->active != job->waiting;
-    for (const struct run *run = job->runs; run != NULL; run = run->job_next)
-        if (run->phase != PHASE_WAITING && run->phase != PHASE_APPROVAL && run_shares_turn(run, node))
-            return true;
-    return false;
+        return job->active - job->waiting >= places;
+    uint32_t taken = 0;
+    for (const struct run *run = job->runs; run != NULL && taken < places; run = run->job_next)
+        taken += run->phase != PHASE_WAITING && run->phase != PHASE_APPROVAL && run_shares_turn(run, node);
+    return taken >= places;
 }
 
-bool run_is_blocked(const struct run *run)
+bool run_is_blocked(const struct scheduler *s, const struct run *run)
 {
-    return run->job != NULL && is_busy(run->job, run->pinned ? run->node : -1);
+    return run->job != NULL && is_busy(s, run->job, run->pinned ? run->node : -1);
 }
 
 static bool has_replacement(const struct job *job, int node)
@@ -445,7 +448,7 @@ static bool has_replacement(const struct job *job, int node)
 /* False: no more commands can be started. */
 static bool attend(struct scheduler *s, struct job *job, int node)
 {
-    if (is_busy(job, node))
+    if (is_busy(s, job, node))
         return job->concurrency != CONCURRENCY_REPLACE || !has_replacement(job, node) || cancel_replaced(s, job, node);
     release_waiting(s, job, node);
     return true;

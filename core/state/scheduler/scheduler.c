@@ -6,6 +6,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "state/policy/policy.h"
 #include "state/restore/rows.h"
 #include "state/scheduler/deadlines.h"
 #include "state/scheduler/offers_internal.h"
@@ -189,7 +190,8 @@ static enum status put_job(struct scheduler *s, uint64_t serial, struct bytes ro
     job->version = spec.version;
     job->enabled = spec.enabled;
     job->fails_with_node = spec.on_node_loss == NODE_LOSS_FAIL;
-    job->concurrency = (uint8_t)spec.concurrency;
+    job->concurrency = spec.concurrency;
+    job->places = policy_places(spec.concurrency, spec.max_concurrent);
     job->missed_policy = (uint8_t)spec.missed_policy;
     job->catchup_window_ms = spec.catchup_window_ms;
     expiries_of_job_changed(s, job);
@@ -251,7 +253,7 @@ static struct run *add_run(struct scheduler *s, const struct open_run *row)
         (void)job_follow_teams(s, run->job); /* the demand is current either way */
     run->pinned = row->pinned;
     run->has_approval = row->extras.approval.state != APPROVAL_NONE;
-    run->keeps_turn = row->trigger == TRIGGER_BACKFILL || run_keeps_turn(row);
+    run->keeps_turn = policy_keeps_turn(CONCURRENCY_REPLACE, row->trigger) || run_keeps_turn(row);
     run->demand = demand_of_run(s, run->job, row->executor, run->pinned ? row->node : "", row->extras.on_hosts != 0);
     if (run->demand == NULL ||
         map_put(&s->runs, run->execution.bytes, sizeof run->execution.bytes, run, NULL) != STATUS_OK) {

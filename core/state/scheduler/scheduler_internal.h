@@ -105,7 +105,8 @@ struct job {
     int64_t catchup_window_ms;
     uint32_t version, active;
     uint16_t waiting, catchup_limit;
-    uint8_t concurrency, missed_policy;
+    unsigned concurrency : 3, missed_policy : 2;
+    unsigned places : 10; /* policy_places */
     bool enabled : 1, in_flight : 1, deleted : 1;
     bool in_attention : 1;     /* has waiting runs to release, or replaced ones to cancel */
     bool is_held : 1;          /* scheduler.held has the reason */
@@ -117,6 +118,7 @@ struct job {
     bool asks : 1;             /* runs wait for approval; `active` and `waiting` leave them out */
     bool has_dependents : 1;   /* MARKS_HAS_DEPENDENTS */
 };
+static_assert(JOB_CONCURRENT_MAX < 1 << 10 && CONCURRENCY_COUNT <= 8 && MISSED_POLICY_COUNT <= 4, "bits of struct job");
 static_assert(sizeof(struct job) <= 112, "with 1,000,000 jobs, memory matters");
 
 /* Of a job whose mark moved back under this leadership. */
@@ -620,7 +622,8 @@ bool run_is_reported(const struct run *run); /* it runs elsewhere, and no node g
  * now. */
 bool job_awaits_start(const struct scheduler *s, const struct job *job);
 void runs_follow_start(struct scheduler *s, struct job *job); /* a node has started a run of the job, or lost it */
-bool run_is_blocked(const struct run *run); /* other runs of its job are still active, and it waits for them */
+bool run_is_blocked(const struct scheduler *s,
+                    const struct run *run); /* other runs of its job are still active, and it waits for them */
 /* Must wait for runs that are pinned to that node; -1: for all runs of its job. */
 bool run_shares_turn(const struct run *run, int node);
 void run_classify(struct scheduler *s, struct run *run);

@@ -14,7 +14,6 @@ struct turn {
     uint64_t began_at, ended_at; /* indexes of entries */
     uint32_t open;
     bool has_success, has_failure, is_cancelled;
-    bool is_by_hand;      /* no end of a parent has caused it */
     uint32_t used_by;     /* a bit for each job that has started because of this turn */
     struct turn *earlier; /* of the same job in this round */
 };
@@ -227,7 +226,6 @@ static void join_turn(struct sim *sim, struct model_run *run, const struct cause
     if (step->newest == NULL || step->newest->began_at != run->created_at) {
         struct turn *turn = sim_alloc(sim, sizeof *turn);
         *turn = (struct turn){.job = job, .round = round, .began_at = run->created_at, .earlier = step->newest};
-        turn->is_by_hand = cause->trigger != TRIGGER_DEPENDENCY;
         step->newest = turn;
         trace_step(sim, turn, "begins", run_trigger_name(cause->trigger));
         if (cause->trigger == TRIGGER_DEPENDENCY && !rounds_is_of_level_2(run, &cause->round))
@@ -306,21 +304,6 @@ static bool is_plain(const struct sim *sim, const struct model_round *round, con
     return !round->steps[number_of(sim, parent)].is_merged && (parent->parent_count == 0 || was_there(round, parent));
 }
 
-/* A join that a person has run in the round has its result. Only a repair starts it again, and only if the other
- * parents have ended by then: the first result of a parent is no repair. */
-static bool stays_as_run_by_hand(const struct sim *sim, const struct model_round *round, const struct model_job *job)
-{
-    const struct turn *own = newest_turn(sim, round, job), *last = NULL;
-    for (uint32_t i = 0; i < job->parent_count; i++) {
-        const struct turn *above = newest_turn(sim, round, job->parents[i]);
-        if (above != NULL && (last == NULL || above->ended_at > last->ended_at ||
-                              (above->ended_at == last->ended_at && above->earlier == NULL)))
-            last = above;
-    }
-    return job->parent_count > 1 && !job->is_any && own != NULL && own->is_by_hand && last != NULL &&
-           last->earlier == NULL;
-}
-
 static void check_step(struct sim *sim, const struct model_round *round, const struct model_job *job)
 {
     uint32_t willing = 0, unused = 0;
@@ -332,7 +315,7 @@ static void check_step(struct sim *sim, const struct model_round *round, const s
         willing += is_willing;
         unused += is_willing && (above->used_by & bit_of(sim, job)) == 0;
     }
-    if (unused > 0 && (job->is_any || willing == job->parent_count) && !stays_as_run_by_hand(sim, round, job))
+    if (unused > 0 && (job->is_any || willing == job->parent_count))
         fail_step(sim, round, job, "dependencies: the parents have ended as asked, and a job has not started");
     if (job->on != LINK_ON_FAILED && newest_turn(sim, round, job) == NULL)
         fail_step(sim, round, job, "steps: a job behind a parent without success has no skipped run");

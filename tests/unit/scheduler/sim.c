@@ -507,7 +507,7 @@ struct sim_job *sim_create(struct sim *sim, const struct job_spec *spec)
     return &sim->jobs[before];
 }
 
-/* The due due times are part of the command, so that an edit loses none. */
+/* The due times are part of the command, so that an edit loses none. */
 static enum status due_of(struct sim *sim, const struct sim_job *job, struct decision *decision,
                           const struct decision **ret)
 {

@@ -227,7 +227,7 @@ static void test_a_long_gap(void **state)
     sim_check_settled(sim);
 }
 
-/* An edit has the due due times with the nodes of their runs. */
+/* An edit has the due times with the nodes of their runs. */
 static void test_an_edit_loses_no_run(void **state)
 {
     struct sim *sim = *state;

@@ -17,12 +17,12 @@ enum status job_overview_append(const struct attention_reader *reader, struct st
 {
     struct attention attention;
     struct buffer words;
-    int64_t usual_ms = -1;
     buffer_append_string(out, ",\"recent\":");
-    enum status status = run_history_write(view, serial, out, &usual_ms, err);
+    enum status status = run_history_write(view, serial, out, err);
+    if (status == STATUS_OK)
+        status = typical_append(view, serial, reader->health.now_ms, out, err);
     if (status != STATUS_OK)
         return status;
-    typical_write(usual_ms, out);
     buffer_init(&words, WORDS_MAX);
     if (schedule != NULL)
         schedule_describe(schedule, &words);

@@ -180,7 +180,6 @@ static enum status read_one(const struct api *api, const struct attention_reader
     struct attention attention;
     struct job_row row;
     struct id id;
-    int64_t usual_ms = -1;
     enum status status = state_view_begin(cluster_state(api->config.cluster), &view, err);
     if (status != STATUS_OK)
         return status;
@@ -196,8 +195,7 @@ static enum status read_one(const struct api *api, const struct attention_reader
     else if (status == STATUS_OK)
         buffer_append_string(out, "null");
     if (status == STATUS_OK)
-        status = run_history_typical(&view, serial, &usual_ms, err);
-    typical_write(usual_ms, out);
+        status = typical_append(&view, serial, reader->health.now_ms, out, err);
     buffer_append_char(out, '}');
     state_view_end(&view);
     return status;

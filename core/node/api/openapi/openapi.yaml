@@ -1228,7 +1228,7 @@ types:
     next_scheduled_time?: time or null - alias of next_run, for the parameter fields
     secrets_differ?: boolean - in a dry run; true if only masked values would change
     recent?: list 0..20 of RecentRun - newest first; only with overview=true, like the next three fields
-    typical_ms?: integer or null - the median of the newest 20 successful runs
+    typical_ms?: integer or null - the usual duration, as for deadlines
     schedule_description?: text
     attention?: Attention or null - without next_run
   NewJob:
@@ -2197,7 +2197,7 @@ types:
     job_id: JobId
     job_name: text
     executor: text
-    typical_ms: integer or null - the median of the newest 20 successful runs
+    typical_ms: integer or null - the usual duration, as for deadlines
     kind: failing|missed|slow|quarantined|held|blocked|silent - the state of its health, unless it is quarantined
     health: JobHealth
     since: time or null - the first failure in a row, the first missed time, or the start of a slow run

@@ -58,21 +58,27 @@ static enum status add_overview(struct state_view *view, const struct id *execut
     static struct open_run open;
     struct execution_row ended;
     uint64_t serial = 0;
+    int64_t due_ms = 0;
     enum status status = state_get_open(view, execution, &open, err);
     bool has_overrides = false;
     if (status == STATUS_OK) {
         serial = open.serial;
+        due_ms = open.scheduled_ms;
         has_overrides = open.overrides.size > 0;
     } else if (status == STATUS_NOT_FOUND &&
                (status = state_get_execution(view, execution, &ended, err)) == STATUS_OK) {
         serial = ended.serial;
+        due_ms = ended.scheduled_ms;
         has_overrides = ended.overrides.size > 0;
     }
-    if (has_overrides && out->size > 0) {
-        out->size--; /* the closing brace */
-        buffer_append_string(out, ",\"has_overrides\":true}");
-    }
-    return status == STATUS_OK ? run_history_add_typical(view, serial, out, err) : status;
+    if (status != STATUS_OK || out->size == 0)
+        return status;
+    out->size--; /* the closing brace */
+    if (has_overrides)
+        buffer_append_string(out, ",\"has_overrides\":true");
+    status = typical_append(view, serial, due_ms, out, err);
+    buffer_append_char(out, '}');
+    return status;
 }
 
 static enum status add_deadline(const struct api *api, struct state_view *view, const struct id *execution,

@@ -21,6 +21,8 @@
 #include "node/views/run_history.h"
 #include "node/views/run_member.h"
 #include "state/rows/members.h"
+#include "state/runs/typical.h"
+#include "state/trends/trends.h"
 #include "state/unusual/unusual.h"
 
 enum { RUN_ANSWER_MAX = 1 << 20 };
@@ -45,7 +47,8 @@ struct known_job {
 
 struct known_typical {
     uint64_t serial; /* 0: none */
-    int64_t ms;
+    uint32_t day;    /* of the due time */
+    struct typical typical;
 };
 
 /* The fields of a run that the filters compare. */
@@ -139,23 +142,24 @@ static bool wants(struct run_list_query *query, const struct run_facts *run)
            wants_job(query, run->serial);
 }
 
-static enum status add_typical(struct run_list_query *query, uint64_t serial, struct error *err)
+static enum status add_typical(struct run_list_query *query, uint64_t serial, int64_t due_ms, struct error *err)
 {
     struct known_typical *known = &query->typicals[serial % KNOWN_JOBS];
-    if (known->serial != serial) {
-        enum status status = run_history_typical(&query->jobs, serial, &known->ms, err);
+    if (known->serial != serial || known->day != trend_day_of(due_ms)) {
+        enum status status = typical_duration(&query->jobs, serial, due_ms, &known->typical, err);
         if (status != STATUS_OK)
             return status;
         known->serial = serial;
+        known->day = trend_day_of(due_ms);
     }
     query->text.size--; /* the closing brace */
-    typical_write(known->ms, &query->text);
+    typical_write(known->typical.ms, &query->text);
     buffer_append_char(&query->text, '}');
     return STATUS_OK;
 }
 
 static enum status list_run(struct run_list_query *query, const struct id *id, bool is_open, uint64_t serial,
-                            struct bytes json, struct error *err)
+                            int64_t due_ms, struct bytes json, struct error *err)
 {
     query->listed++;
     if (query->is_csv)
@@ -164,7 +168,7 @@ static enum status list_run(struct run_list_query *query, const struct id *id, b
     const enum status status =
         is_open || query->deadlines.has_any ? deadline_append_to_run(&query->deadlines, id, &query->text) : STATUS_OK;
     return status == STATUS_OK && query->has_typical && query->text.failed == STATUS_OK
-               ? add_typical(query, serial, err)
+               ? add_typical(query, serial, due_ms, err)
                : status;
 }
 
@@ -197,9 +201,9 @@ static enum status list_open(struct run_list_query *query, const struct open_run
                              ? lock_wait_append(query->view, &open->execution, &query->scope, &one, err)
                              : STATUS_OK;
     if (status == STATUS_OK)
-        status = one.failed == STATUS_OK
-                     ? list_run(query, &open->execution, true, open->serial, buffer_bytes(&one), err)
-                     : error_set(err, one.failed, "a run does not fit into memory");
+        status = one.failed == STATUS_OK ? list_run(query, &open->execution, true, open->serial, open->scheduled_ms,
+                                                    buffer_bytes(&one), err)
+                                         : error_set(err, one.failed, "a run does not fit into memory");
     buffer_deinit(&one);
     return status;
 }
@@ -218,7 +222,8 @@ static enum status list_finished(struct run_list_query *query, const struct id *
         facts.node = run_member(row->json, "node_id");
     if (query->call[0] != '\0' && row->trigger == TRIGGER_CALL)
         facts.call = run_member(row->json, RUN_MEMBER_CALL_KEY);
-    return wants(query, &facts) ? list_run(query, execution, false, row->serial, row->json, err) : STATUS_OK;
+    return wants(query, &facts) ? list_run(query, execution, false, row->serial, row->scheduled_ms, row->json, err)
+                                : STATUS_OK;
 }
 
 /* Stops the walk at the first row of the next page. */

@@ -13,7 +13,8 @@ static enum fate fate_of(const struct job_spec *spec, const struct call *call, c
     if (end->status == RUN_SUCCESS || (end->status == RUN_CANCELLED && end->reason == REASON_USER))
         return FATE_DONE;
     if (end->status == RUN_LOST && end->reason != REASON_RESTORED)
-        return spec->on_node_loss == NODE_LOSS_RETRY && call->losses < CALL_LOSSES_MAX ? FATE_WAITS : FATE_FAILED;
+        return policy_repeats_lost(spec->on_node_loss, CALL_LOSSES_MAX - (int64_t)call->losses) ? FATE_WAITS
+                                                                                                : FATE_FAILED;
     return end->status == RUN_FAILED || end->status == RUN_TIMEOUT ? FATE_FAILED : FATE_WAITS;
 }
 

@@ -1,9 +1,11 @@
 /* The context of a notification: its events as JSON. The node that sends it makes the words (exec/attempt/message.c).
  */
+#include <stdlib.h>
 #include <string.h>
 
 #include "lib/base/json.h"
 #include "state/rounds/apply/rounds_internal.h"
+#include "state/runs/ended.h"
 
 /* One member of "events" in a message's context, without its end. */
 static void write_event(struct json_writer *w, const struct event_row *event)
@@ -80,28 +82,26 @@ static void write_sample(struct apply *a, struct json_writer *w)
 /* The cause of a failed run, and lines from the part of its output that the state has. */
 static enum status write_failure(struct apply *a, struct json_writer *w, struct bytes execution, bool with_output)
 {
-    static const char key[] = "\"cause\":";
     struct execution_row row;
     struct bytes bytes;
-    cJSON *run = NULL;
+    char *cause = NULL, *output = NULL;
     enum status status =
         execution.size == ID_SIZE ? apply_get(a, STATE_EXECUTIONS, execution, &bytes) : STATUS_NOT_FOUND;
     if (status)
         return status == STATUS_NOT_FOUND ? STATUS_OK : status;
-    if (!with_output && memmem(bytes.data, bytes.size, key, sizeof key - 1) == NULL)
-        return STATUS_OK;
-    if (execution_row_decode(bytes, &row, a->err) || json_parse(row.json.data, row.json.size, &run, a->err))
+    if (execution_row_decode(bytes, &row, a->err) || ended_text(&row, ENDED_CAUSE, &cause, a->err))
         return state_wrap_row(a->err, STATE_EXECUTIONS, execution);
-    const char *output = cJSON_GetStringValue(cJSON_GetObjectItemCaseSensitive(run, "output"));
-    const char *cause = cJSON_GetStringValue(cJSON_GetObjectItemCaseSensitive(run, "cause"));
     if (cause != NULL)
         json_member_string(w, "cause", cause);
+    free(cause);
+    if (with_output && ended_text(&row, ENDED_OUTPUT, &output, a->err))
+        return state_wrap_row(a->err, STATE_EXECUTIONS, execution);
     struct bytes lines = text_last_lines(output != NULL ? output : "", MESSAGE_OUTPUT_LINES, MESSAGE_OUTPUT_MAX);
-    if (with_output && lines.size > 0) {
+    if (lines.size > 0) {
         json_key(w, "output");
         json_string_bytes(w, lines.data, lines.size);
     }
-    cJSON_Delete(run);
+    free(output);
     return STATUS_OK;
 }
 

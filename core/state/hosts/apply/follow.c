@@ -5,8 +5,7 @@
 
 static void set_phase(struct host_run *run, enum host_phase phase, enum reason reason, int64_t timer_ms)
 {
-    run->phase = phase;
-    run->reason = reason;
+    host_run_move(run, phase, reason);
     run->timer_ms = timer_ms;
 }
 
@@ -40,9 +39,14 @@ void host_run_assign(struct rollout *r, struct host_run *run, const struct host_
 
 void host_run_give_up(const struct rollout *r, struct host_run *run, enum reason reason)
 {
-    const bool has_failed = run_status_is_failure(run->outcome);
-    host_run_end(r, run, has_failed ? run->outcome : RUN_SKIPPED,
-                 run->outcome == RUN_TIMEOUT ? REASON_TIMEOUT : reason);
+    const struct run_result result = level_give_up_on_host(r->a->level, run->outcome, reason);
+    host_run_end(r, run, result.status, result.reason);
+}
+
+void host_run_cancel(const struct rollout *r, struct host_run *run, enum reason reason)
+{
+    const struct run_result result = level_cancel(r->a->level, run->outcome, reason);
+    host_run_end(r, run, result.status, result.reason);
 }
 
 static void name_silent_host(struct host_run *run)
@@ -62,7 +66,7 @@ void host_run_write_off(const struct rollout *r, struct host_run *run, enum reas
 enum status host_run_lose(struct rollout *r, struct host_run *run, enum reason reason)
 {
     const bool moves = run->is_movable && run->cancel == REASON_NONE && r->row.cancel == REASON_NONE &&
-                       r->plan.on_node_loss == NODE_LOSS_RETRY && r->row.takeovers < TAKEOVERS_MAX;
+                       policy_repeats_lost(r->plan.on_node_loss, TAKEOVERS_MAX - r->row.takeovers);
     const bool is_cancelled = run->cancel != REASON_NONE;
     host_run_end(r, run, is_cancelled ? RUN_CANCELLED : RUN_LOST, is_cancelled ? run->cancel : reason);
     if (!moves)
@@ -115,8 +119,8 @@ static enum status follow_sent(struct rollout *r, struct host_run *run, const st
         return STATUS_OK;
     }
     if (!host->is_up && run->phase != HOST_UNKNOWN) {
-        run->phase = HOST_UNKNOWN;
-        set_phase(run, HOST_UNKNOWN, REASON_HOST_LOST, host_run_deadline(r, run, host));
+        host_run_move(run, HOST_UNKNOWN, REASON_HOST_LOST);
+        run->timer_ms = host_run_deadline(r, run, host);
         name_silent_host(run);
     }
     follow_timer(r, run, host);
@@ -167,7 +171,7 @@ static enum status follow_unsent(struct rollout *r, struct host_run *run, const 
         return STATUS_OK;
     if (run->is_movable) { /* each attempt goes to the host that is best then */
         set_phase(run, HOST_ABSENT, REASON_HOST_ABSENT, 0);
-        r->row.stage = ROLLOUT_SELECTING;
+        rollout_move(&r->row, ROLLOUT_SELECTING);
         return STATUS_OK;
     }
     if (host == NULL || !host_matches(host, &r->plan)) {
@@ -201,7 +205,7 @@ enum status host_run_follow(struct rollout *r, struct host_run *run, const struc
         return follow_sent(r, run, host);
     }
     if (cancel != REASON_NONE)
-        host_run_end(r, run, RUN_CANCELLED, cancel);
+        host_run_cancel(r, run, cancel);
     else if (lane.is_replaced || is_stopped(r, run))
         host_run_give_up(r, run, lane.is_replaced ? REASON_SUPERSEDED : (enum reason)r->row.stop);
     else

@@ -11,9 +11,8 @@ enum ready_class ready_class_of(const struct host_run *run)
 
 void host_run_end(const struct rollout *r, struct host_run *run, enum run_status status, enum reason reason)
 {
-    run->phase = HOST_ENDED;
+    host_run_move(run, HOST_ENDED, reason);
     run->outcome = status;
-    run->reason = reason;
     if (run->completed_ms == 0)
         run->completed_ms = r->a->wall_ms;
 }

@@ -102,6 +102,7 @@ must_use enum status host_run_follow(struct rollout *r, struct host_run *run, co
 must_use enum status host_run_revisit(struct rollout *r, uint32_t host, bool is_its_turn, struct host_run *ret);
 void host_run_assign(struct rollout *r, struct host_run *run, const struct host_row *host);
 void host_run_give_up(const struct rollout *r, struct host_run *run, enum reason reason);   /* one that is not sent */
+void host_run_cancel(const struct rollout *r, struct host_run *run, enum reason reason);    /* likewise */
 void host_run_write_off(const struct rollout *r, struct host_run *run, enum reason reason); /* one that is sent */
 void host_run_release(struct rollout *r, struct host_run *run); /* its attempt has not started and never will */
 /* The attempt has ended as lost: a movable run gets another one if the job allows it. */

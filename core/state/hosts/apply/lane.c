@@ -1,4 +1,4 @@
-/* `concurrency` for the runs of one job on one host. */
+/* Counts the runs of one job on one host for state/policy/policy.h. Each open host run has one entry in its lane. */
 #include "state/hosts/apply/hosts_internal.h"
 
 struct lane_count {
@@ -58,35 +58,26 @@ enum status lane_is_busy(struct rollout *r, uint32_t host, bool *ret)
  * overlap. An unknown one may be about to be reported, so one run waits for it. */
 static enum reason skipped_as(const struct rollout *r, const struct lane_count *c)
 {
-    if (c->entries[LANE_WAITING] >= JOB_WAITING_MAX)
-        return REASON_QUEUE_FULL;
-    if (r->row.keeps_turn || !r->row.tracks_hosts)
-        return REASON_NONE;
-    switch (r->plan.concurrency) {
-    case CONCURRENCY_ALLOW:
-        return REASON_MAX_CONCURRENT;
-    case CONCURRENCY_FORBID:
-        return c->entries[LANE_ADMITTED] > 0 || (c->entries[LANE_UNKNOWN] > 0 && c->entries[LANE_WAITING] > 0)
-                   ? REASON_OVERLAP
-                   : REASON_NONE;
-    case CONCURRENCY_QUEUE:
-        return c->entries[LANE_WAITING] > 0 ? REASON_OVERLAP : REASON_NONE;
-    default:
-        return REASON_NONE;
-    }
+    const bool overlaps =
+        c->entries[LANE_ADMITTED] > 0 || (c->entries[LANE_UNKNOWN] > 0 && c->entries[LANE_WAITING] > 0);
+    const struct crowd crowd = {.waiting = c->entries[LANE_WAITING],
+                                .overlap = overlaps ? REASON_OVERLAP : REASON_NONE};
+    return policy_skip_reason(r->plan.concurrency, &crowd, r->row.keeps_turn || !r->row.tracks_hosts);
 }
 
 /* Without `all` or `autonomous` the ordinary runs have obeyed the policy, but one that has ended may have left an
  * unknown host run. Runs that were awaited have not, and a handover may give several of them to the cluster. */
 static bool is_in_the_way(const struct rollout *r, const struct lane_count *c)
 {
-    const uint32_t given = r->plan.max_concurrent, active = c->entries[LANE_ADMITTED] + c->entries[LANE_UNKNOWN];
-    const bool has_policy = r->row.tracks_hosts || r->row.has_copies;
+    const enum concurrency concurrency = r->plan.concurrency;
+    uint32_t taken = c->entries[LANE_ADMITTED] + c->entries[LANE_UNKNOWN];
     if (r->row.is_forced)
         return false;
-    if (r->plan.concurrency == CONCURRENCY_ALLOW)
-        return has_policy && active >= (given > 0 && given < JOB_CONCURRENT_MAX ? given : JOB_CONCURRENT_MAX);
-    return has_policy ? active + c->entries[LANE_WAITING] + c->entries[LANE_COMING] > 0 : c->entries[LANE_UNKNOWN] > 0;
+    if (!r->row.tracks_hosts && !r->row.has_copies)
+        return concurrency != CONCURRENCY_ALLOW && c->entries[LANE_UNKNOWN] > 0;
+    if (concurrency != CONCURRENCY_ALLOW) /* the runs keep their order */
+        taken += c->entries[LANE_WAITING] + c->entries[LANE_COMING];
+    return taken >= policy_places(concurrency, r->plan.max_concurrent);
 }
 
 /* As on nodes, a run overlaps only a time that came due after its start. So late times run one after the other. */
@@ -95,7 +86,11 @@ static bool overlaps(const struct rollout *r, const struct rollout_row *holder, 
     const int64_t late_ms = r->a->wall_ms > r->row.scheduled_ms ? r->a->wall_ms - r->row.scheduled_ms : 0;
     const bool is_first_attempt = host_run_is_sent(run) && run->failures == 0;
     const int64_t began_ms = is_first_attempt ? run->latest_start_ms - HOST_START_WITHIN_MS : holder->begun_ms;
-    return r->plan.concurrency == CONCURRENCY_ALLOW || (!holder->keeps_turn && began_ms <= r->a->now_ms - late_ms);
+    if (r->plan.concurrency == CONCURRENCY_ALLOW)
+        return true;
+    if (r->plan.concurrency == CONCURRENCY_QUEUE && has_rule(r->a, RULE_QUEUE_HAS_ONE_PLACE))
+        return true;
+    return !holder->keeps_turn && began_ms <= r->a->now_ms - late_ms;
 }
 
 /* An overlap is by plan only if the other run goes on: not if it is unknown, or waits in a paused rollout. */
@@ -127,7 +122,7 @@ enum status lane_judge(struct rollout *r, uint32_t host, struct lane_verdict *re
         .skipped_as = is_blocked ? skipped_as(r, &c) : REASON_NONE,
         .waits = is_blocked,
         .waits_for_newer = c.has_newer_admitted,
-        .is_replaced = c.has_newer_waiting && !r->row.keeps_turn && r->plan.concurrency == CONCURRENCY_REPLACE};
+        .is_replaced = c.has_newer_waiting && policy_replaces(r->plan.concurrency, r->row.keeps_turn)};
     const bool is_overlap = ret->skipped_as == REASON_OVERLAP || ret->skipped_as == REASON_MAX_CONCURRENT;
     return status || !is_overlap ? status : blame_holder(r, host, &c, &ret->skipped_as);
 }

@@ -23,8 +23,7 @@ static void note_start(struct rollout *r, struct host_run *run, int64_t started_
 
 static void delay(struct host_run *run, enum reason reason, int64_t until_ms)
 {
-    run->phase = HOST_DELAYED;
-    run->reason = reason;
+    host_run_move(run, HOST_DELAYED, reason);
     run->timer_ms = until_ms;
 }
 
@@ -32,12 +31,11 @@ static void delay(struct host_run *run, enum reason reason, int64_t until_ms)
 static bool is_retried(const struct rollout *r, struct host_run *run, const struct run_report *report)
 {
     run->failures++;
-    if (run->phase >= HOST_UNKNOWN || report->retry == CHRONOS_RETRY_NO || run->cancel != REASON_NONE ||
-        run->failures >= r->plan.retry.max_attempts || run->failures >= ATTEMPTS_MAX)
+    if (run->phase >= HOST_UNKNOWN || !policy_retries(&r->plan.retry, run->failures, run->cancel, report))
         return false;
     struct id seed = r->id; /* each host has its own jitter */
     store_le32(seed.bytes, run->host);
-    delay(run, REASON_RETRY, retry_at(r->a, &r->plan.retry, run->failures, &seed, report));
+    delay(run, REASON_RETRY, r->a->now_ms + policy_retry_delay_ms(&r->plan.retry, run->failures, &seed, report));
     return true;
 }
 
@@ -80,7 +78,7 @@ void host_run_release(struct rollout *r, struct host_run *run)
     if (run->phase == HOST_ENDED)
         run->outcome = run->failures > 0 ? RUN_FAILED : RUN_PENDING;
     if (run->cancel != REASON_NONE)
-        host_run_end(r, run, RUN_CANCELLED, run->cancel);
+        host_run_cancel(r, run, run->cancel);
     else if (is_late || run->attempt >= ASSIGNMENTS_MAX)
         host_run_give_up(r, run, REASON_HOST_ABSENT);
     else
@@ -96,8 +94,7 @@ static enum status start(struct rollout *r, struct host_run *run, const struct r
         note_start(r, run, report_started_at(r->a, report));
     if (status || !host.is_up || r->row.has_ended)
         return or_absent(status);
-    run->phase = HOST_RUNNING;
-    run->reason = REASON_NONE;
+    host_run_move(run, HOST_RUNNING, REASON_NONE);
     run->error[0] = '\0';
     run->timer_ms = host_run_deadline(r, run, &host);
     return STATUS_OK;

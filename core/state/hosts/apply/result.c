@@ -24,8 +24,8 @@ static void show_counts(const struct rollout_row *row, struct open_run *run, str
     store_le32(at + 4, row->stop == REASON_ROLLOUT_STOPPED);
     run->extras.host_counts = (struct bytes){texts->counts, sizeof texts->counts};
     const bool only_awaits = row->is_autonomous && row->counts[RUN_RUNNING] == 0 && row->counts[RUN_PENDING] > 0;
-    run->phase = row->started_ms != 0 && !only_awaits ? PHASE_RUNNING : PHASE_ASSIGNED;
-    run->reason = only_awaits ? REASON_NOT_REPORTED : REASON_NONE;
+    run_move(run, row->started_ms != 0 && !only_awaits ? PHASE_RUNNING : PHASE_ASSIGNED,
+             only_awaits ? REASON_NOT_REPORTED : REASON_NONE);
 }
 
 enum status rollout_show(struct rollout *r, struct open_run *run, struct shown_texts *texts)
@@ -40,8 +40,7 @@ enum status rollout_show(struct rollout *r, struct open_run *run, struct shown_t
     enum status status = r->row.host != 0 ? need_host_run(r, (uint32_t)r->row.host, one) : STATUS_OK;
     run->extras.host = texts_one(one->name);
     const bool is_under_way = host_run_is_sent(one) || one->phase == HOST_RUNNING;
-    run->phase = is_under_way && one->started_ms != 0 ? PHASE_RUNNING : PHASE_ASSIGNED;
-    run->reason = one->reason;
+    run_move(run, is_under_way && one->started_ms != 0 ? PHASE_RUNNING : PHASE_ASSIGNED, one->reason);
     run->attempt = one->attempt;
     run->attempt_started_ms = is_under_way ? one->started_ms : 0;
     run->next_attempt_ms = one->reason == REASON_RETRY ? one->timer_ms : 0;

@@ -37,7 +37,7 @@ enum status rollout_create(struct apply *a, const struct job_spec *spec, struct 
         .tracks_hosts = job_tracks_hosts(&spec->rules),
         .has_copies = id_compare(&run->execution, &shared) == 0,
         .skips_done = run->trigger == TRIGGER_BACKFILL && (run->extras.round_flags & STEP_REPEATS_DONE) == 0,
-        .keeps_turn = run->trigger == TRIGGER_CATCHUP || run->trigger == TRIGGER_BACKFILL || run_keeps_turn(run)};
+        .keeps_turn = level_keeps_turn_on_hosts(a->level, spec->concurrency, run->trigger) || run_keeps_turn(run)};
     row.is_autonomous = row.has_copies && spec->rules.is_autonomous;
     row.is_forced &= !row.has_copies; /* a host run that a handover gives to the cluster obeys the policy */
     if (failed_of.size == ID_SIZE)
@@ -75,7 +75,7 @@ enum status rollout_begin(struct apply *a, struct open_run *run, bool is_new)
     if (status)
         return status == STATUS_NOT_FOUND ? apply_missing(a, STATE_ROLLOUTS, KEY_BYTES(run->execution)) : status;
     const int64_t wait_ms = r.row.is_autonomous ? REPORT_WAIT_MS : r.plan.rules.wait_for_absent_ms;
-    r.row.stage = ROLLOUT_SELECTING;
+    rollout_move(&r.row, ROLLOUT_SELECTING);
     r.row.begun_ms = a->now_ms;
     r.row.scheduled_ms = run->scheduled_ms;
     r.row.round_flags = run->extras.round_flags | (run_is_old(run) ? ROUND_IS_OLD : 0);

@@ -113,7 +113,7 @@ static enum status next_batch(struct rollout *r, int64_t last, struct batch *ret
 
 static void end_selection(struct rollout *r)
 {
-    r->row.stage = ROLLOUT_SELECTED;
+    rollout_move(&r->row, ROLLOUT_SELECTED);
     r->row.cursor = r->row.retry_ms = 0;
 }
 

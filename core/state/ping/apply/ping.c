@@ -15,8 +15,7 @@ static bool is_ending(enum ping_kind kind)
 
 static void await(const struct apply *a, const struct job_spec *spec, struct open_run *run)
 {
-    run->phase = PHASE_BACKOFF;
-    run->reason = REASON_PING;
+    run_move(run, PHASE_BACKOFF, REASON_PING);
     run->next_attempt_ms = a->now_ms + spec->rules.ping_grace_ms;
 }
 
@@ -88,8 +87,7 @@ static enum status add_report(struct apply *a, const struct ping *ping, struct o
 
 static void begin_attempt(const struct apply *a, const struct job_spec *spec, struct open_run *run)
 {
-    run->phase = PHASE_RUNNING;
-    run->reason = REASON_NONE;
+    run_move(run, PHASE_RUNNING, REASON_NONE);
     run->attempt = 1;
     run->started_ms = run->attempt_started_ms = a->wall_ms;
     run->next_attempt_ms = spec->timeout_ms > 0 ? a->now_ms + spec->timeout_ms : 0;

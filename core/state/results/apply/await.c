@@ -9,8 +9,7 @@ static int64_t later(int64_t a_ms, int64_t b_ms)
 
 static void set_awaited(struct host_run *run, int64_t until_ms)
 {
-    run->phase = HOST_AWAITED;
-    run->reason = REASON_NOT_REPORTED;
+    host_run_move(run, HOST_AWAITED, REASON_NOT_REPORTED);
     run->timer_ms = until_ms;
     run->is_autonomous = true;
     run->is_admitted = false;
@@ -75,8 +74,7 @@ static enum status wait_for_report(struct rollout *r, struct host_run *run, cons
 static bool follow_started(struct rollout *r, struct host_run *run, const struct host_row *host)
 {
     if (run->attempt > 0 && host->is_up && id_compare(&run->incarnation, &host->incarnation) == 0) {
-        run->phase = HOST_RUNNING;
-        run->reason = run->reason == REASON_RETRY ? REASON_RETRY : REASON_NONE;
+        host_run_move(run, HOST_RUNNING, run->reason == REASON_RETRY ? REASON_RETRY : REASON_NONE);
         run->timer_ms = 0;
         run->is_admitted = true;
         return true;
@@ -239,7 +237,7 @@ enum status host_run_await(struct rollout *r, struct host_run *run, const struct
         status = leave_out(r, run, ret);
     } else if (run->is_autonomous) { /* the agent has given the job back before this time */
         run->is_autonomous = run->is_overdue = false;
-        run->phase = HOST_DELAYED;
+        host_run_move(run, HOST_DELAYED, run->reason);
         run->timer_ms = 0;
     }
     return status;

@@ -103,7 +103,7 @@ static enum status widen_round(struct apply *a, const struct job_spec *spec, con
     enum status status = spec->rules.on_all_hosts ? rollout_open(a, id, &r) : STATUS_NOT_FOUND;
     if (status || !r.row.is_all || !r.row.assigns_none || r.row.has_ended || r.row.stage != ROLLOUT_SELECTED)
         return or_absent(status);
-    r.row.stage = ROLLOUT_SELECTING;
+    rollout_move(&r.row, ROLLOUT_SELECTING);
     return rollout_flush(&r);
 }
 
@@ -178,7 +178,7 @@ static enum status restrict_round(struct apply *a, const struct id *id, bool ass
         return or_absent(status);
     r.row.assigns_none = assigns_none;
     if (is_alone)
-        r.row.stage = ROLLOUT_SELECTED;
+        rollout_move(&r.row, ROLLOUT_SELECTED);
     return rollout_flush(&r);
 }
 

@@ -60,8 +60,7 @@ static enum status take_attempt(struct reporting *p, struct rollout *r, struct h
     run->started_ms = p->record.started_ms;
     run->timer_ms = run->completed_ms = run->group = 0;
     run->facts = (struct reported_facts){.cause = ""};
-    run->phase = HOST_RUNNING;
-    run->reason = item->kind == DUE_RETRIES ? REASON_RETRY : REASON_NONE;
+    host_run_move(run, HOST_RUNNING, item->kind == DUE_RETRIES ? REASON_RETRY : REASON_NONE);
     run->cancel = (enum reason)r->row.cancel;
     if (r->row.started_ms == 0 || (run->started_ms != 0 && run->started_ms < r->row.started_ms))
         r->row.started_ms = run->started_ms;
@@ -130,7 +129,7 @@ static enum status find_host_run(struct reporting *p, struct rollout *r, struct 
         .execution = r->id, .host = item->host, .duration_ms = -1, .exit_code = -1, .status_code = -1};
     if (!r->row.is_all) {
         r->row.host = item->host;
-        r->row.stage = ROLLOUT_SELECTED;
+        rollout_move(&r->row, ROLLOUT_SELECTED);
         r->row.is_movable = r->row.retry_ms = 0;
     }
     return STATUS_OK;

@@ -5,6 +5,7 @@
 
 #include "state/retention/history.h"
 #include "state/rounds/apply/pipelines.h"
+#include "state/runs/ended.h"
 
 enum { PAIRING_READS_MAX = 2000 }; /* runs that one end may look at in the history of the other parents */
 
@@ -149,8 +150,7 @@ static enum status find_pair(struct collection *c, uint64_t parent, struct link_
         *ret_execution = at;
         link->scheduled_ms = run.scheduled_ms;
         link->of_round = id_is_zero(&run.round) ? at : run.round;
-        const struct bytes reason = document_member_text(run.json, "reason");
-        const bool skips_rest = texts_equal(reason, (struct bytes){"skips_rest", sizeof "skips_rest" - 1});
+        const bool skips_rest = ended_reason(&run) == REASON_SKIPS_REST;
         link->end = step_end_of(parent, run.status, skips_rest ? REASON_SKIPS_REST : REASON_NONE);
     }
     if (open_ms == link->scheduled_ms)

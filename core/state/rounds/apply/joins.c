@@ -147,16 +147,20 @@ static enum status arrive_at_all(struct apply *a, const struct step *arrived, st
     struct parent_runs runs = {.count = 0};
     struct parent parent;
     bool is_decided = !is_new && !step->row.is_waiting;
-    if (is_decided && (arrived->row.flags & ROUND_IS_REPAIR) == 0)
+    if (is_decided && (arrived->row.flags & ROUND_IS_REPAIR) == 0 && (step->row.flags & STEP_OWES_REPAIR) == 0)
         return STATUS_OK;
+    step->row.flags &= ~(int64_t)STEP_OWES_REPAIR;
     parent_runs_add(&runs, &arrived->row.execution);
     enum status status = look_at_parent(a, arrived, arrived->serial, step->serial, &parent);
     if (!status && parent.verdict == VERDICT_RUNS)
         status = survey(a, arrived, step, &parent, &runs);
     if (status)
         return status == STATUS_NOT_FOUND ? start_join(a, step, &runs, parent_count) : status;
-    if (is_decided && (parent.has_arrived || step->row.end.status != RUN_SKIPPED))
+    if (is_decided && (parent.has_arrived || step->row.end.status != RUN_SKIPPED)) {
+        if (!parent.has_arrived && has_rule(a, RULE_JOIN_KEEPS_REPAIR))
+            step->row.flags |= STEP_OWES_REPAIR;
         return save_step(a, step); /* the repair changes nothing yet */
+    }
     step_reopen(&step->row);
     status = step_set_waiting(a, step, !parent.has_arrived);
     if (!status && parent.has_arrived)

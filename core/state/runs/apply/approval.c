@@ -8,7 +8,7 @@
 
 /* --- asking --- */
 
-enum status approval_is_asked(struct apply *a, struct open_run *run, bool *ret)
+enum status approval_is_asked(struct apply *a, const struct open_run *run, bool *ret)
 {
     struct open_run previous;
     struct bytes row;
@@ -18,9 +18,7 @@ enum status approval_is_asked(struct apply *a, struct open_run *run, bool *ret)
         return status == STATUS_NOT_FOUND ? STATUS_OK : status;
     if (open_run_decode(&run->previous, row, &previous, a->err))
         return state_wrap_row(a->err, STATE_OPEN, KEY_BYTES(run->previous));
-    run->phase = PHASE_APPROVAL;
-    *ret = approval_is_shared(run, &previous);
-    run->phase = 0;
+    *ret = previous.phase == PHASE_APPROVAL && approval_is_of_same_time(run, &previous);
     return STATUS_OK;
 }
 
@@ -47,8 +45,7 @@ enum status approval_ask(struct apply *a, const struct job_spec *spec, struct op
         approval->expires_ms = a->wall_ms + timeout_ms;
         run->next_attempt_ms = a->now_ms + timeout_ms;
     }
-    run->phase = PHASE_APPROVAL;
-    run->reason = REASON_APPROVAL;
+    run_move(run, PHASE_APPROVAL, REASON_APPROVAL);
     enum status status = insert_open(a, run);
     if (!status)
         status = put_link(a, &key, &(struct link_row){.on = (int64_t)run->serial});

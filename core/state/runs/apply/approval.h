@@ -5,7 +5,7 @@
 #include "state/apply/apply_internal.h"
 
 /* Whether the new run shares its decision with the job's previous run. */
-must_use enum status approval_is_asked(struct apply *a, struct open_run *run, bool *ret);
+must_use enum status approval_is_asked(struct apply *a, const struct open_run *run, bool *ret);
 /* Writes the new run in PHASE_APPROVAL. `notifies`: with an event for the notifiers. */
 must_use enum status approval_ask(struct apply *a, const struct job_spec *spec, struct open_run *run, bool notifies);
 /* The run leaves PHASE_APPROVAL, for whatever reason. */

@@ -74,8 +74,7 @@ enum status attach_attempt(struct apply *a, struct open_run *run, const struct p
     run->extras.attachment.number++;
     if (!run_has_handle(run)) {
         run->extras.attachment = (struct run_attachment){.number = run->extras.attachment.number};
-        run->phase = PHASE_ASSIGNED;
-        run->reason = REASON_NONE;
+        run_move(run, PHASE_ASSIGNED, REASON_NONE);
         run->attempt_started_ms = 0;
     }
     return save_open(a, run);

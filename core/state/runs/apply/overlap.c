@@ -1,6 +1,8 @@
 /* Decides whether a new run starts at once, waits for other runs of its job, or is skipped (docs/adr/0001, 0018).
  *
- * Apply decides this and not the leader, because only apply knows exactly which runs are active. */
+ * Apply decides this and not the leader, because only apply knows exactly which runs are active. It counts the other
+ * runs of the lane, and asks state/policy/policy.h. Each open run counts once in `active` of its job's marks, and in
+ * `waiting` too while it has the phase WAITING or APPROVAL. */
 #include <stdio.h>
 #include <string.h>
 
@@ -9,6 +11,11 @@
 #include "state/runs/recall.h"
 
 /* --- the other runs to consider --- */
+
+static bool keeps_turn(const struct apply *a, const struct job_spec *spec, const struct open_run *run)
+{
+    return run_keeps_turn(run) || level_keeps_turn_on_nodes(a->level, spec->concurrency, run->trigger);
+}
 
 static enum reason held_by(const struct open_run *run)
 {
@@ -53,7 +60,9 @@ static enum status count_lane(struct apply *a, uint64_t serial, struct lane *lan
         lane->active++;
         lane->waiting += run.phase == PHASE_WAITING;
         look_in_front(&lane->front, &run);
-        if (run.phase == PHASE_WAITING && strcmp(run.node, lane->node) == 0 && !run_keeps_turn(&run))
+        const bool is_kept =
+            run_keeps_turn(&run) || level_keeps_turn_on_nodes(a->level, CONCURRENCY_REPLACE, run.trigger);
+        if (run.phase == PHASE_WAITING && strcmp(run.node, lane->node) == 0 && !is_kept)
             lane->waiting_run = *execution;
     }
     return status;
@@ -81,16 +90,32 @@ static struct lane whole_job(const struct job_marks *marks)
                          .waiting_run = marks->waiting_run};
 }
 
+static enum status count_lane_of(struct apply *a, const struct open_run *run, const struct job_marks *marks,
+                                 struct lane *ret)
+{
+    *ret = whole_job(marks);
+    if (!run->pinned || run->node[0] == '\0')
+        return STATUS_OK;
+    *ret = (struct lane){.active = 0};
+    memcpy(ret->node, run->node, sizeof ret->node);
+    return count_lane(a, run->serial, ret);
+}
+
+static uint32_t places_of(const struct job_spec *spec)
+{
+    return policy_places(spec->concurrency, spec->max_concurrent);
+}
+
 enum status lane_is_free(struct apply *a, const struct open_run *run, const struct job_marks *marks, bool *ret)
 {
-    struct lane lane = whole_job(marks);
-    enum status status = STATUS_OK;
-    if (run->pinned && run->node[0] != '\0') {
-        lane = (struct lane){.active = 0};
-        memcpy(lane.node, run->node, sizeof lane.node);
-        status = count_lane(a, run->serial, &lane);
-    }
+    struct job_spec spec;
+    struct lane lane;
+    enum status status = count_lane_of(a, run, marks, &lane);
     *ret = lane.active == lane.waiting;
+    if (status || *ret || marks->deleted || !has_rule(a, RULE_CATCHUP_WAITS))
+        return status;
+    status = glance_spec(a, run->serial, &spec);
+    *ret = !status && lane.active - lane.waiting < places_of(&spec);
     return status;
 }
 
@@ -138,60 +163,38 @@ static enum status find_front(struct apply *a, uint64_t serial, const struct lan
 
 /* --- the policy --- */
 
-enum admit { ADMIT_START, ADMIT_WAIT, ADMIT_SKIP };
 struct admission {
-    enum admit verdict;
-    enum reason reason; /* for ADMIT_SKIP */
+    bool waits;
+    enum reason skipped_as; /* NONE: it starts or waits */
 };
 
-static struct admission skip(enum reason reason)
+/* Each due time of a job that runs elsewhere waits for its own ping, also while others do. With `ping.every`, one ping
+ * ends the silence, so one run waits for it. */
+static struct admission admit_ping(const struct job_spec *spec, const struct job_marks *marks, const struct lane *lane,
+                                   const struct open_run *run)
 {
-    return (struct admission){ADMIT_SKIP, reason};
+    const bool has_period = spec->rules.ping_every_ms > 0;
+    const uint32_t places = policy_places(CONCURRENCY_ALLOW, spec->max_concurrent);
+    if (has_period ? marks->active == 0 : lane->active < places && marks->active < JOB_CONCURRENT_MAX)
+        return (struct admission){.waits = false};
+    if (run_keeps_turn(run) && lane->waiting < JOB_WAITING_MAX)
+        return (struct admission){.waits = true};
+    return (struct admission){.skipped_as = has_period ? REASON_OVERLAP : REASON_MAX_CONCURRENT};
 }
 
-static uint32_t concurrent_max(const struct job_spec *spec)
+/* `overlap`: as in struct crowd. */
+static struct admission admit(const struct apply *a, const struct job_spec *spec, const struct job_marks *marks,
+                              const struct lane *lane, const struct open_run *run, enum reason overlap)
 {
-    bool given = spec->max_concurrent > 0 && spec->max_concurrent < JOB_CONCURRENT_MAX;
-    return given ? spec->max_concurrent : JOB_CONCURRENT_MAX;
-}
-
-/* If the whole job is below the limit, so is each node. */
-static bool lane_matters(const struct job_spec *spec, const struct job_marks *marks)
-{
-    return marks->active >= (spec->concurrency == CONCURRENCY_ALLOW ? concurrent_max(spec) : 1);
-}
-
-/* `skipped_as`: reason for skipping the run under `forbid` if other runs are open; NONE: it waits for them. */
-static struct admission admit(const struct job_spec *spec, const struct job_marks *marks, const struct lane *lane,
-                              enum reason skipped_as)
-{
-    static const struct admission start = {ADMIT_START, REASON_NONE}, wait = {ADMIT_WAIT, REASON_NONE};
-    if (spec->rules.ping_every_ms > 0) /* one ping ends the silence, so one run waits for it */
-        return marks->active == 0 ? start : skip(REASON_OVERLAP);
-    /* Each due time of a job that runs elsewhere waits for its own ping, also while others do. */
-    switch (spec->rules.ping_grace_ms > 0 ? CONCURRENCY_ALLOW : spec->concurrency) {
-    case CONCURRENCY_ALLOW:
-        return lane->active < concurrent_max(spec) && marks->active < JOB_CONCURRENT_MAX ? start
-                                                                                         : skip(REASON_MAX_CONCURRENT);
-    case CONCURRENCY_REPLACE:
-        return lane->active == 0 ? start : wait;
-    case CONCURRENCY_QUEUE:
-        return lane->active == 0                                 ? start
-               : lane->waiting == 0 || skipped_as == REASON_NONE ? wait
-                                                                 : skip(REASON_OVERLAP);
-    case CONCURRENCY_QUEUE_ALL:
-        if (lane->active == 0)
-            return start;
-        return lane->waiting < JOB_WAITING_MAX ? wait : skip(REASON_QUEUE_FULL); /* each node has its queue */
-    case CONCURRENCY_FORBID:
-    case CONCURRENCY_COUNT:
-        break;
-    }
-    if (lane->active == 0)
-        return start;
-    if (skipped_as != REASON_NONE)
-        return skip(skipped_as);
-    return marks->waiting < JOB_WAITING_MAX ? wait : skip(REASON_QUEUE_FULL);
+    if (spec->rules.ping_every_ms > 0 || spec->rules.ping_grace_ms > 0)
+        return admit_ping(spec, marks, lane, run);
+    const bool is_job_full = spec->concurrency == CONCURRENCY_ALLOW && marks->active >= JOB_CONCURRENT_MAX;
+    if (lane->active < places_of(spec) && !is_job_full)
+        return (struct admission){.waits = false};
+    const struct crowd crowd = {.waiting = lane->waiting, .overlap = overlap};
+    const struct node_newcomer newcomer = {run->trigger, run_keeps_turn(run), marks->waiting};
+    const enum reason reason = level_skip_reason_on_nodes(a->level, spec->concurrency, &crowd, &newcomer);
+    return (struct admission){.waits = reason == REASON_NONE, .skipped_as = reason};
 }
 
 /* --- creating a run --- */
@@ -214,7 +217,7 @@ static enum status supersede(struct apply *a, struct job_marks *marks, struct la
 static enum status begin_waiting(struct apply *a, const struct job_spec *spec, struct job_marks *marks,
                                  struct lane *lane, struct open_run *run)
 {
-    if (spec->concurrency == CONCURRENCY_REPLACE && !run_keeps_turn(run)) {
+    if (policy_replaces(spec->concurrency, keeps_turn(a, spec, run))) {
         enum status status = supersede(a, marks, lane);
         if (status)
             return status;
@@ -222,8 +225,7 @@ static enum status begin_waiting(struct apply *a, const struct job_spec *spec, s
         if (lane->node[0] == '\0')
             marks->waiting_run = run->execution;
     }
-    run->phase = PHASE_WAITING;
-    run->reason = REASON_WAITING;
+    run_move(run, PHASE_WAITING, REASON_WAITING);
     marks->waiting++;
     lane->waiting++;
     return insert_open(a, run);
@@ -233,12 +235,12 @@ static enum status begin_started(struct apply *a, struct open_run *run, const st
 {
     if (node && run->extras.on_hosts)
         return rollout_begin(a, run, true);
-    run->phase = PHASE_READY; /* its `reason` says why it has no node */
-    if (node && node->session == 0)
-        run->reason = REASON_NO_NODE; /* its node's session is over */
-    if (node && node->session != 0) {
-        run->phase = PHASE_ASSIGNED;
-        run->reason = REASON_NONE;
+    if (node == NULL) {
+        run_move(run, PHASE_READY, run->reason); /* the caller has said why it has no node */
+    } else if (node->session == 0) {
+        run_move(run, PHASE_READY, REASON_NO_NODE); /* its node's session is over */
+    } else {
+        run_move(run, PHASE_ASSIGNED, REASON_NONE);
         run->attempt = 1;
         memcpy(run->node, node->name, sizeof run->node);
         run->session = node->session;
@@ -255,23 +257,24 @@ static enum status begin_skipped(struct apply *a, struct job_marks *marks, const
     return finish_run(a, run, false, marks, &end);
 }
 
-/* Policy `forbid`. Missed due times of execute_all run one after the other; at level 2, so do due times that no run
- * overlaps. */
-static enum status judge_turn(struct apply *a, const struct job_spec *spec, const struct open_run *run,
-                              const struct lane *lane, enum reason *ret)
+/* Policy `forbid`: due times that no run overlaps run one after the other. *ret: as `overlap` of struct crowd. */
+static enum status judge_overlap(struct apply *a, const struct job_spec *spec, const struct open_run *run,
+                                 const struct lane *lane, enum reason *ret)
 {
     const struct run_in_front *front;
-    *ret = run->trigger == TRIGGER_CATCHUP || run->trigger == TRIGGER_BACKFILL ? REASON_NONE : REASON_OVERLAP;
-    bool is_step = has_rule(a, RULE_ROUNDS) && run->trigger == TRIGGER_DEPENDENCY;
-    if (!has_rule(a, RULE_LATE_TIMES_WAIT) || (run->trigger != TRIGGER_SCHEDULE && !is_step) ||
-        spec->concurrency != CONCURRENCY_FORBID || lane->active == 0)
+    const bool is_step = has_rule(a, RULE_ROUNDS) && run->trigger == TRIGGER_DEPENDENCY;
+    const bool is_due_time = has_rule(a, RULE_LATE_TIMES_WAIT) && run->trigger == TRIGGER_SCHEDULE;
+    *ret = REASON_OVERLAP;
+    if (spec->concurrency != CONCURRENCY_FORBID || lane->active == 0 || !(is_step || is_due_time))
         return STATUS_OK;
     enum status status = find_front(a, run->serial, lane, &front);
-    if (!status && is_step)
-        *ret = front->is_there && !front->is_backfill ? REASON_OVERLAP : REASON_NONE;
-    else if (!status)
+    if (status)
+        return status;
+    if (is_due_time)
         *ret = skipped_for(a, run, front);
-    return status;
+    else if (!front->is_there || front->is_backfill)
+        *ret = REASON_NONE;
+    return STATUS_OK;
 }
 
 /* Sets the run's executor and version of the job. A replay brings both with it. */
@@ -310,6 +313,11 @@ static enum status begin_at_once(struct apply *a, const struct job_spec *spec, s
     return begin_started(a, run, NULL);
 }
 
+static bool round_keeps_turn(const struct apply *a, enum concurrency concurrency, const struct open_run *run)
+{
+    return run_keeps_turn(run) || level_keeps_turn_on_hosts(a->level, concurrency, run->trigger);
+}
+
 /* Policy `replace`: a round that waits for the locks of an older one reaches no host, so it replaces that as a whole.
  */
 static enum status replace_rounds(struct apply *a, uint64_t serial, struct job_marks *marks)
@@ -321,8 +329,8 @@ static enum status replace_rounds(struct apply *a, uint64_t serial, struct job_m
     for (uint32_t i = 0; i < count && !status; i++) {
         struct open_run other;
         status = need_open(a, &a->state->open_runs[i].execution, &other);
-        if (status || !other.extras.on_hosts || other.cancel != REASON_NONE || other.trigger == TRIGGER_CATCHUP ||
-            other.trigger == TRIGGER_BACKFILL || run_keeps_turn(&other))
+        if (status || !other.extras.on_hosts || other.cancel != REASON_NONE ||
+            round_keeps_turn(a, CONCURRENCY_REPLACE, &other))
             continue;
         if (!rollout_has_begun(&other)) {
             lane.waiting_run = other.execution;
@@ -344,8 +352,7 @@ static enum status judge_round(struct apply *a, const struct job_spec *spec, str
 {
     uint32_t count = 0, locked_out = 0;
     *ret = marks->active >= JOB_CONCURRENT_MAX + JOB_WAITING_MAX ? REASON_QUEUE_FULL : REASON_NONE;
-    if (force || spec->rules.locks.size == 0 || run->trigger == TRIGGER_CATCHUP || run->trigger == TRIGGER_BACKFILL ||
-        run_keeps_turn(run))
+    if (force || spec->rules.locks.size == 0 || round_keeps_turn(a, spec->concurrency, run))
         return STATUS_OK;
     if (spec->concurrency != CONCURRENCY_FORBID && spec->concurrency != CONCURRENCY_QUEUE)
         return spec->concurrency == CONCURRENCY_REPLACE ? replace_rounds(a, spec->serial, marks) : STATUS_OK;
@@ -386,21 +393,19 @@ static enum status begin_asking(struct apply *a, const struct job_spec *spec, st
 
 enum status admit_approved(struct apply *a, const struct job_spec *spec, struct job_marks *marks, struct open_run *run)
 {
-    struct lane lane = whole_job(marks);
-    enum status status = STATUS_OK;
-    if (run->pinned && run->node[0] != '\0') {
-        lane = (struct lane){.active = 0};
-        memcpy(lane.node, run->node, sizeof lane.node);
-        status = count_lane(a, run->serial, &lane);
+    struct lane lane;
+    const enum status status = count_lane_of(a, run, marks, &lane);
+    if (status)
+        return status;
+    if (run->extras.approval.is_forced || run->extras.on_hosts == ON_ALL_HOSTS || lane.active < places_of(spec)) {
+        run_move(run, PHASE_READY, spec->rules.locks.size > 0 ? REASON_LOCK : REASON_NONE);
+        marks->waiting--;
+    } else {
+        run_move(run, PHASE_WAITING, REASON_WAITING);
     }
-    const bool starts = run->extras.approval.is_forced || run->extras.on_hosts == ON_ALL_HOSTS ||
-                        lane.active < (spec->concurrency == CONCURRENCY_ALLOW ? concurrent_max(spec) : 1);
-    run->phase = starts ? PHASE_READY : PHASE_WAITING;
-    run->reason = !starts ? REASON_WAITING : spec->rules.locks.size > 0 ? REASON_LOCK : REASON_NONE;
     run->created_ms = a->now_ms;
     run->next_attempt_ms = 0;
-    marks->waiting -= starts;
-    return status;
+    return STATUS_OK;
 }
 
 /* A due time is forced only if its host has decided it, under a version of the job that was autonomous. */
@@ -410,44 +415,49 @@ static bool needs_approval(const struct job_spec *spec, const struct open_run *r
            !(force && (run->trigger == TRIGGER_SCHEDULE || run->trigger == TRIGGER_CATCHUP));
 }
 
+/* *lane is the whole job at first, and then the lane of the run. */
+static enum status judge_run(struct apply *a, const struct job_spec *spec, const struct job_marks *marks,
+                             const struct open_run *run, struct lane **lane, struct admission *ret)
+{
+    enum reason overlap;
+    enum status status = STATUS_OK;
+    /* If the whole job has a free place, so has each node. */
+    if (run->pinned && run->node[0] != '\0' && marks->active >= places_of(spec))
+        status = pinned_lane(a, spec->serial, run->node, lane);
+    if (status)
+        return status;
+    status = judge_overlap(a, spec, run, *lane, &overlap);
+    if (status)
+        return status;
+    *ret = admit(a, spec, marks, *lane, run, overlap);
+    return STATUS_OK;
+}
+
 enum status begin_run(struct apply *a, const struct job_spec *spec, struct job_marks *marks, struct open_run *run,
                       bool force, const struct placement_node *node)
 {
     struct lane whole = whole_job(marks), *lane = &whole;
+    struct admission admission = {.waits = false};
     describe_run(a, spec, marks, run);
     enum status status = round_admit(a, spec, marks, run);
     if (status)
         return status;
-    struct admission admission = {ADMIT_START, REASON_NONE};
-    enum reason skipped_as = REASON_OVERLAP;
     const bool is_on_hosts =
         has_rule(a, RULE_HOSTS) && spec->rules.hosts.size > 0 && !run->pinned && spec->rules.ping_grace_ms == 0;
-    const bool is_forced = force;
     if (has_rule(a, RULE_APPROVAL) && needs_approval(spec, run, force))
         return begin_asking(a, spec, marks, run, force, is_on_hosts);
-    if (is_on_hosts && (spec->rules.on_all_hosts || spec->rules.is_autonomous)) {
-        status = judge_round(a, spec, marks, run, force, &skipped_as);
-        if (status || skipped_as != REASON_NONE)
-            return status ? status : begin_skipped(a, marks, run, skipped_as, NULL);
-        force = true;
-    }
-    if (!force && run->pinned && run->node[0] != '\0' && lane_matters(spec, marks))
-        status = pinned_lane(a, spec->serial, run->node, &lane);
-    if (!status && !force)
-        status = judge_turn(a, spec, run, lane, &skipped_as);
+    if (is_on_hosts && (spec->rules.on_all_hosts || spec->rules.is_autonomous))
+        status = judge_round(a, spec, marks, run, force, &admission.skipped_as);
+    else if (!force)
+        status = judge_run(a, spec, marks, run, &lane, &admission);
     if (status)
         return status;
-    if (!force)
-        admission = admit(spec, marks, lane, skipped_as);
-    if (admission.verdict == ADMIT_SKIP && run_keeps_turn(run) && lane->waiting < JOB_WAITING_MAX)
-        admission.verdict = ADMIT_WAIT;
-    if (admission.verdict == ADMIT_SKIP)
-        return begin_skipped(a, marks, run, admission.reason, NULL);
-    if (is_on_hosts && (status = rollout_create(a, spec, run, is_forced)) != STATUS_OK)
+    if (admission.skipped_as != REASON_NONE)
+        return begin_skipped(a, marks, run, admission.skipped_as, NULL);
+    if (is_on_hosts && (status = rollout_create(a, spec, run, force)) != STATUS_OK)
         return status;
     marks->active++;
     marks->newest = run->execution;
     lane->active++;
-    return admission.verdict == ADMIT_WAIT ? begin_waiting(a, spec, marks, lane, run)
-                                           : begin_at_once(a, spec, run, node);
+    return admission.waits ? begin_waiting(a, spec, marks, lane, run) : begin_at_once(a, spec, run, node);
 }

@@ -7,7 +7,6 @@
 #include "state/runs/apply/detach.h"
 #include "state/runs/recall.h"
 
-static const int64_t retry_after_max_ms = INT64_C(24) * 3600 * 1000;
 enum { SIGNAL_EXIT_BASE = 128 }; /* a process that signal n ended gets 128 + n, as in a shell */
 
 /* The node's clock counts only while it does not contradict the leader's: nothing starts in the future. */
@@ -86,14 +85,6 @@ static void record_attempt(struct apply *a, struct open_run *run, const struct r
     open_run_add_attempt(run, &record);
 }
 
-int64_t retry_at(const struct apply *a, const struct job_retry *retry, uint32_t failures, const struct id *seed,
-                 const struct run_report *report)
-{
-    int64_t delay = job_retry_delay_ms(retry, failures, seed);
-    int64_t asked = report->retry_after_ms < retry_after_max_ms ? report->retry_after_ms : retry_after_max_ms;
-    return a->now_ms + (asked > delay ? asked : delay);
-}
-
 /* With one attempt, the duration that the node measured. With several, from the first start to the last end. */
 static int64_t run_duration(const struct open_run *run, const struct run_report *report)
 {
@@ -125,22 +116,18 @@ static enum status end_run(struct apply *a, const struct open_run *run, struct j
 static enum status fail_attempt(struct apply *a, struct open_run *run, struct job_marks *marks,
                                 const struct run_report *report)
 {
-    struct job_spec spec = {.serial = 0};
-    bool is_barred = marks->deleted || (marks->flags & MARKS_IS_QUARANTINED) != 0;
-    bool again = report->retry != CHRONOS_RETRY_NO && run->cancel == REASON_NONE && !is_barred;
+    struct job_spec spec;
     run->failures++;
-    if (again) {
-        enum status status = need_spec(a, run->serial, &spec);
-        if (status)
-            return status;
-        again = run->failures < spec.retry.max_attempts && run->failures < ATTEMPTS_MAX;
-    }
-    if (!again)
+    if (marks->deleted || (marks->flags & MARKS_IS_QUARANTINED) != 0)
         return end_run(a, run, marks, report, report->outcome, report->reason);
-    run->phase = PHASE_BACKOFF;
-    run->reason = REASON_RETRY;
-    run->next_attempt_ms = retry_at(a, &spec.retry, run->failures, &run->execution, report);
-    enum status status = free_locks(a, run);
+    enum status status = need_spec(a, run->serial, &spec);
+    if (status)
+        return status;
+    if (!policy_retries(&spec.retry, run->failures, run->cancel, report))
+        return end_run(a, run, marks, report, report->outcome, report->reason);
+    run_move(run, PHASE_BACKOFF, REASON_RETRY);
+    run->next_attempt_ms = a->now_ms + policy_retry_delay_ms(&spec.retry, run->failures, &run->execution, report);
+    status = free_locks(a, run);
     return status ? status : save_open(a, run);
 }
 
@@ -202,12 +189,11 @@ static enum status release_attempt(struct apply *a, struct open_run *run, struct
                                                     : REASON_NONE;
     if (cancel != REASON_NONE || reason_skips_recalled(run->reason)) {
         struct run_end end =
-            cancel != REASON_NONE ? plain_end(a, RUN_CANCELLED, cancel) : plain_end(a, RUN_SKIPPED, run->reason);
+            cancel != REASON_NONE ? cancelled_end(a, run, cancel) : plain_end(a, RUN_SKIPPED, run->reason);
         enum status status = finish_run(a, run, true, marks, &end);
         return status ? status : save_marks(a, run->serial, marks);
     }
-    run->phase = PHASE_READY;
-    run->reason = reason;
+    run_move(run, PHASE_READY, reason);
     run->extras.attachment = (struct run_attachment){.number = 0};
     enum status status = free_locks(a, run);
     return status ? status : save_open(a, run);
@@ -232,8 +218,7 @@ static enum status leave_attempt(struct apply *a, struct open_run *run, struct j
 
 void report_note_start(const struct apply *a, struct open_run *run, const struct run_report *report)
 {
-    run->phase = PHASE_RUNNING;
-    run->reason = REASON_NONE;
+    run_move(run, PHASE_RUNNING, REASON_NONE);
     run->attempt_started_ms = report_started_at(a, report);
     if (run->started_ms == 0)
         run->started_ms = run->attempt_started_ms;

@@ -7,7 +7,7 @@ struct requeue {
     const struct job_spec *spec; /* the new one */
     struct job_marks *marks;
     uint32_t room;                                     /* ALLOW: runs that may begin */
-    char nodes[COMMAND_NODES_MAX + 1][NODE_TEXT_SIZE]; /* QUEUE, REPLACE: where one waits already; "": anywhere */
+    char nodes[COMMAND_NODES_MAX + 1][NODE_TEXT_SIZE]; /* where one waits already; "": anywhere */
     uint32_t node_count;
 };
 
@@ -28,43 +28,35 @@ static enum status skip(struct apply *a, struct requeue *q, const struct open_ru
     return finish_run(a, run, true, q->marks, &end);
 }
 
-static enum status let_begin(struct apply *a, struct requeue *q, struct open_run *run)
-{
-    if (q->room == 0)
-        return skip(a, q, run, REASON_MAX_CONCURRENT);
-    q->room--;
-    q->marks->waiting--;
-    run->phase = PHASE_READY;
-    run->reason = REASON_NONE;
-    return save_open(a, run);
-}
-
+/* As if the run were new, behind the runs that have their turn. */
 static enum status requeue_one(struct apply *a, struct requeue *q, struct open_run *run)
 {
-    switch (q->spec->concurrency) {
-    case CONCURRENCY_ALLOW:
-        return let_begin(a, q, run);
-    case CONCURRENCY_QUEUE:
-        return take_place(q, run->node) ? STATUS_OK : skip(a, q, run, REASON_OVERLAP);
-    case CONCURRENCY_REPLACE:
-        if (!take_place(q, run->node))
-            return skip(a, q, run, REASON_SUPERSEDED);
-        if (run->node[0] == '\0')
-            q->marks->waiting_run = run->execution;
-        return STATUS_OK;
-    case CONCURRENCY_FORBID:
-        return run->trigger == TRIGGER_CATCHUP || run->trigger == TRIGGER_BACKFILL ? STATUS_OK
-                                                                                   : skip(a, q, run, REASON_OVERLAP);
-    case CONCURRENCY_QUEUE_ALL:
-    case CONCURRENCY_COUNT:
-        break;
+    const enum concurrency concurrency = q->spec->concurrency;
+    if (concurrency == CONCURRENCY_ALLOW && q->room > 0) {
+        q->room--;
+        q->marks->waiting--;
+        run_move(run, PHASE_READY, REASON_NONE);
+        return save_open(a, run);
     }
+    const bool may_keep_turn = concurrency == CONCURRENCY_FORBID || has_rule(a, RULE_CATCHUP_WAITS);
+    if (may_keep_turn && policy_keeps_turn(concurrency, run->trigger))
+        return STATUS_OK;
+    const struct crowd crowd = {.waiting = !take_place(q, run->node), .overlap = REASON_OVERLAP};
+    const enum reason reason = policy_skip_reason(concurrency, &crowd, false);
+    if (reason != REASON_NONE)
+        return skip(a, q, run, reason);
+    if (!policy_replaces(concurrency, false))
+        return STATUS_OK;
+    if (crowd.waiting > 0)
+        return skip(a, q, run, REASON_SUPERSEDED);
+    if (run->node[0] == '\0')
+        q->marks->waiting_run = run->execution;
     return STATUS_OK;
 }
 
 enum status requeue_runs(struct apply *a, const struct job_spec *spec, struct job_marks *marks)
 {
-    uint32_t count = 0, most = spec->max_concurrent > 0 ? spec->max_concurrent : JOB_CONCURRENT_MAX;
+    uint32_t count = 0, most = policy_places(spec->concurrency, spec->max_concurrent);
     uint32_t begun = marks->active - marks->waiting;
     struct requeue q = {.spec = spec, .marks = marks, .room = most > begun ? most - begun : 0};
     enum status status = list_open_runs(a, spec->serial, &count);

@@ -22,6 +22,21 @@ struct run_end plain_end(const struct apply *a, enum run_status status, enum rea
     return (struct run_end){.status = status, .reason = reason, .completed_ms = a->wall_ms, .duration_ms = -1};
 }
 
+/* Of a run that goes on after its newest attempt; PENDING: it had none. A node that stops cancels its attempts. */
+static enum run_status last_outcome(const struct open_run *run)
+{
+    if (run->history_count == 0)
+        return RUN_PENDING;
+    const enum run_status outcome = run->history[run->history_count - 1].outcome;
+    return outcome == RUN_FAILED || outcome == RUN_TIMEOUT ? outcome : RUN_LOST;
+}
+
+struct run_end cancelled_end(const struct apply *a, const struct open_run *run, enum reason reason)
+{
+    const struct run_result result = level_cancel(a->level, last_outcome(run), reason);
+    return plain_end(a, result.status, result.reason);
+}
+
 /* Up to level 2, each run counts for the job. */
 static void count_end(struct job_marks *marks, const struct open_run *run, enum run_status status)
 {
@@ -327,9 +342,8 @@ static enum status assign(struct apply *a, struct open_run *run, struct job_mark
                           const struct placement_node *node)
 {
     bool waited = run->phase == PHASE_WAITING;
-    run->phase = PHASE_ASSIGNED;
     /* Until it starts: the overlap policy needs this reason. */
-    run->reason = waited && has_rule(a, RULE_LATE_TIMES_WAIT) ? REASON_WAITING : REASON_NONE;
+    run_move(run, PHASE_ASSIGNED, waited && has_rule(a, RULE_LATE_TIMES_WAIT) ? REASON_WAITING : REASON_NONE);
     run->attempt++;
     if (waited && has_rule(a, RULE_LATE_TIMES_WAIT))
         run->created_ms = a->now_ms; /* its turn starts here: the overlap policy uses this time */
@@ -414,7 +428,7 @@ enum status cancel_open_run(struct apply *a, struct open_run *run, enum reason r
     enum status status = need_marks(a, run->serial, &marks);
     if (status)
         return status;
-    struct run_end end = plain_end(a, RUN_CANCELLED, reason);
+    struct run_end end = cancelled_end(a, run, reason);
     status = finish_run(a, run, true, &marks, &end);
     return status ? status : save_marks(a, run->serial, &marks);
 }
@@ -471,10 +485,10 @@ static enum status may_take_over(struct apply *a, const struct open_run *run, co
 {
     struct job_spec spec;
     *ret = false;
-    if (marks->deleted || (marks->flags & MARKS_IS_QUARANTINED) != 0 || run->takeovers >= TAKEOVERS_MAX)
+    if (marks->deleted || (marks->flags & MARKS_IS_QUARANTINED) != 0)
         return STATUS_OK;
     enum status status = need_spec(a, run->serial, &spec);
-    *ret = !status && spec.on_node_loss == NODE_LOSS_RETRY;
+    *ret = !status && policy_repeats_lost(spec.on_node_loss, TAKEOVERS_MAX - (int64_t)run->takeovers);
     return status;
 }
 
@@ -489,8 +503,7 @@ enum status lose_attempt(struct apply *a, struct open_run *run, struct job_marks
     if (status)
         return status;
     if (again) {
-        run->phase = PHASE_READY;
-        run->reason = reason;
+        run_move(run, PHASE_READY, reason);
         run->takeovers++;
         status = free_locks(a, run);
         return status ? status : save_open(a, run);
@@ -526,12 +539,8 @@ static enum status close_under_way(struct apply *a, const struct close_attempt *
 /* Without any attempt the run is skipped; otherwise it ends as its newest attempt did. */
 static enum status expire(struct apply *a, const struct open_run *run, struct job_marks *marks)
 {
-    enum run_status status = RUN_SKIPPED;
-    if (run->history_count > 0) {
-        status = run->history[run->history_count - 1].outcome;
-        status = status == RUN_FAILED || status == RUN_TIMEOUT ? status : RUN_LOST;
-    }
-    struct run_end end = plain_end(a, status, REASON_CATCHUP_WINDOW);
+    const struct run_result given_up = policy_give_up(last_outcome(run), REASON_CATCHUP_WINDOW);
+    struct run_end end = plain_end(a, given_up.status, given_up.reason);
     enum status result = finish_run(a, run, true, marks, &end);
     return result ? result : save_marks(a, run->serial, marks);
 }

@@ -4,6 +4,7 @@
 
 #include "state/hosts/apply/hosts_internal.h"
 #include "state/jobs/selection.h"
+#include "state/runs/ended.h"
 #include "state/unusual/apply_internal.h"
 #include "state/unusual/rows_internal.h"
 
@@ -81,13 +82,6 @@ static enum status judge(struct apply *a, struct subject s, const struct usual_r
 
 /* --- the begin of a history --- */
 
-/* -1: it is absent or null. */
-static int64_t number_of(struct bytes run, const char *key)
-{
-    const struct bytes text = document_member(run, key);
-    return text.size > 0 ? strtoll(text.data, NULL, 10) : -1; /* a comma follows */
-}
-
 bool usual_is_comparable(enum run_trigger trigger, struct bytes overrides)
 {
     return trigger != TRIGGER_BACKFILL && trigger != TRIGGER_NOTIFICATION && trigger != TRIGGER_CALL &&
@@ -96,12 +90,10 @@ bool usual_is_comparable(enum run_trigger trigger, struct bytes overrides)
 
 static bool read_earlier(const struct execution_row *row, struct usual_run *ret)
 {
-    static const char retry[] = "{\"attempt\":2"; /* texts in a run have no bare quotes */
-    const struct bytes json = row->json;
-    *ret = (struct usual_run){row->scheduled_ms, {number_of(json, "duration_ms"), number_of(json, "output_bytes")}};
+    *ret = (struct usual_run){row->scheduled_ms, {ended_duration_ms(row), ended_output_bytes(row)}};
     return row->status == RUN_SUCCESS && row->trigger != TRIGGER_REPLAY &&
-           usual_is_comparable(row->trigger, row->overrides) && document_member(json, "reason").size == 0 &&
-           memmem(json.data, json.size, retry, strlen(retry)) == NULL;
+           usual_is_comparable(row->trigger, row->overrides) && ended_reason(row) == REASON_NONE &&
+           !ended_was_retried(row);
 }
 
 /* A job on nodes has no rows until a run is not slight. They begin with the runs that retention has kept. */

@@ -1,0 +1,9 @@
+#include "lib/base/invariant.h"
+
+#include "lib/base/logging.h"
+
+void invariant_failed(const char *file, int line, int64_t from, int64_t to)
+{
+    LOG_ERROR("unexpected change of phase; report this as a bug", LOG_STRING("file", file), LOG_INT("line", line),
+              LOG_INT("from", from), LOG_INT("to", to));
+}

@@ -1,0 +1,82 @@
+#include "state/policy/policy.h"
+
+#include <chronos/executor.h>
+
+enum { RETRY_AFTER_MAX_MS = 24 * 3600 * 1000 };
+
+uint32_t policy_places(enum concurrency concurrency, uint32_t max_concurrent)
+{
+    if (concurrency != CONCURRENCY_ALLOW)
+        return 1;
+    if (max_concurrent == 0 || max_concurrent > JOB_CONCURRENT_MAX)
+        return JOB_CONCURRENT_MAX;
+    return max_concurrent;
+}
+
+enum reason policy_skip_reason(enum concurrency concurrency, const struct crowd *crowd, bool keeps_turn)
+{
+    if (crowd->waiting >= JOB_WAITING_MAX)
+        return REASON_QUEUE_FULL;
+    if (keeps_turn)
+        return REASON_NONE;
+    switch (concurrency) {
+    case CONCURRENCY_ALLOW:
+        return REASON_MAX_CONCURRENT;
+    case CONCURRENCY_FORBID:
+        return crowd->overlap;
+    case CONCURRENCY_QUEUE:
+        return crowd->waiting > 0 ? REASON_OVERLAP : REASON_NONE;
+    case CONCURRENCY_REPLACE:
+    case CONCURRENCY_QUEUE_ALL:
+    case CONCURRENCY_COUNT:
+        break;
+    }
+    return REASON_NONE;
+}
+
+bool policy_keeps_turn(enum concurrency concurrency, enum run_trigger trigger)
+{
+    if (trigger == TRIGGER_CATCHUP)
+        return concurrency != CONCURRENCY_REPLACE;
+    return trigger == TRIGGER_BACKFILL;
+}
+
+bool policy_replaces(enum concurrency concurrency, bool keeps_turn)
+{
+    return concurrency == CONCURRENCY_REPLACE && !keeps_turn;
+}
+
+bool policy_retries(const struct job_retry *retry, uint32_t failures, enum reason cancel,
+                    const struct run_report *report)
+{
+    if (report->outcome != RUN_FAILED && report->outcome != RUN_TIMEOUT)
+        return false;
+    if (report->retry == CHRONOS_RETRY_NO || cancel != REASON_NONE)
+        return false;
+    return failures < retry->max_attempts && failures < ATTEMPTS_MAX;
+}
+
+int64_t policy_retry_delay_ms(const struct job_retry *retry, uint32_t failures, const struct id *seed,
+                              const struct run_report *report)
+{
+    const int64_t delay_ms = job_retry_delay_ms(retry, failures, seed);
+    const int64_t asked_ms = report->retry_after_ms < RETRY_AFTER_MAX_MS ? report->retry_after_ms : RETRY_AFTER_MAX_MS;
+    return asked_ms > delay_ms ? asked_ms : delay_ms;
+}
+
+bool policy_repeats_lost(enum node_loss_policy on_node_loss, int64_t left)
+{
+    return on_node_loss == NODE_LOSS_RETRY && left > 0;
+}
+
+struct run_result policy_give_up(enum run_status last, enum reason reason)
+{
+    return (struct run_result){run_status_is_failure(last) ? last : RUN_SKIPPED, reason};
+}
+
+struct run_result policy_cancel(enum run_status last, enum reason reason)
+{
+    if (reason != REASON_REPLACED)
+        return (struct run_result){RUN_CANCELLED, reason};
+    return policy_give_up(last, run_status_is_failure(last) ? REASON_REPLACED : REASON_SUPERSEDED);
+}

@@ -1,0 +1,56 @@
+/* The rules for overlapping runs, retries and results. Three engines follow them: apply for runs on nodes, apply for
+ * runs on hosts, and the agent for autonomous jobs. An engine only counts, and carries out what these functions say.
+ *
+ * `concurrency` compares the runs of one lane: those of a job, or those of a job on one node or host. No I/O; any
+ * thread. old_rules.h has the differences of old feature levels. */
+#ifndef CHRONOS_STATE_POLICY_POLICY_H
+#define CHRONOS_STATE_POLICY_POLICY_H
+
+#include "state/command.h"
+
+/* --- admit --- */
+
+/* How many runs of a lane may have their turn at once. A new run starts if fewer are open. */
+uint32_t policy_places(enum concurrency concurrency, uint32_t max_concurrent);
+
+/* The other runs of a lane without a free place. */
+struct crowd {
+    uint32_t waiting; /* for their turn */
+    enum reason
+        overlap; /* NONE: no run had its turn when the new one was due. Otherwise OVERLAP, or a fault behind it */
+};
+/* Why a run without a place is skipped; NONE: it waits. */
+enum reason policy_skip_reason(enum concurrency concurrency, const struct crowd *crowd, bool keeps_turn);
+
+/* Whether runs of this trigger wait for their turn under each policy. See also run_keeps_turn. A newer run replaces a
+ * catch-up, or one that runs until it is replaced would block its job. */
+bool policy_keeps_turn(enum concurrency concurrency, enum run_trigger trigger);
+
+/* --- replace --- */
+
+/* Whether a newer run that waits ends this one. */
+bool policy_replaces(enum concurrency concurrency, bool keeps_turn);
+
+/* --- retry --- */
+
+/* `failures` includes the reported attempt. `cancel`: the run is to be cancelled for it. */
+bool policy_retries(const struct job_retry *retry, uint32_t failures, enum reason cancel,
+                    const struct run_report *report);
+/* The wait before that retry. `seed` decides the jitter. */
+int64_t policy_retry_delay_ms(const struct job_retry *retry, uint32_t failures, const struct id *seed,
+                              const struct run_report *report);
+/* Whether work is done again after its node or host was lost. `left`: the losses that its limit still allows. */
+bool policy_repeats_lost(enum node_loss_policy on_node_loss, int64_t left);
+
+/* --- result --- */
+
+struct run_result {
+    enum run_status status;
+    enum reason reason;
+};
+/* The end of a run that gets no further attempt for `reason`. `last`: the outcome of its newest attempt, or PENDING. */
+struct run_result policy_give_up(enum run_status last, enum reason reason);
+/* The same for a run that is cancelled while no attempt is under way. A replacement does not hide a failure. */
+struct run_result policy_cancel(enum run_status last, enum reason reason);
+
+#endif

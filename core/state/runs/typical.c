@@ -1,0 +1,98 @@
+#include "state/runs/typical.h"
+
+#include "state/runs/ended.h"
+#include "state/trends/trends.h"
+
+enum {
+    TYPICAL_RUNS = 7,
+    WEEKDAY_FACTOR = 2, /* a weekday has its own usual time if it differs so much from the days next to it */
+};
+
+struct estimate {
+    struct state_view *view;
+    uint64_t serial;
+    uint32_t work;
+};
+
+/* Times are -1 if they are unknown. */
+
+static int64_t time_of_day(struct estimate *e, uint32_t day)
+{
+    struct trend_day row;
+    struct error ignored; /* the trends of the job report it */
+    e->work++;
+    if (trends_get_day(e->view, e->serial, day, &row, &ignored) != STATUS_OK || row.duration_ms.count == 0)
+        return -1;
+    return row.duration_ms.median;
+}
+
+/* The time of that day if it stands out from the days next to it. */
+static int64_t time_apart(struct estimate *e, uint32_t day)
+{
+    const int64_t ms = time_of_day(e, day);
+    if (ms < 0)
+        return -1;
+    const int64_t before = time_of_day(e, day - 1), after = time_of_day(e, day + 1);
+    const int64_t most = before > after ? before : after;
+    if (most < 0)
+        return -1;
+    const int64_t least = before < 0 || after < 0 ? most : before + after - most;
+    return ms / WEEKDAY_FACTOR > most || ms < least / WEEKDAY_FACTOR ? ms : -1;
+}
+
+static void insert_sorted(int64_t ms, int64_t *sorted, uint32_t *count)
+{
+    uint32_t at = (*count)++;
+    for (; at > 0 && sorted[at - 1] > ms; at--)
+        sorted[at] = sorted[at - 1];
+    sorted[at] = ms;
+}
+
+/* Moves *at to the run before it. *ret_ms: its duration, if it was a success. NOT_FOUND: retention has deleted it. */
+static enum status step_back(struct estimate *e, struct id *at, int64_t *ret_ms, struct error *err)
+{
+    struct execution_row ended;
+    struct open_run open;
+    e->work++;
+    *ret_ms = -1;
+    enum status status = state_get_execution(e->view, at, &ended, err);
+    if (!status) {
+        *ret_ms = ended.status == RUN_SUCCESS ? ended_duration_ms(&ended) : -1;
+        *at = ended.previous;
+    } else if (status == STATUS_NOT_FOUND && !(status = state_get_open(e->view, at, &open, err))) {
+        *at = open.previous;
+    }
+    return status;
+}
+
+static enum status recent_time(struct estimate *e, int64_t *ret_ms, struct error *err)
+{
+    int64_t sorted[TYPICAL_RUNS], ms;
+    uint32_t count = 0;
+    struct job_marks marks;
+    enum status status = state_get_marks(e->view, e->serial, &marks, err);
+    for (int i = 0; !status && i < TYPICAL_READ_MAX && count < TYPICAL_RUNS && !id_is_zero(&marks.newest); i++) {
+        status = step_back(e, &marks.newest, &ms, err);
+        if (ms >= 0)
+            insert_sorted(ms, sorted, &count);
+    }
+    *ret_ms = -1;
+    if (count > 0) {
+        const int64_t lower = sorted[(count - 1) / 2], upper = sorted[count / 2];
+        *ret_ms = lower + (upper - lower) / 2;
+    }
+    return or_absent(status);
+}
+
+enum status typical_duration(struct state_view *view, uint64_t serial, int64_t due_ms, struct typical *ret,
+                             struct error *err)
+{
+    struct estimate e = {.view = view, .serial = serial};
+    const uint32_t day = trend_day_of(due_ms);
+    enum status status = STATUS_OK;
+    ret->ms = time_apart(&e, day - 7);
+    if (ret->ms < 0 || time_apart(&e, day - 14) < 0)
+        status = recent_time(&e, &ret->ms, err);
+    ret->work = e.work;
+    return status;
+}

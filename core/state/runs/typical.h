@@ -1,0 +1,19 @@
+/* How long a run of a job usually takes. Expected ends, deadlines, `typical_ms` and the health `slow` all use this one
+ * estimate. Conventions: state/state.h. */
+#ifndef CHRONOS_STATE_RUNS_TYPICAL_H
+#define CHRONOS_STATE_RUNS_TYPICAL_H
+
+#include "state/state.h"
+
+enum { TYPICAL_READ_MAX = 32 /* runs that a search for successes reads */ };
+
+struct typical {
+    int64_t ms;    /* -1: unknown */
+    uint32_t work; /* rows that were read, roughly */
+};
+/* For a run that is due at `due_ms`: the median of the newest seven successes, unless its weekday has differed much
+ * from the days next to it in both weeks before. */
+must_use enum status typical_duration(struct state_view *view, uint64_t serial, int64_t due_ms, struct typical *ret,
+                                      struct error *err);
+
+#endif

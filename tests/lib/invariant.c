@@ -1,0 +1,13 @@
+/* Replaces core/lib/base/invariant.c. */
+#include "lib/base/invariant.h"
+
+#include <inttypes.h>
+#include <stdio.h>
+#include <stdlib.h>
+
+void invariant_failed(const char *file, int line, int64_t from, int64_t to)
+{
+    (void)fprintf(stderr, "%s:%d: the move from phase %" PRId64 " to %" PRId64 " is not allowed\n", file, line, from,
+                  to);
+    abort();
+}
