@@ -167,7 +167,7 @@ bool attempts_announce(struct sim *sim, struct node *node, uint32_t capacity, co
 {
     struct node_row row = {.session = node->stack->session, .capacity = capacity, .executor_count = 1};
     struct buffer command;
-    (void)snprintf(row.name, sizeof row.name, "node-%u", node->due_time + 1U);
+    (void)snprintf(row.name, sizeof row.name, "node-%u", node->slot + 1U);
     (void)snprintf(row.version, sizeof row.version, "%s", version);
     (void)snprintf(row.executors[0], sizeof row.executors[0], "shell");
     buffer_init(&command, COMMAND_BYTES_MAX);
@@ -193,7 +193,7 @@ void attempts_run(struct sim *sim, struct node *node)
     struct state_view view;
     struct node_row row;
     char name[32];
-    (void)snprintf(name, sizeof name, "node-%u", node->due_time + 1U);
+    (void)snprintf(name, sizeof name, "node-%u", node->slot + 1U);
     if (!stack->session_known) {
         STACK_OK(sim, state_view_begin(stack->state, &view, &stack_error));
         stack->session_known =

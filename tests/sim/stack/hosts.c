@@ -232,7 +232,7 @@ static void act_as_agent(struct sim *sim, struct node *node, struct state_view *
     item.kind = is_here ? PRESENCE_LOST : PRESENCE_UP;
     item.link = is_here ? host.link : (int64_t)sim->now;
     item.public_key[0] = (uint8_t)item.host;
-    (void)snprintf(item.node, sizeof item.node, "node-%u", node->due_time + 1U);
+    (void)snprintf(item.node, sizeof item.node, "node-%u", node->slot + 1U);
     host_presence_encode(&item, 1, command);
 }
 

@@ -58,7 +58,7 @@ bool leader_forward(struct sim *sim, const struct node *from, struct buffer *com
         return false;
     if (from != NULL && from->broken)
         return false; /* a removed node never learns that its report was accepted, and would repeat it for ever */
-    if (from != NULL && from != leader && sim->network.cut_until[from->due_time][leader->due_time] > sim->now)
+    if (from != NULL && from != leader && sim->network.cut_until[from->slot][leader->slot] > sim->now)
         return false;
     stamp(sim, leader, command);
     TRACE(sim, leader, "command %d of %s", (int)command_type_of(buffer_bytes(command)),
@@ -80,7 +80,7 @@ static void lead(struct sim *sim, struct node *node)
 {
     struct stack *stack = node->stack;
     char name[NODE_TEXT_SIZE];
-    (void)snprintf(name, sizeof name, "node-%u", node->due_time + 1U);
+    (void)snprintf(name, sizeof name, "node-%u", node->slot + 1U);
     struct scheduler_config config = {.zones = {.load = NULL},
                                       .node_id = name,
                                       .misfire_threshold_ms = 10000,
@@ -206,18 +206,18 @@ static const struct raft_peer_status *peer_of(const struct node *leader, uint64_
 
 /* A node keeps its lease only while it follows the log: one whose disk hangs still answers heartbeats, but applies
  * nothing. */
-static bool holds_lease(struct sim *sim, struct node *leader, uint32_t due_time, uint64_t lease)
+static bool holds_lease(struct sim *sim, struct node *leader, uint32_t slot, uint64_t lease)
 {
     struct stack *stack = leader->stack;
-    const struct raft_peer_status *peer = peer_of(leader, sim->nodes[due_time].id);
-    if (due_time == leader->due_time)
+    const struct raft_peer_status *peer = peer_of(leader, sim->nodes[slot].id);
+    if (slot == leader->slot)
         return true;
     if (peer == NULL || peer->silent_ticks * (uint64_t)TICK >= lease)
         return false;
-    if (peer->match > stack->follows_match[due_time] || peer->match >= leader->status.commit)
-        stack->follows_at[due_time] = sim->now;
-    stack->follows_match[due_time] = peer->match;
-    uint64_t since = stack->follows_at[due_time] > stack->lead_since ? stack->follows_at[due_time] : stack->lead_since;
+    if (peer->match > stack->follows_match[slot] || peer->match >= leader->status.commit)
+        stack->follows_at[slot] = sim->now;
+    stack->follows_match[slot] = peer->match;
+    uint64_t since = stack->follows_at[slot] > stack->lead_since ? stack->follows_at[slot] : stack->lead_since;
     return sim->now - since < lease;
 }
 

@@ -44,7 +44,7 @@ static bool is_answered(struct sim *sim, const struct node *node)
     const struct node *leader = leader_node(sim);
     return at->index > 0 && leader != NULL && leader->status.term == at->term &&
            leader->machine.applied.index >= at->index && node->machine.applied.index >= at->index &&
-           sim->network.cut_until[leader->due_time][node->due_time] <= sim->now;
+           sim->network.cut_until[leader->slot][node->slot] <= sim->now;
 }
 
 static void withdraw(struct sim *sim, struct node *node)
