@@ -36,6 +36,7 @@ enum rule {
      * to another policy than `forbid` treats catch-ups that wait as other runs. */
     RULE_CATCHUP_WAITS = 4,
     RULE_CATCHUP_IS_REPLACED = 4, /* on all hosts, `replace` lets catch-ups run to their end */
+    RULE_AGENT_REPLACES = 4,      /* a triggered run is lost if a due time of its autonomous job replaces it */
     /* On nodes, `forbid` counts the waiting runs of all nodes together, and `queue` and `replace` have no limit. */
     RULE_ONE_QUEUE_LIMIT = 4,
     /* On hosts, `queue` lets further due times wait if they were decided late. */

@@ -81,7 +81,7 @@ enum status ended_text(const struct execution_row *run, enum ended_text which, c
     if (status)
         return status;
     if (cJSON_IsString(parsed) && (*ret = strdup(parsed->valuestring)) == NULL)
-        status = error_set(err, STATUS_NO_MEMORY, "out of memory");
+        status = error_no_memory(err);
     cJSON_Delete(parsed);
     return status;
 }

@@ -39,6 +39,13 @@ static bool is_retried(const struct rollout *r, struct host_run *run, const stru
     return true;
 }
 
+/* A due time of an autonomous job has taken the place of a run that the cluster assigned. */
+static bool was_replaced_by_agent(const struct rollout *r, const struct run_report *report)
+{
+    return report->outcome == RUN_CANCELLED && report->reason == REASON_REPLACED &&
+           r->plan.concurrency == CONCURRENCY_REPLACE && has_rule(r->a, RULE_AGENT_REPLACES);
+}
+
 static enum status finish(struct rollout *r, struct host_run *run, struct run_report *report)
 {
     struct attempt_record record = {.started_ms = run->started_ms};
@@ -57,6 +64,8 @@ static enum status finish(struct rollout *r, struct host_run *run, struct run_re
     const enum reason reason = trusted_reason(report->reason);
     if (status)
         return status;
+    if (run->cancel == REASON_NONE && was_replaced_by_agent(r, report))
+        run->cancel = REASON_REPLACED;
     if (report->outcome == RUN_LOST || report->outcome == RUN_CANCELLED) {
         const bool is_late = run->phase >= HOST_UNKNOWN;
         run->is_movable &= !is_late && (report->outcome == RUN_CANCELLED || report->retry != CHRONOS_RETRY_NO);
