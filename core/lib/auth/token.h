@@ -1,6 +1,6 @@
 /* Bearer tokens: "chr_" and 256 random bits in hexadecimal digits. A node stores only their SHA-256.
  *
- * A fast digest without salt is enough, because 256 random bits cannot be guessed (docs/adr/0016). */
+ * A fast digest without salt is enough, because 256 random bits cannot be guessed (ADR 0016). */
 #ifndef CHRONOS_LIB_AUTH_TOKEN_H
 #define CHRONOS_LIB_AUTH_TOKEN_H
 

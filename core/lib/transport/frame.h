@@ -4,7 +4,7 @@
  *   0 magic "CHRN"        4 version u8   5 type u8   6 flags u16
  *   8 payload size u32   12 CRC32C u32  16 sender's raft id u64
  *
- * The checksum covers the whole frame except itself (docs/adr/0014), because a flipped type or size does as much
+ * The checksum covers the whole frame except itself (ADR 0014), because a flipped type or size does as much
  * harm as a flipped byte of the payload. */
 #ifndef CHRONOS_LIB_TRANSPORT_FRAME_H
 #define CHRONOS_LIB_TRANSPORT_FRAME_H

@@ -87,7 +87,7 @@ struct cluster_status {
     int64_t log_bytes;
     enum disk_state disk;
     int64_t disk_free_bytes;
-    int64_t stamp_ahead_ms; /* newest stamp minus wall clock; 0: not ahead (docs/adr 0009) */
+    int64_t stamp_ahead_ms; /* newest stamp minus wall clock; 0: not ahead (ADR 0009) */
     uint32_t proposals_waiting;
     const struct histogram *commit_times; /* of changes that this node led; borrowed until the next call */
     uint64_t log_commits, log_entries, apply_batches, apply_entries; /* counters */

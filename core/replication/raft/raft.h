@@ -11,7 +11,7 @@
  *      apply_last].
  *
  * Once everything up to a seq is durable, the owner calls raft_persisted(seq). The core holds back a message that
- * promises something durable until then (docs/adr/0011), so the owner cannot send it too early. The core handles no
+ * promises something durable until then (ADR 0011), so the owner cannot send it too early. The core handles no
  * disk errors: the process ends on one.
  *
  * Errors are `enum status` without a text; callers add one for their users. A refused input changes nothing, except

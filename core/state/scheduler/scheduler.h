@@ -1,6 +1,6 @@
 /* The scheduler decides on the leader which due times are run, missed or dropped, which node gets a run, and when
  * retries, releases and sweeps happen. Apply decides about overlapping
- * runs (docs/adr).
+ * runs (ADR 0001).
  *
  * The scheduler does no I/O: it gets the time and returns commands. It keeps an index of jobs, marks, open runs and
  * nodes in memory, built only from the changes of the state. Every decision follows from that index and not from

@@ -1,6 +1,6 @@
 /* Lets executors check a job's config on libuv's thread pool, because validate is [pool]. One task at a time takes all
  * waiting checks of an executor, which is cheaper under load; a slow executor does not delay another one. Executors
- * that promise fast checks are called directly (docs/adr 0010). */
+ * that promise fast checks are called directly (ADR 0010). */
 #include "node/api/request/executor_check.h"
 
 #include <stdlib.h>

@@ -189,7 +189,7 @@ static bool lies_far_ahead(int64_t ms, int64_t of_ms)
 }
 
 /* Moves the mark to the proposer's clock, but not before due times that are already decided: a small step of the clock
- * would decide them twice. If a wrong clock left the mark far ahead, an explicit edit corrects it (docs/adr 0009). */
+ * would decide them twice. If a wrong clock left the mark far ahead, an explicit edit corrects it (ADR 0009). */
 static void reset_mark(const struct apply *a, struct job_marks *marks, struct job_spec *spec, int64_t mark_ms)
 {
     int64_t wanted = mark_ms != 0 ? mark_ms : a->wall_ms;

@@ -1,4 +1,4 @@
-/* Decides whether a new run starts at once, waits for other runs of its job, or is skipped (docs/adr/0001, 0018).
+/* Decides whether a new run starts at once, waits for other runs of its job, or is skipped (ADR 0001, 0018).
  *
  * Apply decides this and not the leader, because only apply knows exactly which runs are active. It counts the other
  * runs of the lane, and asks state/policy/policy.h. Each open run counts once in `active` of its job's marks, and in

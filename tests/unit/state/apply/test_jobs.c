@@ -135,7 +135,7 @@ static void mark_follows_the_edit(void **state)
     assert_int_equal(marks_of(f, serial).mark_ms, f->now_ms);
 }
 
-/* docs/adr 0009. A mark that is ahead by up to MARK_AHEAD_MENDED_MS may be correct; above that a clock was wrong. */
+/* ADR 0009. A mark that is ahead by up to MARK_AHEAD_MENDED_MS may be correct; above that a clock was wrong. */
 static void mark_far_ahead_is_mended(void **state)
 {
     struct fixture *f = *state;
