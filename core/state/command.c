@@ -45,6 +45,17 @@ enum command_type command_type_of(struct bytes command)
     return (enum command_type)((const uint8_t *)command.data)[0];
 }
 
+struct command_traits command_traits_of(enum command_type type)
+{
+#define X(name, number, function, level, fields, proposer, topic)                                                      \
+    [number] = {level, fields, PROPOSER_##proposer, TOPIC_##topic},
+    static const struct command_traits traits[] = {COMMAND_TYPES(X)};
+#undef X
+    if (type >= COUNT(traits) || traits[type].level == 0)
+        return (struct command_traits){.proposer = PROPOSER_LEADER, .topic = TOPIC_INTERNAL};
+    return traits[type];
+}
+
 static uint16_t flags_of(struct bytes command)
 {
     return command.size < COMMAND_HEADER_SIZE ? 0 : load_le16((const uint8_t *)command.data + COMMAND_FLAGS_OFFSET);

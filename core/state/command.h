@@ -11,65 +11,9 @@
 #ifndef CHRONOS_STATE_COMMAND_H
 #define CHRONOS_STATE_COMMAND_H
 
+#include "state/command_types.h"
 #include "state/rows/record.h"
 
-enum command_type {
-    COMMAND_NOOP = 1,
-    COMMAND_JOB_PUT = 2,
-    COMMAND_JOB_DELETE = 3,
-    COMMAND_JOB_ENABLE = 4,
-    COMMAND_DECIDE = 5,
-    COMMAND_TRIGGER = 6,
-    COMMAND_ASSIGN = 7,
-    COMMAND_REPORT = 8,
-    COMMAND_CANCEL = 9,
-    COMMAND_CLOSE = 10,
-    COMMAND_NODE_UP = 11,
-    COMMAND_SWEEP = 12,
-    COMMAND_RESTORE = 13,
-    COMMAND_FEATURE_LEVEL = 14,
-    COMMAND_NODE_GONE = 15,
-    COMMAND_DRAIN = 16,
-    /* only in format 2: */
-    COMMAND_REWIND = 17,
-    COMMAND_RESOURCE_PUT = 18,
-    COMMAND_RESOURCE_DELETE = 19,
-    COMMAND_FOLLOW = 20,
-    COMMAND_NOTE = 21,
-    COMMAND_BACKFILL = 22,
-    COMMAND_PING = 23,
-    COMMAND_STRIKE = 24,
-    COMMAND_RELEASE = 25,
-    /* only at feature level 3: */
-    COMMAND_PING_KEY = 26,
-    COMMAND_PING_EXTEND = 27,
-    COMMAND_OWE = 28,
-    COMMAND_HOLD = 29,
-    COMMAND_HOST_JOIN = 30, /* this one and the following: state/hosts/commands.h */
-    COMMAND_HOST_PRESENCE = 31,
-    COMMAND_HOST_EDIT = 32,
-    COMMAND_HOST_TOKEN = 33,
-    COMMAND_HOST_REVOKE = 34,
-    COMMAND_HOST_KEY = 35,
-    COMMAND_HOST_ADDRESS = 36,
-    COMMAND_HOST_REPORT = 37,
-    COMMAND_HOST_STEP = 38,
-    COMMAND_ROLLOUT_CONTROL = 39,
-    COMMAND_COPY_ADOPT = 40, /* this one to HANDOVER: state/copies/commands.h */
-    COMMAND_COPY_DROP = 41,
-    COMMAND_COPY_CONFIRM = 42,
-    COMMAND_COPY_FETCH = 43,
-    COMMAND_COPY_DOCUMENT = 44,
-    COMMAND_HANDOVER = 45,
-    COMMAND_DUE_REPORT = 46,
-    COMMAND_INVENTORY = 47,
-    COMMAND_CALLS = 48, /* this one and the next: state/calls/calls.h */
-    COMMAND_CALLS_TAKE = 49,
-    COMMAND_APPROVE = 50,      /* state/runs/approval.h */
-    COMMAND_ROUND_CANCEL = 51, /* this one and the next: state/rounds/resume.h */
-    COMMAND_ROUND_RESUME = 52,
-    COMMAND_DEADLINE = 53, /* state/deadlines/deadlines.h */
-};
 enum {
     COMMAND_FORMAT = 1,
     COMMAND_FORMAT_TAGGED = 2,

@@ -2,12 +2,9 @@
 
 #include <string.h>
 
-#include "state/rounds/offers.h"
-
 #include "state/rows/fields.h"
 #include "state/rows/record_internal.h"
 #include "state/rounds/values.h"
-#include "state/calls/calls.h"
 
 /* Encoded sizes of the elements that put_due_time and put_range write (command.c). */
 enum { DUE_TIME_SIZE = ID_SIZE + 8 + 4, RANGE_SIZE = 8 + 8 + 8 + 2, BACKFILL_DUE_TIME_SIZE = ID_SIZE + 8 + 1 };
@@ -35,21 +32,10 @@ static void take_text_field(struct reader *fields, struct bytes value, char *out
     fields->failed |= !take_text_value(value, out, out_size);
 }
 
-/* How many fields of their own commands of this type have. */
-static uint16_t own_count(enum command_type type)
-{
-    if (type == COMMAND_TRIGGER)
-        return COMMAND_FIELD_CALL - COMMAND_FIELD_OWN + 1;
-    if (type == COMMAND_JOB_PUT)
-        return COMMAND_FIELD_SHOWN - COMMAND_FIELD_OWN + 1;
-    if (type == COMMAND_SWEEP)
-        return COMMAND_FIELD_TRENDS - COMMAND_FIELD_OWN + 1;
-    if (type == COMMAND_PING)
-        return COMMAND_FIELD_RID - COMMAND_FIELD_OWN + 1;
-    if (type == COMMAND_FOLLOW)
-        return COMMAND_FIELD_OFFERS - COMMAND_FIELD_OWN + 1;
-    return type == COMMAND_DRAIN || type == COMMAND_NODE_UP || type == COMMAND_JOB_DELETE ? 1 : 0;
-}
+#define X(name, number, function, level, fields, ...)                                                                  \
+    static_assert(fields <= COMMAND_OWN_MAX, "struct command_own holds the fields of " #name);
+COMMAND_TYPES(X)
+#undef X
 
 /* The member that a field of struct audit_entry belongs to; NULL: it is another field. */
 static struct bytes *audit_value(struct audit_entry *audit, uint16_t tag)
@@ -85,7 +71,8 @@ bool take_command_fields(struct reader *body, enum command_type type, struct com
             take_credential(&fields, value, &ret->credential);
         else if (audit_value(&ret->audit, tag) != NULL)
             *audit_value(&ret->audit, tag) = value;
-        else if (ret_own != NULL && tag >= COMMAND_FIELD_OWN && tag < COMMAND_FIELD_OWN + own_count(type))
+        else if (ret_own != NULL && tag >= COMMAND_FIELD_OWN &&
+                 tag < COMMAND_FIELD_OWN + command_traits_of(type).own_fields)
             ret_own->values[tag - COMMAND_FIELD_OWN] = value;
         else
             known = false;

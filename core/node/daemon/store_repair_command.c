@@ -39,19 +39,19 @@ static void print_saved(const struct store_repaired *r)
 
 static void print_lost_entries(const struct store_repaired *r)
 {
-    static const char *const kinds[LOST_KINDS] = {
-        [LOST_JOB_CHANGES] = "changes of jobs",
-        [LOST_OTHER_CHANGES] = "changes of variables, tokens, notifiers and the like",
-        [LOST_RUN_STARTS] = "due times, triggers and starts of runs",
-        [LOST_RUN_REPORTS] = "reports, pings and cancels of runs",
-        [LOST_INTERNAL] = "internal",
+    static const char *const kinds[TOPIC_COUNT] = {
+        [TOPIC_JOBS] = "changes of jobs",
+        [TOPIC_SETTINGS] = "changes of variables, tokens, notifiers and the like",
+        [TOPIC_RUN_STARTS] = "due times, triggers and starts of runs",
+        [TOPIC_RUN_REPORTS] = "reports, pings and cancels of runs",
+        [TOPIC_INTERNAL] = "internal",
     };
     uint64_t unread = r->lost_until - r->index;
     (void)printf("%-10sentries %" PRIu64 " to %" PRIu64, "lost", r->index + 1, r->lost_until);
     print_time(", after ", r->stamp_ms);
     print_time(", at least until ", r->lost_until_ms);
     (void)printf("\n");
-    for (int kind = 0; kind < LOST_KINDS; unread -= r->lost[kind++])
+    for (int kind = 0; kind < TOPIC_COUNT; unread -= r->lost[kind++])
         if (r->lost[kind] > 0)
             (void)printf("%-10s%" PRIu64 " %s\n", "", r->lost[kind], kinds[kind]);
     if (unread > 0)

@@ -119,35 +119,6 @@ static void describe(const struct repair *repair, struct log_position at, struct
 
 /* --- what is lost --- */
 
-static enum lost_kind kind_of(enum command_type type)
-{
-    switch (type) {
-    case COMMAND_JOB_PUT:
-    case COMMAND_JOB_DELETE:
-    case COMMAND_JOB_ENABLE:
-    case COMMAND_PING_KEY:
-        return LOST_JOB_CHANGES;
-    case COMMAND_RESOURCE_PUT:
-    case COMMAND_RESOURCE_DELETE:
-    case COMMAND_BACKFILL:
-    case COMMAND_DRAIN:
-    case COMMAND_RELEASE:
-        return LOST_OTHER_CHANGES;
-    case COMMAND_DECIDE:
-    case COMMAND_TRIGGER:
-    case COMMAND_ASSIGN:
-    case COMMAND_FOLLOW:
-        return LOST_RUN_STARTS;
-    case COMMAND_REPORT:
-    case COMMAND_CANCEL:
-    case COMMAND_CLOSE:
-    case COMMAND_PING:
-        return LOST_RUN_REPORTS;
-    default:
-        return LOST_INTERNAL;
-    }
-}
-
 static void count_lost(const struct repair *repair, struct store_repaired *result)
 {
     const struct log_salvage *log = &repair->log;
@@ -156,7 +127,7 @@ static void count_lost(const struct repair *repair, struct store_repaired *resul
     result->lost_until_ms = result->index < repair->end_least ? repair->end_ms : 0;
     for (size_t i = log_salvage_after(log, result->index); i < log->count; i++) {
         const struct bytes command = log_entry_command(log->entries[i].type, log->entries[i].data);
-        result->lost[kind_of(command_type_of(command))]++;
+        result->lost[command_traits_of(command_type_of(command)).topic]++;
         if (command.size >= COMMAND_HEADER_SIZE && command_stamp_of(command) > result->lost_until_ms)
             result->lost_until_ms = command_stamp_of(command);
     }

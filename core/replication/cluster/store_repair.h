@@ -5,6 +5,7 @@
 
 #include "lib/base/data_dir.h"
 #include "replication/cluster/store_check.h"
+#include "state/command_types.h"
 
 struct store_repair_config {
     struct store_check_config from;
@@ -13,20 +14,18 @@ struct store_repair_config {
     bool as_restore;     /* begin a new cluster even if nothing is lost: the data may be a copy from the past */
 };
 
-enum lost_kind { LOST_JOB_CHANGES, LOST_OTHER_CHANGES, LOST_RUN_STARTS, LOST_RUN_REPORTS, LOST_INTERNAL, LOST_KINDS };
-
 struct store_repaired {
     char source[DATA_DIR_PATH_SIZE]; /* the state or snapshot that the log continues; "": the log alone */
     uint64_t source_index;
     uint64_t index;   /* everything up to this entry is saved */
     int64_t stamp_ms; /* of the last command that is saved; 0: none */
     uint64_t jobs;
-    uint64_t lost_until;       /* the entries after `index` up to this one are lost; equal: none is known to be */
-    bool is_end_known;         /* there was no entry after `lost_until` */
-    int64_t lost_until_ms;     /* the latest time that is known of a lost entry; 0: none */
-    uint64_t lost[LOST_KINDS]; /* lost entries that are intact, but follow one that is not */
-    uint32_t members;          /* of the cluster */
-    bool is_restored;          /* the new directory begins a new cluster, as after a restore */
+    uint64_t lost_until;        /* the entries after `index` up to this one are lost; equal: none is known to be */
+    bool is_end_known;          /* there was no entry after `lost_until` */
+    int64_t lost_until_ms;      /* the latest time that is known of a lost entry; 0: none */
+    uint64_t lost[TOPIC_COUNT]; /* lost entries that are intact, but follow one that is not */
+    uint32_t members;           /* of the cluster */
+    bool is_restored;           /* the new directory begins a new cluster, as after a restore */
 };
 
 /* Calls `note` for each damaged part. CONFLICT: a process uses the data, or log and state belong to different nodes.

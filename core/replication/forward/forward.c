@@ -374,11 +374,7 @@ static void on_errand_done(void *arg, uint64_t token, const struct outcome *outc
  * the other types. */
 static bool is_command(struct bytes command)
 {
-    enum command_type type = command_type_of(command);
-    bool is_forwarded = type == COMMAND_CALLS || type == COMMAND_ROUND_CANCEL || type == COMMAND_ROUND_RESUME ||
-                        type == COMMAND_APPROVE || type <= COMMAND_SWEEP || type == COMMAND_RESOURCE_PUT ||
-                        type == COMMAND_RESOURCE_DELETE || (type >= COMMAND_BACKFILL && type <= COMMAND_PING_KEY) ||
-                        (type >= COMMAND_HOST_JOIN && type <= COMMAND_INVENTORY && type != COMMAND_HOST_STEP);
+    const bool is_forwarded = command_traits_of(command_type_of(command)).proposer == PROPOSER_ANY_NODE;
     return command.size <= ENTRY_SIZE_MAX && command_header_is_known(command) && is_forwarded;
 }
 

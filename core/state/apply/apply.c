@@ -5,13 +5,7 @@
 #include <string.h>
 
 #include "state/apply/apply_internal.h"
-#include "state/runs/apply/approval.h"
-#include "state/copies/apply/copies.h"
-#include "state/calls/apply_internal.h"
-#include "state/rounds/apply/pipelines.h"
-#include "state/deadlines/apply_internal.h"
 #include "state/level.h"
-#include "state/inventory/apply_internal.h"
 
 enum status apply_malformed(struct apply *a)
 {
@@ -31,131 +25,25 @@ void apply_void_item(struct apply *a, enum status status)
         a->result->status = status;
 }
 
-static enum status apply_noop(struct apply *a)
+enum status apply_noop(struct apply *a)
 {
     return reader_done(&a->body) ? STATUS_OK : apply_malformed(a);
 }
 
 static enum status dispatch(struct apply *a, enum command_type type)
 {
-    if (type >= COMMAND_RESOURCE_PUT && type <= COMMAND_PING_EXTEND && !has_rule(a, RULE_JOB_RULES))
-        return apply_malformed(a); /* these exist in format 2 alone */
-    if (type >= COMMAND_OWE && type <= COMMAND_INVENTORY && !has_rule(a, RULE_HOSTS))
+#define X(name, number, function, ...) [number] = function,
+    static enum status (*const functions[])(struct apply *) = {COMMAND_TYPES(X)};
+#undef X
+    const uint32_t level = command_traits_of(type).level;
+    if (level == 0)
+        return error_set(a->err, STATUS_NOT_IMPLEMENTED,
+                         "the command has type %u, written by a newer version of Chronos; skipping it would let the "
+                         "nodes diverge: install that version on this node",
+                         (unsigned)type);
+    if (a->level < level)
         return apply_malformed(a);
-    switch (type) {
-    case COMMAND_NOOP:
-        return apply_noop(a);
-    case COMMAND_JOB_PUT:
-        return apply_job_put(a);
-    case COMMAND_JOB_DELETE:
-        return apply_job_delete(a);
-    case COMMAND_JOB_ENABLE:
-        return apply_job_enable(a);
-    case COMMAND_DECIDE:
-        return apply_decide(a);
-    case COMMAND_TRIGGER:
-        return apply_trigger(a);
-    case COMMAND_ASSIGN:
-        return apply_assign(a);
-    case COMMAND_REPORT:
-        return apply_report(a);
-    case COMMAND_CANCEL:
-        return apply_cancel(a);
-    case COMMAND_CLOSE:
-        return apply_close(a);
-    case COMMAND_NODE_UP:
-        return apply_node_up(a);
-    case COMMAND_SWEEP:
-        return apply_sweep(a);
-    case COMMAND_NODE_GONE:
-        return apply_node_gone(a);
-    case COMMAND_DRAIN:
-        return apply_drain(a);
-    case COMMAND_REWIND:
-        return apply_rewind(a);
-    case COMMAND_RESOURCE_PUT:
-        return apply_resource_put(a);
-    case COMMAND_RESOURCE_DELETE:
-        return apply_resource_delete(a);
-    case COMMAND_FOLLOW:
-        return apply_follow(a);
-    case COMMAND_NOTE:
-        return apply_note(a);
-    case COMMAND_BACKFILL:
-        return apply_backfill(a);
-    case COMMAND_PING:
-        return apply_ping(a);
-    case COMMAND_PING_KEY:
-        return apply_ping_key(a);
-    case COMMAND_PING_EXTEND:
-        return apply_ping_extend(a);
-    case COMMAND_STRIKE:
-        return apply_strike(a);
-    case COMMAND_RELEASE:
-        return apply_release(a);
-    case COMMAND_OWE:
-        return apply_owe(a);
-    case COMMAND_HOLD:
-        return apply_hold(a);
-    case COMMAND_RESTORE:
-        return apply_restore(a);
-    case COMMAND_FEATURE_LEVEL:
-        return apply_feature_level(a);
-    case COMMAND_HOST_JOIN:
-        return apply_host_join(a);
-    case COMMAND_HOST_PRESENCE:
-        return apply_host_presence(a);
-    case COMMAND_HOST_EDIT:
-        return apply_host_edit(a);
-    case COMMAND_HOST_TOKEN:
-        return apply_host_token(a);
-    case COMMAND_HOST_REVOKE:
-        return apply_host_revoke(a);
-    case COMMAND_HOST_KEY:
-        return apply_host_key(a);
-    case COMMAND_HOST_ADDRESS:
-        return apply_host_address(a);
-    case COMMAND_HOST_REPORT:
-        return apply_host_report(a);
-    case COMMAND_HOST_STEP:
-        return apply_host_step(a);
-    case COMMAND_ROLLOUT_CONTROL:
-        return apply_rollout_control(a);
-    case COMMAND_COPY_ADOPT:
-        return apply_copy_adopt(a);
-    case COMMAND_COPY_DROP:
-        return apply_copy_drop(a);
-    case COMMAND_COPY_CONFIRM:
-        return apply_copy_confirm(a);
-    case COMMAND_COPY_FETCH:
-        return apply_copy_fetch(a);
-    case COMMAND_COPY_DOCUMENT:
-        return apply_copy_document(a);
-    case COMMAND_HANDOVER:
-        return apply_handover(a);
-
-    case COMMAND_DUE_REPORT:
-        return apply_due_report(a);
-
-    case COMMAND_INVENTORY:
-        return apply_inventory(a);
-    case COMMAND_ROUND_CANCEL:
-        return has_rule(a, RULE_ROUNDS) ? apply_round_cancel(a) : apply_malformed(a);
-    case COMMAND_ROUND_RESUME:
-        return has_rule(a, RULE_ROUNDS) ? apply_round_resume(a) : apply_malformed(a);
-    case COMMAND_APPROVE:
-        return has_rule(a, RULE_APPROVAL) ? apply_approve(a) : apply_malformed(a);
-    case COMMAND_CALLS:
-        return has_rule(a, RULE_CALLS) ? apply_calls(a) : apply_malformed(a);
-    case COMMAND_CALLS_TAKE:
-        return has_rule(a, RULE_CALLS) ? apply_calls_take(a) : apply_malformed(a);
-    case COMMAND_DEADLINE:
-        return has_rule(a, RULE_DEADLINES) ? apply_deadline(a) : apply_malformed(a);
-    }
-    return error_set(a->err, STATUS_NOT_IMPLEMENTED,
-                     "the command has type %u, written by a newer version of Chronos; skipping it would let the "
-                     "nodes diverge: install that version on this node",
-                     (unsigned)type);
+    return functions[type](a);
 }
 
 static enum status check_header(struct apply *a, struct bytes command)

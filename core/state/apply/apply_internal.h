@@ -373,53 +373,16 @@ int64_t report_started_at(const struct apply *a, const struct run_report *report
 /* Sets times, outcome, codes and error. `started_ms` of *record is that of an earlier report, or 0. */
 void describe_attempt(const struct apply *a, const struct run_report *report, struct attempt_record *record);
 
-/* --- one function for each command --- */
+/* --- one function for each command. It reads a->body, and sets a->result --- */
 
-must_use enum status apply_host_join(struct apply *a);
-must_use enum status apply_host_presence(struct apply *a);
-must_use enum status apply_host_edit(struct apply *a);
-must_use enum status apply_host_token(struct apply *a);
-must_use enum status apply_host_revoke(struct apply *a);
-must_use enum status apply_host_key(struct apply *a);
-must_use enum status apply_host_address(struct apply *a);
-must_use enum status apply_host_report(struct apply *a);
-must_use enum status apply_host_step(struct apply *a);
-must_use enum status apply_rollout_control(struct apply *a);
-must_use enum status apply_due_report(struct apply *a);
-must_use enum status apply_resource_put(struct apply *a);
-must_use enum status apply_resource_delete(struct apply *a);
-must_use enum status apply_follow(struct apply *a);
-must_use enum status apply_note(struct apply *a);
-must_use enum status apply_backfill(struct apply *a);
-must_use enum status apply_ping(struct apply *a);
-must_use enum status apply_ping_key(struct apply *a);
-must_use enum status apply_ping_extend(struct apply *a);
-must_use enum status apply_strike(struct apply *a);
-must_use enum status apply_release(struct apply *a);
-must_use enum status apply_owe(struct apply *a);
-must_use enum status apply_hold(struct apply *a);
-
-must_use enum status apply_job_put(struct apply *a);
-must_use enum status apply_job_delete(struct apply *a);
-must_use enum status apply_job_enable(struct apply *a);
-must_use enum status apply_decide(struct apply *a);
-must_use enum status apply_trigger(struct apply *a);
-must_use enum status apply_assign(struct apply *a);
-must_use enum status apply_report(struct apply *a);
-must_use enum status apply_cancel(struct apply *a);
-must_use enum status apply_close(struct apply *a);
-must_use enum status apply_node_up(struct apply *a);
-must_use enum status apply_sweep(struct apply *a);
-must_use enum status apply_node_gone(struct apply *a);
-must_use enum status apply_drain(struct apply *a);
+#define X(name, number, function, ...) must_use enum status function(struct apply *a);
+COMMAND_TYPES(X)
+#undef X
 
 /* --- removed.c --- */
 
 /* Records that a node of that name was removed, or deletes that record. */
 must_use enum status note_removed(struct apply *a, const char *name, bool is_removed);
-must_use enum status apply_rewind(struct apply *a);
-must_use enum status apply_restore(struct apply *a);
-must_use enum status apply_feature_level(struct apply *a);
 must_use enum status raise_feature_level(struct apply *a, uint32_t level); /* above the one in force */
 
 /* --- restore.c --- */

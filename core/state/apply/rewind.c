@@ -146,7 +146,7 @@ enum status apply_rewind(struct apply *a)
 {
     enum status status = STATUS_OK;
     a->item_count = take_u32(&a->body);
-    if (!has_rule(a, RULE_REWIND) || a->body.failed)
+    if (a->body.failed)
         return apply_malformed(a);
     for (uint32_t i = 0; i < a->item_count && !status; i++) {
         struct rewind item = take_rewind(&a->body);

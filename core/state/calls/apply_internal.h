@@ -5,8 +5,6 @@
 #include "state/calls/rows_internal.h"
 #include "state/rounds/apply/rounds_internal.h"
 
-must_use enum status apply_calls(struct apply *a);
-must_use enum status apply_calls_take(struct apply *a);
 /* In the place of round_end_run. Changes `marks`; the caller saves it. */
 must_use enum status call_end_run(struct apply *a, const struct open_run *run, struct job_marks *marks,
                                   const struct run_end *end);

@@ -12,6 +12,5 @@ must_use enum status deadlines_begin(struct apply *a, const struct job_spec *spe
 must_use enum status deadlines_follow_edit(struct apply *a, uint64_t serial, const struct job_rules *rules);
 /* Deletes the deadlines of deleted rounds, among the ids that a sweep has passed. `to` not above `from`: to the end. */
 must_use enum status deadlines_sweep(struct apply *a, const struct id *from, const struct id *to);
-must_use enum status apply_deadline(struct apply *a);
 
 #endif

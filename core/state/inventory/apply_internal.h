@@ -4,7 +4,6 @@
 
 #include "state/apply/apply_internal.h"
 
-must_use enum status apply_inventory(struct apply *a);
 /* The host is removed. The steps of the census free its entries, HOST_BATCH_MAX at a time. */
 must_use enum status inventory_forget_host(struct apply *a, uint32_t host);
 must_use enum status inventory_free_removed(struct apply *a);

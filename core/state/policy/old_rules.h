@@ -11,7 +11,6 @@ enum rule {
     RULE_JOB_RULES = 2,       /* jobs have no locks, limits, dependencies, events or strikes */
     RULE_LATE_TIMES_WAIT = 2, /* `forbid` skips a due time behind any open run, also if it was only decided late */
     RULE_FINAL_LOSS = 2,      /* a lost attempt is repeated even if its executor forbids that */
-    RULE_REWIND = 2,          /* marks never go back */
 
     RULE_ROUNDS = 3,         /* each run counts for its job and starts its dependents by itself */
     RULE_HEALTH = 3,         /* no rows of health and alerts; each event is a message */

@@ -35,13 +35,6 @@ must_use enum status copies_follow_host(struct apply *a, const struct host_row *
 /* A part of the step of the census. It loads hosts, and may delete a job with its runs. */
 must_use enum status copies_step(struct apply *a, int64_t budget);
 
-must_use enum status apply_copy_adopt(struct apply *a);
-must_use enum status apply_copy_drop(struct apply *a);
-must_use enum status apply_copy_confirm(struct apply *a);
-must_use enum status apply_copy_fetch(struct apply *a);
-must_use enum status apply_copy_document(struct apply *a);
-must_use enum status apply_handover(struct apply *a);
-
 /* jobs.c: as JOB_DELETE. A job on which others depend stays. */
 must_use enum status delete_released_job(struct apply *a, const struct id *id);
 

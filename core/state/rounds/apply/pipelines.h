@@ -37,8 +37,6 @@ must_use enum status run_fill_askers(struct apply *a, struct open_run *run);
 
 /* --- resume.c, cancel.c --- */
 
-must_use enum status apply_round_resume(struct apply *a);
-must_use enum status apply_round_cancel(struct apply *a);
 /* *ret_is_taken: the dependent waits in a resume, which has dealt with the result. */
 must_use enum status resume_arrive(struct apply *a, const struct step *arrived, uint64_t serial, bool *ret_is_taken);
 /* Does a part of the round's resume and cancel. An event DEPENDENTS without a job, with the count ROUND_GOES_ON, asks

@@ -16,7 +16,6 @@ must_use enum status approval_time_out(struct apply *a, struct open_run *run, st
 /* An edit has added `ping`: cancels the runs that wait for approval or for other runs, because a ping would start
  * them. */
 must_use enum status withdraw_waiting_runs(struct apply *a, uint64_t serial, struct job_marks *marks);
-must_use enum status apply_approve(struct apply *a);
 
 /* overlap.c: gives an approved run its phase. It starts, or waits for other runs of its job; it is never skipped. The
  * caller saves it. */
