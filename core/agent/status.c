@@ -69,7 +69,7 @@ static void print_run(const cJSON *run)
         (void)printf(", exit code %d", (int)number(run, "exit_code"));
     if (json_get(run, "error") != NULL)
         (void)printf(", %s", json_get_text(run, "error"));
-    (void)puts(cJSON_IsTrue(json_get(run, "reported")) || strcmp(status, "running") == 0 ? "" : ", not reported yet");
+    (void)puts(json_has_true(run, "reported") || strcmp(status, "running") == 0 ? "" : ", not reported yet");
 }
 
 static void print_copy(const cJSON *copy)
@@ -104,7 +104,7 @@ static void print_answer(const cJSON *answer)
 {
     const cJSON *run, *runs = json_get(answer, "runs");
     print_link(answer);
-    if (cJSON_IsTrue(json_get(answer, "paused")))
+    if (json_has_true(answer, "paused"))
         (void)puts("The host is paused, so no run starts. `chronos agent resume` ends that.");
     if (json_get(answer, "reload_error") != NULL)
         (void)printf("The last reload failed, so the previous settings apply.\n  %s\n",

@@ -1,10 +1,10 @@
 /* The list of changes of a batch, which the loop uses for its indexes. */
 #include <stdlib.h>
 
+#include "lib/base/array.h"
 #include "state/state_internal.h"
 
 enum {
-    CHANGES_FIRST_CAPACITY = 256,
     CHANGES_KEPT = 16 * 1024,   /* elements kept in memory between batches */
     CHANGE_ROWS_KEPT = 4 << 20, /* bytes of rows kept between batches */
     CHANGE_ROWS_MAX = 1 << 30,  /* bytes of rows in one batch: far more than commands of APPLY_BYTES_MAX can change */
@@ -39,16 +39,8 @@ void state_changes_deinit(struct state_changes *changes)
 
 struct state_change *state_changes_add(struct state_changes *changes, enum state_change_kind kind, uint64_t serial)
 {
-    if (changes->count == changes->capacity) {
-        if (changes->capacity > UINT32_MAX / 2)
-            return NULL;
-        uint32_t capacity = changes->capacity ? changes->capacity * 2 : CHANGES_FIRST_CAPACITY;
-        struct state_change *items = realloc(changes->items, capacity * sizeof *items);
-        if (!items)
-            return NULL;
-        changes->items = items;
-        changes->capacity = capacity;
-    }
+    if (!ARRAY_RESERVE(&changes->items, &changes->capacity, changes->count + 1))
+        return NULL;
     struct state_change *change = &changes->items[changes->count++];
     *change = (struct state_change){.kind = kind, .index = changes->index, .serial = serial};
     return change;

@@ -81,7 +81,7 @@ static void fit_description(cJSON *job, struct buffer *remarks)
 
 static void fit_folder(cJSON *job, struct buffer *remarks)
 {
-    const char *folder = cJSON_GetStringValue(json_get(job, "cwd"));
+    const char *folder = json_get_string(job, "cwd");
     if (folder == NULL || (*folder == '/' && strlen(folder) <= FOLDER_MAX))
         return;
     buffer_appendf(remarks, MIGRATE_DISABLED "the working directory \"%s\" is not an absolute path of at most %d bytes",

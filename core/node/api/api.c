@@ -335,7 +335,7 @@ static enum status make_router(struct api *api, struct error *err)
     api->routes = calloc(api_routes()->count, sizeof *api->routes);
     api->route_names = calloc(api_routes()->count, sizeof *api->route_names);
     if (api->routes == NULL || api->route_names == NULL)
-        return error_set(err, STATUS_NO_MEMORY, "out of memory");
+        return error_no_memory(err);
     memcpy(api->routes, api_routes()->items, api_routes()->count * sizeof *api->routes);
     api->route_count = api_routes()->count;
     for (size_t i = 0; i < api_routes()->count; i++) {
@@ -391,7 +391,7 @@ enum status api_new(const struct api_config *config, struct api **ret, struct er
     struct cluster_status cluster;
     struct api *api = calloc(1, sizeof *api);
     if (api == NULL)
-        return error_set(err, STATUS_NO_MEMORY, "out of memory");
+        return error_no_memory(err);
     api->config = *config;
     api->wrong_tokens = limiter_new();
     api->requests = has_rate_limit ? limiter_new() : NULL;
@@ -401,15 +401,14 @@ enum status api_new(const struct api_config *config, struct api **ret, struct er
     (void)snprintf(api->common, sizeof api->common, "%sX-Chronos-Node: %s\r\nX-Chronos-Applied-Index: ",
                    config->config->auth.anonymous == ANONYMOUS_READ ? "Vary: Authorization\r\n" : "",
                    cluster_node_id(config->cluster));
-    enum status status = api->wrong_tokens == NULL || (has_rate_limit && api->requests == NULL)
-                             ? error_set(err, STATUS_NO_MEMORY, "out of memory")
-                             : make_router(api, err);
+    enum status status = api->wrong_tokens == NULL || (has_rate_limit && api->requests == NULL) ? error_no_memory(err)
+                                                                                                : make_router(api, err);
     if (status != STATUS_OK) {
         free_shared(api);
         return status;
     }
     if (!open_parts(api)) /* nothing is freed: the loop has handles of the open parts, and the process ends */
-        return error_set(err, STATUS_NO_MEMORY, "out of memory");
+        return error_no_memory(err);
     *ret = api;
     return STATUS_OK;
 }

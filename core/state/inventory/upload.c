@@ -2,6 +2,7 @@
  * limits also if an upload ends halfway. */
 #include <stdlib.h>
 
+#include "lib/base/array.h"
 #include "state/inventory/keys_internal.h"
 
 enum { READS_MAX = 2048, CHANGES_BYTES_MAX = 192 * 1024 /* no further change is added beyond it */ };
@@ -140,15 +141,9 @@ static bool differ(struct bytes a, struct bytes b)
 /* The first item whose id is not below `id`. */
 static uint32_t find_item(const struct inventory_upload *u, const struct id *id)
 {
-    uint32_t low = 0, high = u->count;
-    while (low < high) {
-        const uint32_t middle = low + (high - low) / 2;
-        if (id_compare(&u->items[middle].item.id, id) < 0)
-            low = middle + 1;
-        else
-            high = middle;
-    }
-    return low;
+    uint32_t at;
+    BINARY_SEARCH(at, 0, u->count, id_compare(&u->items[at].item.id, id) >= 0);
+    return at;
 }
 
 /* Puts the places of the entry into u->places, and returns the position after them. */

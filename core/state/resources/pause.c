@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "lib/base/clock.h"
+#include "lib/base/json_get.h"
 #include "state/jobs/selection.h"
 #include "state/rows/members.h"
 
@@ -34,9 +35,9 @@ bool pause_owner_read(struct bytes text, struct pause_owner *ret)
 {
     struct pause_owner owner = {.is_administrator = false};
     cJSON *json = text.size > 0 ? cJSON_ParseWithLength(text.data, text.size) : NULL;
-    const char *team = cJSON_GetStringValue(cJSON_GetObjectItemCaseSensitive(json, "team"));
+    const char *team = json_get_string(json, "team");
     const bool is_read = text.size == 0 || (json != NULL && scope_read(json, &owner.scope));
-    owner.is_administrator = cJSON_IsTrue(cJSON_GetObjectItemCaseSensitive(json, "is_administrator"));
+    owner.is_administrator = json_has_true(json, "is_administrator");
     (void)snprintf(owner.team, sizeof owner.team, "%s", team != NULL ? team : ""); /* a name fits */
     cJSON_Delete(json);
     if (is_read)

@@ -4,7 +4,9 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "lib/base/array.h"
 #include "lib/base/clock.h"
+#include "lib/base/json_get.h"
 #include "state/jobs/selection.h"
 #include "state/resources/rows.h"
 #include "state/rows/members.h"
@@ -13,19 +15,19 @@
 
 static bool read_text(const cJSON *document, const char *key, char *out, size_t size)
 {
-    const char *text = cJSON_GetStringValue(cJSON_GetObjectItemCaseSensitive(document, key));
+    const char *text = json_get_string(document, key);
     return (size_t)snprintf(out, size, "%s", text != NULL ? text : "") < size;
 }
 
 static uint32_t read_limit(const cJSON *document, const char *key)
 {
-    const cJSON *value = cJSON_GetObjectItemCaseSensitive(document, key);
+    const cJSON *value = json_get(document, key);
     return cJSON_IsNumber(value) && value->valueint > 0 ? (uint32_t)value->valueint : 0;
 }
 
 static bool read_interval(const cJSON *document, int64_t *ret_ms)
 {
-    const char *text = cJSON_GetStringValue(cJSON_GetObjectItemCaseSensitive(document, "min_interval"));
+    const char *text = json_get_string(document, "min_interval");
     struct error ignored; /* the caller reports the damage */
     return text == NULL || duration_parse(text, strlen(text), ret_ms, &ignored) == STATUS_OK;
 }
@@ -33,7 +35,7 @@ static bool read_interval(const cJSON *document, int64_t *ret_ms)
 static bool read_node_tags(const cJSON *document, struct team *team)
 {
     const cJSON *tag;
-    cJSON_ArrayForEach(tag, cJSON_GetObjectItemCaseSensitive(document, "node_tags"))
+    cJSON_ArrayForEach(tag, json_get(document, "node_tags"))
         if (team->node_tag_count == NODE_TAGS_MAX || !cJSON_IsString(tag) || tag->string == NULL ||
             snprintf(team->node_tags[team->node_tag_count++], NODE_TAG_TEXT_SIZE, "%s=%s", tag->string,
                      tag->valuestring) >= NODE_TAG_TEXT_SIZE)
@@ -72,15 +74,15 @@ static bool comes_before(const struct team *a, const struct team *b)
 
 static enum status insert(struct teams *teams, const struct team *team, struct error *err)
 {
-    struct team *items = realloc(teams->items, (teams->count + 1) * sizeof *items);
-    uint32_t at = 0;
-    if (items == NULL)
+    if (!ARRAY_RESIZE(&teams->items, teams->count + 1))
         return error_set(err, STATUS_NO_MEMORY, "out of memory for the team \"%s\"", team->name);
+    struct team *items = teams->items;
+    uint32_t at = 0;
     while (at < teams->count && comes_before(&items[at], team))
         at++;
     memmove(items + at + 1, items + at, (teams->count - at) * sizeof *items);
     items[at] = *team;
-    *teams = (struct teams){.items = items, .count = teams->count + 1};
+    teams->count++;
     return STATUS_OK;
 }
 

@@ -3,6 +3,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "lib/base/array.h"
 #include "state/jobs/missed.h"
 #include "state/scheduler/scheduler_internal.h"
 
@@ -69,18 +70,6 @@ static bool walk_begin(struct scheduler *s, struct walk *walk, struct job *job, 
 }
 
 /* --- the decision --- */
-
-static bool reserve_due_times(struct scheduler *s, uint32_t count)
-{
-    if (s->due_time_capacity >= count)
-        return true;
-    struct decided_due_time *due_times = realloc(s->due_times, count * sizeof *due_times);
-    if (due_times == NULL)
-        return false;
-    s->due_times = due_times;
-    s->due_time_capacity = count;
-    return true;
-}
 
 static void add_run(struct scheduler *s, struct decision *decision, int64_t due_time_ms, enum run_trigger trigger,
                     int64_t now_ms, uint32_t home)
@@ -254,7 +243,8 @@ static bool propose_decision(struct scheduler *s, struct deciding *deciding, str
 {
     struct decision decision;
     struct job *job = walk->job;
-    if (!reserve_due_times(s, DECISION_DUE_TIMES_MAX) || !begin_decisions(s, deciding, walk->due_times.now_ms) ||
+    if (!ARRAY_RESERVE(&s->due_times, &s->due_time_capacity, DECISION_DUE_TIMES_MAX) ||
+        !begin_decisions(s, deciding, walk->due_times.now_ms) ||
         !flight_add(deciding->flight, (union flight_item){.serial = job->serial}))
         return false;
     decide(s, walk, &decision);
@@ -315,7 +305,8 @@ enum status due_times_due_now(struct scheduler *s, struct job *job, int64_t now_
     struct walk walk = {.job = NULL};
     uint32_t budget = WALK_BUDGET;
     int64_t next_ms;
-    if (!reserve_due_times(s, DECISION_DUE_TIMES_MAX) || !walk_begin(s, &walk, job, now_ms)) {
+    if (!ARRAY_RESERVE(&s->due_times, &s->due_time_capacity, DECISION_DUE_TIMES_MAX) ||
+        !walk_begin(s, &walk, job, now_ms)) {
         due_time_walk_deinit(&walk.due_times);
         return STATUS_NO_MEMORY;
     }

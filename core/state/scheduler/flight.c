@@ -3,6 +3,7 @@
 #include <assert.h>
 #include <stdlib.h>
 
+#include "lib/base/array.h"
 #include "state/scheduler/deadlines.h"
 #include "state/scheduler/scheduler_internal.h"
 
@@ -32,24 +33,16 @@ struct flight *flight_begin(struct scheduler *s, enum command_type type)
 
 bool flight_add(struct flight *flight, union flight_item item)
 {
-    if (flight->count == flight->capacity) {
-        uint32_t capacity = flight->capacity == 0 ? 64 : flight->capacity * 2;
-        union flight_item *items = realloc(flight->items, capacity * sizeof *items);
-        if (items == NULL)
-            return false;
-        flight->items = items;
-        flight->capacity = capacity;
-    }
+    if (!ARRAY_RESERVE(&flight->items, &flight->capacity, flight->count + 1))
+        return false;
     flight->items[flight->count++] = item;
     return true;
 }
 
 void flight_place(struct scheduler *s, struct flight *flight, const struct place_request *request)
 {
-    if (flight->place_count == flight->place_capacity) {
-        flight->place_capacity = flight->place_capacity == 0 ? 64 : flight->place_capacity * 2;
-        flight->places = must_have(reallocarray(flight->places, flight->place_capacity, sizeof *flight->places));
-    }
+    const bool has_memory = ARRAY_RESERVE(&flight->places, &flight->place_capacity, flight->place_count + 1);
+    assert(has_memory); /* as must_have */
     flight->places[flight->place_count++] = place_take(s, request);
     s->nodes[request->node].placed = ++s->placements;
     if (!request->demand->head.is_internal)

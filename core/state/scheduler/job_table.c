@@ -3,6 +3,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "lib/base/array.h"
 #include "state/scheduler/scheduler_internal.h"
 
 struct job_block {
@@ -15,20 +16,15 @@ struct job_block {
  * without a search. */
 static uint32_t place_of(const struct job_table *table, uint64_t number)
 {
-    uint32_t low = 0, high = table->block_count;
-    if (high == 0 || table->blocks[high - 1]->number < number)
-        return high;
+    const uint32_t count = table->block_count;
+    if (count == 0 || table->blocks[count - 1]->number < number)
+        return count;
     uint64_t guess = number - table->blocks[0]->number;
-    if (guess < high && table->blocks[guess]->number == number)
+    if (guess < count && table->blocks[guess]->number == number)
         return (uint32_t)guess;
-    while (low < high) {
-        uint32_t middle = low + (high - low) / 2;
-        if (table->blocks[middle]->number < number)
-            low = middle + 1;
-        else
-            high = middle;
-    }
-    return low;
+    uint32_t at;
+    BINARY_SEARCH(at, 0, count, table->blocks[at]->number >= number);
+    return at;
 }
 
 static struct job_block *block_at(const struct job_table *table, uint32_t place, uint64_t number)
@@ -46,14 +42,8 @@ struct job *job_table_find(const struct job_table *table, uint64_t serial)
 
 static struct job_block *add_block(struct job_table *table, uint32_t place, uint64_t number)
 {
-    if (table->block_count == table->block_capacity) {
-        uint32_t capacity = table->block_capacity > 0 ? 2 * table->block_capacity : 16;
-        struct job_block **blocks = realloc(table->blocks, capacity * sizeof(struct job_block *));
-        if (blocks == NULL)
-            return NULL;
-        table->blocks = blocks;
-        table->block_capacity = capacity;
-    }
+    if (!ARRAY_RESERVE(&table->blocks, &table->block_capacity, table->block_count + 1))
+        return NULL;
     struct job_block *block = malloc(sizeof *block);
     if (block == NULL)
         return NULL;

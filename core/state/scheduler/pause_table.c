@@ -6,6 +6,8 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "lib/base/array.h"
+#include "lib/base/json_get.h"
 #include "lib/base/map.h"
 #include "state/rows/members.h"
 
@@ -35,17 +37,12 @@ static bool is_before(const struct pause *a, const struct pause *b)
 /* Where the pause is, or would be. */
 static uint32_t place_in(const struct pause_list *list, const struct pause *pause)
 {
-    uint32_t low = 0, high = list->count;
-    if (high == 0 || is_before(list->items[high - 1], pause))
-        return high; /* usual for a new one */
-    while (low < high) {
-        const uint32_t middle = low + (high - low) / 2;
-        if (is_before(list->items[middle], pause))
-            low = middle + 1;
-        else
-            high = middle;
-    }
-    return low;
+    const uint32_t count = list->count;
+    if (count == 0 || is_before(list->items[count - 1], pause))
+        return count; /* usual for a new one */
+    uint32_t at;
+    BINARY_SEARCH(at, 0, count, !is_before(list->items[at], pause));
+    return at;
 }
 
 static bool list_has(const struct pause_list *list, const struct pause *pause)
@@ -58,13 +55,8 @@ static bool list_has(const struct pause_list *list, const struct pause *pause)
 static bool list_add(struct pause_list *list, struct pause *pause)
 {
     const uint32_t at = place_in(list, pause);
-    if (list->count == list->capacity) {
-        struct pause **grown = realloc(list->items, (2 * (size_t)list->capacity + 1) * sizeof(struct pause *));
-        if (grown == NULL)
-            return false;
-        list->items = grown;
-        list->capacity = 2 * list->capacity + 1;
-    }
+    if (!ARRAY_RESERVE(&list->items, &list->capacity, list->count + 1))
+        return false;
     memmove(list->items + at + 1, list->items + at, (list->count++ - at) * sizeof(struct pause *));
     list->items[at] = pause;
     return true;
@@ -173,7 +165,7 @@ static bool has_tags(const cJSON *own, const cJSON *wanted)
 {
     const cJSON *tag;
     cJSON_ArrayForEach(tag, wanted)
-        if (!cJSON_Compare(tag, cJSON_GetObjectItemCaseSensitive(own, tag->string), true))
+        if (!cJSON_Compare(tag, json_get(own, tag->string), true))
             return false;
     return true;
 }

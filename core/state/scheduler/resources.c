@@ -4,6 +4,7 @@
 
 #include "lib/base/clock.h"
 #include "lib/base/json.h"
+#include "lib/base/json_get.h"
 #include "state/scheduler/pause_table.h"
 #include "state/scheduler/scheduler_internal.h"
 
@@ -55,7 +56,7 @@ static void remove_calendar(struct scheduler *s, const char *name)
 /* A zone that this node does not know leaves the job's own. */
 static const struct zone *zone_of(struct scheduler *s, const cJSON *document)
 {
-    const cJSON *name = cJSON_GetObjectItemCaseSensitive(document, "timezone");
+    const cJSON *name = json_get(document, "timezone");
     const struct zone *zone = NULL;
     struct error ignored;
     if (cJSON_IsString(name) && zone_table_get(s->zones, name->valuestring, &zone, &ignored) != STATUS_OK)
@@ -140,7 +141,7 @@ struct lock *lock_find(struct scheduler *s, const char *name)
 
 static enum status put_lock(struct scheduler *s, const char *name, const cJSON *document)
 {
-    const cJSON *capacity = cJSON_GetObjectItemCaseSensitive(document, "capacity");
+    const cJSON *capacity = json_get(document, "capacity");
     struct lock *lock = lock_find(s, name);
     if (lock == NULL)
         return STATUS_NO_MEMORY;

@@ -7,6 +7,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "lib/base/fd.h"
 #include "state/snapshot/format.h"
 
 struct snapshot_reader {
@@ -29,21 +30,13 @@ struct snapshot_reader {
 
 static enum status read_exactly(struct snapshot_reader *r, void *out, size_t size, struct error *err)
 {
-    uint8_t *at = out;
-    size_t left = size;
-    while (left > 0) {
-        ssize_t got = read(r->fd, at, left);
-        if (got < 0 && errno == EINTR)
-            continue;
-        if (got < 0)
-            return error_set_errno(err, STATUS_IO, errno, "read");
-        if (got == 0)
-            return error_set(err, STATUS_CORRUPT,
-                             "the file ends after %" PRIu64 " bytes, which is too early: copy it again",
-                             r->summary.size + (size - left));
-        at += got;
-        left -= (size_t)got;
-    }
+    const ssize_t got = fd_read_full(r->fd, out, size);
+    if (got < 0)
+        return error_set_errno(err, STATUS_IO, errno, "read");
+    if ((size_t)got < size)
+        return error_set(err, STATUS_CORRUPT,
+                         "the file ends after %" PRIu64 " bytes, which is too early: copy it again",
+                         r->summary.size + (size_t)got);
     r->summary.size += size;
     if (r->digest != NULL && EVP_DigestUpdate(r->digest, out, size) != 1)
         return error_set(err, STATUS_INTERNAL, "SHA-256 fails");
@@ -53,10 +46,7 @@ static enum status read_exactly(struct snapshot_reader *r, void *out, size_t siz
 static enum status expect_end(struct snapshot_reader *r, struct error *err)
 {
     char probe;
-    ssize_t got;
-    do
-        got = read(r->fd, &probe, 1);
-    while (got < 0 && errno == EINTR);
+    const ssize_t got = fd_read_full(r->fd, &probe, 1);
     if (got < 0)
         return error_set_errno(err, STATUS_IO, errno, "read");
     return got == 0 ? STATUS_OK
@@ -246,7 +236,7 @@ enum status snapshot_read(const char *path, const struct snapshot_visitor *visit
     r.stored = malloc(SNAPSHOT_STORED_MAX);
     r.rows = malloc(SNAPSHOT_ROWS_MAX);
     if (r.digest == NULL || r.zstd == NULL || r.stored == NULL || r.rows == NULL)
-        status = error_set(err, STATUS_NO_MEMORY, "out of memory");
+        status = error_no_memory(err);
     else if (EVP_DigestInit_ex(r.digest, EVP_sha256(), NULL) != 1)
         status = error_set(err, STATUS_INTERNAL, "SHA-256 is not available");
     else

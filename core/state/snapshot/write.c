@@ -118,7 +118,7 @@ static enum status write_rows(struct writer *w, struct state_view *view)
 static enum status write_all(struct writer *w, const struct snapshot_info *info, struct state_view *view)
 {
     if (w->digest == NULL || w->zstd == NULL)
-        return error_set(w->err, STATUS_NO_MEMORY, "out of memory");
+        return error_no_memory(w->err);
     if (EVP_DigestInit_ex(w->digest, EVP_sha256(), NULL) != 1)
         return error_set(w->err, STATUS_INTERNAL, "SHA-256 is not available");
     snapshot_head_encode(info, &w->stored, &w->crc);

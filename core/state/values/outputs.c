@@ -57,7 +57,7 @@ enum status outputs_declare(const cJSON *declared, struct buffer *names, struct 
     json_tree(w, declared);
     if (is_single)
         json_array_end(w);
-    return names->failed == STATUS_OK ? STATUS_OK : error_set(err, STATUS_NO_MEMORY, "out of memory");
+    return names->failed == STATUS_OK ? STATUS_OK : error_no_memory(err);
 }
 
 enum status outputs_add(struct bytes declared, const char *name, const char *key, const cJSON *value,

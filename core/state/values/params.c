@@ -3,6 +3,7 @@
 
 #include <stdlib.h>
 
+#include "lib/base/json_get.h"
 #include "lib/base/scalar.h"
 #include "state/jobs/selection.h"
 #include "state/rows/members.h"
@@ -29,8 +30,7 @@ static enum status check_memory(const struct declaring *d, const struct buffer *
 {
     if (buffer->failed == STATUS_OK)
         return STATUS_OK;
-    return buffer->failed == STATUS_TOO_LARGE ? refuse(d, "is too large")
-                                              : error_set(d->err, STATUS_NO_MEMORY, "out of memory");
+    return buffer->failed == STATUS_TOO_LARGE ? refuse(d, "is too large") : error_no_memory(d->err);
 }
 
 /* Converts the value, and writes it in the form of its type. */
@@ -85,7 +85,7 @@ static enum status read_pattern(struct declaring *d, const cJSON *value)
         return refuse(d, "must be a regular expression; in YAML, put it in single quotes");
     json_string(d->w, value->valuestring);
     if ((d->param->pattern_text = strdup(value->valuestring)) == NULL)
-        return error_set(d->err, STATUS_NO_MEMORY, "out of memory");
+        return error_no_memory(d->err);
     return pattern_compile(value->valuestring, &d->param->pattern, d->err);
 }
 
@@ -159,7 +159,7 @@ static enum status read_members(struct declaring *d, const cJSON *declaration)
     json_key(d->w, d->param->name);
     json_object_begin(d->w);
     for (size_t i = 0; member_names[i] != NULL; i++) {
-        const cJSON *value = !is_short ? cJSON_GetObjectItemCaseSensitive(declaration, member_names[i])
+        const cJSON *value = !is_short                           ? json_get(declaration, member_names[i])
                              : member_readers[i] == read_default ? declaration
                                                                  : NULL;
         value = cJSON_IsNull(value) ? NULL : value;
@@ -227,7 +227,7 @@ enum status params_compile(const cJSON *declarations, struct params **ret, struc
     }
     struct params *params = calloc(1, sizeof *params + count * sizeof *params->items);
     if (params == NULL)
-        return error_set(err, STATUS_NO_MEMORY, "out of memory");
+        return error_no_memory(err);
     buffer_init(&params->json, JOB_DOCUMENT_MAX);
     buffer_init(&params->defaults, RUN_PARAMS_BYTES_MAX);
     const enum status status = declare_all(params, declarations, err);

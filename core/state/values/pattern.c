@@ -282,7 +282,7 @@ enum status pattern_compile(const char *text, struct pattern **ret, struct error
     if (p.end - p.at > PARAM_PATTERN_MAX)
         return error_set(err, STATUS_INVALID, "is longer than %d bytes", PARAM_PATTERN_MAX);
     if ((p.pattern = calloc(1, sizeof *p.pattern)) == NULL)
-        return error_set(err, STATUS_NO_MEMORY, "out of memory");
+        return error_no_memory(err);
     p.pattern->whole = take_alternatives(&p, true);
     if (p.at < p.end)
         fail(&p, "lacks a (");

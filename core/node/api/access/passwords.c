@@ -70,7 +70,7 @@ enum status password_start(struct operation *operation, const char *text, const 
         return error_set(err, STATUS_OVERLOADED, "too many passwords are being checked already; try again in a second");
     struct password *password = calloc(1, sizeof *password);
     if (password == NULL)
-        return error_set(err, STATUS_NO_MEMORY, "out of memory");
+        return error_no_memory(err);
     password->work.data = password;
     password->operation = operation;
     password->checked = checked;

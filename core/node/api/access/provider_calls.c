@@ -131,7 +131,7 @@ enum status provider_call_start(struct operation *operation, struct error *err)
     struct provider_call *call = operation->data;
     struct provider_calls *calls = get_calls(operation->api);
     if (calls == NULL)
-        return error_set(err, STATUS_NO_MEMORY, "out of memory");
+        return error_no_memory(err);
     if (calls->waiting_count == PROVIDER_CALLS_MAX)
         return error_set(err, STATUS_OVERLOADED,
                          "too many people wait for the identity provider already; try again in a second");

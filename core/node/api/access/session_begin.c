@@ -154,7 +154,7 @@ void session_begin(struct operation *operation)
         session_audit(operation, "session.create", &sign_in->session);
         operation->step = on_outcome;
         status = command.failed != STATUS_OK || document.failed != STATUS_OK
-                     ? error_set(&err, STATUS_NO_MEMORY, "out of memory")
+                     ? error_no_memory(&err)
                      : operation_propose(operation, PROPOSE_CLIENT, buffer_bytes(&command), &err);
     }
     buffer_deinit(&document);

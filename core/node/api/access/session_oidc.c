@@ -9,6 +9,7 @@
 #include "lib/base/clock.h"
 #include "lib/base/encoding.h"
 #include "lib/base/id.h"
+#include "lib/base/json_get.h"
 #include "node/api/access/provider_calls.h"
 #include "node/api/request/answer.h"
 #include "node/api/request/operation.h"
@@ -47,7 +48,7 @@ static enum status read_key(const struct api *api, uint8_t key[FLOW_KEY_SIZE], s
     state_view_end(&view);
     if (status != STATUS_OK)
         return status;
-    const cJSON *text = cJSON_GetObjectItemCaseSensitive(document, "key");
+    const cJSON *text = json_get(document, "key");
     if (!cJSON_IsString(text) || !token_digest_parse((struct bytes){text->valuestring, strlen(text->valuestring)}, key))
         status = error_set(err, STATUS_CORRUPT, "the stored key of sign-ins is damaged");
     cJSON_Delete(document);
@@ -70,7 +71,7 @@ static void propose_key(struct operation *operation)
     buffer_init(&command, ENTRY_SIZE_MAX);
     resource_put_encode(&put, &command);
     enum status status = command.failed != STATUS_OK
-                             ? error_set(&err, STATUS_NO_MEMORY, "out of memory")
+                             ? error_no_memory(&err)
                              : operation_propose(operation, PROPOSE_CLIENT, buffer_bytes(&command), &err);
     explicit_bzero(key, sizeof key);
     explicit_bzero(text, sizeof text);
@@ -132,7 +133,7 @@ static struct provider_call *call_new(struct api *api, const struct http_request
     }
     struct provider_call *call = calloc(1, sizeof *call);
     if (call == NULL) {
-        (void)error_set(err, STATUS_NO_MEMORY, "out of memory"); /* as above */
+        (void)error_no_memory(err); /* as above */
         return NULL;
     }
     const char *secret = config->oidc.client_secret, *scopes = config->oidc.scopes;
@@ -342,13 +343,13 @@ static void on_ticket(struct operation *operation, const struct outcome *outcome
 
 static const char *email_of(const cJSON *account)
 {
-    return cJSON_GetStringValue(cJSON_GetObjectItemCaseSensitive(account, "email"));
+    return json_get_string(account, "email");
 }
 
 /* Groups and address are stored only if they have a role. */
 static bool trim_account(const struct api *api, cJSON *account)
 {
-    const cJSON *groups = cJSON_GetObjectItemCaseSensitive(account, "groups"), *group;
+    const cJSON *groups = json_get(account, "groups"), *group;
     const struct config *config = users_config(api);
     cJSON *kept = cJSON_CreateArray();
     bool is_kept = kept != NULL;
@@ -389,7 +390,7 @@ static void write_ticket(struct operation *operation)
     operation->step = on_ticket;
     if (status == STATUS_OK)
         status = document.failed != STATUS_OK || command.failed != STATUS_OK
-                     ? error_set(&err, STATUS_NO_MEMORY, "out of memory")
+                     ? error_no_memory(&err)
                      : operation_propose(operation, PROPOSE_CLIENT, buffer_bytes(&command), &err);
     buffer_deinit(&document);
     buffer_deinit(&command);
@@ -409,7 +410,7 @@ static void explain_email(const struct provider_call *call, struct buffer *out)
 
 static void explain_groups(const struct provider_call *call, struct buffer *out)
 {
-    const cJSON *groups = cJSON_GetObjectItemCaseSensitive(call->identity.account, "groups"), *group;
+    const cJSON *groups = json_get(call->identity.account, "groups"), *group;
     if (groups->child != NULL) {
         buffer_appendf(out, "auth.oidc.roles has no role for the groups of %s: ", call->identity.name);
         cJSON_ArrayForEach(group, groups)

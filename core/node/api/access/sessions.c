@@ -130,7 +130,7 @@ static void take_code(struct operation *operation)
     buffer_init(&command, ENTRY_SIZE_MAX);
     session_put(code, code->version, (struct bytes){NULL, 0}, &command);
     enum status status = sign_in->session.account == NULL || command.failed != STATUS_OK
-                             ? error_set(&err, STATUS_NO_MEMORY, "out of memory")
+                             ? error_no_memory(&err)
                              : operation_propose(operation, PROPOSE_CLIENT, buffer_bytes(&command), &err);
     buffer_deinit(&command);
     if (status != STATUS_OK)
@@ -297,7 +297,7 @@ static void handle_session_delete(void *arg, const struct http_request *request,
     session_put(session, 0, (struct bytes){NULL, 0}, &command);
     session_audit(operation, "session.delete", session);
     enum status status = command.failed != STATUS_OK
-                             ? error_set(&err, STATUS_NO_MEMORY, "out of memory")
+                             ? error_no_memory(&err)
                              : operation_propose(operation, PROPOSE_CLIENT, buffer_bytes(&command), &err);
     buffer_deinit(&command);
     if (status != STATUS_OK)

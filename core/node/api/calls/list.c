@@ -120,7 +120,7 @@ static void handle_call_read(void *arg, const struct http_request *request, cons
     struct called job;
     struct error err;
     struct reading *reading = calloc(1, sizeof *reading);
-    enum status status = reading == NULL ? error_set(&err, STATUS_NO_MEMORY, "out of memory")
+    enum status status = reading == NULL ? error_no_memory(&err)
                          : is_one        ? read_key(request, match->params[1], reading, &err)
                                          : read_query(request, reading, &err);
     if (reading == NULL || status || called_read(api, match, &job, &err) != STATUS_OK) {

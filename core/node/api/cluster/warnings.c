@@ -4,6 +4,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "lib/base/clock.h"
 #include "node/api/request/context.h"
 #include "replication/cluster/members.h"
 
@@ -61,7 +62,7 @@ static void warn_of_certificate(const char *what, int64_t expires_s, int64_t now
 
 static void warn_of_certificates(const struct api *api, struct json_writer *w)
 {
-    const int64_t now_ms = api->config.clock->wall_ms(api->config.clock->arg);
+    const int64_t now_ms = clock_read_wall_ms(api->config.clock);
     struct http_stats stats = {.certificate_expires_s = INT64_MAX};
     if (api->server != NULL)
         http_server_stats(api->server, &stats);

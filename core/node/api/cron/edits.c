@@ -3,6 +3,7 @@
 
 #include <string.h>
 
+#include "lib/base/json_get.h"
 #include "lib/crontab/job.h"
 
 enum { COMMAND_SHOWN_MAX = 200 };
@@ -10,9 +11,8 @@ enum { COMMAND_SHOWN_MAX = 200 };
 /* A stored job has the options of its executor in `config`. */
 static const cJSON *member_of(const cJSON *job, const char *name)
 {
-    const cJSON *member = cJSON_GetObjectItemCaseSensitive(job, name);
-    return member != NULL ? member
-                          : cJSON_GetObjectItemCaseSensitive(cJSON_GetObjectItemCaseSensitive(job, "config"), name);
+    const cJSON *member = json_get(job, name);
+    return member != NULL ? member : json_get(json_get(job, "config"), name);
 }
 
 static const char *text_of(const cJSON *value)

@@ -74,7 +74,7 @@ static enum status find_common(struct cron_request *r, struct map *common)
         const struct listed_entry *best = map_get(common, key, sizeof *key);
         if (listed->hosts > (best != NULL ? best->hosts : 1) &&
             map_put(common, key, sizeof *key, listed, NULL) != STATUS_OK)
-            return error_set(r->err, STATUS_NO_MEMORY, "out of memory");
+            return error_no_memory(r->err);
     }
     return STATUS_OK;
 }

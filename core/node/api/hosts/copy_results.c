@@ -3,6 +3,7 @@
 
 #include <stdlib.h>
 
+#include "lib/base/array.h"
 #include "state/results/ledger.h"
 
 /* How many spans begin at a due time, less those that have ended before it. */
@@ -19,15 +20,9 @@ struct search {
 /* The index of the first due time after this time. */
 static uint32_t seek(const struct search *search, int64_t after_ms)
 {
-    uint32_t low = 0, high = search->count;
-    while (low < high) {
-        const uint32_t middle = low + (high - low) / 2;
-        if (search->due_times[middle] <= after_ms)
-            low = middle + 1;
-        else
-            high = middle;
-    }
-    return low;
+    uint32_t at;
+    BINARY_SEARCH(at, 0, search->count, search->due_times[at] > after_ms);
+    return at;
 }
 
 static void add_span(const struct search *search, int64_t after_ms, int64_t last_ms, bool is_done)
@@ -65,7 +60,7 @@ enum status copies_find_done(struct state_view *view, const struct id *job, uint
     struct edges open = {0, 0};
     enum status status = STATUS_OK;
     if (search.edges == NULL)
-        return error_set(err, STATUS_NO_MEMORY, "out of memory");
+        return error_no_memory(err);
     while (status == STATUS_OK && (status = state_next_copy_of_job(view, job, copy.host, &copy, err)) == STATUS_OK)
         status = add_host(&search, view, serial, &copy, err);
     for (uint32_t i = 0; i < count; i++) {

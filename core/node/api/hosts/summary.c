@@ -5,6 +5,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "lib/base/json_get.h"
 #include "state/hosts/match.h"
 #include "state/jobs/selection.h"
 #include "state/rows/members.h"
@@ -232,7 +233,7 @@ void hosts_warn(const struct api *api, const struct scope *scope, const struct j
     }
     cJSON *config =
         strcmp(spec->executor, "shell") == 0 ? document_member_parse(buffer_bytes(&job->text), "config") : NULL;
-    const char *user = cJSON_GetStringValue(cJSON_GetObjectItemCaseSensitive(config, "user"));
+    const char *user = json_get_string(config, "user");
     if (config != NULL && user == NULL && team != NULL && team->user[0] != '\0')
         user = team->user;
     const enum fit fit = best_fit(&api->indexes.hosts, spec, user);

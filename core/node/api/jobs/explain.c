@@ -324,8 +324,7 @@ static void handle_job_explain(void *arg, const struct http_request *request, co
     struct error err;
     bool has_time = false;
     struct explain_query *query = calloc(1, sizeof *query);
-    enum status status =
-        query != NULL ? query_check(request, known, &err) : error_set(&err, STATUS_NO_MEMORY, "out of memory");
+    enum status status = query != NULL ? query_check(request, known, &err) : error_no_memory(&err);
     if (status == STATUS_OK) {
         has_time = http_query_get(request, "at", query->at, sizeof query->at, &status);
         if (status != STATUS_OK)

@@ -1,22 +1,15 @@
 /* The runs of a job within the times that explain is asked about. */
 #include <stdlib.h>
 
+#include "lib/base/array.h"
 #include "node/views/explain_verdict.h"
-
-enum { RUNS_AT_ONCE = 16 };
 
 enum status found_runs_add(struct found_runs *runs, const struct found_run *run, struct error *err)
 {
     if (run->scheduled_ms < runs->from_ms || run->scheduled_ms >= runs->until_ms)
         return STATUS_OK;
-    if (runs->count == runs->capacity) {
-        uint32_t capacity = runs->capacity == 0 ? RUNS_AT_ONCE : 2 * runs->capacity;
-        struct found_run *items = realloc(runs->items, capacity * sizeof *items);
-        if (items == NULL)
-            return error_set(err, STATUS_NO_MEMORY, "out of memory");
-        runs->items = items;
-        runs->capacity = capacity;
-    }
+    if (!ARRAY_RESERVE(&runs->items, &runs->capacity, runs->count + 1))
+        return error_no_memory(err);
     runs->items[runs->count++] = *run;
     return STATUS_OK;
 }

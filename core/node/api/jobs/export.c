@@ -67,7 +67,7 @@ static enum status sort_depends(struct buffer *piece, size_t begin, struct error
         return STATUS_OK;
     enum status status = json_parse(piece->data + begin, piece->size - begin, &job, err);
     if (status == STATUS_OK && !job_file_sort_depends(job))
-        status = error_set(err, STATUS_NO_MEMORY, "out of memory");
+        status = error_no_memory(err);
     if (status == STATUS_OK) {
         piece->size = begin;
         json_print(piece, job);

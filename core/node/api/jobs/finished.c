@@ -1,5 +1,6 @@
 #include "node/api/jobs/finished.h"
 
+#include "lib/base/json_get.h"
 #include "lib/base/json_members.h"
 #include "node/job/field_errors.h"
 #include "state/rows/members.h"
@@ -14,7 +15,7 @@ static cJSON *with_times_of(const cJSON *input, const cJSON *stored)
     cJSON *job = stored != NULL ? cJSON_Duplicate(stored, true) : cJSON_CreateObject();
     bool done = job != NULL;
     for (size_t i = 0; done && i < sizeof keys / sizeof *keys; i++) {
-        const cJSON *value = cJSON_GetObjectItemCaseSensitive(input, keys[i]);
+        const cJSON *value = json_get(input, keys[i]);
         cJSON_DeleteItemFromObjectCaseSensitive(job, keys[i]);
         cJSON *copy = value != NULL ? cJSON_Duplicate(value, true) : NULL;
         done = value == NULL || cJSON_AddItemToObject(job, keys[i], copy);
@@ -30,7 +31,7 @@ static cJSON *with_times_of(const cJSON *input, const cJSON *stored)
 /* The parser compares the zone that applies. False: out of memory. */
 static bool name_zone(cJSON *input, const char *default_zone)
 {
-    const cJSON *zone = cJSON_GetObjectItemCaseSensitive(input, "timezone");
+    const cJSON *zone = json_get(input, "timezone");
     if (zone != NULL && !cJSON_IsNull(zone))
         return true;
     cJSON_DeleteItemFromObjectCaseSensitive(input, "timezone");

@@ -8,6 +8,7 @@
 
 #include "lib/base/jobs/job_file.h"
 #include "lib/base/jobs/job_file_values.h"
+#include "lib/base/json_get.h"
 #include "lib/base/scalar.h"
 #include "node/api/jobs/import_order.h"
 #include "node/api/jobs/jobs.h"
@@ -261,7 +262,7 @@ static void take_problem(struct running *running, const struct http_response *re
         write_result(running, "failed", (struct bytes){"{}", 2}, nothing); /* there was no memory for more */
         return;
     }
-    const char *code = cJSON_GetStringValue(cJSON_GetObjectItemCaseSensitive(problem, "code"));
+    const char *code = json_get_string(problem, "code");
     const bool is_taken = code != NULL && strcmp(code, status_name(STATUS_NAME_TAKEN)) == 0;
     const bool is_raced = running->step == STEP_CREATE ? is_taken : response->status == 404;
     if (is_taken && import->on_conflict == ON_CONFLICT_SKIP) {
@@ -310,8 +311,8 @@ static cJSON *parse_line(const struct running *running)
 
 static void read_members(struct running *running, cJSON *json)
 {
-    cJSON *name = cJSON_GetObjectItemCaseSensitive(json, "name");
-    const char *url = cJSON_GetStringValue(cJSON_GetObjectItemCaseSensitive(json, "ping_url"));
+    cJSON *name = json_get(json, "name");
+    const char *url = json_get_string(json, "ping_url");
     const size_t url_size = url != NULL ? strlen(url) : 0;
     const size_t kept = url_size < sizeof running->ping_url ? url_size : sizeof running->ping_url - 1;
     if (name != NULL && scalar_make_text(name) && cJSON_IsString(name) &&
@@ -346,7 +347,7 @@ static void take_line(struct import *import, struct running *running, struct imp
 {
     *running = (struct running){.import = import, .line = line};
     cJSON *json = read_plain_name(running) ? NULL : parse_line(running);
-    const cJSON *parents = cJSON_GetObjectItemCaseSensitive(json, "depends_on");
+    const cJSON *parents = json_get(json, "depends_on");
     read_members(running, json);
     if (line.node != NULL || parents == NULL || running->name[0] == '\0') {
         running->step = STEP_BEGIN;

@@ -3,7 +3,9 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "lib/base/array.h"
 #include "lib/base/jobs/job_file_values.h"
+#include "lib/base/json_get.h"
 #include "node/job/dependencies.h"
 
 enum { LOOKUPS_MAX = 1000 }; /* of jobs and their parents in one turn of the loop */
@@ -25,14 +27,8 @@ void import_order_deinit(struct import_order *order)
 
 bool import_order_hold(struct import_order *order, struct import_line line, const char *name, const cJSON *depends_on)
 {
-    if (order->count == order->capacity) {
-        const uint32_t capacity = order->capacity > 0 ? order->capacity * 2 : 64;
-        struct import_line *lines = realloc(order->lines, capacity * sizeof *lines);
-        if (lines == NULL)
-            return false;
-        order->lines = lines;
-        order->capacity = capacity;
-    }
+    if (!ARRAY_RESERVE(&order->lines, &order->capacity, order->count + 1))
+        return false;
     line.node = job_graph_define(&order->graph, name, depends_on);
     if (line.node != NULL)
         order->lines[order->count++] = line;
@@ -114,7 +110,7 @@ bool import_order_take(struct import_order *order, bool is_idle, struct import_l
 
 static const char *name_of(const cJSON *job)
 {
-    return cJSON_GetStringValue(cJSON_GetObjectItemCaseSensitive(job, "name"));
+    return json_get_string(job, "name");
 }
 
 static bool parse_all(struct import_order *order, struct bytes text)

@@ -6,6 +6,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "lib/base/json_get.h"
 #include "node/api/hosts/copies.h"
 #include "node/api/jobs/overview.h"
 #include "node/api/request/answer.h"
@@ -168,7 +169,7 @@ static enum status append_health(const struct api *api, const struct caller *cal
     struct state_view own = {.state = NULL};
     struct health_reader reader;
     if (!health_reader_init(&reader, api->config.scheduler, cluster_wall_ms(api->config.cluster), &caller->scope))
-        return error_set(err, STATUS_NO_MEMORY, "out of memory");
+        return error_no_memory(err);
     bool needs_view = view == NULL && (!is_enabled || reader.pause_count > 0);
     enum status status = needs_view ? state_view_begin(cluster_state(api->config.cluster), &own, err) : STATUS_OK;
     if (status == STATUS_OK)
@@ -298,7 +299,7 @@ enum status job_fields_select(const struct job_fields *fields, struct bytes text
     buffer_init(&value, JOB_TEXT_MAX);
     json_object_begin(&w);
     for (uint32_t i = 0; i < fields->count; i++) {
-        const cJSON *member = cJSON_GetObjectItemCaseSensitive(json, source_of(fields->names[i]));
+        const cJSON *member = json_get(json, source_of(fields->names[i]));
         buffer_clear(&value);
         if (member != NULL)
             json_print(&value, member);
@@ -338,7 +339,7 @@ static enum status append_overview(const struct api *api, struct state_view *vie
     status = attention_reader_init(&reader, api->config.registry, api->config.scheduler,
                                    cluster_wall_ms(api->config.cluster), &api->caller)
                  ? job_overview_append(&reader, view, serial, schedule, out, err)
-                 : error_set(err, STATUS_NO_MEMORY, "out of memory");
+                 : error_no_memory(err);
     health_reader_deinit(&reader.health);
     buffer_append_char(out, '}');
     schedule_free(schedule);
@@ -462,7 +463,7 @@ static enum status newest_range_key(uint64_t serial, uint8_t out[RANGE_KEY_SIZE]
         memcpy(out, key.data, RANGE_KEY_SIZE);
     buffer_deinit(&key);
     buffer_deinit(&row);
-    return fits ? STATUS_OK : error_set(err, STATUS_NO_MEMORY, "out of memory");
+    return fits ? STATUS_OK : error_no_memory(err);
 }
 
 /* The cursor must belong to this job. */

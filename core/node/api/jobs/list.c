@@ -238,7 +238,7 @@ static enum status read_walk(struct list *list, struct buffer *out)
     uint32_t examined = 0;
     list->keys = calloc(KEYS_AT_ONCE, sizeof *list->keys);
     if (list->keys == NULL)
-        return error_set(list->err, STATUS_NO_MEMORY, "out of memory");
+        return error_no_memory(list->err);
     enum status status = first_keys(list);
     while (status == STATUS_OK && (status = next_key(list, &key)) == STATUS_OK && key != NULL) {
         if (is_full(list, out) || examined == SCAN_ROWS_MAX) {
@@ -391,7 +391,7 @@ static enum status choose_by_state(struct list *list)
     const struct order_item from = list->page.cursor_size > 0 ? read_item(list->page.cursor) : JOB_ORDER_BEGIN;
     list->candidates = calloc(count + 1U, sizeof *list->candidates);
     if (list->candidates == NULL)
-        return error_set(list->err, STATUS_NO_MEMORY, "out of memory");
+        return error_no_memory(list->err);
     for (uint32_t i = 0; i < count; i++) {
         const struct order_item item =
             is_urgent ? (struct order_item){-(int64_t)scan->candidates[i].urgency, scan->candidates[i].serial}
@@ -409,7 +409,7 @@ static enum status read_page(void *data, struct state_view *view, struct buffer 
     list->err = err;
     list->found = calloc(list->page.limit, sizeof *list->found);
     if (list->found == NULL)
-        return error_set(err, STATUS_NO_MEMORY, "out of memory");
+        return error_no_memory(err);
     enum status status = list->overview != NULL ? list_overview_read(list->overview, view, err) : STATUS_OK;
     if (status == STATUS_OK && is_by_state(list))
         status = choose_by_state(list);
@@ -550,7 +550,7 @@ static enum status read_overview(const struct http_request *request, struct list
     if (!list->shows_overview && !is_by_state(list))
         return STATUS_OK;
     list->overview = list_overview_new(list->api, list->shows_overview);
-    return list->overview != NULL ? STATUS_OK : error_set(err, STATUS_NO_MEMORY, "out of memory");
+    return list->overview != NULL ? STATUS_OK : error_no_memory(err);
 }
 
 /* The kind of a cursor tells its order. Refuses a cursor of the other order, and one with an impossible key. */
@@ -591,7 +591,7 @@ static enum status read_health(const struct http_request *request, struct list *
     list->shows_health = list->fields.count > 0 ? selects(&list->fields, "health") : !api->caller.is_old_chronosctl;
     if (status == STATUS_OK && !health_reader_init(&list->health, api->config.scheduler,
                                                    cluster_wall_ms(api->config.cluster), &list->filter.scope))
-        return error_set(err, STATUS_NO_MEMORY, "out of memory");
+        return error_no_memory(err);
     return status;
 }
 

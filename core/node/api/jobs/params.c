@@ -31,8 +31,7 @@ static void handle_job_params(void *arg, const struct http_request *request, con
     const struct bytes job = match->params[0];
     struct error err;
     struct params_query *query = calloc(1, sizeof *query);
-    enum status status =
-        query != NULL ? query_check(request, known, &err) : error_set(&err, STATUS_NO_MEMORY, "out of memory");
+    enum status status = query != NULL ? query_check(request, known, &err) : error_no_memory(&err);
     if (status == STATUS_OK && job.size >= sizeof query->job)
         status = job_missing(job, &err);
     if (status != STATUS_OK) {

@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "lib/base/clock.h"
+#include "lib/base/json_get.h"
 #include "node/views/run_json.h"
 #include "node/job/hosts.h"
 #include "node/job/masks.h"
@@ -17,9 +18,8 @@ enum { NEWER_RUNS_MAX = 1000, REPLAY_DEPTH_MAX = 16 }; /* that the search for an
 /* A replay would leave the call failed, so that somebody would send it once more. */
 static enum status read_call(struct state_view *view, const cJSON *run, struct job_replay *ret, struct error *err)
 {
-    const char *id = cJSON_GetStringValue(cJSON_GetObjectItemCaseSensitive(run, "idempotency_key"));
-    const char *key =
-        cJSON_GetStringValue(cJSON_GetObjectItemCaseSensitive(cJSON_GetObjectItemCaseSensitive(run, "call"), "key"));
+    const char *id = json_get_string(run, "idempotency_key");
+    const char *key = json_get_string(json_get(run, "call"), "key");
     if (id == NULL || !id_parse(CALL_ID_PREFIX, id, strlen(id), &ret->call))
         return STATUS_OK;
     struct call call = {.id = ret->call};
@@ -39,8 +39,8 @@ static enum status read_answer(struct state_view *view, const struct execution_r
     enum status status = json_parse(row->json.data, row->json.size, &json, err);
     if (status != STATUS_OK)
         return error_wrap(err, "a stored run");
-    const cJSON *version = cJSON_GetObjectItemCaseSensitive(json, "job_version");
-    const cJSON *node = cJSON_GetObjectItemCaseSensitive(json, "node_id");
+    const cJSON *version = json_get(json, "job_version");
+    const cJSON *node = json_get(json, "node_id");
     ret->cause.job_version = cJSON_IsNumber(version) ? (uint32_t)version->valuedouble : 0;
     if (cJSON_IsString(node))
         (void)snprintf(ret->node, sizeof ret->node, "%s", node->valuestring);
@@ -74,9 +74,8 @@ static enum status read_run(struct state_view *view, const struct id *run, struc
     buffer_init(&ret->params, ENTRY_SIZE_MAX);
     buffer_append(&ret->params, row.params.data, row.params.size);
     ret->cause.params = buffer_bytes(&ret->params);
-    return overrides->failed == STATUS_OK && ret->params.failed == STATUS_OK
-               ? read_answer(view, &row, ret, err)
-               : error_set(err, STATUS_NO_MEMORY, "out of memory");
+    return overrides->failed == STATUS_OK && ret->params.failed == STATUS_OK ? read_answer(view, &row, ret, err)
+                                                                             : error_no_memory(err);
 }
 
 static enum status read_job(struct state_view *view, struct job_replay *ret, struct error *err)
@@ -218,7 +217,7 @@ void job_replay_deinit(struct job_replay *replay)
 
 void job_replay_preview(const struct job_replay *replay, struct bytes overrides, struct buffer *out)
 {
-    const cJSON *config = cJSON_GetObjectItemCaseSensitive(replay->document, "config");
+    const cJSON *config = json_get(replay->document, "config");
     cJSON *changes = NULL, *merged = NULL;
     char id[ID_TEXT_SIZE];
     struct error ignored;

@@ -3,6 +3,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "lib/base/array.h"
 #include "lib/base/codec.h"
 #include "node/api/jobs/jobs.h"
 #include "node/api/request/answer.h"
@@ -39,10 +40,8 @@ struct version_list {
 static enum status list_version(struct version_list *list, const struct job_row *row)
 {
     struct version version;
-    struct buffer *texts = realloc(list->texts, (list->count + 1) * sizeof *texts);
-    if (texts == NULL)
-        return error_set(list->err, STATUS_NO_MEMORY, "out of memory");
-    list->texts = texts;
+    if (!ARRAY_RESIZE(&list->texts, list->count + 1))
+        return error_no_memory(list->err);
     enum status status = version_read(list->query->registry, list->query->reader, row, &version, list->err);
     if (status != STATUS_OK)
         return status;
@@ -117,8 +116,7 @@ static void handle_job_versions(void *arg, const struct http_request *request, c
     struct bytes job = match->params[0];
     struct error err;
     struct versions_query *query = calloc(1, sizeof *query);
-    enum status status =
-        query != NULL ? query_check(request, known, &err) : error_set(&err, STATUS_NO_MEMORY, "out of memory");
+    enum status status = query != NULL ? query_check(request, known, &err) : error_no_memory(&err);
     if (status == STATUS_OK && job.size >= sizeof query->job)
         status =
             error_set(&err, STATUS_NOT_FOUND, "there is no job of this name: a name has 1 to %d bytes", JOB_NAME_MAX);

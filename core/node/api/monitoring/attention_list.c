@@ -60,7 +60,7 @@ static enum status read_attention(void *data, struct state_view *view, struct bu
     enum status status = attention_scan_read(&overview->scan, view, err);
     overview->items = calloc(overview->limit, sizeof *overview->items);
     if (overview->items == NULL)
-        return error_set(err, STATUS_NO_MEMORY, "out of memory");
+        return error_no_memory(err);
     for (uint32_t i = 0; i < scan->count && i < overview->limit && status == STATUS_OK; i++) {
         struct item *item = &overview->items[overview->count++];
         item->serial = scan->candidates[i].serial;
@@ -160,7 +160,7 @@ static void handle_attention(void *arg, const struct http_request *request, cons
     struct overview *overview = status == STATUS_OK ? calloc(1, sizeof *overview) : NULL;
     if (status == STATUS_OK &&
         (overview == NULL || !attention_scan_begin(&overview->scan, &api->indexes, &api->caller, false)))
-        status = error_set(&err, STATUS_NO_MEMORY, "out of memory");
+        status = error_no_memory(&err);
     if (status == STATUS_OK) {
         overview->limit = (uint32_t)limit;
         scan_start_slices(api, request, read_attention, finish_attention, overview, discard);
@@ -212,7 +212,7 @@ static void handle_job_attention(void *arg, const struct http_request *request, 
     struct attention_reader reader;
     if (!attention_reader_init(&reader, api->config.registry, api->config.scheduler,
                                cluster_wall_ms(api->config.cluster), &api->caller))
-        status = error_set(&err, STATUS_NO_MEMORY, "out of memory");
+        status = error_no_memory(&err);
     if (status == STATUS_OK)
         status = read_one(api, &reader, match->params[0], &body, &err);
     health_reader_deinit(&reader.health);

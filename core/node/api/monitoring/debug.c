@@ -107,7 +107,7 @@ static void handle_debug(void *arg, const struct http_request *request, const st
     json_member_string(&w, "node_id", cluster_node_id(api->config.cluster));
     json_member_string(&w, "version", CHRONOS_VERSION);
     json_member_string(&w, "compiler", __VERSION__);
-    json_member_time(&w, "time", api->config.clock->wall_ms(api->config.clock->arg));
+    json_member_time(&w, "time", clock_read_wall_ms(api->config.clock));
     json_member_time(&w, "started_at", api->config.started_ms);
     json_key(&w, "configuration");
     config_show(api->config.config, &w);

@@ -3,6 +3,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "lib/base/json_get.h"
 #include "node/api/jobs/jobs.h"
 #include "node/index/event_ring.h"
 #include "node/job/json_slice.h"
@@ -27,7 +28,7 @@ static void write_job(const struct event *event, struct buffer *out)
         (void)take_blob(&r); /* the id */
         if (job_row_decode((struct bytes){r.at, (size_t)(r.end - r.at)}, &job, &ignored) == STATUS_OK)
             document = cJSON_ParseWithLength(job.document.data, job.document.size);
-        name = cJSON_GetStringValue(cJSON_GetObjectItemCaseSensitive(document, "name"));
+        name = json_get_string(document, "name");
     } else if (job_spec_decode(event->serial, event->row, &spec, &ignored) == STATUS_OK) {
         name = spec.name;
         job.version = spec.version;

@@ -6,6 +6,7 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "lib/base/clock.h"
 #include "node/api/monitoring/events.h"
 #include "node/api/monitoring/host_metrics.h"
 #include "node/api/monitoring/monitoring_internal.h"
@@ -284,7 +285,7 @@ enum { LOOK_AGAIN_NS = 1000000000 };
 static void look_at_process(struct api *api)
 {
     unsigned long long pages = 0, resident = 0;
-    uint64_t now = api->config.clock->monotonic_ns(api->config.clock->arg);
+    uint64_t now = clock_read_monotonic_ns(api->config.clock);
     if (api->monitoring->process.looked_ns != 0 && now - api->monitoring->process.looked_ns < LOOK_AGAIN_NS)
         return;
     FILE *file = fopen("/proc/self/statm", "re");

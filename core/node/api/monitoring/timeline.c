@@ -156,7 +156,7 @@ static enum status read_timeline(void *data, struct state_view *view, struct buf
     query->due = query->reads_due ? minutes_new() : NULL;
     (void)out; /* finish_timeline writes the answer */
     if (query->open == NULL || (query->reads_past && query->past == NULL) || (query->reads_due && query->due == NULL))
-        return error_set(err, STATUS_NO_MEMORY, "out of memory");
+        return error_no_memory(err);
     enum status status = scope_is_all(&query->scope) ? STATUS_OK : state_view_begin(view->state, &query->jobs, err);
     if (status != STATUS_OK)
         return status;
@@ -301,8 +301,7 @@ static void handle_timeline(void *arg, const struct http_request *request, const
     struct error err;
     struct timeline_query *query = calloc(1, sizeof *query);
     (void)match;
-    enum status status =
-        query != NULL ? query_check(request, known, &err) : error_set(&err, STATUS_NO_MEMORY, "out of memory");
+    enum status status = query != NULL ? query_check(request, known, &err) : error_no_memory(&err);
     if (status == STATUS_OK) {
         query->now_ms = cluster_wall_ms(api->config.cluster);
         status = read_span(request, query, &err);

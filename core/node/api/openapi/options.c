@@ -3,6 +3,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "lib/base/json_get.h"
 #include "node/api/openapi/type.h"
 
 enum {
@@ -10,17 +11,6 @@ enum {
     HELP_SIZE = 512,
     GROUPS_MAX = 3, /* inside each other; what is deeper has no fields in the document (JSON_WRITER_DEPTH) */
 };
-
-static const char *string_of(const cJSON *option, const char *key)
-{
-    const char *text = cJSON_GetStringValue(cJSON_GetObjectItemCaseSensitive(option, key));
-    return text != NULL ? text : "";
-}
-
-static bool is_set(const cJSON *option, const char *key)
-{
-    return cJSON_IsTrue(cJSON_GetObjectItemCaseSensitive(option, key));
-}
 
 /* Writes the parts of "1..64" as numbers. */
 static void write_limits(struct json_writer *w, const char *limits, const char *least, const char *most)
@@ -68,20 +58,20 @@ static void write_value(struct json_writer *w, const char *type, const char *lim
 /* JSON Schema has no limits for durations and sizes. */
 static void write_help(struct json_writer *w, const cJSON *option)
 {
-    const char *type = string_of(option, "type"), *limits = string_of(option, "limits");
+    const char *type = json_get_text(option, "type"), *limits = json_get_text(option, "limits");
     const bool has_units = strcmp(type, "duration") == 0 || strcmp(type, "size") == 0;
     char text[HELP_SIZE];
-    (void)snprintf(text, sizeof text, "%s%s%s", string_of(option, "help"), has_units && limits[0] != '\0' ? " " : "",
-                   has_units ? limits : ""); /* a long one is cut */
+    (void)snprintf(text, sizeof text, "%s%s%s", json_get_text(option, "help"),
+                   has_units && limits[0] != '\0' ? " " : "", has_units ? limits : ""); /* a long one is cut */
     json_member_string(w, "description", text);
-    if (is_set(option, "deprecated"))
+    if (json_has_true(option, "deprecated"))
         json_member_bool(w, "deprecated", true);
 }
 
 static void write_option(struct json_writer *w, const cJSON *option)
 {
-    const char *type = string_of(option, "type"), *limits = string_of(option, "limits");
-    const bool is_list = is_set(option, "list"), is_map = is_set(option, "map");
+    const char *type = json_get_text(option, "type"), *limits = json_get_text(option, "limits");
+    const bool is_list = json_has_true(option, "list"), is_map = json_has_true(option, "map");
     json_object_begin(w);
     if (is_list || is_map) {
         json_member_string(w, "type", is_list ? "array" : "object");
@@ -100,7 +90,7 @@ static void write_option(struct json_writer *w, const cJSON *option)
 /* The name behind the prefix, up to its next dot; size 0: the option is not in this group. */
 static struct bytes key_of(const cJSON *option, const char *prefix)
 {
-    const char *name = string_of(option, "name");
+    const char *name = json_get_text(option, "name");
     size_t size = strlen(prefix);
     bool is_inside = strncmp(name, prefix, size) == 0;
     return (struct bytes){name + (is_inside ? size : 0), is_inside ? strcspn(name + size, ".") : 0};
@@ -183,7 +173,7 @@ static void write_config(struct openapi *o, const struct plugin_component *compo
     if (text.failed == STATUS_OK && json_parse(text.data, text.size, &description, &ignored) == STATUS_OK) {
         name_of(component->id, name);
         json_key(&o->w, name);
-        write_group(&o->w, cJSON_GetObjectItemCaseSensitive(description, "options"), "");
+        write_group(&o->w, json_get(description, "options"), "");
     }
     cJSON_Delete(description);
     buffer_deinit(&text);

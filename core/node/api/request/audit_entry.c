@@ -3,6 +3,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "lib/base/json_get.h"
 #include "lib/base/json_members.h"
 #include "lib/base/logging.h"
 #include "node/api/request/answer.h"
@@ -30,7 +31,7 @@ void audit_side_deinit(struct audit_side *side)
 
 struct audit_side audit_side_masked(const struct api *api, cJSON *document)
 {
-    if (document != NULL && cJSON_GetObjectItemCaseSensitive(document, "config") == NULL)
+    if (document != NULL && json_get(document, "config") == NULL)
         return audit_side_of(document);
     struct audit_side side = {.stored = document, .shown = cJSON_Duplicate(document, true)};
     if (side.shown == NULL || !masks_apply(api->config.registry, side.shown, PLUGIN_READER_KNOWN))

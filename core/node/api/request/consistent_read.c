@@ -5,6 +5,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "lib/base/clock.h"
 #include "node/api/request/answer.h"
 #include "node/api/request/job_scope.h"
 #include "node/api/request/operation.h"
@@ -157,11 +158,6 @@ void api_confirm_or_refuse(struct api *api, const struct http_request *request, 
         operation_refuse(operation, &err);
 }
 
-static uint64_t now_ns(const struct api *api)
-{
-    return api->config.clock->monotonic_ns(api->config.clock->arg);
-}
-
 static void look(struct operation *operation)
 {
     struct api *api = operation->api;
@@ -174,7 +170,7 @@ static void look(struct operation *operation)
         else
             dispatch(api, &kept->request);
         operation_end(operation);
-    } else if (now_ns(api) + (uint64_t)LOOK_MS * NS_PER_MS > kept->until_ns) {
+    } else if (clock_read_monotonic_ns(api->config.clock) + (uint64_t)LOOK_MS * NS_PER_MS > kept->until_ns) {
         (void)error_set(&err, STATUS_NOT_READY, "%s", kept->condition.missing); /* the next line sends it */
         operation_refuse(operation, &err);
     } else {
@@ -190,7 +186,7 @@ void api_wait_for(struct api *api, const struct http_request *request, const str
         return;
     }
     kept->condition = *condition;
-    kept->until_ns = now_ns(api) + (uint64_t)WAIT_MS * NS_PER_MS;
+    kept->until_ns = clock_read_monotonic_ns(api->config.clock) + (uint64_t)WAIT_MS * NS_PER_MS;
     struct operation *operation = operation_begin(api, request, NULL, kept, discard_kept);
     if (operation != NULL)
         operation_retry_later(operation, look);

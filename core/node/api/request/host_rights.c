@@ -1,11 +1,12 @@
 #include "node/api/request/host_rights.h"
 
+#include "lib/base/json_get.h"
 #include "node/job/autonomous.h"
 #include "node/job/hosts.h"
 
 enum status host_rights_check(const struct caller *caller, const cJSON *job, struct error *err)
 {
-    const cJSON *tags = cJSON_GetObjectItemCaseSensitive(cJSON_GetObjectItemCaseSensitive(job, "placement"), "for");
+    const cJSON *tags = json_get(json_get(job, "placement"), "for");
     const cJSON *tag;
     struct scope wanted = {.tags_size = 0};
     char text[SCOPE_TEXT_SIZE];

@@ -1,5 +1,6 @@
 #include "node/api/request/job_rights.h"
 
+#include "lib/base/json_get.h"
 #include "lib/base/json_members.h"
 #include "node/api/request/context.h"
 #include "node/api/request/host_rights.h"
@@ -16,7 +17,7 @@ static enum status refuse_option(const char *option, struct error *err)
 /* Two absent members are the same. */
 static bool is_same(const cJSON *a, const cJSON *b, const char *member)
 {
-    const cJSON *x = cJSON_GetObjectItemCaseSensitive(a, member), *y = cJSON_GetObjectItemCaseSensitive(b, member);
+    const cJSON *x = json_get(a, member), *y = json_get(b, member);
     return x == y || json_equal(x, y);
 }
 
@@ -28,7 +29,7 @@ static bool runs_the_same(const cJSON *a, const cJSON *b)
 /* NULL: it reports by ping, or this node does not have it. */
 static const struct plugin_component *executor_of(const struct api *api, const cJSON *document)
 {
-    const char *id = cJSON_GetStringValue(cJSON_GetObjectItemCaseSensitive(document, "executor"));
+    const char *id = json_get_string(document, "executor");
     return id != NULL ? plugin_find(api->config.registry, CHRONOS_KIND_EXECUTOR, id) : NULL;
 }
 
@@ -36,7 +37,7 @@ static const struct plugin_component *executor_of(const struct api *api, const c
 static const char *restricted_option(const struct api *api, const cJSON *document)
 {
     const struct plugin_component *executor = executor_of(api, document);
-    const cJSON *config = cJSON_GetObjectItemCaseSensitive(document, "config");
+    const cJSON *config = json_get(document, "config");
     return executor != NULL ? plugin_schema_find_restricted(executor->schema, config) : NULL;
 }
 
@@ -128,8 +129,8 @@ static enum status check_old_overrides(const struct api *api, const struct calle
     cJSON *overrides = NULL;
     enum status status = json_parse(text.data, text.size, &overrides, err);
     if (status == STATUS_OK)
-        status = job_rights_check_overrides(caller, executor_of(api, document),
-                                            cJSON_GetObjectItemCaseSensitive(document, "config"), overrides, err);
+        status = job_rights_check_overrides(caller, executor_of(api, document), json_get(document, "config"), overrides,
+                                            err);
     cJSON_Delete(overrides);
     return status == STATUS_FORBIDDEN ? error_wrap(err, "the run had a config of its own") : status;
 }

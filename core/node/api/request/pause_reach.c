@@ -2,6 +2,7 @@
 
 #include <string.h>
 
+#include "lib/base/json_get.h"
 #include "node/api/request/job_scope.h"
 #include "state/rows/members.h"
 
@@ -83,9 +84,9 @@ enum pause_reach pause_reach_of_document(struct state_view *view, const struct s
     if (!pause_owner_read(document_member(document, "owner"), &owner) || owner_decides(scope, &owner, &reach))
         return reach;
     cJSON *pause = cJSON_ParseWithLength(document.data, document.size);
-    const cJSON *jobs = cJSON_GetObjectItemCaseSensitive(pause, "jobs");
+    const cJSON *jobs = json_get(pause, "jobs");
     if (pause != NULL && cJSON_GetArraySize(jobs) == 0)
-        reach = reach_of_tags(scope, &owner, cJSON_GetObjectItemCaseSensitive(pause, "tags"));
+        reach = reach_of_tags(scope, &owner, json_get(pause, "tags"));
     cJSON_ArrayForEach(job, jobs)
         if (cJSON_IsString(job) && !judge_name(view, scope, job->valuestring, &reach))
             break;

@@ -5,6 +5,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "lib/base/clock.h"
 #include "lib/base/logging.h"
 #include "node/api/request/operation.h"
 #include "node/api/request/origin.h"
@@ -34,7 +35,7 @@ void refusals_describe(const struct http_request *request, char out[ASKED_SIZE])
 /* False: enough lines were written in this second. */
 static bool may_show(struct api *api)
 {
-    uint64_t second = api->config.clock->monotonic_ns(api->config.clock->arg) / NS_PER_SECOND;
+    uint64_t second = clock_read_monotonic_ns(api->config.clock) / NS_PER_SECOND;
     if (second != api->pending->refusals.second) {
         api->pending->refusals.second = second;
         api->pending->refusals.shown = 0;

@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "lib/base/clock.h"
+#include "lib/base/json_get.h"
 #include "node/api/request/context.h"
 #include "node/index/team_census.h"
 
@@ -10,12 +11,12 @@
 
 static const char *name_of(const cJSON *document)
 {
-    return cJSON_GetStringValue(cJSON_GetObjectItemCaseSensitive(document, "name"));
+    return json_get_string(document, "name");
 }
 
 static const cJSON *tags_of(const cJSON *document)
 {
-    return cJSON_GetObjectItemCaseSensitive(document, "tags");
+    return json_get(document, "tags");
 }
 
 static const struct team *team_of_document(const struct teams *teams, const cJSON *document)

@@ -3,6 +3,7 @@
 #include <string.h>
 #include <strings.h>
 
+#include "lib/base/json_get.h"
 #include "node/api/request/context.h"
 
 const struct config *users_config(const struct api *api)
@@ -45,8 +46,8 @@ enum role users_role_of_email(const struct api *api, const char *email)
 enum role users_role(const struct api *api, const cJSON *account)
 {
     const struct config *config = users_config(api);
-    const cJSON *groups = cJSON_GetObjectItemCaseSensitive(account, "groups"), *group;
-    enum role role = users_role_of_email(api, cJSON_GetStringValue(cJSON_GetObjectItemCaseSensitive(account, "email")));
+    const cJSON *groups = json_get(account, "groups"), *group;
+    enum role role = users_role_of_email(api, json_get_string(account, "email"));
     cJSON_ArrayForEach(group, groups)
         for (uint32_t i = 0; i < config->oidc.role_count && cJSON_IsString(group); i++)
             if (strcmp(config->oidc.roles[i].group, group->valuestring) == 0 && config->oidc.roles[i].role > role)

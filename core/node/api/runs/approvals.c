@@ -175,8 +175,7 @@ static void handle_approvals(void *arg, const struct http_request *request, cons
     struct listing *listing = calloc(1, sizeof *listing);
     struct error err;
     (void)match;
-    enum status status =
-        listing != NULL ? query_check(request, known, &err) : error_set(&err, STATUS_NO_MEMORY, "out of memory");
+    enum status status = listing != NULL ? query_check(request, known, &err) : error_no_memory(&err);
     if (listing != NULL && status == STATUS_OK &&
         pagination_parse(request, CURSOR_KIND, &listing->page, &err) == STATUS_OK &&
         query_tags_read(request, &listing->tags, &err) == STATUS_OK &&

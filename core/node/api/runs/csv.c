@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "lib/base/json.h"
+#include "lib/base/json_get.h"
 
 static const char *const run_columns[] = {"id",           "job_id",      "job_name", "job_version", "scheduled_time",
                                           "trigger",      "status",      "reason",   "node_id",     "started_at",
@@ -76,7 +77,7 @@ static bool is_plain(const char *text)
 static void append_cell(struct buffer *out, const cJSON *value)
 {
     if (cJSON_IsArray(value)) /* attempts: the number of the newest one */
-        value = cJSON_GetObjectItemCaseSensitive(cJSON_GetArrayItem(value, cJSON_GetArraySize(value) - 1), "attempt");
+        value = json_get(cJSON_GetArrayItem(value, cJSON_GetArraySize(value) - 1), "attempt");
     if (cJSON_IsNumber(value))
         buffer_append_int(out, (int64_t)value->valuedouble);
     else if (cJSON_IsString(value) && is_plain(value->valuestring))
@@ -91,7 +92,7 @@ enum status csv_append(const char *const *columns, struct bytes json, struct buf
     enum status status = json_parse(json.data, json.size, &run, err);
     for (int i = 0; columns[i] != NULL && status == STATUS_OK; i++) {
         buffer_append_string(out, i > 0 ? "," : "");
-        append_cell(out, cJSON_GetObjectItemCaseSensitive(run, columns[i]));
+        append_cell(out, json_get(run, columns[i]));
     }
     buffer_append_string(out, "\r\n");
     cJSON_Delete(run);

@@ -5,6 +5,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "lib/base/array.h"
 #include "lib/base/codec.h"
 #include "node/api/request/answer.h"
 #include "node/api/request/job_scope.h"
@@ -271,14 +272,9 @@ static bool collect_id(void *arg, struct bytes key, struct bytes row)
     (void)row;
     if (key.size != sizeof list->ids[0].bytes || list->count > SCAN_ROWS_MAX) /* the page is full before the last id */
         return false;
-    if (list->count == list->capacity) {
-        uint32_t capacity = list->capacity == 0 ? IDS_AT_ONCE : list->capacity * 2;
-        struct id *ids = realloc(list->ids, capacity * sizeof *ids);
-        list->failed = ids == NULL;
-        if (ids == NULL)
-            return false;
-        list->ids = ids;
-        list->capacity = capacity;
+    if (!ARRAY_RESERVE(&list->ids, &list->capacity, list->count + 1)) {
+        list->failed = true;
+        return false;
     }
     memcpy(list->ids[list->count++].bytes, key.data, sizeof list->ids[0].bytes);
     return true;
@@ -339,7 +335,7 @@ static enum status list_all(struct run_list_query *query, struct error *err)
     enum status status =
         wants_open ? state_walk_table(query->view, STATE_OPEN, start, true, collect_id, &open, err) : STATUS_OK;
     if (status == STATUS_OK && open.failed)
-        status = error_set(err, STATUS_NO_MEMORY, "out of memory");
+        status = error_no_memory(err);
     for (uint32_t i = 0; i < open.count && status == STATUS_OK && !query->full; i++) {
         status = list_down_to(query, &from, &open.ids[i], err);
         if (status == STATUS_OK && !query->full && !end_page_if_full(query, id_bytes(&open.ids[i]))) {

@@ -5,6 +5,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "lib/base/json_get.h"
 #include "node/agent_server/server.h"
 #include "node/api/request/context.h"
 #include "node/views/host_runs.h"
@@ -52,7 +53,7 @@ static void describe_open(struct reading *reading, const struct open_run *open)
 
 static uint32_t number_of(const cJSON *attempt)
 {
-    const cJSON *number = cJSON_GetObjectItemCaseSensitive(attempt, "attempt");
+    const cJSON *number = json_get(attempt, "attempt");
     return cJSON_IsNumber(number) ? (uint32_t)number->valuedouble : 0;
 }
 
@@ -65,15 +66,15 @@ static bool has_replacement(const char *text)
 static void describe_finished(struct reading *reading, struct bytes record)
 {
     cJSON *json = cJSON_ParseWithLength(record.data, record.size);
-    const cJSON *attempts = cJSON_GetObjectItemCaseSensitive(json, "attempts"), *attempt;
-    const cJSON *output = cJSON_GetObjectItemCaseSensitive(json, "output");
-    const cJSON *written = cJSON_GetObjectItemCaseSensitive(json, "output_bytes");
+    const cJSON *attempts = json_get(json, "attempts"), *attempt;
+    const cJSON *output = json_get(json, "output");
+    const cJSON *written = json_get(json, "output_bytes");
     uint32_t newest = number_of(cJSON_GetArrayItem(attempts, cJSON_GetArraySize(attempts) - 1));
     reading->newest = newest;
     if (reading->attempt == 0)
         reading->attempt = newest;
     cJSON_ArrayForEach(attempt, attempts) {
-        const cJSON *node = cJSON_GetObjectItemCaseSensitive(attempt, "node_id");
+        const cJSON *node = json_get(attempt, "node_id");
         if (number_of(attempt) == reading->attempt && cJSON_IsString(node))
             note_node(reading, node->valuestring);
     }

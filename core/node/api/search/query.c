@@ -3,6 +3,7 @@
 
 #include <stdio.h>
 
+#include "lib/base/clock.h"
 #include "node/agent_server/server.h"
 #include "node/api/search/search.h"
 #include "state/hosts/match.h"
@@ -133,7 +134,7 @@ enum status search_query_parse(struct api *api, const struct http_request *reque
     *ret = (struct search_query){.scope = api->caller.scope,
                                  .own_node = cluster_node_id(api->config.cluster),
                                  .clock = clock,
-                                 .kept_since_ms = clock->wall_ms(clock->arg) - api->config.config->output.retention_ms,
+                                 .kept_since_ms = clock_read_wall_ms(clock) - api->config.config->output.retention_ms,
                                  .host_output_id = host_output_id};
     enum status status = query_check(request, known, err);
     if (status == STATUS_OK)

@@ -207,7 +207,7 @@ static enum status new_stream(struct api *api, const struct http_request *reques
     struct stream *stream = calloc(1, sizeof *stream);
     if (stream == NULL || (stream->search = search_new(query)) == NULL) {
         free(stream);
-        return error_set(err, STATUS_NO_MEMORY, "out of memory");
+        return error_no_memory(err);
     }
     stream->all = all;
     stream->number = ++all->numbers * SEARCHES_MAX + place;

@@ -154,7 +154,7 @@ static enum status write_days(struct state_view *view, uint64_t serial, struct l
     }
     json_array_end(&l->w);
     json_array_end(&l->edits);
-    return l->edits.out->failed ? error_set(err, STATUS_NO_MEMORY, "out of memory") : STATUS_OK;
+    return l->edits.out->failed ? error_no_memory(err) : STATUS_OK;
 }
 
 static enum status write_trends(struct state_view *view, struct bytes job, struct listing *l, struct error *err)
