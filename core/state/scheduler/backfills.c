@@ -74,7 +74,7 @@ static struct backfill_run *find_by_id(const struct scheduler *s, const struct i
     return backfill;
 }
 
-void backfill_release(struct scheduler *s, const struct id *id)
+void backfill_clear_in_flight(struct scheduler *s, const struct id *id)
 {
     struct backfill_run *backfill = find_by_id(s, id);
     if (backfill != NULL)

@@ -119,7 +119,7 @@ struct call_counts scheduler_all_calls(const struct scheduler *s)
 
 /* --- commands --- */
 
-void calls_release(struct scheduler *s, uint64_t serial)
+void calls_clear_in_flight(struct scheduler *s, uint64_t serial)
 {
     struct called_job *called = find(s, serial);
     if (called == NULL)

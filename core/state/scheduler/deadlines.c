@@ -112,7 +112,7 @@ void deadlines_follow_edits(struct scheduler *s)
     s->deadlines->has_edits = true;
 }
 
-void deadlines_release(struct scheduler *s)
+void deadlines_clear_in_flight(struct scheduler *s)
 {
     s->deadlines->is_in_flight = false;
 }

@@ -14,7 +14,7 @@ void deadlines_change(struct scheduler *s, const struct state_change *change);
 /* These need s->deadlines. */
 void deadlines_follow_edits(struct scheduler *s);
 void deadlines_propose(struct scheduler *s, int64_t now_ms);
-void deadlines_release(struct scheduler *s); /* the command has a result */
+void deadlines_clear_in_flight(struct scheduler *s); /* the command has a result */
 int64_t deadlines_next_ms(const struct scheduler *s);
 
 #endif

@@ -161,7 +161,7 @@ struct demand *demand_of_run(struct scheduler *s, const struct job *job, const c
     return demand_ref(s, &key);
 }
 
-void demand_release(struct scheduler *s, struct demand *demand)
+void demand_unref(struct scheduler *s, struct demand *demand)
 {
     if (demand == NULL || --demand->references > 0)
         return;
@@ -173,7 +173,7 @@ void demand_release(struct scheduler *s, struct demand *demand)
 static void ask_for(struct scheduler *s, struct run *run, struct demand *demand)
 {
     run_unlist(s, run);
-    demand_release(s, run->demand);
+    demand_unref(s, run->demand);
     run->demand = demand;
 }
 
@@ -205,7 +205,7 @@ static enum status replace_demand(struct scheduler *s, struct job *job, struct d
         node_occupy(s, run);
         run_classify(s, run);
     }
-    demand_release(s, before);
+    demand_unref(s, before);
     return STATUS_OK;
 }
 

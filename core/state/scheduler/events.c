@@ -121,7 +121,7 @@ void event_refuse(struct scheduler *s, const struct id *item)
         event->is_refused = true;
 }
 
-void event_release(struct scheduler *s, const struct id *item)
+void event_clear_in_flight(struct scheduler *s, const struct id *item)
 {
     struct pending_event *event = find(s, item->bytes);
     if (event != NULL)

@@ -65,7 +65,7 @@ void flight_end(struct scheduler *s, struct flight *flight)
     s->offsets[s->command_count] = s->arena.size;
 }
 
-static void release_job(struct scheduler *s, uint64_t serial)
+static void job_clear_in_flight(struct scheduler *s, uint64_t serial)
 {
     struct job *job = scheduler_job(s, serial);
     if (job == NULL)
@@ -75,7 +75,7 @@ static void release_job(struct scheduler *s, uint64_t serial)
     scheduler_attend(s, job);
 }
 
-static void release_run(struct scheduler *s, const struct id *execution)
+static void run_clear_in_flight(struct scheduler *s, const struct id *execution)
 {
     struct run *run = scheduler_find_run(s, execution);
     if (run == NULL)
@@ -88,57 +88,57 @@ static void release_run(struct scheduler *s, const struct id *execution)
         scheduler_attend(s, run->job);
 }
 
-static void release_item(struct scheduler *s, enum command_type type, const union flight_item *item)
+static void item_clear_in_flight(struct scheduler *s, enum command_type type, const union flight_item *item)
 {
     switch (type) {
     case COMMAND_DECIDE:
     case COMMAND_REWIND:
-        release_job(s, item->serial);
+        job_clear_in_flight(s, item->serial);
         break;
     case COMMAND_TRIGGER:
     case COMMAND_FOLLOW:
     case COMMAND_JOB_DELETE:
-        event_release(s, &item->execution);
+        event_clear_in_flight(s, &item->execution);
         break;
     case COMMAND_OWE:
     case COMMAND_HOLD:
-        watched_release(s, item->serial);
+        watched_clear_in_flight(s, item->serial);
         break;
     case COMMAND_HOST_STEP:
-        rollout_release(s, &item->execution);
+        rollout_clear_in_flight(s, &item->execution);
         break;
     case COMMAND_NOTE:
-        note_release(s, &item->execution);
+        note_clear_in_flight(s, &item->execution);
         break;
     case COMMAND_RESOURCE_DELETE:
-        pause_release(s, &item->execution);
+        pause_clear_in_flight(s, &item->execution);
         break;
     case COMMAND_CALLS_TAKE:
-        calls_release(s, item->serial);
+        calls_clear_in_flight(s, item->serial);
         break;
     case COMMAND_BACKFILL:
-        backfill_release(s, &item->execution);
+        backfill_clear_in_flight(s, &item->execution);
         break;
     default:
-        release_run(s, &item->execution);
+        run_clear_in_flight(s, &item->execution);
         break;
     }
 }
 
-void flight_release(struct scheduler *s, struct flight *flight)
+void flight_free(struct scheduler *s, struct flight *flight)
 {
     s->rewinds -= flight->type == COMMAND_REWIND;
     if (flight->type == COMMAND_HOST_PRESENCE)
-        losses_release(s);
+        losses_clear_in_flight(s);
     else if (flight->type == COMMAND_DEADLINE)
-        deadlines_release(s);
+        deadlines_clear_in_flight(s);
     while (flight->place_count > 0)
         place_free(s, &flight->places[--flight->place_count]);
     flight->used = false;
     s->flight_count--;
     flight->generation++;
     for (uint32_t i = 0; i < flight->count; i++)
-        release_item(s, flight->type, &flight->items[i]);
+        item_clear_in_flight(s, flight->type, &flight->items[i]);
     if (flight->capacity > 4096) { /* frees the memory of a burst */
         free(flight->items);
         flight->items = NULL;

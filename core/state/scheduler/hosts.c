@@ -287,7 +287,7 @@ static void propose_losses(struct scheduler *s, int64_t now_ms)
     flight_end(s, flight);
 }
 
-void losses_release(struct scheduler *s)
+void losses_clear_in_flight(struct scheduler *s)
 {
     s->fleet->is_losing = false;
 }

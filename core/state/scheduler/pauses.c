@@ -96,7 +96,7 @@ static bool delete_pause(struct scheduler *s, struct pause *pause)
     return true;
 }
 
-void pause_release(struct scheduler *s, const struct id *id)
+void pause_clear_in_flight(struct scheduler *s, const struct id *id)
 {
     char name[ID_TEXT_SIZE];
     id_format(PAUSE_ID_PREFIX, id, name);

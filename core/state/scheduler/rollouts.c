@@ -91,7 +91,7 @@ void rollouts_follow_hosts(struct fleet *fleet)
             requeue(fleet, rollout);
 }
 
-void rollout_release(struct scheduler *s, const struct id *execution)
+void rollout_clear_in_flight(struct scheduler *s, const struct id *execution)
 {
     struct due_rollout *rollout = map_get(&s->fleet->rollouts, execution->bytes, sizeof execution->bytes);
     if (rollout == NULL)

@@ -405,7 +405,7 @@ static void enqueue_waiting(struct scheduler *s, struct run *run, int at)
     run_enqueue(s, run);
 }
 
-static void release_waiting(struct scheduler *s, struct job *job, int at)
+static void advance_waiting(struct scheduler *s, struct job *job, int at)
 {
     struct run *run = oldest_waiting(job, at);
     if (run == NULL || run->list != NULL) /* it waits for locks or a node */
@@ -450,7 +450,7 @@ static bool attend(struct scheduler *s, struct job *job, int node)
 {
     if (is_busy(s, job, node))
         return job->concurrency != CONCURRENCY_REPLACE || !has_replacement(job, node) || cancel_replaced(s, job, node);
-    release_waiting(s, job, node);
+    advance_waiting(s, job, node);
     return true;
 }
 

@@ -81,7 +81,7 @@ int64_t scheduler_wait_ms(const struct scheduler *s, int64_t ms)
 
 /* --- jobs --- */
 
-static void release(struct scheduler *s, struct job *job)
+static void end_hold(struct scheduler *s, struct job *job)
 {
     if (job->is_held)
         free(map_remove(&s->held, &job->serial, sizeof job->serial));
@@ -128,7 +128,7 @@ static void compile(struct scheduler *s, struct job *job, const struct job_spec 
     struct schedule *schedule;
     schedule_pool_unref(&s->schedules, job->schedule);
     job->schedule = NULL;
-    release(s, job);
+    end_hold(s, job);
     if (scheduler_compile(s, spec, &schedule, &err) == STATUS_OK)
         job->schedule = schedule_pool_keep(&s->schedules, schedule);
     else
@@ -228,10 +228,10 @@ static void free_job(struct scheduler *s, struct job *job)
     watched_changed(s, watched_find(s, job->serial));
     s->holds.cursor -=
         s->holds.cursor % BLOCK_JOBS + (s->holds.cursor >= BLOCK_JOBS ? BLOCK_JOBS : 0); /* a block may go */
-    demand_release(s, job->demand);
+    demand_unref(s, job->demand);
     rules_free(s, job);
     schedule_pool_unref(&s->schedules, job->schedule);
-    release(s, job);
+    end_hold(s, job);
     pass_forget(s, job);
     job_table_remove(&s->jobs, job);
 }
@@ -257,7 +257,7 @@ static struct run *add_run(struct scheduler *s, const struct open_run *row)
     run->demand = demand_of_run(s, run->job, row->executor, run->pinned ? row->node : "", row->extras.on_hosts != 0);
     if (run->demand == NULL ||
         map_put(&s->runs, run->execution.bytes, sizeof run->execution.bytes, run, NULL) != STATUS_OK) {
-        demand_release(s, run->demand);
+        demand_unref(s, run->demand);
         free(run);
         return NULL;
     }
@@ -332,7 +332,7 @@ static void close_run(struct scheduler *s, const struct id *execution)
         scheduler_attend(s, run->job);
     (void)map_remove(&s->runs, run->execution.bytes, sizeof run->execution.bytes);
     ruled_forget(s, run);
-    demand_release(s, run->demand);
+    demand_unref(s, run->demand);
     job_share_unref(s, run->share);
     free(run);
 }
@@ -711,7 +711,7 @@ void scheduler_lead(struct scheduler *s, bool leading)
     s->sweep_in_flight = false;
     for (uint32_t i = 0; i < FLIGHTS_MAX; i++)
         if (s->flights[i].used)
-            flight_release(s, &s->flights[i]);
+            flight_free(s, &s->flights[i]);
     offers_forget(s);
     leases_begin(s);
     passes_forget(s);
@@ -770,7 +770,7 @@ void scheduler_result(struct scheduler *s, uint64_t token, enum status status, c
         rewind_result(s, flight);
     if (flight->type == COMMAND_JOB_DELETE && status == STATUS_OK && result->status == STATUS_CONFLICT)
         event_refuse(s, &flight->items[0].execution); /* others depend on the job */
-    flight_release(s, flight);
+    flight_free(s, flight);
 }
 
 static int64_t next_of_rules(const struct scheduler *s)

@@ -452,8 +452,8 @@ enum reason job_refuses(struct scheduler *s, struct job *job, int64_t at_ms, int
 bool job_leaves_out(struct scheduler *s, struct job *job, int64_t at_ms);
 bool job_is_paused(struct scheduler *s, uint64_t serial, int64_t at_ms, int64_t *ret_until_ms);
 int64_t job_paused_ms(struct scheduler *s, uint64_t serial, int64_t from_ms, int64_t to_ms); /* how long of that time */
-void pauses_follow(struct scheduler *s, int64_t now_ms);      /* one may have begun or ended */
-void pause_release(struct scheduler *s, const struct id *id); /* its deletion has a result */
+void pauses_follow(struct scheduler *s, int64_t now_ms);              /* one may have begun or ended */
+void pause_clear_in_flight(struct scheduler *s, const struct id *id); /* its deletion has a result */
 must_use enum status pause_put(struct scheduler *s, const char *id, const struct resource_row *row);
 void pause_remove(struct scheduler *s, const char *id);
 must_use enum status paused_name_changed(struct scheduler *s, struct bytes change);
@@ -485,7 +485,7 @@ void locks_free(struct scheduler *s, struct run *run);
 must_use enum status event_changed(struct scheduler *s, struct bytes change);
 void events_clear(struct scheduler *s);
 void events_propose(struct scheduler *s, int64_t now_ms);
-void event_release(struct scheduler *s, const struct id *key);
+void event_clear_in_flight(struct scheduler *s, const struct id *key);
 void event_refuse(struct scheduler *s, const struct id *key); /* apply will never do what it asks for */
 struct pending_event {
     struct event_key key;
@@ -529,7 +529,7 @@ void watched_clear(struct scheduler *s);
 must_use enum status health_changed(struct scheduler *s, uint64_t serial, struct bytes row);
 /* Begins a command with an item for each of the jobs. NULL: there are none, or they are checked again later. */
 struct flight *watched_flight(struct scheduler *s, enum command_type type, struct watched *const *jobs, uint32_t count);
-void watched_release(struct scheduler *s, uint64_t serial);
+void watched_clear_in_flight(struct scheduler *s, uint64_t serial);
 void watched_propose(struct scheduler *s, int64_t now_ms);
 int64_t watched_next_ms(const struct scheduler *s);
 
@@ -576,8 +576,8 @@ int64_t fleet_next_ms(const struct scheduler *s);
 void hosts_find_hold(struct scheduler *s, struct rules *rules, bool is_held, char why[ERROR_TEXT_SIZE]); /* or none */
 void handover_begins(struct scheduler *s);
 bool handover_is_late(struct scheduler *s); /* otherwise holds are looked at again in time */
-void losses_release(struct scheduler *s);
-void rollout_release(struct scheduler *s, const struct id *execution);
+void losses_clear_in_flight(struct scheduler *s);
+void rollout_clear_in_flight(struct scheduler *s, const struct id *execution);
 void rollout_follow_pause(struct scheduler *s, const struct run *run); /* any run */
 
 /* timers.c: running_too_long, silent */
@@ -589,7 +589,7 @@ void warning_watch(struct scheduler *s, struct ruled_run *ruled);
 void silence_watch(struct scheduler *s, struct rules *rules);
 must_use enum status tally_changed(struct scheduler *s, uint64_t serial, struct bytes row);
 void notes_propose(struct scheduler *s, int64_t now_ms);
-void note_release(struct scheduler *s, const struct id *item);
+void note_clear_in_flight(struct scheduler *s, const struct id *item);
 
 /* outage.c */
 void awaited_follow(struct scheduler *s, struct ruled_run *ruled, const struct open_run *row); /* NULL: it has ended */
@@ -599,7 +599,7 @@ void extensions_propose(struct scheduler *s);
 must_use enum status backfill_changed(struct scheduler *s, struct bytes change);
 void backfills_clear(struct scheduler *s);
 void backfills_propose(struct scheduler *s, int64_t now_ms);
-void backfill_release(struct scheduler *s, const struct id *id);
+void backfill_clear_in_flight(struct scheduler *s, const struct id *id);
 
 /* calls.c */
 void calls_init(struct scheduler *s);
@@ -608,7 +608,7 @@ must_use enum status calls_load(struct scheduler *s, struct state_view *view, st
 must_use enum status calls_changed(struct scheduler *s, uint64_t serial, struct bytes row);
 void calls_follow_job(struct scheduler *s, uint64_t serial); /* it was edited or deleted, or has fewer runs */
 void calls_propose(struct scheduler *s, int64_t now_ms);
-void calls_release(struct scheduler *s, uint64_t serial);
+void calls_clear_in_flight(struct scheduler *s, uint64_t serial);
 
 /* runs.c: the next action for each open run */
 void run_list_push(struct run_list *list, struct run *run);
@@ -662,7 +662,7 @@ void demand_describe(const struct demand *demand, char *out,
                      size_t size); /* the executor "shell" and the tag gpu=yes */
 /* From now on the run only needs that node. */
 must_use enum status run_pin(struct scheduler *s, struct run *run, const char *node);
-void demand_release(struct scheduler *s, struct demand *demand); /* accepts NULL */
+void demand_unref(struct scheduler *s, struct demand *demand); /* accepts NULL */
 /* Changes the demand of the job and of its waiting runs. */
 must_use enum status job_set_demand(struct scheduler *s, struct job *job, const struct job_spec *spec);
 struct membership {
@@ -770,8 +770,8 @@ struct flight *flight_begin(struct scheduler *s, enum command_type type); /* NUL
 bool flight_add(struct flight *flight, union flight_item item);
 void flight_place(struct scheduler *s, struct flight *flight, const struct place_request *request);
 void flight_place_due_time(struct scheduler *s, struct flight *flight, struct job *job, int node, bool catchup);
-void flight_end(struct scheduler *s, struct flight *flight);     /* `arena` has the encoded command */
-void flight_release(struct scheduler *s, struct flight *flight); /* releases its jobs, runs and capacity */
+void flight_end(struct scheduler *s, struct flight *flight);  /* `arena` has the encoded command */
+void flight_free(struct scheduler *s, struct flight *flight); /* frees its jobs, runs and capacity */
 
 /* sweep.c */
 void sweep_propose(struct scheduler *s, int64_t now_ms);

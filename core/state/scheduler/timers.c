@@ -203,7 +203,7 @@ void notes_propose(struct scheduler *s, int64_t now_ms)
     flight_end(s, noting.flight);
 }
 
-void note_release(struct scheduler *s, const struct id *item)
+void note_clear_in_flight(struct scheduler *s, const struct id *item)
 {
     const struct run *run = scheduler_find_run(s, item);
     struct ruled_run *ruled = run != NULL ? ruled_of(s, run) : NULL;

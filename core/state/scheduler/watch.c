@@ -95,7 +95,7 @@ struct flight *watched_flight(struct scheduler *s, enum command_type type, struc
     return flight;
 }
 
-void watched_release(struct scheduler *s, uint64_t serial)
+void watched_clear_in_flight(struct scheduler *s, uint64_t serial)
 {
     struct watched *watched = watched_find(s, serial);
     if (watched == NULL || watched->in_flight == 0)

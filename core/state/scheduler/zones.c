@@ -36,7 +36,7 @@ static void zone_failed(void *arg, const char *name, const struct error *err)
 }
 
 /* As after an edit: compiles the schedule; due times since the job's mark are missed. */
-static void release(struct scheduler *s, const struct job *job, const struct job_spec *spec)
+static void schedule_again(struct scheduler *s, const struct job *job, const struct job_spec *spec)
 {
     struct buffer row;
     buffer_init(&row, ENTRY_SIZE_MAX);
@@ -73,7 +73,7 @@ static void look_at_held(struct reload *reload, struct state_view *view)
         if (!zone_table_has_file(s->zones, spec.timezone) ||
             zone_table_get(s->zones, spec.timezone, &zone, &err) != STATUS_OK)
             continue;
-        release(s, job, &spec);
+        schedule_again(s, job, &spec);
         if (job->schedule == NULL)
             continue; /* held for another reason */
         reload->is_changed = true;

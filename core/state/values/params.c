@@ -21,7 +21,7 @@ struct declaring {
     struct error *err;
 };
 
-static enum status refuse(const struct declaring *d, const char *message)
+static enum status fail_invalid(const struct declaring *d, const char *message)
 {
     return error_set(d->err, STATUS_INVALID, "%s", message);
 }
@@ -30,7 +30,7 @@ static enum status check_memory(const struct declaring *d, const struct buffer *
 {
     if (buffer->failed == STATUS_OK)
         return STATUS_OK;
-    return buffer->failed == STATUS_TOO_LARGE ? refuse(d, "is too large") : error_no_memory(d->err);
+    return buffer->failed == STATUS_TOO_LARGE ? fail_invalid(d, "is too large") : error_no_memory(d->err);
 }
 
 /* Converts the value, and writes it in the form of its type. */
@@ -53,13 +53,14 @@ static enum status read_type(struct declaring *d, const cJSON *value)
         json_string(d->w, type_names[type]);
         return STATUS_OK;
     }
-    return refuse(d, "must be text, number, boolean, date or json");
+    return fail_invalid(d, "must be text, number, boolean, date or json");
 }
 
 static enum status read_limit(struct declaring *d, const cJSON *value, struct buffer *limit)
 {
     if (d->param->type != PARAM_NUMBER && d->param->type != PARAM_DATE)
-        return refuse(d, "needs type: number or type: date; for the length of a text, use a pattern such as .{1,20}");
+        return fail_invalid(
+            d, "needs type: number or type: date; for the length of a text, use a pattern such as .{1,20}");
     const enum status status = take_value(d, value);
     if (status != STATUS_OK)
         return status;
@@ -80,9 +81,9 @@ static enum status read_max(struct declaring *d, const cJSON *value)
 static enum status read_pattern(struct declaring *d, const cJSON *value)
 {
     if (d->param->type == PARAM_BOOLEAN || d->param->type == PARAM_JSON)
-        return refuse(d, "needs the type text, number or date");
+        return fail_invalid(d, "needs the type text, number or date");
     if (!cJSON_IsString(value))
-        return refuse(d, "must be a regular expression; in YAML, put it in single quotes");
+        return fail_invalid(d, "must be a regular expression; in YAML, put it in single quotes");
     json_string(d->w, value->valuestring);
     if ((d->param->pattern_text = strdup(value->valuestring)) == NULL)
         return error_no_memory(d->err);
@@ -94,7 +95,7 @@ static enum status read_choices(struct declaring *d, const cJSON *list)
     struct buffer choices = d->param->choices;
     enum status status = STATUS_OK;
     if (d->param->type == PARAM_BOOLEAN || d->param->type == PARAM_JSON)
-        return refuse(d, "needs the type text, number or date");
+        return fail_invalid(d, "needs the type text, number or date");
     if (!cJSON_IsArray(list) || list->child == NULL || cJSON_GetArraySize(list) > PARAM_CHOICES_MAX)
         return error_set(d->err, STATUS_INVALID, "must be a list of 1 to %d values", PARAM_CHOICES_MAX);
     json_array_begin(d->w);
@@ -102,7 +103,7 @@ static enum status read_choices(struct declaring *d, const cJSON *list)
         if ((status = take_value(d, item)) != STATUS_OK)
             status = error_wrap(d->err, "a choice");
         else if (texts_have(texts_of(&choices), d->text.data))
-            status = refuse(d, "has a value twice");
+            status = fail_invalid(d, "has a value twice");
         else
             buffer_append(&choices, d->text.data, d->text.size + 1);
     }
@@ -153,7 +154,7 @@ static enum status check_members(const struct declaring *d, const cJSON *object)
 static enum status read_members(struct declaring *d, const cJSON *declaration)
 {
     const bool is_short = !cJSON_IsObject(declaration);
-    if (cJSON_IsArray(declaration) ? refuse(d, "must be an object; for a list of values, write {choices: [...]}")
+    if (cJSON_IsArray(declaration) ? fail_invalid(d, "must be an object; for a list of values, write {choices: [...]}")
                                    : check_members(d, declaration))
         return param_blame(d->err, d->param->name, NULL);
     json_key(d->w, d->param->name);
@@ -176,10 +177,10 @@ static enum status read_members(struct declaring *d, const cJSON *declaration)
 static enum status check_name(const struct declaring *d, const char *name)
 {
     if (!value_reference_is_name((struct bytes){name, strlen(name)}))
-        return refuse(d, "a name has 1 to 64 letters, digits and \"_\", and no digit first");
+        return fail_invalid(d, "a name has 1 to 64 letters, digits and \"_\", and no digit first");
     for (uint32_t i = 0; i < d->params->count; i++)
         if (value_names_compare(d->params->items[i].name, name) == 0)
-            return refuse(d, "is given twice; case does not count");
+            return fail_invalid(d, "is given twice; case does not count");
     return STATUS_OK;
 }
 
