@@ -2,8 +2,7 @@
 //
 //   node provider.mjs MODULE PORT ALGORITHM REDIRECT_URI...
 //
-// MODULE is the folder of the package; its version 9 needs a newer Node.js than Debian 12 has.
-// Groups are the letters of the name after a dot: "ana.ops" is in the group ops. The
+// MODULE is the folder of the package. Groups are the letters of the name after a dot: "ana.ops" is in the group ops. The
 // address is NAME@example.org, and not verified for "eve". "many" has more groups than Entra ID lists.
 import {generateKeyPairSync} from "node:crypto";
 import {pathToFileURL} from "node:url";
