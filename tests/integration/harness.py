@@ -233,6 +233,13 @@ class Node:
         answer = self.patch(f"/api/v1/jobs/{job}", {"schedule": "@manually"})
         assert answer.status == 200, answer
 
+    def await_approvals(self, job, count=1):
+        """Returns the runs of the job that wait for approval, once there are so many."""
+        def listed():
+            runs = self.get(f"/api/v1/approvals?job={job}&consistent=true").json["approvals"]
+            return len(runs) == count and runs
+        return wait_for(listed, f"{count} runs of {job} to wait")
+
     def execution(self, identifier):
         answer = self.get(f"/api/v1/executions/{identifier}")
         assert answer.status == 200, answer

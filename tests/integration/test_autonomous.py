@@ -130,24 +130,6 @@ class Autonomous(TestCase):
         gate.touch()
         wait_for(lambda: len(self.written("moved")) > 1, "a run on the new host")
 
-    def test_a_start_asks_the_node_first(self):
-        names = ("deleted", "disabled", "paused", "unchanged")
-        for name in names:
-            self.create(name, EACH_SECOND)
-            self.addCleanup(self.node.delete, f"/api/v1/jobs/{name}")
-        wait_for(lambda: all(self.written(name) for name in names), "the first runs")
-        self.assertEqual(self.agent.stop(), 0)
-        self.assertIn(self.node.delete("/api/v1/jobs/deleted").status, (200, 202, 204))
-        self.assertEqual(self.node.patch("/api/v1/jobs/disabled", {"enabled": False}).status, 200)
-        self.assertIn(self.node.post("/api/v1/pauses", {"jobs": ["paused"]}).status, (200, 201))
-        changed = self.clock.now()
-        self.clock.step(1)
-        self.agent.start()
-        self.runs_again("unchanged", 3)
-        if "no node has answered" in self.agent.log():
-            self.skipTest("the machine is so busy that the link took more than 5 s")
-        self.assertEqual([name for name in names if max(self.written(name)) > changed], ["unchanged"])
-
     def test_many_in_one_second(self):
         due = self.soon()
         for i in range(COPIES):

@@ -16,13 +16,6 @@ CALLS = "/api/v1/jobs/remind/calls"
 WEB = ["web-1", "web-2", "web-3"]
 
 
-def waiting(node, job, count=1):
-    def listed():
-        runs = node.get(f"/api/v1/approvals?job={job}&consistent=true").json["approvals"]
-        return len(runs) == count and runs
-    return wait_for(listed, f"{count} runs of {job} to wait")
-
-
 class EachNodeTest(StageCase):
     size = 3
 
@@ -114,7 +107,7 @@ class ApprovalTest(TestCase):
             approved, refused = (old.trigger("load")["executions"] for _ in range(2))
             self.assertEqual(old.post("/api/v1/cluster/transfer-leadership", {"node_id": cluster.followers()[0].name}).status, 200)
             cluster.settle()
-            self.assertEqual([run["id"] for run in waiting(old, "load", 2)], [approved[0], refused[0]])
+            self.assertEqual([run["id"] for run in old.await_approvals("load", 2)], [approved[0], refused[0]])
             self.assertEqual(old.post(f"/api/v1/executions/{refused[1]}/refuse").status, 200)
             self.assertEqual(old.post(f"/api/v1/executions/{approved[-1]}/approve").status, 200)
             self.assertEqual([old.ended(run)["status"] for run in approved + refused], ["success"] * 3 + ["cancelled"] * 3)
@@ -125,7 +118,7 @@ class ApprovalTest(TestCase):
             return node.get(f"/api/v1/rounds/{run}?consistent=true").json["status"]
         wait_for(lambda: status() == "cancelled", "the end of the round")
         self.assertEqual(node.post(f"/api/v1/rounds/{run}/resume", {}).status, 202)
-        self.assertEqual(node.post(f"/api/v1/executions/{waiting(node, 'load')[0]['id']}/approve").status, 200)
+        self.assertEqual(node.post(f"/api/v1/executions/{node.await_approvals('load')[0]['id']}/approve").status, 200)
         wait_for(lambda: status() == "success", "the resumed round")
         self.assertEqual(len({run["node_id"] for run in node.executions("load")[:3] if run["trigger"] == "replay"}), 3)
 

@@ -12,13 +12,6 @@ PUBLIC_URL = "https://cron.example.org"
 APPROVAL_COMMENT_MAX = 1000
 
 
-def waiting(node, job, count=1):
-    def listed():
-        runs = node.get(f"/api/v1/approvals?job={job}&consistent=true").json["approvals"]
-        return len(runs) == count and runs
-    return wait_for(listed, f"{count} runs of {job} to wait")
-
-
 class Approval(CtlCase):
     def new_node(self):
         return Node(listens(), {"CHRONOS_SERVER_PUBLIC_URL": PUBLIC_URL}).require_token(ROOT_TOKEN)
@@ -82,7 +75,7 @@ class Approval(CtlCase):
         self.assertEqual(self.node.ended(run)["status"], "success")
 
     def barred(self, job, *people):
-        run = waiting(self.node, job)[0]
+        run = self.node.await_approvals(job)[0]
         self.assertEqual(sorted(run["approval"]["requested_by"]), sorted(people))
         for who in people:
             self.problem(self.ask(who, "POST", f"executions/{run['id']}/approve"), 403, "FORBIDDEN", "others_only")

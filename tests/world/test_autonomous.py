@@ -49,5 +49,24 @@ class Outage(TestCase):
         self.assertEqual(outage("forbid", command_s=70), outage("forbid", command_s=70))
 
 
+class Start(TestCase):
+    def test_an_agent_asks_the_node_before_it_catches_up(self):
+        names = ("deleted", "disabled", "paused", "unchanged")
+        with Node(listens()) as node, Fleet(node) as fleet:
+            fleet.add("web-1")
+            for name in names:
+                fleet.job(name, autonomous=True, schedule="* * * * *")
+            wait_for(lambda: all(node.executions(name, status="success") for name in names), "the first runs")
+            fleet.agents["web-1"].stop()
+            before = {name: len(fleet.started(name)) for name in names}
+            self.assertLess(node.delete("/api/v1/jobs/deleted").status, 300)
+            self.assertEqual(node.patch("/api/v1/jobs/disabled", {"enabled": False}).status, 200)
+            self.assertEqual(node.post("/api/v1/pauses", {"jobs": ["paused"]}).status, 201)
+            node.clock.step(MINUTE_S)
+            fleet.agents["web-1"].start()
+            node.clock.step(2 * MINUTE_S)
+            self.assertEqual([name for name in names if len(fleet.started(name)) > before[name]], ["unchanged"])
+
+
 if __name__ == "__main__":
     unittest.main()
