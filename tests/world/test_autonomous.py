@@ -1,5 +1,6 @@
 """Autonomous jobs while the node is away: the agent decides, and the history is right afterwards."""
 import unittest
+from pathlib import Path
 
 from world import START, Fleet, Node, listens
 
@@ -66,6 +67,23 @@ class Start(TestCase):
             fleet.agents["web-1"].start()
             node.clock.step(2 * MINUTE_S)
             self.assertEqual([name for name in names if len(fleet.started(name)) > before[name]], ["unchanged"])
+
+
+class Restore(TestCase):
+    def test_a_report_corrects_a_run_that_the_restore_has_ended(self):
+        for is_all in (False, True):
+            with self.subTest(all=is_all), Node(listens()) as node, Fleet(node) as fleet:
+                fleet.add("web-1")
+                fleet.job("job", hosts="web-1", all=is_all, autonomous=True, schedule="36 * * * *", command="sleep 20")
+                run, = wait_for(lambda: node.executions("job", status="running"), "the run")
+                snapshot = node.work / "snapshot"
+                snapshot.write_bytes(Path(node.post("/api/v1/cluster/snapshots").json["file"]).read_bytes())
+                node.stop()
+                node.clock.step(MINUTE_S)
+                node.arguments = ["--restore-snapshot", str(snapshot)]
+                node.start()
+                node.clock.step(2 * MINUTE_S)
+                self.assertEqual((node.execution(run["id"])["status"], node.get("/api/v1/jobs/job").json["health"]["state"]), ("success", "ok"))
 
 
 if __name__ == "__main__":

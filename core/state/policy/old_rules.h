@@ -42,6 +42,7 @@ enum rule {
     RULE_QUEUE_HAS_ONE_PLACE = 4,
     /* A join that a person has run ignores the repair of a parent while another parent has not ended. */
     RULE_JOIN_KEEPS_REPAIR = 4,
+    RULE_REPORT_AFTER_RESTORE = 4, /* a run that a restore has ended ignores the result that its agent reports */
 };
 
 static inline bool level_has_rule(uint32_t level, enum rule rule)

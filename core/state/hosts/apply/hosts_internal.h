@@ -161,6 +161,7 @@ struct shown_texts {
 };
 must_use enum status rollout_show(struct rollout *r, struct open_run *run, struct shown_texts *texts);
 must_use enum status rollout_keep_attempt(struct rollout *r, const struct host_run *run); /* another one follows */
+must_use enum status rollout_keep_run(struct rollout *r, const struct open_run *run);     /* for late results */
 must_use enum status rollout_correct(struct rollout *r);                                  /* if `correct_ms` has come */
 
 /* --- pack.c --- */

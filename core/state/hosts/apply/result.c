@@ -306,16 +306,20 @@ static struct job_result result_of(const struct open_run *run, const struct run_
                                .nodes = ""};
 }
 
+enum status rollout_keep_run(struct rollout *r, const struct open_run *run)
+{
+    open_run_encode(run, apply_new_row(r->a));
+    return put_new_row(r->a, STATE_ROLLOUTS, part_key(&r->id, PART_RUN, 0));
+}
+
 static enum status end_run(struct rollout *r, struct open_run *run)
 {
     struct apply *a = r->a;
     struct job_marks marks;
     struct ending e = {.error = ""};
     enum status status = STATUS_OK;
-    if (r->row.counts[HOST_STATUS_UNKNOWN] + r->row.counts[RUN_LOST] > 0 || r->row.has_copies) {
-        open_run_encode(run, apply_new_row(a));
-        status = put_new_row(a, STATE_ROLLOUTS, part_key(&r->id, PART_RUN, 0));
-    }
+    if (r->row.counts[HOST_STATUS_UNKNOWN] + r->row.counts[RUN_LOST] > 0 || r->row.has_copies)
+        status = rollout_keep_run(r, run);
     r->row.has_ended = 1;
     r->row.is_held = 0;
     if (!status)

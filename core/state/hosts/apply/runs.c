@@ -215,6 +215,8 @@ static enum status restore_host_run(struct apply *a, const struct found_row *lan
     struct host_run run = before;
     const int64_t stop = r.row.stop;
     r.row.stop = REASON_ROLLOUT_STOPPED; /* the hosts are not to blame, so the next round has no suspects */
+    const bool takes_reports = r.row.has_copies && has_rule(a, RULE_REPORT_AFTER_RESTORE);
+    run.is_unanswered |= takes_reports && run.is_autonomous;
     host_run_end(&r, &run, RUN_LOST, REASON_RESTORED);
     status = write_host_run(&r, &before, &run);
     r.row.stop = stop;
@@ -223,6 +225,8 @@ static enum status restore_host_run(struct apply *a, const struct found_row *lan
     if (status || rollout_open_count(&r.row) > 0 || r.row.has_ended)
         return status;
     status = need_open(a, &execution, &open);
+    if (!status && takes_reports)
+        status = rollout_keep_run(&r, &open);
     if (!status)
         status = rollout_show(&r, &open, &texts);
     if (!status && r.row.is_all)
