@@ -246,6 +246,19 @@ class Fleet(CtlCase):
         self.assertEqual(sum(row["action"] == "cron.adopt" for row in rows if row["target"]["name"] in names), 4)
         self.assertNotIn(SECRET, json.dumps([rows, self.entries()]))
         self.settle()
+        self.check_repeated_key(before)
+
+    def check_repeated_key(self, files):
+        """A repetition that comes after the release adopts nothing."""
+        adoption = {"path": "/api/v1/cron/adopt", "body": {"all": True, "digest": self.plan(all=True)["digest"]}, "headers": {"Idempotency-Key": "k"}}
+        self.assertEqual(self.node.post(**adoption).status, 200)
+        self.settle()
+        self.assertIn("Released", self.out("cron", "release", "--all", "--yes"))
+        wait_for(lambda: self.node.get("/api/v1/jobs").json["jobs"] == [], "the jobs to be deleted")
+        again = self.node.post(**adoption)
+        self.assertEqual((again.status, again.headers["Idempotency-Replayed"], self.node.get("/api/v1/jobs").json["jobs"]), (200, "true", []))
+        self.assertEqual([host.files() for host in self.web], files)
+        self.settle()
 
     def test_hosts_that_do_not_follow_are_named(self):
         word = token(self.node)

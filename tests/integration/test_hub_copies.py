@@ -138,8 +138,11 @@ class Copies(TestCase):
             self.assertEqual((answer.status, answer.json.get("id")), (200, first["job_id"]), answer)
             self.settled(first["job_name"])
             self.assertEqual(swarm.reach(jobs=1).counts["drops"], 0)
-            self.node.post("/api/v1/host-jobs/drop", {"job": second["job_id"], "host": "own-1"})
+            drop = {"path": "/api/v1/host-jobs/drop", "body": {"job": second["job_id"], "host": "own-1"}, "headers": {"Idempotency-Key": "k"}}
+            self.node.post(**drop)
             swarm.reach(drops=1, forgotten=1)
+            again = self.node.post(**drop)
+            self.assertEqual((again.json.get("job_id"), again.headers["Idempotency-Replayed"]), (second["job_id"], "true"), again)
 
     def test_results_count_only_for_a_host_with_a_copy(self):
         with self.swarm("due", exit_code=3) as owner, self.swarm("stranger") as stranger:

@@ -1,6 +1,6 @@
 #!/usr/bin/env python3
-"""Checks the calls between the files of core/node/api: there must be no cycle, and of the files that change a job only jobs/edit_driver.c may
-send responses: not the other files jobs/edit_*.c, which must not call each other, nor the files that they use (SILENT).
+"""Checks the calls between the files of core/node/api: there must be no cycle, and files with nothing but steps of changes (SILENT) send no
+responses, because request/change.c does that.
 `tests/lib/api_calls_check.py NM OBJECTS`, with ";" between the object files; exits with 1 if a call violates this."""
 import collections
 import re
@@ -8,8 +8,9 @@ import subprocess
 import sys
 
 ANSWERS = re.compile(r"answer_(?!write_)|operation_(end|refuse)$|http_respond$")
-DRIVER = "jobs/edit_driver.c"
-SILENT = ("jobs/edit_", "jobs/audit", "jobs/current", "jobs/finished", "jobs/overview", "jobs/replay", "request/job_", "request/idempotency")
+DRIVER = "request/change.c"
+SILENT = ("jobs/edit", "jobs/audit", "jobs/current", "jobs/finished", "jobs/overview", "jobs/replay", "request/job_", "request/idempotency",
+          "runs/approve", "runs/cancel", "rounds/change", "calls/add", "calls/change", "cron/orders", "resources/change")
 
 
 def read_calls(nm, objects):
@@ -47,13 +48,10 @@ def find_cycle(calls):
 
 def main():
     calls, wanted = read_calls(*sys.argv[1:])
-    edits = {file for file in wanted if file.startswith("jobs/edit_")}
-    if DRIVER not in edits:
+    if DRIVER not in wanted:
         sys.exit(f"{DRIVER} is not among the object files")
     wrong = []
-    for file in sorted(edits - {DRIVER}):
-        wrong += [f"{file} calls {name} of {other}" for other, name in calls[file].items() if other in edits]
-    for file in sorted(name for name in wanted if name.startswith(SILENT) and name != DRIVER):
+    for file in sorted(name for name in wanted if name.startswith(SILENT)):
         wrong += [f"{file} answers requests: {name}" for name in sorted(filter(ANSWERS.match, wanted[file]))]
     cycle = find_cycle(calls)
     if cycle:

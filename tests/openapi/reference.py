@@ -106,7 +106,8 @@ def route(title, operation, shared, tables):
     facts = {"Takes": ", ".join(f"`{last_part(one)}`" for one in parameters if "$ref" in one and last_part(one) in shared),
              "Body" if body.get("required") else "Optional body": content_text(body.get("content", {})),
              "Answer": "; ".join(answer_text(*one) for one in answers.items()),
-             "Headers": ", ".join(dict.fromkeys(f"`{name}`" for one in answers.values() for name in one.get("headers", {})))}
+             "Headers": ", ".join(dict.fromkeys(f"`{name}`" for one in answers.values() for name in one.get("headers", {}))),
+             "Audit": ", ".join(f"`{action}`" for action in operation.get("x-audit-actions", []))}
     yield "\n".join(f"- {name}: {text}" for name, text in facts.items() if text)
     if own := [one for one in parameters if "$ref" not in one]:
         text = parameter_table("query", own)

@@ -86,7 +86,7 @@ class OneNode(CtlCase):
             answer = self.node.post(CALLS, {"calls": [{"delay": "1h"}, call]})
             self.assertEqual([error["field"] for error in answer.json["errors"]], ["/calls/1" + field], answer)
         self.assertIn("1 to 1000", self.node.post(CALLS, {"calls": [{}] * (CALLS_PER_REQUEST_MAX + 1)}).json["detail"])
-        self.assertIn("use key, group, at, delay, params", self.node.post(CALLS, {"run_at": "x"}).json["errors"][0]["message"])
+        self.assertIn('did you mean "delay"?', self.node.post(CALLS, {"calls": [{"dealy": "1h"}]}).json["errors"][0]["message"])
         self.assertIn("line 3 ", self.err("call", "add", "remind", "-f", "-", stdin='{}\n\n{"key": 1}\n', code=1))
         self.assertIsNone(self.counts())
         longest = {"key": "k" * CALL_KEY_MAX, "group": "g" * CALL_GROUP_MAX, "delay": "1h", "params": {"text": "x" * (CALL_PARAMS_MAX - 7)}}

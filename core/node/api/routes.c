@@ -5,75 +5,8 @@
 #include <assert.h>
 #include <pthread.h>
 
-static const struct route *const tables[] = {
-    /* runs/ */
-    run_list_routes,
-    run_routes,
-    output_routes,
-    approval_routes,
-    approve_routes,
-    /* search/ */
-    search_routes,
-    /* rounds/ */
-    round_read_routes,
-    round_change_routes,
-    /* cluster/ */
-    cluster_routes,
-    snapshot_routes,
-    snapshot_file_routes,
-    node_routes,
-    executor_routes,
-    executor_try_routes,
-    quarantine_routes,
-    /* hosts/ */
-    host_routes,
-    host_token_routes,
-    host_run_routes,
-    copy_list_routes,
-    copy_change_routes,
-    /* cron/ */
-    cron_routes,
-    /* jobs/ */
-    ping_routes,
-    job_list_routes,
-    edit_routes,
-    export_routes,
-    import_routes,
-    job_routes,
-    upcoming_routes,
-    explain_routes,
-    version_routes,
-    job_params_routes,
-    backfill_routes,
-    schedule_routes,
-    /* trends/ */
-    trend_routes,
-    /* calls/ */
-    call_add_routes,
-    call_list_routes,
-    call_change_routes,
-    /* resources/ */
-    calendar_and_lock_routes,
-    pause_routes,
-    notifier_routes,
-    variable_routes,
-    team_routes,
-    /* access/ */
-    token_routes,
-    session_routes,
-    session_list_routes,
-    oidc_routes,
-    audit_routes,
-    /* monitoring/ */
-    health_routes,
-    metrics_routes,
-    debug_routes,
-    attention_routes,
-    event_routes,
-    timeline_routes,
-    /* openapi/ */
-    openapi_routes,
-};
+#define TABLE(name) name,
+static const struct route *const tables[] = {ROUTE_TABLES(TABLE)};
 
 static struct route_list all;
 

@@ -255,7 +255,8 @@ static enum status read_order(const struct http_request *request, struct audit_q
     return status;
 }
 
-static enum status read_query(const struct http_request *request, struct audit_query *query, struct error *err)
+static enum status read_query(const struct api *api, const struct http_request *request, struct audit_query *query,
+                              struct error *err)
 {
     static const char *const known[] = {"limit", "cursor", "since", "until",      "principal",
                                         "job",   "action", "order", "consistent", NULL};
@@ -267,7 +268,7 @@ static enum status read_query(const struct http_request *request, struct audit_q
     if (status == STATUS_OK)
         status = read_text(request, "action", query->action, sizeof query->action, err);
     if (status == STATUS_OK && query->action[0] != '\0')
-        status = audit_action_check(query->action, err);
+        status = audit_action_check(api, query->action, err);
     if (status == STATUS_OK)
         status = read_text(request, "job", query->job, sizeof query->job, err);
     if (status == STATUS_OK)
@@ -293,7 +294,7 @@ static void handle_audit_list(void *arg, const struct http_request *request, con
     }
     buffer_init(&query->needle, NEEDLE_MAX);
     buffer_init(&query->text, API_ANSWER_MAX);
-    if (read_query(request, query, &err) != STATUS_OK) {
+    if (read_query(api, request, query, &err) != STATUS_OK) {
         query_free(query);
         answer_error(api, request->token, request->request_id, &err);
         return;

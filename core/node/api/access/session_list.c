@@ -12,11 +12,13 @@ static enum status get_session(struct state_view *view, const char *name, struct
     return state_get_resource(view, RESOURCE_SESSION, name, &ret->row, err);
 }
 
-static void build_end(struct resource_edit *edit, struct state_view *view, const struct resource *present,
-                      struct buffer *command, struct resource_next *next)
+static enum status build_end(struct resource_edit *edit, struct state_view *view, const struct resource *present,
+                             struct error *err)
 {
     (void)view;
-    resource_put_written(edit, RESOURCE_SESSION, present, command, next);
+    (void)err;
+    resource_put_written(edit, RESOURCE_SESSION, present);
+    return STATUS_OK;
 }
 
 /* Without the digest of the password's hash, and the time that the row adds itself. */
@@ -63,6 +65,7 @@ static const struct resource_type sessions = {.noun = "session",
 
 const struct route session_list_routes[] = {
     {METHOD_GET, "/api/v1/sessions", resource_list, ROLE_ADMINISTRATOR, &sessions},
-    {METHOD_DELETE, "/api/v1/sessions/:session", resource_delete, ROLE_ADMINISTRATOR, &sessions},
+    {METHOD_DELETE, "/api/v1/sessions/:session", change_handle, ROLE_ADMINISTRATOR,
+     RESOURCE_DELETE_TYPE(&sessions, "session")},
     {.pattern = NULL},
 };

@@ -12,6 +12,7 @@
 #include "lib/base/json_get.h"
 #include "node/api/access/provider_calls.h"
 #include "node/api/request/answer.h"
+#include "node/api/request/change.h"
 #include "node/api/request/operation.h"
 #include "node/api/request/route.h"
 #include "node/api/request/users.h"
@@ -211,7 +212,7 @@ static void go_on(struct operation *operation)
         operation_refuse(operation, &err);
     else if (call->tries++ == 0)
         propose_key(operation);
-    else if (call->tries < API_RETRIES_MAX) /* the key is committed, but not yet in this node's state */
+    else if (call->tries < CHANGE_RETRIES_MAX) /* the key is committed, but not yet in this node's state */
         operation_retry_later(operation, go_on);
     else
         operation_refuse_as(operation, STATUS_NOT_READY, "this node is still catching up");

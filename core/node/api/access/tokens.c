@@ -7,7 +7,6 @@
 #include "lib/base/logging.h"
 #include "node/api/access/access.h"
 #include "node/api/access/access_internal.h"
-#include "node/api/request/answer.h"
 #include "node/api/request/bearer.h"
 #include "node/api/request/route.h"
 #include "node/api/request/users.h"
@@ -88,48 +87,56 @@ static bool misses_teams(const struct teams *teams, const char *tag)
 static void warn_of_tags(struct resource_edit *edit, const struct scope *scope)
 {
     for (const char *tag = NULL; (tag = texts_next((struct bytes){scope->tags, scope->tags_size}, tag)) != NULL;)
-        if (misses_teams(&edit->api->indexes.teams, tag))
+        if (misses_teams(&edit->change.api->indexes.teams, tag))
             job_warnings_add(&edit->warnings, "/tags", "no team has the tag %s; compare it with chronosctl team list",
                              tag);
 }
 
-/* False: `errors` has the reasons. */
-static bool write_document(struct resource_edit *edit, struct field_errors *errors)
+/* Only the answer shows the token; the state gets its digest. */
+static enum status make_secret(struct change *change, char ret_digest[TOKEN_DIGEST_TEXT_SIZE], struct error *err)
+{
+    uint8_t digest[TOKEN_DIGEST_SIZE];
+    char secret[TOKEN_TEXT_SIZE];
+    token_generate(secret);
+    enum status status = token_digest((struct bytes){secret, strlen(secret)}, digest, err);
+    if (status == STATUS_OK)
+        status = change_keep_secret(change, secret, err);
+    explicit_bzero(secret, sizeof secret);
+    if (status == STATUS_OK)
+        token_digest_format(digest, ret_digest);
+    return status;
+}
+
+static enum status write_document(struct resource_edit *edit, struct error *err)
 {
     static const char *const known[] = {"name", "role", "tags", "name_prefix", "expires_in", NULL};
     static const char *const nothing[] = {NULL};
-    const struct fields fields = {.object = edit->body, .prefix = "", .errors = errors};
-    uint8_t digest[TOKEN_DIGEST_SIZE];
+    const struct fields fields = edit->change.body;
     char text[TOKEN_DIGEST_TEXT_SIZE];
     struct scope scope;
-    struct error err;
     fields_check_known(&fields, known, nothing);
     const char *name = read_name(&fields);
     enum role role = read_role(&fields);
-    int64_t end_ms = read_end(&fields, edit->now_ms);
+    int64_t end_ms = read_end(&fields, edit->change.now_ms);
     struct json_writer w = json_writer_on(&edit->written);
     json_object_begin(&w);
     json_member_string(&w, "name", name);
     json_member_string(&w, "role", role_name(role));
     if (scope_fields_read(&fields, &scope, &w) && role == ROLE_ADMINISTRATOR && !scope_is_all(&scope))
         field_refuse(&fields, "role", "an administrator has no scope; leave out tags and name_prefix");
-    if (errors->count > 0)
-        return false;
+    if (fields.errors->count > 0)
+        return resource_reject_body(edit);
     warn_of_tags(edit, &scope);
-    token_generate(edit->secret);
-    if (token_digest((struct bytes){edit->secret, strlen(edit->secret)}, digest, &err) != STATUS_OK) {
-        field_errors_add(errors, "", "%s", err.message);
-        return false;
-    }
-    token_digest_format(digest, text);
-    (void)snprintf(edit->name, sizeof edit->name, "%s", name);
-    json_member_string(&w, "created_by", edit->caller->name[0] != '\0' ? edit->caller->name : NULL);
+    const enum status status = make_secret(&edit->change, text, err);
+    if (status)
+        return status;
+    json_member_string(&w, "created_by", edit->change.caller->name[0] != '\0' ? edit->change.caller->name : NULL);
     json_member_time(&w, "expires_at", end_ms == INT64_MAX ? 0 : end_ms);
     json_member_null(&w, "last_used_at");
     json_member_null(&w, "withdrawn_at");
     json_member_string(&w, "digest", text);
     json_object_end(&w);
-    return true;
+    return STATUS_OK;
 }
 
 static enum status get_token(struct state_view *view, const char *name, struct resource *ret, struct error *err)
@@ -144,31 +151,26 @@ static void put_token(const char *name, int64_t expected_version, struct bytes d
     resource_put_encode(&put, command);
 }
 
-static void build_new(struct resource_edit *edit, struct state_view *view, struct buffer *command,
-                      struct resource_next *next)
+static enum status build_new(struct resource_edit *edit, struct state_view *view, struct error *err)
 {
-    const struct tokens *of_file = edit->api->tokens;
+    const struct tokens *of_file = edit->change.api->tokens;
     struct resource present;
-    if (!write_document(edit, &next->errors)) {
-        resource_refuse(next, STATUS_INVALID, true);
-        return;
-    }
-    enum status status = get_token(view, edit->name, &present, &next->err);
+    enum status status = write_document(edit, err);
+    if (status)
+        return status;
+    status = get_token(view, edit->name, &present, err);
     if (status == STATUS_OK)
-        status = error_set_field(&next->err, STATUS_NAME_TAKEN, "/name",
-                                 "there is a token \"%s\"; the name of one that has ended is free after %d hours",
-                                 edit->name, IDEMPOTENCY_KEPT_HOURS);
-    else if (status == STATUS_NOT_FOUND && of_file != NULL && tokens_have_name(of_file, edit->name))
-        status =
-            error_set_field(&next->err, STATUS_NAME_TAKEN, "/name", "auth.tokens_file has a token \"%s\"", edit->name);
-    else if (status == STATUS_NOT_FOUND && users_find(edit->api, edit->name) != NULL)
-        status = error_set_field(&next->err, STATUS_NAME_TAKEN, "/name", "auth.users has \"%s\"", edit->name);
-    if (status != STATUS_NOT_FOUND) {
-        resource_refuse(next, status, false);
-        return;
-    }
-    put_token(edit->name, RESOURCE_VERSION_NONE, buffer_bytes(&edit->written), command);
-    next->step = RESOURCE_PROPOSE;
+        return error_set_field(err, STATUS_NAME_TAKEN, "/name",
+                               "there is a token \"%s\"; the name of one that has ended is free after %d hours",
+                               edit->name, IDEMPOTENCY_KEPT_HOURS);
+    if (status != STATUS_NOT_FOUND)
+        return status;
+    if (of_file != NULL && tokens_have_name(of_file, edit->name))
+        return error_set_field(err, STATUS_NAME_TAKEN, "/name", "auth.tokens_file has a token \"%s\"", edit->name);
+    if (users_find(edit->change.api, edit->name) != NULL)
+        return error_set_field(err, STATUS_NAME_TAKEN, "/name", "auth.users has \"%s\"", edit->name);
+    put_token(edit->name, RESOURCE_VERSION_NONE, buffer_bytes(&edit->written), edit->change.command);
+    return STATUS_OK;
 }
 
 /* --- changes of its document --- */
@@ -201,25 +203,21 @@ static enum status write_time(struct bytes document, const char *key, int64_t ms
     return status;
 }
 
-static void build_token(struct resource_edit *edit, struct state_view *view, const struct resource *present,
-                        struct buffer *command, struct resource_next *next)
+static enum status build_token(struct resource_edit *edit, struct state_view *view, const struct resource *present,
+                               struct error *err)
 {
-    if (edit->action == RESOURCE_CREATE) {
-        build_new(edit, view, command, next);
-        return;
-    }
-    enum status status =
-        write_time(present->row.document, "withdrawn_at", edit->now_ms, false, &edit->written, &next->err);
-    if (status == STATUS_EXISTS) { /* it is revoked already */
-        next->step = RESOURCE_DONE;
-        return;
-    }
-    if (status != STATUS_OK) {
-        resource_refuse(next, status, true);
-        return;
-    }
-    put_token(edit->name, edit->if_match[0] != '\0' ? present->row.version : 0, buffer_bytes(&edit->written), command);
-    next->step = RESOURCE_PROPOSE;
+    const struct change *change = &edit->change;
+    if (edit->action == RESOURCE_CREATE)
+        return build_new(edit, view, err);
+    const enum status status =
+        write_time(present->row.document, "withdrawn_at", change->now_ms, false, &edit->written, err);
+    if (status == STATUS_EXISTS) /* it is revoked already */
+        return STATUS_OK;
+    if (status)
+        return status;
+    put_token(edit->name, change->if_match[0] != '\0' ? present->row.version : 0, buffer_bytes(&edit->written),
+              change->command);
+    return STATUS_OK;
 }
 
 /* --- answers --- */
@@ -262,22 +260,10 @@ static enum status add_state(struct json_writer *w, struct state_view *view, con
     return STATUS_OK;
 }
 
-static const struct resource_type tokens = {.noun = "token",
-                                            .list = "tokens",
-                                            .cursor = 't',
-                                            .table = STATE_RESOURCES,
-                                            .prefix = {&front, 1},
-                                            .most = ISSUED_TOKENS_MAX,
-                                            .get = get_token,
-                                            .build = build_token,
-                                            .show = show_token,
-                                            .add = add_state};
-
 /* "There is no token" would read as "it is revoked already". */
-static enum status check_not_of_file(struct api *api, struct bytes text, struct error *err)
+static enum status check_not_of_file(struct api *api, const char *name, struct error *err)
 {
-    char name[JOB_NAME_TEXT_SIZE];
-    if (!resource_name_read(text, name) || api->tokens == NULL || !tokens_have_name(api->tokens, name) ||
+    if (api->tokens == NULL || !tokens_have_name(api->tokens, name) ||
         token_table_get(&api->indexes.issued, name) != NULL)
         return STATUS_OK;
     return error_set(err, STATUS_NOT_FOUND,
@@ -286,14 +272,17 @@ static enum status check_not_of_file(struct api *api, struct bytes text, struct 
                      name);
 }
 
-static void handle_token_delete(void *arg, const struct http_request *request, const struct route_match *match)
-{
-    struct error err;
-    if (check_not_of_file(arg, match->params[0], &err) != STATUS_OK)
-        answer_error(arg, request->token, request->request_id, &err);
-    else
-        resource_delete(arg, request, match);
-}
+static const struct resource_type tokens = {.noun = "token",
+                                            .list = "tokens",
+                                            .cursor = 't',
+                                            .table = STATE_RESOURCES,
+                                            .prefix = {&front, 1},
+                                            .most = ISSUED_TOKENS_MAX,
+                                            .get = get_token,
+                                            .build = build_token,
+                                            .check_removal = check_not_of_file,
+                                            .show = show_token,
+                                            .add = add_state};
 
 /* --- commands without a request --- */
 
@@ -365,10 +354,12 @@ void api_forget_tokens(struct api *api)
     }
 }
 
+static const struct change_type creation = {RESOURCE_POST(&tokens, "token")};
+
 const struct route token_routes[] = {
     {METHOD_GET, "/api/v1/tokens", resource_list, ROLE_ADMINISTRATOR, &tokens},
-    {METHOD_POST, "/api/v1/tokens", resource_create, ROLE_ADMINISTRATOR, &tokens},
+    {METHOD_POST, "/api/v1/tokens", change_handle, ROLE_ADMINISTRATOR, &creation},
     {METHOD_GET, "/api/v1/tokens/:token", resource_get, ROLE_ADMINISTRATOR, &tokens},
-    {METHOD_DELETE, "/api/v1/tokens/:token", handle_token_delete, ROLE_ADMINISTRATOR, &tokens},
+    {METHOD_DELETE, "/api/v1/tokens/:token", change_handle, ROLE_ADMINISTRATOR, RESOURCE_DELETE_TYPE(&tokens, "token")},
     {.pattern = NULL},
 };

@@ -1,12 +1,8 @@
 /* POST /jobs/:job/calls: checks the calls of a request, and adds all of them or none. */
 #include <stdio.h>
-#include <stdlib.h>
 
 #include "lib/base/clock.h"
 #include "node/api/calls/calls_internal.h"
-#include "node/api/request/answer.h"
-#include "node/api/request/consistent_read.h"
-#include "node/api/request/idempotency.h"
 #include "node/api/request/route.h"
 #include "state/level.h"
 #include "state/values/params.h"
@@ -14,27 +10,24 @@
 enum { ENTRY_RESERVE = 8192 };                           /* for the origin and the audit record */
 static const int64_t latest_ms = INT64_C(7258118400000); /* 2200-01-01, which a host can still be told */
 
+static const char *const call_fields[] = {"key", "group", "at", "delay", "params", NULL}, *const nothing[] = {NULL};
+
 struct adding {
-    struct called job;
-    int64_t now_ms;
+    struct change change;
+    cJSON *body;
+    struct id made_key; /* calls without a key get this one, with their number */
     struct params *declared;
-    struct id made_key; /* for the next call without a key */
-    struct idempotency idempotency;
-    bool has_idempotency;
+    struct buffer params;
     uint32_t count;
     char first_key[CALL_KEY_MAX + 1];
-    struct buffer command, params;
-    struct buffer answer; /* without its closing brace */
 };
 
-static void adding_free(void *data)
+static void deinit(struct change *change)
 {
-    struct adding *adding = data;
+    struct adding *adding = (struct adding *)change;
+    cJSON_Delete(adding->body);
     params_free(adding->declared);
-    buffer_deinit(&adding->command);
     buffer_deinit(&adding->params);
-    buffer_deinit(&adding->answer);
-    free(adding);
 }
 
 /* --- one call --- */
@@ -57,37 +50,42 @@ static enum status read_time(const struct adding *adding, const cJSON *object, i
     if (at != NULL && (time_parse(text, strlen(text), &ms, err) != STATUS_OK || ms <= 0 || ms > latest_ms))
         return error_set_field(err, STATUS_INVALID, "/at",
                                "must have the form \"2027-01-01T00:00:00Z\" (RFC 3339), after 1970 and before 2200");
-    if (at == NULL && (duration_parse(text, strlen(text), &ms, err) != STATUS_OK || ms > latest_ms - adding->now_ms))
+    if (at == NULL &&
+        (duration_parse(text, strlen(text), &ms, err) != STATUS_OK || ms > latest_ms - adding->change.now_ms))
         return error_set_field(err, STATUS_INVALID, "/delay", "must be a duration such as \"72h\"");
-    *ret_ms = at == NULL ? adding->now_ms + ms : ms;
+    *ret_ms = at == NULL ? adding->change.now_ms + ms : ms;
     return STATUS_OK;
 }
 
-static enum status read_names(struct adding *adding, const cJSON *object, struct call *call, struct error *err)
+static enum status read_key(const struct adding *adding, const cJSON *object, uint32_t index,
+                            char ret[CALL_KEY_MAX + 1], struct error *err)
 {
-    const cJSON *key = member(object, "key"), *group = member(object, "group");
-    store_le16(adding->made_key.bytes + 14, (uint16_t)adding->count);
-    if (key == NULL)
-        id_format("", &adding->made_key, call->key);
-    enum status status = key != NULL ? call_name_of_json(key, CALL_KEY_MAX, "/key", call->key, err) : STATUS_OK;
-    return status || group == NULL ? status : call_name_of_json(group, CALL_GROUP_MAX, "/group", call->group, err);
+    const cJSON *key = member(object, "key");
+    struct id made = adding->made_key;
+    if (key != NULL)
+        return call_name_of_json(key, CALL_KEY_MAX, "/key", ret, err);
+    store_le16(made.bytes + 14, (uint16_t)index);
+    id_format("", &made, ret);
+    return STATUS_OK;
 }
 
-static enum status add_call(struct adding *adding, const cJSON *object, struct json_writer *keys, struct error *err)
+static enum status add_call(struct adding *adding, const cJSON *object, struct error *err)
 {
-    static const char *const known[] = {"key", "group", "at", "delay", "params", NULL};
+    const cJSON *group = member(object, "group");
     struct call call = {.at_ms = 0};
-    enum status status = cJSON_IsObject(object) ? calls_check_members(object, known, err)
-                                                : error_set(err, STATUS_INVALID, "must be an object");
-    if (status || (status = read_names(adding, object, &call, err)) ||
-        (status = read_time(adding, object, &call.at_ms, err)) ||
-        (status = params_read(adding->declared, member(object, "params"), true, &adding->params, err)))
+    enum status status = read_key(adding, object, adding->count, call.key, err);
+    if (status == STATUS_OK && group != NULL)
+        status = call_name_of_json(group, CALL_GROUP_MAX, "/group", call.group, err);
+    if (status == STATUS_OK)
+        status = read_time(adding, object, &call.at_ms, err);
+    if (status == STATUS_OK)
+        status = params_read(adding->declared, member(object, "params"), true, &adding->params, err);
+    if (status)
         return status;
     if (adding->params.size > CALL_PARAMS_MAX)
         return error_set_field(err, STATUS_INVALID, "/params", "a call has at most %d bytes of them", CALL_PARAMS_MAX);
     call.params = buffer_bytes(&adding->params);
-    calls_add(&adding->command, &call);
-    json_string(keys, call.key);
+    calls_add(adding->change.command, &call);
     if (adding->count++ == 0)
         memcpy(adding->first_key, call.key, sizeof call.key);
     return STATUS_OK;
@@ -95,140 +93,145 @@ static enum status add_call(struct adding *adding, const cJSON *object, struct j
 
 /* --- the request --- */
 
-static enum status add_list(struct adding *adding, const cJSON *body, struct json_writer *keys, struct error *err)
+static enum status add_item(struct adding *adding, const cJSON *item, struct error *err)
 {
-    static const char *const known[] = {"calls", NULL};
-    const cJSON *list = member(body, "calls");
-    const int count = cJSON_IsArray(list) ? cJSON_GetArraySize(list) : 0;
-    char field[2 * ERROR_FIELD_SIZE];
-    if (count == 0 || count > CALLS_PER_REQUEST_MAX)
-        return error_set_field(err, STATUS_INVALID, "/calls", "must be a list of 1 to %d calls", CALLS_PER_REQUEST_MAX);
-    enum status status = calls_check_members(body, known, err);
-    for (const cJSON *item = list->child; !status && item != NULL; item = item->next) {
-        if ((status = add_call(adding, item, keys, err)) == STATUS_OK)
-            continue;
-        (void)snprintf(field, sizeof field, "/calls/%u%s", adding->count, err->field);
-        memcpy(err->field, field, sizeof err->field - 1);
-        err->field[sizeof err->field - 1] = '\0';
-    }
+    char prefix[32], field[sizeof prefix + ERROR_FIELD_SIZE];
+    const struct fields fields = {item, prefix, adding->change.body.errors};
+    (void)snprintf(prefix, sizeof prefix, "/calls/%u", adding->count); /* fits */
+    if (!cJSON_IsObject(item))
+        return error_set_field(err, STATUS_INVALID, prefix, "must be an object");
+    fields_check_known(&fields, call_fields, nothing);
+    if (fields.errors->count > 0)
+        return STATUS_INVALID;
+    const enum status status = add_call(adding, item, err);
+    if (status == STATUS_OK)
+        return STATUS_OK;
+    (void)snprintf(field, sizeof field, "%s%s", prefix, err->field); /* fits */
+    memcpy(err->field, field, sizeof err->field - 1);
+    err->field[sizeof err->field - 1] = '\0';
     return status;
 }
 
-static enum status add_calls(struct adding *adding, const cJSON *body, struct error *err)
+static enum status add_calls(struct adding *adding, struct error *err)
 {
-    struct json_writer w = json_writer_on(&adding->answer);
-    calls_begin(&adding->command, CALLS_PUT, adding->job.serial);
+    const struct fields body = {adding->body, "", adding->change.body.errors};
+    const cJSON *list = member(adding->body, "calls");
+    if (list == NULL)
+        return add_call(adding, adding->body, err);
+    const int count = cJSON_IsArray(list) ? cJSON_GetArraySize(list) : 0;
+    if (count == 0 || count > CALLS_PER_REQUEST_MAX)
+        return error_set_field(err, STATUS_INVALID, "/calls", "must be a list of 1 to %d calls", CALLS_PER_REQUEST_MAX);
+    fields_check_known(&body, CHANGE_NAMES("calls"), nothing);
+    enum status status = STATUS_OK;
+    for (const cJSON *item = list->child; status == STATUS_OK && item != NULL; item = item->next)
+        status = add_item(adding, item, err);
+    return status;
+}
+
+static enum status read_job(struct adding *adding, struct state_view *view, struct called *ret, struct error *err)
+{
+    struct job_spec spec;
+    struct job_row job;
+    enum status status = called_find(&adding->change, view, ret, &spec, err);
+    if (status)
+        return status;
+    const char *obstacle = calls_obstacle(&spec.rules, spec.placement == PLACEMENT_ALL);
+    if (obstacle == NULL && strchr(spec.name, ':') != NULL)
+        obstacle = "this name";
+    if (obstacle != NULL)
+        return error_set(err, STATUS_CONFLICT, "a job with %s takes no calls", obstacle);
+    status = state_get_job(view, &ret->id, &job, err);
+    if (status)
+        return status;
+    return params_of_document(job.document, &adding->declared, err);
+}
+
+static enum status read_calls(struct change *change, const struct http_request *request, struct error *err)
+{
+    struct adding *adding = (struct adding *)change;
+    (void)request;
+    if (cluster_feature_level(change->api->config.cluster) < LEVEL_ROUNDS)
+        return error_set(err, STATUS_INVALID, "calls need feature level 3; upgrade all nodes");
+    adding->body = change_take_body(change);
+    buffer_init(&adding->params, ENTRY_SIZE_MAX);
+    if (change->has_key) /* so that a repeated request gets the same answer */
+        memcpy(adding->made_key.bytes, change->key.key, sizeof adding->made_key.bytes);
+    else
+        random_bytes_secure(adding->made_key.bytes, sizeof adding->made_key.bytes);
+    return STATUS_OK;
+}
+
+static enum status build_calls(struct change *change, struct state_view *view, struct error *err)
+{
+    struct adding *adding = (struct adding *)change;
+    char details[CALL_KEY_MAX + 64];
+    struct called job;
+    enum status status = read_job(adding, view, &job, err);
+    if (status)
+        return status;
+    calls_begin(change->command, CALLS_PUT, job.serial);
+    status = add_calls(adding, err);
+    if (status)
+        return status;
+    calls_end(change->command);
+    if (change->command->failed == STATUS_TOO_LARGE || change->command->size > ENTRY_SIZE_MAX - ENTRY_RESERVE)
+        return error_set(err, STATUS_TOO_LARGE, "the calls are too large for one request; send fewer at once");
+    const int size =
+        snprintf(details, sizeof details, "{\"calls\":%u,\"first_key\":\"%s\"}", adding->count, adding->first_key);
+    calls_audit(change, &job, (struct bytes){details, (size_t)size});
+    return STATUS_OK;
+}
+
+static enum status judge_calls(struct change *change, struct state_view *view, struct error *err)
+{
+    (void)view;
+    if (change->result.status == STATUS_TOO_MANY)
+        return error_set(err, STATUS_TOO_MANY, "a job has at most %d calls", CALLS_PER_JOB_MAX);
+    if (change->result.status == STATUS_CONFLICT)
+        return error_set(err, STATUS_CONFLICT, "the job was edited, and takes no calls");
+    return change_check_result(change, err);
+}
+
+static enum status answer_keys(struct change *change, struct state_view *view, struct error *err)
+{
+    const struct adding *adding = (struct adding *)change;
+    const cJSON *list = member(adding->body, "calls");
+    const cJSON *item = list != NULL ? list->child : adding->body; /* NULL: one call, without a body */
+    struct json_writer w = json_writer_on(change->out);
+    char key[CALL_KEY_MAX + 1];
+    uint32_t index = 0;
+    (void)view;
     json_object_begin(&w);
     json_key(&w, "keys");
     json_array_begin(&w);
-    enum status status =
-        member(body, "calls") != NULL ? add_list(adding, body, &w, err) : add_call(adding, body, &w, err);
+    do {
+        const enum status status = read_key(adding, item, index++, key, err);
+        if (status)
+            return status;
+        json_string(&w, key);
+    } while (item != NULL && (item = item->next) != NULL);
     json_array_end(&w);
-    calls_end(&adding->command);
-    if (adding->has_idempotency)
-        command_add_idempotency(&adding->command, &adding->idempotency);
-    return status;
+    if (!change->is_replay)
+        json_member_int(&w, "replaced", change->result.sweep_deleted);
+    json_object_end(&w);
+    return STATUS_OK;
 }
 
-static enum status read_job(struct api *api, const struct route_match *match, struct adding *adding, struct error *err)
-{
-    struct state_view view;
-    struct job_spec spec;
-    struct job_row job;
-    enum status status = state_view_begin(cluster_state(api->config.cluster), &view, err);
-    if (status)
-        return status;
-    status = called_find(api, &view, match, &adding->job, &spec, err);
-    const char *obstacle = status ? NULL : calls_obstacle(&spec.rules, spec.placement == PLACEMENT_ALL);
-    if (obstacle != NULL || (!status && strchr(spec.name, ':') != NULL))
-        status =
-            error_set(err, STATUS_CONFLICT, "a job with %s takes no calls", obstacle != NULL ? obstacle : "this name");
-    if (!status && !(status = state_get_job(&view, &adding->job.id, &job, err)))
-        status = params_of_document(job.document, &adding->declared, err);
-    state_view_end(&view);
-    return status;
-}
-
-static enum status read_request(struct api *api, const struct http_request *request, const struct route_match *match,
-                                struct adding *adding, struct error *err)
-{
-    cJSON *body = NULL;
-    if (cluster_feature_level(api->config.cluster) < LEVEL_ROUNDS)
-        return error_set(err, STATUS_INVALID, "calls need feature level 3; upgrade all nodes");
-    enum status status = idempotency_read(api, request, 202, &adding->idempotency, &adding->has_idempotency, err);
-    if (adding->has_idempotency) /* so that a repeated request gets the same answer */
-        memcpy(adding->made_key.bytes, adding->idempotency.key, sizeof adding->made_key.bytes);
-    else
-        random_bytes_secure(adding->made_key.bytes, sizeof adding->made_key.bytes);
-    if (!status && !(status = read_job(api, match, adding, err)) && !(status = calls_parse_body(request, &body, err)))
-        status = add_calls(adding, body, err);
-    cJSON_Delete(body);
-    return status;
-}
-
-static void on_added(struct operation *operation, const struct outcome *outcome)
-{
-    struct adding *adding = operation->data;
-    struct error err;
-    const enum status status = operation_check(outcome, "the job was deleted", &err);
-    if (status == STATUS_IDEMPOTENCY_KEY_REUSED || status == STATUS_IDEMPOTENCY_KEYS_FULL)
-        (void)idempotency_refused(status, &err); /* sent below */
-    else if (status == STATUS_TOO_MANY)
-        (void)error_set(&err, status, "a job has at most %d calls", CALLS_PER_JOB_MAX); /* sent below */
-    else if (status == STATUS_CONFLICT)
-        (void)error_set(&err, status, "the job was edited, and takes no calls"); /* sent below */
-    if (status) {
-        operation_refuse(operation, &err);
-        return;
-    }
-    if (outcome->result.replayed_status == 0)
-        buffer_appendf(&adding->answer, ",\"replaced\":%u", outcome->result.sweep_deleted);
-    buffer_append_char(&adding->answer, '}');
-    answer_json(operation->api, operation->token, 202, &adding->answer,
-                outcome->result.replayed_status != 0 ? idempotency_replayed : NULL);
-    operation_end(operation);
-}
-
-static void propose(struct operation *operation)
-{
-    struct adding *adding = operation->data;
-    char details[CALL_KEY_MAX + 64];
-    const int size =
-        snprintf(details, sizeof details, "{\"calls\":%u,\"first_key\":\"%s\"}", adding->count, adding->first_key);
-    calls_propose_change(operation, &adding->job, &adding->command, "call.create",
-                         (struct bytes){details, (size_t)size});
-}
-
-static void handle_call_add(void *arg, const struct http_request *request, const struct route_match *match)
-{
-    struct api *api = arg;
-    struct error err;
-    if (api_confirm(api, request))
-        return;
-    struct adding *adding = calloc(1, sizeof *adding);
-    if (adding == NULL) {
-        answer_problem(api, request->token, request->request_id, STATUS_NO_MEMORY, "out of memory", NULL);
-        return;
-    }
-    adding->now_ms = cluster_wall_ms(api->config.cluster);
-    buffer_init(&adding->command, ENTRY_SIZE_MAX - ENTRY_RESERVE);
-    buffer_init(&adding->params, ENTRY_SIZE_MAX);
-    buffer_init(&adding->answer, API_ANSWER_MAX);
-    if (read_request(api, request, match, adding, &err) != STATUS_OK) {
-        adding_free(adding);
-        answer_error(api, request->token, request->request_id, &err);
-        return;
-    }
-    struct operation *operation = operation_begin(api, request, on_added, adding, adding_free);
-    if (operation == NULL)
-        return;
-    if (adding->has_idempotency && idempotency_hold(operation, &adding->idempotency, &err) != STATUS_OK)
-        operation_refuse(operation, &err);
-    else
-        propose(operation);
-}
+static const struct change_type addition = {
+    .action = "call.create",
+    .fields = CHANGE_NAMES("calls", "key", "group", "at", "delay", "params"),
+    .http_status = 202,
+    .read = read_calls,
+    .build = build_calls,
+    .refusal = "the job was deleted",
+    .applied = judge_calls,
+    .answer = answer_keys,
+    .size = sizeof(struct adding),
+    .deinit = deinit,
+    .has_old_key = true,
+};
 
 const struct route call_add_routes[] = {
-    {METHOD_POST, "/api/v1/jobs/:job/calls", handle_call_add, ROLE_OPERATOR, NULL},
+    {METHOD_POST, "/api/v1/jobs/:job/calls", change_handle, ROLE_OPERATOR, &addition},
     {.pattern = NULL},
 };

@@ -1,18 +1,15 @@
-/* What the routes of calls read from a request, and how they propose a change. */
+/* What the routes of calls read from a request, and their audit entries. */
 #include "node/api/calls/calls_internal.h"
 
 #include <ctype.h>
-#include <stdio.h>
 
-#include "node/api/request/audit_entry.h"
-#include "node/api/request/query.h"
 #include "state/scheduler/calls.h"
 
-enum status called_find(const struct api *api, struct state_view *view, const struct route_match *match,
-                        struct called *ret, struct job_spec *ret_spec, struct error *err)
+static enum status find_job(const struct api *api, const struct scope *scope, struct state_view *view,
+                            struct bytes reference, struct called *ret, struct job_spec *ret_spec, struct error *err)
 {
     struct job_row job;
-    enum status status = scope_lookup(view, match->params[0], &api->caller.scope, &ret->id, err);
+    enum status status = scope_lookup(view, reference, scope, &ret->id, err);
     if (status || (status = state_get_job(view, &ret->id, &job, err)) ||
         (status = state_get_spec(view, job.serial, ret_spec, err)))
         return status;
@@ -22,6 +19,12 @@ enum status called_find(const struct api *api, struct state_view *view, const st
     return STATUS_OK;
 }
 
+enum status called_find(const struct change *change, struct state_view *view, struct called *ret,
+                        struct job_spec *ret_spec, struct error *err)
+{
+    return find_job(change->api, &change->caller->scope, view, change->match.params[0], ret, ret_spec, err);
+}
+
 enum status called_read(const struct api *api, const struct route_match *match, struct called *ret, struct error *err)
 {
     struct state_view view;
@@ -29,7 +32,7 @@ enum status called_read(const struct api *api, const struct route_match *match, 
     enum status status = state_view_begin(cluster_state(api->config.cluster), &view, err);
     if (status)
         return status;
-    status = called_find(api, &view, match, ret, &spec, err);
+    status = find_job(api, &api->caller.scope, &view, match->params[0], ret, &spec, err);
     state_view_end(&view);
     return status;
 }
@@ -55,49 +58,9 @@ enum status call_name_of_json(const cJSON *text, size_t max, const char *field, 
     return call_name_read((struct bytes){text->valuestring, strlen(text->valuestring)}, max, field, ret, err);
 }
 
-enum status calls_parse_body(const struct http_request *request, cJSON **ret, struct error *err)
-{
-    static const char *const known[] = {NULL};
-    const struct bytes body = request->body.size > 0 ? request->body : (struct bytes){"{}", 2};
-    enum status status = query_check(request, known, err);
-    if (status || (status = json_parse_request(body.data, body.size, ret, err)) || cJSON_IsObject(*ret))
-        return status;
-    return error_set(err, STATUS_MALFORMED, "the body must be a JSON object");
-}
-
-static enum status refuse_member(const char *name, const char *const *known, struct error *err)
-{
-    const enum status status = body_refuse_field(name, err);
-    int size = snprintf(err->message, sizeof err->message, "unknown field; use %s", *known);
-    while (*++known != NULL) /* they fit */
-        size += snprintf(err->message + size, sizeof err->message - (size_t)size, ", %s", *known);
-    return status;
-}
-
-enum status calls_check_members(const cJSON *object, const char *const *known, struct error *err)
-{
-    for (const cJSON *member = object->child; member != NULL; member = member->next) {
-        const char *const *name = known;
-        while (*name != NULL && strcmp(*name, member->string) != 0)
-            name++;
-        if (*name == NULL)
-            return refuse_member(member->string, known, err);
-    }
-    return STATUS_OK;
-}
-
-void calls_propose_change(struct operation *operation, const struct called *job, const struct buffer *command,
-                          const char *action, struct bytes details)
+void calls_audit(struct change *change, const struct called *job, struct bytes details)
 {
     char id[ID_TEXT_SIZE];
-    struct error err;
     id_format(JOB_ID_PREFIX, &job->id, id);
-    operation->origin.audit =
-        action != NULL
-            ? audit_describe_new(operation->api, action, &(struct audit_target){"job", id, NULL, job->name}, details)
-            : (struct audit_entry){.action = {NULL, 0}};
-    if (command->failed)
-        operation_refuse_as(operation, command->failed, "the calls are too large for one request; send fewer at once");
-    else if (operation_propose(operation, PROPOSE_CLIENT, buffer_bytes(command), &err) != STATUS_OK)
-        operation_refuse(operation, &err);
+    change_audit_new(change, &(struct audit_target){"job", id, NULL, job->name}, details);
 }

@@ -6,11 +6,9 @@
 
 #include "lib/base/logging.h"
 #include "node/api/request/answer.h"
-#include "node/api/request/audit_entry.h"
+#include "node/api/request/change.h"
 #include "node/api/request/executor_check.h"
 #include "node/api/request/job_rights.h"
-#include "node/api/request/operation.h"
-#include "node/api/request/query.h"
 #include "node/api/request/route.h"
 #include "node/api/request/team_rules.h"
 #include "node/job/document.h"
@@ -24,18 +22,19 @@ enum {
 };
 
 static const char trial_name[] = "executor-test", default_timeout[] = "30s";
+static const char *const known[] = {"config", "timeout", NULL};
 
 struct executor_trial {
-    struct api *api;
+    struct change change;
     struct job_document job;
+    bool is_counted; /* in api->trials */
 };
 
-static void discard(void *data)
+static void deinit(struct change *change)
 {
-    struct executor_trial *trial = data;
+    struct executor_trial *trial = (struct executor_trial *)change;
     job_document_deinit(&trial->job);
-    trial->api->trials--;
-    free(trial);
+    change->api->trials -= trial->is_counted;
 }
 
 /* --- the result --- */
@@ -110,7 +109,7 @@ static struct audit_entry describe(const struct operation *operation)
         cJSON_Delete(config);
     cJSON_Delete(document);
     struct audit_side side = audit_side_masked(operation->api, used);
-    struct audit_entry row = audit_describe(operation->api, "executor.test", &target, NULL, &side);
+    struct audit_entry row = audit_describe(operation->api, data->change.action, &target, NULL, &side);
     audit_side_deinit(&side);
     return row;
 }
@@ -145,7 +144,6 @@ static void begin(struct operation *operation)
 static void on_checked(struct operation *operation, enum status status, const struct error *err)
 {
     struct field_errors errors = {.count = 0};
-    char pointer[ERROR_FIELD_SIZE + sizeof "/config/"];
     if (status == STATUS_OK) {
         begin(operation);
         return;
@@ -154,14 +152,13 @@ static void on_checked(struct operation *operation, enum status status, const st
         operation_refuse(operation, err);
         return;
     }
-    (void)snprintf(pointer, sizeof pointer, "/config%s%s", err->field[0] == '\0' || err->field[0] == '/' ? "" : "/",
-                   err->field);
-    field_errors_add(&errors, pointer, "%s", err->message);
+    check_add_error(err, &errors);
     operation_refuse_fields(operation, STATUS_INVALID, &errors);
 }
 
-static void check(struct operation *operation)
+static void check(struct change *change)
 {
+    struct operation *operation = change->operation;
     struct executor_trial *data = operation->data;
     const struct plugin_component *executor = data->job.executor;
     struct error err;
@@ -176,10 +173,8 @@ static void check(struct operation *operation)
 /* Makes a job of the body's members. NULL: it was refused, or there is no memory. */
 static cJSON *make_input(const cJSON *body, const char *executor, struct field_errors *errors)
 {
-    static const char *const known[] = {"config", "timeout", NULL}, *const nothing[] = {NULL};
     const struct fields fields = {.object = body, .prefix = "", .errors = errors};
     const cJSON *config = field_get(&fields, "config"), *timeout = field_get(&fields, "timeout");
-    fields_check_known(&fields, known, nothing);
     cJSON *input = errors->count == 0 ? cJSON_CreateObject() : NULL;
     if (input == NULL)
         return NULL;
@@ -228,61 +223,38 @@ static enum status read_job(struct api *api, const cJSON *body, const char *exec
     return job_rights_check(api, &caller, buffer_bytes(&ret->text), NULL, err);
 }
 
-static enum status read_request(struct api *api, const struct http_request *request, struct bytes executor,
-                                struct job_document *ret, struct field_errors *errors, struct error *err)
+static enum status read_trial(struct change *change, const struct http_request *request, struct error *err)
 {
-    static const char *const known[] = {NULL};
-    char name[EXECUTOR_TEXT_SIZE];
-    cJSON *body = NULL;
-    enum status status = query_check(request, known, err);
-    if (status != STATUS_OK)
-        return status;
-    (void)snprintf(name, sizeof name, "%.*s", (int)(executor.size < sizeof name ? executor.size : sizeof name - 1),
-                   (const char *)executor.data);
-    if (executor.size >= sizeof name || plugin_find(api->config.registry, CHRONOS_KIND_EXECUTOR, name) == NULL)
-        return error_set(err, STATUS_NOT_FOUND, "no executor \"%s\" is loaded; GET /api/v1/executors lists them", name);
-    if (request->body.size > 0)
-        status = json_parse_request(request->body.data, request->body.size, &body, err);
-    if (status == STATUS_OK && body != NULL && !cJSON_IsObject(body))
-        status = error_set(err, STATUS_MALFORMED, "the body must be a JSON object");
+    struct executor_trial *trial = (struct executor_trial *)change;
+    const char *name = change->match.params[0].data;
+    struct api *api = change->api;
+    (void)request;
+    if (plugin_find(api->config.registry, CHRONOS_KIND_EXECUTOR, name) == NULL)
+        return error_set(err, STATUS_NOT_FOUND, "no executor \"%.*s\" is loaded; GET /api/v1/executors lists them",
+                         EXECUTOR_TEXT_SIZE - 1, name);
+    enum status status = read_job(api, change->json, name, &trial->job, change->body.errors, err);
     if (status == STATUS_OK)
-        status = read_job(api, body, name, ret, errors, err);
-    cJSON_Delete(body);
-    return status;
+        status = team_check_node(api, teams_of_scope(&api->indexes.teams, &change->caller->scope), err);
+    if (status)
+        return status;
+    if (api->trials >= TRIALS_MAX)
+        return error_set(err, STATUS_OVERLOADED, "%d configs are being tested on this node already; try again later",
+                         TRIALS_MAX);
+    api->trials++;
+    trial->is_counted = true;
+    return STATUS_OK;
 }
 
-static void handle_executor_test(void *arg, const struct http_request *request, const struct route_match *match)
-{
-    struct api *api = arg;
-    struct field_errors errors = {.count = 0};
-    struct error err;
-    struct executor_trial *data = calloc(1, sizeof *data);
-    if (data == NULL) {
-        answer_problem(api, request->token, request->request_id, STATUS_NO_MEMORY, "", NULL);
-        return;
-    }
-    data->api = api;
-    api->trials++;
-    enum status status = read_request(api, request, match->params[0], &data->job, &errors, &err);
-    if (status == STATUS_OK)
-        status = team_check_node(api, teams_of_scope(&api->indexes.teams, &api->caller.scope), &err);
-    if (status == STATUS_OK && api->trials > TRIALS_MAX)
-        status = error_set(&err, STATUS_OVERLOADED, "%d configs are being tested on this node already; try again later",
-                           TRIALS_MAX);
-    if (status == STATUS_OK) {
-        struct operation *operation = operation_begin(api, request, NULL, data, discard);
-        if (operation != NULL)
-            check(operation);
-        return;
-    }
-    if (errors.count > 0)
-        answer_problem(api, request->token, request->request_id, status, "", &errors);
-    else
-        answer_error(api, request->token, request->request_id, &err);
-    discard(data);
-}
+static const struct change_type test = {
+    .action = "executor.test",
+    .fields = known,
+    .read = read_trial,
+    .perform = check,
+    .size = sizeof(struct executor_trial),
+    .deinit = deinit,
+};
 
 const struct route executor_try_routes[] = {
-    {METHOD_POST, "/api/v1/executors/:executor/test", handle_executor_test, ROLE_EDITOR | ROUTE_DIRECT, NULL},
+    {METHOD_POST, "/api/v1/executors/:executor/test", change_handle, ROLE_EDITOR | ROUTE_DIRECT, &test},
     {.pattern = NULL},
 };

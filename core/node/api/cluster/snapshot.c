@@ -3,8 +3,7 @@
 #include <string.h>
 
 #include "node/api/request/answer.h"
-#include "node/api/request/audit_entry.h"
-#include "node/api/request/operation.h"
+#include "node/api/request/change.h"
 #include "node/api/request/pagination.h"
 #include "node/api/request/query.h"
 #include "node/api/request/route.h"
@@ -43,6 +42,7 @@ static void answer_taken(struct operation *operation, const struct outcome *outc
 
 static void on_taken(struct operation *operation, const struct outcome *outcome)
 {
+    struct change *change = operation->data;
     struct error err;
     char id[64];
     if (operation_check(outcome, "no snapshot was written", &err) != STATUS_OK) {
@@ -51,26 +51,18 @@ static void on_taken(struct operation *operation, const struct outcome *outcome)
     }
     (void)snprintf(id, sizeof id, "snapshot-%llu", (unsigned long long)outcome->result.index); /* fits */
     const struct audit_target target = {"snapshot", id, NULL, NULL};
-    const struct audit_entry row = audit_describe(operation->api, "snapshot.create", &target, NULL, NULL);
-    audit_note(operation, &row, outcome, answer_taken);
+    change_audit(change, &target, NULL, NULL);
+    audit_note(operation, &change->audit, outcome, answer_taken);
 }
 
-static void handle_snapshot_take(void *arg, const struct http_request *request, const struct route_match *match)
+static void take_snapshot(struct change *change)
 {
-    static const char *const known[] = {NULL};
-    struct api *api = arg;
     struct error err;
-    (void)match;
-    if (query_check(request, known, &err) != STATUS_OK || body_check_empty(request, &err) != STATUS_OK) {
-        answer_error(api, request->token, request->request_id, &err);
-        return;
-    }
-    struct operation *operation = operation_begin(api, request, on_taken, NULL, NULL);
-    if (operation != NULL &&
-        cluster_take_snapshot(api->config.cluster, (struct waiter){operation_outcome, api, operation_token(operation)},
-                              &err) != STATUS_OK)
-        operation_refuse(operation, &err);
+    if (cluster_take_snapshot(change->api->config.cluster, change_waiter(change, on_taken), &err) != STATUS_OK)
+        operation_refuse(change->operation, &err);
 }
+
+static const struct change_type taking = {.action = "snapshot.create", .perform = take_snapshot};
 
 /* The newest first. The cursor is the index of the last snapshot that was shown. */
 static void write_snapshots(struct json_writer *w, const struct api *api, const struct page *page)
@@ -115,9 +107,9 @@ static void handle_snapshot_list(void *arg, const struct http_request *request, 
 
 const struct route snapshot_routes[] = {
     {METHOD_GET, "/api/v1/cluster/snapshots", handle_snapshot_list, ROLE_VIEWER, NULL},
-    {METHOD_POST, "/api/v1/cluster/snapshots", handle_snapshot_take, ROLE_ADMINISTRATOR, NULL},
+    {METHOD_POST, "/api/v1/cluster/snapshots", change_handle, ROLE_ADMINISTRATOR, &taking},
     /* names of version 0.1 */
     {METHOD_GET, "/api/v1/cluster/snapshot", handle_snapshot_list, ROLE_VIEWER, NULL},
-    {METHOD_POST, "/api/v1/cluster/snapshot", handle_snapshot_take, ROLE_ADMINISTRATOR, NULL},
+    {METHOD_POST, "/api/v1/cluster/snapshot", change_handle, ROLE_ADMINISTRATOR, &taking},
     {.pattern = NULL},
 };

@@ -10,7 +10,7 @@
 #include "node/api/hosts/copies.h"
 #include "node/api/hosts/hosts.h"
 #include "node/api/request/answer.h"
-#include "node/api/request/audit_entry.h"
+#include "node/api/request/change.h"
 #include "node/api/request/operation.h"
 #include "node/api/request/pause_reach.h"
 #include "node/api/request/query.h"
@@ -199,35 +199,23 @@ static void handle_cluster_status(void *arg, const struct http_request *request,
 
 /* --- changes --- */
 
-struct change {
-    char node[NODE_NAME_MAX + 1], address[NODE_ADDRESS_MAX + 1];
+struct member_change {
+    struct change change;
+    char node[NODE_NAME_MAX + 1]; /* "": any */
+    char address[NODE_ADDRESS_MAX + 1];
+    bool is_noted;        /* the audit log has it already */
+    struct error failure; /* of such a change */
 };
 
-/* Reads "node_id", and with `has_address` also "address". False: `err` says why the body as a whole is invalid. */
-static bool read_change(const struct http_request *request, bool has_address, struct change *ret,
-                        struct field_errors *errors, struct error *err)
+/* Reads "node_id", and for a join also "address". */
+static enum status read_member(struct change *change, const struct http_request *request, struct error *err)
 {
-    static const char *const with_address[] = {"node_id", "address", NULL}, *const alone[] = {"node_id", NULL},
-                             *const none[] = {NULL};
-    cJSON *body = NULL;
-    if (request->body.size == 0 && !has_address)
-        return true;
-    if (request->body.size == 0) {
-        /* The result false tells the caller. */
-        (void)error_set(err, STATUS_MALFORMED, "send {\"node_id\": ..., \"address\": ...}");
-        return false;
-    }
-    if (json_parse_request(request->body.data, request->body.size, &body, err) != STATUS_OK)
-        return false;
-    if (!cJSON_IsObject(body)) {
-        cJSON_Delete(body);
-        /* The result false tells the caller. */
-        (void)error_set(err, STATUS_MALFORMED, "the body must be a JSON object");
-        return false;
-    }
-    struct fields fields = {.object = body, .prefix = "", .errors = errors};
+    struct member_change *ret = (struct member_change *)change;
+    const struct fields fields = change->body;
+    const bool has_address = change->type->needs_body;
     struct address parsed = {.port = 0};
-    fields_check_known(&fields, has_address ? with_address : alone, none);
+    (void)request;
+    (void)err;
     const char *node = field_string(&fields, "node_id", ""),
                *address = has_address ? field_string(&fields, "address", "") : "";
     const char *wrong = has_address && address[0] != '\0' ? address_split(address, &parsed) : NULL;
@@ -243,28 +231,27 @@ static bool read_change(const struct http_request *request, bool has_address, st
     else if (wrong != NULL || (has_address && !address_is_callable(&parsed)))
         field_refuse(&fields, "address", "is not an address: %s",
                      wrong != NULL ? wrong : "write host:port, as in 10.0.0.4:7000");
-    if (errors->count == 0) {
-        memcpy(ret->node, node, strlen(node) + 1);
-        memcpy(ret->address, address, strlen(address) + 1);
-    }
-    cJSON_Delete(body);
-    return true;
+    if (fields.errors->count > 0)
+        return STATUS_INVALID;
+    memcpy(ret->node, node, strlen(node) + 1);
+    memcpy(ret->address, address, strlen(address) + 1);
+    return STATUS_OK;
 }
 
-/* False: an answer was sent. */
-static bool take_change(struct api *api, const struct http_request *request, bool has_address, struct change *ret)
+/* The body may repeat the node of the path. */
+static enum status read_removal(struct change *change, const struct http_request *request, struct error *err)
 {
-    static const char *const known[] = {NULL};
-    struct field_errors errors = {.count = 0};
-    struct error err;
-    *ret = (struct change){.node = ""};
-    if (query_check(request, known, &err) != STATUS_OK || !read_change(request, has_address, ret, &errors, &err)) {
-        answer_error(api, request->token, request->request_id, &err);
-        return false;
-    }
-    if (errors.count > 0)
-        answer_problem(api, request->token, request->request_id, STATUS_INVALID, "", &errors);
-    return errors.count == 0;
+    struct member_change *ret = (struct member_change *)change;
+    const struct bytes named = change->match.params[0];
+    const enum status status = read_member(change, request, err);
+    if (status)
+        return status;
+    if (ret->node[0] != '\0' && strcmp(ret->node, named.data) != 0)
+        field_refuse(&change->body, "node_id", "names another node than the path of the request: leave it out");
+    if (named.size > NODE_NAME_MAX)
+        return error_set(err, STATUS_NOT_FOUND, "the name is longer than any node name");
+    memcpy(ret->node, named.data, named.size + 1);
+    return STATUS_OK;
 }
 
 /* The cluster was changed; an unreadable state is a separate error. */
@@ -301,13 +288,6 @@ static void write_changed(struct json_writer *w, struct cluster_status *status, 
     json_object_end(w);
 }
 
-/* The data of an operation. */
-struct member_change {
-    char node[NODE_NAME_MAX + 1]; /* "": any */
-    bool is_noted;                /* the audit log has it already */
-    struct error failure;         /* of such a change */
-};
-
 static const char *node_of(const struct operation *operation)
 {
     const struct member_change *change = operation->data;
@@ -315,13 +295,14 @@ static const char *node_of(const struct operation *operation)
 }
 
 /* `after` may be NULL. */
-static void note(struct operation *operation, const char *action, const struct audit_side *after,
-                 const struct outcome *outcome, operation_step done)
+static void note(struct operation *operation, const struct audit_side *after, const struct outcome *outcome,
+                 operation_step done)
 {
     const char *node = node_of(operation);
     const struct audit_target target = {"node", NULL, NULL, node[0] != '\0' ? node : NULL};
-    const struct audit_entry row = audit_describe(operation->api, action, &target, NULL, after);
-    audit_note(operation, &row, outcome, done);
+    struct change *change = operation->data;
+    change_audit(change, &target, NULL, after);
+    audit_note(operation, &change->audit, outcome, done);
 }
 
 static void answer_members(struct operation *operation, const struct outcome *outcome)
@@ -330,23 +311,13 @@ static void answer_members(struct operation *operation, const struct outcome *ou
     answer_changed(operation, 200, write_changed);
 }
 
-static void end_change(struct operation *operation, const struct outcome *outcome, const char *action)
+static void on_changed(struct operation *operation, const struct outcome *outcome)
 {
     struct error err;
     if (operation_check(outcome, "the cluster was not changed", &err) == STATUS_OK)
-        note(operation, action, NULL, outcome, answer_members);
+        note(operation, NULL, outcome, answer_members);
     else
         operation_refuse(operation, &err);
-}
-
-static void on_joined(struct operation *operation, const struct outcome *outcome)
-{
-    end_change(operation, outcome, "node.join");
-}
-
-static void on_transferred(struct operation *operation, const struct outcome *outcome)
-{
-    end_change(operation, outcome, "leader.transfer");
 }
 
 /* Such a node can propose nothing afterwards, so the audit log has the removal before it happens. */
@@ -386,7 +357,7 @@ static void answer_removed(struct operation *operation, const struct outcome *ou
     operation_end(operation);
 }
 
-static void refuse_noted(struct operation *operation, const struct outcome *outcome)
+static void send_failure(struct operation *operation, const struct outcome *outcome)
 {
     const struct member_change *change = operation->data;
     (void)outcome;
@@ -394,7 +365,7 @@ static void refuse_noted(struct operation *operation, const struct outcome *outc
 }
 
 /* If the audit log has the removal already, it also gets the error. After OUTCOME_UNKNOWN the node may be gone. */
-static void refuse_removal(struct operation *operation, const struct error *err)
+static void fail_removal(struct operation *operation, const struct error *err)
 {
     struct member_change *change = operation->data;
     const struct outcome ready = {.status = STATUS_OK, .message = ""};
@@ -406,7 +377,7 @@ static void refuse_removal(struct operation *operation, const struct error *err)
     (void)cJSON_AddStringToObject(object, "error", err->message); /* without memory the entry has no error */
     struct audit_side after = audit_side_of(object);
     change->failure = *err;
-    note(operation, "node.remove", &after, &ready, refuse_noted);
+    note(operation, &after, &ready, send_failure);
     audit_side_deinit(&after);
 }
 
@@ -414,64 +385,37 @@ static void on_removed(struct operation *operation, const struct outcome *outcom
 {
     struct error err;
     if (!is_leaving(outcome) && operation_check(outcome, "the cluster was not changed", &err) != STATUS_OK)
-        refuse_removal(operation, &err);
+        fail_removal(operation, &err);
     else if (removes_itself(operation))
         answer_removed(operation, outcome);
     else
-        note(operation, "node.remove", NULL, outcome, answer_removed);
+        note(operation, NULL, outcome, answer_removed);
 }
 
 static void remove_node(struct operation *operation, const struct outcome *outcome)
 {
-    struct api *api = operation->api;
+    const struct waiter waiter = change_waiter(operation->data, on_removed);
     struct error err;
     (void)outcome;
-    if (cluster_remove(api->config.cluster, node_of(operation),
-                       (struct waiter){operation_outcome, api, operation_token(operation)}, &err) != STATUS_OK)
-        refuse_removal(operation, &err);
+    if (cluster_remove(operation->api->config.cluster, node_of(operation), waiter, &err) != STATUS_OK)
+        fail_removal(operation, &err);
 }
 
-/* NULL: an answer was sent. */
-static struct operation *begin(struct api *api, const struct http_request *request, operation_step step,
-                               const char *node)
+static void perform_join(struct change *change)
 {
-    struct member_change *change = calloc(1, sizeof *change);
-    if (change != NULL) {
-        (void)snprintf(change->node, sizeof change->node, "%s", node); /* fits */
-        return operation_begin(api, request, step, change, free);      /* takes ownership */
-    }
-    answer_problem(api, request->token, request->request_id, STATUS_NO_MEMORY, "", NULL);
-    return NULL;
-}
-
-static void handle_cluster_join(void *arg, const struct http_request *request, const struct route_match *match)
-{
-    struct api *api = arg;
-    struct change change;
+    const struct member_change *member = (struct member_change *)change;
+    const struct waiter waiter = change_waiter(change, on_changed);
     struct error err;
-    (void)match;
-    if (!take_change(api, request, true, &change))
-        return;
-    struct operation *operation = begin(api, request, on_joined, change.node);
-    if (operation != NULL &&
-        cluster_invite(api->config.cluster, change.node, change.address,
-                       (struct waiter){operation_outcome, api, operation_token(operation)}, &err) != STATUS_OK)
-        operation_refuse(operation, &err);
+    if (cluster_invite(change->api->config.cluster, member->node, member->address, waiter, &err) != STATUS_OK)
+        operation_refuse(change->operation, &err);
 }
 
-static void handle_cluster_transfer(void *arg, const struct http_request *request, const struct route_match *match)
+static void perform_transfer(struct change *change)
 {
-    struct api *api = arg;
-    struct change change;
+    const struct waiter waiter = change_waiter(change, on_changed);
     struct error err;
-    (void)match;
-    if (!take_change(api, request, false, &change))
-        return;
-    struct operation *operation = begin(api, request, on_transferred, change.node);
-    if (operation != NULL &&
-        cluster_transfer(api->config.cluster, change.node,
-                         (struct waiter){operation_outcome, api, operation_token(operation)}, &err) != STATUS_OK)
-        operation_refuse(operation, &err);
+    if (cluster_transfer(change->api->config.cluster, node_of(change->operation), waiter, &err) != STATUS_OK)
+        operation_refuse(change->operation, &err);
 }
 
 /* The last member cannot leave. */
@@ -482,42 +426,45 @@ static bool is_alone(const struct api *api)
     return status.member_count == 1;
 }
 
-static void handle_cluster_remove(void *arg, const struct http_request *request, const struct route_match *match)
+static void perform_removal(struct change *change)
 {
-    struct api *api = arg;
-    struct bytes named = match->params[0];
-    struct change also;
-    if (!take_change(api, request, false, &also))
-        return;
-    if (also.node[0] != '\0' && (strlen(also.node) != named.size || memcmp(also.node, named.data, named.size) != 0)) {
-        struct field_errors errors = {.count = 0};
-        const struct fields body = {.prefix = "", .errors = &errors};
-        field_refuse(&body, "node_id", "names another node than the path of the request: leave it out");
-        answer_problem(api, request->token, request->request_id, STATUS_INVALID, "", &errors);
-        return;
-    }
-    if (named.size > NODE_NAME_MAX) {
-        answer_problem(api, request->token, request->request_id, STATUS_NOT_FOUND,
-                       "the name is longer than any node name", NULL);
-        return;
-    }
-    char node[NODE_NAME_MAX + 1] = "";
-    memcpy(node, named.data, named.size);
-    struct operation *operation = begin(api, request, on_removed, node);
+    struct member_change *member = (struct member_change *)change;
     const struct outcome ready = {.status = STATUS_OK, .message = ""};
-    if (operation != NULL && removes_itself(operation) && !is_alone(api)) {
-        ((struct member_change *)operation->data)->is_noted = true;
-        note(operation, "node.remove", NULL, &ready, remove_node);
-    } else if (operation != NULL) {
-        remove_node(operation, &ready);
-    }
+    member->is_noted = removes_itself(change->operation) && !is_alone(change->api);
+    if (member->is_noted)
+        note(change->operation, NULL, &ready, remove_node);
+    else
+        remove_node(change->operation, &ready);
 }
+
+static const struct change_type join = {
+    .action = "node.join",
+    .noun = "node_id and address",
+    .fields = CHANGE_NAMES("node_id", "address"),
+    .read = read_member,
+    .perform = perform_join,
+    .size = sizeof(struct member_change),
+    .needs_body = true,
+};
+static const struct change_type transfer = {
+    .action = "leader.transfer",
+    .fields = CHANGE_NAMES("node_id"),
+    .read = read_member,
+    .perform = perform_transfer,
+    .size = sizeof(struct member_change),
+};
+static const struct change_type removal = {
+    .action = "node.remove",
+    .fields = CHANGE_NAMES("node_id"),
+    .read = read_removal,
+    .perform = perform_removal,
+    .size = sizeof(struct member_change),
+};
 
 const struct route cluster_routes[] = {
     {METHOD_GET, "/api/v1/cluster/status", handle_cluster_status, ROLE_VIEWER | ROUTE_OF_NODE, NULL},
-    {METHOD_POST, "/api/v1/cluster/join", handle_cluster_join, ROLE_ADMINISTRATOR | ROUTE_DIRECT, NULL},
-    {METHOD_POST, "/api/v1/cluster/transfer-leadership", handle_cluster_transfer, ROLE_ADMINISTRATOR | ROUTE_DIRECT,
-     NULL},
-    {METHOD_DELETE, "/api/v1/cluster/nodes/:node", handle_cluster_remove, ROLE_ADMINISTRATOR | ROUTE_DIRECT, NULL},
+    {METHOD_POST, "/api/v1/cluster/join", change_handle, ROLE_ADMINISTRATOR | ROUTE_DIRECT, &join},
+    {METHOD_POST, "/api/v1/cluster/transfer-leadership", change_handle, ROLE_ADMINISTRATOR | ROUTE_DIRECT, &transfer},
+    {METHOD_DELETE, "/api/v1/cluster/nodes/:node", change_handle, ROLE_ADMINISTRATOR | ROUTE_DIRECT, &removal},
     {.pattern = NULL},
 };

@@ -207,11 +207,5 @@ static void encode(const struct cron_request *r, const struct cron_order *order,
     free(items);
 }
 
-const struct cron_route cron_adopt = {.query = (const char *const[]){"dry_run", NULL},
-                                      .list = "entries",
-                                      .fields = (const char *const[]){"entries", "user", "search", "digest", NULL},
-                                      .read = read_plan,
-                                      .action = "cron.adopt",
-                                      .adopts = true,
-                                      .encode = encode,
-                                      .reads_again = true};
+const struct cron_route cron_adopt = {
+    .list = "entries", .read = read_plan, .adopts = true, .encode = encode, .reads_again = true};

@@ -4,7 +4,7 @@
 #define CHRONOS_NODE_API_CRON_CRON_INTERNAL_H
 
 #include "lib/crontab/inventory.h"
-#include "node/api/request/audit_entry.h"
+#include "node/api/request/change.h"
 #include "node/api/request/pagination.h"
 #include "state/copies/read.h"
 #include "state/hosts/read.h"
@@ -74,7 +74,6 @@ struct refused_job {
 
 struct cron_request {
     const struct cron_route *route;
-    struct api *api; /* for the loop only */
     struct zone_loader loader;
     int64_t now_ms;
     /* What the client asks for: */
@@ -83,8 +82,6 @@ struct cron_request {
     char reasons[64]; /* with commas */
     bool has_adoptable, is_adoptable, is_dry;
     struct page page;
-    uint8_t peer[16];
-    bool has_peer;
     /* While it reads: */
     struct state_view *view;
     struct error *err;
@@ -104,21 +101,15 @@ struct cron_request {
     struct json_writer w;
     /* Its orders: */
     struct buffer orders, order_lines, order_texts, refused_jobs;
-    uint32_t order_at;
     bool has_ordered; /* it reads for the second time */
-    bool is_creating; /* `creation` is in use */
-    struct http_token creation;
-    struct error failure; /* of the creation */
 };
 
 struct cron_route {
-    const char *const *query;
-    const char *list; /* member of the body that has the names; NULL: no body */
-    const char *const *fields;
+    const char *const *query; /* of a GET */
     char cursor;
     enum status (*read)(struct cron_request *r);
     /* Of the orders: */
-    const char *action;
+    const char *list; /* member of the body that has the names */
     void (*encode)(const struct cron_request *r, const struct cron_order *order, struct buffer *out);
     bool reads_again; /* the answer has the state afterwards */
     bool adopts;
@@ -150,8 +141,8 @@ static inline const char *cron_text_at(const struct buffer *texts, uint32_t offs
 
 /* --- work.c --- */
 
-void cron_work_init(struct cron_request *r);
-void cron_work_free(void *request);
+void cron_work_init(struct cron_request *r, struct api *api, const struct cron_route *route);
+void cron_work_deinit(struct cron_request *r); /* accepts a zeroed one */
 /* For scan_for: writes the answer, and collects the orders. */
 must_use enum status cron_work_read(void *request, struct state_view *view, struct buffer *unused, struct error *err);
 
@@ -165,6 +156,8 @@ must_use enum status cron_lines_of_job(struct cron_request *r, const struct id *
 void cron_block_line(struct line *line, const char *reason, const char *detail, const char *remedy);
 /* Sorts the lines, and writes "groups" with at most `names_max` hosts each. */
 void cron_write_groups(struct cron_request *r, size_t names_max);
+/* Adds orders for the present lines whose status is at most `last`. */
+void cron_add_orders(struct cron_request *r, struct cron_order order, enum line_status last);
 
 /* --- edits.c --- */
 
@@ -195,12 +188,9 @@ struct listed_entry {
 /* Fills r->listed, in the order of the list. Those that are not wanted are only there as twins. */
 must_use enum status cron_list_entries(struct cron_request *r);
 
-/* --- orders.c --- */
+/* --- request.c --- */
 
-/* Adds orders for the present lines whose status is at most `last`. */
-void cron_add_orders(struct cron_request *r, struct cron_order order, enum line_status last);
-/* Reads the state, gives the orders if there are any, and answers. */
-void cron_read(struct operation *operation);
-void cron_on_ordered(struct operation *operation, const struct outcome *outcome);
+/* Errors go to `body`. */
+void cron_read_body(struct cron_request *r, const struct fields *body);
 
 #endif

@@ -332,3 +332,28 @@ void cron_write_groups(struct cron_request *r, size_t names_max)
     }
     json_array_end(&r->w);
 }
+
+void cron_add_orders(struct cron_request *r, struct cron_order order, enum line_status last)
+{
+    const size_t count = ITEM_COUNT(r->lines, struct line);
+    struct ordered_line ordered = {.path = 0};
+    for (size_t i = 0; i < count; i++) {
+        const struct line *line = &ITEMS(r->lines, struct line)[i];
+        const char *path = cron_text_at(&r->line_texts, line->path);
+        if (line->status <= last) {
+            if (order.count++ == 0)
+                order.first = (uint32_t)ITEM_COUNT(r->order_lines, struct ordered_line);
+            if (strcmp(path, cron_text_at(&r->order_texts, ordered.path)) != 0)
+                ordered.path = cron_keep_text(&r->order_texts, path);
+            ordered.host = line->host->serial;
+            ordered.name = line->host->name;
+            ordered.number = line->number;
+            memcpy(ordered.digest, line->digest, sizeof ordered.digest);
+            buffer_append(&r->order_lines, &ordered, sizeof ordered);
+        }
+        if (order.count == HOST_BATCH_MAX || (order.count > 0 && i + 1 == count)) {
+            buffer_append(&r->orders, &order, sizeof order);
+            order.count = 0;
+        }
+    }
+}

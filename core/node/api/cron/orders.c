@@ -4,54 +4,43 @@
 
 #include <string.h>
 
-#include "node/api/request/answer.h"
 #include "node/api/request/consistent_read.h"
-#include "node/api/request/scan.h"
+#include "node/api/request/route.h"
+#include "state/level.h"
 
-void cron_add_orders(struct cron_request *r, struct cron_order order, enum line_status last)
+struct ordering {
+    struct change change;
+    struct cron_request request;
+    bool has_read;
+    uint32_t order_at;
+    bool is_creating; /* `creation` is in use */
+    struct http_token creation;
+    struct error failure; /* of the creation */
+};
+
+/* NULL: all are given. */
+static struct cron_order *present_order(const struct ordering *o)
 {
-    const size_t count = ITEM_COUNT(r->lines, struct line);
-    struct ordered_line ordered = {.path = 0};
-    for (size_t i = 0; i < count; i++) {
-        const struct line *line = &ITEMS(r->lines, struct line)[i];
-        const char *path = cron_text_at(&r->line_texts, line->path);
-        if (line->status <= last) {
-            if (order.count++ == 0)
-                order.first = (uint32_t)ITEM_COUNT(r->order_lines, struct ordered_line);
-            if (strcmp(path, cron_text_at(&r->order_texts, ordered.path)) != 0)
-                ordered.path = cron_keep_text(&r->order_texts, path);
-            ordered.host = line->host->serial;
-            ordered.name = line->host->name;
-            ordered.number = line->number;
-            memcpy(ordered.digest, line->digest, sizeof ordered.digest);
-            buffer_append(&r->order_lines, &ordered, sizeof ordered);
-        }
-        if (order.count == HOST_BATCH_MAX || (order.count > 0 && i + 1 == count)) {
-            buffer_append(&r->orders, &order, sizeof order);
-            order.count = 0;
-        }
-    }
+    const bool has_one = o->order_at < ITEM_COUNT(o->request.orders, struct cron_order);
+    return has_one ? &ITEMS(o->request.orders, struct cron_order)[o->order_at] : NULL;
 }
 
-static struct cron_order *present_order(const struct cron_request *r)
+static void give_next_order(struct operation *operation)
 {
-    const bool has_one = r->order_at < ITEM_COUNT(r->orders, struct cron_order);
-    return has_one ? &ITEMS(r->orders, struct cron_order)[r->order_at] : NULL;
+    change_continue(operation->data);
 }
-
-static void give_orders(struct operation *operation);
 
 /* --- a new job --- */
 
 /* Its orders follow each other. `job` NULL: they are left out. */
-static void take_job(struct cron_request *r, const struct id *job)
+static void take_job(struct ordering *o, const struct id *job)
 {
-    const uint32_t first = r->order_at, document = present_order(r)->document;
-    for (struct cron_order *order; (order = present_order(r)) != NULL && order->document == document; r->order_at++)
+    const uint32_t first = o->order_at, document = present_order(o)->document;
+    for (struct cron_order *order; (order = present_order(o)) != NULL && order->document == document; o->order_at++)
         if (job != NULL)
             order->job = *job;
     if (job != NULL)
-        r->order_at = first;
+        o->order_at = first;
 }
 
 static const char *text_of(const cJSON *object, const char *name)
@@ -63,52 +52,52 @@ static const char *text_of(const cJSON *object, const char *name)
 /* A job that the cluster refuses does not hold up the others. */
 static void on_created(void *arg, const struct http_response *response)
 {
-    struct operation *operation = arg;
-    struct cron_request *r = operation->data;
-    struct refused_job refused = {.entry = present_order(r)->entry};
+    struct ordering *o = arg;
+    struct refused_job refused = {.entry = present_order(o)->entry};
     struct error ignored; /* then the answer has no members */
     cJSON *answer = NULL;
     struct id job;
-    r->is_creating = false;
+    o->is_creating = false;
     if (json_parse(response->body.data, response->body.size, &answer, &ignored) != STATUS_OK)
         answer = NULL;
     if (id_parse(JOB_ID_PREFIX, text_of(answer, "id"), strlen(text_of(answer, "id")), &job)) {
-        take_job(r, &job);
+        take_job(o, &job);
     } else if (response->status >= 500 || response->status == 401) {
-        (void)error_set(&r->failure, response->status == 401 ? STATUS_UNAUTHENTICATED : STATUS_OUTCOME_UNKNOWN,
-                        "%s; the request can be repeated", text_of(answer, "detail")); /* give_orders sends it */
+        (void)error_set(&o->failure, response->status == 401 ? STATUS_UNAUTHENTICATED : STATUS_OUTCOME_UNKNOWN,
+                        "%s; the request can be repeated", text_of(answer, "detail")); /* build_order returns it */
     } else {
         const char *detail = text_of(answer, "detail");
         memcpy(refused.text, detail, utf8_cut(detail, strlen(detail), sizeof refused.text - 1));
-        buffer_append(&r->refused_jobs, &refused, sizeof refused);
-        take_job(r, NULL);
+        buffer_append(&o->request.refused_jobs, &refused, sizeof refused);
+        take_job(o, NULL);
     }
     cJSON_Delete(answer);
-    operation_yield(operation, give_orders);
+    operation_yield(o->change.operation, give_next_order);
 }
 
-static void create_job(struct operation *operation, const char *document)
+static void create_job(struct change *change)
 {
     static const char path[] = "/api/v1/jobs";
-    struct cron_request *r = operation->data;
-    r->is_creating = subrequest_expect(&r->api->subrequests, on_created, operation, &r->creation);
-    if (!r->is_creating) {
-        operation_retry_later(operation, give_orders);
+    struct ordering *o = (struct ordering *)change;
+    const char *document = cron_text_at(&o->request.order_texts, present_order(o)->document);
+    o->is_creating = subrequest_expect(&change->api->subrequests, on_created, o, &o->creation);
+    if (!o->is_creating) {
+        operation_retry_later(change->operation, give_next_order);
         return;
     }
     struct http_request request = {.method = METHOD_POST,
-                                   .token = r->creation,
-                                   .peer = r->has_peer ? r->peer : NULL,
+                                   .token = o->creation,
+                                   .peer = change->request.peer,
                                    .path = {path, sizeof path - 1},
                                    .query = {"", 0},
                                    .body = {document, strlen(document)}};
-    memcpy(request.request_id, operation->request_id, sizeof request.request_id);
-    api_ask(r->api, &operation->caller, &request);
+    memcpy(request.request_id, change->operation->request_id, sizeof request.request_id);
+    api_ask(change->api, change->caller, &request);
 }
 
 /* --- commands --- */
 
-static struct audit_entry describe(const struct cron_request *r, const struct cron_order *order)
+static void describe(struct change *change, const struct cron_request *r, const struct cron_order *order)
 {
     char job[ID_TEXT_SIZE], entry[ID_TEXT_SIZE];
     struct buffer text;
@@ -129,72 +118,112 @@ static struct audit_entry describe(const struct cron_request *r, const struct cr
     json_array_end(&w);
     json_object_end(&w);
     const struct audit_target target = {.type = "job", .id = job, .name = cron_text_at(&r->order_texts, order->name)};
-    const struct audit_entry row = audit_describe_new(r->api, r->route->action, &target, buffer_bytes(&text));
+    change_audit_new(change, &target, buffer_bytes(&text));
     buffer_deinit(&text);
-    return row;
 }
 
-static void propose(struct operation *operation, const struct cron_order *order)
+/* --- the steps --- */
+
+static enum status read_ordering(struct change *change, const struct http_request *request, struct error *err)
 {
-    const struct cron_request *r = operation->data;
-    struct buffer *command = api_scratch(r->api, ENTRY_SIZE_MAX);
-    struct error err;
-    r->route->encode(r, order, command);
-    operation->origin.audit = describe(r, order);
-    if (command->failed != STATUS_OK)
-        operation_refuse_as(operation, STATUS_NO_MEMORY, "out of memory");
-    else if (operation_propose(operation, PROPOSE_CLIENT, buffer_bytes(command), &err) != STATUS_OK)
-        operation_refuse(operation, &err);
+    struct cron_request *r = &((struct ordering *)change)->request;
+    (void)request;
+    (void)err;
+    cron_work_init(r, change->api, change->type->data);
+    r->is_dry = change->is_dry_run;
+    cron_read_body(r, &change->body);
+    cJSON_Delete(change_take_body(change));
+    return STATUS_OK;
+}
+
+static void deinit(struct change *change)
+{
+    struct ordering *o = (struct ordering *)change;
+    if (o->is_creating)
+        subrequest_forget(&change->api->subrequests, o->creation);
+    cron_work_deinit(&o->request);
+}
+
+static enum status read_inventory(void *data, struct state_view *view, struct buffer *unused, struct error *err)
+{
+    struct ordering *o = data;
+    o->has_read = true;
+    return cron_work_read(&o->request, view, unused, err);
+}
+
+static enum status build_order(struct change *change, struct state_view *view, struct error *err)
+{
+    struct ordering *o = (struct ordering *)change;
+    struct cron_request *r = &o->request;
+    (void)view;
+    if (!o->has_read)
+        return change_scan(change, read_inventory);
+    if (o->failure.code != STATUS_OK) {
+        *err = o->failure;
+        return err->code;
+    }
+    if (change->is_dry_run) {
+        change_move_answer(change, &r->out);
+        return STATUS_OK;
+    }
+    const struct cron_order *order = present_order(o);
+    if (order == NULL)
+        return STATUS_OK;
+    if (id_is_zero(&order->job))
+        return change_defer(change, create_job);
+    r->route->encode(r, order, change->command);
+    change->is_partial = true;
+    describe(change, r, order);
+    return STATUS_OK;
 }
 
 /* Other refusals mean that a host or a job has changed meanwhile, which the status of the line shows. */
-void cron_on_ordered(struct operation *operation, const struct outcome *outcome)
+static enum status judge_order(struct change *change, struct state_view *view, struct error *err)
 {
-    struct cron_request *r = operation->data;
-    r->order_at++;
-    if (outcome->status != STATUS_OK)
-        operation_refuse_as(operation, outcome->status, outcome->message);
-    else if (outcome->result.status == STATUS_TOO_MANY)
-        operation_refuse_as(operation, STATUS_TOO_MANY,
-                            "the hosts or the cluster have as many copies as they can have");
+    (void)view;
+    if (change->result.status == STATUS_TOO_MANY)
+        return error_set(err, STATUS_TOO_MANY, "the hosts or the cluster have as many copies as they can have");
+    ((struct ordering *)change)->order_at++;
+    return change_defer(change, change_continue);
+}
+
+static enum status answer_plan(struct change *change, struct state_view *view, struct error *err)
+{
+    struct cron_request *r = &((struct ordering *)change)->request;
+    const bool is_outdated = r->orders.size > 0 || change->is_replay;
+    (void)view;
+    (void)err;
+    if (r->route->reads_again && is_outdated && !r->has_ordered) {
+        r->has_ordered = true;
+        return change_scan(change, read_inventory);
+    }
+    if (r->out.size > 0)
+        change_move_answer(change, &r->out);
     else
-        give_orders(operation);
+        buffer_appendf(change->out, "{\"%s\":[]}", r->route->list); /* a replay has released nothing */
+    return STATUS_OK;
 }
 
-static void send_answer(struct operation *operation)
-{
-    struct cron_request *r = operation->data;
-    answer_json(operation->api, operation->token, 200, &r->out, NULL);
-    operation_end(operation);
-}
+#define ORDERING                                                                                                       \
+    .noun = "selection", .query = CHANGE_NAMES("dry_run"), .http_status = 200, .level = LEVEL_ROUNDS,                  \
+    .read = read_ordering, .build = build_order, .applied = judge_order, .answer = answer_plan,                        \
+    .size = sizeof(struct ordering), .deinit = deinit, .needs_body = true, .has_own_views = true
 
-static void give_orders(struct operation *operation)
-{
-    struct cron_request *r = operation->data;
-    const struct cron_order *order = present_order(r);
-    r->has_ordered = order == NULL;
-    if (r->failure.code != STATUS_OK)
-        operation_refuse(operation, &r->failure);
-    else if (order == NULL)
-        (r->route->reads_again ? cron_read : send_answer)(operation);
-    else if (id_is_zero(&order->job))
-        create_job(operation, cron_text_at(&r->order_texts, order->document));
-    else
-        propose(operation, order);
-}
+static const struct change_type adoption = {
+    ORDERING,
+    .action = "cron.adopt",
+    .fields = CHANGE_NAMES("entries", "all", "hosts", "user", "search", "digest"),
+    .data = &cron_adopt,
+};
+static const struct change_type release = {
+    ORDERING,
+    .action = "cron.release",
+    .fields = CHANGE_NAMES("jobs", "all", "hosts"),
+    .data = &cron_release,
+};
 
-static void on_read(struct operation *operation, enum status status, const struct error *err)
-{
-    const struct cron_request *r = operation->data;
-    if (status != STATUS_OK)
-        operation_refuse(operation, err);
-    else if (r->orders.size == 0 || r->has_ordered)
-        send_answer(operation);
-    else
-        give_orders(operation);
-}
-
-void cron_read(struct operation *operation)
-{
-    scan_for(operation, cron_work_read, on_read);
-}
+const struct route cron_order_routes[] = {
+    {METHOD_POST, "/api/v1/cron/adopt", change_handle, ROLE_ADMINISTRATOR, &adoption},
+    {METHOD_POST, "/api/v1/cron/release", change_handle, ROLE_ADMINISTRATOR, &release},
+    {.pattern = NULL},
+};

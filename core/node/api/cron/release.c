@@ -120,9 +120,4 @@ static void encode(const struct cron_request *r, const struct cron_order *order,
 }
 
 const struct cron_route cron_jobs = {.query = (const char *const[]){"host", NULL}, .read = read_jobs};
-const struct cron_route cron_release = {.query = (const char *const[]){"dry_run", NULL},
-                                        .list = "jobs",
-                                        .fields = (const char *const[]){"jobs", NULL},
-                                        .read = read_jobs,
-                                        .action = "cron.release",
-                                        .encode = encode};
+const struct cron_route cron_release = {.list = "jobs", .read = read_jobs, .encode = encode};

@@ -5,10 +5,8 @@
 #include <string.h>
 
 #include "node/api/request/answer.h"
-#include "node/api/request/consistent_read.h"
 #include "node/api/request/query.h"
 #include "node/api/request/route.h"
-#include "node/job/document.h"
 #include "node/job/read_member.h"
 #include "state/hosts/match.h"
 #include "state/rows/members.h"
@@ -41,8 +39,6 @@ static enum status read_query(struct cron_request *r, const struct http_request 
         status = query_text(request, "reason", r->reasons, sizeof r->reasons, err);
     if (status == STATUS_OK)
         r->has_adoptable = query_bool(request, "adoptable", &r->is_adoptable, &status, err);
-    if (status == STATUS_OK)
-        (void)query_bool(request, "dry_run", &r->is_dry, &status, err);
     if (status == STATUS_OK && r->kind[0] != '\0' && !is_kind(r->kind))
         return error_set(err, STATUS_MALFORMED, "query parameter kind is crontab, timer, anacron or script");
     for (char *rest = hosts[0] != '\0' ? hosts : NULL, *word;
@@ -82,68 +78,57 @@ static void read_text(const struct fields *body, const char *key, char *out, siz
         field_refuse(body, key, "is too long");
 }
 
-static enum status read_body(struct cron_request *r, struct bytes text, struct field_errors *errors, struct error *err)
+void cron_read_body(struct cron_request *r, const struct fields *body)
 {
-    cJSON *json = NULL;
-    if (cluster_feature_level(r->api->config.cluster) < 3)
-        return error_set(err, STATUS_CONFLICT, "this request " JOB_NEEDS_LEVEL_3);
-    enum status status = json_parse_request(text.data, text.size, &json, err);
-    if (status == STATUS_OK && !cJSON_IsObject(json))
-        status = error_set(err, STATUS_MALFORMED, "the body must be a JSON object");
-    if (status == STATUS_OK) {
-        const struct fields body = {.object = json, .prefix = "", .errors = errors};
-        fields_check_known(&body, r->route->fields, (const char *const[]){"all", "hosts", NULL});
-        read_list(&body, r->route->list, false, &r->names);
-        read_list(&body, "hosts", true, &r->patterns);
-        read_text(&body, "user", r->user, sizeof r->user);
-        read_text(&body, "search", r->search, sizeof r->search);
-        read_text(&body, "digest", r->digest, sizeof r->digest);
-        if (field_bool(&body, "all", false) == (field_get(&body, r->route->list) != NULL))
-            field_refuse(&body, r->route->list, "give either this list or \"all\": true");
-        if (r->route->adopts && !r->is_dry && r->digest[0] == '\0')
-            field_refuse(&body, "digest", "is required; the same request with ?dry_run=true gives it");
+    read_list(body, r->route->list, false, &r->names);
+    read_list(body, "hosts", true, &r->patterns);
+    read_text(body, "user", r->user, sizeof r->user);
+    read_text(body, "search", r->search, sizeof r->search);
+    read_text(body, "digest", r->digest, sizeof r->digest);
+    if (field_bool(body, "all", false) == (field_get(body, r->route->list) != NULL))
+        field_refuse(body, r->route->list, "give either this list or \"all\": true");
+    if (r->route->adopts && !r->is_dry && r->digest[0] == '\0')
+        field_refuse(body, "digest", "is required; the same request with ?dry_run=true gives it");
+}
+
+static void discard(void *data)
+{
+    cron_work_deinit(data);
+    free(data);
+}
+
+static void on_read(struct operation *operation, enum status status, const struct error *err)
+{
+    struct cron_request *r = operation->data;
+    if (status != STATUS_OK) {
+        operation_refuse(operation, err);
+        return;
     }
-    cJSON_Delete(json);
-    return status;
+    answer_json(operation->api, operation->token, 200, &r->out, NULL);
+    operation_end(operation);
 }
 
 static void handle(void *arg, const struct http_request *request, const struct route_match *match)
 {
-    const struct cron_route *route = match->route->data;
-    struct field_errors errors = {.count = 0};
     struct api *api = arg;
     struct error err;
-    if (route->list != NULL && api_confirm(api, request))
-        return;
     struct cron_request *r = malloc(sizeof *r);
     if (r == NULL) {
         answer_problem(api, request->token, request->request_id, STATUS_NO_MEMORY, "", NULL);
         return;
     }
-    *r = (struct cron_request){.route = route,
-                               .api = api,
-                               .loader = scheduler_zone_loader(api->config.scheduler),
-                               .now_ms = cluster_wall_ms(api->config.cluster),
-                               .has_peer = request->peer != NULL};
-    if (r->has_peer)
-        memcpy(r->peer, request->peer, sizeof r->peer);
-    cron_work_init(r);
-    struct operation *operation = operation_begin(api, request, cron_on_ordered, r, cron_work_free);
+    cron_work_init(r, api, match->route->data);
+    struct operation *operation = operation_begin(api, request, NULL, r, discard);
     if (operation == NULL)
         return;
     if (match->param_count > 0) {
         buffer_append(&r->names, match->params[0].data, match->params[0].size);
         buffer_append_char(&r->names, '\0');
     }
-    enum status status = read_query(r, request, &err);
-    if (status == STATUS_OK && route->list != NULL)
-        status = read_body(r, request->body, &errors, &err);
-    if (status != STATUS_OK)
-        operation_refuse(operation, &err);
-    else if (errors.count > 0)
-        operation_refuse_fields(operation, STATUS_INVALID, &errors);
+    if (read_query(r, request, &err) == STATUS_OK)
+        scan_for(operation, cron_work_read, on_read);
     else
-        cron_read(operation);
+        operation_refuse(operation, &err);
 }
 
 const struct route cron_routes[] = {
@@ -151,7 +136,5 @@ const struct route cron_routes[] = {
     {METHOD_GET, "/api/v1/cron/entries/:entry", handle, ROLE_ADMINISTRATOR, &cron_get},
     {METHOD_GET, "/api/v1/cron/notes", handle, ROLE_ADMINISTRATOR, &cron_notes},
     {METHOD_GET, "/api/v1/cron/jobs", handle, ROLE_ADMINISTRATOR, &cron_jobs},
-    {METHOD_POST, "/api/v1/cron/adopt", handle, ROLE_ADMINISTRATOR, &cron_adopt},
-    {METHOD_POST, "/api/v1/cron/release", handle, ROLE_ADMINISTRATOR, &cron_release},
     {.pattern = NULL},
 };

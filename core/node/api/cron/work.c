@@ -1,6 +1,5 @@
 /* The memory of a request about the inventory, and its pass over the state. */
 #include <stddef.h>
-#include <stdlib.h>
 
 #include "node/api/cron/cron_internal.h"
 #include "node/api/request/answer.h"
@@ -16,21 +15,20 @@ static struct buffer *buffer_at(struct cron_request *r, size_t index)
     return (struct buffer *)(void *)((char *)r + buffers[index]);
 }
 
-void cron_work_init(struct cron_request *r)
+void cron_work_init(struct cron_request *r, struct api *api, const struct cron_route *route)
 {
+    *r = (struct cron_request){.route = route,
+                               .loader = scheduler_zone_loader(api->config.scheduler),
+                               .now_ms = cluster_wall_ms(api->config.cluster)};
     for (size_t i = 0; i < BUFFER_COUNT; i++)
         buffer_init(buffer_at(r, i), CRON_WORK_BYTES_MAX);
     r->out.limit = API_ANSWER_MAX;
 }
 
-void cron_work_free(void *data)
+void cron_work_deinit(struct cron_request *r)
 {
-    struct cron_request *r = data;
-    if (r->is_creating)
-        subrequest_forget(&r->api->subrequests, r->creation);
     for (size_t i = 0; i < BUFFER_COUNT; i++)
         buffer_deinit(buffer_at(r, i));
-    free(r);
 }
 
 enum status cron_work_read(void *data, struct state_view *view, struct buffer *unused, struct error *err)

@@ -3,15 +3,17 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "node/api/hosts/change.h"
 #include "node/api/hosts/query.h"
 #include "node/api/request/answer.h"
+#include "node/api/request/change.h"
 #include "node/api/request/consistent_read.h"
 #include "node/api/request/host_rights.h"
 #include "node/api/request/query.h"
 #include "node/api/request/route.h"
 #include "node/job/document.h"
 #include "state/copies/read.h"
+#include "state/hosts/read.h"
+#include "state/level.h"
 
 enum { DOCUMENT_WAIT_MS = 10000, NS_PER_MS = 1000000 };
 
@@ -19,23 +21,28 @@ static const char *const nothing[] = {NULL};
 
 /* --- what both orders share --- */
 
-static void audit_order(struct host_change *change, const char *action, const char *job_name, const char *after)
+struct order {
+    struct change change;
+    struct id job;
+    uint32_t hosts;
+};
+
+static void audit_order(struct order *order, const char *job_name, const char *after)
 {
     char id[ID_TEXT_SIZE];
-    id_format(JOB_ID_PREFIX, &change->job, id);
-    change->audit =
-        audit_describe_new(change->api, action, &(struct audit_target){.type = "job", .id = id, .name = job_name},
-                           (struct bytes){after, strlen(after)});
+    id_format(JOB_ID_PREFIX, &order->job, id);
+    change_audit_new(&order->change, &(struct audit_target){.type = "job", .id = id, .name = job_name},
+                     (struct bytes){after, strlen(after)});
 }
 
-static enum status answer_order(const struct host_change *change, struct state_view *view, struct buffer *out,
-                                struct error *err)
+static enum status answer_order(struct change *change, struct state_view *view, struct error *err)
 {
+    const struct order *order = (struct order *)change;
     char id[ID_TEXT_SIZE];
     (void)view;
     (void)err;
-    id_format(JOB_ID_PREFIX, &change->job, id);
-    buffer_appendf(out, "{\"job_id\":\"%s\",\"hosts\":%u}", id, change->removed);
+    id_format(JOB_ID_PREFIX, id_is_zero(&order->job) ? &change->result.id : &order->job, id);
+    buffer_appendf(change->out, "{\"job_id\":\"%s\",\"hosts\":%u}", id, order->hosts);
     return STATUS_OK;
 }
 
@@ -76,39 +83,58 @@ static enum status check_rights(const struct caller *caller, struct bytes text, 
     return status;
 }
 
-static enum status build_handover(struct host_change *change, struct state_view *view, struct error *err)
+static enum status build_handover(struct change *change, struct state_view *view, struct error *err)
 {
-    const struct caller *caller = &change->api->caller;
+    struct order *order = (struct order *)change;
+    const struct caller *caller = change->caller;
     struct job_copies all;
     struct job_spec spec;
     struct job_row row;
     if (!field_bool(&change->body, "force", false) && change->body.errors->count == 0)
         field_refuse(&change->body, "force", "must be true: a due time may then run twice");
-    if (scope_lookup(view, change->match->params[0], &caller->scope, &change->job, err) != STATUS_OK)
+    if (scope_lookup(view, change->match.params[0], &caller->scope, &order->job, err) != STATUS_OK)
         return err->code;
-    enum status status = state_get_job(view, &change->job, &row, err);
+    enum status status = state_get_job(view, &order->job, &row, err);
     if (status == STATUS_OK)
         status = check_rights(caller, row.document, err);
     if (status == STATUS_OK)
-        status = state_get_job_copies(view, &change->job, &all, err);
+        status = state_get_job_copies(view, &order->job, &all, err);
     if (status == STATUS_OK)
         status = state_get_spec(view, row.serial, &spec, err);
     if (status != STATUS_OK)
         return status;
     const bool awaits_all =
         all.handover_ms != 0 || !spec.rules.is_autonomous; /* also those not marked as dropping yet */
-    change->removed = (uint32_t)(awaits_all ? all.awaited : all.counts[COPY_DROPPING]);
-    if (change->removed == 0)
+    order->hosts = (uint32_t)(awaits_all ? all.awaited : all.counts[COPY_DROPPING]);
+    if (order->hosts == 0)
         return STATUS_OK;
-    handover_force_encode(&change->job, change->command);
-    audit_order(change, "job.handover", spec.name, "{\"force\":true}");
+    handover_force_encode(&order->job, change->command);
+    audit_order(order, spec.name, "{\"force\":true}");
     return STATUS_OK;
+}
+
+/* CONFLICT: nothing was left to hand over. */
+static enum status judge_handover(struct change *change, struct state_view *view, struct error *err)
+{
+    (void)view;
+    return change->result.status == STATUS_CONFLICT ? STATUS_OK : change_check_result(change, err);
 }
 
 /* --- drop --- */
 
-static enum status build_drop(struct host_change *change, struct state_view *view, struct error *err)
+/* For the answer to a replay; find_stray checks it. */
+static enum status keep_job(struct change *change, const struct http_request *request, struct error *err)
 {
+    const char *job = field_string(&change->body, "job", "");
+    (void)request;
+    (void)err;
+    (void)id_parse(JOB_ID_PREFIX, job, strlen(job), &((struct order *)change)->job);
+    return STATUS_OK;
+}
+
+static enum status build_drop(struct change *change, struct state_view *view, struct error *err)
+{
+    struct order *order = (struct order *)change;
     const bool keeps_line = field_bool(&change->body, "keep_cron_line", false);
     char after[HOST_NAME_TEXT_SIZE + 64];
     struct copy_row copy;
@@ -116,12 +142,11 @@ static enum status build_drop(struct host_change *change, struct state_view *vie
     const enum status status = find_stray(&change->body, view, &copy, &host, err);
     if (status != STATUS_OK)
         return status;
-    change->job = copy.job;
-    change->removed = 1;
+    order->hosts = 1;
     copy_drop_encode(&(struct copy_drop){copy.job, copy.host, keeps_line}, 1, change->command);
     (void)snprintf(after, sizeof after, "{\"host\":\"%s\",\"keep_cron_line\":%s}", host.name,
                    keeps_line ? "true" : "false"); /* fits, and names need no escapes */
-    audit_order(change, "job.drop_copy", copy.name, after);
+    audit_order(order, copy.name, after);
     return STATUS_OK;
 }
 
@@ -372,21 +397,32 @@ static void handle_import(void *arg, const struct http_request *request, const s
         operation_refuse(operation, &err);
 }
 
-static const struct host_change_type handover = {.fields = (const char *const[]){"force", NULL},
-                                                 .build = build_handover,
-                                                 .answer = answer_order,
-                                                 .http_status = 200,
-                                                 .is_done_if_conflict = true,
-                                                 .refusal = "the job was deleted meanwhile"};
-static const struct host_change_type drop = {.fields = (const char *const[]){"job", "host", "keep_cron_line", NULL},
-                                             .build = build_drop,
-                                             .answer = answer_order,
-                                             .http_status = 200,
-                                             .refusal = "the copy has changed meanwhile; try again"};
+static const struct change_type handover = {
+    .action = "job.handover",
+    .fields = CHANGE_NAMES("force"),
+    .http_status = 200,
+    .level = LEVEL_ROUNDS,
+    .build = build_handover,
+    .refusal = "the job was deleted meanwhile",
+    .applied = judge_handover,
+    .answer = answer_order,
+    .size = sizeof(struct order),
+};
+static const struct change_type drop = {
+    .action = "job.drop_copy",
+    .fields = CHANGE_NAMES("job", "host", "keep_cron_line"),
+    .http_status = 200,
+    .level = LEVEL_ROUNDS,
+    .read = keep_job,
+    .build = build_drop,
+    .refusal = "the copy has changed meanwhile; try again",
+    .answer = answer_order,
+    .size = sizeof(struct order),
+};
 
 const struct route copy_change_routes[] = {
-    {METHOD_POST, "/api/v1/jobs/:job/handover", host_change_handle, ROLE_EDITOR, &handover},
+    {METHOD_POST, "/api/v1/jobs/:job/handover", change_handle, ROLE_EDITOR, &handover},
     {METHOD_POST, "/api/v1/host-jobs/import", handle_import, ROLE_ADMINISTRATOR, NULL},
-    {METHOD_POST, "/api/v1/host-jobs/drop", host_change_handle, ROLE_ADMINISTRATOR, &drop},
+    {METHOD_POST, "/api/v1/host-jobs/drop", change_handle, ROLE_ADMINISTRATOR, &drop},
     {.pattern = NULL},
 };

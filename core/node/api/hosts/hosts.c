@@ -4,9 +4,9 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "node/api/hosts/change.h"
 #include "node/api/hosts/query.h"
 #include "node/api/request/answer.h"
+#include "node/api/request/change.h"
 #include "node/api/request/route.h"
 #include "lib/base/encoding.h"
 #include "exec/agent_protocol/keys.h"
@@ -14,6 +14,8 @@
 #include "exec/attempt/params.h"
 #include "state/copies/read.h"
 #include "state/hosts/match.h"
+#include "state/hosts/read.h"
+#include "state/level.h"
 #include "state/rows/members.h"
 
 enum { SETTINGS_MAX = 256 * 1024 };
@@ -185,20 +187,14 @@ static void describe(const struct host_row *host, struct buffer *out)
 }
 
 /* The host of the path, if it has the version that If-Match asks for. */
-static enum status find_wanted(struct host_change *change, struct state_view *view, struct host_row *ret,
-                               struct error *err)
+static enum status find_wanted(struct change *change, struct state_view *view, struct host_row *ret, struct error *err)
 {
-    const struct bytes wanted = http_header_get(change->request, "If-Match");
-    bool matches = true;
-    host_name_copy(change->match->params[0], change->name);
-    enum status status = host_find(view, change->name, &change->api->caller.scope, ret, err);
-    change->has_if_match = wanted.size > 0 && memchr(wanted.data, '"', wanted.size) != NULL;
-    if (status == STATUS_OK && wanted.size > 0)
-        status = etag_matches(wanted, false, (uint32_t)ret->version, &matches, err);
-    if (status != STATUS_OK || matches)
+    char name[HOST_NAME_TEXT_SIZE];
+    host_name_copy(change->match.params[0], name);
+    const enum status status = host_find(view, name, &change->caller->scope, ret, err);
+    if (status)
         return status;
-    return error_set(err, STATUS_VERSION_MISMATCH, "the host is at version %lld, If-Match asks for another",
-                     (long long)ret->version);
+    return change_check_version(change, ret->version, err);
 }
 
 static void write_host(const struct host_row *host, struct buffer *out)
@@ -210,7 +206,7 @@ static void write_host(const struct host_row *host, struct buffer *out)
 }
 
 /* `tags` of the body is a merge patch. */
-static void merge_tags(const struct host_change *change, const struct buffer *before, struct buffer *out)
+static void merge_tags(struct change *change, const struct buffer *before, struct buffer *out)
 {
     cJSON *stored = cJSON_ParseWithLength(before->data, before->size);
     cJSON *merged = stored != NULL ? config_merge(stored, change->body.object) : NULL;
@@ -222,7 +218,7 @@ static void merge_tags(const struct host_change *change, const struct buffer *be
     cJSON_Delete(merged);
 }
 
-static void encode_patch(struct host_change *change, struct host_row *host, int64_t changes)
+static void encode_patch(struct change *change, struct host_row *host, int64_t changes)
 {
     struct buffer before, after, tags, scopes;
     describe(host, &before);
@@ -238,63 +234,64 @@ static void encode_patch(struct host_change *change, struct host_row *host, int6
     }
     host->is_draining = field_bool(&change->body, "draining", host->is_draining != 0);
     describe(host, &after);
-    if (change->preview != NULL)
-        write_host(host, change->preview);
+    if (change->is_dry_run)
+        write_host(host, change->out);
     host_edit_encode(
-        &(struct host_edit){host->serial, (changes & HOST_SETS_TAGS) != 0 || change->has_if_match ? host->version : 0,
+        &(struct host_edit){host->serial,
+                            (changes & HOST_SETS_TAGS) != 0 || change_names_version(change) ? host->version : 0,
                             changes, host->tags, host->scopes, host->is_draining},
         change->command);
     if (tags.failed != STATUS_OK || scopes.failed != STATUS_OK)
         change->command->failed = STATUS_NO_MEMORY;
-    host_change_audit(change, "host.update", &(struct audit_target){.type = "host", .name = change->name}, &before,
-                      &after);
+    change_audit_texts(change, &(struct audit_target){.type = "host", .name = host->name}, &before, &after);
     buffer_deinit(&before);
     buffer_deinit(&after);
     buffer_deinit(&tags);
     buffer_deinit(&scopes);
 }
 
-static enum status build_patch(struct host_change *change, struct state_view *view, struct error *err)
+static enum status build_patch(struct change *change, struct state_view *view, struct error *err)
 {
     const cJSON *body = change->body.object;
     const int64_t changes = (cJSON_GetObjectItemCaseSensitive(body, "tags") != NULL ? HOST_SETS_TAGS : 0) |
                             (cJSON_GetObjectItemCaseSensitive(body, "for") != NULL ? HOST_SETS_SCOPES : 0) |
                             (field_get(&change->body, "draining") != NULL ? HOST_SETS_DRAINING : 0);
     struct host_row host;
-    if ((changes & ~HOST_SETS_DRAINING) != 0 && change->api->caller.role != ROLE_ADMINISTRATOR)
+    if ((changes & ~HOST_SETS_DRAINING) != 0 && change->caller->role != ROLE_ADMINISTRATOR)
         return error_set(err, STATUS_FORBIDDEN, "only an administrator may change \"tags\" and \"for\" of a host");
     enum status status = find_wanted(change, view, &host, err);
-    change->has_etag = true;
     if (status == STATUS_OK)
         encode_patch(change, &host, changes);
     return status;
 }
 
-static enum status answer_host(const struct host_change *change, struct state_view *view, struct buffer *out,
-                               struct error *err)
+static enum status answer_host(struct change *change, struct state_view *view, struct error *err)
 {
     static const struct scope all;
+    char name[HOST_NAME_TEXT_SIZE];
     struct host_row host;
-    enum status status = host_find(view, change->name, &all, &host, err);
-    if (status == STATUS_OK)
-        write_host(&host, out);
-    return status;
+    host_name_copy(change->match.params[0], name);
+    const enum status status = host_find(view, name, &all, &host, err);
+    if (status)
+        return status;
+    write_host(&host, change->out);
+    change_set_etag(change, change->is_replay ? (uint32_t)host.version : change->result.version);
+    return STATUS_OK;
 }
 
-static enum status build_removal(struct host_change *change, struct state_view *view, struct error *err)
+static enum status build_removal(struct change *change, struct state_view *view, struct error *err)
 {
     struct host_row host;
     struct buffer before;
     enum status status = find_wanted(change, view, &host, err);
     if (status != STATUS_OK)
         return status;
-    host_edit_encode(
-        &(struct host_edit){
-            .host = host.serial, .expected_version = change->has_if_match ? host.version : 0, .changes = HOST_REMOVES},
-        change->command);
+    host_edit_encode(&(struct host_edit){.host = host.serial,
+                                         .expected_version = change_names_version(change) ? host.version : 0,
+                                         .changes = HOST_REMOVES},
+                     change->command);
     describe(&host, &before);
-    host_change_audit(change, "host.delete", &(struct audit_target){.type = "host", .name = change->name}, &before,
-                      NULL);
+    change_audit_texts(change, &(struct audit_target){.type = "host", .name = host.name}, &before, NULL);
     buffer_deinit(&before);
     return STATUS_OK;
 }
@@ -305,20 +302,33 @@ static const struct host_query_type list = {
     .statuses = host_state_names,
     .cursor = 'H',
     .read = read_list};
-static const struct host_change_type patch = {.query = (const char *const[]){"dry_run", NULL},
-                                              .fields = (const char *const[]){"tags", "for", "draining", NULL},
-                                              .build = build_patch,
-                                              .answer = answer_host,
-                                              .http_status = 200,
-                                              .refusal = "the host has changed meanwhile; try again"};
-static const struct host_change_type removal = {
-    .build = build_removal, .http_status = 204, .refusal = "the host has changed meanwhile, or is removed already"};
+static const struct change_type patch = {
+    .action = "host.update",
+    .noun = "host",
+    .query = CHANGE_NAMES("dry_run"),
+    .fields = CHANGE_NAMES("tags", "for", "draining"),
+    .http_status = 200,
+    .level = LEVEL_ROUNDS,
+    .build = build_patch,
+    .refusal = "the host has changed meanwhile; try again",
+    .answer = answer_host,
+    .takes_if_match = true,
+};
+static const struct change_type removal = {
+    .action = "host.delete",
+    .noun = "host",
+    .http_status = 204,
+    .level = LEVEL_ROUNDS,
+    .build = build_removal,
+    .refusal = "the host has changed meanwhile, or is removed already",
+    .takes_if_match = true,
+};
 
 /* A drained host runs no job of any scope, so a token for some jobs may not drain it. */
 const struct route host_routes[] = {
     {METHOD_GET, "/api/v1/hosts", host_query_handle, ROLE_VIEWER, &list},
     {METHOD_GET, "/api/v1/hosts/:host", host_query_handle, ROLE_VIEWER, &one},
-    {METHOD_PATCH, "/api/v1/hosts/:host", host_change_handle, ROLE_OPERATOR | ROUTE_CLUSTER, &patch},
-    {METHOD_DELETE, "/api/v1/hosts/:host", host_change_handle, ROLE_ADMINISTRATOR, &removal},
+    {METHOD_PATCH, "/api/v1/hosts/:host", change_handle, ROLE_OPERATOR | ROUTE_CLUSTER, &patch},
+    {METHOD_DELETE, "/api/v1/hosts/:host", change_handle, ROLE_ADMINISTRATOR, &removal},
     {.pattern = NULL},
 };

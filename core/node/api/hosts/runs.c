@@ -3,15 +3,18 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "node/api/hosts/change.h"
 #include "node/api/hosts/query.h"
 #include "node/api/request/answer.h"
+#include "node/api/request/change.h"
 #include "node/api/request/job_scope.h"
 #include "node/api/request/route.h"
+#include "node/api/runs/answer.h"
 #include "node/api/runs/csv.h"
 #include "node/views/host_runs.h"
 #include "node/views/run_json.h"
 #include "state/hosts/match.h"
+#include "state/hosts/read.h"
+#include "state/level.h"
 #include "state/rows/members.h"
 
 /* --- all hosts of a run --- */
@@ -350,60 +353,45 @@ static enum status read_history(struct host_query *query, struct state_view *vie
 
 /* --- control --- */
 
-static enum status build_control(struct host_change *change, struct state_view *view, enum rollout_action action,
-                                 struct error *err)
+static void describe_control(struct change *change, struct state_view *view, const struct id *execution,
+                             const struct hosts_parent *parent, const char *host)
 {
-    static const char *const actions[] = {[ROLLOUT_PAUSE] = "execution.pause",
-                                          [ROLLOUT_RESUME] = "execution.resume",
-                                          [ROLLOUT_GIVE_UP] = "execution.give_up"};
     char id[ID_TEXT_SIZE];
+    struct audit_target target = {.type = "execution", .id = id, .name = parent->job_name};
+    struct error ignored; /* the job is deleted */
+    struct job_spec spec;
+    struct buffer after;
+    id_format(EXECUTION_ID_PREFIX, execution, id);
+    if (state_get_spec(view, parent->serial, &spec, &ignored) == STATUS_OK)
+        target.job = &spec.id;
+    buffer_init(&after, API_PAGE_BYTES);
+    buffer_appendf(&after, "{\"host\":\"%s\"}", host); /* the name of a host needs no escapes */
+    change_audit_texts(change, &target, NULL, host[0] != '\0' ? &after : NULL);
+    buffer_deinit(&after);
+}
+
+static enum status build_control(struct change *change, struct state_view *view, struct error *err)
+{
+    const enum rollout_action action = (enum rollout_action)change->type->variant;
+    char host[HOST_NAME_TEXT_SIZE] = "";
     struct hosts_parent parent;
     struct rollout_row rollout = {.is_all = 0};
     struct host_run run = {.host = 0};
-    struct job_spec spec;
-    struct buffer after;
-    if (execution_parse(change->match, &change->execution, err) != STATUS_OK ||
-        hosts_parent_read(view, &change->execution, &parent, err) != STATUS_OK)
+    struct id execution;
+    if (execution_parse(&change->match, &execution, err) != STATUS_OK ||
+        hosts_parent_read(view, &execution, &parent, err) != STATUS_OK)
         return err->code;
     if (action == ROLLOUT_GIVE_UP) {
-        host_name_copy(change->match->params[1], change->name);
-        if (host_run_find(view, &change->execution, change->name, &run, err) != STATUS_OK)
+        host_name_copy(change->match.params[1], host);
+        if (host_run_find(view, &execution, host, &run, err) != STATUS_OK)
             return err->code;
-    } else if (state_get_rollout(view, &change->execution, &rollout, err) != STATUS_OK || !rollout.is_all) {
+    } else if (state_get_rollout(view, &execution, &rollout, err) != STATUS_OK || !rollout.is_all) {
         return error_set(err, STATUS_CONFLICT,
                          "the run has no rollout: its job needs \"hosts\" and \"all\" in placement");
     }
-    rollout_control_encode(&(struct rollout_control){change->execution, action, run.host}, change->command);
-    id_format(EXECUTION_ID_PREFIX, &change->execution, id);
-    const bool has_job = state_get_spec(view, parent.serial, &spec, err) == STATUS_OK;
-    buffer_init(&after, API_PAGE_BYTES);
-    buffer_appendf(&after, "{\"host\":\"%s\"}", change->name); /* the name of a host needs no escapes */
-    host_change_audit(change, actions[action],
-                      &(struct audit_target){"execution", id, has_job ? &spec.id : NULL, parent.job_name}, NULL,
-                      run.host != 0 ? &after : NULL);
-    buffer_deinit(&after);
+    rollout_control_encode(&(struct rollout_control){execution, action, run.host}, change->command);
+    describe_control(change, view, &execution, &parent, host);
     return STATUS_OK;
-}
-
-static enum status build_pause(struct host_change *change, struct state_view *view, struct error *err)
-{
-    return build_control(change, view, ROLLOUT_PAUSE, err);
-}
-
-static enum status build_resume(struct host_change *change, struct state_view *view, struct error *err)
-{
-    return build_control(change, view, ROLLOUT_RESUME, err);
-}
-
-static enum status build_give_up(struct host_change *change, struct state_view *view, struct error *err)
-{
-    return build_control(change, view, ROLLOUT_GIVE_UP, err);
-}
-
-static enum status answer_run(const struct host_change *change, struct state_view *view, struct buffer *out,
-                              struct error *err)
-{
-    return execution_write(view, &change->execution, out, err);
 }
 
 static const struct host_query_type list = {(const char *const[]){"status", "name", "limit", "cursor", NULL},
@@ -412,23 +400,35 @@ static const struct host_query_type history = {(const char *const[]){"status", "
                                                host_class_names, 'I', false, read_history};
 static const struct host_query_type grid = {.known = (const char *const[]){"names", NULL}, .read = read_grid};
 static const struct host_query_type groups = {.known = (const char *const[]){"hosts", NULL}, .read = read_groups};
-static const struct host_change_type pausing = {
-    .build = build_pause, .answer = answer_run, .http_status = 200, .refusal = "the run has already ended"};
-static const struct host_change_type resuming = {
-    .build = build_resume, .answer = answer_run, .http_status = 200, .refusal = "the run has already ended"};
-static const struct host_change_type giving_up = {
-    .build = build_give_up,
-    .answer = answer_run,
-    .http_status = 200,
-    .refusal = "the run does not wait for this host: it is neither lost nor absent"};
+
+#define CONTROL .http_status = 200, .level = LEVEL_ROUNDS, .build = build_control, .answer = run_answer_of_path
+
+static const struct change_type pausing = {
+    CONTROL,
+    .action = "execution.pause",
+    .refusal = "the run has already ended",
+    .variant = ROLLOUT_PAUSE,
+};
+static const struct change_type resuming = {
+    CONTROL,
+    .action = "execution.resume",
+    .refusal = "the run has already ended",
+    .variant = ROLLOUT_RESUME,
+};
+static const struct change_type giving_up = {
+    CONTROL,
+    .action = "execution.give_up",
+    .refusal = "the run does not wait for this host: it is neither lost nor absent",
+    .variant = ROLLOUT_GIVE_UP,
+};
 
 const struct route host_run_routes[] = {
     {METHOD_GET, "/api/v1/hosts/:host/runs", host_query_handle, ROLE_VIEWER, &history},
     {METHOD_GET, "/api/v1/executions/:execution/hosts", host_query_handle, ROLE_VIEWER, &list},
     {METHOD_GET, "/api/v1/executions/:execution/grid", host_query_handle, ROLE_VIEWER, &grid},
     {METHOD_GET, "/api/v1/executions/:execution/outputs", host_query_handle, ROLE_VIEWER, &groups},
-    {METHOD_POST, "/api/v1/executions/:execution/pause", host_change_handle, ROLE_OPERATOR, &pausing},
-    {METHOD_POST, "/api/v1/executions/:execution/resume", host_change_handle, ROLE_OPERATOR, &resuming},
-    {METHOD_POST, "/api/v1/executions/:execution/hosts/:host/give-up", host_change_handle, ROLE_OPERATOR, &giving_up},
+    {METHOD_POST, "/api/v1/executions/:execution/pause", change_handle, ROLE_OPERATOR, &pausing},
+    {METHOD_POST, "/api/v1/executions/:execution/resume", change_handle, ROLE_OPERATOR, &resuming},
+    {METHOD_POST, "/api/v1/executions/:execution/hosts/:host/give-up", change_handle, ROLE_OPERATOR, &giving_up},
     {.pattern = NULL},
 };

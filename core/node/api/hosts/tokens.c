@@ -3,15 +3,18 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "node/api/hosts/change.h"
+#include "node/agent_server/server.h"
 #include "node/api/hosts/hosts.h"
 #include "node/api/hosts/query.h"
 #include "node/api/request/answer.h"
+#include "node/api/request/change.h"
 #include "node/api/request/query.h"
 #include "node/api/request/route.h"
 #include "lib/base/clock.h"
 #include "state/hosts/match.h"
 #include "node/job/tags.h"
+#include "state/hosts/read.h"
+#include "state/level.h"
 #include "state/rows/members.h"
 
 #define EXPIRES_DEFAULT_MS INT64_C(3600000)
@@ -155,7 +158,18 @@ static enum status read_tokens(struct host_query *query, struct state_view *view
 
 /* --- new tokens --- */
 
-static int64_t read_end(const struct host_change *change)
+struct token_change {
+    struct change change;
+    char name[HOST_NAME_TEXT_SIZE]; /* of the token */
+    uint32_t kept, removed;         /* hosts of a revoked one */
+};
+
+static char *name_of(struct change *change)
+{
+    return ((struct token_change *)change)->name;
+}
+
+static int64_t read_end(struct change *change)
 {
     const char *text = field_string(&change->body, "expires_in", NULL);
     struct error ignored;
@@ -165,7 +179,7 @@ static int64_t read_end(const struct host_change *change)
         field_refuse(&change->body, "expires_in", "must be a duration from 1s to 3650d, such as \"1h\"");
         return 0;
     }
-    return cluster_wall_ms(change->api->config.cluster) + ms;
+    return change->now_ms + ms;
 }
 
 static int64_t read_uses(const struct fields *body)
@@ -179,35 +193,44 @@ static int64_t read_uses(const struct fields *body)
     return 1;
 }
 
-static enum status encode_token(struct host_change *change, struct host_token *token, const char *action,
-                                const struct audit_target *target, struct error *err)
+static enum status make_secret(struct change *change, struct host_token *token, struct error *err)
+{
+    char secret[PROTOCOL_TOKEN_TEXT_SIZE];
+    enum status status = check_agent_server(change->api, err);
+    if (status == STATUS_OK)
+        status = agent_server_token_new(change->api->config.agent_server, secret, token->digest, err);
+    if (status == STATUS_OK)
+        status = change_keep_secret(change, secret, err);
+    explicit_bzero(secret, sizeof secret);
+    return status;
+}
+
+static enum status encode_token(struct change *change, struct host_token *token, const struct audit_target *target,
+                                struct error *err)
 {
     struct buffer after;
     struct json_writer w = json_writer_on(&after);
     token->expires_ms = read_end(change);
-    enum status status = check_agent_server(change->api, err);
-    if (status == STATUS_OK)
-        status = agent_server_token_new(change->api->config.agent_server, change->secret, token->digest, err);
-    if (status != STATUS_OK)
+    const enum status status = make_secret(change, token, err);
+    if (status)
         return status;
     host_token_add_encode(token, change->command);
-    if (change->preview != NULL) {
-        struct json_writer preview = json_writer_on(change->preview);
+    if (change->is_dry_run) {
+        struct json_writer preview = json_writer_on(change->out);
         json_object_begin(&preview);
-        write_members(token, cluster_wall_ms(change->api->config.cluster), 0, &preview);
+        write_members(token, change->now_ms, 0, &preview);
         json_object_end(&preview);
     }
     buffer_init(&after, TEXTS_MAX);
     json_object_begin(&w);
     write_settings(token, &w);
     json_object_end(&w);
-    host_change_audit(change, action, target, NULL, &after);
+    change_audit_texts(change, target, NULL, &after);
     buffer_deinit(&after);
-    memcpy(change->name, token->name, sizeof token->name);
     return STATUS_OK;
 }
 
-static enum status read_name(const struct host_change *change, struct state_view *view, struct host_token *token,
+static enum status read_name(struct change *change, struct state_view *view, struct host_token *token,
                              struct error *err)
 {
     const char *name = field_string(&change->body, "name", "");
@@ -223,7 +246,17 @@ static enum status read_name(const struct host_change *change, struct state_view
     return status == STATUS_NOT_FOUND ? STATUS_OK : status;
 }
 
-static enum status build_token(struct host_change *change, struct state_view *view, struct error *err)
+/* For the answer; read_name checks it. */
+static enum status keep_name(struct change *change, const struct http_request *request, struct error *err)
+{
+    const char *name = field_string(&change->body, "name", "");
+    (void)request;
+    (void)err;
+    host_name_copy((struct bytes){name, strlen(name)}, name_of(change));
+    return STATUS_OK;
+}
+
+static enum status build_token(struct change *change, struct state_view *view, struct error *err)
 {
     const struct fields *body = &change->body;
     const char *names = field_string(body, "names", "*");
@@ -242,77 +275,96 @@ static enum status build_token(struct host_change *change, struct state_view *vi
                              ? read_name(change, view, &token, err)
                              : error_set(err, STATUS_NO_MEMORY, "out of memory");
     if (status == STATUS_OK)
-        status = encode_token(change, &token, "host_token.create",
-                              &(struct audit_target){.type = "host_token", .name = token.name}, err);
+        status = encode_token(change, &token, &(struct audit_target){.type = "host_token", .name = token.name}, err);
     buffer_deinit(&tags);
     buffer_deinit(&scopes);
     return status;
 }
 
-static enum status build_replacement(struct host_change *change, struct state_view *view, struct error *err)
+/* With a key the number comes from it, so that a replay finds the token. */
+static void name_replacement(struct change *change, const struct state_view *view)
 {
-    struct host_row host;
-    host_name_copy(change->match->params[0], change->name);
-    enum status status = host_find(view, change->name, &change->api->caller.scope, &host, err);
-    if (status != STATUS_OK)
-        return status;
-    struct host_token token = {.names = texts_one(host.name), .uses = 1, .replaces = host.serial};
-    (void)snprintf(token.name, sizeof token.name, "replace-%.30s-%llu", host.name,
-                   (unsigned long long)view->applied.index);
-    return encode_token(change, &token, "host.replace", &(struct audit_target){.type = "host", .name = host.name}, err);
+    const uint64_t number = change->has_key ? load_le64(change->key.key) >> 16 : view->applied.index;
+    (void)snprintf(name_of(change), PRINCIPAL_TEXT_SIZE, "replace-%.30s-%llu",
+                   (const char *)change->match.params[0].data, (unsigned long long)number);
 }
 
-static enum status answer_token(const struct host_change *change, struct state_view *view, struct buffer *out,
-                                struct error *err)
+static enum status build_replacement(struct change *change, struct state_view *view, struct error *err)
+{
+    char name[HOST_NAME_TEXT_SIZE];
+    struct host_row host;
+    host_name_copy(change->match.params[0], name);
+    const enum status status = host_find(view, name, &change->caller->scope, &host, err);
+    if (status)
+        return status;
+    struct host_token token = {.names = texts_one(host.name), .uses = 1, .replaces = host.serial};
+    name_replacement(change, view);
+    memcpy(token.name, name_of(change), sizeof token.name);
+    return encode_token(change, &token, &(struct audit_target){.type = "host", .name = host.name}, err);
+}
+
+static enum status answer_token(struct change *change, struct state_view *view, struct error *err)
 {
     char command[PROTOCOL_TOKEN_TEXT_SIZE + 32];
-    struct json_writer w = json_writer_on(out);
+    struct json_writer w = json_writer_on(change->out);
     struct host_token token;
-    enum status status = find_token(view, change->name, &token, err);
-    if (status != STATUS_OK)
+    const enum status status = find_token(view, name_of(change), &token, err);
+    if (status)
         return status;
-    (void)snprintf(command, sizeof command, "sudo chronos agent join %s", change->secret); /* fits */
     json_object_begin(&w);
     write_members(&token, cluster_wall_ms(change->api->config.cluster), 0, &w);
-    json_member_string(&w, "token", change->secret);
-    json_member_string(&w, "command", command);
+    if (change->secret != NULL) {
+        (void)snprintf(command, sizeof command, "sudo chronos agent join %s", change->secret); /* fits */
+        json_member_string(&w, "token", change->secret);
+        json_member_string(&w, "command", command);
+    }
     json_object_end(&w);
     return STATUS_OK;
 }
 
+static enum status answer_replacement(struct change *change, struct state_view *view, struct error *err)
+{
+    if (change->is_replay)
+        name_replacement(change, view);
+    return answer_token(change, view, err);
+}
+
 /* --- revoking --- */
 
-static enum status answer_revocation(const struct host_change *change, struct state_view *view, struct buffer *out,
-                                     struct error *err)
+static enum status answer_revocation(struct change *change, struct state_view *view, struct error *err)
 {
+    const struct token_change *revoking = (struct token_change *)change;
     (void)view;
     (void)err;
-    buffer_appendf(out, "{\"removed_hosts\":%u,\"hosts\":%u}", change->removed, change->kept);
+    buffer_appendf(change->out, "{\"removed_hosts\":%u,\"hosts\":%u}", revoking->removed, revoking->kept);
     return STATUS_OK;
 }
 
-static enum status build_revocation(struct host_change *change, struct state_view *view, struct error *err)
+static enum status build_revocation(struct change *change, struct state_view *view, struct error *err)
 {
+    struct token_change *revoking = (struct token_change *)change;
     const struct host_entry *host;
     struct host_token token;
     struct buffer after;
     bool removes = false;
+    uint32_t count = 0;
     enum status status;
-    host_name_copy(change->match->params[0], change->name);
-    (void)query_bool(change->request, "remove_hosts", &removes, &status, err);
+    host_name_copy(change->match.params[0], revoking->name);
+    (void)query_bool(&change->request, "remove_hosts", &removes, &status, err);
     if (status == STATUS_OK)
-        status = find_token(view, change->name, &token, err);
-    if (status != STATUS_OK)
+        status = find_token(view, revoking->name, &token, err);
+    if (status)
         return status;
     for (uint32_t cursor = 0; (host = map_next(&change->api->indexes.hosts.entries, &cursor)) != NULL;)
-        *(removes ? &change->removed : &change->kept) += strcmp(host->token, token.name) == 0;
+        count += strcmp(host->token, token.name) == 0;
+    revoking->removed = removes ? count : 0;
+    revoking->kept = count - revoking->removed;
     host_token_revoke_encode(token.name, removes, change->command);
     buffer_init(&after, TEXTS_MAX);
-    buffer_appendf(&after, "{\"removed_hosts\":%u}", change->removed);
-    host_change_audit(change, "host_token.delete", &(struct audit_target){.type = "host_token", .name = token.name},
-                      NULL, &after);
+    buffer_appendf(&after, "{\"removed_hosts\":%u}", revoking->removed);
+    change_audit_texts(change, &(struct audit_target){.type = "host_token", .name = token.name}, NULL, &after);
     buffer_deinit(&after);
-    return change->preview != NULL ? answer_revocation(change, view, change->preview, err) : STATUS_OK;
+    return change->is_dry_run ? answer_revocation(change, view, err) : STATUS_OK;
 }
 
 /* --- the key --- */
@@ -345,54 +397,72 @@ static enum status read_key(struct host_query *query, struct state_view *view, s
     return status;
 }
 
-static enum status build_rotation(struct host_change *change, struct state_view *view, struct error *err)
+static enum status build_rotation(struct change *change, struct state_view *view, struct error *err)
 {
     (void)view;
-    host_change_audit(change, "host_key.rotate", &(struct audit_target){.type = "host_key"}, NULL, NULL);
+    change_audit(change, &(struct audit_target){.type = "host_key"}, NULL, NULL);
     const enum status status = check_agent_server(change->api, err);
     return status == STATUS_OK ? agent_server_key_command(change->api->config.agent_server, true, change->command, err)
                                : status;
 }
 
-static enum status answer_key(const struct host_change *change, struct state_view *view, struct buffer *out,
-                              struct error *err)
+static enum status answer_key(struct change *change, struct state_view *view, struct error *err)
 {
-    struct json_writer w = json_writer_on(out);
-    (void)change;
+    struct json_writer w = json_writer_on(change->out);
     return read_key(NULL, view, &w, err);
 }
 
 static const struct host_query_type one = {.read = read_tokens}, key = {.read = read_key};
 static const struct host_query_type list = {
     .known = (const char *const[]){"limit", "cursor", NULL}, .cursor = 'J', .read = read_tokens};
-static const struct host_change_type creation = {
-    .query = (const char *const[]){"dry_run", NULL},
-    .fields = (const char *const[]){"name", "names", "tags", "for", "uses", "expires_in", "ephemeral", NULL},
+static const struct change_type creation = {
+    .action = "host_token.create",
+    .query = CHANGE_NAMES("dry_run"),
+    .fields = CHANGE_NAMES("name", "names", "tags", "for", "uses", "expires_in", "ephemeral"),
+    .http_status = 201,
+    .level = LEVEL_ROUNDS,
+    .read = keep_name,
     .build = build_token,
+    .refusal = "the name is taken, or there are too many valid host tokens",
     .answer = answer_token,
+    .size = sizeof(struct token_change),
+};
+static const struct change_type replacement = {
+    .action = "host.replace",
+    .fields = CHANGE_NAMES("expires_in"),
     .http_status = 201,
-    .refusal = "the name is taken, or there are too many valid host tokens"};
-static const struct host_change_type replacement = {
-    .fields = (const char *const[]){"expires_in", NULL},
+    .level = LEVEL_ROUNDS,
     .build = build_replacement,
-    .answer = answer_token,
-    .http_status = 201,
-    .refusal = "the host is removed, or there are too many valid host tokens"};
-static const struct host_change_type revocation = {.query = (const char *const[]){"remove_hosts", "dry_run", NULL},
-                                                   .build = build_revocation,
-                                                   .answer = answer_revocation,
-                                                   .http_status = 200,
-                                                   .refusal = "the host token is revoked already"};
-static const struct host_change_type rotation = {
-    .build = build_rotation, .answer = answer_key, .http_status = 200, .refusal = "the key has changed meanwhile"};
+    .refusal = "the host is removed, or there are too many valid host tokens",
+    .answer = answer_replacement,
+    .size = sizeof(struct token_change),
+};
+static const struct change_type revocation = {
+    .action = "host_token.delete",
+    .query = CHANGE_NAMES("remove_hosts", "dry_run"),
+    .http_status = 200,
+    .level = LEVEL_ROUNDS,
+    .build = build_revocation,
+    .refusal = "the host token is revoked already",
+    .answer = answer_revocation,
+    .size = sizeof(struct token_change),
+};
+static const struct change_type rotation = {
+    .action = "host_key.rotate",
+    .http_status = 200,
+    .level = LEVEL_ROUNDS,
+    .build = build_rotation,
+    .refusal = "the key has changed meanwhile",
+    .answer = answer_key,
+};
 
 const struct route host_token_routes[] = {
     {METHOD_GET, "/api/v1/host-tokens", host_query_handle, ROLE_ADMINISTRATOR, &list},
-    {METHOD_POST, "/api/v1/host-tokens", host_change_handle, ROLE_ADMINISTRATOR, &creation},
+    {METHOD_POST, "/api/v1/host-tokens", change_handle, ROLE_ADMINISTRATOR, &creation},
     {METHOD_GET, "/api/v1/host-tokens/:host_token", host_query_handle, ROLE_ADMINISTRATOR, &one},
-    {METHOD_DELETE, "/api/v1/host-tokens/:host_token", host_change_handle, ROLE_ADMINISTRATOR, &revocation},
-    {METHOD_POST, "/api/v1/hosts/:host/replace", host_change_handle, ROLE_ADMINISTRATOR, &replacement},
+    {METHOD_DELETE, "/api/v1/host-tokens/:host_token", change_handle, ROLE_ADMINISTRATOR, &revocation},
+    {METHOD_POST, "/api/v1/hosts/:host/replace", change_handle, ROLE_ADMINISTRATOR, &replacement},
     {METHOD_GET, "/api/v1/host-key", host_query_handle, ROLE_ADMINISTRATOR, &key},
-    {METHOD_POST, "/api/v1/host-key/rotate", host_change_handle, ROLE_ADMINISTRATOR, &rotation},
+    {METHOD_POST, "/api/v1/host-key/rotate", change_handle, ROLE_ADMINISTRATOR, &rotation},
     {.pattern = NULL},
 };

@@ -6,7 +6,6 @@
 #include "node/api/request/answer.h"
 #include "node/job/dependencies.h"
 #include "node/job/masks.h"
-#include "node/views/host_runs.h"
 #include "state/rounds/values.h"
 
 /* Writes the id into `id`. */
@@ -194,22 +193,4 @@ struct audit_entry job_audit_run(const struct job_change *change, const struct i
         change->api, change->action, &(struct audit_target){"execution", id, change->job, change->name}, NULL, &run);
     audit_side_deinit(&run);
     return entry;
-}
-
-struct audit_entry job_audit_cancel(const struct job_change *change, const struct id *execution,
-                                    struct state_view *view)
-{
-    static struct open_run open; /* large; only the loop comes here */
-    struct error ignored;        /* apply refuses to cancel a run that does not exist */
-    char id[ID_TEXT_SIZE];
-    bool is_open = state_get_open(view, execution, &open, &ignored) == STATUS_OK;
-    id_format(EXECUTION_ID_PREFIX, execution, id);
-    struct audit_target target = {"execution", id, is_open ? &open.job : NULL, is_open ? open.job_name : NULL};
-    struct hosts_parent parent; /* of a run that has ended, and may still run on a lost host */
-    struct job_spec spec;
-    if (!is_open && hosts_parent_read(view, execution, &parent, &ignored) == STATUS_OK)
-        target = (struct audit_target){
-            "execution", id, state_get_spec(view, parent.serial, &spec, &ignored) == STATUS_OK ? &spec.id : NULL,
-            parent.job_name};
-    return audit_describe(change->api, change->action, &target, NULL, NULL);
 }

@@ -37,8 +37,5 @@ struct run_request {
 };
 struct audit_entry job_audit_run(const struct job_change *change, const struct id *execution,
                                  const struct run_request *request);
-/* The job is that of the run; `change` has only api and action. */
-struct audit_entry job_audit_cancel(const struct job_change *change, const struct id *execution,
-                                    struct state_view *view);
 
 #endif

@@ -9,13 +9,10 @@
 #include "node/api/hosts/copies.h"
 #include "node/api/jobs/jobs.h"
 #include "node/api/request/answer.h"
-#include "node/api/request/audit_entry.h"
-#include "node/api/request/idempotency.h"
+#include "node/api/request/change.h"
 #include "node/api/request/job_scope.h"
-#include "node/api/request/operation.h"
 #include "node/api/request/query.h"
 #include "node/api/request/route.h"
-#include "node/api/request/scan.h"
 #include "node/job/field_errors.h"
 #include "node/job/given.h"
 #include "node/job/read_member.h"
@@ -35,16 +32,13 @@ static const char no_backfill[] = "the job has no such backfill; a backfill is d
 
 /* The client's request, and the result of the search. */
 struct filling {
-    char job[JOB_REFERENCE_SIZE];
+    struct change change;
     struct zone_loader zones;
-    struct scope scope; /* of the caller */
     int64_t from_ms, to_ms, parallel, most_active;
     bool with_done, no_dependents, is_on_hosts;
-    bool is_preview, is_proposed;
-    struct idempotency key;
-    bool has_key;
-    cJSON *body; /* if it has "params" */
+    cJSON *body;
     /* written on the thread pool: */
+    bool has_looked;
     struct given_values given;
     struct buffer defaults, wanted; /* parameters: of the job, and of the new runs */
     bool has_other_params;          /* than the defaults */
@@ -58,16 +52,15 @@ struct filling {
     struct buffer left_out, text; /* text: the answer to a preview */
 };
 
-static void filling_free(void *data)
+static void filling_deinit(struct change *change)
 {
-    struct filling *filling = data;
+    struct filling *filling = (struct filling *)change;
     cJSON_Delete(filling->body);
     given_deinit(&filling->given);
     buffer_deinit(&filling->defaults);
     buffer_deinit(&filling->wanted);
     buffer_deinit(&filling->left_out);
     buffer_deinit(&filling->text);
-    free(filling);
 }
 
 /* --- the request --- */
@@ -96,23 +89,28 @@ static int64_t read_parallel(const struct fields *fields)
     return 1;
 }
 
-static void read_fields(const cJSON *body, int64_t now_ms, struct filling *ret, struct field_errors *errors)
+static enum status read_range(struct change *change, const struct http_request *request, struct error *err)
 {
-    static const char *const known[] = {"from", "to", "parallel", "include_done", "dependents", "params", NULL};
-    static const char *const none[] = {NULL};
-    const struct fields fields = {.object = body, .prefix = "", .errors = errors};
-    fields_check_known(&fields, known, none);
-    ret->from_ms = read_time(&fields, "from");
-    ret->to_ms = read_time(&fields, "to");
-    ret->parallel = read_parallel(&fields);
-    ret->with_done = field_bool(&fields, "include_done", false);
-    ret->no_dependents = !field_bool(&fields, "dependents", true);
-    if (errors->count > 0)
-        return;
-    if (ret->to_ms > now_ms)
+    struct filling *filling = (struct filling *)change;
+    const struct fields fields = change->body;
+    (void)request;
+    (void)err;
+    buffer_init(&filling->left_out, BACKFILL_ROW_MAX);
+    buffer_init(&filling->text, API_ANSWER_MAX);
+    filling->zones = scheduler_zone_loader(change->api->config.scheduler);
+    filling->body = change_take_body(change);
+    filling->from_ms = read_time(&fields, "from");
+    filling->to_ms = read_time(&fields, "to");
+    filling->parallel = read_parallel(&fields);
+    filling->with_done = field_bool(&fields, "include_done", false);
+    filling->no_dependents = !field_bool(&fields, "dependents", true);
+    if (fields.errors->count > 0)
+        return STATUS_INVALID;
+    if (filling->to_ms > cluster_wall_ms(change->api->config.cluster))
         field_refuse(&fields, "to", "is in the future");
-    else if (ret->from_ms > ret->to_ms)
+    else if (filling->from_ms > filling->to_ms)
         field_refuse(&fields, "from", "is after to");
+    return STATUS_OK;
 }
 
 /* --- on the thread pool: the due times --- */
@@ -277,7 +275,7 @@ static enum status find_reported(const struct filling *filling, const struct tim
     return status;
 }
 
-static enum status refuse_number(const struct filling *filling, struct error *err)
+static enum status set_too_many_due_times(const struct filling *filling, struct error *err)
 {
     return error_set_field(err, STATUS_INVALID, "/to",
                            "the job has %s%lld due times in this range, and a backfill takes %d; choose a shorter one",
@@ -313,7 +311,7 @@ static enum status walk_due_times(struct filling *filling, const struct era *era
             (size_t)((filling->total < BACKFILL_DUE_TIMES_MAX ? filling->total : BACKFILL_DUE_TIMES_MAX) + 7) / 8);
     free(bits);
     if (filling->total > BACKFILL_DUE_TIMES_MAX)
-        return refuse_number(filling, err);
+        return set_too_many_due_times(filling, err);
     return filling->left_out.failed == STATUS_OK ? STATUS_OK : error_set(err, STATUS_NO_MEMORY, "out of memory");
 }
 
@@ -323,8 +321,7 @@ static enum status find_due_times(struct filling *filling, struct state_view *vi
     struct timetable timetable;
     struct era_calendars calendars = {.zone = NULL};
     struct done_due_times done = {.times = NULL};
-    enum status status =
-        timetable_open(&timetable, view, (struct bytes){filling->job, strlen(filling->job)}, filling->zones, err);
+    enum status status = timetable_open(&timetable, view, filling->change.match.params[0], filling->zones, err);
     if (status != STATUS_OK)
         return status;
     struct era *newest = &timetable.eras[timetable.era_count - 1];
@@ -373,9 +370,9 @@ static enum status read_params(struct filling *filling, struct state_view *view,
     struct job_row row;
     given_init(&filling->given);
     const enum status status = state_get_job(view, job, &row, err);
-    return status == STATUS_OK
-               ? given_read(view, row.serial, &filling->scope, filling->body, false, &filling->given, err)
-               : status;
+    return status == STATUS_OK ? given_read(view, row.serial, &filling->change.caller->scope, filling->body, false,
+                                            &filling->given, err)
+                               : status;
 }
 
 static enum status look(void *data, struct state_view *view, struct buffer *out, struct error *err)
@@ -383,13 +380,13 @@ static enum status look(void *data, struct state_view *view, struct buffer *out,
     struct filling *filling = data;
     struct id job;
     (void)out;
-    enum status status =
-        scope_lookup(view, (struct bytes){filling->job, strlen(filling->job)}, &filling->scope, &job, err);
-    if (status == STATUS_OK && filling->body != NULL)
+    filling->has_looked = true;
+    enum status status = scope_lookup(view, filling->change.match.params[0], &filling->change.caller->scope, &job, err);
+    if (status == STATUS_OK && cJSON_GetObjectItemCaseSensitive(filling->body, "params") != NULL)
         status = read_params(filling, view, &job, err);
     if (status != STATUS_OK)
         return status;
-    return filling->is_preview ? list_due_times(filling, view, err) : find_due_times(filling, view, NULL, err);
+    return filling->change.is_dry_run ? list_due_times(filling, view, err) : find_due_times(filling, view, NULL, err);
 }
 
 /* --- answers --- */
@@ -452,193 +449,79 @@ static struct backfill_row row_of(const struct filling *filling)
 
 /* --- begin --- */
 
-static void answer_begun(struct operation *operation, int status, const struct id *id, bool is_repeated)
-{
-    const struct filling *filling = operation->data;
-    struct buffer body;
-    buffer_init(&body, BACKFILL_ROW_MAX);
-    if (is_repeated) {
-        answer_write_id(BACKFILL_ID_PREFIX, id, &body);
-    } else {
-        struct backfill_row row = row_of(filling);
-        struct json_writer w = json_writer_on(&body);
-        row.created_ms = cluster_wall_ms(operation->api->config.cluster);
-        write_backfill(&w, id, &row, filling);
-    }
-    answer_json(operation->api, operation->token, status, &body, is_repeated ? idempotency_replayed : NULL);
-    operation_end(operation);
-}
-
-static void on_applied(struct operation *operation, const struct apply_result *result)
-{
-    const struct filling *filling = operation->data;
-    struct error err;
-    if (result->status == STATUS_IDEMPOTENCY_KEY_REUSED || result->status == STATUS_IDEMPOTENCY_KEYS_FULL) {
-        (void)idempotency_refused(result->status, &err); /* sent below */
-        operation_refuse(operation, &err);
-    } else if (result->status == STATUS_TOO_MANY) {
-        (void)error_set(&err, result->status, "%d backfills are already running; wait until one has ended, or end one",
-                        BACKFILLS_MAX); /* sent below */
-        operation_refuse(operation, &err);
-    } else if (result->status == STATUS_CONFLICT) {
-        (void)error_set(&err, result->status,
-                        "the job is quarantined, because its runs crashed their executor; enable "
-                        "it to try again"); /* sent below */
-        operation_refuse(operation, &err);
-    } else if (result->status != STATUS_OK) {
-        (void)error_set(&err, result->status, "the job was deleted"); /* sent below */
-        operation_refuse(operation, &err);
-    } else if (result->replayed_status != 0) {
-        answer_begun(operation, result->replayed_status, &result->id, true);
-    } else {
-        answer_begun(operation, 202, &filling->id, false);
-    }
-}
-
-static struct audit_entry describe(const struct operation *operation, const char *action, const struct id *job,
-                                   const struct id *backfill, const struct backfill_row *row)
+/* `row` NULL: it ends. */
+static void describe(struct change *change, const struct backfill *command, const struct backfill_row *row)
 {
     char id[ID_TEXT_SIZE];
-    struct buffer text;
-    struct audit_side after = {NULL, NULL};
-    id_format(BACKFILL_ID_PREFIX, backfill, id);
-    if (row != NULL) {
-        buffer_init(&text, BACKFILL_ROW_MAX);
-        struct json_writer w = json_writer_on(&text);
-        json_object_begin(&w);
-        json_member_time(&w, "from", row->from_ms);
-        json_member_time(&w, "to", row->to_ms);
-        json_member_int(&w, "parallel", row->parallel);
-        json_member_int(&w, "total", row->total - count_left_out(row->left_out));
-        values_write(&w, "params", row->params);
-        json_object_end(&w);
-        after = audit_side_of_text(buffer_bytes(&text), (struct bytes){NULL, 0});
-        buffer_deinit(&text);
+    const struct audit_target target = {"backfill", id, &command->job, NULL};
+    struct buffer after;
+    struct json_writer w = json_writer_on(&after);
+    id_format(BACKFILL_ID_PREFIX, &command->id, id);
+    if (row == NULL) {
+        change_audit(change, &target, NULL, NULL);
+        return;
     }
-    struct audit_entry entry = audit_describe(operation->api, action, &(struct audit_target){"backfill", id, job, NULL},
-                                              NULL, row != NULL ? &after : NULL);
-    audit_side_deinit(&after);
-    return entry;
+    buffer_init(&after, BACKFILL_ROW_MAX);
+    json_object_begin(&w);
+    json_member_time(&w, "from", row->from_ms);
+    json_member_time(&w, "to", row->to_ms);
+    json_member_int(&w, "parallel", row->parallel);
+    json_member_int(&w, "total", row->total - count_left_out(row->left_out));
+    values_write(&w, "params", row->params);
+    json_object_end(&w);
+    change_audit_texts(change, &target, NULL, &after);
+    buffer_deinit(&after);
 }
 
-static void propose(struct operation *operation)
+static enum status build_begin(struct change *change, struct state_view *view, struct error *err)
 {
-    struct api *api = operation->api;
-    struct filling *filling = operation->data;
-    struct error err;
-    filling->id = scheduler_new_id(api->config.scheduler, cluster_wall_ms(api->config.cluster));
-    filling->is_proposed = true;
-    struct backfill command = {
+    struct filling *filling = (struct filling *)change;
+    (void)view;
+    (void)err;
+    if (!filling->has_looked)
+        return change_scan(change, look);
+    if (change->is_dry_run) {
+        change_move_answer(change, &filling->text);
+        return STATUS_OK;
+    }
+    if (filling->left == 0) {
+        change->http_status = 200;
+        return STATUS_OK;
+    }
+    filling->id = scheduler_new_id(change->api->config.scheduler, change->now_ms);
+    const struct backfill command = {
         .step = BACKFILL_BEGIN, .job = filling->job_id, .id = filling->id, .row = row_of(filling)};
-    struct buffer *out = api_scratch(api, ENTRY_SIZE_MAX);
-    backfill_encode(&command, out);
-    if (filling->has_key)
-        command_add_idempotency(out, &filling->key);
-    operation->origin.audit = describe(operation, "job.backfill", &command.job, &command.id, &command.row);
-    enum status status = out->failed != STATUS_OK
-                             ? error_set(&err, out->failed, "out of memory")
-                             : operation_propose(operation, PROPOSE_CLIENT, buffer_bytes(out), &err);
-    if (status != STATUS_OK)
-        operation_refuse(operation, &err);
+    backfill_encode(&command, change->command);
+    describe(change, &command, &command.row);
+    return STATUS_OK;
 }
 
-static void on_looked(struct operation *operation, enum status status, const struct error *problem)
+static enum status judge_begin(struct change *change, struct state_view *view, struct error *err)
 {
-    struct filling *filling = operation->data;
-    if (status != STATUS_OK) {
-        operation_refuse(operation, problem);
-    } else if (filling->is_preview) {
-        answer_json(operation->api, operation->token, 200, &filling->text, NULL);
-        operation_end(operation);
-    } else if (filling->left == 0) { /* there is nothing to do */
-        answer_begun(operation, 200, &filling->id, false);
-    } else {
-        propose(operation);
-    }
+    const enum status status = change->result.status;
+    (void)view;
+    if (status == STATUS_TOO_MANY)
+        return error_set(err, status, "%d backfills are already running; wait until one has ended, or end one",
+                         BACKFILLS_MAX);
+    if (status == STATUS_CONFLICT)
+        return error_set(err, status,
+                         "the job is quarantined, because its runs crashed their executor; enable it to try again");
+    return change_check_result(change, err);
 }
 
-/* The first outcome is that of the read index: the backfill is about the newest version of the job. */
-static void on_outcome(struct operation *operation, const struct outcome *outcome)
+static enum status answer_begun(struct change *change, struct state_view *view, struct error *err)
 {
-    const struct filling *filling = operation->data;
-    struct error err;
-    if (outcome->status != STATUS_OK) {
-        (void)error_set(&err, outcome->status, "%s", outcome->message); /* sent by the next line */
-        operation_refuse(operation, &err);
-    } else if (filling->is_proposed) {
-        on_applied(operation, &outcome->result);
-    } else {
-        scan_for(operation, look, on_looked);
-    }
-}
-
-static enum status read_request(struct api *api, const struct http_request *request, const struct route_match *match,
-                                struct filling *ret, struct field_errors *errors, struct error *err)
-{
-    cJSON *body = NULL;
-    struct bytes job = match->params[0];
-    if (job.size >= sizeof ret->job)
-        return error_set(err, STATUS_NOT_FOUND, "there is no job of this name: a name has 1 to %d bytes", JOB_NAME_MAX);
-    memcpy(ret->job, job.data, job.size);
-    enum status status = request->body.size == 0
-                             ? error_set(err, STATUS_MALFORMED, "send the times: {\"from\": ..., \"to\": ...}")
-                             : json_parse_request(request->body.data, request->body.size, &body, err);
-    if (status == STATUS_OK && !cJSON_IsObject(body))
-        status = error_set(err, STATUS_MALFORMED, "the body must be a JSON object");
-    if (status == STATUS_OK)
-        read_fields(body, cluster_wall_ms(api->config.cluster), ret, errors);
-    if (cJSON_GetObjectItemCaseSensitive(body, "params") != NULL)
-        ret->body = body;
+    const struct filling *filling = (struct filling *)change;
+    struct json_writer w = json_writer_on(change->out);
+    struct backfill_row row = row_of(filling);
+    (void)view;
+    (void)err;
+    row.created_ms = cluster_wall_ms(change->api->config.cluster);
+    if (change->is_replay)
+        answer_write_id(BACKFILL_ID_PREFIX, &change->result.id, change->out);
     else
-        cJSON_Delete(body);
-    if (status == STATUS_OK && errors->count > 0)
-        status = error_set(err, STATUS_INVALID, "%s", "");
-    if (status == STATUS_OK && cluster_feature_level(api->config.cluster) < COMMAND_FORMAT_TAGGED)
-        status = error_set(err, STATUS_INVALID, "a backfill needs feature level 2; upgrade all nodes");
-    return status;
-}
-
-/* Brings this node's state up to date; then `operation` continues. */
-static void confirm(struct operation *operation)
-{
-    struct api *api = operation->api;
-    struct error err;
-    if (cluster_read_index(api->config.cluster, (struct waiter){operation_outcome, api, operation_token(operation)},
-                           &err) != STATUS_OK)
-        operation_refuse(operation, &err);
-}
-
-static void handle_job_backfill(void *arg, const struct http_request *request, const struct route_match *match)
-{
-    static const char *const known[] = {"dry_run", NULL};
-    struct api *api = arg;
-    struct field_errors errors = {.count = 0};
-    struct error err;
-    struct filling *filling = calloc(1, sizeof *filling);
-    enum status status =
-        filling != NULL ? query_check(request, known, &err) : error_set(&err, STATUS_NO_MEMORY, "out of memory");
-    if (status == STATUS_OK)
-        (void)query_bool(request, "dry_run", &filling->is_preview, &status, &err);
-    if (status == STATUS_OK)
-        status = read_request(api, request, match, filling, &errors, &err);
-    if (status == STATUS_OK && !filling->is_preview)
-        status = idempotency_read(api, request, 202, &filling->key, &filling->has_key, &err);
-    if (status != STATUS_OK) {
-        free(filling);
-        answer_problem(api, request->token, request->request_id, err.code, err.message, &errors);
-        return;
-    }
-    buffer_init(&filling->left_out, BACKFILL_ROW_MAX);
-    buffer_init(&filling->text, API_ANSWER_MAX);
-    filling->zones = scheduler_zone_loader(api->config.scheduler);
-    filling->scope = api->caller.scope;
-    struct operation *operation = operation_begin(api, request, on_outcome, filling, filling_free);
-    if (operation == NULL)
-        return;
-    if (filling->has_key && idempotency_hold(operation, &filling->key, &err) != STATUS_OK)
-        operation_refuse(operation, &err);
-    else
-        confirm(operation);
+        write_backfill(&w, &filling->id, &row, filling);
+    return STATUS_OK;
 }
 
 /* --- list, read --- */
@@ -748,84 +631,50 @@ static void handle_backfill_get(void *arg, const struct http_request *request, c
 
 /* --- end --- */
 
-struct ending {
-    char job[JOB_REFERENCE_SIZE];
-    struct id id;
-    bool is_proposed;
+static enum status build_end(struct change *change, struct state_view *view, struct error *err)
+{
+    struct backfill command = {.step = BACKFILL_END, .row = {.parallel = 1}};
+    enum status status = parse_id(&change->match, &command.id, err);
+    if (status == STATUS_OK)
+        status = scope_lookup(view, change->match.params[0], &change->caller->scope, &command.job, err);
+    if (status)
+        return status;
+    backfill_encode(&command, change->command);
+    describe(change, &command, NULL);
+    return STATUS_OK;
+}
+
+/* --- routes --- */
+
+static const struct change_type beginning = {
+    .action = "job.backfill",
+    .noun = "times \"from\" and \"to\"",
+    .query = CHANGE_NAMES("dry_run"),
+    .fields = CHANGE_NAMES("from", "to", "parallel", "include_done", "dependents", "params"),
+    .http_status = 202,
+    .level = COMMAND_FORMAT_TAGGED,
+    .read = read_range,
+    .build = build_begin,
+    .refusal = "the job was deleted",
+    .applied = judge_begin,
+    .answer = answer_begun,
+    .size = sizeof(struct filling),
+    .deinit = filling_deinit,
+    .needs_body = true,
+    .has_old_key = true,
+};
+static const struct change_type ending = {
+    .action = "backfill.delete",
+    .http_status = 204,
+    .level = COMMAND_FORMAT_TAGGED,
+    .build = build_end,
+    .refusal = no_backfill,
 };
 
-static enum status find_job(struct api *api, const char *reference, const struct scope *scope, struct id *ret,
-                            struct error *err)
-{
-    struct state_view view;
-    enum status status = state_view_begin(cluster_state(api->config.cluster), &view, err);
-    if (status != STATUS_OK)
-        return status;
-    status = scope_lookup(&view, (struct bytes){reference, strlen(reference)}, scope, ret, err);
-    state_view_end(&view);
-    return status;
-}
-
-static enum status propose_end(struct operation *operation, struct error *err)
-{
-    struct ending *ending = operation->data;
-    struct backfill command = {.step = BACKFILL_END, .id = ending->id, .row = {.parallel = 1}};
-    enum status status = find_job(operation->api, ending->job, &operation->caller.scope, &command.job, err);
-    if (status != STATUS_OK)
-        return status;
-    struct buffer *out = api_scratch(operation->api, ENTRY_SIZE_MAX);
-    backfill_encode(&command, out);
-    ending->is_proposed = true;
-    operation->origin.audit = describe(operation, "backfill.delete", &command.job, &command.id, NULL);
-    return operation_propose(operation, PROPOSE_CLIENT, buffer_bytes(out), err);
-}
-
-static void on_ending(struct operation *operation, const struct outcome *outcome)
-{
-    const struct ending *ending = operation->data;
-    struct error err;
-    bool was_proposed = ending->is_proposed;
-    enum status status = operation_check(outcome, no_backfill, &err);
-    if (status == STATUS_OK && !was_proposed)
-        status = propose_end(operation, &err);
-    if (status != STATUS_OK) {
-        operation_refuse(operation, &err);
-    } else if (was_proposed) {
-        answer_empty(operation->api, operation->token, 204, NULL);
-        operation_end(operation);
-    }
-}
-
-static void handle_backfill_end(void *arg, const struct http_request *request, const struct route_match *match)
-{
-    static const char *const known[] = {NULL};
-    struct api *api = arg;
-    struct bytes job = match->params[0];
-    struct error err;
-    struct ending *ending = calloc(1, sizeof *ending);
-    enum status status =
-        ending != NULL ? query_check(request, known, &err) : error_set(&err, STATUS_NO_MEMORY, "out of memory");
-    if (status == STATUS_OK)
-        status = body_check_empty(request, &err);
-    if (status == STATUS_OK)
-        status = parse_id(match, &ending->id, &err);
-    if (status == STATUS_OK && job.size >= sizeof ending->job)
-        status = error_set(&err, STATUS_NOT_FOUND, "%s", no_backfill);
-    if (status != STATUS_OK) {
-        free(ending);
-        answer_error(api, request->token, request->request_id, &err);
-        return;
-    }
-    memcpy(ending->job, job.data, job.size);
-    struct operation *operation = operation_begin(api, request, on_ending, ending, free);
-    if (operation != NULL)
-        confirm(operation);
-}
-
 const struct route backfill_routes[] = {
-    {METHOD_POST, "/api/v1/jobs/:job/backfill", handle_job_backfill, ROLE_OPERATOR, NULL},
+    {METHOD_POST, "/api/v1/jobs/:job/backfill", change_handle, ROLE_OPERATOR, &beginning},
     {METHOD_GET, "/api/v1/jobs/:job/backfills", handle_backfill_list, ROLE_VIEWER, NULL},
     {METHOD_GET, "/api/v1/jobs/:job/backfills/:backfill", handle_backfill_get, ROLE_VIEWER, NULL},
-    {METHOD_DELETE, "/api/v1/jobs/:job/backfills/:backfill", handle_backfill_end, ROLE_OPERATOR, NULL},
+    {METHOD_DELETE, "/api/v1/jobs/:job/backfills/:backfill", change_handle, ROLE_OPERATOR, &ending},
     {.pattern = NULL},
 };

@@ -1,21 +1,7 @@
 #include "node/api/jobs/current.h"
 
-#include <string.h>
-
 #include "node/api/jobs/jobs.h"
 #include "node/job/dependencies.h"
-
-static enum status check_if_match(const char *if_match, uint32_t version, struct error *err)
-{
-    bool matches = true;
-    if (if_match[0] == '\0')
-        return STATUS_OK;
-    enum status status = etag_matches((struct bytes){if_match, strlen(if_match)}, false, version, &matches, err);
-    if (status == STATUS_OK && !matches)
-        status = error_set(err, STATUS_VERSION_MISMATCH, "the job is at version %u, If-Match asks for %s", version,
-                           if_match);
-    return status;
-}
 
 static enum status read_document(const struct job_row *row, struct buffer *text, cJSON **ret, struct error *err)
 {
@@ -35,8 +21,8 @@ static enum status read_spec(struct job_current *present, struct error *err)
     return status == STATUS_OK ? state_get_spec(&present->view, present->row.serial, &present->spec, err) : status;
 }
 
-enum status job_current_read(const struct state *state, struct bytes reference, const char *if_match,
-                             struct buffer *text, struct job_current *ret, struct error *err)
+enum status job_current_read(const struct state *state, struct bytes reference, struct buffer *text,
+                             struct job_current *ret, struct error *err)
 {
     *ret = (struct job_current){.document = NULL};
     buffer_init(&ret->depends, DEPENDS_BYTES_MAX);
@@ -46,8 +32,6 @@ enum status job_current_read(const struct state *state, struct bytes reference, 
     status = job_lookup(&ret->view, reference, &ret->id, err);
     if (status == STATUS_OK)
         status = state_get_job(&ret->view, &ret->id, &ret->row, err);
-    if (status == STATUS_OK)
-        status = check_if_match(if_match, ret->row.version, err);
     if (status == STATUS_OK)
         status = read_document(&ret->row, text, &ret->document, err);
     if (status == STATUS_OK)

@@ -14,10 +14,10 @@ struct job_current {
     cJSON *document;
 };
 
-/* `reference`: id or name. `if_match`: value of the header; "": any version. `text` (may be NULL) gets the stored
- * document. NOT_FOUND, VERSION_MISMATCH. After an error there is nothing to close. */
-must_use enum status job_current_read(const struct state *state, struct bytes reference, const char *if_match,
-                                      struct buffer *text, struct job_current *ret, struct error *err);
+/* `reference`: id or name. `text` (may be NULL) gets the stored
+ * document. NOT_FOUND. After an error there is nothing to close. */
+must_use enum status job_current_read(const struct state *state, struct bytes reference, struct buffer *text,
+                                      struct job_current *ret, struct error *err);
 void job_current_deinit(struct job_current *present);
 
 #endif

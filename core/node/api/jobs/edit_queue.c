@@ -6,28 +6,22 @@
 #include <string.h>
 
 #include "node/api/jobs/edit.h"
-#include "node/api/request/operation.h"
 
 enum { NS_PER_MS = 1000000 };
 
 struct edit_queue {
     struct id job; /* the key in api->keys */
     struct api *api;
-    const struct edit *current;     /* NULL: none is running */
-    struct operation *head, **tail; /* waiting edits, the oldest first */
-    uint32_t count;                 /* all edits, including the current one */
-    bool is_held;
+    const struct edit *current; /* NULL: none is running */
+    struct edit *head, **tail;  /* waiting edits, the oldest first */
+    uint32_t count;             /* all edits, including the current one */
+    bool is_passing_on;
 };
-
-static struct edit *edit_of(const struct operation *operation)
-{
-    return operation->data;
-}
 
 /* Triggers may run at the same time, and creating a job changes no existing one. */
 static bool is_ordered(const struct edit *edit)
 {
-    return edit->kind != EDIT_CREATE && !edit_starts_run(edit->kind) && edit->kind != EDIT_CANCEL && !edit->dry_run;
+    return edit->kind != EDIT_CREATE && !edit_starts_run(edit->kind) && !edit->change.is_dry_run;
 }
 
 /* False: this node does not know the job or cannot read its state; building the command reports the error. */
@@ -35,16 +29,83 @@ static bool find_job(const struct edit *edit, struct id *ret)
 {
     struct state_view view;
     struct error err;
-    if (state_view_begin(cluster_state(edit->api->config.cluster), &view, &err) != STATUS_OK)
+    if (state_view_begin(edit_state(edit), &view, &err) != STATUS_OK)
         return false;
-    enum status status = job_lookup(&view, (struct bytes){edit->job_text, strlen(edit->job_text)}, ret, &err);
+    enum status status = job_lookup(&view, edit->reference, ret, &err);
     state_view_end(&view);
     return status == STATUS_OK;
 }
 
-static uint64_t now_ns(const struct api *api)
+/* --- taking turns --- */
+
+static void pass_on(struct edit_queue *queue);
+
+/* Takes the next edit that may start, or, with *ret_is_late, one that has waited too long. NULL: none. */
+static struct edit *take_next(struct edit_queue *queue, bool *ret_is_late)
 {
-    return api->config.clock->monotonic_ns(api->config.clock->arg);
+    struct edit *edit = queue->head;
+    if (edit == NULL)
+        return NULL;
+    *ret_is_late = edit->waits_until_ns <= api_monotonic_ns(queue->api);
+    if (!*ret_is_late && queue->current != NULL)
+        return NULL;
+    if (edit->is_watched && !operation_retry_cancel(edit->change.operation))
+        return NULL; /* it will be called in this turn of the loop and then returns here */
+    edit->is_watched = false;
+    queue->head = edit->next_in_queue;
+    if (queue->head == NULL)
+        queue->tail = &queue->head;
+    if (!*ret_is_late)
+        queue->current = edit;
+    return edit;
+}
+
+static void on_watch(struct operation *operation)
+{
+    struct edit *edit = operation->data;
+    edit->is_watched = false;
+    pass_on(edit->queue);
+}
+
+/* Only the oldest edit needs a timer: the others have more time. */
+static void watch_oldest(struct edit_queue *queue)
+{
+    if (queue->head == NULL || queue->head->is_watched)
+        return;
+    queue->head->is_watched = true;
+    operation_retry_later(queue->head->change.operation, on_watch);
+}
+
+static void end_late_edit(struct edit *edit)
+{
+    struct error err;
+    (void)error_set(
+        &err, STATUS_OVERLOADED,
+        "earlier changes of this job are still running after %d ms; nothing was changed: try again in a second",
+        EDIT_WAIT_MS); /* the next line sends it */
+    change_refuse(&edit->change, &err, NULL);
+}
+
+/* Refuses edits that have waited too long, and starts the next one if none is running. Frees an empty queue. */
+static void pass_on(struct edit_queue *queue)
+{
+    struct edit *next;
+    bool is_late;
+    if (queue->is_passing_on) /* an edit has ended in the loop below, which continues */
+        return;
+    queue->is_passing_on = true;
+    while ((next = take_next(queue, &is_late)) != NULL) {
+        if (is_late)
+            end_late_edit(next);
+        else
+            change_confirm(&next->change);
+    }
+    watch_oldest(queue);
+    queue->is_passing_on = false;
+    if (queue->count > 0)
+        return;
+    (void)map_remove(&queue->api->keys, &queue->job, sizeof queue->job); /* removes this queue */
+    free(queue);
 }
 
 /* --- entering and leaving --- */
@@ -64,13 +125,12 @@ static struct edit_queue *queue_of(struct api *api, const struct id *job)
     return NULL;
 }
 
-enum status edit_queue_enter(struct operation *operation, struct error *err)
+enum status edit_queue_enter(struct edit *edit, struct error *err)
 {
-    struct edit *edit = edit_of(operation);
     struct id job;
     if (edit->queue != NULL || !is_ordered(edit) || !find_job(edit, &job))
         return STATUS_OK;
-    struct edit_queue *queue = queue_of(edit->api, &job);
+    struct edit_queue *queue = queue_of(edit->change.api, &job);
     if (queue == NULL)
         return error_set(err, STATUS_NO_MEMORY, "out of memory");
     if (queue->count > EDIT_QUEUE_MAX)
@@ -80,68 +140,25 @@ enum status edit_queue_enter(struct operation *operation, struct error *err)
         queue->current = edit;
         return STATUS_OK;
     }
-    edit->waits_until_ns = now_ns(edit->api) + (uint64_t)EDIT_WAIT_MS * NS_PER_MS;
-    *queue->tail = operation;
+    edit->waits_until_ns = api_monotonic_ns(edit->change.api) + (uint64_t)EDIT_WAIT_MS * NS_PER_MS;
+    edit->next_in_queue = NULL;
+    *queue->tail = edit;
     queue->tail = &edit->next_in_queue;
-    return STATUS_BUSY;
+    watch_oldest(queue);
+    return change_defer(&edit->change, NULL);
 }
 
-struct edit_queue *edit_queue_leave(struct edit *edit)
+void edit_queue_leave(struct change *change)
 {
+    struct edit *edit = edit_of(change);
     struct edit_queue *queue = edit->queue;
     if (queue == NULL)
-        return NULL;
+        return;
     edit->queue = NULL;
     queue->count--;
     if (queue->current == edit)
         queue->current = NULL;
     if (queue->api->server == NULL) /* the server is closed: api_free discards the other edits in any order */
         queue->head = NULL;
-    return queue;
-}
-
-/* --- taking turns --- */
-
-bool edit_queue_hold(struct edit_queue *queue)
-{
-    bool is_free = !queue->is_held;
-    queue->is_held = true;
-    return is_free;
-}
-
-void edit_queue_release(struct edit_queue *queue)
-{
-    queue->is_held = false;
-    if (queue->count > 0)
-        return;
-    (void)map_remove(&queue->api->keys, &queue->job, sizeof queue->job); /* removes this queue */
-    free(queue);
-}
-
-struct operation *edit_queue_next(struct edit_queue *queue, bool *ret_is_late)
-{
-    struct operation *head = queue->head;
-    if (head == NULL)
-        return NULL;
-    struct edit *edit = edit_of(head);
-    *ret_is_late = edit->waits_until_ns <= now_ns(queue->api);
-    if (!*ret_is_late && queue->current != NULL)
-        return NULL;
-    if (edit->is_watched && !operation_retry_cancel(head))
-        return NULL; /* it will be called in this turn of the loop and then returns here */
-    edit->is_watched = false;
-    queue->head = edit->next_in_queue;
-    if (queue->head == NULL)
-        queue->tail = &queue->head;
-    if (!*ret_is_late)
-        queue->current = edit;
-    return head;
-}
-
-struct operation *edit_queue_watch(struct edit_queue *queue)
-{
-    if (queue->head == NULL || edit_of(queue->head)->is_watched)
-        return NULL;
-    edit_of(queue->head)->is_watched = true;
-    return queue->head;
+    pass_on(queue);
 }

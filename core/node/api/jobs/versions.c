@@ -1,4 +1,4 @@
-/* GET /jobs/{job}/versions: what each edit has changed, and whole old versions. edit_driver.c has the rollback. */
+/* GET /jobs/{job}/versions: what each edit has changed, and whole old versions. edit_document.c has the rollback. */
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>

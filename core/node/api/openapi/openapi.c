@@ -6,6 +6,7 @@
 
 #include "lib/yaml/read.h"
 #include "node/api/request/answer.h"
+#include "node/api/request/change.h"
 #include "node/api/request/query.h"
 #include "node/api/request/route.h"
 #include "node/api/request/scan.h"
@@ -99,6 +100,8 @@ static void write_parameters(struct openapi *o, const struct route *route, const
     json_array_begin(&o->w);
     write_path_parameters(o, route->pattern);
     refer_to_all(o, text_of(description, "takes"));
+    if (change_takes_key(route))
+        refer_to_all(o, "Idempotency-Key");
     for (const struct tree *own = query != NULL ? query->first : NULL; own != NULL; own = own->next)
         write_parameter(o, "query", own);
     if (route->method == METHOD_GET && !is_open)
@@ -190,13 +193,19 @@ static void write_answers(struct openapi *o, const struct route *route, const st
 {
     const struct openapi_request request = {route, text_of(description, "takes"), text_of(description, "refuses")};
     const struct tree *member = description != NULL ? description->first : NULL;
+    const char *sends = text_of(description, "sends");
+    char headers[256];
     uint32_t count = 0;
+    if (change_takes_key(route)) {
+        (void)snprintf(headers, sizeof headers, "%s%sIdempotency-Replayed", sends, sends[0] != '\0' ? " " : "");
+        sends = headers;
+    }
     json_key(&o->w, "responses");
     json_object_begin(&o->w);
     for (; member != NULL; member = member->next) {
         if (member->key[0] != '2' && member->key[0] != '3')
             continue;
-        write_success(o, member, text_of(description, "sends"));
+        write_success(o, member, sends);
         count++;
     }
     if (route->method == METHOD_GET && strstr(request.takes, "If-None-Match") != NULL) {
@@ -229,6 +238,20 @@ static void write_role(struct json_writer *w, const struct route *route)
     json_array_end(w);
     if ((route->flags & ROUTE_CLUSTER) != 0)
         json_member_string(w, "description", "The role must be for all jobs.");
+}
+
+static void write_audit_actions(struct json_writer *w, const struct route *route)
+{
+    const struct change_type *type = change_type_of(route);
+    if (type == NULL)
+        return;
+    json_key(w, "x-audit-actions");
+    json_array_begin(w);
+    if (type->action != NULL)
+        json_string(w, type->action);
+    if (type->new_action != NULL)
+        json_string(w, type->new_action);
+    json_array_end(w);
 }
 
 /* The first part of the path below /api/v1. */
@@ -298,6 +321,7 @@ static void write_operation(struct openapi *o, const struct route *route)
         json_member_bool(w, "deprecated", true);
     write_tag(w, usual_pattern(route));
     write_role(w, route);
+    write_audit_actions(w, route);
     write_parameters(o, route, description);
     write_body(o, description);
     write_answers(o, route, description);

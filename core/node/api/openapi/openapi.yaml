@@ -1,5 +1,5 @@
-# What GET /api/v1/openapi.json says of each route, besides what the code has in tables: paths and roles (see routes.c), codes
-# (lib/base/status.h), fields of jobs (node/job/fields.c), limits (lib/base/limits.h), and words such as the status of a run.
+# What GET /api/v1/openapi.json says of each route, besides what the code has in tables: paths and roles (see routes.c), keys
+# and audit actions (request/change.h), codes (lib/base/status.h), fields of jobs (node/job/fields.c), limits (lib/base/limits.h), and words such as the status of a run.
 # The test unit.api_openapi names what is missing or wrong here.
 #
 # The document lists the routes in the order of this file. A route has an id, a summary, and:
@@ -221,11 +221,11 @@ routes:
   POST /api/v1/jobs:
     id: createJob
     summary: Create a job
-    takes: dry_run allow_past copy Idempotency-Key
+    takes: dry_run allow_past copy
     body: NewJob
     "200": Job - with dry_run
     "201": Job
-    sends: ETag Location Idempotency-Replayed
+    sends: ETag Location
     refuses: 409
   GET /api/v1/jobs:export:
     id: exportJobs
@@ -286,29 +286,29 @@ routes:
   POST /api/v1/jobs/{job}/trigger:
     id: triggerJob
     summary: Trigger a run of a job
-    takes: If-Match Idempotency-Key traceparent
+    takes: If-Match traceparent
     body?: Trigger
     "202": StartedExecution
-    sends: Location Idempotency-Replayed
+    sends: Location
     refuses: 409
   POST /api/v1/jobs/{job}/enable:
     id: enableJob
     summary: Enable a job
-    takes: If-Match Idempotency-Key
+    takes: If-Match
     "200": Job
-    sends: ETag Idempotency-Replayed
+    sends: ETag
   POST /api/v1/jobs/{job}/disable:
     id: disableJob
     summary: Disable a job
-    takes: If-Match Idempotency-Key
+    takes: If-Match
     "200": Job
-    sends: ETag Idempotency-Replayed
+    sends: ETag
   POST /api/v1/jobs/{job}/renew-ping-url:
     id: renewPingUrl
     summary: Give a job another ping_url; the old one stops working
-    takes: If-Match Idempotency-Key
+    takes: If-Match
     "200": Job
-    sends: ETag Idempotency-Replayed
+    sends: ETag
   GET /api/v1/jobs/{job}/upcoming:
     id: listUpcoming
     summary: The next due times of a job, also of a disabled one
@@ -354,18 +354,17 @@ routes:
   POST /api/v1/jobs/{job}/rollback/{version}:
     id: rollbackJob
     summary: Store an old version of a job as a new one
-    takes: dry_run If-Match Idempotency-Key
+    takes: dry_run If-Match
     "200": Job
-    sends: ETag Idempotency-Replayed
+    sends: ETag
     refuses: 409
   POST /api/v1/jobs/{job}/backfill:
     id: backfillJob
     summary: Backfill past due times of a job
-    takes: dry_run Idempotency-Key
+    takes: dry_run
     body: NewBackfill
     "200": BackfillPreview or Backfill - with dry_run, or if no time is left
     "202": Backfill
-    sends: Idempotency-Replayed
     refuses: 409
   GET /api/v1/jobs/{job}/backfills:
     id: listBackfills
@@ -382,10 +381,8 @@ routes:
   POST /api/v1/jobs/{job}/calls:
     id: addCalls
     summary: Add calls, or change waiting ones; all or none
-    takes: Idempotency-Key
     body: NewCall or NewCalls
     "202": AddedCalls
-    sends: Idempotency-Replayed
     refuses: 409
   GET /api/v1/jobs/{job}/calls:
     id: listCalls
@@ -455,10 +452,8 @@ routes:
   POST /api/v1/jobs/{job}/executions/{execution}/cancel:
     id: cancelJobExecution
     summary: Cancel a run; one that has ended only while a host of it is `unknown`
-    takes: Idempotency-Key
     body?: any
     "202": StartedExecution
-    sends: Idempotency-Replayed
 
   # --- executions ---
   GET /api/v1/executions:
@@ -520,10 +515,8 @@ routes:
   POST /api/v1/executions/{execution}/cancel:
     id: cancelExecution
     summary: Cancel a run
-    takes: Idempotency-Key
     body?: any
     "202": StartedExecution
-    sends: Idempotency-Replayed
   GET /api/v1/approvals:
     id: listApprovals
     summary: The runs that wait for approval, oldest first; one for each decision
@@ -536,27 +529,23 @@ routes:
   POST /api/v1/executions/{execution}/approve:
     id: approveExecution
     summary: Let a run start that waits for approval; needs `approval.role`
-    takes: Idempotency-Key
     body?: Decision
     "200": Execution
-    sends: Idempotency-Replayed
     refuses: 409
   POST /api/v1/executions/{execution}/refuse:
     id: refuseExecution
     summary: End a run that waits for approval; needs `approval.role`
-    takes: Idempotency-Key
     body?: Decision
     "200": Execution
-    sends: Idempotency-Replayed
     refuses: 409
   POST /api/v1/executions/{execution}/replay:
     id: replayExecution
     summary: Replay a run that has ended
-    takes: dry_run Idempotency-Key traceparent
+    takes: dry_run traceparent
     body?: Replay
     "200": ReplayPreview - with dry_run
     "202": StartedExecution
-    sends: Location Idempotency-Replayed
+    sends: Location
 
   # --- rounds ---
   GET /api/v1/rounds:
@@ -577,17 +566,14 @@ routes:
   POST /api/v1/rounds/{round}/cancel:
     id: cancelRound
     summary: Cancel the open runs of a round, and start no further step
-    takes: Idempotency-Key
     "200": Round
-    sends: Idempotency-Replayed
   POST /api/v1/rounds/{round}/resume:
     id: resumeRound
     summary: Repeat steps of a round, and all below them
-    takes: dry_run Idempotency-Key
+    takes: dry_run
     body?: Resume
     "200": ResumePreview - with dry_run
     "202": Round
-    sends: Idempotency-Replayed
   GET /api/v1/jobs/{job}/pipeline:
     id: getPipeline
     summary: Read the graph of all jobs that dependencies connect to this one
@@ -848,11 +834,11 @@ routes:
   POST /api/v1/pauses:
     id: createPause
     summary: Pause jobs
-    takes: dry_run Idempotency-Key
+    takes: dry_run
     body: NewPause
     "200": Pause - with dry_run
     "201": Pause
-    sends: ETag Location Idempotency-Replayed
+    sends: ETag Location
   GET /api/v1/pauses/{pause}:
     id: getPause
     summary: Read a pause
@@ -893,9 +879,7 @@ routes:
   POST /api/v1/notifiers/{notifier}/test:
     id: testNotifier
     summary: Send a test notification
-    takes: Idempotency-Key
     "202": StartedExecution
-    sends: Idempotency-Replayed
   GET /api/v1/notifiers/{notifier}/executions:
     id: listMessages
     summary: The notifications of a notifier, newest first

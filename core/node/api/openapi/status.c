@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "node/api/openapi/type.h"
+#include "node/api/request/change.h"
 #include "node/api/request/route.h"
 
 enum when {
@@ -48,7 +49,7 @@ static bool applies(enum when when, const struct openapi_request *request)
     case WITH_MATCH:
         return is_write && strstr(request->takes, "-Match") != NULL;
     case WITH_KEY:
-        return strstr(request->takes, "Idempotency-Key") != NULL;
+        return change_takes_key(route);
     }
     return false;
 }

@@ -1,104 +1,52 @@
 #include "node/api/request/audit_action.h"
 
+#include <stdio.h>
 #include <string.h>
 
-#include "lib/base/json.h"
+#include "node/api/request/change.h"
+#include "node/api/request/route.h"
 
-static const char *const actions[] = {"job",
-                                      "job.create",
-                                      "job.update",
-                                      "job.delete",
-                                      "job.enable",
-                                      "job.disable",
-                                      "job.renew_ping_url",
-                                      "job.trigger",
-                                      "job.rollback",
-                                      "job.backfill",
-                                      "job.handover",
-                                      "job.drop_copy",
-                                      "backfill",
-                                      "backfill.delete",
-                                      "call",
-                                      "call.create",
-                                      "call.delete",
-                                      "call.repeat",
-                                      "call.drop",
-                                      "execution",
-                                      "execution.cancel",
-                                      "execution.replay",
-                                      "execution.pause",
-                                      "execution.resume",
-                                      "execution.give_up",
-                                      "execution.approve",
-                                      "execution.refuse",
-                                      "round",
-                                      "round.cancel",
-                                      "round.resume",
-                                      "host",
-                                      "host.join",
-                                      "host.update",
-                                      "host.replace",
-                                      "host.delete",
-                                      "host_token",
-                                      "host_token.create",
-                                      "host_token.delete",
-                                      "host_key",
-                                      "host_key.rotate",
-                                      "cron",
-                                      "cron.adopt",
-                                      "cron.release",
-                                      "calendar",
-                                      "calendar.create",
-                                      "calendar.update",
-                                      "calendar.delete",
-                                      "lock",
-                                      "lock.create",
-                                      "lock.update",
-                                      "lock.delete",
-                                      "notifier",
-                                      "notifier.create",
-                                      "notifier.update",
-                                      "notifier.delete",
-                                      "notifier.test",
-                                      "variable",
-                                      "variable.create",
-                                      "variable.update",
-                                      "variable.delete",
-                                      "team",
-                                      "team.create",
-                                      "team.update",
-                                      "team.delete",
-                                      "pause",
-                                      "pause.create",
-                                      "pause.delete",
-                                      "token",
-                                      "token.create",
-                                      "token.delete",
-                                      "executor",
-                                      "executor.test",
-                                      "executor.release",
-                                      "node",
-                                      "node.join",
-                                      "node.remove",
-                                      "leader",
-                                      "leader.transfer",
-                                      "snapshot",
-                                      "snapshot.create",
-                                      "session",
-                                      "session.create",
-                                      "session.delete",
-                                      NULL};
+/* The types of routes declare all others. */
+static const char *const of_no_route[] = {"host.join", "session.create"};
 
-enum status audit_action_check(const char *text, struct error *err)
+enum { ACTIONS_MAX = 2 * ROUTES_MAX + sizeof of_no_route / sizeof *of_no_route, NOUN_SIZE = 32 };
+
+struct action_words {
+    size_t count;
+    const char *words[2 * ACTIONS_MAX + 1]; /* each action and its first part */
+    char nouns[ACTIONS_MAX][NOUN_SIZE];
+};
+
+static void add_action(struct action_words *all, const char *action)
 {
-    for (const char *const *action = actions; *action != NULL; action++)
-        if (strcmp(*action, text) == 0)
+    if (action == NULL)
+        return;
+    char *noun = all->nouns[all->count / 2];
+    (void)snprintf(noun, NOUN_SIZE, "%.*s", (int)strcspn(action, "."), action); /* fits */
+    all->words[all->count++] = noun;
+    all->words[all->count++] = action;
+}
+
+enum status audit_action_check(const struct api *api, const char *text, struct error *err)
+{
+    struct action_words all = {.count = 0};
+    for (size_t i = 0; i < api->route_count; i++) {
+        const struct change_type *type = change_type_of(&api->routes[i]);
+        if (type == NULL)
+            continue;
+        add_action(&all, type->action);
+        add_action(&all, type->new_action);
+    }
+    for (size_t i = 0; i < sizeof of_no_route / sizeof *of_no_route; i++)
+        add_action(&all, of_no_route[i]);
+    for (size_t i = 0; i < all.count; i++)
+        if (strcmp(all.words[i], text) == 0)
             return STATUS_OK;
-    const char *near = nearest_word(text, actions);
-    return near != NULL ? error_set(err, STATUS_MALFORMED,
-                                    "query parameter action: there is no \"%s\"; did you mean \"%s\"?", text, near)
-                        : error_set(err, STATUS_MALFORMED,
-                                    "query parameter action: there is no \"%s\"; write job.update, say, or job for all "
-                                    "changes of jobs",
-                                    text);
+    const char *near = nearest_word(text, all.words);
+    if (near != NULL)
+        return error_set(err, STATUS_MALFORMED, "query parameter action: there is no \"%s\"; did you mean \"%s\"?",
+                         text, near);
+    return error_set(
+        err, STATUS_MALFORMED,
+        "query parameter action: there is no \"%s\"; write job.update, say, or job for all changes of jobs", text);
 }

@@ -43,9 +43,9 @@ struct api {
     bool is_passed;                   /* it comes from another member: see node/api/jobs/delegate.h */
 
     /* Requests under way: */
-    struct map keys;      /* maps `key` to operations whose requests have an idempotency key */
-    uint64_t edits_bytes; /* of the bodies of all edits */
-    uint32_t trials;      /* configs that run without a job */
+    struct map keys;        /* maps `key` to operations whose requests have an idempotency key */
+    uint64_t changes_bytes; /* of the bodies of all changes */
+    uint32_t trials;        /* configs that run without a job */
     struct subrequests subrequests;
 
     /* Private to their folders: */

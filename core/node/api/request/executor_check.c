@@ -3,6 +3,7 @@
  * that promise fast checks are called directly (ADR 0010). */
 #include "node/api/request/executor_check.h"
 
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -163,4 +164,12 @@ enum status check_start_here(struct operation *operation, const char *executor, 
     api->pending->checks.waiting_count++;
     (void)uv_prepare_start(&api->pending->checks.turn, on_turn); /* cannot fail with a callback */
     return STATUS_OK;
+}
+
+void check_add_error(const struct error *err, struct field_errors *errors)
+{
+    char pointer[ERROR_FIELD_SIZE + sizeof "/config/"];
+    const bool needs_slash = err->field[0] != '\0' && err->field[0] != '/';
+    (void)snprintf(pointer, sizeof pointer, "/config%s%s", needs_slash ? "/" : "", err->field);
+    field_errors_add(errors, pointer, "%s", err->message);
 }

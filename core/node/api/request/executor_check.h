@@ -15,5 +15,7 @@ must_use enum status check_start(struct operation *operation, const char *execut
 must_use enum status check_start_here(struct operation *operation, const char *executor, struct plugin_params *params,
                                       const char *job_name, const char *team, check_answered answered,
                                       struct error *err);
+/* Adds the executor's reason for not accepting a config, with its field. */
+void check_add_error(const struct error *err, struct field_errors *errors);
 
 #endif

@@ -10,7 +10,6 @@
 #include "node/api/request/operation.h"
 
 static const char header_name[] = "Idempotency-Key";
-const char idempotency_replayed[] = "Idempotency-Replayed: true\r\n";
 
 /* Accepts the header only once, because two would be ambiguous. `data` NULL: it is absent. */
 static enum status find_key(const struct http_request *request, struct bytes *ret, struct error *err)
@@ -79,8 +78,8 @@ static enum status digest_pieces(const struct bytes *pieces, size_t count, uint8
     return STATUS_OK;
 }
 
-enum status idempotency_read(const struct api *api, const struct http_request *request, int http_status,
-                             struct idempotency *ret, bool *ret_given, struct error *err)
+enum status idempotency_read(const struct api *api, const struct http_request *request, struct idempotency *ret,
+                             bool *ret_given, struct error *err)
 {
     struct bytes key;
     const char *principal = api->caller.name, *method = http_method_name(request->method);
@@ -88,7 +87,7 @@ enum status idempotency_read(const struct api *api, const struct http_request *r
     enum status status = read_key(request, &key, err);
     if (status != STATUS_OK || key.data == NULL)
         return status;
-    *ret = (struct idempotency){.http_status = (uint16_t)http_status};
+    *ret = (struct idempotency){.http_status = 0};
     memcpy(ret->principal, principal, strlen(principal));
     const struct bytes scope[] = {{principal, strlen(principal)}, {method, strlen(method)}, request->path, key};
     const struct bytes asked[] = {request->query, http_header_get(request, "If-Match"), request->body};

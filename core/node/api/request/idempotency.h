@@ -6,13 +6,10 @@
 
 #include "node/api/request/operation.h"
 
-extern const char idempotency_replayed[]; /* the header that marks a repeated answer */
-
 /* Checks the form of the header, if there is one. MALFORMED with a message. */
 must_use enum status idempotency_check(const struct http_request *request, struct error *err);
-/* Reads the key and the digests for the command of this request. `http_status`: status of the answer if the command
- * succeeds. *ret_given: the request has the header. */
-must_use enum status idempotency_read(const struct api *api, const struct http_request *request, int http_status,
+/* Reads the key and the digests for the command of this request. *ret_given: the request has the header. */
+must_use enum status idempotency_read(const struct api *api, const struct http_request *request,
                                       struct idempotency *ret, bool *ret_given, struct error *err);
 /* OK: this node has applied the request before. IDEMPOTENCY_KEY_REUSED: another request used the key. NOT_FOUND leaves
  * err untouched. */

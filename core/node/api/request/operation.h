@@ -5,12 +5,7 @@
 #include "node/api/request/context.h"
 #include "node/job/field_errors.h"
 
-enum {
-    API_OPERATIONS_MAX = 4096, /* requests that wait for a commit or a scan; beyond it OVERLOADED */
-    /* Of an edit that conflicts with another edit or a decision of the scheduler; more are allowed within
-     * EDIT_WAIT_MS. */
-    API_RETRIES_MAX = 30,
-};
+enum { API_OPERATIONS_MAX = 4096 }; /* requests that wait for a commit or a scan; beyond it OVERLOADED */
 
 struct operation;
 enum { ASKED_SIZE = 160 };

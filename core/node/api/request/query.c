@@ -1,4 +1,4 @@
-/* Checks query parameters: unknown names are errors. Checks bodies of requests that take no fields. */
+/* Checks query parameters: unknown names are errors. */
 #include "node/api/request/query.h"
 
 #include <stdio.h>
@@ -6,7 +6,6 @@
 #include <string.h>
 
 #include "node/api/request/context.h"
-#include "node/job/read_member.h"
 
 enum { NAME_SIZE = 128, VALUE_SIZE = 1024, NUMBER_SIZE = 32 };
 
@@ -96,27 +95,6 @@ bool query_time(const struct http_request *request, const char *name, int64_t *r
         error_set(err, STATUS_MALFORMED,
                   "query parameter %s is an RFC 3339 time such as 2027-01-01T00:00:00Z (a + is written %%2B)", name);
     return true;
-}
-
-enum status body_refuse_field(const char *name, struct error *err)
-{
-    char pointer[ERROR_FIELD_SIZE] = "";
-    pointer_append(pointer, sizeof pointer, name);
-    return error_set_field(err, STATUS_INVALID, pointer, "unknown field; this request takes none");
-}
-
-enum status body_check_empty(const struct http_request *request, struct error *err)
-{
-    cJSON *body = NULL;
-    if (request->body.size == 0)
-        return STATUS_OK;
-    enum status status = json_parse_request(request->body.data, request->body.size, &body, err);
-    if (status == STATUS_OK && !cJSON_IsObject(body))
-        status = error_set(err, STATUS_MALFORMED, "this request takes no body");
-    else if (status == STATUS_OK && body->child != NULL)
-        status = body_refuse_field(body->child->string, err);
-    cJSON_Delete(body);
-    return status;
 }
 
 enum status query_text(const struct http_request *request, const char *name, char *out, size_t size, struct error *err)

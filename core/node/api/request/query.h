@@ -1,4 +1,4 @@
-/* Reads query parameters, and checks bodies that must be empty. */
+/* Reads query parameters. */
 #ifndef CHRONOS_NODE_API_REQUEST_QUERY_H
 #define CHRONOS_NODE_API_REQUEST_QUERY_H
 
@@ -17,9 +17,5 @@ must_use enum status query_text(const struct http_request *request, const char *
                                 struct error *err);
 bool query_time(const struct http_request *request, const char *name, int64_t *ret_ms, enum status *ret_status,
                 struct error *err);
-
-/* For requests without fields: INVALID names the first field that was sent. `{}` counts as no body. */
-must_use enum status body_check_empty(const struct http_request *request, struct error *err);
-must_use enum status body_refuse_field(const char *name, struct error *err);
 
 #endif

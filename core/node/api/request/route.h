@@ -22,25 +22,68 @@ enum route_flags {
     ROUTE_SIGN_IN = 64,          /* needs no token, but other methods of the same path do; its path has no parameters */
 };
 
-/* The last row of a table has no pattern. */
-extern const struct route run_list_routes[], run_routes[], output_routes[], approval_routes[], approve_routes[];
-extern const struct route cluster_routes[], snapshot_routes[], snapshot_file_routes[], node_routes[], executor_routes[],
-    executor_try_routes[], quarantine_routes[];
-extern const struct route host_routes[], host_token_routes[], host_run_routes[], copy_list_routes[],
-    copy_change_routes[];
-extern const struct route cron_routes[];
-extern const struct route search_routes[];
-extern const struct route trend_routes[];
-extern const struct route call_add_routes[], call_list_routes[], call_change_routes[];
-extern const struct route round_read_routes[], round_change_routes[];
-extern const struct route ping_routes[], job_list_routes[], edit_routes[], export_routes[], import_routes[],
-    job_routes[], upcoming_routes[], explain_routes[], version_routes[], job_params_routes[], backfill_routes[],
-    schedule_routes[];
-extern const struct route calendar_and_lock_routes[], pause_routes[], notifier_routes[], variable_routes[],
-    team_routes[];
-extern const struct route token_routes[], session_routes[], session_list_routes[], oidc_routes[], audit_routes[];
-extern const struct route health_routes[], metrics_routes[], debug_routes[], attention_routes[], event_routes[],
-    timeline_routes[];
-extern const struct route openapi_routes[];
+/* All tables, in the order of the folders. The last row of a table has no pattern. */
+#define ROUTE_TABLES(X)                                                                                                \
+    X(run_list_routes)                                                                                                 \
+    X(run_routes)                                                                                                      \
+    X(output_routes)                                                                                                   \
+    X(approval_routes)                                                                                                 \
+    X(approve_routes)                                                                                                  \
+    X(cancel_routes)                                                                                                   \
+    X(search_routes)                                                                                                   \
+    X(round_read_routes)                                                                                               \
+    X(round_change_routes)                                                                                             \
+    X(cluster_routes)                                                                                                  \
+    X(snapshot_routes)                                                                                                 \
+    X(snapshot_file_routes)                                                                                            \
+    X(node_routes)                                                                                                     \
+    X(executor_routes)                                                                                                 \
+    X(executor_try_routes)                                                                                             \
+    X(quarantine_routes)                                                                                               \
+    X(host_routes)                                                                                                     \
+    X(host_token_routes)                                                                                               \
+    X(host_run_routes)                                                                                                 \
+    X(copy_list_routes)                                                                                                \
+    X(copy_change_routes)                                                                                              \
+    X(cron_routes)                                                                                                     \
+    X(cron_order_routes)                                                                                               \
+    X(ping_routes)                                                                                                     \
+    X(job_list_routes)                                                                                                 \
+    X(edit_document_routes)                                                                                            \
+    X(edit_switch_routes)                                                                                              \
+    X(edit_run_routes)                                                                                                 \
+    X(export_routes)                                                                                                   \
+    X(import_routes)                                                                                                   \
+    X(job_routes)                                                                                                      \
+    X(upcoming_routes)                                                                                                 \
+    X(explain_routes)                                                                                                  \
+    X(version_routes)                                                                                                  \
+    X(job_params_routes)                                                                                               \
+    X(backfill_routes)                                                                                                 \
+    X(schedule_routes)                                                                                                 \
+    X(trend_routes)                                                                                                    \
+    X(call_add_routes)                                                                                                 \
+    X(call_list_routes)                                                                                                \
+    X(call_change_routes)                                                                                              \
+    X(calendar_and_lock_routes)                                                                                        \
+    X(pause_routes)                                                                                                    \
+    X(notifier_routes)                                                                                                 \
+    X(variable_routes)                                                                                                 \
+    X(team_routes)                                                                                                     \
+    X(token_routes)                                                                                                    \
+    X(session_routes)                                                                                                  \
+    X(session_list_routes)                                                                                             \
+    X(oidc_routes)                                                                                                     \
+    X(audit_routes)                                                                                                    \
+    X(health_routes)                                                                                                   \
+    X(metrics_routes)                                                                                                  \
+    X(debug_routes)                                                                                                    \
+    X(attention_routes)                                                                                                \
+    X(event_routes)                                                                                                    \
+    X(timeline_routes)                                                                                                 \
+    X(openapi_routes)
+
+#define ROUTE_TABLE_DECLARE(name) extern const struct route name[];
+ROUTE_TABLES(ROUTE_TABLE_DECLARE)
 
 #endif

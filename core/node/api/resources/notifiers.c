@@ -3,12 +3,9 @@
 #include <string.h>
 
 #include "node/api/request/answer.h"
-#include "node/api/request/audit_entry.h"
 #include "node/api/request/consistent_read.h"
-#include "node/api/request/idempotency.h"
+#include "node/api/request/executor_check.h"
 #include "node/api/request/job_rights.h"
-#include "node/api/request/operation.h"
-#include "node/api/request/query.h"
 #include "node/api/request/route.h"
 #include "node/api/request/team_rules.h"
 #include "node/api/resources/resource.h"
@@ -65,30 +62,41 @@ static enum status add_health(struct json_writer *w, struct state_view *view, co
     return STATUS_OK;
 }
 
-/* True: the executor accepts the config, or has accepted it before. */
-static bool ask_executor(struct resource_edit *edit, int64_t version, struct job_document *job,
-                         struct resource_next *next)
+static void on_checked(struct operation *operation, enum status status, const struct error *reason)
 {
-    const struct runner *runner = edit->api->config.runner;
-    struct error err;
+    struct resource_edit *edit = operation->data;
+    const struct error err = {.code = status == STATUS_NO_MEMORY ? status : STATUS_INVALID};
+    struct field_errors errors = {.count = 0};
+    edit->is_agreed = status == STATUS_OK;
+    if (edit->is_agreed) {
+        change_continue(&edit->change);
+        return;
+    }
+    check_add_error(reason, &errors);
+    change_refuse(&edit->change, &err, &errors);
+}
+
+/* OK: the executor accepts the config, or has accepted it before. */
+static enum status ask_executor(struct resource_edit *edit, int64_t version, struct job_document *job,
+                                struct error *err)
+{
+    struct change *change = &edit->change;
+    const struct runner *runner = change->api->config.runner;
+    const char *executor = job->executor->id;
     if ((edit->is_agreed && edit->agreed_version == version) || job->executor->ops.executor.validate == NULL)
-        return true;
+        return STATUS_OK;
     edit->agreed_version = version;
     memcpy(edit->job_name, job->spec.name, sizeof edit->job_name); /* some options are for notifiers alone */
-    next->executor = job->executor->id;
-    if (!runner_validates_quickly(runner, next->executor)) {
-        next->step = RESOURCE_ASK_EXECUTOR;
-        next->params = job->params;
-        job->params = (struct plugin_params){.count = 0};
-        return false;
+    if (runner_validates_quickly(runner, executor)) {
+        if (runner_validate(runner, executor, job->params.items, job->params.count, edit->job_name, err) == STATUS_OK)
+            return STATUS_OK;
+        check_add_error(err, change->body.errors);
+        return STATUS_INVALID;
     }
-    enum status status =
-        runner_validate(runner, next->executor, job->params.items, job->params.count, edit->job_name, &err);
-    if (status != STATUS_OK) {
-        resource_refuse_config(&err, &next->errors);
-        resource_refuse(next, STATUS_INVALID, false);
-    }
-    return status == STATUS_OK;
+    const enum status status = check_start(change->operation, executor, &job->params, edit->job_name, on_checked, err);
+    if (status)
+        return status;
+    return change_defer(change, NULL);
 }
 
 /* An editor for some jobs chooses where the messages go, so from then on it reports on no other jobs. */
@@ -99,8 +107,8 @@ static void write_notifier(struct resource_edit *edit, const struct resource *pr
     const bool is_same = present != NULL && present->row.document.size == text.size &&
                          memcmp(present->row.document.data, text.data, text.size) == 0;
     const bool was_of_team = cJSON_HasObjectItem(stored, NOTIFIER_OF_TEAM);
-    const bool is_of_team =
-        resource_tags(document->input) != NULL && (was_of_team || (!is_same && !scope_is_all(&edit->caller->scope)));
+    const bool is_of_team = resource_tags(document->input) != NULL &&
+                            (was_of_team || (!is_same && !scope_is_all(&edit->change.caller->scope)));
     buffer_append(&edit->written, text.data, text.size - is_of_team);
     if (is_of_team)
         buffer_append_string(&edit->written, ",\"" NOTIFIER_OF_TEAM "\":true}");
@@ -109,84 +117,82 @@ static void write_notifier(struct resource_edit *edit, const struct resource *pr
 }
 
 /* `stored`: the document of `present`, or NULL. */
-static void put_notifier(struct resource_edit *edit, const struct resource *present, const cJSON *stored,
-                         struct notifier_document *document, struct buffer *command, struct resource_next *next)
+static enum status put_notifier(struct resource_edit *edit, const struct resource *present, const cJSON *stored,
+                                struct notifier_document *document, struct error *err)
 {
-    const struct api_config *config = &edit->api->config;
-    struct caller caller = *edit->caller;
+    const struct api_config *config = &edit->change.api->config;
+    struct caller caller = *edit->change.caller;
     caller.scope = (struct scope){.tags_size = 0}; /* resource_check_rights has checked it */
-    enum status status = job_rights_check(edit->api, &caller, buffer_bytes(&document->text), stored, &next->err);
-    const struct team_entrant entrant = {edit->caller, buffer_bytes(&document->text), stored};
+    enum status status = job_rights_check(edit->change.api, &caller, buffer_bytes(&document->text), stored, err);
+    const struct team_entrant entrant = {edit->change.caller, buffer_bytes(&document->text), stored};
     const struct team *team;
     bool is_new;
     if (status == STATUS_OK)
-        status = team_check_entry(edit->api, &entrant, &team, &is_new, &next->err);
-    if (status != STATUS_OK) {
-        resource_refuse(next, status, false);
-        return;
-    }
+        status = team_check_entry(edit->change.api, &entrant, &team, &is_new, err);
+    if (status)
+        return status;
     int64_t version = present != NULL ? present->row.version : 0;
     write_notifier(edit, present, stored, document);
     edit->warnings = document->job.warnings;
     job_warnings_init(&document->job.warnings);
-    if (!ask_executor(edit, version, &document->job, next))
-        return;
-    struct job_put put = {.id = present != NULL ? present->job : scheduler_new_id(config->scheduler, edit->now_ms),
-                          .expected_version = (uint32_t)version,
-                          .mark_ms = edit->now_ms,
-                          .spec = document->job.spec,
-                          .document = buffer_bytes(&edit->written)};
+    status = ask_executor(edit, version, &document->job, err);
+    if (status)
+        return status;
+    struct job_put put = {
+        .id = present != NULL ? present->job : scheduler_new_id(config->scheduler, edit->change.now_ms),
+        .expected_version = (uint32_t)version,
+        .mark_ms = edit->change.now_ms,
+        .spec = document->job.spec,
+        .document = buffer_bytes(&edit->written)};
     put.spec.id = put.id;
-    job_put_encode(&put, command);
-    next->step = RESOURCE_PROPOSE;
+    job_put_encode(&put, edit->change.command);
+    return STATUS_OK;
 }
 
-static void delete_notifier(const struct resource_edit *edit, struct state_view *view, const struct resource *present,
-                            struct buffer *command, struct resource_next *next)
+static enum status delete_notifier(const struct resource_edit *edit, struct state_view *view,
+                                   const struct resource *present, struct error *err)
 {
-    const bool is_exact = edit->if_match[0] != '\0' || !scope_is_all(&edit->caller->scope);
+    const bool is_exact = edit->change.if_match[0] != '\0' || !scope_is_all(&edit->change.caller->scope);
     const struct job_delete delete = {.id = present->job,
                                       .expected_version = is_exact ? (uint32_t)present->row.version : 0};
-    enum status status = resource_check_unused(view, RESOURCE_NOTIFIER, edit->name, &edit->caller->scope, &next->err);
-    if (status != STATUS_OK) {
-        resource_refuse(next, status, false);
-        return;
-    }
-    job_delete_encode(&delete, command);
-    next->step = RESOURCE_PROPOSE;
+    enum status status = resource_check_unused(view, RESOURCE_NOTIFIER, edit->name, &edit->change.caller->scope, err);
+    if (status)
+        return status;
+    job_delete_encode(&delete, edit->change.command);
+    return STATUS_OK;
 }
 
-static void build_notifier(struct resource_edit *edit, struct state_view *view, const struct resource *present,
-                           struct buffer *command, struct resource_next *next)
+static enum status build_notifier(struct resource_edit *edit, struct state_view *view, const struct resource *present,
+                                  struct error *err)
 {
-    const struct api_config *config = &edit->api->config;
+    const struct api_config *config = &edit->change.api->config;
     const struct job_defaults defaults = {.config = config->config,
                                           .registry = config->registry,
                                           .runner = config->runner,
                                           .scheduler = config->scheduler,
                                           .feature_level = cluster_feature_level_agreed(config->cluster),
-                                          .now_ms = edit->now_ms,
-                                          .scope = &edit->caller->scope,
-                                          .is_dry_run = edit->dry_run,
+                                          .now_ms = edit->change.now_ms,
+                                          .scope = &edit->change.caller->scope,
+                                          .is_dry_run = edit->change.is_dry_run,
                                           .state = cluster_state(config->cluster)};
     struct notifier_document document;
-    enum status code = STATUS_OK;
+    enum status status = STATUS_OK;
     cJSON *stored = NULL;
-    if (edit->action == RESOURCE_REMOVE) {
-        delete_notifier(edit, view, present, command, next);
-        return;
-    }
+    if (edit->action == RESOURCE_REMOVE)
+        return delete_notifier(edit, view, present, err);
     if (present != NULL)
-        code = json_parse(present->row.document.data, present->row.document.size, &stored, &next->err);
-    if (code != STATUS_OK) {
-        resource_refuse(next, code, true);
-    } else if (notifier_document_parse(edit->body, edit->name, stored, &defaults, &document, &code, &next->errors)) {
-        put_notifier(edit, present, stored, &document, command, next);
+        status = json_parse(present->row.document.data, present->row.document.size, &stored, err);
+    if (status)
+        return status;
+    if (notifier_document_parse(edit->change.json, edit->name, stored, &defaults, &document, &status,
+                                edit->change.body.errors)) {
+        status = put_notifier(edit, present, stored, &document, err);
         notifier_document_deinit(&document);
-    } else {
-        resource_refuse(next, code, false); /* a masked secret may stand for one that this node has not seen yet */
+    } else { /* not final: a masked secret may stand for one that this node has not seen yet */
+        status = error_set(err, status, "%s", "");
     }
     cJSON_Delete(stored);
+    return status;
 }
 
 static const struct resource_type notifiers = {.noun = "notifier",
@@ -261,86 +267,51 @@ static void handle_notifier_executions(void *arg, const struct http_request *req
 
 /* --- POST /notifiers/{notifier}/test --- */
 
-/* The run was created; this node shows it as it is now. */
-static void on_sent(struct operation *operation, const struct outcome *outcome)
+static enum status build_sample(struct change *change, struct state_view *view, struct error *err)
 {
-    struct api *api = operation->api;
-    struct state_view view;
-    struct buffer body;
-    struct error err;
-    enum status status = operation_check(outcome, "the notifier was changed or deleted meanwhile", &err);
-    if (status != STATUS_OK) {
-        operation_refuse(operation, &err);
-        return;
-    }
-    buffer_init(&body, API_ANSWER_MAX);
-    status = state_view_begin(cluster_state(api->config.cluster), &view, &err);
-    if (status == STATUS_OK) {
-        status = execution_write(&view, &outcome->result.id, &body, &err);
-        state_view_end(&view);
-    }
-    if (status != STATUS_OK) {
-        buffer_clear(&body);
-        answer_write_id(EXECUTION_ID_PREFIX, &outcome->result.id, &body);
-    }
-    answer_json(api, operation->token, 202, &body, outcome->result.replayed_status != 0 ? idempotency_replayed : NULL);
-    operation_end(operation);
-}
-
-static void send_sample(struct api *api, const struct http_request *request, const struct found_notifier *found)
-{
-    int64_t now_ms = cluster_wall_ms(api->config.cluster);
-    struct trigger_run trigger = {.job = found->job,
-                                  .execution = scheduler_new_id(api->config.scheduler, now_ms),
-                                  .reason = scheduler_waits_for(api->config.scheduler, found->row.serial),
-                                  .expected_version = scope_is_all(&api->caller.scope) ? 0 : found->row.version};
-    struct idempotency key;
-    struct error err;
-    bool has_key = false;
-    enum status status = idempotency_read(api, request, 202, &key, &has_key, &err);
-    if (status != STATUS_OK) {
-        answer_error(api, request->token, request->request_id, &err);
-        return;
-    }
-    struct operation *operation = operation_begin(api, request, on_sent, NULL, NULL);
-    if (operation == NULL)
-        return;
-    struct buffer *command = api_scratch(api, ENTRY_SIZE_MAX);
-    trigger_run_encode(&trigger, command);
-    if (has_key)
-        command_add_idempotency(command, &key);
-    trigger_cause_encode(&(struct trigger_cause){.trigger = TRIGGER_NOTIFICATION}, command);
-    operation->origin.audit =
-        audit_describe(api, "notifier.test", &(struct audit_target){"notifier", NULL, NULL, found->name}, NULL, NULL);
-    if (command->failed != STATUS_OK)
-        status = error_set(&err, command->failed, "out of memory");
-    else
-        status = operation_propose(operation, PROPOSE_CLIENT, buffer_bytes(command), &err);
-    if (status != STATUS_OK)
-        operation_refuse(operation, &err);
-}
-
-static void handle_notifier_test(void *arg, const struct http_request *request, const struct route_match *match)
-{
-    static const char *const known[] = {NULL};
-    struct api *api = arg;
+    struct scheduler *scheduler = change->api->config.scheduler;
+    const struct scope *scope = &change->caller->scope;
     struct found_notifier found;
-    struct error err;
-    enum status status = query_check(request, known, &err);
-    if (status == STATUS_OK)
-        status = body_check_empty(request, &err);
-    if (status != STATUS_OK)
-        answer_error(api, request->token, request->request_id, &err);
-    else if (find_own(api, request, match->params[0], &found))
-        send_sample(api, request, &found);
+    const enum status status = find_in(view, scope, change->match.params[0], &found, err);
+    if (status)
+        return status;
+    const struct trigger_run trigger = {.job = found.job,
+                                        .execution = scheduler_new_id(scheduler, change->now_ms),
+                                        .reason = scheduler_waits_for(scheduler, found.row.serial),
+                                        .expected_version = scope_is_all(scope) ? 0 : found.row.version};
+    trigger_run_encode(&trigger, change->command);
+    trigger_cause_encode(&(struct trigger_cause){.trigger = TRIGGER_NOTIFICATION}, change->command);
+    change_audit(change, &(struct audit_target){.type = "notifier", .name = found.name}, NULL, NULL);
+    return STATUS_OK;
 }
+
+/* The run as it is now, or its id if this node cannot show it. */
+static enum status answer_sample(struct change *change, struct state_view *view, struct error *err)
+{
+    if (execution_write(view, &change->result.id, change->out, err) == STATUS_OK)
+        return STATUS_OK;
+    buffer_clear(change->out);
+    answer_write_id(EXECUTION_ID_PREFIX, &change->result.id, change->out);
+    return STATUS_OK;
+}
+
+static const struct change_type sample = {
+    .action = "notifier.test",
+    .http_status = 202,
+    .build = build_sample,
+    .refusal = "the notifier was changed or deleted meanwhile",
+    .answer = answer_sample,
+    .is_optimistic = true,
+    .has_old_key = true,
+};
 
 const struct route notifier_routes[] = {
     {METHOD_GET, "/api/v1/notifiers", resource_list, ROLE_VIEWER, &notifiers},
     {METHOD_GET, "/api/v1/notifiers/:notifier", resource_get, ROLE_VIEWER, &notifiers},
-    {METHOD_PUT, "/api/v1/notifiers/:notifier", resource_put, ROLE_EDITOR, &notifiers},
-    {METHOD_DELETE, "/api/v1/notifiers/:notifier", resource_delete, ROLE_EDITOR, &notifiers},
-    {METHOD_POST, "/api/v1/notifiers/:notifier/test", handle_notifier_test, ROLE_EDITOR, NULL},
+    {METHOD_PUT, "/api/v1/notifiers/:notifier", change_handle, ROLE_EDITOR, RESOURCE_PUT_TYPE(&notifiers, "notifier")},
+    {METHOD_DELETE, "/api/v1/notifiers/:notifier", change_handle, ROLE_EDITOR,
+     RESOURCE_DELETE_TYPE(&notifiers, "notifier")},
+    {METHOD_POST, "/api/v1/notifiers/:notifier/test", change_handle, ROLE_EDITOR, &sample},
     {METHOD_GET, "/api/v1/notifiers/:notifier/executions", handle_notifier_executions, ROLE_VIEWER, NULL},
     {.pattern = NULL},
 };

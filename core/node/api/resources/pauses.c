@@ -23,14 +23,14 @@ static enum status get_pause(struct state_view *view, const char *name, struct r
 static bool name_jobs(const struct resource_edit *edit, struct state_view *view)
 {
     cJSON *job;
-    cJSON_ArrayForEach(job, cJSON_GetObjectItemCaseSensitive(edit->body, "jobs")) {
+    cJSON_ArrayForEach(job, cJSON_GetObjectItemCaseSensitive(edit->change.json, "jobs")) {
         const char *text = cJSON_IsString(job) ? job->valuestring : "";
         struct job_row row;
         struct job_spec spec;
         struct error ignored; /* check_jobs refuses what is not found */
         struct id id;
         if (id_parse(JOB_ID_PREFIX, text, strlen(text), &id) && state_get_job(view, &id, &row, &ignored) == STATUS_OK &&
-            scope_has_job(view, row.serial, &edit->caller->scope) &&
+            scope_has_job(view, row.serial, &edit->change.caller->scope) &&
             state_get_spec(view, row.serial, &spec, &ignored) == STATUS_OK &&
             cJSON_SetValuestring(job, spec.name) == NULL)
             return false;
@@ -39,67 +39,63 @@ static bool name_jobs(const struct resource_edit *edit, struct state_view *view)
 }
 
 /* A misspelt name would pause nothing. */
-static bool check_jobs(const struct resource_edit *edit, struct state_view *view, struct resource_next *next)
+static enum status check_jobs(const struct resource_edit *edit, struct state_view *view, struct error *err)
 {
     const cJSON *job;
     int i = 0;
-    cJSON_ArrayForEach(job, cJSON_GetObjectItemCaseSensitive(edit->body, "jobs")) {
+    cJSON_ArrayForEach(job, cJSON_GetObjectItemCaseSensitive(edit->change.json, "jobs")) {
         char pointer[ERROR_FIELD_SIZE];
         struct id ignored;
         const char *name = job->valuestring;
         enum status status =
-            scope_lookup(view, (struct bytes){name, strlen(name)}, &edit->caller->scope, &ignored, &next->err);
+            scope_lookup(view, (struct bytes){name, strlen(name)}, &edit->change.caller->scope, &ignored, err);
         (void)snprintf(pointer, sizeof pointer, "/jobs/%d", i++);
         if (status == STATUS_NOT_FOUND)
-            field_errors_add(&next->errors, pointer, "there is no job \"%.*s\"",
+            field_errors_add(edit->change.body.errors, pointer, "there is no job \"%.*s\"",
                              (int)utf8_cut(name, strlen(name), JOB_NAME_MAX), name);
         else if (status != STATUS_OK)
-            return resource_refuse(next, status, true);
+            return status;
     }
-    return next->errors.count == 0 || resource_refuse(next, STATUS_INVALID, false);
+    return edit->change.body.errors->count == 0 ? STATUS_OK : STATUS_INVALID;
 }
 
-static bool refuse_reach(const struct resource_edit *edit, const char *advice, struct resource_next *next)
+static enum status set_out_of_reach(const struct resource_edit *edit, const char *advice, struct error *err)
 {
     char scope[SCOPE_TEXT_SIZE];
-    return resource_refuse(
-        next,
-        error_set(&next->err, STATUS_FORBIDDEN, "the pause concerns jobs outside of the scope of your token: %s%s",
-                  scope_text(&edit->caller->scope, scope), advice),
-        false);
+    return error_set(err, STATUS_FORBIDDEN, "the pause concerns jobs outside of the scope of your token: %s%s",
+                     scope_text(&edit->change.caller->scope, scope), advice);
 }
 
 /* check_jobs has found each named job in the scope. */
-static bool check_tags(const struct resource_edit *edit, struct resource_next *next)
+static enum status check_tags(const struct resource_edit *edit, struct error *err)
 {
-    const cJSON *jobs = cJSON_GetObjectItemCaseSensitive(edit->body, "jobs");
-    const cJSON *tags = cJSON_GetObjectItemCaseSensitive(edit->body, "tags");
-    const struct scope *scope = &edit->caller->scope;
+    const cJSON *jobs = cJSON_GetObjectItemCaseSensitive(edit->change.json, "jobs");
+    const cJSON *tags = cJSON_GetObjectItemCaseSensitive(edit->change.json, "tags");
+    const struct scope *scope = &edit->change.caller->scope;
     char flags[SCOPE_TEXT_SIZE], advice[SCOPE_TEXT_SIZE + 32];
     if (cJSON_GetArraySize(jobs) > 0 || pause_tags_are_within(tags, scope))
-        return true;
+        return STATUS_OK;
     if (scope->name_prefix[0] != '\0')
-        return refuse_reach(edit, "; name the jobs", next);
+        return set_out_of_reach(edit, "; name the jobs", err);
     (void)snprintf(advice, sizeof advice, "; %s pauses all of your jobs", scope_tag_flags(scope, flags)); /* fits */
-    return refuse_reach(edit, advice, next);
+    return set_out_of_reach(edit, advice, err);
 }
 
 /* Apply checks it again, for requests that come at the same time. */
-static bool check_team(const struct resource_edit *edit, const struct team *team, struct resource_next *next)
+static enum status check_team(const struct resource_edit *edit, const struct team *team, struct error *err)
 {
-    const struct pause_list *all = pause_table_list(scheduler_pause_table(edit->api->config.scheduler));
+    const struct pause_list *all = pause_table_list(scheduler_pause_table(edit->change.api->config.scheduler));
     uint32_t count = 0;
     if (team == NULL || team->max_pauses == 0)
-        return true;
+        return STATUS_OK;
     for (uint32_t i = 0; i < all->count; i++)
-        count += all->items[i]->until_ms > edit->now_ms && scope_is_within(&all->items[i]->owner.scope, &team->scope);
-    return count < team->max_pauses ||
-           resource_refuse(next,
-                           error_set(&next->err, STATUS_TOO_MANY,
-                                     "the team \"%s\" has %u pauses that have not ended, and its max_pauses is %u; "
-                                     "end one first",
-                                     team->name, count, team->max_pauses),
-                           false);
+        count +=
+            all->items[i]->until_ms > edit->change.now_ms && scope_is_within(&all->items[i]->owner.scope, &team->scope);
+    if (count < team->max_pauses)
+        return STATUS_OK;
+    return error_set(err, STATUS_TOO_MANY,
+                     "the team \"%s\" has %u pauses that have not ended, and its max_pauses is %u; end one first",
+                     team->name, count, team->max_pauses);
 }
 
 static void copy_member(struct json_writer *w, struct bytes document, const char *key)
@@ -116,7 +112,7 @@ static void copy_member(struct json_writer *w, struct bytes document, const char
 static void add_owner(struct resource_edit *edit, const struct team *team)
 {
     static const char *const first[] = {"id", "from", "until"}, *const last[] = {"tags", "reason", "jobs"};
-    struct pause_owner owner = {edit->caller->scope, edit->caller->role == ROLE_ADMINISTRATOR, ""};
+    struct pause_owner owner = {edit->change.caller->scope, edit->change.caller->role == ROLE_ADMINISTRATOR, ""};
     struct buffer plain = edit->written;
     if (team != NULL)
         memcpy(owner.team, team->name, sizeof owner.team);
@@ -133,24 +129,30 @@ static void add_owner(struct resource_edit *edit, const struct team *team)
     buffer_deinit(&plain);
 }
 
-static void build_new_pause(struct resource_edit *edit, struct state_view *view, struct buffer *command,
-                            struct resource_next *next)
+static enum status build_new_pause(struct resource_edit *edit, struct state_view *view, struct error *err)
 {
-    const struct team *team = teams_of_scope(&edit->api->indexes.teams, &edit->caller->scope);
-    struct id id = scheduler_new_id(edit->api->config.scheduler, edit->now_ms);
+    const struct team *team = teams_of_scope(&edit->change.api->indexes.teams, &edit->change.caller->scope);
+    struct id id = scheduler_new_id(edit->change.api->config.scheduler, edit->change.now_ms);
     id_format(PAUSE_ID_PREFIX, &id, edit->name);
-    cJSON_DeleteItemFromObjectCaseSensitive(edit->body, "owner"); /* a client may send back what it got */
-    if (!name_jobs(edit, view)) {
-        resource_refuse(next, error_set(&next->err, STATUS_NO_MEMORY, "out of memory"), true);
-    } else if (!pause_document(edit->body, edit->name, edit->now_ms, &edit->written, &next->errors)) {
-        resource_refuse(next, STATUS_INVALID, true);
-    } else if (check_jobs(edit, view, next) && check_tags(edit, next) && check_team(edit, team, next)) {
-        if (cluster_feature_level_agreed(edit->api->config.cluster) >= 3)
-            add_owner(edit, team);
-        if (edit->written.failed == STATUS_OK)
-            copies_warn_of_pause(edit->api, view, &edit->caller->scope, buffer_bytes(&edit->written), &edit->warnings);
-        resource_put_written(edit, RESOURCE_PAUSE, NULL, command, next);
-    }
+    cJSON_DeleteItemFromObjectCaseSensitive(edit->change.json, "owner"); /* a client may send back what it got */
+    if (!name_jobs(edit, view))
+        return error_set(err, STATUS_NO_MEMORY, "out of memory");
+    if (!pause_document(edit->change.json, edit->name, edit->change.now_ms, &edit->written, edit->change.body.errors))
+        return resource_reject_body(edit);
+    enum status status = check_jobs(edit, view, err);
+    if (status == STATUS_OK)
+        status = check_tags(edit, err);
+    if (status == STATUS_OK)
+        status = check_team(edit, team, err);
+    if (status)
+        return status;
+    if (cluster_feature_level_agreed(edit->change.api->config.cluster) >= 3)
+        add_owner(edit, team);
+    if (edit->written.failed == STATUS_OK)
+        copies_warn_of_pause(edit->change.api, view, &edit->change.caller->scope, buffer_bytes(&edit->written),
+                             &edit->warnings);
+    resource_put_written(edit, RESOURCE_PAUSE, NULL);
+    return STATUS_OK;
 }
 
 static bool exists_for(struct state_view *view, struct bytes document, const struct scope *scope)
@@ -158,44 +160,38 @@ static bool exists_for(struct state_view *view, struct bytes document, const str
     return pause_reach_of_document(view, scope, document) != PAUSE_OUTSIDE;
 }
 
-static bool check_end(const struct resource_edit *edit, struct state_view *view, struct bytes document,
-                      struct resource_next *next)
+static enum status check_end(struct resource_edit *edit, struct state_view *view, struct bytes document,
+                             struct error *err)
 {
     struct pause_owner owner;
-    if (scope_is_all(&edit->caller->scope))
-        return true;
+    if (scope_is_all(&edit->change.caller->scope))
+        return STATUS_OK;
     if (!pause_owner_read(document_member(document, "owner"), &owner) ||
-        pause_reach_of_document(view, &edit->caller->scope, document) != PAUSE_WITHIN)
-        return refuse_reach(edit, "", next);
-    return !owner.is_administrator ||
-           resource_refuse(next,
-                           error_set(&next->err, STATUS_FORBIDDEN,
-                                     "an administrator made this pause; only a token for all jobs can end it"),
-                           true);
+        pause_reach_of_document(view, &edit->change.caller->scope, document) != PAUSE_WITHIN)
+        return set_out_of_reach(edit, "", err);
+    if (!owner.is_administrator)
+        return STATUS_OK;
+    return change_final(
+        &edit->change,
+        error_set(err, STATUS_FORBIDDEN, "an administrator made this pause; only a token for all jobs can end it"));
 }
 
 /* DELETE ends a pause. Its row stays, because a due time that is decided late goes by the pauses of its own time. One
  * that has not begun goes at once. */
-static void build_pause(struct resource_edit *edit, struct state_view *view, const struct resource *present,
-                        struct buffer *command, struct resource_next *next)
+static enum status build_pause(struct resource_edit *edit, struct state_view *view, const struct resource *present,
+                               struct error *err)
 {
-    enum status status = STATUS_OK;
-    if (edit->action == RESOURCE_CREATE) {
-        build_new_pause(edit, view, command, next);
-        return;
-    }
-    if (!check_end(edit, view, present->row.document, next))
-        return;
-    if (pause_time(present->row.document, "until", INT64_MAX) <= edit->now_ms) {
-        next->step = RESOURCE_DONE;
-        return;
-    }
-    if (pause_time(present->row.document, "from", 0) < edit->now_ms)
-        status = pause_document_end(present->row.document, edit->now_ms, &edit->written, &next->err);
+    const int64_t now_ms = edit->change.now_ms;
+    if (edit->action == RESOURCE_CREATE)
+        return build_new_pause(edit, view, err);
+    enum status status = check_end(edit, view, present->row.document, err);
+    if (status || pause_time(present->row.document, "until", INT64_MAX) <= now_ms)
+        return status;
+    if (pause_time(present->row.document, "from", 0) < now_ms)
+        status = pause_document_end(present->row.document, now_ms, &edit->written, err);
     if (status == STATUS_OK)
-        resource_put_written(edit, RESOURCE_PAUSE, present, command, next);
-    else
-        resource_refuse(next, status, true);
+        resource_put_written(edit, RESOURCE_PAUSE, present);
+    return status;
 }
 
 static enum status add_state(struct json_writer *w, struct state_view *view, const char *name, struct bytes document,
@@ -225,10 +221,12 @@ static const struct resource_type pauses = {.noun = "pause",
 
 /* --- requests --- */
 
+static const struct change_type creation = {RESOURCE_POST(&pauses, "pause"), .has_old_key = true};
+
 const struct route pause_routes[] = {
     {METHOD_GET, "/api/v1/pauses", resource_list, ROLE_VIEWER, &pauses},
-    {METHOD_POST, "/api/v1/pauses", resource_create, ROLE_OPERATOR, &pauses},
+    {METHOD_POST, "/api/v1/pauses", change_handle, ROLE_OPERATOR, &creation},
     {METHOD_GET, "/api/v1/pauses/:pause", resource_get, ROLE_VIEWER, &pauses},
-    {METHOD_DELETE, "/api/v1/pauses/:pause", resource_delete, ROLE_OPERATOR, &pauses},
+    {METHOD_DELETE, "/api/v1/pauses/:pause", change_handle, ROLE_OPERATOR, RESOURCE_DELETE_TYPE(&pauses, "pause")},
     {.pattern = NULL},
 };

@@ -28,14 +28,6 @@ enum status resource_missing(const struct resource_type *type, const char *name,
                      type->list);
 }
 
-bool resource_refuse(struct resource_next *next, enum status code, bool is_final)
-{
-    next->err.code = code;
-    next->step = RESOURCE_REFUSE;
-    next->is_final = is_final;
-    return false;
-}
-
 enum status resource_find(const struct resource_type *type, struct state_view *view, const char *name,
                           const struct scope *scope, struct resource *ret, struct error *err)
 {

@@ -4,8 +4,7 @@
 #ifndef CHRONOS_NODE_API_RESOURCES_RESOURCE_H
 #define CHRONOS_NODE_API_RESOURCES_RESOURCE_H
 
-#include "node/api/request/context.h"
-#include "node/job/field_errors.h"
+#include "node/api/request/change.h"
 #include "node/job/warnings.h"
 #include "node/views/lock_users.h"
 
@@ -36,27 +35,13 @@ enum resource_review {
 };
 
 struct resource_edit {
+    struct change change;
     const struct resource_type *type;
     enum resource_action action;
-    struct api *api;
-    const struct caller *caller;
-    char name[JOB_NAME_TEXT_SIZE]; /* CREATE: `build` chooses it */
-    char if_match[256];            /* "": none */
-    bool if_none;                  /* If-None-Match: * */
-    bool dry_run;
-    struct buffer text;           /* the request's body; its bytes count in api->edits_bytes */
-    cJSON *body;                  /* the same, parsed for the current attempt; NULL: REMOVE */
-    int64_t now_ms;               /* of the current attempt */
-    struct buffer written;        /* the document after this change */
-    struct job_warnings warnings; /* that `build` adds to the answer */
+    char name[JOB_NAME_TEXT_SIZE]; /* CREATE: `build` chooses it, or takes it from the body */
+    struct buffer written;         /* the document after this change */
+    struct job_warnings warnings;  /* that `build` adds to the answer */
     int64_t version, created_ms;
-    bool has_key, is_replay; /* the request has an idempotency key; an earlier one with it made the change */
-    struct idempotency key;
-    int http_status;
-    bool is_confirming, is_confirmed; /* as in struct edit */
-    uint32_t tries;
-    uint64_t tries_until_ns;           /* monotonic; set by the first attempt that failed */
-    char secret[TOKEN_TEXT_SIZE];      /* a new token, which only the answer to its request shows; "": none */
     char job_name[JOB_NAME_TEXT_SIZE]; /* of a notifier, for the executor's check */
     bool is_agreed;                    /* the executor has accepted the config that was made of `agreed_version` */
     int64_t agreed_version;
@@ -68,27 +53,10 @@ struct resource_edit {
     uint32_t other_creations;        /* that were under way when its review began */
 };
 
-enum resource_step {
-    RESOURCE_PROPOSE,
-    RESOURCE_ASK_EXECUTOR, /* then build again */
-    RESOURCE_DONE,         /* there is nothing to change */
-    RESOURCE_REFUSE,
-};
-struct resource_next {
-    enum resource_step step;
-    struct audit_entry audit;    /* PROPOSE; change.c sets it */
-    const char *executor;        /* ASK_EXECUTOR */
-    struct plugin_params params; /* ASK_EXECUTOR; free it */
-    bool is_final;               /* REFUSE: the reason is the request, not this node's state, which may lag */
-    struct error err;            /* REFUSE */
-    struct field_errors errors;  /* REFUSE: if there are any, they replace the message */
-};
-
 struct resource_type {
     const char *noun; /* "calendar" */
     const char *list; /* "calendars": the path below /api/v1, and the member of a list's answer */
-    /* POST chooses the name, which is an id; NULL: the path of a PUT has it, or `build` takes it from the body of a
-     * POST, which then has no idempotency key. */
+    /* POST chooses the name, which is an id; NULL: the path of a PUT has it, or the body of a POST. */
     const char *id_prefix;
     char cursor; /* kind of the list's cursors */
     /* The keys of the table are this prefix and the name. */
@@ -104,10 +72,11 @@ struct resource_type {
     /* A lock that is in use but was never put; NULL for other types. */
     enum status (*get_implied)(struct state_view *view, const char *name, const struct resource_reader *reader,
                                struct resource *ret, struct error *err);
-    /* Fills `written` and the command, whose buffer is empty; `present` NULL: there is none. Sets ret->step. A dry run
-     * drops the command. */
-    void (*build)(struct resource_edit *edit, struct state_view *view, const struct resource *present,
-                  struct buffer *command, struct resource_next *ret);
+    /* Fills `written` and change.command, as the `build` of a change_type; `present` NULL: there is none. */
+    enum status (*build)(struct resource_edit *edit, struct state_view *view, const struct resource *present,
+                         struct error *err);
+    /* Refuses a DELETE before it reads the state; may be NULL. */
+    enum status (*check_removal)(struct api *api, const char *name, struct error *err);
     /* Appends the document for this reader; NULL: as it is stored. Any thread. */
     enum status (*show)(const struct api *api, struct bytes document, enum plugin_reader reader, struct buffer *out,
                         struct error *err);
@@ -132,8 +101,6 @@ must_use enum status resource_find(const struct resource_type *type, struct stat
                                    const struct scope *scope, struct resource *ret, struct error *err);
 /* NOT_FOUND with a message. */
 enum status resource_missing(const struct resource_type *type, const char *name, struct error *err);
-/* For a `build`: refuses with the message or the errors that `next` has. Returns false. */
-bool resource_refuse(struct resource_next *next, enum status code, bool is_final);
 /* False: too long for a name. */
 bool resource_name_read(struct bytes text, char out[JOB_NAME_TEXT_SIZE]);
 
@@ -149,10 +116,10 @@ void resource_names_deinit(struct resource_names *names);
 /* --- rights.c, review.c: for types with tags --- */
 
 /* Puts the tags into the body, and sets `is_read_only` and `changes_tags`. A request may repeat a resource that is
- * read-only, so the caller refuses that later. False: refused. */
-bool resource_check_rights(struct resource_edit *edit, struct state_view *view, const struct resource *present,
-                           struct resource_next *next);
-bool resource_refuse_shared(const struct resource_edit *edit, struct resource_next *next); /* returns false */
+ * read-only, so the caller refuses that later. */
+must_use enum status resource_check_rights(struct resource_edit *edit, struct state_view *view,
+                                           const struct resource *present, struct error *err);
+enum status resource_set_shared(const struct resource_edit *edit, struct error *err); /* FORBIDDEN */
 /* For a `build`: adds the tags of the body to `written`, if it has any. */
 void resource_append_tags(struct resource_edit *edit);
 /* For a `build` that deletes: CONFLICT with the names of the jobs in the scope, if any job names the resource. */
@@ -163,14 +130,38 @@ enum status resource_review(void *data, struct state_view *view, struct buffer *
 
 /* --- change.c --- */
 
-/* The executor does not accept the config. */
-void resource_refuse_config(const struct error *err, struct field_errors *errors);
 /* For a `build`: makes the command that stores `written`, or deletes the resource if that is empty. */
-void resource_put_written(const struct resource_edit *edit, enum resource_kind kind, const struct resource *present,
-                          struct buffer *command, struct resource_next *next);
-/* Handlers for routes whose `data` is a resource_type. */
-void resource_create(void *arg, const struct http_request *request, const struct route_match *match);
-void resource_put(void *arg, const struct http_request *request, const struct route_match *match);
-void resource_delete(void *arg, const struct http_request *request, const struct route_match *match);
+void resource_put_written(const struct resource_edit *edit, enum resource_kind kind, const struct resource *present);
+/* For a `build`: returns INVALID for errors in change.body that do not depend on the state. */
+static inline enum status resource_reject_body(struct resource_edit *edit)
+{
+    return change_final(&edit->change, STATUS_INVALID);
+}
+
+/* The steps of the types below. */
+enum status resource_read(struct change *change, const struct http_request *request, struct error *err);
+enum status resource_build(struct change *change, struct state_view *view, struct error *err);
+enum status resource_judge(struct change *change, struct state_view *view, struct error *err);
+enum status resource_answer(struct change *change, struct state_view *view, struct error *err);
+void resource_deinit(struct change *change);
+
+/* Members of a change_type. `name`: the noun of the resource_type, as a literal. */
+#define RESOURCE_STEPS(type, name, what)                                                                               \
+    .noun = (name), .level = COMMAND_FORMAT_TAGGED, .read = resource_read, .build = resource_build,                    \
+    .applied = resource_judge, .size = sizeof(struct resource_edit), .deinit = resource_deinit, .variant = (what),     \
+    .data = (type), .is_optimistic = true
+#define RESOURCE_DOCUMENT                                                                                              \
+    .query = CHANGE_NAMES("dry_run"), .answer = resource_answer, .needs_body = true, .has_document = true
+#define RESOURCE_POST(type, name)                                                                                      \
+    RESOURCE_STEPS(type, name, RESOURCE_CREATE), RESOURCE_DOCUMENT, .action = name ".create", .http_status = 201
+
+/* The data of a route. */
+#define RESOURCE_PUT_TYPE(type, name)                                                                                  \
+    (&(const struct change_type){RESOURCE_STEPS(type, name, RESOURCE_REPLACE), RESOURCE_DOCUMENT,                      \
+                                 .action = name ".update", .new_action = name ".create", .http_status = 200,           \
+                                 .takes_if_match = true})
+#define RESOURCE_DELETE_TYPE(type, name)                                                                               \
+    (&(const struct change_type){RESOURCE_STEPS(type, name, RESOURCE_REMOVE), .action = name ".delete",                \
+                                 .http_status = 204, .takes_if_match = true})
 
 #endif

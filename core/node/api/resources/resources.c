@@ -19,24 +19,22 @@ static enum status get_calendar(struct state_view *view, const char *name, struc
     return state_get_resource(view, RESOURCE_CALENDAR, name, &ret->row, err);
 }
 
-static void build_calendar(struct resource_edit *edit, struct state_view *view, const struct resource *present,
-                           struct buffer *command, struct resource_next *next)
+static enum status build_calendar(struct resource_edit *edit, struct state_view *view, const struct resource *present,
+                                  struct error *err)
 {
     if (edit->action == RESOURCE_REMOVE) {
         enum status status =
-            resource_check_unused(view, RESOURCE_CALENDAR, edit->name, &edit->caller->scope, &next->err);
-        if (status != STATUS_OK) {
-            resource_refuse(next, status, false);
-            return;
-        }
-    } else if (!calendar_document(edit->body, edit->name, edit->api->config.scheduler,
-                                  cluster_feature_level_agreed(edit->api->config.cluster), &edit->written,
-                                  &next->errors)) {
-        resource_refuse(next, STATUS_INVALID, true);
-        return;
+            resource_check_unused(view, RESOURCE_CALENDAR, edit->name, &edit->change.caller->scope, err);
+        if (status)
+            return status;
+    } else if (!calendar_document(edit->change.json, edit->name, edit->change.api->config.scheduler,
+                                  cluster_feature_level_agreed(edit->change.api->config.cluster), &edit->written,
+                                  edit->change.body.errors)) {
+        return resource_reject_body(edit);
     }
     resource_append_tags(edit);
-    resource_put_written(edit, RESOURCE_CALENDAR, present, command, next);
+    resource_put_written(edit, RESOURCE_CALENDAR, present);
+    return STATUS_OK;
 }
 
 static const struct resource_type calendars = {.noun = "calendar",
@@ -58,19 +56,20 @@ static enum status get_lock(struct state_view *view, const char *name, struct re
     return state_get_resource(view, RESOURCE_LOCK, name, &ret->row, err);
 }
 
-static void build_lock(struct resource_edit *edit, struct state_view *view, const struct resource *present,
-                       struct buffer *command, struct resource_next *next)
+static enum status build_lock(struct resource_edit *edit, struct state_view *view, const struct resource *present,
+                              struct error *err)
 {
     (void)view;
+    (void)err;
     /* Its jobs would continue with a shared lock, which others can take. */
     if (edit->action == RESOURCE_REMOVE && json_member_text(present->row.document, "tags").size > 0)
         edit->reviews |= REVIEW_UNUSED;
-    if (edit->action != RESOURCE_REMOVE && !lock_document(edit->body, edit->name, &edit->written, &next->errors)) {
-        resource_refuse(next, STATUS_INVALID, true);
-        return;
-    }
+    if (edit->action != RESOURCE_REMOVE &&
+        !lock_document(edit->change.json, edit->name, &edit->written, edit->change.body.errors))
+        return resource_reject_body(edit);
     resource_append_tags(edit);
-    resource_put_written(edit, RESOURCE_LOCK, present, command, next);
+    resource_put_written(edit, RESOURCE_LOCK, present);
+    return STATUS_OK;
 }
 
 static void write_ids(struct json_writer *w, const char *key, const struct lock_uses *uses, const char *name,
@@ -145,11 +144,12 @@ static const struct resource_type locks = {.noun = "lock",
 const struct route calendar_and_lock_routes[] = {
     {METHOD_GET, "/api/v1/calendars", resource_list, ROLE_VIEWER, &calendars},
     {METHOD_GET, "/api/v1/calendars/:calendar", resource_get, ROLE_VIEWER, &calendars},
-    {METHOD_PUT, "/api/v1/calendars/:calendar", resource_put, ROLE_EDITOR, &calendars},
-    {METHOD_DELETE, "/api/v1/calendars/:calendar", resource_delete, ROLE_EDITOR, &calendars},
+    {METHOD_PUT, "/api/v1/calendars/:calendar", change_handle, ROLE_EDITOR, RESOURCE_PUT_TYPE(&calendars, "calendar")},
+    {METHOD_DELETE, "/api/v1/calendars/:calendar", change_handle, ROLE_EDITOR,
+     RESOURCE_DELETE_TYPE(&calendars, "calendar")},
     {METHOD_GET, "/api/v1/locks", resource_list, ROLE_VIEWER, &locks},
     {METHOD_GET, "/api/v1/locks/:lock", resource_get, ROLE_VIEWER, &locks},
-    {METHOD_PUT, "/api/v1/locks/:lock", resource_put, ROLE_EDITOR, &locks},
-    {METHOD_DELETE, "/api/v1/locks/:lock", resource_delete, ROLE_EDITOR, &locks},
+    {METHOD_PUT, "/api/v1/locks/:lock", change_handle, ROLE_EDITOR, RESOURCE_PUT_TYPE(&locks, "lock")},
+    {METHOD_DELETE, "/api/v1/locks/:lock", change_handle, ROLE_EDITOR, RESOURCE_DELETE_TYPE(&locks, "lock")},
     {.pattern = NULL},
 };

@@ -103,7 +103,7 @@ static enum status check_tags(const struct resource_edit *edit, struct state_vie
         status = keep_lacking(view, &users, resource_tags(written), err);
     if (status == STATUS_OK && users.count > 0)
         status = error_set(err, STATUS_CONFLICT, "jobs name the %s and lack its tags; change them first: %s",
-                           edit->type->noun, list_users(view, &users, &edit->caller->scope, listed));
+                           edit->type->noun, list_users(view, &users, &edit->change.caller->scope, listed));
     resource_users_deinit(&users);
     cJSON_Delete(written);
     return status;
@@ -116,11 +116,11 @@ static enum status check_config(const struct resource_edit *edit, const cJSON *j
 {
     const char *id = cJSON_GetStringValue(cJSON_GetObjectItemCaseSensitive(job, "executor"));
     const struct plugin_component *executor =
-        id != NULL ? plugin_find(edit->api->config.registry, CHRONOS_KIND_EXECUTOR, id) : NULL;
+        id != NULL ? plugin_find(edit->change.api->config.registry, CHRONOS_KIND_EXECUTOR, id) : NULL;
     if (executor == NULL)
         return error_set(err, STATUS_EXECUTOR_UNKNOWN,
                          "this node does not have the executor of a job that reads the variable; ask one that has it");
-    if (host_rights_check(edit->caller, job, err) != STATUS_OK)
+    if (host_rights_check(edit->change.caller, job, err) != STATUS_OK)
         return error_set(err, STATUS_FORBIDDEN,
                          "a job reads the variable \"%s\" on hosts that your token may not use; ask an administrator",
                          edit->name);
@@ -211,8 +211,8 @@ static enum status find_owner(const struct resource_edit *edit, struct state_vie
 {
     struct teams teams = {.items = NULL};
     enum status status = teams_load(&teams, view, err);
-    const struct team *team = teams_of_scope(&teams, &edit->caller->scope);
-    *ret = team != NULL ? team->scope : edit->caller->scope;
+    const struct team *team = teams_of_scope(&teams, &edit->change.caller->scope);
+    *ret = team != NULL ? team->scope : edit->change.caller->scope;
     teams_deinit(&teams);
     return status;
 }
@@ -262,7 +262,7 @@ enum status resource_review(void *data, struct state_view *view, struct buffer *
     if ((edit->reviews & REVIEW_TAGS) != 0 && status == STATUS_OK)
         status = check_tags(edit, view, err);
     if ((edit->reviews & REVIEW_UNUSED) != 0 && status == STATUS_OK)
-        status = resource_check_unused(view, edit->type->scoped_as, edit->name, &edit->caller->scope, err);
+        status = resource_check_unused(view, edit->type->scoped_as, edit->name, &edit->change.caller->scope, err);
     if ((edit->reviews & REVIEW_SHARE) != 0 && status == STATUS_OK)
         status = check_share(edit, view, err);
     return status;

@@ -15,40 +15,33 @@
 
 static bool is_scoped(const struct resource_edit *edit)
 {
-    return !scope_is_all(&edit->caller->scope);
+    return !scope_is_all(&edit->change.caller->scope);
 }
 
 static bool has_level_3(const struct resource_edit *edit)
 {
-    return cluster_feature_level_agreed(edit->api->config.cluster) >= LEVEL_ROUNDS;
+    return cluster_feature_level_agreed(edit->change.api->config.cluster) >= LEVEL_ROUNDS;
 }
 
 /* --- refusals --- */
 
-bool resource_refuse_shared(const struct resource_edit *edit, struct resource_next *next)
+enum status resource_set_shared(const struct resource_edit *edit, struct error *err)
 {
     char scope[SCOPE_TEXT_SIZE];
-    next->errors.count = 0;
-    return resource_refuse(next,
-                           error_set(&next->err, STATUS_FORBIDDEN,
-                                     "the %s \"%s\" also serves jobs outside of the scope of your token (%s), so you "
-                                     "cannot change it",
-                                     edit->type->noun, edit->name, scope_text(&edit->caller->scope, scope)),
-                           false);
+    return error_set(err, STATUS_FORBIDDEN,
+                     "the %s \"%s\" also serves jobs outside of the scope of your token (%s), so you cannot change it",
+                     edit->type->noun, edit->name, scope_text(&edit->change.caller->scope, scope));
 }
 
-static bool refuse_outside(const struct resource_edit *edit, struct resource_next *next)
+static enum status set_outside(const struct resource_edit *edit, struct error *err)
 {
-    const struct scope *scope = &edit->caller->scope;
+    const struct scope *scope = &edit->change.caller->scope;
     char text[SCOPE_TEXT_SIZE];
-    const enum status status =
-        scope->name_prefix[0] != '\0'
-            ? error_set(&next->err, STATUS_FORBIDDEN,
-                        "a token with a name prefix manages no %s; use one with tags only", edit->type->list)
-            : error_set(&next->err, STATUS_FORBIDDEN,
-                        "the %s would be outside of the scope of your token; give it the %s", edit->type->noun,
-                        scope_text(scope, text));
-    return resource_refuse(next, status, false);
+    if (scope->name_prefix[0] != '\0')
+        return error_set(err, STATUS_FORBIDDEN, "a token with a name prefix manages no %s; use one with tags only",
+                         edit->type->list);
+    return error_set(err, STATUS_FORBIDDEN, "the %s would be outside of the scope of your token; give it the %s",
+                     edit->type->noun, scope_text(scope, text));
 }
 
 /* --- the tags --- */
@@ -82,7 +75,7 @@ static bool put_tags(cJSON *body, cJSON *tags)
 static bool choose_tags(struct resource_edit *edit, const cJSON *stored)
 {
     const cJSON *before = resource_tags(stored);
-    cJSON *given = cJSON_GetObjectItemCaseSensitive(edit->body, "tags"), *tag;
+    cJSON *given = cJSON_GetObjectItemCaseSensitive(edit->change.json, "tags"), *tag;
     if (given != NULL && !cJSON_IsNull(given)) {
         cJSON_ArrayForEach(tag, given)
             if (!scalar_make_text(tag)) /* a tag such as 2024, which is a number in JSON */
@@ -90,13 +83,14 @@ static bool choose_tags(struct resource_edit *edit, const cJSON *stored)
         return true;
     }
     if (before != NULL && (is_scoped(edit) || edit->type->scoped_as != RESOURCE_NOTIFIER))
-        return put_tags(edit->body, cJSON_Duplicate(before, true));
-    return stored != NULL || !is_scoped(edit) || put_tags(edit->body, tags_of_scope(&edit->caller->scope));
+        return put_tags(edit->change.json, cJSON_Duplicate(before, true));
+    return stored != NULL || !is_scoped(edit) ||
+           put_tags(edit->change.json, tags_of_scope(&edit->change.caller->scope));
 }
 
 static void check_tags(const struct resource_edit *edit, struct field_errors *errors)
 {
-    const struct fields fields = {.object = edit->body, .prefix = "", .errors = errors};
+    const struct fields fields = {.object = edit->change.json, .prefix = "", .errors = errors};
     struct scope scope;
     struct buffer unused;
     buffer_init(&unused, JOB_DOCUMENT_MAX);
@@ -104,61 +98,65 @@ static void check_tags(const struct resource_edit *edit, struct field_errors *er
     json_object_begin(&w);
     tags_read(&fields, &w);
     buffer_deinit(&unused);
-    if (errors->count > 0 || resource_tags(edit->body) == NULL || edit->type->scoped_as == RESOURCE_NOTIFIER)
+    if (errors->count > 0 || resource_tags(edit->change.json) == NULL || edit->type->scoped_as == RESOURCE_NOTIFIER)
         return;
-    if (!scope_read(edit->body, &scope))
+    if (!scope_read(edit->change.json, &scope))
         field_refuse(&fields, "tags", "have more than %d bytes in all", SCOPE_TAGS_MAX);
     else if (!has_level_3(edit))
         field_refuse(&fields, "tags", JOB_NEEDS_LEVEL_3);
 }
 
-static bool check_body(struct resource_edit *edit, const cJSON *stored, struct resource_next *next)
+static enum status check_body(struct resource_edit *edit, const cJSON *stored, struct error *err)
 {
     if (!choose_tags(edit, stored))
-        return resource_refuse(next, error_set(&next->err, STATUS_NO_MEMORY, "out of memory"), true);
-    check_tags(edit, &next->errors);
-    if (next->errors.count > 0)
-        return resource_refuse(next, STATUS_INVALID, true);
-    const cJSON *before = resource_tags(stored), *after = resource_tags(edit->body);
+        return error_set(err, STATUS_NO_MEMORY, "out of memory");
+    check_tags(edit, edit->change.body.errors);
+    if (edit->change.body.errors->count > 0)
+        return resource_reject_body(edit);
+    const cJSON *before = resource_tags(stored), *after = resource_tags(edit->change.json);
     edit->changes_tags = !tags_include(before, after) || !tags_include(after, before);
-    return edit->is_read_only || scope_owns(&edit->caller->scope, after) || refuse_outside(edit, next);
+    if (!edit->is_read_only && !scope_owns(&edit->change.caller->scope, after))
+        return set_outside(edit, err);
+    return STATUS_OK;
 }
 
-static bool check_name_free(const struct resource_edit *edit, struct state_view *view, struct resource_next *next)
+static enum status check_name_free(const struct resource_edit *edit, struct state_view *view, struct error *err)
 {
     struct resource other;
-    enum status status = edit->type->get(view, edit->name, &other, &next->err);
+    const enum status status = edit->type->get(view, edit->name, &other, err);
     if (status == STATUS_OK)
-        status = error_set(&next->err, STATUS_NAME_TAKEN,
-                           "a %s outside of the scope of your token has the name \"%s\"; choose another name",
-                           edit->type->noun, edit->name);
-    return status == STATUS_NOT_FOUND || resource_refuse(next, status, false);
+        return error_set(err, STATUS_NAME_TAKEN,
+                         "a %s outside of the scope of your token has the name \"%s\"; choose another name",
+                         edit->type->noun, edit->name);
+    return status == STATUS_NOT_FOUND ? STATUS_OK : status;
 }
 
-bool resource_check_rights(struct resource_edit *edit, struct state_view *view, const struct resource *present,
-                           struct resource_next *next)
+enum status resource_check_rights(struct resource_edit *edit, struct state_view *view, const struct resource *present,
+                                  struct error *err)
 {
     cJSON *stored = NULL;
     enum status status = STATUS_OK;
     if (is_scoped(edit) && !has_level_3(edit))
-        status = error_set(&next->err, STATUS_FORBIDDEN, "a change of a %s by a token for some jobs " JOB_NEEDS_LEVEL_3,
-                           edit->type->noun);
-    else if (present != NULL)
-        status = json_parse(present->row.document.data, present->row.document.size, &stored, &next->err);
-    if (status != STATUS_OK)
-        return resource_refuse(next, status, true);
-    edit->is_read_only = present != NULL && !scope_owns(&edit->caller->scope, resource_tags(stored));
-    const bool is_allowed = edit->action == RESOURCE_REMOVE
-                                ? !edit->is_read_only || resource_refuse_shared(edit, next)
-                                : check_body(edit, stored, next) &&
-                                      (present != NULL || !is_scoped(edit) || check_name_free(edit, view, next));
+        return error_set(err, STATUS_FORBIDDEN, "a change of a %s by a token for some jobs " JOB_NEEDS_LEVEL_3,
+                         edit->type->noun);
+    if (present != NULL)
+        status = json_parse(present->row.document.data, present->row.document.size, &stored, err);
+    if (status)
+        return status;
+    edit->is_read_only = present != NULL && !scope_owns(&edit->change.caller->scope, resource_tags(stored));
+    if (edit->action != RESOURCE_REMOVE)
+        status = check_body(edit, stored, err);
+    else if (edit->is_read_only)
+        status = resource_set_shared(edit, err);
     cJSON_Delete(stored);
-    return is_allowed;
+    if (status || present != NULL || !is_scoped(edit))
+        return status;
+    return check_name_free(edit, view, err);
 }
 
 void resource_append_tags(struct resource_edit *edit)
 {
-    const cJSON *tags = resource_tags(edit->body);
+    const cJSON *tags = resource_tags(edit->change.json);
     if (tags == NULL || edit->written.failed != STATUS_OK)
         return;
     edit->written.size--; /* the closing brace */

@@ -75,7 +75,7 @@ static bool complete(cJSON *input, const char *name)
 /* Of two teams with one scope, only the first would have jobs. */
 static void check_distinct(const struct resource_edit *edit, const struct scope *scope, struct field_errors *errors)
 {
-    const struct team *other = teams_of_scope(&edit->api->indexes.teams, scope);
+    const struct team *other = teams_of_scope(&edit->change.api->indexes.teams, scope);
     if (other != NULL && scope_is_within(&other->scope, scope) && strcmp(other->name, edit->name) != 0)
         field_errors_add(errors, "/tags", "the team \"%s\" has the same jobs", other->name);
 }
@@ -85,11 +85,11 @@ static void write_document(struct resource_edit *edit, struct field_errors *erro
     static const char *const known[] = {"description", "tags",         "name_prefix", "max_jobs",  "max_running",
                                         "max_pauses",  "min_interval", "user",        "node_tags", NULL};
     static const char *const nothing[] = {NULL};
-    const struct fields fields = {.object = edit->body, .prefix = "", .errors = errors};
+    const struct fields fields = {.object = edit->change.json, .prefix = "", .errors = errors};
     const char *description = field_string(&fields, "description", "");
     struct json_writer w = json_writer_on(&edit->written);
     struct scope scope;
-    if (!complete(edit->body, edit->name))
+    if (!complete(edit->change.json, edit->name))
         field_errors_add(errors, "", "out of memory");
     resource_check_name(&fields, edit->name);
     fields_check_names(&fields,
@@ -166,7 +166,7 @@ static bool is_autonomous_in(const struct team *team, struct state_view *view, c
 static void warn_of_autonomous(struct resource_edit *edit, struct state_view *view, const struct team *team)
 {
     enum { JOBS_READ_MAX = 2000 }; /* beyond them, it warns in any case */
-    const struct copy_table *copies = &edit->api->indexes.copies;
+    const struct copy_table *copies = &edit->change.api->indexes.copies;
     char name[JOB_NAME_TEXT_SIZE] = "";
     uint32_t i = 0;
     while (i < copies->count && i < JOBS_READ_MAX && !is_autonomous_in(team, view, &copies->jobs[i]->id, name))
@@ -182,14 +182,14 @@ static void warn_of_effects(struct resource_edit *edit, struct state_view *view)
     cJSON *document = cJSON_ParseWithLength(edit->written.data, edit->written.size);
     const bool is_read = document != NULL && team_read(document, &team);
     cJSON_Delete(document);
-    if (is_read && team.user[0] != '\0' && !is_allowed_user(edit->api->config.config, team.user))
+    if (is_read && team.user[0] != '\0' && !is_allowed_user(edit->change.api->config.config, team.user))
         job_warnings_add(&edit->warnings, "/user",
                          "\"%s\" is not in executors.shell.allowed_users of this node, so the team's commands fail "
                          "here; add it on each node of the team, and restart the node",
                          team.user);
     if (is_read && team.max_running > 0)
         warn_of_autonomous(edit, view, &team);
-    if (is_read && team.node_tag_count > 0 && !has_member(edit->api, view, &team))
+    if (is_read && team.node_tag_count > 0 && !has_member(edit->change.api, view, &team))
         job_warnings_add(
             &edit->warnings, "/node_tags",
             "no node has all of these tags, so the team's runs cannot start; see cluster.tags of the nodes");
@@ -202,22 +202,19 @@ static enum status get_team(struct state_view *view, const char *name, struct re
     return state_get_resource(view, RESOURCE_TEAM, name, &ret->row, err);
 }
 
-static void build_team(struct resource_edit *edit, struct state_view *view, const struct resource *present,
-                       struct buffer *command, struct resource_next *next)
+static enum status build_team(struct resource_edit *edit, struct state_view *view, const struct resource *present,
+                              struct error *err)
 {
-    if (cluster_feature_level(edit->api->config.cluster) < LEVEL_ROUNDS) {
-        resource_refuse(next, error_set(&next->err, STATUS_INVALID, "a team " JOB_NEEDS_LEVEL_3), false);
-        return;
-    }
+    if (cluster_feature_level(edit->change.api->config.cluster) < LEVEL_ROUNDS)
+        return error_set(err, STATUS_INVALID, "a team " JOB_NEEDS_LEVEL_3);
     if (edit->action != RESOURCE_REMOVE)
-        write_document(edit, &next->errors);
-    if (next->errors.count > 0) {
-        resource_refuse(next, STATUS_INVALID, false);
-        return;
-    }
+        write_document(edit, edit->change.body.errors);
+    if (edit->change.body.errors->count > 0)
+        return STATUS_INVALID;
     if (edit->action != RESOURCE_REMOVE)
         warn_of_effects(edit, view);
-    resource_put_written(edit, RESOURCE_TEAM, present, command, next);
+    resource_put_written(edit, RESOURCE_TEAM, present);
+    return STATUS_OK;
 }
 
 static bool exists_for(struct state_view *view, struct bytes document, const struct scope *scope)
@@ -245,7 +242,7 @@ static const struct resource_type teams = {.noun = "team",
 const struct route team_routes[] = {
     {METHOD_GET, "/api/v1/teams", resource_list, ROLE_VIEWER, &teams},
     {METHOD_GET, "/api/v1/teams/:team", resource_get, ROLE_VIEWER, &teams},
-    {METHOD_PUT, "/api/v1/teams/:team", resource_put, ROLE_ADMINISTRATOR, &teams},
-    {METHOD_DELETE, "/api/v1/teams/:team", resource_delete, ROLE_ADMINISTRATOR, &teams},
+    {METHOD_PUT, "/api/v1/teams/:team", change_handle, ROLE_ADMINISTRATOR, RESOURCE_PUT_TYPE(&teams, "team")},
+    {METHOD_DELETE, "/api/v1/teams/:team", change_handle, ROLE_ADMINISTRATOR, RESOURCE_DELETE_TYPE(&teams, "team")},
     {.pattern = NULL},
 };

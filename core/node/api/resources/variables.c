@@ -44,8 +44,8 @@ static void read_wanted(const struct resource_edit *edit, const struct variable 
     static const char *const known[] = {"value", "secret", "tags", NULL}, *const nothing[] = {NULL};
     static const char *const of_answers[] = {"name", "version", "created_at", "updated_at", "updated_by", "key", NULL};
     const struct field_names names = {.known = known, .more = nothing, .silent = of_answers};
-    const struct fields fields = {.object = edit->body, .prefix = "", .errors = errors};
-    cJSON *value = cJSON_GetObjectItemCaseSensitive(edit->body, "value");
+    const struct fields fields = {.object = edit->change.json, .prefix = "", .errors = errors};
+    cJSON *value = cJSON_GetObjectItemCaseSensitive(edit->change.json, "value");
     fields_check_names(&fields, &names);
     check_name(&fields, edit->name);
     if (value != NULL && !scalar_make_text(value)) /* a value such as 8080 */
@@ -67,7 +67,7 @@ static void read_wanted(const struct resource_edit *edit, const struct variable 
 static bool has_current_key(const struct resource_edit *edit, const struct variable *before)
 {
     char key[SECRET_KEY_NAME_SIZE];
-    return keyring_current(edit->api->config.keys, key) && strcmp(key, before->key) == 0;
+    return keyring_current(edit->change.api->config.keys, key) && strcmp(key, before->key) == 0;
 }
 
 static void warn_of_value(struct resource_edit *edit, const char *value, bool is_secret)
@@ -84,7 +84,7 @@ static void warn_of_value(struct resource_edit *edit, const char *value, bool is
 static enum status write_wanted(struct resource_edit *edit, const struct resource *present, const struct wanted *wanted,
                                 struct error *err)
 {
-    const struct keyring *keys = edit->api->config.keys;
+    const struct keyring *keys = edit->change.api->config.keys;
     struct variable before = {.is_secret = false};
     struct buffer value;
     enum status status = STATUS_OK;
@@ -103,7 +103,7 @@ static enum status write_wanted(struct resource_edit *edit, const struct resourc
         warn_of_value(edit, wanted->value, wanted->is_secret);
     else if (!before.is_secret && value.data != NULL) /* a warning must tell nothing about a stored secret */
         warn_of_value(edit, value.data, wanted->is_secret);
-    if (!is_same && edit->caller->role != ROLE_ADMINISTRATOR)
+    if (!is_same && edit->change.caller->role != ROLE_ADMINISTRATOR)
         edit->reviews |= REVIEW_READERS;
     if (is_same && (!before.is_secret || has_current_key(edit, &before))) {
         buffer_append(&edit->written, present->row.document.data, present->row.document.size);
@@ -119,42 +119,33 @@ static enum status write_wanted(struct resource_edit *edit, const struct resourc
     return status;
 }
 
-static void build_new(struct resource_edit *edit, const struct resource *present, struct buffer *command,
-                      struct resource_next *next)
+static enum status write_variable(struct resource_edit *edit, const struct resource *present, struct error *err)
 {
+    struct field_errors *errors = edit->change.body.errors;
     struct variable before = {.is_secret = false};
     struct wanted wanted;
-    enum status status =
-        present != NULL ? variable_look(edit->name, present->row.document, &before, &next->err) : STATUS_OK;
-    if (status != STATUS_OK) {
-        resource_refuse(next, status, true);
-        return;
-    }
-    read_wanted(edit, &before, &wanted, &next->errors);
-    if (next->errors.count == 0)
-        status = write_wanted(edit, present, &wanted, &next->err);
+    enum status status = present != NULL ? variable_look(edit->name, present->row.document, &before, err) : STATUS_OK;
+    if (status)
+        return status;
+    read_wanted(edit, &before, &wanted, errors);
+    if (errors->count > 0)
+        return STATUS_INVALID;
+    status = write_wanted(edit, present, &wanted, err);
     if (status == STATUS_NOT_FOUND) /* of the key */
-        field_errors_add(&next->errors, "/secret", "%s; see docs/operation/secrets.md", next->err.message);
-    if (next->errors.count > 0)
-        resource_refuse(next, STATUS_INVALID, false); /* the variable may be newer than this node's state */
-    else if (status != STATUS_OK)
-        resource_refuse(next, status, true);
-    else
-        resource_put_written(edit, RESOURCE_VARIABLE, present, command, next);
+        field_errors_add(errors, "/secret", "%s; see docs/operation/secrets.md", err->message);
+    return errors->count > 0 ? STATUS_INVALID : status;
 }
 
-static void build_variable(struct resource_edit *edit, struct state_view *view, const struct resource *present,
-                           struct buffer *command, struct resource_next *next)
+static enum status build_variable(struct resource_edit *edit, struct state_view *view, const struct resource *present,
+                                  struct error *err)
 {
-    if (edit->action != RESOURCE_REMOVE) {
-        build_new(edit, present, command, next);
-        return;
-    }
-    enum status status = resource_check_unused(view, RESOURCE_VARIABLE, edit->name, &edit->caller->scope, &next->err);
+    const enum status status =
+        edit->action == RESOURCE_REMOVE
+            ? resource_check_unused(view, RESOURCE_VARIABLE, edit->name, &edit->change.caller->scope, err)
+            : write_variable(edit, present, err);
     if (status == STATUS_OK)
-        resource_put_written(edit, RESOURCE_VARIABLE, present, command, next);
-    else
-        resource_refuse(next, status, false);
+        resource_put_written(edit, RESOURCE_VARIABLE, present);
+    return status;
 }
 
 /* --- answers --- */
@@ -193,7 +184,8 @@ static const struct resource_type variables = {.noun = "variable",
 const struct route variable_routes[] = {
     {METHOD_GET, "/api/v1/variables", resource_list, ROLE_VIEWER, &variables},
     {METHOD_GET, "/api/v1/variables/:variable", resource_get, ROLE_VIEWER, &variables},
-    {METHOD_PUT, "/api/v1/variables/:variable", resource_put, ROLE_EDITOR, &variables},
-    {METHOD_DELETE, "/api/v1/variables/:variable", resource_delete, ROLE_EDITOR, &variables},
+    {METHOD_PUT, "/api/v1/variables/:variable", change_handle, ROLE_EDITOR, RESOURCE_PUT_TYPE(&variables, "variable")},
+    {METHOD_DELETE, "/api/v1/variables/:variable", change_handle, ROLE_EDITOR,
+     RESOURCE_DELETE_TYPE(&variables, "variable")},
     {.pattern = NULL},
 };

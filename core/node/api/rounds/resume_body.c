@@ -105,10 +105,8 @@ static enum status read_given(struct resume_body *body, const cJSON *output, str
 
 void resume_body_read(struct resume_body *body, const cJSON *json, struct round_reader *r, struct field_errors *errors)
 {
-    static const char *const known[] = {"from", "mark_done", "outputs", "comment", NULL};
     const struct fields fields = {json, "", errors};
     body->request = (struct resume_request){.from = body->from, .marks = body->marks};
-    fields_check_known(&fields, known, nothing);
     for (const cJSON *job = first_of_list(&fields, "from", RESUME_FROM_MAX); job != NULL; job = job->next)
         body->from[body->request.from_count++] = read_job(&fields, "from", job, r);
     for (const cJSON *mark = first_of_list(&fields, "mark_done", RESUME_MARKS_MAX); mark != NULL; mark = mark->next)

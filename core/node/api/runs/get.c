@@ -1,5 +1,4 @@
-/* The record of one run. node/api/jobs/edit_driver.c cancels runs, output_get.c reads output, list.c has the
- * lists. */
+/* The record of one run. output_get.c reads output, list.c has the lists. */
 
 #include <stdio.h>
 #include <string.h>

@@ -118,6 +118,8 @@ async function sendSurely(method, path, options) {
   }
 }
 
+const MAKES_SECRET = /^(tokens|host-tokens|hosts\/[^/]+\/replace)$/;
+
 const WITH_VALUES = /^(executions|rounds|approvals)|^jobs\/[^/]+\/(executions|calls|params)/;
 
 /** Numbers in parameters and outputs can have more digits than JavaScript's. They become objects that JSON.stringify writes as they came. */
@@ -157,6 +159,8 @@ export async function call(method, path, body, options = {}) {
   const answer = response.status === 204 ? null : parse(await response.text(), path);
   const isQuestion = method === "GET" || path.startsWith("schedules/") || path.endsWith("?dry_run=true");
   if (!isQuestion && batches === 0) tell("all");
+  if (MAKES_SECRET.test(path) && response.headers.has("Idempotency-Replayed"))
+    throw new ApiError({status: 409, code: "CONFLICT", detail: `The token ${answer.name} was created, but the answer with its secret was lost. Revoke it, and create another one.`});
   return answer;
 }
 

@@ -150,7 +150,7 @@ static void no_more_bytes_than_fit(void **state)
     memset(body, ' ', sizeof body - 1);
     memcpy(body, "{\"description\":\"one\"", 20);
     body[sizeof body - 2] = '}';
-    uint32_t fit = EDIT_BYTES_MAX / (sizeof body - 1);
+    uint32_t fit = CHANGE_BYTES_MAX / (sizeof body - 1);
     for (uint32_t i = 0; i < fit; i++) {
         send_request(METHOD_PATCH, PATH, NULL, body);
         assert_int_equal(world.answer.count, 0);

@@ -273,6 +273,15 @@ static const cJSON *body_of(const cJSON *operation)
     return resolve(cJSON_GetObjectItemCaseSensitive(json, "schema"));
 }
 
+static bool has_field(const cJSON *schema, const char *name)
+{
+    const cJSON *choice;
+    cJSON_ArrayForEach(choice, cJSON_GetObjectItemCaseSensitive(schema, "anyOf"))
+        if (has_field(resolve(choice), name))
+            return true;
+    return cJSON_GetObjectItemCaseSensitive(cJSON_GetObjectItemCaseSensitive(schema, "properties"), name) != NULL;
+}
+
 /* Without notifiers, which are read as jobs, whose fields they do not have, and removals of nodes, whose body may
  * repeat the path. */
 static void fields_of_requests_are_there(void **state)
@@ -291,9 +300,8 @@ static void fields_of_requests_are_there(void **state)
         caught = (struct caught){.is_on = true};
         ask(route->method, path, NULL, "{\"zzz\":1}");
         caught.is_on = false;
-        const cJSON *properties = cJSON_GetObjectItemCaseSensitive(body_of(operation), "properties");
         for (const char *const *known = caught.fields; known != NULL && *known != NULL; known++)
-            if (cJSON_GetObjectItemCaseSensitive(properties, *known) == NULL)
+            if (!has_field(body_of(operation), *known))
                 lacks("%s %s: the document lacks the field %s", http_method_name(route->method), path, *known);
     }
     expect_nothing_missing("core/node/api/openapi/openapi.yaml");

@@ -67,6 +67,48 @@ static void test_each_that_goes_through_the_log(void **state)
     assert_int_equal(count_rows(world.f, STATE_IDEMPOTENCY), 5);
 }
 
+static void test_the_release_of_an_executor(void **state)
+{
+    static const uint64_t serials[PLUGIN_JOBS_MAX] = {1, 2, 3};
+    struct strike strike = {.executor = "shell",
+                            .version = "1",
+                            .function = "start",
+                            .node = "n1",
+                            .job_count = PLUGIN_JOBS_MAX,
+                            .jobs = serials};
+    (void)state;
+    (void)make_job("a");
+    (void)make_job("b");
+    (void)make_job("c");
+    for (uint8_t i = 1; i <= JOB_STRIKES_MAX; i++) {
+        strike.crash.bytes[0] = i;
+        struct buffer *command = behind();
+        *command = command_buffer();
+        strike_encode(&strike, command);
+    }
+    world.keys[0] = "k";
+    for (int i = 0; i < 2; i++) {
+        ask(METHOD_POST, "/api/v1/executors/shell/release", NULL, NULL);
+        expect(204, NULL);
+        expect_replayed(i == 1);
+    }
+}
+
+/* Only apply finds the first request, so this node has made a secret that the state does not know. */
+static void test_a_replay_by_apply_has_no_secret(void **state)
+{
+    static const char body[] = "{\"name\":\"ci\",\"role\":\"viewer\"}";
+    (void)state;
+    world.keys[0] = "k";
+    send_request(METHOD_POST, "/api/v1/tokens", NULL, body);
+    lose_answer(behind());
+    ask(METHOD_POST, "/api/v1/tokens", NULL, body);
+    expect(201, "\"name\":\"ci\"");
+    expect_replayed(true);
+    assert_int_equal(world.proposals, 1);
+    assert_null(strstr(world.answer.body, "chr_"));
+}
+
 /* This node would refuse the request now, but it was executed before. */
 static void test_what_is_gone_by_now(void **state)
 {
@@ -308,8 +350,8 @@ static void test_the_form_of_a_key(void **state)
     world.keys[1] = "!";
     ask(METHOD_POST, "/api/v1/jobs/a/trigger", NULL, NULL);
     expect(400, "more than one Idempotency-Key");
-    ask(METHOD_PATCH, "/api/v1/jobs/a", NULL, "{\"description\":\"x\"}"); /* only POST uses the key */
-    expect(200, NULL);
+    ask(METHOD_PATCH, "/api/v1/jobs/a", NULL, "{\"description\":\"x\"}");
+    expect(400, "more than one Idempotency-Key");
     assert_int_equal(count_rows(world.f, STATE_IDEMPOTENCY), 1);
 }
 
@@ -319,6 +361,8 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         CASE(test_each_that_goes_through_the_log),
+        CASE(test_the_release_of_an_executor),
+        CASE(test_a_replay_by_apply_has_no_secret),
         CASE(test_what_is_gone_by_now),
         CASE(test_a_node_that_lags),
         CASE(test_another_request),

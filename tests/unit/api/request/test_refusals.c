@@ -3,8 +3,7 @@
 
 #include <stdio.h>
 
-#include "node/api/jobs/edit.h"
-#include "node/api/request/operation.h"
+#include "node/api/request/change.h"
 
 #define DESCRIBED "{\"description\":\"mine\"}"
 
@@ -244,11 +243,11 @@ static void test_a_race_that_is_lost_each_time(void **state)
     world.stuck_at = (struct apply_result){.status = STATUS_STALE};
     ask(METHOD_PATCH, "/api/v1/jobs/a", NULL, DESCRIBED);
     expect(409, "others changed the job during each of 501 attempts");
-    assert_int_equal(world.proposals, 1 + EDIT_WAIT_MS / 10);
+    assert_int_equal(world.proposals, 1 + CHANGE_RETRY_MS / 10);
     step_ns *= 100;
     ask(METHOD_PATCH, "/api/v1/jobs/a", NULL, DESCRIBED);
     expect(409, "CONFLICT");
-    assert_int_equal(world.proposals, 1 + API_RETRIES_MAX);
+    assert_int_equal(world.proposals, 1 + CHANGE_RETRIES_MAX);
 }
 
 /* A busy node answers late requests at once, and probes always. */

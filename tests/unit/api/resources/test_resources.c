@@ -321,7 +321,7 @@ static void a_test_is_a_message(void **state)
     ask(METHOD_POST, "/api/v1/notifiers/ops/test", NULL, NULL);
     expect(202, "\"trigger\":\"notification\"");
     ask(METHOD_POST, "/api/v1/notifiers/ops/test", NULL, "{\"force\":true}");
-    expect(422, "takes none");
+    expect(422, "unknown field");
 }
 
 int main(void)

@@ -1,0 +1,589 @@
+/* Changes that write a job's document: create, put, patch and rollback. */
+#include <stdio.h>
+#include <string.h>
+
+#include "lib/base/scalar.h"
+#include "node/api/hosts/copies.h"
+#include "node/api/hosts/hosts.h"
+#include "node/api/jobs/delegate.h"
+#include "node/api/jobs/edit.h"
+#include "node/api/jobs/finished.h"
+#include "node/api/request/job_rights.h"
+#include "node/api/request/query.h"
+#include "node/api/request/route.h"
+#include "node/api/request/team_rules.h"
+#include "node/job/autonomous.h"
+#include "node/job/calls.h"
+#include "node/job/masks.h"
+#include "node/job/node_refusal.h"
+#include "node/job/patch.h"
+#include "node/job/ping.h"
+#include "node/job/reference_users.h"
+#include "node/job/version.h"
+#include "state/level.h"
+#include "state/rows/members.h"
+#include "state/scheduler/calls.h"
+
+/* --- the request --- */
+
+static enum status read_copy(struct edit *edit, const struct http_request *request, struct error *err)
+{
+    char text[ID_TEXT_SIZE];
+    const enum status status = query_text(request, "copy", text, sizeof text, err);
+    if (status || text[0] == '\0')
+        return status;
+    if (edit->change.caller->role != ROLE_ADMINISTRATOR)
+        return error_set(err, STATUS_FORBIDDEN, "only an administrator may take over a copy");
+    if (!id_parse(JOB_ID_PREFIX, text, strlen(text), &edit->copy))
+        return error_set(err, STATUS_MALFORMED, "query parameter copy is a job_id from GET /api/v1/host-jobs");
+    return STATUS_OK;
+}
+
+/* The executor of the job after this change, as far as the request or this node's state tells it. */
+static void find_executor(const struct edit *edit, char out[EXECUTOR_TEXT_SIZE])
+{
+    struct state_view view;
+    struct job_row row;
+    struct error ignored; /* the edit will tell it */
+    struct id id;
+    job_document_executor(edit->change.json, edit->change.api->config.registry, out);
+    if (out[0] != '\0' || (edit->kind != EDIT_PATCH && edit->kind != EDIT_ROLLBACK) ||
+        state_view_begin(edit_state(edit), &view, &ignored) != STATUS_OK)
+        return;
+    if (job_lookup(&view, edit->reference, &id, &ignored) == STATUS_OK &&
+        state_get_job(&view, &id, &row, &ignored) == STATUS_OK) {
+        struct bytes name = document_executor(row.document);
+        (void)snprintf(out, EXECUTOR_TEXT_SIZE, "%.*s", (int)name.size, (const char *)name.data); /* fits */
+    }
+    state_view_end(&view);
+}
+
+/* Only a node with the executor can check the config. True: another member does it, and answers. */
+static bool is_passed_on(const struct edit *edit, const struct http_request *request)
+{
+    struct api *api = edit->change.api;
+    char executor[EXECUTOR_TEXT_SIZE];
+    if (api->is_passed || api->config.runner == NULL) /* NULL: a unit test */
+        return false;
+    find_executor(edit, executor);
+    return executor[0] != '\0' && !runner_offers(api->config.runner, executor) &&
+           delegate_to_member(api, request, executor);
+}
+
+static enum status read_request(struct change *change, const struct http_request *request, struct error *err)
+{
+    struct edit *edit = edit_of(change);
+    enum status status = edit_read(change, request, err);
+    if (status == STATUS_OK && edit->kind == EDIT_ROLLBACK)
+        status = job_version_parse(change->match.params[1], &edit->old_version, err);
+    if (status == STATUS_OK)
+        (void)query_bool(request, "allow_past", &edit->allows_past, &status, err);
+    if (status == STATUS_OK)
+        status = read_copy(edit, request, err);
+    if (status || change->body.errors->count > 0)
+        return status;
+    if (change->only_creates) {
+        edit->kind = EDIT_CREATE;
+        change->action = change->type->new_action;
+        change->http_status = 201;
+    }
+    return is_passed_on(edit, request) ? change_defer(change, NULL) : STATUS_OK;
+}
+
+/* --- the document --- */
+
+static void keep_warnings(struct edit *edit, struct job_document *job)
+{
+    job_warnings_deinit(&edit->warnings);
+    edit->warnings = job->warnings;
+    job_warnings_init(&job->warnings);
+}
+
+static enum status read_long_depends(void *data, struct state_view *view, struct buffer *out, struct error *err)
+{
+    struct edit *edit = data;
+    (void)out;
+    edit->keeps_long_depends = true;
+    return long_depends_read(&edit->long_depends, view, &edit->change.caller->scope, err);
+}
+
+static void forget_outdated_depends(struct edit *edit)
+{
+    if (!edit->keeps_long_depends && edit->long_depends.list != NULL)
+        long_depends_forget(&edit->long_depends);
+    edit->keeps_long_depends = false;
+}
+
+/* `stored` NULL: a new job. The document borrows from it and from `input`. */
+static enum status parse_document(struct edit *edit, cJSON *input, const cJSON *stored, struct job_document *ret,
+                                  struct error *err)
+{
+    struct job_defaults defaults = edit_defaults(edit);
+    struct field_errors *errors = edit->change.body.errors;
+    enum status code = STATUS_NO_MEMORY;
+    defaults.long_depends = &edit->long_depends;
+    const bool is_valid = edit->allows_past ? job_finished_parse(input, stored, &defaults, ret, &code, errors)
+                                            : job_document_parse(input, stored, &defaults, ret, &code, errors);
+    if (!is_valid && edit->long_depends.is_wanted)
+        return change_scan(&edit->change, read_long_depends);
+    if (!is_valid)
+        return edit_reject_fields(edit, stored == NULL, code, err);
+    memcpy(edit->name, ret->spec.name, sizeof edit->name);
+    edit->is_autonomous = ret->spec.rules.is_autonomous != 0;
+    keep_warnings(edit, ret);
+    buffer_clear(&edit->depends);
+    buffer_append(&edit->depends, ret->depends.data, ret->depends.size);
+    return STATUS_OK;
+}
+
+/* `stored` NULL: a new job. */
+static enum status check_rights(struct edit *edit, const struct job_document *job, const cJSON *stored,
+                                struct error *err)
+{
+    const enum status status =
+        job_rights_check(edit->change.api, edit->change.caller, buffer_bytes(&job->text), stored, err);
+    if (status && stored == NULL)
+        return change_final(&edit->change, status);
+    return status;
+}
+
+static bool has_new_schedule(const struct job_spec *before, const struct job_spec *after)
+{
+    bool differs = before->schedule_count != after->schedule_count;
+    for (uint32_t i = 0; i < before->schedule_count && !differs; i++)
+        differs = strcmp(before->schedules[i], after->schedules[i]) != 0;
+    return differs;
+}
+
+/* `is_new`: the job enters the team. A job that was in its team before a limit came can still be changed in other ways.
+ */
+static enum status check_team_limits(const struct edit *edit, const struct job_current *present,
+                                     const struct job_document *job, const struct team *team, bool is_new,
+                                     struct error *err)
+{
+    enum status status = STATUS_OK;
+    if (team != NULL && (is_new || has_new_schedule(&present->spec, &job->spec)))
+        status = team_check_interval(edit->change.api, team, &job->spec, &edit->job, err);
+    if (status)
+        return status;
+    const bool becomes_autonomous =
+        job->spec.rules.is_autonomous && (is_new || present == NULL || !present->spec.rules.is_autonomous);
+    if (team != NULL && team->max_running > 0 && becomes_autonomous)
+        return error_set_field(
+            err, STATUS_FORBIDDEN, "/autonomous",
+            "the team \"%s\" has max_running, which only the cluster can keep; turn off \"autonomous\"", team->name);
+    return is_new ? team_check_size(edit->change.api, team, err) : STATUS_OK;
+}
+
+static void warn_of_place(struct edit *edit, const struct job_current *present, const struct job_document *job,
+                          const struct team *team)
+{
+    if (present != NULL && present->spec.rules.ping_grace_ms > 0 && job->spec.rules.ping_grace_ms > 0)
+        ping_warn_of_move(&edit->change.api->indexes.teams, present->document, team, &edit->warnings);
+    if (present != NULL)
+        team_warn_of_move(edit->change.api, present->document, team, &edit->warnings);
+    if (edit->check.refusal[0] != '\0')
+        job_warnings_add(&edit->warnings, "", NODE_REFUSES_WORDS "%s", edit->check.refusal);
+    hosts_warn(edit->change.api, &edit->change.caller->scope, job, team, &edit->warnings);
+    copies_warn_of_job(edit->change.api, &edit->change.caller->scope, &edit->job, &job->spec, !id_is_zero(&edit->copy),
+                       &edit->warnings);
+}
+
+/* `present` NULL: a new job. */
+static enum status check_team(struct edit *edit, const struct job_current *present, const struct job_document *job,
+                              struct error *err)
+{
+    struct api *api = edit->change.api;
+    const struct team_entrant entrant = {edit->change.caller, buffer_bytes(&job->text),
+                                         present != NULL ? present->document : NULL};
+    const struct team *team = NULL;
+    bool is_new = false;
+    team_census_unreserve(api->indexes.team_census, &edit->reservation);
+    enum status status = team_check_entry(api, &entrant, &team, &is_new, err);
+    if (status == STATUS_OK)
+        status = check_team_limits(edit, present, job, team, is_new, err);
+    if (status == STATUS_BUSY)
+        return change_wait(&edit->change, err);
+    if (status)
+        return status;
+    warn_of_place(edit, present, job, team);
+    if (edit->change.is_dry_run)
+        (void)snprintf(edit->check.team, sizeof edit->check.team, "%s", team != NULL ? team->name : "");
+    else if (is_new && team_census_reserve(api->indexes.team_census, &edit->job, team, &edit->reservation) != STATUS_OK)
+        return error_set(err, STATUS_NO_MEMORY, "out of memory");
+    return STATUS_OK;
+}
+
+/* --- the command, or the answer of a dry run --- */
+
+/* Copies the document, for the answer. */
+static enum status keep_written(struct edit *edit, const struct job_document *job, struct error *err)
+{
+    buffer_clear(&edit->written.document);
+    buffer_append(&edit->written.document, job->text.data, job->text.size);
+    edit->written.enabled = job->spec.enabled;
+    if (edit->written.document.failed || edit->depends.failed)
+        return error_set(err, STATUS_NO_MEMORY, "out of memory");
+    return STATUS_OK;
+}
+
+/* Apply would find a name that is taken, but a dry run ends before. */
+static enum status check_name_free(const struct edit *edit, const struct job_current *present, struct error *err)
+{
+    struct state_view view;
+    struct id other;
+    enum status status = state_view_begin(edit_state(edit), &view, err);
+    if (status)
+        return status;
+    status = state_find_job(&view, edit->name, strlen(edit->name), &other, err);
+    state_view_end(&view);
+    if (status)
+        return status == STATUS_NOT_FOUND ? STATUS_OK : status;
+    const bool is_own = present != NULL && id_compare(&present->id, &other) == 0;
+    return is_own ? STATUS_OK : edit_set_name_taken(edit, err);
+}
+
+/* The secret part of ping_url stays through all edits. `present` NULL: a new job. */
+static void find_ping_key(struct edit *edit, const struct job_current *present, const struct job_document *job)
+{
+    ping_key_find(edit_state(edit), cluster_feature_level_agreed(edit->change.api->config.cluster),
+                  present != NULL ? &present->spec : NULL, job, edit->ping_key, &edit->warnings);
+}
+
+static enum status preview(struct edit *edit, const struct job_current *present, const struct job_document *job,
+                           struct error *err)
+{
+    enum status status = check_name_free(edit, present, err);
+    if (status == STATUS_OK)
+        status = keep_written(edit, job, err);
+    if (status)
+        return status;
+    find_ping_key(edit, present, job);
+    return edit_preview(edit, present, err);
+}
+
+/* All members know the level, but it is not in force yet: at a lower one, apply would not see the rules. */
+static bool is_too_early(const struct edit *edit, const struct job_spec *spec)
+{
+    bool needs_level = job_rules_are_used(&spec->rules) || spec->concurrency >= CONCURRENCY_QUEUE;
+    uint32_t level = cluster_feature_level(edit->change.api->config.cluster);
+    bool needs_level_3 =
+        spec->rules.hosts.size > 0 || spec->rules.ping_grace_ms > 0 || spec->rules.deadline != 0 ||
+        spec->rules.param_names.size + spec->rules.outputs.size + spec->rules.skip_exit_codes.size > 0 ||
+        spec->rules.approval_role != 0 || spec->rules.deletes_after_last == AFTER_LAST_DELETE_ON_SUCCESS;
+    return (needs_level && level < 2) ||
+           (needs_level_3 && level < 3 && cluster_feature_level_agreed(edit->change.api->config.cluster) >= 3);
+}
+
+/* True if the new version has other due times than the old one, or drops others. */
+static bool moves_due_times(const struct job_spec *before, const struct job_spec *after)
+{
+    const struct job_rules *old = &before->rules, *new = &after->rules;
+    if (old->start_ms != new->start_ms || old->end_ms != new->end_ms || !texts_equal(old->exclude, new->exclude) ||
+        !texts_equal(old->only, new->only))
+        return true;
+    return strcmp(before->timezone, after->timezone) != 0 || before->dst_gap != after->dst_gap ||
+           before->dst_overlap != after->dst_overlap || before->day_match != after->day_match ||
+           has_new_schedule(before, after);
+}
+
+static void encode_put(struct edit *edit, const struct job_put *put, const struct job_current *present)
+{
+    struct change *change = &edit->change;
+    const struct job_change audited = edit_audited(edit, put->spec.name);
+    const struct job_after after = {put->document, put->spec.enabled, buffer_bytes(&edit->depends)};
+    const struct bytes empty = {"", 0};
+    job_put_encode(put, change->command);
+    if (present != NULL ? edit_depends_differ(edit, present) : edit->depends.size > 0)
+        command_add_field(change->command, COMMAND_FIELD_DEPENDS, edit->depends.size > 0 ? after.depends : empty);
+    if (present != NULL || !job_audit_shows_document(change->api, &after)) {
+        change->audit = job_audit_document(&audited, present, &after);
+        return;
+    }
+    change->audit = job_audit_shown(&audited);
+    if (cluster_feature_level(change->api->config.cluster) >=
+        COMMAND_FORMAT_TAGGED) /* otherwise there is no audit log */
+        command_add_field(change->command, COMMAND_FIELD_SHOWN, empty);
+}
+
+/* `present` NULL: a new job. */
+static enum status write_put(struct edit *edit, const struct job_current *present, const struct job_document *job,
+                             struct error *err)
+{
+    struct decision decision;
+    struct job_put put = {
+        .id = edit->job, .mark_ms = edit->change.now_ms, .spec = job->spec, .document = buffer_bytes(&job->text)};
+    enum status status = keep_written(edit, job, err);
+    if (status)
+        return status;
+    put.spec.id = edit->job;
+    if (put.spec.rules.ping_grace_ms > 0) {
+        find_ping_key(edit, present, job);
+        if (edit->ping_key[0] == '\0')
+            ping_key_make(edit->ping_key);
+        put.spec.rules.ping_key = texts_one(edit->ping_key);
+    }
+    if (present != NULL) {
+        put.expected_version = present->row.version;
+        put.resets_mark = moves_due_times(&present->spec, &job->spec);
+        if (present->row.enabled && (put.resets_mark || !job->spec.enabled))
+            status = edit_find_due(edit, present->row.serial, &decision, &put.due, err);
+    }
+    if (status)
+        return status;
+    if (is_too_early(edit, &put.spec))
+        return change_wait(&edit->change, err);
+    encode_put(edit, &put, present);
+    return STATUS_OK;
+}
+
+/* The last steps of each document. `present` NULL: a new job. */
+static enum status store(struct edit *edit, const struct job_current *present, struct job_document *job,
+                         struct error *err)
+{
+    enum status status = check_team(edit, present, job, err);
+    if (status == STATUS_OK)
+        status = edit_ask_executor(edit, present, job->executor, &job->params, err);
+    if (status)
+        return status;
+    return edit->change.is_dry_run ? preview(edit, present, job, err) : write_put(edit, present, job, err);
+}
+
+/* --- a new job --- */
+
+/* The id stays, because runs and H depend on it. */
+static enum status take_id_of_copy(struct edit *edit, struct error *err)
+{
+    struct state_view view;
+    struct job_copies copies;
+    enum status status = state_view_begin(edit_state(edit), &view, err);
+    if (status)
+        return status;
+    status = state_get_job_copies(&view, &edit->copy, &copies, err);
+    state_view_end(&view);
+    if (status)
+        return status;
+    if (copies.serial != 0 || copies.counts[COPY_UNKNOWN] == 0)
+        return error_set(err, STATUS_CONFLICT, "no host has an unknown job with this id");
+    edit->job = edit->copy;
+    return STATUS_OK;
+}
+
+/* Checks the path of a PUT that creates a job: the job must not exist, and its document must have this name. */
+static enum status check_path(const struct edit *edit, struct error *err)
+{
+    cJSON *name = cJSON_GetObjectItemCaseSensitive(edit->change.json, "name");
+    const char *wanted = edit->reference.data;
+    struct state_view view;
+    struct id ignored;
+    if (name != NULL && !scalar_make_text(name)) /* a name such as 2024, which is a number in JSON */
+        return error_set(err, STATUS_NO_MEMORY, "out of memory");
+    enum status status = state_view_begin(edit_state(edit), &view, err);
+    if (status)
+        return status;
+    status = job_lookup(&view, edit->reference, &ignored, err);
+    state_view_end(&view);
+    if (status == STATUS_OK)
+        return edit_set_exists(edit, err);
+    if (status != STATUS_NOT_FOUND)
+        return status;
+    if (cJSON_IsString(name) && strcmp(name->valuestring, wanted) != 0)
+        return error_set_field(err, STATUS_INVALID, "/name", "must be the one in the path, \"%s\"", wanted);
+    return STATUS_OK;
+}
+
+static enum status build_create(struct change *change, struct state_view *view, struct error *err)
+{
+    struct edit *edit = edit_of(change);
+    struct job_document job;
+    enum status status = STATUS_OK;
+    (void)view;
+    forget_outdated_depends(edit);
+    edit->job = scheduler_new_id(change->api->config.scheduler, change->now_ms); /* H picks its values for it */
+    edit->written.created_ms = change->now_ms;
+    if (!id_is_zero(&edit->copy))
+        status = take_id_of_copy(edit, err);
+    if (status == STATUS_OK && change->only_creates)
+        status = check_path(edit, err);
+    if (status == STATUS_OK)
+        status = parse_document(edit, change->json, NULL, &job, err);
+    if (status)
+        return status;
+    status = check_rights(edit, &job, NULL, err);
+    if (status == STATUS_OK)
+        status = store(edit, NULL, &job, err);
+    job_document_deinit(&job);
+    return status;
+}
+
+/* Repeats the warnings of the first answer. */
+static void warn_again(struct edit *edit)
+{
+    const struct bytes text = edit->change.request.body;
+    struct job_defaults defaults = edit_defaults(edit);
+    struct field_errors errors;
+    struct job_document job;
+    struct error ignored; /* the answer has no warnings */
+    enum status code;
+    cJSON *body = NULL;
+    defaults.now_ms = 0; /* an @at time may have passed since then */
+    if (json_parse(text.data, text.size, &body, &ignored) == STATUS_OK &&
+        job_document_parse(body, NULL, &defaults, &job, &code, &errors)) {
+        keep_warnings(edit, &job);
+        job_document_deinit(&job);
+    }
+    cJSON_Delete(body);
+}
+
+static enum status answer_created(struct change *change, struct state_view *view, struct error *err)
+{
+    if (change->is_replay && job_warnings_empty(&edit_of(change)->warnings))
+        warn_again(edit_of(change));
+    return edit_answer_job(change, view, err);
+}
+
+/* --- a new version --- */
+
+/* A rollback leaves what no version has in its document. */
+static bool keep_present(cJSON *input, const struct patched_job *present)
+{
+    if (cJSON_AddBoolToObject(input, "enabled", present->enabled) == NULL)
+        return false;
+    return present->depends == NULL ||
+           cJSON_AddItemToObject(input, "depends_on", cJSON_Duplicate(present->depends, true));
+}
+
+static enum status check_users(struct edit *edit, const struct job_current *present, const cJSON *input,
+                               const struct job_document *job, struct error *err)
+{
+    const struct job_defaults defaults = edit_defaults(edit);
+    if (reference_users_check(&defaults, &present->spec, buffer_bytes(&present->depends), input, job,
+                              edit->change.body.errors))
+        return STATUS_OK;
+    return edit_reject_fields(edit, false, STATUS_INVALID, err);
+}
+
+/* `input`: the whole new document. */
+static enum status replace(struct edit *edit, const struct job_current *present, const struct patched_job *patched,
+                           cJSON *input, struct error *err)
+{
+    const struct api_config *config = &edit->change.api->config;
+    struct job_document job;
+    enum status status = parse_document(edit, input, present->document, &job, err);
+    if (status)
+        return status;
+    if (edit->kind == EDIT_PATCH)
+        job_patch_warn(config->registry, patched, edit->change.json, input, &edit->warnings);
+    else if (field_get(&(struct fields){.object = input}, "enabled") == NULL)
+        job_finished_keep(present, moves_due_times(&present->spec, &job.spec), &job, &edit->warnings);
+    status = check_rights(edit, &job, present->document, err);
+    if (status == STATUS_OK)
+        status = check_users(edit, present, input, &job, err);
+    if (status == STATUS_OK)
+        status = job_calls_check(scheduler_job_calls(config->scheduler, present->row.serial), present->document, &job,
+                                 &edit->warnings, err);
+    if (status == STATUS_OK)
+        status = store(edit, present, &job, err);
+    job_document_deinit(&job);
+    return status;
+}
+
+/* `given`: the body, or the old version of a rollback. */
+static enum status build_version(struct edit *edit, cJSON *given, struct error *err)
+{
+    struct job_current present;
+    enum status status = edit_read_present(edit, NULL, &present, err);
+    if (status)
+        return status;
+    cJSON *depends = present.depends.size > 0 ? depends_list(NULL, buffer_bytes(&present.depends)) : NULL;
+    const struct patched_job patched = {present.document, depends, present.spec.executor, present.row.enabled};
+    cJSON *input = edit->kind == EDIT_PATCH ? job_patch_apply(edit->change.api->config.registry, &patched, given)
+                                            : cJSON_Duplicate(given, true);
+    if (input == NULL || (edit->kind == EDIT_ROLLBACK && !keep_present(input, &patched)))
+        status = error_set(err, STATUS_NO_MEMORY, "out of memory");
+    else
+        status = replace(edit, &present, &patched, input, err);
+    cJSON_Delete(depends);
+    cJSON_Delete(input);
+    job_current_deinit(&present);
+    return status;
+}
+
+static enum status build_update(struct change *change, struct state_view *view, struct error *err)
+{
+    if (change->only_creates)
+        return build_create(change, view, err);
+    forget_outdated_depends(edit_of(change));
+    return build_version(edit_of(change), change->json, err);
+}
+
+static enum status read_old_version(const struct edit *edit, cJSON **ret, struct error *err)
+{
+    struct state_view view;
+    struct job_row row;
+    struct id job;
+    enum status status = state_view_begin(edit_state(edit), &view, err);
+    if (status)
+        return status;
+    status = job_lookup(&view, edit->reference, &job, err);
+    if (status == STATUS_OK)
+        status = job_version_get(&view, &job, edit->old_version, &row, err);
+    if (status == STATUS_OK)
+        status = json_parse(row.document.data, row.document.size, ret, err);
+    state_view_end(&view);
+    return status;
+}
+
+static enum status build_rollback(struct change *change, struct state_view *view, struct error *err)
+{
+    struct edit *edit = edit_of(change);
+    cJSON *old = NULL;
+    (void)view;
+    forget_outdated_depends(edit);
+    enum status status = edit_queue_enter(edit, err); /* an earlier edit may write that version */
+    if (status == STATUS_OK)
+        status = read_old_version(edit, &old, err);
+    if (status == STATUS_OK)
+        status = build_version(edit, old, err);
+    cJSON_Delete(old);
+    return status;
+}
+
+/* --- routes --- */
+
+#define WITH_DOCUMENT .read = read_request, .needs_body = true, .has_document = true
+
+static const struct change_type create = {
+    EDIT_TYPE(EDIT_CREATE),   WITH_DOCUMENT,
+    .action = "job.create",   .query = CHANGE_NAMES("dry_run", "allow_past", "copy"),
+    .http_status = 201,       .build = build_create,
+    .answer = answer_created, .has_old_key = true,
+};
+static const struct change_type replacement = {
+    EDIT_TYPE(EDIT_PUT),
+    WITH_DOCUMENT,
+    .action = "job.update",
+    .new_action = "job.create",
+    .query = CHANGE_NAMES("dry_run", "allow_past", "copy"),
+    .http_status = 200,
+    .build = build_update,
+    .answer = edit_answer_job,
+    .takes_if_match = true,
+};
+static const struct change_type patch = {
+    EDIT_TYPE(EDIT_PATCH), WITH_DOCUMENT,         .action = "job.update",    .query = CHANGE_NAMES("dry_run"),
+    .http_status = 200,    .build = build_update, .answer = edit_answer_job, .takes_if_match = true,
+};
+static const struct change_type rollback = {
+    EDIT_TYPE(EDIT_ROLLBACK),  .action = "job.rollback", .query = CHANGE_NAMES("dry_run"),
+    .http_status = 200,        .read = read_request,     .build = build_rollback,
+    .answer = edit_answer_job, .takes_if_match = true,   .has_old_key = true,
+};
+
+const struct route edit_document_routes[] = {
+    {METHOD_POST, "/api/v1/jobs", change_handle, ROLE_EDITOR, &create},
+    {METHOD_PUT, "/api/v1/jobs/:job", change_handle, ROLE_EDITOR, &replacement},
+    {METHOD_PATCH, "/api/v1/jobs/:job", change_handle, ROLE_EDITOR, &patch},
+    {METHOD_POST, "/api/v1/jobs/:job/rollback/:version", change_handle, ROLE_EDITOR, &rollback},
+    {.pattern = NULL},
+};

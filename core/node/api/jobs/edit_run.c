@@ -1,0 +1,424 @@
+/* Changes that start a run of a job: trigger and replay. */
+#include <stdio.h>
+#include <string.h>
+
+#include "exec/trace/context.h"
+#include "lib/options/value_places.h"
+#include "node/api/hosts/hosts.h"
+#include "node/api/jobs/edit.h"
+#include "node/api/jobs/replay.h"
+#include "node/api/request/host_rights.h"
+#include "node/api/request/job_rights.h"
+#include "node/api/request/job_scope.h"
+#include "node/api/request/route.h"
+#include "node/api/request/team_rules.h"
+#include "node/api/runs/answer.h"
+#include "node/job/hosts.h"
+#include "node/job/overrides.h"
+#include "node/job/references.h"
+#include "node/job/variables.h"
+#include "node/views/run_json.h"
+#include "state/level.h"
+#include "state/scheduler/calls.h"
+
+/* --- what both share --- */
+
+static enum status read_choices(struct change *change, const struct http_request *request, struct error *err)
+{
+    struct edit *edit = edit_of(change);
+    edit->has_link = trace_parent_read(http_header_get(request, "traceparent"), edit->link);
+    edit->force = field_bool(&change->body, "force", false);
+    edit->no_dependents = !field_bool(&change->body, "dependents", true);
+    return edit_read(change, request, err);
+}
+
+/* A newer version may have an option for administrators, or have lost one. */
+static bool runs_own_config(const struct edit *edit)
+{
+    return edit->change.caller->role != ROLE_ADMINISTRATOR && (edit->overrides.size > 0 || edit->kind == EDIT_REPLAY);
+}
+
+/* Adds what triggers and replays share. Level 1 has no fields. */
+static void encode_cause(const struct edit *edit, struct trigger_cause *cause, struct buffer *command)
+{
+    cause->no_dependents |= edit->no_dependents;
+    cause->link = (struct bytes){edit->link, edit->has_link ? sizeof edit->link : 0};
+    if (cluster_feature_level(edit->change.api->config.cluster) >= 2)
+        trigger_cause_encode(cause, command);
+}
+
+static struct audit_entry describe_run(const struct edit *edit, const char *job_name, const char *executor)
+{
+    const struct job_change audited = edit_audited(edit, job_name);
+    return job_audit_run(&audited, &edit->execution,
+                         &(struct run_request){.executor = executor,
+                                               .overrides = buffer_bytes(&edit->overrides),
+                                               .params = buffer_bytes(&edit->given.params),
+                                               .outputs = buffer_bytes(&edit->given.outputs),
+                                               .replay_of = edit->kind == EDIT_REPLAY ? &edit->old_run : NULL,
+                                               .force = edit->force,
+                                               .no_dependents = edit->no_dependents});
+}
+
+/* Adds the runs on all nodes after the fields of the first one. */
+static void append_executions(const struct edit *edit, struct buffer *body)
+{
+    char id[ID_TEXT_SIZE];
+    if (edit->execution_count == 0 || body->failed != STATUS_OK)
+        return;
+    body->size--; /* removes the closing brace */
+    for (uint32_t i = 0; i < edit->execution_count; i++) {
+        id_format(EXECUTION_ID_PREFIX, &edit->executions[i], id);
+        buffer_appendf(body, "%s\"%s\"", i == 0 ? ",\"executions\":[" : ",", id);
+    }
+    buffer_append(body, "]}", 2);
+}
+
+static enum status answer_run(struct change *change, struct state_view *unused, struct error *err)
+{
+    struct edit *edit = edit_of(change);
+    char id[ID_TEXT_SIZE];
+    struct state_view view;
+    (void)unused;
+    if (change->is_replay) {
+        edit->execution = change->result.id;
+        edit->execution_count = 0;
+    }
+    enum status status = state_view_begin(edit_state(edit), &view, err);
+    if (status)
+        return status;
+    status = run_answer(change, &view, &edit->execution, err);
+    state_view_end(&view);
+    if (status)
+        return status;
+    append_executions(edit, change->out);
+    if (!job_warnings_empty(&edit->warnings))
+        job_warnings_append(&edit->warnings, change->out);
+    id_format(EXECUTION_ID_PREFIX, &edit->execution, id);
+    change_set_location(change, "executions", id);
+    return STATUS_OK;
+}
+
+/* --- trigger --- */
+
+/* The values are read with the job. */
+static enum status read_trigger(struct change *change, const struct http_request *request, struct error *err)
+{
+    struct edit *edit = edit_of(change);
+    const cJSON *config = field_get(&change->body, "config");
+    const enum status status = read_choices(change, request, err);
+    if (status || config == NULL)
+        return status;
+    if (!cJSON_IsObject(config))
+        return error_set_field(err, STATUS_INVALID, "/config", "must be an object, laid over the job's config");
+    if (config->child != NULL)
+        json_print(&edit->overrides, config);
+    if (edit->overrides.failed)
+        return error_set_field(err, STATUS_INVALID, "/config", "is larger than %d KiB", JOB_DOCUMENT_MAX / 1024);
+    return STATUS_OK;
+}
+
+static void report_override(void *arg, const char *field, const char *message)
+{
+    char pointer[sizeof "/config" + ERROR_FIELD_SIZE];
+    (void)snprintf(pointer, sizeof pointer, "/config%s", field);
+    field_errors_add(arg, pointer, "%s", message);
+}
+
+static enum status bind_overrides(struct edit *edit, const struct job_current *present,
+                                  const struct plugin_component *executor, cJSON *overrides, struct error *err)
+{
+    struct field_errors *errors = edit->change.body.errors;
+    const struct job_defaults defaults = edit_defaults(edit);
+    const struct referrer job = {.defaults = &defaults,
+                                 .document = present->document,
+                                 .depends = buffer_bytes(&present->depends),
+                                 .schema = executor->schema,
+                                 .report = report_override,
+                                 .arg = errors};
+    if (value_references_exist(overrides) && !references_bind(&job, overrides))
+        return error_set(err, STATUS_NO_MEMORY, "out of memory");
+    return errors->count == 0 ? STATUS_OK : edit_reject_fields(edit, false, STATUS_INVALID, err);
+}
+
+/* `params`: the job's config with the overrides. */
+static enum status check_merged(struct edit *edit, const struct job_current *present,
+                                const struct plugin_component *executor, const cJSON *overrides,
+                                struct plugin_params *params, struct error *err)
+{
+    const struct change *change = &edit->change;
+    if (!variables_check_run(edit_state(edit), &change->caller->scope, present->document, params, change->body.errors))
+        return edit_reject_fields(edit, false, STATUS_INVALID, err);
+    if (job_has_hosts(present->document))
+        hosts_drop_machine_options(executor, params);
+    buffer_clear(&edit->overrides);
+    json_print(&edit->overrides, overrides);
+    if (edit->overrides.failed)
+        return error_set(err, STATUS_NO_MEMORY, "out of memory");
+    memcpy(edit->name, present->spec.name, sizeof edit->name);
+    return edit_ask_executor(edit, present, executor, params, err);
+}
+
+/* Checks the overrides and stores them for the run. */
+static enum status check_overrides(struct edit *edit, const struct job_current *present, struct error *err)
+{
+    const struct change *change = &edit->change;
+    const struct api_config *config = &change->api->config;
+    const struct plugin_component *executor =
+        plugin_find(config->registry, CHRONOS_KIND_EXECUTOR, present->spec.executor);
+    cJSON *overrides = cJSON_GetObjectItemCaseSensitive(change->json, "config");
+    const cJSON *present_config = cJSON_GetObjectItemCaseSensitive(present->document, "config");
+    struct plugin_params params;
+    enum status status = job_rights_check_overrides(change->caller, executor, present_config, overrides, err);
+    if (status == STATUS_OK)
+        status = host_rights_check(change->caller, present->document, err);
+    if (status == STATUS_OK)
+        status = team_check_author(change->api, &change->caller->scope, present->document, err);
+    if (status)
+        return status;
+    if (executor == NULL || edit_is_agreed(edit, present)) /* without it, the run waits for a node with this executor */
+        return STATUS_OK;
+    status = bind_overrides(edit, present, executor, overrides, err);
+    if (status)
+        return status;
+    status = job_overrides_check(executor, cluster_feature_level_agreed(config->cluster), present_config, overrides,
+                                 &params, change->body.errors);
+    if (status)
+        return edit_reject_fields(edit, false, status, err);
+    status = check_merged(edit, present, executor, overrides, &params, err);
+    plugin_params_deinit(&params); /* frees parameters that were not taken */
+    return status;
+}
+
+/* A trigger of a job without parameters and parents reads nothing. */
+static enum status read_given(struct edit *edit, const struct job_current *present, struct error *err)
+{
+    const struct change *change = &edit->change;
+    const bool has_values = field_get(&change->body, "params") != NULL || field_get(&change->body, "outputs") != NULL;
+    struct state_view view;
+    if (present->spec.rules.param_names.size == 0 && present->depends.size == 0 && !has_values)
+        return STATUS_OK;
+    enum status status = state_view_begin(edit_state(edit), &view, err);
+    if (status)
+        return status;
+    status = given_read(&view, present->row.serial, &change->caller->scope, change->json,
+                        edit->overrides.size == 0 && !edit->no_dependents, &edit->given, err);
+    state_view_end(&view);
+    return status;
+}
+
+/* One run for each node, or one that waits for the first node. */
+static void name_homes(struct edit *edit, uint64_t serial, struct trigger_run *trigger)
+{
+    struct scheduler *scheduler = edit->change.api->config.scheduler;
+    struct placement_node nodes[COMMAND_NODES_MAX] = {{.name = ""}};
+    uint32_t count = scheduler_homes(scheduler, serial, nodes);
+    trigger->home_count = edit->execution_count = count > 0 ? count : 1;
+    for (uint32_t i = 0; i < trigger->home_count; i++) {
+        edit->executions[i] = i == 0 ? edit->execution : scheduler_new_id(scheduler, edit->change.now_ms);
+        trigger->homes[i].execution = edit->executions[i];
+        memcpy(trigger->homes[i].node, nodes[i].name, sizeof trigger->homes[i].node);
+    }
+}
+
+/* The run has no node yet: the scheduler assigns one, as for every ready run. */
+static void encode_trigger(struct edit *edit, const struct job_current *present)
+{
+    struct change *change = &edit->change;
+    struct scheduler *scheduler = change->api->config.scheduler;
+    edit->execution = scheduler_new_id(scheduler, change->now_ms);
+    struct trigger_run trigger = {.job = edit->job,
+                                  .execution = edit->execution,
+                                  .force = edit->force,
+                                  .overrides = buffer_bytes(&edit->overrides),
+                                  .reason = scheduler_waits_for(scheduler, present->row.serial)};
+    /* This state may be old, so apply compares the version that was allowed. */
+    if (change->if_match[0] != '\0' || !scope_is_all(&change->caller->scope) || runs_own_config(edit))
+        trigger.expected_version = present->row.version;
+    edit->execution_count = 0;
+    if (present->spec.placement == PLACEMENT_ALL)
+        name_homes(edit, present->row.serial, &trigger);
+    trigger_run_encode(&trigger, change->command);
+    encode_cause(edit,
+                 &(struct trigger_cause){.trigger = TRIGGER_MANUAL,
+                                         .params = buffer_bytes(&edit->given.params),
+                                         .defaults = buffer_bytes(&edit->given.defaults),
+                                         .outputs = buffer_bytes(&edit->given.outputs)},
+                 change->command);
+    change->audit = describe_run(edit, present->spec.name, present->spec.executor);
+}
+
+static enum status check_trigger(struct edit *edit, const struct job_current *present, struct error *err)
+{
+    if (present->row.disabled_reason == DISABLED_QUARANTINED)
+        return error_set(err, STATUS_CONFLICT,
+                         "the job is quarantined, because its runs crashed their executor; enable it to try again");
+    const enum status status = read_given(edit, present, err);
+    if (status || edit->overrides.size == 0)
+        return status;
+    return check_overrides(edit, present, err);
+}
+
+static enum status build_trigger(struct change *change, struct state_view *view, struct error *err)
+{
+    struct edit *edit = edit_of(change);
+    struct job_current present;
+    (void)view;
+    enum status status = edit_read_present(edit, NULL, &present, err);
+    if (status)
+        return status;
+    status = check_trigger(edit, &present, err);
+    if (status == STATUS_OK)
+        encode_trigger(edit, &present);
+    job_current_deinit(&present);
+    return status;
+}
+
+/* --- replay --- */
+
+static enum status read_replay(struct change *change, const struct http_request *request, struct error *err)
+{
+    struct edit *edit = edit_of(change);
+    const cJSON *hosts = field_get(&change->body, "hosts");
+    edit->only_failed_hosts = hosts != NULL;
+    if (hosts != NULL && (!cJSON_IsString(hosts) || strcmp(hosts->valuestring, "failed") != 0))
+        field_refuse(&change->body, "hosts", "must be \"failed\"");
+    const enum status status = read_choices(change, request, err);
+    if (status)
+        return status;
+    return execution_parse(&change->match, &edit->old_run, err);
+}
+
+static void encode_replay(struct edit *edit, const struct job_replay *old)
+{
+    struct scheduler *scheduler = edit->change.api->config.scheduler;
+    edit->job = old->job;
+    edit->execution = scheduler_new_id(scheduler, edit->change.now_ms);
+    edit->execution_count = 0;
+    struct trigger_run trigger = {.job = edit->job,
+                                  .execution = edit->execution,
+                                  .force = edit->force,
+                                  .overrides = buffer_bytes(&edit->overrides),
+                                  .reason = scheduler_waits_for(scheduler, old->serial),
+                                  .expected_version = runs_own_config(edit) ? old->present_version : 0};
+    if (old->placement == PLACEMENT_ALL) { /* on its node alone */
+        trigger.home_count = 1;
+        trigger.homes[0].execution = edit->execution;
+        memcpy(trigger.homes[0].node, old->node, sizeof trigger.homes[0].node);
+    }
+    struct buffer *command = edit->change.command;
+    trigger_run_encode(&trigger, command);
+    struct trigger_cause cause = old->cause;
+    if (cluster_feature_level(edit->change.api->config.cluster) >= LEVEL_ROUNDS)
+        cause.replayed = old->round;
+    encode_cause(edit, &cause, command);
+    if (!id_is_zero(&old->call))
+        command_add_field(command, COMMAND_FIELD_CALL, (struct bytes){old->call.bytes, sizeof old->call.bytes});
+    edit->change.audit = describe_run(edit, old->job_name, old->cause.executor);
+}
+
+/* Without a resume it only warns: released clients may replay any run several times. */
+static enum status check_repair(struct edit *edit, struct state_view *view, const struct job_replay *old,
+                                struct error *err)
+{
+    struct error repair;
+    bool is_resumed = false;
+    const enum status status = job_replay_check_repair(view, old, &is_resumed, &repair);
+    job_warnings_deinit(&edit->warnings);
+    job_warnings_init(&edit->warnings);
+    if (status == STATUS_OK || edit->force)
+        return STATUS_OK;
+    if (status != STATUS_CONFLICT)
+        return error_set(err, status, "%s", repair.message);
+    if (is_resumed)
+        return error_set(err, status, "%s; a replay would do its work again, so it needs force (--force)",
+                         repair.message);
+    job_warnings_add(&edit->warnings, "", "%s; the replay does its work again", repair.message);
+    return STATUS_OK;
+}
+
+/* OK: close *ret with job_replay_deinit. */
+static enum status read_old_run(struct edit *edit, struct state_view *view, struct job_replay *ret, struct error *err)
+{
+    if (!scope_has_run(view, &edit->old_run, &edit->change.caller->scope))
+        return execution_missing(&edit->old_run, err);
+    enum status status = job_replay_read(view, &edit->old_run, &edit->overrides, ret, err);
+    if (status)
+        return status;
+    if (edit->only_failed_hosts)
+        status = job_replay_keep_failed(view, &edit->old_run, ret, err);
+    if (status == STATUS_OK)
+        status = check_repair(edit, view, ret, err);
+    if (status)
+        job_replay_deinit(ret);
+    return status;
+}
+
+static enum status write_replay(struct edit *edit, const struct job_replay *old, struct error *err)
+{
+    const struct change *change = &edit->change;
+    const struct bytes overrides = buffer_bytes(&edit->overrides);
+    enum status status =
+        job_rights_check_replay(change->api, change->caller, old->document, old->present, overrides, err);
+    if (status == STATUS_OK && (overrides.size > 0 || old->cause.job_version != old->present_version))
+        status = team_check_author(change->api, &change->caller->scope, old->present, err);
+    if (status)
+        return status;
+    if (!change->is_dry_run) {
+        encode_replay(edit, old);
+        return STATUS_OK;
+    }
+    buffer_clear(&edit->written.document);
+    job_replay_preview(old, overrides, &edit->written.document);
+    return edit_preview(edit, NULL, err);
+}
+
+static enum status build_replay(struct change *change, struct state_view *unused, struct error *err)
+{
+    struct edit *edit = edit_of(change);
+    struct job_replay old;
+    struct state_view view;
+    (void)unused;
+    enum status status = state_view_begin(edit_state(edit), &view, err);
+    if (status)
+        return status;
+    status = read_old_run(edit, &view, &old, err);
+    state_view_end(&view);
+    if (status)
+        return status;
+    status = write_replay(edit, &old, err);
+    job_replay_deinit(&old);
+    return status;
+}
+
+/* --- routes --- */
+
+static const struct change_type triggering = {
+    EDIT_TYPE(EDIT_TRIGGER),
+    .action = "job.trigger",
+    .fields = CHANGE_NAMES("params", "outputs", "config", "force", "dependents"),
+    .http_status = 202,
+    .read = read_trigger,
+    .build = build_trigger,
+    .answer = answer_run,
+    .takes_if_match = true,
+    .has_old_key = true,
+};
+static const struct change_type replaying = {
+    EDIT_TYPE(EDIT_REPLAY),
+    .action = "execution.replay",
+    .query = CHANGE_NAMES("dry_run"),
+    .fields = CHANGE_NAMES("hosts", "force", "dependents"),
+    .http_status = 202,
+    .level = COMMAND_FORMAT_TAGGED,
+    .read = read_replay,
+    .build = build_replay,
+    .answer = answer_run,
+    .has_old_key = true,
+};
+
+const struct route edit_run_routes[] = {
+    {METHOD_POST, "/api/v1/jobs/:job/trigger", change_handle, ROLE_OPERATOR, &triggering},
+    {METHOD_POST, "/api/v1/executions/:execution/replay", change_handle, ROLE_OPERATOR, &replaying},
+    {.pattern = NULL},
+};

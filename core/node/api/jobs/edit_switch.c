@@ -1,0 +1,140 @@
+/* Changes that leave a job's document as it is: delete, enable, disable, and a new ping_url. */
+#include "node/api/jobs/edit.h"
+#include "node/api/request/query.h"
+#include "node/api/request/route.h"
+#include "node/job/autonomous.h"
+#include "node/job/ping.h"
+#include "state/copies/commands.h"
+#include "state/level.h"
+
+/* --- delete --- */
+
+static enum status read_deletion(struct change *change, const struct http_request *request, struct error *err)
+{
+    struct edit *edit = edit_of(change);
+    enum status status = edit_read(change, request, err);
+    if (status == STATUS_OK)
+        (void)query_bool(request, "cancel", &edit->cancel, &status, err);
+    if (status == STATUS_OK)
+        (void)query_bool(request, "keep_cron_line", &edit->keeps_cron_line, &status, err);
+    return status;
+}
+
+/* A newer version may be outside of the caller's scope, and a name may belong to another job in newer entries. */
+static bool is_of_this_version(const struct edit *edit)
+{
+    struct id id;
+    const bool is_by_name = !id_parse(JOB_ID_PREFIX, edit->reference.data, edit->reference.size, &id);
+    return is_by_name || edit->change.if_match[0] != '\0' || !scope_is_all(&edit->change.caller->scope);
+}
+
+static enum status write_deletion(struct edit *edit, const struct job_current *present, struct error *err)
+{
+    struct change *change = &edit->change;
+    const bool is_adopted = job_has_cron_entry(present->document);
+    struct decision decision;
+    struct job_delete delete = {.id = edit->job, .cancel_running = edit->cancel};
+    if (is_adopted && change->caller->role != ROLE_ADMINISTRATOR)
+        return error_set(err, STATUS_FORBIDDEN,
+                         "deleting an adopted job changes crontabs, so only an administrator may do it");
+    enum status status = depends_check_none(edit_state(edit), present->row.serial, &change->caller->scope, err);
+    if (status == STATUS_OK)
+        status = edit_find_due(edit, present->row.serial, &decision, &delete.due, err);
+    if (status)
+        return status;
+    if (is_of_this_version(edit))
+        delete.expected_version = present->row.version;
+    job_delete_encode(&delete, change->command);
+    if (edit->keeps_cron_line && is_adopted)
+        job_delete_keep_lines(change->command);
+    const struct job_change audited = edit_audited(edit, present->spec.name);
+    change->audit = job_audit_document(&audited, present, NULL);
+    return STATUS_OK;
+}
+
+/* --- enable, disable --- */
+
+static enum status write_switch(struct edit *edit, const struct job_current *present, struct error *err)
+{
+    struct decision decision;
+    struct job_enable enable = {.expected_version = present->row.version, /* for the answer */
+                                .enabled = edit->kind == EDIT_ENABLE,
+                                .mark_ms = edit->change.now_ms,
+                                .id = edit->job};
+    if (!enable.enabled) {
+        const enum status status = edit_find_due(edit, present->row.serial, &decision, &enable.due, err);
+        if (status)
+            return status;
+    }
+    job_enable_encode(&enable, edit->change.command);
+    edit->written.enabled = enable.enabled;
+    const struct job_change audited = edit_audited(edit, present->spec.name);
+    edit->change.audit = job_audit_switch(&audited, present->row.enabled, enable.enabled);
+    return STATUS_OK;
+}
+
+/* --- another ping_url --- */
+
+static enum status write_renewal(struct edit *edit, const struct job_current *present, struct error *err)
+{
+    struct change *change = &edit->change;
+    const struct cluster *cluster = change->api->config.cluster;
+    struct ping_key renewal = {.serial = present->row.serial, .expected_version = present->row.version};
+    if (present->spec.rules.ping_grace_ms == 0)
+        return error_set(err, STATUS_CONFLICT, "the job has no ping_url, because it has no \"ping\"");
+    if (cluster_feature_level_agreed(cluster) < LEVEL_ROUNDS)
+        return change_final(change, error_set(err, STATUS_INVALID, "renewing a ping_url " JOB_NEEDS_LEVEL_3));
+    if (cluster_feature_level(cluster) < LEVEL_ROUNDS)
+        return change_wait(change, err);
+    ping_key_make(renewal.key);
+    ping_key_encode(&renewal, change->command);
+    edit->written.enabled = present->row.enabled;
+    const struct job_change audited = edit_audited(edit, present->spec.name);
+    change->audit = job_audit_shown(&audited); /* the keys are secrets */
+    return STATUS_OK;
+}
+
+/* --- routes --- */
+
+static enum status build(struct change *change, struct state_view *view, struct error *err)
+{
+    struct edit *edit = edit_of(change);
+    struct buffer *text = edit->kind != EDIT_DELETE ? &edit->written.document : NULL;
+    struct job_current present;
+    (void)view;
+    buffer_clear(&edit->written.document);
+    enum status status = edit_read_present(edit, text, &present, err);
+    if (status)
+        return status;
+    if (edit->written.document.failed)
+        status = error_set(err, STATUS_NO_MEMORY, "out of memory");
+    else if (edit->kind == EDIT_DELETE)
+        status = write_deletion(edit, &present, err);
+    else if (edit->kind == EDIT_RENEW)
+        status = write_renewal(edit, &present, err);
+    else
+        status = write_switch(edit, &present, err);
+    job_current_deinit(&present);
+    return status;
+}
+
+#define SWITCH                                                                                                         \
+    .http_status = 200, .read = edit_read, .build = build, .answer = edit_answer_job, .takes_if_match = true,          \
+    .has_old_key = true
+
+static const struct change_type enabling = {EDIT_TYPE(EDIT_ENABLE), SWITCH, .action = "job.enable"};
+static const struct change_type disabling = {EDIT_TYPE(EDIT_DISABLE), SWITCH, .action = "job.disable"};
+static const struct change_type renewing = {EDIT_TYPE(EDIT_RENEW), SWITCH, .action = "job.renew_ping_url"};
+static const struct change_type deletion = {
+    EDIT_TYPE(EDIT_DELETE), .action = "job.delete", .query = CHANGE_NAMES("cancel", "keep_cron_line"),
+    .http_status = 204,     .read = read_deletion,  .build = build,
+    .takes_if_match = true,
+};
+
+const struct route edit_switch_routes[] = {
+    {METHOD_DELETE, "/api/v1/jobs/:job", change_handle, ROLE_EDITOR, &deletion},
+    {METHOD_POST, "/api/v1/jobs/:job/enable", change_handle, ROLE_OPERATOR, &enabling},
+    {METHOD_POST, "/api/v1/jobs/:job/disable", change_handle, ROLE_OPERATOR, &disabling},
+    {METHOD_POST, "/api/v1/jobs/:job/renew-ping-url", change_handle, ROLE_EDITOR, &renewing},
+    {.pattern = NULL},
+};

@@ -1,0 +1,535 @@
+/* Takes a change through its steps. Each path ends the operation exactly once, with an answer. */
+#include "node/api/request/change.h"
+
+#include <assert.h>
+#include <string.h>
+
+#include "node/api/request/answer.h"
+#include "node/api/request/change_internal.h"
+#include "node/api/request/consistent_read.h"
+#include "node/api/request/etag.h"
+#include "node/api/request/idempotency.h"
+#include "state/level.h"
+
+enum { NS_PER_MS = 1000000 };
+
+static void attempt(struct change *change);
+
+struct waiter change_waiter(struct change *change, operation_step step)
+{
+    change->operation->step = step;
+    return (struct waiter){operation_outcome, change->api, operation_token(change->operation)};
+}
+
+/* --- calling a step --- */
+
+/* Both are large, and most requests never use the rest. */
+static void clear_errors(struct field_errors *errors, struct error *err)
+{
+    errors->count = 0;
+    errors->is_of_state = false;
+    err->message[0] = '\0';
+    err->field[0] = '\0';
+}
+
+/* Returns the code for the client, which `err` then has too. */
+static enum status merge_errors(enum status status, const struct field_errors *errors, struct error *err)
+{
+    if (errors->count > 0 && (status == STATUS_OK || err->message[0] != '\0'))
+        status = STATUS_INVALID;
+    err->code = status;
+    return status;
+}
+
+static enum status call_step(struct change *change, change_step step, struct error *err)
+{
+    struct state_view view;
+    if (change->type->has_own_views)
+        return step(change, NULL, err);
+    enum status status = state_view_begin(cluster_state(change->api->config.cluster), &view, err);
+    if (status)
+        return status;
+    status = step(change, &view, err);
+    state_view_end(&view);
+    return status;
+}
+
+enum status change_defer(struct change *change, void (*then)(struct change *change))
+{
+    change->is_deferred = true;
+    change->then = then;
+    return STATUS_BUSY;
+}
+
+/* The change may have ended afterwards. */
+static void run_deferred(struct change *change)
+{
+    change->is_deferred = false;
+    if (change->then != NULL)
+        change->then(change);
+}
+
+/* --- refusals --- */
+
+static void on_confirmed(struct operation *operation, const struct outcome *outcome)
+{
+    struct change *change = operation->data;
+    struct error err;
+    if (operation_check(outcome, "", &err) != STATUS_OK) {
+        operation_refuse(operation, &err);
+        return;
+    }
+    change->is_confirmed = true;
+    attempt(change);
+}
+
+void change_confirm(struct change *change)
+{
+    struct error err;
+    if (cluster_read_index(change->api->config.cluster, change_waiter(change, on_confirmed), &err) != STATUS_OK)
+        operation_refuse(change->operation, &err);
+}
+
+enum status change_final(struct change *change, enum status status)
+{
+    change->is_final = true;
+    return status;
+}
+
+/* The state may lag, even on a node that believes it is the leader. With a key, it may also lack the first request. */
+void change_refuse(struct change *change, const struct error *err, const struct field_errors *errors)
+{
+    const bool depends_on_state = (!change->is_final || change->has_key) && status_http(err->code) < 500;
+    if (depends_on_state && !change->is_confirmed)
+        change_confirm(change);
+    else if (errors != NULL && errors->count > 0)
+        operation_refuse_fields(change->operation, err->code, errors);
+    else
+        operation_refuse(change->operation, err);
+}
+
+/* --- the answer --- */
+
+static void add_header(struct change *change, const char *text)
+{
+    const size_t size = strlen(change->headers), added = strlen(text);
+    assert(size + added < CHANGE_HEADERS_SIZE);
+    memcpy(change->headers + size, text, added + 1);
+}
+
+void change_set_etag(struct change *change, uint32_t version)
+{
+    char etag[ETAG_HEADER_SIZE];
+    etag_header(version, etag);
+    add_header(change, etag);
+}
+
+void change_set_location(struct change *change, const char *collection, const char *name)
+{
+    char line[CHANGE_HEADERS_SIZE];
+    assert(strlen(collection) + strlen(name) < sizeof line / 2);
+    char *at = stpcpy(line, "Location: /api/v1/");
+    at = stpcpy(at, collection);
+    at = stpcpy(at, "/");
+    at = stpcpy(at, name);
+    (void)stpcpy(at, "\r\n");
+    add_header(change, line);
+}
+
+void change_move_answer(struct change *change, struct buffer *text)
+{
+    const struct buffer empty = *change->out;
+    *change->out = *text;
+    *text = empty;
+}
+
+static void send_answer(struct change *change)
+{
+    struct operation *operation = change->operation;
+    struct buffer *body = change->out;
+    if (change->secret != NULL)
+        add_header(change, "Cache-Control: no-store\r\n");
+    if (change->is_replay)
+        add_header(change, "Idempotency-Replayed: true\r\n");
+    if (change->type->answer == NULL)
+        answer_empty(change->api, operation->token, change->http_status, change->headers);
+    else if (body->size < SCRATCH_KEPT_MAX)
+        answer_json_copied(change->api, operation->token, change->http_status, body, change->headers);
+    else
+        answer_json(change->api, operation->token, change->http_status, body, change->headers);
+    operation_end(operation);
+}
+
+/* `status` and `err`: of a scan that the answer has asked for. */
+static void answer_after(struct change *change, enum status status, struct error *err)
+{
+    char headers[CHANGE_HEADERS_SIZE];
+    headers[0] = '\0';
+    change->headers = headers;
+    change->out = api_scratch(change->api, API_ANSWER_MAX);
+    change->is_answering = true;
+    if (status == STATUS_OK && change->type->answer != NULL)
+        status = call_step(change, change->type->answer, err);
+    if (change->is_deferred) {
+        run_deferred(change);
+        return;
+    }
+    if (status == STATUS_NOT_FOUND && change->is_replay) { /* deleted since the first answer */
+        buffer_clear(change->out);
+        buffer_append_string(change->out, "{}");
+        status = STATUS_OK;
+    }
+    if (status == STATUS_OK && change->out->failed)
+        status = error_set(err, change->out->failed, "it does not fit into memory");
+    if (status == STATUS_OK) {
+        send_answer(change);
+        return;
+    }
+    err->code = STATUS_INTERNAL; /* a 503 or 404 would wrongly say that the change was not made */
+    (void)error_wrap(err, "the change was made, but cannot be shown"); /* the next line sends it */
+    operation_refuse(change->operation, err);
+}
+
+static void answer(struct change *change)
+{
+    struct error err;
+    answer_after(change, STATUS_OK, &err);
+}
+
+/* A secret that `build` has made is not the stored one, and the stored one is for the first answer only. */
+static void answer_replay(struct change *change, struct id resource, int http_status)
+{
+    change->is_replay = true;
+    change->result = (struct apply_result){.id = resource};
+    change->http_status = http_status;
+    change_drop_secret(change);
+    answer(change);
+}
+
+/* --- the command --- */
+
+static enum status propose(struct change *change, operation_step step, struct error *err)
+{
+    const enum proposal_class class = change->type->works_on_full_disk ? PROPOSE_REPORT : PROPOSE_CLIENT;
+    if (change->has_key && !change->is_partial) {
+        change->key.http_status = (uint16_t)change->http_status;
+        command_add_idempotency(change->command, &change->key);
+    }
+    if (change->command->failed)
+        return error_set(err, change->command->failed, "the change does not fit one entry of the log");
+    change->operation->origin.audit = change->audit;
+    change->operation->step = step;
+    return operation_propose(change->operation, class, buffer_bytes(change->command), err);
+}
+
+static void on_key_stored(struct operation *operation, const struct outcome *outcome)
+{
+    (void)outcome; /* the change is made, also if the key is lost */
+    answer(operation->data);
+}
+
+/* If only partial commands have taken effect, an entry of its own stores the key. */
+static void finish(struct change *change)
+{
+    struct error ignored; /* as in on_key_stored */
+    if (change->owes_key) {
+        change->command = api_scratch(change->api, ENTRY_SIZE_MAX);
+        change->audit = (struct audit_entry){.action = {NULL, 0}};
+        change->is_partial = false;
+        noop_encode(change->command);
+        if (propose(change, on_key_stored, &ignored) == STATUS_OK)
+            return;
+    }
+    answer(change);
+}
+
+enum status change_check_result(const struct change *change, struct error *err)
+{
+    enum status status = change->result.status;
+    if (status == STATUS_OK)
+        return STATUS_OK;
+    const bool is_unasked_mismatch = status == STATUS_VERSION_MISMATCH && !change_names_version(change);
+    if (status == STATUS_STALE || status == STATUS_EXISTS || is_unasked_mismatch)
+        status = STATUS_CONFLICT;
+    return error_set(err, status, "%s", change->type->refusal);
+}
+
+static enum status judge_result(struct change *change, struct error *err)
+{
+    const enum status status = change->result.status;
+    if (status == STATUS_IDEMPOTENCY_KEY_REUSED || status == STATUS_IDEMPOTENCY_KEYS_FULL)
+        return idempotency_refused(status, err);
+    if (status == STATUS_OK)
+        change->owes_key = change->has_key && change->is_partial;
+    if (change->type->applied != NULL)
+        return call_step(change, change->type->applied, err);
+    return change_check_result(change, err);
+}
+
+static void on_applied(struct operation *operation, const struct outcome *outcome)
+{
+    struct change *change = operation->data;
+    struct error err;
+    if (outcome->status != STATUS_OK) {
+        operation_refuse_as(operation, outcome->status, outcome->message);
+        return;
+    }
+    if (outcome->result.replayed_status != 0) {
+        answer_replay(change, outcome->result.id, outcome->result.replayed_status);
+        return;
+    }
+    change->result = outcome->result;
+    const enum status status = judge_result(change, &err);
+    if (change->is_deferred)
+        run_deferred(change);
+    else if (status)
+        operation_refuse(operation, &err);
+    else
+        finish(change);
+}
+
+void change_audit(struct change *change, const struct audit_target *target, const struct audit_side *before,
+                  const struct audit_side *after)
+{
+    change->audit = audit_describe(change->api, change->action, target, before, after);
+}
+
+void change_audit_texts(struct change *change, const struct audit_target *target, const struct buffer *before,
+                        const struct buffer *after)
+{
+    const struct bytes same = {NULL, 0};
+    struct audit_side old = {NULL, NULL}, new = {NULL, NULL};
+    if (before != NULL)
+        old = audit_side_of_text(buffer_bytes(before), same);
+    if (after != NULL)
+        new = audit_side_of_text(buffer_bytes(after), same);
+    change_audit(change, target, old.stored != NULL ? &old : NULL, new.stored != NULL ? &new : NULL);
+    audit_side_deinit(&old);
+    audit_side_deinit(&new);
+}
+
+void change_audit_new(struct change *change, const struct audit_target *target, struct bytes after)
+{
+    change->audit = audit_describe_new(change->api, change->action, target, after);
+}
+
+/* --- an attempt --- */
+
+/* A level that all members know is in force a moment later. */
+static bool awaits_level(const struct change *change)
+{
+    uint32_t level = change->type->level;
+    if (change->has_key && !change->type->has_old_key && level < LEVEL_POLICY)
+        level = LEVEL_POLICY;
+    return level > 0 && cluster_feature_level(change->api->config.cluster) < level;
+}
+
+static enum status call_build(struct change *change, struct error *err)
+{
+    change->command = api_scratch(change->api, ENTRY_SIZE_MAX);
+    change->audit.action.size = 0;
+    change->is_final = false;
+    change->is_partial = false;
+    if (awaits_level(change))
+        return change_wait(change, err);
+    enum status status = change_parse_body(change, err);
+    if (status == STATUS_OK)
+        status = call_step(change, change->type->build, err);
+    change_drop_body(change);
+    return status;
+}
+
+static void build_and_propose(struct change *change)
+{
+    char headers[CHANGE_HEADERS_SIZE];
+    struct field_errors errors;
+    struct buffer preview;
+    struct error err;
+    headers[0] = '\0';
+    clear_errors(&errors, &err);
+    buffer_init(&preview, API_ANSWER_MAX);
+    change->body.errors = &errors;
+    change->headers = headers;
+    change->out = &preview;
+    const enum status status = call_build(change, &err);
+    struct operation *operation = change->operation;
+    if (change->is_deferred) {
+        run_deferred(change);
+    } else if (merge_errors(status, &errors, &err) != STATUS_OK) {
+        change_refuse(change, &err, &errors);
+    } else if (change->is_dry_run) {
+        answer_json(change->api, operation->token, 200, &preview, headers);
+        operation_end(operation);
+    } else if (change->command->size == 0 && !change->command->failed) {
+        finish(change);
+    } else if (propose(change, on_applied, &err) != STATUS_OK) {
+        operation_refuse(operation, &err);
+    }
+    buffer_deinit(&preview);
+}
+
+/* NOT_FOUND: as far as this node's state knows, no request with this key has taken effect. */
+static enum status find_first_request(const struct change *change, struct idempotency_row *ret, struct error *err)
+{
+    struct state_view view;
+    if (!change->has_key)
+        return STATUS_NOT_FOUND;
+    enum status status = state_view_begin(cluster_state(change->api->config.cluster), &view, err);
+    if (status)
+        return status;
+    status = idempotency_find(&view, &change->key, ret, err);
+    state_view_end(&view);
+    return status;
+}
+
+static void attempt(struct change *change)
+{
+    struct idempotency_row first;
+    struct error err;
+    change->now_ms = cluster_wall_ms(change->api->config.cluster);
+    const enum status status = find_first_request(change, &first, &err);
+    if (status == STATUS_NOT_FOUND)
+        build_and_propose(change);
+    else if (status == STATUS_OK)
+        answer_replay(change, first.resource, first.http_status);
+    else
+        operation_refuse(change->operation, &err);
+}
+
+/* --- further attempts --- */
+
+void change_continue(struct change *change)
+{
+    attempt(change);
+}
+
+/* The time counts too: changes on other nodes take longer than the leader's, and lose most conflicts under load. */
+enum status change_count_try(struct change *change, struct error *err)
+{
+    const uint64_t now_ns = api_monotonic_ns(change->api);
+    if (change->tries++ == 0)
+        change->tries_until_ns = now_ns + (uint64_t)CHANGE_RETRY_MS * NS_PER_MS;
+    if (change->tries <= CHANGE_RETRIES_MAX || now_ns < change->tries_until_ns)
+        return STATUS_OK;
+    const char *noun = change->type->noun != NULL ? change->type->noun : "state";
+    return change_final(change, error_set(err, STATUS_CONFLICT, "others changed the %s during each of %u attempts",
+                                          noun, change->tries));
+}
+
+static void attempt_operation(struct operation *operation)
+{
+    attempt(operation->data);
+}
+
+static void attempt_later(struct change *change)
+{
+    operation_retry_later(change->operation, attempt_operation);
+}
+
+enum status change_wait(struct change *change, struct error *err)
+{
+    const enum status status = change_count_try(change, err);
+    if (status)
+        return status;
+    return change_defer(change, attempt_later);
+}
+
+enum status change_retry(struct change *change, struct error *err)
+{
+    const enum status status = change_count_try(change, err);
+    if (status)
+        return status;
+    const bool lags = change->result.index > change->api->applied_index;
+    return change_defer(change, lags ? change_confirm : attempt);
+}
+
+static void on_scanned(struct operation *operation, enum status status, const struct error *err)
+{
+    struct change *change = operation->data;
+    struct error failure = *err;
+    failure.code = status;
+    if (change->is_answering)
+        answer_after(change, status, &failure);
+    else if (status)
+        change_refuse(change, &failure, NULL);
+    else
+        attempt(change);
+}
+
+static void start_scan(struct change *change)
+{
+    scan_for(change->operation, change->scan, on_scanned);
+}
+
+enum status change_scan(struct change *change, scan_read read)
+{
+    change->scan = read;
+    return change_defer(change, start_scan);
+}
+
+/* --- the handler --- */
+
+/* False: an answer was sent, or follows. */
+static bool read_request(struct change *change, const struct http_request *request)
+{
+    struct field_errors errors;
+    struct error err;
+    clear_errors(&errors, &err);
+    change->body.errors = &errors;
+    const enum status status = change_read(change, request, &err);
+    change->body.errors = NULL;
+    if (change->is_deferred)
+        return false;
+    if (merge_errors(status, &errors, &err) == STATUS_OK)
+        return true;
+    if (errors.count > 0)
+        answer_problem(change->api, request->token, request->request_id, err.code, "", &errors);
+    else
+        answer_error(change->api, request->token, request->request_id, &err);
+    return false;
+}
+
+void change_handle(void *arg, const struct http_request *request, const struct route_match *match)
+{
+    const struct change_type *type = match->route->data;
+    struct api *api = arg;
+    struct error err;
+    if (type->build != NULL && !type->is_optimistic && api_confirm(api, request))
+        return;
+    struct change *change = change_new(api, request, match);
+    if (change == NULL) {
+        answer_problem(api, request->token, request->request_id, STATUS_NO_MEMORY, "", NULL);
+        return;
+    }
+    if (!read_request(change, request)) {
+        change_free(change);
+        return;
+    }
+    struct operation *operation = operation_begin(api, request, NULL, change, change_free);
+    if (operation == NULL)
+        return;
+    change->operation = operation;
+    change->caller = &operation->caller;
+    if (type->perform != NULL)
+        type->perform(change);
+    else if (change->has_key && idempotency_hold(operation, &change->key, &err) != STATUS_OK)
+        operation_refuse(operation, &err);
+    else
+        attempt(change);
+}
+
+const struct change_type *change_type_of(const struct route *route)
+{
+    return route->handle == change_handle ? route->data : NULL;
+}
+
+bool change_takes_key(const struct route *route)
+{
+    const struct change_type *type = change_type_of(route);
+    return type != NULL && type->perform == NULL;
+}
+
+const struct change *change_of(const struct operation *operation)
+{
+    return operation->used && operation->discard == change_free ? operation->data : NULL;
+}
