@@ -110,7 +110,7 @@ static enum status find_job(struct audit_query *query, struct state_view *view, 
     } else {
         return status;
     }
-    return query->needle.failed == STATUS_OK ? STATUS_OK : error_set(err, STATUS_NO_MEMORY, "out of memory");
+    return query->needle.failed == STATUS_OK ? STATUS_OK : error_no_memory(err);
 }
 
 /* --- the walk --- */

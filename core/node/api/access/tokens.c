@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "lib/base/clock.h"
+#include "lib/base/json_get.h"
 #include "lib/base/logging.h"
 #include "node/api/access/access.h"
 #include "node/api/access/access_internal.h"
@@ -185,7 +186,7 @@ static enum status write_time(struct bytes document, const char *key, int64_t ms
     enum status status = json_parse(document.data, document.size, &json, err);
     if (status != STATUS_OK)
         return error_wrap(err, "a stored token");
-    if (!cJSON_IsString(cJSON_GetObjectItemCaseSensitive(json, "digest"))) {
+    if (!cJSON_IsString(json_get(json, "digest"))) {
         cJSON_Delete(json);
         return error_set(err, STATUS_EXISTS, "the token is withdrawn");
     }
@@ -193,7 +194,7 @@ static enum status write_time(struct bytes document, const char *key, int64_t ms
     cJSON *time = cJSON_CreateString(text);
     if (time == NULL || !cJSON_ReplaceItemInObjectCaseSensitive(json, key, time)) {
         cJSON_Delete(time);
-        status = error_set(err, STATUS_NO_MEMORY, "out of memory");
+        status = error_no_memory(err);
     } else {
         if (!keeps_digest)
             cJSON_DeleteItemFromObjectCaseSensitive(json, "digest");
@@ -248,8 +249,8 @@ static enum status add_state(struct json_writer *w, struct state_view *view, con
     enum status status = json_parse(document.data, document.size, &json, err);
     if (status != STATUS_OK)
         return error_wrap(err, "a stored token");
-    const cJSON *end = cJSON_GetObjectItemCaseSensitive(json, "expires_at");
-    const cJSON *withdrawn = cJSON_GetObjectItemCaseSensitive(json, "withdrawn_at");
+    const cJSON *end = json_get(json, "expires_at");
+    const cJSON *withdrawn = json_get(json, "withdrawn_at");
     if (cJSON_IsString(end) && time_parse(end->valuestring, strlen(end->valuestring), &end_ms, &ignored) != STATUS_OK)
         end_ms = INT64_MAX;
     json_member_string(w, "state",
@@ -303,7 +304,7 @@ static void propose(struct api *api, struct buffer *command)
 
 static uint64_t monotonic_ms(const struct api *api)
 {
-    return api->config.clock->monotonic_ns(api->config.clock->arg) / NS_PER_MS;
+    return api_monotonic_ns(api) / NS_PER_MS;
 }
 
 /* The version in the command keeps a use from overwriting a revocation. */

@@ -2,6 +2,7 @@
 #include <stdio.h>
 
 #include "lib/base/clock.h"
+#include "lib/base/json_get.h"
 #include "node/api/calls/calls_internal.h"
 #include "node/api/request/route.h"
 #include "state/level.h"
@@ -32,15 +33,10 @@ static void deinit(struct change *change)
 
 /* --- one call --- */
 
-static const cJSON *member(const cJSON *object, const char *name)
-{
-    const cJSON *value = cJSON_GetObjectItemCaseSensitive(object, name);
-    return cJSON_IsNull(value) ? NULL : value;
-}
-
 static enum status read_time(const struct adding *adding, const cJSON *object, int64_t *ret_ms, struct error *err)
 {
-    const cJSON *at = member(object, "at"), *delay = member(object, "delay"), *given = at != NULL ? at : delay;
+    const cJSON *at = json_get_given(object, "at"), *delay = json_get_given(object, "delay"),
+                *given = at != NULL ? at : delay;
     int64_t ms = 0;
     if (at != NULL && delay != NULL)
         return error_set_field(err, STATUS_INVALID, "/delay", "give at or delay, not both");
@@ -60,7 +56,7 @@ static enum status read_time(const struct adding *adding, const cJSON *object, i
 static enum status read_key(const struct adding *adding, const cJSON *object, uint32_t index,
                             char ret[CALL_KEY_MAX + 1], struct error *err)
 {
-    const cJSON *key = member(object, "key");
+    const cJSON *key = json_get_given(object, "key");
     struct id made = adding->made_key;
     if (key != NULL)
         return call_name_of_json(key, CALL_KEY_MAX, "/key", ret, err);
@@ -71,7 +67,7 @@ static enum status read_key(const struct adding *adding, const cJSON *object, ui
 
 static enum status add_call(struct adding *adding, const cJSON *object, struct error *err)
 {
-    const cJSON *group = member(object, "group");
+    const cJSON *group = json_get_given(object, "group");
     struct call call = {.at_ms = 0};
     enum status status = read_key(adding, object, adding->count, call.key, err);
     if (status == STATUS_OK && group != NULL)
@@ -79,7 +75,7 @@ static enum status add_call(struct adding *adding, const cJSON *object, struct e
     if (status == STATUS_OK)
         status = read_time(adding, object, &call.at_ms, err);
     if (status == STATUS_OK)
-        status = params_read(adding->declared, member(object, "params"), true, &adding->params, err);
+        status = params_read(adding->declared, json_get_given(object, "params"), true, &adding->params, err);
     if (status)
         return status;
     if (adding->params.size > CALL_PARAMS_MAX)
@@ -115,7 +111,7 @@ static enum status add_item(struct adding *adding, const cJSON *item, struct err
 static enum status add_calls(struct adding *adding, struct error *err)
 {
     const struct fields body = {adding->body, "", adding->change.body.errors};
-    const cJSON *list = member(adding->body, "calls");
+    const cJSON *list = json_get_given(adding->body, "calls");
     if (list == NULL)
         return add_call(adding, adding->body, err);
     const int count = cJSON_IsArray(list) ? cJSON_GetArraySize(list) : 0;
@@ -195,7 +191,7 @@ static enum status judge_calls(struct change *change, struct state_view *view, s
 static enum status answer_keys(struct change *change, struct state_view *view, struct error *err)
 {
     const struct adding *adding = (struct adding *)change;
-    const cJSON *list = member(adding->body, "calls");
+    const cJSON *list = json_get_given(adding->body, "calls");
     const cJSON *item = list != NULL ? list->child : adding->body; /* NULL: one call, without a body */
     struct json_writer w = json_writer_on(change->out);
     char key[CALL_KEY_MAX + 1];

@@ -1,6 +1,7 @@
 /* Deletes calls by key, and repeats or drops failed ones, CALLS_PER_REQUEST_MAX in each entry of the log. */
 #include <stdio.h>
 
+#include "lib/base/json_get.h"
 #include "node/api/calls/calls_internal.h"
 #include "node/api/request/route.h"
 
@@ -66,8 +67,8 @@ static enum status read_selection(struct change *change, const struct http_reque
     (void)request;
     c->body = change_take_body(change);
     buffer_init(&c->command, ENTRY_SIZE_MAX);
-    const cJSON *keys = cJSON_GetObjectItemCaseSensitive(c->body, "keys");
-    const cJSON *group = cJSON_GetObjectItemCaseSensitive(c->body, "group");
+    const cJSON *keys = json_get(c->body, "keys");
+    const cJSON *group = json_get(c->body, "group");
     const int count = cJSON_IsArray(keys) ? cJSON_GetArraySize(keys) : 0;
     if (keys != NULL && (count == 0 || count > CALLS_PER_REQUEST_MAX))
         return error_set_field(err, STATUS_INVALID, "/keys", "must be a list of 1 to %d keys", CALLS_PER_REQUEST_MAX);
@@ -84,7 +85,7 @@ static enum status read_selection(struct change *change, const struct http_reque
 
 static void describe_selection(struct changing *c)
 {
-    const cJSON *keys = cJSON_GetObjectItemCaseSensitive(c->body, "keys");
+    const cJSON *keys = json_get(c->body, "keys");
     struct buffer details;
     struct json_writer w = json_writer_on(&details);
     buffer_init(&details, ENTRY_SIZE_MAX);

@@ -4,6 +4,7 @@
 
 #include <string.h>
 
+#include "lib/base/json_get.h"
 #include "node/api/request/consistent_read.h"
 #include "node/api/request/route.h"
 #include "state/level.h"
@@ -43,12 +44,6 @@ static void take_job(struct ordering *o, const struct id *job)
         o->order_at = first;
 }
 
-static const char *text_of(const cJSON *object, const char *name)
-{
-    const char *text = cJSON_GetStringValue(cJSON_GetObjectItemCaseSensitive(object, name));
-    return text != NULL ? text : "";
-}
-
 /* A job that the cluster refuses does not hold up the others. */
 static void on_created(void *arg, const struct http_response *response)
 {
@@ -60,13 +55,14 @@ static void on_created(void *arg, const struct http_response *response)
     o->is_creating = false;
     if (json_parse(response->body.data, response->body.size, &answer, &ignored) != STATUS_OK)
         answer = NULL;
-    if (id_parse(JOB_ID_PREFIX, text_of(answer, "id"), strlen(text_of(answer, "id")), &job)) {
+    if (id_parse(JOB_ID_PREFIX, json_get_text(answer, "id"), strlen(json_get_text(answer, "id")), &job)) {
         take_job(o, &job);
     } else if (response->status >= 500 || response->status == 401) {
         (void)error_set(&o->failure, response->status == 401 ? STATUS_UNAUTHENTICATED : STATUS_OUTCOME_UNKNOWN,
-                        "%s; the request can be repeated", text_of(answer, "detail")); /* build_order returns it */
+                        "%s; the request can be repeated",
+                        json_get_text(answer, "detail")); /* build_order returns it */
     } else {
-        const char *detail = text_of(answer, "detail");
+        const char *detail = json_get_text(answer, "detail");
         memcpy(refused.text, detail, utf8_cut(detail, strlen(detail), sizeof refused.text - 1));
         buffer_append(&o->request.refused_jobs, &refused, sizeof refused);
         take_job(o, NULL);

@@ -3,6 +3,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "lib/base/json_get.h"
 #include "node/api/hosts/query.h"
 #include "node/api/request/answer.h"
 #include "node/api/request/change.h"
@@ -217,10 +218,10 @@ static void store(struct import *import, const struct id *job, enum http_method 
 static enum status write_job(const struct import *import, const struct copy_document *fetched, struct buffer *out,
                              struct error *err)
 {
-    const cJSON *name = cJSON_GetObjectItemCaseSensitive(import->body, "name");
+    const cJSON *name = json_get(import->body, "name");
     cJSON *job = NULL;
     if (json_parse_request(fetched->document.data, fetched->document.size, &job, err) != STATUS_OK ||
-        !cJSON_IsObject(job) || !cJSON_IsTrue(cJSON_GetObjectItemCaseSensitive(job, "autonomous"))) {
+        !cJSON_IsObject(job) || !json_has_true(job, "autonomous")) {
         cJSON_Delete(job);
         return error_set(err, STATUS_CONFLICT, "the host has sent no autonomous job; drop its copy");
     }
@@ -305,8 +306,7 @@ static enum status await_document(struct import *import, const struct copy_row *
                                   struct error *err)
 {
     struct operation *operation = import->operation;
-    const struct clock *clock = operation->api->config.clock;
-    const uint64_t now_ns = clock->monotonic_ns(clock->arg);
+    const uint64_t now_ns = api_monotonic_ns(operation->api);
     if (!import->is_dry) /* otherwise a host could send another job than the preview showed */
         return error_set(err, STATUS_CONFLICT,
                          "the copy has no preview, or has changed since; send dry_run=true first");

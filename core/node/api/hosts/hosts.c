@@ -4,6 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "lib/base/json_get.h"
 #include "node/api/hosts/query.h"
 #include "node/api/request/answer.h"
 #include "node/api/request/change.h"
@@ -136,7 +137,7 @@ static enum status write_page(struct host_query *query, struct state_view *view,
     struct host_row host;
     uint32_t at = 0;
     if (names == NULL)
-        return error_set(err, STATUS_NO_MEMORY, "out of memory");
+        return error_no_memory(err);
     for (uint32_t i = 0; i < listing->count; i++)
         names[i] = texts_next(texts_of(&listing->names), i > 0 ? names[i - 1] : NULL);
     qsort(names, listing->count, sizeof *names, by_name);
@@ -253,8 +254,8 @@ static void encode_patch(struct change *change, struct host_row *host, int64_t c
 static enum status build_patch(struct change *change, struct state_view *view, struct error *err)
 {
     const cJSON *body = change->body.object;
-    const int64_t changes = (cJSON_GetObjectItemCaseSensitive(body, "tags") != NULL ? HOST_SETS_TAGS : 0) |
-                            (cJSON_GetObjectItemCaseSensitive(body, "for") != NULL ? HOST_SETS_SCOPES : 0) |
+    const int64_t changes = (json_get(body, "tags") != NULL ? HOST_SETS_TAGS : 0) |
+                            (json_get(body, "for") != NULL ? HOST_SETS_SCOPES : 0) |
                             (field_get(&change->body, "draining") != NULL ? HOST_SETS_DRAINING : 0);
     struct host_row host;
     if ((changes & ~HOST_SETS_DRAINING) != 0 && change->caller->role != ROLE_ADMINISTRATOR)

@@ -61,7 +61,7 @@ static enum status read_round(struct state_view *view, const struct id *executio
     if (status == STATUS_OK)
         status = state_walk_host_runs(view, execution, 0, add_cell, round, err);
     if (round->memory.failed != STATUS_OK || round->names.failed != STATUS_OK)
-        return error_set(err, STATUS_NO_MEMORY, "out of memory");
+        return error_no_memory(err);
     round->cells = (void *)round->memory.data;
     round->count = (uint32_t)(round->memory.size / sizeof *round->cells);
     return status == STATUS_NOT_FOUND ? STATUS_OK : status;
@@ -154,7 +154,7 @@ static enum status write_grid(struct host_query *query, struct state_view *view,
     char name[HOST_NAME_TEXT_SIZE], *letters = calloc(round->count + 1, 1);
     uint32_t counts[HOST_CLASS_COUNT] = {0};
     if (letters == NULL)
-        return error_set(err, STATUS_NO_MEMORY, "out of memory");
+        return error_no_memory(err);
     for (uint32_t i = 0; i < round->count; i++) {
         letters[i] = host_class_letter(round->cells[i].class);
         counts[round->cells[i].class]++;
@@ -279,7 +279,7 @@ static enum status write_groups(struct host_query *query, struct state_view *vie
     enum status status = STATUS_OK;
     uint32_t ungrouped = 0;
     if (spans == NULL)
-        return error_set(err, STATUS_NO_MEMORY, "out of memory");
+        return error_no_memory(err);
     json_object_begin(w);
     json_key(w, "outputs");
     json_array_begin(w);

@@ -144,7 +144,7 @@ static enum status read_tokens(struct host_query *query, struct state_view *view
 {
     struct listing *listing = calloc(1, sizeof *listing);
     if (listing == NULL)
-        return error_set(err, STATUS_NO_MEMORY, "out of memory");
+        return error_no_memory(err);
     enum status status = state_walk_host_tokens(view, add_token, listing, err);
     qsort(listing->items, listing->count, sizeof *listing->items, by_name);
     if (status == STATUS_OK)
@@ -271,9 +271,8 @@ static enum status build_token(struct change *change, struct state_view *view, s
     scope_texts_read(body, &scopes);
     token.tags = texts_of(&tags);
     token.scopes = texts_of(&scopes);
-    enum status status = tags.failed == STATUS_OK && scopes.failed == STATUS_OK
-                             ? read_name(change, view, &token, err)
-                             : error_set(err, STATUS_NO_MEMORY, "out of memory");
+    enum status status = tags.failed == STATUS_OK && scopes.failed == STATUS_OK ? read_name(change, view, &token, err)
+                                                                                : error_no_memory(err);
     if (status == STATUS_OK)
         status = encode_token(change, &token, &(struct audit_target){.type = "host_token", .name = token.name}, err);
     buffer_deinit(&tags);

@@ -3,8 +3,10 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "lib/base/array.h"
 #include "lib/base/clock.h"
 #include "lib/base/codec.h"
+#include "lib/base/json_get.h"
 #include "lib/base/scalar.h"
 #include "node/api/hosts/copies.h"
 #include "node/api/jobs/jobs.h"
@@ -134,14 +136,8 @@ static bool done_due_times_have(const struct done_due_times *done, int64_t due_t
 
 static enum status add_done(struct done_due_times *done, int64_t due_time_ms, struct error *err)
 {
-    if (done->count == done->capacity) {
-        uint32_t capacity = done->capacity == 0 ? 256 : 2 * done->capacity;
-        int64_t *times = realloc(done->times, capacity * sizeof *times);
-        if (times == NULL)
-            return error_set(err, STATUS_NO_MEMORY, "out of memory");
-        done->times = times;
-        done->capacity = capacity;
-    }
+    if (!ARRAY_RESERVE(&done->times, &done->capacity, done->count + 1))
+        return error_no_memory(err);
     done->times[done->count++] = due_time_ms;
     return STATUS_OK;
 }
@@ -163,9 +159,8 @@ static enum status find_wanted(struct filling *filling, const struct timetable *
     buffer_append(&filling->defaults, spec.rules.params.data, spec.rules.params.size);
     values_merge(buffer_bytes(&filling->given.params), spec.rules.params, &filling->wanted);
     filling->has_other_params = !values_include(spec.rules.params, buffer_bytes(&filling->given.params));
-    return filling->defaults.failed == STATUS_OK && filling->wanted.failed == STATUS_OK
-               ? STATUS_OK
-               : error_set(err, STATUS_NO_MEMORY, "out of memory");
+    return filling->defaults.failed == STATUS_OK && filling->wanted.failed == STATUS_OK ? STATUS_OK
+                                                                                        : error_no_memory(err);
 }
 
 /* A run from before a parameter was declared counts as having its default. */
@@ -266,7 +261,7 @@ static enum status find_reported(const struct filling *filling, const struct tim
     bool *is_done = status == STATUS_OK ? calloc(all.count + 1, sizeof *is_done) : NULL;
     status = is_done != NULL ? copies_find_done(timetable->view, &filling->job_id, timetable->spec.serial, all.times,
                                                 all.count, is_done, err)
-                             : error_set(err, STATUS_NO_MEMORY, "out of memory");
+                             : error_no_memory(err);
     for (uint32_t i = 0; is_done != NULL && i < all.count && status == STATUS_OK; i++)
         if (is_done[i])
             status = add_done(done, all.times[i], err);
@@ -290,7 +285,7 @@ static enum status walk_due_times(struct filling *filling, const struct era *era
 {
     uint8_t *bits = calloc(1, (BACKFILL_DUE_TIMES_MAX + 7) / 8);
     if (bits == NULL)
-        return error_set(err, STATUS_NO_MEMORY, "out of memory");
+        return error_no_memory(err);
     int64_t at_ms = filling->from_ms - 1;
     while (filling->total <= COUNTED_MAX && era_next(era, at_ms, &at_ms) && at_ms <= filling->to_ms) {
         int64_t position = filling->total++;
@@ -312,7 +307,7 @@ static enum status walk_due_times(struct filling *filling, const struct era *era
     free(bits);
     if (filling->total > BACKFILL_DUE_TIMES_MAX)
         return set_too_many_due_times(filling, err);
-    return filling->left_out.failed == STATUS_OK ? STATUS_OK : error_set(err, STATUS_NO_MEMORY, "out of memory");
+    return filling->left_out.failed == STATUS_OK ? STATUS_OK : error_no_memory(err);
 }
 
 static enum status find_due_times(struct filling *filling, struct state_view *view, struct json_writer *list,
@@ -382,7 +377,7 @@ static enum status look(void *data, struct state_view *view, struct buffer *out,
     (void)out;
     filling->has_looked = true;
     enum status status = scope_lookup(view, filling->change.match.params[0], &filling->change.caller->scope, &job, err);
-    if (status == STATUS_OK && cJSON_GetObjectItemCaseSensitive(filling->body, "params") != NULL)
+    if (status == STATUS_OK && json_get(filling->body, "params") != NULL)
         status = read_params(filling, view, &job, err);
     if (status != STATUS_OK)
         return status;

@@ -209,9 +209,9 @@ enum status edit_preview(struct edit *edit, const struct job_current *before, st
     struct buffer *body = edit->change.out;
     cJSON *json = NULL;
     if (document->failed)
-        return error_set(err, STATUS_NO_MEMORY, "out of memory");
+        return error_no_memory(err);
     if ((!is_brief || before != NULL) && json_parse(document->data, document->size, &json, err) != STATUS_OK)
-        return error_set(err, STATUS_NO_MEMORY, "out of memory");
+        return error_no_memory(err);
     const bool differs = before != NULL && !json_equal(json, before->document);
     const bool is_same = before != NULL && !differs && !edit_depends_differ(edit, before) &&
                          before->row.enabled == edit->written.enabled;
@@ -222,7 +222,7 @@ enum status edit_preview(struct edit *edit, const struct job_current *before, st
         is_written = write_masked(edit, before, json, differs, body);
     cJSON_Delete(json);
     if (!is_written)
-        return error_set(err, STATUS_NO_MEMORY, "out of memory");
+        return error_no_memory(err);
     if (is_same)
         change_set_etag(&edit->change, before->row.version);
     else if (!job_warnings_empty(&edit->warnings))

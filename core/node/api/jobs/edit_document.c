@@ -2,6 +2,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "lib/base/json_get.h"
 #include "lib/base/scalar.h"
 #include "node/api/hosts/copies.h"
 #include "node/api/hosts/hosts.h"
@@ -210,7 +211,7 @@ static enum status check_team(struct edit *edit, const struct job_current *prese
     if (edit->change.is_dry_run)
         (void)snprintf(edit->check.team, sizeof edit->check.team, "%s", team != NULL ? team->name : "");
     else if (is_new && team_census_reserve(api->indexes.team_census, &edit->job, team, &edit->reservation) != STATUS_OK)
-        return error_set(err, STATUS_NO_MEMORY, "out of memory");
+        return error_no_memory(err);
     return STATUS_OK;
 }
 
@@ -223,7 +224,7 @@ static enum status keep_written(struct edit *edit, const struct job_document *jo
     buffer_append(&edit->written.document, job->text.data, job->text.size);
     edit->written.enabled = job->spec.enabled;
     if (edit->written.document.failed || edit->depends.failed)
-        return error_set(err, STATUS_NO_MEMORY, "out of memory");
+        return error_no_memory(err);
     return STATUS_OK;
 }
 
@@ -372,12 +373,12 @@ static enum status take_id_of_copy(struct edit *edit, struct error *err)
 /* Checks the path of a PUT that creates a job: the job must not exist, and its document must have this name. */
 static enum status check_path(const struct edit *edit, struct error *err)
 {
-    cJSON *name = cJSON_GetObjectItemCaseSensitive(edit->change.json, "name");
+    cJSON *name = json_get(edit->change.json, "name");
     const char *wanted = edit->reference.data;
     struct state_view view;
     struct id ignored;
     if (name != NULL && !scalar_make_text(name)) /* a name such as 2024, which is a number in JSON */
-        return error_set(err, STATUS_NO_MEMORY, "out of memory");
+        return error_no_memory(err);
     enum status status = state_view_begin(edit_state(edit), &view, err);
     if (status)
         return status;
@@ -500,7 +501,7 @@ static enum status build_version(struct edit *edit, cJSON *given, struct error *
     cJSON *input = edit->kind == EDIT_PATCH ? job_patch_apply(edit->change.api->config.registry, &patched, given)
                                             : cJSON_Duplicate(given, true);
     if (input == NULL || (edit->kind == EDIT_ROLLBACK && !keep_present(input, &patched)))
-        status = error_set(err, STATUS_NO_MEMORY, "out of memory");
+        status = error_no_memory(err);
     else
         status = replace(edit, &present, &patched, input, err);
     cJSON_Delete(depends);

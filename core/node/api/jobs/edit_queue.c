@@ -132,7 +132,7 @@ enum status edit_queue_enter(struct edit *edit, struct error *err)
         return STATUS_OK;
     struct edit_queue *queue = queue_of(edit->change.api, &job);
     if (queue == NULL)
-        return error_set(err, STATUS_NO_MEMORY, "out of memory");
+        return error_no_memory(err);
     if (queue->count > EDIT_QUEUE_MAX)
         return error_set(err, STATUS_OVERLOADED, "too many changes of this job wait already; try again in a second");
     edit->queue = queue;

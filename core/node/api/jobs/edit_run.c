@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "exec/trace/context.h"
+#include "lib/base/json_get.h"
 #include "lib/options/value_places.h"
 #include "node/api/hosts/hosts.h"
 #include "node/api/jobs/edit.h"
@@ -137,7 +138,7 @@ static enum status bind_overrides(struct edit *edit, const struct job_current *p
                                  .report = report_override,
                                  .arg = errors};
     if (value_references_exist(overrides) && !references_bind(&job, overrides))
-        return error_set(err, STATUS_NO_MEMORY, "out of memory");
+        return error_no_memory(err);
     return errors->count == 0 ? STATUS_OK : edit_reject_fields(edit, false, STATUS_INVALID, err);
 }
 
@@ -154,7 +155,7 @@ static enum status check_merged(struct edit *edit, const struct job_current *pre
     buffer_clear(&edit->overrides);
     json_print(&edit->overrides, overrides);
     if (edit->overrides.failed)
-        return error_set(err, STATUS_NO_MEMORY, "out of memory");
+        return error_no_memory(err);
     memcpy(edit->name, present->spec.name, sizeof edit->name);
     return edit_ask_executor(edit, present, executor, params, err);
 }
@@ -166,8 +167,8 @@ static enum status check_overrides(struct edit *edit, const struct job_current *
     const struct api_config *config = &change->api->config;
     const struct plugin_component *executor =
         plugin_find(config->registry, CHRONOS_KIND_EXECUTOR, present->spec.executor);
-    cJSON *overrides = cJSON_GetObjectItemCaseSensitive(change->json, "config");
-    const cJSON *present_config = cJSON_GetObjectItemCaseSensitive(present->document, "config");
+    cJSON *overrides = json_get(change->json, "config");
+    const cJSON *present_config = json_get(present->document, "config");
     struct plugin_params params;
     enum status status = job_rights_check_overrides(change->caller, executor, present_config, overrides, err);
     if (status == STATUS_OK)

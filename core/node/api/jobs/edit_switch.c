@@ -107,7 +107,7 @@ static enum status build(struct change *change, struct state_view *view, struct 
     if (status)
         return status;
     if (edit->written.document.failed)
-        status = error_set(err, STATUS_NO_MEMORY, "out of memory");
+        status = error_no_memory(err);
     else if (edit->kind == EDIT_DELETE)
         status = write_deletion(edit, &present, err);
     else if (edit->kind == EDIT_RENEW)

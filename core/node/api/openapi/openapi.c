@@ -464,7 +464,7 @@ enum status openapi_write(const struct openapi_node *node, openapi_report report
     struct openapi o = {.w = json_writer_on(out), .node = node, .report = report, .arg = arg};
     struct tree *documents = yaml_read(openapi_source, openapi_source_size, YAML_CONFIGURATION, on_fault, &o);
     if (documents == NULL)
-        return error_set(err, STATUS_NO_MEMORY, "out of memory"); /* the test finds errors in the text */
+        return error_no_memory(err); /* the test finds errors in the text */
     o.source = documents->first;
     write_document(&o);
     tree_free(documents);

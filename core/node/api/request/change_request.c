@@ -115,7 +115,7 @@ enum status change_keep_secret(struct change *change, const char *secret, struct
     change_drop_secret(change);
     change->secret = strdup(secret);
     if (change->secret == NULL)
-        return error_set(err, STATUS_NO_MEMORY, "out of memory");
+        return error_no_memory(err);
     return STATUS_OK;
 }
 

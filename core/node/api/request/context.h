@@ -59,7 +59,7 @@ struct api {
 
 static inline uint64_t api_monotonic_ns(const struct api *api)
 {
-    return api->config.clock->monotonic_ns(api->config.clock->arg);
+    return clock_read_monotonic_ns(api->config.clock);
 }
 
 #endif

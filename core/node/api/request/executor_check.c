@@ -151,7 +151,7 @@ enum status check_start_here(struct operation *operation, const char *executor, 
         return error_set(err, STATUS_OVERLOADED, "too many jobs are being checked already; try again in a second");
     struct check *check = malloc(sizeof *check);
     if (check == NULL)
-        return error_set(err, STATUS_NO_MEMORY, "out of memory");
+        return error_no_memory(err);
     *check = (struct check){.operation = operation,
                             .answered = answered,
                             .executor = executor,

@@ -137,7 +137,7 @@ enum status idempotency_hold(struct operation *operation, const struct idempoten
                          "the first request with this Idempotency-Key is still running on this node; repeat it in a "
                          "second");
     if (map_put(keys, operation->key, sizeof operation->key, operation, NULL) != STATUS_OK)
-        return error_set(err, STATUS_NO_MEMORY, "out of memory");
+        return error_no_memory(err);
     operation->holds_key = true;
     return STATUS_OK;
 }

@@ -3,6 +3,7 @@
 
 #include <string.h>
 
+#include "lib/base/json_get.h"
 #include "node/api/request/answer.h"
 #include "node/job/resource_scope.h"
 #include "state/level.h"
@@ -22,7 +23,7 @@ enum status resource_read(struct change *change, const struct http_request *requ
     edit->action = (enum resource_action)change->type->variant;
     buffer_init(&edit->written, ENTRY_SIZE_MAX);
     if (edit->action == RESOURCE_CREATE) {
-        const char *name = cJSON_GetStringValue(field_get(&change->body, "name")); /* for a replay; `build` checks it */
+        const char *name = json_get_string(change->json, "name"); /* for a replay; `build` checks it */
         if (name != NULL)
             (void)resource_name_read((struct bytes){name, strlen(name)}, edit->name);
         return STATUS_OK;

@@ -42,7 +42,7 @@ static enum status show_notifier(const struct api *api, struct bytes document, e
     if (status != STATUS_OK)
         return error_wrap(err, "a stored notifier");
     if (!masks_apply(api->config.registry, json, reader))
-        status = error_set(err, STATUS_NO_MEMORY, "out of memory");
+        status = error_no_memory(err);
     else if (!notifier_document_show(json, out))
         status = error_set(err, STATUS_CORRUPT, "a stored notifier has no name of one");
     cJSON_Delete(json);

@@ -2,6 +2,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "lib/base/json_get.h"
 #include "node/api/hosts/copies.h"
 #include "node/api/request/context.h"
 #include "node/api/request/job_scope.h"
@@ -23,7 +24,7 @@ static enum status get_pause(struct state_view *view, const char *name, struct r
 static bool name_jobs(const struct resource_edit *edit, struct state_view *view)
 {
     cJSON *job;
-    cJSON_ArrayForEach(job, cJSON_GetObjectItemCaseSensitive(edit->change.json, "jobs")) {
+    cJSON_ArrayForEach(job, json_get(edit->change.json, "jobs")) {
         const char *text = cJSON_IsString(job) ? job->valuestring : "";
         struct job_row row;
         struct job_spec spec;
@@ -43,7 +44,7 @@ static enum status check_jobs(const struct resource_edit *edit, struct state_vie
 {
     const cJSON *job;
     int i = 0;
-    cJSON_ArrayForEach(job, cJSON_GetObjectItemCaseSensitive(edit->change.json, "jobs")) {
+    cJSON_ArrayForEach(job, json_get(edit->change.json, "jobs")) {
         char pointer[ERROR_FIELD_SIZE];
         struct id ignored;
         const char *name = job->valuestring;
@@ -69,8 +70,8 @@ static enum status set_out_of_reach(const struct resource_edit *edit, const char
 /* check_jobs has found each named job in the scope. */
 static enum status check_tags(const struct resource_edit *edit, struct error *err)
 {
-    const cJSON *jobs = cJSON_GetObjectItemCaseSensitive(edit->change.json, "jobs");
-    const cJSON *tags = cJSON_GetObjectItemCaseSensitive(edit->change.json, "tags");
+    const cJSON *jobs = json_get(edit->change.json, "jobs");
+    const cJSON *tags = json_get(edit->change.json, "tags");
     const struct scope *scope = &edit->change.caller->scope;
     char flags[SCOPE_TEXT_SIZE], advice[SCOPE_TEXT_SIZE + 32];
     if (cJSON_GetArraySize(jobs) > 0 || pause_tags_are_within(tags, scope))
@@ -136,7 +137,7 @@ static enum status build_new_pause(struct resource_edit *edit, struct state_view
     id_format(PAUSE_ID_PREFIX, &id, edit->name);
     cJSON_DeleteItemFromObjectCaseSensitive(edit->change.json, "owner"); /* a client may send back what it got */
     if (!name_jobs(edit, view))
-        return error_set(err, STATUS_NO_MEMORY, "out of memory");
+        return error_no_memory(err);
     if (!pause_document(edit->change.json, edit->name, edit->change.now_ms, &edit->written, edit->change.body.errors))
         return resource_reject_body(edit);
     enum status status = check_jobs(edit, view, err);

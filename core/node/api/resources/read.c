@@ -191,7 +191,7 @@ enum status resource_names_read(const struct resource_type *type, struct state_v
     memcpy(key + type->prefix.size, from.data, from.size);
     *ret = (struct resource_names){.names = calloc(most, sizeof *ret->names)};
     if (ret->names == NULL)
-        return error_set(err, STATUS_NO_MEMORY, "out of memory");
+        return error_no_memory(err);
     return state_walk_table(view, type->table, (struct bytes){key, type->prefix.size + from.size}, false, collect_name,
                             &collecting, err);
 }

@@ -5,6 +5,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "lib/base/json_get.h"
 #include "lib/base/names.h"
 #include "node/api/request/answer.h"
 #include "node/api/request/host_rights.h"
@@ -114,7 +115,7 @@ static enum status check_tags(const struct resource_edit *edit, struct state_vie
 static enum status check_config(const struct resource_edit *edit, const cJSON *job, const cJSON *config,
                                 struct error *err)
 {
-    const char *id = cJSON_GetStringValue(cJSON_GetObjectItemCaseSensitive(job, "executor"));
+    const char *id = json_get_string(job, "executor");
     const struct plugin_component *executor =
         id != NULL ? plugin_find(edit->change.api->config.registry, CHRONOS_KIND_EXECUTOR, id) : NULL;
     if (executor == NULL)
@@ -140,7 +141,7 @@ static enum status check_jobs(const struct resource_edit *edit, struct state_vie
         cJSON *job = NULL;
         status = read_job(view, users.serials[i], &job, err);
         if (status == STATUS_OK)
-            status = check_config(edit, job, cJSON_GetObjectItemCaseSensitive(job, "config"), err);
+            status = check_config(edit, job, json_get(job, "config"), err);
         cJSON_Delete(job);
     }
     resource_users_deinit(&users);
@@ -171,7 +172,7 @@ static enum status check_run(const struct resource_edit *edit, struct state_view
     if (reads)
         status = json_parse(text.data, text.size, &job, err);
     if (reads && status == STATUS_OK && !cJSON_HasObjectItem(job, "ping"))
-        status = check_config(edit, job, cJSON_GetObjectItemCaseSensitive(job, "config"), err);
+        status = check_config(edit, job, json_get(job, "config"), err);
     if (reads && status == STATUS_OK && overrides != NULL)
         status = check_config(edit, job, overrides, err);
     cJSON_Delete(overrides);
@@ -194,7 +195,7 @@ static enum status check_runs(const struct resource_edit *edit, struct state_vie
     buffer_init(&ids, API_ANSWER_MAX);
     enum status status = state_walk_table(view, STATE_OPEN, (struct bytes){NULL, 0}, false, collect_key, &ids, err);
     if (status == STATUS_OK && ids.failed != STATUS_OK)
-        status = error_set(err, STATUS_NO_MEMORY, "out of memory");
+        status = error_no_memory(err);
     for (size_t at = 0; at + sizeof execution <= ids.size && status == STATUS_OK; at += sizeof execution) {
         memcpy(&execution, ids.data + at, sizeof execution);
         status = check_run(edit, view, &execution, err);

@@ -4,6 +4,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "lib/base/json_get.h"
 #include "lib/base/scalar.h"
 #include "node/api/request/context.h"
 #include "node/job/document.h"
@@ -75,7 +76,7 @@ static bool put_tags(cJSON *body, cJSON *tags)
 static bool choose_tags(struct resource_edit *edit, const cJSON *stored)
 {
     const cJSON *before = resource_tags(stored);
-    cJSON *given = cJSON_GetObjectItemCaseSensitive(edit->change.json, "tags"), *tag;
+    cJSON *given = json_get(edit->change.json, "tags"), *tag;
     if (given != NULL && !cJSON_IsNull(given)) {
         cJSON_ArrayForEach(tag, given)
             if (!scalar_make_text(tag)) /* a tag such as 2024, which is a number in JSON */
@@ -109,7 +110,7 @@ static void check_tags(const struct resource_edit *edit, struct field_errors *er
 static enum status check_body(struct resource_edit *edit, const cJSON *stored, struct error *err)
 {
     if (!choose_tags(edit, stored))
-        return error_set(err, STATUS_NO_MEMORY, "out of memory");
+        return error_no_memory(err);
     check_tags(edit, edit->change.body.errors);
     if (edit->change.body.errors->count > 0)
         return resource_reject_body(edit);

@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "lib/base/clock.h"
+#include "lib/base/json_get.h"
 #include "lib/base/scalar.h"
 #include "node/api/request/context.h"
 #include "node/api/request/route.h"
@@ -19,7 +20,7 @@ static const uint8_t front = RESOURCE_TEAM;
 
 static void copy_limit(const struct fields *fields, const char *key, int most, struct json_writer *w)
 {
-    cJSON *value = cJSON_GetObjectItemCaseSensitive(fields->object, key);
+    cJSON *value = json_get(fields->object, key);
     if (value == NULL || cJSON_IsNull(value)) {
         json_member_null(w, key);
         return;
@@ -58,12 +59,12 @@ static void copy_user(const struct fields *fields, struct json_writer *w)
 /* Without a scope, the team has the jobs with the tag team=NAME. False: out of memory. */
 static bool complete(cJSON *input, const char *name)
 {
-    const cJSON *prefix = cJSON_GetObjectItemCaseSensitive(input, "name_prefix");
-    cJSON *tags = cJSON_GetObjectItemCaseSensitive(input, "tags"), *tag;
+    const cJSON *prefix = json_get(input, "name_prefix");
+    cJSON *tags = json_get(input, "tags"), *tag;
     bool is_good = true;
     cJSON_ArrayForEach(tag, tags)
         is_good = is_good && scalar_make_text(tag);
-    cJSON_ArrayForEach(tag, cJSON_GetObjectItemCaseSensitive(input, "node_tags"))
+    cJSON_ArrayForEach(tag, json_get(input, "node_tags"))
         is_good = is_good && scalar_make_text(tag);
     const bool has_tags = tags != NULL && !cJSON_IsNull(tags) && !(cJSON_IsObject(tags) && tags->child == NULL);
     if (!is_good || has_tags || (cJSON_IsString(prefix) && prefix->valuestring[0] != '\0'))
@@ -115,8 +116,8 @@ static void write_document(struct resource_edit *edit, struct field_errors *erro
 /* It compares the texts, because a look-up of a user can block. */
 static bool is_allowed_user(const struct config *config, const char *user)
 {
-    const cJSON *shell = cJSON_GetObjectItemCaseSensitive(config->executors.options, "shell"), *item;
-    cJSON_ArrayForEach(item, cJSON_GetObjectItemCaseSensitive(shell, "allowed_users")) {
+    const cJSON *shell = json_get(config->executors.options, "shell"), *item;
+    cJSON_ArrayForEach(item, json_get(shell, "allowed_users")) {
         char number[32];
         (void)snprintf(number, sizeof number, "%d", item->valueint); /* fits */
         if (strcmp(cJSON_IsString(item) ? item->valuestring : number, user) == 0)
@@ -154,9 +155,9 @@ static bool is_autonomous_in(const struct team *team, struct state_view *view, c
     if (state_get_job(view, id, &row, &ignored) != STATUS_OK)
         return false;
     cJSON *job = cJSON_ParseWithLength(row.document.data, row.document.size);
-    const char *name = cJSON_GetStringValue(cJSON_GetObjectItemCaseSensitive(job, "name"));
-    const bool is_in = name != NULL && cJSON_IsTrue(cJSON_GetObjectItemCaseSensitive(job, "autonomous")) &&
-                       team_matches(team, name, cJSON_GetObjectItemCaseSensitive(job, "tags"));
+    const char *name = json_get_string(job, "name");
+    const bool is_in =
+        name != NULL && json_has_true(job, "autonomous") && team_matches(team, name, json_get(job, "tags"));
     if (is_in)
         (void)snprintf(ret_name, JOB_NAME_TEXT_SIZE, "%s", name);
     cJSON_Delete(job);

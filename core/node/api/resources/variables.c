@@ -4,6 +4,7 @@
 
 #include <string.h>
 
+#include "lib/base/json_get.h"
 #include "lib/base/scalar.h"
 #include "lib/base/secret_reference.h"
 #include "node/api/request/context.h"
@@ -45,7 +46,7 @@ static void read_wanted(const struct resource_edit *edit, const struct variable 
     static const char *const of_answers[] = {"name", "version", "created_at", "updated_at", "updated_by", "key", NULL};
     const struct field_names names = {.known = known, .more = nothing, .silent = of_answers};
     const struct fields fields = {.object = edit->change.json, .prefix = "", .errors = errors};
-    cJSON *value = cJSON_GetObjectItemCaseSensitive(edit->change.json, "value");
+    cJSON *value = json_get(edit->change.json, "value");
     fields_check_names(&fields, &names);
     check_name(&fields, edit->name);
     if (value != NULL && !scalar_make_text(value)) /* a value such as 8080 */
@@ -158,10 +159,10 @@ static enum status show_variable(const struct api *api, struct bytes document, e
     enum status status = json_parse(document.data, document.size, &json, err);
     if (status != STATUS_OK)
         return error_wrap(err, "a stored variable");
-    cJSON *value = cJSON_GetObjectItemCaseSensitive(json, "value");
-    bool is_hidden = reader == PLUGIN_READER_ANYBODY || cJSON_IsTrue(cJSON_GetObjectItemCaseSensitive(json, "secret"));
+    cJSON *value = json_get(json, "value");
+    bool is_hidden = reader == PLUGIN_READER_ANYBODY || json_has_true(json, "secret");
     if (is_hidden && (!cJSON_IsString(value) || cJSON_SetValuestring(value, PLUGIN_SECRET_MASK) == NULL))
-        status = error_set(err, STATUS_NO_MEMORY, "out of memory");
+        status = error_no_memory(err);
     else
         json_print(out, json);
     cJSON_Delete(json);
