@@ -13,6 +13,7 @@
 #include "ctl/terminal/terminal.h"
 #include "ctl/terminal/text.h"
 #include "lib/base/json_get.h"
+#include "state/level.h"
 
 enum { TEXT_MAX = 16 * 1024 };
 
@@ -80,7 +81,7 @@ static int fill_token(const struct arguments *arguments, cJSON *body)
     return EXIT_CODE_OK;
 }
 
-/* Without an Idempotency-Key: the server keeps no answer that has a secret. */
+/* It is not repeated, because a replayed answer has no secret. */
 static int request_token(struct invocation *invocation, const struct buffer *path, const cJSON *body)
 {
     cJSON *token = NULL;
@@ -212,11 +213,11 @@ static int run_token_revoke(struct invocation *invocation)
 /* --- the key --- */
 
 /* A rotation is never repeated: a second one would lock out each host that is away. */
-static int call_key(struct invocation *invocation, const char *method, const char *path)
+static int call_key(struct invocation *invocation, const struct request *request)
 {
     cJSON *key = NULL;
     const cJSON *member;
-    int code = rest_json(invocation, NULL, &(struct request){.method = method, .path = path}, &key, NULL);
+    int code = rest_json(invocation, NULL, request, &key, NULL);
     if (code != EXIT_CODE_OK)
         return code;
     if (invocation->format == FORMAT_JSON || invocation->format == FORMAT_YAML)
@@ -232,12 +233,21 @@ static int call_key(struct invocation *invocation, const char *method, const cha
 
 static int run_key_get(struct invocation *invocation)
 {
-    return call_key(invocation, "GET", "/api/v1/host-key");
+    return call_key(invocation, &(struct request){.method = "GET", .path = "/api/v1/host-key"});
 }
 
+/* A second rotation locks absent hosts out, so the request is repeated only if the cluster uses its key. */
 static int run_key_rotate(struct invocation *invocation)
 {
-    return call_key(invocation, "POST", "/api/v1/host-key/rotate");
+    cJSON *status = NULL;
+    const int code = rest_json(invocation, NULL, &(struct request){.method = "GET", .path = "/api/v1/cluster/status"},
+                               &status, NULL);
+    if (code != EXIT_CODE_OK)
+        return code;
+    const bool uses_key = json_get_int(status, "feature_level", 1) >= LEVEL_POLICY;
+    cJSON_Delete(status);
+    return call_key(invocation,
+                    &(struct request){.method = "POST", .path = "/api/v1/host-key/rotate", .once = uses_key});
 }
 
 /* --- flags and help --- */
