@@ -95,7 +95,7 @@ class PrivateImages(TestCase):
         home = WORK / f"home-{engine}"
         node = self.enterContext(Node(f"executors: {{container: {{socket: {WORK}/{engine}.sock}}}}\n", environment={"HOME": str(home)}))
         node.create(name="private", schedule="@manually", container=PRIVATE, args=["echo", "hello"], network="none", retry_policy={"max_attempts": 1})
-        self.assertRegex(node.ended(node.trigger("private")["id"])["error"], f"^cannot pull {PRIVATE}: .*(no basic auth credentials|authentication required)")
+        self.assertRegex(node.ended(node.trigger("private")["id"])["error"], f"^cannot pull {PRIVATE} .the node has no login for .*(no basic auth credentials|authentication required)")
         call(*log_in(home), "-u", "puller", "--password-stdin", REGISTRY, text=PASSWORD.encode(), home=home)
         run = node.ended(node.trigger("private")["id"])
         self.assertEqual((run["status"], run["output"]), ("success", "getting the image\nhello\n"), run)
