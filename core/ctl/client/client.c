@@ -441,20 +441,10 @@ static void make_key(struct client *client)
         at += snprintf(at, 3, "%02x", random[i]);
 }
 
-static bool is_repeatable_change(const struct request *request)
-{
-    return strcmp(request->method, "PUT") == 0 || strcmp(request->method, "DELETE") == 0 || request->repeatable;
-}
-
-/* Only such a request is known to take effect once: an older server ignores the key of others. */
-static bool is_once(const struct client *client, const struct request *request)
-{
-    return request->once && client->key_header[0] != '\0';
-}
-
 static bool is_idempotent(const struct client *client, const struct request *request)
 {
-    return is_once(client, request) || strcmp(request->method, "GET") == 0 || is_repeatable_change(request);
+    return client->key_header[0] != '\0' || strcmp(request->method, "GET") == 0 ||
+           strcmp(request->method, "PUT") == 0 || strcmp(request->method, "DELETE") == 0 || request->repeatable;
 }
 
 /* True if another server may get the request. Not if this one may have received it already, unless a repetition is
@@ -606,15 +596,15 @@ static enum status call_once(struct client *client, const struct request *reques
     return status;
 }
 
-/* True for a 503, because nothing was done, and for a 429 that ends soon. With a key also for a 409 (an earlier
- * attempt is still running), and with `once` for a 504 (the outcome is unknown). */
+/* True for a 503, because nothing was done, and for a 429 that ends soon. With a key also for a 504 (the outcome is
+ * unknown) and a 409 (an earlier attempt is still running). */
 static bool may_be_repeated(const struct client *client, const struct request *request, const struct response *response)
 {
     bool has_key = client->key_header[0] != '\0', says_when = response->retry_after_ms >= 0;
     if (response->status == 429)
         return says_when && response->retry_after_ms <= RETRY_MAX_MS && client->limited < LIMITED_MAX;
     return (response->status == 503 && says_when && is_idempotent(client, request)) ||
-           (response->status == 504 && is_once(client, request)) || (response->status == 409 && says_when && has_key);
+           (response->status == 504 && has_key) || (response->status == 409 && says_when && has_key);
 }
 
 /* Time to wait before a repetition; -1: do not repeat. */
@@ -629,13 +619,12 @@ static int64_t retry_wait(const struct client *client, const struct request *req
     return wait_ms < left_ms ? wait_ms : -1;
 }
 
-/* With `once`, a request may be repeated after a lost response: the node may return, or another one becomes the
+/* With a key, a request may be repeated after a lost response: the node may return, or another one becomes the
  * leader. */
-static bool may_ask_again(const struct client *client, const struct request *request, const struct error *err,
-                          int64_t left_ms)
+static bool may_ask_again(const struct client *client, const struct error *err, int64_t left_ms)
 {
-    return is_once(client, request) && client->is_doubtful && (err->code == STATUS_IO || err->code == STATUS_TIMEOUT) &&
-           left_ms > RETRY_DEFAULT_MS;
+    return client->key_header[0] != '\0' && client->is_doubtful &&
+           (err->code == STATUS_IO || err->code == STATUS_TIMEOUT) && left_ms > RETRY_DEFAULT_MS;
 }
 
 /* The server stores no more keys, and has done nothing. */
@@ -653,12 +642,12 @@ enum status client_call(struct client *client, const struct request *request, st
     client->key_header[0] = '\0';
     client->is_doubtful = false;
     client->limited = 0;
-    if (request->once || is_repeatable_change(request))
+    if (request->once)
         make_key(client);
     for (;;) {
         if (call_once(client, request, deadline_ms, &response, err) != STATUS_OK) {
             response_deinit(&response);
-            if (!may_ask_again(client, request, err, deadline_ms - clock_monotonic_ms()))
+            if (!may_ask_again(client, err, deadline_ms - clock_monotonic_ms()))
                 return err->code;
             sleep_ms(RETRY_DEFAULT_MS);
             continue;

@@ -212,7 +212,6 @@ static int run_token_revoke(struct invocation *invocation)
 
 /* --- the key --- */
 
-/* A rotation is never repeated: a second one would lock out each host that is away. */
 static int call_key(struct invocation *invocation, const struct request *request)
 {
     cJSON *key = NULL;

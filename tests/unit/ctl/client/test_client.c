@@ -516,32 +516,6 @@ static void test_once_alone(void **state)
     client_free(client);
 }
 
-/* The key lets the second server answer 204 in place of 404. */
-static void test_a_repeated_deletion_has_one_key(void **state)
-{
-    struct player first = {.answers = {""}, .answer_count = 1};
-    struct player second = {.answers = {HEAD("204 No Content") "\r\n"}, .answer_count = 1};
-    char servers[64], key[64], other[64];
-    struct response response;
-    struct error err;
-    (void)state;
-    player_start(&first);
-    player_start(&second);
-    (void)snprintf(servers, sizeof servers, "127.0.0.1:%u,127.0.0.1:%u", first.port, second.port);
-    struct client *client = client_of(servers, 20000);
-    assert_int_equal(client_call(client, &(struct request){.method = "DELETE", .path = "/"}, &response, &err),
-                     STATUS_OK);
-    assert_int_equal(response.status, 204);
-    key_of(first.requests[0], key);
-    key_of(second.requests[0], other);
-    assert_int_equal(strlen(key), 32);
-    assert_string_equal(key, other);
-    response_deinit(&response);
-    player_end(&first);
-    player_end(&second);
-    client_free(client);
-}
-
 #define FULL "HTTP/1.1 429 Full\r\nConnection: close\r\nRetry-After: 1\r\n\r\n{\"code\":\"IDEMPOTENCY_KEYS_FULL\"}"
 #define LIMITED(seconds) HEAD("429 Too many") "Retry-After: " seconds "\r\n\r\n{}"
 
@@ -624,7 +598,6 @@ int main(void)
         cmocka_unit_test(test_timeout),
         cmocka_unit_test(test_once),
         cmocka_unit_test(test_once_alone),
-        cmocka_unit_test(test_a_repeated_deletion_has_one_key),
         cmocka_unit_test(test_open_server),
         cmocka_unit_test(test_no_room_for_keys),
         cmocka_unit_test(test_rate_limit),
