@@ -1,6 +1,7 @@
 #include "state/check.h"
 
 #include <inttypes.h>
+#include <stdalign.h>
 #include <string.h>
 
 #include "state/calls/rows_internal.h"
@@ -12,7 +13,7 @@
 #include "state/inventory/keys_internal.h"
 
 struct check {
-    struct state_view walking, looking; /* two views, because a walk's own view cannot be used during the walk */
+    struct state_view view;
     enum state_table table;
     struct state_contents contents;
     struct state_meta meta;
@@ -44,334 +45,235 @@ static void tell_row(struct check *c, struct bytes key, struct error *problem)
     do {                                                                                                               \
         struct error problem_;                                                                                         \
         (void)error_set(&problem_, STATUS_CORRUPT, __VA_ARGS__);                                                       \
-        tell_row(c, key, &problem_);                                                                                   \
+        tell_row(c, key_bytes(key), &problem_);                                                                        \
     } while (0)
 
 /* CORRUPT: the row is damaged, which is reported when its own table is checked. Any other error ends the check. */
-static enum status find(struct check *c, enum state_table table, struct bytes key, struct bytes *ret)
+static enum status note_read(struct check *c, enum status status)
 {
-    if (c->status != STATUS_OK)
-        return c->status;
-    enum status status = store_get(&c->looking.txn, c->looking.state->tables[table], key, ret, c->err);
     if (status != STATUS_OK && status != STATUS_NOT_FOUND && status != STATUS_CORRUPT)
-        c->status = state_wrap_row(c->err, table, key);
+        c->status = status;
     return status;
 }
+#define FIND(c, key, ret) ((c)->status ? (c)->status : note_read(c, row_get(&(c)->view, key, ret, (c)->err)))
 
-static bool is_there(struct check *c, enum state_table table, struct bytes key)
+static bool is_there(struct check *c, const struct row_key *key)
 {
-    struct bytes ignored;
-    return find(c, table, key, &ignored) != STATUS_NOT_FOUND;
+    return c->status != STATUS_OK || note_read(c, row_find(&c->view, key, c->err)) != STATUS_NOT_FOUND;
 }
 
-/* --- references between tables; the row itself is valid --- */
-
-static void check_job(struct check *c, struct bytes key, struct bytes row)
+/* `problem` NULL: a general sentence. */
+static void need(struct check *c, const struct row_key *key, const struct row_key *needed, const char *problem)
 {
-    struct job_row job;
+    if (is_there(c, needed))
+        return;
+    if (problem != NULL)
+        PROBLEM(c, key, "%s", problem);
+    else
+        PROBLEM(c, key, "the row of %s that it needs is not there", state_table_name(needed->table->store));
+}
+
+/* --- references that follow from the key --- */
+
+static void check_needs(struct check *c, const struct row_key *key)
+{
+    const struct row_table *table = key->table;
+    struct row_key *needed = KEY(table->needs.table);
+    for (unsigned i = 0; needed->table->key[needed->parts].type != PART_NONE; i++)
+        key_add(needed, key_value(key, table->needs.values[i]));
+    need(c, key, needed, table->needs.problem);
+}
+
+/* --- references in the row, which is valid --- */
+
+static void check_job(struct check *c, const struct row_key *key, const void *row)
+{
+    const struct job_row *job = row;
+    const struct id id = key_id(key, 0);
     struct job_spec spec;
-    struct bytes sched, name;
-    struct error ignored; /* an invalid row is reported when its own table is checked */
-    if (job_row_decode(row, &job, &ignored) != STATUS_OK)
-        return;
-    struct serial_key serial = serial_key(job.serial);
-    if (job.serial >= c->meta.next_serial)
-        PROBLEM(c, key, "its serial %" PRIu64 " was not given yet", job.serial);
-    if (!is_there(c, STATE_MARKS, KEY_BYTES(serial)))
-        PROBLEM(c, key, "it has no row in marks (serial %" PRIu64 ")", job.serial);
-    enum status status = find(c, STATE_SCHED, KEY_BYTES(serial), &sched);
+    struct id named;
+    if (job->serial >= c->meta.next_serial)
+        PROBLEM(c, key, "its serial %" PRIu64 " was not given yet", job->serial);
+    if (!is_there(c, KEY(&marks_table, job->serial)))
+        PROBLEM(c, key, "it has no row in marks (serial %" PRIu64 ")", job->serial);
+    enum status status = FIND(c, KEY(&sched_table, job->serial), &spec);
     if (status == STATUS_NOT_FOUND)
-        PROBLEM(c, key, "it has no row in sched (serial %" PRIu64 ")", job.serial);
-    if (status != STATUS_OK || job_spec_decode(job.serial, sched, &spec, &ignored) != STATUS_OK)
+        PROBLEM(c, key, "it has no row in sched (serial %" PRIu64 ")", job->serial);
+    if (status != STATUS_OK)
         return;
-    if (memcmp(spec.id.bytes, key.data, ID_SIZE) != 0 || spec.version != job.version || spec.enabled != job.enabled)
-        PROBLEM(c, key, "sched disagrees about its serial %" PRIu64, job.serial);
-    status = find(c, STATE_NAMES, (struct bytes){spec.name, strlen(spec.name)}, &name);
-    if (status == STATUS_NOT_FOUND ||
-        (status == STATUS_OK &&
-         (name.size != 1 + ID_SIZE || memcmp((const uint8_t *)name.data + 1, key.data, ID_SIZE) != 0)))
+    if (id_compare(&spec.id, &id) != 0 || spec.version != job->version || spec.enabled != job->enabled)
+        PROBLEM(c, key, "sched disagrees about its serial %" PRIu64, job->serial);
+    status = FIND(c, KEY(&names_table, spec.name), &named);
+    if (status == STATUS_NOT_FOUND || (status == STATUS_OK && id_compare(&named, &id) != 0))
         PROBLEM(c, key, "its name \"%s\" does not lead to it", spec.name);
 }
 
-static void check_name(struct check *c, struct bytes key, struct bytes row)
+static void check_name(struct check *c, const struct row_key *key, const void *row)
 {
-    if (!is_there(c, STATE_JOBS, (struct bytes){(const uint8_t *)row.data + 1, ID_SIZE}))
-        PROBLEM(c, key, "the job that it leads to is not there");
+    need(c, key, KEY(&jobs_table, (const struct id *)row), "the job that it leads to is not there");
 }
 
-static void check_sched(struct check *c, struct bytes key, struct bytes row)
+static void check_sched(struct check *c, const struct row_key *key, const void *row)
 {
-    struct job_spec spec;
-    struct error ignored;
-    if (job_spec_decode(load_be64(key.data), row, &spec, &ignored) == STATUS_OK &&
-        !is_there(c, STATE_JOBS, KEY_BYTES(spec.id)))
-        PROBLEM(c, key, "its job is not there");
+    const struct job_spec *spec = row;
+    need(c, key, KEY(&jobs_table, &spec->id), "its job is not there");
 }
 
-static void check_marks(struct check *c, struct bytes key, struct bytes row)
+static void check_marks(struct check *c, const struct row_key *key, const void *row)
 {
-    struct job_marks marks;
-    struct error ignored;
-    if (job_marks_decode(row, &marks, &ignored) == STATUS_OK && marks.deleted == is_there(c, STATE_SCHED, key))
+    const struct job_marks *marks = row;
+    if (marks->deleted == is_there(c, KEY(&sched_table, key_number(key, 0))))
         PROBLEM(c, key, "marks and sched do not agree on whether the job is deleted");
 }
 
-static void check_open(struct check *c, struct bytes key, struct bytes row)
+static void check_open(struct check *c, const struct row_key *key, const void *row)
 {
-    struct open_run run;
-    struct id execution;
-    struct error ignored;
-    uint8_t by_job[OPEN_BY_JOB_KEY_SIZE];
-    memcpy(execution.bytes, key.data, sizeof execution.bytes);
-    if (open_run_decode(&execution, row, &run, &ignored) != STATUS_OK)
-        return;
-    struct serial_key serial = serial_key(run.serial);
-    memcpy(by_job, serial.bytes, sizeof serial.bytes);
-    memcpy(by_job + sizeof serial.bytes, execution.bytes, sizeof execution.bytes);
-    if (!is_there(c, STATE_OPEN_BY_JOB, (struct bytes){by_job, sizeof by_job}))
-        PROBLEM(c, key, "it is not listed in open_by_job (serial %" PRIu64 ")", run.serial);
-    if (!is_there(c, STATE_MARKS, KEY_BYTES(serial)))
-        PROBLEM(c, key, "its job has no row in marks (serial %" PRIu64 ")", run.serial);
-    if (is_there(c, STATE_EXECUTIONS, key))
+    const struct open_run *run = row;
+    if (!is_there(c, KEY(&open_by_job_table, run->serial, &run->execution)))
+        PROBLEM(c, key, "it is not listed in open_by_job (serial %" PRIu64 ")", run->serial);
+    if (!is_there(c, KEY(&marks_table, run->serial)))
+        PROBLEM(c, key, "its job has no row in marks (serial %" PRIu64 ")", run->serial);
+    if (is_there(c, KEY(&executions_table, &run->execution)))
         PROBLEM(c, key, "it is open, and in executions as ended");
 }
 
-static void check_open_by_job(struct check *c, struct bytes key)
+static void check_idempotency(struct check *c, const struct row_key *key, const void *row)
 {
-    if (!is_there(c, STATE_OPEN, (struct bytes){(const uint8_t *)key.data + SERIAL_KEY_SIZE, ID_SIZE}))
-        PROBLEM(c, key, "the run that it lists is not open");
+    const struct idempotency_row *item = row;
+    const struct row_key count = principal_key(item->principal);
+    need(c, key, KEY(&idempotency_by_time_table, item->created_ms, key_value(key, 0)),
+         "it is not listed in idempotency_by_time");
+    if (!is_there(c, &count))
+        PROBLEM(c, key, "its principal \"%s\" is not in idempotency_counts", item->principal);
 }
 
-static void check_failed(struct check *c, struct bytes key)
+static void count_keys(struct check *c, const struct row_key *key, const void *row)
 {
-    if (!is_there(c, STATE_EXECUTIONS, key))
-        PROBLEM(c, key, "its execution is not there");
+    (void)key;
+    c->keys_counted += *(const uint32_t *)row;
 }
 
-static void check_version(struct check *c, struct bytes key)
+static void check_ping_key(struct check *c, const struct row_key *key, const void *row)
 {
-    if (!is_there(c, STATE_MARKS, (struct bytes){key.data, SERIAL_KEY_SIZE}))
-        PROBLEM(c, key, "its job is not there");
-}
-
-static void check_idempotency(struct check *c, struct bytes key, struct bytes row)
-{
-    struct idempotency_row item;
-    struct error ignored;
-    uint8_t name[PRINCIPAL_KEY_MAX];
-    if (idempotency_row_decode(row, &item, &ignored) != STATUS_OK)
-        return;
-    struct idempotency_time_key time = idempotency_time_key(item.created_ms, key.data);
-    if (!is_there(c, STATE_IDEMPOTENCY_BY_TIME, KEY_BYTES(time)))
-        PROBLEM(c, key, "it is not listed in idempotency_by_time");
-    if (!is_there(c, STATE_IDEMPOTENCY_COUNTS, principal_key(item.principal, name)))
-        PROBLEM(c, key, "its principal \"%s\" is not in idempotency_counts", item.principal);
-}
-
-static void check_idempotency_by_time(struct check *c, struct bytes key)
-{
-    if (!is_there(c, STATE_IDEMPOTENCY,
-                  (struct bytes){(const uint8_t *)key.data + TIME_KEY_SIZE, IDEMPOTENCY_DIGEST_SIZE}))
-        PROBLEM(c, key, "the row of idempotency that it lists is not there");
-}
-
-static void check_holder(struct check *c, struct bytes key)
-{
-    struct bytes execution = {(const uint8_t *)key.data + key.size - ID_SIZE, ID_SIZE};
-    if (!is_there(c, STATE_OPEN, execution))
-        PROBLEM(c, key, "the run that holds the lock is not open");
-}
-
-/* For tables whose keys begin with the serial of a job. */
-static void check_owner(struct check *c, struct bytes key)
-{
-    if (!is_there(c, STATE_SCHED, (struct bytes){key.data, SERIAL_KEY_SIZE}))
-        PROBLEM(c, key, "its job is not there");
-}
-
-/* The jobs of a round may be deleted. */
-static void check_step(struct check *c, struct bytes key)
-{
-    enum round_key_kind kind;
-    struct id round;
-    uint64_t serial;
-    if (!round_key_read(key, &kind, &round, &serial) || kind == ROUND_KEY_FAILURE)
-        return;
-    struct round_key head = round_key_step(&round, 0);
-    if (!is_there(c, STATE_ROUNDS, KEY_BYTES(head)))
-        PROBLEM(c, key, "its round is not there");
-}
-
-static void check_ping_key(struct check *c, struct bytes key, struct bytes row)
-{
-    struct link_row link;
-    struct error ignored;
-    struct serial_key serial;
-    if (link_row_decode(row, &link, &ignored) != STATUS_OK)
-        return;
-    serial = serial_key((uint64_t)link.on);
-    if (!is_there(c, STATE_SCHED, KEY_BYTES(serial)))
-        PROBLEM(c, key, "the job that reports with it is not there");
-}
-
-/* Rows of plugins may name jobs that are deleted: these stay counted while the plugin is quarantined. */
-static void check_strikes(struct check *c, struct bytes key)
-{
-    const uint8_t *at = key.data;
-    if (*at == STRIKE_JOB && !is_there(c, STATE_SCHED, (struct bytes){at + 1, SERIAL_KEY_SIZE}))
-        PROBLEM(c, key, "its job is not there");
+    const struct link_row *link = row;
+    need(c, key, KEY(&sched_table, link->on), "the job that reports with it is not there");
 }
 
 /* Each row has the hash of the one before it. */
-static void check_audit(struct check *c, struct bytes key, struct bytes bytes)
+static void check_audit(struct check *c, const struct row_key *key, const void *decoded)
 {
-    struct audit_row row;
-    struct error ignored;
-    uint64_t id = load_be64(key.data), before = c->audit.id;
-    if (audit_row_decode(id, bytes, &row, &ignored) != STATUS_OK)
-        return;
+    const struct audit_row *row = decoded;
+    const uint64_t id = key_number(key, 0), before = c->audit.id;
     if (before != 0 && id != before + 1)
         PROBLEM(c, key, "rows of the audit log before it are missing");
-    else if (before != 0 && !audit_follows(row.json, c->audit.hash))
+    else if (before != 0 && !audit_follows(row->json, c->audit.hash))
         PROBLEM(c, key, "the row of the audit log before it was changed");
     c->audit.id = id;
     if (c->status == STATUS_OK)
-        c->status = audit_hash(row.json, c->audit.hash, c->err);
+        c->status = audit_hash(row->json, c->audit.hash, c->err);
 }
 
-/* Both directions of a dependency stand in the table. */
-static void check_link(struct check *c, struct bytes key, struct bytes row)
+static void check_host(struct check *c, const struct row_key *key, const void *row)
 {
-    const uint8_t *at = key.data;
-    if (*at == LINK_PING)
-        check_ping_key(c, key, row);
-    if (*at == LINK_APPROVAL && !is_there(c, STATE_OPEN, (struct bytes){at + 1, key.size - 1}))
-        PROBLEM(c, key, "a run is listed for approval, and is not open");
-    if (*at != LINK_PARENT && *at != LINK_CHILD)
-        return;
-    struct link_key other = link_between(*at == LINK_PARENT ? LINK_CHILD : LINK_PARENT,
-                                         load_be64(at + 1 + SERIAL_KEY_SIZE), load_be64(at + 1));
-    if (!is_there(c, STATE_LINKS, (struct bytes){other.bytes, other.size}))
-        PROBLEM(c, key, "the dependency is listed in one direction only");
+    const struct host_row *host = row;
+    need(c, key, KEY(&host_names_table, host->name), NULL);
 }
 
-static void check_hosts(struct check *c, struct bytes key, struct bytes row)
+static void check_host_index(struct check *c, const struct row_key *key, const void *row)
 {
-    enum state_table table;
-    struct fleet_key needed;
-    const bool needs = c->table != STATE_COPIES ? hosts_row_needs(c->table, key, row, &table, &needed)
-                       : is_inventory_key(key)  ? inventory_row_needs(key, &table, &needed)
-                                                : copies_row_needs(key, row, &table, &needed);
-    if (needs && !is_there(c, table, FLEET_BYTES(needed)))
-        PROBLEM(c, key, "the row of %s that it needs is not there", state_table_name(table));
+    need(c, key, KEY(&hosts_table, *(const uint32_t *)row), NULL);
+}
+
+static void check_rollout(struct check *c, const struct row_key *key, const void *row)
+{
+    const struct rollout_row *rollout = row;
+    if (!rollout->is_deleted)
+        need(c, key, KEY(rollout->has_ended ? &executions_table : &open_table, key_value(key, 0)), NULL);
+}
+
+static void check_job_copies(struct check *c, const struct row_key *key, const void *row)
+{
+    const struct job_copies *all = row;
+    if (all->serial != 0)
+        need(c, key, KEY(&jobs_table, key_value(key, 0)), NULL);
+}
+
+static struct row_key call_needs(const struct row_key *key, const void *row)
+{
+    const uint64_t serial = key_number(key, 0);
+    const struct call_turn *turn = row;
+    const struct call_place *place = row;
+    const struct call_group *group = row;
+    if (key->table == &call_turns_table)
+        return *KEY(&call_groups_table, serial, turn->group);
+    if (key->table == &calls_by_key_table)
+        return *KEY(&waiting_calls_table, serial, place->group, place->at_ms, &place->id);
+    if (key->table == &waiting_calls_table)
+        return call_key_by_key(serial, row);
+    if (key->table == &call_groups_table && group->turn_ms != 0)
+        return *KEY(&call_turns_table, serial, group->turn_ms, group->ticket);
+    return *KEY(&call_counts_table, serial);
 }
 
 /* The calls of a deleted job go in steps. */
-static void check_call(struct check *c, struct bytes key, struct bytes row)
+static void check_call(struct check *c, const struct row_key *key, const void *row)
 {
-    const struct calls_key needed = calls_row_needs(key, row);
-    if (!is_there(c, STATE_CALLS, CALLS_BYTES(needed)) &&
-        is_there(c, STATE_SCHED, (struct bytes){needed.bytes + 1, SERIAL_KEY_SIZE}))
+    const struct row_key needed = call_needs(key, row);
+    if (!is_there(c, &needed) && is_there(c, KEY(&sched_table, key_number(key, 0))))
         PROBLEM(c, key, "the row of calls that it needs is not there");
 }
 
-static void check_relations(struct check *c, struct bytes key, struct bytes row)
-{
-    switch (c->table) {
-    case STATE_JOBS:
-        check_job(c, key, row);
-        return;
-    case STATE_NAMES:
-        check_name(c, key, row);
-        return;
-    case STATE_SCHED:
-        check_sched(c, key, row);
-        return;
-    case STATE_MARKS:
-        check_marks(c, key, row);
-        return;
-    case STATE_OPEN:
-        check_open(c, key, row);
-        return;
-    case STATE_OPEN_BY_JOB:
-        check_open_by_job(c, key);
-        return;
-    case STATE_FAILED:
-        check_failed(c, key);
-        return;
-    case STATE_VERSIONS:
-        check_version(c, key);
-        return;
-    case STATE_IDEMPOTENCY:
-        check_idempotency(c, key, row);
-        return;
-    case STATE_IDEMPOTENCY_BY_TIME:
-        check_idempotency_by_time(c, key);
-        return;
-    case STATE_IDEMPOTENCY_COUNTS:
-        c->keys_counted += load_le32((const uint8_t *)row.data + 1);
-        return;
-    case STATE_HOLDERS:
-        check_holder(c, key);
-        return;
-    case STATE_TALLIES:
-    case STATE_BACKFILLS:
-    case STATE_HEALTH:
-    case STATE_ALERTS:
-        check_owner(c, key);
-        return;
-    case STATE_ROUNDS:
-        check_step(c, key);
-        return;
-    case STATE_LINKS:
-        check_link(c, key, row);
-        return;
-    case STATE_AUDIT:
-        check_audit(c, key, row);
-        return;
-    case STATE_STRIKES:
-        check_strikes(c, key);
-        return;
-    case STATE_HOSTS:
-    case STATE_FLEET:
-    case STATE_ROLLOUTS:
-    case STATE_HOST_RUNS:
-    case STATE_COPIES:
-        check_hosts(c, key, row);
-        return;
-    case STATE_CALLS:
-        check_call(c, key, row);
-        return;
-    case STATE_RESOURCES:
-    case STATE_EVENTS:
-    case STATE_EXECUTIONS: /* their jobs may be deleted */
-    case STATE_RANGES:     /* their jobs may be deleted */
-    case STATE_NODES:
-    case STATE_META:
-    case STATE_TABLE_COUNT:
-        return;
-    }
-}
+static const struct {
+    const struct row_table *table;
+    void (*check)(struct check *c, const struct row_key *key, const void *row);
+} row_checks[] = {
+    {&jobs_table, check_job},
+    {&names_table, check_name},
+    {&sched_table, check_sched},
+    {&marks_table, check_marks},
+    {&open_table, check_open},
+    {&idempotency_table, check_idempotency},
+    {&idempotency_counts_table, count_keys},
+    {&ping_keys_table, check_ping_key},
+    {&audit_table, check_audit},
+    {&hosts_table, check_host},
+    {&host_names_table, check_host_index},
+    {&host_keys_table, check_host_index},
+    {&rollouts_table, check_rollout},
+    {&job_copies_table, check_job_copies},
+    {&calls_by_key_table, check_call},
+    {&call_groups_table, check_call},
+    {&waiting_calls_table, check_call},
+    {&call_turns_table, check_call},
+    {&failed_calls_table, check_call},
+};
 
 /* --- the whole state --- */
 
-static void check_row(struct check *c, struct bytes key, struct bytes row)
+static void check_row(struct check *c, struct bytes stored_key, struct bytes row)
 {
-    const bool is_trend = c->table == STATE_TRENDS && is_trend_key(key);
+    alignas(max_align_t) uint8_t decoded[ROW_STRUCT_MAX];
+    struct row_key key;
     struct error problem;
-    c->contents.row_bytes += key.size + row.size;
-    c->trends_bytes += is_trend ? key.size + row.size : 0;
-    if (state_check_row(c->table, key, row, &problem) != STATUS_OK)
-        tell_row(c, key, &problem);
-    else if (!is_trend) /* its job may be deleted */
-        check_relations(c, key, row);
+    c->contents.row_bytes += stored_key.size + row.size;
+    if (state_parse_key(c->table, stored_key, &key, &problem) || state_parse_row(&key, row, decoded, &problem)) {
+        tell_row(c, stored_key, &problem);
+        return;
+    }
+    if (key.table == &trends_table || key.table == &deleted_trends_table)
+        c->trends_bytes += key.size + row.size;
+    if (key.table->needs.table != NULL)
+        check_needs(c, &key);
+    for (size_t i = 0; i < COUNT(row_checks); i++)
+        if (row_checks[i].table == key.table)
+            row_checks[i].check(c, &key, decoded);
 }
 
 /* Reports damaged rows and continues behind them. */
 static enum status check_table(struct check *c)
 {
     struct store_cursor cursor = {.handle = NULL};
-    enum status status = store_cursor_open(&c->walking.txn, c->walking.state->tables[c->table], &cursor, c->err);
+    enum status status = store_cursor_open(&c->view.txn, c->view.state->tables[c->table], &cursor, c->err);
     while (status == STATUS_OK && c->status == STATUS_OK) {
         struct bytes key = {NULL, 0}, row;
         status = store_cursor_move(&cursor, CHRONOS_CURSOR_NEXT, key, &key, &row, c->err);
@@ -401,7 +303,7 @@ static void compare_count(struct check *c, const char *table, const char *what, 
 
 static enum status check_tables(struct check *c)
 {
-    enum status status = state_read_meta(c->looking.state, &c->looking.txn, &c->meta, c->err);
+    enum status status = state_read_meta(c->view.state, &c->view.txn, &c->meta, c->err);
     for (int i = 0; i < STATE_TABLE_COUNT && status == STATUS_OK; i++) {
         c->table = (enum state_table)i;
         status = check_table(c);
@@ -422,13 +324,10 @@ enum status state_check(const struct state *state, state_problem report, void *a
                         struct error *err)
 {
     struct check c = {.report = report, .arg = arg, .err = err};
-    enum status status = state_view_begin(state, &c.walking, err);
-    if (status == STATUS_OK)
-        status = state_view_begin(state, &c.looking, err);
+    enum status status = state_view_begin(state, &c.view, err);
     if (status == STATUS_OK)
         status = check_tables(&c);
-    state_view_end(&c.looking);
-    state_view_end(&c.walking);
+    state_view_end(&c.view);
     if (status != STATUS_OK)
         return error_wrap(err, "read the state");
     *ret = c.contents;

@@ -6,6 +6,7 @@
 #include "state/command_decode.h"
 #include "state/rows/fields.h"
 #include "state/rows/record_internal.h"
+#include "state/tables.h"
 
 enum { COMMAND_FLAGS_OFFSET = 2, IDEMPOTENCY_PART_MAX = 4 + TOKEN_NAME_MAX + 2 * IDEMPOTENCY_DIGEST_SIZE + 2 };
 
@@ -616,7 +617,7 @@ void backfill_encode(const struct backfill *command, struct buffer *out)
         put_u8(out, command->due_times[i].home);
     }
     buffer_init(&row, ENTRY_SIZE_MAX);
-    backfill_row_encode(&command->row, &row);
+    row_encode(&backfills_table, &command->row, &row);
     put_blob(out, row.data, row.size);
     if (row.failed && !out->failed)
         out->failed = row.failed;

@@ -5,6 +5,7 @@
 #include "state/rows/fields.h"
 #include "state/rows/record_internal.h"
 #include "state/rounds/values.h"
+#include "state/tables.h"
 
 /* Encoded sizes of the elements that put_due_time and put_range write (command.c). */
 enum { DUE_TIME_SIZE = ID_SIZE + 8 + 4, RANGE_SIZE = 8 + 8 + 8 + 2, BACKFILL_DUE_TIME_SIZE = ID_SIZE + 8 + 1 };
@@ -479,7 +480,8 @@ void take_backfill(struct reader *r, struct backfill *ret, struct placement_node
     ret->due_time_count = take_u32(r);
     *ret_due_times = take_span(r, ret->due_time_count, BACKFILL_DUE_TIME_SIZE);
     struct bytes row = take_blob(r);
-    r->failed = r->failed || ret->step < BACKFILL_BEGIN || backfill_row_decode(row, &ret->row, &ignored) != STATUS_OK;
+    r->failed =
+        r->failed || ret->step < BACKFILL_BEGIN || row_decode(&backfills_table, row, &ret->row, &ignored) != STATUS_OK;
 }
 
 struct backfill_due_time take_backfill_due_time(struct reader *due_times, uint32_t node_count)

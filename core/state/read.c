@@ -3,30 +3,11 @@
 
 #include "state/state_internal.h"
 
-static enum status get(struct state_view *view, enum state_table table, struct bytes key, struct bytes *ret,
-                       struct error *err)
-{
-    enum status status = store_get(&view->txn, view->state->tables[table], key, ret, err);
-    return status == STATUS_OK || status == STATUS_NOT_FOUND ? status : state_wrap_row(err, table, key);
-}
-
 enum status state_find_job(struct state_view *view, const char *name, size_t size, struct id *ret, struct error *err)
 {
-    struct bytes row, key = {name, size};
     if (size == 0 || size > JOB_NAME_MAX)
         return STATUS_NOT_FOUND; /* too long for a job's name */
-    enum status status = get(view, STATE_NAMES, key, &row, err);
-    if (status)
-        return status;
-    struct reader r = reader_of(row.data, row.size);
-    status = row_open(&r, "names", err);
-    struct id id = take_id(&r);
-    if (!status)
-        status = row_close(&r, "names", err);
-    if (status)
-        return state_wrap_row(err, STATE_NAMES, key);
-    *ret = id;
-    return STATUS_OK;
+    return row_get(view, KEY(&names_table, ((struct bytes){name, size})), ret, err);
 }
 
 static bool is_equal(const uint8_t *a, const uint8_t *b, size_t size)
@@ -39,119 +20,58 @@ static bool is_equal(const uint8_t *a, const uint8_t *b, size_t size)
 
 /* The first half of a key leads to its row, whose place a caller may learn from the time of an answer. The rest is
  * compared in constant time. */
-struct ping_search {
-    const struct link_key *wanted;
-    size_t lead_size;
-    enum status status; /* OK: `link` is the row */
-    struct link_row link;
-    struct error *err;
-};
-
-static bool look_at_ping(void *arg, struct bytes key, struct bytes row)
-{
-    struct ping_search *search = arg;
-    const uint8_t *wanted = search->wanted->bytes;
-    if (key.size < search->lead_size || memcmp(key.data, wanted, search->lead_size) != 0)
-        return false;
-    if (key.size != search->wanted->size || !is_equal(key.data, wanted, key.size))
-        return true;
-    search->status = link_row_decode(row, &search->link, search->err);
-    return false;
-}
-
 enum status state_find_ping(struct state_view *view, struct bytes key, uint64_t *ret_serial, struct error *err)
 {
-    char text[PING_KEY_MAX + 1] = "";
-    if (key.size == 0 || key.size > PING_KEY_MAX || memchr(key.data, '\0', key.size) != NULL)
+    if (key.size == 0 || key.size > PING_KEY_MAX)
         return STATUS_NOT_FOUND;
-    memcpy(text, key.data, key.size);
-    struct link_key wanted = link_ping(text);
-    struct ping_search search = {
-        .wanted = &wanted, .lead_size = 1 + key.size / 2, .status = STATUS_NOT_FOUND, .err = err};
-    enum status status = state_walk_table(view, STATE_LINKS, (struct bytes){wanted.bytes, search.lead_size}, false,
-                                          look_at_ping, &search, err);
-    if (!status)
-        status = search.status;
-    if (!status)
-        *ret_serial = (uint64_t)search.link.on;
-    return status;
+    const struct bytes lead = {key.data, key.size / 2};
+    struct rows rows = rows_of(view, KEY(&ping_keys_table, lead), err);
+    struct link_row link;
+    while (rows_next_key(&rows)) {
+        const struct bytes stored = key_value(&rows.key, 0);
+        if (stored.size == key.size && is_equal(stored.data, key.data, key.size) && rows_decode(&rows, &link)) {
+            *ret_serial = (uint64_t)link.on;
+            break;
+        }
+    }
+    return rows_end(&rows, rows.status);
 }
 
 enum status state_get_job(struct state_view *view, const struct id *id, struct job_row *ret, struct error *err)
 {
-    struct bytes row;
-    enum status status = get(view, STATE_JOBS, KEY_BYTES(*id), &row, err);
-    if (status)
-        return status;
-    status = job_row_decode(row, ret, err);
-    return status ? state_wrap_row(err, STATE_JOBS, KEY_BYTES(*id)) : STATUS_OK;
+    return row_get(view, KEY(&jobs_table, id), ret, err);
 }
 
 enum status state_get_marks(struct state_view *view, uint64_t serial, struct job_marks *ret, struct error *err)
 {
-    struct serial_key key = serial_key(serial);
-    struct bytes row;
-    enum status status = get(view, STATE_MARKS, KEY_BYTES(key), &row, err);
-    if (status)
-        return status;
-    status = job_marks_decode(row, ret, err);
-    return status ? state_wrap_row(err, STATE_MARKS, KEY_BYTES(key)) : STATUS_OK;
+    return row_get(view, KEY(&marks_table, serial), ret, err);
 }
 
 enum status state_get_health(struct state_view *view, uint64_t serial, struct health_row *ret, struct error *err)
 {
-    struct serial_key key = serial_key(serial);
-    struct bytes row;
-    *ret = (struct health_row){.troubles = 0};
-    enum status status = get(view, STATE_HEALTH, KEY_BYTES(key), &row, err);
-    if (status)
-        return status == STATUS_NOT_FOUND ? STATUS_OK : status;
-    return health_row_decode(row, ret, err) ? state_wrap_row(err, STATE_HEALTH, KEY_BYTES(key)) : STATUS_OK;
+    return row_get_or_zeros(view, KEY(&health_table, serial), ret, err);
 }
 
 enum status state_get_tally(struct state_view *view, uint64_t serial, struct job_tally *ret, struct error *err)
 {
-    struct serial_key key = serial_key(serial);
-    struct bytes row;
-    *ret = (struct job_tally){.runs = 0};
-    enum status status = get(view, STATE_TALLIES, KEY_BYTES(key), &row, err);
-    if (status)
-        return status == STATUS_NOT_FOUND ? STATUS_OK : status;
-    return job_tally_decode(row, ret, err) ? state_wrap_row(err, STATE_TALLIES, KEY_BYTES(key)) : STATUS_OK;
+    return row_get_or_zeros(view, KEY(&tallies_table, serial), ret, err);
 }
 
 enum status state_get_step(struct state_view *view, const struct id *round, uint64_t serial, struct step_row *ret,
                            struct error *err)
 {
-    struct round_key key = round_key_step(round, serial);
-    struct bytes row;
-    enum status status = get(view, STATE_ROUNDS, KEY_BYTES(key), &row, err);
-    if (status)
-        return status;
-    return step_row_decode(row, ret, err) ? state_wrap_row(err, STATE_ROUNDS, KEY_BYTES(key)) : STATUS_OK;
+    return row_get(view, KEY(&steps_table, round, serial), ret, err);
 }
 
 enum status state_get_spec(struct state_view *view, uint64_t serial, struct job_spec *ret, struct error *err)
 {
-    struct serial_key key = serial_key(serial);
-    struct bytes row;
-    enum status status = get(view, STATE_SCHED, KEY_BYTES(key), &row, err);
-    if (status)
-        return status;
-    status = job_spec_decode(serial, row, ret, err);
-    return status ? state_wrap_row(err, STATE_SCHED, KEY_BYTES(key)) : STATUS_OK;
+    return row_get(view, KEY(&sched_table, serial), ret, err);
 }
 
 enum status state_get_version_row(struct state_view *view, uint64_t serial, uint32_t version, struct job_row *ret,
                                   struct error *err)
 {
-    struct version_key key = version_key(serial, version);
-    struct bytes row;
-    enum status status = get(view, STATE_VERSIONS, KEY_BYTES(key), &row, err);
-    if (status)
-        return status;
-    status = job_row_decode(row, ret, err);
-    return status ? state_wrap_row(err, STATE_VERSIONS, KEY_BYTES(key)) : STATUS_OK;
+    return row_get(view, KEY(&versions_table, serial, version), ret, err);
 }
 
 static enum status get_old_version(struct state_view *view, uint64_t serial, uint32_t version,
@@ -184,35 +104,22 @@ enum status state_get_version(struct state_view *view, uint64_t serial, uint32_t
 
 enum status state_get_open(struct state_view *view, const struct id *execution, struct open_run *ret, struct error *err)
 {
-    struct bytes row;
-    enum status status = get(view, STATE_OPEN, KEY_BYTES(*execution), &row, err);
-    if (status)
-        return status;
-    status = open_run_decode(execution, row, ret, err);
-    return status ? state_wrap_row(err, STATE_OPEN, KEY_BYTES(*execution)) : STATUS_OK;
+    return row_get(view, KEY(&open_table, execution), ret, err);
 }
 
 enum status state_get_execution(struct state_view *view, const struct id *execution, struct execution_row *ret,
                                 struct error *err)
 {
-    struct bytes row;
-    enum status status = get(view, STATE_EXECUTIONS, KEY_BYTES(*execution), &row, err);
-    if (status)
-        return status;
-    status = execution_row_decode(row, ret, err);
-    return status ? state_wrap_row(err, STATE_EXECUTIONS, KEY_BYTES(*execution)) : STATUS_OK;
+    return row_get(view, KEY(&executions_table, execution), ret, err);
 }
 
 enum status state_get_idempotency(struct state_view *view, const uint8_t key[IDEMPOTENCY_DIGEST_SIZE],
                                   struct idempotency_row *ret, struct error *err)
 {
-    struct bytes bytes, name = {key, IDEMPOTENCY_DIGEST_SIZE};
     struct idempotency_row row;
-    enum status status = get(view, STATE_IDEMPOTENCY, name, &bytes, err);
+    enum status status = row_get(view, KEY(&idempotency_table, key), &row, err);
     if (status)
         return status;
-    if (idempotency_row_decode(bytes, &row, err))
-        return state_wrap_row(err, STATE_IDEMPOTENCY, name);
     if (idempotency_is_over(row.created_ms, view->stamp_ms))
         return STATUS_NOT_FOUND;
     *ret = row;
@@ -221,90 +128,50 @@ enum status state_get_idempotency(struct state_view *view, const uint8_t key[IDE
 
 enum status state_get_node(struct state_view *view, const char *name, struct node_row *ret, struct error *err)
 {
-    struct bytes row, key = {name, strlen(name)};
-    if (key.size == 0 || key.size > NODE_NAME_MAX)
+    if (name[0] == '\0' || strlen(name) > NODE_NAME_MAX)
         return STATUS_NOT_FOUND; /* too long for a node's name */
-    enum status status = get(view, STATE_NODES, key, &row, err);
-    if (status)
-        return status;
-    status = node_row_decode(row, ret, err);
-    return status ? state_wrap_row(err, STATE_NODES, key) : STATUS_OK;
+    return row_get(view, KEY(&nodes_table, name), ret, err);
 }
 
 enum status state_get_resource(struct state_view *view, enum resource_kind kind, const char *name,
                                struct resource_row *ret, struct error *err)
 {
-    struct bytes row;
     if (strlen(name) > JOB_NAME_MAX)
         return STATUS_NOT_FOUND; /* too long for a name */
-    struct resource_key key = resource_key(kind, name);
-    enum status status = get(view, STATE_RESOURCES, (struct bytes){key.bytes, key.size}, &row, err);
-    if (status)
-        return status;
-    status = resource_row_decode(row, ret, err);
-    return status ? state_wrap_row(err, STATE_RESOURCES, (struct bytes){key.bytes, key.size}) : STATUS_OK;
+    return row_get(view, KEY(&resources_table, kind, name), ret, err);
 }
 
-enum status state_get_strikes(struct state_view *view, const struct strike_key *key, struct strike_row *ret,
+enum status state_get_strikes(struct state_view *view, const struct row_key *key, struct strike_row *ret,
                               struct error *err)
 {
-    struct bytes row, name = {key->bytes, key->size};
-    enum status status = get(view, STATE_STRIKES, name, &row, err);
-    if (status)
-        return status;
-    status = strike_row_decode(row, ret, err);
-    return status ? state_wrap_row(err, STATE_STRIKES, name) : STATUS_OK;
-}
-
-struct quarantine_search {
-    const char *executor;
-    char version[STRIKE_VERSION_SIZE];
-    int64_t since_ms; /* 0: none */
-    enum status status;
-    struct error *err;
-};
-
-static bool look_at_plugin(void *arg, struct bytes key, struct bytes bytes)
-{
-    struct quarantine_search *search = arg;
-    char executor[STRIKE_EXECUTOR_SIZE];
-    struct strike_row row;
-    if (!strike_key_read(key, executor, search->version) || strcmp(executor, search->executor) != 0)
-        return false;
-    search->status = strike_row_decode(bytes, &row, search->err);
-    if (search->status == STATUS_OK && strike_row_quarantines(&row))
-        search->since_ms = row.at_ms;
-    return search->status == STATUS_OK && search->since_ms == 0;
+    return row_get(view, key, ret, err);
 }
 
 enum status state_find_quarantine(struct state_view *view, const char *executor, char ret_version[STRIKE_VERSION_SIZE],
                                   int64_t *ret_since_ms, struct error *err)
 {
-    struct quarantine_search search = {.executor = executor, .err = err};
+    struct strike_row plugin;
     if (strlen(executor) >= STRIKE_EXECUTOR_SIZE)
         return STATUS_NOT_FOUND; /* too long for an executor's name */
-    struct strike_key from = strike_key_plugin(executor, "");
-    enum status status = state_walk_table(view, STATE_STRIKES, (struct bytes){from.bytes, from.size}, false,
-                                          look_at_plugin, &search, err);
-    if (!status)
-        status = search.status;
-    if (status || search.since_ms == 0)
-        return status ? status : STATUS_NOT_FOUND;
-    memcpy(ret_version, search.version, sizeof search.version);
-    *ret_since_ms = search.since_ms;
-    return STATUS_OK;
+    struct rows rows = rows_of(view, KEY(&plugin_strikes_table, executor), err);
+    while (rows_next(&rows, &plugin)) {
+        if (!strike_row_quarantines(&plugin))
+            continue;
+        const char *version = key_text(&rows.key, 1);
+        memcpy(ret_version, version, strlen(version) + 1);
+        *ret_since_ms = plugin.at_ms;
+        break;
+    }
+    return rows_end(&rows, rows.status);
 }
 
 enum status state_get_restored(struct state_view *view, struct id *ret_cluster, uint8_t ret_digest[RESTORE_DIGEST_SIZE],
                                struct error *err)
 {
     struct bytes row;
-    enum status status = get(view, STATE_META, (struct bytes){meta_restored, strlen(meta_restored)}, &row, err);
+    enum status status = row_get(view, META_KEY(META_RESTORED), &row, err);
     if (status)
         return status;
-    if (row.size != META_RESTORED_SIZE)
-        return error_set(err, STATUS_CORRUPT, "table meta: the row \"%s\" has %zu bytes instead of %d", meta_restored,
-                         row.size, META_RESTORED_SIZE);
     memcpy(ret_cluster->bytes, row.data, ID_SIZE);
     memcpy(ret_digest, (const uint8_t *)row.data + ID_SIZE, RESTORE_DIGEST_SIZE);
     return STATUS_OK;
@@ -313,8 +180,10 @@ enum status state_get_restored(struct state_view *view, struct id *ret_cluster, 
 enum status state_get_restores(struct state_view *view, struct restores *ret, struct error *err)
 {
     struct bytes row = {NULL, 0};
-    enum status status = get(view, STATE_META, (struct bytes){meta_restores, strlen(meta_restores)}, &row, err);
-    return status && status != STATUS_NOT_FOUND ? status : restores_decode(row, ret, err);
+    enum status status = or_absent(row_get(view, META_KEY(META_RESTORES), &row, err));
+    if (status)
+        return status;
+    return restores_decode(row, ret, err);
 }
 
 enum status state_get_draining(struct state_view *view, uint64_t ret[COMMAND_NODES_MAX], uint32_t *ret_count,
@@ -322,10 +191,7 @@ enum status state_get_draining(struct state_view *view, uint64_t ret[COMMAND_NOD
 {
     struct bytes row;
     uint32_t count = 0;
-    enum status status = get(view, STATE_META, (struct bytes){meta_draining, strlen(meta_draining)}, &row, err);
-    if (status == STATUS_OK && row.size != META_DRAINING_SIZE)
-        return error_set(err, STATUS_CORRUPT, "table meta: the row \"%s\" has %zu bytes instead of %d", meta_draining,
-                         row.size, META_DRAINING_SIZE);
+    enum status status = row_get(view, META_KEY(META_DRAINING), &row, err);
     if (status != STATUS_OK && status != STATUS_NOT_FOUND)
         return status;
     for (int i = 0; status == STATUS_OK && i < COMMAND_NODES_MAX; i++) {
@@ -339,13 +205,8 @@ enum status state_get_draining(struct state_view *view, uint64_t ret[COMMAND_NOD
 
 enum status state_was_removed(struct state_view *view, const char *node, bool *ret, struct error *err)
 {
-    struct removed_key key = removed_key(node);
-    struct bytes row;
-    enum status status = get(view, STATE_META, (struct bytes){key.text, key.size}, &row, err);
-    if (status != STATUS_OK && status != STATUS_NOT_FOUND)
-        return status;
-    *ret = status == STATUS_OK;
-    return STATUS_OK;
+    const struct row_key key = removed_key(node);
+    return row_exists(view, &key, ret, err);
 }
 
 /* Counters for display. Errors are ignored: every other read of the view would report them. */

@@ -54,8 +54,6 @@ static_assert((int)STATE_TABLE_COUNT <= (int)STORE_TABLES_MIN, "every backend ha
 
 static const char meta_format[] = "format";
 static const char meta_applied[] = "applied";
-const char meta_restored[] = "restored", meta_feature_level[] = "feature_level", meta_draining[] = "draining",
-           meta_clock_behind[] = "clock_behind", meta_restores[] = "restores", meta_fencing[] = "fencing";
 
 static const struct {
     const char *name;
@@ -69,12 +67,12 @@ static const struct {
     [META_JOBS_COUNT] = {"jobs_count", 8},
     [META_IDEMPOTENCY_COUNT] = {"idempotency_count", 8},
     [META_RANGES_CURSOR] = {"ranges_cursor", RANGE_KEY_SIZE},
-    [META_RESTORED] = {meta_restored, META_RESTORED_SIZE},
-    [META_FEATURE_LEVEL] = {meta_feature_level, META_FEATURE_LEVEL_SIZE},
-    [META_DRAINING] = {meta_draining, META_DRAINING_SIZE},
-    [META_CLOCK_BEHIND] = {meta_clock_behind, META_CLOCK_BEHIND_SIZE},
-    [META_RESTORES] = {meta_restores, RESTORES_SIZE},
-    [META_FENCING] = {meta_fencing, META_FENCING_SIZE},
+    [META_RESTORED] = {"restored", META_RESTORED_SIZE},
+    [META_FEATURE_LEVEL] = {"feature_level", META_FEATURE_LEVEL_SIZE},
+    [META_DRAINING] = {"draining", META_DRAINING_SIZE},
+    [META_CLOCK_BEHIND] = {"clock_behind", META_CLOCK_BEHIND_SIZE},
+    [META_RESTORES] = {"restores", RESTORES_SIZE},
+    [META_FENCING] = {"fencing", META_FENCING_SIZE},
     [META_TRENDS_BYTES] = {"trends_bytes", 8},
 };
 
@@ -87,23 +85,6 @@ const char *state_table_name(enum state_table table)
 enum status state_wrap_row(struct error *err, enum state_table table, struct bytes key)
 {
     return store_wrap_row(err, state_table_name(table), key);
-}
-
-struct serial_key serial_key(uint64_t serial)
-{
-    struct serial_key key;
-    store_be64(key.bytes, serial);
-    return key;
-}
-
-struct version_key version_key(uint64_t serial, uint32_t version)
-{
-    struct version_key key;
-    uint8_t wide[8];
-    store_be64(wide, version);
-    store_be64(key.bytes, serial);
-    memcpy(key.bytes + SERIAL_KEY_SIZE, wide + 4, 4);
-    return key;
 }
 
 /* --- meta --- */
@@ -134,16 +115,21 @@ static const char removed_prefix[] = "removed/";
 enum { REMOVED_PREFIX_SIZE = sizeof removed_prefix - 1 };
 static_assert((int)REMOVED_KEY_MAX == (int)REMOVED_PREFIX_SIZE + (int)NODE_NAME_MAX, "a name behind the prefix");
 
-struct removed_key removed_key(const char *name)
+struct row_key removed_key(const char *name)
 {
-    struct removed_key key = {.size = REMOVED_PREFIX_SIZE + strlen(name)};
-    assert(key.size <= REMOVED_KEY_MAX);
-    memcpy(key.text, removed_prefix, REMOVED_PREFIX_SIZE);
-    memcpy(key.text + REMOVED_PREFIX_SIZE, name, key.size - REMOVED_PREFIX_SIZE);
-    return key;
+    char text[REMOVED_KEY_MAX + 1];
+    assert(strlen(name) <= NODE_NAME_MAX);
+    (void)snprintf(text, sizeof text, "%s%s", removed_prefix, name); /* fits */
+    return *KEY(&meta_table, text);
 }
 
-bool is_removed_key(struct bytes key)
+const char *meta_row_name(enum state_meta_row row)
+{
+    assert(row < META_REMOVED);
+    return meta_rows[row].name;
+}
+
+static bool is_removed_key(struct bytes key)
 {
     return key.size >= REMOVED_PREFIX_SIZE && memcmp(key.data, removed_prefix, REMOVED_PREFIX_SIZE) == 0;
 }
@@ -174,6 +160,19 @@ enum status state_check_meta_row(struct bytes key, struct bytes row, enum state_
         return i == META_FEATURE_LEVEL ? feature_level_check(load_le32(row.data), err) : STATUS_OK;
     }
     return error_set(err, STATUS_CORRUPT, "this version of Chronos knows no such row");
+}
+
+static void meta_row_write(const void *row, struct buffer *out)
+{
+    const struct bytes *bytes = row;
+    buffer_append(out, bytes->data, bytes->size);
+}
+
+static enum status meta_row_read(const struct row_key *key, struct bytes bytes, void *ret, struct error *err)
+{
+    enum state_meta_row ignored;
+    *(struct bytes *)ret = bytes;
+    return state_check_meta_row(key_bytes(key), bytes, &ignored, err);
 }
 
 static enum status get_meta(const struct state *state, struct store_txn *txn, const char *name, size_t size,
@@ -212,7 +211,8 @@ static enum status get_optional_meta(const struct state *state, struct store_txn
 static enum status get_feature_level(const struct state *state, struct store_txn *txn, uint32_t *ret, struct error *err)
 {
     struct bytes row = {.size = 0};
-    enum status status = get_optional_meta(state, txn, meta_feature_level, META_FEATURE_LEVEL_SIZE, &row, err);
+    enum status status =
+        get_optional_meta(state, txn, meta_rows[META_FEATURE_LEVEL].name, META_FEATURE_LEVEL_SIZE, &row, err);
     if (!status)
         *ret = row.size > 0 ? load_le32(row.data) : 1;
     return status;
@@ -222,7 +222,8 @@ static enum status get_clock_behind(const struct state *state, struct store_txn 
                                     struct error *err)
 {
     struct bytes row = {.size = 0};
-    enum status status = get_optional_meta(state, txn, meta_clock_behind, META_CLOCK_BEHIND_SIZE, &row, err);
+    enum status status =
+        get_optional_meta(state, txn, meta_rows[META_CLOCK_BEHIND].name, META_CLOCK_BEHIND_SIZE, &row, err);
     if (!status)
         *ret_ms = row.size > 0 ? (int64_t)load_le64(row.data) : 0;
     return status;
@@ -358,21 +359,8 @@ static enum status check_format(struct bytes row, struct error *err)
 
 static enum status count_notifiers(const struct state *state, struct store_txn *txn, uint32_t *ret, struct error *err)
 {
-    static const struct bytes front = {NOTIFIER_PREFIX, sizeof NOTIFIER_PREFIX - 1};
-    struct store_cursor cursor;
-    struct bytes key, row;
-    enum status status = store_cursor_open(txn, state->tables[STATE_NAMES], &cursor, err);
-    if (status)
-        return error_wrap(err, "table names");
-    *ret = 0;
-    for (int32_t op = CHRONOS_CURSOR_SEEK_GE; !status; op = CHRONOS_CURSOR_NEXT) {
-        status = store_cursor_move(&cursor, op, front, &key, &row, err);
-        if (status || key.size < front.size || memcmp(key.data, front.data, front.size) != 0)
-            break;
-        ++*ret;
-    }
-    store_cursor_close(&cursor);
-    return status == STATUS_NOT_FOUND ? STATUS_OK : status;
+    struct state_view view = {.state = state, .txn = *txn};
+    return rows_count(&view, KEY(&names_table, NOTIFIER_PREFIX), UINT32_MAX, ret, err);
 }
 
 /* *ret_new: the tables were just created, so the transaction has something to commit. */
@@ -428,7 +416,6 @@ static enum status new_state(struct store *store, bool may_found, struct state *
         return error_set(err, STATUS_NO_MEMORY, "out of memory for the state");
     state->store = store;
     buffer_init(&state->row, ROW_BYTES_MAX);
-    buffer_init(&state->key, RANGE_KEY_SIZE);
     buffer_init(&state->json, ROW_BYTES_MAX);
     buffer_init(&state->scratch, ROW_BYTES_MAX);
     buffer_init(&state->spec_row, ROW_BYTES_MAX);
@@ -466,7 +453,6 @@ void state_free(struct state *state)
     if (!state)
         return;
     buffer_deinit(&state->row);
-    buffer_deinit(&state->key);
     buffer_deinit(&state->json);
     buffer_deinit(&state->scratch);
     buffer_deinit(&state->spec_row);
@@ -538,3 +524,14 @@ void state_view_end(struct state_view *view)
 {
     store_abort(&view->txn);
 }
+
+/* --- tables --- */
+
+/* Key: a name (enum state_meta_row); the row has no format byte. */
+const struct row_table meta_table = {
+    .name = "meta",
+    .store = STATE_META,
+    .key = {KEY_NAME(1, REMOVED_KEY_MAX)},
+    ROW_CODEC(struct bytes, meta_row),
+    .limit = {LIMIT_COUNT, "one row of each kind, and REMOVED_NODES_MAX names"},
+};

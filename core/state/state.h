@@ -10,6 +10,7 @@
 #include "state/rounds/rows.h"
 
 struct state;
+struct row_key; /* state/table.h */
 
 struct state_position {
     uint64_t index, term;
@@ -185,7 +186,7 @@ must_use enum status state_get_step(struct state_view *view, const struct id *ro
                                     struct step_row *ret, struct error *err); /* NOT_FOUND */
 
 /* Crashes of the job's runs, or of the plugin. NOT_FOUND: none. */
-must_use enum status state_get_strikes(struct state_view *view, const struct strike_key *key, struct strike_row *ret,
+must_use enum status state_get_strikes(struct state_view *view, const struct row_key *key, struct strike_row *ret,
                                        struct error *err);
 
 /* The first version of the executor's plugin that is quarantined. NOT_FOUND: none. */
@@ -218,9 +219,8 @@ must_use enum status state_get_draining(struct state_view *view, uint64_t ret[CO
 /* Whether a node of that name was removed and not invited since (command DRAIN with a name). */
 must_use enum status state_was_removed(struct state_view *view, const char *node, bool *ret, struct error *err);
 
-/* Walk a table in key order, from the first key >= `from`, or <= `from` when descending; empty: from the start, or
- * the end. The callback returns false to stop. Rows are borrowed until it returns, and it must not use the view. */
-/* These numbers are stored in snapshots (docs/internals/formats.md): only append. */
+/* The tables of the store. Each holds one or several typed tables (state/tables.h). The numbers are stored in snapshots
+ * (docs/internals/formats.md), and a backend need not have more than these 32. */
 enum state_table {
     STATE_JOBS,
     STATE_NAMES,
@@ -257,11 +257,12 @@ enum state_table {
     STATE_COPIES, /* state/copies/read.h */
     STATE_CALLS,  /* state/calls/calls.h */
     STATE_TABLE_COUNT,
-    STATE_INVENTORY = STATE_COPIES,         /* the first byte of a key tells them apart */
-    STATE_TRENDS = STATE_COPIES,            /* likewise; state/trends/trends.h */
     STATE_TABLES_RELEASED = STATE_RESOURCES /* those of feature level 1 */
 };
 const char *state_table_name(enum state_table table);
+/* For code that handles all rows of a store alike: snapshots, dumps and conversions. Walks a table in key order, from
+ * the first key >= `from`, or <= `from` when descending; empty: from the start, or the end. The callback returns false
+ * to stop. Rows are borrowed until it returns, and it must not use the view. */
 typedef bool (*state_walk)(void *arg, struct bytes key, struct bytes row);
 must_use enum status state_walk_table(struct state_view *view, enum state_table table, struct bytes from,
                                       bool descending, state_walk walk, void *arg, struct error *err);

@@ -68,9 +68,8 @@ struct state {
     struct state_meta meta; /* as committed */
 
     /* Used by the writer only, and reused for each entry. */
-    struct state_meta work; /* with the changes of the current batch */
-    struct buffer row;      /* a row that is being written */
-    struct buffer key;
+    struct state_meta work;           /* with the changes of the current batch */
+    struct buffer row;                /* a row that is being written */
     struct buffer json, scratch;      /* the JSON of a run */
     struct buffer spec_row;           /* the newest loaded job_spec borrows from it */
     struct buffer event_row;          /* the newest loaded event_row or backfill_row borrows from it */
@@ -85,20 +84,19 @@ struct state {
     uint32_t open_run_capacity;
 };
 
-/* Keys of `meta`: "removed/" and the name of a removed node. */
+#define META_KEY(row) KEY(&meta_table, meta_row_name(row))
+const char *meta_row_name(enum state_meta_row row); /* not META_REMOVED */
+/* "removed/" and the name of a removed node, which has at most NODE_NAME_MAX bytes; "": the prefix of all of them. */
+struct row_key removed_key(const char *name);
 enum { REMOVED_KEY_MAX = 8 + NODE_NAME_MAX };
-struct removed_key {
-    char text[REMOVED_KEY_MAX];
-    size_t size;
-};
-struct removed_key removed_key(const char *name); /* at most NODE_NAME_MAX bytes */
-bool is_removed_key(struct bytes key);
 
-extern const char meta_restored[], meta_feature_level[], meta_draining[], meta_clock_behind[], meta_restores[],
-    meta_fencing[];
+DECLARE_CODEC(open_run);
+struct row_key principal_key(const char *principal); /* of idempotency_counts_table */
 /* Checks that the row may be in the table: size of the key, format and values of the row, and that key and row
  * agree. CORRUPT: not; the caller adds the row's name (state_wrap_row). */
 must_use enum status state_check_row(enum state_table table, struct bytes key, struct bytes row, struct error *err);
+/* As state_check_row, after state_parse_key. `ret` has space for ROW_STRUCT_MAX bytes, and gets the decoded row. */
+must_use enum status state_parse_row(const struct row_key *key, struct bytes row, void *ret, struct error *err);
 /* As state_check_row, for a row of `meta`; returns its kind. */
 must_use enum status state_check_meta_row(struct bytes key, struct bytes row, enum state_meta_row *ret,
                                           struct error *err);
@@ -110,15 +108,7 @@ must_use enum status state_read_meta(const struct state *state, struct store_txn
 must_use enum status state_write_meta(const struct state *state, struct store_txn *txn, const struct state_meta *meta,
                                       struct error *err);
 
-struct serial_key {
-    uint8_t bytes[SERIAL_KEY_SIZE];
-};
-struct serial_key serial_key(uint64_t serial);
-struct version_key {
-    uint8_t bytes[VERSION_KEY_SIZE];
-};
-struct version_key version_key(uint64_t serial, uint32_t version);
-#define KEY_BYTES(key) ((struct bytes){(key).bytes, sizeof(key).bytes})
+#define ID_BYTES(id) ((struct bytes){(id).bytes, sizeof(id).bytes})
 
 /* --- changes --- */
 

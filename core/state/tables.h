@@ -1,11 +1,73 @@
-/* The tables of a state's store, for code that copies whole stores. */
+/* The registry of the typed tables (state/table.h). The file in each comment describes the tables below it. */
 #ifndef CHRONOS_STATE_TABLES_H
 #define CHRONOS_STATE_TABLES_H
 
-#include "lib/plugin/store.h"
-#include "state/state.h"
+#include "state/table.h"
 
-/* Creates missing tables. */
+/* clang-format off */
+#define ROW_TABLES(X) \
+    /* jobs/rows.c */ \
+    X(jobs_table) X(names_table) X(sched_table) X(marks_table) X(versions_table) \
+    /* runs/rows.c */ \
+    X(open_table) X(open_by_job_table) X(executions_table) X(failed_table) \
+    /* runs/ranges.c */ \
+    X(ranges_table) \
+    /* nodes/rows.c */ \
+    X(nodes_table) \
+    /* state.c */ \
+    X(meta_table) \
+    /* idempotency/rows.c */ \
+    X(idempotency_table) X(idempotency_by_time_table) X(idempotency_counts_table) \
+    /* rows/rules.c */ \
+    X(resources_table) X(tallies_table) X(parents_table) X(children_table) X(calendar_users_table) \
+    X(notifier_users_table) X(ping_keys_table) X(variable_users_table) X(approvals_table) X(events_table) \
+    X(holders_table) X(backfills_table) X(job_strikes_table) X(plugin_strikes_table) \
+    /* audit/rows.c */ \
+    X(audit_table) \
+    /* rounds/rows.c */ \
+    X(rounds_table) X(steps_table) X(waiting_steps_table) X(listed_rounds_table) X(round_params_table) \
+    X(round_outputs_table) X(newest_failures_table) X(deleted_rounds_table) X(health_table) X(alerts_table) \
+    /* deadlines/rows.c */ \
+    X(deadlines_table) X(deadline_alarms_table) X(deadline_steps_table) \
+    /* hosts/rows.c */ \
+    X(hosts_table) X(host_census_table) X(host_names_table) X(host_keys_table) X(host_tokens_table) \
+    X(cluster_key_table) X(node_addresses_table) \
+    /* hosts/rollout.c */ \
+    X(fleet_jobs_table) X(lanes_table) X(visits_table) X(selecting_rollouts_table) X(queued_rollouts_table) \
+    X(due_rollouts_table) X(all_rollouts_table) X(single_rollouts_table) X(host_health_table) X(rollouts_table) \
+    X(rollout_plans_table) X(rollout_runs_table) X(host_timers_table) X(ready_hosts_table) X(output_digests_table) \
+    X(output_counts_table) X(output_groups_table) X(packed_host_runs_table) X(host_runs_table) \
+    /* results/ledger.c */ \
+    X(ledgers_table) \
+    /* results/rows.c */ \
+    X(hosts_behind_table) X(rechecks_table) X(backlogs_table) X(reported_rollouts_table) X(late_rollouts_table) \
+    /* copies/rows.c */ \
+    X(copy_census_table) X(job_copies_table) X(copies_table) X(copies_by_host_table) X(live_copies_table) \
+    X(placed_jobs_table) X(placed_counts_table) X(adopted_jobs_table) X(job_walks_table) X(host_walks_table) \
+    X(tombstones_table) X(tombstone_order_table) X(copy_documents_table) \
+    /* unusual/rows.c */ \
+    X(usual_hours_table) X(usual_histories_table) X(usual_by_host_table) X(unusual_notes_table) \
+    X(unusual_hosts_table) X(unusual_events_table) \
+    /* inventory/rows.c */ \
+    X(inventories_table) X(inventory_notes_table) X(entries_table) X(entry_counts_table) X(entry_places_table) \
+    X(entry_hosts_table) X(removed_inventories_table) \
+    /* trends/row.c */ \
+    X(deleted_trends_table) X(trends_table) \
+    /* calls/rows.c */ \
+    X(call_counts_table) X(calls_by_key_table) X(call_groups_table) X(waiting_calls_table) X(call_turns_table) \
+    X(failed_calls_table)
+/* clang-format on */
+
+#define X(table) extern const struct row_table table;
+ROW_TABLES(X)
+#undef X
+
+extern const struct row_table *const row_tables[]; /* all of them, then NULL */
+
+/* Finds the typed table that has this key of the store. CORRUPT: there is none; the caller adds table and key. */
+must_use enum status state_parse_key(enum state_table store, struct bytes key, struct row_key *ret, struct error *err);
+
+/* For code that copies whole stores. Creates missing tables. */
 must_use enum status state_open_tables(struct store *store, uint32_t ret[STATE_TABLE_COUNT], struct error *err);
 
 #endif

@@ -13,6 +13,7 @@
 #include "lib/base/progress.h"
 #include "state/calls/calls.h"
 #include "state/snapshot/snapshot.h"
+#include "state/tables.h"
 
 enum { LINE_MAX = 64 * 1024, DIGEST_TEXT_SIZE = 2 * SNAPSHOT_DIGEST_SIZE + 1 };
 
@@ -47,8 +48,10 @@ static void on_row(void *arg, enum state_table table, struct bytes key, struct b
     enum resource_kind kind;
     char name[JOB_NAME_TEXT_SIZE];
     struct call_counts counts;
+    struct row_key parsed;
     struct error ignored; /* the reader has checked the rows */
-    if (table == STATE_CALLS && is_call_counts_key(key) && call_counts_decode(row, &counts, &ignored) == STATUS_OK)
+    if (table == STATE_CALLS && key_parse(&call_counts_table, key, &parsed) &&
+        row_decode(&call_counts_table, row, &counts, &ignored) == STATUS_OK)
         for (int i = 0; i < CALL_STATUS_COUNT; i++)
             content->calls[i] += counts.of[i];
     if (table == STATE_NAMES)

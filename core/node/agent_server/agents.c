@@ -5,6 +5,7 @@
 
 #include "lib/base/logging.h"
 #include "node/agent_server/server_internal.h"
+#include "state/tables.h"
 
 enum {
     RETRY_AFTER_MS = 2000,
@@ -276,7 +277,7 @@ void agents_host_changed(struct agent_server *server, uint32_t serial, struct by
     struct host_row row;
     struct error ignored; /* apply has just written it */
     struct agent *agent = map_get(&server->by_serial, &serial, sizeof serial);
-    if (bytes.size > 0 && host_row_decode(serial, bytes, &row, &ignored) != STATUS_OK)
+    if (bytes.size > 0 && row_decode_at(KEY(&hosts_table, serial), bytes, &row, &ignored) != STATUS_OK)
         return;
     if (bytes.size > 0 && row.is_up && strcmp(row.node, cluster_node_id(server->config.cluster)) == 0)
         note_up(server, &row);

@@ -4,6 +4,7 @@
 #include "lib/base/logging.h"
 #include "node/agent_server/server_internal.h"
 #include "state/rows/members.h"
+#include "state/tables.h"
 
 static const char seal_context[] = "cluster key of hosts";
 
@@ -149,27 +150,19 @@ static void load_context(struct agent_server *server, const struct cluster_key_r
 
 /* --- addresses --- */
 
-struct address_walk {
-    const char *node; /* NULL: all */
-    char *list;
-    size_t size;
-};
-
-static bool add_addresses(void *arg, const char *node, struct bytes addresses)
-{
-    const struct address_walk *walk = arg;
-    for (const char *at = NULL; (at = texts_next(addresses, at)) != NULL;)
-        if (walk->node == NULL || strcmp(node, walk->node) == 0)
-            (void)protocol_list_add(walk->list, walk->size, at); /* agents need only some of them */
-    return true;
-}
-
 static enum status read_addresses(struct state_view *view, const char *node, char out[PROTOCOL_ADDRESSES_SIZE],
                                   struct error *err)
 {
+    struct rows rows = rows_of(view, KEY(&node_addresses_table), err);
+    struct bytes addresses;
     out[0] = '\0';
-    return state_walk_node_addresses(view, add_addresses, &(struct address_walk){node, out, PROTOCOL_ADDRESSES_SIZE},
-                                     err);
+    while (rows_next(&rows, &addresses)) {
+        if (node != NULL && strcmp(node, key_text(&rows.key, 0)) != 0)
+            continue;
+        for (const char *at = NULL; (at = texts_next(addresses, at)) != NULL;)
+            (void)protocol_list_add(out, PROTOCOL_ADDRESSES_SIZE, at); /* agents need only some of them */
+    }
+    return rows_end(&rows, STATUS_OK);
 }
 
 static bool has_all(const char *list, const char *wanted)
@@ -198,15 +191,13 @@ static void encode_addresses(struct agent_server *server, struct buffer *out)
 /* Keys of the table `meta`: docs/internals/formats.md. */
 static const char removed_prefix[] = "removed/";
 
-static bool add_removed(void *list, struct bytes key, struct bytes row)
+static enum status read_removed(struct state_view *view, char out[PROTOCOL_REMOVED_SIZE], struct error *err)
 {
-    char name[NODE_TEXT_SIZE];
-    const size_t prefix_size = sizeof removed_prefix - 1;
-    (void)row;
-    if (key.size <= prefix_size || memcmp(key.data, removed_prefix, prefix_size) != 0)
-        return false;
-    (void)snprintf(name, sizeof name, "%.*s", (int)(key.size - prefix_size), (const char *)key.data + prefix_size);
-    return protocol_list_add(list, PROTOCOL_REMOVED_SIZE, name);
+    struct rows rows = rows_of(view, KEY(&meta_table, removed_prefix), err);
+    while (rows_next_key(&rows))
+        if (!protocol_list_add(out, PROTOCOL_REMOVED_SIZE, key_text(&rows.key, 0) + strlen(removed_prefix)))
+            break;
+    return rows_end(&rows, STATUS_OK);
 }
 
 /* --- following the state --- */
@@ -217,8 +208,7 @@ void setup_read(struct agent_server *server)
     struct cluster_key_row row;
     struct error ignored; /* the next tick tries again */
     if (read_addresses(&server->view, NULL, welcome.addresses, &ignored) != STATUS_OK ||
-        state_walk_table(&server->view, STATE_META, (struct bytes){removed_prefix, sizeof removed_prefix - 1}, false,
-                         add_removed, welcome.removed, &ignored) != STATUS_OK)
+        read_removed(&server->view, welcome.removed, &ignored) != STATUS_OK)
         return;
     enum status status = state_get_cluster_key(&server->view, &row, &ignored);
     if (status != STATUS_OK && status != STATUS_NOT_FOUND)

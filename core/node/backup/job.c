@@ -5,6 +5,7 @@
 
 #include "lib/base/json.h"
 #include "lib/base/logging.h"
+#include "state/tables.h"
 
 enum {
     LOOK_MS = 10000,
@@ -187,17 +188,14 @@ static void delete (struct backup_job *job, const struct present *present, int64
 
 /* --- the present job --- */
 
-static bool look_at_node(void *arg, struct bytes key, struct bytes row)
+static enum status look_at_nodes(struct state_view *view, struct present *present, struct error *err)
 {
-    struct present *present = arg;
+    struct rows rows = rows_of(view, KEY(&nodes_table), err);
     struct node_row node;
-    struct error ignored; /* other readers report a damaged row */
-    (void)key;
-    if (node_row_decode(row, &node, &ignored) != STATUS_OK || strcmp(node.name, present->own) == 0)
-        return true;
-    for (uint32_t i = 0; i < node.executor_count; i++)
-        present->has_node |= strcmp(node.executors[i], BACKUP_EXECUTOR) == 0;
-    return true;
+    while (rows_next(&rows, &node))
+        for (uint32_t i = 0; i < node.executor_count && strcmp(node.name, present->own) != 0; i++)
+            present->has_node |= strcmp(node.executors[i], BACKUP_EXECUTOR) == 0;
+    return rows_end(&rows, STATUS_OK);
 }
 
 static enum status read_job(struct state_view *view, struct present *present, struct error *err)
@@ -244,7 +242,7 @@ static void look(struct backup_job *job, int64_t now_ms)
     buffer_init(&present.document, JOB_DOCUMENT_MAX);
     enum status status = read_job(&view, &present, &err);
     if (status == STATUS_OK && job->config->schedule == NULL)
-        status = state_walk_table(&view, STATE_NODES, (struct bytes){NULL, 0}, false, look_at_node, &present, &err);
+        status = look_at_nodes(&view, &present, &err);
     if (status != STATUS_OK)
         LOG_ERROR("the job of the backups cannot be read", LOG_ERROR_FIELD(&err));
     else if (job->config->schedule != NULL)

@@ -8,6 +8,7 @@
 #include "lib/base/limits.h"
 #include "lib/base/logging.h"
 #include "lib/base/timer.h"
+#include "state/tables.h"
 
 enum {
     JOBS_AT_ONCE = 256,
@@ -47,17 +48,18 @@ static void check_some(uv_work_t *work)
 
 /* --- reading, on the loop --- */
 
-static bool take_job(void *arg, struct bytes key, struct bytes row)
+static enum status read_jobs(struct job_review *review, struct state_view *view, struct error *err)
 {
-    struct job_review *review = arg;
+    struct rows rows = rows_after(view, KEY(&jobs_table), KEY(&jobs_table, &review->last), err);
     struct job_row job;
     struct error ignored; /* apply and the API report damaged rows */
-    buffer_clear(&review->from);
-    buffer_append(&review->from, key.data, key.size);
-    buffer_append_char(&review->from, '\0'); /* the next possible key */
-    if (job_row_decode(row, &job, &ignored) == STATUS_OK)
-        put_blob(&review->documents, job.document.data, job.document.size);
-    return ++review->read < JOBS_AT_ONCE && review->documents.size < BYTES_AT_ONCE;
+    for (; review->read < JOBS_AT_ONCE && review->documents.size < BYTES_AT_ONCE && rows_next_key(&rows);
+         review->read++) {
+        review->last = key_id(&rows.key, 0);
+        if (job_row_decode(rows.bytes, &job, &ignored) == STATUS_OK)
+            put_blob(&review->documents, job.document.data, job.document.size);
+    }
+    return rows_end(&rows, STATUS_OK);
 }
 
 static void read_some(struct job_review *review)
@@ -68,8 +70,7 @@ static void read_some(struct job_review *review)
     buffer_clear(&review->documents);
     if (state_view_begin(cluster_state(review->cluster), &view, &err) != STATUS_OK)
         return; /* all views are in use: the next turn finds one */
-    enum status status =
-        state_walk_table(&view, STATE_JOBS, buffer_bytes(&review->from), false, take_job, review, &err);
+    enum status status = read_jobs(review, &view, &err);
     state_view_end(&view);
     review->has_read_all = review->read == 0;
     if (status != STATUS_OK) {
@@ -120,7 +121,6 @@ bool job_review_start(struct job_review *review, uv_loop_t *loop, struct cluster
 {
     review->cluster = cluster;
     review->runner = runner;
-    buffer_init(&review->from, 256);
     buffer_init(&review->documents, BYTES_AT_ONCE + JOB_DOCUMENT_MAX + 16);
     if (uv_timer_init(loop, &review->timer) != 0)
         return false;
@@ -135,7 +135,6 @@ void job_review_close(struct job_review *review)
         return;
     review->is_closed = true;
     uv_close((uv_handle_t *)&review->timer, NULL);
-    buffer_deinit(&review->from);
     if (!review->is_working)
         buffer_deinit(&review->documents);
 }

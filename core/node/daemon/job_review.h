@@ -14,7 +14,7 @@ struct job_review {
     uv_work_t work;
     struct cluster *cluster;
     const struct runner *runner;
-    struct buffer from;      /* the key at which the next reading begins */
+    struct id last;          /* the job that was read last */
     struct buffer documents; /* blobs: the jobs to check */
     size_t checked;          /* bytes of them */
     uint32_t read;           /* jobs of the last reading */

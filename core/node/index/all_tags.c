@@ -9,6 +9,7 @@
 #include "node/job/lookup.h"
 #include "node/job/scope.h"
 #include "node/job/json_slice.h"
+#include "state/tables.h"
 
 enum {
     TAG_SETS_MAX = 20000, /* different ones that are looked at */
@@ -20,14 +21,6 @@ enum {
 struct text {
     size_t size;
     char bytes[];
-};
-
-struct collecting {
-    struct map texts; /* of whole objects: many jobs have the same tags */
-    const struct scope *scope;
-    struct state_view jobs; /* for the scope: a walk must not use its own view */
-    enum status status;
-    struct error *err;
 };
 
 static enum status keep_text(struct map *texts, struct bytes text, struct error *err)
@@ -57,15 +50,17 @@ static void free_texts(struct map *texts)
     map_deinit(texts);
 }
 
-static bool collect_tags(void *arg, struct bytes key, struct bytes bytes)
+/* `texts` gets whole objects, because many jobs have the same tags. */
+static enum status collect_tags(const struct scope *scope, struct state_view *view, struct map *texts,
+                                struct error *err)
 {
-    struct collecting *c = arg;
+    struct rows rows = rows_of(view, KEY(&jobs_table), err);
     struct job_row row;
-    (void)key;
-    c->status = job_row_decode(bytes, &row, c->err);
-    if (c->status == STATUS_OK && !job_is_hidden(row.document) && scope_has_job(&c->jobs, row.serial, c->scope))
-        c->status = keep_text(&c->texts, json_member_text(row.document, "tags"), c->err);
-    return c->status == STATUS_OK;
+    enum status status = STATUS_OK;
+    while (status == STATUS_OK && rows_next(&rows, &row))
+        if (!job_is_hidden(row.document) && scope_has_job(view, row.serial, scope))
+            status = keep_text(texts, json_member_text(row.document, "tags"), err);
+    return rows_end(&rows, status);
 }
 
 static enum status split_tags(const struct map *sets, struct map *ret_tags, struct error *err)
@@ -113,22 +108,16 @@ static enum status write_tags(const struct map *tags, struct buffer *out, struct
 
 enum status all_tags_read(const struct scope *scope, struct state_view *view, struct buffer *out, struct error *err)
 {
-    struct collecting c = {.scope = scope, .status = STATUS_OK, .err = err};
-    struct map tags;
-    enum status status = scope_is_all(scope) ? STATUS_OK : state_view_begin(view->state, &c.jobs, err);
-    if (status != STATUS_OK)
-        return status;
-    map_init(&c.texts);
+    struct map texts, tags;
+    map_init(&texts);
     map_init(&tags);
-    status = state_walk_table(view, STATE_JOBS, (struct bytes){NULL, 0}, false, collect_tags, &c, err);
-    status = status != STATUS_OK ? status : c.status;
+    enum status status = collect_tags(scope, view, &texts, err);
     if (status == STATUS_OK)
-        status = split_tags(&c.texts, &tags, err);
+        status = split_tags(&texts, &tags, err);
     if (status == STATUS_OK)
         status = write_tags(&tags, out, err);
-    free_texts(&c.texts);
+    free_texts(&texts);
     free_texts(&tags);
-    state_view_end(&c.jobs);
     return status;
 }
 

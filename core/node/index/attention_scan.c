@@ -7,6 +7,7 @@
 #include "node/job/lookup.h"
 #include "node/job/scope.h"
 #include "node/index/job_filter.h"
+#include "state/tables.h"
 
 enum { COPIES_BYTES_MAX = 256 << 20 };
 
@@ -128,23 +129,26 @@ static enum status judge_candidates(struct attention_scan *scan, struct state_vi
     return STATUS_OK;
 }
 
-static bool count_paused(void *arg, struct bytes key, struct bytes row)
+static bool is_counted_as_paused(struct attention_scan *scan, struct bytes row)
 {
-    struct attention_scan *scan = arg;
-    struct job_filter filter;
     struct job_row job;
     struct error ignored; /* a read of the job reports a damaged row */
-    bool is_counted = true;
-    (void)key;
+    bool is_in_scope = true;
     if (job_row_decode(row, &job, &ignored) != STATUS_OK || job_is_disabled_by_person(&job) ||
         job_is_hidden(job.document) || !health_is_paused(&scan->reader.health, job.document, NULL))
+        return false;
+    if (scope_is_all(&scan->caller.scope))
         return true;
-    if (!scope_is_all(&scan->caller.scope)) {
-        filter = (struct job_filter){.scope = scan->caller.scope};
-        is_counted = job_filter_matches(&filter, &job, &is_counted, &ignored) == STATUS_OK && is_counted;
-    }
-    scan->counts.health[HEALTH_PAUSED] += is_counted;
-    return true;
+    struct job_filter filter = {.scope = scan->caller.scope};
+    return job_filter_matches(&filter, &job, &is_in_scope, &ignored) == STATUS_OK && is_in_scope;
+}
+
+static enum status count_paused(struct attention_scan *scan, struct state_view *view, struct error *err)
+{
+    struct rows rows = rows_of(view, KEY(&jobs_table), err);
+    while (rows_next_key(&rows))
+        scan->counts.health[HEALTH_PAUSED] += is_counted_as_paused(scan, rows.bytes);
+    return rows_end(&rows, STATUS_OK);
 }
 
 /* The index can be older than the view, so the other counts may exceed the jobs for a moment. */
@@ -171,7 +175,7 @@ enum status attention_scan_read(struct attention_scan *scan, struct state_view *
     if (status == STATUS_OK)
         status = judge_candidates(scan, view, err);
     if (status == STATUS_OK && scan->reader.health.pause_count > 0 && !is_all_paused)
-        status = state_walk_table(view, STATE_JOBS, (struct bytes){NULL, 0}, false, count_paused, scan, err);
+        status = count_paused(scan, view, err);
     count_the_rest(scan, is_all_paused ? HEALTH_PAUSED : HEALTH_OK);
     if (status == STATUS_OK && scan->count > 0)
         qsort(scan->candidates, scan->count, sizeof scan->candidates[0], by_urgency);

@@ -6,6 +6,7 @@
 #include "lib/base/array.h"
 #include "lib/base/logging.h"
 #include "node/index/indexes.h"
+#include "state/tables.h"
 
 uint32_t copy_table_seek(const struct copy_table *table, const struct id *job)
 {
@@ -142,7 +143,7 @@ static bool changes_stamps(const struct indexes *indexes, const struct state_cha
         return change->kind == CHANGE_RESOURCE || change->kind == CHANGE_PAUSED_NAME;
     const struct host_entry *before = map_get(&indexes->hosts.entries, &change->host, sizeof change->host);
     return before != NULL && change->row.size > 0 &&
-           host_row_decode(change->host, change->row, &row, &ignored) == STATUS_OK &&
+           row_decode_at(KEY(&hosts_table, change->host), change->row, &row, &ignored) == STATUS_OK &&
            before->is_draining != (row.is_draining != 0);
 }
 
@@ -155,8 +156,8 @@ static void copies_change(struct indexes *indexes, const struct state_change *ch
     (void)slice;
     if (change->kind == CHANGE_COPY) {
         table->changes++;
-        if (change->row.size > 0 &&
-            copy_row_decode(&change->execution, change->host, change->row, &copy, &ignored) == STATUS_OK)
+        if (change->row.size > 0 && row_decode_at(KEY(&copies_table, &change->execution, change->host), change->row,
+                                                  &copy, &ignored) == STATUS_OK)
             put_copy(table, &copy);
         else
             remove_copy(table, &change->execution, change->host);

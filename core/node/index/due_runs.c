@@ -6,6 +6,7 @@
 #include "lib/base/codec.h"
 #include "lib/base/map.h"
 #include "lib/schedule/schedule.h"
+#include "state/tables.h"
 
 #define MINUTE_MS INT64_C(60000)
 
@@ -32,7 +33,6 @@ struct counting {
     struct zone_table *zones;
     struct map patterns;
     struct buffer key;
-    enum status status;
     struct error *err;
 };
 
@@ -132,25 +132,20 @@ static enum status add_pattern(struct counting *c, const struct job_spec *spec)
     return STATUS_OK;
 }
 
-static bool count_job(void *arg, struct bytes key, struct bytes row)
+static enum status count_job(struct counting *c, const struct job_spec *spec)
 {
-    struct counting *c = arg;
-    struct job_spec spec;
     struct schedule *schedule = NULL;
     struct error ignored; /* as above */
-    c->status = job_spec_decode(load_be64(key.data), row, &spec, c->err);
-    if (c->status != STATUS_OK)
-        return false;
-    if (!spec.enabled || spec.schedule_count == 0 ||
-        strncmp(spec.name, NOTIFIER_PREFIX, sizeof NOTIFIER_PREFIX - 1) == 0 || !c->wants(c->arg, spec.serial))
-        return true;
-    if (write_key(&spec, &c->key)) {
-        c->status = add_pattern(c, &spec);
-    } else if (spec_compile(c->zones, &spec, &schedule, &ignored) == STATUS_OK) {
-        count_due_times(c, schedule, spec.rules.start_ms, spec.rules.end_ms, 1);
+    if (!spec->enabled || spec->schedule_count == 0 ||
+        strncmp(spec->name, NOTIFIER_PREFIX, sizeof NOTIFIER_PREFIX - 1) == 0 || !c->wants(c->arg, spec->serial))
+        return STATUS_OK;
+    if (write_key(spec, &c->key))
+        return add_pattern(c, spec);
+    if (spec_compile(c->zones, spec, &schedule, &ignored) == STATUS_OK) {
+        count_due_times(c, schedule, spec->rules.start_ms, spec->rules.end_ms, 1);
         schedule_free(schedule);
     }
-    return c->status == STATUS_OK;
+    return STATUS_OK;
 }
 
 static void end_patterns(struct counting *c)
@@ -170,15 +165,17 @@ enum status due_runs_count(struct state_view *view, struct zone_loader zones, co
                            bool (*wants)(void *arg, uint64_t serial), void *arg, struct minutes *minutes,
                            struct error *err)
 {
-    struct counting c = {.span = span, .wants = wants, .arg = arg, .minutes = minutes, .status = STATUS_OK, .err = err};
+    struct counting c = {.span = span, .wants = wants, .arg = arg, .minutes = minutes, .err = err};
     enum status status = zone_table_new(zones, &c.zones, err);
     if (status != STATUS_OK)
         return status;
     map_init(&c.patterns);
     buffer_init(&c.key, KEY_MAX);
-    status = state_walk_table(view, STATE_SCHED, (struct bytes){NULL, 0}, false, count_job, &c, err);
+    struct rows rows = rows_of(view, KEY(&sched_table), err);
+    for (struct job_spec spec; status == STATUS_OK && rows_next(&rows, &spec);)
+        status = count_job(&c, &spec);
     end_patterns(&c);
     buffer_deinit(&c.key);
     zone_table_free(c.zones);
-    return status != STATUS_OK ? status : c.status;
+    return rows_end(&rows, status);
 }

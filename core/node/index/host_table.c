@@ -6,6 +6,7 @@
 #include "lib/base/logging.h"
 #include "node/index/indexes.h"
 #include "state/hosts/match.h"
+#include "state/tables.h"
 
 const char *const host_state_names[HOST_STATE_COUNT + 1] = {"up", "lost", "draining", "paused", "away", NULL};
 
@@ -54,9 +55,8 @@ static struct bytes keep(char **at, struct bytes from)
     return copy;
 }
 
-static bool add_host(void *arg, const struct host_row *host)
+static void add_host(struct host_table *table, const struct host_row *host)
 {
-    struct host_table *table = arg;
     const struct bytes name = {host->name, strlen(host->name) + 1}, token = {host->token, strlen(host->token) + 1};
     struct host_entry *entry = malloc(sizeof *entry + name.size + token.size + host->tags.size + host->scopes.size +
                                       host->facts.executors.size + host->facts.users.size);
@@ -75,11 +75,18 @@ static bool add_host(void *arg, const struct host_row *host)
         entry->executors = keep(&at, host->facts.executors);
         entry->users = keep(&at, host->facts.users);
         if (map_put(&table->entries, &entry->serial, sizeof entry->serial, entry, NULL) == STATUS_OK)
-            return true;
+            return;
     }
     free(entry);
     LOG_ERROR("out of memory; counts of hosts miss this one", LOG_STRING("host", host->name));
-    return true;
+}
+
+static enum status add_hosts(struct host_table *table, struct state_view *view, struct error *err)
+{
+    struct rows rows = rows_of(view, KEY(&hosts_table), err);
+    for (struct host_row host; rows_next(&rows, &host);)
+        add_host(table, &host);
+    return rows_end(&rows, STATUS_OK);
 }
 
 static void hosts_free(struct indexes *indexes)
@@ -97,7 +104,7 @@ static bool hosts_open(struct indexes *indexes)
     map_init(&indexes->hosts.entries);
     indexes->hosts.changes++;
     if (state_view_begin(cluster_state(indexes->cluster), &view, &err) != STATUS_OK ||
-        state_walk_hosts(&view, 0, add_host, &indexes->hosts, &err) != STATUS_OK)
+        add_hosts(&indexes->hosts, &view, &err) != STATUS_OK)
         LOG_ERROR("counts of hosts are wrong until the next start", LOG_ERROR_FIELD(&err));
     state_view_end(&view);
     return true;
@@ -118,7 +125,8 @@ static void hosts_change(struct indexes *indexes, const struct state_change *cha
         return;
     indexes->hosts.changes++;
     free(map_remove(&indexes->hosts.entries, &change->host, sizeof change->host));
-    if (change->row.size > 0 && host_row_decode(change->host, change->row, &host, &ignored) == STATUS_OK)
+    if (change->row.size > 0 &&
+        row_decode_at(KEY(&hosts_table, change->host), change->row, &host, &ignored) == STATUS_OK)
         (void)add_host(&indexes->hosts, &host); /* always true */
 }
 

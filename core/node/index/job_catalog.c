@@ -5,6 +5,7 @@
 
 #include "node/index/indexes.h"
 #include "state/rows/members.h"
+#include "state/tables.h"
 
 enum {
     STEP_JOBS = 2000,          /* some milliseconds on the pool, and one on the loop */
@@ -47,27 +48,21 @@ struct step {
     struct buffer records;
 };
 
-static bool take_name(void *arg, struct bytes key, struct bytes row)
+static enum status read_names(struct step *step, struct state_view *view, struct error *err)
 {
-    struct step *step = arg;
-    if (step->count == STEP_JOBS) {
-        step->is_last = false;
-        memcpy(step->at, key.data, key.size);
-        step->at[key.size] = '\0';
-        return false;
-    }
-    if (key.size > JOB_NAME_MAX || row.size < sizeof(struct id))
-        return true; /* the list reports it */
-    memcpy(&step->jobs[step->count++], (const char *)row.data + row.size - sizeof(struct id), sizeof(struct id));
-    return true;
+    struct rows rows = rows_from(view, KEY(&names_table), KEY(&names_table, step->at), err);
+    while (step->count < STEP_JOBS && rows_next(&rows, &step->jobs[step->count]))
+        step->count++;
+    step->is_last = !rows_next_key(&rows);
+    if (!step->is_last)
+        memcpy(step->at, rows.key.bytes, rows.key.size + 1u);
+    return rows_end(&rows, STATUS_OK);
 }
 
 static enum status read_jobs(struct step *step, struct state_view *view, struct error *err)
 {
     uint8_t record[RECORD_MAX];
-    const struct bytes from = {step->at, strlen(step->at)};
-    step->is_last = true;
-    enum status status = state_walk_table(view, STATE_NAMES, from, false, take_name, step, err);
+    enum status status = read_names(step, view, err);
     for (uint32_t i = 0; i < step->count && status == STATUS_OK; i++) {
         struct job_row row;
         status = state_get_job(view, &step->jobs[i], &row, err);

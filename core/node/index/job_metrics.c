@@ -6,6 +6,7 @@
 #include "lib/base/array.h"
 #include "lib/base/codec.h"
 #include "lib/base/turn.h"
+#include "state/tables.h"
 
 struct figures {
     uint64_t serial;
@@ -154,32 +155,20 @@ static void set_measured(struct job_metrics *metrics, uint64_t serial, bool has_
     }
 }
 
-struct loading {
-    struct buffer *measured;
-    enum status status;
-    struct error *err;
-};
-
-static bool load_marks(void *arg, struct bytes key, struct bytes row)
-{
-    struct loading *loading = arg;
-    struct job_marks marks;
-    uint64_t serial = load_be64(key.data);
-    loading->status = job_marks_decode(row, &marks, loading->err);
-    if (loading->status == STATUS_OK && !marks.deleted && (marks.flags & MARKS_IS_MEASURED) != 0)
-        buffer_append(loading->measured, &serial, sizeof serial);
-    return loading->status == STATUS_OK;
-}
-
 enum status job_metrics_load(struct job_metrics *metrics, struct state_view *view, struct error *err)
 {
-    struct loading loading = {.measured = &metrics->measured, .err = err};
+    struct job_marks marks;
     forget_items(metrics);
     buffer_clear(&metrics->measured);
     if (metrics->max == 0)
         return STATUS_OK;
-    enum status status = state_walk_table(view, STATE_MARKS, (struct bytes){NULL, 0}, false, load_marks, &loading, err);
-    return status == STATUS_OK ? loading.status : status;
+    struct rows rows = rows_of(view, KEY(&marks_table), err);
+    while (rows_next(&rows, &marks)) {
+        const uint64_t serial = key_number(&rows.key, 0);
+        if (!marks.deleted && (marks.flags & MARKS_IS_MEASURED) != 0)
+            buffer_append(&metrics->measured, &serial, sizeof serial);
+    }
+    return rows_end(&rows, STATUS_OK);
 }
 
 /* --- changes --- */
@@ -306,41 +295,35 @@ struct selection {
     struct error *err;
 };
 
-/* Jobs behind those that are shown. */
-static bool look_at_next(void *arg, struct bytes key, struct bytes row)
+/* A job behind those that are shown. */
+static enum status look_at_next(struct job_metrics *metrics, struct rows *rows, struct error *err)
 {
-    struct selection *selection = arg;
-    struct job_metrics *metrics = selection->metrics;
+    const uint64_t serial = key_number(&rows->key, 0);
     struct job_spec spec;
-    uint64_t serial = load_be64(key.data);
-    if (find(metrics, serial) == NULL) {
-        selection->status = job_spec_decode(serial, row, &spec, selection->err);
-        struct figures *job = selection->status == STATUS_OK && !is_hidden(&spec) ? new_figures(serial, &spec) : NULL;
-        if (selection->status == STATUS_OK && job == NULL && !is_hidden(&spec))
-            selection->status = error_no_memory(selection->err);
-        if (selection->status != STATUS_OK)
-            return false;
-        if (job != NULL)
-            insert(metrics, job);
+    const bool is_new = find(metrics, serial) == NULL;
+    if (is_new && !rows_decode(rows, &spec))
+        return rows->status;
+    if (is_new && !is_hidden(&spec)) {
+        struct figures *job = new_figures(serial, &spec);
+        if (job == NULL)
+            return error_no_memory(err);
+        insert(metrics, job);
     }
     metrics->reached = serial;
-    return metrics->count < metrics->max;
+    return STATUS_OK;
 }
 
 static enum status select_more(struct job_metrics *metrics, struct state_view *view, struct error *err)
 {
-    struct selection selection = {.metrics = metrics, .err = err};
     const uint64_t first = metrics->reached + 1;
-    uint8_t from[sizeof first];
+    struct rows rows = rows_from(view, KEY(&sched_table), KEY(&sched_table, first), err);
     enum status status = STATUS_OK;
-    store_be64(from, first);
-    if (metrics->count < metrics->max)
-        status = state_walk_table(view, STATE_SCHED, (struct bytes){from, sizeof from}, false, look_at_next, &selection,
-                                  err);
-    if (status == STATUS_OK)
-        status = selection.status;
-    return status == STATUS_OK ? read_marks(metrics->items, place_of(metrics, first), metrics->count, view, err)
-                               : status;
+    while (status == STATUS_OK && metrics->count < metrics->max && rows_next_key(&rows))
+        status = look_at_next(metrics, &rows, err);
+    status = rows_end(&rows, status);
+    if (status != STATUS_OK)
+        return status;
+    return read_marks(metrics->items, place_of(metrics, first), metrics->count, view, err);
 }
 
 static bool add(struct selection *selection, struct figures *job)
@@ -352,21 +335,20 @@ static bool add(struct selection *selection, struct figures *job)
     return job != NULL;
 }
 
-static bool look_at_job(void *arg, struct bytes key, struct bytes row)
+static enum status add_oldest(struct selection *selection, struct state_view *view)
 {
-    struct selection *selection = arg;
+    struct rows rows = rows_of(view, KEY(&sched_table), selection->err);
     struct job_spec spec;
-    uint64_t serial = load_be64(key.data);
-    struct figures *job = find(selection->metrics, serial);
-    if (job == NULL) {
-        selection->status = job_spec_decode(serial, row, &spec, selection->err);
-        if (selection->status != STATUS_OK || is_hidden(&spec))
-            return selection->status == STATUS_OK;
-        job = new_figures(serial, &spec);
+    while (selection->status == STATUS_OK && selection->others > 0 && rows_next_key(&rows)) {
+        const uint64_t serial = key_number(&rows.key, 0);
+        struct figures *job = find(selection->metrics, serial);
+        if (job == NULL && (!rows_decode(&rows, &spec) || is_hidden(&spec)))
+            continue;
+        selection->last = serial;
+        selection->others -= !is_measured(selection->metrics, serial);
+        (void)add(selection, job != NULL ? job : new_figures(serial, &spec)); /* the loop reads the status */
     }
-    selection->last = serial;
-    selection->others -= !is_measured(selection->metrics, serial);
-    return add(selection, job) && selection->others > 0;
+    return rows_end(&rows, selection->status);
 }
 
 /* Jobs with the tag behind the last one without it. */
@@ -409,8 +391,7 @@ static enum status select_all(struct job_metrics *metrics, struct state_view *vi
     selection.items = calloc(metrics->max, sizeof selection.items[0]);
     if (selection.items == NULL)
         return error_no_memory(err);
-    if (selection.others > 0)
-        status = state_walk_table(view, STATE_SCHED, (struct bytes){NULL, 0}, false, look_at_job, &selection, err);
+    status = add_oldest(&selection, view);
     if (status == STATUS_OK)
         status = add_measured(&selection, view);
     if (status == STATUS_OK)

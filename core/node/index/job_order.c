@@ -8,6 +8,7 @@
 #include "lib/base/timer.h"
 #include "node/index/indexes.h"
 #include "node/views/run_member.h"
+#include "state/tables.h"
 
 enum {
     STEP_PAUSE_MS = 1,
@@ -258,18 +259,18 @@ struct search {
     } found[SEARCH_JOBS];
 };
 
-static bool take_job(void *arg, struct bytes key, struct bytes bytes)
+static enum status take_jobs(struct search *search, struct state_view *view, struct error *err)
 {
-    struct search *search = arg;
-    struct found_node *found = &search->found[search->count];
+    struct rows rows = rows_from(view, KEY(&marks_table), KEY(&marks_table, search->at), err);
     struct error ignored; /* lists that read the job report a damaged row */
-    if (key.size != sizeof found->serial)
-        return false;
-    found->serial = load_be64(key.data);
-    search->at = found->serial + 1;
-    if (job_marks_decode(bytes, &found->marks, &ignored) == STATUS_OK && !found->marks.deleted)
-        search->count++;
-    return search->count < SEARCH_JOBS;
+    while (search->count < SEARCH_JOBS && rows_next_key(&rows)) {
+        struct found_node *found = &search->found[search->count];
+        found->serial = key_number(&rows.key, 0);
+        search->at = found->serial + 1;
+        if (job_marks_decode(rows.bytes, &found->marks, &ignored) == STATUS_OK && !found->marks.deleted)
+            search->count++;
+    }
+    return rows_end(&rows, STATUS_OK);
 }
 
 static void run_search(uv_work_t *work)
@@ -277,14 +278,11 @@ static void run_search(uv_work_t *work)
     struct search *search = work->data;
     struct state_view view;
     struct error ignored; /* the next request tries again */
-    uint8_t from[sizeof(uint64_t)];
     search->count = 0;
     search->has_failed = state_view_begin(search->state, &view, &ignored) != STATUS_OK;
     if (search->has_failed)
         return;
-    store_be64(from, search->at);
-    enum status status =
-        state_walk_table(&view, STATE_MARKS, (struct bytes){from, sizeof from}, false, take_job, search, &ignored);
+    enum status status = take_jobs(search, &view, &ignored);
     for (uint32_t i = 0; i < search->count && status == STATUS_OK; i++)
         status = last_run_node(&view, &search->found[i].marks, search->found[i].name, &ignored);
     search->has_failed = status != STATUS_OK;

@@ -7,6 +7,7 @@
 #include "lib/base/array.h"
 #include "node/job/lookup.h"
 #include "lib/base/codec.h"
+#include "state/tables.h"
 
 enum { BLOCK = 256 /* places */, FIRST_CAPACITY = 64, NODES_MAX = 4096, GONE_KEPT = 256 };
 static_assert(sizeof(struct job_entry) == 24, "the header says so");
@@ -294,25 +295,20 @@ bool last_runs_change(struct last_runs *index, const struct state_change *change
 struct loading {
     struct last_runs *index;
     uint32_t at; /* tables with the same keys are walked side by side */
-    enum status status;
-    struct error *err;
 };
 
-static bool load_job(void *arg, struct bytes key, struct bytes row)
+static enum status load_job(struct loading *loading, struct rows *rows)
 {
-    struct loading *loading = arg;
     struct job_brief job;
-    loading->status = job_spec_decode_brief(row, &job, loading->err);
-    if (loading->status != STATUS_OK || is_notifier(job.name))
-        return loading->status == STATUS_OK;
-    struct job_entry *entry = add(loading->index, load_be64(key.data));
-    if (entry == NULL) {
-        loading->status = error_no_memory(loading->err);
-        return false;
-    }
+    enum status status = job_spec_decode_brief(rows->bytes, &job, rows->err);
+    if (status != STATUS_OK || is_notifier(job.name))
+        return status;
+    struct job_entry *entry = add(loading->index, key_number(&rows->key, 0));
+    if (entry == NULL)
+        return error_no_memory(rows->err);
     entry->is_enabled = job.enabled;
     entry->is_hidden = job_name_is_hidden(job.name);
-    return true;
+    return STATUS_OK;
 }
 
 /* The entry with this serial, if the walk that goes up has one. */
@@ -325,44 +321,40 @@ static struct job_entry *entry_beside(struct loading *loading, uint64_t serial)
     return is_there ? &index->entries[loading->at] : NULL;
 }
 
-static bool load_marks(void *arg, struct bytes key, struct bytes row)
+static enum status load_marks(struct loading *loading, struct rows *rows)
 {
-    struct loading *loading = arg;
+    struct job_entry *entry = entry_beside(loading, key_number(&rows->key, 0));
     struct job_marks marks;
-    uint64_t serial = load_be64(key.data);
-    struct job_entry *entry = entry_beside(loading, serial);
     if (entry == NULL)
-        return true; /* a notifier, or a deleted job that still has runs */
-    loading->status = job_marks_decode(row, &marks, loading->err);
-    if (loading->status != STATUS_OK)
-        return false;
+        return STATUS_OK; /* a notifier, or a deleted job that still has runs */
+    if (!rows_decode(rows, &marks))
+        return rows->status;
     take_marks(entry, &marks);
-    return true;
+    return STATUS_OK;
 }
 
-static bool load_health(void *arg, struct bytes key, struct bytes row)
+static enum status load_health(struct loading *loading, struct rows *rows)
 {
-    struct job_entry *entry = entry_beside(arg, load_be64(key.data));
-    (void)row;
+    struct job_entry *entry = entry_beside(loading, key_number(&rows->key, 0));
     if (entry != NULL)
         entry->has_trouble = true;
-    return true;
+    return STATUS_OK;
 }
 
 enum status last_runs_load(struct last_runs *index, struct state_view *view, struct error *err)
 {
     static const struct {
-        enum state_table table;
-        state_walk walk;
-    } tables[] = {{STATE_SCHED, load_job}, {STATE_MARKS, load_marks}, {STATE_HEALTH, load_health}};
-    struct loading loading = {.index = index, .status = STATUS_OK, .err = err};
+        const struct row_table *table;
+        enum status (*load)(struct loading *loading, struct rows *rows);
+    } tables[] = {{&sched_table, load_job}, {&marks_table, load_marks}, {&health_table, load_health}};
     enum status status = STATUS_OK;
     last_runs_deinit(index);
     for (size_t i = 0; i < sizeof tables / sizeof tables[0] && status == STATUS_OK; i++) {
-        loading.at = 0;
-        status = state_walk_table(view, tables[i].table, (struct bytes){NULL, 0}, false, tables[i].walk, &loading, err);
-        if (status == STATUS_OK)
-            status = loading.status;
+        struct loading loading = {.index = index};
+        struct rows rows = rows_of(view, KEY(tables[i].table), err);
+        while (status == STATUS_OK && rows_next_key(&rows))
+            status = tables[i].load(&loading, &rows);
+        status = rows_end(&rows, status);
     }
     if (status == STATUS_OK)
         count_all(index);

@@ -7,6 +7,7 @@
 #include "lib/base/json.h"
 #include "lib/base/json_get.h"
 #include "state/resources/rows.h"
+#include "state/tables.h"
 
 static const char *const kind_names[SESSION_KIND_COUNT] = {"password", "oidc", "code"};
 
@@ -119,7 +120,7 @@ static enum status add_session(struct session_table *table, const struct session
                                struct error *err)
 {
     struct resource_row resource;
-    if (resource_row_decode(row, &resource, err) != STATUS_OK)
+    if (row_decode(&resources_table, row, &resource, err) != STATUS_OK)
         return error_wrap(err, "a stored session");
     struct session *session = malloc(sizeof *session);
     if (session == NULL)

@@ -7,6 +7,7 @@
 #include "lib/base/json.h"
 #include "lib/base/json_get.h"
 #include "state/resources/rows.h"
+#include "state/tables.h"
 
 void token_table_init(struct token_table *table)
 {
@@ -58,7 +59,7 @@ static enum status add_token(struct token_table *table, const char *name, struct
 {
     struct resource_row resource;
     cJSON *document = NULL;
-    enum status status = resource_row_decode(row, &resource, err);
+    enum status status = row_decode(&resources_table, row, &resource, err);
     if (status == STATUS_OK)
         status = json_parse(resource.document.data, resource.document.size, &document, err);
     if (status != STATUS_OK)

@@ -14,6 +14,7 @@
 #include "node/job/fields.h"
 #include "state/jobs/selection.h"
 #include "lib/base/codec.h"
+#include "state/tables.h"
 
 enum { ON_WORDS = 3, PATH_SIZE = 200, LISTED_SIZE = 160, REFERENCE_MAX = JOB_NAME_MAX };
 static_assert(DEPENDS_ITEM_SIZE == sizeof(struct id) + 1, "an item is an id and an enum link_on");
@@ -21,45 +22,36 @@ static const char *const on_words[] = {"success", "failed", "any", NULL}; /* enu
 
 /* --- rows --- */
 
-static bool take_link(void *arg, struct bytes key, struct bytes row)
+static struct found_link found_link_of(uint64_t serial, const struct link_row *link)
 {
-    struct link_list *list = arg;
-    struct link_row link;
-    if (key.size != sizeof list->prefix + 8 || memcmp(key.data, list->prefix, sizeof list->prefix) != 0 ||
-        list->count == list->most)
-        return false;
-    list->status = link_row_decode(row, &link, list->err);
-    if (list->status != STATUS_OK)
-        return false;
-    struct found_link *found = &list->items[list->count++];
-    *found = (struct found_link){.serial = load_be64((const uint8_t *)key.data + sizeof list->prefix),
-                                 .on = (uint8_t)link.on,
-                                 .collection = link.round,
-                                 .end = {(enum run_status)link.end.status, link.scheduled_ms, {{0}}}};
-    if (link.end.status == RUN_PENDING) /* level 2 collected only ends that were as asked */
-        found->end.status = link.on == LINK_ON_FAILED ? RUN_FAILED : RUN_SUCCESS;
-    if (link.execution.size == sizeof found->end.execution)
-        memcpy(&found->end.execution, link.execution.data, link.execution.size);
-    return true;
+    struct found_link found = {.serial = serial,
+                               .on = (uint8_t)link->on,
+                               .collection = link->round,
+                               .end = {(enum run_status)link->end.status, link->scheduled_ms, {{0}}}};
+    if (link->end.status == RUN_PENDING) /* level 2 collected only ends that were as asked */
+        found.end.status = link->on == LINK_ON_FAILED ? RUN_FAILED : RUN_SUCCESS;
+    if (link->execution.size == sizeof found.end.execution)
+        memcpy(&found.end.execution, link->execution.data, link->execution.size);
+    return found;
 }
 
-enum status list_links(struct state_view *view, enum link_kind kind, uint64_t serial, uint32_t most,
+enum status list_links(struct state_view *view, const struct row_table *table, uint64_t serial, uint32_t most,
                        struct link_list *ret, struct error *err)
 {
-    struct link_key from = link_between(kind, serial, 0);
-    *ret = (struct link_list){.most = most, .items = malloc(most * sizeof *ret->items), .err = err};
+    struct link_row link;
+    *ret = (struct link_list){.items = malloc(most * sizeof *ret->items)};
     if (ret->items == NULL)
         return error_no_memory(err);
-    memcpy(ret->prefix, from.bytes, sizeof ret->prefix);
-    enum status status =
-        state_walk_table(view, STATE_LINKS, (struct bytes){from.bytes, from.size}, false, take_link, ret, err);
-    return status == STATUS_OK ? ret->status : status;
+    struct rows rows = rows_of(view, KEY(table, serial), err);
+    while (ret->count < most && rows_next(&rows, &link))
+        ret->items[ret->count++] = found_link_of(key_number(&rows.key, 1), &link);
+    return rows_end(&rows, STATUS_OK);
 }
 
 enum status depends_load(struct state_view *view, uint64_t serial, struct buffer *out, struct error *err)
 {
     struct link_list links;
-    enum status status = list_links(view, LINK_PARENT, serial, DEPENDS_ON_MAX, &links, err);
+    enum status status = list_links(view, &parents_table, serial, DEPENDS_ON_MAX, &links, err);
     for (uint32_t i = 0; status == STATUS_OK && i < links.count; i++) {
         struct job_spec spec;
         status = state_get_spec(view, links.items[i].serial, &spec, err);
@@ -124,7 +116,7 @@ enum status depends_append(struct state_view *view, uint64_t serial, struct buff
 {
     struct link_list links;
     struct json_writer w = json_writer_on(out);
-    enum status status = list_links(view, LINK_PARENT, serial, DEPENDS_ON_MAX, &links, err);
+    enum status status = list_links(view, &parents_table, serial, DEPENDS_ON_MAX, &links, err);
     if (status == STATUS_OK && links.count > 0) {
         buffer_append_string(out, ",\"depends_on\":");
         json_array_begin(&w);
@@ -179,7 +171,7 @@ enum status depends_name_children(struct state_view *view, uint64_t serial, stru
     struct link_list links;
     char names[LISTED_SIZE] = "";
     bool has_others = false;
-    enum status status = list_links(view, LINK_CHILD, serial, DEPENDS_ON_MAX, &links, err);
+    enum status status = list_links(view, &children_table, serial, DEPENDS_ON_MAX, &links, err);
     if (status == STATUS_OK)
         status = name_children(view, &links, &(struct scope){.tags_size = 0}, names, &has_others, err);
     free(links.items);
@@ -196,7 +188,7 @@ enum status depends_check_none(const struct state *state, uint64_t serial, const
     enum status status = state_view_begin(state, &view, err);
     if (status != STATUS_OK)
         return status;
-    status = list_links(&view, LINK_CHILD, serial, DEPENDS_ON_MAX, &links, err);
+    status = list_links(&view, &children_table, serial, DEPENDS_ON_MAX, &links, err);
     if (status == STATUS_OK)
         status = name_children(&view, &links, scope, names, &has_others, err);
     uint32_t count = links.count;
@@ -230,30 +222,14 @@ struct reading {
     uint32_t count;
 };
 
-struct link_search {
-    struct link_key key;
-    bool found;
-};
-
-static bool compare_link(void *arg, struct bytes key, struct bytes row)
-{
-    struct link_search *search = arg;
-    (void)row;
-    search->found = key.size == search->key.size && memcmp(key.data, search->key.bytes, key.size) == 0;
-    return false;
-}
-
 /* Other jobs do not exist for the caller, unless the job depends on them already. */
 static bool may_name(const struct reading *r, uint64_t serial)
 {
-    struct link_search search = {.key = link_between(LINK_PARENT, r->own, serial)};
     struct error ignored; /* then the job counts as missing */
     if (r->scope == NULL || scope_is_all(r->scope))
         return true;
-    if (r->own != 0 && /* first, because it is cheaper */
-        state_walk_table(r->view, STATE_LINKS, (struct bytes){search.key.bytes, search.key.size}, false, compare_link,
-                         &search, &ignored) == STATUS_OK &&
-        search.found)
+    if (r->own != 0 &&
+        row_find(r->view, KEY(&parents_table, r->own, serial), &ignored) == STATUS_OK) /* the cheaper one */
         return true;
     return scope_has_job(r->view, serial, r->scope);
 }
@@ -380,33 +356,14 @@ static void describe_cycle(struct state_view *view, const struct search *search,
         (void)snprintf(out + at, PATH_SIZE - at, " -> %s", own);
 }
 
-struct following {
-    struct search *search;
-    uint32_t at;
-    uint8_t prefix[9]; /* kind and serial */
-    bool fits;
-};
-
-static bool visit_parent(void *arg, struct bytes key, struct bytes row)
-{
-    struct following *following = arg;
-    const size_t prefix = sizeof following->prefix;
-    (void)row;
-    if (key.size != prefix + 8 || memcmp(key.data, following->prefix, prefix) != 0)
-        return false;
-    following->fits = visit(following->search, load_be64((const uint8_t *)key.data + prefix), following->at);
-    return following->fits;
-}
-
 static bool follow(struct state_view *view, struct search *search, uint32_t at)
 {
-    struct following following = {.search = search, .at = at, .fits = true};
-    struct link_key from = link_between(LINK_PARENT, search->steps[at].serial, 0);
     struct error ignored; /* apply searches again */
-    memcpy(following.prefix, from.bytes, sizeof following.prefix);
-    enum status status = state_walk_table(view, STATE_LINKS, (struct bytes){from.bytes, from.size}, false, visit_parent,
-                                          &following, &ignored);
-    return status == STATUS_OK && following.fits;
+    struct rows rows = rows_of(view, KEY(&parents_table, search->steps[at].serial), &ignored);
+    bool fits = true;
+    while (fits && rows_next_key(&rows))
+        fits = visit(search, key_number(&rows.key, 1), at);
+    return rows_end(&rows, STATUS_OK) == STATUS_OK && fits;
 }
 
 static void check_cycle(const struct reading *r)

@@ -5,6 +5,7 @@
 
 #include "node/job/document.h"
 #include "node/job/read_member.h"
+#include "state/tables.h"
 
 enum { DEPENDS_ITEM_SIZE = 17, DEPENDS_BYTES_MAX = DEPENDS_ON_MAX * DEPENDS_ITEM_SIZE };
 
@@ -14,19 +15,16 @@ struct parent_end {
     struct id execution;
 };
 struct link_list {
-    uint8_t prefix[9]; /* kind and serial */
-    uint32_t count, most;
+    uint32_t count;
     struct found_link {
         uint64_t serial;
         uint8_t on;
         int64_t collection; /* `round` of link_row, and the end that was collected in it */
         struct parent_end end;
     } * items;
-    struct error *err;
-    enum status status;
 };
 /* The first `most` links of a job, by the age of the other job. Free ret->items, also after an error. */
-must_use enum status list_links(struct state_view *view, enum link_kind kind, uint64_t serial, uint32_t most,
+must_use enum status list_links(struct state_view *view, const struct row_table *table, uint64_t serial, uint32_t most,
                                 struct link_list *ret, struct error *err);
 
 /* Reads depends_on into job->depends, oldest job first, and the rules that go with it. Reports errors, among them a

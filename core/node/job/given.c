@@ -11,6 +11,7 @@
 #include "state/rows/members.h"
 #include "state/values/outputs.h"
 #include "state/values/params.h"
+#include "state/tables.h"
 
 enum { TAKEN_MAX = 4 * JOB_PARAMS_MAX }; /* own and inherited parameters that a trigger knows; the nearest count */
 enum { KEY_SIZE = ID_TEXT_SIZE + 1 + VALUE_REFERENCE_NAME_MAX };
@@ -74,7 +75,7 @@ static enum status taken_init(struct taken *t, struct state_view *view, uint64_t
 {
     struct job_spec spec;
     *t = (struct taken){.declarations = cJSON_CreateObject(), .names_for = names_for};
-    lineage_init(&t->above, view, LINK_PARENT);
+    lineage_init(&t->above, view, &parents_table);
     enum status status = t->declarations != NULL ? state_get_spec(view, serial, &spec, err) : error_no_memory(err);
     if (status == STATUS_OK)
         status = take_from(t, &spec, true, err);

@@ -6,12 +6,11 @@
 #include "node/job/dependencies.h"
 #include "node/job/lookup.h"
 #include "state/rounds/values.h"
+#include "state/tables.h"
 
-enum { PREFIX_SIZE = 9 }; /* of a link's key: kind and serial */
-
-void lineage_init(struct lineage *lineage, struct state_view *view, enum link_kind kind)
+void lineage_init(struct lineage *lineage, struct state_view *view, const struct row_table *table)
 {
-    *lineage = (struct lineage){.view = view, .kind = kind};
+    *lineage = (struct lineage){.view = view, .table = table};
     map_init(&lineage->seen);
 }
 
@@ -51,29 +50,17 @@ static bool add(struct lineage *lineage, uint64_t serial)
     return succeeds(lineage, map_put(&lineage->seen, &relative->serial, sizeof serial, relative, NULL));
 }
 
-struct link_walk {
-    struct lineage *lineage;
-    struct link_key from;
-};
-
-static bool take_link(void *arg, struct bytes key, struct bytes row)
-{
-    const struct link_walk *walk = arg;
-    (void)row;
-    return key.size == walk->from.size && memcmp(key.data, walk->from.bytes, PREFIX_SIZE) == 0 &&
-           add(walk->lineage, load_be64((const uint8_t *)key.data + PREFIX_SIZE));
-}
-
 void lineage_add_links(struct lineage *lineage, uint64_t serial)
 {
-    struct link_walk walk = {lineage, link_between(lineage->kind, serial, 0)};
     struct error ignored;
-    if (serial == lineage->edited)
+    if (serial == lineage->edited) {
         lineage_add_depends(lineage, lineage->edited_depends);
-    else
-        (void)succeeds(lineage,
-                       state_walk_table(lineage->view, STATE_LINKS, (struct bytes){walk.from.bytes, walk.from.size},
-                                        false, take_link, &walk, &ignored));
+        return;
+    }
+    struct rows rows = rows_of(lineage->view, KEY(lineage->table, serial), &ignored);
+    while (rows_next_key(&rows) && add(lineage, key_number(&rows.key, 1)))
+        continue;
+    (void)succeeds(lineage, rows_end(&rows, STATUS_OK));
 }
 
 void lineage_add_depends(struct lineage *lineage, struct bytes depends)

@@ -5,10 +5,11 @@
 
 #include "lib/base/map.h"
 #include "state/state.h"
+#include "state/tables.h"
 
 struct lineage {
     struct state_view *view;
-    enum link_kind kind; /* LINK_PARENT: above; LINK_CHILD: below */
+    const struct row_table *table; /* parents_table: above; children_table: below */
     /* An edit that is not stored yet: this job counts with these rules and parents. 0: there is none. */
     uint64_t edited;
     const struct job_rules *edited_rules;
@@ -22,7 +23,7 @@ struct lineage {
     enum status status; /* after a failure the functions find nothing more: TOO_MANY, NO_MEMORY, or of the store */
 };
 
-void lineage_init(struct lineage *lineage, struct state_view *view, enum link_kind kind);
+void lineage_init(struct lineage *lineage, struct state_view *view, const struct row_table *table);
 void lineage_deinit(struct lineage *lineage);
 /* Where it begins: with the stored links of a job, or with parents as in job_document.depends. */
 void lineage_add_links(struct lineage *lineage, uint64_t serial);

@@ -6,6 +6,7 @@
 #include "node/job/scope.h"
 #include "state/rounds/values.h"
 #include "state/rows/members.h"
+#include "state/tables.h"
 
 struct search {
     struct state_view view;
@@ -21,7 +22,7 @@ struct search {
 
 static void begin_above(struct search *s, struct lineage *lineage, bool is_edited)
 {
-    lineage_init(lineage, &s->view, LINK_PARENT);
+    lineage_init(lineage, &s->view, &parents_table);
     lineage->edited = is_edited ? s->serial : 0;
     lineage->edited_rules = &s->after->spec.rules;
     lineage->edited_depends = buffer_bytes(&s->after->depends);
@@ -152,7 +153,7 @@ bool reference_users_check(const struct job_defaults *defaults, const struct job
         field_errors_add(errors, "", "%s", err.message);
         return false;
     }
-    lineage_init(&s.below, &s.view, LINK_CHILD);
+    lineage_init(&s.below, &s.view, &children_table);
     const bool is_valid = check_users(&s, &before->id, errors);
     lineage_deinit(&s.below);
     state_view_end(&s.view);

@@ -10,6 +10,7 @@
 #include "state/jobs/selection.h"
 #include "state/rounds/values.h"
 #include "state/rows/members.h"
+#include "state/tables.h"
 
 enum { USE_SIZE = JOB_NAME_MAX + 1 + VALUE_REFERENCE_NAME_MAX + 1 };
 
@@ -246,7 +247,7 @@ bool references_bind(const struct referrer *job, cJSON *config)
         return false;
     buffer_init(&b.known, JOB_DOCUMENT_MAX);
     buffer_init(&b.uses, JOB_DOCUMENT_MAX);
-    lineage_init(&b.above, &view, LINK_PARENT);
+    lineage_init(&b.above, &view, &parents_table);
     if (defaults->state != NULL) {
         read_known(&b, defaults->job);
         lineage_add_depends(&b.above, job->depends);
@@ -275,7 +276,7 @@ void references_warn_of_required(const struct job_defaults *defaults, const cJSO
     if (rules->param_names.size == 0 || job->depends.size == 0 || member_of(input, "changing") != NULL ||
         state_view_begin(defaults->state, &view, &ignored) != STATUS_OK)
         return;
-    lineage_init(&above, &view, LINK_PARENT);
+    lineage_init(&above, &view, &parents_table);
     lineage_add_depends(&above, buffer_bytes(&job->depends));
     for (const char *name = NULL; (name = texts_next(rules->param_names, name)) != NULL;) {
         char pointer[ERROR_FIELD_SIZE] = "/params";

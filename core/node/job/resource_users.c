@@ -6,65 +6,50 @@
 #include "lib/base/array.h"
 #include "lib/base/codec.h"
 #include "state/rows/members.h"
+#include "state/tables.h"
 
-enum { SERIAL_SIZE = 8 };
-
-struct search {
-    const char *name;
-    struct link_key front; /* without a serial */
-    uint32_t most;
-    struct resource_users *users;
-    enum status status;
-    struct error *err;
-};
-
-static bool add_user(struct search *search, uint64_t serial)
+static enum status add_user(struct resource_users *users, uint64_t serial, struct error *err)
 {
-    struct resource_users *users = search->users;
-    if (!ARRAY_RESERVE(&users->serials, &users->capacity, users->count + 1)) {
-        search->status = error_no_memory(search->err);
-        return false;
-    }
+    if (!ARRAY_RESERVE(&users->serials, &users->capacity, users->count + 1))
+        return error_no_memory(err);
     users->serials[users->count++] = serial;
-    return users->count < search->most;
+    return STATUS_OK;
 }
 
-static bool collect_linked(void *arg, struct bytes key, struct bytes row)
+/* No index lists the jobs that name a lock. */
+static enum status find_lock_users(struct state_view *view, const char *name, uint32_t most, struct resource_users *ret,
+                                   struct error *err)
 {
-    struct search *search = arg;
-    const struct link_key *front = &search->front;
-    (void)row;
-    return key.size == front->size + SERIAL_SIZE && memcmp(key.data, front->bytes, front->size) == 0 &&
-           add_user(search, load_be64((const uint8_t *)key.data + front->size));
-}
-
-/* The table `links` has no rows for locks. */
-static bool collect_locking(void *arg, struct bytes key, struct bytes row)
-{
-    struct search *search = arg;
+    struct rows rows = rows_of(view, KEY(&sched_table), err);
     struct job_spec spec;
-    if (key.size != SERIAL_SIZE || memmem(row.data, row.size, search->name, strlen(search->name)) == NULL)
-        return true;
-    search->status = job_spec_decode(load_be64(key.data), row, &spec, search->err);
-    return search->status == STATUS_OK &&
-           (!texts_have(spec.rules.locks, search->name) || add_user(search, load_be64(key.data)));
+    enum status status = STATUS_OK;
+    while (status == STATUS_OK && ret->count < most && rows_next_key(&rows)) {
+        if (memmem(rows.bytes.data, rows.bytes.size, name, strlen(name)) == NULL)
+            continue;
+        if (rows_decode(&rows, &spec) && texts_have(spec.rules.locks, name))
+            status = add_user(ret, spec.serial, err);
+    }
+    return rows_end(&rows, status);
+}
+
+static const struct row_table *users_table_of(enum resource_kind kind)
+{
+    if (kind == RESOURCE_CALENDAR)
+        return &calendar_users_table;
+    return kind == RESOURCE_NOTIFIER ? &notifier_users_table : &variable_users_table;
 }
 
 enum status resource_users_find(struct state_view *view, enum resource_kind kind, const char *name, uint32_t most,
                                 struct resource_users *ret, struct error *err)
 {
-    const enum link_kind link = kind == RESOURCE_CALENDAR   ? LINK_CALENDAR
-                                : kind == RESOURCE_NOTIFIER ? LINK_NOTIFIER
-                                                            : LINK_VARIABLE;
-    struct search search = {.name = name, .front = link_named(link, name, 0), .most = most, .users = ret, .err = err};
+    enum status status = STATUS_OK;
     *ret = (struct resource_users){.serials = NULL};
-    search.front.size -= SERIAL_SIZE;
-    const enum status status =
-        kind == RESOURCE_LOCK
-            ? state_walk_table(view, STATE_SCHED, (struct bytes){NULL, 0}, false, collect_locking, &search, err)
-            : state_walk_table(view, STATE_LINKS, (struct bytes){search.front.bytes, search.front.size}, false,
-                               collect_linked, &search, err);
-    return status != STATUS_OK ? status : search.status;
+    if (kind == RESOURCE_LOCK)
+        return find_lock_users(view, name, most, ret, err);
+    struct rows rows = rows_of(view, KEY(users_table_of(kind), name), err);
+    while (status == STATUS_OK && ret->count < most && rows_next_key(&rows))
+        status = add_user(ret, key_number(&rows.key, 1), err);
+    return rows_end(&rows, status);
 }
 
 void resource_users_deinit(struct resource_users *users)

@@ -8,6 +8,7 @@
 #include "state/resources/rows.h"
 #include "state/rows/members.h"
 #include "state/scheduler/pause_table.h"
+#include "state/tables.h"
 
 static_assert((int)COPY_PATH_SIZE == (int)JOB_COPY_PATH_SIZE, "the path fits");
 
@@ -24,7 +25,7 @@ static enum status take_pause(void *table, struct bytes key, struct bytes bytes,
         pause_table_remove(table, id);
         return STATUS_OK;
     }
-    if (resource_row_decode(bytes, &row, err) != STATUS_OK)
+    if (row_decode(&resources_table, bytes, &row, err) != STATUS_OK)
         return err->code;
     return pause_table_put(table, id, &row) == STATUS_OK ? STATUS_OK : error_no_memory(err);
 }

@@ -8,6 +8,7 @@
 #include "node/runner/values.h"
 #include "node/runner/variables.h"
 #include "state/runs/recall.h"
+#include "state/tables.h"
 
 static bool is_ours(const struct runner *runner, const struct open_run *run)
 {
@@ -163,14 +164,13 @@ static void open_changed(struct runner *runner, const struct state_change *chang
 
 /* --- the whole state --- */
 
-static bool walk_run(void *arg, struct bytes key, struct bytes row)
+static enum status start_open_runs(struct runner *runner, struct state_view *view, struct error *err)
 {
-    struct state_change change = {.kind = CHANGE_OPEN, .row = row};
-    if (key.size == sizeof change.execution.bytes) {
-        memcpy(change.execution.bytes, key.data, key.size);
-        open_changed(arg, &change);
-    }
-    return true;
+    struct rows rows = rows_of(view, KEY(&open_table), err);
+    while (rows_next_key(&rows))
+        open_changed(runner,
+                     &(struct state_change){.kind = CHANGE_OPEN, .execution = key_id(&rows.key, 0), .row = rows.bytes});
+    return rows_end(&rows, STATUS_OK);
 }
 
 /* Starts what was assigned while this node had no lease. */
@@ -180,7 +180,7 @@ void starts_walk(struct runner *runner)
     struct error err;
     enum status status = state_view_begin(cluster_state(runner->cluster), &view, &err);
     if (status == STATUS_OK) {
-        status = state_walk_table(&view, STATE_OPEN, (struct bytes){NULL, 0}, false, walk_run, runner, &err);
+        status = start_open_runs(runner, &view, &err);
         state_view_end(&view);
     }
     if (status != STATUS_OK)

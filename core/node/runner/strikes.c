@@ -9,6 +9,7 @@
 #include "lib/base/logging.h"
 #include "node/runner/runner_internal.h"
 #include "state/level.h"
+#include "state/tables.h"
 
 enum { STRIKES_LEVEL = 2, JOBS_LOGGED_MAX = 16 };
 
@@ -226,11 +227,11 @@ static void set_quarantine(struct runner *runner, struct instance *instance, boo
 
 void strikes_apply(struct runner *runner, struct bytes change)
 {
-    char executor[STRIKE_EXECUTOR_SIZE], version[STRIKE_VERSION_SIZE];
     struct reader r = reader_of(change.data, change.size);
-    struct bytes key = take_blob(&r);
-    struct instance *instance =
-        strike_key_read(key, executor, version) ? find_version(runner, executor, version) : NULL;
+    struct row_key key;
+    if (!key_parse(&plugin_strikes_table, take_blob(&r), &key))
+        return;
+    struct instance *instance = find_version(runner, key_text(&key, 0), key_text(&key, 1));
     if (instance != NULL)
         set_quarantine(runner, instance, r.at < r.end);
 }
@@ -243,8 +244,8 @@ void strikes_load(struct runner *runner, struct state_view *view)
         struct strike_row row;
         struct error ignored; /* a damaged row stops the applier */
         cut_text(version, sizeof version, component->plugin_version);
-        struct strike_key key = strike_key_plugin(component->id, version);
-        bool is_there = state_get_strikes(view, &key, &row, &ignored) == STATUS_OK;
+        const struct row_key *key = KEY(&plugin_strikes_table, component->id, version);
+        bool is_there = state_get_strikes(view, key, &row, &ignored) == STATUS_OK;
         set_quarantine(runner, &runner->instances[i], is_there && strike_row_quarantines(&row));
     }
 }

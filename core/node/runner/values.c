@@ -12,6 +12,7 @@
 #include "state/rounds/read.h"
 #include "state/rounds/values.h"
 #include "state/values/params.h"
+#include "state/tables.h"
 
 /* --- the job --- */
 
@@ -37,26 +38,22 @@ enum status values_read_job(struct job *job, struct bytes document, struct error
 /* --- whether a job above declares a value --- */
 
 struct search {
-    struct link_key from;
     struct map seen;
     struct buffer serials; /* in the order in which they were found */
 };
 
-enum { LINK_PREFIX_SIZE = 1 + 8 };
-
-static bool add_parent(void *arg, struct bytes key, struct bytes row)
+static enum status add_parents(struct search *s, struct state_view *view, uint64_t child, struct error *err)
 {
-    struct search *s = arg;
-    (void)row;
-    if (key.size != s->from.size || memcmp(key.data, s->from.bytes, LINK_PREFIX_SIZE) != 0)
-        return false;
-    const uint64_t serial = load_be64((const uint8_t *)key.data + LINK_PREFIX_SIZE);
-    if (map_get(&s->seen, &serial, sizeof serial) != NULL)
-        return true;
-    buffer_append(&s->serials, &serial, sizeof serial);
-    if (map_put(&s->seen, &serial, sizeof serial, s, NULL) != STATUS_OK)
-        s->serials.failed = STATUS_NO_MEMORY;
-    return true;
+    struct rows rows = rows_of(view, KEY(&parents_table, child), err);
+    while (rows_next_key(&rows)) {
+        const uint64_t serial = key_number(&rows.key, 1);
+        if (map_get(&s->seen, &serial, sizeof serial) != NULL)
+            continue;
+        buffer_append(&s->serials, &serial, sizeof serial);
+        if (map_put(&s->seen, &serial, sizeof serial, s, NULL) != STATUS_OK)
+            s->serials.failed = STATUS_NO_MEMORY;
+    }
+    return rows_end(&rows, STATUS_OK);
 }
 
 static enum status inherits_values(struct state_view *view, uint64_t serial, bool *ret, struct error *err)
@@ -67,9 +64,7 @@ static enum status inherits_values(struct state_view *view, uint64_t serial, boo
     map_init(&s.seen);
     buffer_init(&s.serials, SIZE_MAX / 2); /* the number of jobs limits it */
     for (size_t at = 0; status == STATUS_OK && !*ret; at += sizeof serial) {
-        s.from = link_between(LINK_PARENT, serial, 0);
-        status =
-            state_walk_table(view, STATE_LINKS, (struct bytes){s.from.bytes, s.from.size}, false, add_parent, &s, err);
+        status = add_parents(&s, view, serial, err);
         if (status != STATUS_OK || at == s.serials.size)
             break;
         memcpy(&serial, s.serials.data + at, sizeof serial);

@@ -7,6 +7,7 @@
 
 #include "lib/base/clock.h"
 #include "node/search/search_internal.h"
+#include "state/tables.h"
 
 enum {
     AHEAD_MAX = 32 * 1024,      /* bytes of items; a node with more that wait gets no part */
@@ -59,19 +60,22 @@ static uint8_t find_source(struct search *search, struct state_view *view, const
     return 0;
 }
 
-static bool add_source(void *arg, struct bytes key, struct bytes row)
+static void add_source(struct search *search, const char *node)
 {
-    struct search *search = arg;
-    char node[NODE_TEXT_SIZE];
-    (void)row;
-    (void)snprintf(node, sizeof node, "%.*s", (int)key.size, (const char *)key.data); /* names fit */
     for (struct source *source = search->sources; source < search->sources + SEARCH_NODES_MAX; source++) {
         if (source->node[0] == '\0')
-            memcpy(source->node, node, sizeof node);
+            memcpy(source->node, node, strlen(node) + 1);
         if (strcmp(source->node, node) == 0)
             break;
     }
-    return true;
+}
+
+static enum status add_all_sources(struct search *search, struct state_view *view, struct error *err)
+{
+    struct rows rows = rows_of(view, KEY(&nodes_table), err);
+    while (rows_next_key(&rows))
+        add_source(search, key_text(&rows.key, 0));
+    return rows_end(&rows, STATUS_OK);
 }
 
 static uint32_t next_of_source(const struct search *search, uint32_t source, uint32_t from)
@@ -149,8 +153,7 @@ static void fill_batch(struct search *search, struct state_view *view, uint64_t 
             target->source = find_source(search, view, target->node);
     }
     if (needs_all)
-        search->gaps[GAP_ERROR] += state_walk_table(view, STATE_NODES, (struct bytes){NULL, 0}, false, add_source,
-                                                    search, &ignored) != STATUS_OK;
+        search->gaps[GAP_ERROR] += add_all_sources(search, view, &ignored) != STATUS_OK;
     for (int i = 0; i < SEARCH_NODES_MAX; i++)
         search->sources[i].next = 0;
 }

@@ -8,6 +8,7 @@
 #include "node/views/host_runs.h"
 #include "node/views/run_member.h"
 #include "state/hosts/match.h"
+#include "state/tables.h"
 
 enum { PASSED_OVER_MAX = 1024 /* rows in one call */, RUN_TARGETS_MAX = ATTEMPTS_KEPT + 1 };
 _Static_assert(2 * RUN_TARGETS_MAX <= TARGETS_MAX, "a batch holds the attempts of a run");
@@ -305,47 +306,47 @@ static enum status add_run(struct search *search, struct state_view *view, bool 
     return status;
 }
 
-struct next_run {
-    const struct search *search;
-    bool is_open;
-    struct id id; /* zero: the table has none */
-    uint32_t passed_over;
-};
-
-/* Passes over ended runs that their header excludes; a damaged one is left for add_run. */
-static bool take_next(void *arg, struct bytes key, struct bytes bytes)
+/* *ret zero: the table has no further run. Passes over ended runs that their header excludes; a damaged one is left for
+ * add_run. */
+static enum status find_next(const struct search *search, struct state_view *view, const struct row_table *table,
+                             struct id *ret, struct error *err)
 {
-    struct next_run *next = arg;
+    struct rows rows = rows_backward(view, KEY(table), KEY(table, &search->at), err);
     struct execution_row row;
     struct error ignored;
-    if (key.size != sizeof next->id ||
-        (next->search->after_host == 0 && memcmp(key.data, &next->search->at, key.size) == 0))
-        return true;
-    if (!next->is_open && next->passed_over++ < PASSED_OVER_MAX &&
-        execution_row_decode(bytes, &row, &ignored) == STATUS_OK &&
-        !wants_row(&next->search->query, row.serial, row.scheduled_ms))
-        return true;
-    memcpy(&next->id, key.data, key.size);
-    return false;
+    uint32_t passed_over = 0;
+    *ret = (struct id){{0}};
+    while (rows_next_key(&rows)) {
+        const struct id id = key_id(&rows.key, 0);
+        if (search->after_host == 0 && id_compare(&id, &search->at) == 0)
+            continue;
+        if (table == &executions_table && passed_over++ < PASSED_OVER_MAX &&
+            execution_row_decode(rows.bytes, &row, &ignored) == STATUS_OK &&
+            !wants_row(&search->query, row.serial, row.scheduled_ms))
+            continue;
+        *ret = id;
+        break;
+    }
+    return rows_end(&rows, STATUS_OK);
 }
 
 enum status targets_add(struct search *search, struct state_view *view, struct error *err)
 {
-    const struct bytes from = {&search->at, sizeof search->at};
-    struct next_run open = {.search = search, .is_open = true}, ended = {.search = search};
+    struct id open, ended = {{0}};
     if (!has_space(search))
         return STATUS_NOT_FOUND;
-    enum status status = state_walk_table(view, STATE_OPEN, from, true, take_next, &open, err);
+    enum status status = find_next(search, view, &open_table, &open, err);
     if (status == STATUS_OK)
-        status = state_walk_table(view, STATE_EXECUTIONS, from, true, take_next, &ended, err);
-    const struct next_run *next = id_compare(&open.id, &ended.id) > 0 ? &open : &ended;
-    search->is_walked = status != STATUS_OK || id_is_zero(&next->id);
+        status = find_next(search, view, &executions_table, &ended, err);
+    const bool is_open = id_compare(&open, &ended) > 0;
+    const struct id *next = is_open ? &open : &ended;
+    search->is_walked = status != STATUS_OK || id_is_zero(next);
     if (search->is_walked)
         return status;
-    if (id_compare(&next->id, &search->at) != 0)
+    if (id_compare(next, &search->at) != 0)
         search->after_host = 0; /* retention has deleted that run */
-    search->at = next->id;
-    status = add_run(search, view, next->is_open, err);
+    search->at = *next;
+    status = add_run(search, view, is_open, err);
     if (status != STATUS_OK)
         search->after_host = 0;
     return status;

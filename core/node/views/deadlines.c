@@ -5,6 +5,7 @@
 
 #include "node/job/scope.h"
 #include "state/rounds/read.h"
+#include "state/tables.h"
 
 enum { SHOWN_AFTER_DONE_MS = 24 * 3600 * 1000, ROUND_DEADLINES_READ_MAX = 100 };
 
@@ -15,7 +16,7 @@ void deadline_reader_init(struct deadline_reader *r, struct state_view *view, co
     *r = (struct deadline_reader){.outlook = {.view = view, .err = err, .now_ms = now_ms}, .scope = scope};
     /* After an error, the next read reports it. */
     r->has_any =
-        state_next_deadline(view, LINK_DEADLINE, &(struct deadline_key){.serial = 0}, &row, err) != STATUS_NOT_FOUND;
+        state_next_deadline(view, &deadlines_table, &(struct deadline_key){.serial = 0}, &row, err) != STATUS_NOT_FOUND;
 }
 
 static int64_t expected_ms(const struct outlook *outlook)
@@ -32,7 +33,7 @@ static enum status read_deadline(struct deadline_reader *r, const struct deadlin
     if (memcmp(&r->last.key, key, sizeof *key) == 0)
         return STATUS_OK;
     r->last = (struct shown_deadline){.key = *key, .state = DEADLINE_VOID};
-    enum status status = state_get_deadline(r->outlook.view, LINK_DEADLINE, key, &row, r->outlook.err);
+    enum status status = state_get_deadline(r->outlook.view, &deadlines_table, key, &row, r->outlook.err);
     if (status != STATUS_OK || row.at_ms == 0 || !scope_has_job(r->outlook.view, key->serial, r->scope))
         return or_absent(status);
     const bool is_missed = row.state == DEADLINE_MISSED;
@@ -116,7 +117,7 @@ static enum status read_of_run(struct deadline_reader *r, struct deadline_key ke
 {
     struct deadline_row own;
     struct round_row round;
-    enum status status = state_get_deadline(r->outlook.view, LINK_DEADLINE, &key, &own, r->outlook.err);
+    enum status status = state_get_deadline(r->outlook.view, &deadlines_table, &key, &own, r->outlook.err);
     if (status == STATUS_NOT_FOUND &&
         (status = state_get_round(r->outlook.view, &key.round, &round, r->outlook.err)) == STATUS_OK)
         key.serial = (uint64_t)round.first;
@@ -180,7 +181,7 @@ enum status deadline_write_of_round(struct deadline_reader *r, const struct id *
     struct deadline_row row;
     enum status status = is_open ? outlook_of_steps(&r->outlook, &key, false, &outlook) : STATUS_OK;
     for (int i = 0; i < ROUND_DEADLINES_READ_MAX && r->has_any && status == STATUS_OK; i++) {
-        status = state_next_deadline(r->outlook.view, LINK_DEADLINE, &key, &row, r->outlook.err);
+        status = state_next_deadline(r->outlook.view, &deadlines_table, &key, &row, r->outlook.err);
         if (status != STATUS_OK || id_compare(&key.round, round) != 0)
             break;
         if ((status = read_deadline(r, &key)) == STATUS_OK && is_more_urgent(&r->last, &urgent))
@@ -223,7 +224,7 @@ enum status deadline_alarms_read(struct deadline_reader *r, struct deadline_alar
     enum status status = STATUS_OK;
     ret->count = ret->at_risk = ret->missed = 0;
     for (int i = 0; i < DEADLINE_ALARMS_READ_MAX && r->has_any; i++) {
-        if ((status = state_next_deadline(r->outlook.view, LINK_DEADLINE_ALARM, &job, &alarm, r->outlook.err)) ||
+        if ((status = state_next_deadline(r->outlook.view, &deadline_alarms_table, &job, &alarm, r->outlook.err)) ||
             (status = read_deadline(r, &(struct deadline_key){alarm.round, job.serial})))
             break;
         const bool is_old = shown->done_ms != 0 && r->outlook.now_ms - shown->done_ms > SHOWN_AFTER_DONE_MS;

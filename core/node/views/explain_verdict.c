@@ -12,10 +12,11 @@
 #include "state/restore/rows.h"
 #include "node/views/run_json.h"
 #include "state/resources/team.h"
+#include "state/tables.h"
 
 enum { VERDICT_TEXT_MAX = 64 << 20 };
 
-enum { SERIAL_SIZE = 8, RANGE_KEY_SIZE = 16, PAUSE_REASON_SIZE = 1024 + 1 };
+enum { PAUSE_REASON_SIZE = 1024 + 1 };
 
 #define X(symbol, text) text,
 static const char *const result_names[] = {EXPLAIN_TABLE(X)};
@@ -253,42 +254,21 @@ enum status explain_run(struct explain_context *e, const struct found_run *run, 
 
 /* --- due times without a run --- */
 
-struct search {
-    struct explain_context *e;
-    uint8_t serial[SERIAL_SIZE];
-    int64_t due_time_ms;
-    struct dropped_range found; /* count 0: none */
-    enum status status;
-};
-
-static bool look_at_range(void *arg, struct bytes key, struct bytes row)
-{
-    struct search *search = arg;
-    struct dropped_range range;
-    if (key.size != RANGE_KEY_SIZE || memcmp(key.data, search->serial, sizeof search->serial) != 0)
-        return false;
-    search->status = dropped_range_decode(key, row, &range, search->e->err);
-    if (search->status != STATUS_OK)
-        return false;
-    /* Pauses and calendars decide before an outage does, whose range can enclose theirs. */
-    bool is_first = search->found.count == 0 || range.reason == REASON_PAUSED || range.reason == REASON_CALENDAR;
-    if (range.last_ms >= search->due_time_ms && is_first)
-        search->found = range;
-    return true;
-}
-
 /* The range of dropped due times that has this one. Retention keeps their number small. */
 static enum status find_range(struct explain_context *e, int64_t due_time_ms, struct dropped_range *ret)
 {
-    struct search search = {.e = e, .due_time_ms = due_time_ms};
-    uint8_t from[RANGE_KEY_SIZE];
-    store_be64(search.serial, e->timetable.job.serial);
-    store_be64(from, e->timetable.job.serial);
-    store_be64(from + SERIAL_SIZE, (uint64_t)due_time_ms);
-    enum status status = state_walk_table(e->timetable.view, STATE_RANGES, (struct bytes){from, sizeof from}, true,
-                                          look_at_range, &search, e->err);
-    *ret = search.found;
-    return status != STATUS_OK ? status : search.status;
+    const uint64_t serial = e->timetable.job.serial;
+    struct rows rows =
+        rows_backward(e->timetable.view, KEY(&ranges_table, serial), KEY(&ranges_table, serial, due_time_ms), e->err);
+    struct dropped_range range;
+    *ret = (struct dropped_range){.count = 0};
+    while (rows_next(&rows, &range)) {
+        /* Pauses and calendars decide before an outage does, whose range can enclose theirs. */
+        const bool is_first = ret->count == 0 || range.reason == REASON_PAUSED || range.reason == REASON_CALENDAR;
+        if (range.last_ms >= due_time_ms && is_first)
+            *ret = range;
+    }
+    return rows_end(&rows, STATUS_OK);
 }
 
 struct pause_search {
@@ -316,26 +296,18 @@ static bool covers(const cJSON *pause, const struct pause_search *search)
     return is_named && scope_read(json_get(pause, "owner"), &scope) && scope_matches(&scope, search->job, own);
 }
 
-static bool look_at_pause(void *arg, struct bytes key, struct bytes bytes)
+static void look_at_pause(struct pause_search *search, struct resource_row row)
 {
-    struct pause_search *search = arg;
-    char name[JOB_NAME_MAX + 1];
-    enum resource_kind kind;
-    struct resource_row row;
     struct error ignored;
     cJSON *pause = NULL;
-    if (!resource_key_read(key, &kind, name) || kind != RESOURCE_PAUSE)
-        return false;
-    if (resource_row_decode(bytes, &row, &ignored) != STATUS_OK ||
-        json_parse(row.document.data, row.document.size, &pause, &ignored) != STATUS_OK)
-        return true;
+    if (json_parse(row.document.data, row.document.size, &pause, &ignored) != STATUS_OK)
+        return;
     search->is_paused = search->at_ms >= time_of(pause, "from", row.created_ms) &&
                         search->at_ms < time_of(pause, "until", INT64_MAX) && covers(pause, search);
     const char *reason = json_get_string(pause, "reason");
     if (search->is_paused && reason != NULL)
         (void)snprintf(search->reason, sizeof search->reason, "%s", reason);
     cJSON_Delete(pause);
-    return !search->is_paused;
 }
 
 /* Which pause or calendar it is, as far as it is still there. False: none. */
@@ -343,13 +315,14 @@ static enum status say_filter(struct explain_context *e, struct era *era, int64_
                               struct verdict *verdict)
 {
     struct pause_search search = {.era = era, .job = e->timetable.spec.name, .at_ms = due_time_ms};
-    const struct resource_key from = {.bytes = {RESOURCE_PAUSE}, .size = 1};
     struct era_calendars calendars;
     *ret = REASON_NONE;
     if (era == NULL || era->schedule == NULL)
         return STATUS_OK;
-    enum status status = state_walk_table(e->timetable.view, STATE_RESOURCES, (struct bytes){from.bytes, from.size},
-                                          false, look_at_pause, &search, e->err);
+    struct rows rows = rows_of(e->timetable.view, KEY(&resources_table, RESOURCE_PAUSE), e->err);
+    for (struct resource_row pause; !search.is_paused && rows_next(&rows, &pause);)
+        look_at_pause(&search, pause);
+    enum status status = rows_end(&rows, STATUS_OK);
     if (status == STATUS_OK && search.is_paused) {
         *ret = REASON_PAUSED;
         if (search.reason[0] != '\0')

@@ -11,6 +11,7 @@
 #include "node/views/run_history.h"
 #include "state/rows/members.h"
 #include "state/runs/typical.h"
+#include "state/tables.h"
 
 enum { OPEN_RUNS_READ_MAX = 32 };
 
@@ -128,23 +129,6 @@ static void set(struct job_health *health, enum health_state state, int64_t sinc
         health->execution = *execution;
 }
 
-struct open_ids {
-    uint8_t serial[8];
-    uint32_t count;
-    struct id ids[OPEN_RUNS_READ_MAX];
-};
-
-static bool collect_open(void *arg, struct bytes key, struct bytes row)
-{
-    struct open_ids *open = arg;
-    (void)row;
-    if (key.size != sizeof open->serial + sizeof open->ids[0] ||
-        memcmp(key.data, open->serial, sizeof open->serial) != 0)
-        return false;
-    memcpy(&open->ids[open->count++], (const uint8_t *)key.data + sizeof open->serial, sizeof open->ids[0]);
-    return open->count < OPEN_RUNS_READ_MAX;
-}
-
 /* *usual_ms: 0 until it is needed. */
 static enum status judge_run(struct judging *j, const struct id *execution)
 {
@@ -176,13 +160,14 @@ static enum status judge_run(struct judging *j, const struct id *execution)
 /* The oldest open runs are those that can be slow. */
 static enum status judge_runs(struct judging *j)
 {
-    struct open_ids open = {.count = 0};
-    store_be64(open.serial, j->serial);
-    enum status status = state_walk_table(j->view, STATE_OPEN_BY_JOB, (struct bytes){open.serial, sizeof open.serial},
-                                          false, collect_open, &open, j->err);
-    for (uint32_t i = 0; i < open.count && status == STATUS_OK && j->health->state == HEALTH_OK; i++)
-        status = judge_run(j, &open.ids[i]);
-    return status;
+    struct rows rows = rows_of(j->view, KEY(&open_by_job_table, j->serial), j->err);
+    enum status status = STATUS_OK;
+    for (uint32_t i = 0;
+         i < OPEN_RUNS_READ_MAX && status == STATUS_OK && j->health->state == HEALTH_OK && rows_next_key(&rows); i++) {
+        const struct id execution = key_id(&rows.key, 1);
+        status = judge_run(j, &execution);
+    }
+    return rows_end(&rows, status);
 }
 
 static void say_failure(struct judging *j)

@@ -5,6 +5,7 @@
 
 #include "lib/base/codec.h"
 #include "node/job/dependencies.h"
+#include "state/tables.h"
 
 enum { ROUNDS_SHOWN_MAX = 10, PARENTS_SHOWN_MAX = 100 };
 
@@ -13,21 +14,17 @@ struct joining {
     struct json_writer w;
     struct link_list parents;
     int64_t collection; /* `round` of the job's tally */
-    struct round_key waiting;
     uint32_t round_count;
     struct id rounds[ROUNDS_SHOWN_MAX];
     struct error *err;
 };
 
-static bool collect_round(void *arg, struct bytes key, struct bytes row)
+static enum status collect_rounds(struct joining *j, uint64_t serial)
 {
-    struct joining *j = arg;
-    const size_t front = sizeof j->waiting.bytes - sizeof j->rounds[0];
-    (void)row;
-    if (key.size != sizeof j->waiting.bytes || memcmp(key.data, j->waiting.bytes, front) != 0)
-        return false;
-    memcpy(&j->rounds[j->round_count++], (const uint8_t *)key.data + front, sizeof j->rounds[0]);
-    return j->round_count < ROUNDS_SHOWN_MAX;
+    struct rows rows = rows_of(j->view, KEY(&waiting_steps_table, serial), j->err);
+    while (j->round_count < ROUNDS_SHOWN_MAX && rows_next_key(&rows))
+        j->rounds[j->round_count++] = key_id(&rows.key, 1);
+    return rows_end(&rows, STATUS_OK);
 }
 
 /* The end of the parent in the round, or (NULL) in the collection. ret->status PENDING: there is none. */
@@ -101,8 +98,7 @@ static enum status write_round(struct joining *j, const struct id *round)
 
 enum status job_join_append(struct state_view *view, uint64_t serial, struct buffer *out, struct error *err)
 {
-    struct joining j = {
-        .view = view, .w = json_writer_on(out), .waiting = round_key_waiting(serial, &(struct id){{0}}), .err = err};
+    struct joining j = {.view = view, .w = json_writer_on(out), .err = err};
     struct job_tally tally = {.collected = 0};
     struct job_spec spec;
     enum status status = state_get_spec(view, serial, &spec, err);
@@ -110,12 +106,11 @@ enum status job_join_append(struct state_view *view, uint64_t serial, struct buf
         return status;
     status = state_get_tally(view, serial, &tally, err);
     if (status == STATUS_OK)
-        status = state_walk_table(view, STATE_ROUNDS, (struct bytes){j.waiting.bytes, sizeof j.waiting.bytes}, false,
-                                  collect_round, &j, err);
+        status = collect_rounds(&j, serial);
     if (status != STATUS_OK || (j.round_count == 0 && tally.collected == 0))
         return status;
     j.collection = tally.round;
-    status = list_links(view, LINK_PARENT, serial, DEPENDS_ON_MAX, &j.parents, err);
+    status = list_links(view, &parents_table, serial, DEPENDS_ON_MAX, &j.parents, err);
     buffer_append_string(out, ",\"join\":");
     json_array_begin(&j.w);
     for (uint32_t i = 0; i < j.round_count && status == STATUS_OK; i++)

@@ -7,24 +7,15 @@
 #include "node/job/scope.h"
 #include "node/job/json_slice.h"
 #include "state/rows/members.h"
-
-static bool collect_holder(void *arg, struct bytes key, struct bytes row)
-{
-    struct lock_holders *holders = arg;
-    (void)row;
-    if (key.size != holders->front.size + sizeof holders->ids[0] ||
-        memcmp(key.data, holders->front.bytes, holders->front.size) != 0 || holders->count == LOCK_CAPACITY_MAX)
-        return false;
-    memcpy(&holders->ids[holders->count++], (const char *)key.data + holders->front.size, sizeof holders->ids[0]);
-    return true;
-}
+#include "state/tables.h"
 
 enum status lock_holders_read(struct state_view *view, const char *lock, struct lock_holders *ret, struct error *err)
 {
-    ret->front = holder_key(lock, NULL);
+    struct rows rows = rows_of(view, KEY(&holders_table, lock), err);
     ret->count = 0;
-    return state_walk_table(view, STATE_HOLDERS, (struct bytes){ret->front.bytes, ret->front.size}, false,
-                            collect_holder, ret, err);
+    while (ret->count < LOCK_CAPACITY_MAX && rows_next_key(&rows))
+        ret->ids[ret->count++] = key_id(&rows.key, 1);
+    return rows_end(&rows, STATUS_OK);
 }
 
 enum status lock_count_others(struct state_view *view, const char *lock, const struct scope *scope, uint32_t *ret,
@@ -88,14 +79,6 @@ static enum status read_run_locks(struct state_view *view, const struct id *exec
 
 /* --- all runs --- */
 
-static bool collect_run(void *arg, struct bytes key, struct bytes row)
-{
-    struct buffer *ids = arg;
-    (void)row;
-    buffer_append(ids, key.data, key.size);
-    return ids->size < SCAN_ROWS_MAX * sizeof(struct id);
-}
-
 static bool add_uses(struct lock_uses *uses, const struct id *execution, const struct run_locks *locks)
 {
     for (const char *name = NULL; (name = texts_next((struct bytes){locks->names, locks->size}, name)) != NULL;) {
@@ -117,24 +100,21 @@ static int by_lock(const void *a, const void *b)
 
 enum status lock_uses_read(struct state_view *view, const struct scope *scope, struct lock_uses *ret, struct error *err)
 {
-    struct buffer ids;
+    struct rows rows = rows_of(view, KEY(&open_table), err);
+    enum status status = STATUS_OK;
     *ret = (struct lock_uses){.items = NULL};
-    buffer_init(&ids, 2 * SCAN_ROWS_MAX * sizeof(struct id));
-    enum status status = state_walk_table(view, STATE_OPEN, (struct bytes){NULL, 0}, false, collect_run, &ids, err);
-    bool has_memory = ids.failed == STATUS_OK;
-    for (size_t at = 0; at + sizeof(struct id) <= ids.size && status == STATUS_OK && has_memory;
-         at += sizeof(struct id)) {
+    for (uint32_t i = 0; i < SCAN_ROWS_MAX && status == STATUS_OK && rows_next_key(&rows); i++) {
+        const struct id execution = key_id(&rows.key, 0);
         struct run_locks locks;
-        struct id execution;
-        memcpy(&execution, ids.data + at, sizeof execution);
         status = read_run_locks(view, &execution, &locks, err);
-        if (status == STATUS_OK && locks.size > 0 && scope_has_job(view, locks.serial, scope))
-            has_memory = add_uses(ret, &execution, &locks);
+        if (status != STATUS_OK || locks.size == 0 || !scope_has_job(view, locks.serial, scope))
+            continue;
+        if (!add_uses(ret, &execution, &locks))
+            status = error_no_memory(err);
     }
-    buffer_deinit(&ids);
     if (ret->count > 0)
         qsort(ret->items, ret->count, sizeof *ret->items, by_lock);
-    return has_memory ? status : error_no_memory(err);
+    return rows_end(&rows, status);
 }
 
 uint32_t lock_uses_find(const struct lock_uses *uses, const char *lock)

@@ -6,7 +6,6 @@
 #include "state/state.h"
 
 struct lock_holders {
-    struct holder_key front;
     struct id ids[LOCK_CAPACITY_MAX];
     uint32_t count;
 };

@@ -4,6 +4,7 @@
 
 #include "node/job/notifier_scope.h"
 #include "state/rows/members.h"
+#include "state/tables.h"
 
 enum { PREFIX_SIZE = sizeof NOTIFIER_PREFIX - 1 };
 
@@ -18,34 +19,20 @@ enum status notifier_health_read(struct state_view *view, const char *name, stru
                                : status;
 }
 
-static bool collect_name(void *arg, struct bytes key, struct bytes row)
-{
-    (void)row;
-    if (key.size <= PREFIX_SIZE || memcmp(key.data, NOTIFIER_PREFIX, PREFIX_SIZE) != 0)
-        return false;
-    buffer_append(arg, (const char *)key.data + PREFIX_SIZE, key.size - PREFIX_SIZE);
-    buffer_append_char(arg, '\0');
-    return true;
-}
-
 enum status notifiers_walk_health(struct state_view *view,
                                   void (*take)(void *arg, const char *name, const struct job_health *health), void *arg,
                                   struct error *err)
 {
-    struct buffer names;
-    buffer_init(&names, (size_t)(NOTIFIERS_MAX + 1) * JOB_NAME_TEXT_SIZE);
-    enum status status = state_walk_table(view, STATE_NAMES, (struct bytes){NOTIFIER_PREFIX, PREFIX_SIZE}, false,
-                                          collect_name, &names, err);
-    if (status == STATUS_OK && names.failed != STATUS_OK)
-        status = error_set(err, names.failed, "out of memory");
-    for (const char *name = NULL; status == STATUS_OK && (name = texts_next(texts_of(&names), name)) != NULL;) {
+    struct rows rows = rows_of(view, KEY(&names_table, NOTIFIER_PREFIX), err);
+    enum status status = STATUS_OK;
+    while (status == STATUS_OK && rows_next_key(&rows)) {
+        const char *name = key_text(&rows.key, 0) + PREFIX_SIZE;
         struct job_health health;
         status = notifier_health_read(view, name, &health, err);
         if (status == STATUS_OK)
             take(arg, name, &health);
     }
-    buffer_deinit(&names);
-    return status;
+    return rows_end(&rows, status);
 }
 
 struct failing {

@@ -1,6 +1,7 @@
 #include "node/views/quarantine.h"
 
 #include "state/rows/members.h"
+#include "state/tables.h"
 
 enum { DETAIL_MAX = 4096 };
 
@@ -31,9 +32,9 @@ static void write_row(struct json_writer *w, const struct strike_row *row)
 
 enum status quarantine_write(struct json_writer *w, struct state_view *view, uint64_t serial, struct error *err)
 {
-    struct strike_key key = strike_key_job(serial);
+    const struct row_key *key = KEY(&job_strikes_table, serial);
     struct strike_row row;
-    enum status status = state_get_strikes(view, &key, &row, err);
+    enum status status = state_get_strikes(view, key, &row, err);
     if (status == STATUS_OK)
         write_row(w, &row);
     else
@@ -43,18 +44,18 @@ enum status quarantine_write(struct json_writer *w, struct state_view *view, uin
 
 int64_t quarantine_since(struct state_view *view, uint64_t serial)
 {
-    struct strike_key key = strike_key_job(serial);
+    const struct row_key *key = KEY(&job_strikes_table, serial);
     struct strike_row row;
     struct error ignored; /* quarantine_write reports it */
-    return state_get_strikes(view, &key, &row, &ignored) == STATUS_OK ? row.at_ms : 0;
+    return state_get_strikes(view, key, &row, &ignored) == STATUS_OK ? row.at_ms : 0;
 }
 
 void quarantine_explain_job(struct state_view *view, uint64_t serial, struct buffer *out)
 {
-    struct strike_key key = strike_key_job(serial);
+    const struct row_key *key = KEY(&job_strikes_table, serial);
     struct strike_row row;
     struct error ignored;
-    if (state_get_strikes(view, &key, &row, &ignored) != STATUS_OK || !strike_row_quarantines(&row))
+    if (state_get_strikes(view, key, &row, &ignored) != STATUS_OK || !strike_row_quarantines(&row))
         return; /* somebody has enabled it since */
     buffer_append_string(out, " The reason: ");
     strike_row_describe(&row, out);

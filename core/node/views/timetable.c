@@ -8,16 +8,13 @@
 #include "lib/base/codec.h"
 #include "lib/base/json_get.h"
 #include "node/job/schedule.h"
-
-enum { SERIAL_SIZE = 8, VERSION_KEY_SIZE = SERIAL_SIZE + 4 };
+#include "state/tables.h"
 
 /* --- versions --- */
 
 struct collecting {
     struct timetable *timetable;
-    uint8_t serial[SERIAL_SIZE];
     uint32_t capacity;
-    enum status status;
     struct error *err;
 };
 
@@ -43,27 +40,15 @@ static enum status add_era(struct collecting *c, const struct job_row *row)
     return STATUS_OK;
 }
 
-static bool collect_version(void *arg, struct bytes key, struct bytes row)
-{
-    struct collecting *c = arg;
-    struct job_row job;
-    if (key.size != VERSION_KEY_SIZE || memcmp(key.data, c->serial, sizeof c->serial) != 0)
-        return false;
-    c->status = job_row_decode(row, &job, c->err);
-    if (c->status == STATUS_OK)
-        c->status = add_era(c, &job);
-    return c->status == STATUS_OK;
-}
-
 static enum status collect(struct timetable *timetable, const struct id *id, struct error *err)
 {
     struct collecting c = {.timetable = timetable, .err = err};
     struct job_row job;
-    store_be64(c.serial, timetable->job.serial);
-    enum status status = state_walk_table(timetable->view, STATE_VERSIONS, (struct bytes){c.serial, sizeof c.serial},
-                                          false, collect_version, &c, err);
-    if (status == STATUS_OK)
-        status = c.status;
+    struct rows rows = rows_of(timetable->view, KEY(&versions_table, timetable->job.serial), err);
+    enum status status = STATUS_OK;
+    while (status == STATUS_OK && rows_next(&rows, &job))
+        status = add_era(&c, &job);
+    status = rows_end(&rows, status);
     if (status == STATUS_OK)
         status = state_get_job(timetable->view, id, &job, err);
     return status == STATUS_OK ? add_era(&c, &job) : status;
@@ -201,32 +186,30 @@ bool timetable_after(struct timetable *timetable, int64_t at_ms, int64_t *ret_ms
 
 /* --- calendars --- */
 
-struct sought {
-    struct bytes key;
-    struct timetable *timetable;
-    struct calendar **ret;
-    enum status status;
-    struct error *err;
-};
-
-static bool take_calendar(void *arg, struct bytes key, struct bytes bytes)
+static enum status parse_calendar(struct timetable *timetable, struct bytes text, struct calendar **ret,
+                                  struct error *err)
 {
-    struct sought *sought = arg;
-    struct resource_row row;
     cJSON *document = NULL;
     const struct zone *zone = NULL;
-    if (key.size != sought->key.size || memcmp(key.data, sought->key.data, key.size) != 0)
-        return false;
-    sought->status = resource_row_decode(bytes, &row, sought->err);
-    if (sought->status == STATUS_OK)
-        sought->status = json_parse(row.document.data, row.document.size, &document, sought->err);
+    enum status status = json_parse(text.data, text.size, &document, err);
     const cJSON *name = json_get(document, "timezone");
-    if (sought->status == STATUS_OK && cJSON_IsString(name))
-        sought->status = zone_table_get(sought->timetable->zones, name->valuestring, &zone, sought->err);
-    if (sought->status == STATUS_OK)
-        sought->status = calendar_parse(document, zone, sought->ret, sought->err);
+    if (status == STATUS_OK && cJSON_IsString(name))
+        status = zone_table_get(timetable->zones, name->valuestring, &zone, err);
+    if (status == STATUS_OK)
+        status = calendar_parse(document, zone, ret, err);
     cJSON_Delete(document);
-    return false;
+    return status;
+}
+
+/* If there is none, *ret stays. A cursor reads it, because the timetable borrows the newest row that was got. */
+static enum status read_calendar(struct timetable *timetable, const char *name, struct calendar **ret,
+                                 struct error *err)
+{
+    struct rows rows = rows_of(timetable->view, KEY(&resources_table, RESOURCE_CALENDAR, name), err);
+    struct resource_row row;
+    if (!rows_next(&rows, &row) || strcmp(key_text(&rows.key, 1), name) != 0)
+        return rows_end(&rows, STATUS_OK);
+    return rows_end(&rows, parse_calendar(timetable, row.document, ret, err));
 }
 
 /* A calendar that is gone leaves nothing out. */
@@ -238,13 +221,9 @@ static enum status add_calendars(struct timetable *timetable, const struct era *
         uint32_t at = calendars->rules.exclude_count + calendars->rules.only_count;
         if (!cJSON_IsString(name) || strlen(name->valuestring) > JOB_NAME_MAX || at == ERA_CALENDARS_MAX)
             continue;
-        struct resource_key wanted = resource_key(RESOURCE_CALENDAR, name->valuestring);
-        struct sought sought = {
-            .key = {wanted.bytes, wanted.size}, .timetable = timetable, .ret = &calendars->calendars[at], .err = err};
-        enum status status =
-            state_walk_table(timetable->view, STATE_RESOURCES, sought.key, false, take_calendar, &sought, err);
-        if (status != STATUS_OK || sought.status != STATUS_OK)
-            return status != STATUS_OK ? status : sought.status;
+        enum status status = read_calendar(timetable, name->valuestring, &calendars->calendars[at], err);
+        if (status != STATUS_OK)
+            return status;
         if (calendars->calendars[at] == NULL)
             continue;
         calendars->names[at] = name->valuestring;

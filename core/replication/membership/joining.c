@@ -6,6 +6,7 @@
 #include "lib/base/codec.h"
 #include "lib/base/logging.h"
 #include "replication/membership/membership_internal.h"
+#include "state/tables.h"
 
 /* --- encoding --- */
 
@@ -40,27 +41,18 @@ bool joining_read_answer(struct bytes payload, struct joining_answer *ret)
 
 /* --- whether this node may leave its cluster --- */
 
-static bool take_serial(void *arg, struct bytes key, struct bytes row)
-{
-    static const char next_serial[] = "next_serial";
-    uint64_t *next = arg;
-    if (key.size == strlen(next_serial) && memcmp(key.data, next_serial, key.size) == 0 && row.size == sizeof *next)
-        *next = load_le64(row.data);
-    return false;
-}
-
 /* Job serials start at 1 and are never reused. */
 static bool never_had_a_job(const struct membership *membership)
 {
     struct state_view view;
     struct error err;
-    uint64_t next = 0;
+    struct bytes next;
     if (state_view_begin(applier_state(membership->config.applier), &view, &err) != STATUS_OK)
         return false;
-    enum status status = state_walk_table(&view, STATE_META, (struct bytes){"next_serial", strlen("next_serial")},
-                                          false, take_serial, &next, &err);
+    const bool is_first =
+        row_get(&view, KEY(&meta_table, "next_serial"), &next, &err) == STATUS_OK && load_le64(next.data) == 1;
     state_view_end(&view);
-    return status == STATUS_OK && next == 1;
+    return is_first;
 }
 
 #define EMPTY_IT "stop it, empty its data directory, start it with bootstrap: false, and repeat the request"

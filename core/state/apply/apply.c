@@ -110,7 +110,7 @@ static enum status apply_entry(struct apply *a, const struct state_entry *entry,
         work->last_stamp = stamp;
     *result = (struct apply_result){.index = entry->index};
     a->result = result;
-    a->now_ms = work->last_stamp; /* time never goes back, also if the leader changes */
+    a->now_ms = a->view.stamp_ms = work->last_stamp; /* time never goes back, also if the leader changes */
     bool has_fields = command_format_of(entry->command) == COMMAND_FORMAT_TAGGED;
     a->level = work->feature_level >= LEVEL_ROUNDS ? work->feature_level : command_format_of(entry->command);
     a->wall_ms = has_fields ? command_wall_of(entry->command) : a->now_ms;
@@ -146,7 +146,7 @@ static enum status apply_all(struct apply *a, const struct state_entry *entries,
     }
     if (a->changes->rows.failed)
         return apply_buffer_failed(a, &a->changes->rows, "the changes of a batch");
-    return state_write_meta(a->state, &a->txn, &a->state->work, a->err);
+    return state_write_meta(a->state, &a->view.txn, &a->state->work, a->err);
 }
 
 enum status state_apply(struct state *state, const struct state_entry *entries, uint32_t count,
@@ -154,17 +154,17 @@ enum status state_apply(struct state *state, const struct state_entry *entries, 
 {
     if (count == 0)
         return STATUS_OK;
-    struct apply a = {.state = state, .changes = changes, .err = err};
+    struct apply a = {.state = state, .view.state = state, .changes = changes, .err = err};
     struct state_changes_mark mark = state_changes_mark(changes);
     state->work = state->meta;
-    enum status status = store_begin(state->store, CHRONOS_TXN_WRITE | CHRONOS_TXN_LAZY, &a.txn, err);
+    enum status status = store_begin(state->store, CHRONOS_TXN_WRITE | CHRONOS_TXN_LAZY, &a.view.txn, err);
     if (status)
         return status;
     status = apply_all(&a, entries, count, results);
     if (status)
-        store_abort(&a.txn);
+        store_abort(&a.view.txn);
     else
-        status = store_commit(&a.txn, err);
+        status = store_commit(&a.view.txn, err);
     if (status)
         state_changes_rewind(changes, mark);
     else

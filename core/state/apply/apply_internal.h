@@ -31,7 +31,7 @@ struct lane {
 
 struct apply {
     struct state *state;
-    struct store_txn txn;
+    struct state_view view; /* the transaction of the batch; it shows the writes so far */
     struct state_changes *changes;
     struct error *err;
     /* Of the current entry. */
@@ -57,31 +57,76 @@ static inline bool has_rule(const struct apply *a, enum rule rule)
     return level_has_rule(a->level, rule);
 }
 
-/* --- rows.c --- */
+/* --- rows.c: the typed tables of state/tables.h --- */
 
-/* NOT_FOUND leaves err unchanged; the message of any other error names table and key. */
-must_use enum status apply_get(struct apply *a, enum state_table table, struct bytes key, struct bytes *ret);
-/* Copies the bytes, because a decoded row borrows from them and must outlive the next get or put. */
-must_use enum status apply_keep(struct apply *a, struct buffer *buffer, struct bytes row);
-must_use enum status apply_put(struct apply *a, enum state_table table, struct bytes key, struct bytes row);
-/* The buffer for a row, emptied; apply_put_row writes what the caller has encoded into it. */
-struct buffer *apply_new_row(struct apply *a);
-must_use enum status apply_put_row(struct apply *a, enum state_table table, struct bytes key);
-/* Publishes a change that has a key and a row; an empty row: it is gone. */
-must_use enum status apply_publish(struct apply *a, enum state_change_kind kind, struct bytes key, struct bytes row);
-/* Deletes the rows in [from, to); both empty: all. */
-must_use enum status apply_delete_range(struct apply *a, enum state_table table, struct bytes from, struct bytes to);
+/* The reads of state/table.h. */
+#define apply_get(a, key, ret) row_get(&(a)->view, key, ret, (a)->err)
+#define apply_get_or_zeros(a, key, ret) row_get_or_zeros(&(a)->view, key, ret, (a)->err)
+#define apply_load(a, key, kept, ret) row_load(&(a)->view, key, kept, ret, (a)->err)
+#define apply_find(a, key) row_find(&(a)->view, key, (a)->err)
+#define apply_exists(a, key, ret) row_exists(&(a)->view, key, ret, (a)->err)
+#define apply_rows(a, prefix) rows_of(&(a)->view, prefix, (a)->err)
+/* As apply_get and apply_load, but CORRUPT if there is no such row. */
+#define apply_need(a, key, ret) apply_need_sized(a, key, NULL, ret, sizeof *(ret))
+#define apply_need_loaded(a, key, kept, ret) apply_need_sized(a, key, kept, ret, sizeof *(ret))
+/* The first key with the prefix, and the first one after `after`. NOT_FOUND: there is none. */
+must_use enum status apply_first_key(struct apply *a, const struct row_key *prefix, struct row_key *ret);
+must_use enum status apply_next_key(struct apply *a, const struct row_key *prefix, const struct row_key *after,
+                                    struct row_key *ret);
 /* Calls `step` for each key that the table has now; `step` may change the table. */
-must_use enum status apply_each_key(struct apply *a, enum state_table table,
-                                    enum status (*step)(struct apply *a, struct bytes key));
-/* Writes a row with a new key; if the key exists, the state is damaged. */
-must_use enum status apply_insert(struct apply *a, enum state_table table, struct bytes key, struct bytes row);
-/* Deletes a row; if it does not exist, the state is damaged. */
-must_use enum status apply_delete(struct apply *a, enum state_table table, struct bytes key);
+must_use enum status apply_each_key(struct apply *a, const struct row_table *table,
+                                    enum status (*step)(struct apply *a, const struct row_key *key));
+
+/* The last argument points to the table's struct. For apply_insert, a key that exists means that the state is damaged.
+ */
+#define apply_put(a, key, ...) apply_put_sized(a, key, (__VA_ARGS__), sizeof *(__VA_ARGS__), 0)
+#define apply_insert(a, key, ...) apply_put_sized(a, key, (__VA_ARGS__), sizeof *(__VA_ARGS__), CHRONOS_PUT_NOOVERWRITE)
+/* For an index: the row is all zeros. */
+must_use enum status apply_put_key(struct apply *a, const struct row_key *key);
+must_use enum status apply_insert_key(struct apply *a, const struct row_key *key);
+must_use enum status apply_put_number(struct apply *a, const struct row_key *key, uint32_t number); /* ROW_NUMBER */
+/* The buffer for a row, emptied; apply_put_row writes what the caller has encoded into it. Each other put uses it too.
+ */
+struct buffer *apply_new_row(struct apply *a);
+must_use enum status apply_put_row(struct apply *a, const struct row_key *key);
+/* The row of the newest put, encoded. */
+struct bytes apply_written(const struct apply *a);
+
+must_use enum status apply_delete(struct apply *a, const struct row_key *key); /* CORRUPT: there is no such row */
+must_use enum status apply_drop(struct apply *a, const struct row_key *key);   /* if it is there */
+/* These two also delete the rows of other tables with such keys. The second one deletes at most `max` rows, from the
+ * key `first` to the last one with the prefix `last`; `ret_count` may be NULL. */
+must_use enum status apply_delete_all(struct apply *a, const struct row_key *prefix);
+must_use enum status apply_delete_range(struct apply *a, const struct row_key *first, const struct row_key *last,
+                                        uint64_t max, uint64_t *ret_count);
+
+/* Publishes a change that has a key and a row; an empty row: it is gone. */
+must_use enum status apply_publish(struct apply *a, enum state_change_kind kind, const struct row_key *key,
+                                   struct bytes row);
+/* apply_put and apply_delete with such a change. */
+#define apply_put_published(a, kind, key, row) apply_put_published_sized(a, kind, key, row, sizeof *(row))
+must_use enum status apply_delete_published(struct apply *a, enum state_change_kind kind, const struct row_key *key);
+#define NO_BYTES ((struct bytes){NULL, 0})
+
+/* Adds a change that has this row. NULL: out of memory; the caller returns STATUS_NO_MEMORY. */
+struct state_change *apply_add_change(struct apply *a, enum state_change_kind kind, uint64_t serial, struct bytes row);
+
+/* Copies the bytes, so that they outlive the next get or put. */
+must_use enum status apply_keep(struct apply *a, struct buffer *buffer, struct bytes row);
 /* Returns CORRUPT: a row is missing that another row refers to. */
-enum status apply_missing(struct apply *a, enum state_table table, struct bytes key);
+enum status apply_missing(struct apply *a, const struct row_key *key);
 /* Returns a buffer's error: NO_MEMORY or TOO_LARGE. */
 enum status apply_buffer_failed(struct apply *a, const struct buffer *buffer, const char *what);
+
+/* For the macros. */
+must_use enum status apply_need_sized(struct apply *a, const struct row_key *key, struct buffer *kept, void *ret,
+                                      size_t size);
+must_use enum status apply_put_sized(struct apply *a, const struct row_key *key, const void *row, size_t size,
+                                     uint32_t flags);
+must_use enum status apply_put_published_sized(struct apply *a, enum state_change_kind kind, const struct row_key *key,
+                                               const void *row, size_t size);
+
+/* --- job_rows.c --- */
 
 /* NOT_FOUND: no such row. What a spec or a run borrows is valid until the next load of its kind. */
 must_use enum status load_spec(struct apply *a, uint64_t serial, struct job_spec *ret);
@@ -237,22 +282,24 @@ must_use enum status skip_fencing_numbers(struct apply *a, int64_t elapsed_ms);
 
 /* --- links.c --- */
 
-/* The first link of this kind from `from` whose other end is after `after`. NOT_FOUND: there is none. */
-must_use enum status next_link(struct apply *a, enum link_kind kind, uint64_t from, uint64_t after, uint64_t *ret);
-must_use enum status put_link(struct apply *a, const struct link_key *key, const struct link_row *link);
+/* `table` is parents_table or children_table. The first link from `from` whose other end is after `after`. NOT_FOUND:
+ * there is none. */
+must_use enum status next_link(struct apply *a, const struct row_table *table, uint64_t from, uint64_t after,
+                               uint64_t *ret);
 /* Borrowed until the next get or put. */
 must_use enum status need_parent_link(struct apply *a, uint64_t serial, uint64_t parent, struct link_row *ret);
 /* Are the dependencies possible? *ret: OK, NOT_FOUND (a job is gone), CONFLICT (they close a cycle) or TOO_MANY (the
  * search for a cycle takes too long). */
 must_use enum status check_depends(struct apply *a, const struct id *job, enum status *ret);
 must_use enum status set_depends(struct apply *a, uint64_t serial);
-must_use enum status remove_links(struct apply *a, enum link_kind kind, uint64_t serial, bool *ret_any);
+must_use enum status remove_links(struct apply *a, const struct row_table *table, uint64_t serial, bool *ret_any);
 must_use enum status has_dependents(struct apply *a, uint64_t serial, bool *ret);
 must_use enum status forget_collected(struct apply *a, uint64_t serial);
-must_use enum status link_names(struct apply *a, enum link_kind kind, struct bytes names, uint64_t serial, bool add);
+must_use enum status link_names(struct apply *a, const struct row_table *table, struct bytes names, uint64_t serial,
+                                bool add);
 /* `key`: ping_key of job_rules. */
 must_use enum status link_ping_key(struct apply *a, struct bytes key, uint64_t serial, bool add);
-must_use enum status is_named(struct apply *a, enum link_kind kind, const char *name, bool *ret);
+must_use enum status is_named(struct apply *a, const struct row_table *table, const char *name, bool *ret);
 
 /* --- events.c --- */
 

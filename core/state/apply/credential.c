@@ -22,18 +22,15 @@ enum status check_credential(struct apply *a)
     const bool is_token = credential->kind == CREDENTIAL_TOKEN;
     char digest[DIGEST_TEXT_SIZE];
     struct resource_row resource;
-    struct bytes row;
     if (credential->kind == CREDENTIAL_NONE || !has_rule(a, RULE_TEAMS))
         return STATUS_OK;
     if (is_token && a->origin.principal[0] == '\0')
         return apply_malformed(a);
     hex_format(credential->digest, COMMAND_DIGEST_SIZE, digest);
-    const struct resource_key key =
-        is_token ? resource_key(RESOURCE_TOKEN, a->origin.principal) : resource_key(RESOURCE_SESSION, digest);
-    enum status status = apply_get(a, STATE_RESOURCES, (struct bytes){key.bytes, key.size}, &row);
+    const struct row_key *key = is_token ? KEY(&resources_table, RESOURCE_TOKEN, a->origin.principal)
+                                         : KEY(&resources_table, RESOURCE_SESSION, digest);
+    enum status status = apply_get(a, key, &resource);
     if (status)
         return status == STATUS_NOT_FOUND ? apply_refuse(a, STATUS_UNAUTHENTICATED) : status;
-    if (resource_row_decode(row, &resource, a->err))
-        return state_wrap_row(a->err, STATE_RESOURCES, (struct bytes){key.bytes, key.size});
     return !is_token || has_digest(resource.document, digest) ? STATUS_OK : apply_refuse(a, STATUS_UNAUTHENTICATED);
 }

@@ -7,11 +7,17 @@
 
 /* --- rows --- */
 
+static struct row_key event_row_key(const struct event_key *key)
+{
+    struct row_key parsed;
+    (void)key_parse(&events_table, (struct bytes){key->bytes, sizeof key->bytes}, &parsed); /* any bytes are a key */
+    return parsed;
+}
+
 enum status save_event(struct apply *a, const struct event_key *key, const struct event_row *event)
 {
-    event_row_encode(event, apply_new_row(a));
-    enum status status = apply_publish(a, CHANGE_EVENT, KEY_BYTES(*key), buffer_bytes(&a->state->row));
-    return status ? status : apply_put_row(a, STATE_EVENTS, KEY_BYTES(*key));
+    const struct row_key at = event_row_key(key);
+    return apply_put_published(a, CHANGE_EVENT, &at, event);
 }
 
 /* At level 3 a message gets the id and the present name of its job, unless that is deleted, and the host of its run. */
@@ -36,20 +42,14 @@ enum status add_event(struct apply *a, const struct event_row *event)
 
 enum status load_event(struct apply *a, const struct event_key *key, struct event_row *ret)
 {
-    struct bytes row;
-    enum status status = apply_get(a, STATE_EVENTS, KEY_BYTES(*key), &row);
-    if (status)
-        return status;
-    status = apply_keep(a, &a->state->event_row, row);
-    if (!status)
-        status = event_row_decode(buffer_bytes(&a->state->event_row), ret, a->err);
-    return status ? state_wrap_row(a->err, STATE_EVENTS, KEY_BYTES(*key)) : STATUS_OK;
+    const struct row_key at = event_row_key(key);
+    return apply_load(a, &at, &a->state->event_row, ret);
 }
 
 enum status remove_event(struct apply *a, const struct event_key *key)
 {
-    enum status status = apply_publish(a, CHANGE_EVENT, KEY_BYTES(*key), (struct bytes){NULL, 0});
-    return status ? status : apply_delete(a, STATE_EVENTS, KEY_BYTES(*key));
+    const struct row_key at = event_row_key(key);
+    return apply_delete_published(a, CHANGE_EVENT, &at);
 }
 
 /* --- events for notifiers --- */
@@ -111,7 +111,7 @@ enum status note_disabled(struct apply *a, const struct job_spec *spec, enum run
                               .scheduled_ms = scheduled_ms,
                               .count = failures,
                               .job_name = texts_one(spec->name),
-                              .executions = KEY_BYTES(*execution)};
+                              .executions = ID_BYTES(*execution)};
     return add_event(a, &event);
 }
 
@@ -228,10 +228,9 @@ enum status events_are_there(struct apply *a, const struct trigger_cause *cause,
     enum status status = STATUS_OK;
     *ret = true;
     for (uint32_t i = 0; i < cause->event_count && !status && *ret; i++) {
-        struct event_key key = caused_event_at(&a->own, i).key;
-        struct bytes ignored;
-        status = apply_get(a, STATE_EVENTS, KEY_BYTES(key), &ignored);
-        *ret = status == STATUS_OK;
+        const struct event_key key = caused_event_at(&a->own, i).key;
+        const struct row_key at = event_row_key(&key);
+        status = apply_exists(a, &at, ret);
     }
-    return status == STATUS_NOT_FOUND ? STATUS_OK : status;
+    return status;
 }

@@ -15,9 +15,9 @@ enum status raise_feature_level(struct apply *a, uint32_t level)
     work->feature_level = level;
     if (level >= LEVEL_ROUNDS && !has_rule(a, RULE_ROUNDS))
         status = upgrade_to_rounds(a);
-    return status ? status
-                  : apply_put(a, STATE_META, (struct bytes){meta_feature_level, strlen(meta_feature_level)},
-                              (struct bytes){row, sizeof row});
+    if (status)
+        return status;
+    return apply_put(a, META_KEY(META_FEATURE_LEVEL), &(struct bytes){row, sizeof row});
 }
 
 /* FEATURE_LEVEL: from this entry on, entries may use the level. A node that does not support it stops here. */

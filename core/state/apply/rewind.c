@@ -22,8 +22,7 @@ static enum status put_clock_behind(struct apply *a, int64_t behind_ms)
     change->scheduled_ms = dropped_ms;
     change->clock_behind_ms = a->state->work.clock_behind_ms = behind_ms;
     store_le64(row, (uint64_t)behind_ms);
-    return apply_put(a, STATE_META, (struct bytes){meta_clock_behind, strlen(meta_clock_behind)},
-                     (struct bytes){row, sizeof row});
+    return apply_put(a, META_KEY(META_CLOCK_BEHIND), &(struct bytes){row, sizeof row});
 }
 
 static int64_t behind_ms(const struct apply *a)
@@ -45,64 +44,22 @@ enum status forget_clock(struct apply *a)
 
 /* --- dropped due times that become undecided --- */
 
-struct range_key {
-    uint8_t bytes[RANGE_KEY_SIZE];
-};
-
-static struct range_key range_key(uint64_t serial, int64_t first_ms)
-{
-    struct range_key key;
-    store_be64(key.bytes, serial);
-    store_be64(key.bytes + SERIAL_KEY_SIZE, (uint64_t)first_ms);
-    return key;
-}
-
-/* The last range that begins at or before the mark. NOT_FOUND: the job has none. */
-static enum status find_range(struct apply *a, uint64_t serial, int64_t mark_ms, struct dropped_range *ret)
-{
-    struct range_key at = range_key(serial, mark_ms);
-    struct store_cursor cursor;
-    struct bytes key, row;
-    enum status status = store_cursor_open(&a->txn, a->state->tables[STATE_RANGES], &cursor, a->err);
-    if (status)
-        return error_wrap(a->err, "table ranges");
-    status = store_cursor_move(&cursor, CHRONOS_CURSOR_SEEK_LE, KEY_BYTES(at), &key, &row, a->err);
-    if (!status && (key.size != RANGE_KEY_SIZE || memcmp(key.data, at.bytes, SERIAL_KEY_SIZE) != 0))
-        status = STATUS_NOT_FOUND;
-    else if (!status && dropped_range_decode(key, row, ret, a->err))
-        status = state_wrap_row(a->err, STATE_RANGES, key);
-    store_cursor_close(&cursor);
-    return status;
-}
-
 /* The number of due times in a shortened range is unknown; it has at least its first one. */
-static enum status cut_range(struct apply *a, struct dropped_range *range, int64_t mark_ms)
-{
-    struct buffer *key = &a->state->key, *row = &a->state->row;
-    range->last_ms = mark_ms;
-    range->count = 1;
-    range->at_least = mark_ms > range->first_ms;
-    buffer_clear(key);
-    buffer_clear(row);
-    dropped_range_encode(range, key, row);
-    if (key->failed || row->failed)
-        return apply_buffer_failed(a, key->failed ? key : row, "a row of ranges");
-    return apply_put(a, STATE_RANGES, buffer_bytes(key), buffer_bytes(row));
-}
-
 static enum status cut_ranges(struct apply *a, uint64_t serial, int64_t mark_ms)
 {
-    struct range_key from = range_key(serial, mark_ms + 1), end = range_key(serial + 1, 0);
+    const struct row_key *job = KEY(&ranges_table, serial);
     struct dropped_range range;
-    uint64_t count = 0;
-    enum status status = store_delete_range(&a->txn, a->state->tables[STATE_RANGES], KEY_BYTES(from), KEY_BYTES(end),
-                                            UINT64_MAX, &count, a->err);
+    enum status status = apply_delete_range(a, KEY(&ranges_table, serial, mark_ms + 1), job, UINT64_MAX, NULL);
     if (status)
-        return state_wrap_row(a->err, STATE_RANGES, KEY_BYTES(from));
-    status = find_range(a, serial, mark_ms, &range);
-    if (status)
-        return status == STATUS_NOT_FOUND ? STATUS_OK : status;
-    return range.last_ms > mark_ms ? cut_range(a, &range, mark_ms) : STATUS_OK;
+        return status;
+    struct rows rows = rows_backward(&a->view, job, NULL, a->err);
+    status = rows_first(&rows, &range);
+    if (status || range.last_ms <= mark_ms)
+        return or_absent(status);
+    range.last_ms = mark_ms;
+    range.count = 1;
+    range.at_least = mark_ms > range.first_ms;
+    return apply_put(a, &rows.key, &range);
 }
 
 /* --- marks --- */

@@ -46,7 +46,7 @@ static enum status look_back(struct apply *a, const struct job_marks *marks, str
     enum status status = STATUS_OK;
     for (int i = 0; i < RUNS_READ_MAX && !status && !id_is_zero(&at); i++) {
         struct execution_row run;
-        status = history_read_run(a->state, &a->txn, &at, &run, a->err);
+        status = history_read_run(&a->view, &at, &run, a->err);
         if (!status && run.status == RUN_PENDING) {
             at = run.previous;
             continue;
@@ -82,14 +82,11 @@ static enum status find_troubles(struct apply *a, uint64_t serial, const struct 
     return status ? status : look_back(a, marks, ret);
 }
 
-static enum status upgrade_range(struct apply *a, struct bytes key)
+static enum status upgrade_range(struct apply *a, const struct row_key *key)
 {
     struct dropped_range range;
     struct job_marks marks;
-    struct bytes row;
-    enum status status = apply_get(a, STATE_RANGES, key, &row);
-    if (!status && dropped_range_decode(key, row, &range, a->err))
-        return state_wrap_row(a->err, STATE_RANGES, key);
+    enum status status = apply_get(a, key, &range);
     if (!status)
         status = load_marks(a, range.serial, &marks);
     if (status || marks.deleted || range.reason != REASON_CATCHUP_WINDOW || range.last_ms <= marks.last_run_ms)
@@ -98,15 +95,12 @@ static enum status upgrade_range(struct apply *a, struct bytes key)
     return health_miss(a, range.serial, &missed, marks.active > 0);
 }
 
-static enum status upgrade_job(struct apply *a, struct bytes key)
+static enum status upgrade_job(struct apply *a, const struct row_key *key)
 {
     struct health_row health;
     struct job_marks marks;
     struct job_row job;
-    struct bytes row;
-    enum status status = apply_get(a, STATE_JOBS, key, &row);
-    if (!status && job_row_decode(row, &job, a->err))
-        return state_wrap_row(a->err, STATE_JOBS, key);
+    enum status status = apply_get(a, key, &job);
     if (!status)
         status = need_marks(a, job.serial, &marks);
     if (!status && !job.enabled && job.disabled_reason > DISABLED_USER) {
@@ -123,26 +117,24 @@ static enum status upgrade_job(struct apply *a, struct bytes key)
 static enum status is_chosen(struct apply *a, const struct job_spec *notifier, const struct job_spec *spec, bool *ret)
 {
     struct job_row job;
-    struct bytes row;
     *ret =
         notifier->rules.tells_of.size == 0 || texts_have(spec->rules.notify, notifier->name + strlen(NOTIFIER_PREFIX));
     if (*ret)
         return STATUS_OK;
-    enum status status = apply_get(a, STATE_JOBS, KEY_BYTES(spec->id), &row);
-    if (!status && job_row_decode(row, &job, a->err))
-        return state_wrap_row(a->err, STATE_JOBS, KEY_BYTES(spec->id));
+    enum status status = apply_get(a, KEY(&jobs_table, &spec->id), &job);
     *ret = !status && state_document_has_tags(job.document, notifier->rules.tells_of);
     return status;
 }
 
-static enum status open_alert(struct apply *a, struct bytes job, const struct job_spec *spec, int64_t troubles)
+static enum status open_alert(struct apply *a, const struct id *id, const struct job_spec *spec, int64_t troubles)
 {
     struct job_spec notifier;
     struct job_row row;
     bool chosen = false;
-    if (job_row_decode(job, &row, a->err))
-        return error_wrap(a->err, "a notifier");
-    enum status status = peek_spec(a, row.serial, &notifier);
+    enum status status = apply_get(a, KEY(&jobs_table, id), &row);
+    if (status)
+        return status;
+    status = peek_spec(a, row.serial, &notifier);
     if (!status && (troubles & notifier.rules.tells) != 0)
         status = is_chosen(a, &notifier, spec, &chosen);
     if (status || !chosen)
@@ -157,30 +149,17 @@ static enum status open_alert(struct apply *a, struct bytes job, const struct jo
 /* The names of the notifiers follow each other in `names`. */
 static enum status open_alerts(struct apply *a, const struct job_spec *spec, int64_t troubles)
 {
-    const struct bytes prefix = {NOTIFIER_PREFIX, sizeof NOTIFIER_PREFIX - 1};
-    struct store_cursor cursor;
-    struct bytes key, row, job;
-    enum status status = store_cursor_open(&a->txn, a->state->tables[STATE_NAMES], &cursor, a->err);
-    if (status)
-        return error_wrap(a->err, "table names");
-    for (int32_t op = CHRONOS_CURSOR_SEEK_GE; !status; op = CHRONOS_CURSOR_NEXT) {
-        struct id id;
-        status = store_cursor_move(&cursor, op, prefix, &key, &row, a->err);
-        if (status || key.size < prefix.size || memcmp(key.data, prefix.data, prefix.size) != 0 ||
-            row.size != 1 + ID_SIZE)
-            break;
-        memcpy(id.bytes, (const uint8_t *)row.data + 1, ID_SIZE);
-        status = apply_get(a, STATE_JOBS, KEY_BYTES(id), &job);
-        if (!status)
-            status = open_alert(a, job, spec, troubles);
-    }
-    store_cursor_close(&cursor);
-    return status == STATUS_NOT_FOUND ? STATUS_OK : status;
+    struct rows rows = apply_rows(a, KEY(&names_table, NOTIFIER_PREFIX));
+    enum status status = STATUS_OK;
+    struct id notifier;
+    while (!status && rows_next(&rows, &notifier))
+        status = open_alert(a, &notifier, spec, troubles);
+    return or_absent(rows_end(&rows, status));
 }
 
-static enum status upgrade_alerts(struct apply *a, struct bytes key)
+static enum status upgrade_alerts(struct apply *a, const struct row_key *key)
 {
-    const uint64_t serial = load_be64(key.data);
+    const uint64_t serial = key_number(key, 0);
     struct health_row health;
     struct job_marks marks;
     struct job_spec spec;
@@ -196,8 +175,8 @@ static enum status upgrade_alerts(struct apply *a, struct bytes key)
 
 enum status upgrade_to_rounds(struct apply *a)
 {
-    enum status status = apply_each_key(a, STATE_JOBS, upgrade_job);
+    enum status status = apply_each_key(a, &jobs_table, upgrade_job);
     if (!status)
-        status = apply_each_key(a, STATE_RANGES, upgrade_range);
-    return status || a->state->work.notifier_count == 0 ? status : apply_each_key(a, STATE_HEALTH, upgrade_alerts);
+        status = apply_each_key(a, &ranges_table, upgrade_range);
+    return status || a->state->work.notifier_count == 0 ? status : apply_each_key(a, &health_table, upgrade_alerts);
 }

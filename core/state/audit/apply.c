@@ -7,14 +7,6 @@
 #include "state/apply/apply_internal.h"
 #include "state/audit/rows.h"
 
-static enum status read_at(struct apply *a, struct bytes key, struct bytes row, uint64_t *ret_id, struct audit_row *ret)
-{
-    if (key.size != AUDIT_KEY_SIZE)
-        return error_set(a->err, STATUS_CORRUPT, "table audit: a key has %zu bytes", key.size);
-    *ret_id = load_be64(key.data);
-    return audit_row_decode(*ret_id, row, ret, a->err) ? state_wrap_row(a->err, STATE_AUDIT, key) : STATUS_OK;
-}
-
 struct newest {
     uint64_t id;  /* 0: there is no row */
     uint64_t end; /* as in its row */
@@ -22,22 +14,13 @@ struct newest {
 
 static enum status find_newest(struct apply *a, struct newest *ret, char ret_hash[AUDIT_HASH_TEXT_SIZE])
 {
-    struct store_cursor cursor;
-    struct bytes key, bytes;
+    struct rows rows = rows_backward(&a->view, KEY(&audit_table), NULL, a->err);
     struct audit_row row;
     *ret = (struct newest){0, 0};
-    enum status status = store_cursor_open(&a->txn, a->state->tables[STATE_AUDIT], &cursor, a->err);
-    if (status)
-        return error_wrap(a->err, "table audit");
-    status = store_cursor_move(&cursor, CHRONOS_CURSOR_LAST, (struct bytes){NULL, 0}, &key, &bytes, a->err);
-    if (!status)
-        status = read_at(a, key, bytes, &ret->id, &row);
-    if (!status)
-        ret->end = row.end;
-    if (!status && ret_hash != NULL)
-        status = audit_hash(row.json, ret_hash, a->err);
-    store_cursor_close(&cursor);
-    return status == STATUS_NOT_FOUND ? STATUS_OK : status;
+    if (!rows_next(&rows, &row))
+        return rows_end(&rows, STATUS_OK);
+    *ret = (struct newest){key_number(&rows.key, 0), row.end};
+    return rows_end(&rows, ret_hash != NULL ? audit_hash(row.json, ret_hash, a->err) : STATUS_OK);
 }
 
 /* --- retention --- */
@@ -50,33 +33,22 @@ static bool is_beyond(uint64_t id, const struct audit_row *row, const struct new
 
 enum status audit_expire(struct apply *a, int64_t before_ms, uint32_t max, bool *ret_more)
 {
-    struct store_cursor cursor;
+    struct rows rows = apply_rows(a, KEY(&audit_table));
+    struct audit_row row;
     struct newest newest;
-    uint32_t count = 0;
     *ret_more = false;
     enum status status = find_newest(a, &newest, NULL);
-    if (!status)
-        status = store_cursor_open(&a->txn, a->state->tables[STATE_AUDIT], &cursor, a->err);
-    if (status)
-        return error_wrap(a->err, "table audit");
-    while (!status) {
-        struct bytes key, bytes;
-        struct audit_row row;
-        uint64_t id;
-        status = store_cursor_move(&cursor, CHRONOS_CURSOR_NEXT, (struct bytes){NULL, 0}, &key, &bytes, a->err);
-        if (!status)
-            status = read_at(a, key, bytes, &id, &row);
+    for (uint32_t count = 0; !status && rows_next(&rows, &row); count++) {
+        const uint64_t id = key_number(&rows.key, 0);
         /* The newest row stays: the next one needs its number and hash. */
-        if (status || id == newest.id || (row.stamp_ms >= before_ms && !is_beyond(id, &row, &newest)))
+        if (id == newest.id || (row.stamp_ms >= before_ms && !is_beyond(id, &row, &newest)))
             break;
-        *ret_more = count++ == max;
+        *ret_more = count == max;
         if (*ret_more)
             break;
-        struct serial_key copy = serial_key(id); /* the delete invalidates the key */
-        status = apply_delete(a, STATE_AUDIT, KEY_BYTES(copy));
+        status = apply_delete(a, &rows.key);
     }
-    store_cursor_close(&cursor);
-    return status == STATUS_NOT_FOUND ? STATUS_OK : status;
+    return rows_end(&rows, status);
 }
 
 /* --- a new row --- */
@@ -142,23 +114,20 @@ enum { REPLACED_MAX = 1024 };
 
 enum status write_audit(struct apply *a)
 {
-    struct buffer *json = &a->state->json, *row = &a->state->row;
+    struct buffer *json = &a->state->json;
     char previous[AUDIT_HASH_TEXT_SIZE] = "";
     struct newest newest;
     bool ignored;
     enum status status = find_newest(a, &newest, previous);
     if (status)
         return status;
-    struct serial_key key = serial_key(newest.id + 1);
     buffer_clear(json);
-    buffer_clear(row);
     write_row(a, newest.id + 1, previous, json);
     const struct audit_row written = {
         .stamp_ms = a->now_ms, .json = buffer_bytes(json), .end = newest.end + json->size};
-    audit_row_encode(&written, row);
-    if (json->failed || row->failed)
-        return apply_buffer_failed(a, json->failed ? json : row, "a row of audit");
-    status = apply_insert(a, STATE_AUDIT, KEY_BYTES(key), buffer_bytes(row));
+    if (json->failed)
+        return apply_buffer_failed(a, json, "a row of audit");
+    status = apply_insert(a, KEY(&audit_table, newest.id + 1), &written);
     if (status || (newest.id < AUDIT_ROWS_MAX && written.end <= AUDIT_BYTES_MAX))
         return status;
     return audit_expire(a, INT64_MIN, REPLACED_MAX, &ignored);

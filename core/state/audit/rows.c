@@ -9,6 +9,7 @@
 
 #include "lib/base/encoding.h"
 #include "state/rows/record_internal.h"
+#include "state/tables.h"
 
 enum { HASH_SIZE = 32, AUDIT_FIELD_END = 1 };
 
@@ -109,3 +110,24 @@ struct bytes audit_member(struct bytes json, const char *name)
     }
     return (struct bytes){"", 0};
 }
+
+static void audit_row_write(const void *row, struct buffer *out)
+{
+    audit_row_encode(row, out);
+}
+
+static enum status audit_row_read(const struct row_key *key, struct bytes bytes, void *ret, struct error *err)
+{
+    return audit_row_decode(key_number(key, 0), bytes, ret, err);
+}
+
+/* --- tables --- */
+
+/* Key: number of the row. */
+const struct row_table audit_table = {
+    .name = "audit",
+    .store = STATE_AUDIT,
+    .key = {KEY_U64},
+    ROW_CODEC(struct audit_row, audit_row),
+    .limit = {LIMIT_AGE | LIMIT_BYTES | LIMIT_COUNT, "SWEEP has the age; AUDIT_BYTES_MAX and AUDIT_ROWS_MAX"},
+};

@@ -45,10 +45,9 @@ struct call_queue {
 /* Call queue_close also after an error, with that status. It saves the counts if `status` is OK. */
 must_use enum status queue_open(struct apply *a, const struct job_spec *spec, struct call_queue *ret);
 must_use enum status queue_close(struct call_queue *q, enum status status);
-must_use enum status queue_seek(struct call_queue *q, struct calls_key *at, size_t front); /* fills q->row */
 must_use enum status queue_add(struct call_queue *q, const struct call *call);
-/* `at`: a key in CALLS_BY_KEY. NOT_FOUND: there is no such call. */
-must_use enum status queue_remove(struct call_queue *q, const struct calls_key *at, struct call *ret);
+/* `at`: a key of calls_by_key_table. NOT_FOUND: there is no such call. */
+must_use enum status queue_remove(struct call_queue *q, const struct row_key *at, struct call *ret);
 /* Deletes the rows of a loaded call; the caller saves its group. */
 must_use enum status queue_delete_rows(struct call_queue *q, const struct call *call);
 
@@ -59,7 +58,7 @@ must_use enum status group_end_turn(struct call_queue *q, struct call_group *gro
 must_use enum status group_save(struct call_queue *q, const char *name, struct call_group *group);
 /* Only saves it, because nothing has changed that its turn depends on. */
 must_use enum status group_store(struct call_queue *q, const char *name, const struct call_group *group);
-/* Moves *ret to its first call, and fills q->row. NOT_FOUND: it has none. */
-must_use enum status group_first(struct call_queue *q, const char *name, struct calls_key *ret);
+/* Its first call, which borrows from q->row. NOT_FOUND: it has none. */
+must_use enum status group_first(struct call_queue *q, const char *name, struct call *ret);
 
 #endif

@@ -36,8 +36,6 @@ struct call_counts {
     int64_t is_reviewing;
     char review_from[CALL_GROUP_MAX + 2];
 };
-bool is_call_counts_key(struct bytes key); /* of the table `calls` */
-must_use enum status call_counts_decode(struct bytes row, struct call_counts *ret, struct error *err);
 
 /* Why a job cannot run calls, as the name of its field; NULL: it can. */
 const char *calls_obstacle(const struct job_rules *rules, bool is_on_all_nodes);

@@ -1,49 +1,21 @@
 /* Finds and lists calls. */
 #include "state/calls/rows_internal.h"
 
-static enum status seek_in(const struct state *state, struct store_txn *txn, enum state_table table,
-                           struct calls_key *at, size_t front, struct buffer *row, struct error *err)
-{
-    struct store_cursor cursor;
-    struct bytes key, value;
-    enum status status = store_cursor_open(txn, state->tables[table], &cursor, err);
-    if (status)
-        return state_wrap_row(err, table, CALLS_BYTES(*at));
-    status = store_cursor_move(&cursor, CHRONOS_CURSOR_SEEK_GE, CALLS_BYTES(*at), &key, &value, err);
-    if (!status && (key.size < front || key.size >= sizeof at->bytes || memcmp(key.data, at->bytes, front) != 0))
-        status = STATUS_NOT_FOUND;
-    if (!status) {
-        memmove(at->bytes, key.data, key.size);
-        at->size = key.size;
-    }
-    if (!status && row != NULL) {
-        buffer_clear(row);
-        buffer_append(row, value.data, value.size);
-        status = row->failed ? error_set(err, row->failed, "out of memory for a call") : STATUS_OK;
-    }
-    store_cursor_close(&cursor);
-    return status && status != STATUS_NOT_FOUND ? state_wrap_row(err, table, CALLS_BYTES(*at)) : status;
-}
-
-enum status calls_seek(const struct state *state, struct store_txn *txn, struct calls_key *at, size_t front,
-                       struct buffer *row, struct error *err)
-{
-    return seek_in(state, txn, STATE_CALLS, at, front, row, err);
-}
-
 enum status state_next_call_counts(struct state_view *view, uint64_t *serial, struct buffer *ret_row, struct error *err)
 {
-    struct calls_key at = calls_key(CALLS_COUNTS, *serial + 1, NULL);
-    enum status status = calls_seek(view->state, &view->txn, &at, 1, ret_row, err);
-    if (!status)
-        *serial = load_be64(at.bytes + 1);
-    return status;
+    struct rows rows = rows_after(view, KEY(&call_counts_table), KEY(&call_counts_table, *serial), err);
+    struct call_counts counts;
+    rows.kept = ret_row;
+    enum status status = rows_first(&rows, &counts);
+    if (status)
+        return status;
+    *serial = key_number(&rows.key, 0);
+    return STATUS_OK;
 }
 
 enum status state_find_failed_call(struct state_view *view, uint64_t serial, const struct call *call, struct error *err)
 {
-    struct calls_key at = calls_key_by_key(CALLS_FAILED, serial, call);
-    return calls_seek(view->state, &view->txn, &at, at.size, NULL, err);
+    return row_find(view, KEY(&failed_calls_table, serial, call->key, &call->id), err);
 }
 
 /* --- lists --- */
@@ -51,65 +23,79 @@ enum status state_find_failed_call(struct state_view *view, uint64_t serial, con
 struct listing {
     struct state_view *view;
     const struct call_query *query;
-    struct calls_key at;
-    size_t front; /* bytes of `at` that all its rows share */
     struct buffer row;
     struct open_run run;
     struct error *err;
 };
 
-static void list_begin(struct listing *l)
+static struct row_key prefix_of(const struct call_query *query)
+{
+    if (query->status == CALL_RUNNING)
+        return *KEY(&open_by_job_table, query->serial);
+    const struct row_table *table = query->key != NULL ? &calls_by_key_table : &waiting_calls_table;
+    if (query->status == CALL_FAILED)
+        table = &failed_calls_table;
+    struct row_key *prefix = KEY(table, query->serial);
+    const char *text = table == &waiting_calls_table ? query->group : query->key;
+    if (text != NULL)
+        key_add(prefix, text);
+    return *prefix;
+}
+
+/* The cursor of a query is the rest of a key. */
+static struct rows list_begin(struct listing *l)
 {
     const struct call_query *query = l->query;
-    if (query->status == CALL_RUNNING) {
-        store_be64(l->at.bytes, query->serial);
-        l->at.size = SERIAL_KEY_SIZE;
-    } else if (query->status == CALL_FAILED || query->key != NULL) {
-        l->at = calls_key(query->status == CALL_FAILED ? CALLS_FAILED : CALLS_BY_KEY, query->serial, query->key);
-    } else {
-        l->at = calls_key(CALLS_QUEUE, query->serial, query->group);
-    }
-    l->front = l->at.size;
-    if (query->cursor_size < sizeof l->at.bytes - l->front) /* any other is not from this list */
-        calls_key_add(&l->at, query->cursor, query->cursor_size);
+    const struct row_key prefix = prefix_of(query);
+    const struct row_key from = key_extended(&prefix, (struct bytes){query->cursor, query->cursor_size});
+    struct rows rows = rows_from(l->view, &prefix, &from, l->err);
+    rows.kept = &l->row;
+    rows.has_all_tables = true; /* the rows of groups count as examined */
+    return rows;
 }
 
 static enum status forget_deleted_run(struct listing *l, struct call *call)
 {
-    struct calls_key at = {.size = ID_SIZE};
     if (id_is_zero(&call->execution))
         return STATUS_OK;
-    memcpy(at.bytes, call->execution.bytes, ID_SIZE);
-    enum status status = seek_in(l->view->state, &l->view->txn, STATE_EXECUTIONS, &at, ID_SIZE, NULL, l->err);
+    enum status status = row_find(l->view, KEY(&executions_table, &call->execution), l->err);
     if (status == STATUS_NOT_FOUND)
         call->execution = (struct id){{0}};
-    return status == STATUS_NOT_FOUND ? STATUS_OK : status;
+    return or_absent(status);
+}
+
+static enum status read_running(struct listing *l, struct id execution, struct call *ret)
+{
+    enum status status = state_get_open(l->view, &execution, &l->run, l->err);
+    if (status)
+        return status;
+    call_of_run(&l->run, ret);
+    return STATUS_OK;
+}
+
+static enum status read_stored(struct listing *l, struct rows *rows, struct call *ret)
+{
+    struct call_place place;
+    if (rows->table != &calls_by_key_table)
+        return rows_decode(rows, ret) ? STATUS_OK : rows->status;
+    if (!rows_decode(rows, &place))
+        return rows->status;
+    const struct row_key *key = KEY(&waiting_calls_table, l->query->serial, place.group, place.at_ms, &place.id);
+    return row_load(l->view, key, &l->row, ret, l->err);
 }
 
 /* *ret has no key if the row is no call. */
-static enum status read_call(struct listing *l, struct call *ret)
+static enum status read_call(struct listing *l, struct rows *rows, struct call *ret)
 {
-    struct calls_key key = l->at;
-    enum status status = STATUS_OK;
     ret->key[0] = '\0';
-    if (l->query->status == CALL_RUNNING) {
-        struct id execution;
-        memcpy(execution.bytes, key.bytes + SERIAL_KEY_SIZE, ID_SIZE);
-        status = state_get_open(l->view, &execution, &l->run, l->err);
-        if (!status)
-            call_of_run(&l->run, ret);
-        return status;
-    }
-    if (key.bytes[0] == CALLS_QUEUE &&
-        key.size ==
-            CALLS_FRONT_SIZE + 1 + strnlen((const char *)key.bytes + CALLS_FRONT_SIZE, key.size - CALLS_FRONT_SIZE))
+    if (rows->key.table != rows->table)
         return STATUS_OK;
-    if (key.bytes[0] == CALLS_BY_KEY &&
-        !(status = call_place_decode(CALLS_BYTES(l->at), buffer_bytes(&l->row), &key, l->err)))
-        status = calls_seek(l->view->state, &l->view->txn, &key, key.size, &l->row, l->err);
-    if (!status)
-        status = call_decode(CALLS_BYTES(key), buffer_bytes(&l->row), ret, l->err);
-    return status ? status : forget_deleted_run(l, ret);
+    if (rows->table == &open_by_job_table)
+        return read_running(l, key_id(&rows->key, 1), ret);
+    enum status status = read_stored(l, rows, ret);
+    if (status)
+        return status;
+    return forget_deleted_run(l, ret);
 }
 
 static bool is_wanted(const struct call_query *query, const struct call *call)
@@ -121,21 +107,18 @@ static bool is_wanted(const struct call_query *query, const struct call *call)
 enum status state_list_calls(struct state_view *view, struct call_query *query, call_visit visit, void *arg,
                              struct error *err)
 {
-    const enum state_table table = query->status == CALL_RUNNING ? STATE_OPEN_BY_JOB : STATE_CALLS;
     struct listing l = {.view = view, .query = query, .err = err};
     struct call call;
-    enum status status;
+    enum status status = STATUS_OK;
     buffer_init(&l.row, ENTRY_SIZE_MAX);
-    list_begin(&l);
-    for (uint32_t examined = 0; !(status = seek_in(view->state, &view->txn, table, &l.at, l.front, &l.row, err));
-         examined++) {
-        if (examined == CALLS_EXAMINED_MAX || (status = read_call(&l, &call)) != STATUS_OK ||
-            (is_wanted(query, &call) && !visit(arg, &call)))
+    struct rows rows = list_begin(&l);
+    for (uint32_t examined = 0; rows_next_key(&rows) && examined < CALLS_EXAMINED_MAX; examined++) {
+        status = read_call(&l, &rows, &call);
+        if (status || (is_wanted(query, &call) && !visit(arg, &call)))
             break;
-        calls_key_add(&l.at, "", 1);
     }
     buffer_deinit(&l.row);
-    query->cursor_size = status ? 0 : l.at.size - l.front;
-    memcpy(query->cursor, l.at.bytes + l.front, query->cursor_size);
-    return status == STATUS_NOT_FOUND ? STATUS_OK : status;
+    query->cursor_size = status || rows.status ? 0 : rows.key.size - rows.prefix_size;
+    memcpy(query->cursor, rows.key.bytes + rows.prefix_size, query->cursor_size);
+    return or_absent(rows_end(&rows, status));
 }

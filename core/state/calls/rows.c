@@ -7,66 +7,23 @@
 #include "state/hosts/keys_internal.h"
 #include "state/rounds/values.h"
 #include "state/rows/members.h"
+#include "state/tables.h"
 
 /* --- keys --- */
 
-void calls_key_add(struct calls_key *key, const void *data, size_t size)
+struct row_key call_key_by_key(uint64_t serial, const struct call *call)
 {
-    assert(size <= sizeof key->bytes - key->size);
-    memcpy(key->bytes + key->size, data, size);
-    key->size += size;
+    struct row_key *key = KEY(&calls_by_key_table, serial, call->key);
+    if (!id_is_zero(&call->execution))
+        key_add(key, &call->id);
+    return *key;
 }
 
-static void add_number(struct calls_key *key, uint64_t number)
+struct row_key call_key_behind_group(uint64_t serial, const char *group)
 {
-    store_be64(key->bytes + key->size, number);
-    key->size += 8;
-}
-
-struct calls_key calls_key(enum calls_kind kind, uint64_t serial, const char *text)
-{
-    struct calls_key key = {{(uint8_t)kind}, 1};
-    add_number(&key, serial);
-    if (text != NULL)
-        calls_key_add(&key, text, strlen(text) + 1);
-    return key;
-}
-
-struct calls_key calls_key_by_key(enum calls_kind kind, uint64_t serial, const struct call *call)
-{
-    struct calls_key key = calls_key(kind, serial, call->key);
-    if (kind == CALLS_FAILED || !id_is_zero(&call->execution))
-        calls_key_add(&key, call->id.bytes, ID_SIZE);
-    return key;
-}
-
-struct calls_key calls_key_in_queue(uint64_t serial, const struct call *call)
-{
-    struct calls_key key = calls_key(CALLS_QUEUE, serial, call->group);
-    add_number(&key, (uint64_t)call->at_ms);
-    calls_key_add(&key, call->id.bytes, ID_SIZE);
-    return key;
-}
-
-struct calls_key calls_key_of_turn(uint64_t serial, int64_t turn_ms, int64_t ticket)
-{
-    struct calls_key key = calls_key(CALLS_TURNS, serial, NULL);
-    add_number(&key, (uint64_t)turn_ms);
-    add_number(&key, (uint64_t)ticket);
-    return key;
-}
-
-static enum status damaged(struct error *err)
-{
-    return error_set(err, STATUS_CORRUPT, "a row of calls is damaged");
-}
-
-/* The bytes that follow a text of at most `max` bytes at `from`; -1: there is no such text. */
-static int size_behind_text(struct bytes bytes, size_t from, size_t max)
-{
-    const char *text = (const char *)bytes.data + from;
-    const size_t size = bytes.size > from ? strnlen(text, bytes.size - from) : 0;
-    return from + size < bytes.size && size <= max ? (int)(bytes.size - from - size - 1) : -1;
+    struct row_key *key = KEY(&call_groups_table, serial, group);
+    key->bytes[key->size - 1] = 1; /* in the place of the name's NUL */
+    return *key;
 }
 
 /* --- rows --- */
@@ -95,119 +52,68 @@ static const struct member_field call_fields[] = {
     TEXTS(6, call, error), STRING(7, call, group), INT(8, call, at_ms),  ID(9, call, id),
 };
 
-void call_counts_encode(const struct call_counts *counts, struct buffer *out)
+static void take_place(const struct row_key *key, void *row)
 {
-    put_fields_row(out, counts, counts_fields, COUNT(counts_fields));
+    struct call *call = row;
+    const struct bytes group = key_value(key, 1);
+    memcpy(call->group, group.data, group.size + 1);
+    call->at_ms = (int64_t)key_number(key, 2);
+    call->id = key_id(key, 3);
 }
 
-bool is_call_counts_key(struct bytes key)
+static bool has_valid_params(const struct row_key *key, const void *row)
 {
-    return key.size > 0 && *(const uint8_t *)key.data == CALLS_COUNTS;
+    (void)key;
+    return values_are_valid(((const struct call *)row)->params);
 }
 
-enum status call_counts_decode(struct bytes row, struct call_counts *ret, struct error *err)
+/* The format byte, and the name with its NUL. */
+static void put_group(struct buffer *out, const char *group)
 {
-    *ret = (struct call_counts){.next_ms = 0};
-    return take_fields_row(row, "calls", ret, counts_fields, COUNT(counts_fields), err);
+    put_u8(out, ROW_FORMAT);
+    buffer_append(out, group, strlen(group) + 1);
 }
 
-void call_group_encode(const struct call_group *group, struct buffer *out)
+static void take_group(struct reader *r, char ret[CALL_GROUP_MAX + 1])
 {
-    put_fields_row(out, group, group_fields, COUNT(group_fields));
+    r->failed |= take_u8(r) != ROW_FORMAT;
+    const size_t size = r->failed ? 0 : strnlen((const char *)r->at, (size_t)(r->end - r->at));
+    r->failed |= size > CALL_GROUP_MAX;
+    take_raw(r, ret, r->failed ? 1 : size + 1);
 }
 
-enum status call_group_decode(struct bytes row, struct call_group *ret, struct error *err)
+static void turn_write(const void *row, struct buffer *out)
 {
-    *ret = (struct call_group){.running = 0};
-    return take_fields_row(row, "calls", ret, group_fields, COUNT(group_fields), err);
+    put_group(out, ((const struct call_turn *)row)->group);
 }
 
-void call_encode(const struct call *call, enum calls_kind kind, struct buffer *out)
+static enum status turn_read(const struct row_key *key, struct bytes bytes, void *ret, struct error *err)
 {
-    put_fields_row(out, call, call_fields, kind == CALLS_QUEUE ? QUEUE_FIELDS : COUNT(call_fields));
+    struct reader r = reader_of(bytes.data, bytes.size);
+    take_group(&r, ((struct call_turn *)ret)->group);
+    return row_close(&r, key->table->name, err);
 }
 
-enum status call_decode(struct bytes key, struct bytes row, struct call *ret, struct error *err)
+static void place_write(const void *row, struct buffer *out)
 {
-    const uint8_t *at = key.data;
-    *ret = (struct call){.at_ms = 0};
-    enum status status = take_fields_row(row, "calls", ret, call_fields, COUNT(call_fields), err);
-    if (status || *at != CALLS_QUEUE)
-        return status;
-    if (size_behind_text(key, CALLS_FRONT_SIZE, CALL_GROUP_MAX) != CALLS_PLACE_SIZE)
-        return damaged(err);
-    memcpy(ret->group, at + CALLS_FRONT_SIZE, key.size - CALLS_FRONT_SIZE - CALLS_PLACE_SIZE);
-    ret->at_ms = (int64_t)load_be64(at + key.size - CALLS_PLACE_SIZE);
-    memcpy(ret->id.bytes, at + key.size - ID_SIZE, ID_SIZE);
-    return STATUS_OK;
+    const struct call_place *place = row;
+    uint8_t time[8];
+    store_be64(time, (uint64_t)place->at_ms);
+    put_group(out, place->group);
+    buffer_append(out, time, sizeof time);
+    put_id(out, &place->id);
 }
 
-static bool is_text_row(struct bytes row, int behind)
+static enum status place_read(const struct row_key *key, struct bytes bytes, void *ret, struct error *err)
 {
-    return size_behind_text(row, 1, CALL_GROUP_MAX) == behind && *(const uint8_t *)row.data == ROW_FORMAT;
-}
-
-enum status call_place_decode(struct bytes key, struct bytes row, struct calls_key *ret, struct error *err)
-{
-    if (!is_text_row(row, CALLS_PLACE_SIZE))
-        return damaged(err);
-    *ret = calls_key(CALLS_QUEUE, load_be64((const uint8_t *)key.data + 1), NULL);
-    calls_key_add(ret, (const uint8_t *)row.data + 1, row.size - 1);
-    return STATUS_OK;
-}
-
-enum status call_turn_decode(struct bytes row, char ret_group[CALL_GROUP_MAX + 1], struct error *err)
-{
-    if (!is_text_row(row, 0))
-        return damaged(err);
-    memcpy(ret_group, (const char *)row.data + 1, row.size - 1);
-    return STATUS_OK;
-}
-
-static bool is_group_key(struct bytes key)
-{
-    return size_behind_text(key, CALLS_FRONT_SIZE, CALL_GROUP_MAX) == 0;
-}
-
-enum status calls_check_row(struct bytes key, struct bytes row, struct error *err)
-{
-    const uint8_t kind = key.size >= CALLS_FRONT_SIZE ? *(const uint8_t *)key.data : 0;
-    const int behind_key = size_behind_text(key, CALLS_FRONT_SIZE, CALL_KEY_MAX);
-    struct call_counts counts;
-    struct call_group group;
-    struct calls_key place;
-    struct call call;
-    if (kind == CALLS_COUNTS && key.size == CALLS_FRONT_SIZE)
-        return call_counts_decode(row, &counts, err);
-    if (kind == CALLS_BY_KEY && (behind_key == 0 || behind_key == ID_SIZE))
-        return call_place_decode(key, row, &place, err);
-    if (kind == CALLS_TURNS && key.size == CALLS_FRONT_SIZE + 16)
-        return call_turn_decode(row, call.group, err);
-    if (kind == CALLS_QUEUE && is_group_key(key))
-        return call_group_decode(row, &group, err);
-    if (kind != CALLS_QUEUE && (kind != CALLS_FAILED || behind_key != ID_SIZE))
-        return damaged(err);
-    enum status status = call_decode(key, row, &call, err);
-    return status || values_are_valid(call.params) ? status : damaged(err);
-}
-
-struct calls_key calls_row_needs(struct bytes key, struct bytes row)
-{
-    const uint8_t *at = key.data;
-    const uint64_t serial = load_be64(at + 1);
-    struct calls_key needed = calls_key(CALLS_COUNTS, serial, NULL);
-    struct call_group group;
-    struct call call;
-    struct error ignored; /* the row is valid */
-    if (*at == CALLS_TURNS)
-        return calls_key(CALLS_QUEUE, serial, (const char *)row.data + 1);
-    if (*at == CALLS_BY_KEY && call_place_decode(key, row, &needed, &ignored) == STATUS_OK)
-        return needed;
-    if (*at == CALLS_QUEUE && !is_group_key(key) && call_decode(key, row, &call, &ignored) == STATUS_OK)
-        return calls_key_by_key(CALLS_BY_KEY, serial, &call);
-    if (*at == CALLS_QUEUE && call_group_decode(row, &group, &ignored) == STATUS_OK && group.turn_ms != 0)
-        return calls_key_of_turn(serial, group.turn_ms, group.ticket);
-    return needed;
+    struct call_place *place = ret;
+    struct reader r = reader_of(bytes.data, bytes.size);
+    uint8_t time[8];
+    take_group(&r, place->group);
+    take_raw(&r, time, sizeof time);
+    place->at_ms = (int64_t)load_be64(time);
+    place->id = take_id(&r);
+    return row_close(&r, key->table->name, err);
 }
 
 /* --- runs --- */
@@ -313,3 +219,64 @@ void calls_take_encode(const struct calls_take *take, struct buffer *out)
     }
     end_command(out);
 }
+
+/* --- tables --- */
+
+/* Key: serial of a job, which each of the following keys begins with. */
+const struct row_table call_counts_table = {
+    .name = "call_counts",
+    .store = STATE_CALLS,
+    .key = {KEY_KIND(1), KEY_U64},
+    ROW_FIELDS(call_counts, counts_fields),
+    .limit = {LIMIT_OWNER, "the last call of its job"},
+};
+
+/* Key: key of a waiting call, and its id if it has had a run. Only these are written at random places. */
+const struct row_table calls_by_key_table = {
+    .name = "calls_by_key",
+    .store = STATE_CALLS,
+    .key = {KEY_KIND(2), KEY_U64, KEY_TEXT(0, CALL_KEY_MAX), KEY_OPTIONAL_ID},
+    ROW_CODEC(struct call_place, place),
+    .limit = {LIMIT_OWNER, "its waiting call"},
+};
+
+/* Key: group. The calls of the group follow its row. */
+const struct row_table call_groups_table = {
+    .name = "call_groups",
+    .store = STATE_CALLS,
+    .key = {KEY_KIND(3), KEY_U64, KEY_TEXT(0, CALL_GROUP_MAX)},
+    ROW_FIELDS(call_group, group_fields),
+    .limit = {LIMIT_OWNER, "the last call of the group, or the wait for its rate"},
+};
+
+/* Key: group, time, id: in the order in which they start. */
+const struct row_table waiting_calls_table = {
+    .name = "waiting_calls",
+    .store = STATE_CALLS,
+    .key = {KEY_KIND(3), KEY_U64, KEY_TEXT(0, CALL_GROUP_MAX), KEY_U64, KEY_ID},
+    .row_size = sizeof(struct call),
+    .fields = call_fields,
+    .field_count = QUEUE_FIELDS,
+    .limit = {LIMIT_COUNT | LIMIT_OWNER, "CALLS_PER_JOB_MAX; its job"},
+    .take_key = take_place,
+    .is_valid = has_valid_params,
+};
+
+/* Key: time, ticket. */
+const struct row_table call_turns_table = {
+    .name = "call_turns",
+    .store = STATE_CALLS,
+    .key = {KEY_KIND(4), KEY_U64, KEY_U64, KEY_U64},
+    ROW_CODEC(struct call_turn, turn),
+    .limit = {LIMIT_OWNER, "its group"},
+};
+
+/* Key: key, id. */
+const struct row_table failed_calls_table = {
+    .name = "failed_calls",
+    .store = STATE_CALLS,
+    .key = {KEY_KIND(5), KEY_U64, KEY_TEXT(0, CALL_KEY_MAX), KEY_ID},
+    ROW_FIELDS(call, call_fields),
+    .limit = {LIMIT_OWNER, "its job, unless somebody repeats or drops it"},
+    .is_valid = has_valid_params,
+};

@@ -2,7 +2,10 @@
 
 #include <string.h>
 
+#include <openssl/sha.h>
+
 #include "state/copies/keys_internal.h"
+#include "state/tables.h"
 
 /* Tags are on disk: append only. */
 static const struct member_field copy_fields[] = {
@@ -120,82 +123,154 @@ bool copy_takes_triggers(const struct copy_row *copy)
                                        copy->stage == COPY_PENDING || copy->stage == COPY_FAILED);
 }
 
-static enum status impossible(struct error *err)
+static void take_copy_key(const struct row_key *key, void *row)
 {
-    return error_set(err, STATUS_CORRUPT, "a row of copies holds an impossible value");
+    struct copy_row *copy = row;
+    copy->job = key_id(key, 0);
+    copy->host = (uint32_t)key_number(key, 1);
 }
 
-void copy_row_encode(const struct copy_row *row, struct buffer *out)
+static bool copy_is_possible(const void *row)
 {
-    put_fields_row(out, row, copy_fields, COUNT(copy_fields));
+    const struct copy_row *copy = row;
+    return copy->stage >= 0 && copy->stage < COPY_STAGE_COUNT;
 }
 
-enum status copy_row_decode(const struct id *job, uint32_t host, struct bytes row, struct copy_row *ret,
-                            struct error *err)
+static bool walk_is_possible(const void *row)
 {
-    struct copy_row read = {.job = *job, .host = host};
-    enum status status = take_fields_row(row, "copies", &read, copy_fields, COUNT(copy_fields), err);
-    if (!status && (read.stage < 0 || read.stage >= COPY_STAGE_COUNT))
-        return impossible(err);
-    if (!status)
-        *ret = read;
-    return status;
+    const struct host_walk_row *walk = row;
+    return walk->part >= 0 && walk->part < WALK_END;
 }
 
-void copy_document_row_encode(const struct copy_document *row, struct buffer *out)
+struct row_key copies_group_key(const struct row_table *table, const char *text)
 {
-    put_fields_row(out, row, document_fields, COUNT(document_fields));
+    uint8_t group[COPIES_GROUP_SIZE];
+    SHA256((const unsigned char *)text, strlen(text), group);
+    return *KEY(table, group);
 }
 
-enum status copy_document_decode(struct bytes row, struct copy_document *ret, struct error *err)
-{
-    struct copy_document read = {.anchor_ms = 0};
-    enum status status = take_fields_row(row, "copies", &read, document_fields, COUNT(document_fields), err);
-    if (!status)
-        *ret = read;
-    return status;
-}
+/* --- tables --- */
 
-void job_copies_encode(const struct job_copies *row, struct buffer *out)
-{
-    put_fields_row(out, row, job_fields, COUNT(job_fields));
-}
+const struct row_table copy_census_table = {
+    .name = "copy_census",
+    .store = STATE_COPIES,
+    .key = {KEY_KIND(1)},
+    ROW_FIELDS(copy_census, census_fields),
+    .limit = {LIMIT_COUNT, "one row"},
+};
 
-enum status job_copies_decode(struct bytes row, struct job_copies *ret, struct error *err)
-{
-    struct job_copies read = {.serial = 0};
-    enum status status = take_fields_row(row, "copies", &read, job_fields, COUNT(job_fields), err);
-    if (!status)
-        *ret = read;
-    return status;
-}
+/* Key: id of a job. */
+const struct row_table job_copies_table = {
+    .name = "job_copies",
+    .store = STATE_COPIES,
+    .key = {KEY_KIND(2), KEY_ID},
+    ROW_FIELDS(job_copies, job_fields),
+    .limit = {LIMIT_OWNER, "its autonomous job, or the last copy"},
+};
 
-void copy_census_encode(const struct copy_census *census, struct buffer *out)
-{
-    put_fields_row(out, census, census_fields, COUNT(census_fields));
-}
+/* Key: id of a job, host. */
+const struct row_table copies_table = {
+    .name = "copies",
+    .store = STATE_COPIES,
+    .key = {KEY_KIND(3), KEY_ID, KEY_U32},
+    ROW_FIELDS(copy_row, copy_fields),
+    .limit = {LIMIT_COUNT | LIMIT_OWNER, "COPIES_MAX; its host"},
+    .take_key = take_copy_key,
+    .is_possible = copy_is_possible,
+    .needs = {&copies_by_host_table, {1, 0}, NULL},
+};
 
-enum status copy_census_decode(struct bytes row, struct copy_census *ret, struct error *err)
-{
-    struct copy_census read = {.handovers = 0};
-    enum status status = take_fields_row(row, "copies", &read, census_fields, COUNT(census_fields), err);
-    if (!status)
-        *ret = read;
-    return status;
-}
+/* Key: host, id of a job. The row is 0. */
+const struct row_table copies_by_host_table = {
+    .name = "copies_by_host",
+    .store = STATE_COPIES,
+    .key = {KEY_KIND(4), KEY_U32, KEY_ID},
+    ROW_NUMBER,
+    .limit = {LIMIT_OWNER, "its copy"},
+    .needs = {&copies_table, {1, 0}, NULL},
+};
 
-void host_walk_row_encode(const struct host_walk_row *row, struct buffer *out)
-{
-    put_fields_row(out, row, walk_fields, COUNT(walk_fields));
-}
+/* Key: host. Row: its live copies, never 0. */
+const struct row_table live_copies_table = {
+    .name = "live_copies",
+    .store = STATE_COPIES,
+    .key = {KEY_KIND(5), KEY_U32},
+    ROW_NUMBER,
+    .limit = {LIMIT_OWNER, "the last live copy of its host"},
+};
 
-enum status host_walk_row_decode(struct bytes row, struct host_walk_row *ret, struct error *err)
-{
-    struct host_walk_row read = {.part = 0};
-    enum status status = take_fields_row(row, "copies", &read, walk_fields, COUNT(walk_fields), err);
-    if (!status && (read.part < 0 || read.part >= WALK_END))
-        return impossible(err);
-    if (!status)
-        *ret = read;
-    return status;
-}
+/* Key: group, id of an autonomous job that is not adopted. The row is 0. */
+const struct row_table placed_jobs_table = {
+    .name = "placed_jobs",
+    .store = STATE_COPIES,
+    .key = {KEY_KIND(6), KEY_FIXED(COPIES_GROUP_SIZE), KEY_ID},
+    ROW_NUMBER,
+    .limit = {LIMIT_OWNER, "its job"},
+    .needs = {&job_copies_table, {1}, NULL},
+};
+
+/* Key: group. Row: its jobs, never 0. */
+const struct row_table placed_counts_table = {
+    .name = "placed_counts",
+    .store = STATE_COPIES,
+    .key = {KEY_KIND(7), KEY_FIXED(COPIES_GROUP_SIZE)},
+    ROW_NUMBER,
+    .limit = {LIMIT_OWNER, "the last job of its group"},
+};
+
+/* Key: group of a `cron_entry`, id of a job. The row is 0. */
+const struct row_table adopted_jobs_table = {
+    .name = "adopted_jobs",
+    .store = STATE_COPIES,
+    .key = {KEY_KIND(8), KEY_FIXED(COPIES_GROUP_SIZE), KEY_ID},
+    ROW_NUMBER,
+    .limit = {LIMIT_OWNER, "its job"},
+    .needs = {&job_copies_table, {1}, NULL},
+};
+
+/* Key: id of a job whose copies a step must look at. Row: the host that was last. */
+const struct row_table job_walks_table = {
+    .name = "job_walks",
+    .store = STATE_COPIES,
+    .key = {KEY_KIND(9), KEY_ID},
+    ROW_NUMBER,
+    .limit = {LIMIT_OWNER, "the steps that look at the copies"},
+};
+
+/* Key: likewise of a host. */
+const struct row_table host_walks_table = {
+    .name = "host_walks",
+    .store = STATE_COPIES,
+    .key = {KEY_KIND(10), KEY_U32},
+    ROW_FIELDS(host_walk_row, walk_fields),
+    .limit = {LIMIT_OWNER, "the steps that look at the copies"},
+    .is_possible = walk_is_possible,
+};
+
+/* Key: public key of a removed host. Row: its number. */
+const struct row_table tombstones_table = {
+    .name = "tombstones",
+    .store = STATE_COPIES,
+    .key = {KEY_KIND(11), KEY_FIXED(HOST_KEY_SIZE)},
+    ROW_NUMBER,
+    .limit = {LIMIT_COUNT, "HOST_TOMBSTONES_MAX"},
+};
+
+/* Key: that number, public key. The row is 0. */
+const struct row_table tombstone_order_table = {
+    .name = "tombstone_order",
+    .store = STATE_COPIES,
+    .key = {KEY_KIND(12), KEY_U32, KEY_FIXED(HOST_KEY_SIZE)},
+    ROW_NUMBER,
+    .limit = {LIMIT_OWNER, "its tombstone"},
+    .needs = {&tombstones_table, {1}, NULL},
+};
+
+/* Key: id of a job, host. */
+const struct row_table copy_documents_table = {
+    .name = "copy_documents",
+    .store = STATE_COPIES,
+    .key = {KEY_KIND(13), KEY_ID, KEY_U32},
+    ROW_FIELDS(copy_document, document_fields),
+    .limit = {LIMIT_OWNER, "its copy, while it is unknown or newer"},
+};

@@ -60,9 +60,6 @@ struct copy_row {
     int64_t ordered_ms;                        /* an order overrides what the agent has from before this time */
     int64_t is_unsent, unsent_link;            /* no node can have sent it while the host is lost with this link */
 };
-void copy_row_encode(const struct copy_row *row, struct buffer *out);
-must_use enum status copy_row_decode(const struct id *job, uint32_t host, struct bytes row, struct copy_row *ret,
-                                     struct error *err);
 bool copy_is_live(const struct copy_row *copy);                /* the agent has it, or may have or get it */
 bool copy_covers(const struct copy_row *copy, int64_t due_ms); /* the agent decides that time, or may have */
 bool copy_may_report(const struct copy_row *copy);             /* false if only the agent says that it has the job */
@@ -73,8 +70,6 @@ struct copy_document {
     int64_t anchor_ms, enabled;
     struct bytes document; /* as in struct job_row; borrowed. An agent wrote it, so check it as a user's */
 };
-void copy_document_row_encode(const struct copy_document *row, struct buffer *out);
-must_use enum status copy_document_decode(struct bytes row, struct copy_document *ret, struct error *err);
 
 /* What the copies of one job share. */
 struct job_copies {
@@ -91,8 +86,6 @@ struct job_copies {
     int64_t is_forcing;     /* 1: the present walk sets is_forced */
     int64_t is_released;    /* 1: the job is deleted with its last copy */
 };
-void job_copies_encode(const struct job_copies *row, struct buffer *out);
-must_use enum status job_copies_decode(struct bytes row, struct job_copies *ret, struct error *err);
 
 /* Counts over all copies. */
 struct copy_census {
@@ -101,7 +94,5 @@ struct copy_census {
     int64_t tombstones, newest_tombstone;
     int64_t epoch; /* the newest */
 };
-void copy_census_encode(const struct copy_census *census, struct buffer *out);
-must_use enum status copy_census_decode(struct bytes row, struct copy_census *ret, struct error *err);
 
 #endif

@@ -6,29 +6,24 @@
 
 /* --- rows --- */
 
-static enum status load(struct apply *a, enum link_kind kind, const struct deadline_key *key, struct deadline_row *ret)
+static enum status load(struct apply *a, const struct row_table *table, const struct deadline_key *key,
+                        struct deadline_row *ret)
 {
-    struct state_view view = apply_view(a);
-    return state_get_deadline(&view, kind, key, ret, a->err);
+    return state_get_deadline(&a->view, table, key, ret, a->err);
 }
 
-static enum status save(struct apply *a, enum link_kind kind, const struct deadline_key *key,
+static enum status save(struct apply *a, const struct row_table *table, const struct deadline_key *key,
                         const struct deadline_row *row)
 {
-    const struct link_key link = deadline_link(kind, key);
-    deadline_row_encode(row, apply_new_row(a));
-    return apply_put_row(a, STATE_LINKS, (struct bytes){link.bytes, link.size});
+    const struct row_key at = deadline_row_key(table, key);
+    return apply_put(a, &at, row);
 }
 
 /* If it is there. */
-static enum status drop(struct apply *a, enum link_kind kind, const struct deadline_key *key)
+static enum status drop(struct apply *a, const struct row_table *table, const struct deadline_key *key)
 {
-    const struct link_key link = deadline_link(kind, key);
-    struct deadline_row row;
-    const enum status status = load(a, kind, key, &row);
-    return !status                      ? apply_delete(a, STATE_LINKS, (struct bytes){link.bytes, link.size})
-           : status == STATUS_NOT_FOUND ? STATUS_OK
-                                        : status;
+    const struct row_key at = deadline_row_key(table, key);
+    return apply_drop(a, &at);
 }
 
 static enum status publish(struct apply *a, const struct deadline_key *key, bool is_open)
@@ -47,11 +42,11 @@ static enum status open_deadline(struct apply *a, const struct open_run *run, ui
 {
     const struct deadline_key key = {*run_round(run), serial};
     struct deadline_row row;
-    enum status status = deadline != 0 ? load(a, LINK_DEADLINE, &key, &row) : STATUS_OK;
+    enum status status = deadline != 0 ? load(a, &deadlines_table, &key, &row) : STATUS_OK;
     if (status != STATUS_NOT_FOUND)
         return status;
     row = (struct deadline_row){.due_ms = run->scheduled_ms, .at_ms = deadline > 0 ? run->scheduled_ms + deadline : 0};
-    status = save(a, LINK_DEADLINE, &key, &row);
+    status = save(a, &deadlines_table, &key, &row);
     return status ? status : publish(a, &key, true);
 }
 
@@ -65,17 +60,16 @@ static bool has_serial(const uint64_t *serials, uint32_t count, uint64_t serial)
 /* Steps beyond the limit get their deadline with their run. */
 static enum status open_below(struct apply *a, const struct open_run *run)
 {
-    struct state_view view = apply_view(a);
     uint64_t serials[DEADLINE_STEPS_MAX];
     uint32_t count = 1, links = 0;
     struct deadline_row any;
     struct job_spec spec;
     serials[0] = run->serial;
     enum status status =
-        state_next_deadline(&view, LINK_DEADLINE_STEP, &(struct deadline_key){.serial = 0}, &any, a->err);
+        state_next_deadline(&a->view, &deadline_steps_table, &(struct deadline_key){.serial = 0}, &any, a->err);
     for (uint32_t i = 0; i < count && !status; i++) {
         for (uint64_t child = 0; !status && count < DEADLINE_STEPS_MAX && links++ < 10 * DEADLINE_STEPS_MAX;) {
-            status = outlook_next_link(&view, LINK_CHILD, serials[i], &child, a->err);
+            status = outlook_next_link(&a->view, &children_table, serials[i], &child, a->err);
             if (status || has_serial(serials, count, child) || (status = glance_spec(a, child, &spec)))
                 continue;
             serials[count++] = child;
@@ -106,35 +100,32 @@ enum status deadlines_follow_edit(struct apply *a, uint64_t serial, const struct
     const struct deadline_key key = {.serial = serial};
     const bool has_deadline = rules != NULL && rules->deadline != 0;
     const enum status status = has_deadline && rules->depends_count > 0
-                                   ? save(a, LINK_DEADLINE_STEP, &key, &(struct deadline_row){.due_ms = 0})
-                                   : drop(a, LINK_DEADLINE_STEP, &key);
-    return status || has_deadline ? status : drop(a, LINK_DEADLINE_ALARM, &key);
+                                   ? save(a, &deadline_steps_table, &key, &(struct deadline_row){.due_ms = 0})
+                                   : drop(a, &deadline_steps_table, &key);
+    return status || has_deadline ? status : drop(a, &deadline_alarms_table, &key);
 }
 
 /* NOT_FOUND: it has neither rows nor a run. */
 static enum status find_round(struct apply *a, const struct id *round)
 {
     struct round_row row;
-    struct bytes ignored;
-    const enum status status = apply_get(a, STATE_EXECUTIONS, KEY_BYTES(*round), &ignored);
+    const enum status status = apply_find(a, KEY(&executions_table, round));
     return status == STATUS_NOT_FOUND ? load_round(a, round, &row) : status;
 }
 
 /* The leader closes the open ones. */
 enum status deadlines_sweep(struct apply *a, const struct id *from, const struct id *to)
 {
-    struct state_view view = apply_view(a);
     struct deadline_key key = {.round = *from};
     struct deadline_row row;
-    struct bytes ignored;
     enum status status = STATUS_OK;
     for (uint32_t i = 0; i < 2 * SWEEP_EXAMINE_MAX && !status; i++) {
-        status = state_next_deadline(&view, LINK_DEADLINE, &key, &row, a->err);
+        status = state_next_deadline(&a->view, &deadlines_table, &key, &row, a->err);
         if (status || (id_compare(to, from) > 0 && id_compare(&key.round, to) >= 0))
             break;
         if (row.state >= DEADLINE_MISSED && (status = find_round(a, &key.round)) == STATUS_NOT_FOUND &&
-            (status = apply_get(a, STATE_OPEN, KEY_BYTES(key.round), &ignored)) == STATUS_NOT_FOUND)
-            status = drop(a, LINK_DEADLINE, &key);
+            (status = apply_find(a, KEY(&open_table, &key.round))) == STATUS_NOT_FOUND)
+            status = drop(a, &deadlines_table, &key);
     }
     return or_absent(status);
 }
@@ -163,7 +154,7 @@ static enum status raise_alarm(struct apply *a, const struct deadline_note *note
         return or_absent(status);
     const bool is_repeat = a->state->work.notifier_count > 0 && note_telling(&row, alarm);
     row.round = note->key.round;
-    status = save(a, LINK_DEADLINE_ALARM, &note->key, &row);
+    status = save(a, &deadline_alarms_table, &note->key, &row);
     if (status || a->state->work.notifier_count == 0)
         return status;
     return add_event(
@@ -174,27 +165,27 @@ static enum status raise_alarm(struct apply *a, const struct deadline_note *note
                                .count = 1,
                                .is_repeat = is_repeat,
                                .round = row.round,
-                               .executions = KEY_BYTES(row.round),
+                               .executions = ID_BYTES(row.round),
                                .error = texts_one(note->why)});
 }
 
 static enum status follow_alarm(struct apply *a, const struct deadline_note *note, const struct deadline_row *row)
 {
     struct deadline_row alarm = {.state = DEADLINE_ON_TIME};
-    const enum status status = load(a, LINK_DEADLINE_ALARM, &note->key, &alarm);
+    const enum status status = load(a, &deadline_alarms_table, &note->key, &alarm);
     if (status && status != STATUS_NOT_FOUND)
         return status;
     if (note->state < DEADLINE_MET)
         return raise_alarm(a, note, *row, &alarm);
     const bool is_over =
         id_compare(&alarm.round, &note->key.round) == 0 || (note->state == DEADLINE_MET && row->due_ms >= alarm.due_ms);
-    return is_over ? drop(a, LINK_DEADLINE_ALARM, &note->key) : STATUS_OK;
+    return is_over ? drop(a, &deadline_alarms_table, &note->key) : STATUS_OK;
 }
 
 static enum status take_note_of(struct apply *a, const struct deadline_note *note)
 {
     struct deadline_row row;
-    enum status status = load(a, LINK_DEADLINE, &note->key, &row);
+    enum status status = load(a, &deadlines_table, &note->key, &row);
     if (status == STATUS_NOT_FOUND || (!status && row.state >= DEADLINE_MISSED)) {
         apply_void_item(a, STATUS_STALE);
         return STATUS_OK;
@@ -205,8 +196,8 @@ static enum status take_note_of(struct apply *a, const struct deadline_note *not
     row.state = is_new ? (int64_t)note->state : row.state;
     row.at_ms = note->at_ms;
     row.done_ms = note->done_ms;
-    status =
-        note->state == DEADLINE_VOID ? drop(a, LINK_DEADLINE, &note->key) : save(a, LINK_DEADLINE, &note->key, &row);
+    status = note->state == DEADLINE_VOID ? drop(a, &deadlines_table, &note->key)
+                                          : save(a, &deadlines_table, &note->key, &row);
     if (!status && row.state >= DEADLINE_MISSED)
         status = publish(a, &note->key, false);
     return status || !is_new ? status : follow_alarm(a, note, &row);

@@ -3,9 +3,9 @@
  * Apply writes a row when a round begins. It knows no time zone and no clock, so the leader judges the open rows
  * (outlook.h), and records each change with the command DEADLINE. A row stays as long as its round.
  *
- *   LINK_DEADLINE        id of a round, serial of the job that has the deadline
- *   LINK_DEADLINE_ALARM  serial: a copy of the job's newest row that was at risk or missed, until a later one is met
- *   LINK_DEADLINE_STEP   serial of a job that has a deadline and parents; the row is empty */
+ *   deadlines_table         id of a round, serial of the job that has the deadline
+ *   deadline_alarms_table   serial: a copy of the job's newest row that was at risk or missed, until a later one is met
+ *   deadline_steps_table    serial of a job that has a deadline and parents; the row is empty */
 #ifndef CHRONOS_STATE_DEADLINES_DEADLINES_H
 #define CHRONOS_STATE_DEADLINES_DEADLINES_H
 
@@ -32,22 +32,21 @@ struct deadline_row {
     struct id round;                    /* only in an alarm, as the next two */
     int64_t risk_told_ms, miss_told_ms; /* `at_ms` of the newest event that was no repeat; a miss counts for both */
 };
-void deadline_row_encode(const struct deadline_row *row, struct buffer *out);
-must_use enum status deadline_row_decode(struct bytes row, struct deadline_row *ret, struct error *err);
-must_use enum status deadline_check_row(struct bytes key, struct bytes row, struct error *err); /* CORRUPT */
 
 struct deadline_key {
     struct id round; /* zero in the keys that have only a serial */
     uint64_t serial;
 };
-struct link_key deadline_link(enum link_kind kind, const struct deadline_key *key);
-bool deadline_link_read(struct bytes link, enum link_kind kind, struct deadline_key *ret); /* false: another kind */
 
-must_use enum status state_get_deadline(struct state_view *view, enum link_kind kind, const struct deadline_key *key,
-                                        struct deadline_row *ret, struct error *err); /* NOT_FOUND */
+/* `table` is one of the three. Only the keys of deadlines_table have a round. */
+struct row_table;
+struct row_key deadline_row_key(const struct row_table *table, const struct deadline_key *key);
+must_use enum status state_get_deadline(struct state_view *view, const struct row_table *table,
+                                        const struct deadline_key *key, struct deadline_row *ret,
+                                        struct error *err); /* NOT_FOUND */
 /* Moves *key to the next row of this kind; start with zeros. NOT_FOUND: there is none. */
-must_use enum status state_next_deadline(struct state_view *view, enum link_kind kind, struct deadline_key *key,
-                                         struct deadline_row *ret, struct error *err);
+must_use enum status state_next_deadline(struct state_view *view, const struct row_table *table,
+                                         struct deadline_key *key, struct deadline_row *ret, struct error *err);
 
 /* DEADLINE: an item is void if its row is not open. AT_RISK and MISSED each add an event, once for a row.
  * While a job meets no deadline, those within DEADLINE_REPEAT_MS of one that was told are repeats. */

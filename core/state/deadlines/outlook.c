@@ -9,6 +9,7 @@
 #include "state/runs/ended.h"
 #include "state/runs/typical.h"
 #include "state/trends/trends.h"
+#include "state/tables.h"
 
 enum { THOROUGH_STEPS = 200 }; /* further steps are expected to take as long as their last run */
 
@@ -80,33 +81,15 @@ enum status outlook_of_run(struct outlook_reader *r, const struct open_run *run,
 
 /* --- links --- */
 
-struct link_seek {
-    struct link_key from;
-    uint64_t found;
-};
-
-static bool take_link(void *arg, struct bytes key, struct bytes row)
-{
-    struct link_seek *seek = arg;
-    struct link_row link;
-    struct error ignored; /* apply reports it */
-    const size_t front = seek->from.size - sizeof(uint64_t);
-    if (key.size != seek->from.size || memcmp(key.data, seek->from.bytes, front) != 0 ||
-        link_row_decode(row, &link, &ignored) != STATUS_OK)
-        return false;
-    if (link.on != LINK_ON_FAILED)
-        seek->found = load_be64((const uint8_t *)key.data + front);
-    return seek->found == 0;
-}
-
-enum status outlook_next_link(struct state_view *view, enum link_kind kind, uint64_t serial, uint64_t *other,
+enum status outlook_next_link(struct state_view *view, const struct row_table *table, uint64_t serial, uint64_t *other,
                               struct error *err)
 {
-    struct link_seek seek = {link_between(kind, serial, *other + 1), 0};
-    const struct bytes from = {seek.from.bytes, seek.from.size};
-    const enum status status = state_walk_table(view, STATE_LINKS, from, false, take_link, &seek, err);
-    *other = seek.found;
-    return status || seek.found != 0 ? status : STATUS_NOT_FOUND;
+    struct rows rows = rows_after(view, KEY(table, serial), KEY(table, serial, *other), err);
+    struct link_row link;
+    while (rows_next(&rows, &link) && link.on == LINK_ON_FAILED)
+        continue;
+    *other = rows.status ? 0 : key_number(&rows.key, 1);
+    return rows_end(&rows, rows.status);
 }
 
 /* --- the steps of a round --- */
@@ -263,11 +246,11 @@ static void add_parent(const struct survey *s, const struct step_outlook *parent
 }
 
 /* TOO_MANY, without a message: the survey has reached its limit. */
-static enum status next_linked(struct survey *s, enum link_kind kind, uint64_t serial, uint64_t *other)
+static enum status next_linked(struct survey *s, const struct row_table *table, uint64_t serial, uint64_t *other)
 {
     s->r->work++;
     return ++s->links > 10 * DEADLINE_STEPS_MAX ? STATUS_TOO_MANY
-                                                : outlook_next_link(s->r->view, kind, serial, other, s->r->err);
+                                                : outlook_next_link(s->r->view, table, serial, other, s->r->err);
 }
 
 /* The recursion is at most DEADLINE_STEPS_MAX deep. TOO_MANY as above. */
@@ -285,7 +268,7 @@ static enum status look_at(struct survey *s, uint64_t serial, struct step_outloo
     if (status != STATUS_NOT_FOUND || s->round.row.active == 0)
         return or_absent(status);
     for (uint64_t other = 0;
-         !(status = next_linked(s, LINK_PARENT, serial, &other)) && !(status = look_at(s, other, &parent));)
+         !(status = next_linked(s, &parents_table, serial, &other)) && !(status = look_at(s, other, &parent));)
         add_parent(s, parent, serial, &parents);
     return status == STATUS_NOT_FOUND ? take_coming(s, &parents, step) : status;
 }
@@ -309,8 +292,8 @@ static enum status sum_steps(struct survey *s, uint64_t serial, struct outlook *
         return status;
     for (struct step_outlook *step = last = top; step != NULL && !status; step = step->next_covered) {
         add_step(&step->outlook, ret);
-        for (uint64_t other = 0;
-             !(status = next_linked(s, LINK_CHILD, step->serial, &other)) && !(status = look_at(s, other, &child));) {
+        for (uint64_t other = 0; !(status = next_linked(s, &children_table, step->serial, &other)) &&
+                                 !(status = look_at(s, other, &child));) {
             if (child->is_covered || (!child->is_stored && child->outlook.kind == OUTLOOK_NONE) ||
                 (child->is_uncertain && !top->is_uncertain))
                 continue;

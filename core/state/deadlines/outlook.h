@@ -4,6 +4,7 @@
 #define CHRONOS_STATE_DEADLINES_OUTLOOK_H
 
 #include "state/deadlines/deadlines.h"
+#include "state/tables.h"
 
 enum { DEADLINE_STEPS_MAX = 1000, OUTLOOK_KNOWN_JOBS = 64 };
 
@@ -47,7 +48,7 @@ const char *outlook_cause(const struct outlook *outlook);
 enum deadline_state outlook_judge(const struct outlook *outlook, int64_t at_ms, bool has_passed);
 
 /* Moves *other to the job's next parent or child that does not need a failure to run; start with 0. NOT_FOUND. */
-must_use enum status outlook_next_link(struct state_view *view, enum link_kind kind, uint64_t serial, uint64_t *other,
-                                       struct error *err);
+must_use enum status outlook_next_link(struct state_view *view, const struct row_table *table, uint64_t serial,
+                                       uint64_t *other, struct error *err);
 
 #endif

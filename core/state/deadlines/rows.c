@@ -11,92 +11,40 @@ static const struct member_field row_fields[] = {
     INT(7, deadline_row, miss_told_ms),
 };
 
-void deadline_row_encode(const struct deadline_row *row, struct buffer *out)
+static bool is_possible(const void *decoded)
 {
-    put_fields_row(out, row, row_fields, COUNT(row_fields));
+    const struct deadline_row *row = decoded;
+    return row->state >= DEADLINE_ON_TIME && row->state <= DEADLINE_MET && row->due_ms >= 0 && row->at_ms >= 0 &&
+           row->risk_told_ms >= 0 && row->miss_told_ms >= 0;
 }
 
-enum status deadline_row_decode(struct bytes row, struct deadline_row *ret, struct error *err)
+struct row_key deadline_row_key(const struct row_table *table, const struct deadline_key *key)
 {
-    struct deadline_row read = {.state = DEADLINE_ON_TIME};
-    const enum status status = take_fields_row(row, "links", &read, row_fields, COUNT(row_fields), err);
-    if (status)
-        return status;
-    if (read.state < DEADLINE_ON_TIME || read.state > DEADLINE_MET || read.due_ms < 0 || read.at_ms < 0 ||
-        read.risk_told_ms < 0 || read.miss_told_ms < 0)
-        return error_set(err, STATUS_CORRUPT, "the row of a deadline is damaged");
-    *ret = read;
-    return STATUS_OK;
+    if (table == &deadlines_table)
+        return *KEY(table, &key->round, key->serial);
+    return *KEY(table, key->serial);
 }
 
-struct link_key deadline_link(enum link_kind kind, const struct deadline_key *key)
-{
-    struct link_key link = {.bytes = {(uint8_t)kind}, .size = 1};
-    if (kind == LINK_DEADLINE) {
-        memcpy(link.bytes + 1, key->round.bytes, ID_SIZE);
-        link.size += ID_SIZE;
-    }
-    store_be64(link.bytes + link.size, key->serial);
-    link.size += SERIAL_KEY_SIZE;
-    return link;
-}
-
-bool deadline_link_read(struct bytes link, enum link_kind kind, struct deadline_key *ret)
-{
-    const uint8_t *at = link.data;
-    const size_t id_size = kind == LINK_DEADLINE ? ID_SIZE : 0;
-    if (link.size != 1 + id_size + SERIAL_KEY_SIZE || *at != kind)
-        return false;
-    *ret = (struct deadline_key){.serial = load_be64(at + 1 + id_size)};
-    memcpy(ret->round.bytes, at + 1, id_size);
-    return true;
-}
-
-enum status deadline_check_row(struct bytes key, struct bytes row, struct error *err)
-{
-    struct deadline_key read;
-    struct deadline_row deadline;
-    if (!deadline_link_read(key, *(const uint8_t *)key.data, &read))
-        return error_set(err, STATUS_CORRUPT, "the key names no deadline");
-    return deadline_row_decode(row, &deadline, err);
-}
-
-enum status state_get_deadline(struct state_view *view, enum link_kind kind, const struct deadline_key *key,
+enum status state_get_deadline(struct state_view *view, const struct row_table *table, const struct deadline_key *key,
                                struct deadline_row *ret, struct error *err)
 {
-    const struct link_key link = deadline_link(kind, key);
-    const struct bytes bytes = {link.bytes, link.size};
-    struct bytes row;
-    enum status status = store_get(&view->txn, view->state->tables[STATE_LINKS], bytes, &row, err);
-    if (!status)
-        status = deadline_row_decode(row, ret, err);
-    return !status || status == STATUS_NOT_FOUND ? status : state_wrap_row(err, STATE_LINKS, bytes);
+    const struct row_key at = deadline_row_key(table, key);
+    return row_get(view, &at, ret, err);
 }
 
-struct seek {
-    enum link_kind kind;
-    struct deadline_key *key;
-    struct deadline_row *row;
-    enum status status;
-    struct error *err;
-};
-
-static bool take_first(void *arg, struct bytes key, struct bytes row)
-{
-    struct seek *seek = arg;
-    if (deadline_link_read(key, seek->kind, seek->key))
-        seek->status = deadline_row_decode(row, seek->row, seek->err);
-    return false;
-}
-
-enum status state_next_deadline(struct state_view *view, enum link_kind kind, struct deadline_key *key,
+enum status state_next_deadline(struct state_view *view, const struct row_table *table, struct deadline_key *key,
                                 struct deadline_row *ret, struct error *err)
 {
-    const struct link_key from = deadline_link(kind, &(struct deadline_key){key->round, key->serial + 1});
-    struct seek seek = {kind, key, ret, STATUS_NOT_FOUND, err};
-    const enum status status =
-        state_walk_table(view, STATE_LINKS, (struct bytes){from.bytes, from.size}, false, take_first, &seek, err);
-    return status ? status : seek.status;
+    const struct row_key after = deadline_row_key(table, key);
+    struct rows rows = rows_after(view, KEY(table), &after, err);
+    enum status status = rows_first(&rows, ret);
+    if (status)
+        return status;
+    if (table == &deadlines_table)
+        *key = (struct deadline_key){.round = key_id(&rows.key, 0), .serial = key_number(&rows.key, 1)};
+    else
+        *key = (struct deadline_key){.serial = key_number(&rows.key, 0)};
+    return STATUS_OK;
 }
 
 void deadline_notes_encode(const struct deadline_note *items, uint32_t count, struct buffer *out)
@@ -113,3 +61,35 @@ void deadline_notes_encode(const struct deadline_note *items, uint32_t count, st
     }
     fields_end(out, fields_begin(out));
 }
+
+/* --- tables --- */
+
+/* Key: id of a round, serial of a job. */
+const struct row_table deadlines_table = {
+    .name = "deadlines",
+    .store = STATE_LINKS,
+    .key = {KEY_KIND(8), KEY_ID, KEY_U64},
+    ROW_FIELDS(deadline_row, row_fields),
+    .limit = {LIMIT_OWNER, "its round; SWEEP deletes it afterwards"},
+    .is_possible = is_possible,
+};
+
+/* Key: serial of a job whose deadline was at risk or missed. */
+const struct row_table deadline_alarms_table = {
+    .name = "deadline_alarms",
+    .store = STATE_LINKS,
+    .key = {KEY_KIND(9), KEY_U64},
+    ROW_FIELDS(deadline_row, row_fields),
+    .limit = {LIMIT_OWNER, "its job"},
+    .is_possible = is_possible,
+};
+
+/* Key: serial of a job with a deadline and parents; the row is empty. */
+const struct row_table deadline_steps_table = {
+    .name = "deadline_steps",
+    .store = STATE_LINKS,
+    .key = {KEY_KIND(10), KEY_U64},
+    ROW_FIELDS(deadline_row, row_fields),
+    .limit = {LIMIT_OWNER, "its job"},
+    .is_possible = is_possible,
+};

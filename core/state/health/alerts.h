@@ -6,11 +6,6 @@
 
 #include "state/rows/record.h"
 
-struct alert_key {
-    uint8_t bytes[16];
-};
-struct alert_key alert_key(uint64_t notifier, uint64_t job);
-
 struct alert_state {
     int64_t troubles; /* that were reported */
     int64_t event;    /* enum job_event: the newest one */
@@ -33,7 +28,5 @@ struct alert_row {
     struct alert_state sending; /* `delivered` once that run succeeds */
     struct alert_given_up given_up;
 };
-void alert_row_encode(const struct alert_row *row, struct buffer *out);
-must_use enum status alert_row_decode(struct bytes row, struct alert_row *ret, struct error *err);
 
 #endif

@@ -59,7 +59,5 @@ struct health_row {
 };
 /* The troubles that open no alert. A restore makes most jobs miss a time at once, and a person has asked for it. */
 int64_t health_untold(const struct health_row *row);
-void health_row_encode(const struct health_row *row, struct buffer *out);
-must_use enum status health_row_decode(struct bytes row, struct health_row *ret, struct error *err);
 
 #endif

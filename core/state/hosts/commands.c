@@ -125,7 +125,7 @@ void take_host_edit(struct reader *r, struct host_edit *ret)
 void host_token_add_encode(const struct host_token *token, struct buffer *out)
 {
     put_tagged_header(out, COMMAND_HOST_TOKEN);
-    host_token_encode(token, out);
+    row_encode(&host_tokens_table, token, out);
     end_command(out);
 }
 
@@ -140,7 +140,7 @@ void host_token_revoke_encode(const char *name, bool removes_hosts, struct buffe
 void cluster_key_encode(const struct cluster_key_row *row, struct buffer *out)
 {
     put_tagged_header(out, COMMAND_HOST_KEY);
-    cluster_key_row_encode(row, out);
+    row_encode(&cluster_key_table, row, out);
     end_command(out);
 }
 

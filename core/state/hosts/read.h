@@ -1,5 +1,5 @@
 /* Reads hosts and their runs from a view, by the rules of state.h: NOT_FOUND leaves err unchanged, rows are borrowed
- * until the next read, and a callback returns false to stop and must not use the view.
+ * until the next read, and a callback returns false to stop.
  *
  * An assignment consists of the host run (attempt, latest_start_ms, incarnation, is_movable, cancel), the ordinary run
  * (state_get_open) and the document of its version (state_get_version). If the ordinary run has ended, there is none.
@@ -9,7 +9,7 @@
 
 #include "state/hosts/commands.h"
 #include "state/hosts/rollout.h"
-#include "state/state.h"
+#include "state/tables.h"
 
 /* --- hosts --- */
 
@@ -19,10 +19,6 @@ must_use enum status state_find_host(struct state_view *view, const char *name, 
                                      struct error *err);
 must_use enum status state_find_host_by_key(struct state_view *view, const uint8_t key[HOST_KEY_SIZE],
                                             struct host_row *ret, struct error *err);
-typedef bool (*host_walk)(void *arg, const struct host_row *host);
-/* By serial, after `after`; 0: from the first. */
-must_use enum status state_walk_hosts(struct state_view *view, uint32_t after, host_walk walk, void *arg,
-                                      struct error *err);
 
 /* --- joining --- */
 
@@ -30,9 +26,6 @@ must_use enum status state_get_host_token(struct state_view *view, const uint8_t
                                           struct host_token *ret, struct error *err);
 must_use enum status state_find_host_token(struct state_view *view, const char *name, struct host_token *ret,
                                            struct error *err);
-typedef bool (*host_token_walk)(void *arg, const struct host_token *token);
-must_use enum status state_walk_host_tokens(struct state_view *view, host_token_walk walk, void *arg,
-                                            struct error *err); /* in no useful order */
 
 enum join_verdict {
     JOIN_POSSIBLE,
@@ -52,9 +45,6 @@ must_use enum status state_judge_join(struct state_view *view, const struct host
                                       enum join_verdict *ret, struct error *err);
 
 must_use enum status state_get_cluster_key(struct state_view *view, struct cluster_key_row *ret, struct error *err);
-typedef bool (*node_addresses_walk)(void *arg, const char *node, struct bytes addresses); /* texts */
-must_use enum status state_walk_node_addresses(struct state_view *view, node_addresses_walk walk, void *arg,
-                                               struct error *err);
 
 /* --- runs --- */
 

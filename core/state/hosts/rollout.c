@@ -1,6 +1,7 @@
 #include "state/hosts/rollout.h"
 
 #include "state/hosts/keys_internal.h"
+#include "state/tables.h"
 
 /* Tags are on disk: append only. */
 static const struct member_field rollout_fields[] = {
@@ -132,8 +133,9 @@ static void take_facts(struct reader *r, struct reported_facts *ret)
     take_string(r, ret->cause, sizeof ret->cause);
 }
 
-void host_run_encode(const struct host_run *run, struct buffer *out)
+static void host_run_write(const void *row, struct buffer *out)
 {
+    const struct host_run *run = row;
     put_u8(out, ROW_FORMAT);
     put_u8(out, (uint8_t)run->phase);
     put_u8(out, (uint8_t)run->outcome);
@@ -174,14 +176,13 @@ static void take_flags(struct reader *r, struct host_run *run)
     run->is_autonomous = flags & 128;
 }
 
-enum status host_run_decode(const struct id *execution, uint32_t host, struct bytes row, struct host_run *ret,
-                            struct error *err)
+static enum status host_run_read(const struct row_key *key, struct bytes row, void *ret, struct error *err)
 {
     struct reader r = reader_of(row.data, row.size);
     enum status status = row_open(&r, "host_runs", err);
     if (status)
         return status;
-    struct host_run run = {.execution = *execution, .host = host};
+    struct host_run run = {.execution = key_id(key, 0), .host = (uint32_t)key_number(key, 1)};
     run.phase = (enum host_phase)take_enum(&r, HOST_AWAITED + 1);
     run.outcome = (enum run_status)take_enum(&r, RUN_STATUS_COUNT);
     run.reason = (enum reason)take_enum(&r, REASON_COUNT);
@@ -208,7 +209,7 @@ enum status host_run_decode(const struct id *execution, uint32_t host, struct by
     r.failed |= run.phase < HOST_DELAYED;
     status = row_close(&r, "host_runs", err);
     if (!status)
-        *ret = run;
+        *(struct host_run *)ret = run;
     return status;
 }
 
@@ -232,14 +233,6 @@ struct packed_range take_packed_range(struct reader *r)
 }
 
 /* --- other rows --- */
-
-enum status number_row_decode(struct bytes row, uint32_t *ret, struct error *err)
-{
-    struct reader r = reader_of(row.data, row.size);
-    enum status status = row_open(&r, "an index of hosts", err);
-    *ret = take_u32(&r);
-    return status ? status : row_close(&r, "an index of hosts", err);
-}
 
 int64_t rollout_total(const struct rollout_row *row)
 {
@@ -271,38 +264,13 @@ static bool is_reason(int64_t number)
     return number >= 0 && number < REASON_COUNT;
 }
 
-void rollout_row_encode(const struct rollout_row *row, struct buffer *out)
+static bool rollout_is_possible(const void *decoded)
 {
-    put_fields_row(out, row, rollout_fields, COUNT(rollout_fields));
+    const struct rollout_row *row = decoded;
+    return row->serial > 0 && is_reason(row->stop) && is_reason(row->cancel) && is_reason(row->skipped_for);
 }
 
-enum status rollout_row_decode(struct bytes row, struct rollout_row *ret, struct error *err)
-{
-    struct rollout_row read = {.serial = 0};
-    enum status status = take_fields_row(row, "rollouts", &read, rollout_fields, COUNT(rollout_fields), err);
-    if (!status &&
-        (read.serial <= 0 || !is_reason(read.stop) || !is_reason(read.cancel) || !is_reason(read.skipped_for)))
-        return error_set(err, STATUS_CORRUPT, "a row of rollouts holds an impossible value");
-    if (!status)
-        *ret = read;
-    return status;
-}
-
-void fleet_job_encode(const struct fleet_job *job, struct buffer *out)
-{
-    put_fields_row(out, job, job_fields, COUNT(job_fields));
-}
-
-enum status fleet_job_decode(struct bytes row, struct fleet_job *ret, struct error *err)
-{
-    struct fleet_job read = {.places = 0};
-    enum status status = take_fields_row(row, "fleet", &read, job_fields, COUNT(job_fields), err);
-    if (!status)
-        *ret = read;
-    return status;
-}
-
-void host_health_encode(const struct host_health *health, struct buffer *out)
+static void host_health_encode(const struct host_health *health, struct buffer *out)
 {
     put_u8(out, ROW_FORMAT);
     put_u8(out, (uint8_t)health->status);
@@ -311,7 +279,7 @@ void host_health_encode(const struct host_health *health, struct buffer *out)
     put_i64(out, health->missed_ms);
 }
 
-enum status host_health_decode(struct bytes row, struct host_health *ret, struct error *err)
+static enum status host_health_decode(struct bytes row, struct host_health *ret, struct error *err)
 {
     struct reader r = reader_of(row.data, row.size);
     enum status status = row_open(&r, "fleet", err);
@@ -322,18 +290,246 @@ enum status host_health_decode(struct bytes row, struct host_health *ret, struct
     return status ? status : row_close(&r, "fleet", err);
 }
 
-void output_group_encode(const struct output_group *group, struct buffer *out)
+static bool group_is_possible(const void *row)
 {
-    put_fields_row(out, group, group_fields, COUNT(group_fields));
+    const struct output_group *group = row;
+    return group->status >= 0 && group->status < RUN_STATUS_COUNT;
 }
 
-enum status output_group_decode(struct bytes row, struct output_group *ret, struct error *err)
+CODEC_OF(host_health);
+
+static void visit_write(const void *row, struct buffer *out)
 {
-    struct output_group read = {.count = 0};
-    enum status status = take_fields_row(row, "rollouts", &read, group_fields, COUNT(group_fields), err);
-    if (!status && (read.status < 0 || read.status >= RUN_STATUS_COUNT))
-        return error_set(err, STATUS_CORRUPT, "a row of rollouts holds an impossible value");
-    if (!status)
-        *ret = read;
-    return status;
+    const struct host_visit *visit = row;
+    uint8_t job[SERIAL_KEY_SIZE];
+    store_be64(job, visit->job);
+    put_u8(out, ROW_FORMAT);
+    buffer_append(out, job, sizeof job);
+    put_id(out, &visit->execution);
 }
+
+static enum status visit_read(const struct row_key *key, struct bytes bytes, void *ret, struct error *err)
+{
+    struct reader r = reader_of(bytes.data, bytes.size);
+    uint8_t job[SERIAL_KEY_SIZE];
+    if (row_open(&r, key->table->name, err))
+        return err->code;
+    take_raw(&r, job, sizeof job);
+    *(struct host_visit *)ret = (struct host_visit){load_be64(job), take_id(&r)};
+    return row_close(&r, key->table->name, err);
+}
+
+static void plan_write(const void *row, struct buffer *out)
+{
+    job_spec_encode(row, out);
+}
+
+/* The serial is in the row of the rollout. */
+static enum status plan_read(const struct row_key *key, struct bytes bytes, void *ret, struct error *err)
+{
+    (void)key;
+    return job_spec_decode(0, bytes, ret, err);
+}
+
+#define packed_write text_row_write
+static enum status packed_read(const struct row_key *key, struct bytes bytes, void *ret, struct error *err)
+{
+    struct reader r = reader_of(bytes.data, bytes.size);
+    if (row_open(&r, key->table->name, err))
+        return err->code;
+    *(struct bytes *)ret = (struct bytes){r.at, bytes.size - 1};
+    while (!r.failed && r.at < r.end)
+        (void)take_packed_range(&r); /* any hosts */
+    return row_close(&r, key->table->name, err);
+}
+
+/* --- tables --- */
+
+/* Key: serial of a job. */
+const struct row_table fleet_jobs_table = {
+    .name = "fleet_jobs",
+    .store = STATE_FLEET,
+    .key = {KEY_KIND(7), KEY_U64},
+    ROW_FIELDS(fleet_job, job_fields),
+    .limit = {LIMIT_OWNER, "the last rollout of its job"},
+};
+
+/* Key: host, job, run: the host run has not ended. Row: enum lane_entry. */
+const struct row_table lanes_table = {
+    .name = "lanes",
+    .store = STATE_FLEET,
+    .key = {KEY_KIND(8), KEY_U32, KEY_U64, KEY_ID},
+    ROW_NUMBER,
+    .limit = {LIMIT_OWNER, "its host run, until it ends"},
+    .needs = {&host_runs_table, {2, 0}, NULL},
+};
+
+/* Key: host, job (0: all): a step must look at these host runs. */
+const struct row_table visits_table = {
+    .name = "visits",
+    .store = STATE_FLEET,
+    .key = {KEY_KIND(9), KEY_U32, KEY_U64},
+    ROW_CODEC(struct host_visit, visit),
+    .limit = {LIMIT_OWNER, "the steps that look at the host runs"},
+};
+
+/* Key: job, run: rounds get their hosts in this order. The row is 0, as in the next four. */
+const struct row_table selecting_rollouts_table = {
+    .name = "selecting_rollouts",
+    .store = STATE_FLEET,
+    .key = {KEY_KIND(10), KEY_U64, KEY_ID},
+    ROW_NUMBER,
+    .limit = {LIMIT_OWNER, "its rollout"},
+    .needs = {&rollouts_table, {1}, NULL},
+};
+
+/* Key: job, run: only `at_once` keeps it from starting a host. */
+const struct row_table queued_rollouts_table = {
+    .name = "queued_rollouts",
+    .store = STATE_FLEET,
+    .key = {KEY_KIND(11), KEY_U64, KEY_ID},
+    ROW_NUMBER,
+    .limit = {LIMIT_OWNER, "its rollout"},
+    .needs = {&rollouts_table, {1}, NULL},
+};
+
+/* Key: run: its rollout has a due_ms. */
+const struct row_table due_rollouts_table = {
+    .name = "due_rollouts",
+    .store = STATE_FLEET,
+    .key = {KEY_KIND(12), KEY_ID},
+    ROW_NUMBER,
+    .limit = {LIMIT_OWNER, "its rollout"},
+    .needs = {&rollouts_table, {0}, NULL},
+};
+
+/* Key: run: its rollout has `all`. */
+const struct row_table all_rollouts_table = {
+    .name = "all_rollouts",
+    .store = STATE_FLEET,
+    .key = {KEY_KIND(13), KEY_ID},
+    ROW_NUMBER,
+    .limit = {LIMIT_OWNER, "its rollout"},
+    .needs = {&rollouts_table, {0}, NULL},
+};
+
+/* Key: host, run: its rollout has this one host. */
+const struct row_table single_rollouts_table = {
+    .name = "single_rollouts",
+    .store = STATE_FLEET,
+    .key = {KEY_KIND(14), KEY_U32, KEY_ID},
+    ROW_NUMBER,
+    .limit = {LIMIT_OWNER, "its rollout"},
+    .needs = {&host_runs_table, {1, 0}, NULL},
+};
+
+/* Key: job, host. */
+const struct row_table host_health_table = {
+    .name = "host_health",
+    .store = STATE_FLEET,
+    .key = {KEY_KIND(15), KEY_U64, KEY_U32},
+    ROW_CODEC(struct host_health, host_health),
+    .limit = {LIMIT_OWNER, "its job, while the host belongs to it"},
+    .needs = {&sched_table, {0}, NULL},
+};
+
+/* Key: run. */
+const struct row_table rollouts_table = {
+    .name = "rollouts",
+    .store = STATE_ROLLOUTS,
+    .key = {KEY_ID, KEY_KIND(1)},
+    ROW_FIELDS(rollout_row, rollout_fields),
+    .limit = {LIMIT_OWNER, "its run"},
+    .is_possible = rollout_is_possible,
+};
+
+/* Key: run. Row: the job's row of `sched` when the run was created. */
+const struct row_table rollout_plans_table = {
+    .name = "rollout_plans",
+    .store = STATE_ROLLOUTS,
+    .key = {KEY_ID, KEY_KIND(2)},
+    ROW_CODEC(struct job_spec, plan),
+    .limit = {LIMIT_OWNER, "its rollout"},
+    .needs = {&rollouts_table, {0}, NULL},
+};
+
+/* Key: run. Row: its last row of `open`, if a late result may correct the ended run. */
+const struct row_table rollout_runs_table = {
+    .name = "rollout_runs",
+    .store = STATE_ROLLOUTS,
+    .key = {KEY_ID, KEY_KIND(3)},
+    ROW_CODEC(struct open_run, open_run),
+    .limit = {LIMIT_OWNER, "its rollout"},
+    .needs = {&rollouts_table, {0}, NULL},
+};
+
+/* Key: run, stamp, host. The row is 0, as in the next one. */
+const struct row_table host_timers_table = {
+    .name = "host_timers",
+    .store = STATE_ROLLOUTS,
+    .key = {KEY_ID, KEY_KIND(4), KEY_U64, KEY_U32},
+    ROW_NUMBER,
+    .limit = {LIMIT_OWNER, "its host run"},
+    .needs = {&host_runs_table, {0, 2}, NULL},
+};
+
+/* Key: run, enum ready_class, host. */
+const struct row_table ready_hosts_table = {
+    .name = "ready_hosts",
+    .store = STATE_ROLLOUTS,
+    .key = {KEY_ID, KEY_KIND(5), KEY_U64, KEY_U32},
+    ROW_NUMBER,
+    .limit = {LIMIT_OWNER, "its host run"},
+    .needs = {&host_runs_table, {0, 2}, NULL},
+};
+
+/* Key: run, 8 bytes of the digest of a result. Row: its group. */
+const struct row_table output_digests_table = {
+    .name = "output_digests",
+    .store = STATE_ROLLOUTS,
+    .key = {KEY_ID, KEY_KIND(6), KEY_FIXED(8)},
+    ROW_NUMBER,
+    .limit = {LIMIT_COUNT | LIMIT_OWNER, "ROLLOUT_GROUPS_MAX; its rollout"},
+    .needs = {&rollouts_table, {0}, NULL},
+};
+
+/* Key: run, group. Row: its number of hosts. */
+const struct row_table output_counts_table = {
+    .name = "output_counts",
+    .store = STATE_ROLLOUTS,
+    .key = {KEY_ID, KEY_KIND(7), KEY_U32},
+    ROW_NUMBER,
+    .limit = {LIMIT_OWNER, "its row of output_groups"},
+    .needs = {&rollouts_table, {0}, NULL},
+};
+
+/* Key: run, group. Row: without `count`. */
+const struct row_table output_groups_table = {
+    .name = "output_groups",
+    .store = STATE_ROLLOUTS,
+    .key = {KEY_ID, KEY_KIND(8), KEY_U32},
+    ROW_FIELDS(output_group, group_fields),
+    .limit = {LIMIT_BYTES | LIMIT_COUNT | LIMIT_OWNER, "ROLLOUT_OUTPUT_BYTES_MAX and ROLLOUT_GROUPS_MAX; its rollout"},
+    .is_possible = group_is_possible,
+    .needs = {&rollouts_table, {0}, NULL},
+};
+
+/* Key: run, last host. Row: struct packed_range, ascending. */
+const struct row_table packed_host_runs_table = {
+    .name = "packed_host_runs",
+    .store = STATE_ROLLOUTS,
+    .key = {KEY_ID, KEY_KIND(9), KEY_U32},
+    ROW_CODEC(struct bytes, packed),
+    .limit = {LIMIT_OWNER, "its rollout"},
+    .needs = {&rollouts_table, {0}, NULL},
+};
+
+/* Key: run, host. */
+const struct row_table host_runs_table = {
+    .name = "host_runs",
+    .store = STATE_HOST_RUNS,
+    .key = {KEY_ID, KEY_U32},
+    ROW_CODEC(struct host_run, host_run),
+    .limit = {LIMIT_OWNER, "its rollout"},
+    .needs = {&rollouts_table, {0}, NULL},
+};

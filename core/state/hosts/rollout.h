@@ -70,9 +70,6 @@ struct host_run {
 };
 unsigned host_run_status(const struct host_run *run);
 bool host_run_is_sent(const struct host_run *run); /* the agent may have an attempt that a node assigned */
-void host_run_encode(const struct host_run *run, struct buffer *out);
-must_use enum status host_run_decode(const struct id *execution, uint32_t host, struct bytes row, struct host_run *ret,
-                                     struct error *err);
 
 /* Attempts of one run with the same result and output. Numbers begin at 1, in the order in which the results came. */
 struct output_group {
@@ -138,7 +135,5 @@ enum rollout_packing { PACKING_NONE, PACKING_HOSTS, PACKING_GROUPS, PACKING_DONE
 int64_t rollout_total(const struct rollout_row *row);
 int64_t rollout_failed(const struct rollout_row *row);         /* with the unknown ones */
 uint64_t rollout_history_bytes(const struct rollout_row *row); /* what it adds to `executions_bytes` */
-void rollout_row_encode(const struct rollout_row *row, struct buffer *out);
-must_use enum status rollout_row_decode(struct bytes row, struct rollout_row *ret, struct error *err);
 
 #endif

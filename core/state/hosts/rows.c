@@ -1,6 +1,7 @@
 #include "state/hosts/rows.h"
 
 #include "state/rows/record_internal.h"
+#include "state/tables.h"
 
 /* Tags are on disk: append only. */
 static const struct member_field host_fields[] = {
@@ -62,20 +63,14 @@ static const struct member_field census_fields[] = {
     INT(9, host_census, told_ms),   INT(10, host_census, turn),
 };
 
-void host_row_encode(const struct host_row *row, struct buffer *out)
+static void take_host_key(const struct row_key *key, void *row)
 {
-    put_fields_row(out, row, host_fields, COUNT(host_fields));
+    ((struct host_row *)row)->serial = (uint32_t)key_number(key, 0);
 }
 
-enum status host_row_decode(uint32_t serial, struct bytes row, struct host_row *ret, struct error *err)
+static bool host_is_possible(const void *row)
 {
-    struct host_row read = {.serial = serial};
-    enum status status = take_fields_row(row, "hosts", &read, host_fields, COUNT(host_fields), err);
-    if (!status && read.name[0] == '\0')
-        return error_set(err, STATUS_CORRUPT, "a row of hosts has no name");
-    if (!status)
-        *ret = read;
-    return status;
+    return ((const struct host_row *)row)->name[0] != '\0';
 }
 
 enum reason host_obstacle(const struct host_row *host)
@@ -93,46 +88,82 @@ bool host_token_has_ended(const struct host_token *token, int64_t now_ms)
            (token->uses != 0 && token->used >= token->uses);
 }
 
-void host_token_encode(const struct host_token *token, struct buffer *out)
+static bool census_is_possible(const void *row)
 {
-    put_fields_row(out, token, token_fields, COUNT(token_fields));
+    const struct host_census *census = row;
+    return census->newest >= 0 && census->newest <= UINT32_MAX;
 }
 
-enum status host_token_decode(struct bytes row, struct host_token *ret, struct error *err)
+#define addresses_write text_row_write
+static enum status addresses_read(const struct row_key *key, struct bytes bytes, void *ret, struct error *err)
 {
-    struct host_token read = {.uses = 0};
-    enum status status = take_fields_row(row, "fleet", &read, token_fields, COUNT(token_fields), err);
-    if (!status)
-        *ret = read;
-    return status;
+    if (bytes.size > 1 && ((const char *)bytes.data)[bytes.size - 1] != '\0')
+        return error_set(err, STATUS_CORRUPT, "the addresses of a node are damaged");
+    return text_row_read(key, bytes, ret, err);
 }
 
-void cluster_key_row_encode(const struct cluster_key_row *row, struct buffer *out)
-{
-    put_fields_row(out, row, key_fields, COUNT(key_fields));
-}
+/* --- tables --- */
 
-enum status cluster_key_row_decode(struct bytes row, struct cluster_key_row *ret, struct error *err)
-{
-    struct cluster_key_row read = {.version = 0};
-    enum status status = take_fields_row(row, "fleet", &read, key_fields, COUNT(key_fields), err);
-    if (!status)
-        *ret = read;
-    return status;
-}
+/* Key: serial of a host. */
+const struct row_table hosts_table = {
+    .name = "hosts",
+    .store = STATE_HOSTS,
+    .key = {KEY_U32},
+    ROW_FIELDS(host_row, host_fields),
+    .limit = {LIMIT_COUNT, "HOSTS_MAX"},
+    .take_key = take_host_key,
+    .is_possible = host_is_possible,
+};
 
-void host_census_encode(const struct host_census *census, struct buffer *out)
-{
-    put_fields_row(out, census, census_fields, COUNT(census_fields));
-}
+const struct row_table host_census_table = {
+    .name = "host_census",
+    .store = STATE_FLEET,
+    .key = {KEY_KIND(1)},
+    ROW_FIELDS(host_census, census_fields),
+    .limit = {LIMIT_COUNT, "one row"},
+    .is_possible = census_is_possible,
+};
 
-enum status host_census_decode(struct bytes row, struct host_census *ret, struct error *err)
-{
-    struct host_census read = {.newest = 0};
-    enum status status = take_fields_row(row, "fleet", &read, census_fields, COUNT(census_fields), err);
-    if (!status && (read.newest < 0 || read.newest > UINT32_MAX))
-        return error_set(err, STATUS_CORRUPT, "a row of fleet holds an impossible value");
-    if (!status)
-        *ret = read;
-    return status;
-}
+/* Key: name. Row: the serial of the host. */
+const struct row_table host_names_table = {
+    .name = "host_names",
+    .store = STATE_FLEET,
+    .key = {KEY_KIND(2), KEY_NAME(0, HOST_NAME_BYTES_MAX)},
+    ROW_NUMBER,
+    .limit = {LIMIT_OWNER, "its host"},
+};
+
+/* Key: public key. Row: the serial of the host. */
+const struct row_table host_keys_table = {
+    .name = "host_keys",
+    .store = STATE_FLEET,
+    .key = {KEY_KIND(3), KEY_FIXED(HOST_KEY_SIZE)},
+    ROW_NUMBER,
+    .limit = {LIMIT_OWNER, "its host"},
+};
+
+/* Key: digest of the secret. */
+const struct row_table host_tokens_table = {
+    .name = "host_tokens",
+    .store = STATE_FLEET,
+    .key = {KEY_KIND(4), KEY_FIXED(HOST_DIGEST_SIZE)},
+    ROW_FIELDS(host_token, token_fields),
+    .limit = {LIMIT_COUNT, "HOST_TOKENS_MAX"},
+};
+
+const struct row_table cluster_key_table = {
+    .name = "cluster_key",
+    .store = STATE_FLEET,
+    .key = {KEY_KIND(5)},
+    ROW_FIELDS(cluster_key_row, key_fields),
+    .limit = {LIMIT_COUNT, "one row"},
+};
+
+/* Key: name of a node. Row: texts. */
+const struct row_table node_addresses_table = {
+    .name = "node_addresses",
+    .store = STATE_FLEET,
+    .key = {KEY_KIND(6), KEY_NAME(0, NODE_NAME_MAX)},
+    ROW_CODEC(struct bytes, addresses),
+    .limit = {LIMIT_OWNER, "its node"},
+};

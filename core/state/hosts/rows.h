@@ -45,8 +45,6 @@ struct host_row {
     int64_t is_away;  /* 1: that link has ended. The host gets no new runs, and keeps its others until it is lost */
     int64_t sent_until_ms; /* a stamp; with is_away, no node has sent an attempt that was assigned later */
 };
-void host_row_encode(const struct host_row *row, struct buffer *out);
-must_use enum status host_row_decode(uint32_t serial, struct bytes row, struct host_row *ret, struct error *err);
 /* Why the host gets no new run: HOST_DRAINING, HOST_ABSENT, HOST_PAUSED; NONE: it gets one. */
 enum reason host_obstacle(const struct host_row *host);
 
@@ -65,8 +63,6 @@ struct host_token {
     char created_by[PRINCIPAL_TEXT_SIZE];
     int64_t is_revoked; /* 1: it is deleted as soon as its hosts are */
 };
-void host_token_encode(const struct host_token *token, struct buffer *out);
-must_use enum status host_token_decode(struct bytes row, struct host_token *ret, struct error *err);
 bool host_token_has_ended(const struct host_token *token, int64_t now_ms); /* revoked, expired or used up */
 
 /* The key that agents pin. The state does not look into the pairs. */
@@ -82,8 +78,6 @@ struct cluster_key_row {
     struct cluster_key_pair current, previous, next;
     int64_t rotated_ms;
 };
-void cluster_key_row_encode(const struct cluster_key_row *row, struct buffer *out);
-must_use enum status cluster_key_row_decode(struct bytes row, struct cluster_key_row *ret, struct error *err);
 
 /* Counts over all hosts. */
 struct host_census {
@@ -96,7 +90,5 @@ struct host_census {
     int64_t told_ms;   /* wall clock of the newest survey, if a message about lost hosts is open; otherwise 0 */
     int64_t turn;      /* the host that got the newest movable run */
 };
-void host_census_encode(const struct host_census *census, struct buffer *out);
-must_use enum status host_census_decode(struct bytes row, struct host_census *ret, struct error *err);
 
 #endif

@@ -2,7 +2,7 @@
  * keys each principal has. */
 #include <string.h>
 
-#include "state/rows/record_internal.h"
+#include "state/state_internal.h"
 
 enum { HOUR_MS = 60 * 60 * 1000 };
 
@@ -41,27 +41,55 @@ bool idempotency_is_over(int64_t created_ms, int64_t now_ms)
     return now_ms - created_ms >= (int64_t)IDEMPOTENCY_KEPT_HOURS * HOUR_MS; /* neither is negative */
 }
 
-struct idempotency_time_key idempotency_time_key(int64_t created_ms, const void *digest)
+struct row_key principal_key(const char *principal)
 {
-    struct idempotency_time_key key;
-    store_be64(key.bytes, (uint64_t)created_ms);
-    memcpy(key.bytes + TIME_KEY_SIZE, digest, IDEMPOTENCY_DIGEST_SIZE);
-    return key;
+    assert(strlen(principal) <= TOKEN_NAME_MAX);
+    return *KEY(&idempotency_counts_table, strlen(principal),
+                principal); /* with its size, the empty name has a key too */
 }
 
-enum status idempotency_time_of(struct bytes key, int64_t *ret_created_ms, struct error *err)
+CODEC_OF(idempotency_row);
+
+static bool has_time(const struct row_key *key, const void *row)
 {
-    if (key.size != IDEMPOTENCY_TIME_KEY_SIZE || load_be64(key.data) > INT64_MAX)
-        return error_set(err, STATUS_CORRUPT, "a key of %zu bytes is not a time and a digest", key.size);
-    *ret_created_ms = (int64_t)load_be64(key.data);
-    return STATUS_OK;
+    (void)row;
+    return key_number(key, 0) <= INT64_MAX;
 }
 
-struct bytes principal_key(const char *principal, uint8_t out[PRINCIPAL_KEY_MAX])
+static bool counts_a_principal(const struct row_key *key, const void *row)
 {
-    size_t size = strlen(principal);
-    assert(size <= TOKEN_NAME_MAX);
-    out[0] = (uint8_t)size; /* so that the empty name has a key, too */
-    memcpy(out + 1, principal, size);
-    return (struct bytes){out, 1 + size};
+    return key_number(key, 0) == key_value(key, 1).size && *(const uint32_t *)row > 0;
 }
+
+/* --- tables --- */
+
+/* Key: digest of an idempotency key. */
+const struct row_table idempotency_table = {
+    .name = "idempotency",
+    .store = STATE_IDEMPOTENCY,
+    .key = {KEY_FIXED(IDEMPOTENCY_DIGEST_SIZE)},
+    ROW_CODEC(struct idempotency_row, idempotency_row),
+    .limit = {LIMIT_AGE | LIMIT_COUNT,
+              "24 hours; IDEMPOTENCY_ROWS_MAX, and IDEMPOTENCY_ROWS_OF_ONE_MAX for each principal"},
+};
+
+/* Key: creation time, digest. */
+const struct row_table idempotency_by_time_table = {
+    .name = "idempotency_by_time",
+    .store = STATE_IDEMPOTENCY_BY_TIME,
+    .key = {KEY_U64, KEY_FIXED(IDEMPOTENCY_DIGEST_SIZE)},
+    ROW_EMPTY,
+    .limit = {LIMIT_OWNER, "its row of idempotency"},
+    .is_valid = has_time,
+    .needs = {&idempotency_table, {1}, "the row of idempotency that it lists is not there"},
+};
+
+/* Key: size of a principal's name, the name. Row: the number of its keys, never 0. */
+const struct row_table idempotency_counts_table = {
+    .name = "idempotency_counts",
+    .store = STATE_IDEMPOTENCY_COUNTS,
+    .key = {KEY_RANGE(1, 0, TOKEN_NAME_MAX), KEY_NAME(0, TOKEN_NAME_MAX)},
+    ROW_NUMBER,
+    .limit = {LIMIT_OWNER, "the last row of idempotency of its principal"},
+    .is_valid = counts_a_principal,
+};

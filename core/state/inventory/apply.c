@@ -4,108 +4,117 @@
 #include "state/hosts/apply/hosts_internal.h"
 #include "state/inventory/keys_internal.h"
 
-static enum status put_bytes(struct apply *a, struct fleet_key key, struct bytes front, struct bytes bytes)
+/* The first host that has an entry stores it. */
+static enum status add_use(struct apply *a, uint32_t host, const struct inventory_change *change)
 {
-    struct buffer *row = apply_new_row(a);
-    put_u8(row, ROW_FORMAT);
-    buffer_append(row, front.data, front.size);
-    buffer_append(row, bytes.data, bytes.size);
-    return put_new_row(a, STATE_INVENTORY, key);
+    const struct row_key *count = KEY(&entry_counts_table, &change->id);
+    uint32_t hosts;
+    enum status status = apply_get_or_zeros(a, count, &hosts);
+    if (status)
+        return status;
+    status = apply_put_key(a, KEY(&entry_hosts_table, &change->id, host));
+    if (status)
+        return status;
+    status = apply_put_number(a, count, hosts + 1);
+    if (status || hosts > 0)
+        return status;
+    return apply_put(a, KEY(&entries_table, &change->id), &change->entry);
 }
 
-/* Adds the host to the users of the entry, or takes it away. The first one stores the entry, the last one frees it. */
-static enum status count_use(struct apply *a, uint32_t host, const struct inventory_change *change, bool adds)
+/* The last host that has an entry frees it. */
+static enum status drop_use(struct apply *a, uint32_t host, const struct id *id)
 {
-    const struct fleet_key count = inventory_key(INVENTORY_COUNT, 0, &change->id),
-                           entry = inventory_key(INVENTORY_ENTRY, 0, &change->id),
-                           use = inventory_key(INVENTORY_USE, host, &change->id);
-    struct state_view view = apply_view(a);
-    uint32_t hosts = 0;
-    enum status status = or_absent(fleet_get_number(&view, STATE_INVENTORY, &count, &hosts, a->err));
-    if (!status)
-        status = adds ? put_number(a, STATE_INVENTORY, use, 0) : drop_row(a, STATE_INVENTORY, use);
-    if (!status && adds && hosts == 0)
-        status = put_bytes(a, entry, (struct bytes){NULL, 0}, change->entry);
-    if (status || adds || hosts > 1)
-        return status ? status : put_number(a, STATE_INVENTORY, count, adds ? hosts + 1 : hosts - 1);
-    status = drop_row(a, STATE_INVENTORY, entry);
-    return status ? status : drop_row(a, STATE_INVENTORY, count);
+    const struct row_key *count = KEY(&entry_counts_table, id);
+    uint32_t hosts;
+    enum status status = apply_get_or_zeros(a, count, &hosts);
+    if (status)
+        return status;
+    status = apply_drop(a, KEY(&entry_hosts_table, id, host));
+    if (status)
+        return status;
+    if (hosts > 1)
+        return apply_put_number(a, count, hosts - 1);
+    status = apply_drop(a, KEY(&entries_table, id));
+    if (status)
+        return status;
+    return apply_drop(a, count);
 }
 
 static enum status drop_places(struct apply *a, uint32_t host, const struct id *id)
 {
-    enum status status = drop_row(a, STATE_INVENTORY, inventory_key(INVENTORY_PLACES, host, id));
-    return status ? status : count_use(a, host, &(struct inventory_change){.id = *id}, false);
+    enum status status = apply_drop(a, KEY(&entry_places_table, host, id));
+    if (status)
+        return status;
+    return drop_use(a, host, id);
 }
 
 static enum status apply_change(struct apply *a, uint32_t host, const struct inventory_change *change,
                                 struct inventory_head *head)
 {
-    const struct fleet_key key = inventory_key(INVENTORY_PLACES, host, &change->id);
-    struct state_view view = apply_view(a);
-    struct bytes stored, entry = change->entry;
-    uint8_t entry_size[4];
-    enum status status = state_get_entry_places(&view, host, &change->id, &stored, a->err);
-    const bool was_there = !status;
+    const struct row_key *key = KEY(&entry_places_table, host, &change->id);
+    struct entry_places stored;
+    struct bytes entry = change->entry;
+    enum status status = apply_get(a, key, &stored);
+    if (or_absent(status))
+        return status;
+    const bool was_there = status == STATUS_OK;
     if (was_there) {
         head->entries--;
-        head->bytes -= (int64_t)(stored.size + load_le32((const char *)stored.data - sizeof entry_size));
+        head->bytes -= (int64_t)(stored.places.size + stored.entry_size);
     }
-    if (or_absent(status) || change->places.size == 0)
-        return was_there ? drop_places(a, host, &change->id) : or_absent(status);
-    status = or_absent(state_get_entry(&view, &change->id, &entry, a->err));
+    if (change->places.size == 0)
+        return was_there ? drop_places(a, host, &change->id) : STATUS_OK;
+    status = or_absent(apply_get(a, KEY(&entries_table, &change->id), &entry));
+    if (status)
+        return status;
     head->entries++;
     head->bytes += (int64_t)(entry.size + change->places.size);
-    store_le32(entry_size, (uint32_t)entry.size);
-    if (!status)
-        status = put_bytes(a, key, (struct bytes){entry_size, sizeof entry_size}, change->places);
-    return status || was_there ? status : count_use(a, host, change, true);
+    status = apply_put(a, key, &(struct entry_places){(uint32_t)entry.size, change->places});
+    if (status || was_there)
+        return status;
+    return add_use(a, host, change);
 }
 
 /* NOT_FOUND: an entry that the command does not bring has gone with its last host. */
 static enum status check_changes(struct apply *a)
 {
-    struct state_view view = apply_view(a);
     struct reader r = a->body;
     struct bytes entry;
     enum status status = STATUS_OK;
     while (!status && !r.failed && r.at < r.end) {
         const struct inventory_change change = take_inventory_change(&r);
         if (!r.failed && change.places.size > 0 && change.entry.size == 0)
-            status = state_get_entry(&view, &change.id, &entry, a->err);
+            status = state_get_entry(&a->view, &change.id, &entry, a->err);
     }
     return r.failed ? apply_malformed(a) : status;
 }
 
 static enum status write_rest(struct apply *a, const struct inventory_command *command, struct inventory_head *head)
 {
-    const struct fleet_key notes = inventory_key(INVENTORY_NOTES, command->host, NULL);
+    const struct row_key *notes = KEY(&inventory_notes_table, command->host);
     head->version++;
     head->upload = command->upload;
     head->changed_ms = a->wall_ms;
     head->left_out = command->left_out;
     memcpy(head->digest, command->digest, sizeof head->digest);
-    inventory_head_encode(head, apply_new_row(a));
-    enum status status = put_new_row(a, STATE_INVENTORY, inventory_key(INVENTORY_HEAD, command->host, NULL));
+    enum status status = apply_put(a, KEY(&inventories_table, command->host), head);
     if (status || !command->sets_notes)
         return status;
-    return command->notes.size > 0 ? put_bytes(a, notes, (struct bytes){NULL, 0}, command->notes)
-                                   : drop_row(a, STATE_INVENTORY, notes);
+    return command->notes.size > 0 ? apply_put(a, notes, &command->notes) : apply_drop(a, notes);
 }
 
 enum status apply_inventory(struct apply *a)
 {
-    struct state_view view = apply_view(a);
     struct inventory_command command;
     struct inventory_head head = {.version = 0};
     struct host_row host;
     take_inventory_command(&a->body, &command);
     if (a->body.failed)
         return apply_malformed(a);
-    enum status status = state_get_host(&view, command.host, &host, a->err);
+    enum status status = state_get_host(&a->view, command.host, &host, a->err);
     if (status)
         return status == STATUS_NOT_FOUND ? apply_refuse(a, status) : status;
-    status = or_absent(state_get_inventory(&view, command.host, &head, a->err));
+    status = or_absent(state_get_inventory(&a->view, command.host, &head, a->err));
     if (!status)
         status = head.version == command.version ? check_changes(a) : STATUS_NOT_FOUND;
     if (status)
@@ -129,33 +138,31 @@ static enum status ask_for_step(struct apply *a)
 
 enum status inventory_forget_host(struct apply *a, uint32_t host)
 {
-    struct state_view view = apply_view(a);
     struct inventory_head head;
-    enum status status = state_get_inventory(&view, host, &head, a->err);
+    enum status status = state_get_inventory(&a->view, host, &head, a->err);
     if (status)
         return or_absent(status);
-    status = drop_row(a, STATE_INVENTORY, inventory_key(INVENTORY_HEAD, host, NULL));
+    status = apply_drop(a, KEY(&inventories_table, host));
     if (!status)
-        status = drop_row(a, STATE_INVENTORY, inventory_key(INVENTORY_NOTES, host, NULL));
+        status = apply_drop(a, KEY(&inventory_notes_table, host));
     if (!status)
-        status = put_number(a, STATE_INVENTORY, inventory_key(INVENTORY_GONE, host, NULL), 0);
+        status = apply_put_key(a, KEY(&removed_inventories_table, host));
     return status ? status : ask_for_step(a);
 }
 
 enum status inventory_free_removed(struct apply *a)
 {
-    struct state_view view = apply_view(a);
-    struct found_row gone;
+    struct row_key gone;
     enum status status = STATUS_OK;
     for (uint32_t i = 0; i < HOST_BATCH_MAX && !status; i++) {
         struct id id = {{0}};
-        status = first_row(a, STATE_INVENTORY, inventory_key(INVENTORY_GONE, 0, NULL), &gone);
+        status = apply_first_key(a, KEY(&removed_inventories_table), &gone);
         if (status)
             return or_absent(status);
-        const uint32_t host = (uint32_t)key_number(gone.key.bytes + 1, 4);
-        status = state_next_entry_of_host(&view, host, &id, a->err);
+        const uint32_t host = (uint32_t)key_number(&gone, 0);
+        status = state_next_entry_of_host(&a->view, host, &id, a->err);
         if (status == STATUS_NOT_FOUND)
-            status = drop_row(a, STATE_INVENTORY, gone.key);
+            status = apply_drop(a, &gone);
         else if (!status)
             status = drop_places(a, host, &id);
     }

@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "state/rows/record_internal.h"
+#include "state/tables.h"
 
 static void put_retry(struct buffer *out, const struct job_retry *retry)
 {
@@ -291,3 +292,97 @@ enum status job_row_decode(struct bytes bytes, struct job_row *ret, struct error
     *ret = row;
     return STATUS_OK;
 }
+
+CODEC_OF(job_row);
+
+static void job_id_write(const void *row, struct buffer *out)
+{
+    put_u8(out, ROW_FORMAT);
+    put_id(out, row);
+}
+
+static enum status job_id_read(const struct row_key *key, struct bytes bytes, void *ret, struct error *err)
+{
+    struct reader r = reader_of(bytes.data, bytes.size);
+    if (row_open(&r, key->table->name, err))
+        return err->code;
+    *(struct id *)ret = take_id(&r);
+    return row_close(&r, key->table->name, err);
+}
+
+static void job_spec_write(const void *row, struct buffer *out)
+{
+    job_spec_encode(row, out);
+}
+
+static enum status job_spec_read(const struct row_key *key, struct bytes bytes, void *ret, struct error *err)
+{
+    return job_spec_decode(load_be64(key->bytes), bytes, ret, err);
+}
+
+static void job_marks_write(const void *row, struct buffer *out)
+{
+    uint8_t bytes[JOB_MARKS_SIZE_MAX];
+    buffer_append(out, bytes, job_marks_encode(row, bytes));
+}
+
+static enum status job_marks_read(const struct row_key *key, struct bytes bytes, void *ret, struct error *err)
+{
+    (void)key;
+    return job_marks_decode(bytes, ret, err);
+}
+
+static bool is_own_version(const struct row_key *key, const void *row)
+{
+    const struct job_row *job = row;
+    return job->serial == key_number(key, 0) && job->version == key_number(key, 1);
+}
+
+/* --- tables --- */
+
+/* Key: id of a job. */
+const struct row_table jobs_table = {
+    .name = "jobs",
+    .store = STATE_JOBS,
+    .key = {KEY_ID},
+    ROW_CODEC(struct job_row, job_row),
+    .limit = {LIMIT_COUNT, "JOBS_MAX"},
+};
+
+/* Key: name of a job; the row is its id. */
+const struct row_table names_table = {
+    .name = "names",
+    .store = STATE_NAMES,
+    .key = {KEY_NAME(1, JOB_NAME_MAX)},
+    ROW_CODEC(struct id, job_id),
+    .limit = {LIMIT_OWNER, "its job"},
+};
+
+/* Key: serial of a job. */
+const struct row_table sched_table = {
+    .name = "sched",
+    .store = STATE_SCHED,
+    .key = {KEY_U64},
+    ROW_CODEC(struct job_spec, job_spec),
+    .limit = {LIMIT_OWNER, "its job"},
+};
+
+/* Key: serial of a job. */
+const struct row_table marks_table = {
+    .name = "marks",
+    .store = STATE_MARKS,
+    .key = {KEY_U64},
+    ROW_CODEC(struct job_marks, job_marks),
+    .limit = {LIMIT_OWNER, "its job, or the last open run of a deleted job"},
+};
+
+/* Key: serial of a job, version; the row of `jobs` as it was. */
+const struct row_table versions_table = {
+    .name = "versions",
+    .store = STATE_VERSIONS,
+    .key = {KEY_U64, KEY_U32},
+    ROW_CODEC(struct job_row, job_row),
+    .limit = {LIMIT_COUNT | LIMIT_OWNER, "the newest ones of a job, and those that open runs use"},
+    .is_valid = is_own_version,
+    .needs = {&marks_table, {0}, "its job is not there"},
+};

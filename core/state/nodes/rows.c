@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "state/rows/record_internal.h"
+#include "state/tables.h"
 
 enum { NODE_FIELD_DETACHING = 1 };
 
@@ -71,3 +72,23 @@ enum status node_row_decode(struct bytes row, struct node_row *ret, struct error
     *ret = node;
     return STATUS_OK;
 }
+
+CODEC_OF(node_row);
+
+static bool is_own_node(const struct row_key *key, const void *row)
+{
+    const struct node_row *node = row;
+    return strcmp(node->name, key_text(key, 0)) == 0;
+}
+
+/* --- tables --- */
+
+/* Key: name of a node. */
+const struct row_table nodes_table = {
+    .name = "nodes",
+    .store = STATE_NODES,
+    .key = {KEY_NAME(1, NODE_NAME_MAX)},
+    ROW_CODEC(struct node_row, node_row),
+    .limit = {LIMIT_OWNER, "its node"},
+    .is_valid = is_own_node,
+};

@@ -1,6 +1,7 @@
 #include "state/resources/rows.h"
 
 #include "lib/base/codec.h"
+#include "state/tables.h"
 
 enum status resource_rows_change(struct bytes change, resource_row_function take, void *table, struct error *err)
 {
@@ -9,33 +10,19 @@ enum status resource_rows_change(struct bytes change, resource_row_function take
     return take(table, key, row, err);
 }
 
-struct loading {
-    uint8_t front; /* the first byte of each key */
-    resource_row_function take;
-    void *table;
-    enum status status; /* the first error */
-    struct error *err;
-};
-
-static bool load_row(void *arg, struct bytes key, struct bytes row)
-{
-    struct loading *loading = arg;
-    struct error err;
-    if (key.size == 0 || *(const uint8_t *)key.data != loading->front)
-        return false;
-    enum status status = loading->take(loading->table, key, row, &err);
-    if (loading->status == STATUS_OK && status != STATUS_OK) {
-        loading->status = status;
-        *loading->err = err;
-    }
-    return true;
-}
-
 enum status resource_rows_load(struct state_view *view, enum resource_kind kind, resource_row_function take,
                                void *table, struct error *err)
 {
-    struct loading loading = {.front = (uint8_t)kind, .take = take, .table = table, .err = err};
-    enum status status =
-        state_walk_table(view, STATE_RESOURCES, (struct bytes){&loading.front, 1}, false, load_row, &loading, err);
-    return status != STATUS_OK ? status : loading.status;
+    struct error later;
+    struct rows rows = rows_of(view, KEY(&resources_table, kind), &later);
+    enum status first = STATUS_OK;
+    while (rows_next_key(&rows)) {
+        const enum status status = take(table, key_bytes(&rows.key), rows.bytes, first ? &later : err);
+        if (!first)
+            first = status;
+    }
+    if (rows_end(&rows, STATUS_OK) == STATUS_OK)
+        return first;
+    *err = later;
+    return err->code;
 }

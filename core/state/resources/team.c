@@ -10,6 +10,7 @@
 #include "state/jobs/selection.h"
 #include "state/resources/rows.h"
 #include "state/rows/members.h"
+#include "state/tables.h"
 
 /* --- documents --- */
 
@@ -100,7 +101,7 @@ static enum status add_row(struct teams *teams, const char *name, struct bytes r
     struct resource_row resource;
     struct team team;
     cJSON *document = NULL;
-    enum status status = resource_row_decode(row, &resource, err);
+    enum status status = row_decode(&resources_table, row, &resource, err);
     if (status == STATUS_OK)
         status = json_parse(resource.document.data, resource.document.size, &document, err);
     if (status != STATUS_OK)

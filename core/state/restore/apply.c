@@ -4,15 +4,11 @@
 #include "state/level.h"
 #include "state/rounds/apply/rounds_internal.h"
 
-static enum status end_run(struct apply *a, struct bytes key)
+static enum status end_run(struct apply *a, const struct row_key *key)
 {
-    struct id execution;
+    const struct id execution = key_id(key, 0);
     struct open_run run;
     struct job_marks marks;
-    if (key.size != sizeof execution.bytes)
-        return error_set(a->err, STATUS_CORRUPT, "a key of open has %zu bytes instead of %zu", key.size,
-                         sizeof execution.bytes);
-    memcpy(execution.bytes, key.data, key.size);
     enum status status = load_open(a, &execution, &run);
     if (status == STATUS_NOT_FOUND)
         return STATUS_OK; /* the failure of an earlier run has disabled its job */
@@ -25,13 +21,10 @@ static enum status end_run(struct apply *a, struct bytes key)
     return status ? status : store_marks(a, run.serial, &marks);
 }
 
-static enum status set_mark(struct apply *a, struct bytes key)
+static enum status set_mark(struct apply *a, const struct row_key *key)
 {
     struct job_marks marks;
-    if (key.size != SERIAL_KEY_SIZE)
-        return error_set(a->err, STATUS_CORRUPT, "a key of marks has %zu bytes instead of %d", key.size,
-                         SERIAL_KEY_SIZE);
-    uint64_t serial = load_be64(key.data);
+    const uint64_t serial = key_number(key, 0);
     enum status status = need_marks(a, serial, &marks);
     if (status || marks.mark_ms >= a->now_ms)
         return status;
@@ -39,57 +32,43 @@ static enum status set_mark(struct apply *a, struct bytes key)
     return store_marks(a, serial, &marks);
 }
 
-static enum status forget_node(struct apply *a, struct bytes key)
-{
-    return apply_delete(a, STATE_NODES, key);
-}
-
 static enum status note_origin(struct apply *a, const struct restore *restore)
 {
     uint8_t row[META_RESTORED_SIZE];
     memcpy(row, restore->cluster.bytes, ID_SIZE);
     memcpy(row + ID_SIZE, restore->digest, RESTORE_DIGEST_SIZE);
-    return apply_put(a, STATE_META, (struct bytes){meta_restored, strlen(meta_restored)},
-                     (struct bytes){row, sizeof row});
+    return apply_put(a, META_KEY(META_RESTORED), &(struct bytes){row, sizeof row});
 }
 
 /* The steps of a round end one by one, so their events stay. Messages are owed again. One about a
  * deadline names a round, too, but the old cluster may have sent it. */
-static enum status forget_event(struct apply *a, struct bytes bytes)
+static enum status forget_event(struct apply *a, const struct row_key *key)
 {
-    struct event_key key = {{0}};
     struct event_row event;
-    memcpy(key.bytes, bytes.data, bytes.size < sizeof key.bytes ? bytes.size : sizeof key.bytes);
-    enum status status = load_event(a, &key, &event);
+    enum status status = apply_get(a, key, &event);
     if (status)
         return status;
     const bool is_of_deadline = event.kind == EVENT_DEADLINE_AT_RISK || event.kind == EVENT_DEADLINE_MISSED;
-    return !id_is_zero(&event.round) && !is_of_deadline ? STATUS_OK : apply_delete(a, STATE_EVENTS, bytes);
+    return !id_is_zero(&event.round) && !is_of_deadline ? STATUS_OK : apply_delete(a, key);
 }
 
 /* Deletes the state that belonged to the runs that have just ended. */
 static enum status forget_open_work(struct apply *a)
 {
-    const struct bytes all = {NULL, 0};
-    enum status status = apply_delete_range(a, STATE_HOLDERS, all, all);
+    enum status status = apply_delete_all(a, KEY(&holders_table));
     if (!status && !has_rule(a, RULE_RESTORE_REASON))
-        status = apply_delete_range(a, STATE_BACKFILLS, all, all);
+        status = apply_delete_all(a, KEY(&backfills_table));
     if (!status)
-        status = apply_each_key(a, STATE_EVENTS, forget_event);
+        status = apply_each_key(a, &events_table, forget_event);
     return status ? status : rounds_restore(a);
 }
 
 /* --- due times --- */
 
-static struct bytes restores_key(void)
-{
-    return (struct bytes){meta_restores, strlen(meta_restores)};
-}
-
 static enum status load_restores(struct apply *a, struct restores *ret)
 {
     struct bytes row = {NULL, 0};
-    enum status status = apply_get(a, STATE_META, restores_key(), &row);
+    enum status status = apply_get(a, META_KEY(META_RESTORES), &row);
     return status && status != STATUS_NOT_FOUND ? status : restores_decode(row, ret, a->err);
 }
 
@@ -97,7 +76,7 @@ static enum status save_restores(struct apply *a, const struct restores *restore
 {
     uint8_t row[RESTORES_SIZE];
     restores_encode(restores, row);
-    return apply_put(a, STATE_META, restores_key(), (struct bytes){row, sizeof row});
+    return apply_put(a, META_KEY(META_RESTORES), &(struct bytes){row, sizeof row});
 }
 
 enum status rewind_restores(struct apply *a, int64_t *ret_ms)
@@ -131,7 +110,7 @@ static enum status note_restore(struct apply *a, const struct restore *restore)
 /* Up to feature level 2. */
 static enum status move_marks(struct apply *a)
 {
-    enum status status = apply_each_key(a, STATE_MARKS, set_mark);
+    enum status status = apply_each_key(a, &marks_table, set_mark);
     return status ? status : forget_clock(a);
 }
 
@@ -157,11 +136,11 @@ enum status apply_restore(struct apply *a)
     if (!status && has_rule(a, RULE_HOSTS))
         status = hosts_restore(a);
     if (!status)
-        status = apply_each_key(a, STATE_OPEN, end_run);
+        status = apply_each_key(a, &open_table, end_run);
     if (!status && !has_times && !restore.keep_marks)
         status = move_marks(a);
     if (!status)
-        status = apply_each_key(a, STATE_NODES, forget_node);
+        status = apply_delete_all(a, KEY(&nodes_table));
     if (!status)
         status = forget_open_work(a);
     if (!status)

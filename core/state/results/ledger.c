@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "state/results/rows_internal.h"
+#include "state/tables.h"
 
 const struct result_range *ledger_find(const struct ledger *ledger, int64_t due_ms)
 {
@@ -154,7 +155,7 @@ bool ledger_add(struct ledger *ledger, struct result_range range)
 
 /* --- the row --- */
 
-void ledger_encode(const struct ledger *ledger, struct buffer *out)
+static void ledger_encode(const struct ledger *ledger, struct buffer *out)
 {
     put_u8(out, ROW_FORMAT);
     for (const struct result_range *range = ledger->ranges; range < ledger->ranges + ledger->count; range++) {
@@ -169,7 +170,7 @@ void ledger_encode(const struct ledger *ledger, struct buffer *out)
     }
 }
 
-enum status ledger_decode(struct bytes row, struct ledger *ret, struct error *err)
+static enum status ledger_decode(struct bytes row, struct ledger *ret, struct error *err)
 {
     struct reader r = reader_of(row.data, row.size);
     enum status status = row_open(&r, "fleet", err);
@@ -193,11 +194,20 @@ enum status ledger_decode(struct bytes row, struct ledger *ret, struct error *er
 enum status state_get_ledger(struct state_view *view, uint64_t job, uint32_t host, struct ledger *ret,
                              struct error *err)
 {
-    const struct fleet_key key = job_host_key(FLEET_LEDGER, job, host);
-    struct bytes row;
     ret->count = 0;
-    enum status status = fleet_get(view, STATE_FLEET, &key, &row, err);
-    if (status)
-        return status == STATUS_NOT_FOUND ? STATUS_OK : status;
-    return ledger_decode(row, ret, err) ? state_wrap_row(err, STATE_FLEET, FLEET_BYTES(key)) : STATUS_OK;
+    return or_absent(row_get(view, KEY(&ledgers_table, job, host), ret, err));
 }
+
+CODEC_OF(ledger);
+
+/* --- tables --- */
+
+/* Key: job, host. */
+const struct row_table ledgers_table = {
+    .name = "ledgers",
+    .store = STATE_FLEET,
+    .key = {KEY_KIND(16), KEY_U64, KEY_U32},
+    ROW_CODEC(struct ledger, ledger),
+    .limit = {LIMIT_OWNER, "its job, or the copy on its host"},
+    .needs = {&sched_table, {0}, NULL},
+};

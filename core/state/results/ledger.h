@@ -30,7 +30,5 @@ int64_t ledger_last_ms(const struct ledger *ledger); /* the newest due time that
 /* Adds what is new in `range`. False: nothing is. */
 bool ledger_add(struct ledger *ledger, struct result_range range);
 int64_t ledger_failures_in_row(const struct ledger *ledger); /* since the newest success */
-void ledger_encode(const struct ledger *ledger, struct buffer *out);
-must_use enum status ledger_decode(struct bytes row, struct ledger *ret, struct error *err);
 
 #endif

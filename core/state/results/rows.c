@@ -1,4 +1,5 @@
 #include "state/results/rows_internal.h"
+#include "state/tables.h"
 
 /* Tags are on disk: append only. */
 static const struct member_field backlog_fields[] = {
@@ -9,23 +10,80 @@ static const struct member_field backlog_fields[] = {
     INT(13, backlog, expired_ms),
 };
 
-struct fleet_key job_host_key(enum fleet_kind kind, uint64_t job, uint32_t host)
+static bool backlog_is_possible(const void *row)
 {
-    struct fleet_key key = fleet_key_of(kind, 0, job, NULL);
-    key_add_number(&key, host, 4);
-    return key;
+    const struct backlog *backlog = row;
+    return (uint64_t)backlog->pending.status < RUN_STATUS_COUNT && (uint64_t)backlog->pending.reason < REASON_COUNT;
 }
 
-void backlog_encode(const struct backlog *backlog, struct buffer *out)
+static void recheck_write(const void *row, struct buffer *out)
 {
-    put_fields_row(out, backlog, backlog_fields, COUNT(backlog_fields));
+    const struct recheck_row *recheck = row;
+    put_u8(out, ROW_FORMAT);
+    put_i64(out, recheck->from_ms);
+    put_i64(out, recheck->last_ms);
 }
 
-enum status backlog_decode(struct bytes row, struct backlog *ret, struct error *err)
+static enum status recheck_read(const struct row_key *key, struct bytes bytes, void *ret, struct error *err)
 {
-    *ret = (struct backlog){.told_ms = 0};
-    enum status status = take_fields_row(row, "fleet", ret, backlog_fields, COUNT(backlog_fields), err);
-    if (!status && ((uint64_t)ret->pending.status >= RUN_STATUS_COUNT || (uint64_t)ret->pending.reason >= REASON_COUNT))
-        return error_set(err, STATUS_CORRUPT, "a row of fleet holds an impossible value");
-    return status;
+    struct recheck_row *recheck = ret;
+    struct reader r = reader_of(bytes.data, bytes.size);
+    if (row_open(&r, key->table->name, err))
+        return err->code;
+    recheck->from_ms = take_i64(&r);
+    recheck->last_ms = take_i64(&r);
+    return row_close(&r, key->table->name, err);
 }
+
+/* --- tables --- */
+
+/* Key: job, host: the host has announced further results. The row is 0. */
+const struct row_table hosts_behind_table = {
+    .name = "hosts_behind",
+    .store = STATE_FLEET,
+    .key = {KEY_KIND(17), KEY_U64, KEY_U32},
+    ROW_NUMBER,
+    .limit = {LIMIT_OWNER, "its job, until the backlog is counted"},
+    .needs = {&sched_table, {0}, NULL},
+};
+
+/* Key: job, host: these rounds must follow the ledger. */
+const struct row_table rechecks_table = {
+    .name = "rechecks",
+    .store = STATE_FLEET,
+    .key = {KEY_KIND(18), KEY_U64, KEY_U32},
+    ROW_CODEC(struct recheck_row, recheck),
+    .limit = {LIMIT_OWNER, "the steps that look at the rounds"},
+    .needs = {&sched_table, {0}, NULL},
+};
+
+/* Key: job. */
+const struct row_table backlogs_table = {
+    .name = "backlogs",
+    .store = STATE_FLEET,
+    .key = {KEY_KIND(19), KEY_U64},
+    ROW_FIELDS(backlog, backlog_fields),
+    .limit = {LIMIT_OWNER, "its job"},
+    .is_possible = backlog_is_possible,
+    .needs = {&sched_table, {0}, NULL},
+};
+
+/* Key: job, run: its rollout has `has_copies`. The row is 0, as in the next one. */
+const struct row_table reported_rollouts_table = {
+    .name = "reported_rollouts",
+    .store = STATE_FLEET,
+    .key = {KEY_KIND(20), KEY_U64, KEY_ID},
+    ROW_NUMBER,
+    .limit = {LIMIT_OWNER, "its rollout"},
+    .needs = {&rollouts_table, {1}, NULL},
+};
+
+/* Key: job, run: its rollout is late, and has not ended. */
+const struct row_table late_rollouts_table = {
+    .name = "late_rollouts",
+    .store = STATE_FLEET,
+    .key = {KEY_KIND(21), KEY_U64, KEY_ID},
+    ROW_NUMBER,
+    .limit = {LIMIT_OWNER, "its rollout, until it ends"},
+    .needs = {&rollouts_table, {1}, NULL},
+};

@@ -5,12 +5,12 @@
 #include "state/hosts/keys_internal.h"
 #include "state/results/ledger.h"
 
-struct fleet_key job_host_key(enum fleet_kind kind, uint64_t job, uint32_t host);
+/* rechecks_table: the first and the last due time. */
+struct recheck_row {
+    int64_t from_ms, last_ms;
+};
 
-/* FLEET_RECHECK: the format byte, and the first and the last due time. */
-enum { RECHECK_ROW_SIZE = 1 + 8 + 8 };
-
-/* FLEET_BACKLOG: late results of a job that its health does not show yet. */
+/* backlogs_table: late results of a job that its health does not show yet. */
 struct backlog {
     struct backlog_pending {
         int64_t since_ms;  /* a stamp; 0: nothing is pending */
@@ -25,7 +25,5 @@ struct backlog {
     int64_t told_ms;    /* when a failure that had healed was last reported */
     int64_t expired_ms; /* the newest due time whose run retention has deleted */
 };
-void backlog_encode(const struct backlog *backlog, struct buffer *out);
-must_use enum status backlog_decode(struct bytes row, struct backlog *ret, struct error *err);
 
 #endif

@@ -23,13 +23,10 @@ static bool is_beyond_count(const struct sweep *sweep, uint64_t count)
  * begins in the middle of the table, where runs are not the oldest. At feature level 1 they leave all the same. */
 static enum status look_for_older(struct apply *a, const struct execution_row *execution, bool *ret)
 {
-    struct bytes ignored;
     *ret = false;
     if (!has_rule(a, RULE_TAGGED_ROWS) || id_is_zero(&execution->previous))
         return STATUS_OK;
-    enum status status = apply_get(a, STATE_EXECUTIONS, KEY_BYTES(execution->previous), &ignored);
-    *ret = status == STATUS_OK;
-    return status == STATUS_NOT_FOUND ? STATUS_OK : status;
+    return apply_exists(a, KEY(&executions_table, &execution->previous), ret);
 }
 
 static const struct id *round_of(const struct id *id, const struct execution_row *execution)
@@ -48,9 +45,9 @@ static enum status delete_execution(struct apply *a, const struct id *id, const 
     a->result->sweep_deleted++;
     bool failed = run_status_is_failure(execution->status);
     uint64_t serial = execution->serial; /* copied, because the first delete invalidates the row */
-    enum status status = apply_delete(a, STATE_EXECUTIONS, KEY_BYTES(*id));
+    enum status status = apply_delete(a, KEY(&executions_table, id));
     if (!status && failed)
-        status = apply_delete(a, STATE_FAILED, KEY_BYTES(*id));
+        status = apply_delete(a, KEY(&failed_table, id));
     if (!status && has_rule(a, RULE_HOSTS))
         status = rollout_expire(a, id);
     if (!status && has_rule(a, RULE_TRENDS) && (marks == NULL || (marks->flags & MARKS_HAS_USUAL) != 0))
@@ -69,8 +66,7 @@ enum status relink_run(struct apply *a, const struct id *next, const struct id *
 {
     struct execution_row ended;
     struct open_run open;
-    struct bytes row;
-    enum status status = apply_get(a, STATE_EXECUTIONS, KEY_BYTES(*next), &row);
+    enum status status = apply_get(a, KEY(&executions_table, next), &ended);
     if (status == STATUS_NOT_FOUND) {
         status = need_open(a, next, &open);
         open.previous = *previous;
@@ -78,14 +74,8 @@ enum status relink_run(struct apply *a, const struct id *next, const struct id *
     }
     if (status)
         return status;
-    if (execution_row_decode(row, &ended, a->err))
-        return state_wrap_row(a->err, STATE_EXECUTIONS, KEY_BYTES(*next));
     ended.previous = *previous;
-    buffer_clear(&a->state->row);
-    execution_row_encode(&ended, &a->state->row);
-    if (a->state->row.failed)
-        return apply_buffer_failed(a, &a->state->row, "a row of executions");
-    return apply_put(a, STATE_EXECUTIONS, KEY_BYTES(*next), buffer_bytes(&a->state->row));
+    return apply_put(a, KEY(&executions_table, next), &ended);
 }
 
 /* An old run of a job that has more than `kept`. If it leaves, an older one that stays remains in the chain. */
@@ -96,8 +86,7 @@ static enum status thin_out(struct apply *a, const struct id *id, const struct e
     *ret_leaves = !has_older;
     if (has_older && marks->executions > 2 * HISTORY_SEARCH_MAX)
         return STATUS_OK; /* the search would not reach it; see sweep_previous */
-    enum status status =
-        history_find(a->state, &a->txn, &marks->newest, id, execution->status, !has_older, &place, a->err);
+    enum status status = history_find(&a->view, &marks->newest, id, execution->status, !has_older, &place, a->err);
     if (status)
         return status;
     a->result->sweep_examined += place.reads;
@@ -130,11 +119,12 @@ static enum status read_older(struct apply *a, const struct sweep *sweep, const 
 {
     struct bytes row;
     a->result->sweep_examined++;
-    enum status status = apply_get(a, STATE_EXECUTIONS, KEY_BYTES(*id), &row);
+    const struct row_key *key = KEY(&executions_table, id);
+    enum status status = row_get_bytes(&a->view, key, &row, a->err);
     if (status)
         return status;
-    if (execution_row_decode(row, ret, a->err))
-        return state_wrap_row(a->err, STATE_EXECUTIONS, KEY_BYTES(*id));
+    if (row_decode_at(key, row, ret, a->err))
+        return key_wrap_error(key, a->err);
     *ret_size = ID_SIZE + row.size;
     return is_spared(a, sweep, id, ret, ret_is_spared);
 }
@@ -200,26 +190,22 @@ static enum status must_leave(struct apply *a, const struct sweep *sweep, const 
     return STATUS_OK;
 }
 
-static enum status sweep_execution(struct apply *a, const struct sweep *sweep, struct bytes key, struct bytes row)
+static enum status sweep_execution(struct apply *a, const struct sweep *sweep, struct rows *rows)
 {
+    const struct id id = key_id(&rows->key, 0);
     struct execution_row execution;
     struct job_marks marks;
-    struct id id;
-    if (key.size != ID_SIZE)
-        return error_set(a->err, STATUS_CORRUPT, "a key of executions has %zu bytes instead of %d", key.size, ID_SIZE);
-    memcpy(id.bytes, key.data, ID_SIZE);
     a->result->sweep_examined++;
-    enum status status = execution_row_decode(row, &execution, a->err);
-    if (status)
-        return state_wrap_row(a->err, STATE_EXECUTIONS, key);
-    status = load_marks(a, execution.serial, &marks);
+    if (!rows_decode(rows, &execution))
+        return rows->status;
+    enum status status = load_marks(a, execution.serial, &marks);
     if (status && status != STATUS_NOT_FOUND)
         return status;
     struct job_marks *of_job = status == STATUS_OK ? &marks : NULL;
     bool leaves;
     status = must_leave(a, sweep, &id, &execution, of_job, &leaves);
     if (status || leaves)
-        return status ? status : delete_execution(a, &id, &execution, ID_SIZE + row.size, of_job);
+        return status ? status : delete_execution(a, &id, &execution, ID_SIZE + rows->bytes.size, of_job);
     return has_rule(a, RULE_KEPT_RUNS) && of_job && !marks.deleted
                ? sweep_previous(a, sweep, &id, execution.previous, &marks)
                : STATUS_OK;
@@ -227,100 +213,57 @@ static enum status sweep_execution(struct apply *a, const struct sweep *sweep, s
 
 static enum status sweep_executions(struct apply *a, const struct sweep *sweep)
 {
-    struct store_cursor cursor;
+    struct rows rows = rows_from(&a->view, KEY(&executions_table), KEY(&executions_table, &sweep->from), a->err);
     struct apply_result *result = a->result;
-    enum status status = store_cursor_open(&a->txn, a->state->tables[STATE_EXECUTIONS], &cursor, a->err);
-    if (status)
-        return error_wrap(a->err, "table executions");
-    for (int32_t op = CHRONOS_CURSOR_SEEK_GE; !status; op = CHRONOS_CURSOR_NEXT) {
-        struct bytes key, row;
-        status = store_cursor_move(&cursor, op, KEY_BYTES(sweep->from), &key, &row, a->err);
-        if (status)
-            break;
+    enum status status = STATUS_OK;
+    while (!status && rows_next_key(&rows)) {
         if (result->sweep_examined >= SWEEP_EXAMINE_MAX || result->sweep_deleted == SWEEP_DELETE_MAX) {
-            memcpy(result->sweep_next.bytes, key.data, key.size < ID_SIZE ? key.size : ID_SIZE);
+            result->sweep_next = key_id(&rows.key, 0);
             break;
         }
-        status = sweep_execution(a, sweep, key, row);
+        status = sweep_execution(a, sweep, &rows);
     }
-    store_cursor_close(&cursor);
-    if (status == STATUS_NOT_FOUND && has_rule(a, RULE_TAGGED_ROWS) && is_beyond_bytes(a, sweep))
+    if ((status == STATUS_NOT_FOUND || rows.status == STATUS_NOT_FOUND) && has_rule(a, RULE_TAGGED_ROWS) &&
+        is_beyond_bytes(a, sweep))
         result->sweep_next.bytes[ID_SIZE - 1] = 1; /* again from the beginning */
-    return status == STATUS_NOT_FOUND ? STATUS_OK : status;
+    return or_absent(rows_end(&rows, status));
 }
 
 /* --- ranges --- */
 
-/* The ranges are in the order of jobs, not of time: a row of `meta` has the position where the last sweep stopped. */
-static const char ranges_cursor[] = "ranges_cursor";
-
-static struct bytes cursor_key(void)
+/* Moves *at to the range at which the next sweep continues. NOT_FOUND: this one has reached the end. */
+static enum status walk_ranges(struct apply *a, const struct sweep *sweep, struct row_key *at)
 {
-    return (struct bytes){ranges_cursor, sizeof ranges_cursor - 1};
-}
-
-struct range_sweep {
-    uint8_t at[RANGE_KEY_SIZE]; /* where the sweep starts, then where it continues */
-    uint32_t examined, deleted;
-    bool ended;
-};
-
-static enum status sweep_range(struct apply *a, const struct sweep *sweep, struct range_sweep *ranges, struct bytes key,
-                               struct bytes row)
-{
+    struct rows rows = rows_from(&a->view, KEY(&ranges_table), at, a->err);
     struct dropped_range range;
-    uint8_t copy[RANGE_KEY_SIZE];
-    enum status status = dropped_range_decode(key, row, &range, a->err);
-    if (status)
-        return state_wrap_row(a->err, STATE_RANGES, key);
-    ranges->examined++;
-    if (range.decided_ms >= sweep->before_ms)
-        return STATUS_OK;
-    ranges->deleted++;
-    memcpy(copy, key.data, sizeof copy);
-    return apply_delete(a, STATE_RANGES, (struct bytes){copy, sizeof copy});
-}
-
-static enum status walk_ranges(struct apply *a, const struct sweep *sweep, struct range_sweep *ranges)
-{
-    struct store_cursor cursor;
-    enum status status = store_cursor_open(&a->txn, a->state->tables[STATE_RANGES], &cursor, a->err);
-    if (status)
-        return error_wrap(a->err, "table ranges");
-    for (int32_t op = CHRONOS_CURSOR_SEEK_GE; !status; op = CHRONOS_CURSOR_NEXT) {
-        struct bytes key, row;
-        status = store_cursor_move(&cursor, op, (struct bytes){ranges->at, sizeof ranges->at}, &key, &row, a->err);
-        if (status)
-            break;
-        if (ranges->examined == SWEEP_EXAMINE_MAX || ranges->deleted == SWEEP_DELETE_MAX) {
-            memcpy(ranges->at, key.data, key.size < sizeof ranges->at ? key.size : sizeof ranges->at);
-            break;
-        }
-        status = sweep_range(a, sweep, ranges, key, row);
+    enum status status = STATUS_OK;
+    uint32_t examined = 0, deleted = 0;
+    while (!status && rows_next(&rows, &range) && examined++ < SWEEP_EXAMINE_MAX && deleted < SWEEP_DELETE_MAX) {
+        if (range.decided_ms >= sweep->before_ms)
+            continue;
+        deleted++;
+        status = apply_delete(a, &rows.key);
     }
-    store_cursor_close(&cursor);
-    ranges->ended = status == STATUS_NOT_FOUND;
-    return ranges->ended ? STATUS_OK : status;
+    *at = rows.key;
+    return rows_end(&rows, status ? status : rows.status);
 }
 
+/* The ranges are in the order of jobs, not of time: a row of `meta` has the position where the last sweep stopped. */
 static enum status sweep_ranges(struct apply *a, const struct sweep *sweep)
 {
-    struct range_sweep ranges = {.examined = 0};
+    const struct row_key *cursor = META_KEY(META_RANGES_CURSOR);
+    struct row_key at = *KEY(&ranges_table);
     struct bytes row;
-    enum status status = apply_get(a, STATE_META, cursor_key(), &row);
-    bool resumes = status == STATUS_OK;
-    if (status && status != STATUS_NOT_FOUND)
+    enum status status = apply_get(a, cursor, &row);
+    if (or_absent(status))
         return status;
-    if (resumes && row.size != sizeof ranges.at)
-        return error_set(a->err, STATUS_CORRUPT, "table meta: the row \"%s\" is damaged", ranges_cursor);
-    if (resumes)
-        memcpy(ranges.at, row.data, sizeof ranges.at);
-    status = walk_ranges(a, sweep, &ranges);
+    const bool resumes = status == STATUS_OK && key_parse(&ranges_table, row, &at);
+    status = walk_ranges(a, sweep, &at);
+    if (status == STATUS_NOT_FOUND)
+        return resumes ? apply_delete(a, cursor) : STATUS_OK;
     if (status)
         return status;
-    if (!ranges.ended)
-        return apply_put(a, STATE_META, cursor_key(), (struct bytes){ranges.at, sizeof ranges.at});
-    return resumes ? apply_delete(a, STATE_META, cursor_key()) : STATUS_OK;
+    return apply_put(a, cursor, &(struct bytes){at.bytes, at.size});
 }
 
 static enum status sweep_audit(struct apply *a, bool *ret_more)

@@ -10,34 +10,22 @@ static enum run_status kind_of(enum run_status status)
     return status == RUN_SUCCESS ? RUN_SUCCESS : RUN_SKIPPED;
 }
 
-enum status history_read_run(const struct state *state, struct store_txn *txn, const struct id *at,
-                             struct execution_row *ret, struct error *err)
+enum status history_read_run(struct state_view *view, const struct id *at, struct execution_row *ret, struct error *err)
 {
-    struct execution_row ended = {.status = RUN_PENDING};
     struct open_run open;
-    struct bytes row;
-    enum state_table table = STATE_EXECUTIONS;
-    enum status status = store_get(txn, state->tables[table], KEY_BYTES(*at), &row, err);
-    if (status == STATUS_NOT_FOUND) {
-        table = STATE_OPEN;
-        status = store_get(txn, state->tables[table], KEY_BYTES(*at), &row, err);
-    }
-    if (!status)
-        status = table == STATE_OPEN ? open_run_decode(at, row, &open, err) : execution_row_decode(row, &ended, err);
+    enum status status = row_get(view, KEY(&executions_table, at), ret, err);
+    if (status != STATUS_NOT_FOUND)
+        return status;
+    status = row_get(view, KEY(&open_table, at), &open, err);
     if (status)
-        return status == STATUS_NOT_FOUND ? status : state_wrap_row(err, table, KEY_BYTES(*at));
-    if (table == STATE_OPEN)
-        ended = (struct execution_row){.status = RUN_PENDING,
-                                       .trigger = open.trigger,
-                                       .previous = open.previous,
-                                       .scheduled_ms = open.scheduled_ms};
-    *ret = ended;
+        return status;
+    *ret = (struct execution_row){
+        .status = RUN_PENDING, .trigger = open.trigger, .previous = open.previous, .scheduled_ms = open.scheduled_ms};
     return STATUS_OK;
 }
 
-enum status history_find(const struct state *state, struct store_txn *txn, const struct id *newest,
-                         const struct id *execution, enum run_status status, bool only_newest,
-                         struct history_place *ret, struct error *err)
+enum status history_find(struct state_view *view, const struct id *newest, const struct id *execution,
+                         enum run_status status, bool only_newest, struct history_place *ret, struct error *err)
 {
     struct history_place place = {.is_newest_of_kind = kind_of(status) != RUN_SKIPPED};
     struct id at = *newest;
@@ -46,7 +34,7 @@ enum status history_find(const struct state *state, struct store_txn *txn, const
         struct execution_row newer;
         place.next = at;
         place.reads++;
-        enum status result = history_read_run(state, txn, &at, &newer, err);
+        enum status result = history_read_run(view, &at, &newer, err);
         if (result == STATUS_NOT_FOUND)
             break;
         if (result)
@@ -75,7 +63,7 @@ enum status history_keeps_output(struct state_view *view, const struct id *execu
     if (!status)
         status = state_get_marks(view, row.serial, &marks, err);
     if (!status && !marks.deleted)
-        status = history_find(view->state, &view->txn, &marks.newest, execution, row.status, true, &place, err);
+        status = history_find(view, &marks.newest, execution, row.status, true, &place, err);
     *ret = place.is_found && place.is_newest_of_kind;
     return status == STATUS_NOT_FOUND ? STATUS_OK : status;
 }

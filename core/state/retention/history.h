@@ -6,8 +6,8 @@
 
 /* One run of a job's chain. An open run has the status PENDING, and only `trigger`, `previous` and `scheduled_ms`.
  * NOT_FOUND: retention has deleted it. */
-must_use enum status history_read_run(const struct state *state, struct store_txn *txn, const struct id *at,
-                                      struct execution_row *ret, struct error *err);
+must_use enum status history_read_run(struct state_view *view, const struct id *at, struct execution_row *ret,
+                                      struct error *err);
 
 /* The place of an ended run in the chain of its job. */
 struct history_place {
@@ -18,11 +18,11 @@ struct history_place {
     uint32_t reads;         /* rows that the search has read */
 };
 
-/* Walks the chain from `newest` to the run. `txn` is one of the state's store. `only_newest`: gives up as soon as it is
+/* Walks the chain from `newest` to the run.  `only_newest`: gives up as soon as it is
  * clear that the run is not the newest of its kind. */
-must_use enum status history_find(const struct state *state, struct store_txn *txn, const struct id *newest,
-                                  const struct id *execution, enum run_status status, bool only_newest,
-                                  struct history_place *ret, struct error *err);
+must_use enum status history_find(struct state_view *view, const struct id *newest, const struct id *execution,
+                                  enum run_status status, bool only_newest, struct history_place *ret,
+                                  struct error *err);
 
 /* Whether the output of the run must stay at any age: the run is the newest success or failure of an existing job, or
  * this state does not know yet how it ends. */

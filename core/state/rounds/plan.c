@@ -75,32 +75,22 @@ static void set_action(struct planner *p, struct node *node, enum resume_action 
 /* --- links --- */
 
 struct link {
-    struct link_key key;
-    uint64_t other; /* 0: before the first one */
-    struct link_row row;
-    enum status status;
-    struct error *err;
+    uint64_t other;      /* 0: before the first one */
+    struct link_row row; /* without `execution` */
 };
 
-static bool take_link(void *arg, struct bytes key, struct bytes row)
-{
-    struct link *link = arg;
-    if (key.size == link->key.size && memcmp(key.data, link->key.bytes, 1 + SERIAL_KEY_SIZE) == 0) {
-        link->other = load_be64((const uint8_t *)key.data + 1 + SERIAL_KEY_SIZE);
-        link->status = link_row_decode(row, &link->row, link->err);
-    }
-    return false;
-}
-
 /* NOT_FOUND: there is no further one. */
-static enum status next_link(struct planner *p, enum link_kind kind, uint64_t from, struct link *link)
+static enum status next_link(struct planner *p, const struct row_table *table, uint64_t from, struct link *link)
 {
-    *link = (struct link){.key = link_between(kind, from, link->other + 1), .status = STATUS_NOT_FOUND, .err = p->err};
+    struct rows rows = rows_after(p->view, KEY(table, from), KEY(table, from, link->other), p->err);
+    *link = (struct link){.other = 0};
     if (++p->links_read > LINKS_READ_MAX)
         return too_large(p);
-    enum status status = state_walk_table(p->view, STATE_LINKS, (struct bytes){link->key.bytes, link->key.size}, false,
-                                          take_link, link, p->err);
-    return status ? status : link->status;
+    enum status status = rows_first(&rows, &link->row);
+    if (status)
+        return status;
+    link->other = key_number(&rows.key, 1);
+    return STATUS_OK;
 }
 
 static enum status or_end(enum status status)
@@ -193,7 +183,7 @@ static enum status is_blocked(struct planner *p, const struct node *node, bool *
     struct link link = {.other = 0};
     enum status status = STATUS_OK;
     *ret = (node->flags & STEP_IS_COLLECTED) != 0;
-    while (!*ret && !(status = next_link(p, LINK_PARENT, node->planned.serial, &link))) {
+    while (!*ret && !(status = next_link(p, &parents_table, node->planned.serial, &link))) {
         const struct node *parent = find(p, link.other);
         *ret = parent != NULL &&
                (!has_result(parent) || step_verdict((enum link_on)link.row.on, &parent->end) == VERDICT_BLOCKED);
@@ -260,7 +250,7 @@ static enum status plan_unreached(struct planner *p, struct node *node, uint64_t
         return status;
     const bool is_scheduled = spec.rules.depends_count == 1 && spec_has_schedule(&spec);
     while (!(is_below && spec.rules.depends_any && !is_scheduled) &&
-           !(status = next_link(p, LINK_PARENT, serial, &link)) && is_in_round(find(p, link.other)) &&
+           !(status = next_link(p, &parents_table, serial, &link)) && is_in_round(find(p, link.other)) &&
            !(is_scheduled && link.row.on == LINK_ON_FAILED))
         node->cursor = link.other;
     if (status == STATUS_NOT_FOUND || (!status && link.other == node->cursor)) {
@@ -268,7 +258,7 @@ static enum status plan_unreached(struct planner *p, struct node *node, uint64_t
         set_action(p, node, RESUME_FOLLOW);
     } else if (!status && is_below && !(status = state_get_tally(p->view, serial, &tally, p->err))) {
         link.other = above - 1;
-        status = next_link(p, LINK_PARENT, serial, &link);
+        status = next_link(p, &parents_table, serial, &link);
         node->planned.is_elsewhere |= tally.blocked_round != 0 && link.row.round == tally.blocked_round &&
                                       id_compare(&link.row.of_round, &p->round->id) == 0;
     }
@@ -280,7 +270,7 @@ static enum status plan_children(struct planner *p, const struct node *node)
     struct link link = {.other = 0};
     struct node *child;
     enum status status = STATUS_OK;
-    while (!status && !(status = next_link(p, LINK_CHILD, node->planned.serial, &link)) &&
+    while (!status && !(status = next_link(p, &children_table, node->planned.serial, &link)) &&
            !(status = find_or_add(p, link.other, &child))) {
         if (!is_in_round(child))
             status = plan_unreached(p, child, node->planned.serial);
@@ -296,7 +286,7 @@ static enum status plan_new_parents(struct planner *p, const struct node *node)
     struct link link = {.other = 0};
     struct node *parent;
     enum status status = STATUS_OK;
-    while (!status && !(status = next_link(p, LINK_PARENT, node->planned.serial, &link)) &&
+    while (!status && !(status = next_link(p, &parents_table, node->planned.serial, &link)) &&
            !(status = find_or_add(p, link.other, &parent)))
         status = is_in_round(parent) ? STATUS_OK : plan_unreached(p, parent, 0);
     return or_end(status);
@@ -361,7 +351,7 @@ static enum status check_parents(struct planner *p, const struct node *node)
     struct step_end end = {.status = RUN_PENDING};
     uint64_t unmet = 0;
     enum status status = state_get_spec(p->view, node->planned.serial, &spec, p->err);
-    while (!status && !(status = next_link(p, LINK_PARENT, node->planned.serial, &link))) {
+    while (!status && !(status = next_link(p, &parents_table, node->planned.serial, &link))) {
         const struct node *parent = find(p, link.other);
         if (!is_in_round(parent) && (node->flags & STEP_IS_OBSTRUCTED) == 0)
             continue;

@@ -7,20 +7,12 @@
 #include "state/runs/ended.h"
 #include "state/state_internal.h"
 
-static enum status get(struct state_view *view, struct round_key key, struct bytes *ret, struct error *err)
-{
-    enum status status = store_get(&view->txn, view->state->tables[STATE_ROUNDS], KEY_BYTES(key), ret, err);
-    return !status || status == STATUS_NOT_FOUND ? status : state_wrap_row(err, STATE_ROUNDS, KEY_BYTES(key));
-}
-
 enum status state_get_round(struct state_view *view, const struct id *round, struct round_row *ret, struct error *err)
 {
-    const struct round_key key = round_key_step(round, 0);
-    struct bytes row;
-    enum status status = get(view, key, &row, err);
-    if (!status && round_row_decode(row, ret, err))
-        return state_wrap_row(err, STATE_ROUNDS, KEY_BYTES(key));
-    return !status && ret->is_deleted ? STATUS_NOT_FOUND : status;
+    enum status status = row_get(view, KEY(&rounds_table, round), ret, err);
+    if (status)
+        return status;
+    return ret->is_deleted ? STATUS_NOT_FOUND : STATUS_OK;
 }
 
 /* --- a run without rows --- */
@@ -100,38 +92,14 @@ enum status state_find_round(struct state_view *view, const struct id *id, struc
 
 /* --- walks --- */
 
-struct seek {
-    bool is_found;
-    enum round_key_kind kind;
-    struct id round;
-    uint64_t serial;
-};
-
-static bool take_key(void *arg, struct bytes key, struct bytes row)
+enum status round_next_serial(struct state_view *view, const struct row_table *table, const struct id *round,
+                              uint64_t after, uint64_t *ret, struct error *err)
 {
-    struct seek *seek = arg;
-    (void)row;
-    seek->is_found = round_key_read(key, &seek->kind, &seek->round, &seek->serial);
-    return false;
-}
-
-static enum status seek_key(struct state_view *view, struct bytes from, bool descending, struct seek *ret,
-                            struct error *err)
-{
-    *ret = (struct seek){.is_found = false};
-    enum status status = state_walk_table(view, STATE_ROUNDS, from, descending, take_key, ret, err);
-    return status || (ret->is_found && ret->kind == *(const uint8_t *)from.data) ? status : STATUS_NOT_FOUND;
-}
-
-enum status round_next_serial(struct state_view *view, enum round_key_kind kind, const struct id *round, uint64_t after,
-                              uint64_t *ret, struct error *err)
-{
-    const struct round_key from = round_key(kind, round, after + 1);
-    struct seek seek;
-    enum status status = seek_key(view, KEY_BYTES(from), false, &seek, err);
-    if (status || id_compare(&seek.round, round) != 0)
-        return status ? status : STATUS_NOT_FOUND;
-    *ret = seek.serial;
+    struct rows rows = rows_after(view, KEY(table, round), KEY(table, round, after), err);
+    enum status status = rows_first_key(&rows);
+    if (status)
+        return status;
+    *ret = key_number(&rows.key, 1);
     return STATUS_OK;
 }
 
@@ -139,7 +107,7 @@ enum status state_next_step(struct state_view *view, const struct round *round, 
                             struct step_row *ret, struct error *err)
 {
     if (!round->is_single) {
-        enum status status = round_next_serial(view, ROUND_KEY_STEP, &round->id, after, ret_serial, err);
+        enum status status = round_next_serial(view, &steps_table, &round->id, after, ret_serial, err);
         return status ? status : state_get_step(view, &round->id, *ret_serial, ret, err);
     }
     if (after >= (uint64_t)round->row.first)
@@ -160,31 +128,18 @@ static struct id id_before(struct id id)
 enum status state_previous_round(struct state_view *view, uint64_t serial, const struct id *before, struct round *ret,
                                  struct error *err)
 {
-    struct seek seek = {.round = *before};
-    enum status status;
-    do {
-        const struct id highest = id_before(seek.round);
-        const struct round_key from = round_key(ROUND_KEY_LISTED, &highest, serial);
-        status = seek_key(view, KEY_BYTES(from), true, &seek, err);
-        if (status || seek.serial != serial || id_is_zero(&seek.round))
-            return status ? status : STATUS_NOT_FOUND;
-        *ret = (struct round){.id = seek.round};
-        status = state_get_round(view, &seek.round, &ret->row, err);
-    } while (status == STATUS_NOT_FOUND); /* retention is deleting it */
-    return status;
+    const struct id highest = id_before(*before);
+    struct rows rows =
+        rows_backward(view, KEY(&listed_rounds_table, serial), KEY(&listed_rounds_table, serial, &highest), err);
+    enum status status = STATUS_NOT_FOUND; /* also of a round that retention is deleting */
+    while (status == STATUS_NOT_FOUND && rows_next_key(&rows)) {
+        *ret = (struct round){.id = key_id(&rows.key, 1)};
+        status = state_get_round(view, &ret->id, &ret->row, err);
+    }
+    return rows_end(&rows, rows.status ? rows.status : status);
 }
 
 /* --- values --- */
-
-enum status round_get_values(struct state_view *view, struct round_key key, struct values_row *ret, struct error *err)
-{
-    struct bytes row;
-    *ret = (struct values_row){.list = {NULL, 0}};
-    enum status status = get(view, key, &row, err);
-    if (!status && values_row_decode(row, ret, err))
-        return state_wrap_row(err, STATE_ROUNDS, KEY_BYTES(key));
-    return status == STATUS_NOT_FOUND ? STATUS_OK : status;
-}
 
 enum status state_get_step_params(struct state_view *view, const struct round *round, uint64_t serial,
                                   struct bytes *ret, struct error *err)
@@ -193,7 +148,7 @@ enum status state_get_step_params(struct state_view *view, const struct round *r
     struct values_row values = {.list = {NULL, 0}};
     enum status status = round->is_single
                              ? get_run(view, &round->id, &run, err)
-                             : round_get_values(view, round_key(ROUND_KEY_PARAMS, &round->id, serial), &values, err);
+                             : row_get_or_zeros(view, KEY(&round_params_table, &round->id, serial), &values, err);
     *ret = round->is_single ? run.params : values.list;
     return status;
 }
@@ -203,11 +158,10 @@ enum status state_get_outputs(struct state_view *view, const struct id *round, u
                               struct error *err)
 {
     struct values_row values = {.list = {NULL, 0}};
-    struct bytes ignored;
-    enum status status = get(view, round_key_step(round, serial), &ignored, err);
+    enum status status = row_find(view, KEY(&steps_table, round, serial), err);
     const bool has_step = status == STATUS_OK;
     if (!status || status == STATUS_NOT_FOUND)
-        status = round_get_values(view, round_key(ROUND_KEY_OUTPUTS, round, serial), &values, err);
+        status = row_get_or_zeros(view, KEY(&round_outputs_table, round, serial), &values, err);
     *ret = has_step && !id_is_zero(&values.from) ? (struct bytes){NULL, 0} : values.list;
     return status;
 }
@@ -228,7 +182,7 @@ enum status state_round_was_asked_by(struct state_view *view, const struct round
 {
     struct values_row people;
     struct execution_row run = {.round = round->id};
-    enum status status = round_get_values(view, round_key(ROUND_KEY_PARAMS, &round->id, 0), &people, err);
+    enum status status = row_get_or_zeros(view, KEY(&round_params_table, &round->id, 0), &people, err);
     *ret = !status && texts_have(people.list, principal);
     for (int i = 0; i < 2 && !status && !*ret; i++) { /* its first run, and the one that this replays */
         const struct id id = run.round;

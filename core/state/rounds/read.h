@@ -3,7 +3,7 @@
 #define CHRONOS_STATE_ROUNDS_READ_H
 
 #include "state/rounds/values.h"
-#include "state/state.h"
+#include "state/tables.h"
 
 /* NOT_FOUND: the round has no rows. */
 must_use enum status state_get_round(struct state_view *view, const struct id *round, struct round_row *ret,
@@ -50,11 +50,8 @@ must_use enum status state_find_broken_round(struct state_view *view, uint64_t s
 
 /* --- for state/rounds and state/apply --- */
 
-/* A row of values_row; zeros where there is none. */
-must_use enum status round_get_values(struct state_view *view, struct round_key key, struct values_row *ret,
-                                      struct error *err);
-/* The lowest serial above `after` in the round's keys of this kind. NOT_FOUND: there is none. */
-must_use enum status round_next_serial(struct state_view *view, enum round_key_kind kind, const struct id *round,
+/* The lowest serial above `after` in the round's steps, parameters or outputs. NOT_FOUND: there is none. */
+must_use enum status round_next_serial(struct state_view *view, const struct row_table *table, const struct id *round,
                                        uint64_t after, uint64_t *ret, struct error *err);
 
 #endif

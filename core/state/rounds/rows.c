@@ -5,6 +5,7 @@
 #include "state/rounds/rows.h"
 #include "state/rows/members.h"
 #include "state/rows/record_internal.h"
+#include "state/tables.h"
 
 /* Tags are on disk: append only. */
 static const struct member_field round_fields[] = {
@@ -90,46 +91,7 @@ static bool is_below(int64_t value, int64_t count)
     return value >= 0 && value < count;
 }
 
-static enum status impossible(const char *table, struct error *err)
-{
-    return error_set(err, STATUS_CORRUPT, "a row of %s holds an impossible value", table);
-}
-
 /* --- rounds --- */
-
-static bool has_serial_first(enum round_key_kind kind)
-{
-    return kind == ROUND_KEY_WAITING || kind == ROUND_KEY_LISTED;
-}
-
-struct round_key round_key(enum round_key_kind kind, const struct id *round, uint64_t serial)
-{
-    struct round_key key = {{(uint8_t)kind}};
-    memcpy(key.bytes + 1 + (has_serial_first(kind) ? SERIAL_KEY_SIZE : 0), round->bytes, ID_SIZE);
-    store_be64(key.bytes + 1 + (has_serial_first(kind) ? 0 : ID_SIZE), serial);
-    return key;
-}
-
-bool round_key_read(struct bytes key, enum round_key_kind *ret_kind, struct id *ret_round, uint64_t *ret_serial)
-{
-    const uint8_t *at = key.data;
-    if (key.size != sizeof(struct round_key) || *at < ROUND_KEY_STEP || *at >= ROUND_KEY_END)
-        return false;
-    *ret_kind = (enum round_key_kind)at[0];
-    memcpy(ret_round->bytes, at + 1 + (has_serial_first(*ret_kind) ? SERIAL_KEY_SIZE : 0), ID_SIZE);
-    *ret_serial = load_be64(at + 1 + (has_serial_first(*ret_kind) ? 0 : ID_SIZE));
-    return true;
-}
-
-struct round_key round_key_step(const struct id *round, uint64_t serial)
-{
-    return round_key(ROUND_KEY_STEP, round, serial);
-}
-
-struct round_key round_key_waiting(uint64_t serial, const struct id *round)
-{
-    return round_key(ROUND_KEY_WAITING, round, serial);
-}
 
 enum run_status round_status(const struct round_row *row)
 {
@@ -151,26 +113,11 @@ int64_t round_step_count(const struct round_row *row)
     return count;
 }
 
-void round_row_encode(const struct round_row *row, struct buffer *out)
+static bool round_is_possible(const void *row)
 {
-    put_fields_row(out, row, round_fields, COUNT(round_fields));
-}
-
-enum status round_row_decode(struct bytes row, struct round_row *ret, struct error *err)
-{
-    struct round_row round = {.active = 0};
-    enum status status = take_fields_row(row, "rounds", &round, round_fields, COUNT(round_fields), err);
-    if (!status &&
-        (round.active < 0 || round.waiting < 0 || !is_below(round.trigger, RUN_TRIGGER_COUNT) || round.work_cursor < 0))
-        return impossible("rounds", err);
-    if (!status)
-        *ret = round;
-    return status;
-}
-
-void step_row_encode(const struct step_row *row, struct buffer *out)
-{
-    put_fields_row(out, row, step_fields, COUNT(step_fields));
+    const struct round_row *round = row;
+    return round->active >= 0 && round->waiting >= 0 && is_below(round->trigger, RUN_TRIGGER_COUNT) &&
+           round->work_cursor >= 0;
 }
 
 bool step_end_is_possible(const struct step_end *end)
@@ -179,16 +126,10 @@ bool step_end_is_possible(const struct step_end *end)
            is_below(end->cause, REASON_COUNT);
 }
 
-enum status step_row_decode(struct bytes row, struct step_row *ret, struct error *err)
+static bool step_is_possible(const void *row)
 {
-    struct step_row step = {.open = 0};
-    enum status status = take_fields_row(row, "rounds", &step, step_fields, COUNT(step_fields), err);
-    if (!status &&
-        (step.open < 0 || !is_below(step.counted, STEP_STATUS_COUNT + 1) || !step_end_is_possible(&step.end)))
-        return impossible("rounds", err);
-    if (!status)
-        *ret = step;
-    return status;
+    const struct step_row *step = row;
+    return step->open >= 0 && is_below(step->counted, STEP_STATUS_COUNT + 1) && step_end_is_possible(&step->end);
 }
 
 bool step_has_result(const struct step_row *step)
@@ -205,20 +146,6 @@ int step_status(const struct step_row *step)
     return step->end.is_planned                         ? STEP_NOT_PLANNED
            : step->end.reason == REASON_ROUND_CANCELLED ? RUN_CANCELLED
                                                         : RUN_SKIPPED;
-}
-
-void values_row_encode(const struct values_row *row, struct buffer *out)
-{
-    put_fields_row(out, row, values_fields, COUNT(values_fields));
-}
-
-enum status values_row_decode(struct bytes row, struct values_row *ret, struct error *err)
-{
-    struct values_row values = {.list = {NULL, 0}};
-    enum status status = take_fields_row(row, "rounds", &values, values_fields, COUNT(values_fields), err);
-    if (!status)
-        *ret = values;
-    return status;
 }
 
 enum step_verdict step_verdict(enum link_on on, const struct step_end *parent)
@@ -285,47 +212,123 @@ int64_t health_untold(const struct health_row *row)
            (row->blocked.cause == REASON_RESTORED ? TROUBLE_BLOCKED : 0);
 }
 
-void health_row_encode(const struct health_row *row, struct buffer *out)
+static bool health_is_possible(const void *row)
 {
-    put_fields_row(out, row, health_fields, COUNT(health_fields));
-}
-
-enum status health_row_decode(struct bytes row, struct health_row *ret, struct error *err)
-{
-    struct health_row health = {.troubles = 0};
-    enum status status = take_fields_row(row, "health", &health, health_fields, COUNT(health_fields), err);
-    if (!status && (health.troubles <= 0 || !is_below(health.failed.status, RUN_STATUS_COUNT) ||
-                    !is_below(health.failed.reason, REASON_COUNT) || !is_below(health.missed.reason, REASON_COUNT) ||
-                    !is_below(health.blocked.cause, REASON_COUNT)))
-        return impossible("health", err);
-    if (!status)
-        *ret = health;
-    return status;
+    const struct health_row *health = row;
+    return health->troubles > 0 && is_below(health->failed.status, RUN_STATUS_COUNT) &&
+           is_below(health->failed.reason, REASON_COUNT) && is_below(health->missed.reason, REASON_COUNT) &&
+           is_below(health->blocked.cause, REASON_COUNT);
 }
 
 /* --- alerts --- */
 
-struct alert_key alert_key(uint64_t notifier, uint64_t job)
+static bool alert_is_possible(const void *row)
 {
-    struct alert_key key;
-    store_be64(key.bytes, notifier);
-    store_be64(key.bytes + SERIAL_KEY_SIZE, job);
-    return key;
+    const struct alert_row *alert = row;
+    return is_below(alert->delivered.event, EVENT_COUNT) && is_below(alert->sending.event, EVENT_COUNT) &&
+           is_below(alert->given_up.event, EVENT_COUNT);
 }
 
-void alert_row_encode(const struct alert_row *row, struct buffer *out)
-{
-    put_fields_row(out, row, alert_fields, COUNT(alert_fields));
-}
+/* --- tables --- */
 
-enum status alert_row_decode(struct bytes row, struct alert_row *ret, struct error *err)
-{
-    struct alert_row alert = {.key = ""};
-    enum status status = take_fields_row(row, "alerts", &alert, alert_fields, COUNT(alert_fields), err);
-    if (!status && (!is_below(alert.delivered.event, EVENT_COUNT) || !is_below(alert.sending.event, EVENT_COUNT) ||
-                    !is_below(alert.given_up.event, EVENT_COUNT)))
-        return impossible("alerts", err);
-    if (!status)
-        *ret = alert;
-    return status;
-}
+/* Key: id of a round. */
+const struct row_table rounds_table = {
+    .name = "rounds",
+    .store = STATE_ROUNDS,
+    .key = {KEY_KIND(1), KEY_ID, KEY_CONSTANT(8, 0)},
+    ROW_FIELDS(round_row, round_fields),
+    .limit = {LIMIT_OWNER, "its last run"},
+    .is_possible = round_is_possible,
+};
+
+/* Key: id of a round, serial of a job. */
+const struct row_table steps_table = {
+    .name = "steps",
+    .store = STATE_ROUNDS,
+    .key = {KEY_KIND(1), KEY_ID, KEY_RANGE(8, 1, 0)},
+    ROW_FIELDS(step_row, step_fields),
+    .limit = {LIMIT_OWNER, "its round"},
+    .is_possible = step_is_possible,
+    .needs = {&rounds_table, {0}, "its round is not there"},
+};
+
+/* Key: serial of a job, id of a round in which it waits for parents. */
+const struct row_table waiting_steps_table = {
+    .name = "waiting_steps",
+    .store = STATE_ROUNDS,
+    .key = {KEY_KIND(2), KEY_U64, KEY_ID},
+    ROW_EMPTY,
+    .limit = {LIMIT_OWNER, "its step, while it waits"},
+    .needs = {&rounds_table, {1}, "its round is not there"},
+};
+
+/* Key: serial of a job (0: any), id of a listed round that has a step of it. */
+const struct row_table listed_rounds_table = {
+    .name = "listed_rounds",
+    .store = STATE_ROUNDS,
+    .key = {KEY_KIND(3), KEY_U64, KEY_ID},
+    ROW_EMPTY,
+    .limit = {LIMIT_OWNER, "its round"},
+    .needs = {&rounds_table, {1}, "its round is not there"},
+};
+
+/* Key: id of a round, serial of a job. Serial 0: texts: who triggered, replayed or resumed the round. */
+const struct row_table round_params_table = {
+    .name = "round_params",
+    .store = STATE_ROUNDS,
+    .key = {KEY_KIND(4), KEY_ID, KEY_U64},
+    ROW_FIELDS(values_row, values_fields),
+    .limit = {LIMIT_OWNER, "its round"},
+    .needs = {&rounds_table, {0}, "its round is not there"},
+};
+
+/* Key: likewise. Serial 0: the items of a resume that has not reached all its steps. */
+const struct row_table round_outputs_table = {
+    .name = "round_outputs",
+    .store = STATE_ROUNDS,
+    .key = {KEY_KIND(5), KEY_ID, KEY_U64},
+    ROW_FIELDS(values_row, values_fields),
+    .limit = {LIMIT_OWNER, "its round"},
+    .needs = {&rounds_table, {0}, "its round is not there"},
+};
+
+/* Key: serial of a job; `from` is the round of its newest failure. */
+const struct row_table newest_failures_table = {
+    .name = "newest_failures",
+    .store = STATE_ROUNDS,
+    .key = {KEY_KIND(6), KEY_CONSTANT(8, 0), KEY_CONSTANT(8, 0), KEY_U64},
+    ROW_FIELDS(values_row, values_fields),
+    .limit = {LIMIT_OWNER, "its job"},
+};
+
+/* Key: id of a round that retention is deleting; the row is empty. */
+const struct row_table deleted_rounds_table = {
+    .name = "deleted_rounds",
+    .store = STATE_ROUNDS,
+    .key = {KEY_KIND(7), KEY_ID, KEY_CONSTANT(8, 0)},
+    ROW_FIELDS(values_row, values_fields),
+    .limit = {LIMIT_OWNER, "its round, until SWEEP has deleted it"},
+    .needs = {&rounds_table, {0}, "its round is not there"},
+};
+
+/* Key: serial of a job. */
+const struct row_table health_table = {
+    .name = "health",
+    .store = STATE_HEALTH,
+    .key = {KEY_U64},
+    ROW_FIELDS(health_row, health_fields),
+    .limit = {LIMIT_OWNER, "its job, while it has a trouble"},
+    .is_possible = health_is_possible,
+    .needs = {&sched_table, {0}, "its job is not there"},
+};
+
+/* Key: serial of a notifier, serial of a job. */
+const struct row_table alerts_table = {
+    .name = "alerts",
+    .store = STATE_ALERTS,
+    .key = {KEY_U64, KEY_U64},
+    ROW_FIELDS(alert_row, alert_fields),
+    .limit = {LIMIT_OWNER, "its notifier, or the message that closes the alert"},
+    .is_possible = alert_is_possible,
+    .needs = {&sched_table, {0}, "its job is not there"},
+};

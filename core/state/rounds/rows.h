@@ -8,26 +8,6 @@
 
 #include "state/health/rows.h"
 
-enum round_key_kind {
-    ROUND_KEY_STEP = 1,    /* id of the round, serial of a job; row: struct step_row. Serial 0: struct round_row */
-    ROUND_KEY_WAITING = 2, /* serial, id of a round in which that job waits for parents; the row is the format byte */
-    ROUND_KEY_LISTED = 3,  /* likewise: a listed round has a step of that job. Serial 0: each listed round */
-    /* The next ones have the key of a step, and a struct values_row. */
-    ROUND_KEY_PARAMS = 4,  /* of the step's runs. Serial 0: texts: who triggered, replayed or resumed the round */
-    ROUND_KEY_OUTPUTS = 5, /* Serial 0: the items of a resume that has not reached all its steps yet */
-    ROUND_KEY_FAILURE = 6, /* with a zero id: `from` is the round of the job's newest failure */
-    ROUND_KEY_DELETED = 7, /* with serial 0: retention is deleting the round; the row is empty */
-    ROUND_KEY_END
-};
-struct round_key {
-    uint8_t bytes[1 + 16 + 8];
-};
-struct round_key round_key(enum round_key_kind kind, const struct id *round, uint64_t serial);
-/* False: it is no key of this table. */
-bool round_key_read(struct bytes key, enum round_key_kind *ret_kind, struct id *ret_round, uint64_t *ret_serial);
-struct round_key round_key_step(const struct id *round, uint64_t serial);
-struct round_key round_key_waiting(uint64_t serial, const struct id *round);
-
 /* Of a run and of its step. Steps inherit ROUND_* from their parents. */
 enum {
     ROUND_IS_OLD = 1,    /* a backfill, or a replay of an older time */
@@ -76,8 +56,8 @@ struct round_row {
     int64_t runs;                   /* ended ones that retention has not deleted */
     int64_t lost_parts;             /* 1: retention has deleted one */
     int64_t failures;               /* jobs whose newest failure is in it */
-    int64_t is_deleted;             /* 1: see ROUND_KEY_DELETED; readers do not find it */
-    int64_t has_params, has_people; /* 1: it has such rows of ROUND_KEY_PARAMS */
+    int64_t is_deleted;             /* 1: see deleted_rounds_table; readers do not find it */
+    int64_t has_params, has_people; /* 1: it has such rows of round_params_table */
     int64_t value_bytes;            /* written to its rows of values */
     int64_t charged_bytes;          /* what it adds to the bytes of `executions` */
     int64_t work, work_cursor;      /* enum round_work, and the items that this pass has done */
@@ -86,8 +66,6 @@ struct round_row {
 /* RUN_RUNNING while it is open; then FAILED, CANCELLED, SKIPPED (a step was blocked, or none ran) or SUCCESS. */
 enum run_status round_status(const struct round_row *row);
 int64_t round_step_count(const struct round_row *row);
-void round_row_encode(const struct round_row *row, struct buffer *out);
-must_use enum status round_row_decode(struct bytes row, struct round_row *ret, struct error *err);
 
 struct step_row {
     int64_t scheduled_ms; /* of the round, as the steps below get it */
@@ -112,16 +90,12 @@ struct step_row {
 };
 /* A step that a person has marked as done is a success with REASON_MARKED_DONE; `execution` is its earlier run. */
 int step_status(const struct step_row *step);
-void step_row_encode(const struct step_row *row, struct buffer *out);
-must_use enum status step_row_decode(struct bytes row, struct step_row *ret, struct error *err);
 bool step_has_result(const struct step_row *step);
 
 struct values_row {
     struct bytes list; /* values.h; borrowed */
     struct id from;    /* of outputs: the round that they were copied from; zero: they are this round's */
 };
-void values_row_encode(const struct values_row *row, struct buffer *out);
-must_use enum status values_row_decode(struct bytes row, struct values_row *ret, struct error *err);
 
 /* What the end of a parent means for a job that depends on it. */
 enum step_verdict {

@@ -346,6 +346,12 @@ must_use enum status execution_row_decode(struct bytes row, struct execution_row
 /* Writes an open run as JSON, with the same fields as an ended one. clock_behind_ms: see state_get_clock_behind. */
 void open_run_json(const struct open_run *run, int64_t clock_behind_ms, struct buffer *out);
 
+/* Table `failed`: an index of the runs that failed, timed out or were lost. */
+struct failed_row {
+    enum run_status status;
+    uint64_t serial;
+};
+
 /* Table `ranges`, key = serial and first due time: due times that were due and did not run. */
 struct dropped_range {
     uint64_t serial;
@@ -357,9 +363,6 @@ struct dropped_range {
     enum reason reason;
     int64_t decided_ms;
 };
-void dropped_range_encode(const struct dropped_range *range, struct buffer *ret_key, struct buffer *ret_row);
-must_use enum status dropped_range_decode(struct bytes key, struct bytes row, struct dropped_range *ret,
-                                          struct error *err);
 
 /* Table `nodes`, key = name. */
 enum { NODE_EXECUTORS_MAX = 32 };

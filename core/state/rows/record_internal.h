@@ -66,24 +66,6 @@ const char *run_error(const struct open_run *run, const struct run_end *end); /*
 /* Writes an ended run as the API returns it. `scratch` is a buffer for the output's text. */
 void execution_json(const struct open_run *run, const struct run_end *end, struct buffer *scratch, struct buffer *out);
 
-/* Keys of `ranges`, `versions` and `open_by_job` begin with the job's serial. */
-enum { SERIAL_KEY_SIZE = 8, RANGE_KEY_SIZE = 16, VERSION_KEY_SIZE = 12, OPEN_BY_JOB_KEY_SIZE = 24 };
-
-/* Table `idempotency_by_time`, key = creation time and key of the `idempotency` row; the row has only the format
- * byte. Table `idempotency_counts`, key = u8 size of the principal's name, the name; row = format, u32 number of the
- * principal's keys, never 0. */
-enum {
-    TIME_KEY_SIZE = 8,
-    IDEMPOTENCY_TIME_KEY_SIZE = TIME_KEY_SIZE + IDEMPOTENCY_DIGEST_SIZE,
-    PRINCIPAL_KEY_MAX = 1 + TOKEN_NAME_MAX,
-    IDEMPOTENCY_COUNT_ROW_SIZE = 5
-};
-struct idempotency_time_key {
-    uint8_t bytes[IDEMPOTENCY_TIME_KEY_SIZE];
-};
-struct idempotency_time_key idempotency_time_key(int64_t created_ms, const void *digest);
-/* CORRUPT: not such a key. */
-must_use enum status idempotency_time_of(struct bytes key, int64_t *ret_created_ms, struct error *err);
-struct bytes principal_key(const char *principal, uint8_t out[PRINCIPAL_KEY_MAX]);
+enum { SERIAL_KEY_SIZE = 8, RANGE_KEY_SIZE = 16 };
 
 #endif

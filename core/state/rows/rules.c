@@ -6,6 +6,7 @@
 
 #include "state/rows/members.h"
 #include "state/rows/record_internal.h"
+#include "state/tables.h"
 
 /* Tags are on disk: append only. */
 static const struct member_field rule_fields[] = {
@@ -267,109 +268,29 @@ enum status take_fields_row(struct bytes row, const char *what, void *ret, const
     return row_close(&r, what, err);
 }
 
-void job_tally_encode(const struct job_tally *tally, struct buffer *out)
+static bool resource_is_possible(const void *row)
 {
-    put_fields_row(out, tally, tally_fields, COUNT(tally_fields));
-}
-
-enum status job_tally_decode(struct bytes row, struct job_tally *ret, struct error *err)
-{
-    struct job_tally tally = {.runs = 0};
-    enum status status = take_fields_row(row, "tallies", &tally, tally_fields, COUNT(tally_fields), err);
-    if (!status)
-        *ret = tally;
-    return status;
-}
-
-struct resource_key resource_key(enum resource_kind kind, const char *name)
-{
-    struct resource_key key = {.size = 1 + strlen(name)};
-    assert(key.size <= RESOURCE_KEY_MAX);
-    key.bytes[0] = (uint8_t)kind;
-    memcpy(key.bytes + 1, name, key.size - 1);
-    return key;
-}
-
-void resource_row_encode(const struct resource_row *row, struct buffer *out)
-{
-    put_fields_row(out, row, resource_fields, COUNT(resource_fields));
-}
-
-enum status resource_row_decode(struct bytes row, struct resource_row *ret, struct error *err)
-{
-    struct resource_row resource = {.version = 0};
-    enum status status = take_fields_row(row, "resources", &resource, resource_fields, COUNT(resource_fields), err);
-    if (!status && resource.version < 1)
-        return error_set(err, STATUS_CORRUPT, "a row of resources has no version");
-    if (!status)
-        *ret = resource;
-    return status;
+    const struct resource_row *resource = row;
+    return resource->version >= 1;
 }
 
 bool resource_key_read(struct bytes key, enum resource_kind *ret_kind, char ret_name[JOB_NAME_MAX + 1])
 {
-    const uint8_t *at = key.data;
-    if (key.size < 2 || key.size > RESOURCE_KEY_MAX || *at >= RESOURCE_KIND_COUNT ||
-        memchr(at, '\0', key.size) > (void *)at)
+    struct row_key parsed;
+    if (!key_parse(&resources_table, key, &parsed))
         return false;
-    *ret_kind = (enum resource_kind) * at;
-    memcpy(ret_name, at + 1, key.size - 1);
-    ret_name[key.size - 1] = '\0';
+    const char *name = key_text(&parsed, 1);
+    *ret_kind = (enum resource_kind)key_number(&parsed, 0);
+    memcpy(ret_name, name, strlen(name) + 1);
     return true;
 }
 
 /* --- links --- */
 
-struct link_key link_between(enum link_kind kind, uint64_t from, uint64_t to)
+static bool link_is_possible(const void *row)
 {
-    struct link_key key = {.size = 1 + 2 * SERIAL_KEY_SIZE};
-    key.bytes[0] = (uint8_t)kind;
-    store_be64(key.bytes + 1, from);
-    store_be64(key.bytes + 1 + SERIAL_KEY_SIZE, to);
-    return key;
-}
-
-struct link_key link_named(enum link_kind kind, const char *name, uint64_t to)
-{
-    struct link_key key = {.size = 1 + strlen(name) + 1 + SERIAL_KEY_SIZE};
-    assert(key.size <= LINK_KEY_MAX);
-    key.bytes[0] = (uint8_t)kind;
-    memcpy(key.bytes + 1, name, strlen(name) + 1);
-    store_be64(key.bytes + key.size - SERIAL_KEY_SIZE, to);
-    return key;
-}
-
-struct link_key link_ping(const char *text)
-{
-    struct link_key key = {.size = 1 + strlen(text)};
-    assert(key.size <= LINK_KEY_MAX);
-    key.bytes[0] = LINK_PING;
-    memcpy(key.bytes + 1, text, key.size - 1);
-    return key;
-}
-
-struct link_key link_approval(const struct id *execution)
-{
-    struct link_key key = {.size = 1 + ID_SIZE};
-    key.bytes[0] = LINK_APPROVAL;
-    memcpy(key.bytes + 1, execution->bytes, ID_SIZE);
-    return key;
-}
-
-void link_row_encode(const struct link_row *row, struct buffer *out)
-{
-    put_fields_row(out, row, link_fields, COUNT(link_fields));
-}
-
-enum status link_row_decode(struct bytes row, struct link_row *ret, struct error *err)
-{
-    struct link_row link = {.on = 0};
-    enum status status = take_fields_row(row, "links", &link, link_fields, COUNT(link_fields), err);
-    if (!status && (!step_end_is_possible(&link.end) || link.scheduled_ms < 0 || link.times.next_ms < 0))
-        return error_set(err, STATUS_CORRUPT, "a row of links holds an impossible value");
-    if (!status)
-        *ret = link;
-    return status;
+    const struct link_row *link = row;
+    return step_end_is_possible(&link->end) && link->scheduled_ms >= 0 && link->times.next_ms >= 0;
 }
 
 /* --- events --- */
@@ -384,114 +305,42 @@ struct event_key event_key(uint64_t index, uint32_t number)
     return key;
 }
 
-void event_row_encode(const struct event_row *row, struct buffer *out)
+static bool event_is_possible(const void *row)
 {
-    put_fields_row(out, row, event_fields, COUNT(event_fields));
+    const struct event_row *event = row;
+    return event->kind > EVENT_NONE && event->kind < EVENT_COUNT && event->status >= 0 &&
+           event->status < RUN_STATUS_COUNT && event->reason >= 0 && event->reason < REASON_COUNT &&
+           event->executions.size % ID_SIZE == 0;
 }
 
-enum status event_row_decode(struct bytes row, struct event_row *ret, struct error *err)
-{
-    struct event_row event = {.kind = 0};
-    enum status status = take_fields_row(row, "events", &event, event_fields, COUNT(event_fields), err);
-    if (!status && (event.kind <= EVENT_NONE || event.kind >= EVENT_COUNT || event.status < 0 ||
-                    event.status >= RUN_STATUS_COUNT || event.reason < 0 || event.reason >= REASON_COUNT ||
-                    event.executions.size % ID_SIZE != 0))
-        return error_set(err, STATUS_CORRUPT, "a row of events holds an impossible value");
-    if (!status)
-        *ret = event;
-    return status;
-}
+/* --- backfills --- */
 
-/* --- holders, backfills --- */
-
-struct holder_key holder_key(const char *lock, const struct id *execution)
+static bool backfill_is_possible(const void *row)
 {
-    struct holder_key key = {.size = strlen(lock) + 1};
-    assert(key.size + ID_SIZE <= HOLDER_KEY_MAX);
-    memcpy(key.bytes, lock, key.size);
-    if (execution != NULL) {
-        memcpy(key.bytes + key.size, execution->bytes, ID_SIZE);
-        key.size += ID_SIZE;
-    }
-    return key;
-}
-
-struct backfill_key backfill_key(uint64_t serial, const struct id *id)
-{
-    struct backfill_key key;
-    store_be64(key.bytes, serial);
-    memcpy(key.bytes + SERIAL_KEY_SIZE, id->bytes, ID_SIZE);
-    return key;
-}
-
-void backfill_row_encode(const struct backfill_row *row, struct buffer *out)
-{
-    put_fields_row(out, row, backfill_fields, COUNT(backfill_fields));
-}
-
-enum status backfill_row_decode(struct bytes row, struct backfill_row *ret, struct error *err)
-{
-    struct backfill_row backfill = {.total = 0};
-    enum status status = take_fields_row(row, "backfills", &backfill, backfill_fields, COUNT(backfill_fields), err);
-    if (!status && (backfill.total < 0 || backfill.total > BACKFILL_DUE_TIMES_MAX || backfill.parallel < 1 ||
-                    backfill.left_out.size > (BACKFILL_DUE_TIMES_MAX + 7) / 8))
-        return error_set(err, STATUS_CORRUPT, "a row of backfills holds an impossible value");
-    if (!status)
-        *ret = backfill;
-    return status;
+    const struct backfill_row *backfill = row;
+    return backfill->total >= 0 && backfill->total <= BACKFILL_DUE_TIMES_MAX && backfill->parallel >= 1 &&
+           backfill->left_out.size <= (BACKFILL_DUE_TIMES_MAX + 7) / 8;
 }
 
 /* --- strikes --- */
 
-struct strike_key strike_key_job(uint64_t serial)
+static bool strikes_are_possible(const void *row)
 {
-    struct strike_key key = {.size = 1 + SERIAL_KEY_SIZE};
-    key.bytes[0] = STRIKE_JOB;
-    store_be64(key.bytes + 1, serial);
-    return key;
+    const struct strike_row *strikes = row;
+    return strikes->crashes.size % ID_SIZE == 0 && strikes->crashes.size <= JOB_STRIKES_MAX * ID_SIZE &&
+           strikes->jobs.size % SERIAL_KEY_SIZE == 0 && strikes->jobs.size <= PLUGIN_JOBS_MAX * SERIAL_KEY_SIZE;
 }
 
-struct strike_key strike_key_plugin(const char *executor, const char *version)
+static bool has_crashes(const struct row_key *key, const void *row)
 {
-    size_t executor_size = strlen(executor) + 1, version_size = strlen(version);
-    struct strike_key key = {.size = 1 + executor_size + version_size};
-    assert(executor_size <= STRIKE_EXECUTOR_SIZE && version_size < STRIKE_VERSION_SIZE);
-    key.bytes[0] = STRIKE_PLUGIN;
-    memcpy(key.bytes + 1, executor, executor_size);
-    memcpy(key.bytes + 1 + executor_size, version, version_size);
-    return key;
+    (void)key;
+    return ((const struct strike_row *)row)->crashes.size > 0;
 }
 
-bool strike_key_read(struct bytes key, char ret_executor[STRIKE_EXECUTOR_SIZE], char ret_version[STRIKE_VERSION_SIZE])
+static bool has_jobs(const struct row_key *key, const void *row)
 {
-    const char *at = key.data;
-    const char *end = key.size > 2 && *at == STRIKE_PLUGIN ? memchr(at + 1, '\0', key.size - 1) : NULL;
-    size_t executor_size = end != NULL ? (size_t)(end - at) - 1 : 0;
-    size_t version_size = end != NULL ? key.size - executor_size - 2 : 0;
-    if (executor_size == 0 || executor_size >= STRIKE_EXECUTOR_SIZE || version_size >= STRIKE_VERSION_SIZE ||
-        memchr(end + 1, '\0', version_size) != NULL)
-        return false;
-    memcpy(ret_executor, at + 1, executor_size + 1);
-    memcpy(ret_version, end + 1, version_size);
-    ret_version[version_size] = '\0';
-    return true;
-}
-
-void strike_row_encode(const struct strike_row *row, struct buffer *out)
-{
-    put_fields_row(out, row, strike_fields, COUNT(strike_fields));
-}
-
-enum status strike_row_decode(struct bytes row, struct strike_row *ret, struct error *err)
-{
-    struct strike_row strikes = {.at_ms = 0};
-    enum status status = take_fields_row(row, "strikes", &strikes, strike_fields, COUNT(strike_fields), err);
-    if (!status && (strikes.crashes.size % ID_SIZE != 0 || strikes.crashes.size > JOB_STRIKES_MAX * ID_SIZE ||
-                    strikes.jobs.size % SERIAL_KEY_SIZE != 0 || strikes.jobs.size > PLUGIN_JOBS_MAX * SERIAL_KEY_SIZE))
-        return error_set(err, STATUS_CORRUPT, "a row of strikes holds an impossible value");
-    if (!status)
-        *ret = strikes;
-    return status;
+    (void)key;
+    return ((const struct strike_row *)row)->jobs.size > 0;
 }
 
 bool strike_row_quarantines(const struct strike_row *row)
@@ -515,3 +364,150 @@ void strike_row_describe(const struct strike_row *row, struct buffer *out)
         before = node;
     }
 }
+
+/* --- tables --- */
+
+/* Key: enum resource_kind, name. */
+const struct row_table resources_table = {
+    .name = "resources",
+    .store = STATE_RESOURCES,
+    .key = {KEY_RANGE(1, 0, RESOURCE_KIND_COUNT - 1), KEY_NAME(1, JOB_NAME_MAX)},
+    ROW_FIELDS(resource_row, resource_fields),
+    .limit = {LIMIT_COUNT | LIMIT_OWNER, "a maximum for each kind; the last run of a deleted job"},
+    .is_possible = resource_is_possible,
+};
+
+/* Key: serial of a job. */
+const struct row_table tallies_table = {
+    .name = "tallies",
+    .store = STATE_TALLIES,
+    .key = {KEY_U64},
+    ROW_FIELDS(job_tally, tally_fields),
+    .limit = {LIMIT_OWNER, "its job"},
+    .needs = {&sched_table, {0}, "its job is not there"},
+};
+
+/* Key: serial of a job, serial of one that it depends on. */
+const struct row_table parents_table = {
+    .name = "parents",
+    .store = STATE_LINKS,
+    .key = {KEY_KIND(1), KEY_U64, KEY_U64},
+    ROW_FIELDS(link_row, link_fields),
+    .limit = {LIMIT_OWNER, "the job that has the parent"},
+    .is_possible = link_is_possible,
+    .needs = {&children_table, {1, 0}, "the dependency is listed in one direction only"},
+};
+
+/* Key: the same two the other way round. */
+const struct row_table children_table = {
+    .name = "children",
+    .store = STATE_LINKS,
+    .key = {KEY_KIND(2), KEY_U64, KEY_U64},
+    ROW_FIELDS(link_row, link_fields),
+    .limit = {LIMIT_OWNER, "its row of parents"},
+    .is_possible = link_is_possible,
+    .needs = {&parents_table, {1, 0}, "the dependency is listed in one direction only"},
+};
+
+/* Key: name, serial of a job that names it; as the next one, and variable_users_table. */
+const struct row_table calendar_users_table = {
+    .name = "calendar_users",
+    .store = STATE_LINKS,
+    .key = {KEY_KIND(3), KEY_TEXT(0, JOB_NAME_MAX), KEY_U64},
+    ROW_FIELDS(link_row, link_fields),
+    .limit = {LIMIT_OWNER, "the job that names the calendar"},
+    .is_possible = link_is_possible,
+};
+
+const struct row_table notifier_users_table = {
+    .name = "notifier_users",
+    .store = STATE_LINKS,
+    .key = {KEY_KIND(4), KEY_TEXT(0, JOB_NAME_MAX), KEY_U64},
+    ROW_FIELDS(link_row, link_fields),
+    .limit = {LIMIT_OWNER, "the job that names the notifier"},
+    .is_possible = link_is_possible,
+};
+
+/* Key: key of a ping_url; `on` is the serial of its job. */
+const struct row_table ping_keys_table = {
+    .name = "ping_keys",
+    .store = STATE_LINKS,
+    .key = {KEY_KIND(5), KEY_NAME(1, PING_KEY_MAX)},
+    ROW_FIELDS(link_row, link_fields),
+    .limit = {LIMIT_OWNER, "its job"},
+    .is_possible = link_is_possible,
+};
+
+const struct row_table variable_users_table = {
+    .name = "variable_users",
+    .store = STATE_LINKS,
+    .key = {KEY_KIND(6), KEY_TEXT(0, JOB_NAME_MAX), KEY_U64},
+    ROW_FIELDS(link_row, link_fields),
+    .limit = {LIMIT_OWNER, "the job that names the variable"},
+    .is_possible = link_is_possible,
+};
+
+/* Key: id of a run in PHASE_APPROVAL; `on` is the serial of its job. */
+const struct row_table approvals_table = {
+    .name = "approvals",
+    .store = STATE_LINKS,
+    .key = {KEY_KIND(7), KEY_ID},
+    ROW_FIELDS(link_row, link_fields),
+    .limit = {LIMIT_OWNER, "its run, while it waits"},
+    .is_possible = link_is_possible,
+    .needs = {&open_table, {0}, "a run is listed for approval, and is not open"},
+};
+
+/* Key: index of the entry, number within it (struct event_key). */
+const struct row_table events_table = {
+    .name = "events",
+    .store = STATE_EVENTS,
+    .key = {KEY_U64, KEY_U32},
+    ROW_FIELDS(event_row, event_fields),
+    .limit = {LIMIT_OWNER, "the leader's work on it"},
+    .is_possible = event_is_possible,
+};
+
+/* Key: name of a lock, id of a run that holds it. */
+const struct row_table holders_table = {
+    .name = "holders",
+    .store = STATE_HOLDERS,
+    .key = {KEY_TEXT(1, JOB_NAME_MAX), KEY_ID},
+    ROW_EMPTY,
+    .limit = {LIMIT_OWNER, "the attempt that holds the lock"},
+    .needs = {&open_table, {1}, "the run that holds the lock is not open"},
+};
+
+/* Key: serial of a job, id of the backfill. */
+const struct row_table backfills_table = {
+    .name = "backfills",
+    .store = STATE_BACKFILLS,
+    .key = {KEY_U64, KEY_ID},
+    ROW_FIELDS(backfill_row, backfill_fields),
+    .limit = {LIMIT_COUNT | LIMIT_OWNER, "BACKFILLS_MAX; its job"},
+    .is_possible = backfill_is_possible,
+    .needs = {&sched_table, {0}, "its job is not there"},
+};
+
+/* Key: serial of a job. */
+const struct row_table job_strikes_table = {
+    .name = "job_strikes",
+    .store = STATE_STRIKES,
+    .key = {KEY_KIND(1), KEY_U64},
+    ROW_FIELDS(strike_row, strike_fields),
+    .limit = {LIMIT_OWNER, "its job"},
+    .is_possible = strikes_are_possible,
+    .is_valid = has_crashes,
+    .needs = {&sched_table, {0}, "its job is not there"},
+};
+
+/* Key: executor, version of its plugin. The row may name deleted jobs. */
+const struct row_table plugin_strikes_table = {
+    .name = "plugin_strikes",
+    .store = STATE_STRIKES,
+    .key = {KEY_KIND(2), KEY_TEXT(1, STRIKE_EXECUTOR_SIZE - 1), KEY_NAME(0, STRIKE_VERSION_SIZE - 1)},
+    ROW_FIELDS(strike_row, strike_fields),
+    .limit = {LIMIT_OWNER, "its quarantined jobs, or its own quarantine until a release"},
+    .is_possible = strikes_are_possible,
+    .is_valid = has_jobs,
+};

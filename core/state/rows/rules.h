@@ -161,8 +161,6 @@ struct job_tally {
     struct id broken_round;
 };
 void tally_empty_collection(struct job_tally *tally);
-void job_tally_encode(const struct job_tally *tally, struct buffer *out);
-must_use enum status job_tally_decode(struct bytes row, struct job_tally *ret, struct error *err);
 
 /* Table `resources`, key = u8 kind, name. Numbers are on disk: append only. */
 #define RESOURCE_TABLE(X)                                                                                              \
@@ -180,13 +178,7 @@ must_use enum status job_tally_decode(struct bytes row, struct job_tally *ret, s
 enum resource_kind { RESOURCE_TABLE(X) RESOURCE_KIND_COUNT };
 #undef X
 const char *resource_kind_name(enum resource_kind kind);
-enum { RESOURCE_KEY_MAX = 1 + JOB_NAME_MAX };
-struct resource_key {
-    uint8_t bytes[RESOURCE_KEY_MAX];
-    size_t size;
-};
-struct resource_key resource_key(enum resource_kind kind, const char *name); /* at most JOB_NAME_MAX bytes */
-#define PAUSE_ID_PREFIX "pause_"                                             /* the name of a pause is its id */
+#define PAUSE_ID_PREFIX "pause_" /* the name of a pause is its id */
 struct resource_row {
     int64_t version; /* each accepted change adds 1 */
     int64_t created_ms, updated_ms;
@@ -195,33 +187,9 @@ struct resource_row {
 };
 /* A key that is none of these: false. */
 bool resource_key_read(struct bytes key, enum resource_kind *ret_kind, char ret_name[JOB_NAME_MAX + 1]);
-void resource_row_encode(const struct resource_row *row, struct buffer *out);
-must_use enum status resource_row_decode(struct bytes row, struct resource_row *ret, struct error *err);
 
-/* Table `links`, key = u8 kind and a part that depends on the kind. An index of references between jobs and resources.
- */
-enum link_kind {
-    LINK_PARENT = 1,   /* serial of a job, serial of one that it depends on; row: struct link_row */
-    LINK_CHILD = 2,    /* the same two the other way round */
-    LINK_CALENDAR = 3, /* name, NUL, serial of a job that names it */
-    LINK_NOTIFIER = 4, /* likewise */
-    LINK_PING = 5,     /* the key of a ping_url; row: its job's serial in `on` */
-    LINK_VARIABLE = 6, /* as CALENDAR */
-    LINK_APPROVAL = 7, /* level 3: id of a run in PHASE_APPROVAL; row: its job's serial in `on` */
-    LINK_DEADLINE = 8, /* level 3, this one and the next two: state/deadlines/deadlines.h */
-    LINK_DEADLINE_ALARM = 9,
-    LINK_DEADLINE_STEP = 10,
-    LINK_KIND_END
-};
-enum { LINK_KEY_MAX = 1 + JOB_NAME_MAX + 1 + 8, PING_KEY_MAX = 64 };
-struct link_key {
-    uint8_t bytes[LINK_KEY_MAX];
-    size_t size;
-};
-struct link_key link_between(enum link_kind kind, uint64_t from, uint64_t to);  /* PARENT, CHILD */
-struct link_key link_named(enum link_kind kind, const char *name, uint64_t to); /* CALENDAR, NOTIFIER, VARIABLE */
-struct link_key link_ping(const char *key);                                     /* at most PING_KEY_MAX bytes */
-struct link_key link_approval(const struct id *execution);
+/* The rows of parents_table, children_table and the other indexes of references in `links`. */
+enum { PING_KEY_MAX = 64 };
 enum link_on { LINK_ON_SUCCESS = 1, LINK_ON_FAILED = 2, LINK_ON_ANY = 3 };
 /* How a job ended in a round. */
 struct step_end {
@@ -243,8 +211,6 @@ struct link_row {
     int64_t scheduled_ms, source;
     struct source_times times;
 };
-void link_row_encode(const struct link_row *row, struct buffer *out);
-must_use enum status link_row_decode(struct bytes row, struct link_row *ret, struct error *err);
 
 /* Table `events`, key = index of the entry, number within it: what follows from something that happened, until the
  * leader has done it. */
@@ -299,23 +265,8 @@ struct event_row {
     int64_t notifier;   /* serial of the one notifier that owes it; 0: it is for all */
     struct bytes nodes; /* one text: those that failed (health.h) */
 };
-void event_row_encode(const struct event_row *row, struct buffer *out);
-must_use enum status event_row_decode(struct bytes row, struct event_row *ret, struct error *err);
 
-/* Table `holders`, key = name of a lock, NUL, execution id: the runs that hold it. The row is the format byte alone. */
-enum { HOLDER_KEY_MAX = JOB_NAME_MAX + 1 + 16 };
-struct holder_key {
-    uint8_t bytes[HOLDER_KEY_MAX];
-    size_t size;
-};
-struct holder_key holder_key(const char *lock, const struct id *execution); /* NULL: the front of all of them */
-
-/* Table `backfills`, key = serial of the job, id of the backfill. */
-enum { BACKFILL_KEY_SIZE = 8 + 16 };
-struct backfill_key {
-    uint8_t bytes[BACKFILL_KEY_SIZE];
-};
-struct backfill_key backfill_key(uint64_t serial, const struct id *id);
+/* Table `backfills`. */
 struct backfill_row {
     struct bytes job; /* its id */
     int64_t from_ms, to_ms, created_ms;
@@ -334,31 +285,13 @@ struct backfill_row {
     struct bytes params;   /* level 3: values (values.h) that each of its runs is given */
     struct bytes asked_by; /* level 3: one text: who began it; empty: not known */
 };
-void backfill_row_encode(const struct backfill_row *row, struct buffer *out);
-must_use enum status backfill_row_decode(struct bytes row, struct backfill_row *ret, struct error *err);
 
-/* Table `strikes`, key = u8 kind, then a part that depends on the kind: crashes of executors, and the quarantined jobs
- * and plugins. */
-enum strike_kind {
-    STRIKE_JOB = 1,    /* serial of the job */
-    STRIKE_PLUGIN = 2, /* executor, NUL, version of its plugin */
-    STRIKE_KIND_END
-};
+/* job_strikes_table and plugin_strikes_table: crashes of executors, and the quarantined jobs and plugins. */
 enum {
     STRIKE_EXECUTOR_SIZE = 64, /* with the NUL, as the next two */
     STRIKE_VERSION_SIZE = 64,  /* a longer version is cut */
-    STRIKE_FUNCTION_SIZE = 32,
-    STRIKE_KEY_MAX = 1 + STRIKE_EXECUTOR_SIZE + STRIKE_VERSION_SIZE
+    STRIKE_FUNCTION_SIZE = 32
 };
-struct strike_key {
-    uint8_t bytes[STRIKE_KEY_MAX];
-    size_t size;
-};
-struct strike_key strike_key_job(uint64_t serial);
-struct strike_key strike_key_plugin(const char *executor,
-                                    const char *version); /* version "": the front of all of them */
-/* False: it is no key of a plugin. */
-bool strike_key_read(struct bytes key, char ret_executor[STRIKE_EXECUTOR_SIZE], char ret_version[STRIKE_VERSION_SIZE]);
 struct strike_row {
     int64_t at_ms;     /* of the newest strike */
     int64_t stamp_ms;  /* JOB: the same as a stamp */
@@ -368,8 +301,6 @@ struct strike_row {
     struct bytes crashes;                     /* JOB: ids, 16 bytes each, one for each strike */
     struct bytes jobs;                        /* PLUGIN: serials of the jobs that it quarantined, 8 bytes each */
 };
-void strike_row_encode(const struct strike_row *row, struct buffer *out);
-must_use enum status strike_row_decode(struct bytes row, struct strike_row *ret, struct error *err);
 /* The job, or the version of the plugin, is quarantined. */
 bool strike_row_quarantines(const struct strike_row *row);
 /* Appends: its executor "ftp" 1.2 crashed in start() on chronos-1, then on chronos-2 (or: on chronos-1 twice) */

@@ -6,6 +6,7 @@
 #include "state/command_decode.h"
 #include "state/rows/members.h"
 #include "state/rows/record_internal.h"
+#include "state/tables.h"
 
 void approve_encode(const struct approve *command, struct buffer *out)
 {
@@ -57,35 +58,15 @@ void approval_write(struct json_writer *w, const struct run_approval *approval, 
     json_object_end(w);
 }
 
-struct search {
-    struct link_key after;
-    struct id execution;
-    struct link_row link;
-    enum status status;
-    struct error *err;
-};
-
-static bool take_next(void *arg, struct bytes key, struct bytes row)
-{
-    struct search *search = arg;
-    if (key.size != search->after.size || *(const uint8_t *)key.data != LINK_APPROVAL)
-        return false;
-    if (memcmp(key.data, search->after.bytes, key.size) == 0)
-        return true;
-    memcpy(search->execution.bytes, (const uint8_t *)key.data + 1, ID_SIZE);
-    search->status = link_row_decode(row, &search->link, search->err);
-    return false;
-}
-
 enum status state_next_approval(struct state_view *view, const struct id *after, struct id *ret_execution,
                                 uint64_t *ret_serial, struct error *err)
 {
-    struct search search = {.after = link_approval(after), .status = STATUS_NOT_FOUND, .err = err};
-    const struct bytes from = {search.after.bytes, search.after.size};
-    enum status status = state_walk_table(view, STATE_LINKS, from, false, take_next, &search, err);
-    if (status || search.status)
-        return status ? status : search.status;
-    *ret_execution = search.execution;
-    *ret_serial = (uint64_t)search.link.on;
+    struct rows rows = rows_after(view, KEY(&approvals_table), KEY(&approvals_table, after), err);
+    struct link_row link;
+    enum status status = rows_first(&rows, &link);
+    if (status)
+        return status;
+    *ret_execution = key_id(&rows.key, 0);
+    *ret_serial = (uint64_t)link.on;
     return STATUS_OK;
 }

@@ -1,42 +1,38 @@
 /* `ranges`: due times that got no run. */
 #include "state/rows/record_internal.h"
+#include "state/tables.h"
 
 enum { RANGE_FIELD_THROUGH = 1 };
 
-void dropped_range_encode(const struct dropped_range *range, struct buffer *ret_key, struct buffer *ret_row)
+static void dropped_range_write(const void *row, struct buffer *out)
 {
-    uint8_t key[RANGE_KEY_SIZE];
-    store_be64(key, range->serial);
-    store_be64(key + SERIAL_KEY_SIZE, (uint64_t)range->first_ms);
-    buffer_append(ret_key, key, sizeof key);
+    const struct dropped_range *range = row;
     bool is_tagged = range->reason > REASON_RESTORED;
-    put_u8(ret_row, is_tagged ? ROW_FORMAT_TAGGED : ROW_FORMAT);
-    put_i64(ret_row, range->last_ms);
-    put_u64(ret_row, range->count);
-    put_u8(ret_row, range->at_least);
-    put_u8(ret_row, (uint8_t)range->reason);
-    put_i64(ret_row, range->decided_ms);
+    put_u8(out, is_tagged ? ROW_FORMAT_TAGGED : ROW_FORMAT);
+    put_i64(out, range->last_ms);
+    put_u64(out, range->count);
+    put_u8(out, range->at_least);
+    put_u8(out, (uint8_t)range->reason);
+    put_i64(out, range->decided_ms);
     if (!is_tagged)
         return;
     uint8_t through[8];
-    size_t begin = fields_begin(ret_row);
+    size_t begin = fields_begin(out);
     store_le64(through, (uint64_t)range->through_ms);
-    put_field(ret_row, RANGE_FIELD_THROUGH, (struct bytes){through, sizeof through});
-    fields_end(ret_row, begin);
+    put_field(out, RANGE_FIELD_THROUGH, (struct bytes){through, sizeof through});
+    fields_end(out, begin);
 }
 
-enum status dropped_range_decode(struct bytes key, struct bytes row, struct dropped_range *ret, struct error *err)
+static enum status dropped_range_read(const struct row_key *key, struct bytes row, void *ret, struct error *err)
 {
-    if (key.size != RANGE_KEY_SIZE)
-        return error_set(err, STATUS_CORRUPT, "a key of ranges has %zu bytes instead of %d", key.size, RANGE_KEY_SIZE);
     struct reader r = reader_of(row.data, row.size), fields;
     struct bytes value;
     enum status status = row_open_tagged(&r, "ranges", &fields, err);
     if (status)
         return status;
     struct dropped_range range = {
-        .serial = load_be64(key.data),
-        .first_ms = (int64_t)load_be64((const uint8_t *)key.data + SERIAL_KEY_SIZE),
+        .serial = key_number(key, 0),
+        .first_ms = (int64_t)key_number(key, 1),
     };
     range.last_ms = take_i64(&r);
     range.count = take_u64(&r);
@@ -50,6 +46,17 @@ enum status dropped_range_decode(struct bytes key, struct bytes row, struct drop
     status = row_close(&r, "ranges", err);
     if (status)
         return status;
-    *ret = range;
+    *(struct dropped_range *)ret = range;
     return STATUS_OK;
 }
+
+/* --- tables --- */
+
+/* Key: serial of a job, first due time. */
+const struct row_table ranges_table = {
+    .name = "ranges",
+    .store = STATE_RANGES,
+    .key = {KEY_U64, KEY_U64},
+    ROW_CODEC(struct dropped_range, dropped_range),
+    .limit = {LIMIT_AGE, "retention: SWEEP has the age"},
+};

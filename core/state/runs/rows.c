@@ -3,7 +3,7 @@
 #include <string.h>
 
 #include "state/rounds/rows.h"
-#include "state/rows/record_internal.h"
+#include "state/state_internal.h"
 
 static void put_attempt(struct buffer *out, const struct attempt_record *attempt)
 {
@@ -319,3 +319,78 @@ enum status execution_row_decode(struct bytes bytes, struct execution_row *ret, 
     *ret = row;
     return STATUS_OK;
 }
+
+CODEC_OF(execution_row);
+
+void open_run_write(const void *row, struct buffer *out)
+{
+    open_run_encode(row, out);
+}
+
+/* The key begins with the run's id. */
+enum status open_run_read(const struct row_key *key, struct bytes bytes, void *ret, struct error *err)
+{
+    struct id execution;
+    memcpy(execution.bytes, key->bytes, ID_SIZE);
+    return open_run_decode(&execution, bytes, ret, err);
+}
+
+static void failed_row_write(const void *row, struct buffer *out)
+{
+    const struct failed_row *failed = row;
+    put_u8(out, ROW_FORMAT);
+    put_u8(out, (uint8_t)failed->status);
+    put_u64(out, failed->serial);
+}
+
+static enum status failed_row_read(const struct row_key *key, struct bytes bytes, void *ret, struct error *err)
+{
+    struct failed_row *failed = ret;
+    struct reader r = reader_of(bytes.data, bytes.size);
+    if (row_open(&r, key->table->name, err))
+        return err->code;
+    failed->status = (enum run_status)take_enum(&r, RUN_STATUS_COUNT);
+    failed->serial = take_u64(&r);
+    return row_close(&r, key->table->name, err);
+}
+
+/* --- tables --- */
+
+/* Key: id of a run. */
+const struct row_table open_table = {
+    .name = "open",
+    .store = STATE_OPEN,
+    .key = {KEY_ID},
+    ROW_CODEC(struct open_run, open_run),
+    .limit = {LIMIT_OWNER, "its run, until it ends"},
+};
+
+/* Key: serial of a job, id of an open run. Row: the run's version of the job. */
+const struct row_table open_by_job_table = {
+    .name = "open_by_job",
+    .store = STATE_OPEN_BY_JOB,
+    .key = {KEY_U64, KEY_ID},
+    ROW_NUMBER,
+    .limit = {LIMIT_OWNER, "its run, until it ends"},
+    .needs = {&open_table, {1}, "the run that it lists is not open"},
+};
+
+/* Key: id of an ended run. */
+const struct row_table executions_table = {
+    .name = "executions",
+    .store = STATE_EXECUTIONS,
+    .key = {KEY_ID},
+    ROW_CODEC(struct execution_row, execution_row),
+    .limit = {LIMIT_AGE | LIMIT_BYTES | LIMIT_COUNT,
+              "retention: SWEEP has the age, the bytes and the runs of each job"},
+};
+
+/* Key: id of a run that failed. */
+const struct row_table failed_table = {
+    .name = "failed",
+    .store = STATE_FAILED,
+    .key = {KEY_ID},
+    ROW_CODEC(struct failed_row, failed_row),
+    .limit = {LIMIT_OWNER, "its run"},
+    .needs = {&executions_table, {0}, "its execution is not there"},
+};

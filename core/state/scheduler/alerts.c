@@ -4,6 +4,7 @@
 
 #include "lib/base/codec.h"
 #include "state/scheduler/hosts_internal.h"
+#include "state/tables.h"
 
 struct alert *alert_find(const struct watched *watched, uint64_t notifier)
 {
@@ -37,7 +38,7 @@ static enum status keep(struct watched *watched, uint64_t notifier, struct bytes
 {
     struct alert_row row;
     struct error err;
-    enum status status = alert_row_decode(bytes, &row, &err);
+    enum status status = row_decode(&alerts_table, bytes, &row, &err);
     struct alert *alert = status == STATUS_OK ? malloc(sizeof *alert) : NULL;
     if (alert == NULL)
         return status != STATUS_OK ? status : STATUS_NO_MEMORY;
@@ -54,10 +55,11 @@ enum status alert_changed(struct scheduler *s, struct bytes change)
 {
     struct reader r = reader_of(change.data, change.size);
     struct bytes key = take_blob(&r), row = {r.at, (size_t)(r.end - r.at)};
-    if (key.size != sizeof(struct alert_key))
+    struct row_key parsed;
+    if (!key_parse(&alerts_table, key, &parsed))
         return STATUS_CORRUPT;
-    const uint64_t notifier = load_be64(key.data);
-    struct watched *watched = watched_need(s, load_be64((const uint8_t *)key.data + 8));
+    const uint64_t notifier = key_number(&parsed, 0);
+    struct watched *watched = watched_need(s, key_number(&parsed, 1));
     if (watched == NULL)
         return STATUS_NO_MEMORY;
     alert_remove(watched, notifier);

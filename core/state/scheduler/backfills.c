@@ -4,13 +4,14 @@
 #include <string.h>
 
 #include "state/scheduler/scheduler_internal.h"
+#include "state/tables.h"
 
 static_assert((int)COMMAND_NODES_MAX <= (int)BACKFILL_PARALLEL_MAX, "a slot with a run on each node fits");
 
 enum { DUE_TIMES_AT_ONCE = 4096 }; /* that one turn looks at */
 
 struct backfill_run {
-    struct backfill_key key;
+    struct row_key key;
     struct id id, job;
     uint64_t serial;
     struct backfill_row row; /* left_out points behind the struct */
@@ -27,14 +28,14 @@ void backfills_clear(struct scheduler *s)
     map_init(&s->backfills);
 }
 
-static enum status keep(struct scheduler *s, struct bytes key, const struct backfill_row *row, bool in_flight)
+static enum status keep(struct scheduler *s, const struct row_key *key, const struct backfill_row *row, bool in_flight)
 {
     struct backfill_run *backfill = calloc(1, sizeof *backfill + row->left_out.size);
     if (backfill == NULL)
         return STATUS_NO_MEMORY;
-    memcpy(backfill->key.bytes, key.data, sizeof backfill->key.bytes);
-    memcpy(backfill->id.bytes, backfill->key.bytes + 8, sizeof backfill->id.bytes);
-    backfill->serial = load_be64(backfill->key.bytes);
+    backfill->key = *key;
+    backfill->serial = key_number(key, 0);
+    backfill->id = key_id(key, 1);
     backfill->in_flight = in_flight;
     if (row->job.size == sizeof backfill->job.bytes)
         memcpy(backfill->job.bytes, row->job.data, row->job.size);
@@ -42,7 +43,7 @@ static enum status keep(struct scheduler *s, struct bytes key, const struct back
     backfill->row.left_out.data = backfill + 1;
     if (row->left_out.size > 0)
         memcpy(backfill + 1, row->left_out.data, row->left_out.size);
-    if (map_put(&s->backfills, backfill->key.bytes, sizeof backfill->key.bytes, backfill, NULL) == STATUS_OK)
+    if (map_put(&s->backfills, backfill->key.bytes, backfill->key.size, backfill, NULL) == STATUS_OK)
         return STATUS_OK;
     free(backfill);
     return STATUS_NO_MEMORY;
@@ -54,15 +55,16 @@ enum status backfill_changed(struct scheduler *s, struct bytes change)
     struct bytes key = take_blob(&r), row = {r.at, (size_t)(r.end - r.at)};
     struct backfill_row backfill;
     struct error err;
-    if (key.size != sizeof(struct backfill_key))
+    struct row_key parsed;
+    if (!key_parse(&backfills_table, key, &parsed))
         return STATUS_CORRUPT;
     struct backfill_run *old = map_remove(&s->backfills, key.data, key.size);
     bool in_flight = old != NULL && old->in_flight;
     free(old);
     if (row.size == 0)
         return STATUS_OK;
-    enum status status = backfill_row_decode(row, &backfill, &err);
-    return status != STATUS_OK ? status : keep(s, key, &backfill, in_flight);
+    enum status status = row_decode(&backfills_table, row, &backfill, &err);
+    return status != STATUS_OK ? status : keep(s, &parsed, &backfill, in_flight);
 }
 
 static struct backfill_run *find_by_id(const struct scheduler *s, const struct id *id)

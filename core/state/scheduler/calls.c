@@ -5,6 +5,7 @@
 
 #include "state/rows/members.h"
 #include "state/scheduler/scheduler_internal.h"
+#include "state/tables.h"
 
 enum {
     OFFERED_MIN = 8,
@@ -73,7 +74,7 @@ enum status calls_changed(struct scheduler *s, uint64_t serial, struct bytes row
         *called = (struct called_job){.serial = serial, .offer = OFFERED_MIN};
         must_be(map_put(&s->calls, &called->serial, sizeof called->serial, called, NULL));
     }
-    const enum status status = call_counts_decode(row, &called->counts, &err);
+    const enum status status = row_decode(&call_counts_table, row, &called->counts, &err);
     called->has_changed = true;
     follow(s, called);
     return status;

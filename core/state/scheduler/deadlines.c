@@ -9,6 +9,7 @@
 #include "state/deadlines/outlook.h"
 #include "state/restore/rows.h"
 #include "state/scheduler/scheduler_internal.h"
+#include "state/tables.h"
 
 enum {
     DAY_S = 24 * 60 * 60,
@@ -76,22 +77,15 @@ void deadlines_change(struct scheduler *s, const struct state_change *change)
     }
 }
 
-static bool load_deadline(void *s, struct bytes link, struct bytes bytes)
-{
-    struct deadline_key key;
-    struct deadline_row row;
-    struct error ignored; /* readers of the round report it */
-    if (!deadline_link_read(link, LINK_DEADLINE, &key))
-        return false;
-    if (deadline_row_decode(bytes, &row, &ignored) == STATUS_OK && row.state < DEADLINE_MISSED)
-        watch(s, &key);
-    return true;
-}
-
 enum status deadlines_load(struct scheduler *s, struct state_view *view, struct error *err)
 {
-    static const uint8_t kind = LINK_DEADLINE;
-    return state_walk_table(view, STATE_LINKS, (struct bytes){&kind, 1}, false, load_deadline, s, err);
+    struct rows rows = rows_of(view, KEY(&deadlines_table), err);
+    struct deadline_row row;
+    struct error ignored; /* readers of the round report a damaged row */
+    while (rows_next_key(&rows))
+        if (row_decode(&deadlines_table, rows.bytes, &row, &ignored) == STATUS_OK && row.state < DEADLINE_MISSED)
+            watch(s, &(struct deadline_key){key_id(&rows.key, 0), key_number(&rows.key, 1)});
+    return rows_end(&rows, STATUS_OK);
 }
 
 void deadlines_free(struct scheduler *s)
@@ -206,7 +200,7 @@ static enum status judge(struct scheduler *s, struct open_deadline *open, struct
     const struct job *job = scheduler_job(s, open->key.serial);
     struct job_spec spec;
     *ret = (struct deadline_note){.key = open->key, .state = DEADLINE_VOID};
-    enum status status = state_get_deadline(r->view, LINK_DEADLINE, &open->key, &look->row, r->err);
+    enum status status = state_get_deadline(r->view, &deadlines_table, &open->key, &look->row, r->err);
     if (status || job == NULL || !(job->enabled || job->disabled_itself))
         return status;
     open->version = job->version;

@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "state/scheduler/offers_internal.h"
+#include "state/tables.h"
 
 /* A flight names an event by its key, in the place of an execution's id. */
 static struct id item_of(const struct event_key *key)
@@ -109,7 +110,7 @@ enum status event_changed(struct scheduler *s, struct bytes change)
     forget(s, key.data);
     if (row.size == 0)
         return STATUS_OK;
-    enum status status = event_row_decode(row, &event, &err);
+    enum status status = row_decode(&events_table, row, &event, &err);
     look_soon(s, (enum job_event)event.kind);
     return status != STATUS_OK ? status : keep(s, key, &event, in_flight);
 }

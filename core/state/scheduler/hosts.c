@@ -4,6 +4,7 @@
 
 #include "state/hosts/match.h"
 #include "state/scheduler/hosts_internal.h"
+#include "state/tables.h"
 
 enum { COMPARE_SPACING_MS = 1000 }; /* of the comparison of jobs with changed hosts */
 enum { HANDOVER_QUIET_MS = 3000 };  /* a host that is there confirms within it, and nobody needs a message */
@@ -88,9 +89,8 @@ static struct bytes append(char **at, struct bytes texts)
     return copy;
 }
 
-static bool keep_host(void *arg, const struct host_row *row)
+static void keep_host(struct fleet *fleet, const struct host_row *row)
 {
-    struct fleet *fleet = arg;
     const struct bytes name = texts_one(row->name);
     struct known_host *host = must_have(malloc(sizeof *host + name.size + row->tags.size + row->scopes.size));
     char *at = mempcpy(host->name, name.data, name.size);
@@ -103,7 +103,6 @@ static bool keep_host(void *arg, const struct host_row *row)
     forget_host(fleet, row->serial);
     must_be(map_put(&fleet->hosts, &host->serial, sizeof host->serial, host, NULL));
     must_be(map_put(&fleet->names, host->name, name.size - 1, host, NULL));
-    return true;
 }
 
 /* Lost hosts are the trouble of the job 0, so that notifiers owe messages about them as about a job. */
@@ -125,15 +124,15 @@ void fleet_change(struct scheduler *s, const struct state_change *change)
     struct host_row host;
     struct error err;
     if (change->kind == CHANGE_ROLLOUT) {
-        must_be(change->row.size > 0 ? rollout_row_decode(change->row, &rollout, &err) : STATUS_OK);
+        must_be(change->row.size > 0 ? row_decode(&rollouts_table, change->row, &rollout, &err) : STATUS_OK);
         rollout_put(s->fleet, &change->execution, &rollout);
     } else if (change->kind == CHANGE_COPY) {
         newer_change(s->fleet, change);
     } else if (change->kind == CHANGE_CENSUS) {
-        must_be(host_census_decode(change->row, &census, &err));
+        must_be(row_decode(&host_census_table, change->row, &census, &err));
         follow_census(s, &census);
     } else if (change->row.size > 0) {
-        must_be(host_row_decode(change->host, change->row, &host, &err));
+        must_be(row_decode_at(KEY(&hosts_table, change->host), change->row, &host, &err));
         (void)keep_host(s->fleet, &host); /* always true */
     } else {
         forget_host(s->fleet, change->host);
@@ -149,7 +148,10 @@ enum status fleet_load(struct scheduler *s, struct state_view *view, struct erro
     if (status)
         return status;
     follow_census(s, &census);
-    status = state_walk_hosts(view, 0, keep_host, s->fleet, err);
+    struct rows hosts = rows_of(view, KEY(&hosts_table), err);
+    for (struct host_row host; rows_next(&hosts, &host);)
+        keep_host(s->fleet, &host);
+    status = rows_end(&hosts, STATUS_OK);
     if (!status)
         status = newer_load(s->fleet, view, err);
     while (!status && (status = state_next_due_rollout(view, &execution, &rollout, err)) == STATUS_OK)

@@ -3,6 +3,7 @@
 
 #include "state/copies/read.h"
 #include "state/scheduler/hosts_internal.h"
+#include "state/tables.h"
 
 /* The entry of the host 0 counts the others of its job. */
 struct newer {
@@ -43,7 +44,7 @@ void newer_change(struct fleet *fleet, const struct state_change *change)
     struct copy_row copy = {.stage = COPY_DROPPED};
     struct error err;
     if (change->row.size > 0)
-        must_be(copy_row_decode(&change->execution, change->host, change->row, &copy, &err));
+        must_be(row_decode_at(KEY(&copies_table, &change->execution, change->host), change->row, &copy, &err));
     follow(fleet, &change->execution, change->host, copy.stage == COPY_NEWER);
 }
 

@@ -6,6 +6,7 @@
 #include "state/command_decode.h"
 #include "state/rounds/offers.h"
 #include "state/scheduler/offers_internal.h"
+#include "state/tables.h"
 
 enum {
     REPORTS_MAX = 8, /* between two turns of the scheduler */
@@ -27,41 +28,28 @@ void offers_forget(struct scheduler *s)
 
 /* --- a report is appended --- */
 
-struct listing {
-    struct offer_list *list;
-    struct link_key first;
-    int64_t scheduled_ms;
-    bool is_success;
-};
-
-static bool add_dependent(void *arg, struct bytes key, struct bytes row)
+static void add_dependent(struct offer_list *list, uint64_t serial, int64_t scheduled_ms, bool may_run)
 {
-    const struct listing *listing = arg;
-    struct offer_list *list = listing->list;
-    struct link_row link;
-    struct error ignored; /* apply reports it */
-    if (key.size != listing->first.size || memcmp(key.data, listing->first.bytes, key.size - sizeof(uint64_t)) != 0 ||
-        link_row_decode(row, &link, &ignored) != STATUS_OK)
-        return false;
-    const uint64_t serial = load_be64((const uint8_t *)key.data + key.size - sizeof(uint64_t));
     uint32_t at = 0;
     while (at < list->count && list->items[at].serial != serial)
         at++;
     if (at == list->count)
-        list->items[list->count++] = (struct offer){.serial = serial, .scheduled_ms = listing->scheduled_ms};
-    list->items[at].may_run |= link.on == LINK_ON_ANY || (link.on == LINK_ON_SUCCESS) == listing->is_success;
-    return list->count < OFFERS_MAX;
+        list->items[list->count++] = (struct offer){.serial = serial, .scheduled_ms = scheduled_ms};
+    list->items[at].may_run |= may_run;
 }
 
 static void list_dependents(const struct state *state, const struct run *run, bool is_success, struct offer_list *list)
 {
-    struct listing listing = {list, link_between(LINK_CHILD, run->serial, 0), run->scheduled_ms, is_success};
+    struct link_row link;
     struct state_view view;
     struct error ignored; /* without offers the steps start later */
     if (state_view_begin(state, &view, &ignored) != STATUS_OK)
         return;
-    if (state_walk_table(&view, STATE_LINKS, (struct bytes){listing.first.bytes, listing.first.size}, false,
-                         add_dependent, &listing, &ignored) != STATUS_OK)
+    struct rows rows = rows_of(&view, KEY(&children_table, run->serial), &ignored);
+    while (list->count < OFFERS_MAX && rows_next(&rows, &link))
+        add_dependent(list, key_number(&rows.key, 1), run->scheduled_ms,
+                      link.on == LINK_ON_ANY || (link.on == LINK_ON_SUCCESS) == is_success);
+    if (rows_end(&rows, STATUS_OK) != STATUS_OK)
         list->count = 0;
     state_view_end(&view);
 }

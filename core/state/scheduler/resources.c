@@ -7,6 +7,7 @@
 #include "lib/base/json_get.h"
 #include "state/scheduler/pause_table.h"
 #include "state/scheduler/scheduler_internal.h"
+#include "state/tables.h"
 
 #define SEARCH_MS ((int64_t)SCHEDULE_YEARS_MAX * 366 * 86400 * 1000)
 
@@ -270,7 +271,7 @@ enum status resource_changed(struct scheduler *s, struct bytes change)
         return STATUS_OK;
     if (row.size == 0)
         remove_resource(s, kind, name);
-    else if ((status = resource_row_decode(row, &resource, &err)) == STATUS_OK)
+    else if ((status = row_decode(&resources_table, row, &resource, &err)) == STATUS_OK)
         status = put_resource(s, kind, name, &resource);
     s->pauses_ms = s->events_ms = INT64_MIN; /* looked at anew */
     s->walk.job = NULL;                      /* it has judged due times by what stood before */

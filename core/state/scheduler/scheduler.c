@@ -10,6 +10,7 @@
 #include "state/restore/rows.h"
 #include "state/scheduler/deadlines.h"
 #include "state/scheduler/offers_internal.h"
+#include "state/tables.h"
 
 /* --- the index --- */
 
@@ -424,61 +425,37 @@ void scheduler_change(struct scheduler *s, const struct state_change *change)
 
 /* --- loading --- */
 
-struct loading {
-    struct scheduler *s;
-    struct error *err;
-    enum status status;
-};
-
-static bool load_node(void *arg, struct bytes key, struct bytes row)
+static enum status load_node(struct scheduler *s, struct rows *rows)
 {
-    struct loading *loading = arg;
     struct node_row node;
-    (void)key;
-    loading->status = node_row_decode(row, &node, loading->err);
-    if (loading->status == STATUS_OK)
-        node_changed(loading->s, &node);
-    return loading->status == STATUS_OK;
+    if (!rows_decode(rows, &node))
+        return rows->status;
+    node_changed(s, &node);
+    return STATUS_OK;
 }
 
-static bool load_job(void *arg, struct bytes key, struct bytes row)
+static enum status load_job(struct scheduler *s, struct rows *rows)
 {
-    struct loading *loading = arg;
-    uint64_t serial = 0;
     /* The mark is not known yet. INT64_MAX avoids a search for the next due time, which the marks will trigger. */
     const struct job_marks none = {.mark_ms = INT64_MAX};
-    for (size_t i = 0; i < key.size && i < 8; i++)
-        serial = serial << 8 | ((const uint8_t *)key.data)[i];
-    loading->status = put_job(loading->s, serial, row, &none, loading->err);
-    return loading->status == STATUS_OK;
+    return put_job(s, key_number(&rows->key, 0), rows->bytes, &none, rows->err);
 }
 
-static bool load_marks(void *arg, struct bytes key, struct bytes row)
+static enum status load_marks(struct scheduler *s, struct rows *rows)
 {
-    struct loading *loading = arg;
+    struct job *job = scheduler_job(s, key_number(&rows->key, 0));
     struct job_marks marks;
-    uint64_t serial = 0;
-    for (size_t i = 0; i < key.size && i < 8; i++)
-        serial = serial << 8 | ((const uint8_t *)key.data)[i];
-    struct job *job = scheduler_job(loading->s, serial);
-    loading->status = job_marks_decode(row, &marks, loading->err);
-    if (loading->status == STATUS_OK && job != NULL)
-        set_mark(loading->s, job, &marks);
-    return loading->status == STATUS_OK;
+    if (!rows_decode(rows, &marks))
+        return rows->status;
+    if (job != NULL)
+        set_mark(s, job, &marks);
+    return STATUS_OK;
 }
 
-static bool load_run(void *arg, struct bytes key, struct bytes row)
+static enum status load_run(struct scheduler *s, struct rows *rows)
 {
-    struct loading *loading = arg;
-    struct id execution;
-    if (key.size != sizeof execution.bytes) {
-        loading->status =
-            error_set(loading->err, STATUS_CORRUPT, "a key of the table of open runs has %zu bytes", key.size);
-        return false;
-    }
-    memcpy(execution.bytes, key.data, sizeof execution.bytes);
-    loading->status = put_run(loading->s, &execution, row, loading->err);
-    return loading->status == STATUS_OK;
+    const struct id execution = key_id(&rows->key, 0);
+    return put_run(s, &execution, rows->bytes, rows->err);
 }
 
 /* Everything that was read from a state. */
@@ -562,61 +539,38 @@ static void clear(struct scheduler *s)
     s->node_count = 0;
 }
 
-static bool is_loaded(struct loading *loading, enum status status)
-{
-    if (status != STATUS_OK)
-        loading->status = error_set(loading->err, status, "a row cannot be read, or there is no memory for it");
-    return status == STATUS_OK;
-}
+/* How the rows of a table are loaded: by one of the functions. The last two also take the changes of such rows. */
+struct table_loader {
+    const struct row_table *table;
+    enum status (*load)(struct scheduler *s, struct rows *rows);
+    enum status (*take_of_job)(struct scheduler *s, uint64_t serial, struct bytes row);
+    enum status (*take_keyed)(struct scheduler *s, struct bytes change);
+};
 
-/* As a change of such a row comes: the key in front of it. */
-static bool load_keyed(struct loading *loading, struct bytes key, struct bytes row,
-                       enum status (*take)(struct scheduler *s, struct bytes change))
+static enum status load_as_change(struct scheduler *s, const struct table_loader *loader, const struct rows *rows)
 {
     struct buffer change;
-    buffer_init(&change, key.size + row.size + 64);
-    put_blob(&change, key.data, key.size);
-    buffer_append(&change, row.data, row.size);
-    const enum status status = change.failed ? change.failed : take(loading->s, buffer_bytes(&change));
+    if (loader->take_of_job != NULL)
+        return loader->take_of_job(s, key_number(&rows->key, 0), rows->bytes);
+    buffer_init(&change, rows->key.size + rows->bytes.size + 64);
+    put_blob(&change, rows->key.bytes, rows->key.size);
+    buffer_append(&change, rows->bytes.data, rows->bytes.size);
+    const enum status status = change.failed ? change.failed : loader->take_keyed(s, buffer_bytes(&change));
     buffer_deinit(&change);
-    return is_loaded(loading, status);
+    return status;
 }
 
-static bool load_resource(void *arg, struct bytes key, struct bytes row)
+static enum status load_table(struct scheduler *s, struct state_view *view, const struct table_loader *loader,
+                              struct error *err)
 {
-    return load_keyed(arg, key, row, resource_changed);
-}
-
-static bool load_team(void *arg, struct bytes key, struct bytes row)
-{
-    return load_keyed(arg, key, row, team_changed);
-}
-
-static bool load_event(void *arg, struct bytes key, struct bytes row)
-{
-    return load_keyed(arg, key, row, event_changed);
-}
-
-static bool load_backfill(void *arg, struct bytes key, struct bytes row)
-{
-    return load_keyed(arg, key, row, backfill_changed);
-}
-
-static bool load_tally(void *arg, struct bytes key, struct bytes row)
-{
-    struct loading *loading = arg;
-    return is_loaded(loading, key.size == 8 ? tally_changed(loading->s, load_be64(key.data), row) : STATUS_CORRUPT);
-}
-
-static bool load_health(void *arg, struct bytes key, struct bytes row)
-{
-    struct loading *loading = arg;
-    return is_loaded(loading, key.size == 8 ? health_changed(loading->s, load_be64(key.data), row) : STATUS_CORRUPT);
-}
-
-static bool load_alert(void *arg, struct bytes key, struct bytes row)
-{
-    return load_keyed(arg, key, row, alert_changed);
+    struct rows rows = rows_of(view, KEY(loader->table), err);
+    enum status status = STATUS_OK;
+    while (status == STATUS_OK && rows_next_key(&rows)) {
+        status = loader->load != NULL ? loader->load(s, &rows) : load_as_change(s, loader, &rows);
+        if (status != STATUS_OK && loader->load == NULL)
+            status = error_set(err, status, "a row cannot be read, or there is no memory for it");
+    }
+    return rows_end(&rows, status);
 }
 
 static enum status load_times(struct scheduler *s, struct state_view *view, struct error *err)
@@ -631,24 +585,24 @@ static enum status load_times(struct scheduler *s, struct state_view *view, stru
 
 enum status scheduler_load(struct scheduler *s, struct state_view *view, struct error *err)
 {
-    static const struct {
-        enum state_table table;
-        state_walk walk;
-    } steps[] = {{STATE_NODES, load_node},    {STATE_RESOURCES, load_resource}, {STATE_RESOURCES, load_team},
-                 {STATE_SCHED, load_job},     {STATE_MARKS, load_marks},        {STATE_TALLIES, load_tally},
-                 {STATE_OPEN, load_run},      {STATE_EVENTS, load_event},       {STATE_BACKFILLS, load_backfill},
-                 {STATE_HEALTH, load_health}, {STATE_ALERTS, load_alert}};
-    struct loading loading = {.s = s, .err = err, .status = STATUS_OK};
+    static const struct table_loader loaders[] = {
+        {&nodes_table, .load = load_node},
+        {&resources_table, .take_keyed = resource_changed},
+        {&resources_table, .take_keyed = team_changed},
+        {&sched_table, .load = load_job},
+        {&marks_table, .load = load_marks},
+        {&tallies_table, .take_of_job = tally_changed},
+        {&open_table, .load = load_run},
+        {&events_table, .take_keyed = event_changed},
+        {&backfills_table, .take_keyed = backfill_changed},
+        {&health_table, .take_of_job = health_changed},
+        {&alerts_table, .take_keyed = alert_changed},
+    };
     clear(s);
     s->is_loading = true;
-    for (size_t i = 0; i < sizeof steps / sizeof steps[0]; i++) {
-        enum status status =
-            state_walk_table(view, steps[i].table, (struct bytes){NULL, 0}, false, steps[i].walk, &loading, err);
-        if (loading.status == STATUS_OK)
-            loading.status = status;
-        if (loading.status != STATUS_OK)
+    for (size_t i = 0; i < sizeof loaders / sizeof loaders[0]; i++)
+        if (load_table(s, view, &loaders[i], err) != STATUS_OK)
             return error_wrap(err, "load the schedule of all jobs");
-    }
     s->is_loading = false;
     s->executions = state_count_executions(view);
     enum status status = fleet_load(s, view, err);

@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "state/scheduler/scheduler_internal.h"
+#include "state/tables.h"
 
 enum { BACKLOG_WAIT_MS = 10 * 60 * 1000 };
 
@@ -97,7 +98,7 @@ enum status tally_changed(struct scheduler *s, uint64_t serial, struct bytes row
     struct job *job = scheduler_job(s, serial);
     struct job_tally tally;
     struct error err;
-    enum status status = job_tally_decode(row, &tally, &err);
+    enum status status = row_decode(&tallies_table, row, &tally, &err);
     if (status != STATUS_OK || job == NULL || job->rules == NULL)
         return status;
     job->rules->since_ms = tally.since_ms;

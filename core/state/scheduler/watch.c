@@ -4,6 +4,7 @@
 #include <stdlib.h>
 
 #include "state/scheduler/scheduler_internal.h"
+#include "state/tables.h"
 
 struct watched *watched_find(const struct scheduler *s, uint64_t serial)
 {
@@ -70,7 +71,7 @@ enum status health_changed(struct scheduler *s, uint64_t serial, struct bytes ro
 {
     struct health_row health = {.troubles = 0};
     struct error err;
-    enum status status = row.size > 0 ? health_row_decode(row, &health, &err) : STATUS_OK;
+    enum status status = row.size > 0 ? row_decode(&health_table, row, &health, &err) : STATUS_OK;
     struct watched *watched = status == STATUS_OK ? watched_need(s, serial) : NULL;
     if (watched == NULL)
         return status != STATUS_OK ? status : STATUS_NO_MEMORY;

@@ -4,28 +4,6 @@
 
 #include "state/state_internal.h"
 
-struct trend_key trend_key(uint32_t day, uint64_t serial)
-{
-    struct trend_key key = {
-        {TRENDS_KEY_KIND, (uint8_t)(day >> 24), (uint8_t)(day >> 16), (uint8_t)(day >> 8), (uint8_t)day}};
-    store_be64(key.bytes + 5, serial);
-    return key;
-}
-
-bool is_trend_key(struct bytes key)
-{
-    return key.size > 0 && *(const uint8_t *)key.data == TRENDS_KEY_KIND;
-}
-
-bool trend_key_read(struct bytes key, uint32_t *ret_day, uint64_t *ret_serial)
-{
-    if (key.size != sizeof(struct trend_key))
-        return false;
-    *ret_day = (uint32_t)(load_be64(key.data) >> 24);
-    *ret_serial = load_be64((const uint8_t *)key.data + 5);
-    return true;
-}
-
 void trend_row_init(struct trend_row *row)
 {
     memset(row, 0, offsetof(struct trend_row, edits));
@@ -149,32 +127,54 @@ enum status trend_row_decode(struct bytes bytes, struct trend_row *ret, struct e
 
 /* --- a deleted job --- */
 
-void trend_span_encode(struct trend_span span, uint8_t out[TREND_SPAN_SIZE])
+static void trend_row_write(const void *row, struct buffer *out)
 {
-    out[0] = ROW_FORMAT;
-    store_le32(out + 1, span.first_day);
-    store_le32(out + 5, span.day_count);
+    uint8_t bytes[TREND_ROW_SIZE_MAX];
+    buffer_append(out, bytes, trend_row_encode(row, bytes));
 }
 
-enum status trend_span_decode(struct bytes bytes, struct trend_span *ret, struct error *err)
+static enum status trend_row_read(const struct row_key *key, struct bytes bytes, void *ret, struct error *err)
 {
+    (void)key;
+    return trend_row_decode(bytes, ret, err);
+}
+
+static void span_write(const void *row, struct buffer *out)
+{
+    const struct trend_span *span = row;
+    put_u8(out, ROW_FORMAT);
+    put_u32(out, span->first_day);
+    put_u32(out, span->day_count);
+}
+
+static enum status span_read(const struct row_key *key, struct bytes bytes, void *ret, struct error *err)
+{
+    struct trend_span *span = ret;
     struct reader r = reader_of(bytes.data, bytes.size);
-    enum status status = row_open(&r, "trends", err);
-    struct trend_span span = {.first_day = take_u32(&r)};
-    span.day_count = take_u32(&r);
-    if (status || !reader_done(&r) || span.day_count > TREND_SPAN_DAYS_MAX)
-        return status ? status : damaged(err);
-    *ret = span;
-    return STATUS_OK;
+    if (row_open(&r, key->table->name, err))
+        return err->code;
+    span->first_day = take_u32(&r);
+    span->day_count = take_u32(&r);
+    r.failed |= span->day_count > TREND_SPAN_DAYS_MAX;
+    return row_close(&r, key->table->name, err);
 }
 
-enum status trends_check_row(struct bytes key, struct bytes row, struct error *err)
-{
-    struct trend_row decoded;
-    struct trend_span span;
-    uint32_t day;
-    uint64_t serial;
-    if (!trend_key_read(key, &day, &serial))
-        return damaged(err);
-    return day == TRENDS_DAY_DELETED ? trend_span_decode(row, &span, err) : trend_row_decode(row, &decoded, err);
-}
+/* --- tables --- */
+
+/* Key: serial of a deleted job. Row: the days that SWEEP is to delete. */
+const struct row_table deleted_trends_table = {
+    .name = "deleted_trends",
+    .store = STATE_COPIES,
+    .key = {KEY_KIND(96), KEY_CONSTANT(4, 0), KEY_U64},
+    ROW_CODEC(struct trend_span, span),
+    .limit = {LIMIT_OWNER, "the days that it lists, until SWEEP has deleted them"},
+};
+
+/* Key: day, serial of a job. So the rows that runs change are neighbours, and the oldest ones come first. */
+const struct row_table trends_table = {
+    .name = "trends",
+    .store = STATE_COPIES,
+    .key = {KEY_KIND(96), KEY_RANGE(4, 1, 0), KEY_U64},
+    ROW_CODEC(struct trend_row, trend_row),
+    .limit = {LIMIT_AGE | LIMIT_BYTES | LIMIT_OWNER, "TRENDS_DAYS_MAX; SWEEP has the bytes; its job"},
+};

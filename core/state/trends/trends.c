@@ -22,16 +22,12 @@ static void summarise(const struct trend_row *row, struct trend_day *ret)
 enum status trends_get_day(struct state_view *view, uint64_t serial, uint32_t day, struct trend_day *ret,
                            struct error *err)
 {
-    const struct trend_key key = trend_key(day, serial);
     struct trend_row row;
-    struct bytes bytes;
     if (day == TRENDS_DAY_DELETED)
         return STATUS_NOT_FOUND;
-    enum status status = store_get(&view->txn, view->state->tables[STATE_TRENDS], KEY_BYTES(key), &bytes, err);
-    if (!status)
-        status = trend_row_decode(bytes, &row, err);
+    enum status status = row_get(view, KEY(&trends_table, day, serial), &row, err);
     if (status)
-        return status == STATUS_NOT_FOUND ? status : state_wrap_row(err, STATE_TRENDS, KEY_BYTES(key));
+        return status;
     summarise(&row, ret);
     return STATUS_OK;
 }

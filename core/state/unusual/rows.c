@@ -2,24 +2,9 @@
 #include <string.h>
 
 #include "state/unusual/rows_internal.h"
+#include "state/tables.h"
 
 static const char what[] = "unusual runs";
-
-struct fleet_key unusual_run_key(enum unusual_kind kind, const struct id *execution)
-{
-    struct fleet_key key = {{(uint8_t)kind}, 1};
-    key_add_bytes(&key, execution->bytes, ID_SIZE);
-    return key;
-}
-
-struct fleet_key usual_key(uint64_t job, uint32_t host, unsigned hour)
-{
-    struct fleet_key key = {{UNUSUAL_HISTORY}, 1};
-    key_add_number(&key, job, SERIAL_KEY_SIZE);
-    key_add_number(&key, host, 4);
-    key_add_number(&key, hour, 1);
-    return key;
-}
 
 /* Between the order of the machine and little-endian. */
 static void order_words(uint8_t *words, size_t size)
@@ -31,7 +16,8 @@ static void order_words(uint8_t *words, size_t size)
     }
 }
 
-void usual_words_encode(const void *words, size_t size, struct buffer *out)
+/* A struct of 16-bit words; `size` in bytes. */
+static void write_words(const void *words, size_t size, struct buffer *out)
 {
     put_u8(out, ROW_FORMAT);
     buffer_append(out, words, size);
@@ -39,8 +25,9 @@ void usual_words_encode(const void *words, size_t size, struct buffer *out)
         order_words((uint8_t *)out->data + out->size - size, size);
 }
 
-enum status usual_words_decode(struct bytes row, void *ret, size_t size, struct error *err)
+static enum status read_words(const struct row_key *key, struct bytes row, void *ret, struct error *err)
 {
+    const size_t size = key->table->row_size;
     struct reader r = reader_of(row.data, row.size);
     enum status status = row_open(&r, what, err);
     take_raw(&r, ret, size);
@@ -48,16 +35,31 @@ enum status usual_words_decode(struct bytes row, void *ret, size_t size, struct 
     return status ? status : row_close(&r, what, err);
 }
 
-void unusual_note_encode(const struct unusual_note *note, struct buffer *out)
+static void hour_write(const void *row, struct buffer *out)
 {
+    write_words(row, sizeof(struct usual_hour), out);
+}
+
+static void history_write(const void *row, struct buffer *out)
+{
+    write_words(row, sizeof(struct usual_history), out);
+}
+#define hour_read read_words
+#define history_read read_words
+
+static void note_write(const void *row, struct buffer *out)
+{
+    const struct unusual_note *note = row;
     put_u8(out, ROW_FORMAT);
     put_u64(out, note->serial);
     put_i64(out, note->completed_ms);
     put_string(out, note->text);
 }
 
-enum status unusual_note_decode(struct bytes row, struct unusual_note *ret, struct error *err)
+static enum status note_read(const struct row_key *key, struct bytes row, void *decoded, struct error *err)
 {
+    struct unusual_note *ret = decoded;
+    ret->execution = key_id(key, 0);
     struct reader r = reader_of(row.data, row.size);
     enum status status = row_open(&r, what, err);
     ret->serial = take_u64(&r);
@@ -66,7 +68,7 @@ enum status unusual_note_decode(struct bytes row, struct unusual_note *ret, stru
     return status ? status : row_close(&r, what, err);
 }
 
-void unusual_hosts_encode(const struct unusual_hosts *hosts, struct buffer *out)
+static void unusual_hosts_encode(const struct unusual_hosts *hosts, struct buffer *out)
 {
     put_u8(out, ROW_FORMAT);
     put_u32(out, (uint32_t)hosts->count);
@@ -74,7 +76,7 @@ void unusual_hosts_encode(const struct unusual_hosts *hosts, struct buffer *out)
     put_string(out, hosts->first);
 }
 
-enum status unusual_hosts_decode(struct bytes row, struct unusual_hosts *ret, struct error *err)
+static enum status unusual_hosts_decode(struct bytes row, struct unusual_hosts *ret, struct error *err)
 {
     struct reader r = reader_of(row.data, row.size);
     enum status status = row_open(&r, what, err);
@@ -84,57 +86,13 @@ enum status unusual_hosts_decode(struct bytes row, struct unusual_hosts *ret, st
     return status ? status : row_close(&r, what, err);
 }
 
-enum status unusual_check_row(struct bytes key, struct bytes row, struct error *err)
-{
-    static const uint8_t sizes[UNUSUAL_KIND_END - UNUSUAL_HISTORY] = {14, 13, 17, 17, 9};
-    const uint8_t *at = key.data;
-    union {
-        struct usual_history history;
-        struct usual_hour hour;
-        struct unusual_note note;
-        struct unusual_hosts hosts;
-        uint32_t number;
-    } read;
-    if (key.size != sizes[*at - UNUSUAL_HISTORY] || (*at == UNUSUAL_HISTORY && at[13] > HOUR_OF_HISTORY))
-        return error_set(err, STATUS_CORRUPT, "the key has an impossible size or value");
-    switch (*at) {
-    case UNUSUAL_HISTORY:
-        return usual_words_decode(row, &read, at[13] == HOUR_OF_HISTORY ? sizeof read.history : sizeof read.hour, err);
-    case UNUSUAL_NOTE:
-        return unusual_note_decode(row, &read.note, err);
-    case UNUSUAL_HOSTS:
-        return unusual_hosts_decode(row, &read.hosts, err);
-    default:
-        return number_row_decode(row, &read.number, err);
-    }
-}
-
 /* --- readers --- */
-
-struct search {
-    struct unusual_note *note;
-    enum status status;
-    struct error *err;
-};
-
-static bool take_note_row(void *arg, struct bytes key, struct bytes row)
-{
-    struct search *search = arg;
-    if (key.size != 1 + ID_SIZE || *(const uint8_t *)key.data != UNUSUAL_NOTE)
-        return false;
-    memcpy(search->note->execution.bytes, (const uint8_t *)key.data + 1, ID_SIZE);
-    search->status = unusual_note_decode(row, search->note, search->err);
-    return false;
-}
 
 enum status unusual_find(struct state_view *view, const struct id *from, struct unusual_note *ret, struct error *err)
 {
-    struct fleet_key key = unusual_run_key(UNUSUAL_NOTE, from);
-    struct search search = {ret, STATUS_NOT_FOUND, err};
-    if (id_is_zero(from))
-        memset(key.bytes + 1, 0xff, ID_SIZE);
-    enum status status = state_walk_table(view, STATE_UNUSUAL, FLEET_BYTES(key), true, take_note_row, &search, err);
-    return status ? status : search.status;
+    const struct row_key *newest = id_is_zero(from) ? NULL : KEY(&unusual_notes_table, from);
+    struct rows rows = rows_backward(view, KEY(&unusual_notes_table), newest, err);
+    return rows_first(&rows, ret);
 }
 
 enum status unusual_find_older(struct state_view *view, struct unusual_note *note, struct error *err)
@@ -145,3 +103,61 @@ enum status unusual_find_older(struct state_view *view, struct unusual_note *not
         at--;
     return at < 0 || id_is_zero(&from) ? STATUS_NOT_FOUND : unusual_find(view, &from, note, err);
 }
+
+CODEC_OF(unusual_hosts);
+
+/* --- tables --- */
+
+/* Key: job, host (0: the job as a whole), hour. */
+const struct row_table usual_hours_table = {
+    .name = "usual_hours",
+    .store = STATE_COPIES,
+    .key = {KEY_KIND(48), KEY_U64, KEY_U32, KEY_RANGE(1, 0, 23)},
+    ROW_CODEC(struct usual_hour, hour),
+    .limit = {LIMIT_OWNER, "its job, or its host"},
+};
+
+/* Key: job, host (0: the job as a whole). */
+const struct row_table usual_histories_table = {
+    .name = "usual_histories",
+    .store = STATE_COPIES,
+    .key = {KEY_KIND(48), KEY_U64, KEY_U32, KEY_KIND(24)},
+    ROW_CODEC(struct usual_history, history),
+    .limit = {LIMIT_OWNER, "its job, or its host"},
+};
+
+/* Key: host, job: the host has a history of the job. The row is 0. */
+const struct row_table usual_by_host_table = {
+    .name = "usual_by_host",
+    .store = STATE_COPIES,
+    .key = {KEY_KIND(49), KEY_U32, KEY_U64},
+    ROW_NUMBER,
+    .limit = {LIMIT_OWNER, "its history"},
+};
+
+/* Key: run. */
+const struct row_table unusual_notes_table = {
+    .name = "unusual_notes",
+    .store = STATE_COPIES,
+    .key = {KEY_KIND(50), KEY_ID},
+    ROW_CODEC(struct unusual_note, note),
+    .limit = {LIMIT_OWNER, "its run"},
+};
+
+/* Key: run. */
+const struct row_table unusual_hosts_table = {
+    .name = "unusual_hosts",
+    .store = STATE_COPIES,
+    .key = {KEY_KIND(51), KEY_ID},
+    ROW_CODEC(struct unusual_hosts, unusual_hosts),
+    .limit = {LIMIT_OWNER, "its run"},
+};
+
+/* Key: job. Row: the minute (by the stamps) of its newest event. */
+const struct row_table unusual_events_table = {
+    .name = "unusual_events",
+    .store = STATE_COPIES,
+    .key = {KEY_KIND(52), KEY_U64},
+    ROW_NUMBER,
+    .limit = {LIMIT_OWNER, "its job"},
+};

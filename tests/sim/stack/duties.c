@@ -9,6 +9,7 @@
 
 #include "lib/base/clock.h"
 #include "lib/base/codec.h"
+#include "state/tables.h"
 
 static const char lock_name[] = "disk";
 
@@ -146,7 +147,7 @@ void duties_resource(struct sim *sim, struct bytes change)
     duties->paused_from_ms = duties->paused_until_ms = 0;
     if (r.at == r.end)
         return;
-    STACK_OK(sim, resource_row_decode((struct bytes){r.at, (size_t)(r.end - r.at)}, &row, &stack_error));
+    STACK_OK(sim, row_decode(&resources_table, ((struct bytes){r.at, (size_t)(r.end - r.at)}), &row, &stack_error));
     (void)snprintf(text, sizeof text, "%.*s", (int)row.document.size, (const char *)row.document.data);
     duties->paused_from_ms = time_after(text, "\"from\":\"");
     duties->paused_until_ms = time_after(text, "\"until\":\"");

@@ -7,6 +7,7 @@
 
 #include "lib/base/json.h"
 #include "state/rounds/rows.h"
+#include "state/tables.h"
 
 struct turn {
     const struct model_job *job;
@@ -323,19 +324,16 @@ static void check_step(struct sim *sim, const struct model_round *round, const s
 
 static bool check_row(void *arg, struct bytes key, struct bytes row)
 {
-    static const uint8_t no_job[8];
+    const struct row_table *table = table_of_key(STATE_ROUNDS, key);
     struct sim *sim = arg;
-    const uint8_t *at = key.data;
     struct round_row round;
     struct step_row step;
-    sim_require(sim, *at != ROUND_KEY_WAITING, "rounds: when all is quiet, no step waits", NULL);
-    if (*at != ROUND_KEY_STEP)
-        return true;
-    if (memcmp(at + 1 + sizeof(struct id), no_job, sizeof no_job) == 0) {
-        STACK_OK(sim, round_row_decode(row, &round, &stack_error));
+    sim_require(sim, table != &waiting_steps_table, "rounds: when all is quiet, no step waits", NULL);
+    if (table == &rounds_table) {
+        STACK_OK(sim, row_decode(&rounds_table, row, &round, &stack_error));
         sim_require(sim, round.active == 0 && round.waiting == 0, "rounds: when all is quiet, none is open", NULL);
-    } else {
-        STACK_OK(sim, step_row_decode(row, &step, &stack_error));
+    } else if (table == &steps_table) {
+        STACK_OK(sim, row_decode(&steps_table, row, &step, &stack_error));
         sim_require(sim, step.open == 0 && !step.is_waiting, "rounds: when all is quiet, no step is open", NULL);
     }
     return true;

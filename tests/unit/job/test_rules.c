@@ -9,6 +9,7 @@
 #include <cmocka.h>
 
 #include "state/rows/members.h"
+#include "state/tables.h"
 #include "../api/support.h"
 
 #define PLAIN "\"name\":\"n\",\"schedule\":\"@daily\",\"command\":\"true\""
@@ -54,12 +55,12 @@ static struct job_document take(const struct support *support, const char *text,
 /* As the state tells the scheduler. */
 static void put_calendar(const struct support *support, const char *name, const char *document)
 {
-    struct resource_key key = resource_key(RESOURCE_CALENDAR, name);
+    const struct row_key *key = KEY(&resources_table, RESOURCE_CALENDAR, name);
     const struct resource_row row = {.version = 1, .document = {document, strlen(document)}};
     struct buffer change;
     buffer_init(&change, 4096);
-    put_blob(&change, key.bytes, key.size);
-    resource_row_encode(&row, &change);
+    put_blob(&change, key->bytes, key->size);
+    row_encode(&resources_table, &row, &change);
     scheduler_change(support->scheduler, &(struct state_change){.kind = CHANGE_RESOURCE, .row = buffer_bytes(&change)});
     buffer_deinit(&change);
 }

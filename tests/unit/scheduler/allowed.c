@@ -10,6 +10,7 @@
 #include "lib/base/json.h"
 #include "lib/schedule/calendar.h"
 #include "state/rows/members.h"
+#include "state/tables.h"
 
 /* --- resources --- */
 
@@ -48,7 +49,7 @@ void allowed_resource(struct sim *sim, struct bytes change)
     sim->changed_ms = sim->real_ms;
     if (row.size == 0)
         return;
-    OK(resource_row_decode(row, &stored, &failure));
+    OK(row_decode(&resources_table, row, &stored, &failure));
     OK(json_parse(stored.document.data, stored.document.size, &document, &failure));
     const cJSON *capacity = cJSON_GetObjectItemCaseSensitive(document, "capacity"),
                 *jobs = cJSON_GetObjectItemCaseSensitive(document, "jobs");

@@ -4,6 +4,7 @@
 
 #include "copy_cases.h"
 #include "state/health/rows.h"
+#include "state/tables.h"
 
 #define assert_stage(w, job, host, expected) assert_int_equal(copy_of(w, &(job).id, host).stage, expected)
 
@@ -520,7 +521,7 @@ static void many_hosts_get_their_copies_in_steps(void **state)
 static void set_census(struct world *w, const struct copy_census *census)
 {
     struct buffer row = command_buffer();
-    copy_census_encode(census, &row);
+    row_encode(&copy_census_table, census, &row);
     put_raw(w->f, "copies", "\1", 1, row.data, row.size);
     buffer_deinit(&row);
     w->is_too_large_to_check = true; /* the counts are made up */

@@ -6,6 +6,7 @@
 #include "lib/base/zoneinfo.h"
 #include "state/deadlines/outlook.h"
 #include "state/scheduler/deadlines.h"
+#include "state/tables.h"
 
 #define MINUTE INT64_C(60000)
 #define DAY (24 * 60 * MINUTE)
@@ -79,14 +80,14 @@ static void a_weekly_full_backup_has_its_own_time(void **state)
     pipeline_free(p);
 }
 
-static uint32_t count_deadlines(struct fixture *f, enum link_kind kind)
+static uint32_t count_deadlines(struct fixture *f, const struct row_table *table)
 {
     struct state_view view;
     struct deadline_key key = {.serial = 0};
     struct deadline_row row;
     uint32_t count = 0;
     OK(state_view_begin(f->state, &view, &failure));
-    while (state_next_deadline(&view, kind, &key, &row, &failure) == STATUS_OK)
+    while (state_next_deadline(&view, table, &key, &row, &failure) == STATUS_OK)
         count++;
     state_view_end(&view);
     return count;
@@ -112,7 +113,7 @@ static void a_long_chain_counts_as_a_whole(void **state)
         parent = spec.id;
     }
     assert_int_equal(trigger(p->f, &JOB(p, 'a')->spec.id, false, &p->node, &run).status, STATUS_OK);
-    assert_int_equal(count_deadlines(p->f, LINK_DEADLINE), DEADLINE_STEPS_MAX - 1);
+    assert_int_equal(count_deadlines(p->f, &deadlines_table), DEADLINE_STEPS_MAX - 1);
     const struct outlook outlook = outlook_of(p->f, &run);
     assert_true(outlook.kind == OUTLOOK_OPEN && outlook.is_guess);
     pipeline_free(p);
@@ -137,7 +138,7 @@ static void rows_close_once_and_leave_with_their_round(void **state)
     assert_int_equal(note(p->f, &key, DEADLINE_MISSED), STATUS_OK);
     assert_int_equal(note(p->f, &key, DEADLINE_MET), STATUS_STALE);
     pipeline_sweep(p, (struct sweep){.before_ms = 1}, 0);
-    assert_int_equal(count_deadlines(p->f, LINK_DEADLINE) + count_deadlines(p->f, LINK_DEADLINE_ALARM), 2);
+    assert_int_equal(count_deadlines(p->f, &deadlines_table) + count_deadlines(p->f, &deadline_alarms_table), 2);
     for (int pass = 0; pass < 2; pass++)
         pipeline_sweep(p, (struct sweep){.before_ms = p->f->now_ms + DAY}, 0);
     assert_int_equal(delete_job(p->f, &JOB(p, 'b')->spec.id, false, NULL).status, STATUS_OK);

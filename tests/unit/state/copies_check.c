@@ -14,14 +14,14 @@ struct recount {
     uint32_t hosts;
 };
 
-static const struct table_row *find(const struct recount *r, enum state_table table, struct fleet_key key)
+static const struct table_row *find(const struct recount *r, const struct row_key *key)
 {
-    return table_rows_find(&r->tables[table], key.bytes, key.size);
+    return table_rows_find(&r->tables[key->table->store], key->bytes, key->size);
 }
 
-static uint8_t kind_of(const struct table_row *row)
+static const struct row_table *table_of(const struct table_row *row)
 {
-    return *(const uint8_t *)row->key.data;
+    return table_of_key(STATE_COPIES, row->key);
 }
 
 static struct id job_of(const struct table_row *row)
@@ -38,10 +38,9 @@ static enum status check_copy(struct recount *r, const struct copy_row *copy, co
         return BROKEN("a copy has no epoch, or its host never existed");
     r->live[copy->host] += copy_is_live(copy);
     r->census.counts[copy->stage]++;
-    if (find(r, STATE_COPIES, copies_key(COPIES_JOB_WALK, &copy->job, 0)) != NULL ||
-        find(r, STATE_COPIES, copies_host_key(COPIES_HOST_WALK, copy->host, NULL)) != NULL)
+    if (find(r, KEY(&job_walks_table, &copy->job)) != NULL || find(r, KEY(&host_walks_table, copy->host)) != NULL)
         return STATUS_OK;
-    if (find(r, STATE_HOSTS, host_key(copy->host)) == NULL)
+    if (find(r, KEY(&hosts_table, copy->host)) == NULL)
         return BROKEN("the removed host %u has a copy", (unsigned)copy->host);
     if (all->serial == 0 && copy->stage != COPY_DROPPING && copy->stage != COPY_UNKNOWN)
         return BROKEN("a copy of a deleted job is %s", copy_stage_name((enum copy_stage)copy->stage));
@@ -50,8 +49,7 @@ static enum status check_copy(struct recount *r, const struct copy_row *copy, co
 
 static enum status check_marks(const struct recount *r, const struct job_copies *all, struct error *err)
 {
-    const struct serial_key key = serial_key((uint64_t)all->serial);
-    const struct table_row *row = table_rows_find(&r->tables[STATE_MARKS], key.bytes, sizeof key.bytes);
+    const struct table_row *row = find(r, KEY(&marks_table, all->serial));
     struct job_marks marks = {.flags = 0};
     enum status status = row != NULL ? job_marks_decode(row->row, &marks, err) : STATUS_OK;
     if (!status && ((marks.flags & MARKS_AWAITS_HANDOVER) != 0) != (all->handover_ms != 0))
@@ -66,16 +64,18 @@ static enum status check_job(struct recount *r, const struct table_row *row, uin
 {
     const struct table_rows *rows = &r->tables[STATE_COPIES];
     const struct id job = job_of(row);
-    const struct fleet_key front = copies_key(COPIES_COPY, &job, 0);
+    const struct row_key *front = KEY(&copies_table, &job);
     struct job_copies all, found = {.live = 0};
     struct copy_row copy;
-    enum status status = job_copies_decode(row->row, &all, err);
-    for (; !status && *at < rows->count && rows->items[*at].key.size > front.size &&
-           memcmp(rows->items[*at].key.data, front.bytes, front.size) == 0;
+    enum status status = row_decode(&job_copies_table, row->row, &all, err);
+    for (; !status && *at < rows->count && rows->items[*at].key.size > front->size &&
+           memcmp(rows->items[*at].key.data, front->bytes, front->size) == 0;
          ++*at) {
         const struct table_row *item = &rows->items[*at];
-        status = copy_row_decode(&job, (uint32_t)key_number((const uint8_t *)item->key.data + front.size, 4), item->row,
-                                 &copy, err);
+        struct row_key key;
+        status = state_parse_key(STATE_COPIES, item->key, &key, err);
+        if (!status)
+            status = row_decode_at(&key, item->row, &copy, err);
         if (status)
             return status;
         found.counts[copy.stage]++;
@@ -95,16 +95,16 @@ static enum status check_job(struct recount *r, const struct table_row *row, uin
 
 static enum status check_totals(const struct recount *r, struct error *err)
 {
-    const struct table_row *row = find(r, STATE_COPIES, copies_key(COPIES_CENSUS, NULL, 0));
+    const struct table_row *row = find(r, KEY(&copy_census_table));
     struct copy_census census = {.handovers = 0};
-    enum status status = row != NULL ? copy_census_decode(row->row, &census, err) : STATUS_OK;
+    enum status status = row != NULL ? row_decode(&copy_census_table, row->row, &census, err) : STATUS_OK;
     if (!status && (memcmp(census.counts, r->census.counts, sizeof census.counts) != 0 ||
                     census.handovers != r->census.handovers || census.tombstones != r->census.tombstones))
         return BROKEN("the census of copies differs from their rows");
     for (uint32_t host = 1; !status && host < r->hosts; host++) {
         uint32_t live = 0;
-        row = find(r, STATE_COPIES, copies_host_key(COPIES_HOST, host, NULL));
-        status = row != NULL ? number_row_decode(row->row, &live, err) : STATUS_OK;
+        row = find(r, KEY(&live_copies_table, host));
+        status = row != NULL ? row_decode_at(KEY(&live_copies_table, host), row->row, &live, err) : STATUS_OK;
         if (!status && (live != r->live[host] || live > HOST_COPIES_MAX))
             return BROKEN("host %u counts %u copies, and has %u", (unsigned)host, (unsigned)live,
                           (unsigned)r->live[host]);
@@ -117,23 +117,24 @@ enum status state_check_copies(const struct table_rows tables[STATE_TABLE_COUNT]
     const struct table_rows *rows = &tables[STATE_COPIES];
     struct recount r = {.tables = tables};
     struct host_census hosts = {.newest = 0};
-    const struct table_row *census = find(&r, STATE_FLEET, fleet_key(FLEET_CENSUS, NULL, 0));
-    enum status status = census != NULL ? host_census_decode(census->row, &hosts, err) : STATUS_OK;
+    const struct table_row *census = find(&r, KEY(&host_census_table));
+    enum status status = census != NULL ? row_decode(&host_census_table, census->row, &hosts, err) : STATUS_OK;
     uint32_t at = 0;
     r.hosts = (uint32_t)hosts.newest + 1;
     if (status || (r.live = calloc(r.hosts, sizeof *r.live)) == NULL)
         return status ? status : error_set(err, STATUS_NO_MEMORY, "out of memory");
-    while (at < rows->count && kind_of(&rows->items[at]) < COPIES_COPY)
+    while (at < rows->count &&
+           (table_of(&rows->items[at]) == &copy_census_table || table_of(&rows->items[at]) == &job_copies_table))
         at++;
     for (uint32_t i = 0; !status && i < rows->count; i++) {
-        const uint8_t kind = kind_of(&rows->items[i]);
-        r.census.tombstones += kind == COPIES_TOMBSTONE;
-        if (kind == COPIES_JOB)
+        const struct row_table *table = table_of(&rows->items[i]);
+        r.census.tombstones += table == &tombstones_table;
+        if (table == &job_copies_table)
             status = check_job(&r, &rows->items[i], &at, err);
-        else if ((kind == COPIES_JOB_WALK || kind == COPIES_HOST_WALK) && hosts.visit_ms == 0)
+        else if ((table == &job_walks_table || table == &host_walks_table) && hosts.visit_ms == 0)
             status = BROKEN("no step will take a walk of copies");
     }
-    if (!status && at < rows->count && kind_of(&rows->items[at]) == COPIES_COPY)
+    if (!status && at < rows->count && table_of(&rows->items[at]) == &copies_table)
         status = BROKEN("a copy lacks the row of its job");
     if (!status)
         status = check_totals(&r, err);

@@ -4,6 +4,7 @@
 
 #include "lib/base/codec.h"
 #include "state/health/alerts.h"
+#include "state/tables.h"
 #include "state_check.h"
 
 #define BROKEN(...) error_set(err, STATUS_CORRUPT, __VA_ARGS__)
@@ -35,7 +36,7 @@ static enum status count_events(const struct table_rows *events, const struct id
     enum status status = STATUS_OK;
     for (uint32_t i = 0; i < events->count && !status; i++) {
         struct event_row event;
-        status = event_row_decode(events->items[i].row, &event, err);
+        status = row_decode(&events_table, events->items[i].row, &event, err);
         if (status || id_compare(&event.round, round) != 0 || (serial != 0 && (uint64_t)event.serial != serial))
             continue;
         census->events++;
@@ -44,20 +45,40 @@ static enum status count_events(const struct table_rows *events, const struct id
     return status;
 }
 
+/* A key of `rounds`; what it lacks is zero. False: it is none. */
+static bool round_key_read(struct bytes bytes, const struct row_table **ret_table, struct id *ret_round,
+                           uint64_t *ret_serial)
+{
+    struct row_key key;
+    struct error ignored;
+    if (state_parse_key(STATE_ROUNDS, bytes, &key, &ignored))
+        return false;
+    const bool has_serial_first = key.table == &waiting_steps_table || key.table == &listed_rounds_table;
+    *ret_table = key.table;
+    memcpy(ret_round->bytes, key.bytes + (has_serial_first ? 9 : 1), sizeof ret_round->bytes);
+    *ret_serial = load_be64(key.bytes + (has_serial_first ? 1 : 17));
+    return true;
+}
+
+static bool has_values(const struct row_table *table)
+{
+    return table->fields == round_params_table.fields;
+}
+
 static enum status check_step(const struct table_rows *tables, const struct id *round, uint64_t serial,
                               struct bytes row, const struct census *census, struct error *err)
 {
-    struct round_key head = round_key_step(round, 0), listed = round_key_waiting(serial, round);
+    const struct row_key *head = KEY(&rounds_table, round), *listed = KEY(&waiting_steps_table, serial, round);
     struct step_row step;
-    enum status status = step_row_decode(row, &step, err);
+    enum status status = row_decode(&steps_table, row, &step, err);
     if (status)
         return status;
-    if (table_rows_find(&tables[STATE_ROUNDS], head.bytes, sizeof head.bytes) == NULL)
+    if (table_rows_find(&tables[STATE_ROUNDS], head->bytes, head->size) == NULL)
         return BROKEN("a step of job %" PRIu64 " stays without its round", serial);
     if (step.open != census->runs + census->starts)
         return BROKEN("a step of job %" PRIu64 " counts %" PRId64 " open runs, and has %" PRId64, serial, step.open,
                       census->runs + census->starts);
-    if ((table_rows_find(&tables[STATE_ROUNDS], listed.bytes, sizeof listed.bytes) != NULL) != (step.is_waiting != 0))
+    if ((table_rows_find(&tables[STATE_ROUNDS], listed->bytes, listed->size) != NULL) != (step.is_waiting != 0))
         return BROKEN("the list of waiting steps is wrong about job %" PRIu64, serial);
     return STATUS_OK;
 }
@@ -66,22 +87,22 @@ static enum status check_round(const struct table_rows *rounds, const struct id 
                                struct census *census, struct error *err)
 {
     struct round_row head;
-    enum status status = round_row_decode(row, &head, err);
+    enum status status = row_decode(&rounds_table, row, &head, err);
     if (status)
         return status;
     int64_t counts[STEP_STATUS_COUNT] = {0}, value_bytes = 0;
     for (uint32_t i = 0; i < rounds->count && !head.is_deleted; i++) {
-        enum round_key_kind kind;
+        const struct row_table *table;
         struct values_row values;
         struct step_row step;
         struct id id;
         uint64_t serial;
-        if (!round_key_read(rounds->items[i].key, &kind, &id, &serial) || id_compare(&id, round) != 0)
+        if (!round_key_read(rounds->items[i].key, &table, &id, &serial) || id_compare(&id, round) != 0)
             continue;
-        census->waiting += kind == ROUND_KEY_WAITING;
-        if (kind == ROUND_KEY_STEP && serial != 0 && !step_row_decode(rounds->items[i].row, &step, err))
+        census->waiting += table == &waiting_steps_table;
+        if (table == &steps_table && !row_decode(&steps_table, rounds->items[i].row, &step, err))
             counts[step_status(&step)]++;
-        if (kind >= ROUND_KEY_PARAMS && !values_row_decode(rounds->items[i].row, &values, err))
+        if (has_values(table) && !row_decode(&round_params_table, rounds->items[i].row, &values, err))
             value_bytes += (int64_t)values.list.size;
     }
     if (memcmp(counts, head.counts, sizeof counts) != 0 || value_bytes != head.value_bytes)
@@ -97,20 +118,20 @@ static enum status check_round(const struct table_rows *rounds, const struct id 
 static enum status check_row_of_rounds(const struct table_rows *tables, const struct table_row *row, struct error *err)
 {
     struct census census = {.runs = 0};
-    enum round_key_kind kind;
+    const struct row_table *table;
     struct id round;
     uint64_t serial;
-    if (!round_key_read(row->key, &kind, &round, &serial))
+    if (!round_key_read(row->key, &table, &round, &serial))
         return BROKEN("a key of rounds is unknown");
-    const struct round_key owner = round_key_step(&round, kind < ROUND_KEY_PARAMS ? serial : 0);
-    if (kind == ROUND_KEY_FAILURE)
+    const struct row_key *owner = KEY(&steps_table, &round, has_values(table) ? 0 : serial);
+    if (table == &newest_failures_table)
         return table_rows_find(&tables[STATE_SCHED], (const uint8_t *)row->key.data + 1 + sizeof round, 8) != NULL
                    ? STATUS_OK
                    : BROKEN("the newest failure of job %" PRIu64 " stays without the job", serial);
-    if (kind != ROUND_KEY_STEP)
-        return table_rows_find(&tables[STATE_ROUNDS], owner.bytes, sizeof owner.bytes) != NULL
+    if (table != &rounds_table && table != &steps_table)
+        return table_rows_find(&tables[STATE_ROUNDS], owner->bytes, owner->size) != NULL
                    ? STATUS_OK
-                   : BROKEN("a row of kind %d about job %" PRIu64 " stays without its step or round", kind, serial);
+                   : BROKEN("a row of %s about job %" PRIu64 " stays without its step or round", table->name, serial);
     enum status status = count_runs(&tables[STATE_OPEN], &round, serial, &census, err);
     if (!status)
         status = count_events(&tables[STATE_EVENTS], &round, serial, &census, err);
@@ -123,7 +144,7 @@ static enum status check_row_of_rounds(const struct table_rows *tables, const st
 static enum status check_alert(const struct table_rows *tables, const struct table_row *row, struct error *err)
 {
     struct alert_row alert;
-    enum status status = alert_row_decode(row->row, &alert, err);
+    enum status status = row_decode(&alerts_table, row->row, &alert, err);
     if (!status && table_rows_find(&tables[STATE_SCHED], row->key.data, 8) == NULL)
         return BROKEN("an alert stays without its notifier");
     if (!status && !id_is_zero(&alert.message) &&

@@ -172,8 +172,8 @@ static enum status check_open(struct check *c, const struct table_row *row)
     counts->active++;
     counts->waiting += run.phase == PHASE_WAITING || run.phase == PHASE_APPROVAL;
     counts->asking += run.phase == PHASE_APPROVAL;
-    const struct link_key asked = link_approval(&execution);
-    if ((run.phase == PHASE_APPROVAL) != HAS(c, STATE_LINKS, asked.bytes, asked.size) ||
+    const struct row_key *asked = KEY(&approvals_table, &execution);
+    if ((run.phase == PHASE_APPROVAL) != HAS(c, STATE_LINKS, asked->bytes, asked->size) ||
         (run.phase == PHASE_APPROVAL) != (run.extras.approval.state == APPROVAL_WAITING))
         return BROKEN(c, "the phase of a run, its approval and the list of approvals disagree");
     status = state_get_version(c->view, run.serial, run.job_version, &document, c->err);
@@ -358,8 +358,8 @@ static uint64_t bytes_of_rollouts(const struct table_rows *rollouts)
     for (uint32_t i = 0; i < rollouts->count; i++) {
         struct rollout_row head;
         struct error ignored; /* state_check finds damaged rows */
-        if (((const uint8_t *)rollouts->items[i].key.data)[ID_SIZE] == PART_HEAD &&
-            rollout_row_decode(rollouts->items[i].row, &head, &ignored) == STATUS_OK)
+        if (table_of_key(STATE_ROLLOUTS, rollouts->items[i].key) == &rollouts_table &&
+            row_decode(&rollouts_table, rollouts->items[i].row, &head, &ignored) == STATUS_OK)
             bytes += rollout_history_bytes(&head);
     }
     return bytes;
@@ -369,13 +369,10 @@ static uint64_t bytes_of_rounds(const struct table_rows *rounds)
 {
     uint64_t bytes = 0;
     for (uint32_t i = 0; i < rounds->count; i++) {
-        enum round_key_kind kind;
         struct round_row head;
         struct error ignored; /* state_check finds damaged rows */
-        struct id round;
-        uint64_t serial;
-        if (round_key_read(rounds->items[i].key, &kind, &round, &serial) && kind == ROUND_KEY_STEP && serial == 0 &&
-            round_row_decode(rounds->items[i].row, &head, &ignored) == STATUS_OK)
+        if (table_of_key(STATE_ROUNDS, rounds->items[i].key) == &rounds_table &&
+            row_decode(&rounds_table, rounds->items[i].row, &head, &ignored) == STATUS_OK)
             bytes += (uint64_t)head.charged_bytes;
     }
     return bytes;

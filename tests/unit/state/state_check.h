@@ -2,7 +2,24 @@
 #ifndef CHRONOS_TESTS_STATE_CHECK_H
 #define CHRONOS_TESTS_STATE_CHECK_H
 
-#include "state/state.h"
+#include "state/tables.h"
+
+/* A row of `ranges` with its key, as a walk over the store gives them. */
+static inline enum status dropped_range_decode(struct bytes key, struct bytes row, struct dropped_range *ret,
+                                               struct error *err)
+{
+    struct row_key parsed;
+    enum status status = state_parse_key(STATE_RANGES, key, &parsed, err);
+    return status ? status : row_decode_at(&parsed, row, ret, err);
+}
+
+/* The typed table of a key; NULL: none. */
+static inline const struct row_table *table_of_key(enum state_table store, struct bytes key)
+{
+    struct row_key parsed;
+    struct error ignored;
+    return state_parse_key(store, key, &parsed, &ignored) == STATUS_OK ? parsed.table : NULL;
+}
 
 /* CORRUPT with a message if a rule is broken:
  * - names and jobs, jobs and sched refer to each other one to one; the counters in `meta` equal the tables;

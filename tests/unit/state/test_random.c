@@ -13,6 +13,7 @@
 #include "state/rows/members.h"
 #include "state/runs/approval.h"
 #include "state/snapshot/snapshot.h"
+#include "state/tables.h"
 
 enum { JOBS = 6, NOTIFIER = JOBS - 1 /* its place among the jobs, from level 2 on */, NODES = 3, DUE_TIMES_MAX = 4 };
 
@@ -461,7 +462,7 @@ static void gen_answer(struct world *w, struct buffer *out)
     load_table(w, STATE_EVENTS, &events);
     const struct table_row *row = &events.items[below(w, events.count)];
     memcpy(item.key.bytes, row->key.data, sizeof item.key.bytes);
-    OK(event_row_decode(row->row, &event, &failure));
+    OK(row_decode(&events_table, row->row, &event, &failure));
     if (event.kind == EVENT_START) {
         cause.scheduled_ms = event.scheduled_ms;
         is_made = chance(w, 95) && gen_caused(w, (uint64_t)event.serial, &cause, out);

@@ -3,6 +3,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "lib/base/array.h"
 #include "lib/base/clock.h"
 #include "lib/base/codec.h"
 #include "node/api/jobs/jobs.h"
@@ -15,6 +16,7 @@
 #include "node/api/request/route.h"
 #include "node/api/request/scan.h"
 #include "state/audit/rows.h"
+#include "state/tables.h"
 
 enum { PAGE_KIND = 'a', ACTION_SIZE = 64, TIME_DIGITS = 24, NEEDLE_MAX = 1024 };
 static const char lines_type[] = "application/x-ndjson";
@@ -32,8 +34,6 @@ struct audit_query {
     uint32_t listed, examined;
     uint8_t next[AUDIT_KEY_SIZE]; /* key of the first row of the next page */
     bool is_full;
-    enum status status;
-    struct error *err;
 };
 
 static void query_free(void *data)
@@ -126,94 +126,71 @@ static void list_row(struct audit_query *query, struct bytes json)
     query->listed++;
 }
 
-static bool read_row(void *arg, struct bytes key, struct bytes bytes)
+/* False: the page ends here. */
+static bool read_row(struct audit_query *query, struct rows *rows)
 {
-    struct audit_query *query = arg;
     struct audit_row row;
-    if (key.size != sizeof query->next)
-        return false;
-    memcpy(query->next, key.data, key.size);
+    memcpy(query->next, rows->key.bytes, sizeof query->next);
     query->is_full =
         query->listed == query->page.limit || query->examined == SCAN_ROWS_MAX || query->text.size >= API_PAGE_BYTES;
-    if (query->is_full)
+    if (query->is_full || !rows_decode(rows, &row))
         return false;
     query->examined++;
-    query->status = audit_row_decode(load_be64(key.data), bytes, &row, query->err);
-    if (query->status != STATUS_OK)
-        return false;
     if (wants(query, row.json))
         list_row(query, row.json);
     return query->is_rising || row.stamp_ms >= query->since_ms; /* no older row is from a later time */
 }
 
-/* The first row from `id` on, or the newest. */
-struct audit_look {
-    uint64_t id;
-    int64_t stamp_ms;
-};
-
-static bool look(void *arg, struct bytes key, struct bytes bytes)
+/* A row that cannot be read counts as a later one; the list reports it. */
+static bool is_since(struct state_view *view, uint64_t id, int64_t since_ms)
 {
-    struct audit_look *found = arg;
     struct audit_row row;
-    struct error ignored; /* the walk reports a damaged row */
-    if (key.size == AUDIT_KEY_SIZE && audit_row_decode(load_be64(key.data), bytes, &row, &ignored) == STATUS_OK)
-        *found = (struct audit_look){load_be64(key.data), row.stamp_ms};
-    return false;
+    struct error ignored;
+    return row_get(view, KEY(&audit_table, id), &row, &ignored) != STATUS_OK || row.stamp_ms >= since_ms;
 }
 
 /* Rows have no gaps, and their stamps rise: finds the first one from `since_ms` on. */
-static enum status find_since(struct state_view *view, int64_t since_ms, uint8_t ret_key[AUDIT_KEY_SIZE],
-                              struct error *err)
+static enum status find_since(struct state_view *view, int64_t since_ms, struct row_key *ret, struct error *err)
 {
-    struct audit_look first = {0, 0}, last = {0, 0};
-    enum status status = state_walk_table(view, STATE_AUDIT, (struct bytes){NULL, 0}, false, look, &first, err);
+    struct rows first = rows_of(view, KEY(&audit_table), err), last = rows_backward(view, KEY(&audit_table), NULL, err);
+    uint64_t id;
+    enum status status = rows_first_key(&first);
     if (status == STATUS_OK)
-        status = state_walk_table(view, STATE_AUDIT, (struct bytes){NULL, 0}, true, look, &last, err);
-    uint64_t low = first.id, high = last.id;
-    while (status == STATUS_OK && low < high) {
-        uint64_t middle = low + (high - low) / 2;
-        struct audit_look found = {0, 0};
-        store_be64(ret_key, middle);
-        status = state_walk_table(view, STATE_AUDIT, (struct bytes){ret_key, AUDIT_KEY_SIZE}, false, look, &found, err);
-        if (found.stamp_ms < since_ms)
-            low = middle + 1;
-        else
-            high = middle;
-    }
-    store_be64(ret_key, low);
-    return status;
+        status = rows_first_key(&last);
+    if (status != STATUS_OK)
+        return or_absent(status);
+    BINARY_SEARCH(id, key_number(&first.key, 0), key_number(&last.key, 0), is_since(view, id, since_ms));
+    *ret = *KEY(&audit_table, id);
+    return STATUS_OK;
 }
 
 static enum status read_log(void *data, struct state_view *view, struct buffer *out, struct error *err)
 {
     struct audit_query *query = data;
-    struct bytes from = {query->page.cursor, query->page.cursor_size};
-    uint8_t since[AUDIT_KEY_SIZE];
+    const struct row_key *all = KEY(&audit_table);
+    struct row_key from = key_extended(all, (struct bytes){query->page.cursor, query->page.cursor_size});
     (void)out; /* the answer's type depends on the request */
-    query->err = err;
     time_format(query->since_ms, query->since);
     time_format(query->until_ms, query->until);
     enum status status = find_job(query, view, err);
-    if (status == STATUS_OK && query->is_rising && from.size == 0 && query->since_ms != 0) {
-        status = find_since(view, query->since_ms, since, err);
-        from = (struct bytes){since, sizeof since};
-    }
+    if (status == STATUS_OK && query->is_rising && from.size == 0 && query->since_ms != 0)
+        status = find_since(view, query->since_ms, &from, err);
     query->w = json_writer_on(&query->text);
     if (!query->is_lines) {
         json_object_begin(&query->w);
         json_key(&query->w, "entries");
         json_array_begin(&query->w);
     }
-    if (status == STATUS_OK)
-        status = state_walk_table(view, STATE_AUDIT, from, !query->is_rising, read_row, query, err);
+    struct rows rows = query->is_rising ? rows_from(view, all, &from, err) : rows_backward(view, all, &from, err);
+    while (status == STATUS_OK && rows_next_key(&rows) && read_row(query, &rows))
+        continue;
     if (!query->is_lines) {
         json_array_end(&query->w);
         pagination_write_next(&query->w, PAGE_KIND,
                               (struct bytes){query->next, query->is_full ? sizeof query->next : 0});
         json_object_end(&query->w);
     }
-    return status == STATUS_OK ? query->status : status;
+    return rows_end(&rows, status);
 }
 
 /* --- the request --- */

@@ -5,8 +5,6 @@
 #include "node/api/request/users.h"
 #include "node/api/resources/resource.h"
 
-static const uint8_t front = RESOURCE_SESSION;
-
 static enum status get_session(struct state_view *view, const char *name, struct resource *ret, struct error *err)
 {
     return state_get_resource(view, RESOURCE_SESSION, name, &ret->row, err);
@@ -55,8 +53,7 @@ static enum status add_state(struct json_writer *w, struct state_view *view, con
 static const struct resource_type sessions = {.noun = "session",
                                               .list = "sessions",
                                               .cursor = 'S',
-                                              .table = STATE_RESOURCES,
-                                              .prefix = {&front, 1},
+                                              .kind = RESOURCE_SESSION,
                                               .most = SESSIONS_MAX,
                                               .get = get_session,
                                               .build = build_end,

@@ -29,8 +29,6 @@ enum {
     FORGOTTEN_AT_ONCE = 100,
 };
 
-static const uint8_t front = RESOURCE_TOKEN;
-
 /* --- a new token --- */
 
 /* INT64_MAX: it has no end. */
@@ -276,8 +274,7 @@ static enum status check_not_of_file(struct api *api, const char *name, struct e
 static const struct resource_type tokens = {.noun = "token",
                                             .list = "tokens",
                                             .cursor = 't',
-                                            .table = STATE_RESOURCES,
-                                            .prefix = {&front, 1},
+                                            .kind = RESOURCE_TOKEN,
                                             .most = ISSUED_TOKENS_MAX,
                                             .get = get_token,
                                             .build = build_token,

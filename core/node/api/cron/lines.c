@@ -6,19 +6,18 @@
 
 #include "state/hosts/match.h"
 #include "state/rows/members.h"
+#include "state/tables.h"
 
 static const char *const status_words[] = {"adoptable", "failed",    "stood_down", "adopting",
                                            "adopted",   "releasing", "blocked"};
 
 /* --- hosts --- */
 
-static bool add_host(void *arg, const struct host_row *row)
+static void add_host(struct cron_request *r, const struct host_row *row)
 {
-    struct cron_request *r = arg;
     const struct cron_host host = {row->serial, cron_keep_text(&r->host_names, row->name), -1, r->patterns.size == 0,
                                    !row->is_up || row->is_away};
     buffer_append(&r->hosts, &host, sizeof host);
-    return true;
 }
 
 static int by_serial(const void *key, const void *host)
@@ -59,7 +58,10 @@ enum status cron_load_hosts(struct cron_request *r)
     buffer_clear(&r->host_names);
     if (buffer_reserve(&r->hosts, sizeof(struct cron_host)) == NULL) /* so that the array is never NULL */
         return STATUS_NO_MEMORY;
-    enum status status = state_walk_hosts(r->view, 0, add_host, r, r->err);
+    struct rows rows = rows_of(r->view, KEY(&hosts_table), r->err);
+    for (struct host_row host; rows_next(&rows, &host);)
+        add_host(r, &host);
+    enum status status = rows_end(&rows, STATUS_OK);
     for (const char *at = NULL; status == STATUS_OK && (at = texts_next(texts_of(&r->patterns), at)) != NULL;)
         status = select_hosts(r, at);
     return status;

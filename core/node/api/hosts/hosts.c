@@ -18,6 +18,7 @@
 #include "state/hosts/read.h"
 #include "state/level.h"
 #include "state/rows/members.h"
+#include "state/tables.h"
 
 enum { SETTINGS_MAX = 256 * 1024 };
 
@@ -109,19 +110,17 @@ static bool is_selected(const struct host_query *query, const struct host_row *h
            (query->patterns.size == 0 || host_patterns_match(texts_of(&query->patterns), host->name));
 }
 
-static bool look_at_host(void *arg, const struct host_row *host)
+static void look_at_host(struct listing *listing, const struct host_row *host)
 {
-    struct listing *listing = arg;
     const enum host_state state = host_state_of(host);
     if (!is_selected(listing->query, host))
-        return true;
+        return;
     listing->counts.all++;
     listing->counts.of[state]++;
     if ((listing->query->statuses & 1U << state) != 0 && strcmp(host->name, listing->from) >= 0) {
         texts_add(&listing->names, host->name);
         listing->count++;
     }
-    return true;
 }
 
 static int by_name(const void *a, const void *b)
@@ -169,7 +168,10 @@ static enum status read_list(struct host_query *query, struct state_view *view, 
     struct listing listing = {.query = query};
     host_name_copy((struct bytes){query->page.cursor, query->page.cursor_size}, listing.from);
     buffer_init(&listing.names, API_ANSWER_MAX);
-    enum status status = state_walk_hosts(view, 0, look_at_host, &listing, err);
+    struct rows rows = rows_of(view, KEY(&hosts_table), err);
+    for (struct host_row host; rows_next(&rows, &host);)
+        look_at_host(&listing, &host);
+    enum status status = rows_end(&rows, STATUS_OK);
     if (status == STATUS_OK)
         status = write_page(query, view, &listing, w, err);
     buffer_deinit(&listing.names);

@@ -6,16 +6,9 @@
 #include "node/api/request/answer.h"
 #include "node/api/request/job_scope.h"
 #include "node/views/host_runs.h"
+#include "state/tables.h"
 
 enum { PAUSED_SHOWN_MAX = 20 };
-
-static bool collect_id(void *arg, struct bytes key, struct bytes row)
-{
-    struct buffer *ids = arg;
-    (void)row;
-    buffer_append(ids, key.data, key.size);
-    return ids->failed == STATUS_OK && ids->size < SCAN_ROWS_MAX * sizeof(struct id);
-}
 
 /* NOT_FOUND: the run is no paused rollout of the scope that holds hosts. */
 static enum status write_paused(struct state_view *view, const struct scope *scope, const struct id *execution,
@@ -46,22 +39,18 @@ enum status hosts_append_paused(struct state_view *view, const struct scope *sco
                                 struct error *err)
 {
     struct host_census census;
-    struct buffer ids;
-    struct id execution;
     uint32_t count = 0;
     enum status status = state_get_census(view, &census, err);
     if (status != STATUS_OK || census.open_runs == 0)
         return status;
-    buffer_init(&ids, API_ANSWER_MAX);
-    status = state_walk_table(view, STATE_OPEN, (struct bytes){NULL, 0}, false, collect_id, &ids, err);
-    for (size_t at = 0; at + sizeof execution <= ids.size && count < PAUSED_SHOWN_MAX && status == STATUS_OK;
-         at += sizeof execution) {
-        memcpy(&execution, ids.data + at, sizeof execution);
+    struct rows rows = rows_of(view, KEY(&open_table), err);
+    for (uint32_t i = 0; i < SCAN_ROWS_MAX && count < PAUSED_SHOWN_MAX && status == STATUS_OK && rows_next_key(&rows);
+         i++) {
+        const struct id execution = key_id(&rows.key, 0);
         status = write_paused(view, scope, &execution, count > 0 ? "," : ",\"paused_rollouts\":[", out, err);
         count += status == STATUS_OK;
         status = status == STATUS_NOT_FOUND ? STATUS_OK : status;
     }
     buffer_append_string(out, count > 0 ? "]" : "");
-    buffer_deinit(&ids);
-    return status;
+    return rows_end(&rows, status);
 }

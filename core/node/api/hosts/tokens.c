@@ -16,6 +16,7 @@
 #include "state/hosts/read.h"
 #include "state/level.h"
 #include "state/rows/members.h"
+#include "state/tables.h"
 
 #define EXPIRES_DEFAULT_MS INT64_C(3600000)
 #define EXPIRES_MIN_MS INT64_C(1000)
@@ -81,14 +82,17 @@ static int by_name(const void *a, const void *b)
     return strcmp(a, b);
 }
 
-static bool add_token(void *arg, const struct host_token *token)
+static enum status list_tokens(struct state_view *view, struct listing *listing, struct error *err)
 {
-    struct listing *listing = arg;
-    struct listed *item = &listing->items[listing->count];
-    memcpy(item->name, token->name, sizeof item->name);
-    memcpy(item->digest, token->digest, sizeof item->digest);
-    listing->count += !token->is_revoked;
-    return listing->count < HOST_TOKENS_MAX;
+    struct rows rows = rows_of(view, KEY(&host_tokens_table), err);
+    struct host_token token;
+    while (listing->count < HOST_TOKENS_MAX && rows_next(&rows, &token)) {
+        struct listed *item = &listing->items[listing->count];
+        memcpy(item->name, token.name, sizeof item->name);
+        memcpy(item->digest, token.digest, sizeof item->digest);
+        listing->count += !token.is_revoked;
+    }
+    return rows_end(&rows, STATUS_OK);
 }
 
 static struct listed *find_listed(const struct listing *listing, const char *name)
@@ -96,12 +100,16 @@ static struct listed *find_listed(const struct listing *listing, const char *nam
     return bsearch(name, listing->items, listing->count, sizeof *listing->items, by_name);
 }
 
-static bool count_host(void *arg, const struct host_row *host)
+static enum status count_hosts(struct state_view *view, struct listing *listing, struct error *err)
 {
-    struct listed *item = find_listed(arg, host->token);
-    if (item != NULL)
-        item->hosts++;
-    return true;
+    struct rows rows = rows_of(view, KEY(&hosts_table), err);
+    struct host_row host;
+    while (rows_next(&rows, &host)) {
+        struct listed *item = find_listed(listing, host.token);
+        if (item != NULL)
+            item->hosts++;
+    }
+    return rows_end(&rows, STATUS_OK);
 }
 
 static enum status write_listed(const struct host_query *query, struct state_view *view, const struct listed *item,
@@ -145,10 +153,10 @@ static enum status read_tokens(struct host_query *query, struct state_view *view
     struct listing *listing = calloc(1, sizeof *listing);
     if (listing == NULL)
         return error_no_memory(err);
-    enum status status = state_walk_host_tokens(view, add_token, listing, err);
+    enum status status = list_tokens(view, listing, err);
     qsort(listing->items, listing->count, sizeof *listing->items, by_name);
     if (status == STATUS_OK)
-        status = state_walk_hosts(view, 0, count_host, listing, err);
+        status = count_hosts(view, listing, err);
     if (status == STATUS_OK)
         status = query->type->cursor != 0 ? write_page(query, view, listing, w, err)
                                           : write_listed(query, view, find_listed(listing, query->name), w, err);
@@ -368,12 +376,14 @@ static enum status build_revocation(struct change *change, struct state_view *vi
 
 /* --- the key --- */
 
-static bool write_addresses(void *w, const char *node, struct bytes addresses)
+static enum status write_addresses(struct state_view *view, struct json_writer *w, struct error *err)
 {
-    (void)node;
-    for (const char *address = NULL; (address = texts_next(addresses, address)) != NULL;)
-        json_string(w, address);
-    return true;
+    struct rows rows = rows_of(view, KEY(&node_addresses_table), err);
+    struct bytes addresses;
+    while (rows_next(&rows, &addresses))
+        for (const char *address = NULL; (address = texts_next(addresses, address)) != NULL;)
+            json_string(w, address);
+    return rows_end(&rows, STATUS_OK);
 }
 
 static enum status read_key(struct host_query *query, struct state_view *view, struct json_writer *w, struct error *err)
@@ -390,7 +400,7 @@ static enum status read_key(struct host_query *query, struct state_view *view, s
     json_member_string(w, "previous", host_key_text(key.previous.public_key, text));
     json_key(w, "addresses");
     json_array_begin(w);
-    status = state_walk_node_addresses(view, write_addresses, w, err);
+    status = write_addresses(view, w, err);
     json_array_end(w);
     json_object_end(w);
     return status;

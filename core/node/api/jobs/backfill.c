@@ -20,13 +20,13 @@
 #include "node/job/read_member.h"
 #include "node/views/timetable.h"
 #include "state/rounds/read.h"
+#include "state/tables.h"
 
 #define BACKFILL_ID_PREFIX "backfill_"
 
 enum {
     COUNTED_MAX = 1000000,                              /* due times that a refusal counts */
     BACKFILL_ROW_MAX = 1024 + 6 * RUN_PARAMS_BYTES_MAX, /* as JSON, with escapes */
-    SERIAL_SIZE = 8,
     FAILED_ROUNDS_SHOWN = 50,
 };
 
@@ -521,37 +521,41 @@ static enum status answer_begun(struct change *change, struct state_view *view, 
 
 /* --- list, read --- */
 
-struct backfill_list {
-    struct json_writer w;
-    struct backfill_key from;
-    bool is_one; /* only the row with this key */
-    uint32_t count;
-    enum status status;
-    struct error *err;
-};
-
-static bool write_row(void *arg, struct bytes key, struct bytes bytes)
+static enum status write_one_backfill(struct state_view *view, uint64_t serial, const struct id *id,
+                                      struct json_writer *w, struct error *err)
 {
-    struct backfill_list *list = arg;
     struct backfill_row row;
-    struct id id;
-    size_t same = list->is_one ? sizeof list->from.bytes : SERIAL_SIZE;
-    if (key.size != sizeof list->from.bytes || memcmp(key.data, list->from.bytes, same) != 0)
-        return false;
-    memcpy(id.bytes, (const uint8_t *)key.data + SERIAL_SIZE, sizeof id.bytes);
-    list->status = backfill_row_decode(bytes, &row, list->err);
-    if (list->status == STATUS_OK)
-        write_backfill(&list->w, &id, &row, NULL);
-    list->count++;
-    return list->status == STATUS_OK && !list->is_one;
+    enum status status = row_get(view, KEY(&backfills_table, serial, id), &row, err);
+    if (status == STATUS_NOT_FOUND)
+        return error_set(err, status, "%s", no_backfill);
+    if (status == STATUS_OK)
+        write_backfill(w, id, &row, NULL);
+    return status;
+}
+
+static enum status write_all_backfills(struct state_view *view, uint64_t serial, struct json_writer *w,
+                                       struct error *err)
+{
+    struct rows rows = rows_of(view, KEY(&backfills_table, serial), err);
+    struct backfill_row row;
+    json_object_begin(w);
+    json_key(w, "backfills");
+    json_array_begin(w);
+    while (rows_next(&rows, &row)) {
+        const struct id id = key_id(&rows.key, 1);
+        write_backfill(w, &id, &row, NULL);
+    }
+    json_array_end(w);
+    json_member_null(w, "next_cursor");
+    json_object_end(w);
+    return rows_end(&rows, STATUS_OK);
 }
 
 /* `id` NULL: all of the job. */
 static enum status write_backfills(struct state_view *view, struct bytes reference, const struct id *id,
                                    struct buffer *out, struct error *err)
 {
-    static const struct id zero;
-    struct backfill_list list = {.w = json_writer_on(out), .is_one = id != NULL, .err = err};
+    struct json_writer w = json_writer_on(out);
     struct job_row job;
     struct id job_id;
     enum status status = job_lookup(view, reference, &job_id, err);
@@ -559,24 +563,9 @@ static enum status write_backfills(struct state_view *view, struct bytes referen
         status = state_get_job(view, &job_id, &job, err);
     if (status != STATUS_OK)
         return status;
-    list.from = backfill_key(job.serial, id != NULL ? id : &zero);
-    if (id == NULL) {
-        json_object_begin(&list.w);
-        json_key(&list.w, "backfills");
-        json_array_begin(&list.w);
-    }
-    status = state_walk_table(view, STATE_BACKFILLS, (struct bytes){list.from.bytes, sizeof list.from.bytes}, false,
-                              write_row, &list, err);
-    if (id == NULL) {
-        json_array_end(&list.w);
-        json_member_null(&list.w, "next_cursor");
-        json_object_end(&list.w);
-    }
-    if (status == STATUS_OK)
-        status = list.status;
-    if (status == STATUS_OK && id != NULL && list.count == 0)
-        status = error_set(err, STATUS_NOT_FOUND, "%s", no_backfill);
-    return status;
+    if (id != NULL)
+        return write_one_backfill(view, job.serial, id, &w, err);
+    return write_all_backfills(view, job.serial, &w, err);
 }
 
 static enum status parse_id(const struct route_match *match, struct id *ret, struct error *err)

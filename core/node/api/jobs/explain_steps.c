@@ -4,6 +4,7 @@
 
 #include "node/job/dependencies.h"
 #include "node/views/explain_verdict.h"
+#include "state/tables.h"
 
 /* Each parent is a context of its own. NOT_FOUND: the request has looked at enough jobs. */
 static enum status open_parent(struct explain_context *e, uint64_t serial, struct explain_context *ret)
@@ -27,7 +28,7 @@ static enum status list_parents(struct explain_context *e, struct link_list *ret
     *ret = (struct link_list){.count = 0};
     if (e->timetable.spec.rules.depends_count == 0)
         return STATUS_OK;
-    return list_links(e->timetable.view, LINK_PARENT, e->timetable.job.serial, EXPLAIN_JOBS_MAX, ret, e->err);
+    return list_links(e->timetable.view, &parents_table, e->timetable.job.serial, EXPLAIN_JOBS_MAX, ret, e->err);
 }
 
 /* --- the times at which something above the job was due --- */

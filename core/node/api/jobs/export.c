@@ -14,8 +14,9 @@
 #include "node/api/request/route.h"
 #include "node/api/request/scan.h"
 #include "node/index/job_filter.h"
+#include "state/tables.h"
 
-enum { KEYS_AT_ONCE = 256, PIECE_BYTES = 256 * 1024 };
+enum { PIECE_BYTES = 256 * 1024 };
 
 struct job_export {
     struct api *api;
@@ -23,8 +24,7 @@ struct job_export {
     struct job_filter filter;
     struct bearer bearer;
     struct operation *operation;
-    uint8_t from[sizeof(struct id) + 1]; /* the smallest key of the next piece */
-    size_t from_size;
+    struct id last; /* the job that the piece before has examined last */
     struct buffer piece;
     bool is_begun;   /* the head was sent */
     bool is_reading; /* on the pool */
@@ -41,21 +41,6 @@ static void discard(void *data)
 }
 
 /* --- on the pool --- */
-
-struct keys {
-    struct id ids[KEYS_AT_ONCE];
-    uint32_t count;
-};
-
-static bool collect_key(void *arg, struct bytes key, struct bytes row)
-{
-    struct keys *keys = arg;
-    (void)row;
-    if (key.size != sizeof keys->ids[0])
-        return false;
-    memcpy(&keys->ids[keys->count++], key.data, key.size);
-    return keys->count < KEYS_AT_ONCE;
-}
 
 /* Writes the job at the end of `piece` again, so that the export of an import is the same. */
 static enum status sort_depends(struct buffer *piece, size_t begin, struct error *err)
@@ -103,24 +88,16 @@ static enum status add_job(struct job_export *export, struct state_view *view, c
 static enum status read_piece(void *data, struct state_view *view, struct buffer *out, struct error *err)
 {
     struct job_export *export = data;
-    struct keys keys;
-    uint32_t examined = 0;
+    struct rows rows = rows_after(view, KEY(&jobs_table), KEY(&jobs_table, &export->last), err);
     enum status status = STATUS_OK;
     (void)out; /* the piece is kept */
-    while (status == STATUS_OK && !export->is_last && examined < SCAN_ROWS_MAX && export->piece.size < PIECE_BYTES) {
-        uint32_t i = 0;
-        keys.count = 0;
-        status = state_walk_table(view, STATE_JOBS, (struct bytes){export->from, export->from_size}, false, collect_key,
-                                  &keys, err);
-        while (status == STATUS_OK && i < keys.count && export->piece.size < PIECE_BYTES)
-            status = add_job(export, view, &keys.ids[i++], err);
-        export->is_last = i == keys.count && keys.count < KEYS_AT_ONCE;
-        if (i > 0) { /* the smallest key after the last one: that key and a zero byte */
-            memcpy(export->from, &keys.ids[i - 1], sizeof keys.ids[0]);
-            export->from_size = sizeof export->from;
-        }
-        examined += i;
+    for (uint32_t i = 0;
+         status == STATUS_OK && i < SCAN_ROWS_MAX && export->piece.size < PIECE_BYTES && rows_next_key(&rows); i++) {
+        export->last = key_id(&rows.key, 0);
+        status = add_job(export, view, &export->last, err);
     }
+    export->is_last = status == STATUS_OK && !rows_next_key(&rows);
+    status = rows_end(&rows, status);
     if (status == STATUS_OK && export->piece.failed != STATUS_OK)
         return error_set(err, export->piece.failed, "a job does not fit into memory");
     return status;

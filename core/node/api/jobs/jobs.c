@@ -20,6 +20,7 @@
 #include "node/views/quarantine.h"
 #include "state/jobs/selection.h"
 #include "state/scheduler/calls.h"
+#include "state/tables.h"
 
 static_assert(ETAG_HEADER_SIZE >= DECIMAL_TEXT_SIZE + sizeof "ETag: \"\"\r\n" - 1, "every version fits");
 
@@ -412,100 +413,55 @@ static void handle_job_get(void *arg, const struct http_request *request, const 
 
 /* --- GET /jobs/{job}/missed: due times that were due but did not run, newest first --- */
 
-enum { MISSED_CURSOR = 'm', RANGE_KEY_SIZE = 16 };
+enum { MISSED_CURSOR = 'm' };
 
-struct missed {
-    struct json_writer w;
-    uint8_t serial[8];
-    uint32_t left;
-    uint8_t next[RANGE_KEY_SIZE]; /* key of the first row of the next page */
-    bool has_next;
-    struct error *err;
-    enum status status;
-};
-
-static bool write_range(void *arg, struct bytes key, struct bytes row)
+static void write_range(struct json_writer *w, const struct dropped_range *range)
 {
-    struct missed *missed = arg;
+    json_object_begin(w);
+    json_member_time(w, "first", range->first_ms);
+    json_member_time(w, "last", range->last_ms);
+    json_member_int(w, "count", (int64_t)range->count);
+    json_member_bool(w, "at_least", range->at_least);
+    json_member_string(w, "reason", reason_name(range->reason));
+    json_member_string(w, "detail", reason_sentence(range->reason));
+    json_member_time(w, "decided_at", range->decided_ms);
+    json_object_end(w);
+}
+
+/* A cursor is the key of the first range of its page. */
+static enum status write_ranges(struct state_view *view, uint64_t serial, const struct page *page,
+                                struct json_writer *w, struct error *err)
+{
+    const struct bytes cursor = {page->cursor, page->cursor_size};
     struct dropped_range range;
-    if (key.size != RANGE_KEY_SIZE || memcmp(key.data, missed->serial, sizeof missed->serial) != 0)
-        return false;
-    if (missed->left == 0) {
-        memcpy(missed->next, key.data, RANGE_KEY_SIZE);
-        missed->has_next = true;
-        return false;
-    }
-    missed->left--;
-    missed->status = dropped_range_decode(key, row, &range, missed->err);
-    if (missed->status != STATUS_OK)
-        return false;
-    json_object_begin(&missed->w);
-    json_member_time(&missed->w, "first", range.first_ms);
-    json_member_time(&missed->w, "last", range.last_ms);
-    json_member_int(&missed->w, "count", (int64_t)range.count);
-    json_member_bool(&missed->w, "at_least", range.at_least);
-    json_member_string(&missed->w, "reason", reason_name(range.reason));
-    json_member_string(&missed->w, "detail", reason_sentence(range.reason));
-    json_member_time(&missed->w, "decided_at", range.decided_ms);
-    json_object_end(&missed->w);
-    return true;
-}
-
-static enum status newest_range_key(uint64_t serial, uint8_t out[RANGE_KEY_SIZE], struct error *err)
-{
-    struct buffer key, row;
-    const struct dropped_range last = {.serial = serial, .first_ms = INT64_MAX, .last_ms = INT64_MAX};
-    buffer_init(&key, 64);
-    buffer_init(&row, 256);
-    dropped_range_encode(&last, &key, &row);
-    bool fits = key.size == RANGE_KEY_SIZE;
-    if (fits)
-        memcpy(out, key.data, RANGE_KEY_SIZE);
-    buffer_deinit(&key);
-    buffer_deinit(&row);
-    return fits ? STATUS_OK : error_no_memory(err);
-}
-
-/* The cursor must belong to this job. */
-static enum status first_key(const struct page *page, uint64_t serial, uint8_t out[RANGE_KEY_SIZE], struct error *err)
-{
-    enum status status = newest_range_key(serial, out, err);
-    if (status != STATUS_OK || page->cursor_size == 0)
-        return status;
-    if (page->cursor_size != RANGE_KEY_SIZE || memcmp(page->cursor, out, 8) != 0)
+    struct row_key from;
+    if (cursor.size > 0 && (!key_parse(&ranges_table, cursor, &from) || key_number(&from, 0) != serial))
         return error_set(err, STATUS_MALFORMED, "this cursor belongs to another list; start without a cursor");
-    memcpy(out, page->cursor, RANGE_KEY_SIZE);
-    return STATUS_OK;
+    struct rows rows = rows_backward(view, KEY(&ranges_table, serial), cursor.size > 0 ? &from : NULL, err);
+    json_object_begin(w);
+    json_key(w, "missed");
+    json_array_begin(w);
+    for (uint32_t i = 0; i < page->limit && rows_next(&rows, &range); i++)
+        write_range(w, &range);
+    json_array_end(w);
+    pagination_write_next(w, MISSED_CURSOR, rows_next_key(&rows) ? key_bytes(&rows.key) : (struct bytes){NULL, 0});
+    json_object_end(w);
+    return rows_end(&rows, STATUS_OK);
 }
 
 static enum status read_missed(struct state_view *view, struct bytes text, const struct page *page, struct buffer *out,
                                struct error *err)
 {
-    struct missed missed = {.w = json_writer_on(out), .left = page->limit, .err = err};
+    struct json_writer w = json_writer_on(out);
     struct job_row row;
     struct id id;
-    uint8_t from[RANGE_KEY_SIZE];
     enum status status = job_lookup(view, text, &id, err);
-    if (status == STATUS_OK)
-        status = state_get_job(view, &id, &row, err);
-    if (status == STATUS_OK)
-        status = first_key(page, row.serial, from, err);
     if (status != STATUS_OK)
         return status;
-    memcpy(missed.serial, from, sizeof missed.serial);
-    json_object_begin(&missed.w);
-    json_key(&missed.w, "missed");
-    json_array_begin(&missed.w);
-    status = state_walk_table(view, STATE_RANGES, (struct bytes){from, sizeof from}, true, write_range, &missed, err);
-    if (status == STATUS_OK)
-        status = missed.status;
+    status = state_get_job(view, &id, &row, err);
     if (status != STATUS_OK)
         return status;
-    json_array_end(&missed.w);
-    pagination_write_next(&missed.w, MISSED_CURSOR,
-                          (struct bytes){missed.next, missed.has_next ? sizeof missed.next : 0});
-    json_object_end(&missed.w);
-    return STATUS_OK;
+    return write_ranges(view, row.serial, page, &w, err);
 }
 
 static void handle_job_missed(void *arg, const struct http_request *request, const struct route_match *match)

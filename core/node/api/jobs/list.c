@@ -15,6 +15,7 @@
 #include "node/index/job_catalog.h"
 #include "node/index/job_order.h"
 #include "state/rows/members.h"
+#include "state/tables.h"
 
 enum {
     BY_NAME = 'n',
@@ -87,37 +88,25 @@ static void discard(void *data)
 
 /* --- keys, in batches: rows are read between the batches, not during the walk --- */
 
-static bool collect_key(void *arg, struct bytes key, struct bytes row)
-{
-    struct list *list = arg;
-    struct job_key *into = &list->keys[list->key_count];
-    bool by_name = list->order == BY_NAME;
-    if (key.size > KEY_MAX || (by_name && !job_filter_has_prefix(&list->filter, key)) ||
-        (!by_name && key.size != sizeof into->id)) {
-        list->exhausted = true;
-        return false;
-    }
-    memcpy(into->bytes, key.data, key.size);
-    into->size = key.size;
-    /* A row of the names ends with the id. */
-    if (by_name && row.size >= sizeof into->id)
-        memcpy(&into->id, (const char *)row.data + row.size - sizeof into->id, sizeof into->id);
-    else if (!by_name)
-        memcpy(&into->id, key.data, sizeof into->id);
-    list->key_count++;
-    list->exhausted = false;
-    return list->key_count < KEYS_AT_ONCE;
-}
-
 static enum status collect(struct list *list, struct bytes from)
 {
+    const bool by_name = list->order == BY_NAME;
+    const struct row_key *all = KEY(by_name ? &names_table : &jobs_table);
+    const struct row_key first = key_extended(all, from);
+    struct rows rows = rows_from(list->view, all, &first, list->err);
     list->key_count = list->key_at = 0;
-    list->exhausted = true; /* not if the walk stopped because the batch was full */
-    enum status status = state_walk_table(list->view, list->order == BY_NAME ? STATE_NAMES : STATE_JOBS, from, false,
-                                          collect_key, list, list->err);
-    if (list->key_count < KEYS_AT_ONCE)
-        list->exhausted = true;
-    return status;
+    while (list->key_count < KEYS_AT_ONCE && rows_next_key(&rows)) {
+        struct job_key *into = &list->keys[list->key_count];
+        if (!by_name)
+            into->id = key_id(&rows.key, 0);
+        else if (!job_filter_has_prefix(&list->filter, key_bytes(&rows.key)) || !rows_decode(&rows, &into->id))
+            break;
+        memcpy(into->bytes, rows.key.bytes, rows.key.size);
+        into->size = rows.key.size;
+        list->key_count++;
+    }
+    list->exhausted = list->key_count < KEYS_AT_ONCE;
+    return rows_end(&rows, STATUS_OK);
 }
 
 /* The smallest key after this one: the key and a zero byte. */

@@ -15,8 +15,9 @@
 #include "node/job/references.h"
 #include "node/job/version.h"
 #include "node/views/versions.h"
+#include "state/tables.h"
 
-enum { SERIAL_SIZE = 8, VERSION_KEY_SIZE = SERIAL_SIZE + 4, VERSIONS_ANSWER_MAX = 32 << 20 };
+enum { VERSIONS_ANSWER_MAX = 32 << 20 };
 
 struct versions_query {
     const struct plugin_registry *registry;
@@ -29,11 +30,9 @@ struct versions_query {
 /* The rows come oldest first, the answer begins with the newest: each version is written into its own text. */
 struct version_list {
     const struct versions_query *query;
-    uint8_t serial[SERIAL_SIZE];
     struct version last;
     struct buffer *texts;
     uint32_t count;
-    enum status status;
     struct error *err;
 };
 
@@ -52,18 +51,6 @@ static enum status list_version(struct version_list *list, const struct job_row 
     version_deinit(&list->last);
     list->last = version;
     return text->failed == STATUS_OK ? STATUS_OK : error_set(list->err, text->failed, "out of memory");
-}
-
-static bool on_version(void *arg, struct bytes key, struct bytes bytes)
-{
-    struct version_list *list = arg;
-    struct job_row row;
-    if (key.size != VERSION_KEY_SIZE || memcmp(key.data, list->serial, sizeof list->serial) != 0)
-        return false;
-    list->status = job_row_decode(bytes, &row, list->err);
-    if (list->status == STATUS_OK)
-        list->status = list_version(list, &row);
-    return list->status == STATUS_OK;
 }
 
 static void write_list(const struct version_list *list, struct buffer *out)
@@ -90,13 +77,12 @@ static enum status read_versions(void *data, struct state_view *view, struct buf
         status = state_get_job(view, &id, &row, err);
     if (status != STATUS_OK)
         return status;
-    store_be64(list.serial, row.serial);
-    status = state_walk_table(view, STATE_VERSIONS, (struct bytes){list.serial, sizeof list.serial}, false, on_version,
-                              &list, err);
+    struct rows rows = rows_of(view, KEY(&versions_table, row.serial), err);
+    while (status == STATUS_OK && rows_next(&rows, &row))
+        status = list_version(&list, &row);
+    status = rows_end(&rows, status);
     if (status == STATUS_OK)
-        status = list.status;
-    if (status == STATUS_OK)
-        status = state_get_job(view, &id, &row, err); /* its document was borrowed until the walk */
+        status = state_get_job(view, &id, &row, err);
     if (status == STATUS_OK)
         status = list_version(&list, &row);
     if (status == STATUS_OK)

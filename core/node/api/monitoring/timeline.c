@@ -14,6 +14,7 @@
 #include "node/index/minutes.h"
 #include "state/scheduler/pause_table.h"
 #include "node/index/timeline.h"
+#include "state/tables.h"
 
 #define MINUTE_MS INT64_C(60000)
 #define DAY_MS (INT64_C(24) * 3600 * 1000)
@@ -41,9 +42,8 @@ struct timeline_query {
     struct minutes *past, *due; /* read here; NULL: those of the node are used */
     struct minutes *open;       /* runs that have not ended */
     uint64_t index;             /* of the state that was read */
-    struct state_view jobs;     /* for the scope: a walk must not use its own view */
+    struct state_view *view;
     struct known_job known[KNOWN_JOBS];
-    enum status status;
     struct error *err;
 };
 
@@ -74,46 +74,41 @@ static bool is_in_scope(struct timeline_query *query, uint64_t serial)
     if (scope_is_all(&query->scope))
         return true;
     if (known->serial != serial)
-        *known = (struct known_job){serial, scope_has_job(&query->jobs, serial, &query->scope)};
+        *known = (struct known_job){serial, scope_has_job(query->view, serial, &query->scope)};
     return known->is_in_scope;
 }
 
-static bool read_ended(void *arg, struct bytes key, struct bytes bytes)
+static enum status read_ended(struct timeline_query *query, const struct id *first)
 {
-    struct timeline_query *query = arg;
+    struct rows rows = rows_from(query->view, KEY(&executions_table), KEY(&executions_table, first), query->err);
     struct execution_row row;
     enum minute_count what;
-    (void)key;
-    query->status = execution_row_decode(bytes, &row, query->err);
-    if (query->status == STATUS_OK && row.trigger != TRIGGER_NOTIFICATION && timeline_count_of(row.status, &what) &&
-        is_in_scope(query, row.serial))
-        minutes_add(query->past, row.scheduled_ms, what, 1);
-    return query->status == STATUS_OK;
+    while (rows_next(&rows, &row))
+        if (row.trigger != TRIGGER_NOTIFICATION && timeline_count_of(row.status, &what) &&
+            is_in_scope(query, row.serial))
+            minutes_add(query->past, row.scheduled_ms, what, 1);
+    return rows_end(&rows, STATUS_OK);
 }
 
-static bool read_range(void *arg, struct bytes key, struct bytes row)
+static enum status read_ranges(struct timeline_query *query)
 {
-    struct timeline_query *query = arg;
+    struct rows rows = rows_of(query->view, KEY(&ranges_table), query->err);
     struct dropped_range range;
-    query->status = dropped_range_decode(key, row, &range, query->err);
-    if (query->status == STATUS_OK && timeline_is_missed(range.reason) && is_in_scope(query, range.serial))
-        minutes_spread(query->past, range.first_ms, range.last_ms, MINUTE_MISSED,
-                       range.count < UINT32_MAX ? (uint32_t)range.count : UINT32_MAX);
-    return query->status == STATUS_OK;
+    while (rows_next(&rows, &range))
+        if (timeline_is_missed(range.reason) && is_in_scope(query, range.serial))
+            minutes_spread(query->past, range.first_ms, range.last_ms, MINUTE_MISSED,
+                           range.count < UINT32_MAX ? (uint32_t)range.count : UINT32_MAX);
+    return rows_end(&rows, STATUS_OK);
 }
 
-static bool read_open(void *arg, struct bytes key, struct bytes row)
+static enum status read_open(struct timeline_query *query)
 {
     static _Thread_local struct open_run open;
-    struct timeline_query *query = arg;
-    struct id id;
-    if (key.size != sizeof id.bytes)
-        return false;
-    memcpy(id.bytes, key.data, sizeof id.bytes);
-    query->status = open_run_decode(&id, row, &open, query->err);
-    if (query->status == STATUS_OK && open.trigger != TRIGGER_NOTIFICATION && is_in_scope(query, open.serial))
-        minutes_add(query->open, open.scheduled_ms, open.phase == PHASE_RUNNING ? MINUTE_RUNNING : MINUTE_DUE, 1);
-    return query->status == STATUS_OK;
+    struct rows rows = rows_of(query->view, KEY(&open_table), query->err);
+    while (rows_next(&rows, &open))
+        if (open.trigger != TRIGGER_NOTIFICATION && is_in_scope(query, open.serial))
+            minutes_add(query->open, open.scheduled_ms, open.phase == PHASE_RUNNING ? MINUTE_RUNNING : MINUTE_DUE, 1);
+    return rows_end(&rows, STATUS_OK);
 }
 
 /* The smallest id of a run that was created then. */
@@ -125,20 +120,13 @@ static struct id first_id(int64_t at_ms)
     return id;
 }
 
-static enum status walk(struct timeline_query *query, struct state_view *view, enum state_table table,
-                        struct bytes from, state_walk row)
-{
-    query->status = STATUS_OK;
-    enum status status = state_walk_table(view, table, from, false, row, query, query->err);
-    return status != STATUS_OK ? status : query->status;
-}
-
-static enum status read_past(struct timeline_query *query, struct state_view *view)
+static enum status read_past(struct timeline_query *query)
 {
     const struct id first = first_id(query->now_ms - SPAN_MS);
-    enum status status =
-        walk(query, view, STATE_EXECUTIONS, (struct bytes){first.bytes, sizeof first.bytes}, read_ended);
-    return status == STATUS_OK ? walk(query, view, STATE_RANGES, (struct bytes){NULL, 0}, read_range) : status;
+    enum status status = read_ended(query, &first);
+    if (status != STATUS_OK)
+        return status;
+    return read_ranges(query);
 }
 
 static bool wants_job(void *arg, uint64_t serial)
@@ -157,17 +145,14 @@ static enum status read_timeline(void *data, struct state_view *view, struct buf
     (void)out; /* finish_timeline writes the answer */
     if (query->open == NULL || (query->reads_past && query->past == NULL) || (query->reads_due && query->due == NULL))
         return error_no_memory(err);
-    enum status status = scope_is_all(&query->scope) ? STATUS_OK : state_view_begin(view->state, &query->jobs, err);
-    if (status != STATUS_OK)
-        return status;
-    status = walk(query, view, STATE_OPEN, (struct bytes){NULL, 0}, read_open);
+    query->view = view;
+    enum status status = read_open(query);
     if (status == STATUS_OK && query->reads_past)
-        status = read_past(query, view);
+        status = read_past(query);
     if (status == STATUS_OK && query->reads_due) {
         const struct due_span span = {.from_ms = query->now_ms, .until_ms = query->due_until_ms};
         status = due_runs_count(view, query->zones, &span, wants_job, query, query->due, err);
     }
-    state_view_end(&query->jobs);
     return status;
 }
 

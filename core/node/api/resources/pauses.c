@@ -13,8 +13,6 @@
 #include "node/job/resource_scope.h"
 #include "state/jobs/selection.h"
 
-static const uint8_t pause_front = RESOURCE_PAUSE;
-
 static enum status get_pause(struct state_view *view, const char *name, struct resource *ret, struct error *err)
 {
     return state_get_resource(view, RESOURCE_PAUSE, name, &ret->row, err);
@@ -212,8 +210,7 @@ static const struct resource_type pauses = {.noun = "pause",
                                             .list = "pauses",
                                             .id_prefix = PAUSE_ID_PREFIX,
                                             .cursor = 'p',
-                                            .table = STATE_RESOURCES,
-                                            .prefix = {&pause_front, 1},
+                                            .kind = RESOURCE_PAUSE,
                                             .most = PAUSES_MAX,
                                             .get = get_pause,
                                             .build = build_pause,

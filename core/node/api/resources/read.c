@@ -10,6 +10,7 @@
 #include "node/api/request/pagination.h"
 #include "node/api/request/query.h"
 #include "node/api/request/scan.h"
+#include "state/tables.h"
 
 enum { TAIL_MAX = 128 * 1024 };
 
@@ -164,36 +165,22 @@ void resource_get(void *arg, const struct http_request *request, const struct ro
 
 /* --- names --- */
 
-struct collecting {
-    const struct bytes *prefix;
-    uint32_t most;
-    struct resource_names *found;
-};
-
-/* Rows are read afterwards, because a walk must not use the view. */
-static bool collect_name(void *arg, struct bytes key, struct bytes row)
-{
-    const struct collecting *c = arg;
-    (void)row;
-    if (key.size <= c->prefix->size || memcmp(key.data, c->prefix->data, c->prefix->size) != 0)
-        return false;
-    struct bytes name = {(const char *)key.data + c->prefix->size, key.size - c->prefix->size};
-    c->found->count += resource_name_read(name, c->found->names[c->found->count]);
-    return c->found->count < c->most;
-}
-
 enum status resource_names_read(const struct resource_type *type, struct state_view *view, struct bytes from,
                                 uint32_t most, struct resource_names *ret, struct error *err)
 {
-    uint8_t key[sizeof((struct page *)NULL)->cursor + JOB_NAME_TEXT_SIZE];
-    struct collecting collecting = {&type->prefix, most, ret};
-    memcpy(key, type->prefix.data, type->prefix.size);
-    memcpy(key + type->prefix.size, from.data, from.size);
+    /* Notifiers are jobs. */
+    const struct row_key *all =
+        type->kind == RESOURCE_NOTIFIER ? KEY(&names_table, NOTIFIER_PREFIX) : KEY(&resources_table, type->kind);
+    const struct row_key first = key_extended(all, from);
     *ret = (struct resource_names){.names = calloc(most, sizeof *ret->names)};
     if (ret->names == NULL)
         return error_no_memory(err);
-    return state_walk_table(view, type->table, (struct bytes){key, type->prefix.size + from.size}, false, collect_name,
-                            &collecting, err);
+    struct rows rows = rows_from(view, all, &first, err);
+    while (ret->count < most && rows_next_key(&rows)) {
+        const struct bytes name = {rows.key.bytes + all->size, (size_t)rows.key.size - all->size};
+        ret->count += resource_name_read(name, ret->names[ret->count]);
+    }
+    return rows_end(&rows, STATUS_OK);
 }
 
 void resource_names_deinit(struct resource_names *names)

@@ -59,9 +59,7 @@ struct resource_type {
     /* POST chooses the name, which is an id; NULL: the path of a PUT has it, or the body of a POST. */
     const char *id_prefix;
     char cursor; /* kind of the list's cursors */
-    /* The keys of the table are this prefix and the name. */
-    enum state_table table;
-    struct bytes prefix;
+    enum resource_kind kind;
     uint32_t most; /* that there can be */
     /* Its tags are its scope (node/job/resource_scope.h). Then `build` finds them checked in the body. */
     bool has_tags;

@@ -10,8 +10,6 @@
 #include "node/job/resource_document.h"
 #include "node/job/resource_scope.h"
 
-static const uint8_t calendar_front = RESOURCE_CALENDAR, lock_front = RESOURCE_LOCK;
-
 /* --- calendars --- */
 
 static enum status get_calendar(struct state_view *view, const char *name, struct resource *ret, struct error *err)
@@ -40,8 +38,7 @@ static enum status build_calendar(struct resource_edit *edit, struct state_view 
 static const struct resource_type calendars = {.noun = "calendar",
                                                .list = "calendars",
                                                .cursor = 'c',
-                                               .table = STATE_RESOURCES,
-                                               .prefix = {&calendar_front, 1},
+                                               .kind = RESOURCE_CALENDAR,
                                                .most = CALENDARS_MAX,
                                                .has_tags = true,
                                                .scoped_as = RESOURCE_CALENDAR,
@@ -128,8 +125,7 @@ static enum status get_used_lock(struct state_view *view, const char *name, cons
 static const struct resource_type locks = {.noun = "lock",
                                            .list = "locks",
                                            .cursor = 'l',
-                                           .table = STATE_RESOURCES,
-                                           .prefix = {&lock_front, 1},
+                                           .kind = RESOURCE_LOCK,
                                            .most = LOCKS_MAX,
                                            .has_tags = true,
                                            .scoped_as = RESOURCE_LOCK,

@@ -15,6 +15,7 @@
 #include "node/job/resource_users.h"
 #include "state/resources/team.h"
 #include "state/rows/members.h"
+#include "state/tables.h"
 
 enum { SHOWN_MAX = 10, COUNT_TEXT_SIZE = 32, LISTED_SIZE = 400 };
 
@@ -180,28 +181,15 @@ static enum status check_run(const struct resource_edit *edit, struct state_view
     return status == STATUS_NOT_FOUND ? STATUS_OK : status; /* without its version the run cannot start */
 }
 
-static bool collect_key(void *arg, struct bytes key, struct bytes row)
-{
-    struct buffer *keys = arg;
-    (void)row;
-    buffer_append(keys, key.data, key.size);
-    return keys->failed == STATUS_OK;
-}
-
 static enum status check_runs(const struct resource_edit *edit, struct state_view *view, struct error *err)
 {
-    struct buffer ids;
-    struct id execution;
-    buffer_init(&ids, API_ANSWER_MAX);
-    enum status status = state_walk_table(view, STATE_OPEN, (struct bytes){NULL, 0}, false, collect_key, &ids, err);
-    if (status == STATUS_OK && ids.failed != STATUS_OK)
-        status = error_no_memory(err);
-    for (size_t at = 0; at + sizeof execution <= ids.size && status == STATUS_OK; at += sizeof execution) {
-        memcpy(&execution, ids.data + at, sizeof execution);
+    struct rows rows = rows_of(view, KEY(&open_table), err);
+    enum status status = STATUS_OK;
+    while (status == STATUS_OK && rows_next_key(&rows)) {
+        const struct id execution = key_id(&rows.key, 0);
         status = check_run(edit, view, &execution, err);
     }
-    buffer_deinit(&ids);
-    return status;
+    return rows_end(&rows, status);
 }
 
 /* --- one scope leaves most of a limit to the others --- */

@@ -14,8 +14,6 @@
 #include "node/job/tags.h"
 #include "state/level.h"
 
-static const uint8_t front = RESOURCE_TEAM;
-
 /* --- the document --- */
 
 static void copy_limit(const struct fields *fields, const char *key, int most, struct json_writer *w)
@@ -233,8 +231,7 @@ static bool exists_for(struct state_view *view, struct bytes document, const str
 static const struct resource_type teams = {.noun = "team",
                                            .list = "teams",
                                            .cursor = 'T',
-                                           .table = STATE_RESOURCES,
-                                           .prefix = {&front, 1},
+                                           .kind = RESOURCE_TEAM,
                                            .most = TEAMS_MAX,
                                            .get = get_team,
                                            .build = build_team,

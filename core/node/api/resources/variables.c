@@ -14,8 +14,6 @@
 #include "node/job/read_member.h"
 #include "node/job/resource_scope.h"
 
-static const uint8_t front = RESOURCE_VARIABLE;
-
 static enum status get_variable(struct state_view *view, const char *name, struct resource *ret, struct error *err)
 {
     return state_get_resource(view, RESOURCE_VARIABLE, name, &ret->row, err);
@@ -172,8 +170,7 @@ static enum status show_variable(const struct api *api, struct bytes document, e
 static const struct resource_type variables = {.noun = "variable",
                                                .list = "variables",
                                                .cursor = 'v',
-                                               .table = STATE_RESOURCES,
-                                               .prefix = {&front, 1},
+                                               .kind = RESOURCE_VARIABLE,
                                                .most = VARIABLES_MAX,
                                                .has_tags = true,
                                                .scoped_as = RESOURCE_VARIABLE,

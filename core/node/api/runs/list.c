@@ -5,7 +5,6 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "lib/base/array.h"
 #include "lib/base/codec.h"
 #include "node/api/request/answer.h"
 #include "node/api/request/job_scope.h"
@@ -23,6 +22,7 @@
 #include "node/views/run_member.h"
 #include "state/rows/members.h"
 #include "state/runs/typical.h"
+#include "state/tables.h"
 #include "state/trends/trends.h"
 #include "state/unusual/unusual.h"
 
@@ -31,11 +31,8 @@ enum { RUN_ANSWER_MAX = 1 << 20 };
 enum { KIND_EXECUTIONS = 'e', KIND_JOB_EXECUTIONS = 'j' };
 
 enum {
-    IDS_AT_ONCE = 256,
     KNOWN_JOBS = 256,
     ROUND_SKEW_MS = 60000, /* the runs of a round are younger than its id, but for the clocks of the nodes */
-    SERIAL_SIZE = 8,       /* keys of open_by_job begin with the job's serial, big-endian; the run's id follows */
-    OPEN_BY_JOB_KEY_SIZE = SERIAL_SIZE + sizeof(struct id),
 };
 
 static const char csv_type[] = "text/csv";
@@ -258,26 +255,11 @@ static bool wants_only_open(const struct run_list_query *query)
 
 /* --- all runs --- */
 
-/* Merges the rows of `open` and `executions` by id, newest first. Few runs are open, so their ids are read first; each
- * row is decoded when it is listed. */
-struct id_list {
-    struct id *ids;
-    uint32_t count, capacity;
-    bool failed; /* out of memory */
-};
-
-static bool collect_id(void *arg, struct bytes key, struct bytes row)
+/* The keys of a table of runs, newest first. `from` zero: from the newest one. */
+static struct rows runs_from(struct run_list_query *query, const struct row_table *table, const struct id *from,
+                             struct error *err)
 {
-    struct id_list *list = arg;
-    (void)row;
-    if (key.size != sizeof list->ids[0].bytes || list->count > SCAN_ROWS_MAX) /* the page is full before the last id */
-        return false;
-    if (!ARRAY_RESERVE(&list->ids, &list->capacity, list->count + 1)) {
-        list->failed = true;
-        return false;
-    }
-    memcpy(list->ids[list->count++].bytes, key.data, sizeof list->ids[0].bytes);
-    return true;
+    return rows_backward(query->view, KEY(table), id_is_zero(from) ? NULL : KEY(table, from), err);
 }
 
 static enum status list_open_id(struct run_list_query *query, const struct id *execution, struct error *err)
@@ -290,64 +272,45 @@ static enum status list_open_id(struct run_list_query *query, const struct id *e
 }
 
 /* Finished runs down to the id `floor` (exclusive; zero: to the end). */
-struct finished_walk {
-    struct run_list_query *query;
-    struct id floor;
-    enum status status;
-    struct error *err;
-};
-
-static bool walk_finished(void *arg, struct bytes key, struct bytes row)
-{
-    struct finished_walk *walk = arg;
-    struct execution_row finished;
-    struct id execution;
-    memcpy(execution.bytes, key.data, sizeof execution.bytes);
-    if (id_time_ms(&execution) < id_time_ms(&walk->query->round) - ROUND_SKEW_MS)
-        return false;
-    if (!id_is_zero(&walk->floor) && memcmp(key.data, walk->floor.bytes, sizeof walk->floor.bytes) < 0)
-        return false;
-    if (end_page_if_full(walk->query, key))
-        return false;
-    walk->query->examined++;
-    walk->status = execution_row_decode(row, &finished, walk->err);
-    if (walk->status == STATUS_OK)
-        walk->status = list_finished(walk->query, &execution, &finished, walk->err);
-    return walk->status == STATUS_OK;
-}
-
 static enum status list_down_to(struct run_list_query *query, const struct id *from, const struct id *floor,
                                 struct error *err)
 {
-    struct finished_walk walk = {.query = query, .floor = *floor, .status = STATUS_OK, .err = err};
-    struct bytes start = id_is_zero(from) ? (struct bytes){NULL, 0} : id_bytes(from);
-    enum status status = state_walk_table(query->view, STATE_EXECUTIONS, start, true, walk_finished, &walk, err);
-    return walk.status != STATUS_OK ? walk.status : status;
+    struct rows rows = runs_from(query, &executions_table, from, err);
+    struct execution_row finished;
+    enum status status = STATUS_OK;
+    while (status == STATUS_OK && rows_next_key(&rows)) {
+        const struct id execution = key_id(&rows.key, 0);
+        if (id_time_ms(&execution) < id_time_ms(&query->round) - ROUND_SKEW_MS || id_compare(&execution, floor) < 0)
+            break;
+        if (end_page_if_full(query, id_bytes(&execution)) || !rows_decode(&rows, &finished))
+            break;
+        query->examined++;
+        status = list_finished(query, &execution, &finished, err);
+    }
+    return rows_end(&rows, status);
 }
 
+/* Merges the rows of `open` and `executions` by id, newest first. */
 static enum status list_all(struct run_list_query *query, struct error *err)
 {
     static const struct id zero = {{0}};
-    struct id_list open = {.ids = NULL};
+    const bool wants_open = (query->statuses & STATUSES_OPEN) != 0;
     struct id from = cursor_id(&query->page);
-    struct bytes start = id_is_zero(&from) ? (struct bytes){NULL, 0} : id_bytes(&from);
-    bool wants_open = (query->statuses & STATUSES_OPEN) != 0;
-    enum status status =
-        wants_open ? state_walk_table(query->view, STATE_OPEN, start, true, collect_id, &open, err) : STATUS_OK;
-    if (status == STATUS_OK && open.failed)
-        status = error_no_memory(err);
-    for (uint32_t i = 0; i < open.count && status == STATUS_OK && !query->full; i++) {
-        status = list_down_to(query, &from, &open.ids[i], err);
-        if (status == STATUS_OK && !query->full && !end_page_if_full(query, id_bytes(&open.ids[i]))) {
+    struct rows open = runs_from(query, &open_table, &from, err);
+    enum status status = STATUS_OK;
+    while (wants_open && status == STATUS_OK && !query->full && rows_next_key(&open)) {
+        const struct id execution = key_id(&open.key, 0);
+        status = list_down_to(query, &from, &execution, err);
+        if (status == STATUS_OK && !query->full && !end_page_if_full(query, id_bytes(&execution))) {
             query->examined++;
-            status = list_open_id(query, &open.ids[i], err);
+            status = list_open_id(query, &execution, err);
         }
-        from = open.ids[i];
+        from = execution;
     }
-    if (status == STATUS_OK && !query->full && !wants_only_open(query))
-        status = list_down_to(query, &from, &zero, err);
-    free(open.ids);
-    return status;
+    status = rows_end(&open, status);
+    if (status != STATUS_OK || query->full || wants_only_open(query))
+        return status;
+    return list_down_to(query, &from, &zero, err);
 }
 
 /* --- failed and unusual runs --- */
@@ -367,39 +330,17 @@ static enum status list_indexed(struct run_list_query *query, const struct id *e
     return status == STATUS_OK ? list_finished(query, execution, &row, err) : status;
 }
 
-/* A batch of ids from the index. Rows are read after each batch, not during the walk. */
-struct id_stretch {
-    struct id ids[IDS_AT_ONCE];
-    uint32_t count;
-};
-
-static bool collect_failed(void *arg, struct bytes key, struct bytes row)
-{
-    struct id_stretch *stretch = arg;
-    (void)row;
-    if (key.size != sizeof stretch->ids[0].bytes)
-        return false;
-    memcpy(stretch->ids[stretch->count++].bytes, key.data, key.size);
-    return stretch->count < IDS_AT_ONCE;
-}
-
 static enum status list_failed(struct run_list_query *query, struct error *err)
 {
-    struct id_stretch stretch = {.count = IDS_AT_ONCE};
-    struct id from = cursor_id(&query->page);
+    const struct id from = cursor_id(&query->page);
+    struct rows rows = runs_from(query, &failed_table, &from, err);
     enum status status = STATUS_OK;
-    while (status == STATUS_OK && !query->full && stretch.count == IDS_AT_ONCE) {
-        struct bytes start = id_is_zero(&from) ? (struct bytes){NULL, 0} : id_bytes(&from);
-        stretch.count = 0;
-        status = state_walk_table(query->view, STATE_FAILED, start, true, collect_failed, &stretch, err);
-        /* The last id of a full batch is the first of the next one. */
-        uint32_t count = stretch.count < IDS_AT_ONCE ? stretch.count : IDS_AT_ONCE - 1;
-        for (uint32_t i = 0; i < count && status == STATUS_OK && !end_page_if_full(query, id_bytes(&stretch.ids[i]));
-             i++)
-            status = list_indexed(query, &stretch.ids[i], err);
-        from = stretch.ids[IDS_AT_ONCE - 1];
+    while (status == STATUS_OK && !query->full && rows_next_key(&rows) &&
+           !end_page_if_full(query, key_bytes(&rows.key))) {
+        const struct id execution = key_id(&rows.key, 0);
+        status = list_indexed(query, &execution, err);
     }
-    return status;
+    return rows_end(&rows, status);
 }
 
 static enum status list_unusual(struct run_list_query *query, struct error *err)
@@ -417,36 +358,20 @@ static enum status list_unusual(struct run_list_query *query, struct error *err)
 
 /* --- runs of one job --- */
 
-struct open_search {
-    uint8_t from[OPEN_BY_JOB_KEY_SIZE];
-    struct id found;
-};
-
-static bool take_older(void *arg, struct bytes key, struct bytes row)
-{
-    struct open_search *search = arg;
-    (void)row;
-    if (key.size != sizeof search->from || memcmp(key.data, search->from, SERIAL_SIZE) != 0)
-        return false; /* belongs to another job */
-    if (memcmp(key.data, search->from, key.size) == 0)
-        return true;
-    memcpy(search->found.bytes, (const uint8_t *)key.data + SERIAL_SIZE, sizeof search->found.bytes);
-    return false;
-}
-
 /* The job's newest open run that is older than `than`; zero: none. */
 static enum status find_older_open(struct run_list_query *query, const struct id *than, struct id *ret,
                                    struct error *err)
 {
-    struct open_search search = {.found = {{0}}};
-    store_be64(search.from, query->serial);
-    memcpy(search.from + SERIAL_SIZE, than->bytes, sizeof than->bytes);
-    enum status status =
-        state_walk_table(query->view, STATE_OPEN_BY_JOB, (struct bytes){search.from, sizeof search.from}, true,
-                         take_older, &search, err);
-    if (status == STATUS_OK)
-        *ret = search.found;
-    return status;
+    struct rows rows = rows_backward(query->view, KEY(&open_by_job_table, query->serial),
+                                     KEY(&open_by_job_table, query->serial, than), err);
+    struct id older = {{0}};
+    while (id_is_zero(&older) && rows_next_key(&rows)) {
+        const struct id execution = key_id(&rows.key, 1);
+        if (id_compare(&execution, than) != 0)
+            older = execution;
+    }
+    *ret = older;
+    return rows_end(&rows, STATUS_OK);
 }
 
 /* Lists one run of the chain and gets the one before it. NOT_FOUND: retention has deleted the run. */

@@ -10,6 +10,7 @@
 #include "node/api/request/context.h"
 #include "node/views/host_runs.h"
 #include "node/views/run_json.h"
+#include "state/tables.h"
 
 enum { RECORD_MAX = 1 << 20 };
 
@@ -205,35 +206,21 @@ void output_take_record(struct reading *reading)
                   (size_t)(left < reading->limit ? left : reading->limit));
 }
 
-struct node_search {
-    const char *own;
-    struct reading *reading;
-    bool is_found;
-};
-
-static bool take_next_node(void *arg, struct bytes key, struct bytes row)
-{
-    struct node_search *search = arg;
-    char name[NODE_TEXT_SIZE];
-    (void)row;
-    (void)snprintf(name, sizeof name, "%.*s", (int)key.size, (const char *)key.data); /* names fit */
-    search->is_found = strcmp(name, search->reading->node) > 0 && strcmp(name, search->own) != 0;
-    if (search->is_found)
-        note_node(search->reading, name);
-    return !search->is_found;
-}
-
 bool output_next_node(struct api *api, struct reading *reading)
 {
-    struct node_search search = {cluster_node_id(api->config.cluster), reading, false};
+    const char *own = cluster_node_id(api->config.cluster);
     struct state_view view;
     struct error ignored; /* the record then counts */
     if (!reading->is_unplaced || state_view_begin(cluster_state(api->config.cluster), &view, &ignored) != STATUS_OK)
         return false;
-    const enum status status =
-        state_walk_table(&view, STATE_NODES, (struct bytes){NULL, 0}, false, take_next_node, &search, &ignored);
+    struct rows rows = rows_after(&view, KEY(&nodes_table), KEY(&nodes_table, reading->node), &ignored);
+    while (rows_next_key(&rows) && strcmp(key_text(&rows.key, 0), own) == 0)
+        continue;
+    const bool is_found = rows_end(&rows, rows.status) == STATUS_OK;
     state_view_end(&view);
-    return status == STATUS_OK && search.is_found;
+    if (is_found)
+        note_node(reading, key_text(&rows.key, 0));
+    return is_found;
 }
 
 enum status output_read_here(struct api *api, struct reading *reading, struct error *err)

@@ -3,8 +3,7 @@
 #include <stdlib.h>
 
 #include "lib/base/codec.h"
-
-enum { LINK_PREFIX_SIZE = 9 /* kind and serial */ };
+#include "state/tables.h"
 
 void graph_init(struct graph *graph, struct state_view *view, struct error *err)
 {
@@ -52,42 +51,24 @@ enum status graph_add(struct graph *graph, uint64_t serial, struct graph_node **
 
 /* --- links --- */
 
-struct link_walk {
-    struct graph *graph;
-    struct link_key from;
-    enum link_kind kind;
-    enum status status;
-};
-
-static bool take_link(void *arg, struct bytes key, struct bytes row)
+enum status graph_read_links(struct graph *graph, const struct row_table *table, uint64_t serial)
 {
-    struct link_walk *walk = arg;
-    struct graph *graph = walk->graph;
+    struct rows rows = rows_of(graph->view, KEY(table, serial), graph->err);
     struct link_row link = {.on = 0};
-    if (key.size != walk->from.size || memcmp(key.data, walk->from.bytes, LINK_PREFIX_SIZE) != 0)
-        return false;
-    if (graph->link_count == GRAPH_JOBS_MAX) {
-        graph->is_truncated = true;
-        return false;
-    }
-    if (walk->kind == LINK_PARENT)
-        walk->status = link_row_decode(row, &link, graph->err);
-    const struct graph_link found = {load_be64((const uint8_t *)key.data + LINK_PREFIX_SIZE), (enum link_on)link.on};
-    buffer_append(&graph->link_memory, &found, sizeof found);
-    graph->link_count++;
-    return walk->status == STATUS_OK;
-}
-
-enum status graph_read_links(struct graph *graph, enum link_kind kind, uint64_t serial)
-{
-    struct link_walk walk = {.graph = graph, .from = link_between(kind, serial, 0), .kind = kind};
     buffer_clear(&graph->link_memory);
     graph->link_count = 0;
-    enum status status = state_walk_table(graph->view, STATE_LINKS, (struct bytes){walk.from.bytes, walk.from.size},
-                                          false, take_link, &walk, graph->err);
+    while (rows_next_key(&rows) && (table != &parents_table || rows_decode(&rows, &link))) {
+        if (graph->link_count == GRAPH_JOBS_MAX) {
+            graph->is_truncated = true;
+            break;
+        }
+        const struct graph_link found = {key_number(&rows.key, 1), (enum link_on)link.on};
+        buffer_append(&graph->link_memory, &found, sizeof found);
+        graph->link_count++;
+    }
     graph->links = (void *)graph->link_memory.data;
-    if (status == STATUS_OK)
-        status = graph->link_memory.failed != STATUS_OK ? error_no_memory(graph->err) : walk.status;
+    enum status status =
+        rows_end(&rows, graph->link_memory.failed != STATUS_OK ? error_no_memory(graph->err) : STATUS_OK);
     if (status != STATUS_OK)
         graph->link_count = 0;
     return status;
@@ -98,7 +79,7 @@ enum status graph_add_connected(struct graph *graph, uint64_t serial)
     struct graph_node *node;
     enum status status = graph_add(graph, serial, &node);
     for (uint32_t i = 0; i < 2 * graph->count && status == STATUS_OK && !graph->is_truncated; i++) {
-        status = graph_read_links(graph, i % 2 == 0 ? LINK_PARENT : LINK_CHILD, graph->nodes[i / 2]->serial);
+        status = graph_read_links(graph, i % 2 == 0 ? &parents_table : &children_table, graph->nodes[i / 2]->serial);
         for (uint32_t k = 0; k < graph->link_count && status == STATUS_OK; k++)
             status = graph_add(graph, graph->links[k].serial, &node);
     }
@@ -109,7 +90,7 @@ enum status graph_add_connected(struct graph *graph, uint64_t serial)
 
 static enum status read_edges(struct graph *graph, struct graph_node *node)
 {
-    const enum status status = graph_read_links(graph, LINK_PARENT, node->serial);
+    const enum status status = graph_read_links(graph, &parents_table, node->serial);
     node->first_edge = (uint32_t)(graph->edge_memory.size / sizeof(struct graph_edge));
     for (uint32_t i = 0; i < graph->link_count; i++) {
         const struct graph_edge edge = {graph_find(graph, graph->links[i].serial), node, NULL, graph->links[i].on};

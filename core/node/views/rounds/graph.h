@@ -5,6 +5,7 @@
 #include "lib/base/json.h"
 #include "lib/base/map.h"
 #include "state/state.h"
+#include "state/tables.h"
 
 enum { GRAPH_JOBS_MAX = 50000, GRAPH_EDGES_MAX = 1000000 };
 
@@ -54,7 +55,7 @@ struct graph_node *graph_find(const struct graph *graph, uint64_t serial); /* NU
 /* Adds the job unless the graph has it. *ret NULL: the graph is full. */
 must_use enum status graph_add(struct graph *graph, uint64_t serial, struct graph_node **ret);
 /* Sets `links` to the parents or children of any job. */
-must_use enum status graph_read_links(struct graph *graph, enum link_kind kind, uint64_t serial);
+must_use enum status graph_read_links(struct graph *graph, const struct row_table *table, uint64_t serial);
 /* Adds the job, and all that dependencies connect to it in either direction. */
 must_use enum status graph_add_connected(struct graph *graph, uint64_t serial);
 /* Reads the edges and orders the nodes: parents first, each chain together, otherwise older jobs first. Call it once,

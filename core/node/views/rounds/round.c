@@ -2,6 +2,7 @@
 #include "node/views/rounds/round.h"
 
 #include "node/job/scope.h"
+#include "state/tables.h"
 
 bool round_is_visible(struct round_reader *r)
 {
@@ -11,7 +12,7 @@ bool round_is_visible(struct round_reader *r)
     if (scope_has_job(r->view, (uint64_t)r->round.row.first, r->scope))
         return true;
     for (uint64_t serial = 0;
-         round_next_serial(r->view, ROUND_KEY_STEP, &r->round.id, serial, &serial, &ignored) == STATUS_OK; r->work++)
+         round_next_serial(r->view, &steps_table, &r->round.id, serial, &serial, &ignored) == STATUS_OK; r->work++)
         if (scope_has_job(r->view, serial, r->scope))
             return true;
     return false;
@@ -81,7 +82,7 @@ static enum status count_parents_needed(struct round_reader *r, uint64_t serial,
     *ret = spec.rules.depends_any ? 1 : (uint32_t)spec.rules.depends_count;
     if (spec.rules.depends_count != 1 || spec.schedule_count == 0 || strcmp(spec.schedules[0], "@manually") == 0)
         return STATUS_OK;
-    status = graph_read_links(scratch, LINK_PARENT, serial);
+    status = graph_read_links(scratch, &parents_table, serial);
     if (scratch->link_count == 1 && scratch->links[0].on == LINK_ON_FAILED)
         *ret = UINT32_MAX;
     return status;
@@ -110,7 +111,7 @@ static enum status add_coming(struct round_reader *r, struct graph *graph)
         const uint64_t followed = graph->nodes[i]->followed;
         if (followed == INT64_MAX)
             continue;
-        status = graph_read_links(graph, LINK_CHILD, graph->nodes[i]->serial);
+        status = graph_read_links(graph, &children_table, graph->nodes[i]->serial);
         for (uint32_t k = 0; k < graph->link_count && status == STATUS_OK; k++)
             if (graph->links[k].serial > followed)
                 status = expect(r, graph, &candidates, graph->links[k].serial);

@@ -20,9 +20,8 @@ static struct id new_id(const struct apply *a)
 
 static enum status put_call(struct call_queue *q, struct call *call)
 {
-    const struct calls_key key = calls_key(CALLS_BY_KEY, q->serial, call->key);
     struct call old;
-    enum status status = queue_remove(q, &key, &old);
+    enum status status = queue_remove(q, KEY(&calls_by_key_table, q->serial, call->key), &old);
     if (status && status != STATUS_NOT_FOUND)
         return status;
     q->a->result->sweep_deleted += status == STATUS_OK;
@@ -31,23 +30,26 @@ static enum status put_call(struct call_queue *q, struct call *call)
     return queue_add(q, call);
 }
 
-static enum status drop_failed(struct call_queue *q, const struct calls_key *key)
+static enum status drop_failed(struct call_queue *q, const struct row_key *key)
 {
     q->counts.of[CALL_FAILED]--;
-    return apply_delete(q->a, STATE_CALLS, CALLS_BYTES(*key));
+    return apply_delete(q->a, key);
 }
 
 /* NOT_FOUND: there is none. */
 static enum status delete_first(struct call_queue *q, const char *key)
 {
-    struct calls_key at = calls_key(CALLS_BY_KEY, q->serial, key);
+    struct row_key at;
     struct call old;
-    enum status status = queue_seek(q, &at, at.size);
+    enum status status = apply_first_key(q->a, KEY(&calls_by_key_table, q->serial, key), &at);
+    if (status == STATUS_OK)
+        return queue_remove(q, &at, &old);
     if (status != STATUS_NOT_FOUND)
-        return status ? status : queue_remove(q, &at, &old);
-    at = calls_key(CALLS_FAILED, q->serial, key);
-    status = queue_seek(q, &at, at.size);
-    return status ? status : drop_failed(q, &at);
+        return status;
+    status = apply_first_key(q->a, KEY(&failed_calls_table, q->serial, key), &at);
+    if (status)
+        return status;
+    return drop_failed(q, &at);
 }
 
 static enum status delete_calls(struct call_queue *q, const char *key)
@@ -61,12 +63,13 @@ static enum status delete_calls(struct call_queue *q, const char *key)
 
 static enum status settle_failed(struct call_queue *q, const struct call *named, bool repeats)
 {
-    struct calls_key key = calls_key_by_key(CALLS_FAILED, q->serial, named);
+    const struct row_key *key = KEY(&failed_calls_table, q->serial, named->key, &named->id);
     struct call call;
-    enum status status = queue_seek(q, &key, key.size);
-    if (!status)
-        status = drop_failed(q, &key);
-    if (status || !repeats || (status = call_decode(CALLS_BYTES(key), buffer_bytes(&q->row), &call, q->a->err)))
+    enum status status = apply_load(q->a, key, &q->row, &call);
+    if (status)
+        return status;
+    status = drop_failed(q, key);
+    if (status || !repeats)
         return status;
     call.at_ms = due_at(q->a, 0);
     call.losses = 0;

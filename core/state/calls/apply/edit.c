@@ -63,13 +63,15 @@ enum status queue_review(struct call_queue *q, const struct job_rules *rules)
     char *from = q->counts.review_from;
     enum status status = STATUS_OK;
     for (uint32_t i = 0; !status && q->counts.is_reviewing && i < REVIEWED_MAX; i++) {
-        struct calls_key at = calls_key(CALLS_QUEUE, q->serial, from);
+        struct rows groups = rows_from(&q->a->view, KEY(&call_groups_table, q->serial),
+                                       KEY(&call_groups_table, q->serial, from), q->a->err);
         q->has_new_turns = true;
         memset(from, 0, sizeof q->counts.review_from);
-        if ((status = queue_seek(q, &at, CALLS_FRONT_SIZE)) != STATUS_OK)
+        status = rows_first_key(&groups);
+        if (status)
             break;
-        const char *name = (const char *)at.bytes + CALLS_FRONT_SIZE;
-        const size_t size = strnlen(name, CALL_GROUP_MAX);
+        const char *name = key_text(&groups.key, 1);
+        const size_t size = strlen(name);
         memcpy(from, name, size);
         status = review_group(q, from, calls_interval_us(rules));
         from[size] = '\1'; /* behind the calls of this group */

@@ -30,10 +30,10 @@ static enum status leave_group(struct call_queue *q, const char *name)
 static enum status keep_failed(struct call_queue *q, const struct call *call, const struct job_marks *marks,
                                const struct job_result *result)
 {
-    const struct calls_key key = calls_key_by_key(CALLS_FAILED, q->serial, call);
-    call_encode(call, CALLS_FAILED, apply_new_row(q->a));
-    enum status status = apply_put_row(q->a, STATE_CALLS, CALLS_BYTES(key));
-    return status ? status : health_count_calls(q->a, q->serial, marks, ++q->counts.of[CALL_FAILED], result);
+    enum status status = apply_put(q->a, KEY(&failed_calls_table, q->serial, call->key, &call->id), call);
+    if (status)
+        return status;
+    return health_count_calls(q->a, q->serial, marks, ++q->counts.of[CALL_FAILED], result);
 }
 
 static enum status settle_call(struct call_queue *q, const struct job_spec *spec, const struct open_run *run,

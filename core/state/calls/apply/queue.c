@@ -4,36 +4,22 @@
 
 enum { GROUP_PLACES_DEFAULT = 100 };
 
-static enum status seek(struct call_queue *q, struct calls_key *at, size_t front, struct buffer *row)
-{
-    return calls_seek(q->a->state, &q->a->txn, at, front, row, q->a->err);
-}
-
-enum status queue_seek(struct call_queue *q, struct calls_key *at, size_t front)
-{
-    return seek(q, at, front, &q->row);
-}
-
 /* --- the counts --- */
 
 enum status queue_open(struct apply *a, const struct job_spec *spec, struct call_queue *ret)
 {
-    const struct calls_key key = calls_key(CALLS_COUNTS, spec->serial, NULL);
-    struct bytes row;
     *ret = (struct call_queue){.a = a, .serial = spec->serial, .group_max = spec->rules.calls_group_max_concurrent};
     buffer_init(&ret->row, ENTRY_SIZE_MAX);
-    enum status status = apply_get(a, STATE_CALLS, CALLS_BYTES(key), &row);
-    if (!status)
-        status = call_counts_decode(row, &ret->counts, a->err);
+    enum status status = apply_get(a, KEY(&call_counts_table, spec->serial), &ret->counts);
     ret->counts.most = spec->max_concurrent > 0 ? spec->max_concurrent : JOB_CONCURRENT_MAX;
     return status == STATUS_NOT_FOUND ? STATUS_OK : status;
 }
 
 static enum status find_next_turn(struct call_queue *q)
 {
-    struct calls_key at = calls_key(CALLS_TURNS, q->serial, NULL);
-    enum status status = seek(q, &at, CALLS_FRONT_SIZE, NULL);
-    q->counts.next_ms = status ? 0 : (int64_t)load_be64(at.bytes + CALLS_FRONT_SIZE);
+    struct row_key first;
+    enum status status = apply_first_key(q->a, KEY(&call_turns_table, q->serial), &first);
+    q->counts.next_ms = status ? 0 : (int64_t)key_number(&first, 1);
     if (q->counts.is_reviewing)
         q->counts.next_ms = TURN_AT_ONCE;
     if (q->counts.next_ms != 0 && q->counts.next_ms < q->counts.held_ms)
@@ -41,67 +27,47 @@ static enum status find_next_turn(struct call_queue *q)
     return status == STATUS_NOT_FOUND ? STATUS_OK : status;
 }
 
-static enum status delete_if_there(struct apply *a, const struct calls_key *key)
-{
-    struct bytes row;
-    enum status status = apply_get(a, STATE_CALLS, CALLS_BYTES(*key), &row);
-    return status == STATUS_NOT_FOUND ? STATUS_OK : status ? status : apply_delete(a, STATE_CALLS, CALLS_BYTES(*key));
-}
-
 enum status queue_close(struct call_queue *q, enum status status)
 {
-    const struct calls_key key = calls_key(CALLS_COUNTS, q->serial, NULL);
+    const struct row_key *key = KEY(&call_counts_table, q->serial);
     const struct call_counts *counts = &q->counts;
     struct apply *a = q->a;
     buffer_deinit(&q->row);
     if (status || (q->has_new_turns && (status = find_next_turn(q)) != STATUS_OK))
         return status;
-    struct state_change *change = state_changes_add(a->changes, CHANGE_CALLS, q->serial);
-    if (change == NULL)
-        return error_set(a->err, STATUS_NO_MEMORY, "out of memory for the changes of a batch");
-    if ((counts->of[CALL_WAITING] | counts->of[CALL_RUNNING] | counts->of[CALL_FAILED] | counts->next_ms) == 0)
-        return delete_if_there(a, &key);
-    call_counts_encode(counts, apply_new_row(a));
-    state_changes_row(a->changes, change, buffer_bytes(&a->state->row));
-    return apply_put_row(a, STATE_CALLS, CALLS_BYTES(key));
+    const bool is_empty =
+        (counts->of[CALL_WAITING] | counts->of[CALL_RUNNING] | counts->of[CALL_FAILED] | counts->next_ms) == 0;
+    status = is_empty ? apply_drop(a, key) : apply_put(a, key, counts);
+    if (status)
+        return status;
+    return apply_add_change(a, CHANGE_CALLS, q->serial, is_empty ? NO_BYTES : apply_written(a)) ? STATUS_OK
+                                                                                                : STATUS_NO_MEMORY;
 }
 
 /* --- groups --- */
 
-static enum status put_plain_row(struct apply *a, const struct calls_key *key, const void *data, size_t size)
-{
-    struct buffer *row = apply_new_row(a);
-    put_u8(row, ROW_FORMAT);
-    buffer_append(row, data, size);
-    return apply_put_row(a, STATE_CALLS, CALLS_BYTES(*key));
-}
-
 enum status group_load(struct call_queue *q, const char *name, struct call_group *ret)
 {
-    const struct calls_key key = calls_key(CALLS_QUEUE, q->serial, name);
-    struct bytes row;
-    *ret = (struct call_group){.running = 0};
-    enum status status = apply_get(q->a, STATE_CALLS, CALLS_BYTES(key), &row);
-    return status == STATUS_NOT_FOUND ? STATUS_OK : status ? status : call_group_decode(row, ret, q->a->err);
+    return apply_get_or_zeros(q->a, KEY(&call_groups_table, q->serial, name), ret);
 }
 
 enum status group_store(struct call_queue *q, const char *name, const struct call_group *group)
 {
-    const struct calls_key key = calls_key(CALLS_QUEUE, q->serial, name);
-    call_group_encode(group, apply_new_row(q->a));
-    return apply_put_row(q->a, STATE_CALLS, CALLS_BYTES(key));
+    return apply_put(q->a, KEY(&call_groups_table, q->serial, name), group);
 }
 
-static enum status seek_first(struct call_queue *q, const char *name, struct calls_key *ret, struct buffer *row)
+/* The rows behind that of the group. */
+static struct rows calls_of_group(struct call_queue *q, const char *name)
 {
-    *ret = calls_key(CALLS_QUEUE, q->serial, name);
-    calls_key_add(ret, "", 1);
-    return seek(q, ret, ret->size - 1, row);
+    const struct row_key *group = KEY(&waiting_calls_table, q->serial, name);
+    return rows_after(&q->a->view, group, group, q->a->err);
 }
 
-enum status group_first(struct call_queue *q, const char *name, struct calls_key *ret)
+enum status group_first(struct call_queue *q, const char *name, struct call *ret)
 {
-    return seek_first(q, name, ret, &q->row);
+    struct rows rows = calls_of_group(q, name);
+    rows.kept = &q->row;
+    return rows_first(&rows, ret);
 }
 
 /* A call keeps its place while it waits for an answer or a retry. So by default a group with a name gets only a part of
@@ -117,10 +83,10 @@ enum status group_end_turn(struct call_queue *q, struct call_group *group)
 {
     if (group->turn_ms == 0)
         return STATUS_OK;
-    const struct calls_key key = calls_key_of_turn(q->serial, group->turn_ms, group->ticket);
+    const struct row_key *key = KEY(&call_turns_table, q->serial, group->turn_ms, group->ticket);
     group->turn_ms = group->ticket = 0;
     q->has_new_turns = true;
-    return apply_delete(q->a, STATE_CALLS, CALLS_BYTES(key));
+    return apply_delete(q->a, key);
 }
 
 /* A group that is due keeps its place in the line. */
@@ -135,69 +101,77 @@ static enum status set_turn(struct call_queue *q, const char *name, struct call_
     group->turn_ms = is_due ? TURN_AT_ONCE : turn_ms;
     group->ticket = ++q->counts.tickets;
     q->has_new_turns = true;
-    const struct calls_key key = calls_key_of_turn(q->serial, group->turn_ms, group->ticket);
-    return put_plain_row(q->a, &key, name, strlen(name) + 1);
+    struct call_turn turn;
+    memcpy(turn.group, name, strlen(name) + 1);
+    return apply_put(q->a, KEY(&call_turns_table, q->serial, group->turn_ms, group->ticket), &turn);
 }
 
 enum status group_save(struct call_queue *q, const char *name, struct call_group *group)
 {
     const int64_t ready_ms = (group->ready_us + 999) / 1000;
-    struct calls_key key;
-    enum status status = seek_first(q, name, &key, NULL);
+    struct rows calls = calls_of_group(q, name);
+    enum status status = rows_first_key(&calls);
     const bool has_call = status == STATUS_OK;
     if (status && status != STATUS_NOT_FOUND)
         return status;
-    const int64_t at_ms = has_call ? (int64_t)load_be64(key.bytes + key.size - CALLS_PLACE_SIZE) : 0;
+    const int64_t at_ms = has_call ? (int64_t)key_number(&calls.key, 2) : 0;
     const bool has_turn = has_call ? !group_is_full(q, name, group) : ready_ms > q->a->wall_ms;
     status = set_turn(q, name, group, !has_turn ? 0 : at_ms > ready_ms ? at_ms : ready_ms);
-    if (status || has_call || has_turn || group->running > 0)
-        return status ? status : group_store(q, name, group);
-    key = calls_key(CALLS_QUEUE, q->serial, name);
-    return delete_if_there(q->a, &key);
+    if (status)
+        return status;
+    if (has_call || has_turn || group->running > 0)
+        return group_store(q, name, group);
+    return apply_drop(q->a, KEY(&call_groups_table, q->serial, name));
 }
 
 /* --- calls --- */
 
 enum status queue_add(struct call_queue *q, const struct call *call)
 {
-    const struct calls_key place = calls_key_in_queue(q->serial, call),
-                           by_key = calls_key_by_key(CALLS_BY_KEY, q->serial, call);
+    const struct row_key by_key = call_key_by_key(q->serial, call);
+    struct call_place place = {.at_ms = call->at_ms, .id = call->id};
     struct call_group group;
+    memcpy(place.group, call->group, sizeof place.group);
     q->counts.of[CALL_WAITING]++;
-    call_encode(call, CALLS_QUEUE, apply_new_row(q->a));
-    enum status status = apply_put_row(q->a, STATE_CALLS, CALLS_BYTES(place));
-    if (!status)
-        status = put_plain_row(q->a, &by_key, place.bytes + CALLS_FRONT_SIZE, place.size - CALLS_FRONT_SIZE);
-    if (!status)
-        status = group_load(q, call->group, &group);
-    return status || (group.turn_ms != 0 && group.turn_ms <= call->at_ms) ? status : group_save(q, call->group, &group);
+    enum status status =
+        apply_put(q->a, KEY(&waiting_calls_table, q->serial, call->group, call->at_ms, &call->id), call);
+    if (status)
+        return status;
+    status = apply_put(q->a, &by_key, &place);
+    if (status)
+        return status;
+    status = group_load(q, call->group, &group);
+    if (status || (group.turn_ms != 0 && group.turn_ms <= call->at_ms))
+        return status;
+    return group_save(q, call->group, &group);
 }
 
 enum status queue_delete_rows(struct call_queue *q, const struct call *call)
 {
-    const struct calls_key place = calls_key_in_queue(q->serial, call),
-                           by_key = calls_key_by_key(CALLS_BY_KEY, q->serial, call);
+    const struct row_key by_key = call_key_by_key(q->serial, call);
     q->counts.of[CALL_WAITING]--;
-    enum status status = apply_delete(q->a, STATE_CALLS, CALLS_BYTES(place));
-    return status ? status : apply_delete(q->a, STATE_CALLS, CALLS_BYTES(by_key));
+    enum status status = apply_delete(q->a, KEY(&waiting_calls_table, q->serial, call->group, call->at_ms, &call->id));
+    if (status)
+        return status;
+    return apply_delete(q->a, &by_key);
 }
 
-enum status queue_remove(struct call_queue *q, const struct calls_key *at, struct call *ret)
+enum status queue_remove(struct call_queue *q, const struct row_key *at, struct call *ret)
 {
     struct call_group group;
-    struct calls_key place;
-    struct bytes row;
-    enum status status = apply_get(q->a, STATE_CALLS, CALLS_BYTES(*at), &row);
-    if (status || (status = call_place_decode(CALLS_BYTES(*at), row, &place, q->a->err)) != STATUS_OK)
+    struct call_place place;
+    enum status status = apply_get(q->a, at, &place);
+    if (status)
         return status;
-    status = queue_seek(q, &place, place.size);
-    if (status == STATUS_NOT_FOUND)
-        return apply_missing(q->a, STATE_CALLS, CALLS_BYTES(place));
-    if (!status)
-        status = call_decode(CALLS_BYTES(place), buffer_bytes(&q->row), ret, q->a->err);
-    if (!status)
-        status = queue_delete_rows(q, ret);
-    if (!status)
-        status = group_load(q, ret->group, &group);
-    return status ? status : group_save(q, ret->group, &group);
+    status = apply_need_loaded(q->a, KEY(&waiting_calls_table, q->serial, place.group, place.at_ms, &place.id), &q->row,
+                               ret);
+    if (status)
+        return status;
+    status = queue_delete_rows(q, ret);
+    if (status)
+        return status;
+    status = group_load(q, ret->group, &group);
+    if (status)
+        return status;
+    return group_save(q, ret->group, &group);
 }

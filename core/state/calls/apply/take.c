@@ -53,15 +53,14 @@ static void count_for_rate(const struct taking *t, struct call_group *group)
 static enum status start_first(struct taking *t, const char *name, struct call_group *group)
 {
     struct call_queue *q = &t->q;
-    struct calls_key key;
     struct call call;
     if (t->left <= 0 || group_is_full(q, name, group) || group->ready_us > calls_now_us(q->a))
         return STATUS_NOT_FOUND;
-    enum status status = group_first(q, name, &key);
-    if (!status)
-        status = call_decode(CALLS_BYTES(key), buffer_bytes(&q->row), &call, q->a->err);
-    if (status || call.at_ms > q->a->wall_ms)
-        return status ? status : STATUS_NOT_FOUND;
+    enum status status = group_first(q, name, &call);
+    if (status)
+        return status;
+    if (call.at_ms > q->a->wall_ms)
+        return STATUS_NOT_FOUND;
     group->running++;
     count_for_rate(t, group);
     status = queue_delete_rows(q, &call);
@@ -71,11 +70,16 @@ static enum status start_first(struct taking *t, const char *name, struct call_g
 /* The first turn from `from_ms` on, if it is due. */
 static enum status find_due(struct call_queue *q, int64_t from_ms, char ret_name[CALL_GROUP_MAX + 1])
 {
-    struct calls_key at = calls_key_of_turn(q->serial, from_ms, 0);
-    enum status status = queue_seek(q, &at, CALLS_FRONT_SIZE);
-    if (!status && (int64_t)load_be64(at.bytes + CALLS_FRONT_SIZE) > q->a->wall_ms)
+    struct rows rows = rows_from(&q->a->view, KEY(&call_turns_table, q->serial),
+                                 KEY(&call_turns_table, q->serial, from_ms), q->a->err);
+    struct call_turn turn;
+    enum status status = rows_first(&rows, &turn);
+    if (status)
+        return status;
+    if ((int64_t)key_number(&rows.key, 1) > q->a->wall_ms)
         return STATUS_NOT_FOUND;
-    return status ? status : call_turn_decode(buffer_bytes(&q->row), ret_name, q->a->err);
+    memcpy(ret_name, turn.group, strlen(turn.group) + 1);
+    return STATUS_OK;
 }
 
 /* Groups whose time has just come alternate with those that were due already, so that neither kind waits for a million
@@ -119,14 +123,16 @@ static enum status take_calls(struct taking *t)
 /* The job is deleted. Its counts go last. */
 static enum status purge(struct apply *a, uint64_t serial)
 {
+    /* The prefix of the groups also covers their calls. */
+    static const struct row_table *const tables[] = {&calls_by_key_table, &call_groups_table, &call_turns_table,
+                                                     &failed_calls_table};
     struct call_queue q;
     uint64_t left = PURGED_MAX;
     enum status status = queue_open(a, &(struct job_spec){.serial = serial}, &q);
-    for (enum calls_kind kind = CALLS_BY_KEY; !status && left > 0 && kind < CALLS_KIND_END; kind++) {
-        const struct calls_key from = calls_key(kind, serial, NULL), to = calls_key(kind, serial + 1, NULL);
+    for (size_t i = 0; !status && left > 0 && i < COUNT(tables); i++) {
+        const struct row_key *prefix = KEY(tables[i], serial);
         uint64_t count = 0;
-        status = store_delete_range(&a->txn, a->state->tables[STATE_CALLS], CALLS_BYTES(from), CALLS_BYTES(to), left,
-                                    &count, a->err);
+        status = apply_delete_range(a, prefix, prefix, left, &count);
         left -= count;
     }
     q.counts = (struct call_counts){.next_ms = left > 0 ? 0 : TURN_AT_ONCE};

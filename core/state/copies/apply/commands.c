@@ -41,7 +41,7 @@ static bool has_live_copy(const struct pair *p)
 static enum status check_room(struct pair *p)
 {
     uint32_t live = 0;
-    enum status status = state_count_host_copies(&p->j.view, p->host.serial, &live, p->j.a->err);
+    enum status status = state_count_host_copies(&p->j.a->view, p->host.serial, &live, p->j.a->err);
     return status || (live < HOST_COPIES_MAX && (p->before != NULL || copies_have_room(&p->j))) ? status
                                                                                                 : STATUS_TOO_MANY;
 }
@@ -245,8 +245,7 @@ static enum status change_document(struct apply *a, uint32_t host, const struct 
         return apply_refuse(a, STATUS_CONFLICT);
     copy.wants_document = document == NULL;
     if (document != NULL) {
-        copy_document_row_encode(document, apply_new_row(a));
-        status = put_new_row(a, STATE_COPIES, copies_key(COPIES_DOCUMENT, &copy.job, host));
+        status = apply_put(a, KEY(&copy_documents_table, &copy.job, host), document);
     } else {
         copy.epoch = ++p.j.census.epoch;
     }

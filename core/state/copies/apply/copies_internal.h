@@ -9,7 +9,6 @@
 /* The copies of one job between copies_open and copies_close. Only one job is open at a time. */
 struct job_of_copies {
     struct apply *a;
-    struct state_view view;
     struct id id;
     struct job_copies all, stored;
     struct copy_census census, stored_census;
@@ -39,7 +38,7 @@ must_use enum status load_copy(struct job_of_copies *j, uint32_t host, struct co
 /* `before` NULL: a new one; `after` NULL: it is deleted. Keeps indexes and counts. */
 must_use enum status write_copy(struct job_of_copies *j, const struct copy_row *before, const struct copy_row *after);
 /* Adds `step` to a number row, which is deleted at 0. */
-must_use enum status count_in_row(struct apply *a, struct fleet_key key, int step, uint32_t *ret);
+must_use enum status count_in_row(struct apply *a, const struct row_key *key, int step, uint32_t *ret);
 must_use enum status save_copy_census(struct apply *a, const struct copy_census *census);
 bool copy_is_awaited(const struct copy_row *copy);    /* by a handover */
 bool copies_have_room(const struct job_of_copies *j); /* for another row */

@@ -70,7 +70,7 @@ static enum status is_imported(struct job_of_copies *j, const struct copy_row *c
     *ret = !is_adopted(j) || j->created_ms >= copy->since_ms;
     if (*ret || j->updated_ms < copy->since_ms)
         return STATUS_OK;
-    enum status status = state_get_copy_document(&j->view, &j->id, copy->host, &document, j->a->err);
+    enum status status = state_get_copy_document(&j->a->view, &j->id, copy->host, &document, j->a->err);
     *ret = status == STATUS_OK;
     return or_absent(status);
 }
@@ -111,7 +111,7 @@ static enum status place_copy(struct job_of_copies *j, const struct copy_row *be
 {
     uint32_t live = 0;
     int64_t changed_ms = 0;
-    enum status status = state_count_host_copies(&j->view, host->serial, &live, j->a->err);
+    enum status status = state_count_host_copies(&j->a->view, host->serial, &live, j->a->err);
     if (!status)
         status = host_changed_at(j, host->serial, &changed_ms);
     const bool is_full = live >= HOST_COPIES_MAX;
@@ -177,16 +177,15 @@ static enum status find_in_job(struct job_of_copies *j, const struct host_row *h
 enum status copy_find_decider(struct apply *a, const struct job_spec *plan, const struct host_row *host, int64_t due_ms,
                               enum decider *ret)
 {
-    struct state_view view = apply_view(a);
     struct job_of_copies j;
     struct copy_row copy;
     *ret = plan->rules.cron_entry.size > 0 ? DECIDER_NONE : DECIDER_CLUSTER;
-    enum status status = state_get_copy(&view, &plan->id, host->serial, &copy, a->err);
+    enum status status = state_get_copy(&a->view, &plan->id, host->serial, &copy, a->err);
     if (!status && copy_covers(&copy, due_ms))
         *ret = DECIDER_AGENT;
     if (or_absent(status) || *ret != DECIDER_CLUSTER)
         return or_absent(status);
-    status = state_get_job_copies(&view, &plan->id, &j.all, a->err);
+    status = state_get_job_copies(&a->view, &plan->id, &j.all, a->err);
     if (status || j.all.serial == 0)
         return status;
     status = copies_open(a, &plan->id, &j);

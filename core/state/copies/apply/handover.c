@@ -17,27 +17,29 @@ static enum status index_job(struct apply *a, const struct job_spec *spec, bool 
     uint32_t count;
     if (spec == NULL || !spec->rules.is_autonomous)
         return STATUS_OK;
-    const struct fleet_key key = group != NULL ? copies_group_key(COPIES_PLACED, group, &spec->id)
-                                               : copies_group_key(COPIES_ENTRY, spec->rules.cron_entry.data, &spec->id);
-    enum status status = adds ? put_number(a, STATE_COPIES, key, 0) : drop_row(a, STATE_COPIES, key);
-    return status || group == NULL
-               ? status
-               : count_in_row(a, copies_group_key(COPIES_GROUP, group, NULL), adds ? 1 : -1, &count);
+    struct row_key key = group != NULL ? copies_group_key(&placed_jobs_table, group)
+                                       : copies_group_key(&adopted_jobs_table, spec->rules.cron_entry.data);
+    key_add(&key, &spec->id);
+    enum status status = adds ? apply_put_key(a, &key) : apply_drop(a, &key);
+    if (status || group == NULL)
+        return status;
+    key = copies_group_key(&placed_counts_table, group);
+    return count_in_row(a, &key, adds ? 1 : -1, &count);
 }
 
 static enum status is_full(struct apply *a, const char *group, const struct id *job, bool *ret)
 {
-    struct state_view view = apply_view(a);
     struct host_row host;
     struct copy_row copy;
     uint32_t placed = 0, live = 0;
-    enum status status = count_in_row(a, copies_group_key(COPIES_GROUP, group, NULL), 0, &placed);
+    const struct row_key key = copies_group_key(&placed_counts_table, group);
+    enum status status = apply_get_or_zeros(a, &key, &placed);
     if (!status)
-        status = state_find_host(&view, group, &host, a->err);
+        status = state_find_host(&a->view, group, &host, a->err);
     if (!status)
-        status = state_count_host_copies(&view, host.serial, &live, a->err);
+        status = state_count_host_copies(&a->view, host.serial, &live, a->err);
     if (!status)
-        status = state_get_copy(&view, job, host.serial, &copy, a->err);
+        status = state_get_copy(&a->view, job, host.serial, &copy, a->err);
     *ret = placed >= HOST_COPIES_MAX || (live >= HOST_COPIES_MAX && (status || !copy_is_live(&copy)));
     return or_absent(status);
 }
@@ -82,9 +84,9 @@ static enum status stays_on_its_hosts(struct job_of_copies *j, bool *ret)
     *ret = j->spec.rules.on_all_hosts != 0;
     if (*ret || name == NULL)
         return STATUS_OK;
-    enum status status = state_find_host(&j->view, name, &host, j->a->err);
+    enum status status = state_find_host(&j->a->view, name, &host, j->a->err);
     if (!status)
-        status = state_get_copy(&j->view, &j->id, host.serial, &copy, j->a->err);
+        status = state_get_copy(&j->a->view, &j->id, host.serial, &copy, j->a->err);
     *ret = !status && copy_is_awaited(&copy);
     return or_absent(status);
 }
@@ -109,11 +111,8 @@ static enum status follow_placement(struct job_of_copies *j, const struct job_sp
 static enum status take_anchor(struct job_of_copies *j, struct job_spec *after)
 {
     struct copy_document document;
-    struct found_row found;
-    enum status status = first_row(j->a, STATE_COPIES, copies_key(COPIES_DOCUMENT, &j->id, 0), &found);
-    if (!status)
-        status = state_get_copy_document(&j->view, &j->id, (uint32_t)key_number(found.key.bytes + 1 + ID_SIZE, 4),
-                                         &document, j->a->err);
+    struct rows rows = apply_rows(j->a, KEY(&copy_documents_table, &j->id));
+    enum status status = rows_first(&rows, &document);
     if (!status && document.anchor_ms > 0 && document.anchor_ms <= j->a->wall_ms)
         after->anchor_ms = document.anchor_ms;
     return or_absent(status);
@@ -121,10 +120,8 @@ static enum status take_anchor(struct job_of_copies *j, struct job_spec *after)
 
 static enum status has_copies(struct apply *a, const struct job_spec *spec, bool *ret)
 {
-    const struct fleet_key key = copies_key(COPIES_JOB, &spec->id, 0);
-    struct bytes row;
-    enum status status =
-        has_rule(a, RULE_HOSTS) ? apply_get(a, STATE_COPIES, FLEET_BYTES(key), &row) : STATUS_NOT_FOUND;
+    const struct row_key *key = KEY(&job_copies_table, &spec->id);
+    enum status status = has_rule(a, RULE_HOSTS) ? apply_find(a, key) : STATUS_NOT_FOUND;
     *ret = status == STATUS_OK || spec->rules.is_autonomous;
     return or_absent(status);
 }

@@ -15,22 +15,13 @@ static enum status ask_for_step(struct apply *a)
 
 enum status walk_job_later(struct apply *a, const struct id *job)
 {
-    enum status status = put_number(a, STATE_COPIES, copies_key(COPIES_JOB_WALK, job, 0), 0);
+    enum status status = apply_put_key(a, KEY(&job_walks_table, job));
     return status ? status : ask_for_step(a);
 }
 
 static enum status save_host_walk(struct apply *a, uint32_t host, const struct host_walk_row *walk)
 {
-    host_walk_row_encode(walk, apply_new_row(a));
-    return put_new_row(a, STATE_COPIES, copies_host_key(COPIES_HOST_WALK, host, NULL));
-}
-
-static enum status load_host_walk(struct apply *a, uint32_t host, struct host_walk_row *ret)
-{
-    const struct fleet_key key = copies_host_key(COPIES_HOST_WALK, host, NULL);
-    struct bytes row;
-    enum status status = apply_get(a, STATE_COPIES, FLEET_BYTES(key), &row);
-    return status ? status : host_walk_row_decode(row, ret, a->err);
+    return apply_put(a, KEY(&host_walks_table, host), walk);
 }
 
 enum status walk_host_later(struct apply *a, uint32_t host)
@@ -42,7 +33,7 @@ enum status walk_host_later(struct apply *a, uint32_t host)
 enum status host_changed_at(struct job_of_copies *j, uint32_t host, int64_t *ret_ms)
 {
     struct host_walk_row walk = {.changed_ms = 0};
-    enum status status = load_host_walk(j->a, host, &walk);
+    enum status status = apply_get(j->a, KEY(&host_walks_table, host), &walk);
     *ret_ms = walk.changed_ms;
     return or_absent(status);
 }
@@ -60,32 +51,33 @@ static enum status follow_pair(struct job_of_copies *j, uint32_t serial)
 static enum status next_host(struct job_of_copies *j, uint32_t *at)
 {
     const bool looks_at_all = j->spec.rules.is_autonomous && j->spec.rules.on_all_hosts && !is_adopted(j);
-    struct fleet_key from = looks_at_all ? host_key(*at) : copies_key(COPIES_COPY, &j->id, *at);
-    struct found_row next;
-    key_add_number(&from, 0, 1);
-    enum status status = fleet_seek(&j->view, looks_at_all ? STATE_HOSTS : STATE_COPIES, &from,
-                                    looks_at_all ? 0 : 1 + ID_SIZE, false, &next, j->a->err);
-    if (!status && next.key.size < 4)
-        return error_set(j->a->err, STATUS_CORRUPT, "the key of a host has %zu bytes", next.key.size);
-    if (!status)
-        *at = (uint32_t)key_number(next.key.bytes + next.key.size - 4, 4);
-    return status;
+    struct row_key next;
+    enum status status = looks_at_all
+                             ? apply_next_key(j->a, KEY(&hosts_table), KEY(&hosts_table, *at), &next)
+                             : apply_next_key(j->a, KEY(&copies_table, &j->id), KEY(&copies_table, &j->id, *at), &next);
+    if (status)
+        return status;
+    *at = (uint32_t)key_number(&next, looks_at_all ? 0 : 1);
+    return STATUS_OK;
 }
 
 static enum status follow_named_host(struct job_of_copies *j)
 {
     const char *name = j->spec.rules.is_autonomous ? job_named_host(&j->spec.rules) : NULL;
     struct host_row host;
-    enum status status = name != NULL ? state_find_host(&j->view, name, &host, j->a->err) : STATUS_NOT_FOUND;
+    enum status status = name != NULL ? state_find_host(&j->a->view, name, &host, j->a->err) : STATUS_NOT_FOUND;
     return status ? or_absent(status) : follow_pair(j, host.serial);
 }
 
-static enum status walk_job(struct apply *a, const struct found_row *walk, int64_t *budget)
+static enum status walk_job(struct apply *a, const struct row_key *walk, int64_t *budget)
 {
-    const struct id job = found_id(walk);
-    uint32_t at = load_le32(walk->row + 1);
+    const struct id job = key_id(walk, 0);
     struct job_of_copies j;
-    enum status status = copies_open(a, &job, &j);
+    uint32_t at;
+    enum status status = apply_need(a, walk, &at);
+    if (status)
+        return status;
+    status = copies_open(a, &job, &j);
     if (!status && at == 0)
         status = follow_named_host(&j);
     for (*budget -= COST_OPEN; !status; *budget -= COST_LOOK) {
@@ -99,9 +91,9 @@ static enum status walk_job(struct apply *a, const struct found_row *walk, int64
     if (status == STATUS_NOT_FOUND) {
         /* A forced handover has ended at once, so nothing needs the flag any more. */
         j.all.is_forcing = 0;
-        status = drop_row(a, STATE_COPIES, walk->key);
+        status = apply_drop(a, walk);
     } else if (!status) {
-        status = put_number(a, STATE_COPIES, walk->key, at);
+        status = apply_put_number(a, walk, at);
     }
     return status ? status : copies_settle(&j);
 }
@@ -111,28 +103,25 @@ static enum status walk_job(struct apply *a, const struct found_row *walk, int64
 /* Moves the walk to its next job. NOT_FOUND: there is none. `name` NULL: the host is removed. */
 static enum status next_job(struct apply *a, uint32_t host, const char *name, struct host_walk_row *walk)
 {
-    struct state_view view = apply_view(a);
-    struct found_row next;
     for (; walk->part < (name != NULL ? WALK_END : WALK_NAMED_JOBS); walk->part++, walk->job = (struct id){{0}}) {
-        struct fleet_key from =
+        const struct row_key jobs =
             walk->part == WALK_ITS_COPIES
-                ? copies_host_key(COPIES_BY_HOST, host, &walk->job)
-                : copies_group_key(COPIES_PLACED, walk->part == WALK_NAMED_JOBS ? name : "", &walk->job);
-        const size_t front = from.size - ID_SIZE;
-        key_add_number(&from, 0, 1);
-        enum status status = fleet_seek(&view, STATE_COPIES, &from, front, false, &next, a->err);
-        if (status != STATUS_NOT_FOUND) {
-            walk->job = found_id(&next);
+                ? *KEY(&copies_by_host_table, host)
+                : copies_group_key(&placed_jobs_table, walk->part == WALK_NAMED_JOBS ? name : "");
+        struct row_key at = jobs;
+        enum status status = apply_next_key(a, &jobs, key_add(&at, &walk->job), &at);
+        if (status == STATUS_OK)
+            walk->job = key_id(&at, 1);
+        if (status != STATUS_NOT_FOUND)
             return status;
-        }
     }
     return STATUS_NOT_FOUND;
 }
 
 /* One job. The row moves on first, so that a new request begins the walk again. */
-static enum status walk_host(struct apply *a, const struct found_row *found, int64_t *budget)
+static enum status walk_host(struct apply *a, const struct row_key *found, int64_t *budget)
 {
-    const uint32_t serial = (uint32_t)key_number(found->key.bytes + 1, 4);
+    const uint32_t serial = (uint32_t)key_number(found, 0);
     struct host_walk_row walk;
     struct job_of_copies j;
     struct host_row host;
@@ -140,11 +129,11 @@ static enum status walk_host(struct apply *a, const struct found_row *found, int
     enum status status = load_host(a, serial, &host);
     const bool is_removed = status == STATUS_NOT_FOUND;
     if (!or_absent(status))
-        status = load_host_walk(a, serial, &walk);
+        status = apply_get(a, found, &walk);
     if (!status)
         status = next_job(a, serial, is_removed ? NULL : host.name, &walk);
     if (status)
-        return status == STATUS_NOT_FOUND ? drop_row(a, STATE_COPIES, found->key) : status;
+        return status == STATUS_NOT_FOUND ? apply_drop(a, found) : status;
     status = save_host_walk(a, serial, &walk);
     if (!status)
         status = copies_open(a, &walk.job, &j);
@@ -157,14 +146,14 @@ static enum status walk_host(struct apply *a, const struct found_row *found, int
 
 enum status copies_step(struct apply *a, int64_t budget)
 {
-    struct found_row walk;
+    struct row_key walk;
     for (;;) {
-        enum status status = first_row(a, STATE_COPIES, copies_key(COPIES_JOB_WALK, NULL, 0), &walk);
+        enum status status = apply_first_key(a, KEY(&job_walks_table), &walk);
         if (status == STATUS_NOT_FOUND)
-            status = first_row(a, STATE_COPIES, copies_key(COPIES_HOST_WALK, NULL, 0), &walk);
+            status = apply_first_key(a, KEY(&host_walks_table), &walk);
         if (status || budget <= 0)
             return status ? or_absent(status) : ask_for_step(a);
-        status = walk.key.bytes[0] == COPIES_JOB_WALK ? walk_job(a, &walk, &budget) : walk_host(a, &walk, &budget);
+        status = walk.table == &job_walks_table ? walk_job(a, &walk, &budget) : walk_host(a, &walk, &budget);
         if (status)
             return status;
     }

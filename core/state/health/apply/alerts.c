@@ -10,54 +10,35 @@
 /* NOT_FOUND: there is none, and *ret is zero. */
 static enum status load_alert(struct apply *a, uint64_t notifier, uint64_t serial, struct alert_row *ret)
 {
-    struct alert_key key = alert_key(notifier, serial);
-    struct bytes row;
     *ret = (struct alert_row){.key = ""};
-    enum status status = apply_get(a, STATE_ALERTS, KEY_BYTES(key), &row);
-    if (!status && alert_row_decode(row, ret, a->err))
-        return state_wrap_row(a->err, STATE_ALERTS, KEY_BYTES(key));
-    return status;
+    return apply_get(a, KEY(&alerts_table, notifier, serial), ret);
 }
 
 enum status save_alert(struct apply *a, uint64_t notifier, uint64_t serial, const struct alert_row *alert)
 {
-    struct alert_key key = alert_key(notifier, serial);
-    alert_row_encode(alert, apply_new_row(a));
-    enum status status = apply_publish(a, CHANGE_ALERT, KEY_BYTES(key), buffer_bytes(&a->state->row));
-    return status ? status : apply_put_row(a, STATE_ALERTS, KEY_BYTES(key));
+    return apply_put_published(a, CHANGE_ALERT, KEY(&alerts_table, notifier, serial), alert);
 }
 
 static enum status delete_alert(struct apply *a, uint64_t notifier, uint64_t serial)
 {
-    struct alert_key key = alert_key(notifier, serial);
-    enum status status = apply_publish(a, CHANGE_ALERT, KEY_BYTES(key), (struct bytes){NULL, 0});
-    return status ? status : apply_delete(a, STATE_ALERTS, KEY_BYTES(key));
+    return apply_delete_published(a, CHANGE_ALERT, KEY(&alerts_table, notifier, serial));
 }
 
 enum status forget_alerts(struct apply *a, uint64_t notifier)
 {
-    struct alert_key from = alert_key(notifier, 0), to = alert_key(notifier + 1, 0);
-    return apply_delete_range(a, STATE_ALERTS, KEY_BYTES(from), KEY_BYTES(to));
+    return apply_delete_all(a, KEY(&alerts_table, notifier));
 }
 
 /* Moves to the first alert from this notifier and job on. NOT_FOUND: there is none. */
 static enum status seek_alert(struct apply *a, uint64_t *notifier, uint64_t *serial, struct alert_row *ret)
 {
-    struct alert_key at = alert_key(*notifier, *serial);
-    struct store_cursor cursor;
-    struct bytes key, row;
-    enum status status = store_cursor_open(&a->txn, a->state->tables[STATE_ALERTS], &cursor, a->err);
+    struct rows rows = rows_from(&a->view, KEY(&alerts_table), KEY(&alerts_table, *notifier, *serial), a->err);
+    enum status status = rows_first(&rows, ret);
     if (status)
-        return error_wrap(a->err, "table alerts");
-    status = store_cursor_move(&cursor, CHRONOS_CURSOR_SEEK_GE, KEY_BYTES(at), &key, &row, a->err);
-    if (!status && key.size != sizeof at.bytes)
-        status = STATUS_NOT_FOUND;
-    if (!status) {
-        *notifier = load_be64(key.data);
-        *serial = load_be64((const uint8_t *)key.data + SERIAL_KEY_SIZE);
-    }
-    store_cursor_close(&cursor);
-    return status ? status : load_alert(a, *notifier, *serial, ret);
+        return status;
+    *notifier = key_number(&rows.key, 0);
+    *serial = key_number(&rows.key, 1);
+    return STATUS_OK;
 }
 
 enum status alerts_keep_name(struct apply *a, uint64_t serial, const char *name)

@@ -11,12 +11,7 @@
 /* NOT_FOUND leaves *ret as it is. */
 static enum status get_health(struct apply *a, uint64_t serial, struct health_row *ret)
 {
-    struct serial_key key = serial_key(serial);
-    struct bytes row;
-    enum status status = apply_get(a, STATE_HEALTH, KEY_BYTES(key), &row);
-    if (!status && health_row_decode(row, ret, a->err))
-        return state_wrap_row(a->err, STATE_HEALTH, KEY_BYTES(key));
-    return status;
+    return apply_get(a, KEY(&health_table, serial), ret);
 }
 
 enum status load_health(struct apply *a, uint64_t serial, struct health_row *ret)
@@ -28,16 +23,16 @@ enum status load_health(struct apply *a, uint64_t serial, struct health_row *ret
 
 enum status save_health(struct apply *a, uint64_t serial, const struct health_row *health)
 {
-    struct serial_key key = serial_key(serial);
-    struct state_change *change = state_changes_add(a->changes, CHANGE_HEALTH, serial);
+    const struct row_key *key = KEY(&health_table, serial);
+    const bool is_healthy = health->troubles == 0;
+    enum status status = is_healthy ? apply_delete(a, key) : apply_put(a, key, health);
+    if (status)
+        return status;
+    struct state_change *change = apply_add_change(a, CHANGE_HEALTH, serial, is_healthy ? NO_BYTES : apply_written(a));
     if (change == NULL)
-        return error_set(a->err, STATUS_NO_MEMORY, "out of memory for the changes of a batch");
+        return STATUS_NO_MEMORY;
     change->count = (uint64_t)health->troubles;
-    if (health->troubles == 0)
-        return apply_delete(a, STATE_HEALTH, KEY_BYTES(key));
-    health_row_encode(health, apply_new_row(a));
-    state_changes_row(a->changes, change, buffer_bytes(&a->state->row));
-    return apply_put_row(a, STATE_HEALTH, KEY_BYTES(key));
+    return STATUS_OK;
 }
 
 #define CLEAR(health, trouble, part)                                                                                   \

@@ -83,19 +83,20 @@ static void write_sample(struct apply *a, struct json_writer *w)
 static enum status write_failure(struct apply *a, struct json_writer *w, struct bytes execution, bool with_output)
 {
     struct execution_row row;
-    struct bytes bytes;
     char *cause = NULL, *output = NULL;
-    enum status status =
-        execution.size == ID_SIZE ? apply_get(a, STATE_EXECUTIONS, execution, &bytes) : STATUS_NOT_FOUND;
+    if (execution.size != ID_SIZE)
+        return STATUS_OK;
+    const struct row_key *at = KEY(&executions_table, execution);
+    enum status status = apply_get(a, at, &row);
     if (status)
-        return status == STATUS_NOT_FOUND ? STATUS_OK : status;
-    if (execution_row_decode(bytes, &row, a->err) || ended_text(&row, ENDED_CAUSE, &cause, a->err))
-        return state_wrap_row(a->err, STATE_EXECUTIONS, execution);
+        return or_absent(status);
+    if (ended_text(&row, ENDED_CAUSE, &cause, a->err))
+        return key_wrap_error(at, a->err);
     if (cause != NULL)
         json_member_string(w, "cause", cause);
     free(cause);
     if (with_output && ended_text(&row, ENDED_OUTPUT, &output, a->err))
-        return state_wrap_row(a->err, STATE_EXECUTIONS, execution);
+        return key_wrap_error(at, a->err);
     struct bytes lines = text_last_lines(output != NULL ? output : "", MESSAGE_OUTPUT_LINES, MESSAGE_OUTPUT_MAX);
     if (lines.size > 0) {
         json_key(w, "output");
@@ -109,7 +110,7 @@ static enum status write_failure(struct apply *a, struct json_writer *w, struct 
 static enum status write_alert(struct apply *a, struct json_writer *w, const struct job_spec *notifier,
                                const struct event_row *event)
 {
-    struct serial_key job = serial_key((uint64_t)event->serial);
+    uint8_t job[SERIAL_KEY_SIZE];
     char key[JOB_NAME_TEXT_SIZE];
     bool is_first = false;
     if (job_event_is_note((enum job_event)event->kind)) { /* a receiver must not take it for the alert of the job */
@@ -123,8 +124,9 @@ static enum status write_alert(struct apply *a, struct json_writer *w, const str
     enum status status = alert_send(a, notifier->serial, event, key, &is_first);
     if (status)
         return status;
+    store_be64(job, (uint64_t)event->serial);
     if (is_first)
-        buffer_append(&a->state->alerted, job.bytes, sizeof job.bytes);
+        buffer_append(&a->state->alerted, job, sizeof job);
     json_member_string(w, "alert_key", key);
     return event->kind == EVENT_FAILED ? write_failure(a, w, event->executions, notifier->rules.tells_output != 0)
                                        : STATUS_OK;

@@ -2,28 +2,21 @@
  * these rows. */
 #include "state/results/apply/results_internal.h"
 
-static struct fleet_key health_key(uint64_t job, uint32_t host)
-{
-    return job_host_key(FLEET_HEALTH, job, host);
-}
-
 enum status host_health_forget(struct apply *a, uint64_t job)
 {
-    const struct fleet_key from = health_key(job, 0), to = health_key(job + 1, 0);
-    return apply_delete_range(a, STATE_FLEET, FLEET_BYTES(from), FLEET_BYTES(to));
+    return apply_delete_all(a, KEY(&host_health_table, job));
 }
 
 /* --- results --- */
 
 /* NOT_FOUND: the job is deleted, or does not track its hosts any more. */
-static enum status load_or_begin(struct apply *a, uint64_t job, struct fleet_key key, struct host_health *ret)
+static enum status load_or_begin(struct apply *a, uint64_t job, const struct row_key *key, struct host_health *ret)
 {
     struct job_spec spec;
-    struct bytes row;
     *ret = (struct host_health){.status = RUN_PENDING};
-    enum status status = apply_get(a, STATE_FLEET, FLEET_BYTES(key), &row);
+    enum status status = apply_get(a, key, ret);
     if (status != STATUS_NOT_FOUND)
-        return status ? status : host_health_decode(row, ret, a->err);
+        return status;
     status = glance_spec(a, job, &spec);
     return status || job_tracks_hosts(&spec.rules) ? status : STATUS_NOT_FOUND;
 }
@@ -57,14 +50,13 @@ static void take_result(struct host_health *health, const struct host_result *re
 
 enum status host_health_note(struct apply *a, uint64_t job, uint32_t host, const struct host_result *result)
 {
-    const struct fleet_key key = health_key(job, host);
+    const struct row_key *key = KEY(&host_health_table, job, host);
     struct host_health health;
     enum status status = load_or_begin(a, job, key, &health);
     if (status)
         return or_absent(status);
     take_result(&health, result, a->wall_ms);
-    host_health_encode(&health, apply_new_row(a));
-    return put_new_row(a, STATE_FLEET, key);
+    return apply_put(a, key, &health);
 }
 
 static bool agent_has_missed(enum reason reason)
@@ -102,7 +94,7 @@ enum status host_health_follow(struct rollout *r, const struct host_run *run)
         ((r->row.round_flags & ROUND_IS_OLD) != 0 && result.status != RUN_SUCCESS))
         return STATUS_OK;
     if (result.status == RUN_SKIPPED) {
-        const enum status status = state_get_host(&r->view, run->host, &host, r->a->err);
+        const enum status status = state_get_host(&r->a->view, run->host, &host, r->a->err);
         if (status || !host_run_is_missed(run, &host))
             return or_absent(status);
     } else if (result.status != RUN_SUCCESS && !host_status_is_failure(result.status)) {
@@ -114,22 +106,14 @@ enum status host_health_follow(struct rollout *r, const struct host_run *run)
 /* --- all hosts of a job --- */
 
 struct scan {
-    struct fleet_key front;
     int64_t due_ms;
     struct host_troubles troubles;
     uint32_t doubtful[HOST_BATCH_MAX], doubtful_count; /* the first hosts without a success for `due_ms` or later */
     bool lists_doubtful, lists_unreported;             /* the second: only those that owe a report */
-    enum status status;
-    struct error *err;
 };
 
-static bool scan_row(void *arg, struct bytes key, struct bytes row)
+static void count_host(struct scan *s, uint32_t host, struct host_health health)
 {
-    struct scan *s = arg;
-    struct host_health health;
-    if (key.size != s->front.size + 4 || memcmp(key.data, s->front.bytes, s->front.size) != 0 ||
-        (s->status = host_health_decode(row, &health, s->err)) != STATUS_OK)
-        return false;
     const bool has_failed = host_status_is_failure(health.status), has_missed = health.missed_ms > health.ran_ms;
     s->troubles.has_hosts = true;
     s->troubles.has_failure |= has_failed;
@@ -144,19 +128,17 @@ static bool scan_row(void *arg, struct bytes key, struct bytes row)
     }
     if ((s->lists_doubtful && (has_failed || has_missed || health.ran_ms < s->due_ms)) ||
         (s->lists_unreported && has_missed && health.missed_for == REASON_NOT_REPORTED))
-        s->doubtful[s->doubtful_count++] = (uint32_t)key_number((const uint8_t *)key.data + s->front.size, 4);
-    return s->doubtful_count < HOST_BATCH_MAX;
+        s->doubtful[s->doubtful_count++] = host;
 }
 
 static enum status scan_from(struct apply *a, uint64_t job, uint32_t host, struct scan *s)
 {
-    struct state_view view = apply_view(a);
-    const struct fleet_key from = health_key(job, host);
-    s->front = fleet_key_of(FLEET_HEALTH, 0, job, NULL);
+    struct rows rows = rows_from(&a->view, KEY(&host_health_table, job), KEY(&host_health_table, job, host), a->err);
+    struct host_health health;
     s->doubtful_count = 0;
-    s->err = a->err;
-    enum status status = state_walk_table(&view, STATE_FLEET, FLEET_BYTES(from), false, scan_row, s, a->err);
-    return status ? status : s->status;
+    while (s->doubtful_count < HOST_BATCH_MAX && rows_next(&rows, &health))
+        count_host(s, (uint32_t)key_number(&rows.key, 1), health);
+    return rows_end(&rows, STATUS_OK);
 }
 
 enum status host_health_sum(struct apply *a, uint64_t job, int64_t due_ms, struct host_troubles *ret)
@@ -169,7 +151,6 @@ enum status host_health_sum(struct apply *a, uint64_t job, int64_t due_ms, struc
 
 enum status host_health_find_returned(struct apply *a, uint64_t job, int64_t since_ms, bool *ret)
 {
-    struct state_view view = apply_view(a);
     struct scan s = {.lists_unreported = true};
     struct host_row host;
     uint32_t last = 0;
@@ -179,7 +160,7 @@ enum status host_health_find_returned(struct apply *a, uint64_t job, int64_t sin
         status = scan_from(a, job, last + 1, &s);
         for (uint32_t i = 0; i < s.doubtful_count && !status && !*ret; i++) {
             last = s.doubtful[i];
-            status = state_get_host(&view, last, &host, a->err);
+            status = state_get_host(&a->view, last, &host, a->err);
             *ret = !status && host.is_up && host.since_ms >= since_ms;
             status = or_absent(status);
         }
@@ -190,15 +171,14 @@ enum status host_health_find_returned(struct apply *a, uint64_t job, int64_t sin
 /* NOT_FOUND: the host is removed, or has the job no longer. */
 static enum status find_member(struct apply *a, const struct job_spec *spec, uint32_t serial)
 {
-    struct state_view view = apply_view(a);
     struct host_row host;
     struct copy_row copy;
-    enum status status = state_get_host(&view, serial, &host, a->err);
+    enum status status = state_get_host(&a->view, serial, &host, a->err);
     if (status || !host_matches(&host, spec))
         return status ? status : STATUS_NOT_FOUND;
     if (spec->rules.cron_entry.size == 0)
         return STATUS_OK;
-    status = state_get_copy(&view, &spec->id, serial, &copy, a->err);
+    status = state_get_copy(&a->view, &spec->id, serial, &copy, a->err);
     return status || (copy.stage != COPY_DROPPED && copy.stage != COPY_STOOD_DOWN) ? status : STATUS_NOT_FOUND;
 }
 
@@ -214,7 +194,7 @@ enum status host_health_prune(struct apply *a, uint64_t job, int64_t due_ms)
             last = s.doubtful[i];
             status = find_member(a, &spec, last);
             if (status == STATUS_NOT_FOUND)
-                status = drop_row(a, STATE_FLEET, health_key(job, last));
+                status = apply_drop(a, KEY(&host_health_table, job, last));
         }
     }
     return or_absent(status);

@@ -19,16 +19,16 @@ void host_run_end(const struct rollout *r, struct host_run *run, enum run_status
 
 enum status need_host_run(struct rollout *r, uint32_t host, struct host_run *ret)
 {
-    const struct fleet_key key = host_run_key(&r->id, host);
-    enum status status = state_get_host_run(&r->view, &r->id, host, ret, r->a->err);
-    return status == STATUS_NOT_FOUND ? apply_missing(r->a, STATE_HOST_RUNS, FLEET_BYTES(key)) : status;
+    const struct row_key *key = KEY(&host_runs_table, &r->id, host);
+    enum status status = state_get_host_run(&r->a->view, &r->id, host, ret, r->a->err);
+    return status == STATUS_NOT_FOUND ? apply_missing(r->a, key) : status;
 }
 
 void host_run_name_again(struct rollout *r, struct host_run *run)
 {
     struct host_row host;
     struct error ignored; /* readers show the serial instead */
-    if (run->is_packed && state_get_host(&r->view, run->host, &host, &ignored) == STATUS_OK)
+    if (run->is_packed && state_get_host(&r->a->view, run->host, &host, &ignored) == STATUS_OK)
         memcpy(run->name, host.name, sizeof run->name);
 }
 
@@ -66,33 +66,30 @@ static void count(struct rollout *r, const struct host_run *run, int64_t step)
     r->job.open_runs += is_open ? step : 0;
 }
 
-static enum status requeue(struct rollout *r, enum rollout_part part, uint32_t host, int64_t from, int64_t to)
+/* Moves the host within host_timers_table or ready_hosts_table. Below 0: it is not in it. */
+static enum status requeue(struct rollout *r, const struct row_table *queue, uint32_t host, int64_t from, int64_t to)
 {
-    enum status status = STATUS_OK;
-    for (int adds = 0; adds < 2 && from != to && !status; adds++) {
-        struct fleet_key key = part_key(&r->id, part, 0);
-        key_add_number(&key, (uint64_t)(adds ? to : from), 8);
-        key_add_number(&key, host, 4);
-        if ((adds ? to : from) >= 0)
-            status =
-                adds ? put_number(r->a, STATE_ROLLOUTS, key, 0) : apply_delete(r->a, STATE_ROLLOUTS, FLEET_BYTES(key));
-    }
-    return status;
+    if (from == to)
+        return STATUS_OK;
+    enum status status = from >= 0 ? apply_delete(r->a, KEY(queue, &r->id, from, host)) : STATUS_OK;
+    if (status || to < 0)
+        return status;
+    return apply_put_key(r->a, KEY(queue, &r->id, to, host));
 }
 
 static enum status write_entries(struct rollout *r, uint32_t host, struct entries from, struct entries to)
 {
-    const struct fleet_key lane = fleet_key_of(FLEET_LANE, host, (uint64_t)r->row.serial, &r->id);
-    enum status status = requeue(r, PART_TIMER, host, from.timer, to.timer);
+    const struct row_key *lane = KEY(&lanes_table, host, (uint64_t)r->row.serial, &r->id);
+    enum status status = requeue(r, &host_timers_table, host, from.timer, to.timer);
     if (!status)
-        status = requeue(r, PART_READY, host, from.ready, to.ready);
+        status = requeue(r, &ready_hosts_table, host, from.ready, to.ready);
     if (!status && from.group != to.group)
         status = group_count(r, from.group, -1);
     if (!status && from.group != to.group)
         status = group_count(r, to.group, 1);
     if (status || from.lane == to.lane)
         return status;
-    status = to.lane >= 0 ? put_number(r->a, STATE_FLEET, lane, (uint32_t)to.lane) : drop_row(r->a, STATE_FLEET, lane);
+    status = to.lane >= 0 ? apply_put_number(r->a, lane, (uint32_t)to.lane) : apply_drop(r->a, lane);
     if (!status && to.lane == LANE_WAITING && r->plan.concurrency == CONCURRENCY_REPLACE)
         return ask_for_visit(r->a, host, (uint64_t)r->row.serial); /* the older runs learn that they are replaced */
     const bool frees =
@@ -109,8 +106,7 @@ static enum status publish(struct rollout *r, const struct host_run *before, con
     if (phase < HOST_ASSIGNED || phase == HOST_AWAITED || (phase == HOST_RUNNING && !is_cancelled) ||
         (is_same && phase != HOST_ENDED))
         return STATUS_OK;
-    (void)apply_new_row(r->a); /* the change has no row */
-    struct state_change *change = publish_row(r->a, CHANGE_HOST_RUN, (uint64_t)r->row.serial);
+    struct state_change *change = apply_add_change(r->a, CHANGE_HOST_RUN, (uint64_t)r->row.serial, NO_BYTES);
     if (change == NULL)
         return STATUS_NO_MEMORY;
     change->execution = r->id;
@@ -139,15 +135,14 @@ enum status write_host_run(struct rollout *r, const struct host_run *before, con
     count(r, after, 1);
     enum status status = write_entries(r, host, entries_of(before), entries_of(after));
     if (!status && !r->row.is_all)
-        status = follow_index(r->a, fleet_key_of(FLEET_SINGLE, host, 0, &r->id), before != NULL, after != NULL);
+        status = follow_index(r->a, KEY(&single_rollouts_table, host, &r->id), before != NULL, after != NULL);
     if (!status)
         status = publish(r, before, after);
     if (status || after == NULL)
-        return status ? status : drop_row(r->a, STATE_HOST_RUNS, host_run_key(&r->id, host));
+        return status ? status : apply_drop(r->a, KEY(&host_runs_table, &r->id, host));
     note_skip(r, after);
     if (host_status_is_failure(host_run_status(after)))
         rollout_judge_failures(r);
-    host_run_encode(after, apply_new_row(r->a));
-    status = after->is_packed ? STATUS_OK : put_new_row(r->a, STATE_HOST_RUNS, host_run_key(&r->id, host));
+    status = after->is_packed ? STATUS_OK : apply_put(r->a, KEY(&host_runs_table, &r->id, host), after);
     return status ? status : host_health_follow(r, after);
 }

@@ -8,14 +8,7 @@
 
 enum status load_host(struct apply *a, uint32_t serial, struct host_row *ret)
 {
-    const struct fleet_key key = host_key(serial);
-    struct bytes row;
-    enum status status = apply_get(a, STATE_HOSTS, FLEET_BYTES(key), &row);
-    if (!status)
-        status = apply_keep(a, &a->state->host_row, row);
-    if (!status && host_row_decode(serial, buffer_bytes(&a->state->host_row), ret, a->err))
-        return state_wrap_row(a->err, STATE_HOSTS, FLEET_BYTES(key));
-    return status;
+    return apply_load(a, KEY(&hosts_table, serial), &a->state->host_row, ret);
 }
 
 static void count_host(struct host_census *census, const struct host_row *host, int64_t step)
@@ -30,10 +23,11 @@ static void count_host(struct host_census *census, const struct host_row *host, 
 
 static enum status index_host(struct apply *a, const struct host_row *host, bool adds)
 {
-    const struct fleet_key name = fleet_key(FLEET_NAME, host->name, strlen(host->name)),
-                           key = fleet_key(FLEET_KEY, host->public_key, HOST_KEY_SIZE);
-    enum status status = adds ? put_number(a, STATE_FLEET, name, host->serial) : drop_row(a, STATE_FLEET, name);
-    return status ? status : adds ? put_number(a, STATE_FLEET, key, host->serial) : drop_row(a, STATE_FLEET, key);
+    const struct row_key *name = KEY(&host_names_table, host->name), *key = KEY(&host_keys_table, host->public_key);
+    enum status status = adds ? apply_put(a, name, &host->serial) : apply_drop(a, name);
+    if (status)
+        return status;
+    return adds ? apply_put(a, key, &host->serial) : apply_drop(a, key);
 }
 
 static void set_survey(struct host_census *census, int64_t stamp_ms)
@@ -73,16 +67,14 @@ enum status write_host(struct apply *a, const struct host_row *before, const str
         status = index_host(a, after, true);
     if (status)
         return status;
-    struct buffer *row = apply_new_row(a);
-    if (after != NULL)
-        host_row_encode(after, row);
-    struct state_change *change = publish_row(a, CHANGE_HOST, 0);
+    status = after != NULL ? apply_put(a, KEY(&hosts_table, serial), after) : apply_drop(a, KEY(&hosts_table, serial));
+    if (status)
+        return status;
+    struct state_change *change = apply_add_change(a, CHANGE_HOST, 0, after != NULL ? apply_written(a) : NO_BYTES);
     if (change == NULL)
         return STATUS_NO_MEMORY;
     change->host = serial;
-    status = after != NULL ? put_new_row(a, STATE_HOSTS, host_key(serial)) : drop_row(a, STATE_HOSTS, host_key(serial));
-    if (!status)
-        status = recount(a, before, after);
+    status = recount(a, before, after);
     if (!status)
         status = copies_follow_host(a, before, after);
     if (!status && after == NULL)
@@ -112,18 +104,12 @@ static enum status apply_items(struct apply *a, enum status (*apply_item)(struct
 /* *ret borrows from state->event_row. */
 static enum status use_token(struct apply *a, const uint8_t digest[HOST_DIGEST_SIZE], struct host_token *ret)
 {
-    const struct fleet_key key = fleet_key(FLEET_TOKEN, digest, HOST_DIGEST_SIZE);
-    struct bytes row;
-    enum status status = apply_get(a, STATE_FLEET, FLEET_BYTES(key), &row);
-    if (!status)
-        status = apply_keep(a, &a->state->event_row, row);
-    if (!status)
-        status = host_token_decode(buffer_bytes(&a->state->event_row), ret, a->err);
+    const struct row_key *key = KEY(&host_tokens_table, digest);
+    enum status status = apply_load(a, key, &a->state->event_row, ret);
     if (status)
         return status;
     ret->used++;
-    host_token_encode(ret, apply_new_row(a));
-    return ret->replaces != 0 ? drop_row(a, STATE_FLEET, key) : put_new_row(a, STATE_FLEET, key);
+    return ret->replaces != 0 ? apply_drop(a, key) : apply_put(a, key, ret);
 }
 
 /* One entry has many joins, so each writes its own row. */
@@ -190,13 +176,12 @@ static enum status add_host(struct apply *a, const struct host_join *join)
 
 static enum status join_one(struct apply *a)
 {
-    struct state_view view = apply_view(a);
     struct host_join join;
     enum join_verdict verdict;
     take_host_join(&a->body, &join);
     if (a->body.failed)
         return STATUS_OK;
-    enum status status = state_judge_join(&view, &join, a->wall_ms, &verdict, a->err);
+    enum status status = state_judge_join(&a->view, &join, a->wall_ms, &verdict, a->err);
     if (status || verdict == JOIN_POSSIBLE)
         return status ? status : add_host(a, &join);
     if (verdict != JOIN_DONE)

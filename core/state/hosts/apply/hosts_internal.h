@@ -16,7 +16,6 @@ enum { COST_CHANGE = 16, STEP_BUDGET = HOST_BATCH_MAX * COST_CHANGE };
 /* A rollout between rollout_open and rollout_close. Only one is open at a time. */
 struct rollout {
     struct apply *a;
-    struct state_view view;
     struct id id;
     struct rollout_row row, stored;
     struct fleet_job job, stored_job;
@@ -36,17 +35,11 @@ void host_names_add(struct host_names *names, const char *name);
 
 /* --- tables.c --- */
 
-struct state_view apply_view(const struct apply *a); /* for the readers; never end it */
-must_use enum status put_number(struct apply *a, enum state_table table, struct fleet_key key, uint32_t number);
-must_use enum status drop_row(struct apply *a, enum state_table table, struct fleet_key key);    /* if it is there */
-must_use enum status put_new_row(struct apply *a, enum state_table table, struct fleet_key key); /* apply_new_row */
+/* The prefix in lanes_table. `job` 0: of all jobs. */
+struct row_key lanes_of(uint32_t host, uint64_t job);
+
 /* Adds or deletes the entry of an index if `is_in` differs from `was_in`. */
-must_use enum status follow_index(struct apply *a, struct fleet_key key, bool was_in, bool is_in);
-/* The first row whose key begins with `front`. NOT_FOUND. */
-must_use enum status first_row(struct apply *a, enum state_table table, struct fleet_key front, struct found_row *ret);
-struct id found_id(const struct found_row *found); /* at the end of its key */
-/* Adds a change with the row of apply_new_row. NULL: no memory, and a->err says so. */
-struct state_change *publish_row(struct apply *a, enum state_change_kind kind, uint64_t serial);
+must_use enum status follow_index(struct apply *a, const struct row_key *key, bool was_in, bool is_in);
 must_use enum status load_census(struct apply *a, struct host_census *ret);
 must_use enum status save_census(struct apply *a, const struct host_census *census);
 /* The open host runs of the host are looked at again; `job` 0: of all jobs. */

@@ -3,39 +3,35 @@
 
 struct lane_count {
     const struct rollout *r;
-    struct fleet_key front;
     uint32_t entries[LANE_UNKNOWN + 1]; /* of other runs; COMING and WAITING only of older ones */
     bool has_newer_admitted, has_newer_waiting;
     struct id holder; /* the oldest other run that is admitted; zero: none */
     uint32_t reads;
 };
 
-static bool count_entry(void *arg, struct bytes key, struct bytes row)
+static void count_entry(struct lane_count *c, struct id run, uint32_t lane)
 {
-    struct lane_count *c = arg;
-    if (key.size != c->front.size + ID_SIZE || memcmp(key.data, c->front.bytes, c->front.size) != 0 ||
-        row.size != NUMBER_ROW_SIZE)
-        return false;
-    const int order = memcmp((const uint8_t *)key.data + c->front.size, c->r->id.bytes, ID_SIZE);
-    const uint8_t entry = ((const uint8_t *)row.data)[1] & LANE_UNKNOWN;
+    const int order = id_compare(&run, &c->r->id);
+    const uint32_t entry = lane & LANE_UNKNOWN;
     c->reads++;
-    if (((const uint8_t *)row.data)[1] == LANE_AWAITED)
-        return true; /* its agent applies the policy */
+    if (lane == LANE_AWAITED)
+        return; /* its agent applies the policy */
     if (order != 0 && entry == LANE_ADMITTED && id_is_zero(&c->holder))
-        memcpy(c->holder.bytes, (const uint8_t *)key.data + c->front.size, ID_SIZE);
+        c->holder = run;
     c->entries[entry] += order < 0 || (order > 0 && entry >= LANE_ADMITTED);
     c->has_newer_admitted |= order > 0 && entry >= LANE_ADMITTED;
     c->has_newer_waiting |= order > 0 && entry == LANE_WAITING;
-    return true;
 }
 
 static enum status count_lane(struct rollout *r, uint32_t host, struct lane_count *c)
 {
-    *c = (struct lane_count){.r = r, .front = fleet_key_of(FLEET_LANE, host, (uint64_t)r->row.serial, NULL)};
-    enum status status =
-        state_walk_table(&r->view, STATE_FLEET, FLEET_BYTES(c->front), false, count_entry, c, r->a->err);
+    struct rows rows = apply_rows(r->a, KEY(&lanes_table, host, r->row.serial));
+    uint32_t lane;
+    *c = (struct lane_count){.r = r};
+    while (rows_next(&rows, &lane))
+        count_entry(c, key_id(&rows.key, 2), lane);
     r->budget -= c->reads / 4;
-    return status;
+    return rows_end(&rows, STATUS_OK);
 }
 
 enum status lane_wake(struct rollout *r, uint32_t host)
@@ -103,9 +99,9 @@ static enum status blame_holder(struct rollout *r, uint32_t host, const struct l
     if (c->entries[LANE_UNKNOWN] > 0 || id_is_zero(&c->holder))
         return STATUS_OK;
     r->budget -= 2;
-    enum status status = state_get_rollout(&r->view, &c->holder, &holder, r->a->err);
+    enum status status = state_get_rollout(&r->a->view, &c->holder, &holder, r->a->err);
     if (!status)
-        status = state_get_host_run(&r->view, &c->holder, host, &run, r->a->err);
+        status = state_get_host_run(&r->a->view, &c->holder, host, &run, r->a->err);
     if (!status && holder.is_paused && !host_run_is_sent(&run))
         *reason = REASON_ROLLOUT;
     else if (!status && !overlaps(r, &holder, &run))

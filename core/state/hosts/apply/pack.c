@@ -4,7 +4,7 @@
 static enum status ask_for_packing(struct rollout *r, const struct id *execution)
 {
     struct rollout_row stored;
-    enum status status = state_get_rollout(&r->view, execution, &stored, r->a->err);
+    enum status status = state_get_rollout(&r->a->view, execution, &stored, r->a->err);
     if (status)
         return or_absent(status);
     struct rollout_row row = stored;
@@ -20,7 +20,7 @@ enum status rollout_retire(struct rollout *r)
     const bool may_be_corrected =
         r->row.is_all && r->row.counts[RUN_LOST] + r->row.unreported > 0; /* that needs the names in its plan */
     enum status status = rollout_open_count(&r->row) == 0 && !may_be_corrected
-                             ? drop_row(r->a, STATE_ROLLOUTS, part_key(&r->id, PART_PLAN, 0))
+                             ? apply_drop(r->a, KEY(&rollout_plans_table, &r->id))
                              : STATUS_OK;
     if (status || !r->row.is_all)
         return status;
@@ -78,21 +78,21 @@ static bool pack_run(void *arg, const struct host_run *run)
 static enum status pack_hosts(struct rollout *r)
 {
     struct packing p = {.r = r};
-    enum status status = state_walk_host_runs(&r->view, &r->id, (uint32_t)r->row.cursor, pack_run, &p, r->a->err);
+    enum status status = state_walk_host_runs(&r->a->view, &r->id, (uint32_t)r->row.cursor, pack_run, &p, r->a->err);
     struct buffer *row = apply_new_row(r->a);
     uint32_t last = 0;
     put_u8(row, ROW_FORMAT);
     for (uint32_t i = 0; i < p.count && !status; i++) {
         last = p.ranges[i].first + p.ranges[i].count - 1;
-        const struct fleet_key from = host_run_key(&r->id, p.ranges[i].first), to = host_run_key(&r->id, last + 1);
         put_packed_range(row, &p.ranges[i]);
-        status = apply_delete_range(r->a, STATE_HOST_RUNS, FLEET_BYTES(from), FLEET_BYTES(to));
+        status = apply_delete_range(r->a, KEY(&host_runs_table, &r->id, p.ranges[i].first),
+                                    KEY(&host_runs_table, &r->id, last), UINT64_MAX, NULL);
     }
     if (!p.has_more) {
         r->row.packing = PACKING_GROUPS;
         r->row.cursor = 0;
     }
-    return status || p.count == 0 ? status : put_new_row(r->a, STATE_ROLLOUTS, part_key(&r->id, PART_PACKED, last));
+    return status || p.count == 0 ? status : apply_put_row(r->a, KEY(&packed_host_runs_table, &r->id, last));
 }
 
 /* `*last` waits, because the next range may continue it. */
@@ -110,18 +110,19 @@ static void append_range(struct buffer *out, struct packed_range *last, struct p
 
 enum status rollout_repack(struct rollout *r, const struct host_run *run)
 {
-    const struct fleet_key from = part_key(&r->id, PART_PACKED, run->host);
+    const struct row_key *from = KEY(&packed_host_runs_table, &r->id, run->host);
+    struct rows rows = rows_from(&r->a->view, KEY(&packed_host_runs_table, &r->id), from, r->a->err);
     struct packed_range last = {.count = 0};
-    struct found_row found;
     struct bytes row;
-    enum status status = fleet_seek(&r->view, STATE_ROLLOUTS, &from, ID_SIZE + 1, false, &found, r->a->err);
-    if (!status)
-        status = apply_get(r->a, STATE_ROLLOUTS, FLEET_BYTES(found.key), &row);
+    enum status status = rows_first_key(&rows);
     if (status)
-        return status == STATUS_NOT_FOUND ? apply_missing(r->a, STATE_ROLLOUTS, FLEET_BYTES(from)) : status;
+        return status == STATUS_NOT_FOUND ? apply_missing(r->a, from) : status;
+    status = apply_need(r->a, &rows.key, &row);
+    if (status)
+        return status;
     struct reader ranges = reader_of(row.data, row.size);
     struct buffer *out = apply_new_row(r->a);
-    put_u8(out, take_u8(&ranges));
+    put_u8(out, ROW_FORMAT);
     while (!ranges.failed && ranges.at < ranges.end) {
         struct packed_range range = take_packed_range(&ranges), front = range;
         if (run->host - range.first < range.count) {
@@ -136,29 +137,28 @@ enum status rollout_repack(struct rollout *r, const struct host_run *run)
         append_range(out, &last, range);
     }
     if (last.count == 0)
-        return drop_row(r->a, STATE_ROLLOUTS, found.key);
+        return apply_drop(r->a, &rows.key);
     put_packed_range(out, &last);
-    return put_new_row(r->a, STATE_ROLLOUTS, found.key);
+    return apply_put_row(r->a, &rows.key);
 }
 
-/* Deletes as many rows in [from, to) as the budget allows; if some budget is left, none of them is. */
-static enum status delete_rows(struct rollout *r, enum state_table table, struct fleet_key from, struct fleet_key to)
+/* As apply_delete_range, as far as the budget allows; if some budget is left, none of them is. */
+static enum status delete_rows(struct rollout *r, const struct row_key *first, const struct row_key *last)
 {
     enum { COST = COST_CHANGE / 4 };
     uint64_t count = 0;
     if (r->budget <= 0)
         return STATUS_OK;
-    enum status status = store_delete_range(&r->a->txn, r->a->state->tables[table], FLEET_BYTES(from), FLEET_BYTES(to),
-                                            (uint64_t)r->budget / COST + 1, &count, r->a->err);
+    enum status status = apply_delete_range(r->a, first, last, (uint64_t)r->budget / COST + 1, &count);
     r->budget -= (int64_t)count * COST;
-    return status ? state_wrap_row(r->a->err, table, FLEET_BYTES(from)) : STATUS_OK;
+    return status;
 }
 
 static enum status thin_group(struct rollout *r, uint32_t number)
 {
     enum { ROW_BYTES = 128 }; /* of a group, without its texts */
     struct output_group group;
-    enum status status = state_get_output_group(&r->view, &r->id, number, &group, r->a->err);
+    enum status status = state_get_output_group(&r->a->view, &r->id, number, &group, r->a->err);
     r->budget -= COST_CHANGE / 2;
     if (status)
         return or_absent(status);
@@ -169,8 +169,8 @@ static enum status thin_group(struct rollout *r, uint32_t number)
         r->row.kept_bytes = bytes;
         return STATUS_OK;
     }
-    status = drop_row(r->a, STATE_ROLLOUTS, part_key(&r->id, PART_COUNT, number));
-    return status ? status : drop_row(r->a, STATE_ROLLOUTS, part_key(&r->id, PART_GROUP, number));
+    status = apply_drop(r->a, KEY(&output_counts_table, &r->id, number));
+    return status ? status : apply_drop(r->a, KEY(&output_groups_table, &r->id, number));
 }
 
 enum status rollout_pack(struct rollout *r)
@@ -178,10 +178,10 @@ enum status rollout_pack(struct rollout *r)
     enum status status = r->row.packing == PACKING_HOSTS ? pack_hosts(r) : STATUS_OK;
     if (status || r->row.packing != PACKING_GROUPS)
         return status;
-    status = drop_row(r->a, STATE_ROLLOUTS, part_key(&r->id, PART_PLAN, 0));
+    status = apply_drop(r->a, KEY(&rollout_plans_table, &r->id));
     if (!status)
-        status = delete_rows(r, STATE_ROLLOUTS, part_key(&r->id, r->row.has_copies ? PART_TIMER : PART_RUN, 0),
-                             part_key(&r->id, PART_COUNT, 0));
+        status = delete_rows(r, KEY(r->row.has_copies ? &host_timers_table : &rollout_runs_table, &r->id),
+                             KEY(&output_digests_table, &r->id));
     while (!status && r->budget > 0 && r->row.cursor < r->row.groups)
         status = thin_group(r, (uint32_t)++r->row.cursor);
     if (r->budget > 0)
@@ -202,13 +202,12 @@ static void forget_round(struct fleet_job *job, const struct id *execution)
 
 enum status rollout_delete(struct rollout *r)
 {
-    enum status status = r->row.host != 0
-                             ? drop_row(r->a, STATE_FLEET, fleet_key_of(FLEET_SINGLE, (uint32_t)r->row.host, 0, &r->id))
-                             : STATUS_OK;
+    enum status status =
+        r->row.host != 0 ? apply_drop(r->a, KEY(&single_rollouts_table, (uint32_t)r->row.host, &r->id)) : STATUS_OK;
     if (!status)
-        status = delete_rows(r, STATE_HOST_RUNS, host_run_key(&r->id, 0), host_run_key(&r->id, UINT32_MAX));
+        status = delete_rows(r, KEY(&host_runs_table, &r->id), KEY(&host_runs_table, &r->id));
     if (!status)
-        status = delete_rows(r, STATE_ROLLOUTS, part_key(&r->id, PART_PLAN, 0), part_key(&r->id, PART_END, 0));
+        status = delete_rows(r, KEY(&rollout_plans_table, &r->id), KEY(&packed_host_runs_table, &r->id));
     forget_round(&r->job, &r->id);
     if (!status)
         status = rollout_flush(r);

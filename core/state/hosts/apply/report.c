@@ -131,7 +131,7 @@ static int64_t bounded_start(const struct rollout *r, const struct host_run *run
 static enum status report_one(struct rollout *r, const struct host_report *item, const char node[NODE_TEXT_SIZE])
 {
     struct host_run before;
-    enum status status = state_get_host_run(&r->view, &r->id, item->host, &before, r->a->err);
+    enum status status = state_get_host_run(&r->a->view, &r->id, item->host, &before, r->a->err);
     if (status || !fits(r, &before, &item->report)) {
         apply_void_item(r->a, STATUS_STALE);
         return or_absent(status);

@@ -127,7 +127,7 @@ static void append_cause(struct ending *e, const char *cause)
 static enum status end_with_failure(struct rollout *r, struct ending *e)
 {
     struct failures f = {.cause = ""};
-    enum status status = state_walk_host_runs(&r->view, &r->id, 0, add_failed, &f, r->a->err);
+    enum status status = state_walk_host_runs(&r->a->view, &r->id, 0, add_failed, &f, r->a->err);
     const bool is_cancelled = r->row.cancel == REASON_USER && !f.has_answer;
     describe(e, rollout_failed(&r->row), rollout_total(&r->row), is_cancelled ? "may still run it" : "failed",
              &f.names);
@@ -178,7 +178,7 @@ static enum status find_strangers(struct missing *m)
          m->stranger_count < HOST_PATTERNS_MAX && (name = texts_next(r->plan.rules.hosts, name)) != NULL;) {
         if (!host_name_is_valid(name))
             continue;
-        const enum status status = state_find_host(&r->view, name, &host, r->a->err);
+        const enum status status = state_find_host(&r->a->view, name, &host, r->a->err);
         if (or_absent(status))
             return status;
         if (status || host.serial > r->row.last_host)
@@ -202,7 +202,7 @@ static bool add_missed(void *arg, const struct host_run *run)
         m->count++;
         return true;
     }
-    const enum status status = state_get_host(&m->r->view, run->host, &host, m->r->a->err);
+    const enum status status = state_get_host(&m->r->a->view, run->host, &host, m->r->a->err);
     m->status = or_absent(status);
     if (!status && (is_replay || host_run_is_missed(run, &host))) {
         m->count++;
@@ -221,7 +221,7 @@ static enum status name_missed(struct rollout *r, struct ending *e)
         return STATUS_OK;
     enum status status = find_strangers(&m);
     if (!status && (r->row.counts[RUN_SKIPPED] > 0 || m.stranger_count > 0))
-        status = state_walk_host_runs(&r->view, &r->id, 0, add_missed, &m, r->a->err);
+        status = state_walk_host_runs(&r->a->view, &r->id, 0, add_missed, &m, r->a->err);
     if (m.count > 0 && !id_is_zero(&r->row.failed_of))
         e->end.status = RUN_FAILED;
     for (uint32_t i = 0; i < m.stranger_count; i++) {
@@ -252,14 +252,9 @@ static enum status end_of_round(struct rollout *r, const struct open_run *run, s
 
 static enum status take_output(struct rollout *r, uint32_t number, struct run_end *end)
 {
-    const struct fleet_key key = part_key(&r->id, PART_GROUP, number);
+    const struct row_key *key = KEY(&output_groups_table, &r->id, number);
     struct output_group group;
-    struct bytes row;
-    enum status status = apply_get(r->a, STATE_ROLLOUTS, FLEET_BYTES(key), &row);
-    if (!status)
-        status = apply_keep(r->a, &r->a->state->host_row, row);
-    if (!status)
-        status = output_group_decode(buffer_bytes(&r->a->state->host_row), &group, r->a->err);
+    enum status status = apply_load(r->a, key, &r->a->state->host_row, &group);
     if (status)
         return or_absent(status);
     end->output_head = group.head;
@@ -308,8 +303,7 @@ static struct job_result result_of(const struct open_run *run, const struct run_
 
 enum status rollout_keep_run(struct rollout *r, const struct open_run *run)
 {
-    open_run_encode(run, apply_new_row(r->a));
-    return put_new_row(r->a, STATE_ROLLOUTS, part_key(&r->id, PART_RUN, 0));
+    return apply_put(r->a, KEY(&rollout_runs_table, &r->id), run);
 }
 
 static enum status end_run(struct rollout *r, struct open_run *run)
@@ -370,17 +364,12 @@ static enum status heal(struct apply *a, const struct open_run *run, const struc
 
 static enum status correct_run(struct rollout *r)
 {
-    const struct fleet_key key = part_key(&r->id, PART_RUN, 0);
+    const struct row_key *key = KEY(&rollout_runs_table, &r->id);
     struct apply *a = r->a;
     struct open_run run;
     struct ending e;
-    struct bytes row;
     bool has_failed = false;
-    enum status status = apply_get(a, STATE_ROLLOUTS, FLEET_BYTES(key), &row);
-    if (!status)
-        status = apply_keep(a, &a->state->open_row, row);
-    if (!status)
-        status = open_run_decode(&r->id, buffer_bytes(&a->state->open_row), &run, a->err);
+    enum status status = apply_load(a, key, &a->state->open_row, &run);
     if (!status)
         status = find_end(r, &run, &e);
     if (!status)

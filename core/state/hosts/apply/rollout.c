@@ -62,13 +62,12 @@ void rollout_judge_failures(struct rollout *r)
 /* The rounds of a job get their hosts one after the other, so that each host sees them in order. */
 enum status rollout_may_select(struct rollout *r, bool *ret)
 {
-    struct found_row first;
+    struct row_key first;
     *ret = r->row.stage == ROLLOUT_SELECTING && (r->row.is_all || !r->row.is_held);
     if (!*ret || !r->row.is_all || r->row.cursor != 0 || r->row.cancel != REASON_NONE)
         return STATUS_OK;
-    enum status status =
-        first_row(r->a, STATE_FLEET, fleet_key_of(FLEET_SELECTING, 0, (uint64_t)r->row.serial, NULL), &first);
-    const struct id id = status ? r->id : found_id(&first);
+    enum status status = apply_first_key(r->a, KEY(&selecting_rollouts_table, (uint64_t)r->row.serial), &first);
+    const struct id id = status ? r->id : key_id(&first, 1);
     *ret = id_compare(&id, &r->id) >= 0 && r->job.open_runs < JOB_HOST_RUNS_MAX;
     return or_absent(status);
 }
@@ -87,14 +86,13 @@ void rollout_note_report(struct rollout *r, bool is_late, int64_t completed_ms)
 
 static enum status look_at_queue(struct rollout *r, bool *ret_can_start)
 {
-    struct found_row first;
+    struct row_key first;
     r->row.wants_place = *ret_can_start = false;
-    enum status status = r->row.counts[RUN_PENDING] > 0
-                             ? first_row(r->a, STATE_ROLLOUTS, part_key(&r->id, PART_READY, 0), &first)
-                             : STATUS_NOT_FOUND;
+    enum status status = r->row.counts[RUN_PENDING] > 0 ? apply_first_key(r->a, KEY(&ready_hosts_table, &r->id), &first)
+                                                        : STATUS_NOT_FOUND;
     if (status)
         return or_absent(status);
-    const enum ready_class class = (enum ready_class)key_number(first.key.bytes + ID_SIZE + 1, 8);
+    const enum ready_class class = (enum ready_class)key_number(&first, 1);
     *ret_can_start = rollout_may_start(r, class);
     r->row.wants_place = !*ret_can_start && has_turn(r, class);
     return STATUS_OK;
@@ -103,7 +101,7 @@ static enum status look_at_queue(struct rollout *r, bool *ret_can_start)
 static enum status set_due(struct rollout *r)
 {
     struct rollout_row *row = &r->row;
-    struct found_row timer;
+    struct row_key timer;
     bool can_start, can_select = false;
     const bool is_quiet = rollout_open_count(row) == 0;
     const bool tidies =
@@ -118,9 +116,9 @@ static enum status set_due(struct rollout *r)
         row->due_ms = r->a->now_ms;
     if (status || is_quiet || row->due_ms == r->a->now_ms)
         return status;
-    status = first_row(r->a, STATE_ROLLOUTS, part_key(&r->id, PART_TIMER, 0), &timer);
+    status = apply_first_key(r->a, KEY(&host_timers_table, &r->id), &timer);
     if (!status)
-        row->due_ms = (int64_t)key_number(timer.key.bytes + ID_SIZE + 1, 8);
+        row->due_ms = (int64_t)key_number(&timer, 1);
     return or_absent(status);
 }
 
@@ -137,67 +135,62 @@ enum status write_head(struct apply *a, const struct id *execution, const struct
     static const struct rollout_row none;
     const struct rollout_row *after = row != NULL ? row : &none;
     const uint64_t job = (uint64_t)(row != NULL ? row->serial : stored->serial);
-    enum status status =
-        follow_index(a, fleet_key_of(FLEET_DUE, 0, 0, execution), stored->due_ms != 0, after->due_ms != 0);
+    enum status status = follow_index(a, KEY(&due_rollouts_table, execution), stored->due_ms != 0, after->due_ms != 0);
     if (!status)
-        status = follow_index(a, fleet_key_of(FLEET_ROUND, 0, 0, execution), stored->is_all, after->is_all);
+        status = follow_index(a, KEY(&all_rollouts_table, execution), stored->is_all, after->is_all);
     if (!status)
-        status = follow_index(a, fleet_key_of(FLEET_SELECTING, 0, job, execution), is_selecting(stored),
-                              is_selecting(after));
+        status =
+            follow_index(a, KEY(&selecting_rollouts_table, job, execution), is_selecting(stored), is_selecting(after));
     if (!status)
-        status = follow_index(a, fleet_key_of(FLEET_WANTS_PLACE, 0, job, execution), stored->wants_place,
-                              after->wants_place);
+        status = follow_index(a, KEY(&queued_rollouts_table, job, execution), stored->wants_place, after->wants_place);
     if (!status)
-        status = follow_index(a, fleet_key_of(FLEET_DUE_RUN, 0, job, execution), stored->has_copies, after->has_copies);
+        status = follow_index(a, KEY(&reported_rollouts_table, job, execution), stored->has_copies, after->has_copies);
     if (!status)
-        status = follow_index(a, fleet_key_of(FLEET_LATE, 0, job, execution), stored->is_late && !stored->has_ended,
+        status = follow_index(a, KEY(&late_rollouts_table, job, execution), stored->is_late && !stored->has_ended,
                               after->is_late && !after->has_ended);
     if (status)
         return status;
     a->state->work.executions_bytes += rollout_history_bytes(after);
     a->state->work.executions_bytes -= rollout_history_bytes(stored);
-    struct buffer *out = apply_new_row(a);
-    if (row != NULL)
-        rollout_row_encode(row, out);
-    struct state_change *change = publish_row(a, CHANGE_ROLLOUT, job);
+    status = row != NULL ? apply_put(a, KEY(&rollouts_table, execution), row)
+                         : apply_drop(a, KEY(&rollouts_table, execution));
+    if (status)
+        return status;
+    struct state_change *change = apply_add_change(a, CHANGE_ROLLOUT, job, row != NULL ? apply_written(a) : NO_BYTES);
     if (change == NULL)
         return STATUS_NO_MEMORY;
     change->execution = *execution;
-    const struct fleet_key key = part_key(execution, PART_HEAD, 0);
-    return row != NULL ? put_new_row(a, STATE_ROLLOUTS, key) : drop_row(a, STATE_ROLLOUTS, key);
+    return STATUS_OK;
 }
 
 enum status rollout_open(struct apply *a, const struct id *execution, struct rollout *r)
 {
-    struct bytes row;
-    *r = (struct rollout){.a = a, .view = apply_view(a), .id = *execution};
-    enum status status = state_get_rollout(&r->view, execution, &r->row, a->err);
+    *r = (struct rollout){.a = a, .id = *execution};
+    enum status status = apply_get(a, KEY(&rollouts_table, execution), &r->row);
     if (status)
         return status;
-    const struct fleet_key job = fleet_key_of(FLEET_JOB, 0, (uint64_t)r->row.serial, NULL),
-                           plan = part_key(execution, PART_PLAN, 0);
-    status = apply_get(a, STATE_FLEET, FLEET_BYTES(job), &row);
-    status = status ? or_absent(status) : fleet_job_decode(row, &r->job, a->err);
+    status = apply_get_or_zeros(a, KEY(&fleet_jobs_table, r->row.serial), &r->job);
+    if (status)
+        return status;
     r->stored = r->row;
     r->stored_job = r->job;
-    if (!status)
-        status = apply_get(a, STATE_ROLLOUTS, FLEET_BYTES(plan), &row);
-    if (!status)
-        status = apply_keep(a, &a->state->plan_row, row);
+    status = apply_load(a, KEY(&rollout_plans_table, execution), &a->state->plan_row, &r->plan);
     if (status)
         return or_absent(status); /* a rollout that can start nothing more has no plan */
-    return job_spec_decode((uint64_t)r->row.serial, buffer_bytes(&a->state->plan_row), &r->plan, a->err);
+    r->plan.serial = (uint64_t)r->row.serial;
+    return STATUS_OK;
 }
 
 /* The oldest rollout of the job in this index gets a step. */
-static enum status wake_first(struct rollout *r, enum fleet_kind index)
+static enum status wake_first(struct rollout *r, const struct row_table *index)
 {
-    struct found_row first;
+    struct row_key first;
     struct rollout_row stored;
-    enum status status = first_row(r->a, STATE_FLEET, fleet_key_of(index, 0, (uint64_t)r->row.serial, NULL), &first);
-    const struct id id = found_id(&first);
-    if (!status)
-        status = id_compare(&id, &r->id) != 0 ? state_get_rollout(&r->view, &id, &stored, r->a->err) : STATUS_NOT_FOUND;
+    enum status status = apply_first_key(r->a, KEY(index, r->row.serial), &first);
+    if (status)
+        return or_absent(status);
+    const struct id id = key_id(&first, 1);
+    status = id_compare(&id, &r->id) != 0 ? state_get_rollout(&r->a->view, &id, &stored, r->a->err) : STATUS_NOT_FOUND;
     if (status || (stored.due_ms != 0 && stored.due_ms <= r->a->now_ms))
         return or_absent(status);
     struct rollout_row row = stored;
@@ -208,13 +201,12 @@ static enum status wake_first(struct rollout *r, enum fleet_kind index)
 static enum status write_job(struct rollout *r)
 {
     static const struct fleet_job none;
-    const struct fleet_key key = fleet_key_of(FLEET_JOB, 0, (uint64_t)r->row.serial, NULL);
+    const struct row_key *key = KEY(&fleet_jobs_table, (uint64_t)r->row.serial);
     struct host_census census;
     if (memcmp(&r->job, &r->stored_job, sizeof r->job) == 0)
         return STATUS_OK;
-    fleet_job_encode(&r->job, apply_new_row(r->a));
-    enum status status = memcmp(&r->job, &none, sizeof none) != 0 ? put_new_row(r->a, STATE_FLEET, key)
-                                                                  : drop_row(r->a, STATE_FLEET, key);
+    enum status status =
+        memcmp(&r->job, &none, sizeof none) != 0 ? apply_put(r->a, key, &r->job) : apply_drop(r->a, key);
     if (status || r->job.open_runs == r->stored_job.open_runs)
         return status;
     status = load_census(r->a, &census);
@@ -230,10 +222,10 @@ enum status rollout_flush(struct rollout *r)
     if (!status)
         status = write_job(r);
     if (!status && (r->job.places < r->stored_job.places || (r->stored.wants_place && !r->row.wants_place)))
-        status = wake_first(r, FLEET_WANTS_PLACE);
+        status = wake_first(r, &queued_rollouts_table);
     if (!status && ((is_selecting(&r->stored) && !is_selecting(&r->row)) ||
                     (r->stored_job.open_runs >= JOB_HOST_RUNS_MAX && r->job.open_runs < JOB_HOST_RUNS_MAX)))
-        status = wake_first(r, FLEET_SELECTING);
+        status = wake_first(r, &selecting_rollouts_table);
     r->stored = r->row;
     r->stored_job = r->job;
     return status;

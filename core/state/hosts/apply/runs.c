@@ -8,11 +8,10 @@
 /* A replay may run an older version, and the agent gets the timeout of that. */
 static enum status take_timeout(struct apply *a, uint32_t version, struct job_spec *plan)
 {
-    struct state_view view = apply_view(a);
     struct bytes document;
     struct error ignored; /* a version without a timeout keeps the present one */
     int64_t timeout_ms;
-    enum status status = state_get_version(&view, plan->serial, version, &document, a->err);
+    enum status status = state_get_version(&a->view, plan->serial, version, &document, a->err);
     const struct bytes text = status ? (struct bytes){NULL, 0} : document_member_text(document, "timeout");
     if (text.size > 0 && duration_parse(text.data, text.size, &timeout_ms, &ignored) == STATUS_OK)
         plan->timeout_ms = timeout_ms;
@@ -46,9 +45,8 @@ enum status rollout_create(struct apply *a, const struct job_spec *spec, struct 
     struct job_spec plan = *spec;
     if (!status && run->job_version != spec->version)
         status = take_timeout(a, run->job_version, &plan);
-    job_spec_encode(&plan, apply_new_row(a));
     if (!status)
-        status = put_new_row(a, STATE_ROLLOUTS, part_key(&run->execution, PART_PLAN, 0));
+        status = apply_put(a, KEY(&rollout_plans_table, &run->execution), &plan);
     return status ? status : write_head(a, &run->execution, &none, &row);
 }
 
@@ -57,7 +55,7 @@ static enum status start_at_once(struct rollout *r)
 {
     const char *name = r->row.is_all || r->row.has_copies ? NULL : job_named_host(&r->plan.rules);
     struct host_row host;
-    enum status status = name != NULL ? state_find_host(&r->view, name, &host, r->a->err) : STATUS_NOT_FOUND;
+    enum status status = name != NULL ? state_find_host(&r->a->view, name, &host, r->a->err) : STATUS_NOT_FOUND;
     if (status || !host_matches(&host, &r->plan) || host_obstacle(&host) != REASON_NONE)
         return or_absent(status);
     status = rollout_select(r);
@@ -73,7 +71,7 @@ enum status rollout_begin(struct apply *a, struct open_run *run, bool is_new)
     struct rollout r;
     enum status status = rollout_open(a, &run->execution, &r);
     if (status)
-        return status == STATUS_NOT_FOUND ? apply_missing(a, STATE_ROLLOUTS, KEY_BYTES(run->execution)) : status;
+        return status == STATUS_NOT_FOUND ? apply_missing(a, KEY(&rollouts_table, &run->execution)) : status;
     const int64_t wait_ms = r.row.is_autonomous ? REPORT_WAIT_MS : r.plan.rules.wait_for_absent_ms;
     rollout_move(&r.row, ROLLOUT_SELECTING);
     r.row.begun_ms = a->now_ms;
@@ -107,9 +105,8 @@ static enum status halt(struct apply *a, const struct id *execution, const struc
 
 enum status rollout_halt(struct apply *a, const struct id *execution, enum reason reason, bool cancels)
 {
-    struct state_view view = apply_view(a);
     struct rollout_row stored;
-    enum status status = state_get_rollout(&view, execution, &stored, a->err);
+    enum status status = state_get_rollout(&a->view, execution, &stored, a->err);
     if (status)
         return or_absent(status);
     if (stored.is_autonomous && !cancels && reason != REASON_JOB_DELETED)
@@ -123,9 +120,8 @@ enum status rollout_halt(struct apply *a, const struct id *execution, enum reaso
 
 enum status rollout_cancel_unknown(struct apply *a, const struct id *execution)
 {
-    struct state_view view = apply_view(a);
     struct rollout_row row;
-    enum status status = state_get_rollout(&view, execution, &row, a->err);
+    enum status status = state_get_rollout(&a->view, execution, &row, a->err);
     if (status || rollout_open_count(&row) == 0)
         return status ? status : STATUS_NOT_FOUND;
     return rollout_halt(a, execution, REASON_USER, true);
@@ -133,13 +129,12 @@ enum status rollout_cancel_unknown(struct apply *a, const struct id *execution)
 
 enum status rollout_follow_end(struct apply *a, const struct id *execution, enum reason reason)
 {
-    struct state_view view = apply_view(a);
     struct rollout_row stored;
-    enum status status = state_get_rollout(&view, execution, &stored, a->err);
+    enum status status = state_get_rollout(&a->view, execution, &stored, a->err);
     if (status || stored.has_ended)
         return or_absent(status);
     if (stored.stage == ROLLOUT_PENDING) {
-        status = drop_row(a, STATE_ROLLOUTS, part_key(execution, PART_PLAN, 0));
+        status = apply_drop(a, KEY(&rollout_plans_table, execution));
         return status ? status : write_head(a, execution, &stored, NULL);
     }
     struct rollout_row row = stored;
@@ -153,16 +148,15 @@ enum status rollout_follow_end(struct apply *a, const struct id *execution, enum
 
 enum status rollout_name_host(struct apply *a, struct bytes execution, char ret[NODE_LIST_SIZE])
 {
-    struct state_view view = apply_view(a);
     struct rollout_row row;
     struct host_run run;
     struct id id;
     if (execution.size != ID_SIZE)
         return STATUS_OK;
     memcpy(id.bytes, execution.data, ID_SIZE);
-    enum status status = state_get_rollout(&view, &id, &row, a->err);
+    enum status status = state_get_rollout(&a->view, &id, &row, a->err);
     if (!status)
-        status = row.host != 0 ? state_get_host_run(&view, &id, (uint32_t)row.host, &run, a->err) : STATUS_NOT_FOUND;
+        status = row.host != 0 ? state_get_host_run(&a->view, &id, (uint32_t)row.host, &run, a->err) : STATUS_NOT_FOUND;
     if (!status)
         (void)snprintf(ret, NODE_LIST_SIZE, "%s ", run.name);
     return or_absent(status);
@@ -170,16 +164,14 @@ enum status rollout_name_host(struct apply *a, struct bytes execution, char ret[
 
 enum status rollouts_done_until(struct apply *a, uint64_t job, int64_t *ret_ms)
 {
-    struct state_view view = apply_view(a);
-    struct fleet_key front = {.size = 0};
-    struct found_row oldest;
+    struct row_key oldest;
     struct rollout_row row;
     *ret_ms = a->now_ms;
-    key_add_number(&front, job, SERIAL_KEY_SIZE);
-    enum status status = first_row(a, STATE_OPEN_BY_JOB, front, &oldest);
-    const struct id id = found_id(&oldest);
-    if (!status)
-        status = state_get_rollout(&view, &id, &row, a->err);
+    enum status status = apply_first_key(a, KEY(&open_by_job_table, job), &oldest);
+    if (status)
+        return or_absent(status);
+    const struct id id = key_id(&oldest, 1);
+    status = state_get_rollout(&a->view, &id, &row, a->err);
     if (!status && row.begun_ms != 0 && (row.round_flags & ROUND_IS_OLD) == 0)
         *ret_ms = row.begun_ms;
     return or_absent(status);
@@ -199,17 +191,17 @@ static bool show_restored(void *arg, const struct host_run *run)
     return true;
 }
 
-static enum status restore_host_run(struct apply *a, const struct found_row *lane)
+static enum status restore_host_run(struct apply *a, const struct row_key *lane)
 {
-    const struct id execution = found_id(lane);
+    const struct id execution = key_id(lane, 2);
     struct host_run before;
     struct open_run open;
     struct shown_texts texts;
     struct rollout r;
     enum status status = rollout_open(a, &execution, &r);
     if (status)
-        return status == STATUS_NOT_FOUND ? apply_missing(a, STATE_ROLLOUTS, KEY_BYTES(execution)) : status;
-    status = need_host_run(&r, (uint32_t)key_number(lane->key.bytes + 1, 4), &before);
+        return status == STATUS_NOT_FOUND ? apply_missing(a, KEY(&rollouts_table, &execution)) : status;
+    status = need_host_run(&r, (uint32_t)key_number(lane, 0), &before);
     if (status)
         return status;
     struct host_run run = before;
@@ -230,17 +222,16 @@ static enum status restore_host_run(struct apply *a, const struct found_row *lan
     if (!status)
         status = rollout_show(&r, &open, &texts);
     if (!status && r.row.is_all)
-        status = state_walk_host_runs(&r.view, &execution, 0, show_restored, &texts, a->err);
+        status = state_walk_host_runs(&r.a->view, &execution, 0, show_restored, &texts, a->err);
     return status ? status : save_open(a, &open);
 }
 
 enum status hosts_restore(struct apply *a)
 {
-    const struct fleet_key from = fleet_key(FLEET_ADDRESSES, NULL, 0), to = fleet_key(FLEET_ADDRESSES + 1, NULL, 0);
-    struct found_row lane;
-    enum status status = apply_delete_range(a, STATE_FLEET, FLEET_BYTES(from), FLEET_BYTES(to));
+    struct row_key lane;
+    enum status status = apply_delete_all(a, KEY(&node_addresses_table));
     while (!status) {
-        status = first_row(a, STATE_FLEET, fleet_key(FLEET_LANE, NULL, 0), &lane);
+        status = apply_first_key(a, KEY(&lanes_table), &lane);
         if (!status)
             status = restore_host_run(a, &lane);
     }

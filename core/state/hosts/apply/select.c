@@ -25,7 +25,7 @@ static enum status has_failed_in(struct rollout *r, const struct id *execution, 
 {
     struct host_run run;
     enum status status =
-        id_is_zero(execution) ? STATUS_NOT_FOUND : state_get_host_run(&r->view, execution, host, &run, r->a->err);
+        id_is_zero(execution) ? STATUS_NOT_FOUND : state_get_host_run(&r->a->view, execution, host, &run, r->a->err);
     *ret = !status && (host_status_is_failure(host_run_status(&run)) || (or_left_out && was_left_out(&run)));
     return or_absent(status);
 }
@@ -34,7 +34,7 @@ static enum status has_failed_in(struct rollout *r, const struct id *execution, 
 static enum status take_done(struct rollout *r, struct host_run *run)
 {
     struct ledger ledger;
-    enum status status = state_get_ledger(&r->view, (uint64_t)r->row.serial, run->host, &ledger, r->a->err);
+    enum status status = state_get_ledger(&r->a->view, (uint64_t)r->row.serial, run->host, &ledger, r->a->err);
     const struct result_range *range = status ? NULL : ledger_find(&ledger, r->row.scheduled_ms);
     if (result_range_outcome(range, r->row.scheduled_ms) == RUN_SUCCESS)
         status = host_run_take_range(r, run, range);
@@ -77,10 +77,10 @@ static bool can_take_run(const struct host_row *host, const struct job_spec *pla
            (host->facts.executors.size == 0 || texts_have(host->facts.executors, plan->executor));
 }
 
-static bool collect(void *arg, const struct host_row *host)
+/* False: the batch ends before this host. */
+static bool collect(struct batch *b, const struct host_row *host)
 {
     enum { CANDIDATES_AT_ONCE = 8 }; /* the search ends at the first idle host */
-    struct batch *b = arg;
     struct rollout *r = b->r;
     if (host->serial > b->last)
         return false;
@@ -108,7 +108,11 @@ static enum status next_batch(struct rollout *r, int64_t last, struct batch *ret
     ret->budget = r->budget;
     ret->count = 0;
     ret->has_more = false;
-    return state_walk_hosts(&r->view, (uint32_t)r->row.cursor, collect, ret, r->a->err);
+    struct rows rows = rows_after(&r->a->view, KEY(&hosts_table), KEY(&hosts_table, r->row.cursor), r->a->err);
+    struct host_row host;
+    while (rows_next(&rows, &host) && collect(ret, &host))
+        continue;
+    return rows_end(&rows, STATUS_OK);
 }
 
 static void end_selection(struct rollout *r)
@@ -124,7 +128,7 @@ static enum status next_adopters(struct rollout *r, struct batch *ret)
     enum status status = STATUS_OK;
     ret->count = 0;
     for (int64_t budget = r->budget; budget > 0 && ret->count < HOST_BATCH_MAX; budget -= COST_CHANGE) {
-        status = state_next_copy_of_job(&r->view, &r->plan.id, (uint32_t)r->row.cursor, &copy, r->a->err);
+        status = state_next_copy_of_job(&r->a->view, &r->plan.id, (uint32_t)r->row.cursor, &copy, r->a->err);
         if (status)
             break;
         r->row.cursor = copy.host;
@@ -142,7 +146,7 @@ static enum status select_host(struct rollout *r, uint32_t serial)
     struct host_row host;
     bool is_wanted = true;
     enum status status =
-        r->row.has_copies ? state_get_host_run(&r->view, &r->id, serial, &reported, r->a->err) : STATUS_NOT_FOUND;
+        r->row.has_copies ? state_get_host_run(&r->a->view, &r->id, serial, &reported, r->a->err) : STATUS_NOT_FOUND;
     if (status != STATUS_NOT_FOUND)
         return status;
     status = id_is_zero(&r->row.failed_of) ? STATUS_OK : has_failed_in(r, &r->row.failed_of, serial, true, &is_wanted);
@@ -168,7 +172,7 @@ static enum status select_named(struct rollout *r, const char *name)
 {
     struct host_row host;
     end_selection(r);
-    enum status status = name != NULL ? state_find_host(&r->view, name, &host, r->a->err) : STATUS_NOT_FOUND;
+    enum status status = name != NULL ? state_find_host(&r->a->view, name, &host, r->a->err) : STATUS_NOT_FOUND;
     if (!status)
         status = load_host(r->a, host.serial, &host);
     if (status || !host_matches(&host, &r->plan))
@@ -180,32 +184,19 @@ static enum status select_named(struct rollout *r, const char *name)
 /* --- the least loaded host. The search begins after the host that got the newest run, so that idle hosts take turns
  * --- */
 
-struct load {
-    struct fleet_key front;
-    int64_t count, most;
-};
-
-static bool count_run(void *arg, struct bytes key, struct bytes row)
-{
-    struct load *load = arg;
-    (void)row;
-    return key.size > load->front.size && memcmp(key.data, load->front.bytes, load->front.size) == 0 &&
-           ++load->count < load->most;
-}
-
 /* The host of the attempt before counts this run, so an equal one is preferred. */
 static enum status compare(struct rollout *r, uint32_t host)
 {
     struct rollout_row *row = &r->row;
-    struct load load = {fleet_key_of(FLEET_LANE, host, 0, NULL), 0,
-                        row->best != 0 ? row->best_load : JOB_CONCURRENT_MAX};
+    const int64_t most = row->best != 0 ? row->best_load : JOB_CONCURRENT_MAX;
+    uint32_t load;
     enum status status =
-        state_walk_table(&r->view, STATE_FLEET, FLEET_BYTES(load.front), false, count_run, &load, r->a->err);
-    r->budget -= 2 + load.count / 4;
+        rows_count(&r->a->view, KEY(&lanes_table, host), most > 0 ? (uint32_t)most : 1, &load, r->a->err);
+    r->budget -= 2 + load / 4;
     row->compared++;
-    if (row->best == 0 || load.count < row->best_load) {
+    if (row->best == 0 || load < row->best_load) {
         row->best = host;
-        row->best_load = load.count;
+        row->best_load = load;
     }
     return status;
 }

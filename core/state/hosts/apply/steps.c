@@ -8,30 +8,36 @@
 /* Takes a stop or a cancellation to each host run. */
 static enum status sweep(struct rollout *r)
 {
-    struct found_row next;
     struct host_run run;
-    enum status status = STATUS_OK;
-    while (!status && r->row.sweep != 0 && r->budget > 0) {
-        const struct fleet_key from = host_run_key(&r->id, (uint32_t)r->row.sweep);
-        status = fleet_seek(&r->view, STATE_HOST_RUNS, &from, ID_SIZE, false, &next, r->a->err);
-        r->row.sweep = status ? 0 : (int64_t)key_number(next.key.bytes + ID_SIZE, 4) + 1;
-        status = status ? or_absent(status) : host_run_revisit(r, (uint32_t)r->row.sweep - 1, false, &run);
+    while (r->row.sweep != 0 && r->budget > 0) {
+        struct rows rows = rows_from(&r->a->view, KEY(&host_runs_table, &r->id),
+                                     KEY(&host_runs_table, &r->id, r->row.sweep), r->a->err);
+        enum status status = rows_first_key(&rows);
+        r->row.sweep = status ? 0 : (int64_t)key_number(&rows.key, 1) + 1;
+        if (status)
+            return or_absent(status);
+        status = host_run_revisit(r, (uint32_t)r->row.sweep - 1, false, &run);
+        if (status)
+            return status;
     }
-    return status;
+    return STATUS_OK;
 }
 
-static enum status work_off(struct rollout *r, enum rollout_part queue)
+/* `queue` is host_timers_table or ready_hosts_table. */
+static enum status work_off(struct rollout *r, const struct row_table *queue)
 {
-    struct found_row first;
+    const bool is_timer = queue == &host_timers_table;
+    struct row_key first;
     struct host_run run;
     enum status status = STATUS_OK;
     while (!status && r->budget > 0) {
-        status = first_row(r->a, STATE_ROLLOUTS, part_key(&r->id, queue, 0), &first);
-        const uint8_t *at = first.key.bytes + ID_SIZE + 1;
-        if (status || (queue == PART_TIMER ? (int64_t)key_number(at, 8) > r->a->now_ms
-                                           : !rollout_may_start(r, (enum ready_class)key_number(at, 8))))
+        status = apply_first_key(r->a, KEY(queue, &r->id), &first);
+        if (status)
             break;
-        status = host_run_revisit(r, (uint32_t)key_number(at + 8, 4), queue == PART_READY, &run);
+        const uint64_t order = key_number(&first, 1);
+        if (is_timer ? (int64_t)order > r->a->now_ms : !rollout_may_start(r, (enum ready_class)order))
+            break;
+        status = host_run_revisit(r, (uint32_t)key_number(&first, 2), !is_timer, &run);
     }
     return or_absent(status);
 }
@@ -55,11 +61,11 @@ static enum status step_rollout(struct apply *a, const struct rollout_step *step
     if (!status)
         status = sweep(&r);
     if (!status)
-        status = work_off(&r, PART_TIMER);
+        status = work_off(&r, &host_timers_table);
     if (!status)
         status = rollout_select(&r);
     if (!status)
-        status = work_off(&r, PART_READY);
+        status = work_off(&r, &ready_hosts_table);
     if (!status && rollout_open_count(&r.row) == 0)
         status = rollout_pack(&r);
     return status ? status : rollout_close(&r);
@@ -90,7 +96,7 @@ static enum status visit_run(struct apply *a, struct visiting *v, const struct i
         if (!status)
             status = rollout_open(a, execution, &v->r);
         if (status)
-            return status == STATUS_NOT_FOUND ? apply_missing(a, STATE_ROLLOUTS, KEY_BYTES(*execution)) : status;
+            return status == STATUS_NOT_FOUND ? apply_missing(a, KEY(&rollouts_table, execution)) : status;
         v->is_open = true;
     }
     v->r.budget = v->budget;
@@ -100,37 +106,36 @@ static enum status visit_run(struct apply *a, struct visiting *v, const struct i
 }
 
 /* Looks at the next host run of a visit. The row moves on first, so that a new request begins the visit again. */
-static enum status visit_next(struct apply *a, struct visiting *v, struct found_row *visit)
+static enum status visit_next(struct apply *a, struct visiting *v, const struct row_key *visit, struct host_visit last)
 {
-    struct state_view view = apply_view(a);
-    const uint32_t host = (uint32_t)key_number(visit->key.bytes + 1, 4);
-    const uint64_t job = key_number(visit->key.bytes + 5, SERIAL_KEY_SIZE);
-    struct fleet_key from = fleet_key_of(FLEET_LANE, host, job, NULL);
-    const size_t front = from.size, skipped = job != 0 ? SERIAL_KEY_SIZE : 0;
-    struct found_row next;
+    const uint32_t host = (uint32_t)key_number(visit, 0);
+    const uint64_t job = key_number(visit, 1);
+    const struct row_key lanes = lanes_of(host, job);
+    struct row_key next;
     struct host_run run;
-    key_add_bytes(&from, visit->row + 1 + skipped, VISIT_ROW_SIZE - 1 - skipped);
-    key_add_number(&from, 0, 1);
     v->budget -= 2;
-    enum status status = fleet_seek(&view, STATE_FLEET, &from, front, false, &next, a->err);
+    enum status status =
+        apply_next_key(a, &lanes, KEY(&lanes_table, host, job != 0 ? job : last.job, &last.execution), &next);
     if (status)
-        return status == STATUS_NOT_FOUND ? drop_row(a, STATE_FLEET, visit->key) : status;
-    memcpy(visit->row + 1, next.key.bytes + 5, VISIT_ROW_SIZE - 1);
-    status = apply_put(a, STATE_FLEET, FLEET_BYTES(visit->key), (struct bytes){visit->row, VISIT_ROW_SIZE});
-    const struct id execution = found_id(&next);
-    return status ? status : visit_run(a, v, &execution, host, &run);
+        return status == STATUS_NOT_FOUND ? apply_drop(a, visit) : status;
+    last = (struct host_visit){key_number(&next, 1), key_id(&next, 2)};
+    status = apply_put(a, visit, &last);
+    if (status)
+        return status;
+    return visit_run(a, v, &last.execution, host, &run);
 }
 
 static enum status visit_hosts(struct apply *a, int64_t budget)
 {
     struct visiting v = {.budget = budget};
-    struct found_row visit;
+    struct host_visit last;
     struct host_census census;
     enum status status = STATUS_OK;
     while (!status && v.budget > 0) {
-        status = first_row(a, STATE_FLEET, fleet_key(FLEET_VISIT, NULL, 0), &visit);
+        struct rows visits = apply_rows(a, KEY(&visits_table));
+        status = rows_first(&visits, &last);
         if (!status)
-            status = visit_next(a, &v, &visit);
+            status = visit_next(a, &v, &visits.key, last);
     }
     bool is_done = status == STATUS_NOT_FOUND;
     status = or_absent(status);
@@ -174,7 +179,7 @@ enum status apply_host_step(struct apply *a)
 static enum status give_up(struct rollout *r, uint32_t host)
 {
     struct host_run before;
-    enum status status = state_get_host_run(&r->view, &r->id, host, &before, r->a->err);
+    enum status status = state_get_host_run(&r->a->view, &r->id, host, &before, r->a->err);
     if (status)
         return status == STATUS_NOT_FOUND ? apply_refuse(r->a, status) : status;
     struct host_run run = before;

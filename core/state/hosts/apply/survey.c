@@ -15,11 +15,12 @@ struct survey {
     struct host_names names;
 };
 
-static bool find_revoked(void *arg, const struct host_token *token)
+static enum status find_revoked(struct apply *a, struct survey *s)
 {
-    struct survey *s = arg;
-    s->revoked = *token;
-    return !token->is_revoked;
+    struct rows rows = apply_rows(a, KEY(&host_tokens_table));
+    while (rows_next(&rows, &s->revoked) && !s->revoked.is_revoked)
+        continue;
+    return rows_end(&rows, STATUS_OK);
 }
 
 static void come_back_in(struct survey *s, int64_t ms)
@@ -40,9 +41,8 @@ static bool has_expired(struct survey *s, const struct host_row *host)
     return false;
 }
 
-static bool look_at_host(void *arg, const struct host_row *host)
+static void look_at_host(struct survey *s, const struct host_row *host)
 {
-    struct survey *s = arg;
     const bool is_revoked =
         s->revoked.is_revoked && strcmp(host->token, s->revoked.name) == 0 && host->joined_ms >= s->revoked.created_ms;
     if (is_revoked || has_expired(s, host)) {
@@ -55,7 +55,15 @@ static bool look_at_host(void *arg, const struct host_row *host)
             host_names_add(&s->names, host->name);
         }
     }
-    return true;
+}
+
+static enum status look_at_hosts(struct apply *a, struct survey *s)
+{
+    struct rows rows = apply_rows(a, KEY(&hosts_table));
+    struct host_row host;
+    while (rows_next(&rows, &host))
+        look_at_host(s, &host);
+    return rows_end(&rows, STATUS_OK);
 }
 
 static enum status tell(struct apply *a, const struct survey *s, bool is_back, uint64_t notifier)
@@ -76,14 +84,13 @@ static enum status tell(struct apply *a, const struct survey *s, bool is_back, u
 /* It names all hosts that are lost. If they have just come back, a survey closes the alert instead. */
 enum status hosts_tell_again(struct apply *a, uint64_t notifier, enum job_event kind)
 {
-    struct state_view view = apply_view(a);
     struct survey s = {.a = a};
     const bool is_back = kind == EVENT_HOSTS_BACK;
     enum status status = load_census(a, &s.census);
     if (status || is_back != (s.census.told_ms == 0))
         return status ? status : STATUS_STALE;
     s.census.told_ms = INT64_MIN;
-    status = is_back ? STATUS_OK : state_walk_hosts(&view, 0, look_at_host, &s, a->err);
+    status = is_back ? STATUS_OK : look_at_hosts(a, &s);
     if (status || is_back || s.lost > 0)
         return status ? status : tell(a, &s, is_back, notifier);
     status = survey_by(a, a->now_ms);
@@ -92,15 +99,14 @@ enum status hosts_tell_again(struct apply *a, uint64_t notifier, enum job_event 
 
 enum status survey_hosts(struct apply *a)
 {
-    struct state_view view = apply_view(a);
     struct survey s = {.a = a};
     struct host_row host;
     enum status status = load_census(a, &s.census);
     if (status || s.census.survey_ms == 0 || s.census.survey_ms > a->now_ms)
         return status;
-    status = state_walk_host_tokens(&view, find_revoked, &s, a->err);
+    status = find_revoked(a, &s);
     if (!status)
-        status = state_walk_hosts(&view, 0, look_at_host, &s, a->err);
+        status = look_at_hosts(a, &s);
     const bool is_back = s.lost == 0 && s.census.told_ms != 0;
     if (!status && a->state->work.notifier_count > 0 && (s.newly_lost > 0 || is_back))
         status = tell(a, &s, is_back, 0);
@@ -110,7 +116,7 @@ enum status survey_hosts(struct apply *a)
             status = write_host(a, &host, NULL);
     }
     if (!status && s.revoked.is_revoked && s.leaving_count < HOST_BATCH_MAX)
-        status = drop_row(a, STATE_FLEET, fleet_key(FLEET_TOKEN, s.revoked.digest, HOST_DIGEST_SIZE));
+        status = apply_drop(a, KEY(&host_tokens_table, s.revoked.digest));
     if (!status)
         status = load_census(a, &s.census);
     s.census.survey_ms = s.revoked.is_revoked || s.leaving_count == HOST_BATCH_MAX ? a->now_ms : s.next_ms;

@@ -3,11 +3,11 @@
 #include "state/jobs/selection.h"
 #include "state/rounds/apply/rounds_internal.h"
 
-static struct resource_key key_of(uint64_t serial)
+static struct row_key key_of(uint64_t serial)
 {
     char name[JOB_NAME_TEXT_SIZE];
     deleted_job_name(serial, name);
-    return resource_key(RESOURCE_DELETED_JOB, name);
+    return *KEY(&resources_table, RESOURCE_DELETED_JOB, name);
 }
 
 static void write_label(const char *name, struct bytes tags, struct buffer *out)
@@ -24,42 +24,33 @@ static void write_label(const char *name, struct bytes tags, struct buffer *out)
 
 enum status deleted_job_keep(struct apply *a, const struct job_spec *spec)
 {
-    const struct resource_key key = key_of(spec->serial);
+    const struct row_key key = key_of(spec->serial);
     struct buffer *label = &a->state->scratch;
     struct job_row job;
-    struct bytes row;
-    enum status status = apply_get(a, STATE_JOBS, KEY_BYTES(spec->id), &row);
+    enum status status = apply_need(a, KEY(&jobs_table, &spec->id), &job);
     if (status)
-        return status == STATUS_NOT_FOUND ? apply_missing(a, STATE_JOBS, KEY_BYTES(spec->id)) : status;
-    if (job_row_decode(row, &job, a->err))
-        return state_wrap_row(a->err, STATE_JOBS, KEY_BYTES(spec->id));
+        return status;
     buffer_clear(label);
     write_label(spec->name, document_member(job.document, "tags"), label);
     if (label->failed)
         return apply_buffer_failed(a, label, "the name and tags of a deleted job");
     const struct resource_row kept = {
         .version = 1, .created_ms = a->wall_ms, .updated_ms = a->wall_ms, .document = buffer_bytes(label)};
-    resource_row_encode(&kept, apply_new_row(a));
-    return apply_put_row(a, STATE_RESOURCES, (struct bytes){key.bytes, key.size});
+    return apply_put(a, &key, &kept);
 }
 
 /* `count` NULL: one less. */
 static enum status set_runs(struct apply *a, uint64_t serial, const uint32_t *count)
 {
-    const struct resource_key key = key_of(serial);
-    const struct bytes at = {key.bytes, key.size};
+    const struct row_key key = key_of(serial);
     struct resource_row kept;
-    struct bytes row;
-    enum status status = has_rule(a, RULE_NAMES_FOLLOW) ? apply_get(a, STATE_RESOURCES, at, &row) : STATUS_NOT_FOUND;
+    enum status status = has_rule(a, RULE_NAMES_FOLLOW) ? apply_get(a, &key, &kept) : STATUS_NOT_FOUND;
     if (status)
         return status == STATUS_NOT_FOUND ? STATUS_OK : status; /* it was deleted at an earlier level */
-    if (resource_row_decode(row, &kept, a->err))
-        return state_wrap_row(a->err, STATE_RESOURCES, at);
     kept.version = count != NULL ? *count : kept.version - 1;
     if (kept.version <= 0)
-        return apply_delete(a, STATE_RESOURCES, at);
-    resource_row_encode(&kept, apply_new_row(a));
-    return apply_put_row(a, STATE_RESOURCES, at);
+        return apply_delete(a, &key);
+    return apply_put(a, &key, &kept);
 }
 
 enum status deleted_job_count_runs(struct apply *a, uint64_t serial, uint32_t count)

@@ -7,64 +7,29 @@
 #include "state/rounds/apply/rounds_internal.h"
 #include "state/rows/members.h"
 
-static struct bytes key_of(const struct link_key *key)
-{
-    return (struct bytes){key->bytes, key->size};
-}
-
-enum status put_link(struct apply *a, const struct link_key *key, const struct link_row *link)
-{
-    link_row_encode(link, apply_new_row(a));
-    return apply_put_row(a, STATE_LINKS, key_of(key));
-}
-
-static enum status get_link(struct apply *a, const struct link_key *key, struct link_row *ret)
-{
-    struct bytes row;
-    enum status status = apply_get(a, STATE_LINKS, key_of(key), &row);
-    if (!status && link_row_decode(row, ret, a->err))
-        return state_wrap_row(a->err, STATE_LINKS, key_of(key));
-    return status;
-}
-
 enum status need_parent_link(struct apply *a, uint64_t serial, uint64_t parent, struct link_row *ret)
 {
-    struct link_key key = link_between(LINK_PARENT, serial, parent);
-    enum status status = get_link(a, &key, ret);
-    return status == STATUS_NOT_FOUND ? apply_missing(a, STATE_LINKS, key_of(&key)) : status;
+    return apply_need(a, KEY(&parents_table, serial, parent), ret);
 }
 
-enum status next_link(struct apply *a, enum link_kind kind, uint64_t from, uint64_t after, uint64_t *ret)
+enum status next_link(struct apply *a, const struct row_table *table, uint64_t from, uint64_t after, uint64_t *ret)
 {
-    struct store_cursor cursor;
-    struct link_key at = link_between(kind, from, after + 1);
-    struct bytes key, row;
-    enum status status = store_cursor_open(&a->txn, a->state->tables[STATE_LINKS], &cursor, a->err);
+    struct rows rows = rows_after(&a->view, KEY(table, from), KEY(table, from, after), a->err);
+    enum status status = rows_first_key(&rows);
     if (status)
-        return error_wrap(a->err, "table links");
-    status = store_cursor_move(&cursor, CHRONOS_CURSOR_SEEK_GE, key_of(&at), &key, &row, a->err);
-    if (!status && (key.size != at.size || memcmp(key.data, at.bytes, 1 + SERIAL_KEY_SIZE) != 0))
-        status = STATUS_NOT_FOUND;
-    if (!status)
-        *ret = load_be64((const uint8_t *)key.data + 1 + SERIAL_KEY_SIZE);
-    store_cursor_close(&cursor);
-    return status;
+        return status;
+    *ret = key_number(&rows.key, 1);
+    return STATUS_OK;
 }
 
 /* --- names --- */
 
-enum status link_names(struct apply *a, enum link_kind kind, struct bytes names, uint64_t serial, bool add)
+enum status link_names(struct apply *a, const struct row_table *table, struct bytes names, uint64_t serial, bool add)
 {
-    static const struct link_row empty;
     enum status status = STATUS_OK;
     for (const char *name = NULL; !status && (name = texts_next(names, name)) != NULL;) {
-        struct link_key key = link_named(kind, name, serial);
-        struct link_row ignored;
-        status = add ? put_link(a, &key, &empty) : get_link(a, &key, &ignored);
-        if (!add && !status)
-            status = apply_delete(a, STATE_LINKS, key_of(&key));
-        if (!add && status == STATUS_NOT_FOUND)
-            status = STATUS_OK; /* named twice */
+        const struct row_key *key = KEY(table, name, serial);
+        status = add ? apply_put_key(a, key) : apply_drop(a, key); /* a job may have a name twice */
     }
     return status;
 }
@@ -74,27 +39,18 @@ enum status link_ping_key(struct apply *a, struct bytes text, uint64_t serial, b
     struct link_row link;
     if (text.size <= 1 || text.size > PING_KEY_MAX + 1)
         return STATUS_OK;
-    struct link_key key = link_ping(text.data);
-    enum status status = get_link(a, &key, &link);
+    const struct row_key *key = KEY(&ping_keys_table, (const char *)text.data);
+    enum status status = apply_get(a, key, &link);
     if (status == STATUS_NOT_FOUND && add)
-        return put_link(a, &key, &(struct link_row){.on = (int64_t)serial});
+        return apply_put(a, key, &(struct link_row){.on = (int64_t)serial});
     if (!status && !add && link.on == (int64_t)serial)
-        return apply_delete(a, STATE_LINKS, key_of(&key));
+        return apply_delete(a, key);
     return status == STATUS_NOT_FOUND ? STATUS_OK : status;
 }
 
-enum status is_named(struct apply *a, enum link_kind kind, const char *name, bool *ret)
+enum status is_named(struct apply *a, const struct row_table *table, const char *name, bool *ret)
 {
-    struct store_cursor cursor;
-    struct link_key at = link_named(kind, name, 0);
-    struct bytes key, row;
-    enum status status = store_cursor_open(&a->txn, a->state->tables[STATE_LINKS], &cursor, a->err);
-    if (status)
-        return error_wrap(a->err, "table links");
-    status = store_cursor_move(&cursor, CHRONOS_CURSOR_SEEK_GE, key_of(&at), &key, &row, a->err);
-    *ret = !status && key.size == at.size && memcmp(key.data, at.bytes, at.size - SERIAL_KEY_SIZE) == 0;
-    store_cursor_close(&cursor);
-    return status == STATUS_NOT_FOUND ? STATUS_OK : status;
+    return rows_exist(&a->view, KEY(table, name), ret, a->err);
 }
 
 /* --- dependencies: the list comes with JOB_PUT, 17 bytes each: id of a job, enum link_on --- */
@@ -109,15 +65,10 @@ static struct bytes depends_of(const struct apply *a)
 /* *ret 0: there is no such job. */
 static enum status serial_of(struct apply *a, const uint8_t id[ID_SIZE], uint64_t *ret)
 {
-    struct bytes row, key = {id, ID_SIZE};
     struct job_row job;
-    enum status status = apply_get(a, STATE_JOBS, key, &row);
-    *ret = 0;
-    if (!status && job_row_decode(row, &job, a->err))
-        return state_wrap_row(a->err, STATE_JOBS, key);
-    if (!status)
-        *ret = job.serial;
-    return status == STATUS_NOT_FOUND ? STATUS_OK : status;
+    enum status status = apply_get(a, KEY(&jobs_table, id), &job);
+    *ret = status ? 0 : job.serial;
+    return or_absent(status);
 }
 
 /* Walks from job to job along what each depends on. */
@@ -147,7 +98,7 @@ static enum status follow_all(struct apply *a, struct search *search, uint64_t w
         uint64_t at = search->list[search->next++], parent = 0;
         *ret_found = at == wanted;
         while (!status && !*ret_found && search->followed <= LINKS_FOLLOWED_MAX &&
-               (status = next_link(a, LINK_PARENT, at, parent, &parent)) == STATUS_OK)
+               (status = next_link(a, &parents_table, at, parent, &parent)) == STATUS_OK)
             status = visit(a, search, parent);
         if (status == STATUS_NOT_FOUND)
             status = STATUS_OK;
@@ -200,19 +151,19 @@ static enum status flag_dependents(struct apply *a, uint64_t serial)
     return save_marks(a, serial, &marks);
 }
 
-enum status remove_links(struct apply *a, enum link_kind kind, uint64_t serial, bool *ret_any)
+enum status remove_links(struct apply *a, const struct row_table *table, uint64_t serial, bool *ret_any)
 {
     uint64_t other = 0;
     enum status status = STATUS_OK;
     *ret_any = false;
-    while (!status && (status = next_link(a, kind, serial, other, &other)) == STATUS_OK) {
-        struct link_key there = link_between(kind, serial, other);
-        struct link_key back = link_between(kind == LINK_PARENT ? LINK_CHILD : LINK_PARENT, other, serial);
+    while (!status && (status = next_link(a, table, serial, other, &other)) == STATUS_OK) {
+        const struct row_key *there = KEY(table, serial, other);
+        const struct row_key *back = KEY(table == &parents_table ? &children_table : &parents_table, other, serial);
         *ret_any = true;
-        status = apply_delete(a, STATE_LINKS, key_of(&there));
+        status = apply_delete(a, there);
         if (!status)
-            status = apply_delete(a, STATE_LINKS, key_of(&back));
-        if (!status && kind == LINK_PARENT)
+            status = apply_delete(a, back);
+        if (!status && table == &parents_table)
             status = flag_dependents(a, other);
     }
     return status == STATUS_NOT_FOUND ? STATUS_OK : status;
@@ -229,15 +180,15 @@ static enum status has_these_links(struct apply *a, uint64_t serial, bool *ret)
         const uint8_t *item = (const uint8_t *)items.data + at;
         struct link_row link;
         status = serial_of(a, item, &parent);
-        struct link_key key = link_between(LINK_PARENT, serial, parent);
+        const struct row_key *key = KEY(&parents_table, serial, parent);
         if (!status)
-            status = get_link(a, &key, &link);
+            status = apply_get(a, key, &link);
         if (!status)
-            status = next_link(a, LINK_PARENT, serial, counted, &counted);
+            status = next_link(a, &parents_table, serial, counted, &counted);
         *ret = !status && link.on == item[ID_SIZE];
     }
     if (!status && *ret)
-        *ret = (status = next_link(a, LINK_PARENT, serial, counted, &counted)) == STATUS_NOT_FOUND;
+        *ret = (status = next_link(a, &parents_table, serial, counted, &counted)) == STATUS_NOT_FOUND;
     return status == STATUS_NOT_FOUND ? STATUS_OK : status;
 }
 
@@ -248,19 +199,17 @@ enum status set_depends(struct apply *a, uint64_t serial)
     enum status status = has_rule(a, RULE_ROUNDS) ? has_these_links(a, serial, &is_same) : STATUS_OK;
     if (status || is_same)
         return status; /* a join keeps what it has collected */
-    status = remove_links(a, LINK_PARENT, serial, &ignored);
+    status = remove_links(a, &parents_table, serial, &ignored);
     for (size_t at = 0; !status && at + DEPENDS_ITEM_SIZE <= items.size; at += DEPENDS_ITEM_SIZE) {
         const uint8_t *item = (const uint8_t *)items.data + at;
-        struct link_row link = {.on = item[ID_SIZE]}, empty = {.on = item[ID_SIZE]};
+        struct link_row link = {.on = item[ID_SIZE]};
         uint64_t parent;
         status = serial_of(a, item, &parent);
         if (status)
             break;
-        struct link_key there = link_between(LINK_PARENT, serial, parent),
-                        back = link_between(LINK_CHILD, parent, serial);
-        status = put_link(a, &there, &link);
+        status = apply_put(a, KEY(&parents_table, serial, parent), &link);
         if (!status)
-            status = put_link(a, &back, &empty);
+            status = apply_put(a, KEY(&children_table, parent, serial), &link);
         if (!status)
             status = flag_dependents(a, parent);
     }
@@ -271,10 +220,7 @@ enum status set_depends(struct apply *a, uint64_t serial)
 
 enum status has_dependents(struct apply *a, uint64_t serial, bool *ret)
 {
-    uint64_t ignored;
-    enum status status = next_link(a, LINK_CHILD, serial, 0, &ignored);
-    *ret = status == STATUS_OK;
-    return status == STATUS_NOT_FOUND ? STATUS_OK : status;
+    return rows_exist(&a->view, KEY(&children_table, serial), ret, a->err);
 }
 
 /* Rows of `links` that say an older round count no more. */
@@ -303,10 +249,10 @@ static enum status list_parents(struct apply *a, uint64_t serial, int64_t round,
     enum status status = STATUS_OK;
     buffer_append(out, ended->executions.data, ended->executions.size);
     while (!status && out->size < (size_t)EVENTS_LISTED_MAX * ID_SIZE &&
-           (status = next_link(a, LINK_PARENT, serial, parent, &parent)) == STATUS_OK) {
-        struct link_key key = link_between(LINK_PARENT, serial, parent);
+           (status = next_link(a, &parents_table, serial, parent, &parent)) == STATUS_OK) {
+        const struct row_key *key = KEY(&parents_table, serial, parent);
         struct link_row link;
-        status = get_link(a, &key, &link);
+        status = apply_get(a, key, &link);
         if (!status && link.round == round && link.execution.size == ID_SIZE &&
             memcmp(link.execution.data, ended->executions.data, ID_SIZE) != 0)
             buffer_append(out, link.execution.data, ID_SIZE);
@@ -337,12 +283,12 @@ static enum status look_at_dependent(struct apply *a, const struct event_row *en
     struct job_spec spec;
     struct job_tally tally;
     struct link_row link;
-    struct link_key key = link_between(LINK_PARENT, serial, (uint64_t)ended->serial);
+    const struct row_key *key = KEY(&parents_table, serial, (uint64_t)ended->serial);
     enum status status = peek_spec(a, serial, &spec);
     if (!status)
-        status = get_link(a, &key, &link);
+        status = apply_get(a, key, &link);
     if (status || !spec.enabled || !matches(link.on, ended->status))
-        return status == STATUS_NOT_FOUND ? apply_missing(a, STATE_LINKS, key_of(&key)) : status;
+        return status == STATUS_NOT_FOUND ? apply_missing(a, key) : status;
     status = load_tally(a, serial, &tally);
     if (status)
         return status;
@@ -351,7 +297,7 @@ static enum status look_at_dependent(struct apply *a, const struct event_row *en
         tally.collected += link.round != tally.round;
         link.round = tally.round;
         link.execution = ended->executions;
-        status = put_link(a, &key, &link);
+        status = apply_put(a, key, &link);
     }
     if (!status && (spec.rules.depends_any != 0 || tally.collected >= spec.rules.depends_count))
         status = ask_for_start(a, &spec, &tally, ended);
@@ -405,7 +351,7 @@ static enum status follow_one(struct apply *a, const struct event_key *key, uint
         return follow_step(a, key, &event, times_at(a, index), budget);
     uint64_t dependent = (uint64_t)event.cursor;
     for (; !status && *budget > 0; --*budget) {
-        status = next_link(a, LINK_CHILD, (uint64_t)event.serial, dependent, &dependent);
+        status = next_link(a, &children_table, (uint64_t)event.serial, dependent, &dependent);
         if (!status)
             status = look_at_dependent(a, &event, dependent);
     }

@@ -20,12 +20,7 @@ struct job {
 
 static enum status get_job_row(struct apply *a, const struct id *id, struct job_row *ret)
 {
-    struct bytes bytes;
-    enum status status = apply_get(a, STATE_JOBS, KEY_BYTES(*id), &bytes);
-    if (status)
-        return status;
-    status = job_row_decode(bytes, ret, a->err);
-    return status ? state_wrap_row(a->err, STATE_JOBS, KEY_BYTES(*id)) : STATUS_OK;
+    return apply_get(a, KEY(&jobs_table, id), ret);
 }
 
 /* NOT_FOUND: no such job. */
@@ -41,22 +36,10 @@ static enum status load_job(struct apply *a, const struct id *id, struct job *re
 
 static enum status put_job_row(struct apply *a, const struct id *id, const struct job_row *row)
 {
-    struct buffer *out = &a->state->row;
-    buffer_clear(out);
-    job_row_encode(row, out);
-    if (out->failed)
-        return apply_buffer_failed(a, out, "a row of jobs");
-    return apply_put(a, STATE_JOBS, KEY_BYTES(*id), buffer_bytes(out));
+    return apply_put(a, KEY(&jobs_table, id), row);
 }
 
 /* --- names --- */
-
-enum { NAME_ROW_SIZE = 1 + ID_SIZE };
-
-static struct bytes name_key(const char *name)
-{
-    return (struct bytes){name, strlen(name)};
-}
 
 static bool is_notifier(const char *name)
 {
@@ -66,23 +49,18 @@ static bool is_notifier(const char *name)
 static enum status delete_name(struct apply *a, const char *name)
 {
     a->state->work.notifier_count -= is_notifier(name);
-    return apply_delete(a, STATE_NAMES, name_key(name));
+    return apply_delete(a, KEY(&names_table, name));
 }
 
 static enum status put_name(struct apply *a, const char *name, const struct id *id)
 {
     a->state->work.notifier_count += is_notifier(name);
-    uint8_t row[NAME_ROW_SIZE] = {ROW_FORMAT};
-    memcpy(row + 1, id->bytes, ID_SIZE);
-    return apply_insert(a, STATE_NAMES, name_key(name), (struct bytes){row, sizeof row});
+    return apply_insert(a, KEY(&names_table, name), id);
 }
 
 static enum status name_is_taken(struct apply *a, const char *name, bool *ret)
 {
-    struct bytes row;
-    enum status status = apply_get(a, STATE_NAMES, name_key(name), &row);
-    *ret = status == STATUS_OK;
-    return status == STATUS_NOT_FOUND ? STATUS_OK : status;
+    return apply_exists(a, KEY(&names_table, name), ret);
 }
 
 /* --- versions --- */
@@ -90,17 +68,11 @@ static enum status name_is_taken(struct apply *a, const char *name, bool *ret)
 /* `versions` has the old row of `jobs`. */
 static enum status keep_version(struct apply *a, const struct job *job)
 {
-    struct version_key key = version_key(job->row.serial, job->row.version);
-    struct bytes bytes;
-    enum status status = apply_get(a, STATE_JOBS, KEY_BYTES(job->spec.id), &bytes);
+    struct job_row old;
+    enum status status = apply_need(a, KEY(&jobs_table, &job->spec.id), &old);
     if (status)
-        return status == STATUS_NOT_FOUND ? apply_missing(a, STATE_JOBS, KEY_BYTES(job->spec.id)) : status;
-    struct buffer *row = &a->state->row;
-    buffer_clear(row);
-    buffer_append(row, bytes.data, bytes.size); /* copied, because the row is borrowed from the store that gets it */
-    if (row->failed)
-        return apply_buffer_failed(a, row, "a row of versions");
-    return apply_insert(a, STATE_VERSIONS, KEY_BYTES(key), buffer_bytes(row));
+        return status;
+    return apply_insert(a, KEY(&versions_table, job->row.serial, job->row.version), &old);
 }
 
 static bool version_in_use(const struct state *state, uint32_t open_count, uint32_t version)
@@ -116,30 +88,15 @@ static bool version_in_use(const struct state *state, uint32_t open_count, uint3
 static enum status walk_versions(struct apply *a, uint64_t serial, uint32_t open_count, uint32_t excess,
                                  uint32_t *ret_count)
 {
-    struct version_key at = version_key(serial, 0);
-    struct store_cursor cursor;
-    uint32_t count = 0;
-    enum status status = store_cursor_open(&a->txn, a->state->tables[STATE_VERSIONS], &cursor, a->err);
-    if (status)
-        return error_wrap(a->err, "table versions");
-    for (int32_t op = CHRONOS_CURSOR_SEEK_GE; !status; op = CHRONOS_CURSOR_NEXT) {
-        struct bytes key, row;
-        status = store_cursor_move(&cursor, op, KEY_BYTES(at), &key, &row, a->err);
-        if (status || key.size != VERSION_KEY_SIZE || memcmp(key.data, at.bytes, SERIAL_KEY_SIZE) != 0)
-            break;
-        count++;
-        memcpy(at.bytes, key.data, VERSION_KEY_SIZE);
-        uint32_t version = (uint32_t)(load_be64(at.bytes + VERSION_KEY_SIZE - 8) & UINT32_MAX);
-        if (excess == 0 || version_in_use(a->state, open_count, version))
+    struct rows rows = apply_rows(a, KEY(&versions_table, serial));
+    enum status status = STATUS_OK;
+    for (*ret_count = 0; !status && rows_next_key(&rows); ++*ret_count) {
+        if (excess == 0 || version_in_use(a->state, open_count, (uint32_t)key_number(&rows.key, 1)))
             continue;
         excess--;
-        status = apply_delete(a, STATE_VERSIONS, KEY_BYTES(at));
+        status = apply_delete(a, &rows.key);
     }
-    store_cursor_close(&cursor);
-    if (status && status != STATUS_NOT_FOUND)
-        return status;
-    *ret_count = count;
-    return STATUS_OK;
+    return rows_end(&rows, status);
 }
 
 static enum status prune_versions(struct apply *a, uint64_t serial, uint32_t newest_version)
@@ -238,9 +195,8 @@ static enum status check_there(struct apply *a, enum resource_kind kind, struct 
 {
     enum status status = STATUS_OK;
     for (const char *name = NULL; !status && (name = texts_next(names, name)) != NULL;) {
-        struct resource_key key = resource_key(kind, name);
-        struct bytes ignored;
-        status = apply_get(a, STATE_RESOURCES, (struct bytes){key.bytes, key.size}, &ignored);
+        const struct row_key *key = KEY(&resources_table, kind, name);
+        status = apply_find(a, key);
     }
     if (status == STATUS_NOT_FOUND)
         *ret = status;
@@ -533,11 +489,11 @@ static enum status end_open_runs(struct apply *a, struct job *job, bool cancel_r
 static enum status publish_deleted(struct apply *a, const struct job *job)
 {
     struct bytes row;
-    enum status status = apply_get(a, STATE_JOBS, KEY_BYTES(job->spec.id), &row);
+    enum status status = row_get_bytes(&a->view, KEY(&jobs_table, &job->spec.id), &row, a->err);
     if (status)
-        return status == STATUS_NOT_FOUND ? apply_missing(a, STATE_JOBS, KEY_BYTES(job->spec.id)) : status;
+        return status == STATUS_NOT_FOUND ? apply_missing(a, KEY(&jobs_table, &job->spec.id)) : status;
     struct state_change *change = state_changes_add(a->changes, CHANGE_JOB_DELETED, job->row.serial);
-    if (!change || !state_changes_keyed_row(a->changes, change, KEY_BYTES(job->spec.id), row))
+    if (!change || !state_changes_keyed_row(a->changes, change, ID_BYTES(job->spec.id), row))
         return error_set(a->err, STATUS_NO_MEMORY, "out of memory for the changes of a batch");
     change->marks = job->marks;
     return STATUS_OK;
@@ -545,7 +501,7 @@ static enum status publish_deleted(struct apply *a, const struct job *job)
 
 static enum status remove_job(struct apply *a, struct job *job)
 {
-    struct serial_key key = serial_key(job->row.serial);
+    const struct row_key *key = KEY(&sched_table, job->row.serial);
     /* Runs that continue still need the document of their version. */
     enum status status = job->marks.active > 0 ? keep_version(a, job) : STATUS_OK;
     if (!status)
@@ -557,9 +513,9 @@ static enum status remove_job(struct apply *a, struct job *job)
     if (!status)
         status = publish_deleted(a, job);
     if (!status)
-        status = apply_delete(a, STATE_JOBS, KEY_BYTES(job->spec.id));
+        status = apply_delete(a, KEY(&jobs_table, &job->spec.id));
     if (!status)
-        status = apply_delete(a, STATE_SCHED, KEY_BYTES(key));
+        status = apply_delete(a, key);
     if (!status)
         status = store_marks(a, job->row.serial, &job->marks);
     if (status)
@@ -603,7 +559,7 @@ enum status apply_job_delete(struct apply *a)
     if (has_rule(a, RULE_JOB_RULES) && (job.marks.flags & MARKS_HAS_DEPENDENTS) != 0)
         return apply_refuse(a, STATUS_CONFLICT);
     if (is_notifier(job.spec.name))
-        status = is_named(a, LINK_NOTIFIER, job.spec.name + sizeof NOTIFIER_PREFIX - 1, &is_used);
+        status = is_named(a, &notifier_users_table, job.spec.name + sizeof NOTIFIER_PREFIX - 1, &is_used);
     if (status || is_used)
         return status ? status : apply_refuse(a, STATUS_CONFLICT);
     status = run_due(a, command.due, &due, &job);

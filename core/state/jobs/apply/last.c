@@ -41,16 +41,13 @@ enum status note_last_run(struct apply *a, uint64_t serial, const struct job_mar
 {
     struct job_spec spec;
     struct job_row job;
-    struct bytes row;
     if (!has_rule(a, RULE_ROUNDS) || marks->active > 0 || marks->last_status != RUN_SUCCESS)
         return STATUS_OK;
     enum status status = peek_spec(a, serial, &spec);
     if (status || spec.enabled || spec.rules.deletes_after_last != AFTER_LAST_DELETE_ON_SUCCESS)
         return status;
-    status = apply_get(a, STATE_JOBS, KEY_BYTES(spec.id), &row);
+    status = apply_need(a, KEY(&jobs_table, &spec.id), &job);
     if (status)
-        return status == STATUS_NOT_FOUND ? apply_missing(a, STATE_JOBS, KEY_BYTES(spec.id)) : status;
-    if (job_row_decode(row, &job, a->err))
-        return state_wrap_row(a->err, STATE_JOBS, KEY_BYTES(spec.id));
+        return status;
     return note_last(a, &spec, marks, job.disabled_reason);
 }

@@ -13,30 +13,15 @@
 
 enum status load_tally(struct apply *a, uint64_t serial, struct job_tally *ret)
 {
-    struct serial_key key = serial_key(serial);
-    struct bytes row;
-    *ret = (struct job_tally){.runs = 0};
-    enum status status = apply_get(a, STATE_TALLIES, KEY_BYTES(key), &row);
-    if (status == STATUS_NOT_FOUND)
-        return STATUS_OK;
-    if (!status && job_tally_decode(row, ret, a->err))
-        status = state_wrap_row(a->err, STATE_TALLIES, KEY_BYTES(key));
-    return status;
+    return apply_get_or_zeros(a, KEY(&tallies_table, serial), ret);
 }
 
 enum status save_tally(struct apply *a, uint64_t serial, const struct job_tally *tally)
 {
-    struct serial_key key = serial_key(serial);
-    struct buffer *row = &a->state->row;
-    buffer_clear(row);
-    job_tally_encode(tally, row);
-    if (row->failed)
-        return apply_buffer_failed(a, row, "a row of tallies");
-    struct state_change *change = state_changes_add(a->changes, CHANGE_TALLY, serial);
-    if (change == NULL)
-        return error_set(a->err, STATUS_NO_MEMORY, "out of memory for the changes of a batch");
-    state_changes_row(a->changes, change, buffer_bytes(row));
-    return apply_put(a, STATE_TALLIES, KEY_BYTES(key), buffer_bytes(row));
+    enum status status = apply_put(a, KEY(&tallies_table, serial), tally);
+    if (status)
+        return status;
+    return apply_add_change(a, CHANGE_TALLY, serial, apply_written(a)) ? STATUS_OK : STATUS_NO_MEMORY;
 }
 
 /* --- max_runs --- */
@@ -93,23 +78,15 @@ enum status has_had_all_runs(struct apply *a, const struct job_spec *spec, bool 
 
 enum status disable_job(struct apply *a, struct job_spec *spec, struct job_marks *marks, enum disabled_reason reason)
 {
-    struct bytes bytes;
     struct job_row job;
     spec->enabled = false;
-    enum status status = apply_get(a, STATE_JOBS, KEY_BYTES(spec->id), &bytes);
+    enum status status = apply_need(a, KEY(&jobs_table, &spec->id), &job);
     if (status)
-        return status == STATUS_NOT_FOUND ? apply_missing(a, STATE_JOBS, KEY_BYTES(spec->id)) : status;
-    status = job_row_decode(bytes, &job, a->err);
-    if (status)
-        return state_wrap_row(a->err, STATE_JOBS, KEY_BYTES(spec->id));
+        return status;
     job.enabled = false;
     job.disabled_reason = has_rule(a, RULE_TAGGED_ROWS) ? reason : DISABLED_NONE;
     job.disabled_ms = has_rule(a, RULE_TAGGED_ROWS) ? a->wall_ms : 0;
-    buffer_clear(&a->state->row);
-    job_row_encode(&job, &a->state->row);
-    if (a->state->row.failed)
-        return apply_buffer_failed(a, &a->state->row, "a row of jobs");
-    status = apply_put(a, STATE_JOBS, KEY_BYTES(spec->id), buffer_bytes(&a->state->row));
+    status = apply_put(a, KEY(&jobs_table, &spec->id), &job);
     if (!status)
         status = save_spec(a, spec);
     if (!status && has_rule(a, RULE_HEALTH)) {
@@ -286,13 +263,13 @@ uint16_t marks_flags_of(const struct job_rules *rules, uint16_t old)
 
 static enum status link_lists(struct apply *a, const struct job_rules *rules, uint64_t serial, bool add)
 {
-    enum status status = link_names(a, LINK_CALENDAR, rules->exclude, serial, add);
+    enum status status = link_names(a, &calendar_users_table, rules->exclude, serial, add);
     if (!status)
-        status = link_names(a, LINK_CALENDAR, rules->only, serial, add);
+        status = link_names(a, &calendar_users_table, rules->only, serial, add);
     if (!status)
-        status = link_names(a, LINK_NOTIFIER, rules->notify, serial, add);
+        status = link_names(a, &notifier_users_table, rules->notify, serial, add);
     if (!status)
-        status = link_names(a, LINK_VARIABLE, rules->variables, serial, add);
+        status = link_names(a, &variable_users_table, rules->variables, serial, add);
     return status ? status : link_ping_key(a, rules->ping_key, serial, add);
 }
 
@@ -369,8 +346,6 @@ enum status settle_counts(struct apply *a, const struct job_spec *before, const 
 
 enum status forget_rules(struct apply *a, const struct job_spec *spec)
 {
-    struct serial_key key = serial_key(spec->serial);
-    struct bytes row;
     bool ignored;
     if (!has_rule(a, RULE_JOB_RULES))
         return STATUS_OK;
@@ -394,12 +369,10 @@ enum status forget_rules(struct apply *a, const struct job_spec *spec)
     if (!status)
         status = link_lists(a, &spec->rules, spec->serial, false);
     if (!status && spec->rules.depends_count > 0)
-        status = remove_links(a, LINK_PARENT, spec->serial, &ignored);
+        status = remove_links(a, &parents_table, spec->serial, &ignored);
     if (!status)
         status = forget_backfills(a, spec->serial);
-    if (!status)
-        status = apply_get(a, STATE_TALLIES, KEY_BYTES(key), &row);
     if (status)
-        return status == STATUS_NOT_FOUND ? STATUS_OK : status;
-    return apply_delete(a, STATE_TALLIES, KEY_BYTES(key));
+        return status;
+    return apply_drop(a, KEY(&tallies_table, spec->serial));
 }

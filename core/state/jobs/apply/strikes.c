@@ -9,123 +9,64 @@
 
 #define STRIKE_WINDOW_MS (INT64_C(3600000) * STRIKE_HOURS)
 
-static struct bytes key_of(const struct strike_key *key)
-{
-    return (struct bytes){key->bytes, key->size};
-}
-
-/* NOT_FOUND: there is none. Borrowed until the next get or put. */
-static enum status get_strikes(struct apply *a, const struct strike_key *key, struct strike_row *ret)
-{
-    struct bytes row;
-    enum status status = apply_get(a, STATE_STRIKES, key_of(key), &row);
-    if (!status && strike_row_decode(row, ret, a->err))
-        return state_wrap_row(a->err, STATE_STRIKES, key_of(key));
-    return status;
-}
-
-static enum status put_strikes(struct apply *a, const struct strike_key *key, const struct strike_row *strikes)
-{
-    struct buffer *row = &a->state->row;
-    buffer_clear(row);
-    strike_row_encode(strikes, row);
-    if (row->failed)
-        return apply_buffer_failed(a, row, "a row of strikes");
-    return apply_put(a, STATE_STRIKES, key_of(key), buffer_bytes(row));
-}
-
 /* --- plugins --- */
-
-static enum status delete_plugin(struct apply *a, const struct strike_key *key)
-{
-    enum status status = apply_publish(a, CHANGE_PLUGIN, key_of(key), (struct bytes){NULL, 0});
-    return status ? status : apply_delete(a, STATE_STRIKES, key_of(key));
-}
 
 /* The plugin has put one more job into quarantine. Further ones than PLUGIN_JOBS_MAX change nothing. */
 static enum status count_job(struct apply *a, const struct strike *strike, uint64_t serial)
 {
-    struct strike_key key = strike_key_plugin(strike->executor, strike->version);
+    const struct row_key *key = KEY(&plugin_strikes_table, strike->executor, strike->version);
     struct strike_row plugin = {.at_ms = 0};
-    struct serial_key job = serial_key(serial);
     uint8_t jobs[PLUGIN_JOBS_MAX * SERIAL_KEY_SIZE];
-    enum status status = get_strikes(a, &key, &plugin);
+    enum status status = apply_get(a, key, &plugin);
     if ((status && status != STATUS_NOT_FOUND) || strike_row_quarantines(&plugin))
         return status;
     memcpy(jobs, plugin.jobs.size > 0 ? plugin.jobs.data : "", plugin.jobs.size);
-    memcpy(jobs + plugin.jobs.size, job.bytes, sizeof job.bytes);
-    plugin = (struct strike_row){.at_ms = a->wall_ms, .jobs = {jobs, plugin.jobs.size + sizeof job.bytes}};
-    status = put_strikes(a, &key, &plugin);
-    return status || !strike_row_quarantines(&plugin)
-               ? status
-               : apply_publish(a, CHANGE_PLUGIN, key_of(&key), buffer_bytes(&a->state->row));
+    store_be64(jobs + plugin.jobs.size, serial);
+    plugin = (struct strike_row){.at_ms = a->wall_ms, .jobs = {jobs, plugin.jobs.size + SERIAL_KEY_SIZE}};
+    status = apply_put(a, key, &plugin);
+    return status || !strike_row_quarantines(&plugin) ? status : apply_publish(a, CHANGE_PLUGIN, key, apply_written(a));
 }
 
 /* The job is not quarantined any more. A plugin that is stays so, until somebody releases it. */
-static enum status uncount_job(struct apply *a, const struct strike_key *key, uint64_t serial)
+static enum status uncount_job(struct apply *a, const struct row_key *key, uint64_t serial)
 {
     struct strike_row plugin;
-    struct serial_key job = serial_key(serial);
     uint8_t jobs[PLUGIN_JOBS_MAX * SERIAL_KEY_SIZE];
     size_t size = 0;
-    enum status status = get_strikes(a, key, &plugin);
+    enum status status = apply_get(a, key, &plugin);
     if (status || strike_row_quarantines(&plugin))
         return status == STATUS_NOT_FOUND ? STATUS_OK : status; /* released since */
     for (size_t at = 0; at < plugin.jobs.size; at += SERIAL_KEY_SIZE) {
         const uint8_t *other = (const uint8_t *)plugin.jobs.data + at;
-        if (memcmp(other, job.bytes, sizeof job.bytes) == 0)
+        if (load_be64(other) == serial)
             continue;
         memcpy(jobs + size, other, SERIAL_KEY_SIZE);
         size += SERIAL_KEY_SIZE;
     }
     plugin = (struct strike_row){.at_ms = plugin.at_ms, .jobs = {jobs, size}};
-    return size > 0 ? put_strikes(a, key, &plugin) : apply_delete(a, STATE_STRIKES, key_of(key));
-}
-
-/* The first version that is quarantined; NOT_FOUND: none. */
-static enum status find_plugin(struct apply *a, const char *executor, struct strike_key *ret)
-{
-    struct strike_key front = strike_key_plugin(executor, "");
-    struct strike_row plugin = {.at_ms = 0};
-    struct store_cursor cursor;
-    struct bytes key, row;
-    enum status status = store_cursor_open(&a->txn, a->state->tables[STATE_STRIKES], &cursor, a->err);
-    if (status)
-        return error_wrap(a->err, "table strikes");
-    for (int32_t op = CHRONOS_CURSOR_SEEK_GE; !status && !strike_row_quarantines(&plugin); op = CHRONOS_CURSOR_NEXT) {
-        status = store_cursor_move(&cursor, op, key_of(&front), &key, &row, a->err);
-        if (!status &&
-            (key.size < front.size || key.size > sizeof ret->bytes || memcmp(key.data, front.bytes, front.size) != 0))
-            status = STATUS_NOT_FOUND;
-        if (!status && strike_row_decode(row, &plugin, a->err))
-            status = state_wrap_row(a->err, STATE_STRIKES, key);
-    }
-    if (!status) {
-        ret->size = key.size;
-        memcpy(ret->bytes, key.data, key.size);
-    }
-    store_cursor_close(&cursor);
-    return status;
+    return size > 0 ? apply_put(a, key, &plugin) : apply_delete(a, key);
 }
 
 enum status apply_release(struct apply *a)
 {
     char executor[STRIKE_EXECUTOR_SIZE];
-    struct strike_key key;
+    struct strike_row plugin;
+    enum status status = STATUS_OK;
     bool is_any = false;
     take_release(&a->body, executor);
     if (!reader_done(&a->body))
         return apply_malformed(a);
-    enum status status;
-    while ((status = find_plugin(a, executor, &key)) == STATUS_OK) {
-        status = delete_plugin(a, &key);
-        if (status)
-            return status;
+    struct rows rows = apply_rows(a, KEY(&plugin_strikes_table, executor));
+    while (!status && rows_next(&rows, &plugin)) {
+        if (!strike_row_quarantines(&plugin))
+            continue;
+        status = apply_delete_published(a, CHANGE_PLUGIN, &rows.key);
         is_any = true;
     }
-    if (status != STATUS_NOT_FOUND)
+    status = rows_end(&rows, status);
+    if (status || is_any)
         return status;
-    return is_any ? STATUS_OK : apply_refuse(a, STATUS_NOT_FOUND);
+    return apply_refuse(a, STATUS_NOT_FOUND);
 }
 
 /* --- jobs --- */
@@ -137,18 +78,17 @@ static void copy_text(struct bytes text, char *out, size_t out_size)
 
 enum status forget_strikes(struct apply *a, uint64_t serial)
 {
-    struct strike_key key = strike_key_job(serial), plugin;
+    const struct row_key *key = KEY(&job_strikes_table, serial);
     struct strike_row strikes;
-    enum status status = get_strikes(a, &key, &strikes);
+    enum status status = apply_get(a, key, &strikes);
     if (status)
         return status == STATUS_NOT_FOUND ? STATUS_OK : status;
     bool is_over = strike_row_quarantines(&strikes);
     char executor[STRIKE_EXECUTOR_SIZE], version[STRIKE_VERSION_SIZE];
     copy_text(strikes.executor, executor, sizeof executor);
     copy_text(strikes.version, version, sizeof version);
-    plugin = strike_key_plugin(executor, version);
-    status = apply_delete(a, STATE_STRIKES, key_of(&key));
-    return status || !is_over ? status : uncount_job(a, &plugin, serial);
+    status = apply_delete(a, key);
+    return status || !is_over ? status : uncount_job(a, KEY(&plugin_strikes_table, executor, version), serial);
 }
 
 static bool is_under_way(const struct open_run *run)
@@ -216,10 +156,10 @@ static bool has_crash(const struct strike_row *strikes, const struct id *crash)
 static enum status add_strike(struct apply *a, const struct strike *strike, struct job_spec *spec,
                               struct job_marks *marks, bool *ret)
 {
-    struct strike_key key = strike_key_job(spec->serial);
+    const struct row_key *key = KEY(&job_strikes_table, spec->serial);
     struct strike_row strikes = {.at_ms = 0};
     struct buffer crashes, nodes;
-    enum status status = get_strikes(a, &key, &strikes);
+    enum status status = apply_get(a, key, &strikes);
     if (status && status != STATUS_NOT_FOUND)
         return status;
     *ret = !strike_row_quarantines(&strikes) && !has_crash(&strikes, &strike->crash);
@@ -244,7 +184,7 @@ static enum status add_strike(struct apply *a, const struct strike *strike, stru
     if (crashes.failed || nodes.failed == STATUS_NO_MEMORY)
         status = apply_buffer_failed(a, crashes.failed ? &crashes : &nodes, "a row of strikes");
     else
-        status = put_strikes(a, &key, &strikes);
+        status = apply_put(a, key, &strikes);
     if (!status && strike_row_quarantines(&strikes))
         status = quarantine(a, strike, &strikes, spec, marks);
     buffer_deinit(&crashes);
@@ -272,12 +212,12 @@ static enum status add_strike_beside_run(struct apply *a, const struct strike *s
 
 enum status suspect_loss(struct apply *a, const struct open_run *run, struct job_marks *marks)
 {
-    struct strike_key key = strike_key_job(run->serial);
+    const struct row_key *key = KEY(&job_strikes_table, run->serial);
     struct strike_row strikes;
     struct job_spec spec;
     if (!has_rule(a, RULE_JOB_RULES) || marks->deleted)
         return STATUS_OK;
-    enum status status = get_strikes(a, &key, &strikes);
+    enum status status = apply_get(a, key, &strikes);
     if (status)
         return status == STATUS_NOT_FOUND ? STATUS_OK : status;
     if (!strikes.ends_node || a->now_ms - strikes.stamp_ms >= STRIKE_WINDOW_MS || texts_have(strikes.nodes, run->node))
@@ -294,14 +234,11 @@ enum status suspect_loss(struct apply *a, const struct open_run *run, struct job
 /* The node has not announced itself since the attempt was lost, so it could not report a crash. */
 static enum status is_still_lost(struct apply *a, const struct attempt_record *attempt, bool *ret)
 {
-    struct bytes key = {attempt->node, strlen(attempt->node)}, row;
     struct node_row node;
-    enum status status = apply_get(a, STATE_NODES, key, &row);
+    enum status status = apply_get(a, KEY(&nodes_table, attempt->node), &node);
     *ret = status == STATUS_NOT_FOUND;
     if (status)
-        return *ret ? STATUS_OK : status;
-    if (node_row_decode(row, &node, a->err))
-        return state_wrap_row(a->err, STATE_NODES, key);
+        return or_absent(status);
     *ret = node.since_ms <= attempt->completed_ms;
     return STATUS_OK;
 }

@@ -5,24 +5,16 @@
 
 #include "state/apply/apply_internal.h"
 
-static struct bytes row_key(void)
-{
-    return (struct bytes){meta_draining, strlen(meta_draining)};
-}
-
 static enum status load(struct apply *a, uint8_t ret[META_DRAINING_SIZE])
 {
     struct bytes row;
-    enum status status = apply_get(a, STATE_META, row_key(), &row);
+    enum status status = apply_get(a, META_KEY(META_DRAINING), &row);
     if (status == STATUS_NOT_FOUND) {
         memset(ret, 0, META_DRAINING_SIZE);
         return STATUS_OK;
     }
     if (status)
         return status;
-    if (row.size != META_DRAINING_SIZE)
-        return error_set(a->err, STATUS_CORRUPT, "table meta: the row \"%s\" has %zu bytes instead of %d",
-                         meta_draining, row.size, META_DRAINING_SIZE);
     memcpy(ret, row.data, META_DRAINING_SIZE);
     return STATUS_OK;
 }
@@ -51,7 +43,7 @@ static enum status note_draining(struct apply *a, const struct drain *drain)
         return apply_refuse(a, STATUS_TOO_MANY);
     a->changes->draining = true;
     store_le64(place, drain->is_leaving ? drain->node : 0);
-    return apply_put(a, STATE_META, row_key(), (struct bytes){row, sizeof row});
+    return apply_put(a, META_KEY(META_DRAINING), &(struct bytes){row, sizeof row});
 }
 
 enum status apply_drain(struct apply *a)

@@ -4,61 +4,38 @@
 
 #include "state/apply/apply_internal.h"
 
-struct listed {
-    uint32_t count;
-    uint64_t oldest;               /* index of its entry */
-    struct removed_key oldest_key; /* valid if count > 0 */
-};
-
-static enum status look(struct apply *a, struct bytes key, struct bytes row, struct listed *ret)
+/* Deletes the oldest name if there are REMOVED_NODES_MAX. */
+static enum status make_space(struct apply *a)
 {
-    enum state_meta_row which;
-    enum status status = state_check_meta_row(key, row, &which, a->err);
-    if (status)
-        return state_wrap_row(a->err, STATE_META, key);
-    uint64_t entry = load_le64(row.data);
-    if (ret->count++ == 0 || entry < ret->oldest) {
-        ret->oldest = entry;
-        ret->oldest_key.size = key.size;
-        memcpy(ret->oldest_key.text, key.data, key.size); /* state_check_meta_row has checked the size */
+    const struct row_key all = removed_key("");
+    struct rows rows = apply_rows(a, &all);
+    struct row_key oldest = all;
+    uint64_t oldest_index = 0;
+    uint32_t count = 0;
+    struct bytes row;
+    while (rows_next(&rows, &row)) {
+        if (count++ > 0 && load_le64(row.data) >= oldest_index)
+            continue;
+        oldest_index = load_le64(row.data);
+        oldest = rows.key;
     }
-    return STATUS_OK;
-}
-
-static enum status list(struct apply *a, struct listed *ret)
-{
-    struct store_cursor cursor;
-    struct removed_key first = removed_key("");
-    enum status status = store_cursor_open(&a->txn, a->state->tables[STATE_META], &cursor, a->err);
-    if (status)
-        return error_wrap(a->err, "table meta");
-    *ret = (struct listed){.count = 0};
-    for (int32_t op = CHRONOS_CURSOR_SEEK_GE; !status; op = CHRONOS_CURSOR_NEXT) {
-        struct bytes key, row;
-        status = store_cursor_move(&cursor, op, (struct bytes){first.text, first.size}, &key, &row, a->err);
-        if (status || !is_removed_key(key))
-            break;
-        status = look(a, key, row, ret);
-    }
-    store_cursor_close(&cursor);
-    return status == STATUS_NOT_FOUND ? STATUS_OK : status;
+    enum status status = rows_end(&rows, STATUS_OK);
+    if (status || count < REMOVED_NODES_MAX)
+        return status;
+    return apply_delete(a, &oldest);
 }
 
 enum status note_removed(struct apply *a, const char *name, bool is_removed)
 {
-    struct removed_key key = removed_key(name);
-    struct bytes known, row_key = {key.text, key.size};
-    struct listed listed = {.count = 0};
+    const struct row_key key = removed_key(name);
     uint8_t row[META_REMOVED_SIZE];
-    enum status status = apply_get(a, STATE_META, row_key, &known);
-    bool is_known = status == STATUS_OK;
-    if (status && status != STATUS_NOT_FOUND)
-        return status;
     if (!is_removed)
-        return is_known ? apply_delete(a, STATE_META, row_key) : STATUS_OK;
-    status = is_known ? STATUS_OK : list(a, &listed);
-    if (!status && listed.count >= REMOVED_NODES_MAX)
-        status = apply_delete(a, STATE_META, (struct bytes){listed.oldest_key.text, listed.oldest_key.size});
+        return apply_drop(a, &key);
+    enum status status = apply_find(a, &key);
+    if (status == STATUS_NOT_FOUND)
+        status = make_space(a);
+    if (status)
+        return status;
     store_le64(row, a->result->index);
-    return status ? status : apply_put(a, STATE_META, row_key, (struct bytes){row, sizeof row});
+    return apply_put(a, &key, &(struct bytes){row, sizeof row});
 }

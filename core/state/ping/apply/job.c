@@ -6,11 +6,7 @@
 
 static enum status is_linked(struct apply *a, const char *text, bool *ret)
 {
-    struct link_key key = link_ping(text);
-    struct bytes ignored;
-    enum status status = apply_get(a, STATE_LINKS, (struct bytes){key.bytes, key.size}, &ignored);
-    *ret = status == STATUS_OK;
-    return status == STATUS_NOT_FOUND ? STATUS_OK : status;
+    return apply_exists(a, KEY(&ping_keys_table, text), ret);
 }
 
 enum status is_ping_key_taken(struct apply *a, const struct job_spec *before, const struct job_spec *after, bool *ret)

@@ -10,7 +10,7 @@
 struct ended {
     uint32_t count;
     int64_t oldest_ms;
-    struct resource_key oldest;
+    struct row_key oldest;
 };
 
 struct census {
@@ -22,13 +22,12 @@ struct census {
     struct ended ended, own_ended;
 };
 
-static void count_ended(struct ended *ended, struct bytes key, int64_t until_ms)
+static void count_ended(struct ended *ended, const struct row_key *key, int64_t until_ms)
 {
     if (ended->count++ > 0 && ended->oldest_ms <= until_ms)
         return;
     ended->oldest_ms = until_ms;
-    ended->oldest.size = key.size;
-    memcpy(ended->oldest.bytes, key.data, key.size);
+    ended->oldest = *key;
 }
 
 static enum status read_owner(struct apply *a, struct bytes text, struct pause_owner *ret)
@@ -37,11 +36,9 @@ static enum status read_owner(struct apply *a, struct bytes text, struct pause_o
                                        : error_set(a->err, STATUS_CORRUPT, "the owner of a pause cannot be read");
 }
 
-static enum status count_pause(struct apply *a, struct census *census, struct bytes key, struct bytes row)
+static enum status count_pause(struct apply *a, struct census *census, const struct row_key *key,
+                               struct resource_row pause)
 {
-    struct resource_row pause;
-    if (resource_row_decode(row, &pause, a->err))
-        return state_wrap_row(a->err, STATE_RESOURCES, key);
     const struct bytes text = document_member(pause.document, "owner");
     const bool is_own = text.size == census->text.size && memcmp(text.data, census->text.data, text.size) == 0;
     const int64_t until_ms = pause_time(pause.document, "until", INT64_MAX);
@@ -64,35 +61,24 @@ static enum status count_pause(struct apply *a, struct census *census, struct by
 
 static enum status count_pauses(struct apply *a, struct census *census)
 {
-    const uint8_t front = RESOURCE_PAUSE;
-    struct store_cursor cursor;
-    struct bytes key, row;
-    enum status status = store_cursor_open(&a->txn, a->state->tables[STATE_RESOURCES], &cursor, a->err);
-    if (status)
-        return error_wrap(a->err, "table resources");
-    for (int32_t op = CHRONOS_CURSOR_SEEK_GE; !status; op = CHRONOS_CURSOR_NEXT) {
-        status = store_cursor_move(&cursor, op, (struct bytes){&front, 1}, &key, &row, a->err);
-        if (status || key.size > RESOURCE_KEY_MAX || *(const uint8_t *)key.data != front)
-            break;
-        status = count_pause(a, census, key, row);
-    }
-    store_cursor_close(&cursor);
-    return status == STATUS_NOT_FOUND ? STATUS_OK : status;
+    struct rows rows = apply_rows(a, KEY(&resources_table, RESOURCE_PAUSE));
+    struct resource_row pause;
+    enum status status = STATUS_OK;
+    while (!status && rows_next(&rows, &pause))
+        status = count_pause(a, census, &rows.key, pause);
+    return rows_end(&rows, status);
 }
 
 static enum status load_team(struct apply *a, struct census *census)
 {
-    const struct resource_key key = resource_key(RESOURCE_TEAM, census->owner.team);
-    const struct bytes at = {key.bytes, key.size};
+    const struct row_key *key = KEY(&resources_table, RESOURCE_TEAM, census->owner.team);
     struct resource_row team;
-    struct bytes row;
     cJSON *document = NULL;
-    enum status status = apply_get(a, STATE_RESOURCES, at, &row);
+    enum status status = apply_get(a, key, &team);
     if (status)
-        return status == STATUS_NOT_FOUND ? STATUS_OK : status;
-    if (resource_row_decode(row, &team, a->err) ||
-        json_parse(team.document.data, team.document.size, &document, a->err))
-        return state_wrap_row(a->err, STATE_RESOURCES, at);
+        return or_absent(status);
+    if (json_parse(team.document.data, team.document.size, &document, a->err))
+        return key_wrap_error(key, a->err);
     if (!team_read(document, &census->team))
         census->team.max_pauses = 0; /* as in struct teams, a damaged one does not count */
     cJSON_Delete(document);
@@ -113,9 +99,7 @@ static bool has_space(const struct census *census)
 static enum status displace_ended(struct apply *a, const struct census *census)
 {
     const struct ended *ended = census->own_ended.count >= PAUSES_ASSURED ? &census->own_ended : &census->ended;
-    const struct bytes key = {ended->oldest.bytes, ended->oldest.size};
-    enum status status = apply_publish(a, CHANGE_RESOURCE, key, (struct bytes){NULL, 0});
-    return status ? status : apply_delete(a, STATE_RESOURCES, key);
+    return apply_delete_published(a, CHANGE_RESOURCE, &ended->oldest);
 }
 
 enum status pauses_make_space(struct apply *a, struct bytes document, bool *ret_fits)

@@ -63,25 +63,22 @@ static enum status publish_name(struct apply *a, struct renaming *job)
     if (job->is_published)
         return STATUS_OK;
     job->is_published = true;
-    return apply_publish(a, CHANGE_PAUSED_NAME, (struct bytes){job->before, strlen(job->before)},
-                         (struct bytes){name, strlen(name)});
+    return apply_publish(a, CHANGE_PAUSED_NAME, KEY(&names_table, job->before), (struct bytes){name, strlen(name)});
 }
 
-/* `row` is borrowed from the store until the first write. */
-static enum status follow(struct apply *a, const struct resource_key *key, struct bytes row, struct renaming *job)
+/* `resource` borrows from the store until the first write. */
+static enum status follow(struct apply *a, const struct row_key *key, struct resource_row resource,
+                          struct renaming *job)
 {
-    const struct bytes at = {key->bytes, key->size};
     struct buffer *document = &a->state->scratch;
-    struct resource_row resource;
     cJSON *pause = NULL;
     enum effect effect = EFFECT_NONE;
     char quoted[JOB_NAME_TEXT_SIZE + 2];
     (void)snprintf(quoted, sizeof quoted, "\"%s\"", job->before); /* fits */
-    if (memmem(row.data, row.size, quoted, strlen(quoted)) == NULL)
+    if (memmem(resource.document.data, resource.document.size, quoted, strlen(quoted)) == NULL)
         return STATUS_OK;
-    if (resource_row_decode(row, &resource, a->err) ||
-        json_parse(resource.document.data, resource.document.size, &pause, a->err))
-        return state_wrap_row(a->err, STATE_RESOURCES, at);
+    if (json_parse(resource.document.data, resource.document.size, &pause, a->err))
+        return key_wrap_error(key, a->err);
     bool is_done = edit_names(pause, job->before, job->name, a->wall_ms, &effect);
     buffer_clear(document);
     json_print(document, pause);
@@ -91,30 +88,21 @@ static enum status follow(struct apply *a, const struct resource_key *key, struc
     if (effect == EFFECT_NONE)
         return STATUS_OK;
     resource.document = buffer_bytes(document);
-    resource_row_encode(&resource, apply_new_row(a));
     enum status status = publish_name(a, job);
-    if (!status && effect == EFFECT_END)
-        status = apply_publish(a, CHANGE_RESOURCE, at, buffer_bytes(&a->state->row));
-    return status ? status : apply_put_row(a, STATE_RESOURCES, at);
+    if (status)
+        return status;
+    if (effect == EFFECT_END)
+        return apply_put_published(a, CHANGE_RESOURCE, key, &resource);
+    return apply_put(a, key, &resource);
 }
 
 enum status pauses_follow_name(struct apply *a, const char *before, const char *name)
 {
-    struct resource_key at = resource_key(RESOURCE_PAUSE, "");
+    struct rows rows = apply_rows(a, KEY(&resources_table, RESOURCE_PAUSE));
     struct renaming job = {before, name, false};
-    struct store_cursor cursor;
-    struct bytes key, row;
-    enum status status = store_cursor_open(&a->txn, a->state->tables[STATE_RESOURCES], &cursor, a->err);
-    if (status)
-        return error_wrap(a->err, "table resources");
-    for (int32_t op = CHRONOS_CURSOR_SEEK_GE; !status; op = CHRONOS_CURSOR_NEXT) {
-        status = store_cursor_move(&cursor, op, (struct bytes){at.bytes, at.size}, &key, &row, a->err);
-        if (status || key.size > sizeof at.bytes || *(const uint8_t *)key.data != RESOURCE_PAUSE)
-            break;
-        memcpy(at.bytes, key.data, key.size);
-        at.size = key.size;
-        status = follow(a, &at, row, &job);
-    }
-    store_cursor_close(&cursor);
-    return status == STATUS_NOT_FOUND ? STATUS_OK : status;
+    struct resource_row pause;
+    enum status status = STATUS_OK;
+    while (!status && rows_next(&rows, &pause))
+        status = follow(a, &rows.key, pause, &job);
+    return rows_end(&rows, status);
 }

@@ -4,21 +4,6 @@
 
 #include "state/rounds/apply/rounds_internal.h"
 
-static struct bytes key_of(const struct resource_key *key)
-{
-    return (struct bytes){key->bytes, key->size};
-}
-
-/* NOT_FOUND: there is none. */
-static enum status load(struct apply *a, const struct resource_key *key, struct resource_row *ret)
-{
-    struct bytes row;
-    enum status status = apply_get(a, STATE_RESOURCES, key_of(key), &row);
-    if (!status && resource_row_decode(row, ret, a->err))
-        return state_wrap_row(a->err, STATE_RESOURCES, key_of(key));
-    return status;
-}
-
 static bool is_known(const struct apply *a, enum resource_kind kind)
 {
     return kind != RESOURCE_DELETED_JOB && (kind != RESOURCE_TEAM || has_rule(a, RULE_TEAMS));
@@ -35,22 +20,10 @@ static uint32_t limit_of(enum resource_kind kind)
 
 static enum status has_room(struct apply *a, enum resource_kind kind, bool *ret)
 {
-    struct store_cursor cursor;
-    const uint8_t front[] = {(uint8_t)kind};
-    uint32_t count = 0;
-    enum status status = store_cursor_open(&a->txn, a->state->tables[STATE_RESOURCES], &cursor, a->err);
-    if (status)
-        return error_wrap(a->err, "table resources");
-    for (int32_t op = CHRONOS_CURSOR_SEEK_GE; !status; op = CHRONOS_CURSOR_NEXT) {
-        struct bytes key, row;
-        status = store_cursor_move(&cursor, op, (struct bytes){front, sizeof front}, &key, &row, a->err);
-        if (status || *(const uint8_t *)key.data != front[0])
-            break;
-        count++;
-    }
-    store_cursor_close(&cursor);
+    uint32_t count;
+    enum status status = rows_count(&a->view, KEY(&resources_table, kind), limit_of(kind), &count, a->err);
     *ret = count < limit_of(kind);
-    return status == STATUS_NOT_FOUND ? STATUS_OK : status;
+    return status;
 }
 
 /* VERSION_MISMATCH unless it stands as the client saw it. */
@@ -75,8 +48,8 @@ enum status apply_resource_put(struct apply *a)
         return apply_malformed(a);
     if (put.kind == RESOURCE_PAUSE) /* for a repeated request, which then finds it */
         (void)id_parse(PAUSE_ID_PREFIX, put.name, strlen(put.name), &a->result->id);
-    struct resource_key key = resource_key(put.kind, put.name);
-    enum status status = load(a, &key, &present);
+    const struct row_key *key = KEY(&resources_table, put.kind, put.name);
+    enum status status = apply_get(a, key, &present);
     bool is_new = status == STATUS_NOT_FOUND;
     if (status && !is_new)
         return status;
@@ -94,13 +67,8 @@ enum status apply_resource_put(struct apply *a)
                                 .updated_ms = a->wall_ms,
                                 .updated_by = {principal, principal[0] != '\0' ? strlen(principal) + 1 : 0},
                                 .document = put.document};
-    buffer_clear(&a->state->row);
-    resource_row_encode(&row, &a->state->row);
-    if (a->state->row.failed)
-        return apply_buffer_failed(a, &a->state->row, "a row of resources");
     a->result->version = (uint32_t)row.version;
-    status = apply_publish(a, CHANGE_RESOURCE, key_of(&key), buffer_bytes(&a->state->row));
-    return status ? status : apply_put(a, STATE_RESOURCES, key_of(&key), buffer_bytes(&a->state->row));
+    return apply_put_published(a, CHANGE_RESOURCE, key, &row);
 }
 
 enum status apply_resource_delete(struct apply *a)
@@ -111,20 +79,19 @@ enum status apply_resource_delete(struct apply *a)
     take_resource_put(&a->body, &command);
     if (!reader_done(&a->body) || command.document.size != 0 || !is_known(a, command.kind))
         return apply_malformed(a);
-    struct resource_key key = resource_key(command.kind, command.name);
-    enum status status = load(a, &key, &present);
+    const struct row_key *key = KEY(&resources_table, command.kind, command.name);
+    enum status status = apply_get(a, key, &present);
     if (status == STATUS_NOT_FOUND)
         return apply_refuse(a, STATUS_NOT_FOUND);
     if (!status)
         status = check_version(a, command.expected_version, &present);
     if (!status && !a->result->status && command.kind == RESOURCE_CALENDAR)
-        status = is_named(a, LINK_CALENDAR, command.name, &is_used);
+        status = is_named(a, &calendar_users_table, command.name, &is_used);
     if (!status && !a->result->status && command.kind == RESOURCE_VARIABLE)
-        status = is_named(a, LINK_VARIABLE, command.name, &is_used);
+        status = is_named(a, &variable_users_table, command.name, &is_used);
     if (status || a->result->status)
         return status;
     if (is_used)
         return apply_refuse(a, STATUS_CONFLICT);
-    status = apply_publish(a, CHANGE_RESOURCE, key_of(&key), (struct bytes){NULL, 0});
-    return status ? status : apply_delete(a, STATE_RESOURCES, key_of(&key));
+    return apply_delete_published(a, CHANGE_RESOURCE, key);
 }

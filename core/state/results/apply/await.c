@@ -92,7 +92,7 @@ static enum status end_if_forgotten(struct rollout *r, struct host_run *run, con
     struct copy_row copy;
     if (run->phase != HOST_AWAITED || run->attempt == 0 || !host->is_up)
         return STATUS_OK;
-    const enum status status = state_get_copy(&r->view, &r->plan.id, run->host, &copy, r->a->err);
+    const enum status status = state_get_copy(&r->a->view, &r->plan.id, run->host, &copy, r->a->err);
     if (!status && !copy_covers(&copy, r->row.scheduled_ms))
         host_run_write_off(r, run, REASON_HOST_RESTART);
     return or_absent(status);
@@ -136,7 +136,7 @@ static enum status find_line(struct rollout *r, const struct host_run *run, enum
 {
     if (r->plan.rules.cron_entry.size == 0 || run->attempt > 0)
         return STATUS_NOT_FOUND;
-    const enum status status = state_get_copy(&r->view, &r->plan.id, run->host, ret, r->a->err);
+    const enum status status = state_get_copy(&r->a->view, &r->plan.id, run->host, ret, r->a->err);
     return status || (ret->stage == stage && ret->held.version != 0 && ret->start_after_ms < r->row.scheduled_ms)
                ? status
                : STATUS_NOT_FOUND;
@@ -176,7 +176,7 @@ static enum status note_adoption(struct rollout *r, const struct host_run *run)
     struct copy_row copy;
     if (r->plan.rules.cron_entry.size == 0 || r->row.skipped_for != REASON_NONE)
         return STATUS_OK;
-    const enum status status = state_get_copy(&r->view, &r->plan.id, run->host, &copy, r->a->err);
+    const enum status status = state_get_copy(&r->a->view, &r->plan.id, run->host, &copy, r->a->err);
     if (!status && copy.stage == COPY_PENDING)
         r->row.skipped_for = REASON_HANDOVER;
     return or_absent(status);
@@ -217,7 +217,7 @@ enum status host_run_await(struct rollout *r, struct host_run *run, const struct
     if (!host_run_takes_report(run))
         return STATUS_OK;
     r->budget -= 4;
-    enum status status = state_get_ledger(&r->view, (uint64_t)r->row.serial, run->host, &ledger, r->a->err);
+    enum status status = state_get_ledger(&r->a->view, (uint64_t)r->row.serial, run->host, &ledger, r->a->err);
     if (!status)
         status = find_decider(r, run, host, &decider);
     if (status)

@@ -8,43 +8,27 @@ enum {
     PENDING_MAX_MS = 2 * REPORT_WAIT_MS,
 };
 
-static struct fleet_key backlog_key(uint64_t job)
-{
-    return fleet_key_of(FLEET_BACKLOG, 0, job, NULL);
-}
-
 enum status load_backlog(struct apply *a, uint64_t job, struct backlog *ret)
 {
-    const struct fleet_key key = backlog_key(job);
-    struct bytes row;
-    *ret = (struct backlog){.told_ms = 0};
-    enum status status = apply_get(a, STATE_FLEET, FLEET_BYTES(key), &row);
-    return status ? or_absent(status) : backlog_decode(row, ret, a->err);
+    return apply_get_or_zeros(a, KEY(&backlogs_table, job), ret);
 }
 
 /* A deleted job has none. */
 static enum status save_backlog(struct apply *a, uint64_t job, const struct backlog *backlog)
 {
-    const struct serial_key key = serial_key(job);
-    struct bytes spec;
-    enum status status = apply_get(a, STATE_SCHED, KEY_BYTES(key), &spec);
+    enum status status = apply_find(a, KEY(&sched_table, job));
     if (status)
         return or_absent(status);
-    backlog_encode(backlog, apply_new_row(a));
-    return put_new_row(a, STATE_FLEET, backlog_key(job));
-}
-
-static enum status forget_kind(struct apply *a, enum fleet_kind kind, uint64_t job)
-{
-    const struct fleet_key from = fleet_key_of(kind, 0, job, NULL), to = fleet_key_of(kind, 0, job + 1, NULL);
-    return apply_delete_range(a, STATE_FLEET, FLEET_BYTES(from), FLEET_BYTES(to));
+    return apply_put(a, KEY(&backlogs_table, job), backlog);
 }
 
 enum status results_forget(struct apply *a, uint64_t job)
 {
+    static const struct row_table *const tables[] = {&host_health_table, &ledgers_table, &hosts_behind_table,
+                                                     &rechecks_table, &backlogs_table};
     enum status status = STATUS_OK;
-    for (int kind = FLEET_HEALTH; kind <= FLEET_BACKLOG && !status; kind++)
-        status = forget_kind(a, (enum fleet_kind)kind, job);
+    for (size_t i = 0; i < COUNT(tables) && !status; i++)
+        status = apply_delete_all(a, KEY(tables[i], job));
     return status;
 }
 
@@ -62,17 +46,13 @@ enum status backlog_note_expiry(struct apply *a, uint64_t job, int64_t due_ms)
 
 enum status backlog_is_behind(struct apply *a, uint64_t job, uint32_t host, bool *ret)
 {
-    const struct fleet_key key = job_host_key(FLEET_BEHIND, job, host);
-    struct bytes row;
-    enum status status = apply_get(a, STATE_FLEET, FLEET_BYTES(key), &row);
-    *ret = status == STATUS_OK;
-    return or_absent(status);
+    return apply_exists(a, KEY(&hosts_behind_table, job, host), ret);
 }
 
 enum status backlog_set_behind(struct apply *a, uint64_t job, uint32_t host, bool is_behind)
 {
-    const struct fleet_key key = job_host_key(FLEET_BEHIND, job, host);
-    return is_behind ? put_number(a, STATE_FLEET, key, 0) : drop_row(a, STATE_FLEET, key);
+    const struct row_key *key = KEY(&hosts_behind_table, job, host);
+    return is_behind ? apply_put_key(a, key) : apply_drop(a, key);
 }
 
 enum status backlog_add(struct apply *a, uint64_t job, const struct job_result *result, int64_t failures,
@@ -104,22 +84,14 @@ enum status backlog_add(struct apply *a, uint64_t job, const struct job_result *
 
 /* --- counting --- */
 
-static enum status has_rows(struct apply *a, enum fleet_kind kind, uint64_t job, bool *ret)
-{
-    struct found_row first;
-    enum status status = first_row(a, STATE_FLEET, fleet_key_of(kind, 0, job, NULL), &first);
-    *ret = status == STATUS_OK;
-    return or_absent(status);
-}
-
 static enum status has_more_to_come(struct apply *a, uint64_t job, const struct backlog_pending *pending, bool *ret)
 {
     *ret = false;
     if (a->now_ms - pending->since_ms > PENDING_MAX_MS)
         return STATUS_OK;
-    enum status status = has_rows(a, FLEET_LATE, job, ret);
+    enum status status = rows_exist(&a->view, KEY(&late_rollouts_table, job), ret, a->err);
     if (!status && !*ret && a->now_ms - pending->behind_ms <= BEHIND_MAX_MS)
-        status = has_rows(a, FLEET_BEHIND, job, ret);
+        status = rows_exist(&a->view, KEY(&hosts_behind_table, job), ret, a->err);
     return status || *ret || pending->due_ms == 0 ? status
                                                   : host_health_find_returned(a, job, a->wall_ms - BEHIND_MAX_MS, ret);
 }
@@ -168,6 +140,6 @@ enum status backlog_settle(struct apply *a, uint64_t job)
     status = count_pending(a, job, &backlog);
     backlog.pending = (struct backlog_pending){.since_ms = 0};
     if (!status)
-        status = forget_kind(a, FLEET_BEHIND, job);
+        status = apply_delete_all(a, KEY(&hosts_behind_table, job));
     return status ? status : save_backlog(a, job, &backlog);
 }

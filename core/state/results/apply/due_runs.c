@@ -7,13 +7,12 @@
 
 enum status due_run_next(struct apply *a, uint64_t job, int64_t from_ms, struct id *ret)
 {
-    struct state_view view = apply_view(a);
-    struct fleet_key from = fleet_key_of(FLEET_DUE_RUN, 0, job, NULL);
-    const size_t front = from.size;
-    struct found_row found;
-    key_add_number(&from, (uint64_t)from_ms, 6);
-    enum status status = fleet_seek(&view, STATE_FLEET, &from, front, false, &found, a->err);
-    *ret = found_id(&found);
+    struct id first = {{0}};
+    store_be64(first.bytes, (uint64_t)from_ms << 16); /* an id begins with 6 bytes of its time */
+    struct rows rows =
+        rows_from(&a->view, KEY(&reported_rollouts_table, job), KEY(&reported_rollouts_table, job, &first), a->err);
+    enum status status = rows_first_key(&rows);
+    *ret = status ? (struct id){{0}} : key_id(&rows.key, 1);
     return status;
 }
 
@@ -34,11 +33,11 @@ static enum status find_place(struct apply *a, uint64_t job, const struct job_ma
     if (id_compare(&marks->newest, id) < 0)
         return STATUS_OK;
     enum status status = due_run_next(a, job, id_time_ms(id) + 1, &round);
-    if (!status && !(status = history_read_run(a->state, &a->txn, &round, &run, a->err)))
+    if (!status && !(status = history_read_run(&a->view, &round, &run, a->err)))
         *ret = (struct place){run.previous, round};
     status = or_absent(status);
     for (int i = 0; i < STEPS_MAX && !status && id_compare(&ret->previous, id) > 0; i++) {
-        status = history_read_run(a->state, &a->txn, &ret->previous, &run, a->err);
+        status = history_read_run(&a->view, &ret->previous, &run, a->err);
         if (!status)
             *ret = (struct place){run.previous, ret->previous};
     }
@@ -47,12 +46,11 @@ static enum status find_place(struct apply *a, uint64_t job, const struct job_ma
 
 static enum status run_exists(struct apply *a, const struct id *id, bool *ret)
 {
-    struct state_view view = apply_view(a);
     struct execution_row run;
     struct rollout_row deleted;
-    enum status status = history_read_run(a->state, &a->txn, id, &run, a->err);
+    enum status status = history_read_run(&a->view, id, &run, a->err);
     if (status == STATUS_NOT_FOUND)
-        status = state_get_rollout(&view, id, &deleted, a->err);
+        status = state_get_rollout(&a->view, id, &deleted, a->err);
     *ret = status == STATUS_OK;
     return or_absent(status);
 }
@@ -82,16 +80,15 @@ static enum status insert_run(struct apply *a, const struct job_spec *spec, stru
 /* The policy of the job does not apply to a run that its agent decides. */
 static enum status is_agents(struct apply *a, const struct job_spec *spec, int64_t due_ms, bool *ret)
 {
-    struct state_view view = apply_view(a);
     const char *name = spec->rules.on_all_hosts ? NULL : job_named_host(&spec->rules);
     struct host_row host;
     struct copy_row copy;
     *ret = spec->rules.is_autonomous != 0;
     if (*ret || name == NULL)
         return STATUS_OK;
-    enum status status = state_find_host(&view, name, &host, a->err);
+    enum status status = state_find_host(&a->view, name, &host, a->err);
     if (!status)
-        status = state_get_copy(&view, &spec->id, host.serial, &copy, a->err);
+        status = state_get_copy(&a->view, &spec->id, host.serial, &copy, a->err);
     *ret = !status && copy_covers(&copy, due_ms);
     return or_absent(status);
 }
@@ -138,25 +135,20 @@ static void make_plan(struct job_spec *spec, const struct host_row *host)
 static enum status take_version(struct apply *a, const struct job_spec *spec, const struct due_report *item,
                                 struct open_run *run, bool *ret_is_stale)
 {
-    const struct version_key own = version_key(spec->serial, item->job_version),
-                             next = version_key(spec->serial, item->job_version + 1);
     struct job_row job;
-    struct bytes row;
     *ret_is_stale = false;
     if (item->job_version == 0 || item->job_version >= spec->version)
         return STATUS_OK;
-    enum status status = apply_get(a, STATE_VERSIONS, KEY_BYTES(own), &row);
+    enum status status = apply_find(a, KEY(&versions_table, spec->serial, item->job_version));
     if (!status) {
         run->job_version = item->job_version;
         memcpy(run->executor, spec->executor, sizeof run->executor);
     }
     if (or_absent(status))
         return status;
-    status = apply_get(a, STATE_VERSIONS, KEY_BYTES(next), &row);
+    status = apply_get(a, KEY(&versions_table, spec->serial, item->job_version + 1), &job);
     if (status == STATUS_NOT_FOUND)
-        status = apply_get(a, STATE_JOBS, KEY_BYTES(spec->id), &row);
-    if (!status)
-        status = job_row_decode(row, &job, a->err);
+        status = apply_get(a, KEY(&jobs_table, &spec->id), &job);
     *ret_is_stale = !status && job.updated_ms < item->due_ms;
     return or_absent(status);
 }

@@ -116,7 +116,7 @@ static enum status find_host_run(struct reporting *p, struct rollout *r, struct 
     if (!r->row.has_copies || r->row.is_deleted || r->row.stage == ROLLOUT_PENDING ||
         (r->row.has_ended && item->kind != DUE_ENDED))
         return STATUS_NOT_FOUND;
-    enum status status = state_get_host_run(&r->view, &r->id, item->host, ret, p->a->err);
+    enum status status = state_get_host_run(&r->a->view, &r->id, item->host, ret, p->a->err);
     *ret_exists = status == STATUS_OK;
     if (status != STATUS_NOT_FOUND)
         return status || (host_run_takes_report(ret) && is_progress(item, ret) &&
@@ -168,24 +168,20 @@ static enum status report_to_round(struct reporting *p)
 static enum status find_job(struct reporting *p)
 {
     struct apply *a = p->a;
-    struct state_view view = apply_view(a);
     struct copy_row copy;
     struct job_spec spec;
     struct job_row job;
-    struct bytes row;
     p->job = 0;
-    enum status status = state_get_copy(&view, &p->item.job, p->item.host, &copy, a->err);
+    enum status status = state_get_copy(&a->view, &p->item.job, p->item.host, &copy, a->err);
     if (!status)
-        status = copy_may_report(&copy) ? apply_get(a, STATE_JOBS, KEY_BYTES(p->item.job), &row) : STATUS_NOT_FOUND;
-    if (!status)
-        status = job_row_decode(row, &job, a->err);
+        status = copy_may_report(&copy) ? apply_get(a, KEY(&jobs_table, &p->item.job), &job) : STATUS_NOT_FOUND;
     if (!status)
         status = glance_spec(a, job.serial, &spec);
     if (status)
         return or_absent(status);
     p->job = job.serial;
     p->tracks_hosts = job_tracks_hosts(&spec.rules);
-    return state_get_ledger(&view, p->job, p->item.host, &p->ledger, a->err);
+    return state_get_ledger(&a->view, p->job, p->item.host, &p->ledger, a->err);
 }
 
 /* The clock of the host may be behind; no attempt starts before its due time. */
@@ -215,8 +211,7 @@ static enum status enter_result(struct reporting *p)
                                                              .reason = report->reason});
     if (!p->is_new)
         return STATUS_OK;
-    ledger_encode(&p->ledger, apply_new_row(p->a));
-    enum status status = put_new_row(p->a, STATE_FLEET, job_host_key(FLEET_LEDGER, p->job, item->host));
+    enum status status = apply_put(p->a, KEY(&ledgers_table, p->job, item->host), &p->ledger);
     return status || report->outcome == RUN_PENDING
                ? status
                : host_health_report(p->a, p->job, item->host,

@@ -29,12 +29,11 @@ static enum status cancel_step(struct apply *a, const struct id *round, uint64_t
 
 static enum status cancel_go_on(struct apply *a, const struct id *round, uint64_t serial, uint32_t *budget)
 {
-    struct state_view view = apply_view(a);
     struct round_row row;
     struct step step;
     enum status status = STATUS_OK;
     while (!status && *budget > 0 &&
-           !(status = round_next_serial(&view, ROUND_KEY_STEP, round, serial, &serial, a->err))) {
+           !(status = round_next_serial(&a->view, &steps_table, round, serial, &serial, a->err))) {
         --*budget;
         status = need_step(a, round, serial, &step);
         if (!status && step.row.open > 0)
@@ -93,12 +92,11 @@ static enum status cancel_single(struct apply *a, const struct id *execution)
 
 enum status apply_round_cancel(struct apply *a)
 {
-    struct state_view view = apply_view(a);
     struct round round;
     a->result->id = take_id(&a->body);
     if (!reader_done(&a->body))
         return apply_malformed(a);
-    enum status status = state_find_round(&view, &a->result->id, &round, a->err);
+    enum status status = state_find_round(&a->view, &a->result->id, &round, a->err);
     if (status)
         return status == STATUS_NOT_FOUND ? apply_refuse(a, status) : status;
     if (round.row.active == 0)

@@ -21,7 +21,7 @@ struct collection {
 static enum status put_end(struct collection *c, int64_t on, int64_t number)
 {
     const struct step *step = &c->arrival->step;
-    struct link_key key = link_between(LINK_PARENT, c->serial, step->serial);
+    const struct row_key *key = KEY(&parents_table, c->serial, step->serial);
     struct link_row link = {.on = on,
                             .round = number,
                             .execution = run_id_bytes(&step->row.execution),
@@ -30,7 +30,7 @@ static enum status put_end(struct collection *c, int64_t on, int64_t number)
                             .scheduled_ms = step->row.scheduled_ms,
                             .source = step->row.source,
                             .times = c->arrival->times};
-    return put_link(c->a, &key, &link);
+    return apply_put(c->a, key, &link);
 }
 
 /* --- a run that fits better than the collected one --- */
@@ -93,8 +93,8 @@ static enum status wait_for_nearer(struct collection *c)
 {
     uint64_t parent = 0;
     enum status status = STATUS_OK;
-    while (!status && !(status = next_link(c->a, LINK_PARENT, c->serial, parent, &parent))) {
-        struct link_key key = link_between(LINK_PARENT, c->serial, parent);
+    while (!status && !(status = next_link(c->a, &parents_table, c->serial, parent, &parent))) {
+        const struct row_key *key = KEY(&parents_table, c->serial, parent);
         struct link_row link;
         bool waits = false;
         status = need_parent_link(c->a, c->serial, parent, &link);
@@ -104,7 +104,7 @@ static enum status wait_for_nearer(struct collection *c)
             continue;
         c->tally.collected--;
         c->tally.has_waited = 1;
-        status = put_link(c->a, &key, &(struct link_row){.on = link.on});
+        status = apply_put(c->a, key, &(struct link_row){.on = link.on});
     }
     return status == STATUS_NOT_FOUND ? STATUS_OK : status;
 }
@@ -130,8 +130,8 @@ static enum status find_pair(struct collection *c, uint64_t parent, struct link_
     int64_t open_ms = 0; /* the nearest due time with an open run: under `placement: all` it has no result yet */
     enum status status = need_marks(c->a, parent, &marks);
     *ret_execution = (struct id){{0}};
-    for (struct id at = marks.newest; !status && c->reads++ < PAIRING_READS_MAX &&
-                                      !(status = history_read_run(c->a->state, &c->a->txn, &at, &run, c->a->err));
+    for (struct id at = marks.newest;
+         !status && c->reads++ < PAIRING_READS_MAX && !(status = history_read_run(&c->a->view, &at, &run, c->a->err));
          at = run.previous) {
         const int64_t gap_ms = run.scheduled_ms - at_ms;
         if (run.trigger == TRIGGER_CATCHUP && gap_ms < -half_ms)
@@ -155,7 +155,7 @@ static enum status find_pair(struct collection *c, uint64_t parent, struct link_
     }
     if (open_ms == link->scheduled_ms)
         *ret_execution = (struct id){{0}};
-    link->execution = KEY_BYTES(*ret_execution);
+    link->execution = ID_BYTES(*ret_execution);
     return status == STATUS_NOT_FOUND ? STATUS_OK : status;
 }
 
@@ -164,15 +164,15 @@ static enum status keep_ahead(struct collection *c, int64_t number)
 {
     uint64_t parent = 0;
     enum status status = STATUS_OK;
-    while (!status && !(status = next_link(c->a, LINK_PARENT, c->serial, parent, &parent))) {
-        struct link_key key = link_between(LINK_PARENT, c->serial, parent);
+    while (!status && !(status = next_link(c->a, &parents_table, c->serial, parent, &parent))) {
+        const struct row_key *key = KEY(&parents_table, c->serial, parent);
         struct link_row link;
         status = need_parent_link(c->a, c->serial, parent, &link);
         if (status || link.round != number || !is_ahead(c, &link))
             continue;
         link.round = c->tally.round;
         c->tally.collected++;
-        status = put_link(c->a, &key, &link);
+        status = apply_put(c->a, key, &link);
     }
     return status == STATUS_NOT_FOUND ? STATUS_OK : status;
 }
@@ -217,7 +217,7 @@ static enum status survey_links(struct collection *c, int64_t number, struct sur
     *ret = (struct survey){.is_complete = true, .verdict = VERDICT_RUNS};
     buffer_clear(&c->sources);
     parent_runs_add(&ret->runs, &c->arrival->step.row.execution);
-    while (!status && ret->is_complete && !(status = next_link(c->a, LINK_PARENT, c->serial, parent, &parent))) {
+    while (!status && ret->is_complete && !(status = next_link(c->a, &parents_table, c->serial, parent, &parent))) {
         struct link_row link;
         struct id paired;
         status = need_parent_link(c->a, c->serial, parent, &link);
@@ -308,7 +308,7 @@ static enum status find_stopped(struct collection *c, uint64_t *ret)
     for (int i = 0; i < EVENTS_LISTED_MAX && !status && *ret == 0; i++) {
         struct link_row link;
         struct job_spec spec;
-        status = next_link(c->a, LINK_PARENT, c->serial, parent, &parent);
+        status = next_link(c->a, &parents_table, c->serial, parent, &parent);
         if (!status)
             status = need_parent_link(c->a, c->serial, parent, &link);
         if (status || link.round == c->tally.round || link.on == LINK_ON_FAILED)
@@ -375,12 +375,12 @@ enum status collect_end(struct apply *a, const struct arrival *arrival, uint64_t
 
 enum status collect_again(struct apply *a, const struct step *arrived, uint64_t serial)
 {
-    const struct link_key key = link_between(LINK_PARENT, serial, arrived->serial);
+    const struct row_key *key = KEY(&parents_table, serial, arrived->serial);
     struct link_row link;
     enum status status = need_parent_link(a, serial, arrived->serial, &link);
     if (status || id_compare(&link.of_round, &arrived->round) != 0)
         return status;
     link.end = arrived->row.end;
     link.execution = run_id_bytes(&arrived->row.execution);
-    return put_link(a, &key, &link);
+    return apply_put(a, key, &link);
 }

@@ -108,7 +108,7 @@ static enum status find_obstacle(struct apply *a, const struct step *arrived, st
 {
     uint64_t serial;
     enum status status;
-    while (!(status = next_link(a, LINK_PARENT, step->serial, (uint64_t)step->row.cursor, &serial))) {
+    while (!(status = next_link(a, &parents_table, step->serial, (uint64_t)step->row.cursor, &serial))) {
         status = look_at_parent(a, arrived, serial, step->serial, ret);
         if (status || !ret->has_arrived || ret->verdict != VERDICT_RUNS)
             return status;
@@ -177,7 +177,7 @@ static enum status has_more_parents(struct apply *a, const struct step *arrived,
     uint64_t serial;
     enum status status = STATUS_OK;
     *ret = false;
-    while (!status && !(status = next_link(a, LINK_PARENT, step->serial, (uint64_t)step->row.cursor, &serial))) {
+    while (!status && !(status = next_link(a, &parents_table, step->serial, (uint64_t)step->row.cursor, &serial))) {
         status = look_at_parent(a, arrived, serial, step->serial, &parent);
         if (!status && !parent.has_arrived)
             status = round_reaches(a, arrived, serial, ret);
@@ -195,7 +195,7 @@ static enum status skip_any(struct apply *a, const struct step *arrived, struct 
     uint64_t serial = 0;
     enum status status = STATUS_OK;
     while (!status && !(parent.has_arrived && parent.verdict == VERDICT_BLOCKED) &&
-           !(status = next_link(a, LINK_PARENT, step->serial, serial, &serial)))
+           !(status = next_link(a, &parents_table, step->serial, serial, &serial)))
         status = look_at_parent(a, arrived, serial, step->serial, &parent);
     if (status == STATUS_NOT_FOUND)
         parent.verdict = VERDICT_NOT_PLANNED;
@@ -211,7 +211,7 @@ static enum status arrive_at_any(struct apply *a, const struct step *arrived, st
         return status;
     step_reopen(&step->row);
     if (parent.verdict == VERDICT_RUNS)
-        status = step_start(a, step, KEY_BYTES(arrived->row.execution));
+        status = step_start(a, step, ID_BYTES(arrived->row.execution));
     if (!status)
         status = has_more_parents(a, arrived, step, &has_more);
     if (!status)
@@ -289,7 +289,7 @@ static enum status visit_dependents(struct apply *a, struct arrival *arrival, ui
     enum status status = STATUS_OK;
     for (; !status && *budget > 0; --*budget) {
         uint64_t next = 0;
-        status = next_link(a, LINK_CHILD, step->serial, dependent, &next);
+        status = next_link(a, &children_table, step->serial, dependent, &next);
         if (!status)
             status = arrive(a, arrival, next);
         dependent = status ? dependent : next;
@@ -306,28 +306,17 @@ static enum status visit_dependents(struct apply *a, struct arrival *arrival, ui
 /* One that has had runs comes first, because its result may be what another one waits for. NOT_FOUND: none waits. */
 static enum status find_waiting(struct apply *a, const struct id *round, struct step *ret)
 {
-    struct round_key at = round_key_step(round, 1);
-    struct store_cursor cursor;
+    struct rows rows = apply_rows(a, KEY(&steps_table, round));
     struct step step = {.round = *round};
-    struct bytes key, row;
     bool is_found = false;
-    enum status status = store_cursor_open(&a->txn, a->state->tables[STATE_ROUNDS], &cursor, a->err);
-    if (status)
-        return error_wrap(a->err, "table rounds");
-    for (int32_t op = CHRONOS_CURSOR_SEEK_GE; !status; op = CHRONOS_CURSOR_NEXT) {
-        status = store_cursor_move(&cursor, op, KEY_BYTES(at), &key, &row, a->err);
-        if (status || key.size != sizeof at.bytes || memcmp(key.data, at.bytes, 1 + ID_SIZE) != 0)
-            break;
-        step.serial = load_be64((const uint8_t *)key.data + 1 + ID_SIZE);
-        if (step_row_decode(row, &step.row, a->err))
-            status = state_wrap_row(a->err, STATE_ROUNDS, key);
-        if (!status && step.row.is_waiting && (!is_found || step.row.end.status != RUN_PENDING)) {
-            *ret = step;
-            is_found = true;
-        }
+    while (rows_next(&rows, &step.row)) {
+        if (!step.row.is_waiting || (is_found && step.row.end.status == RUN_PENDING))
+            continue;
+        step.serial = key_number(&rows.key, 1);
+        *ret = step;
+        is_found = true;
     }
-    store_cursor_close(&cursor);
-    return status && status != STATUS_NOT_FOUND ? status : is_found ? STATUS_OK : STATUS_NOT_FOUND;
+    return rows_end(&rows, is_found ? STATUS_OK : rows.status);
 }
 
 /* The parent that never came counts as skipped. */
@@ -341,7 +330,7 @@ static enum status end_waiting(struct apply *a, const struct id *round)
         status = row.active > 1 ? STATUS_NOT_FOUND : find_waiting(a, round, &step);
     if (status)
         return status == STATUS_NOT_FOUND ? STATUS_OK : status;
-    status = next_link(a, LINK_PARENT, step.serial, (uint64_t)step.row.cursor, &parent);
+    status = next_link(a, &parents_table, step.serial, (uint64_t)step.row.cursor, &parent);
     if (!status)
         status = load_step(a, round, parent, &missing);
     if (!status && step_has_result(&missing.row))

@@ -7,18 +7,14 @@
 /* The first event from *key on that the same entry has written. NOT_FOUND: there is none. */
 static enum status seek_event(struct apply *a, struct event_key *key)
 {
-    struct store_cursor cursor;
-    struct bytes found, row;
-    enum status status = store_cursor_open(&a->txn, a->state->tables[STATE_EVENTS], &cursor, a->err);
+    const struct row_key *entry = KEY(&events_table, load_be64(key->bytes));
+    const struct row_key from = key_extended(KEY(&events_table), (struct bytes){key->bytes, sizeof key->bytes});
+    struct rows rows = rows_from(&a->view, entry, &from, a->err);
+    enum status status = rows_first_key(&rows);
     if (status)
-        return error_wrap(a->err, "table events");
-    status = store_cursor_move(&cursor, CHRONOS_CURSOR_SEEK_GE, KEY_BYTES(*key), &found, &row, a->err);
-    if (!status && (found.size != sizeof key->bytes || load_be64(found.data) != load_be64(key->bytes)))
-        status = STATUS_NOT_FOUND;
-    if (!status)
-        memcpy(key->bytes, found.data, sizeof key->bytes);
-    store_cursor_close(&cursor);
-    return status;
+        return status;
+    memcpy(key->bytes, rows.key.bytes, sizeof key->bytes);
+    return STATUS_OK;
 }
 
 static struct event_key key_after(const struct event_key *key)

@@ -20,9 +20,8 @@ static void add_names(struct buffer *people, struct bytes names)
 
 static enum status add_names_of(struct apply *a, struct buffer *people, const struct id *round)
 {
-    struct state_view view = apply_view(a);
     struct values_row row;
-    enum status status = round_get_values(&view, round_key(ROUND_KEY_PARAMS, round, 0), &row, a->err);
+    enum status status = row_get_or_zeros(&a->view, KEY(&round_params_table, round, 0), &row, a->err);
     if (!status && row.list.size > 0 && ((const char *)row.list.data)[row.list.size - 1] == '\0')
         add_names(people, row.list);
     return status;
@@ -31,9 +30,8 @@ static enum status add_names_of(struct apply *a, struct buffer *people, const st
 /* The same for a round of one run. */
 static enum status add_name_of_run(struct apply *a, struct buffer *people, const struct id *execution)
 {
-    struct state_view view = apply_view(a);
     struct execution_row run;
-    enum status status = state_get_execution(&view, execution, &run, a->err);
+    enum status status = state_get_execution(&a->view, execution, &run, a->err);
     if (!status)
         add_names(people, run.triggered_by);
     return status == STATUS_NOT_FOUND ? STATUS_OK : status;
@@ -49,7 +47,7 @@ static enum status add_people(struct apply *a, const struct id *round, struct by
         status = add_name_of_run(a, people, from);
     if (status || people->failed)
         return status ? status : apply_buffer_failed(a, people, "a list of names");
-    return round_put_values(a, ROUND_KEY_PARAMS, round, 0, &(struct values_row){.list = texts_of(people)});
+    return round_put_values(a, &round_params_table, round, 0, &(struct values_row){.list = texts_of(people)});
 }
 
 enum status round_add_people(struct apply *a, const struct id *round, struct bytes names)

@@ -6,12 +6,10 @@
 #include "state/rounds/apply/rounds_internal.h"
 #include "state/rounds/read.h"
 
-struct state_view apply_view(const struct apply *a); /* for the readers; never end it */
-
 /* --- values.c --- */
 
 /* Writes a row of values of a round that exists; an empty list deletes it. `row` does not borrow from the store. */
-must_use enum status round_put_values(struct apply *a, enum round_key_kind kind, const struct id *round,
+must_use enum status round_put_values(struct apply *a, const struct row_table *table, const struct id *round,
                                       uint64_t serial, const struct values_row *row);
 /* Completes the parameters of a new run. `step` NULL: it has none. */
 must_use enum status run_fill_params(struct apply *a, const struct job_spec *spec, const struct step *step,

@@ -16,7 +16,7 @@ enum status is_fallback(struct apply *a, const struct job_spec *spec, bool *ret)
     struct link_row link = {.on = 0};
     uint64_t parent;
     enum status status = spec->rules.depends_count == 1 && spec_has_schedule(spec)
-                             ? next_link(a, LINK_PARENT, serial, 0, &parent)
+                             ? next_link(a, &parents_table, serial, 0, &parent)
                              : STATUS_NOT_FOUND;
     if (!status)
         status = need_parent_link(a, serial, parent, &link);
@@ -34,7 +34,7 @@ enum status find_source(struct apply *a, uint64_t serial, uint64_t *ret)
         if (!status && spec_has_schedule(&spec))
             *ret = serial;
         else if (!status)
-            status = next_link(a, LINK_PARENT, serial, 0, &serial);
+            status = next_link(a, &parents_table, serial, 0, &serial);
     }
     return status == STATUS_NOT_FOUND ? STATUS_OK : status;
 }
@@ -58,34 +58,32 @@ struct search {
 
 /* Each parent's end may search from a join again, and would pass all parents up to the one that decides: quadratic
  * work. So the row from the job's first parent to the job names that one, in `source`. */
-static enum status load_hint_row(struct apply *a, uint64_t serial, struct link_key *ret_key, struct link_row *ret)
+static enum status load_hint_row(struct apply *a, uint64_t serial, struct row_key *ret_key, struct link_row *ret)
 {
     uint64_t first = 0;
-    struct bytes row;
-    enum status status = next_link(a, LINK_PARENT, serial, 0, &first);
-    *ret_key = link_between(LINK_CHILD, first, serial);
-    const struct bytes key = {ret_key->bytes, ret_key->size};
-    if (!status)
-        status = apply_get(a, STATE_LINKS, key, &row);
-    return !status && link_row_decode(row, ret, a->err) ? state_wrap_row(a->err, STATE_LINKS, key) : status;
+    enum status status = next_link(a, &parents_table, serial, 0, &first);
+    if (status)
+        return status;
+    *ret_key = *KEY(&children_table, first, serial);
+    return apply_get(a, ret_key, ret);
 }
 
 static enum status load_hint(struct apply *a, struct visit *visit)
 {
-    struct link_key key;
+    struct row_key key;
     struct link_row link = {.source = 0};
     enum status status = load_hint_row(a, visit->serial, &key, &link);
     if (!status && link.source > 0) /* if that job is no parent any more, the next one is as good */
-        status = next_link(a, LINK_PARENT, visit->serial, (uint64_t)link.source - 1, &visit->hint);
+        status = next_link(a, &parents_table, visit->serial, (uint64_t)link.source - 1, &visit->hint);
     return status == STATUS_NOT_FOUND ? STATUS_OK : status;
 }
 
 static enum status save_hint(struct apply *a, const struct visit *visit)
 {
-    struct link_key key;
+    struct row_key key;
     struct link_row link = {.on = 0};
     enum status status = load_hint_row(a, visit->serial, &key, &link);
-    return status ? status : put_link(a, &key, &(struct link_row){.on = link.on, .source = (int64_t)visit->parent});
+    return status ? status : apply_put(a, &key, &(struct link_row){.on = link.on, .source = (int64_t)visit->parent});
 }
 
 static enum status push(struct apply *a, struct search *search, const struct job_spec *spec)
@@ -139,7 +137,7 @@ static enum status advance(struct apply *a, struct search *search)
         return enter(a, search, hint);
     bool is_decided = search->is_judged && search->is_reached == top->is_any;
     enum status status =
-        is_decided ? STATUS_NOT_FOUND : next_link(a, LINK_PARENT, top->serial, top->parent, &top->parent);
+        is_decided ? STATUS_NOT_FOUND : next_link(a, &parents_table, top->serial, top->parent, &top->parent);
     if (status != STATUS_NOT_FOUND)
         return status ? status : enter(a, search, top->parent);
     top->is_reached = search->is_reached;

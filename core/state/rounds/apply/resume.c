@@ -56,7 +56,7 @@ static enum status void_step(struct apply *a, const struct id *round, uint64_t s
         if (row->started_ms == 0 && !(row->end.is_planned && id_is_zero(&row->execution)))
             row->newest_run = (struct id){{0}}; /* a run that did work stays known, in case none follows */
         step_reopen(row);
-        status = round_put_values(a, ROUND_KEY_OUTPUTS, round, serial, &(struct values_row){.list = {NULL, 0}});
+        status = round_put_values(a, &round_outputs_table, round, serial, &(struct values_row){.list = {NULL, 0}});
     }
     if (!status)
         status = step_set_waiting(a, &step, true);
@@ -146,7 +146,7 @@ static enum status look_from_cursor(struct apply *a, struct survey *s)
     s->verdict = s->is_any ? VERDICT_NOT_PLANNED : VERDICT_RUNS;
     s->runs.count = 0;
     buffer_clear(&s->sources);
-    while (!(status = next_link(a, LINK_PARENT, s->step->serial, (uint64_t)row->cursor, &parent)) &&
+    while (!(status = next_link(a, &parents_table, s->step->serial, (uint64_t)row->cursor, &parent)) &&
            !(status = look_at_parent(a, s, parent)) && s->is_complete)
         row->cursor = (int64_t)parent;
     return status == STATUS_NOT_FOUND ? STATUS_OK : status;
@@ -299,16 +299,15 @@ static enum status pass_items(struct apply *a, const struct id *round, struct by
     status = save_round(a, round, &row);
     return status || row.work != ROUND_WORK_NONE
                ? status
-               : round_put_values(a, ROUND_KEY_OUTPUTS, round, 0, &(struct values_row){.list = {NULL, 0}});
+               : round_put_values(a, &round_outputs_table, round, 0, &(struct values_row){.list = {NULL, 0}});
 }
 
 enum status resume_go_on(struct apply *a, const struct id *round, uint32_t *budget)
 {
-    struct state_view view = apply_view(a);
     struct values_row stored;
     struct buffer items;
     buffer_init(&items, ENTRY_SIZE_MAX);
-    enum status status = round_get_values(&view, round_key(ROUND_KEY_OUTPUTS, round, 0), &stored, a->err);
+    enum status status = row_get_or_zeros(&a->view, KEY(&round_outputs_table, round, 0), &stored, a->err);
     if (!status)
         status = apply_keep(a, &items, stored.list);
     if (!status)
@@ -323,12 +322,11 @@ enum status resume_go_on(struct apply *a, const struct id *round, uint32_t *budg
 static enum status give_rows(struct apply *a, struct round *round)
 {
     struct step step = {.round = round->id, .serial = (uint64_t)round->row.first, .row = round->single};
-    struct state_view view = apply_view(a);
     struct buffer *params = &a->state->params;
     struct execution_row run;
     uint64_t source = 0;
     bool is_alone = false;
-    enum status status = state_get_execution(&view, &round->id, &run, a->err);
+    enum status status = state_get_execution(&a->view, &round->id, &run, a->err);
     if (status || (status = apply_keep(a, params, run.params)) ||
         (status = has_dependents(a, step.serial, &is_alone)) || (status = find_source(a, step.serial, &source)))
         return status;
@@ -339,7 +337,7 @@ static enum status give_rows(struct apply *a, struct round *round)
     if ((status = save_round(a, &round->id, &round->row)) || (status = save_step(a, &step)) ||
         (status = round_copy_people(a, &round->id, &round->id)))
         return status;
-    return round_put_values(a, ROUND_KEY_PARAMS, &round->id, step.serial,
+    return round_put_values(a, &round_params_table, &round->id, step.serial,
                             &(struct values_row){.list = buffer_bytes(params)});
 }
 
@@ -352,7 +350,7 @@ static enum status take_marks(struct apply *a, struct reader marks, const struct
         const struct values_row outputs = {.list = take_blob(&marks)};
         marks.failed |= serial == 0;
         if (round != NULL)
-            status = round_put_values(a, ROUND_KEY_OUTPUTS, round, serial, &outputs);
+            status = round_put_values(a, &round_outputs_table, round, serial, &outputs);
     }
     return status || reader_done(&marks) ? status : apply_malformed(a);
 }
@@ -362,7 +360,7 @@ static enum status begin_resume(struct apply *a, const struct id *round, struct 
     struct round_row row;
     enum status status = round_list(a, round);
     if (status || (status = round_add_people(a, round, texts_one(a->origin.principal))) ||
-        (status = round_put_values(a, ROUND_KEY_OUTPUTS, round, 0, &(struct values_row){.list = items})) ||
+        (status = round_put_values(a, &round_outputs_table, round, 0, &(struct values_row){.list = items})) ||
         (status = take_marks(a, a->body, round)) || (status = need_round(a, round, &row)))
         return status;
     row.resumes++;
@@ -374,14 +372,13 @@ static enum status begin_resume(struct apply *a, const struct id *round, struct 
 
 enum status apply_round_resume(struct apply *a)
 {
-    struct state_view view = apply_view(a);
     struct round round;
     a->result->id = take_id(&a->body);
     const int64_t restarts = take_i64(&a->body);
     const struct bytes items = take_blob(&a->body);
     enum status status = take_marks(a, a->body, NULL);
     if (!status)
-        status = state_find_round(&view, &a->result->id, &round, a->err);
+        status = state_find_round(&a->view, &a->result->id, &round, a->err);
     if (status)
         return status == STATUS_NOT_FOUND ? apply_refuse(a, status) : status;
     if (round.row.restarts != restarts || round.row.lost_parts || round_is_busy(&round) ||

@@ -102,15 +102,12 @@ static enum status repair(struct apply *a, struct step *step, struct open_run *f
     return round_count(a, &step->round, count);
 }
 
-static enum status get_document(struct apply *a, enum state_table table, struct bytes key, struct bytes *ret)
+static enum status get_document(struct apply *a, const struct row_key *key, struct bytes *ret)
 {
     struct job_row job;
-    struct bytes row;
-    enum status status = apply_get(a, table, key, &row);
+    enum status status = apply_need(a, key, &job);
     if (status)
-        return status == STATUS_NOT_FOUND ? apply_missing(a, table, key) : status;
-    if (job_row_decode(row, &job, a->err))
-        return state_wrap_row(a->err, table, key);
+        return status;
     *ret = document_behind_name(job.document);
     return STATUS_OK;
 }
@@ -131,16 +128,16 @@ static bool does_the_same(const struct job_spec *spec, struct bytes old, struct 
 /* A rename, and disabling and enabling, make versions that do the same. */
 static enum status flag_old_version(struct apply *a, const struct job_spec *spec, struct open_run *run)
 {
-    struct version_key key = version_key(spec->serial, run->job_version);
+    const struct row_key *key = KEY(&versions_table, spec->serial, run->job_version);
     struct buffer *old = &a->state->scratch;
     struct bytes document = {"", 0};
     if (run->job_version == 0 || run->job_version == spec->version)
         return STATUS_OK;
-    enum status status = get_document(a, STATE_VERSIONS, KEY_BYTES(key), &document);
+    enum status status = get_document(a, key, &document);
     if (!status)
         status = apply_keep(a, old, document);
     if (!status)
-        status = get_document(a, STATE_JOBS, KEY_BYTES(spec->id), &document);
+        status = get_document(a, KEY(&jobs_table, &spec->id), &document);
     if (!status && !does_the_same(spec, buffer_bytes(old), document))
         run->extras.round_flags |= STEP_IS_OLD_VERSION;
     return status;
@@ -162,9 +159,8 @@ static enum status flag_replay(struct apply *a, const struct job_spec *spec, con
 static enum status find_replayed(struct apply *a, uint64_t serial, const struct id *replayed, struct step *ret,
                                  bool *ret_repairs)
 {
-    struct state_view view = apply_view(a);
     struct round_row round;
-    enum status status = replayed != NULL ? state_get_round(&view, replayed, &round, a->err) : STATUS_NOT_FOUND;
+    enum status status = replayed != NULL ? state_get_round(&a->view, replayed, &round, a->err) : STATUS_NOT_FOUND;
     if (!status)
         status = load_step(a, replayed, serial, ret);
     *ret_repairs = !status && step_has_result(&ret->row) && !round.is_cancelled && ret->row.end.status != RUN_SUCCESS;
@@ -175,11 +171,10 @@ static enum status find_replayed(struct apply *a, uint64_t serial, const struct 
 static enum status find_broken(struct apply *a, uint64_t serial, const struct open_run *run,
                                const struct trigger_cause *cause, struct step *ret, bool *ret_repairs)
 {
-    struct state_view view = apply_view(a);
     struct id round;
     if (run->extras.no_dependents || run->overrides.size > 0)
         return STATUS_OK;
-    enum status status = state_find_broken_round(&view, serial, &round, a->err);
+    enum status status = state_find_broken_round(&a->view, serial, &round, a->err);
     if (!status)
         status = need_step(a, &round, serial, ret);
     if (!status)
@@ -256,7 +251,7 @@ static enum status note_run(struct apply *a, struct step *step, const struct ope
     step->row.flags |= run->extras.round_flags & ROUND_WAITS;
     step->row.job_version = run->overrides.size > 0 ? 0 : run->job_version;
     return run->extras.params.size == 0 ? STATUS_OK
-                                        : round_put_values(a, ROUND_KEY_PARAMS, &step->round, step->serial,
+                                        : round_put_values(a, &round_params_table, &step->round, step->serial,
                                                            &(struct values_row){.list = run->extras.params});
 }
 
@@ -373,7 +368,7 @@ static enum status note_in_round(struct apply *a, const struct step *step, const
         status = save_round(a, &step->round, &round);
     if (status || (end->outputs.size == 0 && (round.value_bytes == 0 || step->row.end.status != RUN_PENDING)))
         return status;
-    return round_put_values(a, ROUND_KEY_OUTPUTS, &step->round, step->serial,
+    return round_put_values(a, &round_outputs_table, &step->round, step->serial,
                             &(struct values_row){.list = end->outputs});
 }
 

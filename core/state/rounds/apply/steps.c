@@ -7,27 +7,19 @@
 
 enum status load_step(struct apply *a, const struct id *round, uint64_t serial, struct step *ret)
 {
-    struct round_key key = round_key_step(round, serial);
-    struct bytes row;
     *ret = (struct step){.round = *round, .serial = serial};
-    enum status status = apply_get(a, STATE_ROUNDS, KEY_BYTES(key), &row);
-    if (!status && step_row_decode(row, &ret->row, a->err))
-        return state_wrap_row(a->err, STATE_ROUNDS, KEY_BYTES(key));
-    return status;
+    return apply_get(a, KEY(&steps_table, round, serial), &ret->row);
 }
 
 enum status need_step(struct apply *a, const struct id *round, uint64_t serial, struct step *ret)
 {
-    struct round_key key = round_key_step(round, serial);
-    enum status status = load_step(a, round, serial, ret);
-    return status == STATUS_NOT_FOUND ? apply_missing(a, STATE_ROUNDS, KEY_BYTES(key)) : status;
+    *ret = (struct step){.round = *round, .serial = serial};
+    return apply_need(a, KEY(&steps_table, round, serial), &ret->row);
 }
 
 static enum status put_listed(struct apply *a, const struct id *round, uint64_t serial)
 {
-    static const uint8_t format = ROW_FORMAT;
-    const struct round_key key = round_key(ROUND_KEY_LISTED, round, serial);
-    return apply_put(a, STATE_ROUNDS, KEY_BYTES(key), (struct bytes){&format, 1});
+    return apply_put_key(a, KEY(&listed_rounds_table, serial, round));
 }
 
 static enum status count_step(struct apply *a, struct step *step, int counted)
@@ -47,36 +39,27 @@ static enum status count_step(struct apply *a, struct step *step, int counted)
 
 enum status save_step(struct apply *a, struct step *step)
 {
-    struct round_key key = round_key_step(&step->round, step->serial);
+    const struct row_key *key = KEY(&steps_table, &step->round, step->serial);
     const int counted = 1 + step_status(&step->row);
     enum status status = counted != step->row.counted ? count_step(a, step, counted) : STATUS_OK;
-    step_row_encode(&step->row, apply_new_row(a));
-    return status ? status : apply_put_row(a, STATE_ROUNDS, KEY_BYTES(key));
+    return status ? status : apply_put(a, key, &step->row);
 }
 
 enum status load_round(struct apply *a, const struct id *round, struct round_row *ret)
 {
-    struct round_key key = round_key_step(round, 0);
-    struct bytes row;
     *ret = (struct round_row){.active = 0};
-    enum status status = apply_get(a, STATE_ROUNDS, KEY_BYTES(key), &row);
-    if (!status && round_row_decode(row, ret, a->err))
-        return state_wrap_row(a->err, STATE_ROUNDS, KEY_BYTES(key));
-    return status;
+    return apply_get(a, KEY(&rounds_table, round), ret);
 }
 
 enum status save_round(struct apply *a, const struct id *round, const struct round_row *row)
 {
-    struct round_key key = round_key_step(round, 0);
-    round_row_encode(row, apply_new_row(a));
-    return apply_put_row(a, STATE_ROUNDS, KEY_BYTES(key));
+    return apply_put(a, KEY(&rounds_table, round), row);
 }
 
 enum status need_round(struct apply *a, const struct id *round, struct round_row *ret)
 {
-    struct round_key key = round_key_step(round, 0);
-    enum status status = load_round(a, round, ret);
-    return status == STATUS_NOT_FOUND ? apply_missing(a, STATE_ROUNDS, KEY_BYTES(key)) : status;
+    *ret = (struct round_row){.active = 0};
+    return apply_need(a, KEY(&rounds_table, round), ret);
 }
 
 static enum status publish_round(struct apply *a, const struct id *round, const struct round_row *row)
@@ -147,42 +130,35 @@ enum status round_count(struct apply *a, const struct id *round, int64_t change)
                   : add_event(a, &(struct event_row){.kind = EVENT_DEPENDENTS, .at_ms = a->wall_ms, .round = *round});
 }
 
-static enum status restore_round(struct apply *a, struct bytes key)
+static enum status restore_round(struct apply *a, const struct row_key *key)
 {
-    const uint8_t *at = key.data;
     struct round_row row;
-    struct id round;
-    if (key.size != sizeof(struct round_key) || *at != ROUND_KEY_STEP || load_be64(at + 1 + ID_SIZE) != 0)
-        return STATUS_OK;
-    memcpy(round.bytes, at + 1, ID_SIZE);
-    enum status status = load_round(a, &round, &row);
+    enum status status = apply_get(a, key, &row);
     if (status || row.active == 0)
         return status;
     row.is_restored = 1;
-    return save_round(a, &round, &row);
+    return apply_put(a, key, &row);
 }
 
 enum status rounds_restore(struct apply *a)
 {
-    return apply_each_key(a, STATE_ROUNDS, restore_round);
+    return apply_each_key(a, &rounds_table, restore_round);
 }
 
 /* --- steps --- */
 
 enum status step_set_waiting(struct apply *a, struct step *step, bool is_waiting)
 {
-    static const uint8_t format = ROW_FORMAT;
-    struct round_key key = round_key_waiting(step->serial, &step->round);
+    const struct row_key *key = KEY(&waiting_steps_table, step->serial, &step->round);
     struct round_row round;
     if (is_waiting == (step->row.is_waiting != 0))
         return STATUS_OK;
     step->row.is_waiting = is_waiting;
-    enum status status = is_waiting ? apply_put(a, STATE_ROUNDS, KEY_BYTES(key), (struct bytes){&format, 1})
-                                    : apply_delete(a, STATE_ROUNDS, KEY_BYTES(key));
+    enum status status = is_waiting ? apply_put_key(a, key) : apply_delete(a, key);
     if (!status)
         status = load_round(a, &step->round, &round);
     if (status)
-        return status == STATUS_NOT_FOUND ? apply_missing(a, STATE_ROUNDS, KEY_BYTES(key)) : status;
+        return status == STATUS_NOT_FOUND ? apply_missing(a, key) : status;
     round.waiting += is_waiting ? 1 : -1;
     return save_round(a, &step->round, &round);
 }

@@ -1,26 +1,23 @@
 /* How parameters and outputs get into a round, and from one step to the next. */
 #include "state/rounds/apply/pipelines.h"
 
-enum status round_put_values(struct apply *a, enum round_key_kind kind, const struct id *round, uint64_t serial,
+enum status round_put_values(struct apply *a, const struct row_table *table, const struct id *round, uint64_t serial,
                              const struct values_row *row)
 {
-    const struct round_key key = round_key(kind, round, serial);
-    struct state_view view = apply_view(a);
+    const struct row_key *key = KEY(table, round, serial);
     struct values_row old;
     struct round_row head;
-    enum status status = round_get_values(&view, key, &old, a->err);
+    enum status status = row_get_or_zeros(&a->view, key, &old, a->err);
     const size_t old_size = old.list.size;
     if (status || (texts_equal(old.list, row->list) && id_compare(&old.from, &row->from) == 0))
         return status;
-    values_row_encode(row, apply_new_row(a));
-    status = row->list.size > 0 ? apply_put_row(a, STATE_ROUNDS, KEY_BYTES(key))
-                                : apply_delete(a, STATE_ROUNDS, KEY_BYTES(key));
+    status = row->list.size > 0 ? apply_put(a, key, row) : apply_delete(a, key);
     if (status || (status = need_round(a, round, &head)))
         return status;
     head.value_bytes += (int64_t)row->list.size - (int64_t)old_size;
-    head.has_params |= kind == ROUND_KEY_PARAMS && serial != 0;
-    head.has_people |= kind == ROUND_KEY_PARAMS && serial == 0;
-    head.is_kept |= kind == ROUND_KEY_OUTPUTS && (int64_t)serial != head.first;
+    head.has_params |= table == &round_params_table && serial != 0;
+    head.has_people |= table == &round_params_table && serial == 0;
+    head.is_kept |= table == &round_outputs_table && (int64_t)serial != head.first;
     return save_round(a, round, &head);
 }
 
@@ -41,9 +38,8 @@ static enum status add_params(struct apply *a, struct buffer *list, struct bytes
 
 static enum status add_params_of(struct apply *a, struct buffer *list, const struct id *round, uint64_t serial)
 {
-    struct state_view view = apply_view(a);
     struct values_row row;
-    enum status status = round_get_values(&view, round_key(ROUND_KEY_PARAMS, round, serial), &row, a->err);
+    enum status status = row_get_or_zeros(&a->view, KEY(&round_params_table, round, serial), &row, a->err);
     return status ? status : add_params(a, list, row.list);
 }
 
@@ -54,13 +50,12 @@ static enum status add_params_above(struct apply *a, const struct job_spec *spec
     uint32_t left = spec->rules.depends_any ? EVENTS_LISTED_MAX : DEPENDS_ON_MAX;
     enum status status = STATUS_OK;
     if (spec->rules.depends_any && run->extras.parents.size >= ID_SIZE) {
-        struct state_view view = apply_view(a);
         struct execution_row parent;
-        status = state_get_execution(&view, run->extras.parents.data, &parent, a->err);
+        status = state_get_execution(&a->view, run->extras.parents.data, &parent, a->err);
         status = !status ? add_params(a, list, parent.params) : status == STATUS_NOT_FOUND ? STATUS_OK : status;
     }
     for (uint64_t parent = 0;
-         !status && left-- > 0 && !(status = next_link(a, LINK_PARENT, step->serial, parent, &parent));)
+         !status && left-- > 0 && !(status = next_link(a, &parents_table, step->serial, parent, &parent));)
         status = add_params_of(a, list, &step->round, parent);
     return status == STATUS_NOT_FOUND ? STATUS_OK : status;
 }
@@ -105,26 +100,24 @@ enum status run_fill_params(struct apply *a, const struct job_spec *spec, const 
 static enum status find_given(struct apply *a, const struct id *round, struct value *given, uint64_t *ret_serial,
                               struct bytes *ret_outputs)
 {
-    struct state_view view = apply_view(a);
     const char *dot = strchr(given->name, '.');
     struct job_row job;
     struct id id;
     if (dot == NULL || dot[1] == '\0' || !id_parse(JOB_ID_PREFIX, given->name, (size_t)(dot - given->name), &id))
         return STATUS_NOT_FOUND;
-    enum status status = state_get_job(&view, &id, &job, a->err);
+    enum status status = state_get_job(&a->view, &id, &job, a->err);
     if (status)
         return status;
     given->name = dot + 1;
     *ret_serial = job.serial;
-    return state_get_outputs(&view, round, job.serial, ret_outputs, a->err);
+    return state_get_outputs(&a->view, round, job.serial, ret_outputs, a->err);
 }
 
 enum status step_fits_trigger(struct apply *a, const struct step *step, const struct trigger_cause *cause, bool *ret)
 {
-    struct state_view view = apply_view(a);
     struct values_row params;
     enum status status =
-        round_get_values(&view, round_key(ROUND_KEY_PARAMS, &step->round, step->serial), &params, a->err);
+        row_get_or_zeros(&a->view, KEY(&round_params_table, &step->round, step->serial), &params, a->err);
     *ret = !status && values_include(params.list, cause->params);
     for (struct value at = {.name = NULL}; *ret && values_next(cause->outputs, &at);) {
         struct value given = at, known;
@@ -150,8 +143,8 @@ enum status round_give_outputs(struct apply *a, const struct id *round, struct b
         if (list->failed)
             return apply_buffer_failed(a, list, "the outputs of a step");
         if (list->size <= RUN_PARAMS_BYTES_MAX) /* repeated triggers add to the row */
-            status =
-                round_put_values(a, ROUND_KEY_OUTPUTS, round, serial, &(struct values_row){.list = buffer_bytes(list)});
+            status = round_put_values(a, &round_outputs_table, round, serial,
+                                      &(struct values_row){.list = buffer_bytes(list)});
     }
     return status == STATUS_NOT_FOUND ? STATUS_OK : status;
 }
@@ -161,7 +154,6 @@ enum status round_give_outputs(struct apply *a, const struct id *round, struct b
 enum { READ_BYTES = 64 }; /* what a look at a row takes from the budget */
 struct taking {
     struct apply *a;
-    struct state_view view;
     const struct id *round;
     int64_t budget;
 };
@@ -174,14 +166,14 @@ static enum status take_outputs(struct taking *t, const struct id *from, uint64_
     struct values_row known;
     struct bytes outputs;
     t->budget -= READ_BYTES;
-    enum status status = round_get_values(&t->view, round_key(ROUND_KEY_OUTPUTS, t->round, serial), &known, a->err);
+    enum status status = row_get_or_zeros(&t->a->view, KEY(&round_outputs_table, t->round, serial), &known, a->err);
     if (status || (known.list.size > 0 && (id_is_zero(&known.from) || id_compare(&known.from, rank) > 0)))
         return status;
-    status = state_get_outputs(&t->view, from, serial, &outputs, a->err);
+    status = state_get_outputs(&t->a->view, from, serial, &outputs, a->err);
     if (status || outputs.size == 0 || (t->budget -= (int64_t)outputs.size) < 0 ||
         (status = apply_keep(a, list, outputs)))
         return status;
-    return round_put_values(a, ROUND_KEY_OUTPUTS, t->round, serial, &(struct values_row){buffer_bytes(list), *rank});
+    return round_put_values(a, &round_outputs_table, t->round, serial, &(struct values_row){buffer_bytes(list), *rank});
 }
 
 static enum status take_all_outputs(struct taking *t, const struct id *from)
@@ -189,7 +181,7 @@ static enum status take_all_outputs(struct taking *t, const struct id *from)
     enum status status = STATUS_OK;
     for (uint64_t serial = 0;
          !status && t->budget > 0 &&
-         !(status = round_next_serial(&t->view, ROUND_KEY_OUTPUTS, from, serial, &serial, t->a->err));)
+         !(status = round_next_serial(&t->a->view, &round_outputs_table, from, serial, &serial, t->a->err));)
         status = take_outputs(t, from, serial, from);
     return status == STATUS_NOT_FOUND ? STATUS_OK : status;
 }
@@ -198,7 +190,7 @@ enum status step_take_values(struct apply *a, const struct step *step, struct by
 {
     const struct source *items = sources.data;
     const size_t count = sources.size / sizeof *items;
-    struct taking t = {.a = a, .view = apply_view(a), .round = &step->round, .budget = COLLECTED_BYTES_MAX};
+    struct taking t = {.a = a, .round = &step->round, .budget = COLLECTED_BYTES_MAX};
     struct buffer *params = &a->state->params;
     enum status status = STATUS_OK;
     struct id highest;
@@ -212,6 +204,6 @@ enum status step_take_values(struct apply *a, const struct step *step, struct by
             status = take_all_outputs(&t, &items[i].round);
     if (status || params->size == 0)
         return status;
-    return round_put_values(a, ROUND_KEY_PARAMS, &step->round, step->serial,
+    return round_put_values(a, &round_params_table, &step->round, step->serial,
                             &(struct values_row){.list = buffer_bytes(params)});
 }

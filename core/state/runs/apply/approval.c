@@ -11,13 +11,10 @@
 enum status approval_is_asked(struct apply *a, const struct open_run *run, bool *ret)
 {
     struct open_run previous;
-    struct bytes row;
     *ret = false;
-    enum status status = run->pinned ? apply_get(a, STATE_OPEN, KEY_BYTES(run->previous), &row) : STATUS_NOT_FOUND;
+    enum status status = run->pinned ? apply_get(a, KEY(&open_table, &run->previous), &previous) : STATUS_NOT_FOUND;
     if (status)
         return status == STATUS_NOT_FOUND ? STATUS_OK : status;
-    if (open_run_decode(&run->previous, row, &previous, a->err))
-        return state_wrap_row(a->err, STATE_OPEN, KEY_BYTES(run->previous));
     *ret = previous.phase == PHASE_APPROVAL && approval_is_of_same_time(run, &previous);
     return STATUS_OK;
 }
@@ -30,14 +27,14 @@ static enum status notify(struct apply *a, const struct open_run *run)
                               .status = RUN_PENDING,
                               .scheduled_ms = run->scheduled_ms,
                               .count = 1,
-                              .executions = KEY_BYTES(run->execution)};
+                              .executions = ID_BYTES(run->execution)};
     return a->state->work.notifier_count == 0 ? STATUS_OK : add_event(a, &event);
 }
 
 enum status approval_ask(struct apply *a, const struct job_spec *spec, struct open_run *run, bool notifies)
 {
     const int64_t timeout_ms = spec->rules.approval_timeout_ms;
-    const struct link_key key = link_approval(&run->execution);
+    const struct row_key *key = KEY(&approvals_table, &run->execution);
     struct run_approval *approval = &run->extras.approval;
     approval->role = spec->rules.approval_role;
     approval->others_only = spec->rules.approval_others_only;
@@ -48,7 +45,7 @@ enum status approval_ask(struct apply *a, const struct job_spec *spec, struct op
     run_move(run, PHASE_APPROVAL, REASON_APPROVAL);
     enum status status = insert_open(a, run);
     if (!status)
-        status = put_link(a, &key, &(struct link_row){.on = (int64_t)run->serial});
+        status = apply_put(a, key, &(struct link_row){.on = (int64_t)run->serial});
     return status || !notifies ? status : notify(a, run);
 }
 
@@ -56,9 +53,9 @@ enum status approval_ask(struct apply *a, const struct job_spec *spec, struct op
 
 enum status approval_end_wait(struct apply *a, const struct open_run *run, struct job_marks *marks)
 {
-    const struct link_key key = link_approval(&run->execution);
+    const struct row_key *key = KEY(&approvals_table, &run->execution);
     marks->asking--;
-    return apply_delete(a, STATE_LINKS, (struct bytes){key.bytes, key.size});
+    return apply_delete(a, key);
 }
 
 bool approval_is_overdue(const struct apply *a, const struct open_run *run)

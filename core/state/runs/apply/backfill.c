@@ -4,29 +4,19 @@
 
 #include "state/rounds/apply/rounds_internal.h"
 
-static enum status load(struct apply *a, const struct backfill_key *key, struct backfill_row *ret)
+static enum status load(struct apply *a, const struct row_key *key, struct backfill_row *ret)
 {
-    struct bytes row;
-    enum status status = apply_get(a, STATE_BACKFILLS, KEY_BYTES(*key), &row);
-    if (status)
-        return status;
-    status = apply_keep(a, &a->state->event_row, row);
-    if (!status)
-        status = backfill_row_decode(buffer_bytes(&a->state->event_row), ret, a->err);
-    return status ? state_wrap_row(a->err, STATE_BACKFILLS, KEY_BYTES(*key)) : STATUS_OK;
+    return apply_load(a, key, &a->state->event_row, ret);
 }
 
-static enum status save(struct apply *a, const struct backfill_key *key, const struct backfill_row *backfill)
+static enum status save(struct apply *a, const struct row_key *key, const struct backfill_row *backfill)
 {
-    backfill_row_encode(backfill, apply_new_row(a));
-    enum status status = apply_publish(a, CHANGE_BACKFILL, KEY_BYTES(*key), buffer_bytes(&a->state->row));
-    return status ? status : apply_put_row(a, STATE_BACKFILLS, KEY_BYTES(*key));
+    return apply_put_published(a, CHANGE_BACKFILL, key, backfill);
 }
 
-static enum status drop(struct apply *a, const struct backfill_key *key)
+static enum status drop(struct apply *a, const struct row_key *key)
 {
-    enum status status = apply_publish(a, CHANGE_BACKFILL, KEY_BYTES(*key), (struct bytes){NULL, 0});
-    return status ? status : apply_delete(a, STATE_BACKFILLS, KEY_BYTES(*key));
+    return apply_delete_published(a, CHANGE_BACKFILL, key);
 }
 
 /* The last run has ended, and no due time is left. One that a restore has stopped stays until somebody has seen to it.
@@ -84,7 +74,7 @@ static enum status begin_runs(struct apply *a, const struct backfill *command, s
 }
 
 static enum status go_on(struct apply *a, const struct backfill *command, struct reader *due_times,
-                         struct job_spec *spec, const struct backfill_key *key)
+                         struct job_spec *spec, const struct row_key *key)
 {
     struct backfill_row backfill;
     enum status status = load(a, key, &backfill);
@@ -107,56 +97,25 @@ static enum status go_on(struct apply *a, const struct backfill *command, struct
 
 static enum status has_room(struct apply *a, bool *ret)
 {
-    struct store_cursor cursor;
-    struct bytes key, row;
-    uint32_t count = 0;
-    enum status status = store_cursor_open(&a->txn, a->state->tables[STATE_BACKFILLS], &cursor, a->err);
-    if (status)
-        return error_wrap(a->err, "table backfills");
-    for (int32_t op = CHRONOS_CURSOR_FIRST; !status; op = CHRONOS_CURSOR_NEXT) {
-        status = store_cursor_move(&cursor, op, (struct bytes){NULL, 0}, &key, &row, a->err);
-        count += !status;
-    }
-    store_cursor_close(&cursor);
+    uint32_t count;
+    enum status status = rows_count(&a->view, KEY(&backfills_table), BACKFILLS_MAX, &count, a->err);
     *ret = count < BACKFILLS_MAX;
-    return status == STATUS_NOT_FOUND ? STATUS_OK : status;
-}
-
-/* Moves the key to the next backfill of its job. NOT_FOUND: there is none. */
-static enum status find_next(struct apply *a, struct backfill_key *at)
-{
-    struct store_cursor cursor;
-    struct bytes key, row;
-    enum status status = store_cursor_open(&a->txn, a->state->tables[STATE_BACKFILLS], &cursor, a->err);
-    if (status)
-        return error_wrap(a->err, "table backfills");
-    status = store_cursor_move(&cursor, CHRONOS_CURSOR_SEEK_GE, KEY_BYTES(*at), &key, &row, a->err);
-    if (!status && key.size == sizeof at->bytes && memcmp(key.data, at->bytes, key.size) == 0)
-        status = store_cursor_move(&cursor, CHRONOS_CURSOR_NEXT, KEY_BYTES(*at), &key, &row, a->err);
-    if (!status && (key.size != sizeof at->bytes || memcmp(key.data, at->bytes, SERIAL_KEY_SIZE) != 0))
-        status = STATUS_NOT_FOUND;
-    if (!status)
-        memcpy(at->bytes, key.data, sizeof at->bytes);
-    store_cursor_close(&cursor);
     return status;
 }
 
 /* A new backfill takes the place of the stopped ones whose remaining times it covers. */
 static enum status drop_continued(struct apply *a, uint64_t serial, const struct backfill_row *by)
 {
-    struct backfill_key key = backfill_key(serial, &(struct id){{0}});
+    struct rows rows = apply_rows(a, KEY(&backfills_table, serial));
     struct backfill_row old;
     enum status status = STATUS_OK;
-    while (!status && !(status = find_next(a, &key))) {
-        status = load(a, &key, &old);
-        if (!status && old.stopped_ms != 0 && by->from_ms <= old.resume_ms && by->to_ms >= old.to_ms)
-            status = drop(a, &key);
-    }
-    return status == STATUS_NOT_FOUND ? STATUS_OK : status;
+    while (!status && rows_next(&rows, &old))
+        if (old.stopped_ms != 0 && by->from_ms <= old.resume_ms && by->to_ms >= old.to_ms)
+            status = drop(a, &rows.key);
+    return rows_end(&rows, status);
 }
 
-static enum status begin(struct apply *a, const struct backfill *command, uint64_t serial,
-                         const struct backfill_key *key)
+static enum status begin(struct apply *a, const struct backfill *command, uint64_t serial, const struct row_key *key)
 {
     struct job_marks marks;
     bool fits = false;
@@ -183,29 +142,26 @@ enum status apply_backfill(struct apply *a)
     struct reader due_times;
     struct job_row job;
     struct job_spec spec;
-    struct bytes row;
     take_backfill(&a->body, &command, nodes, &due_times);
     if (!reader_done(&a->body))
         return apply_malformed(a);
     a->result->id = command.id;
-    enum status status = apply_get(a, STATE_JOBS, KEY_BYTES(command.job), &row);
+    enum status status = apply_get(a, KEY(&jobs_table, &command.job), &job);
     if (status)
         return status == STATUS_NOT_FOUND ? apply_refuse(a, STATUS_NOT_FOUND) : status;
-    if (job_row_decode(row, &job, a->err))
-        return state_wrap_row(a->err, STATE_JOBS, KEY_BYTES(command.job));
-    struct backfill_key key = backfill_key(job.serial, &command.id);
+    const struct row_key *key = KEY(&backfills_table, job.serial, &command.id);
     status = need_spec(a, job.serial, &spec);
     if (status)
         return status;
     if (command.step == BACKFILL_GO_ON)
-        return go_on(a, &command, &due_times, &spec, &key);
-    status = apply_get(a, STATE_BACKFILLS, KEY_BYTES(key), &row);
+        return go_on(a, &command, &due_times, &spec, key);
+    status = apply_find(a, key);
     bool is_there = status == STATUS_OK;
     if (status && status != STATUS_NOT_FOUND)
         return status;
     if (command.step == BACKFILL_END)
-        return is_there ? drop(a, &key) : apply_refuse(a, STATUS_NOT_FOUND);
-    return is_there ? apply_refuse(a, STATUS_EXISTS) : begin(a, &command, spec.serial, &key);
+        return is_there ? drop(a, key) : apply_refuse(a, STATUS_NOT_FOUND);
+    return is_there ? apply_refuse(a, STATUS_EXISTS) : begin(a, &command, spec.serial, key);
 }
 
 enum status end_backfill_run(struct apply *a, const struct open_run *run, const struct run_end *end)
@@ -215,8 +171,8 @@ enum status end_backfill_run(struct apply *a, const struct open_run *run, const 
     if (run->extras.backfill.size != sizeof id.bytes)
         return STATUS_OK;
     memcpy(id.bytes, run->extras.backfill.data, sizeof id.bytes);
-    struct backfill_key key = backfill_key(run->serial, &id);
-    enum status status = load(a, &key, &backfill);
+    const struct row_key *key = KEY(&backfills_table, run->serial, &id);
+    enum status status = load(a, key, &backfill);
     if (status)
         return status == STATUS_NOT_FOUND ? STATUS_OK : status; /* it was ended before its runs */
     backfill.active -= backfill.active > 0;
@@ -224,43 +180,41 @@ enum status end_backfill_run(struct apply *a, const struct open_run *run, const 
     backfill.failed += end->status != RUN_SUCCESS;
     if (backfill.stopped_ms != 0 && run->scheduled_ms < backfill.resume_ms)
         backfill.resume_ms = run->scheduled_ms;
-    return is_done(&backfill) ? drop(a, &key) : save(a, &key, &backfill);
+    return is_done(&backfill) ? drop(a, key) : save(a, key, &backfill);
 }
 
 enum status hold_backfill(struct apply *a, uint64_t serial, const struct id *id, bool holds)
 {
-    struct backfill_key key = backfill_key(serial, id);
+    const struct row_key *key = KEY(&backfills_table, serial, id);
     struct backfill_row backfill;
-    enum status status = load(a, &key, &backfill);
+    enum status status = load(a, key, &backfill);
     if (status)
         return status == STATUS_NOT_FOUND ? STATUS_OK : status;
     backfill.active += holds ? 1 : -(backfill.active > 0);
-    return is_done(&backfill) ? drop(a, &key) : save(a, &key, &backfill);
+    return is_done(&backfill) ? drop(a, key) : save(a, key, &backfill);
 }
 
 enum status forget_backfills(struct apply *a, uint64_t serial)
 {
-    struct backfill_key key = backfill_key(serial, &(struct id){{0}});
+    struct rows rows = apply_rows(a, KEY(&backfills_table, serial));
     enum status status = STATUS_OK;
-    while (!status && !(status = find_next(a, &key)))
-        status = drop(a, &key);
-    return status == STATUS_NOT_FOUND ? STATUS_OK : status;
+    while (!status && rows_next_key(&rows))
+        status = drop(a, &rows.key);
+    return rows_end(&rows, status);
 }
 
-static enum status stop(struct apply *a, struct bytes bytes)
+static enum status stop(struct apply *a, const struct row_key *key)
 {
-    struct backfill_key key = {{0}};
     struct backfill_row backfill;
-    memcpy(key.bytes, bytes.data, bytes.size < sizeof key.bytes ? bytes.size : sizeof key.bytes);
-    enum status status = load(a, &key, &backfill);
+    enum status status = load(a, key, &backfill);
     if (status || backfill.stopped_ms != 0)
         return status;
     backfill.stopped_ms = a->wall_ms;
     backfill.resume_ms = backfill.cursor_ms + 1;
-    return save(a, &key, &backfill);
+    return save(a, key, &backfill);
 }
 
 enum status stop_backfills(struct apply *a)
 {
-    return apply_each_key(a, STATE_BACKFILLS, stop);
+    return apply_each_key(a, &backfills_table, stop);
 }

@@ -70,42 +70,21 @@ static bool is_continued(enum reason reason)
     return reason == REASON_PAUSED || reason == REASON_CALENDAR || reason == REASON_MAX_RUNS;
 }
 
-/* Into the `key` and `row` of the state. */
-static enum status encode_range(struct apply *a, const struct dropped_range *range)
-{
-    struct buffer *key = &a->state->key, *row = &a->state->row;
-    buffer_clear(key);
-    buffer_clear(row);
-    dropped_range_encode(range, key, row);
-    return key->failed || row->failed ? apply_buffer_failed(a, key->failed ? key : row, "a row of ranges") : STATUS_OK;
-}
-
 static enum status put_range(struct apply *a, const struct dropped_range *range)
 {
-    const enum status status = encode_range(a, range);
-    return status ? status : apply_put(a, STATE_RANGES, buffer_bytes(&a->state->key), buffer_bytes(&a->state->row));
+    return apply_put(a, KEY(&ranges_table, range->serial, range->first_ms), range);
 }
 
 /* Joins the job's newest range if that ended where this decision begins. *ret false: it has to stand alone. */
 static enum status continue_range(struct apply *a, uint64_t serial, const struct decision *decision,
                                   const struct decided_range *dropped, bool *ret)
 {
-    struct store_cursor cursor;
-    struct dropped_range range = {.serial = serial, .first_ms = dropped->first_ms};
-    struct bytes found_key, found;
+    struct rows rows =
+        rows_backward(&a->view, KEY(&ranges_table, serial), KEY(&ranges_table, serial, dropped->first_ms), a->err);
+    struct dropped_range range;
     *ret = false;
-    enum status status = encode_range(a, &range);
-    if (status)
-        return status;
-    if (store_cursor_open(&a->txn, a->state->tables[STATE_RANGES], &cursor, a->err))
-        return error_wrap(a->err, "table ranges");
-    status =
-        store_cursor_move(&cursor, CHRONOS_CURSOR_SEEK_LE, buffer_bytes(&a->state->key), &found_key, &found, a->err);
-    bool is_there = !status && load_be64(found_key.data) == serial;
-    if (is_there)
-        status = dropped_range_decode(found_key, found, &range, a->err);
-    store_cursor_close(&cursor);
-    if (status || !is_there || range.reason != dropped->reason || range.through_ms != decision->from_mark_ms)
+    enum status status = rows_first(&rows, &range);
+    if (status || range.reason != dropped->reason || range.through_ms != decision->from_mark_ms)
         return status == STATUS_NOT_FOUND ? STATUS_OK : status;
     range.last_ms = dropped->last_ms;
     range.count += dropped->count;
@@ -298,27 +277,21 @@ enum status apply_decide(struct apply *a)
 /* The log may have the same command twice, if the proposer did not learn that the first one was appended. */
 static enum status execution_is_known(struct apply *a, const struct id *execution, bool *ret)
 {
-    struct bytes row;
-    enum status status = apply_get(a, STATE_OPEN, KEY_BYTES(*execution), &row);
-    if (status == STATUS_NOT_FOUND)
-        status = apply_get(a, STATE_EXECUTIONS, KEY_BYTES(*execution), &row);
-    *ret = status == STATUS_OK;
-    return status == STATUS_NOT_FOUND ? STATUS_OK : status;
+    enum status status = apply_exists(a, KEY(&open_table, execution), ret);
+    if (status || *ret)
+        return status;
+    return apply_exists(a, KEY(&executions_table, execution), ret);
 }
 
 /* *ret_found false: the job does not exist. */
 static enum status load_job_by_id(struct apply *a, const struct id *id, struct job_spec *ret,
                                   struct job_marks *ret_marks, bool *ret_found)
 {
-    struct bytes bytes;
     struct job_row job;
-    enum status status = apply_get(a, STATE_JOBS, KEY_BYTES(*id), &bytes);
+    enum status status = apply_get(a, KEY(&jobs_table, id), &job);
     *ret_found = status == STATUS_OK;
     if (status)
         return status == STATUS_NOT_FOUND ? STATUS_OK : status;
-    status = job_row_decode(bytes, &job, a->err);
-    if (status)
-        return state_wrap_row(a->err, STATE_JOBS, KEY_BYTES(*id));
     status = need_spec(a, job.serial, ret);
     return status ? status : need_marks(a, job.serial, ret_marks);
 }
@@ -399,14 +372,10 @@ static enum status trigger_on_all(struct apply *a, struct triggering *t)
 /* A replay runs the document of its version, which retention may have removed. */
 static enum status version_is_kept(struct apply *a, const struct job_spec *spec, uint32_t version, bool *ret)
 {
-    struct version_key key = version_key(spec->serial, version);
-    struct bytes ignored;
     *ret = version == 0 || version == spec->version;
     if (*ret)
         return STATUS_OK;
-    enum status status = apply_get(a, STATE_VERSIONS, KEY_BYTES(key), &ignored);
-    *ret = status == STATUS_OK;
-    return status == STATUS_NOT_FOUND ? STATUS_OK : status;
+    return apply_exists(a, KEY(&versions_table, spec->serial, version), ret);
 }
 
 /* A step that was active in a restored snapshot may have run since, so it does not start. */
@@ -421,7 +390,7 @@ static enum status take_step(struct apply *a, struct triggering *t, const struct
         t->skipped_as = REASON_RESTORED;
     if (round.is_cancelled && t->skipped_as == REASON_NONE)
         t->skipped_as = REASON_ROUND_CANCELLED;
-    return status == STATUS_NOT_FOUND ? apply_missing(a, STATE_ROUNDS, KEY_BYTES(start->round)) : status;
+    return status == STATUS_NOT_FOUND ? apply_missing(a, KEY(&rounds_table, &start->round)) : status;
 }
 
 /* Adds the parents that the event names to state->context. */

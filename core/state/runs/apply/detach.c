@@ -10,13 +10,12 @@ static_assert((int)RUN_WAITING_FOR_MAX == (int)RUN_ERROR_MAX, "a report has the 
 /* Whether the run's node has announced that attempts of this executor can outlive it. */
 static enum status executor_detaches(struct apply *a, const struct open_run *run, bool *ret)
 {
-    struct bytes key = {run->node, strlen(run->node)}, row;
     struct node_row node;
-    enum status status = key.size > 0 ? apply_get(a, STATE_NODES, key, &row) : STATUS_NOT_FOUND;
+    if (run->node[0] == '\0')
+        return STATUS_OK;
+    enum status status = apply_get(a, KEY(&nodes_table, run->node), &node);
     if (status)
         return or_absent(status);
-    if (node_row_decode(row, &node, a->err))
-        return state_wrap_row(a->err, STATE_NODES, key);
     for (uint32_t i = 0; i < node.executor_count; i++)
         *ret |= (node.detaching >> i & 1) != 0 && strcmp(node.executors[i], run->executor) == 0;
     return STATUS_OK;

@@ -9,19 +9,11 @@
 enum { NUMBERS_PER_MS = 100 };
 static const int64_t jump_max = INT64_C(900000000000000);
 
-static struct bytes key(void)
-{
-    return (struct bytes){meta_fencing, strlen(meta_fencing)};
-}
-
 /* 0: none was used. */
 static enum status load_newest(struct apply *a, int64_t *ret)
 {
     struct bytes row;
-    enum state_meta_row ignored;
-    enum status status = apply_get(a, STATE_META, key(), &row);
-    if (!status)
-        status = state_check_meta_row(key(), row, &ignored, a->err);
+    enum status status = apply_get(a, META_KEY(META_FENCING), &row);
     *ret = status ? 0 : (int64_t)load_le64(row.data);
     return status == STATUS_NOT_FOUND ? STATUS_OK : status;
 }
@@ -30,7 +22,7 @@ static enum status save_newest(struct apply *a, int64_t number)
 {
     uint8_t row[META_FENCING_SIZE];
     store_le64(row, (uint64_t)number);
-    return apply_put(a, STATE_META, key(), (struct bytes){row, sizeof row});
+    return apply_put(a, META_KEY(META_FENCING), &(struct bytes){row, sizeof row});
 }
 
 /* `from` plus the numbers of this time, as far as jump_max allows. */

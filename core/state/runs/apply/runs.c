@@ -69,9 +69,8 @@ static enum status leave_open(struct apply *a, const struct open_run *run, struc
 {
     const bool asked = run->phase == PHASE_APPROVAL, waited = asked || run->phase == PHASE_WAITING;
     if (marks->active == 0 || (waited && marks->waiting == 0) || (asked && marks->asking == 0)) {
-        struct serial_key key = serial_key(run->serial);
         (void)error_set(a->err, STATUS_CORRUPT, "the row counts fewer open runs than there are"); /* returned below */
-        return state_wrap_row(a->err, STATE_MARKS, KEY_BYTES(key));
+        return key_wrap_error(KEY(&marks_table, run->serial), a->err);
     }
     marks->active--;
     marks->waiting -= waited;
@@ -102,33 +101,27 @@ static enum status put_execution(struct apply *a, const struct open_run *run, co
         .params = run->extras.params,
         .triggered_by = run->extras.triggered_by,
     };
-    buffer_clear(&state->row);
-    execution_row_encode(&execution, &state->row);
-    if (state->row.failed)
-        return apply_buffer_failed(a, &state->row, "a row of executions");
+    enum status status = apply_insert(a, KEY(&executions_table, &run->execution), &execution);
     state->work.executions_count++;
-    state->work.executions_bytes += ID_SIZE + state->row.size;
-    return apply_insert(a, STATE_EXECUTIONS, KEY_BYTES(run->execution), buffer_bytes(&state->row));
+    state->work.executions_bytes += ID_SIZE + apply_written(a).size;
+    return status;
 }
-
-enum { FAILED_ROW_SIZE = 10 }; /* format, status, serial */
 
 static enum status put_failed(struct apply *a, const struct open_run *run, enum run_status status)
 {
     if (!run_status_is_failure(status))
         return STATUS_OK;
-    uint8_t row[FAILED_ROW_SIZE] = {ROW_FORMAT, (uint8_t)status};
-    store_le64(row + 2, run->serial);
-    return apply_insert(a, STATE_FAILED, KEY_BYTES(run->execution), (struct bytes){row, sizeof row});
+    return apply_insert(a, KEY(&failed_table, &run->execution), &(struct failed_row){status, run->serial});
 }
 
 enum status rewrite_execution(struct apply *a, struct open_run *run, struct run_end *end, bool *ret_had_failed)
 {
     struct execution_row stored;
     struct bytes row;
-    enum status status = apply_get(a, STATE_EXECUTIONS, KEY_BYTES(run->execution), &row);
-    if (!status && execution_row_decode(row, &stored, a->err))
-        return state_wrap_row(a->err, STATE_EXECUTIONS, KEY_BYTES(run->execution));
+    const struct row_key *key = KEY(&executions_table, &run->execution);
+    enum status status = row_get_bytes(&a->view, key, &row, a->err);
+    if (!status && row_decode_at(key, row, &stored, a->err))
+        return key_wrap_error(key, a->err);
     if (status)
         return status;
     run->previous = stored.previous;
@@ -137,9 +130,9 @@ enum status rewrite_execution(struct apply *a, struct open_run *run, struct run_
     *ret_had_failed = run_status_is_failure(stored.status);
     a->state->work.executions_count--;
     a->state->work.executions_bytes -= ID_SIZE + row.size;
-    status = apply_delete(a, STATE_EXECUTIONS, KEY_BYTES(run->execution));
+    status = apply_delete(a, KEY(&executions_table, &run->execution));
     if (!status && *ret_had_failed)
-        status = apply_delete(a, STATE_FAILED, KEY_BYTES(run->execution));
+        status = apply_delete(a, KEY(&failed_table, &run->execution));
     char unusual[ERROR_TEXT_SIZE];
     struct run_end noted = *end;
     if (!status)
@@ -210,15 +203,10 @@ enum status node_is_current(struct apply *a, const struct placement_node *node, 
     *ret = false;
     if (node->name[0] == '\0')
         return STATUS_OK;
-    struct bytes key = {node->name, strlen(node->name)}, row;
     struct node_row known;
-    enum status status = apply_get(a, STATE_NODES, key, &row);
-    if (status == STATUS_NOT_FOUND)
-        return STATUS_OK;
-    if (!status && node_row_decode(row, &known, a->err))
-        status = state_wrap_row(a->err, STATE_NODES, key);
+    enum status status = apply_get(a, KEY(&nodes_table, node->name), &known);
     if (status)
-        return status;
+        return or_absent(status);
     *ret = known.session == node->session;
     return STATUS_OK;
 }
@@ -242,17 +230,10 @@ enum status take_current_nodes(struct apply *a, struct placement_node nodes[COMM
 /* The session that the node has in the state; 0: none. */
 static enum status session_of(struct apply *a, const char *name, uint64_t *ret)
 {
-    struct bytes key = {name, strlen(name)}, row;
     struct node_row known;
-    enum status status = apply_get(a, STATE_NODES, key, &row);
-    *ret = 0;
-    if (status == STATUS_NOT_FOUND)
-        return STATUS_OK;
-    if (!status && node_row_decode(row, &known, a->err))
-        status = state_wrap_row(a->err, STATE_NODES, key);
-    if (!status)
-        *ret = known.session;
-    return status;
+    enum status status = apply_get(a, KEY(&nodes_table, name), &known);
+    *ret = status ? 0 : known.session;
+    return or_absent(status);
 }
 
 /* Attempts that kept running while the node's process was away move to its new session. */
@@ -288,16 +269,10 @@ enum status apply_node_up(struct apply *a)
     if (status)
         return status;
     node.since_ms = a->wall_ms;
-    struct buffer *row = &a->state->row;
-    buffer_clear(row);
-    node_row_encode(&node, row);
-    if (row->failed)
-        return apply_buffer_failed(a, row, "a row of nodes");
-    struct state_change *change = state_changes_add(a->changes, CHANGE_NODE, 0);
-    if (!change)
-        return error_set(a->err, STATUS_NO_MEMORY, "out of memory for the changes of a batch");
-    state_changes_row(a->changes, change, buffer_bytes(row));
-    return apply_put(a, STATE_NODES, (struct bytes){node.name, strlen(node.name)}, buffer_bytes(row));
+    status = apply_put(a, KEY(&nodes_table, node.name), &node);
+    if (status)
+        return status;
+    return apply_add_change(a, CHANGE_NODE, 0, apply_written(a)) ? STATUS_OK : STATUS_NO_MEMORY;
 }
 
 enum status apply_node_gone(struct apply *a)
@@ -314,11 +289,9 @@ enum status apply_node_gone(struct apply *a)
     if (!is_current)
         return apply_refuse(a, STATUS_STALE);
     struct bytes key = {gone.name, strlen(gone.name)};
-    struct state_change *change = state_changes_add(a->changes, CHANGE_NODE_GONE, 0);
-    if (!change)
-        return error_set(a->err, STATUS_NO_MEMORY, "out of memory for the changes of a batch");
-    state_changes_row(a->changes, change, key);
-    status = apply_delete(a, STATE_NODES, key);
+    if (apply_add_change(a, CHANGE_NODE_GONE, 0, key) == NULL)
+        return STATUS_NO_MEMORY;
+    status = apply_delete(a, KEY(&nodes_table, key));
     return status || !has_rule(a, RULE_HOSTS) ? status : forget_node_addresses(a, key);
 }
 
@@ -436,13 +409,12 @@ enum status cancel_open_run(struct apply *a, struct open_run *run, enum reason r
 static enum status cancel_one(struct apply *a, const struct cancel_run *item)
 {
     struct open_run run;
-    struct bytes row;
     a->result->id = item->execution;
     enum status status = load_open(a, &item->execution, &run);
     if (!status)
         return cancel_open_run(a, &run, item->reason);
     if (status == STATUS_NOT_FOUND)
-        status = apply_get(a, STATE_EXECUTIONS, KEY_BYTES(item->execution), &row);
+        status = apply_find(a, KEY(&executions_table, &item->execution));
     const bool has_ended = status == STATUS_OK;
     if (has_ended)
         status = has_rule(a, RULE_HOSTS) && item->reason == REASON_USER ? rollout_cancel_unknown(a, &item->execution)

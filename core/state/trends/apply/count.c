@@ -2,7 +2,7 @@
 #include "state/trends/apply_internal.h"
 
 struct day {
-    struct trend_key key;
+    struct row_key key;
     size_t size; /* as trends_bytes counts it; 0: the row is new */
     struct trend_row row;
 };
@@ -10,25 +10,24 @@ struct day {
 static enum status load_day(struct apply *a, uint64_t serial, uint32_t day, struct day *ret)
 {
     struct bytes bytes;
-    ret->key = trend_key(day, serial);
-    enum status status = apply_get(a, STATE_TRENDS, KEY_BYTES(ret->key), &bytes);
+    ret->key = *KEY(&trends_table, day, serial);
+    enum status status = row_get_bytes(&a->view, &ret->key, &bytes, a->err);
     if (status) {
         ret->size = 0;
         trend_row_init(&ret->row);
         return or_absent(status);
     }
-    ret->size = sizeof ret->key + bytes.size;
+    ret->size = ret->key.size + bytes.size;
     status = trend_row_decode(bytes, &ret->row, a->err);
-    return status ? state_wrap_row(a->err, STATE_TRENDS, KEY_BYTES(ret->key)) : STATUS_OK;
+    return status ? key_wrap_error(&ret->key, a->err) : STATUS_OK;
 }
 
 static enum status save_day(struct apply *a, const struct day *day)
 {
-    uint8_t bytes[TREND_ROW_SIZE_MAX];
-    const size_t size = trend_row_encode(&day->row, bytes);
-    a->state->work.trends_bytes += sizeof day->key + size;
+    enum status status = apply_put(a, &day->key, &day->row);
+    a->state->work.trends_bytes += day->key.size + apply_written(a).size;
     a->state->work.trends_bytes -= day->size;
-    return apply_put(a, STATE_TRENDS, KEY_BYTES(day->key), (struct bytes){bytes, size});
+    return status;
 }
 
 static uint32_t day_of_run(const struct open_run *run)

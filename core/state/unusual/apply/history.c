@@ -21,63 +21,41 @@ struct subject {
 
 /* --- one run --- */
 
-/* Zeros where there is no row. */
-static enum status load_words(struct apply *a, struct fleet_key key, void *ret, size_t size)
-{
-    struct bytes row;
-    enum status status = apply_get(a, STATE_UNUSUAL, FLEET_BYTES(key), &row);
-    if (status)
-        memset(ret, 0, size);
-    else if (usual_words_decode(row, ret, size, a->err))
-        return state_wrap_row(a->err, STATE_UNUSUAL, FLEET_BYTES(key));
-    return or_absent(status);
-}
-
-static enum status save_words(struct apply *a, struct fleet_key key, const void *words, size_t size)
-{
-    usual_words_encode(words, size, apply_new_row(a));
-    return put_new_row(a, STATE_UNUSUAL, key);
-}
-
 static enum status load_hours(struct apply *a, struct subject s, int64_t due_ms, struct usual_hours *ret)
 {
     const unsigned hour = usual_hour_of(due_ms);
-    enum status status = load_words(a, usual_key(s.job, s.host, hour), &ret->own, sizeof ret->own);
+    enum status status = apply_get_or_zeros(a, KEY(&usual_hours_table, s.job, s.host, hour), &ret->own);
     if (status || !usual_needs_neighbours(&ret->own, due_ms))
         return status;
-    status = load_words(a, usual_key(s.job, s.host, (hour + 23) % 24), &ret->before, sizeof ret->before);
-    return status ? status : load_words(a, usual_key(s.job, s.host, (hour + 1) % 24), &ret->after, sizeof ret->after);
-}
-
-static struct fleet_key by_host_key(uint32_t host, uint64_t job)
-{
-    struct fleet_key key = {{UNUSUAL_BY_HOST}, 1};
-    key_add_number(&key, host, 4);
-    key_add_number(&key, job, SERIAL_KEY_SIZE);
-    return key;
+    status = apply_get_or_zeros(a, KEY(&usual_hours_table, s.job, s.host, (hour + 23) % 24), &ret->before);
+    if (status)
+        return status;
+    return apply_get_or_zeros(a, KEY(&usual_hours_table, s.job, s.host, (hour + 1) % 24), &ret->after);
 }
 
 /* While all runs are slight, the first few say all there is to know. */
 static enum status judge(struct apply *a, struct subject s, const struct usual_run *run, char ret[USUAL_NOTE_SIZE])
 {
-    const struct fleet_key key = usual_key(s.job, s.host, HOUR_OF_HISTORY);
+    const struct row_key *key = KEY(&usual_histories_table, s.job, s.host);
     struct usual_history history;
-    enum status status = load_words(a, key, &history, sizeof history);
+    enum status status = apply_get_or_zeros(a, key, &history);
     const bool is_slight = !status && !history.is_noticeable && usual_is_slight(run);
     if (status || (is_slight && history.series[USUAL_DURATION].count >= USUAL_RUNS_MIN))
         return status;
     const bool has_hours = s.has_hours && !is_slight;
     struct usual_hours hours = {.own.days[0].day = 0};
     if (s.host != 0 && history.runs_in_hour == 0)
-        status = put_number(a, STATE_UNUSUAL, by_host_key(s.host, s.job), 0);
+        status = apply_put_key(a, KEY(&usual_by_host_table, s.host, s.job));
     if (status || (has_hours && (status = load_hours(a, s, run->due_ms, &hours))))
         return status;
     const struct usual_hour before = hours.own;
     const struct usual_verdict verdict = usual_judge(&history, &hours, run);
     usual_describe(run, &verdict, ret);
     if (has_hours && memcmp(&before, &hours.own, sizeof before) != 0)
-        status = save_words(a, usual_key(s.job, s.host, usual_hour_of(run->due_ms)), &hours.own, sizeof hours.own);
-    return status ? status : save_words(a, key, &history, sizeof history);
+        status = apply_put(a, KEY(&usual_hours_table, s.job, s.host, usual_hour_of(run->due_ms)), &hours.own);
+    if (status)
+        return status;
+    return apply_put(a, key, &history);
 }
 
 /* --- the begin of a history --- */
@@ -105,11 +83,9 @@ static enum status learn_earlier(struct apply *a, struct subject s, struct id at
     int count = 0;
     for (int i = 0; i < EARLIER_RUNS_MAX; i++) {
         struct execution_row execution;
-        struct bytes row;
-        if ((status = apply_get(a, STATE_EXECUTIONS, KEY_BYTES(at), &row)))
+        status = apply_get(a, KEY(&executions_table, &at), &execution);
+        if (status)
             break;
-        if (execution_row_decode(row, &execution, a->err))
-            return state_wrap_row(a->err, STATE_EXECUTIONS, KEY_BYTES(at));
         count += read_earlier(&execution, &runs[count]);
         at = execution.previous;
     }
@@ -160,31 +136,30 @@ enum status usual_judge_host_run(struct rollout *r, const struct host_run *run, 
 
 /* --- the end of a history --- */
 
+/* The prefix of the hours also covers the history. */
 static enum status forget(struct apply *a, uint64_t job, uint32_t host)
 {
-    const struct fleet_key from = usual_key(job, host, 0), to = usual_key(job, host, HOUR_OF_HISTORY + 1);
-    enum status status = apply_delete_range(a, STATE_UNUSUAL, FLEET_BYTES(from), FLEET_BYTES(to));
-    return status ? status : drop_row(a, STATE_UNUSUAL, by_host_key(host, job));
+    enum status status = apply_delete_all(a, KEY(&usual_hours_table, job, host));
+    if (status)
+        return status;
+    return apply_drop(a, KEY(&usual_by_host_table, host, job));
 }
 
 enum status usual_forget_job(struct apply *a, uint64_t job)
 {
-    struct fleet_key front = usual_key(job, 0, 0);
-    struct found_row found;
+    struct rows rows = apply_rows(a, KEY(&usual_hours_table, job));
+    rows.has_all_tables = true;
     enum status status = unusual_forget_told(a, job);
-    front.size = 1 + SERIAL_KEY_SIZE;
-    while (!status && !(status = first_row(a, STATE_UNUSUAL, front, &found)))
-        status = forget(a, job, (uint32_t)key_number(found.key.bytes + front.size, 4));
-    return or_absent(status);
+    while (!status && rows_next_key(&rows))
+        status = forget(a, job, (uint32_t)key_number(&rows.key, 1));
+    return rows_end(&rows, status);
 }
 
 enum status usual_forget_host(struct apply *a, uint32_t host)
 {
-    struct fleet_key front = by_host_key(host, 0);
-    struct found_row found;
+    struct rows rows = apply_rows(a, KEY(&usual_by_host_table, host));
     enum status status = STATUS_OK;
-    front.size = 1 + 4;
-    while (!status && !(status = first_row(a, STATE_UNUSUAL, front, &found)))
-        status = forget(a, key_number(found.key.bytes + front.size, SERIAL_KEY_SIZE), host);
-    return or_absent(status);
+    while (!status && rows_next_key(&rows))
+        status = forget(a, key_number(&rows.key, 1), host);
+    return rows_end(&rows, status);
 }

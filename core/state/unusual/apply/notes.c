@@ -14,11 +14,7 @@ enum { MINUTE_MS = 60000, MINUTES_BETWEEN_EVENTS = 6 * 60, NAMES_SHOWN = 5 };
 /* Zeros where there is no row. */
 static enum status load_hosts(struct apply *a, const struct id *execution, struct unusual_hosts *ret)
 {
-    const struct fleet_key key = unusual_run_key(UNUSUAL_HOSTS, execution);
-    struct bytes row;
-    *ret = (struct unusual_hosts){.count = 0};
-    enum status status = apply_get(a, STATE_UNUSUAL, FLEET_BYTES(key), &row);
-    return status ? or_absent(status) : unusual_hosts_decode(row, ret, a->err);
+    return apply_get_or_zeros(a, KEY(&unusual_hosts_table, execution), ret);
 }
 
 static void add_name(struct unusual_hosts *hosts, const char *name)
@@ -40,8 +36,7 @@ enum status unusual_add_host(struct apply *a, const struct id *execution, const 
         add_name(&hosts, host);
     if (hosts.count++ == 0)
         (void)snprintf(hosts.first, sizeof hosts.first, "%s%s%s", host ? host : "", host ? " " : "", note);
-    unusual_hosts_encode(&hosts, apply_new_row(a));
-    return put_new_row(a, STATE_UNUSUAL, unusual_run_key(UNUSUAL_HOSTS, execution));
+    return apply_put(a, KEY(&unusual_hosts_table, execution), &hosts);
 }
 
 static enum status describe_hosts(struct apply *a, const struct id *execution, char ret[ERROR_TEXT_SIZE])
@@ -59,27 +54,19 @@ static enum status describe_hosts(struct apply *a, const struct id *execution, c
 
 /* --- the event --- */
 
-static struct fleet_key told_key(uint64_t job)
-{
-    struct fleet_key key = {{UNUSUAL_TOLD}, 1};
-    key_add_number(&key, job, SERIAL_KEY_SIZE);
-    return key;
-}
-
 static enum status tell(struct apply *a, const struct open_run *run, const char *text)
 {
-    const struct fleet_key key = told_key(run->serial);
+    const struct row_key *key = KEY(&unusual_events_table, run->serial);
     const uint32_t minute = (uint32_t)(a->now_ms / MINUTE_MS);
-    struct state_view view = apply_view(a);
     struct job_marks marks;
     uint32_t told = 0;
     enum status status = load_marks(a, run->serial, &marks);
     if (status || marks.deleted || a->state->work.notifier_count == 0)
         return or_absent(status);
-    status = fleet_get_number(&view, STATE_UNUSUAL, &key, &told, a->err);
+    status = apply_get(a, key, &told);
     if (or_absent(status) || (!status && minute - told < MINUTES_BETWEEN_EVENTS))
         return status;
-    status = put_number(a, STATE_UNUSUAL, key, minute);
+    status = apply_put_number(a, key, minute);
     return status ? status
                   : add_event(a, &(struct event_row){.kind = EVENT_UNUSUAL,
                                                      .serial = (int64_t)run->serial,
@@ -89,12 +76,12 @@ static enum status tell(struct apply *a, const struct open_run *run, const char 
                                                      .attempts = run->attempt,
                                                      .count = 1,
                                                      .error = texts_one(text),
-                                                     .executions = KEY_BYTES(run->execution)});
+                                                     .executions = ID_BYTES(run->execution)});
 }
 
 enum status unusual_forget_told(struct apply *a, uint64_t job)
 {
-    return drop_row(a, STATE_UNUSUAL, told_key(job));
+    return apply_drop(a, KEY(&unusual_events_table, job));
 }
 
 /* --- notes --- */
@@ -102,15 +89,13 @@ enum status unusual_forget_told(struct apply *a, uint64_t job)
 /* A correction may find the note there already. */
 static enum status list_run(struct apply *a, const struct open_run *run, const struct run_end *end)
 {
-    const struct fleet_key key = unusual_run_key(UNUSUAL_NOTE, &run->execution);
+    const struct row_key *key = KEY(&unusual_notes_table, &run->execution);
     struct unusual_note note = {.serial = run->serial, .completed_ms = end->completed_ms};
-    struct bytes ignored;
-    const enum status found = apply_get(a, STATE_UNUSUAL, FLEET_BYTES(key), &ignored);
+    const enum status found = apply_find(a, key);
     if (or_absent(found))
         return found;
     (void)snprintf(note.text, sizeof note.text, "%s", end->unusual);
-    unusual_note_encode(&note, apply_new_row(a));
-    enum status status = put_new_row(a, STATE_UNUSUAL, key);
+    enum status status = apply_put(a, key, &note);
     return status || found == STATUS_OK ? status : tell(a, run, end->unusual);
 }
 
@@ -124,7 +109,7 @@ enum status unusual_note_end(struct apply *a, const struct open_run *run, struct
     else if (end->status == RUN_SUCCESS && usual_is_comparable(run->trigger, run->overrides))
         status = describe_hosts(a, &run->execution, text);
     else if (marks == NULL)
-        status = drop_row(a, STATE_UNUSUAL, unusual_run_key(UNUSUAL_NOTE, &run->execution));
+        status = apply_drop(a, KEY(&unusual_notes_table, &run->execution));
     if (run->extras.on_hosts && marks != NULL)
         marks->flags |= MARKS_HAS_USUAL; /* retention looks for rows of its runs */
     if (status || text[0] == '\0')
@@ -135,6 +120,6 @@ enum status unusual_note_end(struct apply *a, const struct open_run *run, struct
 
 enum status unusual_forget_run(struct apply *a, const struct id *execution)
 {
-    enum status status = drop_row(a, STATE_UNUSUAL, unusual_run_key(UNUSUAL_NOTE, execution));
-    return status ? status : drop_row(a, STATE_UNUSUAL, unusual_run_key(UNUSUAL_HOSTS, execution));
+    enum status status = apply_drop(a, KEY(&unusual_notes_table, execution));
+    return status ? status : apply_drop(a, KEY(&unusual_hosts_table, execution));
 }

@@ -124,7 +124,7 @@ static struct call_counts counts_of(struct world *w)
     uint64_t serial = w->serial - 1;
     OK(state_view_begin(w->f->state, &view, &failure));
     if (state_next_call_counts(&view, &serial, &row, &failure) == STATUS_OK)
-        OK(call_counts_decode(buffer_bytes(&row), &counts, &failure));
+        OK(row_decode(&call_counts_table, buffer_bytes(&row), &counts, &failure));
     state_view_end(&view);
     buffer_deinit(&row);
     return counts;
@@ -376,10 +376,10 @@ static void a_job_has_a_limit_of_calls(void **state)
 {
     struct world w;
     begin(&w, state, (struct job_rules){0}, 10);
-    const struct calls_key key = calls_key(CALLS_COUNTS, w.serial, NULL);
+    const struct row_key *key = KEY(&call_counts_table, w.serial);
     struct buffer row = command_buffer();
-    call_counts_encode(&(struct call_counts){.of = {CALLS_PER_JOB_MAX - 1}}, &row);
-    put_raw(w.f, "calls", key.bytes, key.size, row.data, row.size);
+    row_encode(&call_counts_table, &(struct call_counts){.of = {CALLS_PER_JOB_MAX - 1}}, &row);
+    put_raw(w.f, "calls", key->bytes, key->size, row.data, row.size);
     buffer_deinit(&row);
     assert_int_equal(change(&w, CALLS_PUT, &(struct call){.key = "a"}), STATUS_OK);
     assert_int_equal(change(&w, CALLS_PUT, &(struct call){.key = "b"}), STATUS_TOO_MANY);

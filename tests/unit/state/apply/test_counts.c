@@ -5,6 +5,7 @@
 
 #include "../fixture.h"
 #include "state/rows/members.h"
+#include "state/tables.h"
 
 static int setup(void **state)
 {
@@ -25,7 +26,7 @@ static struct job_tally tally_of(struct fixture *f, uint64_t serial)
     OK(table_rows_load(&view, STATE_TALLIES, &rows, &failure));
     const struct table_row *row = table_rows_find(&rows, key, sizeof key);
     if (row != NULL)
-        OK(job_tally_decode(row->row, &tally, &failure));
+        OK(row_decode(&tallies_table, row->row, &tally, &failure));
     table_rows_free(&rows);
     state_view_end(&view);
     return tally;
@@ -53,7 +54,7 @@ static uint32_t events_of(struct fixture *f, enum job_event kind, struct event_r
     OK(table_rows_load(&view, STATE_EVENTS, &rows, &failure));
     for (uint32_t i = 0; i < rows.count; i++) {
         struct event_row event;
-        OK(event_row_decode(rows.items[i].row, &event, &failure));
+        OK(row_decode(&events_table, rows.items[i].row, &event, &failure));
         if (event.kind != (int64_t)kind)
             continue;
         *ret = event; /* its texts are gone */

@@ -4,6 +4,7 @@
 
 #include "../fixture.h"
 #include "state/rows/members.h"
+#include "state/tables.h"
 
 static int setup(void **state)
 {
@@ -77,7 +78,7 @@ static bool look(void *arg, struct bytes key, struct bytes row)
 {
     struct found *found = arg;
     struct event_row event;
-    OK(event_row_decode(row, &event, &failure));
+    OK(row_decode(&events_table, row, &event, &failure));
     if (event.kind != (int64_t)found->kind)
         return true;
     assert_true(found->count < 16);

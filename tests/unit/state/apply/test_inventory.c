@@ -12,7 +12,7 @@ enum { ENTRY_SIZE = 200 };
 static bool count_row(void *arg, struct bytes key, struct bytes row)
 {
     (void)row;
-    *(uint32_t *)arg += is_inventory_key(key);
+    *(uint32_t *)arg += *(const uint8_t *)key.data >= 64; /* the kinds of the inventory; trends have no rows here */
     return true;
 }
 
@@ -21,7 +21,7 @@ static uint32_t count_inventory_rows(struct fixture *f)
     struct state_view view;
     uint32_t count = 0;
     OK(state_view_begin(f->state, &view, &failure));
-    OK(state_walk_table(&view, STATE_INVENTORY, (struct bytes){NULL, 0}, false, count_row, &count, &failure));
+    OK(state_walk_table(&view, STATE_COPIES, (struct bytes){NULL, 0}, false, count_row, &count, &failure));
     state_view_end(&view);
     return count;
 }

@@ -4,6 +4,7 @@
 
 #include "../fixture.h"
 #include "state/jobs/selection.h"
+#include "state/tables.h"
 
 #define OWNER(team) "\"owner\":{\"is_administrator\":false,\"tags\":{\"team\":\"" team "\"}}"
 #define ADMINISTRATOR "\"owner\":{\"is_administrator\":true}"
@@ -33,13 +34,14 @@ static void store_pauses(struct fixture *f, const char *prefix, uint32_t count, 
     struct store_txn txn;
     struct buffer row = command_buffer();
     char name[JOB_NAME_TEXT_SIZE];
-    resource_row_encode(&(struct resource_row){.version = 1, .document = {document, strlen(document)}}, &row);
+    row_encode(&resources_table, (&(struct resource_row){.version = 1, .document = {document, strlen(document)}}),
+               &row);
     OK(store_table(f->store, "resources", 0, &table, &failure));
     OK(store_begin(f->store, CHRONOS_TXN_WRITE, &txn, &failure));
     for (uint32_t i = 0; i < count; i++) {
         (void)snprintf(name, sizeof name, "%s%u", prefix, i);
-        const struct resource_key key = resource_key(RESOURCE_PAUSE, name);
-        OK(store_put(&txn, table, (struct bytes){key.bytes, key.size}, buffer_bytes(&row), 0, &failure));
+        const struct row_key *key = KEY(&resources_table, RESOURCE_PAUSE, name);
+        OK(store_put(&txn, table, key_bytes(key), buffer_bytes(&row), 0, &failure));
     }
     OK(store_commit(&txn, &failure));
     buffer_deinit(&row);

@@ -4,6 +4,7 @@
 
 #include "../fixture.h"
 #include "state/rows/members.h"
+#include "state/tables.h"
 
 static int setup(void **state)
 {
@@ -163,13 +164,13 @@ static void fill(struct fixture *f, enum resource_kind kind, int most)
     uint32_t table = 0;
     f->unchecked = true;
     buffer_init(&row, 1024);
-    resource_row_encode(&(struct resource_row){.version = 1, .document = {"{}", 2}}, &row);
+    row_encode(&resources_table, (&(struct resource_row){.version = 1, .document = {"{}", 2}}), &row);
     OK(store_table(f->store, "resources", 0, &table, &failure));
     OK(store_begin(f->store, CHRONOS_TXN_WRITE, &txn, &failure));
     for (int number = 0; number < most - 1; number++) {
         (void)snprintf(put.name, sizeof put.name, "t%d", number);
-        struct resource_key key = resource_key(kind, put.name);
-        OK(store_put(&txn, table, (struct bytes){key.bytes, key.size}, buffer_bytes(&row), 0, &failure));
+        const struct row_key *key = KEY(&resources_table, kind, put.name);
+        OK(store_put(&txn, table, key_bytes(key), buffer_bytes(&row), 0, &failure));
     }
     OK(store_commit(&txn, &failure));
     for (int number = most - 1; number <= most; number++) {

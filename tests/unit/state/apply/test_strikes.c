@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "state/command_decode.h"
+#include "state/tables.h"
 
 static const int64_t window_ms = INT64_C(3600000) * STRIKE_HOURS;
 _Static_assert(JOB_STRIKES_MAX == 2 && PLUGIN_JOBS_MAX == 3, "the tests count so many");
@@ -53,7 +54,7 @@ static struct apply_result release(struct fixture *f, const char *executor)
     return fixture_apply(f, &command);
 }
 
-static bool find_strikes(struct fixture *f, const struct strike_key *key, struct strike_row *ret)
+static bool find_strikes(struct fixture *f, const struct row_key *key, struct strike_row *ret)
 {
     struct state_view view;
     struct error err;
@@ -71,19 +72,19 @@ static bool job_is_quarantined(struct fixture *f, const struct id *id)
     OK(state_view_begin(f->state, &view, &failure));
     OK(state_get_job(&view, id, &row, &failure));
     state_view_end(&view);
-    struct strike_key key = strike_key_job(row.serial);
+    const struct row_key *key = KEY(&job_strikes_table, row.serial);
     struct strike_row strikes;
     bool is_quarantined = row.disabled_reason == DISABLED_QUARANTINED;
-    assert_int_equal(is_quarantined, find_strikes(f, &key, &strikes) && strike_row_quarantines(&strikes));
+    assert_int_equal(is_quarantined, find_strikes(f, key, &strikes) && strike_row_quarantines(&strikes));
     assert_false(is_quarantined && row.enabled);
     return is_quarantined;
 }
 
 static bool plugin_is_quarantined(struct fixture *f, const char *version)
 {
-    struct strike_key key = strike_key_plugin("ftp", version);
+    const struct row_key *key = KEY(&plugin_strikes_table, "ftp", version);
     struct strike_row row;
-    return find_strikes(f, &key, &row) && strike_row_quarantines(&row);
+    return find_strikes(f, key, &row) && strike_row_quarantines(&row);
 }
 
 /* --- jobs --- */
@@ -318,17 +319,16 @@ static void damaged_commands(void **state)
 
 static void keys(void **state)
 {
-    char executor[STRIKE_EXECUTOR_SIZE], version[STRIKE_VERSION_SIZE];
-    struct strike_key key = strike_key_plugin("ftp", "1.2");
+    const struct row_key *key = KEY(&plugin_strikes_table, "ftp", "1.2");
+    struct row_key read;
     (void)state;
-    assert_true(strike_key_read((struct bytes){key.bytes, key.size}, executor, version));
-    assert_string_equal(executor, "ftp");
-    assert_string_equal(version, "1.2");
-    assert_true(strike_key_read((struct bytes){key.bytes, key.size - 3}, executor, version));
-    assert_string_equal(version, "");
-    assert_false(strike_key_read((struct bytes){key.bytes, key.size - 4}, executor, version));
-    key = strike_key_job(7);
-    assert_false(strike_key_read((struct bytes){key.bytes, key.size}, executor, version));
+    assert_true(key_parse(&plugin_strikes_table, key_bytes(key), &read));
+    assert_string_equal(key_text(&read, 0), "ftp");
+    assert_string_equal(key_text(&read, 1), "1.2");
+    assert_true(key_parse(&plugin_strikes_table, (struct bytes){key->bytes, key->size - 3}, &read));
+    assert_string_equal(key_text(&read, 1), "");
+    assert_false(key_parse(&plugin_strikes_table, (struct bytes){key->bytes, key->size - 4}, &read));
+    assert_false(key_parse(&plugin_strikes_table, key_bytes(KEY(&job_strikes_table, 7)), &read));
 }
 
 int main(void)

@@ -4,6 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "state/tables.h"
 #include "state/trends/change.h"
 #include "state/trends/row.h"
 
@@ -65,7 +66,8 @@ static struct trend_day day_of(const struct world *w, uint64_t serial, uint32_t 
 static bool count_day(void *arg, struct bytes key, struct bytes row)
 {
     (void)row;
-    *(uint32_t *)arg += is_trend_key(key);
+    *(uint32_t *)arg +=
+        table_of_key(STATE_COPIES, key) == &trends_table || table_of_key(STATE_COPIES, key) == &deleted_trends_table;
     return true;
 }
 
@@ -74,7 +76,7 @@ static uint32_t count_days(const struct world *w)
     struct state_view view;
     uint32_t count = 0;
     OK(state_view_begin(w->f->state, &view, &failure));
-    OK(state_walk_table(&view, STATE_TRENDS, (struct bytes){NULL, 0}, false, count_day, &count, &failure));
+    OK(state_walk_table(&view, STATE_COPIES, (struct bytes){NULL, 0}, false, count_day, &count, &failure));
     state_view_end(&view);
     return count;
 }

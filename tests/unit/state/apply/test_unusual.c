@@ -58,7 +58,7 @@ static const char *run(struct world *w, int64_t period_ms, int64_t duration_ms, 
 static bool count_row(void *arg, struct bytes key, struct bytes row)
 {
     (void)row;
-    *(int *)arg += is_unusual_key(STATE_UNUSUAL, key);
+    *(int *)arg += strstr(table_of_key(STATE_COPIES, key)->name, "usual_") != NULL;
     return true;
 }
 
@@ -67,7 +67,7 @@ static int rows(const struct world *w)
     struct state_view view;
     int count = 0;
     OK(state_view_begin(w->f->state, &view, &failure));
-    OK(state_walk_table(&view, STATE_UNUSUAL, (struct bytes){NULL, 0}, false, count_row, &count, &failure));
+    OK(state_walk_table(&view, STATE_COPIES, (struct bytes){NULL, 0}, false, count_row, &count, &failure));
     state_view_end(&view);
     return count;
 }

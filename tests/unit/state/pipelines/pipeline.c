@@ -5,6 +5,7 @@
 #include <stdlib.h>
 
 #include "state/rows/members.h"
+#include "state/tables.h"
 
 struct pipeline *pipeline_new(const char *backend, uint64_t seed)
 {
@@ -196,7 +197,7 @@ static bool choose(void *arg, struct bytes key, struct bytes row)
     c->event.kind = EVENT_NONE;
     memcpy(key.size == sizeof(struct id) ? c->run.bytes : c->key.bytes, key.data, key.size);
     if (key.size != sizeof(struct id))
-        OK(event_row_decode(row, &c->event, &failure));
+        OK(row_decode(&events_table, row, &c->event, &failure));
     return true;
 }
 

@@ -3,6 +3,7 @@
 
 #include "pipeline.h"
 #include "state/rows/members.h"
+#include "state/tables.h"
 
 static int setup(void **state)
 {
@@ -300,12 +301,12 @@ static void add_steps(struct pipeline *p, const struct id *round, uint64_t first
     struct buffer row = command_buffer();
     struct store_txn txn;
     uint32_t table = 0;
-    step_row_encode(&(struct step_row){.end.status = RUN_SUCCESS}, &row);
+    row_encode(&steps_table, &(struct step_row){.end.status = RUN_SUCCESS}, &row);
     OK(store_table(p->f->store, "rounds", 0, &table, &failure));
     OK(store_begin(p->f->store, CHRONOS_TXN_WRITE | CHRONOS_TXN_LAZY, &txn, &failure));
     for (uint64_t serial = first; serial <= last; serial++) {
-        const struct round_key key = round_key_step(round, serial);
-        OK(store_put(&txn, table, (struct bytes){key.bytes, sizeof key.bytes}, buffer_bytes(&row), 0, &failure));
+        const struct row_key *key = KEY(&steps_table, round, serial);
+        OK(store_put(&txn, table, key_bytes(key), buffer_bytes(&row), 0, &failure));
     }
     OK(store_commit(&txn, &failure));
     buffer_deinit(&row);

@@ -4,6 +4,7 @@
 
 #include "pipeline.h"
 #include "../../seeds.h"
+#include "state/tables.h"
 
 enum { JOBS = 9 };
 
@@ -219,7 +220,7 @@ static bool take_event(void *arg, struct bytes key, struct bytes row)
 {
     struct events *events = arg;
     memcpy(events->keys[events->count].bytes, key.data, key.size);
-    OK(event_row_decode(row, &events->rows[events->count], &failure));
+    OK(row_decode(&events_table, row, &events->rows[events->count], &failure));
     return ++events->count < FOLLOW_LINKS_MAX;
 }
 

@@ -12,6 +12,7 @@
 
 #include "lib/base/codec.h"
 #include "state/rows/record.h"
+#include "state/tables.h"
 
 static const struct id some_id = {{1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 13, 14, 15, 16}};
 
@@ -274,23 +275,6 @@ static enum status idempotency_again(struct bytes bytes, struct buffer *out, str
     return status;
 }
 
-static struct buffer range_key(void)
-{
-    static const struct dropped_range range = {.serial = 1,
-                                               .first_ms = 2,
-                                               .last_ms = 3,
-                                               .count = 4,
-                                               .at_least = true,
-                                               .reason = REASON_MISSED,
-                                               .decided_ms = 5};
-    struct buffer key, row;
-    buffer_init(&key, 100);
-    buffer_init(&row, 100);
-    dropped_range_encode(&range, &key, &row);
-    buffer_deinit(&row);
-    return key;
-}
-
 static void range_sample(struct buffer *out)
 {
     static const struct dropped_range range = {.serial = 1,
@@ -300,27 +284,19 @@ static void range_sample(struct buffer *out)
                                                .at_least = true,
                                                .reason = REASON_MISSED,
                                                .decided_ms = 5};
-    struct buffer key;
-    buffer_init(&key, 100);
-    dropped_range_encode(&range, &key, out);
-    assert_int_equal(key.size, 16);
-    buffer_deinit(&key);
+    row_encode(&ranges_table, &range, out);
 }
 
 static enum status range_again(struct bytes row, struct buffer *out, struct error *err)
 {
     struct dropped_range range;
-    struct buffer key = range_key(), again;
-    enum status status = dropped_range_decode(buffer_bytes(&key), row, &range, err);
-    if (!status) {
-        assert_int_equal(range.serial, 1);
-        assert_int_equal(range.first_ms, 2);
-        buffer_init(&again, 100);
-        dropped_range_encode(&range, &again, out);
-        buffer_deinit(&again);
-    }
-    buffer_deinit(&key);
-    return status;
+    enum status status = row_decode_at(KEY(&ranges_table, 1, 2), row, &range, err);
+    if (status)
+        return status;
+    assert_int_equal(range.serial, 1);
+    assert_int_equal(range.first_ms, 2);
+    row_encode(&ranges_table, &range, out);
+    return STATUS_OK;
 }
 
 static const struct codec codecs[] = {

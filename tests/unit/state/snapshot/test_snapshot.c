@@ -18,6 +18,7 @@
 #include "state/inventory/inventory.h"
 #include "state/check.h"
 #include "state/snapshot/format.h"
+#include "state/tables.h"
 
 enum { FILE_MAX = 16 << 20 };
 enum { BIG_ROWS = 4, BIG_JSON = 900 * 1024 }; /* each but the last one starts a new block */
@@ -689,12 +690,12 @@ static void foreign_rows_are_named(void **state)
         {STATE_MARKS, ARRAY_BYTES(serial_1), TEXT("\1xx"),
          "table marks, key 0000000000000001: a row of marks has 3 bytes"},
         {STATE_MARKS, ARRAY_BYTES(serial_1), {encoded, marks.size - 1}, "table marks, key 0000000000000001"},
-        {STATE_MARKS, TEXT("short"), marks, "the key has 5 bytes instead of 8"},
+        {STATE_MARKS, TEXT("short"), marks, "the key has an impossible size"},
         {STATE_JOBS, ARRAY_BYTES(serial_1), TEXT("\1"),
-         "table jobs, key 0000000000000001: the key has 8 bytes instead of 16"},
+         "table jobs, key 0000000000000001: the key has an impossible size"},
         {STATE_NAMES, TEXT("name"), TEXT("\1"), "table names, key 6e616d65"},
         {STATE_NODES, TEXT("name"), TEXT("\3"), "newer version"},
-        {STATE_RANGES, TEXT("name"), TEXT("\1"), "a key of ranges"},
+        {STATE_RANGES, TEXT("name"), TEXT("\1"), "table ranges, key 6e616d65: the key has an impossible size"},
         {STATE_META, TEXT("what"), TEXT("\1"), "knows no such row"},
         {STATE_META, TEXT("removed/"), ARRAY_BYTES(serial_1), "the key holds no name of a node"},
         {STATE_META, TEXT("removed/n1"), TEXT("\1"), "the row of a removed node has 1 bytes instead of 8"},
