@@ -192,8 +192,8 @@ static enum status store_job(struct copies *copies, struct copy *copy, const str
         return err->code;
     if (id_compare(&job.spec.id, &order->job) != 0)
         return error_set(err, STATUS_INVALID, "the copy is of another job");
-    if (store_reserve(copies, copy, err) != STATUS_OK ||
-        store_put_job(copies, copy, order->stamp, order->copy, err) != STATUS_OK)
+    if (copy_store_reserve(copies, copy, err) != STATUS_OK ||
+        copy_store_put_job(copies, copy, order->stamp, order->copy, err) != STATUS_OK)
         return error_wrap(err, "cannot store the job");
     return copy_set_job(copy, order->stamp, order->copy, err);
 }
@@ -305,7 +305,7 @@ bool copy_forget(struct copies *copies, struct kept_copy *kept)
         return false;
     while (copy->result_count > 0)
         backlog_remove(copies, copy, copy->result_count - 1);
-    store_erase(copies, copy);
+    copy_store_erase(copies, copy);
     remove_copy(copies, copy);
     return true;
 }
@@ -339,7 +339,7 @@ enum status copies_open(const struct copies_host *host, struct copies **ret, str
     copies->records = copies->details = copies->slots = -1;
     copies->generation = 1;
     copies_read_clocks(copies);
-    if (store_load(copies, err) != STATUS_OK) {
+    if (copy_store_load(copies, err) != STATUS_OK) {
         copies_close(copies);
         return err->code;
     }
@@ -367,7 +367,7 @@ void copies_await_orders(struct copies *copies)
 void copies_flush(struct copies *copies)
 {
     if (copies->needs_sync || copies->flush_boot_ms != 0)
-        copies->needs_sync = !store_sync(copies);
+        copies->needs_sync = !copy_store_sync(copies);
 }
 
 void copies_close(struct copies *copies)
@@ -413,7 +413,7 @@ int64_t copies_work(struct copies *copies)
     const uint32_t chosen = decides ? runs_choose(copies) : 0;
     const bool is_flush_due = copies->flush_boot_ms != 0 && copies->now_boot_ms >= copies->flush_boot_ms;
     if (copies->needs_sync || is_flush_due)
-        copies->needs_sync = !store_sync(copies);
+        copies->needs_sync = !copy_store_sync(copies);
     const bool is_synced = !copies->needs_sync;
     if (chosen > 0)
         runs_launch(copies, is_synced);

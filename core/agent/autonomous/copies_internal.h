@@ -208,13 +208,13 @@ uint64_t record_sequence(struct bytes half);
 must_use enum status record_decode(struct bytes half, struct copy *copy, struct error *err);
 
 /* --- store.c --- */
-must_use enum status store_load(struct copies *copies, struct error *err);
-must_use enum status store_reserve(struct copies *copies, struct copy *copy, struct error *err); /* its record */
-must_use enum status store_put_job(struct copies *copies, struct copy *copy, uint64_t stamp, struct bytes encoded,
-                                   struct error *err);
-must_use bool store_write(struct copies *copies, struct copy *copy); /* survives the keeper, but not the machine */
-must_use bool store_sync(struct copies *copies);                     /* all records; logs a failure */
-void store_erase(struct copies *copies, const struct copy *copy);
+must_use enum status copy_store_load(struct copies *copies, struct error *err);
+must_use enum status copy_store_reserve(struct copies *copies, struct copy *copy, struct error *err); /* its record */
+must_use enum status copy_store_put_job(struct copies *copies, struct copy *copy, uint64_t stamp, struct bytes encoded,
+                                        struct error *err);
+must_use bool copy_store_write(struct copies *copies, struct copy *copy); /* survives the keeper, but not the machine */
+must_use bool copy_store_sync(struct copies *copies);                     /* all records; logs a failure */
+void copy_store_erase(struct copies *copies, const struct copy *copy);
 
 /* --- reports.c --- */
 int64_t reports_work(struct copies *copies); /* returns when to call it again, by boot_ms */

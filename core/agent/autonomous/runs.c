@@ -475,7 +475,7 @@ static void launch(struct copies *copies, struct copy *copy, uint32_t index)
     run->flow = (struct output_flow){0, 0};
     run->look_every_ms = LOOK_FIRST_MS;
     run->look_boot_ms = copies->now_boot_ms + LOOK_FIRST_MS;
-    if (!store_write(copies, copy)) {
+    if (!copy_store_write(copies, copy)) {
         take_back(copies, run);
         copy_changed(copies, copy);
         return;

@@ -70,7 +70,7 @@ static bool clear_place(const struct copies *copies, uint32_t index)
     return is_written;
 }
 
-enum status store_reserve(struct copies *copies, struct copy *copy, struct error *err)
+enum status copy_store_reserve(struct copies *copies, struct copy *copy, struct error *err)
 {
     bool is_used[PROTOCOL_COPIES_MAX + 1] = {false};
     uint32_t index = 0;
@@ -89,7 +89,7 @@ enum status store_reserve(struct copies *copies, struct copy *copy, struct error
     return STATUS_OK;
 }
 
-void store_erase(struct copies *copies, const struct copy *copy)
+void copy_store_erase(struct copies *copies, const struct copy *copy)
 {
     static const char zeros[8];
     for (uint64_t sequence = copy->sequence + 1; sequence <= copy->sequence + 2; sequence++) /* the durable one last */
@@ -98,7 +98,7 @@ void store_erase(struct copies *copies, const struct copy *copy)
     copies->needs_sync = true;
 }
 
-bool store_write(struct copies *copies, struct copy *copy)
+bool copy_store_write(struct copies *copies, struct copy *copy)
 {
     struct buffer record;
     buffer_init(&record, RECORD_SIZE);
@@ -128,12 +128,12 @@ static void note_sync(struct copies *copies, struct copy *copy, bool is_synced)
     }
 }
 
-bool store_sync(struct copies *copies)
+bool copy_store_sync(struct copies *copies)
 {
     struct error err;
     bool is_synced = true;
     for (uint32_t i = 0; i < copies->count && is_synced; i++)
-        is_synced = !copies->items[i]->is_dirty || store_write(copies, copies->items[i]);
+        is_synced = !copies->items[i]->is_dirty || copy_store_write(copies, copies->items[i]);
     is_synced = is_synced && fdatasync(copies->records) == 0;
     if (!is_synced && !copies->has_sync_failed) {
         (void)error_set_errno(&err, STATUS_IO, errno, "write %s/records", copies->folder);
@@ -148,8 +148,8 @@ bool store_sync(struct copies *copies)
 
 /* --- jobs --- */
 
-enum status store_put_job(struct copies *copies, struct copy *copy, uint64_t stamp, struct bytes encoded,
-                          struct error *err)
+enum status copy_store_put_job(struct copies *copies, struct copy *copy, uint64_t stamp, struct bytes encoded,
+                               struct error *err)
 {
     char path[PATH_SIZE];
     struct buffer file;
@@ -237,7 +237,7 @@ static void load_stray(struct copies *copies, const struct id *job)
     if (copy == NULL)
         return;
     if (copies->count >= PROTOCOL_COPIES_MAX || load_job(copies, copy, &err) != STATUS_OK ||
-        store_reserve(copies, copy, &err) != STATUS_OK || !copies_insert(copies, copy)) {
+        copy_store_reserve(copies, copy, &err) != STATUS_OK || !copies_insert(copies, copy)) {
         copy_free(copy);
         return;
     }
@@ -255,7 +255,7 @@ static void look_at_file(struct copies *copies, const char *name)
         load_stray(copies, &job);
 }
 
-enum status store_load(struct copies *copies, struct error *err)
+enum status copy_store_load(struct copies *copies, struct error *err)
 {
     if (path_join(copies->folder, sizeof copies->folder, copies->host.data_dir, "copies", err) != STATUS_OK)
         return err->code;

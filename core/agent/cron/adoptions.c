@@ -69,7 +69,7 @@ uint64_t adoptions_changes(const struct adoptions *adoptions)
 
 struct adoption_state adoptions_look(const struct adoptions *adoptions, const struct id *job)
 {
-    const struct adoption *adoption = ledger_find(&adoptions->ledger, job);
+    const struct adoption *adoption = cron_ledger_find(&adoptions->ledger, job);
     return adoption != NULL && !adoption->is_forgotten ? adoption->state
                                                        : (struct adoption_state){.stage = ADOPTION_NONE};
 }
@@ -98,8 +98,8 @@ static bool has_effect(const struct adoption *adoption, const struct adoption_or
 
 enum status adoptions_order(struct adoptions *adoptions, const struct adoption_order *order, struct error *err)
 {
-    struct adoption *adoption = ledger_find(&adoptions->ledger, &order->job);
-    if (adoption == NULL && (adoption = ledger_add(&adoptions->ledger, &order->job)) == NULL)
+    struct adoption *adoption = cron_ledger_find(&adoptions->ledger, &order->job);
+    if (adoption == NULL && (adoption = cron_ledger_add(&adoptions->ledger, &order->job)) == NULL)
         return error_set(err, STATUS_TOO_MANY, "a host holds at most %d adopted lines", LEDGER_RECORDS_MAX);
     if (!has_effect(adoption, order))
         return STATUS_OK;
@@ -131,14 +131,14 @@ static void release(struct adoptions *adoptions, struct adoption *adoption, bool
 
 void adoptions_release(struct adoptions *adoptions, const struct id *job, bool restores_line)
 {
-    struct adoption *adoption = ledger_find(&adoptions->ledger, job);
+    struct adoption *adoption = cron_ledger_find(&adoptions->ledger, job);
     if (adoption != NULL)
         release(adoptions, adoption, restores_line);
 }
 
 void adoptions_forget(struct adoptions *adoptions, const struct id *job)
 {
-    struct adoption *adoption = ledger_find(&adoptions->ledger, job);
+    struct adoption *adoption = cron_ledger_find(&adoptions->ledger, job);
     if (adoption == NULL || adoption->is_forgotten)
         return;
     release(adoptions, adoption, true);
@@ -151,7 +151,7 @@ void adoptions_forget(struct adoptions *adoptions, const struct id *job)
 
 static bool was_restored(void *arg, const struct id *job)
 {
-    const struct adoption *adoption = ledger_find(arg, job);
+    const struct adoption *adoption = cron_ledger_find(arg, job);
     return adoption != NULL && adoption->restored_ms != 0;
 }
 
@@ -159,8 +159,8 @@ static bool was_restored(void *arg, const struct id *job)
 static bool may_have_stray(void *arg, const char *path)
 {
     const char *owner = cron_path_owner(path);
-    for (size_t i = 0; i < ledger_count(arg); i++)
-        if (ledger_at(arg, i)->restored_ms != 0 && strcmp(ledger_at(arg, i)->path, path) == 0)
+    for (size_t i = 0; i < cron_ledger_count(arg); i++)
+        if (cron_ledger_at(arg, i)->restored_ms != 0 && strcmp(cron_ledger_at(arg, i)->path, path) == 0)
             return true;
     return owner == NULL || strcmp(owner, "root") == 0;
 }
@@ -191,17 +191,17 @@ static bool follow_files(struct adoptions *adoptions, int64_t now_ms)
 {
     struct ledger *ledger = &adoptions->ledger;
     bool has_restored = false;
-    for (size_t i = 0; i < ledger_count(ledger); i++)
-        ledger_at(ledger, i)->is_missing = false;
-    for (size_t i = ledger_count(ledger); i-- > 0;) {
-        struct adoption *adoption = ledger_at(ledger, i);
+    for (size_t i = 0; i < cron_ledger_count(ledger); i++)
+        cron_ledger_at(ledger, i)->is_missing = false;
+    for (size_t i = cron_ledger_count(ledger); i-- > 0;) {
+        struct adoption *adoption = cron_ledger_at(ledger, i);
         follow_file(adoptions, adoption);
         if (adoption->restored_ms != 0 && now_ms < adoption->restored_ms + SEARCH_FOR_MS)
             has_restored = true;
         else if (adoption->is_forgotten && adoption->state.stage == ADOPTION_RELEASED)
-            ledger_remove(ledger, adoption);
+            cron_ledger_remove(ledger, adoption);
     }
-    follow_unload(adoptions, ledger_count(ledger) > 0);
+    follow_unload(adoptions, cron_ledger_count(ledger) > 0);
     return has_restored;
 }
 
@@ -210,8 +210,8 @@ static bool edit_files(struct adoptions *adoptions, int64_t now_ms)
 {
     const char *busy = ""; /* a file that keeps changing holds up no other */
     bool is_done = true;
-    for (size_t i = 0; i < ledger_count(&adoptions->ledger); i++) {
-        const struct adoption *adoption = ledger_at(&adoptions->ledger, i);
+    for (size_t i = 0; i < cron_ledger_count(&adoptions->ledger); i++) {
+        const struct adoption *adoption = cron_ledger_at(&adoptions->ledger, i);
         if (edit_is_wanted(adoptions, adoption, now_ms) && strcmp(adoption->path, busy) != 0) {
             busy = edit_file(adoptions, adoption->path) ? busy : adoption->path;
             if (adoptions_now_ms(adoptions) > now_ms + EDITS_MAX_MS)
@@ -230,14 +230,14 @@ static int64_t work(struct adoptions *adoptions, int64_t now_ms)
     const bool is_done = !handover_is_open(now_ms) || edit_files(adoptions, adoptions_now_ms(adoptions));
     if (has_restored && handover_is_open(now_ms))
         search_strays(adoptions, now_ms);
-    if (ledger_sync(&adoptions->ledger, &ignored) != STATUS_OK)
+    if (cron_ledger_sync(&adoptions->ledger, &ignored) != STATUS_OK)
         LOG_DEBUG("cannot write the adoptions", LOG_ERROR_FIELD(&ignored));
     if (adoptions->is_inventory_old)
         inventory_refresh(adoptions->config.inventory);
     adoptions->is_inventory_old = false;
     if (!is_done)
         return adoptions_now_ms(adoptions) + RETRY_MS;
-    return ledger_count(&adoptions->ledger) > 0 ? handover_next_ms(now_ms) : INT64_MAX;
+    return cron_ledger_count(&adoptions->ledger) > 0 ? handover_next_ms(now_ms) : INT64_MAX;
 }
 
 int64_t adoptions_work(struct adoptions *adoptions)
@@ -255,8 +255,8 @@ int64_t adoptions_work(struct adoptions *adoptions)
 
 static void recover(struct adoptions *adoptions)
 {
-    for (size_t i = 0; i < ledger_count(&adoptions->ledger); i++) {
-        struct adoption *adoption = ledger_at(&adoptions->ledger, i);
+    for (size_t i = 0; i < cron_ledger_count(&adoptions->ledger); i++) {
+        struct adoption *adoption = cron_ledger_at(&adoptions->ledger, i);
         if (adoption->intent_ms != 0 || adoption->state.stage == ADOPTION_RELEASING)
             crontab_remove_draft(adoptions->config.root, adoption->path);
         follow_file(adoptions, adoption);
@@ -269,7 +269,7 @@ enum status adoptions_open(const struct adoptions_config *config, struct adoptio
     if (adoptions == NULL)
         return error_no_memory(err);
     adoptions->config = *config;
-    if (ledger_load(&adoptions->ledger, config->data_dir, err) != STATUS_OK) {
+    if (cron_ledger_load(&adoptions->ledger, config->data_dir, err) != STATUS_OK) {
         adoptions_close(adoptions);
         return err->code;
     }
@@ -283,7 +283,7 @@ void adoptions_close(struct adoptions *adoptions)
     if (adoptions == NULL)
         return;
     follow_unload(adoptions, false);
-    ledger_deinit(&adoptions->ledger);
+    cron_ledger_deinit(&adoptions->ledger);
     explicit_bzero(adoptions, sizeof *adoptions);
     free(adoptions);
 }

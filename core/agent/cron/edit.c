@@ -23,8 +23,8 @@ bool edit_is_wanted(const struct adoptions *adoptions, const struct adoption *ad
 /* The next job from *index on that takes part; NULL: none. */
 static struct adoption *next_job(const struct edit *edit, size_t *index)
 {
-    while (*index < ledger_count(&edit->adoptions->ledger)) {
-        struct adoption *adoption = ledger_at(&edit->adoptions->ledger, (*index)++);
+    while (*index < cron_ledger_count(&edit->adoptions->ledger)) {
+        struct adoption *adoption = cron_ledger_at(&edit->adoptions->ledger, (*index)++);
         if (edit_is_wanted(edit->adoptions, adoption, edit->now_ms) && strcmp(adoption->path, edit->path) == 0)
             return adoption;
     }
@@ -106,7 +106,7 @@ static void plan(struct edit *edit)
 
 static bool is_releasing(void *arg, const struct id *job)
 {
-    const struct adoption *adoption = ledger_find(arg, job);
+    const struct adoption *adoption = cron_ledger_find(arg, job);
     return adoption != NULL && adoption->state.stage == ADOPTION_RELEASING;
 }
 
@@ -115,7 +115,7 @@ static bool is_releasing(void *arg, const struct id *job)
 static enum status store(const struct edit *edit, int64_t *ret_ms, struct error *err)
 {
     struct ledger *ledger = &edit->adoptions->ledger;
-    if (ledger_sync(ledger, err) != STATUS_OK && edit->adopted > 0)
+    if (cron_ledger_sync(ledger, err) != STATUS_OK && edit->adopted > 0)
         return err->code;
     return crontab_store(edit->crontab, is_releasing, ledger, edit->adoptions->config.clock,
                          handover_closing_ms(edit->now_ms), ret_ms, err);

@@ -89,8 +89,8 @@ static void search_file(struct adoptions *adoptions, const char *path)
     uint32_t line;
     if (load(adoptions, path, &crontab, &ignored) != STATUS_OK || crontab == NULL)
         return;
-    for (size_t i = 0; i < ledger_count(&adoptions->ledger); i++) {
-        struct adoption *adoption = ledger_at(&adoptions->ledger, i);
+    for (size_t i = 0; i < cron_ledger_count(&adoptions->ledger); i++) {
+        struct adoption *adoption = cron_ledger_at(&adoptions->ledger, i);
         if (!adoption->is_missing || !has_line(crontab, adoption))
             continue;
         if (obstacle == CRON_OBSTACLE_COUNT)
@@ -110,8 +110,8 @@ static void search_files(struct adoptions *adoptions)
     char path[FILE_PATH_SIZE];
     struct place place;
     struct error ignored; /* each start and each edit reports it */
-    for (size_t i = 0; i < ledger_count(&adoptions->ledger); i++) {
-        struct adoption *adoption = ledger_at(&adoptions->ledger, i);
+    for (size_t i = 0; i < cron_ledger_count(&adoptions->ledger); i++) {
+        struct adoption *adoption = cron_ledger_at(&adoptions->ledger, i);
         adoption->is_missing = is_followed(adoption) &&
                                look_in_file(adoptions, adoption, &place, &ignored) == STATUS_OK &&
                                may_have_moved(adoption, &place);
@@ -200,7 +200,7 @@ void follow_file(struct adoptions *adoptions, struct adoption *adoption)
 /* By the inode's time, which `cp -p` and a rename do not keep. Some file systems have only whole seconds. */
 int64_t adoptions_changed_ms(struct adoptions *adoptions, const struct id *job)
 {
-    const struct adoption *adoption = ledger_find(&adoptions->ledger, job);
+    const struct adoption *adoption = cron_ledger_find(&adoptions->ledger, job);
     const struct crontab *crontab = NULL;
     struct error ignored; /* each start and each edit reports it */
     if (adoption == NULL || load(adoptions, adoption->path, &crontab, &ignored) != STATUS_OK || crontab == NULL)
@@ -262,7 +262,7 @@ static enum status prepare(struct adoptions *adoptions, struct adoption *adoptio
 enum status adoptions_prepare(struct adoptions *adoptions, const struct run_assignment *assignment,
                               struct adopted_start *ret, struct error *err)
 {
-    struct adoption *adoption = ledger_find(&adoptions->ledger, &assignment->job_id);
+    struct adoption *adoption = cron_ledger_find(&adoptions->ledger, &assignment->job_id);
     struct adopted_start start = {.is_adopted = adoption != NULL, .assignment = *assignment};
     buffer_init(&start.memory, 2 * RUN_ASSIGNMENT_MAX);
     const enum status status = adoption != NULL ? prepare(adoptions, adoption, &start, err) : STATUS_OK;

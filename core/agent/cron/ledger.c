@@ -4,40 +4,40 @@
 
 enum { FILE_SIZE_MAX = LEDGER_RECORDS_MAX * 2048, CHECKSUM_SIZE = 4 };
 
-size_t ledger_count(const struct ledger *ledger)
+size_t cron_ledger_count(const struct ledger *ledger)
 {
     return ledger->memory.size / sizeof(struct adoption);
 }
 
-struct adoption *ledger_at(const struct ledger *ledger, size_t index)
+struct adoption *cron_ledger_at(const struct ledger *ledger, size_t index)
 {
     return (struct adoption *)(void *)ledger->memory.data + index;
 }
 
-struct adoption *ledger_find(const struct ledger *ledger, const struct id *job)
+struct adoption *cron_ledger_find(const struct ledger *ledger, const struct id *job)
 {
-    for (size_t i = 0; i < ledger_count(ledger); i++)
-        if (memcmp(&ledger_at(ledger, i)->job, job, sizeof *job) == 0)
-            return ledger_at(ledger, i);
+    for (size_t i = 0; i < cron_ledger_count(ledger); i++)
+        if (memcmp(&cron_ledger_at(ledger, i)->job, job, sizeof *job) == 0)
+            return cron_ledger_at(ledger, i);
     return NULL;
 }
 
-void ledger_remove(struct ledger *ledger, struct adoption *adoption)
+void cron_ledger_remove(struct ledger *ledger, struct adoption *adoption)
 {
-    memmove(adoption, ledger_at(ledger, ledger_count(ledger) - 1), sizeof *adoption);
+    memmove(adoption, cron_ledger_at(ledger, cron_ledger_count(ledger) - 1), sizeof *adoption);
     ledger->memory.size -= sizeof *adoption;
     ledger->is_dirty = true;
 }
 
-struct adoption *ledger_add(struct ledger *ledger, const struct id *job)
+struct adoption *cron_ledger_add(struct ledger *ledger, const struct id *job)
 {
     const struct adoption adoption = {.job = *job};
-    for (size_t i = 0; ledger_count(ledger) == LEDGER_RECORDS_MAX && i < LEDGER_RECORDS_MAX; i++)
-        if (ledger_at(ledger, i)->is_forgotten && ledger_at(ledger, i)->state.stage == ADOPTION_RELEASED)
-            ledger_remove(ledger, ledger_at(ledger, i));
+    for (size_t i = 0; cron_ledger_count(ledger) == LEDGER_RECORDS_MAX && i < LEDGER_RECORDS_MAX; i++)
+        if (cron_ledger_at(ledger, i)->is_forgotten && cron_ledger_at(ledger, i)->state.stage == ADOPTION_RELEASED)
+            cron_ledger_remove(ledger, cron_ledger_at(ledger, i));
     ledger->memory.failed = STATUS_OK;
     buffer_append(&ledger->memory, &adoption, sizeof adoption);
-    return ledger->memory.failed == STATUS_OK ? ledger_at(ledger, ledger_count(ledger) - 1) : NULL;
+    return ledger->memory.failed == STATUS_OK ? cron_ledger_at(ledger, cron_ledger_count(ledger) - 1) : NULL;
 }
 
 /* --- the file --- */
@@ -94,7 +94,7 @@ static bool decode_all(struct ledger *ledger, struct bytes file)
     return true;
 }
 
-enum status ledger_load(struct ledger *ledger, const char *data_dir, struct error *err)
+enum status cron_ledger_load(struct ledger *ledger, const char *data_dir, struct error *err)
 {
     struct buffer file;
     *ledger = (struct ledger){0};
@@ -113,20 +113,20 @@ enum status ledger_load(struct ledger *ledger, const char *data_dir, struct erro
     return status == STATUS_NOT_FOUND ? STATUS_OK : status;
 }
 
-void ledger_deinit(struct ledger *ledger)
+void cron_ledger_deinit(struct ledger *ledger)
 {
     buffer_deinit(&ledger->memory);
 }
 
-enum status ledger_sync(struct ledger *ledger, struct error *err)
+enum status cron_ledger_sync(struct ledger *ledger, struct error *err)
 {
     struct buffer file;
     if (!ledger->is_dirty)
         return STATUS_OK;
     buffer_init(&file, FILE_SIZE_MAX);
     put_u32(&file, 0);
-    for (size_t i = 0; i < ledger_count(ledger); i++)
-        encode(ledger_at(ledger, i), &file);
+    for (size_t i = 0; i < cron_ledger_count(ledger); i++)
+        encode(cron_ledger_at(ledger, i), &file);
     if (file.failed == STATUS_OK)
         store_le32(file.data, crc32c(0, file.data + CHECKSUM_SIZE, file.size - CHECKSUM_SIZE));
     const enum status status = file.failed != STATUS_OK

@@ -29,18 +29,18 @@ struct ledger {
     bool is_dirty; /* the caller sets it after a change of a record */
 };
 
-/* A missing or damaged file gives an empty ledger. Call ledger_deinit in any case. */
-must_use enum status ledger_load(struct ledger *ledger, const char *data_dir, struct error *err);
-void ledger_deinit(struct ledger *ledger);
+/* A missing or damaged file gives an empty ledger. Call cron_ledger_deinit in any case. */
+must_use enum status cron_ledger_load(struct ledger *ledger, const char *data_dir, struct error *err);
+void cron_ledger_deinit(struct ledger *ledger);
 /* Makes the records durable, if they have changed. */
-must_use enum status ledger_sync(struct ledger *ledger, struct error *err);
+must_use enum status cron_ledger_sync(struct ledger *ledger, struct error *err);
 
 /* Adding and removing move the records. */
-size_t ledger_count(const struct ledger *ledger);
-struct adoption *ledger_at(const struct ledger *ledger, size_t index);
-struct adoption *ledger_find(const struct ledger *ledger, const struct id *job); /* NULL: none */
+size_t cron_ledger_count(const struct ledger *ledger);
+struct adoption *cron_ledger_at(const struct ledger *ledger, size_t index);
+struct adoption *cron_ledger_find(const struct ledger *ledger, const struct id *job); /* NULL: none */
 /* If the ledger is full, a forgotten record of a released job makes way. NULL: there is none, or no memory. */
-struct adoption *ledger_add(struct ledger *ledger, const struct id *job);
-void ledger_remove(struct ledger *ledger, struct adoption *adoption); /* the last record takes its place */
+struct adoption *cron_ledger_add(struct ledger *ledger, const struct id *job);
+void cron_ledger_remove(struct ledger *ledger, struct adoption *adoption); /* the last record takes its place */
 
 #endif
