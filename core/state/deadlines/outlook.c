@@ -263,7 +263,7 @@ static enum status look_at(struct survey *s, uint64_t serial, struct step_outloo
     step = *ret = &s->steps[s->count++];
     *step = (struct step_outlook){.serial = serial, .followed = INT64_MAX};
     if (map_put(&s->by_serial, &step->serial, sizeof serial, step, NULL) != STATUS_OK)
-        return error_set(s->r->err, STATUS_NO_MEMORY, "out of memory");
+        return error_no_memory(s->r->err);
     enum status status = take_stored(s, step);
     if (status != STATUS_NOT_FOUND || s->round.row.active == 0)
         return or_absent(status);
@@ -318,7 +318,7 @@ enum status outlook_of_steps(struct outlook_reader *r, const struct deadline_key
 {
     struct survey *s = malloc(sizeof *s);
     if (s == NULL)
-        return error_set(r->err, STATUS_NO_MEMORY, "out of memory");
+        return error_no_memory(r->err);
     memset(s, 0, offsetof(struct survey, steps));
     s->r = r;
     s->accepts_later = accepts_later;

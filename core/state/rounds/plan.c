@@ -55,7 +55,7 @@ static enum status find_or_add(struct planner *p, uint64_t serial, struct node *
                : STATUS_OK;
 }
 
-static enum status refuse(const struct planner *p, enum status status, uint64_t serial, const char *why)
+static enum status fail_at_job(const struct planner *p, enum status status, uint64_t serial, const char *why)
 {
     struct job_label label;
     state_get_label(p->view, serial, &label);
@@ -166,13 +166,13 @@ static enum status plan_named(struct planner *p, uint64_t serial, enum resume_ac
 {
     struct node *node = find(p, serial);
     if (node == NULL)
-        return refuse(p, STATUS_INVALID, serial, "has no step in this round");
+        return fail_at_job(p, STATUS_INVALID, serial, "has no step in this round");
     if (!has_result(node))
-        return refuse(p, STATUS_CONFLICT, serial, "has not ended in this round; wait for it, or cancel the round");
+        return fail_at_job(p, STATUS_CONFLICT, serial, "has not ended in this round; wait for it, or cancel the round");
     if (node->planned.action == RESUME_MARK_DONE)
-        return refuse(p, STATUS_INVALID, serial, "is marked as done, and named a second time");
+        return fail_at_job(p, STATUS_INVALID, serial, "is marked as done, and named a second time");
     if (action == RESUME_MARK_DONE && node->status == RUN_SUCCESS && node->end.reason != REASON_MARKED_DONE)
-        return refuse(p, STATUS_INVALID, serial, "has succeeded in this round, so it cannot be marked as done");
+        return fail_at_job(p, STATUS_INVALID, serial, "has succeeded in this round, so it cannot be marked as done");
     set_action(p, node, action);
     return STATUS_OK;
 }
@@ -217,8 +217,8 @@ static enum status plan_beginning(struct planner *p, const struct resume_request
         status = plan_if_broken(p, &p->nodes[i]);
     for (struct node *node = p->nodes; node < p->nodes + p->count && !status; node++) {
         if (node->is_deleted && p->first == NULL && p->round->row.active == 0)
-            return refuse(p, STATUS_CONFLICT, node->planned.serial,
-                          "was deleted, so its step cannot be repeated; trigger a new round");
+            return fail_at_job(p, STATUS_CONFLICT, node->planned.serial,
+                               "was deleted, so its step cannot be repeated; trigger a new round");
         if (node->is_deleted && p->first != NULL && node->status == RUN_SKIPPED)
             set_action(p, node, RESUME_FOLLOW); /* it ends as not planned, so that the round can succeed */
     }
@@ -303,8 +303,8 @@ static enum status plan_rest(struct planner *p)
     enum status status = STATUS_OK;
     for (const struct node *node = p->first; node != NULL && !status && !is_alone(p); node = node->next) {
         if (node->has_step && node->status == RUN_PENDING)
-            return refuse(p, STATUS_CONFLICT, node->planned.serial,
-                          "would be repeated, but has not ended in this round; wait for it, or cancel the round");
+            return fail_at_job(p, STATUS_CONFLICT, node->planned.serial,
+                               "would be repeated, but has not ended in this round; wait for it, or cancel the round");
         status = plan_children(p, node);
         if (!status && p->round->row.active == 0 && (node->flags & STEP_IS_COLLECTED) == 0)
             status = plan_new_parents(p, node);
@@ -320,9 +320,10 @@ static enum status check_runs(const struct planner *p)
         if (node->planned.action == RESUME_RUN &&
             !(status = state_get_spec(p->view, node->planned.serial, &spec, p->err)) &&
             (spec.rules.ping_grace_ms > 0 || spec.rules.tells != 0 || p->round->row.trigger == TRIGGER_CALL))
-            return refuse(p, STATUS_CONFLICT, node->planned.serial,
-                          spec.rules.ping_grace_ms > 0 ? "runs elsewhere, so Chronos cannot repeat it; mark it as done"
-                                                       : "ran for a call or a message, which a resume cannot repeat");
+            return fail_at_job(p, STATUS_CONFLICT, node->planned.serial,
+                               spec.rules.ping_grace_ms > 0
+                                   ? "runs elsewhere, so Chronos cannot repeat it; mark it as done"
+                                   : "ran for a call or a message, which a resume cannot repeat");
     return or_end(status);
 }
 
@@ -375,8 +376,8 @@ static enum status check_request(struct planner *p, const struct resume_request 
     for (uint32_t i = 0; i < request->mark_count && !status; i++) {
         const struct node *node = request->marks[i].is_kept ? find(p, request->marks[i].serial) : NULL;
         if (is_in_round(node) && (node->planned.action != RESUME_KEEP || !has_result(node)))
-            return refuse(p, STATUS_INVALID, node->planned.serial,
-                          "gets a new result in this round, so the resume cannot give its outputs");
+            return fail_at_job(p, STATUS_INVALID, node->planned.serial,
+                               "gets a new result in this round, so the resume cannot give its outputs");
     }
     return status;
 }

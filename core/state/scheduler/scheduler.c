@@ -619,7 +619,7 @@ enum status scheduler_new(const struct scheduler_config *config, struct schedule
 {
     struct scheduler *s = calloc(1, sizeof *s);
     if (s == NULL)
-        return error_set(err, STATUS_NO_MEMORY, "out of memory");
+        return error_no_memory(err);
     s->config = *config;
     s->config.node_id = NULL; /* it was borrowed for this call */
     if (config->node_id != NULL)

@@ -4,6 +4,7 @@
 
 #include "lib/base/clock.h"
 #include "lib/base/json.h"
+#include "lib/base/json_get.h"
 #include "state/rounds/apply/rounds_internal.h"
 
 static bool replace_member(cJSON *object, const char *name, const char *text)
@@ -23,7 +24,7 @@ static bool end_pause(cJSON *pause, int64_t wall_ms)
     bool is_done = true;
     time_format(wall_ms, now);
     for (size_t i = 0; i < sizeof times / sizeof times[0] && is_done; i++) {
-        const cJSON *time = cJSON_GetObjectItemCaseSensitive(pause, times[i]);
+        const cJSON *time = json_get(pause, times[i]);
         if (time != NULL && (!cJSON_IsString(time) || strcmp(time->valuestring, now) > 0))
             is_done = replace_member(pause, times[i], now);
     }
@@ -35,7 +36,7 @@ enum effect { EFFECT_NONE, EFFECT_LIST, EFFECT_END };
 /* An empty list would mean all jobs, so the pause keeps the last name and ends. False: out of memory. */
 static bool edit_names(cJSON *pause, const char *before, const char *name, int64_t wall_ms, enum effect *ret)
 {
-    cJSON *jobs = cJSON_GetObjectItemCaseSensitive(pause, "jobs");
+    cJSON *jobs = json_get(pause, "jobs");
     bool is_done = true;
     for (cJSON *job = cJSON_IsArray(jobs) ? jobs->child : NULL, *next; job != NULL && is_done; job = next) {
         next = job->next;

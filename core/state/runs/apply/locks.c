@@ -2,6 +2,7 @@
 #include <string.h>
 
 #include "lib/base/json.h"
+#include "lib/base/json_get.h"
 #include "state/apply/apply_internal.h"
 #include "state/rows/members.h"
 
@@ -13,7 +14,7 @@ static enum status read_capacity(struct apply *a, struct bytes document, int64_t
     enum status status = json_parse(document.data, document.size, &json, a->err);
     if (status)
         return status == STATUS_NO_MEMORY ? error_wrap(a->err, "the capacity of a lock") : STATUS_OK;
-    const cJSON *value = cJSON_GetObjectItemCaseSensitive(json, "capacity");
+    const cJSON *value = json_get(json, "capacity");
     if (cJSON_IsNumber(value) && value->valuedouble >= 1 && value->valuedouble <= LOCK_CAPACITY_MAX)
         *ret = (int64_t)value->valuedouble;
     cJSON_Delete(json);
