@@ -69,16 +69,21 @@ static enum status decode_fields(const struct row_table *table, const struct row
     return STATUS_OK;
 }
 
+static inline enum status decode(const struct row_table *table, const struct row_key *key, struct bytes bytes,
+                                 void *ret, struct error *err)
+{
+    if (table->fields != NULL)
+        return decode_fields(table, key, bytes, ret, err);
+    return table->decode(key, bytes, ret, err);
+}
+
 enum status row_decode_sized(const struct row_table *table, const struct row_key *key, struct bytes bytes, void *ret,
                              size_t size, struct error *err)
 {
     if (key != NULL)
         table = key->table;
-    assert(size == table->row_size);
-    if (table->fields != NULL)
-        return decode_fields(table, key, bytes, ret, err);
-    assert(key != NULL);
-    return table->decode(key, bytes, ret, err);
+    assert(size == table->row_size && (key != NULL || table->fields != NULL));
+    return decode(table, key, bytes, ret, err);
 }
 
 void row_encode_sized(const struct row_table *table, const void *row, size_t size, struct buffer *out)
@@ -93,7 +98,7 @@ void row_encode_sized(const struct row_table *table, const void *row, size_t siz
 /* --- single rows --- */
 
 static inline enum status keep_and_decode(const struct row_key *key, struct bytes bytes, struct buffer *kept, void *ret,
-                                          size_t size, struct error *err)
+                                          struct error *err)
 {
     if (kept != NULL) {
         buffer_clear(kept);
@@ -102,12 +107,12 @@ static inline enum status keep_and_decode(const struct row_key *key, struct byte
             return error_set(err, kept->failed, "no memory for a row of %s", key->table->name);
         bytes = buffer_bytes(kept);
     }
-    if (row_decode_sized(NULL, key, bytes, ret, size, err))
+    if (decode(key->table, key, bytes, ret, err))
         return key_wrap_error(key, err);
     return STATUS_OK;
 }
 
-enum status row_get_bytes(struct state_view *view, const struct row_key *key, struct bytes *ret, struct error *err)
+static inline enum status get(struct state_view *view, const struct row_key *key, struct bytes *ret, struct error *err)
 {
     enum status status = store_get(&view->txn, view->state->tables[key->table->store], key_bytes(key), ret, err);
     if (status == STATUS_OK || status == STATUS_NOT_FOUND)
@@ -115,15 +120,20 @@ enum status row_get_bytes(struct state_view *view, const struct row_key *key, st
     return key_wrap_error(key, err);
 }
 
+enum status row_get_bytes(struct state_view *view, const struct row_key *key, struct bytes *ret, struct error *err)
+{
+    return get(view, key, ret, err);
+}
+
 enum status row_get_sized(struct state_view *view, const struct row_key *key, struct buffer *kept, void *ret,
                           size_t size, struct error *err)
 {
     struct bytes bytes;
     assert(size == key->table->row_size);
-    enum status status = row_get_bytes(view, key, &bytes, err);
+    enum status status = get(view, key, &bytes, err);
     if (status)
         return status;
-    return keep_and_decode(key, bytes, kept, ret, size, err);
+    return keep_and_decode(key, bytes, kept, ret, err);
 }
 
 enum status row_get_or_zeros_sized(struct state_view *view, const struct row_key *key, void *ret, size_t size,
@@ -138,7 +148,7 @@ enum status row_get_or_zeros_sized(struct state_view *view, const struct row_key
 enum status row_find(struct state_view *view, const struct row_key *key, struct error *err)
 {
     struct bytes ignored;
-    return row_get_bytes(view, key, &ignored, err);
+    return get(view, key, &ignored, err);
 }
 
 enum status row_exists(struct state_view *view, const struct row_key *key, bool *ret, struct error *err)
@@ -232,7 +242,8 @@ bool rows_next_key(struct rows *rows)
 
 bool rows_decode_sized(struct rows *rows, void *ret, size_t size)
 {
-    rows->status = keep_and_decode(&rows->key, rows->bytes, rows->kept, ret, size, rows->err);
+    assert(size == rows->key.table->row_size);
+    rows->status = keep_and_decode(&rows->key, rows->bytes, rows->kept, ret, rows->err);
     return rows->status == STATUS_OK;
 }
 

@@ -1,4 +1,5 @@
 /* Builds and reads the keys of state/table.h. */
+#include <endian.h>
 #include <string.h>
 
 #include "state/state_internal.h"
@@ -20,8 +21,9 @@ static const struct key_part *next_part(const struct row_key *key)
 
 static inline void append_number(struct row_key *key, uint64_t number, unsigned size)
 {
+    const uint64_t bytes = htobe64(number << (64 - 8 * size));
     assert(key->size + size <= ROW_KEY_MAX);
-    store_be64(key->bytes + key->size, number << (64 - 8 * size));
+    memcpy(key->bytes + key->size, &bytes, sizeof bytes);
     key->size += size;
     key->parts++;
 }

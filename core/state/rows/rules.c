@@ -208,9 +208,11 @@ void tally_empty_collection(struct job_tally *tally)
     tally->collected = tally->has_waited = tally->blocked_round = tally->blocked_ms = 0;
 }
 
+/* Most jobs have only zeros, which memcmp finds fastest. */
 bool job_rules_are_used(const struct job_rules *rules)
 {
-    return members_are_used(rules, rule_fields, COUNT(rule_fields));
+    static const struct job_rules none;
+    return memcmp(rules, &none, sizeof none) != 0 && members_are_used(rules, rule_fields, COUNT(rule_fields));
 }
 
 void put_job_rules(struct buffer *out, const struct job_rules *rules)
@@ -230,7 +232,8 @@ void take_job_rules(struct reader *fields, struct job_rules *ret)
 
 bool run_extras_are_used(const struct run_extras *extras)
 {
-    return members_are_used(extras, extra_fields, COUNT(extra_fields));
+    static const struct run_extras none;
+    return memcmp(extras, &none, sizeof none) != 0 && members_are_used(extras, extra_fields, COUNT(extra_fields));
 }
 
 void put_run_extras(struct buffer *out, const struct run_extras *extras)

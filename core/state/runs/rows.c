@@ -143,8 +143,11 @@ void open_run_encode(const struct open_run *run, struct buffer *out)
     assert(run->history_count <= ATTEMPTS_KEPT);
     uint8_t causes[CAUSES_SIZE_MAX], usages[USAGES_SIZE_MAX];
     struct run_extras extras = run->extras;
-    extras.causes = pack_causes(run, causes);
-    extras.usages = pack_usages(run, usages);
+    extras.causes = extras.usages = (struct bytes){NULL, 0};
+    if (run->history_count > 0) {
+        extras.causes = pack_causes(run, causes);
+        extras.usages = pack_usages(run, usages);
+    }
     bool is_tagged = run->trigger > TRIGGER_REPLAY || run->reason > REASON_RESTORED || run_extras_are_used(&extras);
     put_u8(out, is_tagged ? ROW_FORMAT_TAGGED : ROW_FORMAT);
     put_id(out, &run->previous);
@@ -240,7 +243,6 @@ enum status open_run_decode(const struct id *key, struct bytes row, struct open_
     status = row_close(&r, "open", err);
     if (status)
         return status;
-    *ret = (struct open_run){.history_count = 0};
     memcpy(ret, &run, offsetof(struct open_run, history) + run.history_count * sizeof *run.history);
     ret->extras = run.extras;
     return STATUS_OK;
