@@ -7,6 +7,8 @@ from members import Cluster
 from cases import SECRET, Gate, RunCase, await_level, container, script, settings, template
 from values import NASTY
 
+# If the kubelet takes seconds to end the stream of a container that it then removes, the node cannot know that the log is whole, and says so.
+STOPPED = r"^up\nstopping\n(\[chronos: log lost: the kubelet answers: unable to retrieve container logs .*\]\n)?\Z"
 UNTIL_STOPPED = 'trap "echo stopping; exit 1" TERM; echo up; sleep 9999 & wait'
 
 
@@ -114,13 +116,13 @@ class Pods(PodCase):
         self.node.ended(run)
         self.assertEqual(self.objects("pods", run), [])
         self.ends(run, "cancelled")
-        self.assertEqual(self.output(run), "up\nstopping\n")
+        self.assertRegex(self.output(run), STOPPED)
 
     @kube.long
     def test_timeout(self):
         run = self.running(timeout="60s")
         self.ends(run, "timeout")
-        self.assertEqual(self.output(run), "up\nstopping\n")
+        self.assertRegex(self.output(run), STOPPED)
 
     @kube.long
     def test_a_deleted_pod_is_no_success(self):
