@@ -16,12 +16,17 @@ PLACES = {
 HOSTS = list(PLACES)[1:]
 
 # The job is due at the minutes 1 to 4. `results` has the status and reason of each due time; `starts` has each attempt as due time @ second.
-# With `outage`, node and agents are down until the second 270.
-Scenario = namedtuple("Scenario", "fields command results starts outage", defaults=[False])
+# With `outage`, node and agents are down until the second 270. `edit` is a patch of the job at that second.
+Scenario = namedtuple("Scenario", "fields command results starts outage edit", defaults=[False, None])
 
 
 def retries(count, seconds):
     return {"retry_policy": {"max_attempts": count, "initial_interval": f"{seconds}s", "multiplier": 1, "jitter": 0}}
+
+
+def backlog(edit, results, starts):
+    """At the edit, one run is running and three wait."""
+    return Scenario({"concurrency": "queue_all"}, "sleep 240", results, starts, edit=edit)
 
 
 ALL = {"missed_run_policy": "execute_all"}
@@ -47,6 +52,14 @@ SCENARIOS = {
                                         "1@60 2@120 3@180 4@240 4@330"),
     "replace_after_a_timeout": Scenario({"concurrency": "replace", "timeout": "10s", **retries(2, 90)}, "sleep 20",
                                         "timeout/replaced timeout/replaced timeout/replaced timeout/timeout", "1@60 2@120 3@180 4@240 4@340"),
+    "replace_during_a_retry": Scenario({"concurrency": "replace", **retries(2, 10)}, "sleep 40; false", "failed/replaced failed/replaced failed/replaced failed",
+                                       "1@60 1@110 2@120 2@170 3@180 3@230 4@240 4@290"),
+    "edit_to_allow": backlog({"concurrency": "allow"}, "success success success success", "1@60 2@270 3@270 4@270"),
+    "edit_to_allow_two": backlog({"concurrency": "allow", "max_concurrent": 2}, "success success skipped/max_concurrent skipped/max_concurrent", "1@60 2@270"),
+    "edit_to_forbid": backlog({"concurrency": "forbid"}, "success skipped/overlap skipped/overlap skipped/overlap", "1@60"),
+    "edit_to_queue": backlog({"concurrency": "queue"}, "success success skipped/overlap skipped/overlap", "1@60 2@300"),
+    "edit_to_replace": backlog({"concurrency": "replace"}, "cancelled/replaced skipped/superseded skipped/superseded success", "1@60 4@270"),
+    "disable": backlog({"enabled": False}, "success skipped/disabled skipped/disabled skipped/disabled", "1@60"),
     "catch_up_under_forbid": Scenario({"concurrency": "forbid", **ALL}, "sleep 30", "success success success success", "1@270 2@300 3@330 4@360", True),
     "catch_up_under_queue": Scenario({"concurrency": "queue", **ALL}, "sleep 30", "success success success success", "1@270 2@300 3@330 4@360", True),
     "catch_up_under_allow_two": Scenario({"concurrency": "allow", "max_concurrent": 2, **ALL}, "sleep 30", "success success success success",
@@ -56,7 +69,7 @@ SCENARIOS = {
 
 def create(node, folder, place, scenario):
     note = f'echo "$CHRONOS_SCHEDULED_TIME" >>{folder}/{place}'
-    node.create(name=place, schedule="* * * * *", end_at=rfc3339(START + 4.5 * MINUTE_S), command=f"{note}; {scenario.command}",
+    node.create(name=place, schedule="36-39 * * * *", command=f"{note}; {scenario.command}",
                 **PLACES[place], **scenario.fields)
 
 
@@ -85,7 +98,10 @@ def play(scenario):
             for host in HOSTS:
                 fleet.agents[host].start()
         for second in range(270 if scenario.outage else 60, 520, 10):
-            node.clock.step(START + second + 9 - node.clock.now())
+            node.clock.step(START + second + 1 - node.clock.now())
+            for place in PLACES if scenario.edit and second == 270 else ():
+                assert node.patch(f"/api/v1/jobs/{place}", scenario.edit).status == 200
+            node.clock.step(8)
             for place, seen in starts.items():
                 times = (fleet.folder / place).read_text().split()[len(seen):]
                 seen += sorted(f"{round(instant(time) - START) // MINUTE_S}@{second}" for time in times)
@@ -101,6 +117,43 @@ class SameOnEachPlacement(TestCase):
                 seen = play(scenario)
                 self.assertEqual({place: outcome[:2] for place, outcome in seen.items()}, dict.fromkeys(PLACES, (scenario.results, scenario.starts)))
                 self.assertEqual({health == "failing" for *_, health in seen.values()}, {"success" not in scenario.results}, seen)
+
+
+class BesideOtherWork(TestCase):
+    """An autonomous job has no locks, and its agent decides no backfill."""
+
+    def setUp(self):
+        self.node = self.enterContext(Node(listens()))
+        self.enterContext(Fleet(self.node)).add(*HOSTS)
+        self.places = [place for place in PLACES if place != "autonomous"]
+
+    def assert_results(self, trigger, results):
+        self.node.clock.step(10 * MINUTE_S)
+        seen = {place: [(run["status"], run["reason"]) for run in reversed(self.node.executions(place)) if run["trigger"] == trigger] for place in self.places}
+        self.assertEqual(seen, dict.fromkeys(self.places, results))
+
+    def test_queue_has_one_place_behind_a_lock(self):
+        self.node.create(name="holder", schedule="@manually", command="sleep 270", locks=self.places)
+        self.node.trigger("holder")
+        for place in self.places:
+            self.node.create(name=place, schedule="36-39 * * * *", command="true", concurrency="queue", locks=[place], **PLACES[place])
+        self.assert_results("schedule", [("success", None)] * 2 + [("skipped", "overlap")] * 2)
+
+    def test_a_trigger_waits_for_a_backfill(self):
+        for place in self.places:
+            self.node.create(name=place, schedule="@daily", command="sleep 30", **PLACES[place])
+            answer = self.node.post(f"/api/v1/jobs/{place}/backfill", {"from": "2034-12-29T00:00:00Z", "to": "2034-12-31T00:00:00Z"})
+            self.assertLess(answer.status, 300, answer)
+        self.node.clock.step(10)
+        for place in self.places:
+            self.node.trigger(place)
+        self.assert_results("manual", [("success", None)])
+
+    def test_a_cancel_is_no_dry_run(self):
+        self.node.create(name="job", schedule="@manually", command="sleep 30")
+        run = self.node.trigger("job")["id"]
+        self.assertEqual(self.node.post(f"/api/v1/executions/{run}/cancel?dry_run=true").status, 400)
+        self.assertEqual(self.node.ended(run)["status"], "success")
 
 
 class TriggeredAutonomousJob(TestCase):

@@ -124,6 +124,8 @@ enum status copy_set_job(struct copy *copy, uint64_t stamp, struct bytes encoded
         free(job);
         return status;
     }
+    if (copy->job != NULL && copy->job->spec.concurrency != job->spec.concurrency)
+        runs_requeue(copy);
     erase_job(copy);
     copy->encoded = bytes;
     copy->kept.job = copy->job = job;

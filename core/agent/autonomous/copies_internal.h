@@ -181,6 +181,7 @@ void runs_launch(struct copies *copies, bool is_synced);
 void runs_cancel(struct copies *copies, struct copy *copy, uint32_t index, enum reason reason);
 bool runs_are_open(const struct copies *copies, const struct copy *copy); /* also assigned ones */
 void runs_remove(struct copy *copy, uint32_t index);
+void runs_requeue(struct copy *copy); /* `concurrency` has changed: the runs that wait are admitted anew */
 void runs_prepare_slots(struct copies *copies);
 
 /* --- backlog.c --- */

@@ -26,7 +26,7 @@ static void due_run_move(struct due_run *run, enum due_phase phase)
     /* A start that did not happen is taken back. */
     static const uint32_t moves[] = {
         [DUE_DELAYED] = TO(DUE_QUEUED) | TO(DUE_READY),
-        [DUE_QUEUED] = TO(DUE_READY),
+        [DUE_QUEUED] = TO(DUE_READY) | TO(DUE_DELAYED),
         [DUE_READY] = TO(DUE_STARTING),
         [DUE_STARTING] = TO(DUE_RUNNING) | TO(DUE_READY) | TO(DUE_BACKOFF),
         [DUE_RUNNING] = TO(DUE_BACKOFF) | TO(DUE_READY),
@@ -173,6 +173,8 @@ static void take_end(struct copies *copies, struct copy *copy, uint32_t index, b
         state.report.outcome = RUN_LOST;
         state.report.reason = REASON_HOST_RESTART;
     }
+    if (state.report.outcome == RUN_CANCELLED && run->attempt > 1)
+        state.report.outcome = policy_interrupt(run->failure, state.report.reason).status;
     free_slot(copies, run);
     end_attempt(copies, copy, index, &state.report, state.needs_store ? state.output_size : 0);
     supervisor_slot_clear(slot);
@@ -293,15 +295,26 @@ static void admit(struct copies *copies, struct copy *copy, uint32_t index)
         replace_older(copies, copy, index);
 }
 
-static void give_turns(struct copies *copies, struct copy *copy)
+/* False: no run has got its turn. */
+static bool give_turns(struct copies *copies, struct copy *copy)
 {
+    bool has_given = false;
     for (uint32_t i = 0; i < copy->run_count; i++) {
         if (copy->runs[i].phase != DUE_QUEUED)
             continue;
         if (count_lane(copies, copy, 0).active >= places_of(copy))
-            return;
+            break;
         make_ready(copies, &copy->runs[i]);
+        has_given = true;
     }
+    return has_given;
+}
+
+void runs_requeue(struct copy *copy)
+{
+    for (uint32_t i = 0; i < copy->run_count; i++)
+        if (copy->runs[i].phase == DUE_QUEUED)
+            due_run_move(&copy->runs[i], DUE_DELAYED);
 }
 
 static bool is_paused_at(const struct copy *copy, int64_t at_ms)
@@ -325,10 +338,12 @@ static enum reason lapse_of(const struct copies *copies, const struct copy *copy
 {
     const struct job_spec *spec = &copy->job->spec;
     int64_t ignored;
-    if (run->attempt > 0 || run->phase == DUE_QUEUED || run->at_ms > copies->now_ms)
+    if (run->attempt > 0 || run->at_ms > copies->now_ms)
         return REASON_NONE;
     if (!spec->enabled && spec->version != run->version)
         return REASON_DISABLED;
+    if (run->phase == DUE_QUEUED)
+        return REASON_NONE;
     if (is_paused_at(copy, run->due_ms))
         return REASON_PAUSED; /* the pause has arrived after the decision */
     if (is_paused_at(copy, copies->now_ms))
@@ -339,9 +354,27 @@ static enum reason lapse_of(const struct copies *copies, const struct copy *copy
     return timetable_holds(copies, copy, copies->now_ms, &ignored);
 }
 
-int64_t runs_advance(struct copies *copies, struct copy *copy)
+/* Ends the runs that have lapsed, and admits those whose delay is over. Returns when the next one needs a look. */
+static int64_t judge_runs(struct copies *copies, struct copy *copy)
 {
     int64_t next_ms = INT64_MAX;
+    for (uint32_t left = copy->run_count; left > 0; left--) { /* counted from the end, which stays */
+        const uint32_t index = copy->run_count - left;
+        const struct due_run *run = &copy->runs[index];
+        const enum reason lapse = lapse_of(copies, copy, run);
+        if (lapse != REASON_NONE)
+            give_up(copies, copy, index, lapse);
+        else if (run->at_ms > copies->now_ms && (run->phase == DUE_DELAYED || run->phase == DUE_BACKOFF))
+            next_ms = time_min(next_ms, run->at_ms);
+        else if (run->phase == DUE_DELAYED)
+            admit(copies, copy, index);
+    }
+    return next_ms;
+}
+
+int64_t runs_advance(struct copies *copies, struct copy *copy)
+{
+    int64_t next_ms;
     for (uint32_t i = copy->run_count; i-- > 0;)
         if (copy->runs[i].phase == DUE_RUNNING && copy->runs[i].watch < 0)
             take_end(copies, copy, i, false); /* no descriptor was left for its watch */
@@ -350,24 +383,13 @@ int64_t runs_advance(struct copies *copies, struct copy *copy)
         copy_changed(copies, copy);
     }
     if (copy->job == NULL)
-        return next_ms;
-    give_turns(copies, copy);
-    for (uint32_t left = copy->run_count; left > 0; left--) { /* counted from the end, which stays */
-        const uint32_t index = copy->run_count - left;
-        const struct due_run *run = &copy->runs[index];
-        const enum reason lapse = lapse_of(copies, copy, run);
-        if (lapse != REASON_NONE) {
-            give_up(copies, copy, index, lapse);
-            next_ms = copies->now_ms; /* another one may have its turn */
-        } else if (run->at_ms > copies->now_ms && (run->phase == DUE_DELAYED || run->phase == DUE_BACKOFF)) {
-            next_ms = time_min(next_ms, run->at_ms);
-        } else if (run->phase == DUE_DELAYED) {
-            admit(copies, copy, index);
-        }
-    }
-    give_turns(copies, copy);
+        return INT64_MAX;
+    (void)give_turns(copies, copy);
+    do /* a run that has got its turn is judged before it can start */
+        next_ms = judge_runs(copies, copy);
+    while (give_turns(copies, copy));
     wait_in_pause(copies, copy);
-    return next_ms;
+    return copy->awaits_runs && !runs_are_open(copies, copy) ? copies->now_ms : next_ms;
 }
 
 /* --- the start of an attempt --- */

@@ -1,5 +1,7 @@
 /* The commands `migrate`: they convert the files of other schedulers to files of jobs, without a
  * server. */
+#include "ctl/migrate/migrate.h"
+
 #include <stdio.h>
 #include <string.h>
 #include <unistd.h>
@@ -10,7 +12,6 @@
 #include "ctl/commands/commands.h"
 #include "lib/crontab/system.h"
 #include "ctl/migrate/kube_internal.h"
-#include "ctl/migrate/migrate.h"
 #include "ctl/migrate/systemd.h"
 #include "ctl/migrate/text.h"
 

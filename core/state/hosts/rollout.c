@@ -68,6 +68,7 @@ static const struct member_field rollout_fields[] = {
     INT(61, rollout_row, is_autonomous),
     INT(62, rollout_row, completed_ms),
     INT(63, rollout_row, skips_rest),
+    INT(64, rollout_row, is_requeued),
 };
 static_assert(HOST_STATUS_COUNT == 9 && ROLLOUT_ROUNDS_KEPT == 3, "each has a tag");
 static const struct member_field job_fields[] = {

@@ -41,6 +41,11 @@ struct run_result level_cancel(uint32_t level, enum run_status last, enum reason
     return policy_cancel(last, reason);
 }
 
+struct run_result level_interrupt(uint32_t level, enum run_status before, enum reason reason)
+{
+    return policy_interrupt(level_has_rule(level, RULE_REPLACED_KEEPS_RESULT) ? before : RUN_PENDING, reason);
+}
+
 struct run_result level_give_up_on_host(uint32_t level, enum run_status last, enum reason reason)
 {
     if (level_has_rule(level, RULE_REPLACED_KEEPS_RESULT))

@@ -28,8 +28,9 @@ enum rule {
     RULE_KEPT_RUNS = 3,      /* retention also deletes the newest runs of a job */
     RULE_RESTORE_REASON = 3, /* a restore drops backfills and due times without a reason */
 
-    /* A run that is replaced between its retries is cancelled, except on all hosts. One that never had an attempt is
-     * cancelled if it waited for a node or host. A host run that is given up after a timeout forgets why. */
+    /* A run that is replaced after a failed attempt is cancelled, except between retries on all hosts. One that never
+     * had an attempt is cancelled if it waited for a node or host. A host run that is given up after a timeout forgets
+     * why. */
     RULE_REPLACED_KEEPS_RESULT = 4,
     /* On nodes, `allow` skips a catch-up at max_concurrent, and a run that waits there needs all others to end. An edit
      * to another policy than `forbid` treats catch-ups that wait as other runs. */
@@ -42,6 +43,10 @@ enum rule {
     RULE_QUEUE_HAS_ONE_PLACE = 4,
     /* A join that a person has run ignores the repair of a parent while another parent has not ended. */
     RULE_JOIN_KEEPS_REPAIR = 4,
+    RULE_EDIT_REACHES_HOSTS = 4, /* open runs on all hosts keep the `concurrency` that their job had when they began */
+    /* Under `forbid`, a node skips a trigger behind a backfill, and a host lets a due time wait behind a catch-up. */
+    RULE_SAME_OVERLAP = 4,
+    RULE_QUEUE_BEHIND_LOCK = 4,    /* on all hosts, `queue` has no limit while another job holds a lock */
     RULE_REPORT_AFTER_RESTORE = 4, /* a run that a restore has ended ignores the result that its agent reports */
 };
 
@@ -62,6 +67,7 @@ struct node_newcomer {
 enum reason level_skip_reason_on_nodes(uint32_t level, enum concurrency concurrency, const struct crowd *crowd,
                                        const struct node_newcomer *run);
 struct run_result level_cancel(uint32_t level, enum run_status last, enum reason reason);
+struct run_result level_interrupt(uint32_t level, enum run_status before, enum reason reason);
 struct run_result level_give_up_on_host(uint32_t level, enum run_status last, enum reason reason);
 
 #endif

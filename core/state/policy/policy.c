@@ -80,3 +80,9 @@ struct run_result policy_cancel(enum run_status last, enum reason reason)
         return (struct run_result){RUN_CANCELLED, reason};
     return policy_give_up(last, run_status_is_failure(last) ? REASON_REPLACED : REASON_SUPERSEDED);
 }
+
+struct run_result policy_interrupt(enum run_status before, enum reason reason)
+{
+    const bool has_failed = before == RUN_FAILED || before == RUN_TIMEOUT;
+    return (struct run_result){has_failed && reason == REASON_REPLACED ? before : RUN_CANCELLED, reason};
+}

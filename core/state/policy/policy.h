@@ -52,5 +52,7 @@ struct run_result {
 struct run_result policy_give_up(enum run_status last, enum reason reason);
 /* The same for a run that is cancelled while no attempt is under way. A replacement does not hide a failure. */
 struct run_result policy_cancel(enum run_status last, enum reason reason);
+/* The same for a run whose attempt was cancelled while it ran. `before`: the outcome of the attempt before that one. */
+struct run_result policy_interrupt(enum run_status before, enum reason reason);
 
 #endif

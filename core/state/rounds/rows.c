@@ -1,8 +1,9 @@
 /* The rows of feature level 3: rounds.h, health.h and alerts.h. */
+#include "state/rounds/rows.h"
+
 #include <string.h>
 
 #include "state/health/alerts.h"
-#include "state/rounds/rows.h"
 #include "state/rows/members.h"
 #include "state/rows/record_internal.h"
 #include "state/tables.h"

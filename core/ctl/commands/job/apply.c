@@ -1,5 +1,7 @@
 /* job apply: files describe jobs, and calendars, locks, variables and notifiers for them; creates or replaces those
  * that differ and leaves all others alone. */
+#include "ctl/commands/job/apply.h"
+
 #include <stdio.h>
 #include <string.h>
 
@@ -7,7 +9,6 @@
 #include "ctl/client/rest.h"
 #include "ctl/commands/commands.h"
 #include "ctl/commands/host/rollout.h"
-#include "ctl/commands/job/apply.h"
 #include "ctl/manifest/batch.h"
 #include "ctl/manifest/job_match.h"
 #include "ctl/manifest/send.h"

@@ -180,9 +180,13 @@ bool change_names_version(const struct change *change)
 static enum status read_query(struct change *change, const struct http_request *request, struct error *err)
 {
     const struct change_type *type = change->type;
-    if (type->ignores_input)
+    enum status status = STATUS_OK;
+    bool asks_for_dry_run = false;
+    if (type->ignores_input && query_bool(request, "dry_run", &asks_for_dry_run, &status, err) && status)
+        return status;
+    if (type->ignores_input && !asks_for_dry_run)
         return STATUS_OK;
-    enum status status = query_check(request, type->query != NULL ? type->query : nothing, err);
+    status = query_check(request, type->query != NULL ? type->query : nothing, err);
     if (status)
         return status;
     (void)query_bool(request, "dry_run", &change->is_dry_run, &status, err);

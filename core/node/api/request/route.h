@@ -5,7 +5,7 @@
 #include "lib/auth/caller.h"
 #include "lib/http/router.h"
 
-enum { ROUTES_MAX = 160 };
+enum { ROUTES_MAX = 256 };
 
 /* Each route has a role or one of the first two flags; node/api/routes.c checks it. */
 enum route_flags {

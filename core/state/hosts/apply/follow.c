@@ -150,7 +150,7 @@ static void follow_lane(struct rollout *r, struct host_run *run, const struct la
 {
     if (!lane->waits) {
         run->is_admitted = true;
-    } else if (lane->skipped_as != REASON_NONE && run->phase != HOST_WAITING) {
+    } else if (lane->skipped_as != REASON_NONE && (run->phase != HOST_WAITING || r->row.is_requeued)) {
         host_run_give_up(r, run, lane->skipped_as);
     } else {
         set_phase(run, HOST_WAITING, REASON_WAITING, 0);

@@ -89,6 +89,16 @@ static bool overlaps(const struct rollout *r, const struct rollout_row *holder, 
     return !holder->keeps_turn && began_ms <= r->a->now_ms - late_ms;
 }
 
+/* A catch-up waits for its turn, but once it runs, it overlaps as any other run does. */
+static enum status forget_turn_of_catchup(struct apply *a, const struct id *execution, struct rollout_row *row)
+{
+    struct open_run run;
+    const enum status status = apply_get(a, KEY(&open_table, execution), &run);
+    if (!status && run.trigger == TRIGGER_CATCHUP && !run_keeps_turn(&run))
+        row->keeps_turn = false;
+    return or_absent(status);
+}
+
 /* An overlap is by plan only if the other run goes on: not if it is unknown, or waits in a paused rollout. */
 static enum status blame_holder(struct rollout *r, uint32_t host, const struct lane_count *c, enum reason *reason)
 {
@@ -102,6 +112,8 @@ static enum status blame_holder(struct rollout *r, uint32_t host, const struct l
     enum status status = state_get_rollout(&r->a->view, &c->holder, &holder, r->a->err);
     if (!status)
         status = state_get_host_run(&r->a->view, &c->holder, host, &run, r->a->err);
+    if (!status && holder.keeps_turn && has_rule(r->a, RULE_SAME_OVERLAP))
+        status = forget_turn_of_catchup(r->a, &c->holder, &holder);
     if (!status && holder.is_paused && !host_run_is_sent(&run))
         *reason = REASON_ROLLOUT;
     else if (!status && !overlaps(r, &holder, &run))

@@ -50,6 +50,7 @@ static enum status finish(struct rollout *r, struct host_run *run, struct run_re
 {
     struct attempt_record record = {.started_ms = run->started_ms};
     const enum reason if_success = report_skips_rest(&r->plan.rules, report) ? REASON_SKIPS_REST : REASON_NONE;
+    const enum run_status before = run->outcome;
     describe_attempt(r->a, report, &record);
     note_start(r, run, record.started_ms);
     run->completed_ms = record.completed_ms;
@@ -66,6 +67,12 @@ static enum status finish(struct rollout *r, struct host_run *run, struct run_re
         return status;
     if (run->cancel == REASON_NONE && was_replaced_by_agent(r, report))
         run->cancel = REASON_REPLACED;
+    if (report->outcome == RUN_CANCELLED && run->cancel == REASON_REPLACED) {
+        const struct run_result result = level_interrupt(r->a->level, before, run->cancel);
+        run->is_movable &= run->phase < HOST_UNKNOWN;
+        host_run_end(r, run, result.status, result.reason);
+        return STATUS_OK;
+    }
     if (report->outcome == RUN_LOST || report->outcome == RUN_CANCELLED) {
         const bool is_late = run->phase >= HOST_UNKNOWN;
         run->is_movable &= !is_late && (report->outcome == RUN_CANCELLED || report->retry != CHRONOS_RETRY_NO);

@@ -118,6 +118,34 @@ enum status rollout_halt(struct apply *a, const struct id *execution, enum reaso
     return halt(a, execution, &stored, &row);
 }
 
+static enum status follow_concurrency(struct apply *a, const struct id *execution, const struct job_spec *spec)
+{
+    struct rollout r;
+    enum status status = rollout_open(a, execution, &r);
+    if (status)
+        return or_absent(status); /* a run on a node */
+    if (r.plan.serial == 0)
+        return STATUS_OK; /* it starts nothing more */
+    const bool is_new_policy = r.plan.concurrency != spec->concurrency;
+    r.plan.concurrency = spec->concurrency;
+    r.plan.max_concurrent = spec->max_concurrent;
+    status = apply_put(a, KEY(&rollout_plans_table, execution), &r.plan);
+    if (status || r.row.stage == ROLLOUT_PENDING)
+        return status;
+    r.row.is_requeued |= is_new_policy;
+    r.row.sweep = 1;
+    return rollout_flush(&r);
+}
+
+enum status rollouts_follow_concurrency(struct apply *a, const struct job_spec *spec)
+{
+    uint32_t count = 0;
+    enum status status = list_open_runs(a, spec->serial, &count);
+    for (uint32_t i = 0; i < count && !status; i++)
+        status = follow_concurrency(a, &a->state->open_runs[i].execution, spec);
+    return status;
+}
+
 enum status rollout_cancel_unknown(struct apply *a, const struct id *execution)
 {
     struct rollout_row row;

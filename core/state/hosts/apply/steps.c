@@ -5,7 +5,7 @@
 
 /* --- a rollout --- */
 
-/* Takes a stop or a cancellation to each host run. */
+/* Takes a stop, a cancellation or an edit of `concurrency` to each host run. */
 static enum status sweep(struct rollout *r)
 {
     struct host_run run;
@@ -14,6 +14,7 @@ static enum status sweep(struct rollout *r)
                                      KEY(&host_runs_table, &r->id, r->row.sweep), r->a->err);
         enum status status = rows_first_key(&rows);
         r->row.sweep = status ? 0 : (int64_t)key_number(&rows.key, 1) + 1;
+        r->row.is_requeued &= r->row.sweep != 0;
         if (status)
             return or_absent(status);
         status = host_run_revisit(r, (uint32_t)r->row.sweep - 1, false, &run);

@@ -353,9 +353,14 @@ static enum status apply_policy(struct apply *a, struct job *job, const struct j
     bool drops_ping = job->spec.rules.ping_grace_ms > 0 && spec->rules.ping_grace_ms == 0 && job->marks.active > 0;
     bool requeues = spec->concurrency != job->spec.concurrency && job->marks.waiting > 0;
     bool withdraws = has_rule(a, RULE_APPROVAL) && spec->rules.ping_grace_ms > 0 && job->marks.waiting > 0;
-    if (!has_rule(a, RULE_JOB_RULES) || (!drops_ping && !requeues && !withdraws))
-        return STATUS_OK;
-    enum status status = drops_ping ? end_awaited_runs(a, spec->serial, &job->marks) : STATUS_OK;
+    bool is_new_limit = spec->concurrency != job->spec.concurrency || spec->max_concurrent != job->spec.max_concurrent;
+    enum status status = STATUS_OK;
+    if (is_new_limit && job->marks.active > 0 && has_rule(a, RULE_EDIT_REACHES_HOSTS))
+        status = rollouts_follow_concurrency(a, spec);
+    if (status || !has_rule(a, RULE_JOB_RULES) || (!drops_ping && !requeues && !withdraws))
+        return status;
+    if (drops_ping)
+        status = end_awaited_runs(a, spec->serial, &job->marks);
     if (!status && withdraws)
         status = withdraw_waiting_runs(a, spec->serial, &job->marks);
     if (!status && requeues)

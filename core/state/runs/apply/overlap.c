@@ -262,10 +262,11 @@ static enum status judge_overlap(struct apply *a, const struct job_spec *spec, c
                                  const struct lane *lane, enum reason *ret)
 {
     const struct run_in_front *front;
-    const bool is_step = has_rule(a, RULE_ROUNDS) && run->trigger == TRIGGER_DEPENDENCY;
+    const bool waits_for_backfill = (has_rule(a, RULE_ROUNDS) && run->trigger == TRIGGER_DEPENDENCY) ||
+                                    (has_rule(a, RULE_SAME_OVERLAP) && run->trigger == TRIGGER_MANUAL);
     const bool is_due_time = has_rule(a, RULE_LATE_TIMES_WAIT) && run->trigger == TRIGGER_SCHEDULE;
     *ret = REASON_OVERLAP;
-    if (spec->concurrency != CONCURRENCY_FORBID || lane->active == 0 || !(is_step || is_due_time))
+    if (spec->concurrency != CONCURRENCY_FORBID || lane->active == 0 || !(waits_for_backfill || is_due_time))
         return STATUS_OK;
     enum status status = find_front(a, run->serial, lane, &front);
     if (status)
@@ -366,7 +367,9 @@ static enum status judge_round(struct apply *a, const struct job_spec *spec, str
         has_holder |= rollout_has_begun(&other);
         locked_out += other.phase == PHASE_READY;
     }
-    if (has_holder && locked_out > 0)
+    const bool is_queue_full =
+        spec->concurrency == CONCURRENCY_QUEUE && locked_out > 1 && has_rule(a, RULE_QUEUE_BEHIND_LOCK);
+    if ((has_holder && locked_out > 0) || is_queue_full)
         *ret = REASON_OVERLAP;
     return status;
 }

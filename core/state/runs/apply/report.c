@@ -131,6 +131,15 @@ static enum status fail_attempt(struct apply *a, struct open_run *run, struct jo
     return status ? status : save_open(a, run);
 }
 
+static enum status end_interrupted(struct apply *a, const struct open_run *run, struct job_marks *marks,
+                                   const struct run_report *report)
+{
+    const enum run_status before = run->history_count > 1 ? run->history[run->history_count - 2].outcome : RUN_PENDING;
+    const struct run_result result =
+        level_interrupt(a->level, before, run->cancel != REASON_NONE ? run->cancel : report->reason);
+    return end_run(a, run, marks, report, result.status, result.reason);
+}
+
 /* True if the node gave up the attempt without being asked to. */
 static bool is_node_loss(const struct run_report *report)
 {
@@ -165,7 +174,7 @@ static enum status finish_attempt(struct apply *a, struct open_run *run, struct 
     case RUN_CANCELLED:
         if (run->cancel == REASON_NONE && is_node_loss(report))
             return lose_attempt(a, run, marks, report->reason, false);
-        return end_run(a, run, marks, report, RUN_CANCELLED, run->cancel != REASON_NONE ? run->cancel : report->reason);
+        return end_interrupted(a, run, marks, report);
     case RUN_LOST:
         if (has_rule(a, RULE_FINAL_LOSS) && report->retry == CHRONOS_RETRY_NO && run->cancel == REASON_NONE)
             return end_run(a, run, marks, report, RUN_LOST, report->reason);
