@@ -53,9 +53,11 @@ static enum status count_lane(struct apply *a, uint64_t serial, struct lane *lan
         const struct id *execution = &a->state->open_runs[i].execution;
         struct open_run run;
         status = peek_open(a, execution, &run);
+        if (status)
+            return status;
         bool is_elsewhere =
             lane->node[0] != '\0' && run.pinned && run.node[0] != '\0' && strcmp(run.node, lane->node) != 0;
-        if (status || is_elsewhere || run.phase == PHASE_APPROVAL)
+        if (is_elsewhere || run.phase == PHASE_APPROVAL)
             continue;
         lane->active++;
         lane->waiting += run.phase == PHASE_WAITING;
