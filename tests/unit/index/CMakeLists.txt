@@ -4,5 +4,5 @@ if(TARGET chronos_api AND TARGET executor_shell AND TARGET executor_http AND TAR
   api_plain_test(index search_blocks)
   api_world_test(index last_runs)
   api_world_test(index job_metrics)
-  target_link_options(test_index_job_metrics PRIVATE -Wl,--wrap=job_spec_decode)
+  target_link_options(test_index_job_metrics PRIVATE -Wl,--wrap=rows_decode_sized,--wrap=state_get_spec)
 endif()

@@ -4,15 +4,22 @@
 
 #include "node/index/job_metrics.h"
 #include "../api/world.h"
+#include "state/table.h"
 
-static uint32_t decoded;
+static uint32_t decoded; /* rows of jobs */
 
-enum status __real_job_spec_decode(uint64_t serial, struct bytes row, struct job_spec *ret, struct error *err);
-enum status __wrap_job_spec_decode(uint64_t serial, struct bytes row, struct job_spec *ret, struct error *err);
-enum status __wrap_job_spec_decode(uint64_t serial, struct bytes row, struct job_spec *ret, struct error *err)
+__typeof__(rows_decode_sized) __real_rows_decode_sized, __wrap_rows_decode_sized;
+bool __wrap_rows_decode_sized(struct rows *rows, void *ret, size_t size)
 {
     decoded++;
-    return __real_job_spec_decode(serial, row, ret, err);
+    return __real_rows_decode_sized(rows, ret, size);
+}
+
+__typeof__(state_get_spec) __real_state_get_spec, __wrap_state_get_spec;
+enum status __wrap_state_get_spec(struct state_view *view, uint64_t serial, struct job_spec *ret, struct error *err)
+{
+    decoded++;
+    return __real_state_get_spec(view, serial, ret, err);
 }
 
 /* Sends a change of a job, and tells the metrics of it. */
