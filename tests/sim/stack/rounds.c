@@ -28,6 +28,7 @@ struct model_round {
     struct id id;
     const struct model_job *origin; /* NULL: not known, because its due time got no run */
     uint64_t began_at;
+    bool is_catchup;
     struct model_step steps[MODEL_JOBS_MAX];
     struct model_round *next;
 };
@@ -130,7 +131,8 @@ static void check_start(struct sim *sim, const struct turn *turn, const struct c
     }
     if (named < (job->is_any ? 1 : job->parent_count))
         fail_step(sim, turn->round, job, "joins: a job starts before all its parents have ended");
-    if (is_across && unused < named)
+    /* A catch-up pairs with the other parent's run of its own due time, whatever that has started before. */
+    if (is_across && unused < named && !turn->round->is_catchup)
         fail_step(sim, turn->round, job, "joins: an end is used twice across rounds");
     if (unused == 0)
         fail_step(sim, turn->round, job, "joins: a job starts twice after the same ends");
@@ -228,6 +230,7 @@ static void join_turn(struct sim *sim, struct model_run *run, const struct cause
         struct turn *turn = sim_alloc(sim, sizeof *turn);
         *turn = (struct turn){.job = job, .round = round, .began_at = run->created_at, .earlier = step->newest};
         step->newest = turn;
+        round->is_catchup |= cause->trigger == TRIGGER_CATCHUP;
         trace_step(sim, turn, "begins", run_trigger_name(cause->trigger));
         if (cause->trigger == TRIGGER_DEPENDENCY && !rounds_is_of_level_2(run, &cause->round))
             check_dependent(sim, turn, cause);
