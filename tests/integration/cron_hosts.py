@@ -78,6 +78,7 @@ class CronHost:
         self.put("/etc/security/limits.conf", "* - nofile 777\nroot - nofile 888\n")
         self.put("/run/probe", PROBE, 0o755)
         self.put("/usr/sbin/sendmail", SENDMAIL, 0o755)
+        shutil.copy("/usr/sbin/unix_chkpwd", self.path("/usr/sbin"))  # the PAM of Debian 13 reads /etc/shadow only through it
         if self.cronie:
             shutil.copy(self.cronie / "usr/sbin/crond", self.path("/usr/sbin"))
             shutil.copy(self.cronie / "etc/pam.d/cronie", self.path("/etc/pam.d"))

@@ -219,6 +219,8 @@ class World(Stage):
     def activity(self):
         busy, runs = super().activity()
         lagging = [copy for copy in self.get("/host-jobs?lagging=true")["copies"] if copy["host"] not in self.absent]
+        # A host gives a job back only when its runs there have ended.
+        lagging = [copy for copy in lagging if copy["stage"] != "dropping" or not self.get(f"/jobs/{copy['job_name']}/executions?status=running")["executions"]]
         return busy + [f"{copy['job_name']} lags on {copy['host']}" for copy in lagging] + self.due_calls(), runs
 
     def due_calls(self):
