@@ -397,6 +397,7 @@ static enum status load(struct raft *r, const struct raft_boot *boot)
     r->commit = r->applied = r->apply_given = boot->applied;
     r->suspect_until = boot->hard.suspect_until;
     r->suspect_term = boot->hard.term;
+    raft_check_regained(r); /* it may have stopped before it could store that */
     r->removed = boot->removed;
     return status;
 }

@@ -237,7 +237,7 @@ static bool still_suspect(struct run *r)
         return false;
     if (node->up) {
         raft_status(node->raft, &s);
-        if (s.suspect_until == 0)
+        if (s.suspect_until == 0 && node->disk.hard.suspect_until == 0)
             r->suspect = 0;
     }
     return r->suspect != 0;
