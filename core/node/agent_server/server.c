@@ -431,13 +431,3 @@ void agent_server_stats_get(const struct agent_server *server, struct agent_serv
     ret->connections_max = server->config.max_connections;
     ret->handshakes_failed = server->acceptor != NULL ? acceptor_failures(server->acceptor) : 0;
 }
-
-bool agent_server_host_load(const struct agent_server *server, uint64_t serial, struct agent_server_load *ret)
-{
-    const struct agent *agent = map_get(&server->by_serial, &(uint32_t){(uint32_t)serial}, sizeof(uint32_t));
-    if (agent == NULL || agent->stage != AGENT_SERVED)
-        return false;
-    *ret = (struct agent_server_load){agent->beat.load_thousandths, agent->beat.running,
-                                      clock_read_monotonic_ms(server->config.clock) - agent->heard_ms};
-    return true;
-}

@@ -18,9 +18,6 @@ must_use enum status agent_server_key_command(struct agent_server *server, bool 
  * incomplete. True for at most two seconds after the first leader. Accepts NULL. */
 bool agent_server_is_starting(const struct agent_server *server);
 
-/* Where agents reach the nodes, with commas; "": no node has agents.address. */
-void agent_server_addresses(const struct agent_server *server, char out[PROTOCOL_ADDRESSES_SIZE]);
-
 /* Makes a new secret. The text is for the user, the digest for the state. CONFLICT with a sentence: no node has
  * agents.address. NOT_READY: the cluster key does not exist yet. */
 must_use enum status agent_server_token_new(const struct agent_server *server, char ret_text[PROTOCOL_TOKEN_TEXT_SIZE],
@@ -41,13 +38,5 @@ struct agent_server_stats {
     uint64_t assignments, reports, foreign_reports;
 };
 void agent_server_stats_get(const struct agent_server *server, struct agent_server_stats *ret); /* constant time */
-
-/* From the last beat of a host. */
-struct agent_server_load {
-    uint32_t load_thousandths, running;
-    int64_t age_ms;
-};
-bool agent_server_host_load(const struct agent_server *server, uint64_t serial,
-                            struct agent_server_load *ret); /* false: no link on this node */
 
 #endif

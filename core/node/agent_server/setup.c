@@ -280,11 +280,6 @@ static enum status read_token(const struct agent_server *server, struct protocol
                                       : status;
 }
 
-void agent_server_addresses(const struct agent_server *server, char out[PROTOCOL_ADDRESSES_SIZE])
-{
-    memcpy(out, server->welcome.addresses, PROTOCOL_ADDRESSES_SIZE);
-}
-
 enum status agent_server_token_new(const struct agent_server *server, char ret_text[PROTOCOL_TOKEN_TEXT_SIZE],
                                    uint8_t ret_digest[PROTOCOL_DIGEST_SIZE], struct error *err)
 {

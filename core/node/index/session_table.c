@@ -11,11 +11,6 @@
 
 static const char *const kind_names[SESSION_KIND_COUNT] = {"password", "oidc", "code"};
 
-const char *session_kind_name(enum session_kind kind)
-{
-    return kind_names[kind];
-}
-
 void session_table_init(struct session_table *table)
 {
     map_init(&table->by_digest);

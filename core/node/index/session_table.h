@@ -16,7 +16,6 @@ enum session_kind {
     SESSION_CODE,     /* a one-time code, which becomes such a session */
     SESSION_KIND_COUNT
 };
-const char *session_kind_name(enum session_kind kind);
 
 #define SESSION_MS (INT64_C(12) * 3600000)
 #define SESSION_UNUSED_MS INT64_C(3600000) /* a session that long without use has ended */

@@ -142,11 +142,6 @@ void log_stop(struct log *log)
     log->writer = NULL;
 }
 
-bool log_is_started(const struct log *log)
-{
-    return log->writer != NULL;
-}
-
 void log_append(struct log *log, struct entry_batch *batch)
 {
     log_writer_submit(log->writer, batch);

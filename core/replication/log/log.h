@@ -52,7 +52,6 @@ must_use enum status log_start(struct log *log, void (*notify)(void *arg), void 
 /* Writes what was appended (unless the disk is full) and ends the thread. Results that were not taken are lost.
  * Blocks. */
 void log_stop(struct log *log);
-bool log_is_started(const struct log *log);
 
 /* Takes ownership of the batch until log_take returns it. Batches return in the same order, durable. */
 void log_append(struct log *log, struct entry_batch *batch);
