@@ -489,7 +489,7 @@ void release_encode(const char *executor, struct buffer *out);
 /* OWE: makes events for one notifier, about the present state of a job. STALE: the job has changed, or a message about
  * it is being sent. */
 struct owed {
-    uint64_t notifier, serial;
+    uint64_t notifier, serial; /* level 4: the notifier 0 asks for the reminder that the job's summary owes */
     uint32_t events; /* a bit for each enum job_event; 0: the alert is over, and the notifier does not report that */
 };
 void owe_encode(const struct owed *items, uint32_t count, struct buffer *out);

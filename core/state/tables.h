@@ -37,6 +37,7 @@
     X(due_rollouts_table) X(all_rollouts_table) X(single_rollouts_table) X(host_health_table) X(rollouts_table) \
     X(rollout_plans_table) X(rollout_runs_table) X(host_timers_table) X(ready_hosts_table) X(output_digests_table) \
     X(output_counts_table) X(output_groups_table) X(packed_host_runs_table) X(host_runs_table) \
+    X(owing_hosts_table) \
     /* results/ledger.c */ \
     X(ledgers_table) \
     /* results/rows.c */ \
@@ -55,7 +56,9 @@
     X(deleted_trends_table) X(trends_table) \
     /* calls/rows.c */ \
     X(call_counts_table) X(calls_by_key_table) X(call_groups_table) X(waiting_calls_table) X(call_turns_table) \
-    X(failed_calls_table)
+    X(failed_calls_table) \
+    /* problems/rows.c */ \
+    X(problems_table) X(problem_times_table) X(host_problems_table) X(blocked_jobs_table) X(problem_rounds_table)
 /* clang-format on */
 
 #define X(table) extern const struct row_table table;

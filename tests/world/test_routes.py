@@ -172,6 +172,10 @@ class Samples:
     def approveExecution(self):
         return f"executions/{self.open_run(approval=True)}/approve", {"comment": "fine"}
 
+    def dismissProblem(self):
+        problem = self.done("GET", f"problems?job={self.failed_calls()}")["problems"][0]
+        return f"problems/{problem['id']}/dismiss", {"comment": "known"}
+
     def refuseExecution(self):
         return f"executions/{self.open_run(approval=True)}/refuse", None
 

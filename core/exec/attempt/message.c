@@ -11,6 +11,7 @@
 #include "lib/base/limits.h"
 #include "lib/base/scalar.h"
 #include "lib/sandbox/obstacles.h"
+#include "state/problems/problems.h"
 #include "state/rows/record.h"
 #include "state/rows/rules.h"
 
@@ -142,10 +143,13 @@ static void append_sentence(struct buffer *out, const cJSON *event)
 {
     const char *kind = json_get_text(event, "event");
     if (is_about_hosts(event)) {
-        buffer_append_string(out, strcmp(kind, "hosts_lost") == 0 ? "Hosts are lost" : "The hosts are back");
+        const bool is_dismissed = strcmp(json_get_text(event, "reason"), reason_name(REASON_USER)) == 0;
+        buffer_append_string(out, strcmp(kind, "hosts_lost") == 0 ? "Hosts are lost"
+                                  : is_dismissed                  ? "A user has dismissed the lost hosts"
+                                                                  : "The hosts are back");
         return;
     }
-    append_line(out, json_get_text(event, "job"), JOB_NAME_MAX);
+    problem_subject(json_get_text(event, "job"), json_get_text(event, "about"), "", out);
     if (strcmp(kind, "failed") == 0) {
         append_failure(out, event);
     } else if (strcmp(kind, "recovered") == 0) {
@@ -202,6 +206,19 @@ static void append_cause(struct buffer *out, const cJSON *event)
     append_line(out, error[0] != '\0' ? error : reason, ends_with_remedy ? RUN_ERROR_MAX : ERROR_SHOWN_MAX);
 }
 
+static void append_counts(struct buffer *out, const cJSON *event)
+{
+    const int problems = number_of(event, "problems"), calls = number_of(event, "failed_calls");
+    const int not_repeated = number_of(event, "not_repeated");
+    if (calls > 0)
+        buffer_appendf(out, "; %d calls have failed", calls);
+    if (problems > 0)
+        buffer_appendf(out, "; the job has %d problems", problems);
+    if (not_repeated > 0)
+        buffer_appendf(out, "; %d earlier due %s not repeated", not_repeated,
+                       not_repeated == 1 ? "time was" : "times were");
+}
+
 /* "backup failed: exit code 2", as the member `summary` of each event. */
 static bool add_summaries(cJSON *events)
 {
@@ -213,6 +230,7 @@ static bool add_summaries(cJSON *events)
         buffer_clear(&line);
         append_sentence(&line, event);
         append_cause(&line, event);
+        append_counts(&line, event);
         is_whole = is_whole && !line.failed && cJSON_AddStringToObject(event, "summary", line.data) != NULL;
     }
     buffer_deinit(&line);
@@ -228,9 +246,12 @@ static bool add_urls(cJSON *events, struct bytes base)
         const char *run = json_get_text(event, "execution");
         if (base.size == 0 || strcmp(json_get_text(event, "event"), "deleted") == 0)
             continue;
-        (void)snprintf(url, sizeof url, "%.*s/#/%s/%s", (int)base.size, (const char *)base.data,
-                       run[0] != '\0' ? "runs" : "jobs",
-                       run[0] != '\0' ? run : json_get_text(event, "job")); /* names need no encoding */
+        if (is_about_hosts(event))
+            (void)snprintf(url, sizeof url, "%.*s/#/hosts", (int)base.size, (const char *)base.data);
+        else
+            (void)snprintf(url, sizeof url, "%.*s/#/%s/%s", (int)base.size, (const char *)base.data,
+                           run[0] != '\0' ? "runs" : "jobs",
+                           run[0] != '\0' ? run : json_get_text(event, "job")); /* names need no encoding */
         if (cJSON_AddStringToObject(event, "url", url) == NULL)
             return false;
     }
@@ -283,6 +304,10 @@ static void write_single(struct run_message *message, const cJSON *event)
         buffer_appendf(out, "Attempts: %d\n", attempts);
     append_fact(out, "Cause: ", event, "cause");
     append_fact(out, "Execution: ", event, "execution");
+    append_fact(out, "Problem: ", event, "problem");
+    if (json_get_text(event, "problem_list")[0] != '\0')
+        buffer_appendf(out, "Problems of the job: %s%s\n", json_get_text(event, "problem_list"),
+                       number_of(event, "problems") > PROBLEMS_TOLD_AT_ONCE ? "; ..." : "");
     if (json_get_text(event, "url")[0] != '\0')
         buffer_appendf(out, "Link: %s\n", json_get_text(event, "url"));
     if (json_get_text(event, "output")[0] != '\0')

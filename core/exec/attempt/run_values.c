@@ -19,6 +19,11 @@ static_assert(CHRONOS_OUTPUTS_MAX == RUN_OUTPUTS_BYTES_MAX, "plugins know the li
 void run_values_encode(const struct run_values *values, struct buffer *out)
 {
     put_blob(out, values->params.data, values->params.size);
+    if (out->failed == STATUS_OK) { /* agents of 0.3.0 refuse the marks */
+        const struct bytes copy = {out->data + out->size - values->params.size, values->params.size};
+        for (struct value value = {.name = NULL}; values_next(copy, &value);)
+            values_set_distinct(out, &value, false);
+    }
     put_blob(out, values->used.data, values->used.size);
     put_blob(out, values->declared.data, values->declared.size);
     put_blob(out, values->skip_exit_codes.data, values->skip_exit_codes.size);

@@ -17,6 +17,7 @@ void attention_scan_deinit(struct attention_scan *scan)
         *scan->copied_bytes -= scan->entry_count * sizeof *scan->entries;
     scan->copied_bytes = NULL;
     health_reader_deinit(&scan->reader.health);
+    problem_list_deinit(&scan->problems);
     free(scan->entries);
     free(scan->candidates);
     free(scan->running);
@@ -120,6 +121,7 @@ static enum status judge_candidates(struct attention_scan *scan, struct state_vi
         enum status status = job_health_read(&scan->reader.health, view, serial, &health, err);
         if (status != STATUS_OK && status != STATUS_NOT_FOUND)
             return status;
+        scan->counts.health[HEALTH_DISABLED] += status == STATUS_OK && health.is_acknowledged;
         if (status != STATUS_OK || !health_needs_attention(health.state))
             continue;
         scan->counts.health[health.state] += serial != scan->hidden;
@@ -168,10 +170,19 @@ static int by_urgency(const void *a, const void *b)
     return (x->serial > y->serial) - (x->serial < y->serial);
 }
 
+enum status attention_scan_problems(struct attention_scan *scan, struct state_view *view, struct error *err)
+{
+    const struct health_reader *reader = &scan->reader.health;
+    enum status status = take_scope(scan, view, err);
+    for (uint32_t i = 0; i < scan->count && status == STATUS_OK; i++)
+        status = problem_list_add_job(&scan->problems, reader, view, scan->candidates[i].serial, false, err);
+    return status == STATUS_OK ? problem_list_add_others(&scan->problems, reader, view, err) : status;
+}
+
 enum status attention_scan_read(struct attention_scan *scan, struct state_view *view, struct error *err)
 {
     const bool is_all_paused = scan->reader.health.are_all_paused;
-    enum status status = take_scope(scan, view, err);
+    enum status status = scan->is_of_list ? take_scope(scan, view, err) : attention_scan_problems(scan, view, err);
     if (status == STATUS_OK)
         status = judge_candidates(scan, view, err);
     if (status == STATUS_OK && scan->reader.health.pause_count > 0 && !is_all_paused)

@@ -4,6 +4,7 @@
 #define CHRONOS_NODE_INDEX_ATTENTION_SCAN_H
 
 #include "node/index/indexes.h"
+#include "node/index/problem_list.h"
 #include "node/views/attention.h"
 
 struct attention_candidate {
@@ -29,6 +30,7 @@ struct attention_scan {
     uint32_t count, capacity;
     uint64_t *running; /* serials of jobs with runs under way, ascending; counts.running_jobs of them */
     uint32_t running_capacity;
+    struct problem_list problems; /* not sorted; empty with `is_of_list` */
 };
 /* Loop thread. `is_of_list`: counts what a list of jobs has, and so
  * not the job of the backups. The scan must stay where it is. False: no memory; deinitialise it anyway. */
@@ -36,6 +38,8 @@ must_use bool attention_scan_begin(struct attention_scan *scan, struct indexes *
                                    bool is_of_list);
 /* Any thread: completes counts and candidates. */
 must_use enum status attention_scan_read(struct attention_scan *scan, struct state_view *view, struct error *err);
+/* In its place: finds only the problems. */
+must_use enum status attention_scan_problems(struct attention_scan *scan, struct state_view *view, struct error *err);
 void attention_scan_append_health(const struct attention_scan *scan, struct buffer *out); /* a member, after a comma */
 void attention_scan_deinit(struct attention_scan *scan); /* loop thread; accepts a zeroed one */
 

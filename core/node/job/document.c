@@ -28,6 +28,7 @@
 #include "node/job/values.h"
 #include "node/job/variables.h"
 #include "lib/options/value_places.h"
+#include "state/level.h"
 
 enum {
     SHORTHANDS_MAX = 64,
@@ -608,6 +609,22 @@ static void check_detaching(struct parsing *p)
         field_refuse(&p->fields, "executor", JOB_NEEDS_LEVEL_3);
 }
 
+/* An agent reports old results in ranges, which do not say which of their times have failed. */
+static void read_every_run_counts(struct parsing *p)
+{
+    static const char name[] = "every_run_counts";
+    struct job_rules *rules = &p->job->spec.rules;
+    if (!field_bool(&p->fields, name, false))
+        return;
+    if (p->defaults->feature_level < LEVEL_POLICY)
+        field_refuse(&p->fields, name, JOB_NEEDS_LEVEL_4);
+    else if (rules->is_autonomous)
+        field_refuse(&p->fields, name,
+                     "needs the cluster, and an autonomous job runs without it; remove one of the two");
+    rules->every_run_counts = 1;
+    json_member_bool(&p->out, name, true);
+}
+
 static void parse(struct parsing *p)
 {
     int64_t after_last_day_ms = 0;
@@ -639,7 +656,8 @@ static void parse(struct parsing *p)
     rules_read(&p->fields, p->stored, p->defaults, p->job, &p->out);
     deadline_read(&p->fields, &p->job->spec.rules, &p->out);
     autonomous_read(&p->fields, p->stored, p->schedule, p->job, &p->out);
-    p->no_memory |= !pipeline_read(&p->fields, p->schedule, p->job, &p->out);
+    read_every_run_counts(p);
+    p->no_memory |= !pipeline_read(&p->fields, p->schedule, p->defaults->feature_level, p->job, &p->out);
     expect_read(&p->fields, &p->job->spec, &p->out);
     json_object_end(&p->out);
     if (p->fields.errors->count == 0)

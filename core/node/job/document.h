@@ -20,6 +20,7 @@ enum { JOB_HOST_LISTS = 3 };
 enum { JOB_LISTS_MAX = 8 }; /* fields that are lists of names */
 
 #define JOB_NEEDS_LEVEL_2 "needs feature level 2; upgrade all nodes"
+#define JOB_NEEDS_LEVEL_4 "needs feature level 4; upgrade all nodes"
 #define JOB_NEEDS_LEVEL_3 "needs feature level 3; upgrade all nodes"
 
 struct job_document {

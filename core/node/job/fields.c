@@ -122,6 +122,9 @@ const struct job_field job_fields[] = {
      .help = "Of an adopted job: the id of its line in the inventory. `chronosctl cron adopt` sets it, and no edit "
              "changes it."},
 
+    {.name = "every_run_counts", OWN("true or false"), .level = 4, .standard = "false",
+     FLAG("every-run-counts", NULL, "a later success does not cover a due time that failed; =false ends that"),
+     .help = "`true`: each due time needs a success of its own, or it stays a [problem](problems.md)."},
     {.name = "start_at", TIME, .level = 2, AT(rules.start_ms),
      FLAG("start-at", "TIME", "first time at which the schedule can run the job, such as \"monday 06:00\""),
      .help = "First time at which the schedule can run the job, such as `2027-01-01 09:00`. `@every` counts from it."},

@@ -7,6 +7,7 @@
 #include "node/job/read_member.h"
 #include "node/job/scope.h"
 #include "state/jobs/selection.h"
+#include "state/level.h"
 #include "state/rounds/read.h"
 #include "state/rows/members.h"
 #include "state/values/outputs.h"
@@ -102,9 +103,14 @@ static enum status read_params(const struct taken *t, const cJSON *given, bool m
 {
     struct params *params = NULL;
     struct value value;
+    uint32_t level = 0;
     enum status status = params_compile(t->declarations, &params, err);
     if (status == STATUS_OK)
         status = params_read(params, given, false, &ret->params, err);
+    if (status == STATUS_OK && ret->params.size > 0)
+        status = state_get_feature_level(t->above.view, &level, err);
+    if (status == STATUS_OK && level >= LEVEL_POLICY)
+        params_mark_distinct(params, &ret->params);
     buffer_clear(&ret->defaults);
     for (int i = 0; status == STATUS_OK && i < t->count; i++) {
         const char *name = params_name(params, (uint32_t)i);

@@ -7,6 +7,7 @@
 #include "lib/base/scalar.h"
 #include "node/job/fields.h"
 #include "node/job/values.h"
+#include "state/level.h"
 #include "state/rounds/values.h"
 #include "state/rows/members.h"
 #include "state/values/outputs.h"
@@ -26,8 +27,8 @@ static bool report(const struct fields *document, enum status status, const stru
 
 /* --- params, outputs, skip_exit_codes --- */
 
-static bool read_params(const struct fields *document, const struct schedule *schedule, struct job_document *job,
-                        struct json_writer *out)
+static bool read_params(const struct fields *document, const struct schedule *schedule, uint32_t level,
+                        struct job_document *job, struct json_writer *out)
 {
     const cJSON *declarations = field_get(document, "params");
     struct params *params = NULL;
@@ -39,6 +40,8 @@ static bool read_params(const struct fields *document, const struct schedule *sc
             : params_compile(declarations, &params, &err);
     if (params == NULL)
         return report(document, status, &err);
+    if (params_use_distinct(params) && level < LEVEL_POLICY)
+        field_refuse(document, "params", "\"distinct\" " JOB_NEEDS_LEVEL_4);
     json_key(out, "params");
     params_write(params, out);
     buffer_append(&job->values.defaults, params_defaults(params).data, params_defaults(params).size);
@@ -228,15 +231,15 @@ static void check_changing(const struct fields *document)
         field_refuse(document, "changing", "must be a list of names");
 }
 
-bool pipeline_read(const struct fields *document, const struct schedule *schedule, struct job_document *job,
-                   struct json_writer *out)
+bool pipeline_read(const struct fields *document, const struct schedule *schedule, uint32_t level,
+                   struct job_document *job, struct json_writer *out)
 {
     struct job_rules *rules = &job->spec.rules;
     buffer_init(&job->values.defaults, RUN_PARAMS_BYTES_MAX);
     buffer_init(&job->values.param_names, JOB_DOCUMENT_MAX);
     buffer_init(&job->values.outputs, JOB_DOCUMENT_MAX);
     buffer_init(&job->values.exit_codes, EXIT_CODE_MAX);
-    const bool done = read_params(document, schedule, job, out) && read_outputs(document, job, out);
+    const bool done = read_params(document, schedule, level, job, out) && read_outputs(document, job, out);
     read_exit_codes(document, job, out);
     check_exit_codes(document, job);
     read_approval(document, &job->spec, out);

@@ -1,4 +1,4 @@
-/* The health of a job (docs/reference/health-and-reasons.md). Lists, the overview, chronosctl and metrics all get it
+/* The health of a job: its worst problem (problems.h). Lists, the overview, chronosctl and metrics all get it
  * from job_health_read. Any thread, unless noted. */
 #ifndef CHRONOS_NODE_VIEWS_HEALTH_H
 #define CHRONOS_NODE_VIEWS_HEALTH_H
@@ -40,13 +40,14 @@ void health_reader_deinit(struct health_reader *reader); /* accepts a zeroed one
 bool health_is_paused(const struct health_reader *reader, struct bytes document, struct pause_found *ret);
 bool job_is_disabled_by_person(const struct job_row *row);
 
-enum { HEALTH_REASON_SIZE = 2 * ERROR_TEXT_SIZE + NODE_LIST_SIZE };
+enum { HEALTH_REASON_SIZE = 3 * ERROR_TEXT_SIZE + NODE_LIST_SIZE };
 struct job_health {
     enum health_state state;
     int64_t since_ms;    /* 0: unknown, or OK */
     uint32_t count;      /* FAILING: results in a row; MISSED: due times; otherwise 1 */
     struct id execution; /* to look at; zero: none */
     bool is_quarantined;
+    bool is_acknowledged;            /* DISABLED: by itself, and that is dismissed */
     char reason[HEALTH_REASON_SIZE]; /* words that follow the state: no capital, no full stop; "" for OK */
     char nodes[NODE_LIST_SIZE];      /* FAILING under `placement: all` */
     char parent[JOB_NAME_TEXT_SIZE]; /* BLOCKED: the job at which the trouble began, if the caller may see it */

@@ -101,8 +101,10 @@ enum status note_end(struct apply *a, const struct open_run *run, const struct r
 enum status note_disabled(struct apply *a, const struct job_spec *spec, enum run_status ended, int64_t failures,
                           int64_t scheduled_ms, const struct id *execution)
 {
-    if (a->state->work.notifier_count == 0)
-        return STATUS_OK;
+    const enum status status =
+        has_rule(a, RULE_PROBLEMS) ? problems_set_stopped(a, spec->serial, REASON_FAILURES, "") : STATUS_OK;
+    if (status || a->state->work.notifier_count == 0)
+        return status;
     struct event_row event = {.kind = EVENT_FAILED,
                               .serial = (int64_t)spec->serial,
                               .at_ms = a->wall_ms,
@@ -137,7 +139,7 @@ enum status note_missed(struct apply *a, const struct job_spec *spec, const stru
     bool is_as_asked = range->reason == REASON_PAUSED || range->reason == REASON_CALENDAR ||
                        range->reason == REASON_MAX_RUNS || range->reason == REASON_IGNORED;
     bool is_untold = is_as_asked || range->reason == REASON_RESTORED; /* see health_untold */
-    if (!has_rule(a, RULE_JOB_RULES) || a->state->work.notifier_count == 0 || is_untold)
+    if (!has_rule(a, RULE_JOB_RULES) || has_rule(a, RULE_PROBLEMS) || a->state->work.notifier_count == 0 || is_untold)
         return STATUS_OK;
     struct event_row event = {.kind = EVENT_MISSED,
                               .serial = (int64_t)spec->serial,

@@ -15,6 +15,8 @@ enum status raise_feature_level(struct apply *a, uint32_t level)
     work->feature_level = level;
     if (level >= LEVEL_ROUNDS && !has_rule(a, RULE_ROUNDS))
         status = upgrade_to_rounds(a);
+    if (!status && level >= LEVEL_POLICY && has_rule(a, RULE_HOSTS) && !has_rule(a, RULE_PROBLEMS))
+        status = hosts_find_losses(a);
     if (status)
         return status;
     return apply_put(a, META_KEY(META_FEATURE_LEVEL), &(struct bytes){row, sizeof row});

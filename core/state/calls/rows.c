@@ -64,7 +64,7 @@ static void take_place(const struct row_key *key, void *row)
 static bool has_valid_params(const struct row_key *key, const void *row)
 {
     (void)key;
-    return values_are_valid(((const struct call *)row)->params);
+    return values_are_valid_params(((const struct call *)row)->params);
 }
 
 /* The format byte, and the name with its NUL. */
@@ -197,8 +197,8 @@ void take_call(struct reader *r, struct call *ret)
     take_string(r, ret->group, sizeof ret->group);
     ret->at_ms = take_i64(r);
     ret->params = take_blob(r);
-    r->failed |=
-        ret->key[0] == '\0' || ret->at_ms < 0 || ret->params.size > CALL_PARAMS_MAX || !values_are_valid(ret->params);
+    r->failed |= ret->key[0] == '\0' || ret->at_ms < 0 || ret->params.size > CALL_PARAMS_MAX ||
+                 !values_are_valid_params(ret->params);
 }
 
 void calls_end(struct buffer *out)

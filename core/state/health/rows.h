@@ -1,5 +1,8 @@
-/* Table `health`, key = serial (feature level 3): what is wrong with a job. A job without trouble has no row. Health
- * (node/views/health.h) and the messages that notifiers are owed (alerts.h) both follow from this row. */
+/* Table `health`, key = serial (feature level 3): what is wrong with a job. A job without trouble has no row. The
+ * messages that notifiers are owed (alerts.h) follow from this row.
+ *
+ * From level 4 on it sums up the job's problems (state/problems/problems.h), and has only `troubles`, `held.why` and
+ * `summary`. The other members are those of a job that has not changed since level 3. */
 #ifndef CHRONOS_STATE_HEALTH_ROWS_H
 #define CHRONOS_STATE_HEALTH_ROWS_H
 
@@ -14,6 +17,8 @@ enum trouble {
     TROUBLE_SILENT = 1 << EVENT_SILENT,
     TROUBLE_HELD = 1 << EVENT_HELD,
     TROUBLE_BLOCKED = 1 << EVENT_BLOCKED,
+    TROUBLE_AT_RISK = 1 << EVENT_DEADLINE_AT_RISK, /* level 4, as the next one */
+    TROUBLE_LATE = 1 << EVENT_DEADLINE_MISSED,
 };
 /* The event for the most serious of these troubles, in the order of health. NONE: there is none to report. */
 enum job_event trouble_worst(int64_t troubles);
@@ -22,6 +27,14 @@ enum job_event trouble_worst(int64_t troubles);
 enum { NODE_LIST_SIZE = COMMAND_NODES_MAX * NODE_TEXT_SIZE + 1 };
 
 void node_list_json(struct json_writer *w, const char *key, const char *nodes); /* a member with an array */
+
+struct health_summary {
+    int64_t problems, open; /* rows; those that are not dismissed */
+    int64_t untold;         /* see health_untold */
+    int64_t has_succeeded;  /* 1: since the newest event about a problem */
+    int64_t grown_ms;       /* stamp of the newest message about growth; 0: none */
+    int64_t owes_reminder;  /* 1: a problem has grown within PROBLEM_REMIND_MS of that */
+};
 
 /* The members of a trouble are zero while its bit is not set. */
 struct health_row {
@@ -56,6 +69,7 @@ struct health_row {
         char why[ERROR_TEXT_SIZE];
     } held;
     int64_t failed_calls; /* they keep TROUBLE_FAILED set */
+    struct health_summary summary;
 };
 /* The troubles that open no alert. A restore makes most jobs miss a time at once, and a person has asked for it. */
 int64_t health_untold(const struct health_row *row);

@@ -69,6 +69,8 @@ static const struct member_field rollout_fields[] = {
     INT(62, rollout_row, completed_ms),
     INT(63, rollout_row, skips_rest),
     INT(64, rollout_row, is_requeued),
+    INT(65, rollout_row, values),
+    INT(66, rollout_row, has_overrides),
 };
 static_assert(HOST_STATUS_COUNT == 9 && ROLLOUT_ROUNDS_KEPT == 3, "each has a tag");
 static const struct member_field job_fields[] = {
@@ -431,6 +433,16 @@ const struct row_table host_health_table = {
     .key = {KEY_KIND(15), KEY_U64, KEY_U32},
     ROW_CODEC(struct host_health, host_health),
     .limit = {LIMIT_OWNER, "its job, while the host belongs to it"},
+    .needs = {&sched_table, {0}, NULL},
+};
+
+/* Key: job, values, host. Only hosts that lack the work have a row. */
+const struct row_table owing_hosts_table = {
+    .name = "owing_hosts",
+    .store = STATE_COPIES,
+    .key = {KEY_KIND(130), KEY_U64, KEY_U64, KEY_U32},
+    ROW_CODEC(struct host_health, host_health),
+    .limit = {LIMIT_OWNER, "its job, until the host has done the work or left the job"},
     .needs = {&sched_table, {0}, NULL},
 };
 

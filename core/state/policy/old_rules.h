@@ -48,6 +48,11 @@ enum rule {
     RULE_SAME_OVERLAP = 4,
     RULE_QUEUE_BEHIND_LOCK = 4,    /* on all hosts, `queue` has no limit while another job holds a lock */
     RULE_REPORT_AFTER_RESTORE = 4, /* a run that a restore has ended ignores the result that its agent reports */
+    /* No problems: a job's newest result decides its health (state/health/apply/old_health.h). A run on all hosts or
+     * nodes that some of them missed is a success in its round. */
+    RULE_PROBLEMS = 4,
+    /* `concurrency` also drops and replaces runs with other values, and a trigger beside a run on all hosts. */
+    RULE_OTHER_WORK_WAITS = 4,
 };
 
 static inline bool level_has_rule(uint32_t level, enum rule rule)

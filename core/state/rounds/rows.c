@@ -71,6 +71,12 @@ static const struct member_field health_fields[] = {
     INT(25, health_row, held.since_ms),
     STRING(26, health_row, held.why),
     INT(27, health_row, failed_calls),
+    INT(28, health_row, summary.problems),
+    INT(29, health_row, summary.open),
+    INT(30, health_row, summary.untold),
+    INT(31, health_row, summary.has_succeeded),
+    INT(32, health_row, summary.grown_ms),
+    INT(33, health_row, summary.owes_reminder),
 };
 static const struct member_field alert_fields[] = {
     INT(1, alert_row, delivered.troubles),
@@ -142,6 +148,8 @@ int step_status(const struct step_row *step)
 {
     if (!step_has_result(step))
         return step->open > 0 ? RUN_PENDING : STEP_WAITING;
+    if (step->end.status == RUN_SUCCESS && (step->flags & STEP_IS_PARTIAL) != 0)
+        return RUN_SKIPPED;
     if (step->end.status != RUN_SKIPPED)
         return (int)step->end.status;
     return step->end.is_planned                         ? STEP_NOT_PLANNED
@@ -190,8 +198,9 @@ const char *step_end_words(const struct step_end *end)
 
 enum job_event trouble_worst(int64_t troubles)
 {
-    static const enum job_event order[] = {EVENT_HELD,    EVENT_RUNNING_TOO_LONG, EVENT_FAILED,
-                                           EVENT_BLOCKED, EVENT_MISSED,           EVENT_SILENT};
+    static const enum job_event order[] = {
+        EVENT_HELD,   EVENT_RUNNING_TOO_LONG, EVENT_FAILED,          EVENT_BLOCKED,
+        EVENT_MISSED, EVENT_SILENT,           EVENT_DEADLINE_MISSED, EVENT_DEADLINE_AT_RISK};
     for (size_t i = 0; i < COUNT(order); i++)
         if ((troubles >> order[i] & 1) != 0)
             return order[i];
@@ -209,16 +218,16 @@ void node_list_json(struct json_writer *w, const char *key, const char *nodes)
 
 int64_t health_untold(const struct health_row *row)
 {
-    return (row->missed.reason == REASON_RESTORED ? TROUBLE_MISSED : 0) |
+    return row->summary.untold | (row->missed.reason == REASON_RESTORED ? TROUBLE_MISSED : 0) |
            (row->blocked.cause == REASON_RESTORED ? TROUBLE_BLOCKED : 0);
 }
 
 static bool health_is_possible(const void *row)
 {
     const struct health_row *health = row;
-    return health->troubles > 0 && is_below(health->failed.status, RUN_STATUS_COUNT) &&
-           is_below(health->failed.reason, REASON_COUNT) && is_below(health->missed.reason, REASON_COUNT) &&
-           is_below(health->blocked.cause, REASON_COUNT);
+    return (health->troubles > 0 || (health->troubles == 0 && health->summary.problems > 0)) &&
+           is_below(health->failed.status, RUN_STATUS_COUNT) && is_below(health->failed.reason, REASON_COUNT) &&
+           is_below(health->missed.reason, REASON_COUNT) && is_below(health->blocked.cause, REASON_COUNT);
 }
 
 /* --- alerts --- */

@@ -16,17 +16,19 @@ enum {
     ROUND_IS_MANUAL = 8, /* a person began it */
     ROUND_INHERITED = 15,
     STEP_HAS_ROW = 16,
-    STEP_IS_OLD_VERSION = 32,   /* a replay of a version that differs from the job's present one */
-    STEP_IS_TRIGGERED = 64,     /* the scheduled time is that of a person's trigger */
-    STEP_IS_ALONE = 128,        /* it starts no dependents */
-    STEP_IS_COLLECTED = 256,    /* a join whose parents ended in several rounds */
-    STEP_IS_LATE = 512,         /* a part of a backlog, which counts for the job's health as a whole */
-    STEP_REPEATS_DONE = 1024,   /* of a backfill with `include_done` */
-    STEP_IS_RESUMED = 2048,     /* a resume has voided its result; of a run: a resume has asked for it */
-    STEP_IS_FORCED = 4096,      /* ... and it runs whatever the results of its parents are */
-    STEP_IS_TO_MARK = 8192,     /* ... and it succeeds without a run */
-    STEP_IS_OBSTRUCTED = 16384, /* a collected join: a parent in another round had not ended as asked */
-    STEP_OWES_REPAIR = 32768,   /* a join with a result: a parent was repaired, and another one had not ended yet */
+    STEP_IS_OLD_VERSION = 32,    /* a replay of a version that differs from the job's present one */
+    STEP_IS_TRIGGERED = 64,      /* the scheduled time is that of a person's trigger */
+    STEP_IS_ALONE = 128,         /* it starts no dependents */
+    STEP_IS_COLLECTED = 256,     /* a join whose parents ended in several rounds */
+    STEP_IS_LATE = 512,          /* a part of a backlog, which counts for the job's health as a whole */
+    STEP_REPEATS_DONE = 1024,    /* of a backfill with `include_done` */
+    STEP_IS_RESUMED = 2048,      /* a resume has voided its result; of a run: a resume has asked for it */
+    STEP_IS_FORCED = 4096,       /* ... and it runs whatever the results of its parents are */
+    STEP_IS_TO_MARK = 8192,      /* ... and it succeeds without a run */
+    STEP_IS_OBSTRUCTED = 16384,  /* a collected join: a parent in another round had not ended as asked */
+    STEP_OWES_REPAIR = 32768,    /* a join with a result: a parent was repaired, and another one had not ended yet */
+    STEP_IS_PARTIAL = 65536,     /* level 4: its success lacks hosts or nodes, so it counts as skipped in its round */
+    RUN_HAS_OTHER_WORK = 131072, /* level 4: an open run of its job has other values, so it waits for its turn */
 };
 
 /* How a step counts in its round: an enum run_status, or one of these. RUN_PENDING: it has an open run, or is about to

@@ -1,5 +1,8 @@
 #include "state/rounds/values.h"
 
+#include <stdio.h>
+
+#include "lib/base/codec.h"
 #include "state/rows/members.h"
 
 static size_t size_of(const struct value *value)
@@ -38,7 +41,10 @@ bool values_next(struct bytes list, struct value *value)
     const char *name_end = memchr(at, '\0', (size_t)(end - at));
     if (name_end == NULL || end - name_end < 3 || end[-1] != '\0')
         return false;
-    *value = (struct value){.name = at, .kind = (enum value_kind)name_end[1], .text = name_end + 2};
+    *value = (struct value){.name = at,
+                            .kind = (enum value_kind)fold(name_end[1]),
+                            .is_distinct = name_end[1] == 'T' || name_end[1] == 'J',
+                            .text = name_end + 2};
     return true;
 }
 
@@ -109,7 +115,7 @@ static bool is_json(const char *text)
     return is_valid;
 }
 
-bool values_are_valid(struct bytes list)
+bool values_are_valid_params(struct bytes list)
 {
     const char *previous = "";
     size_t size = 0;
@@ -121,6 +127,51 @@ bool values_are_valid(struct bytes list)
         size += size_of(&value);
     }
     return size == list.size;
+}
+
+bool values_are_valid(struct bytes list)
+{
+    return values_are_valid_params(list) && values_key(list) == 0;
+}
+
+void values_set_distinct(struct buffer *list, const struct value *value, bool is_distinct)
+{
+    list->data[value->text - 1 - list->data] = (char)(is_distinct ? value->kind - 'a' + 'A' : value->kind);
+}
+
+uint64_t values_key(struct bytes list)
+{
+    uint64_t key = 0;
+    for (struct value value = {.name = NULL}; values_next(list, &value);) {
+        if (!value.is_distinct)
+            continue;
+        for (const char *at = value.name; *at != '\0'; at++)
+            key = hash64(key, &(char){(char)fold(*at)}, 1);
+        key = hash64(key, value.text, strlen(value.text) + 1) | 1;
+    }
+    return key;
+}
+
+void values_describe(struct bytes list, bool only_distinct, char *ret, size_t size)
+{
+    enum { TEXT_SHOWN_MAX = 80 };
+    size_t at = 0;
+    ret[0] = '\0';
+    for (struct value value = {.name = NULL}; values_next(list, &value);) {
+        if (only_distinct && !value.is_distinct)
+            continue;
+        const size_t shown = utf8_cut(value.text, strlen(value.text), TEXT_SHOWN_MAX);
+        const char *comma = at > 0 ? ", " : "";
+        if (at + strlen(value.name) + shown + sizeof ", =..., ..." > size) {
+            (void)snprintf(ret + at, size - at, "%s...", comma);
+            break;
+        }
+        at += (size_t)snprintf(ret + at, size - at, "%s%s=%.*s%s", comma, value.name, (int)shown, value.text,
+                               value.text[shown] != '\0' ? "..." : "");
+    }
+    for (char *c = ret; *c != '\0'; c++)
+        if ((uint8_t)*c < ' ' || *c == 0x7f)
+            *c = ' ';
 }
 
 void values_write(struct json_writer *w, const char *key, struct bytes list)

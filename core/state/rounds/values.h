@@ -9,6 +9,9 @@ enum value_kind { VALUE_TEXT = 't', VALUE_JSON = 'j' /* the text is one JSON val
 struct value {
     const char *name, *text; /* borrowed from the list */
     enum value_kind kind;
+    /* Level 4, of a parameter: it differed from its default when it was given, and tells work apart. Its kind is stored
+     * as a capital letter, which no agent gets. */
+    bool is_distinct;
 };
 
 /* Puts the value at its place, or replaces the one of that name. `name` is not empty; neither it nor `text` lies in the
@@ -23,6 +26,13 @@ void values_merge(struct bytes first, struct bytes second, struct buffer *out);
 bool values_include(struct bytes all, struct bytes part);
 /* For a list from outside: form, order, UTF-8, and the JSON of VALUE_JSON. */
 bool values_are_valid(struct bytes list);
+bool values_are_valid_params(struct bytes list); /* the same; they may be distinct */
+/* Marks a value that was read from this list. */
+void values_set_distinct(struct buffer *list, const struct value *value, bool is_distinct);
+/* A hash of the distinct values; 0: there is none. */
+uint64_t values_key(struct bytes list);
+/* "region=us, tenant=7", on one line. Long values and long lists are cut, and end with "...". `size` is at least 64. */
+void values_describe(struct bytes list, bool only_distinct, char *ret, size_t size);
 /* Writes a member with an object; nothing for an empty list. */
 void values_write(struct json_writer *w, const char *key, struct bytes list);
 

@@ -57,6 +57,7 @@ static const struct member_field rule_fields[] = {
     INT(52, job_rules, calls_group_period_ms),
     INT(53, job_rules, calls_group_max_concurrent),
     INT(60, job_rules, deadline),
+    INT(61, job_rules, every_run_counts),
 };
 static const struct member_field extra_fields[] = {
     TEXTS(1, run_extras, locks),
@@ -149,7 +150,8 @@ static const struct member_field event_fields[] = {
     TEXTS(10, event_row, job_name), TEXTS(11, event_row, error),   BYTES(12, event_row, executions),
     TEXTS(13, event_row, told),     INT(14, event_row, is_repeat), ID(15, event_row, round),
     INT(16, event_row, source),     ID(17, event_row, job),        INT(18, event_row, notifier),
-    TEXTS(19, event_row, nodes),
+    TEXTS(19, event_row, nodes),    ID(20, event_row, problem),    TEXTS(21, event_row, about),
+    INT(22, event_row, closes),     INT(23, event_row, remains),   INT(24, event_row, not_repeated),
 };
 static const struct member_field backfill_fields[] = {
     BYTES(1, backfill_row, job),          INT(2, backfill_row, from_ms),      INT(3, backfill_row, to_ms),

@@ -55,6 +55,7 @@ struct job_rules {
     int64_t calls_group_rate, calls_group_period_ms; /* each group starts at most so many calls in this time */
     int64_t calls_group_max_concurrent;
     int64_t deadline; /* above 0: ms after the due time; below 0: a time of day, see state/deadlines/deadlines.h */
+    int64_t every_run_counts; /* level 4: 1: no due time is covered by another */
     /* Of a notifier: */
     int64_t tells;         /* a bit for each enum job_event */
     int64_t tells_repeats; /* 1: of each failure, not only of the first in a row */
@@ -239,9 +240,9 @@ enum job_event { EVENT_TABLE(X) EVENT_COUNT };
 const char *job_event_name(enum job_event kind);
 bool job_event_is_message(enum job_event kind); /* notifiers send it */
 /* It is about one run or round: it opens no alert, and no notifier owes it later. */
-static inline bool job_event_is_note(enum job_event kind)
+static inline bool job_event_is_note(enum job_event kind, bool names_problem)
 {
-    return kind >= EVENT_APPROVAL;
+    return kind >= EVENT_APPROVAL && !names_problem;
 }
 struct event_key {
     uint8_t bytes[12];
@@ -264,6 +265,11 @@ struct event_row {
     struct id job;      /* of a message; of a START: a resume asks for this run */
     int64_t notifier;   /* serial of the one notifier that owes it; 0: it is for all */
     struct bytes nodes; /* one text: those that failed (health.h) */
+    /* Feature level 4: */
+    struct id problem;       /* that it is about; zero: none */
+    struct bytes about;      /* one text: problem_about; empty: nothing to tell apart */
+    int64_t closes, remains; /* RECOVERED: the troubles that have ended, and those that have not */
+    int64_t not_repeated;    /* RECOVERED: earlier due times that the success covers */
 };
 
 /* Table `backfills`. */

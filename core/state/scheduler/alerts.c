@@ -72,7 +72,7 @@ enum status alert_changed(struct scheduler *s, struct bytes change)
 
 /* --- what is owed --- */
 
-/* A job that a person has disabled opens no alert. An open one stays until the job has no trouble at all. */
+/* A job that a person has disabled opens no alert. An open one stays while the notifier reports a problem. */
 static int64_t owed_troubles(const struct scheduler *s, const struct rules *notifier, const struct watched *watched,
                              const struct job *job, const struct alert *alert)
 {
@@ -111,7 +111,9 @@ static void compare(struct scheduler *s, const struct rules *notifier, struct wa
 {
     const struct job *job = scheduler_job(s, watched->serial);
     const struct alert *alert = alert_find(watched, notifier->job->serial);
-    const bool closes = (job == NULL && watched->serial != 0) || watched->troubles == 0;
+    const int64_t troubles =
+        watched->troubles & (watched->has_problems ? notifier_events(&notifier->given) : ~INT64_C(0));
+    const bool closes = (job == NULL && watched->serial != 0) || troubles == 0;
     if ((closes && alert == NULL) || (alert != NULL && alert->is_sending) || notifier_has_events(s, notifier, watched))
         return;
     const int64_t closing = INT64_C(1) << (job == NULL ? EVENT_DELETED : EVENT_RECOVERED);
@@ -129,6 +131,17 @@ static void compare(struct scheduler *s, const struct rules *notifier, struct wa
     owing->items[owing->count++] = (struct owed){notifier->job->serial, watched->serial, (uint32_t)events};
 }
 
+static void remind(struct scheduler *s, struct watched *watched, struct owing *owing, int64_t now_ms)
+{
+    const int64_t due_ms = watched->remind_ms - s->now.stamp_ahead_ms;
+    if (due_ms > now_ms) {
+        watched_look_at(s, watched, due_ms);
+        return;
+    }
+    owing->jobs[owing->count] = watched;
+    owing->items[owing->count++] = (struct owed){.serial = watched->serial};
+}
+
 void alerts_look(struct scheduler *s, struct watched *watched, struct owing *owing, int64_t now_ms)
 {
     const struct job *job = scheduler_job(s, watched->serial);
@@ -136,6 +149,8 @@ void alerts_look(struct scheduler *s, struct watched *watched, struct owing *owi
     if (s->notifiers == NULL || job_sends_messages(job) ||
         (job != NULL && job_is_paused(s, job->serial, now_ms, &ignored)))
         return;
+    if (watched->remind_ms != 0)
+        remind(s, watched, owing, now_ms);
     for (const struct rules *notifier = s->notifiers; notifier != NULL; notifier = notifier->next_notifier)
         if (notifier->job->enabled)
             compare(s, notifier, watched, owing, now_ms);

@@ -75,6 +75,9 @@ static enum status keep(struct scheduler *s, struct bytes key, const struct even
                                     .notifier = (uint64_t)row->notifier,
                                     .job = row->job,
                                     .is_of_round = !id_is_zero(&row->round),
+                                    .names_problem = !id_is_zero(&row->problem),
+                                    .closes = row->closes,
+                                    .remains = row->remains,
                                     .in_flight = in_flight,
                                     .is_repeat = row->is_repeat != 0,
                                     .told = {event + 1, row->told.size}};

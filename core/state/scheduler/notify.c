@@ -33,6 +33,14 @@ bool notifier_tells_of_hosts(const struct rules *notifier, enum job_event kind)
            (notifier->given.tells >> (kind == EVENT_HOSTS_LOST ? EVENT_FAILED : EVENT_RECOVERED) & 1) != 0;
 }
 
+/* A notifier that reports recoveries and no trouble at all gets those of failures. */
+static bool ends_its_troubles(const struct rules *notifier, const struct pending_event *event)
+{
+    const int64_t reported = notifier_events(&notifier->given);
+    const int64_t troubles = trouble_worst(reported) != EVENT_NONE ? reported : TROUBLE_FAILED;
+    return (event->closes & troubles) != 0 && (event->remains & troubles) == 0;
+}
+
 /* Events that waited behind a message that was given up are outdated: the notifier owes the present state instead. */
 static bool wants(struct scheduler *s, const struct rules *notifier, const struct pending_event *event)
 {
@@ -42,7 +50,8 @@ static bool wants(struct scheduler *s, const struct rules *notifier, const struc
         return false;
     if (event->kind == EVENT_UNUSUAL && job_is_paused(s, event->serial, event->at_ms, &ignored))
         return false;
-    if (job_event_is_note(event->kind)) /* nothing owes it later, so neither that nor a pause drops it */
+    if (job_event_is_note(event->kind,
+                          event->names_problem)) /* nothing owes it later, so neither that nor a pause drops it */
         return (notifier->given.tells >> event->kind & 1) != 0 &&
                (!event->is_repeat || notifier->given.tells_repeats != 0) &&
                notifier_chooses(s, notifier, event->serial);
@@ -52,6 +61,8 @@ static bool wants(struct scheduler *s, const struct rules *notifier, const struc
         return event->notifier == notifier->job->serial;
     if (event->serial == 0)
         return notifier_tells_of_hosts(notifier, event->kind);
+    if (event->closes != 0 && !ends_its_troubles(notifier, event))
+        return false;
     return (notifier->given.tells >> event->kind & 1) != 0 &&
            (!event->is_repeat || notifier->given.tells_repeats != 0) &&
            !job_is_paused(s, event->serial, event->at_ms, &ignored) && notifier_chooses(s, notifier, event->serial);

@@ -494,7 +494,8 @@ struct pending_event {
     int64_t at_ms, scheduled_ms, count;
     uint64_t source, notifier; /* as in event_row */
     struct id job;             /* likewise */
-    bool in_flight, is_refused, is_repeat, is_of_round;
+    bool in_flight, is_refused, is_repeat, is_of_round, names_problem;
+    int64_t closes, remains;               /* as in event_row */
     struct pending_event *earlier, *later; /* a message is in the list of its job */
     struct bytes told;                     /* behind the struct */
 };
@@ -511,10 +512,12 @@ bool notifier_has_events(struct scheduler *s, const struct rules *notifier,
 
 /* watch.c */
 struct watched {
-    uint64_t serial;  /* the job may be deleted */
-    int64_t troubles; /* as in health_row */
-    int64_t untold;   /* see health_untold */
-    uint64_t hold;    /* hold_hash of the reason in that row */
+    uint64_t serial;   /* the job may be deleted */
+    int64_t troubles;  /* as in health_row */
+    int64_t untold;    /* see health_untold */
+    uint64_t hold;     /* hold_hash of the reason in that row */
+    bool has_problems; /* that row sums up problems */
+    int64_t remind_ms; /* a stamp: when growth of its problems is told; 0: never */
     struct alert *alerts;
     struct pending_event *first, *last; /* messages, in the order of their keys */
     struct heap_node look;              /* key: when the leader checks it next */

@@ -3,6 +3,7 @@
 #include <stddef.h>
 #include <stdlib.h>
 
+#include "state/problems/problems.h"
 #include "state/scheduler/scheduler_internal.h"
 #include "state/tables.h"
 
@@ -35,7 +36,8 @@ void watched_look_at(struct scheduler *s, struct watched *watched, int64_t at_ms
 
 static bool forget_if_idle(struct scheduler *s, struct watched *watched)
 {
-    if (watched->troubles != 0 || watched->alerts != NULL || watched->first != NULL || watched->in_flight > 0)
+    if (watched->troubles != 0 || watched->has_problems || watched->alerts != NULL || watched->first != NULL ||
+        watched->in_flight > 0)
         return false;
     heap_remove(&s->looks, &watched->look);
     free(map_remove(&s->watched, &watched->serial, sizeof watched->serial));
@@ -77,6 +79,9 @@ enum status health_changed(struct scheduler *s, uint64_t serial, struct bytes ro
         return status != STATUS_OK ? status : STATUS_NO_MEMORY;
     watched->troubles = health.troubles;
     watched->untold = health_untold(&health);
+    watched->has_problems = health.summary.problems > 0;
+    watched->remind_ms =
+        health.summary.owes_reminder ? health.summary.grown_ms + scheduler_wait_ms(s, PROBLEM_REMIND_MS) : 0;
     watched->hold = hold_hash(health.held.why);
     watched_changed(s, watched);
     return STATUS_OK;
@@ -116,7 +121,7 @@ void watched_propose(struct scheduler *s, int64_t now_ms)
     struct holding holding = {.count = 0};
     struct owing owing = {.count = 0};
     for (int i = 0; i < DECISIONS_PER_ENTRY_MAX && holding.count < HOLDS_PER_ENTRY_MAX &&
-                    owing.count + NOTIFIERS_MAX <= DECISIONS_PER_ENTRY_MAX;
+                    owing.count + NOTIFIERS_MAX < DECISIONS_PER_ENTRY_MAX;
          i++) {
         if ((top = heap_peek(&s->looks)) == NULL || top->key > now_ms)
             break;

@@ -234,6 +234,15 @@ enum status params_read(const struct params *params, const cJSON *given, bool ne
     return param_blame(err, missing, NULL);
 }
 
+void params_mark_distinct(const struct params *params, struct buffer *values)
+{
+    for (struct value value = {.name = NULL}, standard; values_next(buffer_bytes(values), &value);) {
+        const bool is_default =
+            values_find(params_defaults(params), value.name, &standard) && strcmp(standard.text, value.text) == 0;
+        values_set_distinct(values, &value, !is_default && !find(params, value.name)->is_indistinct);
+    }
+}
+
 enum status params_accept(const struct params *params, struct bytes values, struct buffer *out, struct error *err)
 {
     struct value value = {.name = NULL}, ignored;

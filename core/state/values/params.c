@@ -130,9 +130,20 @@ static enum status read_description(struct declaring *d, const cJSON *value)
     return STATUS_OK;
 }
 
-static const char *const member_names[] = {"type", "min", "max", "pattern", "choices", "default", "description", NULL};
+static enum status read_distinct(struct declaring *d, const cJSON *value)
+{
+    if (!cJSON_IsBool(value))
+        return fail_invalid(d, "must be true or false");
+    d->params->uses_distinct = true;
+    d->param->is_indistinct = cJSON_IsFalse(value);
+    json_bool(d->w, !d->param->is_indistinct);
+    return STATUS_OK;
+}
+
+static const char *const member_names[] = {"type",    "min",         "max",      "pattern", "choices",
+                                           "default", "description", "distinct", NULL};
 static enum status (*const member_readers[])(struct declaring *d, const cJSON *value) = {
-    read_type, read_min, read_max, read_pattern, read_choices, read_default, read_description};
+    read_type, read_min, read_max, read_pattern, read_choices, read_default, read_description, read_distinct};
 
 static enum status check_members(const struct declaring *d, const cJSON *object)
 {
@@ -144,7 +155,7 @@ static enum status check_members(const struct declaring *d, const cJSON *object)
         if (*known == NULL)
             return error_set(
                 d->err, STATUS_INVALID,
-                "unknown field \"%.*s\"; there are type, choices, pattern, min, max, default and description",
+                "unknown field \"%.*s\"; there are type, choices, pattern, min, max, default, description and distinct",
                 (int)utf8_cut(member->string, strlen(member->string), QUOTED_MAX), member->string);
     }
     return STATUS_OK;
@@ -279,4 +290,9 @@ const char *params_name(const struct params *params, uint32_t index)
 struct bytes params_defaults(const struct params *params)
 {
     return params != NULL ? buffer_bytes(&params->defaults) : (struct bytes){NULL, 0};
+}
+
+bool params_use_distinct(const struct params *params)
+{
+    return params != NULL && params->uses_distinct;
 }

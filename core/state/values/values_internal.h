@@ -16,6 +16,7 @@ struct param {
     char name[VALUE_REFERENCE_NAME_MAX + 1];
     enum param_type type;
     bool has_default;
+    bool is_indistinct;        /* `distinct: false` */
     struct buffer choices;     /* texts, as values of the type */
     struct buffer least, most; /* likewise; empty: no limit */
     char *pattern_text;
@@ -25,6 +26,7 @@ struct param {
 struct params {
     struct buffer json, defaults;
     uint32_t count;
+    bool uses_distinct;
     struct param items[];
 };
 

@@ -80,6 +80,8 @@ static enum status add_call(struct adding *adding, const cJSON *object, struct e
         return status;
     if (adding->params.size > CALL_PARAMS_MAX)
         return error_set_field(err, STATUS_INVALID, "/params", "a call has at most %d bytes of them", CALL_PARAMS_MAX);
+    if (cluster_feature_level(adding->change.api->config.cluster) >= LEVEL_POLICY)
+        params_mark_distinct(adding->declared, &adding->params);
     call.params = buffer_bytes(&adding->params);
     calls_add(adding->change.command, &call);
     if (adding->count++ == 0)

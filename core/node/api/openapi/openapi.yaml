@@ -28,6 +28,7 @@ parameters:
     calendar: text - name of a calendar
     lock: text - name of a lock
     pause: PauseId
+    problem: ProblemId
     notifier: text - name of a notifier
     variable: text - name of a variable
     token: text - name of a token
@@ -1069,6 +1070,25 @@ routes:
     "200": text/event-stream
     refuses: 404
 
+  # --- problems ---
+  GET /api/v1/problems:
+    id: listProblems
+    summary: Unfinished work and conditions that last, the worst first
+    takes: limit cursor
+    query:
+      job: text - only those of this job, also one that belongs to the problem of a job above it
+    "200": ProblemList
+    refuses: 404
+  GET /api/v1/problems/{problem}:
+    id: getProblem
+    summary: An open problem
+    "200": OpenProblem
+  POST /api/v1/problems/{problem}/dismiss:
+    id: dismissProblem
+    summary: Close a problem that nobody needs to solve
+    body: Dismissal
+    "200": Dismissed
+
   # --- overview ---
   GET /api/v1/attention:
     id: listAttention
@@ -1250,6 +1270,7 @@ types:
     choices?: list 1..PARAM_CHOICES_MAX of any
     default?: any
     description?: text
+    distinct?: boolean - false if a success with any value covers work with another one, as for a version; default true
   TakenParam:
     like: Param
     job?: text or null - the job that it is inherited from
@@ -2177,6 +2198,41 @@ types:
     function: text or null - that crashed; null if a thread of the plugin did
     nodes: list of text - one for each crash
     detail: text - all of it, for people
+  ProblemId: text matching ^prob_[0-9a-z]{26}$
+  OpenProblem:
+    id: ProblemId
+    kind: work|times|calls|rest|held|slow|silent|stopped|deadline|hosts_lost|executor|notifier
+    health: HealthState or null - what it makes of its job's health
+    job_id: JobId or null
+    job_name: text or null
+    job_state: disabled|paused or null
+    subject: text - job, due time, values and hosts
+    cause: text
+    since: time or null - the first due time that is missing, or the start of a condition
+    scheduled_time: time or null - the newest due time
+    count: integer - due times, calls, slow runs or lost hosts
+    hosts: list of text - the first ones
+    host_count: integer
+    nodes: list of text - that lack the work, under placement all
+    params: map of any - the values that tell this work apart
+    output: text - the last lines
+    execution: ExecutionId or null - the newest run
+    first_execution: ExecutionId or null
+    round: ExecutionId or null
+    blocks: list 0..100 of text - names of the jobs that it blocks
+    command: text - that helps
+    can_retry: boolean
+    link: text - a path of the web page
+  ProblemList:
+    problems: list of OpenProblem
+    total: integer
+    next_cursor: text or null
+  Dismissal:
+    comment: text 1..400 - why; for the audit log and the message
+  Dismissed:
+    problem: ProblemId
+    job_name: text or null
+    remaining: integer - other problems of the job
   Attention:
     job_id: JobId
     job_name: text
@@ -2238,6 +2294,7 @@ types:
     hosts?: HostCounts
     copies?: CopyCounts
     attention: integer
+    problems: integer - in the list of problems
     health: HealthCounts
   HealthCounts: map of integer - jobs, by HealthState
   FailingNotifier:
@@ -2362,6 +2419,7 @@ job_fields:
   depends_on?: list 0..DEPENDS_ON_MAX of Parent
   ping?: Ping
   rollout?: Rollout
+  every_run_counts?: boolean
   autonomous?: boolean
   cron_entry?: text 1..
   deadline?: text 1..
@@ -2457,6 +2515,7 @@ examples:
   ExecutionId: exec_01m83ng0j3c155rprp6sy45kcd
   BackfillId: backfill_01m83ng0j3c155rprp6sy45kcd
   PauseId: pause_01m83ng0j3c155rprp6sy45kcd
+  ProblemId: prob_01m83ng0j3c155rprp6sy45kcd
   job: report
   job_name: report
   from: "22:00"

@@ -78,6 +78,8 @@ enum route_flags {
     X(health_routes)                                                                                                   \
     X(metrics_routes)                                                                                                  \
     X(debug_routes)                                                                                                    \
+    X(problem_routes)                                                                                                  \
+    X(dismiss_routes)                                                                                                  \
     X(attention_routes)                                                                                                \
     X(event_routes)                                                                                                    \
     X(timeline_routes)                                                                                                 \

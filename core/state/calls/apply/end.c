@@ -36,6 +36,19 @@ static enum status keep_failed(struct call_queue *q, const struct call *call, co
     return health_count_calls(q->a, q->serial, marks, ++q->counts.of[CALL_FAILED], result);
 }
 
+/* A success covers the failed calls with its key that were added before it. */
+static enum status cover_failed(struct call_queue *q, const struct call *call, const struct job_marks *marks)
+{
+    uint64_t count = 0;
+    if (q->counts.of[CALL_FAILED] == 0)
+        return STATUS_OK;
+    const enum status status =
+        apply_delete_range(q->a, KEY(&failed_calls_table, q->serial, call->key),
+                           KEY(&failed_calls_table, q->serial, call->key, &call->id), CALLS_PER_REQUEST_MAX, &count);
+    q->counts.of[CALL_FAILED] -= (int64_t)count;
+    return status || count == 0 ? status : health_count_calls(q->a, q->serial, marks, q->counts.of[CALL_FAILED], NULL);
+}
+
 static enum status settle_call(struct call_queue *q, const struct job_spec *spec, const struct open_run *run,
                                const struct job_marks *marks, const struct run_end *end)
 {
@@ -51,6 +64,8 @@ static enum status settle_call(struct call_queue *q, const struct job_spec *spec
     call.losses += end->status == RUN_LOST && end->reason != REASON_RESTORED;
     const enum fate fate = fate_of(spec, &call, end);
     enum status status = leave_group(q, call.group);
+    if (!status && end->status == RUN_SUCCESS && has_rule(q->a, RULE_PROBLEMS))
+        status = cover_failed(q, &call, marks);
     if (status || fate == FATE_DONE)
         return status;
     if (end->status == RUN_SKIPPED) {
@@ -60,8 +75,8 @@ static enum status settle_call(struct call_queue *q, const struct job_spec *spec
     return fate == FATE_WAITS ? queue_add(q, &call) : keep_failed(q, &call, marks, &result);
 }
 
-/* The last result of a job with a schedule or with parents is that of those runs. In other jobs, a call that succeeds
- * heals the failure of a triggered run, as the next trigger would. */
+/* The last result of a job with a schedule or with parents is that of those runs. At level 3, a call that succeeds
+ * heals the failure of a triggered run in other jobs. */
 static enum status count_for_job(struct apply *a, const struct job_spec *spec, const struct open_run *run,
                                  struct job_marks *marks, const struct run_end *end, bool has_failed_calls)
 {
@@ -74,7 +89,8 @@ static enum status count_for_job(struct apply *a, const struct job_spec *spec, c
                                       .execution = run->execution,
                                       .error = "",
                                       .nodes = ""};
-    if (is_last && end->status == RUN_SUCCESS && (!has_failed_calls || marks->failures > 0))
+    if (!has_rule(a, RULE_PROBLEMS) && is_last && end->status == RUN_SUCCESS &&
+        (!has_failed_calls || marks->failures > 0))
         return count_job_result(a, run->serial, marks, &result);
     if (is_last && result.scheduled_ms >= marks->last_run_ms) {
         marks->last_run_ms = result.scheduled_ms;
@@ -85,9 +101,11 @@ static enum status count_for_job(struct apply *a, const struct job_spec *spec, c
         return STATUS_OK;
     if (end->completed_ms > marks->success_ms)
         marks->success_ms = end->completed_ms;
-    return spec->rules.max_silence_ms > 0
-               ? count_result(a, run->serial, marks, RUN_SUCCESS, result.scheduled_ms, &result.execution)
-               : STATUS_OK;
+    const bool counts = spec->rules.max_silence_ms > 0;
+    const enum status status = has_rule(a, RULE_PROBLEMS) ? problems_note_success(a, run->serial) : STATUS_OK;
+    if (status || !counts)
+        return status;
+    return count_result(a, run->serial, marks, RUN_SUCCESS, result.scheduled_ms, &result.execution);
 }
 
 enum status call_end_run(struct apply *a, const struct open_run *run, struct job_marks *marks,

@@ -2,7 +2,7 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "state/rounds/apply/rounds_internal.h"
+#include "state/health/apply/old_health.h"
 #include "state/rows/members.h"
 
 /* --- rows --- */
@@ -174,9 +174,11 @@ static enum status add_owed(struct apply *a, const struct owed *owed, const stru
         worst = (events >> EVENT_DELETED & 1) != 0 ? EVENT_DELETED : EVENT_RECOVERED;
     events &= ~(INT64_C(1) << worst);
     enum status status = events != 0 ? add_owed(a, owed, health, alert, events) : STATUS_OK;
+    if (!status && has_rule(a, RULE_PROBLEMS) && !closes(worst))
+        return problems_tell_again(a, owed->serial, worst, owed->notifier);
     if (!status && worst == EVENT_FAILED)
         status = need_marks(a, owed->serial, &marks);
-    struct event_row event = health_event(a, owed->serial, health, worst);
+    struct event_row event = old_health_event(a, owed->serial, health, worst);
     event.count = marks.failures > 1 ? marks.failures : event.count;
     event.notifier = (int64_t)owed->notifier;
     event.job_name = texts_one(alert->job_name); /* for a job that is deleted */
@@ -211,12 +213,27 @@ static enum status owe_one(struct apply *a, const struct owed *owed)
     if (status && status != STATUS_NOT_FOUND)
         return status;
     bool can_close = !status && health.troubles == 0;
+    if (!status && health.summary.problems > 0) {
+        struct job_spec notifier;
+        status = glance_spec(a, owed->notifier, &notifier);
+        if (or_absent(status))
+            return status;
+        can_close = !status && (health.troubles & notifier_events(&notifier.rules)) == 0;
+    }
     int64_t events = owed->events & (can_close ? 1 << EVENT_RECOVERED | 1 << EVENT_DELETED : health.troubles);
     if (!id_is_zero(&alert.message) || (events == 0 && (owed->events != 0 || !can_close))) {
         apply_void_item(a, STATUS_STALE);
         return STATUS_OK;
     }
     return events != 0 ? add_owed(a, owed, &health, &alert, events) : delete_alert(a, owed->notifier, owed->serial);
+}
+
+static enum status remind(struct apply *a, uint64_t serial)
+{
+    const enum status status = problems_remind(a, serial);
+    if (status == STATUS_STALE)
+        apply_void_item(a, status);
+    return status == STATUS_STALE ? STATUS_OK : status;
 }
 
 enum status apply_owe(struct apply *a)
@@ -226,7 +243,12 @@ enum status apply_owe(struct apply *a)
         struct owed owed = {.notifier = take_u64(&a->body)};
         owed.serial = take_u64(&a->body);
         owed.events = take_u32(&a->body);
-        enum status status = a->body.failed ? STATUS_OK : owed.serial == 0 ? owe_hosts(a, &owed) : owe_one(a, &owed);
+        if (a->body.failed)
+            break;
+        const bool is_reminder = owed.notifier == 0 && has_rule(a, RULE_PROBLEMS);
+        enum status status = is_reminder        ? remind(a, owed.serial)
+                             : owed.serial == 0 ? owe_hosts(a, &owed)
+                                                : owe_one(a, &owed);
         if (status)
             return status;
     }

@@ -4,7 +4,9 @@
 #include <string.h>
 
 #include "lib/base/json.h"
+#include "state/problems/problems.h"
 #include "state/rounds/apply/rounds_internal.h"
+#include "state/rounds/values.h"
 #include "state/runs/ended.h"
 
 /* One member of "events" in a message's context, without its end. */
@@ -113,7 +115,8 @@ static enum status write_alert(struct apply *a, struct json_writer *w, const str
     uint8_t job[SERIAL_KEY_SIZE];
     char key[JOB_NAME_TEXT_SIZE];
     bool is_first = false;
-    if (job_event_is_note((enum job_event)event->kind)) { /* a receiver must not take it for the alert of the job */
+    if (job_event_is_note((enum job_event)event->kind,
+                          !id_is_zero(&event->problem))) { /* a receiver must not take it for the alert of the job */
         struct id execution = {{0}};
         if (event->executions.size == ID_SIZE)
             memcpy(execution.bytes, event->executions.data, ID_SIZE);
@@ -132,6 +135,81 @@ static enum status write_alert(struct apply *a, struct json_writer *w, const str
                                        : STATUS_OK;
 }
 
+/* --- level 4: which work the event is about --- */
+
+/* A person who approves a run wants all of its parameters. */
+static enum status describe_run(struct apply *a, const struct event_row *event, char ret[PROBLEM_VALUES_SIZE])
+{
+    struct execution_row ended;
+    struct open_run open;
+    if (event->executions.size != ID_SIZE)
+        return STATUS_OK;
+    enum status status = apply_get(a, KEY(&executions_table, event->executions), &ended);
+    const bool is_open = status == STATUS_NOT_FOUND;
+    if (is_open)
+        status = apply_get(a, KEY(&open_table, event->executions), &open);
+    if (!status)
+        values_describe(is_open ? open.extras.params : ended.params, event->kind != EVENT_APPROVAL, ret,
+                        PROBLEM_VALUES_SIZE);
+    return or_absent(status);
+}
+
+struct listing {
+    struct buffer *text;
+    int64_t shown, calls;
+};
+
+static bool list_problem(void *arg, const struct problem *problem)
+{
+    struct listing *listing = arg;
+    char about[PROBLEM_ABOUT_SIZE];
+    if (problem->key.kind == PROBLEM_CALLS)
+        listing->calls = problem->count;
+    if (problem->is_dismissed)
+        return true;
+    problem_about(problem, problem->last_ms, problem->values[0] == '\0', about);
+    const bool is_named = about[0] != '\0' && problem->key.kind <= PROBLEM_TIMES;
+    buffer_appendf(listing->text, "%s%s", listing->shown > 0 ? "; " : "",
+                   is_named ? about : problem_kind_name(problem->key.kind));
+    return ++listing->shown < PROBLEMS_TOLD_AT_ONCE;
+}
+
+static enum status write_problems_of_job(struct apply *a, struct json_writer *w, uint64_t serial)
+{
+    struct listing listing = {.text = &a->state->scratch};
+    struct health_row health;
+    buffer_clear(listing.text);
+    enum status status = load_health(a, serial, &health);
+    if (!status)
+        status = state_walk_problems(&a->view, serial, list_problem, &listing, a->err);
+    if (status || listing.text->failed)
+        return status ? status : apply_buffer_failed(a, listing.text, "a list of problems");
+    if (listing.calls > 1)
+        json_member_int(w, "failed_calls", listing.calls);
+    if (health.summary.open > 1) {
+        json_member_int(w, "problems", health.summary.open);
+        json_member_string(w, "problem_list", listing.text->data);
+    }
+    return STATUS_OK;
+}
+
+static enum status write_problem(struct apply *a, struct json_writer *w, const struct event_row *event)
+{
+    char id[ID_TEXT_SIZE], values[PROBLEM_VALUES_SIZE] = "";
+    const enum status status = id_is_zero(&event->problem) ? describe_run(a, event, values) : STATUS_OK;
+    const char *about = event->about.size > 0 ? event->about.data : values;
+    if (about[0] != '\0')
+        json_member_string(w, "about", about);
+    if (event->not_repeated > 0)
+        json_member_int(w, "not_repeated", event->not_repeated);
+    if (status || id_is_zero(&event->problem))
+        return status;
+    id_format(PROBLEM_ID_PREFIX, &event->problem, id);
+    json_member_string(w, "problem", id);
+    const bool is_open = event->kind != EVENT_RECOVERED && event->serial != 0;
+    return is_open ? write_problems_of_job(a, w, (uint64_t)event->serial) : STATUS_OK;
+}
+
 static enum status take_event(struct apply *a, struct json_writer *w, const struct job_spec *notifier, uint32_t index,
                               uint32_t counts[EVENT_COUNT])
 {
@@ -143,7 +221,9 @@ static enum status take_event(struct apply *a, struct json_writer *w, const stru
     counts[event.kind]++;
     if (index < EVENTS_LISTED_MAX) {
         write_event(w, &event);
-        status = has_rule(a, RULE_HEALTH) ? write_alert(a, w, notifier, &event) : STATUS_OK;
+        status = has_rule(a, RULE_PROBLEMS) ? write_problem(a, w, &event) : STATUS_OK;
+        if (!status && has_rule(a, RULE_HEALTH))
+            status = write_alert(a, w, notifier, &event);
         json_object_end(w);
     }
     return status ? status : mark_told(a, &item, &event, notifier->name);

@@ -1,10 +1,27 @@
 /* The newest result of a job with `all`, or of an autonomous one, on each of its hosts. The job's health follows from
- * these rows. */
+ * these rows. Work with other values than the defaults has rows only for the hosts that lack it. */
+#include "state/problems/apply/problems_internal.h"
 #include "state/results/apply/results_internal.h"
 
 enum status host_health_forget(struct apply *a, uint64_t job)
 {
-    return apply_delete_all(a, KEY(&host_health_table, job));
+    const enum status status = apply_delete_all(a, KEY(&host_health_table, job));
+    return status ? status : apply_delete_all(a, KEY(&owing_hosts_table, job));
+}
+
+static struct row_key hosts_of(uint64_t job, uint64_t values)
+{
+    return values == 0 ? *KEY(&host_health_table, job) : *KEY(&owing_hosts_table, job, values);
+}
+
+static uint32_t host_in(const struct row_key *key)
+{
+    return (uint32_t)key_number(key, key->table == &host_health_table ? 1 : 2);
+}
+
+static bool is_owing(const struct host_health *health)
+{
+    return host_status_is_failure(health->status) || health->missed_ms > health->ran_ms;
 }
 
 /* --- results --- */
@@ -50,17 +67,20 @@ static void take_result(struct host_health *health, const struct host_result *re
 
 enum status host_health_note(struct apply *a, uint64_t job, uint32_t host, const struct host_result *result)
 {
-    const struct row_key *key = KEY(&host_health_table, job, host);
+    struct row_key prefix = hosts_of(job, result->values);
+    const struct row_key *key = key_add(&prefix, host);
     struct host_health health;
     enum status status = load_or_begin(a, job, key, &health);
     if (status)
         return or_absent(status);
     take_result(&health, result, a->wall_ms);
-    return apply_put(a, key, &health);
+    return result->values == 0 || is_owing(&health) ? apply_put(a, key, &health) : apply_drop(a, key);
 }
 
-static bool agent_has_missed(enum reason reason)
+static bool agent_has_missed(const struct apply *a, enum reason reason)
 {
+    if (has_rule(a, RULE_PROBLEMS))
+        return reason_class(reason) == CLASS_PROBLEM;
     return reason == REASON_MISSED || reason == REASON_CATCHUP_WINDOW || reason == REASON_CATCHUP_LIMIT ||
            reason == REASON_QUEUE_FULL || reason == REASON_CAPACITY || reason == REASON_EXECUTOR_FAILED ||
            reason == REASON_HOST_PAUSED;
@@ -69,33 +89,36 @@ static bool agent_has_missed(enum reason reason)
 enum status host_health_report(struct apply *a, uint64_t job, uint32_t host, const struct host_result *result)
 {
     struct host_result noted = *result;
-    if (noted.status == RUN_SKIPPED && !agent_has_missed(noted.reason))
+    if (noted.status == RUN_SKIPPED && !agent_has_missed(a, noted.reason))
         noted.status = RUN_CANCELLED;
     return host_health_note(a, job, host, &noted);
 }
 
-bool host_run_is_missed(const struct host_run *run, const struct host_row *host)
+bool host_run_is_missed(const struct apply *a, const struct host_run *run, const struct host_row *host)
 {
     if (run->outcome == RUN_SKIPPED && run->reason == REASON_NOT_REPORTED)
         return !host->is_ephemeral && !host->is_draining;
+    if (has_rule(a, RULE_PROBLEMS))
+        return run->outcome == RUN_SKIPPED && reason_class(run->reason) == CLASS_PROBLEM &&
+               run->reason != REASON_HOST_REMOVED && !(run->reason == REASON_HOST_ABSENT && host->is_ephemeral);
     return run->outcome == RUN_SKIPPED &&
-           (((run->is_autonomous || run->is_packed) && agent_has_missed(run->reason)) ||
+           (((run->is_autonomous || run->is_packed) && agent_has_missed(a, run->reason)) ||
             (run->reason == REASON_HOST_ABSENT && !host->is_ephemeral) || run->reason == REASON_HOST_PAUSED ||
             run->reason == REASON_HOST_LOST || run->reason == REASON_ROLLOUT);
 }
 
-/* As for the job: an old round can only heal, and a run of an old version says nothing. */
+/* An old round, or a run of an old version, can only heal. At level 3 the second says nothing. */
 enum status host_health_follow(struct rollout *r, const struct host_run *run)
 {
-    const struct host_result result = {r->row.scheduled_ms, host_run_status(run), run->reason};
+    const struct host_result result = {r->row.scheduled_ms, host_run_status(run), run->reason, (uint64_t)r->row.values};
     struct host_row host;
-    if (!(r->row.is_all || r->row.tracks_hosts) || run->reason == REASON_RESTORED ||
-        (r->row.round_flags & STEP_IS_OLD_VERSION) != 0 ||
-        ((r->row.round_flags & ROUND_IS_OLD) != 0 && result.status != RUN_SUCCESS))
+    if (!(r->row.is_all || r->row.tracks_hosts) || run->reason == REASON_RESTORED || r->row.has_overrides ||
+        ((r->row.round_flags & STEP_IS_OLD_VERSION) != 0 && !has_rule(r->a, RULE_PROBLEMS)) ||
+        ((r->row.round_flags & (ROUND_IS_OLD | STEP_IS_OLD_VERSION)) != 0 && result.status != RUN_SUCCESS))
         return STATUS_OK;
     if (result.status == RUN_SKIPPED) {
         const enum status status = state_get_host(&r->a->view, run->host, &host, r->a->err);
-        if (status || !host_run_is_missed(run, &host))
+        if (status || !host_run_is_missed(r->a, run, &host))
             return or_absent(status);
     } else if (result.status != RUN_SUCCESS && !host_status_is_failure(result.status)) {
         return STATUS_OK;
@@ -198,4 +221,69 @@ enum status host_health_prune(struct apply *a, uint64_t job, int64_t due_ms)
         }
     }
     return or_absent(status);
+}
+
+/* --- the hosts of a problem --- */
+
+enum status owing_hosts_sum(struct apply *a, uint64_t job, uint64_t values, struct owing_hosts *ret)
+{
+    const struct row_key prefix = hosts_of(job, values);
+    struct rows rows = apply_rows(a, &prefix);
+    struct host_names names = {.count = 0};
+    struct host_health health;
+    struct host_row host;
+    enum status status = STATUS_OK;
+    *ret = (struct owing_hosts){.failed = 0};
+    while (!status && rows_next(&rows, &health)) {
+        ret->ran_ms = health.ran_ms > ret->ran_ms ? health.ran_ms : ret->ran_ms;
+        if (!is_owing(&health))
+            continue;
+        ret->failed += host_status_is_failure(health.status);
+        ret->missed += health.missed_ms > health.ran_ms;
+        ret->count++;
+        if (health.missed_ms > health.ran_ms && health.missed_ms > ret->missed_ms) {
+            ret->missed_ms = health.missed_ms;
+            ret->missed_for = health.missed_for;
+        }
+        status = names.is_full ? STATUS_NOT_FOUND : state_get_host(&a->view, host_in(&rows.key), &host, a->err);
+        if (!status)
+            host_names_add(&names, host.name);
+        status = or_absent(status);
+    }
+    memcpy(ret->names, names.text, sizeof names.text);
+    return rows_end(&rows, status);
+}
+
+enum status owing_hosts_release(struct apply *a, uint64_t job, uint64_t values, int64_t until_ms)
+{
+    const struct row_key prefix = hosts_of(job, values);
+    struct rows rows = apply_rows(a, &prefix);
+    struct host_health health;
+    enum status status = STATUS_OK;
+    while (!status && rows_next(&rows, &health))
+        if (is_owing(&health) && health.ran_ms <= until_ms && health.missed_ms <= until_ms)
+            status = apply_delete(a, &rows.key);
+    return rows_end(&rows, status);
+}
+
+/* Its own buffer, because the callers hold a spec. */
+enum status owing_hosts_prune(struct apply *a, uint64_t job, uint64_t values, uint32_t host, bool *ret)
+{
+    struct row_key prefix = hosts_of(job, values);
+    struct rows rows = apply_rows(a, host != 0 ? key_add(&prefix, host) : &prefix);
+    struct host_health health;
+    struct job_spec spec;
+    struct buffer kept;
+    enum status status = STATUS_OK;
+    buffer_init(&kept, a->state->spec_row.limit);
+    while (!status && rows_next(&rows, &health)) {
+        if (!is_owing(&health) || (kept.size == 0 && (status = apply_load(a, KEY(&sched_table, job), &kept, &spec))))
+            continue;
+        status = job_tracks_hosts(&spec.rules) ? find_member(a, &spec, host_in(&rows.key)) : STATUS_NOT_FOUND;
+        *ret |= status == STATUS_NOT_FOUND;
+        if (status == STATUS_NOT_FOUND)
+            status = apply_delete(a, &rows.key);
+    }
+    buffer_deinit(&kept);
+    return rows_end(&rows, status);
 }

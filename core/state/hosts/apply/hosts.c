@@ -52,7 +52,8 @@ static enum status recount(struct apply *a, const struct host_row *before, const
     const bool is_lost = after != NULL && !after->is_up;
     count_host(&census, before, -1);
     count_host(&census, after, 1);
-    if (before != NULL ? (before->is_up ? is_lost : census.told_ms != 0) : after->is_ephemeral != 0)
+    if (before != NULL ? (before->is_up ? is_lost : census.told_ms != 0 || has_rule(a, RULE_PROBLEMS))
+                       : after->is_ephemeral != 0)
         set_survey(&census, a->now_ms + HOSTS_LOST_TOGETHER_MS);
     return status || memcmp(&stored, &census, sizeof census) == 0 ? status : save_census(a, &census);
 }
@@ -77,6 +78,8 @@ enum status write_host(struct apply *a, const struct host_row *before, const str
     status = recount(a, before, after);
     if (!status)
         status = copies_follow_host(a, before, after);
+    if (!status && before != NULL && (after == NULL || after->version != before->version) && has_rule(a, RULE_PROBLEMS))
+        status = problems_follow_host(a, serial);
     if (!status && after == NULL)
         status = inventory_forget_host(a, serial);
     if (!status && after == NULL)

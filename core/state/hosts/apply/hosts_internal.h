@@ -126,6 +126,7 @@ struct host_result {
     int64_t due_ms;
     unsigned status;
     enum reason reason;
+    uint64_t values; /* values_key of the run */
 };
 /* The host had this result for this due time of the job. Results may come in any order. The job's health follows with
  * its next count_job_result. */
@@ -137,7 +138,8 @@ must_use enum status host_health_follow(struct rollout *r, const struct host_run
 must_use enum status host_health_prune(struct apply *a, uint64_t job, int64_t due_ms);
 /* Whether a host that owes a report has come up since that time. */
 must_use enum status host_health_find_returned(struct apply *a, uint64_t job, int64_t since_ms, bool *ret);
-bool host_run_is_missed(const struct host_run *run, const struct host_row *host); /* skipped, and not by plan */
+/* Skipped, and not by plan. */
+bool host_run_is_missed(const struct apply *a, const struct host_run *run, const struct host_row *host);
 
 /* --- groups.c --- */
 

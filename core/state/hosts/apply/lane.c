@@ -5,6 +5,7 @@ struct lane_count {
     const struct rollout *r;
     uint32_t entries[LANE_UNKNOWN + 1]; /* of other runs; COMING and WAITING only of older ones */
     bool has_newer_admitted, has_newer_waiting;
+    struct id newest_waiting;
     struct id holder; /* the oldest other run that is admitted; zero: none */
     uint32_t reads;
 };
@@ -20,6 +21,8 @@ static void count_entry(struct lane_count *c, struct id run, uint32_t lane)
         c->holder = run;
     c->entries[entry] += order < 0 || (order > 0 && entry >= LANE_ADMITTED);
     c->has_newer_admitted |= order > 0 && entry >= LANE_ADMITTED;
+    if (order > 0 && entry == LANE_WAITING)
+        c->newest_waiting = run;
     c->has_newer_waiting |= order > 0 && entry == LANE_WAITING;
 }
 
@@ -121,6 +124,14 @@ static enum status blame_holder(struct rollout *r, uint32_t host, const struct l
     return or_absent(status);
 }
 
+static enum status check_replacement(struct rollout *r, const struct id *newer, bool *replaces)
+{
+    struct rollout_row row;
+    const enum status status = state_get_rollout(&r->a->view, newer, &row, r->a->err);
+    *replaces = status || (row.values == r->row.values && row.has_overrides == r->row.has_overrides);
+    return or_absent(status);
+}
+
 enum status lane_judge(struct rollout *r, uint32_t host, struct lane_verdict *ret)
 {
     struct lane_count c;
@@ -131,6 +142,8 @@ enum status lane_judge(struct rollout *r, uint32_t host, struct lane_verdict *re
         .waits = is_blocked,
         .waits_for_newer = c.has_newer_admitted,
         .is_replaced = c.has_newer_waiting && policy_replaces(r->plan.concurrency, r->row.keeps_turn)};
+    if (!status && ret->is_replaced && has_rule(r->a, RULE_OTHER_WORK_WAITS))
+        status = check_replacement(r, &c.newest_waiting, &ret->is_replaced);
     const bool is_overlap = ret->skipped_as == REASON_OVERLAP || ret->skipped_as == REASON_MAX_CONCURRENT;
     return status || !is_overlap ? status : blame_holder(r, host, &c, &ret->skipped_as);
 }

@@ -204,7 +204,7 @@ static bool add_missed(void *arg, const struct host_run *run)
     }
     const enum status status = state_get_host(&m->r->a->view, run->host, &host, m->r->a->err);
     m->status = or_absent(status);
-    if (!status && (is_replay || host_run_is_missed(run, &host))) {
+    if (!status && (is_replay || host_run_is_missed(m->r->a, run, &host))) {
         m->count++;
         m->reason = run->reason;
         host_names_add(&m->names, host.name);

@@ -4,6 +4,7 @@
 #include "lib/base/clock.h"
 #include "state/jobs/selection.h"
 #include "state/results/apply/results_internal.h"
+#include "state/rounds/values.h"
 
 /* A replay may run an older version, and the agent gets the timeout of that. */
 static enum status take_timeout(struct apply *a, uint32_t version, struct job_spec *plan)
@@ -37,6 +38,10 @@ enum status rollout_create(struct apply *a, const struct job_spec *spec, struct 
         .has_copies = id_compare(&run->execution, &shared) == 0,
         .skips_done = run->trigger == TRIGGER_BACKFILL && (run->extras.round_flags & STEP_REPEATS_DONE) == 0,
         .keeps_turn = level_keeps_turn_on_hosts(a->level, spec->concurrency, run->trigger) || run_keeps_turn(run)};
+    if (has_rule(a, RULE_PROBLEMS)) {
+        row.values = (int64_t)values_key(run->extras.params);
+        row.has_overrides = run->overrides.size > 0;
+    }
     row.is_autonomous = row.has_copies && spec->rules.is_autonomous;
     row.is_forced &= !row.has_copies; /* a host run that a handover gives to the cluster obeys the policy */
     if (failed_of.size == ID_SIZE)

@@ -10,13 +10,15 @@ static bool has_succeeded(const struct job_marks *marks, enum disabled_reason re
 
 /* A job stays, so that somebody can trigger it, if a restore has dropped its last time, or if it waits for a success
  * that some of its hosts lack. */
-static enum status has_work_left(struct apply *a, const struct job_spec *spec, bool *ret)
+static enum status has_work_left(struct apply *a, const struct job_spec *spec, const struct job_marks *marks, bool *ret)
 {
     struct health_row health;
     enum status status = load_health(a, spec->serial, &health);
     const bool lacks_hosts = spec->rules.on_all_hosts && (health.troubles & (TROUBLE_MISSED | TROUBLE_FAILED)) != 0;
-    *ret = (health.missed.reason == REASON_RESTORED && !health.missed.is_followed) ||
-           (lacks_hosts && spec->rules.deletes_after_last == AFTER_LAST_DELETE_ON_SUCCESS);
+    const bool is_dropped = health.summary.problems > 0
+                                ? (health.summary.untold & TROUBLE_MISSED) != 0 && marks->active == 0
+                                : health.missed.reason == REASON_RESTORED && !health.missed.is_followed;
+    *ret = is_dropped || (lacks_hosts && spec->rules.deletes_after_last == AFTER_LAST_DELETE_ON_SUCCESS);
     return status;
 }
 
@@ -29,7 +31,7 @@ enum status note_last(struct apply *a, const struct job_spec *spec, const struct
         (wanted == AFTER_LAST_DELETE_ON_SUCCESS && !has_succeeded(marks, reason)))
         return STATUS_OK;
     bool stays = false;
-    enum status status = has_rule(a, RULE_ROUNDS) ? has_work_left(a, spec, &stays) : STATUS_OK;
+    enum status status = has_rule(a, RULE_ROUNDS) ? has_work_left(a, spec, marks, &stays) : STATUS_OK;
     if (status || stays)
         return status;
     struct event_row event = {

@@ -332,9 +332,10 @@ enum status settle_edit(struct apply *a, const struct job_spec *before, const st
 
 enum status settle_counts(struct apply *a, const struct job_spec *before, const struct job_spec *after)
 {
-    if (!have_rules(a, before, after))
-        return STATUS_OK;
-    enum status status = restart_counts(a, before, after);
+    enum status status = before != NULL && has_rule(a, RULE_PROBLEMS) ? problems_follow_edit(a, after) : STATUS_OK;
+    if (status || !have_rules(a, before, after))
+        return status;
+    status = restart_counts(a, before, after);
     if (!status && has_rule(a, RULE_HOSTS) && before != NULL && job_tracks_hosts(&before->rules) &&
         !job_tracks_hosts(&after->rules))
         status = host_health_forget(a, after->serial);

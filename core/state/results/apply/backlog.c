@@ -24,8 +24,8 @@ static enum status save_backlog(struct apply *a, uint64_t job, const struct back
 
 enum status results_forget(struct apply *a, uint64_t job)
 {
-    static const struct row_table *const tables[] = {&host_health_table, &ledgers_table, &hosts_behind_table,
-                                                     &rechecks_table, &backlogs_table};
+    static const struct row_table *const tables[] = {&host_health_table, &ledgers_table,  &hosts_behind_table,
+                                                     &rechecks_table,    &backlogs_table, &owing_hosts_table};
     enum status status = STATUS_OK;
     for (size_t i = 0; i < COUNT(tables) && !status; i++)
         status = apply_delete_all(a, KEY(tables[i], job));

@@ -215,7 +215,7 @@ static enum status enter_result(struct reporting *p)
     return status || report->outcome == RUN_PENDING
                ? status
                : host_health_report(p->a, p->job, item->host,
-                                    &(struct host_result){item->last_ms, report->outcome, report->reason});
+                                    &(struct host_result){item->last_ms, report->outcome, report->reason, 0});
 }
 
 static enum status add_to_backlog(struct reporting *p)

@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "state/deadlines/apply_internal.h"
+#include "state/problems/classes.h"
 #include "state/rounds/apply/pipelines.h"
 
 /* --- the first runs of a round --- */
@@ -317,16 +318,39 @@ enum status round_pass_over(struct apply *a, const struct event_row *start, enum
 
 /* --- ends --- */
 
+static bool is_missed(const struct step_end *end)
+{
+    return end->status != RUN_PENDING && work_end_of(end, false) == WORK_MISSED;
+}
+
+static void add_node(char nodes[NODE_LIST_SIZE], const char *node)
+{
+    remove_node(nodes, node); /* an `any` job can fail there twice */
+    const size_t size = strlen(nodes);
+    if (size + strlen(node) + sizeof " " <= NODE_LIST_SIZE)
+        (void)snprintf(nodes + size, NODE_LIST_SIZE - size, "%s ", node);
+}
+
+/* A success keeps the reason for which a node or host has missed the work. `before`: the result of the other runs. */
+static void note_missed_part(struct step_row *step, const struct open_run *run, const struct step_end *before,
+                             const struct step_end *end)
+{
+    if (run->pinned && run->node[0] != '\0' && is_missed(end))
+        add_node(step->nodes, run->node);
+    if (step->end.status == RUN_SUCCESS && (is_missed(end) || is_missed(before)))
+        step->end.reason = is_missed(end) ? end->reason : before->reason;
+    else if (step->end.status == RUN_SKIPPED && is_missed(end))
+        step->end = *end;
+    step->flags &= ~(int64_t)STEP_IS_PARTIAL;
+    if (step->end.status == RUN_SUCCESS && is_missed(&step->end))
+        step->flags |= STEP_IS_PARTIAL;
+}
+
 static void take_end(struct step_row *step, const struct open_run *run, const struct job_result *result)
 {
     enum run_status so_far = (enum run_status)step->end.status, status = (enum run_status)result->end.status;
-    size_t size = strlen(step->nodes);
-    if (run->pinned && run->node[0] != '\0' && run_status_is_failure(status)) {
-        remove_node(step->nodes, run->node); /* an `any` job can fail there twice */
-        size = strlen(step->nodes);
-        if (size + strlen(run->node) + sizeof " " <= sizeof step->nodes)
-            (void)snprintf(step->nodes + size, sizeof step->nodes - size, "%s ", run->node);
-    }
+    if (run->pinned && run->node[0] != '\0' && run_status_is_failure(status))
+        add_node(step->nodes, run->node);
     if (run->started_ms != 0 && (step->started_ms == 0 || run->started_ms < step->started_ms))
         step->started_ms = run->started_ms;
     if (result->completed_ms > step->completed_ms)
@@ -356,7 +380,8 @@ static enum status note_in_round(struct apply *a, const struct step *step, const
                           (marks->flags & MARKS_HAS_DEPENDENTS) != 0;
     enum status status = need_round(a, &step->round, &round);
     round.runs++;
-    round.is_kept |= end->status != RUN_SUCCESS;
+    round.is_kept |= end->status != RUN_SUCCESS ||
+                     (has_rule(a, RULE_PROBLEMS) && is_missed(&(struct step_end){end->status, end->reason, 0, 0, 0}));
     if (run->started_ms != 0 && (round.started_ms == 0 || run->started_ms < round.started_ms))
         round.started_ms = run->started_ms;
     if (!status && holds_backfill && id_is_zero(&round.backfill)) {
@@ -395,7 +420,10 @@ static enum status end_in_step(struct apply *a, const struct open_run *run, stru
         status = release_run(a, run, end);
     if (status)
         return status;
+    const struct step_end before = step.row.end;
     take_end(&step.row, run, result);
+    if (has_rule(a, RULE_PROBLEMS))
+        note_missed_part(&step.row, run, &before, &result->end);
     bool may_disable =
         run_status_is_failure((enum run_status)step.row.end.status) && (marks->flags & MARKS_HAS_RULES) != 0;
     if (may_disable && (end->status == RUN_SKIPPED || end->status == RUN_CANCELLED))
@@ -417,6 +445,16 @@ static enum status end_without_step(struct apply *a, const struct open_run *run,
     return status;
 }
 
+/* The end of its last run deletes the backfill, so this comes first. */
+static enum status name_backfill(struct apply *a, const struct open_run *run, struct job_result *result)
+{
+    struct backfill_row backfill;
+    memcpy(result->backfill.bytes, run->extras.backfill.data, ID_SIZE);
+    const enum status status = apply_get(a, KEY(&backfills_table, run->serial, &result->backfill), &backfill);
+    result->backfill_total = status ? 0 : backfill.total;
+    return or_absent(status);
+}
+
 enum status round_end_run(struct apply *a, const struct open_run *run, struct job_marks *marks,
                           const struct run_end *end)
 {
@@ -436,7 +474,10 @@ enum status round_end_run(struct apply *a, const struct open_run *run, struct jo
                                 .is_message = run->trigger == TRIGGER_NOTIFICATION};
     if (has_step || starts_dependents(marks, run))
         return end_in_step(a, run, marks, end, &result);
-    status = release_run(a, run, end);
+    if (has_rule(a, RULE_PROBLEMS) && run->extras.backfill.size == ID_SIZE)
+        status = name_backfill(a, run, &result);
+    if (!status)
+        status = release_run(a, run, end);
     return status ? status : count_job_result(a, run->serial, marks, &result);
 }
 

@@ -122,11 +122,11 @@ must_use enum status is_fallback(struct apply *a, const struct job_spec *spec, b
 /* The job itself if it has a schedule, or else the nearest job above it that has one. *ret 0: none. */
 must_use enum status find_source(struct apply *a, uint64_t serial, uint64_t *ret);
 
-/* --- health.c --- */
+/* --- state/health/apply/health.c and state/problems/apply/ --- */
 
 /* Zeros where there is none. */
 must_use enum status load_health(struct apply *a, uint64_t serial, struct health_row *ret);
-/* Deletes a row without troubles; that must exist. */
+/* Deletes a row without troubles and problems; that must exist. */
 must_use enum status save_health(struct apply *a, uint64_t serial, const struct health_row *health);
 /* The result of a job in a round. */
 struct job_result {
@@ -136,7 +136,10 @@ struct job_result {
     struct id execution;
     const char *error, *nodes;
     bool is_message;
+    struct id backfill; /* of a run that has no step, with the number of its due times; zero: none */
+    int64_t backfill_total;
 };
+void marks_set_last(struct job_marks *marks, const struct job_result *result);
 /* Last status, failures in a row, health, events, disable_on_failure. */
 must_use enum status count_job_result(struct apply *a, uint64_t serial, struct job_marks *marks,
                                       const struct job_result *result);
@@ -158,6 +161,9 @@ struct backlog_result {
 };
 must_use enum status count_backlog(struct apply *a, uint64_t serial, struct job_marks *marks,
                                    const struct backlog_result *result);
+/* Only failures that have not healed count towards disable_on_failure. */
+must_use enum status count_backlog_streak(struct apply *a, uint64_t serial, struct job_marks *marks,
+                                          const struct backlog_result *result);
 /* results/backlog.c: the job is deleted. */
 must_use enum status results_forget(struct apply *a, uint64_t job);
 /* results/due_runs.c: as begin_run, for a due time that agents may report. A report may have created the run. */
@@ -169,6 +175,7 @@ must_use enum status host_health_sum(struct apply *a, uint64_t job, int64_t due_
 must_use enum status host_health_forget(struct apply *a, uint64_t job);
 /* hosts/survey.c: adds `hosts_lost` or `hosts_back` for this notifier. STALE: the other one is true. */
 must_use enum status hosts_tell_again(struct apply *a, uint64_t notifier, enum job_event kind);
+must_use enum status hosts_find_losses(struct apply *a); /* level 4 begins: the next step gives them their problem */
 /* hosts/runs.c: the host of a run on one host, as a list of nodes. It stays as it is for any other run. */
 must_use enum status rollout_name_host(struct apply *a, struct bytes execution, char ret[NODE_LIST_SIZE]);
 /* The stamp up to which all hosts of the job have done their work: when its oldest open round began, or now. */
@@ -185,9 +192,19 @@ must_use enum status health_set_slow(struct apply *a, const struct open_run *run
 /* `since_ms` 0: the job is not silent. */
 must_use enum status health_set_silent(struct apply *a, uint64_t serial, int64_t since_ms);
 must_use enum status forget_health(struct apply *a, uint64_t serial);
-/* The event that reports a trouble of the job, or its recovery. Borrows from `health`. */
-struct event_row health_event(const struct apply *a, uint64_t serial, const struct health_row *health,
-                              enum job_event kind);
+
+/* These need feature level 4. `is_newest`: the result is the job's last status. */
+must_use enum status problems_count_result(struct apply *a, uint64_t serial, struct job_marks *marks,
+                                           const struct job_result *result, bool is_newest);
+must_use enum status problems_note_success(struct apply *a, uint64_t serial); /* of a call, which covers nothing */
+must_use enum status problems_set_stopped(struct apply *a, uint64_t serial, enum reason reason, const char *why);
+must_use enum status problems_follow_edit(struct apply *a, const struct job_spec *after); /* it is stored */
+must_use enum status problems_follow_host(struct apply *a, uint32_t host);                /* removed or edited */
+must_use enum status problems_forget(struct apply *a, uint64_t serial);
+/* Adds the event for the newest problem with this trouble. `notifier` 0: for all. */
+must_use enum status problems_tell_again(struct apply *a, uint64_t serial, enum job_event kind, uint64_t notifier);
+/* The same for growth that was no news when it came. STALE: there is none. */
+must_use enum status problems_remind(struct apply *a, uint64_t serial);
 
 /* --- alerts.c --- */
 

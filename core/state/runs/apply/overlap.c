@@ -6,7 +6,9 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "state/hosts/match.h"
 #include "state/rounds/apply/rounds_internal.h"
+#include "state/rounds/values.h"
 #include "state/runs/apply/approval.h"
 #include "state/runs/recall.h"
 
@@ -438,6 +440,56 @@ static enum status judge_run(struct apply *a, const struct job_spec *spec, const
     return STATUS_OK;
 }
 
+/* --- other work --- */
+
+struct neighbours {
+    bool has_same, has_other;
+};
+
+/* A run replaces one with the same distinct values. It is dropped only beside one with equal parameters and config. */
+static enum status compare_work(struct apply *a, const struct job_spec *spec, const struct open_run *run,
+                                struct neighbours *ret)
+{
+    const bool replaces = spec->concurrency == CONCURRENCY_REPLACE;
+    const uint64_t values = values_key(run->extras.params);
+    struct rows rows = apply_rows(a, KEY(&open_by_job_table, spec->serial));
+    enum status status = STATUS_OK;
+    while (!status && !(ret->has_same && (ret->has_other || !replaces)) && rows_next_key(&rows)) {
+        const struct id execution = key_id(&rows.key, 1);
+        struct open_run other;
+        status = apply_need(a, KEY(&open_table, &execution), &other);
+        if (status || other.phase == PHASE_APPROVAL || other.trigger == TRIGGER_CALL)
+            continue;
+        const bool is_triggered = run->trigger == TRIGGER_MANUAL;
+        const bool is_same = values_key(other.extras.params) == values &&
+                             texts_equal(run->overrides, other.overrides) &&
+                             (replaces || !is_triggered || values_include(other.extras.params, run->extras.params));
+        ret->has_same |= is_same;
+        ret->has_other |= !is_same;
+    }
+    return rows_end(&rows, status);
+}
+
+/* `concurrency` drops or replaces only work that another run does. A trigger on all hosts waits on each of them, or it
+ * would reach only those that are idle. *ret: OVERLAP for a due time that could replace nothing, and need not wait. */
+static enum status judge_work(struct apply *a, const struct job_spec *spec, const struct job_marks *marks,
+                              struct open_run *run, enum reason *ret)
+{
+    const bool replaces = spec->concurrency == CONCURRENCY_REPLACE;
+    struct neighbours open = {.has_same = false};
+    if (marks->active < places_of(spec) || keeps_turn(a, spec, run) || spec->concurrency == CONCURRENCY_QUEUE_ALL ||
+        spec->rules.ping_grace_ms > 0)
+        return STATUS_OK;
+    const enum status status = compare_work(a, spec, run, &open);
+    if (replaces && open.has_same && open.has_other && run->trigger == TRIGGER_SCHEDULE &&
+        !job_tracks_hosts(&spec->rules))
+        *ret = REASON_OVERLAP;
+    const bool is_rollout = spec->rules.on_all_hosts && run->trigger == TRIGGER_MANUAL;
+    if (replaces ? open.has_other : (open.has_other && !open.has_same) || is_rollout)
+        run->extras.round_flags |= RUN_HAS_OTHER_WORK;
+    return status;
+}
+
 enum status begin_run(struct apply *a, const struct job_spec *spec, struct job_marks *marks, struct open_run *run,
                       bool force, const struct placement_node *node)
 {
@@ -451,6 +503,10 @@ enum status begin_run(struct apply *a, const struct job_spec *spec, struct job_m
         has_rule(a, RULE_HOSTS) && spec->rules.hosts.size > 0 && !run->pinned && spec->rules.ping_grace_ms == 0;
     if (has_rule(a, RULE_APPROVAL) && needs_approval(spec, run, force))
         return begin_asking(a, spec, marks, run, force, is_on_hosts);
+    if (has_rule(a, RULE_OTHER_WORK_WAITS) && !force)
+        status = judge_work(a, spec, marks, run, &admission.skipped_as);
+    if (status || admission.skipped_as != REASON_NONE)
+        return status ? status : begin_skipped(a, marks, run, admission.skipped_as, NULL);
     if (is_on_hosts && (spec->rules.on_all_hosts || spec->rules.is_autonomous))
         status = judge_round(a, spec, marks, run, force, &admission.skipped_as);
     else if (!force)

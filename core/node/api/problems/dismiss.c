@@ -1,0 +1,115 @@
+/* POST /problems/{problem}/dismiss. */
+#include <string.h>
+
+#include "node/api/problems/problems.h"
+#include "node/api/request/change.h"
+#include "node/api/request/route.h"
+#include "node/index/problem_list.h"
+#include "state/level.h"
+
+enum { SHOWN_MAX = 64 * 1024 };
+
+static const char *read_comment(struct change *change)
+{
+    const char *comment = field_string(&change->body, "comment", "");
+    if (comment[strspn(comment, " \t\r\n")] == '\0' && change->body.errors->count == 0)
+        field_refuse(&change->body, "comment", "is required: say why nobody needs to solve the problem");
+    else if (strlen(comment) > PROBLEM_COMMENT_MAX)
+        field_refuse(&change->body, "comment", "must have at most %d bytes", PROBLEM_COMMENT_MAX);
+    return comment;
+}
+
+/* The audit log keeps what the list has said. */
+static void describe(struct change *change, struct state_view *view, const struct problem_owner *owner,
+                     const struct problem *problem, const char *comment)
+{
+    char id[ID_TEXT_SIZE], about[PROBLEM_ABOUT_SIZE], cause[HEALTH_REASON_SIZE];
+    struct buffer subject, after;
+    buffer_init(&subject, SHOWN_MAX);
+    buffer_init(&after, SHOWN_MAX);
+    id_format(PROBLEM_ID_PREFIX, &problem->id, id);
+    problem_about(problem, problem->last_ms, true, about);
+    problem_subject(owner->serial != 0 ? owner->name : "lost", about, problem->hosts, &subject);
+    problem_cause(view, owner, problem, cause);
+    struct json_writer w = json_writer_on(&after);
+    json_object_begin(&w);
+    json_member_string(&w, "comment", comment);
+    json_member_string(&w, "subject", subject.data);
+    json_member_string(&w, "cause", cause);
+    json_object_end(&w);
+    const bool is_job = owner->serial != 0 && !owner->is_notifier;
+    change_audit_new(change,
+                     &(struct audit_target){"problem", id, is_job ? &owner->id : NULL, is_job ? owner->name : NULL},
+                     buffer_bytes(&after));
+    buffer_deinit(&subject);
+    buffer_deinit(&after);
+}
+
+static enum status begin_reading(const struct change *change, struct health_reader *ret, struct error *err)
+{
+    const struct api *api = change->api;
+    const bool is_good =
+        health_reader_init(ret, api->config.scheduler, cluster_wall_ms(api->config.cluster), &change->caller->scope);
+    return is_good ? STATUS_OK : error_no_memory(err);
+}
+
+static enum status build_dismissal(struct change *change, struct state_view *view, struct error *err)
+{
+    struct dismissal command = {.comment = read_comment(change)};
+    struct health_reader reader;
+    struct problem_owner owner;
+    struct problem problem;
+    if (change->body.errors->count > 0)
+        return STATUS_INVALID;
+    enum status status = begin_reading(change, &reader, err);
+    if (status == STATUS_OK)
+        status = problem_of_path(&reader, view, change->match.params[0], &owner, &problem, err);
+    health_reader_deinit(&reader);
+    if (status)
+        return status;
+    command.problem = problem.id;
+    if (problem_is_derived(&problem))
+        command.slow_run = problem.failed.execution;
+    dismissal_encode(&command, change->command);
+    describe(change, view, &owner, &problem, command.comment);
+    return STATUS_OK;
+}
+
+static enum status answer_dismissal(struct change *change, struct state_view *view, struct error *err)
+{
+    const uint64_t serial = problem_id_serial(&change->result.id);
+    struct problem_list left = {.count = 0};
+    struct problem_owner owner = {.serial = 0};
+    struct health_reader reader;
+    char id[ID_TEXT_SIZE];
+    enum status status = begin_reading(change, &reader, err);
+    if (status == STATUS_OK)
+        status = problem_list_add_job(&left, &reader, view, serial, true, err);
+    if (status == STATUS_OK)
+        status = problem_owner_read(&reader, view, serial, &owner, err);
+    id_format(PROBLEM_ID_PREFIX, &change->result.id, id);
+    struct json_writer w = json_writer_on(change->out);
+    json_object_begin(&w);
+    json_member_string(&w, "problem", id);
+    json_member_string(&w, "job_name", owner.name[0] != '\0' && !owner.is_notifier ? owner.name : NULL);
+    json_member_int(&w, "remaining", left.count);
+    json_object_end(&w);
+    problem_list_deinit(&left);
+    health_reader_deinit(&reader);
+    return status == STATUS_NOT_FOUND ? STATUS_OK : status; /* the job is deleted */
+}
+
+static const struct change_type dismissal = {
+    .action = "problem.dismiss",
+    .fields = CHANGE_NAMES("comment"),
+    .http_status = 200,
+    .level = LEVEL_POLICY,
+    .build = build_dismissal,
+    .refusal = "the problem was solved or dismissed meanwhile",
+    .answer = answer_dismissal,
+};
+
+const struct route dismiss_routes[] = {
+    {METHOD_POST, "/api/v1/problems/:problem/dismiss", change_handle, ROLE_OPERATOR, &dismissal},
+    {.pattern = NULL},
+};

@@ -1,0 +1,92 @@
+#include "node/index/problem_list.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+#include "lib/base/array.h"
+#include "node/job/scope.h"
+#include "state/tables.h"
+
+static struct id inverse_of(struct id id)
+{
+    for (size_t i = 0; i < sizeof id.bytes; i++)
+        id.bytes[i] = (uint8_t)~id.bytes[i];
+    return id;
+}
+
+struct id problem_place_id(const struct problem_place *place)
+{
+    return inverse_of(place->inverse);
+}
+
+void problem_list_deinit(struct problem_list *list)
+{
+    free(list->places);
+    *list = (struct problem_list){.places = NULL};
+}
+
+struct adding {
+    struct problem_list *list;
+    const struct health_reader *reader;
+    struct state_view *view;
+    bool has_effects;
+    enum status status;
+    struct error *err;
+};
+
+static bool add_problem(void *arg, const struct problem *problem)
+{
+    struct adding *a = arg;
+    struct problem_list *list = a->list;
+    bool is_effect = false;
+    if (!a->has_effects)
+        a->status = state_problem_is_effect(a->view, problem, &is_effect, a->err);
+    if (a->status != STATUS_OK)
+        return false;
+    if (is_effect && scope_has_job(a->view, (uint64_t)problem->blocked.culprit, a->reader->scope))
+        return true;
+    if (!ARRAY_RESERVE(&list->places, &list->capacity, list->count + 1)) {
+        a->status = error_no_memory(a->err);
+        return false;
+    }
+    list->places[list->count++] = (struct problem_place){(uint8_t)problem_rank(problem), inverse_of(problem->id)};
+    return true;
+}
+
+enum status problem_list_add_job(struct problem_list *list, const struct health_reader *reader, struct state_view *view,
+                                 uint64_t serial, bool has_effects, struct error *err)
+{
+    struct adding adding = {.list = list, .reader = reader, .view = view, .has_effects = has_effects, .err = err};
+    struct problem_owner owner;
+    enum status status = problem_owner_read(reader, view, serial, &owner, err);
+    if (status == STATUS_OK)
+        status = problems_walk(reader, view, &owner, add_problem, &adding, err);
+    return status == STATUS_OK || status == STATUS_NOT_FOUND ? adding.status : status;
+}
+
+enum status problem_list_add_others(struct problem_list *list, const struct health_reader *reader,
+                                    struct state_view *view, struct error *err)
+{
+    struct rows notifiers = rows_of(view, KEY(&names_table, NOTIFIER_PREFIX), err);
+    struct job_row row;
+    struct id id;
+    enum status status =
+        scope_is_all(reader->scope) ? problem_list_add_job(list, reader, view, 0, true, err) : STATUS_OK;
+    while (status == STATUS_OK && rows_next(&notifiers, &id)) {
+        status = state_get_job(view, &id, &row, err);
+        if (status == STATUS_OK && scope_has_job(view, row.serial, reader->scope))
+            status = problem_list_add_job(list, reader, view, row.serial, true, err);
+    }
+    return rows_end(&notifiers, status);
+}
+
+static int by_place(const void *a, const void *b)
+{
+    return memcmp(a, b, sizeof(struct problem_place));
+}
+
+void problem_list_sort(struct problem_list *list)
+{
+    if (list->count > 0)
+        qsort(list->places, list->count, sizeof *list->places, by_place);
+}

@@ -1,0 +1,30 @@
+/* The list of problems that a caller sees, in order. Any thread. */
+#ifndef CHRONOS_NODE_INDEX_PROBLEM_LIST_H
+#define CHRONOS_NODE_INDEX_PROBLEM_LIST_H
+
+#include "node/views/problems.h"
+
+/* The list ascends by these bytes: the worst first, and among equals the newest. */
+struct problem_place {
+    uint8_t rank;
+    struct id inverse; /* of the problem's id */
+};
+struct id problem_place_id(const struct problem_place *place);
+
+/* Start with zeros. */
+struct problem_list {
+    struct problem_place *places;
+    uint32_t count, capacity;
+};
+void problem_list_deinit(struct problem_list *list);
+/* Adds the problems of a job in the reader's scope; a deleted one has none. Without `has_effects`, it leaves out those
+ * that belong to the problem of another job in that scope. */
+must_use enum status problem_list_add_job(struct problem_list *list, const struct health_reader *reader,
+                                          struct state_view *view, uint64_t serial, bool has_effects,
+                                          struct error *err);
+/* Adds those of notifiers and of the cluster. */
+must_use enum status problem_list_add_others(struct problem_list *list, const struct health_reader *reader,
+                                             struct state_view *view, struct error *err);
+void problem_list_sort(struct problem_list *list);
+
+#endif

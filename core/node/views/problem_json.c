@@ -1,0 +1,211 @@
+/* A problem in the API. */
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "node/job/scope.h"
+#include "node/views/problems.h"
+#include "state/hosts/rollout.h"
+#include "state/rounds/values.h"
+#include "state/runs/ended.h"
+#include "state/tables.h"
+
+enum { BLOCKS_SHOWN_MAX = 100, GROUPS_READ_MAX = 100, TEXT_MAX = 8192 };
+
+struct writing {
+    const struct health_reader *reader;
+    struct state_view *view;
+    const struct problem_owner *owner;
+    const struct problem *problem;
+    const struct problem_part *part;
+    char id[ID_TEXT_SIZE], run[ID_TEXT_SIZE];
+    struct json_writer *w;
+    struct error *err;
+};
+
+static void write_id(struct json_writer *w, const char *key, const char *prefix, const struct id *id)
+{
+    char text[ID_TEXT_SIZE];
+    id_format(prefix, id, text);
+    json_member_string(w, key, id_is_zero(id) ? NULL : text);
+}
+
+static void write_subject(const struct writing *p)
+{
+    const struct problem *problem = p->problem;
+    char about[PROBLEM_ABOUT_SIZE], cause[HEALTH_REASON_SIZE];
+    struct buffer subject;
+    buffer_init(&subject, TEXT_MAX);
+    problem_about(problem, p->part->due_ms, !p->owner->is_notifier, about);
+    if (p->owner->is_notifier)
+        buffer_append_string(&subject, "notifier ");
+    if (problem->key.kind == PROBLEM_HOSTS_LOST)
+        buffer_append_string(&subject, problem->hosts);
+    else
+        problem_subject(p->owner->name, about, problem->hosts, &subject);
+    json_member_string(p->w, "subject",
+                       subject.failed == STATUS_OK && subject.size > 0 ? subject.data : p->owner->name);
+    buffer_deinit(&subject);
+    problem_cause(p->view, p->owner, problem, cause);
+    json_member_string(p->w, "cause", cause);
+}
+
+static void write_hosts(const struct writing *p)
+{
+    json_key(p->w, "hosts");
+    json_array_begin(p->w);
+    for (const char *at = p->problem->hosts; *at != '\0' && strcmp(at, "...") != 0; at += strspn(at, ", ")) {
+        const size_t size = strcspn(at, ",");
+        json_string_bytes(p->w, at, size);
+        at += size;
+    }
+    json_array_end(p->w);
+    json_member_int(p->w, "host_count", p->problem->host_count);
+    node_list_json(p->w, "nodes", p->problem->nodes);
+}
+
+static enum status write_blocks(const struct writing *p)
+{
+    const struct problem_key *key = &p->problem->key;
+    struct rows rows = rows_of(p->view, KEY(&blocked_jobs_table, key->serial, key->values), p->err);
+    const bool may_block = key->kind <= PROBLEM_TIMES && key->variant == 0;
+    struct job_spec spec;
+    enum status status = STATUS_OK;
+    json_key(p->w, "blocks");
+    json_array_begin(p->w);
+    for (uint32_t i = 0; may_block && i < BLOCKS_SHOWN_MAX && status == STATUS_OK && rows_next_key(&rows); i++) {
+        const uint64_t serial = key_number(&rows.key, 2);
+        if (!scope_has_job(p->view, serial, p->reader->scope))
+            continue;
+        status = state_get_spec(p->view, serial, &spec, p->err);
+        if (status == STATUS_OK)
+            json_string(p->w, spec.name);
+    }
+    json_array_end(p->w);
+    return rows_end(&rows, status);
+}
+
+/* A run on all hosts has no output of its own: that of its first failure stands for it. */
+static enum status read_output_of_hosts(const struct writing *p, char **ret)
+{
+    struct rows rows = rows_of(p->view, KEY(&output_groups_table, &p->part->execution), p->err);
+    struct output_group group;
+    enum status status = STATUS_OK;
+    for (uint32_t i = 0; i < GROUPS_READ_MAX && *ret == NULL && !status && rows_next(&rows, &group); i++) {
+        const struct bytes text = group.tail.size > 0 ? group.tail : group.head;
+        if (group.count == 0 || text.size == 0 || !run_status_is_failure((enum run_status)group.status))
+            continue;
+        *ret = strndup(text.data, text.size);
+        status = *ret != NULL ? STATUS_OK : error_no_memory(p->err);
+    }
+    return rows_end(&rows, status);
+}
+
+static void write_params(struct json_writer *w, struct bytes params)
+{
+    json_key(w, "params");
+    json_object_begin(w);
+    for (struct value value = {.name = NULL}; values_next(params, &value);) {
+        if (!value.is_distinct)
+            continue;
+        json_key(w, value.name);
+        if (value.kind == VALUE_JSON)
+            json_raw(w, value.text, strlen(value.text));
+        else
+            json_string(w, value.text);
+    }
+    json_object_end(w);
+}
+
+/* A call outlives its run, and the limit in bytes deletes any run. */
+static enum status write_run(const struct writing *p)
+{
+    struct execution_row run = {.params = {NULL, 0}};
+    char *output = NULL;
+    bool is_there = true;
+    enum status status = state_get_execution(p->view, &p->part->execution, &run, p->err);
+    write_params(p->w, run.params);
+    if (status == STATUS_OK)
+        status = ended_text(&run, ENDED_OUTPUT, &output, p->err);
+    else if (status == STATUS_NOT_FOUND)
+        status = row_exists(p->view, KEY(&open_table, &p->part->execution), &is_there, p->err);
+    if (status == STATUS_OK && output != NULL && output[0] == '\0') {
+        free(output);
+        output = NULL;
+    }
+    if (status == STATUS_OK && output == NULL)
+        status = read_output_of_hosts(p, &output);
+    const struct bytes lines = text_last_lines(output != NULL ? output : "", MESSAGE_OUTPUT_LINES, MESSAGE_OUTPUT_MAX);
+    json_key(p->w, "output");
+    json_string_bytes(p->w, lines.size > 0 ? lines.data : "", lines.size);
+    free(output);
+    json_member_string(p->w, "execution", is_there ? p->run : NULL);
+    write_id(p->w, "first_execution", EXECUTION_ID_PREFIX, &p->problem->first_execution);
+    write_id(p->w, "round", EXECUTION_ID_PREFIX, &p->part->round);
+    return status;
+}
+
+static void write_help(const struct writing *p)
+{
+    const enum problem_kind kind = p->problem->key.kind;
+    const bool can_retry = !p->owner->is_notifier && kind <= PROBLEM_CALLS;
+    const char *words = "job get", *operand = p->owner->name;
+    char text[ID_TEXT_SIZE + JOB_NAME_TEXT_SIZE + 64], round[ID_TEXT_SIZE];
+    id_format(EXECUTION_ID_PREFIX, &p->part->round, round);
+    if (p->owner->is_notifier) {
+        words = "notifier test";
+    } else if (can_retry) {
+        words = "retry";
+        operand = p->id;
+    } else if (kind == PROBLEM_REST) {
+        words = "run list --status failed --job";
+    } else if (kind == PROBLEM_STOPPED) {
+        words = "job enable";
+    } else if (kind == PROBLEM_SILENT) {
+        words = "job trigger";
+    } else if (kind == PROBLEM_HOSTS_LOST) {
+        words = "host list --status";
+        operand = "lost";
+    } else if (!id_is_zero(&p->part->round)) {
+        words = "round get";
+        operand = round;
+    } else if (!id_is_zero(&p->part->execution)) {
+        words = "run get";
+        operand = p->run;
+    }
+    (void)snprintf(text, sizeof text, "chronosctl %s %s", words, operand);
+    json_member_string(p->w, "command", text);
+    json_member_bool(p->w, "can_retry", can_retry);
+    (void)snprintf(text, sizeof text, "#/problems/%s", p->id);
+    json_member_string(p->w, "link", text);
+}
+
+enum status problem_write(const struct health_reader *reader, struct state_view *view,
+                          const struct problem_owner *owner, const struct problem *problem, struct json_writer *w,
+                          struct error *err)
+{
+    const enum health_state health = problem_health(problem), switched = owner->switched.state;
+    const bool is_job = owner->serial != 0 && !owner->is_notifier;
+    enum job_event event;
+    struct writing p = {reader, view, owner, problem, problem_shown_part(problem, &event), "", "", w, err};
+    id_format(PROBLEM_ID_PREFIX, &problem->id, p.id);
+    id_format(EXECUTION_ID_PREFIX, &p.part->execution, p.run);
+    json_object_begin(w);
+    json_member_string(w, "id", p.id);
+    json_member_string(w, "kind", owner->is_notifier ? "notifier" : problem_kind_name(problem->key.kind));
+    json_member_string(w, "health", health != HEALTH_OK ? health_name(health) : NULL);
+    write_id(w, "job_id", JOB_ID_PREFIX, is_job ? &owner->id : &(struct id){{0}});
+    json_member_string(w, "job_name", is_job ? owner->name : NULL);
+    json_member_string(w, "job_state", switched != HEALTH_OK ? health_name(switched) : NULL);
+    write_subject(&p);
+    json_member_time(w, "since", problem->since_ms);
+    json_member_time(w, "scheduled_time", p.part->due_ms);
+    json_member_int(w, "count", problem->count);
+    write_hosts(&p);
+    enum status status = write_run(&p);
+    if (status == STATUS_OK)
+        status = write_blocks(&p);
+    write_help(&p);
+    json_object_end(w);
+    return status;
+}

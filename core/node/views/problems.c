@@ -1,0 +1,344 @@
+#include "node/views/problems.h"
+
+#include <inttypes.h>
+#include <stdio.h>
+#include <string.h>
+
+#include "lib/base/clock.h"
+#include "node/job/scope.h"
+#include "state/jobs/selection.h"
+#include "state/rounds/rows.h"
+#include "state/runs/typical.h"
+#include "state/tables.h"
+
+enum { OPEN_RUNS_READ_MAX = 32, DERIVED = 1 /* a variant */ };
+
+/* --- the job --- */
+
+static void set_switched(struct job_health *health, enum health_state state, int64_t since_ms, const char *reason)
+{
+    health->state = state;
+    health->since_ms = since_ms;
+    (void)snprintf(health->reason, sizeof health->reason, "%s", reason);
+}
+
+static enum status read_switches(const struct health_reader *reader, struct state_view *view,
+                                 struct problem_owner *owner, struct error *err)
+{
+    struct pause_found pause;
+    struct job_row job;
+    const enum status status = state_get_job(view, &owner->id, &job, err);
+    if (status != STATUS_OK)
+        return status;
+    owner->disabled_reason = job.disabled_reason;
+    if (job_is_disabled_by_person(&job)) {
+        set_switched(&owner->switched, HEALTH_DISABLED, job.disabled_ms != 0 ? job.disabled_ms : job.updated_ms,
+                     "it runs only when it is triggered");
+    } else if (health_is_paused(reader, job.document, &pause)) {
+        set_switched(&owner->switched, HEALTH_PAUSED, pause.from_ms,
+                     pause.is_of_all ? "a pause covers all jobs" : "a pause covers it");
+        (void)snprintf(owner->switched.pause, sizeof owner->switched.pause, "%s", pause.id);
+    }
+    return STATUS_OK;
+}
+
+enum status problem_owner_read(const struct health_reader *reader, struct state_view *view, uint64_t serial,
+                               struct problem_owner *ret, struct error *err)
+{
+    struct job_spec spec;
+    *ret = (struct problem_owner){.serial = serial, .switched = {.state = HEALTH_OK, .count = 1}};
+    const enum status status = serial != 0 ? state_get_spec(view, serial, &spec, err) : STATUS_OK;
+    if (status != STATUS_OK || serial == 0)
+        return status;
+    ret->id = spec.id;
+    ret->is_notifier = spec.rules.tells != 0;
+    ret->is_enabled = spec.enabled;
+    ret->warn_after_ms = spec.rules.warn_after_ms;
+    (void)stpcpy(ret->name, spec.name + (ret->is_notifier ? strlen(NOTIFIER_PREFIX) : 0));
+    return spec.enabled && reader->pause_count == 0 ? STATUS_OK : read_switches(reader, view, ret, err);
+}
+
+/* --- a slow run --- */
+
+bool problem_is_derived(const struct problem *problem)
+{
+    return problem->key.kind == PROBLEM_SLOW && problem->key.variant == DERIVED;
+}
+
+struct walk {
+    const struct health_reader *reader;
+    struct state_view *view;
+    struct problem_owner *owner;
+    problem_visit visit;
+    void *arg;
+    bool has_slow, has_failure, is_over;
+    struct error *err;
+};
+
+/* Sets failed.count of *ret if the run is slow. */
+static enum status judge_run(const struct walk *w, const struct id *execution, struct problem *ret)
+{
+    static _Thread_local struct open_run run;
+    char text[DURATION_TEXT_SIZE];
+    struct typical usual;
+    enum status status = state_get_open(w->view, execution, &run, w->err);
+    if (status != STATUS_OK || run.started_ms == 0 || (run.reason == REASON_NOT_REPORTED && !run.extras.is_warned))
+        return status;
+    const int64_t elapsed_ms = w->reader->now_ms - run.started_ms, limit_ms = w->owner->warn_after_ms;
+    ret->since_ms = ret->last_ms = run.started_ms;
+    ret->failed.execution = *execution;
+    ret->failed.count = run.extras.is_warned || (limit_ms > 0 && elapsed_ms > limit_ms);
+    if (ret->failed.count > 0 || run.phase != PHASE_RUNNING || run_is_old(&run) || elapsed_ms <= SLOW_MIN_MS)
+        return STATUS_OK;
+    status = typical_duration(w->view, w->owner->serial, run.scheduled_ms, &usual, w->err);
+    if (status != STATUS_OK || usual.ms < 0 || elapsed_ms / SLOW_FACTOR <= usual.ms)
+        return status;
+    duration_format(usual.ms < 1000 ? usual.ms : usual.ms / 1000 * 1000, text);
+    (void)snprintf(ret->failed.error, sizeof ret->failed.error, "a run takes much longer than the usual %s", text);
+    ret->failed.count = 1;
+    return STATUS_OK;
+}
+
+/* The oldest open runs are those that can be slow. */
+static enum status visit_slow_run(const struct walk *w)
+{
+    struct problem problem = {.key = {.serial = w->owner->serial, .kind = PROBLEM_SLOW, .variant = DERIVED},
+                              .count = 1};
+    struct rows rows = rows_of(w->view, KEY(&open_by_job_table, w->owner->serial), w->err);
+    enum status status = STATUS_OK;
+    for (uint32_t i = 0; i < OPEN_RUNS_READ_MAX && !status && problem.failed.count == 0 && rows_next_key(&rows); i++) {
+        const struct id execution = key_id(&rows.key, 1);
+        status = judge_run(w, &execution, &problem);
+    }
+    status = rows_end(&rows, status);
+    problem.id = problem_make_id(&problem.key, problem.since_ms, 0);
+    if (status == STATUS_OK && problem.failed.count > 0)
+        (void)w->visit(w->arg, &problem); /* it is the last one */
+    return status;
+}
+
+/* --- all problems of a job --- */
+
+/* The failure that has disabled a job comes before that condition, and says so. */
+static bool visit_row(void *arg, const struct problem *problem)
+{
+    struct walk *w = arg;
+    const enum problem_kind kind = problem->key.kind;
+    const bool is_switched = w->owner->switched.state != HEALTH_OK;
+    w->has_slow |= kind == PROBLEM_SLOW;
+    w->has_failure |= kind == PROBLEM_WORK && problem_health(problem) == HEALTH_FAILING;
+    w->owner->is_acknowledged |= kind == PROBLEM_STOPPED && problem->is_dismissed;
+    if (problem->is_dismissed ||
+        (is_switched && (kind == PROBLEM_HELD || kind == PROBLEM_SLOW || kind == PROBLEM_SILENT)))
+        return true;
+    if (kind == PROBLEM_STOPPED && problem->failed.reason == REASON_FAILURES && w->has_failure)
+        return true;
+    w->is_over = !w->visit(w->arg, problem);
+    return !w->is_over;
+}
+
+enum status problems_walk(const struct health_reader *reader, struct state_view *view, struct problem_owner *owner,
+                          problem_visit visit, void *arg, struct error *err)
+{
+    struct walk w = {.reader = reader, .view = view, .owner = owner, .visit = visit, .arg = arg, .err = err};
+    struct job_marks marks = {.active = 0};
+    bool may_have_rows = !owner->is_enabled;
+    enum status status = owner->serial != 0 ? state_get_marks(view, owner->serial, &marks, err) : STATUS_OK;
+    if (status == STATUS_OK && !may_have_rows)
+        status = row_exists(view, KEY(&health_table, owner->serial), &may_have_rows, err);
+    if (status == STATUS_OK && (may_have_rows || marks.failures > 0))
+        status = state_walk_problems(view, owner->serial, visit_row, &w, err);
+    const bool may_be_slow = marks.active > marks.waiting && owner->switched.state == HEALTH_OK &&
+                             !owner->is_notifier && (marks.flags & MARKS_IS_QUARANTINED) == 0;
+    return status != STATUS_OK || w.is_over || w.has_slow || !may_be_slow ? status : visit_slow_run(&w);
+}
+
+struct search {
+    const struct id *id;
+    struct problem *ret;
+    bool is_found;
+};
+
+static bool find_id(void *arg, const struct problem *problem)
+{
+    struct search *search = arg;
+    search->is_found = id_compare(&problem->id, search->id) == 0;
+    if (search->is_found)
+        *search->ret = *problem;
+    return !search->is_found;
+}
+
+enum status problem_find(const struct health_reader *reader, struct state_view *view, const struct id *id,
+                         struct problem_owner *ret_owner, struct problem *ret, struct error *err)
+{
+    const uint64_t serial = problem_id_serial(id);
+    struct search search = {.id = id, .ret = ret};
+    char text[ID_TEXT_SIZE];
+    enum status status = scope_has_job(view, serial, reader->scope)
+                             ? problem_owner_read(reader, view, serial, ret_owner, err)
+                             : STATUS_NOT_FOUND;
+    if (status == STATUS_OK)
+        status = problems_walk(reader, view, ret_owner, find_id, &search, err);
+    if (search.is_found || (status != STATUS_OK && status != STATUS_NOT_FOUND))
+        return status;
+    id_format(PROBLEM_ID_PREFIX, id, text);
+    return error_set(err, STATUS_NOT_FOUND, "there is no open problem %s; it may have been solved or dismissed", text);
+}
+
+/* --- health --- */
+
+enum health_state problem_health(const struct problem *problem)
+{
+    static const enum health_state of_kind[PROBLEM_KIND_COUNT] = {
+        [PROBLEM_HELD] = HEALTH_HELD,       [PROBLEM_SLOW] = HEALTH_SLOW,   [PROBLEM_SILENT] = HEALTH_SILENT,
+        [PROBLEM_STOPPED] = HEALTH_FAILING, [PROBLEM_DEADLINE] = HEALTH_OK, [PROBLEM_HOSTS_LOST] = HEALTH_OK,
+        [PROBLEM_EXECUTOR] = HEALTH_HELD};
+    enum job_event event;
+    if (!problem_is_work(problem->key.kind))
+        return of_kind[problem->key.kind];
+    (void)problem_shown_part(problem, &event);
+    return event == EVENT_BLOCKED ? HEALTH_BLOCKED : event == EVENT_MISSED ? HEALTH_MISSED : HEALTH_FAILING;
+}
+
+/* Lost hosts and a quarantine explain other problems, so they come first. */
+uint32_t problem_rank(const struct problem *problem)
+{
+    const enum problem_kind kind = problem->key.kind;
+    if (kind == PROBLEM_HOSTS_LOST || (kind == PROBLEM_STOPPED && problem->failed.reason == REASON_QUARANTINED))
+        return 0;
+    return 2 * problem_health(problem) + (kind != PROBLEM_WORK);
+}
+
+/* --- causes --- */
+
+static void say(char text[HEALTH_REASON_SIZE], const char *format, ...) __attribute__((format(printf, 2, 3)));
+static void say(char text[HEALTH_REASON_SIZE], const char *format, ...)
+{
+    const size_t size = strlen(text);
+    va_list args;
+    va_start(args, format);
+    (void)vsnprintf(text + size, HEALTH_REASON_SIZE - size, format, args); /* the parts have limits */
+    va_end(args);
+}
+
+/* The error, or else the sentence of the reason. */
+static void say_why(char text[HEALTH_REASON_SIZE], const struct problem_part *part)
+{
+    const char *sentence = reason_sentence((enum reason)part->reason);
+    if (part->error[0] != '\0')
+        say(text, ": %s", part->error);
+    else if (part->reason != REASON_NONE)
+        say(text, ": %c%.*s", sentence[0] >= 'A' && sentence[0] <= 'Z' ? sentence[0] | 0x20 : sentence[0],
+            (int)strlen(sentence) - 2, sentence + 1);
+}
+
+static void say_nodes(char text[HEALTH_REASON_SIZE], const char *nodes)
+{
+    const char *separator = " on ";
+    for (const char *at = nodes, *end; (end = strchr(at, ' ')) != NULL; at = end + 1, separator = ", ")
+        say(text, "%s%.*s", separator, (int)(end - at), at);
+}
+
+static void say_failure(char text[HEALTH_REASON_SIZE], const struct problem_owner *owner, const struct problem *problem)
+{
+    const struct problem_part *part = &problem->failed;
+    const bool is_work = problem->key.kind == PROBLEM_WORK;
+    say(text, "%s",
+        part->status == RUN_CANCELLED ? "did not finish" : step_end_words(&(struct step_end){.status = part->status}));
+    say_nodes(text, problem->nodes);
+    if (is_work && part->count > 1)
+        say(text, "%s %" PRId64 " times in a row", problem->nodes[0] != '\0' ? "," : "", part->count);
+    if (is_work && owner->disabled_reason == DISABLED_FAILURES && !owner->is_enabled)
+        say(text, ", and is disabled by disable_on_failure");
+    say_why(text, part);
+}
+
+/* The error of a run on all hosts names those that missed it. Level 3 has left that in the run. */
+static void say_miss(char text[HEALTH_REASON_SIZE], struct state_view *view, const struct problem *problem)
+{
+    const struct problem_part *part = &problem->missed;
+    struct execution_row run;
+    struct error ignored; /* the reason says enough */
+    const bool has_hosts = state_get_execution(view, &part->execution, &run, &ignored) == STATUS_OK &&
+                           document_member(run.json, "hosts").size > 0;
+    const struct bytes hosts = has_hosts ? document_member_text(run.json, "error") : (struct bytes){NULL, 0};
+    if (hosts.size > 0) {
+        say(text, "%.*s", (int)hosts.size, (const char *)hosts.data);
+    } else if (part->reason == REASON_APPROVAL_TIMEOUT) {
+        say(text, "nobody approved its run in time");
+    } else {
+        say(text, "%" PRId64 " due %s no run", part->count, part->count == 1 ? "time had" : "times had");
+        say_nodes(text, problem->nodes);
+        say_why(text, part);
+    }
+}
+
+static void say_block(char text[HEALTH_REASON_SIZE], struct state_view *view, const struct problem *problem)
+{
+    const uint64_t culprit = (uint64_t)problem->blocked.culprit;
+    struct job_marks marks;
+    struct job_spec spec;
+    struct error ignored; /* the advice is left out */
+    say(text, "skipped, because %s", problem->blocked.error);
+    if (strstr(problem->blocked.error, " was lost") != NULL && !state_get_spec(view, culprit, &spec, &ignored) &&
+        spec.rules.hosts.size > 0 && !state_get_marks(view, culprit, &marks, &ignored) &&
+        marks.last_status == RUN_SUCCESS && marks.active == 0)
+        say(text, "; its late success starts no job, so trigger this one");
+}
+
+static void say_work(char text[HEALTH_REASON_SIZE], struct state_view *view, const struct problem_owner *owner,
+                     const struct problem *problem)
+{
+    const int64_t count = problem->count;
+    enum job_event event;
+    if (problem->key.kind == PROBLEM_REST)
+        say(text, "%" PRId64 " more beyond the limits of the list; the newest ", count);
+    else if (problem->key.kind == PROBLEM_TIMES && problem->total >= count)
+        say(text, "%" PRId64 " of %" PRId64 " backfilled times %s not done; the newest ", count, problem->total,
+            count == 1 ? "is" : "are");
+    else if (problem->key.kind == PROBLEM_TIMES && count > 1)
+        say(text, "%" PRId64 " due times are not done; the newest ", count);
+    (void)problem_shown_part(problem, &event);
+    if (event == EVENT_FAILED)
+        say_failure(text, owner, problem);
+    else if (event == EVENT_MISSED)
+        say_miss(text, view, problem);
+    else
+        say_block(text, view, problem);
+}
+
+void problem_cause(struct state_view *view, const struct problem_owner *owner, const struct problem *problem,
+                   char ret[HEALTH_REASON_SIZE])
+{
+    const char *error = problem->failed.error;
+    ret[0] = '\0';
+    switch (problem->key.kind) {
+    case PROBLEM_WORK:
+    case PROBLEM_TIMES:
+    case PROBLEM_REST:
+        say_work(ret, view, owner, problem);
+        break;
+    case PROBLEM_CALLS:
+        say(ret, "failed calls: %" PRId64 "; repeat or drop them%s%s", problem->count,
+            error[0] != '\0' ? ". The newest: " : "", error);
+        break;
+    case PROBLEM_SLOW:
+        say(ret, "%s", error[0] != '\0' ? error : "a run takes longer than warn_after");
+        break;
+    case PROBLEM_SILENT:
+        say(ret, "no run has succeeded within max_silence");
+        break;
+    case PROBLEM_STOPPED:
+        say(ret, "%s",
+            problem->failed.reason == REASON_QUARANTINED ? "quarantined, because its runs crashed their executor"
+                                                         : "disabled by disable_on_failure; enable it");
+        break;
+    case PROBLEM_HELD:
+    case PROBLEM_DEADLINE:
+    case PROBLEM_HOSTS_LOST:
+    case PROBLEM_EXECUTOR:
+    case PROBLEM_KIND_COUNT:
+        say(ret, "%s", error);
+        break;
+    }
+}

@@ -1,0 +1,114 @@
+/* DISMISS: unfinished work leaves the list. A condition stays, without troubles, until it has ended. */
+#include <stdio.h>
+
+#include "state/hosts/apply/hosts_internal.h"
+#include "state/problems/apply/problems_internal.h"
+#include "state/rows/fields.h"
+
+static enum status unblock_job(struct apply *a, uint64_t serial, const struct problem_key *cause)
+{
+    struct problem problem = {.key = {.serial = serial, .values = cause->values}};
+    struct job_problems p;
+    enum status status = job_problems_open(a, serial, &p);
+    for (bool is_first = true; !status && !(status = problem_next(&p, true, &is_first, &problem));)
+        if ((uint64_t)problem.blocked.culprit == cause->serial)
+            status = problem_unblock(&p, &problem, 0, INT64_MAX);
+    return job_problems_close(&p, or_absent(status));
+}
+
+/* Jobs that level 3 has blocked are in no index until they have rows. */
+static enum status inherit_blocked(struct apply *a, uint64_t culprit)
+{
+    struct rows rows = apply_rows(a, KEY(&health_table));
+    struct health_row health;
+    enum status status = STATUS_OK;
+    while (!status && rows_next(&rows, &health)) {
+        struct job_problems p;
+        if ((uint64_t)health.blocked.culprit == culprit)
+            status = job_problems_close(&p, job_problems_open(a, key_number(&rows.key, 0), &p));
+    }
+    return rows_end(&rows, status);
+}
+
+static enum status unblock_below(struct apply *a, const struct problem *cause)
+{
+    enum status status = cause->is_inherited ? inherit_blocked(a, cause->key.serial) : STATUS_OK;
+    struct rows rows = apply_rows(a, KEY(&blocked_jobs_table, cause->key.serial, cause->key.values));
+    while (!status && rows_next_key(&rows))
+        status = unblock_job(a, key_number(&rows.key, 2), &cause->key);
+    return rows_end(&rows, status);
+}
+
+static enum status dismiss_in(struct job_problems *p, struct problem *problem)
+{
+    const struct problem_key *key = &problem->key;
+    if (!problem_is_work(key->kind)) {
+        p->recovery.problem = problem->id;
+        problem->is_dismissed = 1;
+        problem->troubles = 0;
+        return problem_save(p, problem);
+    }
+    const bool has_hosts = key->kind == PROBLEM_WORK && key->variant == 0;
+    const enum status status = has_hosts ? owing_hosts_release(p->a, p->serial, key->values, INT64_MAX) : STATUS_OK;
+    return status ? status : problem_close(p, problem);
+}
+
+static enum status dismiss(struct apply *a, const struct id *id, const char *comment)
+{
+    const uint64_t serial = problem_id_serial(id);
+    char why[ERROR_TEXT_SIZE];
+    struct job_problems p;
+    struct problem problem;
+    enum status status = state_find_problem(&a->view, id, &problem, a->err);
+    if (status)
+        return status == STATUS_NOT_FOUND ? apply_refuse(a, status) : status;
+    status = job_problems_open(a, serial, &p);
+    (void)snprintf(why, sizeof why, "%s has dismissed the problem: %s",
+                   a->origin.principal[0] != '\0' ? a->origin.principal : "a user", comment);
+    why[utf8_cut(why, strlen(why), RUN_ERROR_MAX - 4)] = '\0';
+    p.recovery.error = texts_one(why);
+    p.recovery.closes = problem.troubles;
+    status = job_problems_close(&p, status ? status : dismiss_in(&p, &problem));
+    if (status)
+        return status;
+    if (problem.key.kind == PROBLEM_HOSTS_LOST)
+        return survey_by(a, a->now_ms);
+    if (!problem_is_work(problem.key.kind) || serial == 0)
+        return STATUS_OK;
+    status = forget_failures(a, serial, NULL);
+    return status || problem.key.kind > PROBLEM_TIMES ? status : unblock_below(a, &problem);
+}
+
+/* The run counts as past warn_after from now on, so its end also ends the condition. */
+static enum status dismiss_slow_run(struct apply *a, const struct id *execution)
+{
+    struct open_run run;
+    struct job_problems p;
+    struct problem problem;
+    enum status status = load_open(a, execution, &run);
+    if (!status)
+        status = run.extras.is_warned ? STATUS_NOT_FOUND : apply_find(a, KEY(&sched_table, run.serial));
+    if (status)
+        return status == STATUS_NOT_FOUND ? apply_refuse(a, status) : status;
+    run.extras.is_warned = WARNED_AS_SLOW;
+    status = save_open(a, &run);
+    if (!status)
+        status = job_problems_open(a, run.serial, &p);
+    if (!status)
+        status = problem_load(&p, &(struct problem_key){.serial = run.serial, .kind = PROBLEM_SLOW}, &problem);
+    if (status)
+        return status;
+    problem.count = ++problem.failed.count;
+    return job_problems_close(&p, dismiss_in(&p, &problem));
+}
+
+enum status apply_dismiss(struct apply *a)
+{
+    char comment[PROBLEM_COMMENT_MAX + 1];
+    const struct id problem = take_id(&a->body), slow_run = take_id(&a->body);
+    take_string(&a->body, comment, sizeof comment);
+    if (!reader_done(&a->body))
+        return apply_malformed(a);
+    a->result->id = problem;
+    return id_is_zero(&slow_run) ? dismiss(a, &problem, comment) : dismiss_slow_run(a, &slow_run);
+}

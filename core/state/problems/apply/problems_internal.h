@@ -1,0 +1,149 @@
+/* Apply for problems. Conventions: state/rounds/apply/rounds_internal.h.
+ *
+ * A change of a job's problems lies between job_problems_open and job_problems_close. Nothing in between may end a run,
+ * because that would open them again. */
+#ifndef CHRONOS_STATE_PROBLEMS_APPLY_PROBLEMS_INTERNAL_H
+#define CHRONOS_STATE_PROBLEMS_APPLY_PROBLEMS_INTERNAL_H
+
+#include "state/problems/classes.h"
+#include "state/problems/problems.h"
+#include "state/rounds/apply/pipelines.h"
+
+/* --- store.c --- */
+
+struct job_problems {
+    struct apply *a;
+    uint64_t serial;
+    struct health_row health; /* the summary */
+    int64_t told;             /* the troubles that have opened alerts */
+    int64_t announced;        /* those and the ones that this change has reported */
+    bool is_changed;
+    /* For the event `recovered`: */
+    struct event_row recovery;
+    struct id recovered_by;
+    char about[PROBLEM_ABOUT_SIZE];
+};
+/* Gives a job from feature level 3 its rows. */
+must_use enum status job_problems_open(struct apply *a, uint64_t serial, struct job_problems *ret);
+/* Writes the summary, and `recovered` if a trouble has ended. Returns `status` if that is an error. */
+must_use enum status job_problems_close(struct job_problems *p, enum status status);
+/* Whether the job may have problems; this is all that a healthy job pays. */
+must_use enum status job_has_problems(struct apply *a, uint64_t serial, bool *ret);
+
+/* Without such a row, *ret is empty and has the key. */
+must_use enum status problem_load(struct job_problems *p, const struct problem_key *key, struct problem *ret);
+bool problem_is_new(const struct problem *problem);
+/* Gives a new one its id. */
+must_use enum status problem_save(struct job_problems *p, struct problem *problem);
+/* Also deletes its times. */
+must_use enum status problem_delete(struct job_problems *p, const struct problem_key *key);
+/* Deletes it, and keeps its subject for the event `recovered`. */
+must_use enum status problem_close(struct job_problems *p, const struct problem *problem);
+/* Sets `troubles` by the parts, and saves or closes the problem. */
+must_use enum status problem_settle(struct job_problems *p, struct problem *problem);
+struct problem_part *problem_part_of(struct problem *problem, enum job_event event);
+/* The first problem of the job after `problem`; with `has_values`, only one with the same values. Start with
+ * *is_first true. NOT_FOUND. */
+must_use enum status problem_next(struct job_problems *p, bool has_values, bool *is_first, struct problem *problem);
+/* The job fails no more: `consecutive_failures` and `disable_on_failure` count from 0. `marks` NULL: the stored ones.
+ */
+must_use enum status forget_failures(struct apply *a, uint64_t serial, struct job_marks *marks);
+
+/* --- tell.c --- */
+
+enum growth { GROWTH_NONE, GROWTH_MORE /* further hosts */, GROWTH_NEW /* a new problem */ };
+/* Adds the event for a problem that was just saved. Notifiers without `repeat` get it only if it is news. */
+must_use enum status problem_tell(struct job_problems *p, const struct problem *problem, enum job_event kind,
+                                  enum growth growth);
+/* As add_event, unless the job is a notifier. */
+must_use enum status add_problem_event(struct apply *a, const struct event_row *event);
+/* The troubles of the problem that open no alert. A restore makes most jobs miss a time, and a person has asked for it.
+ */
+int64_t problem_untold(const struct problem *problem);
+
+/* --- work.c --- */
+
+/* The work that a result is about. */
+struct work {
+    uint64_t serial, values, overrides;
+    char text[PROBLEM_VALUES_SIZE];
+    struct id round;
+    enum run_trigger trigger;
+    bool is_backfill, counts_each_time, is_on_all_nodes;
+    struct id backfill; /* as in struct job_result, with the next one */
+    int64_t backfill_total;
+    bool has_hosts; /* each of its hosts has a row that says whether it lacks the work */
+};
+must_use enum status work_of(struct apply *a, uint64_t serial, const struct id *execution, struct work *ret);
+/* Whether a success with these values for this time or a later one came before this result. */
+must_use enum status work_is_covered(struct apply *a, const struct work *work, const struct job_marks *marks,
+                                     const struct job_result *result, bool *ret);
+/* How many runs of this work in a row, up to `max`, were replaced; the newest is `execution`. */
+must_use enum status work_count_replaced(struct apply *a, const struct work *work, const struct id *execution,
+                                         uint32_t max, uint32_t *ret);
+
+/* --- unfinished.c --- */
+
+/* Work that has ended without being done. */
+struct gap {
+    enum job_event event; /* FAILED, MISSED or BLOCKED */
+    int64_t first_ms;     /* of a range; `part.due_ms` is its last time */
+    struct problem_part part;
+    const char *nodes;
+    bool is_triggered;
+    bool is_of_hosts; /* the rows of the hosts say what is missing */
+};
+must_use enum status problems_add(struct job_problems *p, const struct work *work, const struct gap *gap);
+/* The same for a problem that the caller has loaded and saves, of another kind than TIMES. */
+void problem_take_gap(struct problem *problem, const struct work *work, const struct gap *gap);
+struct done {
+    int64_t due_ms;
+    struct id execution;
+    int64_t flags;   /* of its step */
+    bool is_by_hand; /* a person has marked it as done, or refused it: it covers nothing else */
+};
+must_use enum status problems_cover(struct job_problems *p, const struct work *work, const struct done *done);
+/* Compares a problem of the kind WORK with the rows of its hosts, and saves or closes it. */
+must_use enum status problem_follow_hosts(struct job_problems *p, struct problem *problem, bool adds_misses);
+/* These times are blocked no more; the second: in all problems of the work, or with NULL of the job. */
+must_use enum status problem_unblock(struct job_problems *p, struct problem *problem, int64_t from_ms,
+                                     int64_t until_ms);
+must_use enum status problems_unblock(struct job_problems *p, const struct work *work, int64_t from_ms,
+                                      int64_t until_ms);
+
+/* --- times.c --- */
+
+must_use enum status times_has(struct job_problems *p, uint64_t values, int64_t due_ms, bool *ret);
+/* TOO_MANY: nothing has changed. */
+must_use enum status times_add(struct job_problems *p, struct problem *problem, const struct gap *gap);
+must_use enum status times_remove(struct job_problems *p, struct problem *problem, int64_t due_ms);
+/* The same for the time that had its result in this round. */
+must_use enum status times_remove_round(struct job_problems *p, struct problem *problem, const struct id *round);
+
+/* --- results.c --- */
+
+must_use enum status problems_follow_placement(struct apply *a, uint64_t serial);
+
+/* --- conditions.c --- */
+
+/* Begins or changes a condition, which `details` describes. One that was dismissed stays so. *ret may be NULL. */
+must_use enum status condition_set(struct job_problems *p, const struct problem_key *key, int64_t troubles,
+                                   int64_t since_ms, const struct problem_part *details, struct problem *ret);
+
+/* --- state/hosts/apply/health.c --- */
+
+/* The hosts that lack work of the job with these values. */
+struct owing_hosts {
+    int64_t count, failed, missed; /* a host may have failed, and then missed a time */
+    int64_t missed_ms;             /* the newest time that one has missed, and why */
+    enum reason missed_for;
+    int64_t ran_ms; /* the newest time that ran on a host with a row */
+    char names[ERROR_TEXT_SIZE];
+};
+must_use enum status owing_hosts_sum(struct apply *a, uint64_t job, uint64_t values, struct owing_hosts *ret);
+/* They owe nothing up to this time. */
+must_use enum status owing_hosts_release(struct apply *a, uint64_t job, uint64_t values, int64_t until_ms);
+/* Forgets the host, or with 0 each host, if it is removed or does not match the job. *ret: one is forgotten. */
+must_use enum status owing_hosts_prune(struct apply *a, uint64_t job, uint64_t values, uint32_t host, bool *ret);
+
+#endif

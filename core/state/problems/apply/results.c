@@ -1,0 +1,357 @@
+/* What the results of runs, backlogs and calls, and due times without a run, mean for the problems of their job. */
+#include <stdio.h>
+
+#include "state/calls/apply_internal.h"
+#include "state/health/apply/old_health.h"
+#include "state/problems/apply/problems_internal.h"
+
+enum { REPLACED_IN_A_ROW_MAX = 3 };
+
+static struct gap gap_of(enum job_event event, const struct work *work, const struct job_result *result)
+{
+    const bool is_blocked = event == EVENT_BLOCKED;
+    struct gap gap = {.event = event,
+                      .first_ms = result->scheduled_ms,
+                      .part = {.count = 1,
+                               .due_ms = result->scheduled_ms,
+                               .status = result->end.status,
+                               .reason = is_blocked ? result->end.cause : result->end.reason,
+                               .attempts = result->attempts,
+                               .culprit = is_blocked ? result->end.culprit : 0,
+                               .execution = result->execution,
+                               .round = work->round},
+                      .nodes = result->nodes,
+                      .is_triggered = (result->flags & STEP_IS_TRIGGERED) != 0,
+                      .is_of_hosts = !is_blocked && result->end.reason != REASON_RESTORED &&
+                                     result->end.reason != REASON_NO_HOST && result->end.reason != REASON_REPLACED};
+    (void)snprintf(gap.part.error, sizeof gap.part.error, "%s", result->error);
+    return gap;
+}
+
+/* --- a result --- */
+
+static enum status count_done(struct job_problems *p, const struct work *work, const struct job_result *result,
+                              bool is_by_hand)
+{
+    const struct done done = {result->scheduled_ms, result->execution, result->flags, is_by_hand};
+    p->recovery.attempts = result->attempts;
+    return problems_cover(p, work, &done);
+}
+
+/* The hosts that did the work cover their earlier times, also if others lack it. */
+static enum status follow_hosts(struct job_problems *p, uint64_t values, bool adds_misses)
+{
+    struct problem problem;
+    const enum status status = problem_load(p, &(struct problem_key){p->serial, values, PROBLEM_WORK, 0}, &problem);
+    if (status || (problem.host_count == 0 && !adds_misses))
+        return status;
+    return problem_follow_hosts(p, &problem, adds_misses);
+}
+
+static enum status is_covered(struct job_problems *p, const struct work *work, const struct job_marks *marks,
+                              const struct job_result *result, const struct gap *gap, bool *ret)
+{
+    struct owing_hosts hosts;
+    bool is_timed = work->is_backfill || (work->counts_each_time && work->trigger != TRIGGER_REPLAY);
+    enum status status = is_timed ? STATUS_OK : times_has(p, work->values, result->scheduled_ms, &is_timed);
+    *ret = false;
+    if (status || is_timed)
+        return status;
+    if (!work->has_hosts || !gap->is_of_hosts || (result->flags & (ROUND_IS_OLD | STEP_IS_OLD_VERSION)) != 0)
+        return work_is_covered(p->a, work, marks, result, ret);
+    status = owing_hosts_sum(p->a, p->serial, work->values, &hosts);
+    *ret = hosts.count == 0 && hosts.ran_ms > result->scheduled_ms && hosts.ran_ms <= p->a->wall_ms;
+    return status;
+}
+
+static enum status count_gap(struct job_problems *p, const struct work *work, const struct job_marks *marks,
+                             const struct job_result *result, const struct gap *gap, bool *ret_is_added)
+{
+    bool covered = false;
+    /* The problem of the step that blocks it has this time of the backfill. */
+    if (gap->event == EVENT_BLOCKED && work->is_backfill)
+        return STATUS_OK;
+    enum status status = is_covered(p, work, marks, result, gap, &covered);
+    *ret_is_added = !status && !covered;
+    if (*ret_is_added)
+        status = problems_add(p, work, gap);
+    return status || !work->has_hosts ? status : follow_hosts(p, work->values, false);
+}
+
+static enum status count_replaced(struct job_problems *p, const struct work *work, const struct job_marks *marks,
+                                  const struct job_result *result)
+{
+    uint32_t count = 0;
+    bool is_added = false;
+    const enum status status = work_count_replaced(p->a, work, &result->execution, REPLACED_IN_A_ROW_MAX, &count);
+    if (status || count < REPLACED_IN_A_ROW_MAX)
+        return status;
+    struct gap gap = gap_of(EVENT_FAILED, work, result);
+    (void)snprintf(gap.part.error, sizeof gap.part.error,
+                   "newer runs have replaced %d runs in a row before their end; the job hangs, or runs too often",
+                   REPLACED_IN_A_ROW_MAX);
+    return count_gap(p, work, marks, result, &gap, &is_added);
+}
+
+/* A person who refuses to repeat the only time that a problem has does not want that work. */
+static enum status count_not_wanted(struct job_problems *p, const struct work *work, const struct job_result *result)
+{
+    const int64_t due_ms = result->scheduled_ms;
+    struct problem problem;
+    enum status status = problems_unblock(p, work, due_ms, due_ms);
+    if (!status)
+        status =
+            problem_load(p, &(struct problem_key){p->serial, work->values, PROBLEM_WORK, work->overrides}, &problem);
+    if (status)
+        return status;
+    if (result->end.reason == REASON_REFUSED && (problem_is_new(&problem) || problem.since_ms == due_ms)) {
+        p->recovery.error = texts_one("a person has refused to run it again");
+        return count_done(p, work, result, true);
+    }
+    return work->has_hosts ? follow_hosts(p, work->values, false) : STATUS_OK;
+}
+
+static enum status count_end(struct job_problems *p, const struct job_marks *marks, const struct job_result *result,
+                             enum work_end end, bool *ret_is_added)
+{
+    static const enum job_event events[] = {
+        [WORK_FAILED] = EVENT_FAILED, [WORK_MISSED] = EVENT_MISSED, [WORK_BLOCKED] = EVENT_BLOCKED};
+    struct work work;
+    enum status status = work_of(p->a, p->serial, &result->execution, &work);
+    work.backfill = result->backfill;
+    work.backfill_total = result->backfill_total;
+    if (status)
+        return status;
+    if (end == WORK_DONE) {
+        p->is_changed |= !p->health.summary.has_succeeded;
+        p->health.summary.has_succeeded = 1;
+        return count_done(p, &work, result, false);
+    }
+    if (end == WORK_NOT_WANTED) {
+        status = count_not_wanted(p, &work, result);
+        return status || result->end.reason != REASON_REPLACED ? status : count_replaced(p, &work, marks, result);
+    }
+    const struct gap gap = gap_of(events[end], &work, result);
+    if (result->end.status == RUN_SUCCESS && work.has_hosts && result->end.reason != REASON_NO_HOST) {
+        status = count_gap(p, &work, marks, result, &gap, ret_is_added);
+        return status || work.is_backfill || work.counts_each_time ? status : count_done(p, &work, result, false);
+    }
+    return count_gap(p, &work, marks, result, &gap, ret_is_added);
+}
+
+/* `consecutive_failures`, `disable_on_failure` and `max_silence` look at the newest result, whatever its values are. */
+static enum status count_in_a_row(struct apply *a, uint64_t serial, struct job_marks *marks,
+                                  const struct job_result *result)
+{
+    const enum run_status ended = (enum run_status)result->end.status;
+    if (ended == RUN_SUCCESS)
+        marks->failures = 0;
+    else if (marks->failures < UINT16_MAX)
+        marks->failures++;
+    if (result->end.reason == REASON_RESTORED)
+        return STATUS_OK; /* it may have succeeded */
+    return count_result(a, serial, marks, ended, result->scheduled_ms, &result->execution);
+}
+
+enum status problems_count_result(struct apply *a, uint64_t serial, struct job_marks *marks,
+                                  const struct job_result *result, bool is_newest)
+{
+    const enum work_end end = work_end_of(&result->end, result->attempts > 0);
+    const bool is_failure = run_status_is_failure((enum run_status)result->end.status);
+    bool looks = end > WORK_NOT_WANTED || result->end.reason == REASON_REPLACED, is_added = false, has_healed = false;
+    enum status status = looks ? STATUS_OK : job_has_problems(a, serial, &looks);
+    if (!status && looks) {
+        struct job_problems p;
+        status = job_problems_open(a, serial, &p);
+        status = job_problems_close(&p, status ? status : count_end(&p, marks, result, end, &is_added));
+        has_healed = (p.health.troubles & TROUBLE_FAILED) != 0 && !is_added;
+    }
+    if (!status && has_healed)
+        status = forget_failures(a, serial, marks);
+    const bool is_current = (result->flags & STEP_IS_OLD_VERSION) == 0;
+    const bool is_success = result->end.status == RUN_SUCCESS && (is_newest || (has_healed && marks->failures == 0));
+    const bool has_failed = is_failure && is_added && (is_newest || (result->flags & ROUND_IS_OLD) == 0);
+    return status || !is_current || !(is_success || has_failed) ? status : count_in_a_row(a, serial, marks, result);
+}
+
+enum status health_mark_done(struct apply *a, uint64_t serial, struct job_marks *marks, const struct job_result *result)
+{
+    struct job_problems p;
+    struct work work;
+    if (!has_rule(a, RULE_PROBLEMS))
+        return old_health_mark_done(a, serial, marks, result);
+    if (marks->deleted)
+        return STATUS_OK;
+    enum status status = job_problems_open(a, serial, &p);
+    if (!status)
+        status = work_of(a, serial, &result->execution, &work);
+    status = job_problems_close(&p, status ? status : count_done(&p, &work, result, true));
+    return status ? status : forget_failures(a, serial, marks);
+}
+
+/* --- due times without a run --- */
+
+enum status health_miss(struct apply *a, uint64_t serial, const struct decided_range *range, bool is_followed)
+{
+    const struct gap gap = {.event = EVENT_MISSED,
+                            .first_ms = range->first_ms,
+                            .part = {.count = range->count < INT32_MAX ? (int64_t)range->count : INT32_MAX,
+                                     .due_ms = range->last_ms,
+                                     .status = RUN_SKIPPED,
+                                     .reason = range->reason},
+                            .nodes = ""};
+    struct job_problems p;
+    struct work work;
+    if (!has_rule(a, RULE_PROBLEMS))
+        return old_health_miss(a, serial, range, is_followed);
+    if (reason_class(range->reason) != CLASS_PROBLEM)
+        return STATUS_OK;
+    enum status status = job_problems_open(a, serial, &p);
+    if (!status)
+        status = work_of(a, serial, &gap.part.execution, &work);
+    return job_problems_close(&p, status ? status : problems_add(&p, &work, &gap));
+}
+
+enum status health_unblock(struct apply *a, uint64_t serial, int64_t scheduled_ms)
+{
+    struct job_problems p;
+    bool has_problems = false;
+    if (!has_rule(a, RULE_PROBLEMS))
+        return old_health_unblock(a, serial, scheduled_ms);
+    enum status status = job_has_problems(a, serial, &has_problems);
+    if (status || !has_problems)
+        return status;
+    status = job_problems_open(a, serial, &p);
+    return job_problems_close(&p, status ? status : problems_unblock(&p, NULL, 0, scheduled_ms));
+}
+
+/* --- a backlog: one `failed` and one `recovered` at most --- */
+
+static enum status take_backlog(struct job_problems *p, const struct backlog_result *result)
+{
+    const struct host_troubles *hosts = &result->hosts;
+    struct work work;
+    struct problem problem;
+    enum status status = work_of(p->a, p->serial, &result->failure.execution, &work);
+    if (!status && result->failure.scheduled_ms != 0) {
+        const struct gap gap = gap_of(EVENT_FAILED, &work, &result->failure);
+        status = problems_add(p, &work, &gap);
+    }
+    if (!status)
+        status = problem_load(p, &(struct problem_key){.serial = p->serial, .kind = PROBLEM_WORK}, &problem);
+    if (status)
+        return status;
+    if (problem.whole_ms != 0 && (hosts->ran_ms >= problem.whole_ms || problem.missed.reason == REASON_NOT_REPORTED)) {
+        problem.whole_ms = 0;
+        status = problem_save(p, &problem);
+    }
+    p->recovery.scheduled_ms = hosts->ran_ms;
+    return status ? status : problem_follow_hosts(p, &problem, true);
+}
+
+enum status count_backlog(struct apply *a, uint64_t serial, struct job_marks *marks,
+                          const struct backlog_result *result)
+{
+    const struct host_troubles *hosts = &result->hosts;
+    const struct job_result newest = {
+        .end.status = hosts->ran_as, .scheduled_ms = hosts->ran_ms, .error = "", .nodes = ""};
+    const bool has_failure = result->failure.scheduled_ms != 0, had_failed = marks->failures > 0;
+    struct job_problems p;
+    if (!has_rule(a, RULE_PROBLEMS))
+        return old_count_backlog(a, serial, marks, result);
+    if (hosts->ran_ms > 0 && hosts->ran_ms >= marks->last_run_ms)
+        marks_set_last(marks, &newest);
+    enum status status = job_problems_open(a, serial, &p);
+    status = job_problems_close(&p, status ? status : take_backlog(&p, result));
+    if (status)
+        return status;
+    const int64_t failures = result->streak > marks->failures ? result->streak : marks->failures + has_failure;
+    marks->failures = (uint16_t)(!hosts->has_failure ? 0 : failures < UINT16_MAX ? failures : UINT16_MAX);
+    if (hosts->has_failure)
+        return has_failure ? count_backlog_streak(a, serial, marks, result) : STATUS_OK;
+    if (!result->has_success && !had_failed && !has_failure)
+        return STATUS_OK;
+    return count_result(a, serial, marks, RUN_SUCCESS, newest.scheduled_ms, &newest.execution);
+}
+
+/* --- calls --- */
+
+/* After a dismissal, only another failure opens the problem again. */
+static enum status take_calls(struct job_problems *p, int64_t failed, const struct job_result *failure)
+{
+    struct problem problem;
+    struct work work;
+    enum status status = problem_load(p, &(struct problem_key){.serial = p->serial, .kind = PROBLEM_CALLS}, &problem);
+    const enum growth growth = problem_is_new(&problem) ? GROWTH_NEW : GROWTH_NONE;
+    if (status || (growth == GROWTH_NEW && failure == NULL))
+        return status;
+    if (failure != NULL) {
+        status = work_of(p->a, p->serial, &failure->execution, &work);
+        const struct gap gap = gap_of(EVENT_FAILED, &work, failure);
+        problem_take_gap(&problem, &work, &gap);
+    }
+    problem.count = problem.failed.count = failed;
+    if (failed == 0)
+        p->recovery.error = texts_one("its failed calls were dropped, or wait for another run");
+    if (!status)
+        status = problem_settle(p, &problem);
+    return status || failure == NULL ? status : problem_tell(p, &problem, EVENT_FAILED, growth);
+}
+
+enum status health_count_calls(struct apply *a, uint64_t serial, const struct job_marks *marks, int64_t failed,
+                               const struct job_result *failure)
+{
+    struct job_problems p;
+    if (!has_rule(a, RULE_PROBLEMS))
+        return old_health_count_calls(a, serial, marks, failed, failure);
+    const enum status status = job_problems_open(a, serial, &p);
+    return job_problems_close(&p, status ? status : take_calls(&p, failed, failure));
+}
+
+enum status problems_note_success(struct apply *a, uint64_t serial)
+{
+    struct job_problems p;
+    bool has_problems = false;
+    enum status status = job_has_problems(a, serial, &has_problems);
+    if (status || !has_problems)
+        return status;
+    status = job_problems_open(a, serial, &p);
+    p.is_changed |= !p.health.summary.has_succeeded;
+    p.health.summary.has_succeeded = 1;
+    return job_problems_close(&p, status);
+}
+
+/* --- hosts that leave --- */
+
+static enum status prune_hosts(struct apply *a, uint64_t serial, uint64_t values, uint32_t host)
+{
+    struct job_problems p;
+    bool has_left = false;
+    enum status status = owing_hosts_prune(a, serial, values, host, &has_left);
+    if (status || !has_left)
+        return status;
+    status = job_problems_open(a, serial, &p);
+    p.recovery.error =
+        texts_one("the hosts that lacked the work are removed, or the job does not run on them any more");
+    return job_problems_close(&p, status ? status : follow_hosts(&p, values, false));
+}
+
+/* The callers may hold the marks, so `consecutive_failures` stays until the next result. */
+static enum status prune_problems(struct apply *a, const struct row_key *prefix, uint32_t host)
+{
+    struct rows rows = apply_rows(a, prefix);
+    enum status status = STATUS_OK;
+    while (!status && rows_next_key(&rows))
+        status = prune_hosts(a, key_number(&rows.key, 0), key_number(&rows.key, 1), host);
+    return rows_end(&rows, status);
+}
+
+enum status problems_follow_host(struct apply *a, uint32_t host)
+{
+    return prune_problems(a, KEY(&host_problems_table), host);
+}
+
+enum status problems_follow_placement(struct apply *a, uint64_t serial)
+{
+    return prune_problems(a, KEY(&host_problems_table, serial), 0);
+}

@@ -1,0 +1,255 @@
+/* Writes problems with their indexes, and the summary of a job's problems in its row of `health`. */
+#include "state/problems/apply/problems_internal.h"
+
+#define PROBLEM_KEY(key) KEY(&problems_table, (key)->serial, (key)->values, (key)->kind, (key)->variant)
+
+/* --- indexes --- */
+
+static enum status count_in(struct apply *a, const struct row_key *key, int step)
+{
+    uint32_t count;
+    const enum status status = apply_get_or_zeros(a, key, &count);
+    if (status)
+        return status;
+    if (step < 0 && count <= 1)
+        return apply_drop(a, key);
+    return apply_put_number(a, key, count + (uint32_t)step);
+}
+
+static enum status index_problem(struct apply *a, const struct problem *problem, int step)
+{
+    const struct problem_key *key = &problem->key;
+    const struct id *const rounds[] = {&problem->first_round, &problem->failed.round, &problem->missed.round,
+                                       &problem->blocked.round};
+    enum status status = STATUS_OK;
+    for (size_t i = 0; i < COUNT(rounds) && !status; i++)
+        if (!id_is_zero(rounds[i]))
+            status = count_in(a, KEY(&problem_rounds_table, rounds[i]), step);
+    if (!status && problem->blocked.count > 0)
+        status = count_in(a, KEY(&blocked_jobs_table, problem->blocked.culprit, key->values, key->serial), step);
+    if (status || key->kind != PROBLEM_WORK || key->variant != 0 || problem->host_count == 0)
+        return status;
+    const struct row_key *hosts = KEY(&host_problems_table, key->serial, key->values);
+    return step > 0 ? apply_put_key(a, hosts) : apply_drop(a, hosts);
+}
+
+/* NOT_FOUND: there is no such row. */
+static enum status unindex_stored(struct apply *a, const struct problem_key *key)
+{
+    struct problem stored;
+    const enum status status = apply_get(a, PROBLEM_KEY(key), &stored);
+    return status ? status : index_problem(a, &stored, -1);
+}
+
+/* --- problems --- */
+
+enum status problem_load(struct job_problems *p, const struct problem_key *key, struct problem *ret)
+{
+    const enum status status = apply_get_or_zeros(p->a, PROBLEM_KEY(key), ret);
+    ret->key = *key;
+    return status;
+}
+
+bool problem_is_new(const struct problem *problem)
+{
+    return id_is_zero(&problem->id);
+}
+
+enum status problem_save(struct job_problems *p, struct problem *problem)
+{
+    struct apply *a = p->a;
+    if (problem_is_new(problem))
+        problem->id = problem_make_id(&problem->key, a->wall_ms, a->result->index);
+    enum status status = unindex_stored(a, &problem->key);
+    if (status == STATUS_NOT_FOUND)
+        p->health.summary.problems++;
+    else if (status)
+        return status;
+    p->is_changed = true;
+    status = apply_put(a, PROBLEM_KEY(&problem->key), problem);
+    return status ? status : index_problem(a, problem, 1);
+}
+
+enum status problem_delete(struct job_problems *p, const struct problem_key *key)
+{
+    enum status status = unindex_stored(p->a, key);
+    if (status)
+        return or_absent(status);
+    p->is_changed = true;
+    p->health.summary.problems--;
+    if (key->kind == PROBLEM_TIMES)
+        status = apply_delete_all(p->a, KEY(&problem_times_table, key->serial, key->values));
+    return status ? status : apply_delete(p->a, PROBLEM_KEY(key));
+}
+
+enum status problem_close(struct job_problems *p, const struct problem *problem)
+{
+    if (problem_is_new(problem))
+        return STATUS_OK;
+    p->recovery.problem = problem->id;
+    problem_about(problem, 0, false, p->about);
+    return problem_delete(p, &problem->key);
+}
+
+struct problem_part *problem_part_of(struct problem *problem, enum job_event event)
+{
+    if (event == EVENT_MISSED)
+        return &problem->missed;
+    return event == EVENT_BLOCKED ? &problem->blocked : &problem->failed;
+}
+
+enum status problem_settle(struct job_problems *p, struct problem *problem)
+{
+    static const enum job_event events[] = {EVENT_FAILED, EVENT_MISSED, EVENT_BLOCKED};
+    problem->troubles = 0;
+    for (size_t i = 0; i < COUNT(events); i++) {
+        struct problem_part *part = problem_part_of(problem, events[i]);
+        if (part->count > 0)
+            problem->troubles |= INT64_C(1) << events[i];
+        else
+            *part = (struct problem_part){.count = 0};
+    }
+    return problem->troubles != 0 ? problem_save(p, problem) : problem_close(p, problem);
+}
+
+enum status problem_next(struct job_problems *p, bool has_values, bool *is_first, struct problem *problem)
+{
+    const struct problem_key key = problem->key;
+    const struct row_key prefix =
+        has_values ? *KEY(&problems_table, p->serial, key.values) : *KEY(&problems_table, p->serial);
+    struct rows rows =
+        *is_first ? apply_rows(p->a, &prefix) : rows_after(&p->a->view, &prefix, PROBLEM_KEY(&key), p->a->err);
+    *is_first = false;
+    return rows_first(&rows, problem);
+}
+
+/* --- the problems of a job --- */
+
+enum status job_has_problems(struct apply *a, uint64_t serial, bool *ret)
+{
+    return apply_exists(a, KEY(&health_table, serial), ret);
+}
+
+struct inheriting {
+    struct job_problems *p;
+    enum status status;
+};
+
+/* With failed hosts, the rows of the hosts keep the problem open. */
+static bool inherit(void *arg, const struct problem *old)
+{
+    struct inheriting *i = arg;
+    struct problem problem = *old;
+    struct owing_hosts hosts = {.failed = 0};
+    if (problem.key.kind == PROBLEM_WORK)
+        i->status = owing_hosts_sum(i->p->a, problem.key.serial, 0, &hosts);
+    problem.host_count = hosts.count;
+    memcpy(problem.hosts, hosts.names, sizeof problem.hosts);
+    if (problem.host_count > 0)
+        problem.whole_ms = 0;
+    if (!i->status)
+        i->status = problem_save(i->p, &problem);
+    return !i->status;
+}
+
+enum status job_problems_open(struct apply *a, uint64_t serial, struct job_problems *ret)
+{
+    *ret = (struct job_problems){.a = a, .serial = serial};
+    enum status status = serial != 0 ? load_health(a, serial, &ret->health) : STATUS_OK;
+    ret->told = ret->announced = ret->health.troubles & ~health_untold(&ret->health);
+    if (status || serial == 0 || ret->health.summary.problems > 0)
+        return status;
+    struct inheriting inheriting = {.p = ret};
+    status = state_walk_problems(&a->view, serial, inherit, &inheriting, a->err);
+    return status ? status : inheriting.status;
+}
+
+static enum status summarize(struct job_problems *p, struct health_row *ret)
+{
+    struct rows rows = apply_rows(p->a, KEY(&problems_table, p->serial));
+    struct problem problem;
+    int64_t told = 0;
+    *ret = (struct health_row){.summary = p->health.summary};
+    ret->summary.problems = ret->summary.open = 0;
+    while (rows_next(&rows, &problem)) {
+        ret->summary.problems++;
+        ret->summary.open += !problem.is_dismissed;
+        ret->troubles |= problem.troubles;
+        told |= problem.troubles & ~problem_untold(&problem);
+        if (problem.key.kind == PROBLEM_HELD)
+            memcpy(ret->held.why, problem.failed.error, sizeof ret->held.why);
+    }
+    ret->summary.untold = ret->troubles & ~told;
+    if ((ret->troubles & (TROUBLE_FAILED | TROUBLE_MISSED)) == 0)
+        ret->summary.has_succeeded = ret->summary.grown_ms = ret->summary.owes_reminder = 0;
+    return rows_end(&rows, STATUS_OK);
+}
+
+/* The leader finds the other ends of alerts by comparing (state/scheduler/alerts.c). */
+static enum status tell_recovery(struct job_problems *p, const struct health_row *health)
+{
+    const int64_t with_event = p->recovery.closes | TROUBLE_FAILED | TROUBLE_MISSED;
+    struct event_row event = p->recovery;
+    event.closes = p->announced & ~health->troubles & with_event;
+    if (event.closes == 0 || p->a->state->work.notifier_count == 0)
+        return STATUS_OK;
+    event.kind = EVENT_RECOVERED;
+    event.serial = (int64_t)p->serial;
+    event.at_ms = p->a->wall_ms;
+    event.status = RUN_SUCCESS;
+    event.count = 1;
+    event.remains = health->troubles & ~health->summary.untold;
+    event.executions = run_id_bytes(&p->recovered_by);
+    event.about = texts_one(p->about);
+    if (event.scheduled_ms == 0)
+        event.scheduled_ms = p->a->wall_ms;
+    return add_problem_event(p->a, &event);
+}
+
+enum status job_problems_close(struct job_problems *p, enum status status)
+{
+    struct health_row health;
+    bool had_row = false;
+    if (status || !p->is_changed || p->serial == 0)
+        return status;
+    status = summarize(p, &health);
+    if (!status && health.summary.problems == 0)
+        status = job_has_problems(p->a, p->serial, &had_row);
+    if (!status && (health.summary.problems > 0 || had_row))
+        status = save_health(p->a, p->serial, &health);
+    return status ? status : tell_recovery(p, &health);
+}
+
+enum status forget_failures(struct apply *a, uint64_t serial, struct job_marks *marks)
+{
+    struct health_row health;
+    struct job_marks stored;
+    struct job_tally tally;
+    enum status status = load_health(a, serial, &health);
+    if (status || (health.troubles & TROUBLE_FAILED) != 0)
+        return status;
+    status = load_tally(a, serial, &tally);
+    if (!status && tally.failures > 0) {
+        tally.failures = 0;
+        status = save_tally(a, serial, &tally);
+    }
+    if (marks != NULL)
+        marks->failures = 0;
+    if (status || marks != NULL)
+        return status;
+    status = need_marks(a, serial, &stored);
+    if (status || stored.failures == 0)
+        return status;
+    stored.failures = 0;
+    return save_marks(a, serial, &stored);
+}
+
+enum status problems_forget(struct apply *a, uint64_t serial)
+{
+    struct job_problems p = {.a = a, .serial = serial};
+    struct problem problem = {.key.serial = serial};
+    enum status status = STATUS_OK;
+    for (bool is_first = true; !status && !(status = problem_next(&p, false, &is_first, &problem));)
+        status = problem_delete(&p, &problem.key);
+    return or_absent(status);
+}

@@ -1,0 +1,117 @@
+/* The events about problems, and which of them are news. */
+#include "state/problems/apply/problems_internal.h"
+#include "state/rows/members.h"
+
+int64_t problem_untold(const struct problem *problem)
+{
+    return (problem->missed.reason == REASON_RESTORED ? TROUBLE_MISSED : 0) |
+           (problem->blocked.reason == REASON_RESTORED ? TROUBLE_BLOCKED : 0);
+}
+
+enum status add_problem_event(struct apply *a, const struct event_row *event)
+{
+    struct job_spec spec;
+    const enum status status = glance_spec(a, (uint64_t)event->serial, &spec);
+    if (or_absent(status))
+        return status;
+    const bool is_notifier = !status && spec.rules.tells != 0; /* its message would fail, too */
+    return is_notifier ? STATUS_OK : add_event(a, event);
+}
+
+/* Borrows from `problem` and `about`. */
+static struct event_row event_of(const struct apply *a, const struct problem *problem, enum job_event kind,
+                                 char about[PROBLEM_ABOUT_SIZE])
+{
+    const struct problem_part *part = kind == EVENT_MISSED    ? &problem->missed
+                                      : kind == EVENT_BLOCKED ? &problem->blocked
+                                                              : &problem->failed;
+    const bool is_in_a_row = problem->key.kind == PROBLEM_WORK && kind != EVENT_BLOCKED;
+    struct event_row event = {.kind = kind,
+                              .serial = (int64_t)problem->key.serial,
+                              .at_ms = a->wall_ms,
+                              .status = kind == EVENT_RUNNING_TOO_LONG ? RUN_RUNNING : part->status,
+                              .reason = kind == EVENT_BLOCKED ? REASON_PARENT : part->reason,
+                              .scheduled_ms = part->due_ms != 0 ? part->due_ms : problem->since_ms,
+                              .attempts = part->attempts,
+                              .count = is_in_a_row || problem->key.kind == PROBLEM_STOPPED ? part->count : 1,
+                              .error = texts_one(part->error),
+                              .executions = run_id_bytes(&part->execution),
+                              .nodes = texts_one(kind == EVENT_BLOCKED ? "" : problem->nodes),
+                              .problem = problem->id};
+    problem_about(problem, part->due_ms, false, about);
+    if (kind == EVENT_MISSED && problem->troubles == TROUBLE_MISSED && id_is_zero(&part->execution))
+        event.scheduled_ms = problem->since_ms;
+    event.about = texts_one(about);
+    return event;
+}
+
+/* The first growth is news at once, and later ones once an hour; the leader asks for the one that is owed. */
+static bool is_news(struct job_problems *p, enum job_event kind, enum growth growth)
+{
+    struct health_summary *summary = &p->health.summary;
+    const bool is_first = (p->announced >> kind & 1) == 0;
+    if (is_first || (growth == GROWTH_NEW && summary->problems <= PROBLEMS_TOLD_AT_ONCE)) {
+        summary->has_succeeded = 0;
+        return true;
+    }
+    if (growth == GROWTH_NONE && !summary->has_succeeded)
+        return false;
+    summary->has_succeeded = 0;
+    summary->owes_reminder = summary->grown_ms != 0 && p->a->now_ms - summary->grown_ms < PROBLEM_REMIND_MS;
+    if (!summary->owes_reminder)
+        summary->grown_ms = p->a->now_ms;
+    return !summary->owes_reminder;
+}
+
+enum status problem_tell(struct job_problems *p, const struct problem *problem, enum job_event kind, enum growth growth)
+{
+    char about[PROBLEM_ABOUT_SIZE];
+    if (((problem->troubles & ~problem_untold(problem)) >> kind & 1) == 0 || p->a->state->work.notifier_count == 0)
+        return STATUS_OK;
+    struct event_row event = event_of(p->a, problem, kind, about);
+    event.is_repeat = !is_news(p, kind, growth);
+    p->announced |= INT64_C(1) << kind;
+    return add_problem_event(p->a, &event);
+}
+
+/* --- what the leader asks for --- */
+
+struct newest {
+    int64_t troubles; /* one of which it must have */
+    struct problem problem;
+};
+
+static bool keep_newest(void *arg, const struct problem *problem)
+{
+    struct newest *newest = arg;
+    const bool is_newer = problem_is_new(&newest->problem) || problem->last_ms >= newest->problem.last_ms;
+    if ((problem->troubles & ~problem_untold(problem) & newest->troubles) != 0 && is_newer)
+        newest->problem = *problem;
+    return true;
+}
+
+enum status problems_tell_again(struct apply *a, uint64_t serial, enum job_event kind, uint64_t notifier)
+{
+    struct newest newest = {.troubles = INT64_C(1) << kind};
+    char about[PROBLEM_ABOUT_SIZE];
+    const enum status status = state_walk_problems(&a->view, serial, keep_newest, &newest, a->err);
+    if (status || problem_is_new(&newest.problem))
+        return status;
+    struct event_row event = event_of(a, &newest.problem, kind, about);
+    event.notifier = (int64_t)notifier;
+    return add_problem_event(a, &event);
+}
+
+enum status problems_remind(struct apply *a, uint64_t serial)
+{
+    struct health_row health;
+    enum status status = load_health(a, serial, &health);
+    if (status || !health.summary.owes_reminder)
+        return status ? status : STATUS_STALE;
+    health.summary.owes_reminder = 0;
+    health.summary.grown_ms = a->now_ms;
+    status = save_health(a, serial, &health);
+    if (status)
+        return status;
+    return problems_tell_again(a, serial, (health.troubles & TROUBLE_FAILED) != 0 ? EVENT_FAILED : EVENT_MISSED, 0);
+}

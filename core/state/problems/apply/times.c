@@ -1,0 +1,123 @@
+/* The due times of a problem of the kind TIMES. Its parts count them, and show the newest of each sort. */
+#include "state/problems/apply/problems_internal.h"
+
+#define TIME_KEY(problem, form, due_ms)                                                                                \
+    KEY(&problem_times_table, (problem)->key.serial, (problem)->key.values, form, due_ms)
+
+/* The row that has the time: its own, or else its range. NOT_FOUND: the problem lacks it, or it is done. */
+static enum status find_time(struct job_problems *p, uint64_t values, int64_t due_ms, struct row_key *ret_key,
+                             struct problem_time *ret)
+{
+    *ret_key = *KEY(&problem_times_table, p->serial, values, TIME_SINGLE, due_ms);
+    enum status status = apply_get(p->a, ret_key, ret);
+    if (status != STATUS_NOT_FOUND)
+        return status || ret->event != EVENT_NONE ? status : STATUS_NOT_FOUND;
+    struct rows ranges = rows_backward(&p->a->view, KEY(&problem_times_table, p->serial, values, TIME_RANGE),
+                                       KEY(&problem_times_table, p->serial, values, TIME_RANGE, due_ms), p->a->err);
+    status = rows_first(&ranges, ret);
+    *ret_key = ranges.key;
+    return status || ret->part.due_ms >= due_ms ? status : STATUS_NOT_FOUND;
+}
+
+enum status times_has(struct job_problems *p, uint64_t values, int64_t due_ms, bool *ret)
+{
+    struct problem_time time;
+    struct row_key key;
+    const enum status status = find_time(p, values, due_ms, &key, &time);
+    *ret = status == STATUS_OK;
+    return or_absent(status);
+}
+
+/* After the time that a part showed has left. */
+static enum status show_newest(struct job_problems *p, struct problem *problem, enum job_event event)
+{
+    struct problem_part *part = problem_part_of(problem, event);
+    struct rows rows =
+        rows_backward(&p->a->view, KEY(&problem_times_table, p->serial, problem->key.values), NULL, p->a->err);
+    struct problem_time time;
+    while (rows_next(&rows, &time)) {
+        if (time.event != event)
+            continue;
+        time.part.count = part->count;
+        *part = time.part;
+        break;
+    }
+    return rows_end(&rows, STATUS_OK);
+}
+
+/* A range does not know its times, so a row notes each one that has left it. Without space for that, the time stays. */
+static enum status leave_range(struct job_problems *p, struct problem *problem, const struct row_key *key,
+                               struct problem_time *range, int64_t due_ms)
+{
+    if (--range->part.count == 0) {
+        problem->rows--;
+        return apply_delete(p->a, key);
+    }
+    if (problem->rows >= PROBLEM_TIMES_MAX)
+        return STATUS_NOT_FOUND;
+    problem->rows++;
+    const enum status status = apply_put(p->a, key, range);
+    if (status)
+        return status;
+    return apply_put(p->a, TIME_KEY(problem, TIME_SINGLE, due_ms), &(struct problem_time){.part.due_ms = due_ms});
+}
+
+enum status times_remove(struct job_problems *p, struct problem *problem, int64_t due_ms)
+{
+    struct problem_time time;
+    struct row_key key;
+    enum status status = find_time(p, problem->key.values, due_ms, &key, &time);
+    if (status)
+        return or_absent(status);
+    if (key_number(&key, 2) == TIME_RANGE) {
+        status = leave_range(p, problem, &key, &time, due_ms);
+    } else if (time.is_of_range) {
+        status = apply_put(p->a, &key, &(struct problem_time){.part.due_ms = due_ms});
+    } else {
+        problem->rows--;
+        status = apply_delete(p->a, &key);
+    }
+    if (status)
+        return or_absent(status);
+    struct problem_part *part = problem_part_of(problem, (enum job_event)time.event);
+    problem->count--;
+    part->count--;
+    if (part->count <= 0 || part->due_ms != due_ms)
+        return STATUS_OK;
+    return show_newest(p, problem, (enum job_event)time.event);
+}
+
+enum status times_remove_round(struct job_problems *p, struct problem *problem, const struct id *round)
+{
+    struct rows rows = apply_rows(p->a, KEY(&problem_times_table, p->serial, problem->key.values, TIME_SINGLE));
+    struct problem_time time;
+    bool is_found = false;
+    while (!is_found && rows_next(&rows, &time))
+        is_found = time.event != EVENT_NONE && id_compare(&time.part.round, round) == 0;
+    const enum status status = rows_end(&rows, STATUS_OK);
+    return status || !is_found ? status : times_remove(p, problem, time.part.due_ms);
+}
+
+enum status times_add(struct job_problems *p, struct problem *problem, const struct gap *gap)
+{
+    const enum time_form form = gap->first_ms < gap->part.due_ms ? TIME_RANGE : TIME_SINGLE;
+    const struct row_key *key = TIME_KEY(problem, form, gap->first_ms);
+    struct problem_time time = {.event = gap->event, .part = gap->part}, old;
+    enum status status = form == TIME_SINGLE ? times_remove(p, problem, gap->first_ms) : STATUS_OK;
+    if (!status)
+        status = apply_get(p->a, key, &old);
+    if (or_absent(status))
+        return status;
+    if (status && problem->rows >= PROBLEM_TIMES_MAX)
+        return STATUS_TOO_MANY;
+    if (!status && old.event != EVENT_NONE) /* the same times, after the clock was set back */
+        return STATUS_OK;
+    time.is_of_range = status == STATUS_OK;
+    problem->rows += !time.is_of_range;
+    problem->count += gap->part.count;
+    struct problem_part *part = problem_part_of(problem, gap->event);
+    const int64_t count = part->count + gap->part.count;
+    *part = gap->part;
+    part->count = count;
+    return apply_put(p->a, key, &time);
+}

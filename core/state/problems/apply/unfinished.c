@@ -1,0 +1,275 @@
+/* Work that is missing becomes a problem, and work that is done covers it. */
+#include <stdio.h>
+
+#include "state/problems/apply/problems_internal.h"
+
+/* --- work is missing --- */
+
+static void take_subject(struct problem *problem, const struct work *work, const struct gap *gap)
+{
+    if (problem_is_new(problem) || gap->first_ms < problem->since_ms) {
+        problem->since_ms = gap->first_ms;
+        problem->first_execution = gap->part.execution;
+        problem->first_round = gap->part.round;
+    }
+    if (gap->part.due_ms >= problem->last_ms) {
+        problem->last_ms = gap->part.due_ms;
+        problem->is_triggered = gap->is_triggered;
+        if (gap->event == EVENT_FAILED || problem->failed.count == 0)
+            (void)snprintf(problem->nodes, sizeof problem->nodes, "%s", gap->nodes);
+    }
+    if (problem->key.kind != PROBLEM_REST)
+        memcpy(problem->values, work->text, sizeof problem->values);
+    problem->is_inherited = 0;
+}
+
+/* The part keeps its newest time. A result of its own ends the wait of a step for its parents. */
+void problem_take_gap(struct problem *problem, const struct work *work, const struct gap *gap)
+{
+    struct problem_part *part = problem_part_of(problem, gap->event);
+    const int64_t count = part->count + gap->part.count;
+    const bool is_repeat = gap->first_ms == problem->last_ms && problem->key.kind == PROBLEM_WORK;
+    const bool is_of_old_clock = part->due_ms > gap->part.due_ms && !id_is_zero(&gap->part.execution) &&
+                                 part->due_ms > id_time_ms(&gap->part.execution);
+    if (gap->part.due_ms >= part->due_ms || problem->key.kind != PROBLEM_WORK || is_of_old_clock)
+        *part = gap->part;
+    part->count = count;
+    problem->count += is_repeat ? 0 : gap->part.count;
+    if (gap->event != EVENT_BLOCKED && problem->key.kind == PROBLEM_WORK && gap->part.due_ms >= problem->blocked.due_ms)
+        problem->blocked.count = 0;
+    take_subject(problem, work, gap);
+}
+
+static enum status count_backfill(struct job_problems *p, struct problem *problem, const struct work *work)
+{
+    struct round_row round;
+    struct backfill_row backfill;
+    enum status status = load_round(p->a, &work->round, &round);
+    const bool is_held = !status && !id_is_zero(&round.backfill);
+    const struct id *id = is_held ? &round.backfill : &work->backfill;
+    if (or_absent(status) || id_is_zero(id) || id_compare(id, &problem->backfill) == 0)
+        return or_absent(status);
+    status =
+        apply_get(p->a, KEY(&backfills_table, is_held ? (uint64_t)round.backfill_serial : p->serial, id), &backfill);
+    problem->backfill = *id;
+    problem->total += status ? work->backfill_total : backfill.total;
+    return or_absent(status);
+}
+
+static enum status add_time(struct job_problems *p, struct problem *problem, const struct work *work,
+                            const struct gap *gap)
+{
+    const int64_t count = problem->count;
+    enum status status = times_add(p, problem, gap);
+    if (!status && work->is_backfill && problem->count > count)
+        status = count_backfill(p, problem, work);
+    take_subject(problem, work, gap);
+    return status;
+}
+
+static enum status find_key(struct job_problems *p, const struct work *work, const struct gap *gap,
+                            struct problem_key *ret)
+{
+    bool is_timed = work->is_backfill || (work->counts_each_time && work->overrides == 0);
+    const enum status status = is_timed ? STATUS_OK : times_has(p, work->values, gap->part.due_ms, &is_timed);
+    *ret = (struct problem_key){.serial = p->serial,
+                                .values = work->values,
+                                .kind = is_timed ? PROBLEM_TIMES : PROBLEM_WORK,
+                                .variant = is_timed ? 0 : work->overrides};
+    return status;
+}
+
+static enum status take_hosts(struct job_problems *p, struct problem *problem, struct owing_hosts *ret)
+{
+    const enum status status = owing_hosts_sum(p->a, p->serial, problem->key.values, ret);
+    problem->host_count = ret->count;
+    memcpy(problem->hosts, ret->names, sizeof problem->hosts);
+    return status;
+}
+
+static enum status add_work(struct job_problems *p, struct problem *problem, const struct work *work,
+                            const struct gap *gap, enum growth *growth)
+{
+    const int64_t hosts_before = problem->host_count;
+    struct owing_hosts hosts = {.failed = 0};
+    const enum status status = work->has_hosts ? take_hosts(p, problem, &hosts) : STATUS_OK;
+    const bool is_in_rows = gap->is_of_hosts && (gap->event == EVENT_FAILED ? problem->host_count : hosts.missed) > 0;
+    if (!is_in_rows && gap->part.due_ms > problem->whole_ms)
+        problem->whole_ms = gap->part.due_ms;
+    if (*growth == GROWTH_NONE && problem->host_count > hosts_before)
+        *growth = GROWTH_MORE;
+    problem_take_gap(problem, work, gap);
+    return status;
+}
+
+enum status problems_add(struct job_problems *p, const struct work *work, const struct gap *gap)
+{
+    struct problem_key key;
+    struct problem problem;
+    enum status status = find_key(p, work, gap, &key);
+    if (!status)
+        status = problem_load(p, &key, &problem);
+    if (status)
+        return status;
+    enum growth growth = problem_is_new(&problem) ? GROWTH_NEW : GROWTH_NONE;
+    if (problem_is_new(&problem) && p->health.summary.problems >= JOB_PROBLEMS_MAX)
+        status = STATUS_TOO_MANY;
+    else if (key.kind == PROBLEM_TIMES)
+        status = add_time(p, &problem, work, gap);
+    else
+        status = add_work(p, &problem, work, gap, &growth);
+    if (status == STATUS_TOO_MANY) {
+        status = problem_load(p, &(struct problem_key){.serial = p->serial, .kind = PROBLEM_REST}, &problem);
+        problem_take_gap(&problem, work, gap);
+    }
+    if (!status)
+        status = problem_settle(p, &problem);
+    if (status || gap->event == EVENT_BLOCKED) /* the leader finds that event, unless a resume is quicker */
+        return status;
+    return problem_tell(p, &problem, gap->event, growth);
+}
+
+/* --- hosts --- */
+
+enum status problem_follow_hosts(struct job_problems *p, struct problem *problem, bool adds_misses)
+{
+    const struct problem before = *problem;
+    struct owing_hosts hosts;
+    const enum status status = take_hosts(p, problem, &hosts);
+    if (status)
+        return status;
+    if (problem->whole_ms == 0 && problem->host_count == 0)
+        return problem_close(p, &before);
+    const bool lacks_miss =
+        problem->missed.count == 0 && (adds_misses || problem->failed.count > 0) && hosts.failed == 0;
+    if (hosts.missed > 0 && lacks_miss) {
+        const struct gap gap = {
+            .event = EVENT_MISSED,
+            .first_ms = hosts.missed_ms,
+            .part = {.count = 1, .due_ms = hosts.missed_ms, .status = RUN_SKIPPED, .reason = hosts.missed_for},
+            .nodes = ""};
+        struct work work = {.serial = p->serial};
+        memcpy(work.text, problem->values, sizeof work.text);
+        problem_take_gap(problem, &work, &gap);
+    }
+    if (problem->whole_ms == 0) {
+        problem->blocked.count = 0;
+        if (hosts.failed == 0)
+            problem->failed.count = 0;
+        if (hosts.missed == 0 && problem->failed.count > 0)
+            problem->missed.count = 0;
+        if (problem->failed.count + problem->missed.count == 0) /* a run that is open has failed on a host */
+            *problem = before;
+    }
+    return memcmp(problem, &before, sizeof before) == 0 ? STATUS_OK : problem_settle(p, problem);
+}
+
+/* --- work is done --- */
+
+/* A trigger has the time of its request, so a run that came after it covers it, also for an earlier time. */
+static bool is_later(const struct job_problems *p, const struct problem *problem, const struct done *done)
+{
+    if (done->due_ms >= problem->whole_ms || problem->whole_ms > p->a->wall_ms)
+        return true;
+    return problem->is_triggered && !done->is_by_hand && (done->flags & (ROUND_IS_OLD | STEP_IS_TRIGGERED)) == 0 &&
+           id_time_ms(&done->execution) > problem->whole_ms;
+}
+
+static enum status cover_work(struct job_problems *p, struct problem *problem, const struct work *work,
+                              const struct done *done)
+{
+    const bool is_same_work = problem->key.variant == work->overrides;
+    if (!is_same_work && (work->overrides != 0 || done->is_by_hand))
+        return STATUS_OK;
+    const int64_t repeated = done->due_ms == problem->last_ms;
+    if (!problem->is_triggered && !problem->is_inherited)
+        p->recovery.not_repeated = problem->count - repeated;
+    if (is_later(p, problem, done))
+        problem->whole_ms = 0;
+    if (problem->host_count == 0)
+        return problem->whole_ms == 0 ? problem_close(p, problem) : STATUS_OK;
+    enum status status =
+        done->is_by_hand ? owing_hosts_release(p->a, p->serial, work->values, done->due_ms) : STATUS_OK;
+    if (!status)
+        status = problem_save(p, problem);
+    return status ? status : problem_follow_hosts(p, problem, false);
+}
+
+static enum status cover_time(struct job_problems *p, struct problem *problem, const struct work *work,
+                              const struct done *done)
+{
+    const int64_t count = problem->count;
+    enum status status = work->overrides == 0 ? times_remove(p, problem, done->due_ms) : STATUS_OK;
+    if (!status && problem->count == count && (done->flags & ROUND_IS_REPAIR) != 0)
+        status = times_remove_round(p, problem, &work->round); /* a trigger that repairs it gives it a new time */
+    return status || problem->count == count ? status : problem_settle(p, problem);
+}
+
+static enum status cover_inherited(struct job_problems *p, const struct work *work, const struct done *done)
+{
+    struct problem problem;
+    enum status status = problem_load(p, &(struct problem_key){.serial = p->serial, .kind = PROBLEM_WORK}, &problem);
+    if (status || !problem.is_inherited || work->overrides != 0 || !is_later(p, &problem, done))
+        return status;
+    status = owing_hosts_release(p->a, p->serial, 0, done->due_ms);
+    return status ? status : problem_close(p, &problem);
+}
+
+enum status problems_cover(struct job_problems *p, const struct work *work, const struct done *done)
+{
+    struct problem problem = {.key = {.serial = p->serial, .values = work->values}};
+    enum status status = work->values != 0 ? cover_inherited(p, work, done) : STATUS_OK;
+    p->recovered_by = done->is_by_hand ? (struct id){{0}} : done->execution;
+    p->recovery.scheduled_ms = done->due_ms;
+    for (bool is_first = true; !status && !(status = problem_next(p, true, &is_first, &problem));) {
+        if (problem.key.kind == PROBLEM_WORK)
+            status = cover_work(p, &problem, work, done);
+        else if (problem.key.kind == PROBLEM_TIMES)
+            status = cover_time(p, &problem, work, done);
+    }
+    return or_absent(status);
+}
+
+/* --- a step is blocked no more --- */
+
+static enum status unblock_times(struct job_problems *p, struct problem *problem, int64_t from_ms, int64_t until_ms)
+{
+    struct rows rows =
+        rows_from(&p->a->view, KEY(&problem_times_table, p->serial, problem->key.values, TIME_SINGLE),
+                  KEY(&problem_times_table, p->serial, problem->key.values, TIME_SINGLE, from_ms), p->a->err);
+    struct problem_time time;
+    enum status status = STATUS_OK;
+    while (!status && rows_next(&rows, &time) && time.part.due_ms <= until_ms)
+        if (time.event == EVENT_BLOCKED)
+            status = times_remove(p, problem, time.part.due_ms);
+    return rows_end(&rows, status);
+}
+
+enum status problem_unblock(struct job_problems *p, struct problem *problem, int64_t from_ms, int64_t until_ms)
+{
+    const int64_t blocked = problem->blocked.count, due_ms = problem->blocked.due_ms;
+    enum status status = STATUS_OK;
+    if (blocked > 0 && problem->key.kind == PROBLEM_TIMES)
+        status = unblock_times(p, problem, from_ms, until_ms);
+    else if (problem->key.kind == PROBLEM_WORK && due_ms >= from_ms && due_ms <= until_ms)
+        problem->blocked.count = 0;
+    if (status || problem->blocked.count == blocked)
+        return status;
+    if (problem->key.kind == PROBLEM_WORK && problem->whole_ms == due_ms) {
+        const int64_t failed_ms = problem->failed.due_ms, missed_ms = problem->missed.due_ms;
+        problem->last_ms = failed_ms > missed_ms ? failed_ms : missed_ms;
+        problem->whole_ms = problem->host_count > 0 ? 0 : problem->last_ms;
+    }
+    return problem_settle(p, problem);
+}
+
+enum status problems_unblock(struct job_problems *p, const struct work *work, int64_t from_ms, int64_t until_ms)
+{
+    struct problem problem = {.key = {.serial = p->serial, .values = work != NULL ? work->values : 0}};
+    enum status status = STATUS_OK;
+    for (bool is_first = true; !status && !(status = problem_next(p, work != NULL, &is_first, &problem));) {
+        const bool is_each_time = problem.key.kind == PROBLEM_TIMES && until_ms != INT64_MAX;
+        status = problem_unblock(p, &problem, is_each_time ? until_ms : from_ms, until_ms);
+    }
+    return or_absent(status);
+}

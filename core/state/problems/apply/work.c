@@ -1,0 +1,128 @@
+/* Finds out which work a run has done, and what the runs before it say about that work. */
+#include "state/hosts/match.h"
+#include "state/hosts/read.h"
+#include "state/problems/apply/problems_internal.h"
+#include "state/runs/ended.h"
+
+enum { RUNS_READ_MAX = 200 }; /* beyond them, work counts as unfinished */
+
+static uint64_t overrides_key(struct bytes overrides)
+{
+    return overrides.size > 0 ? hash64(0, overrides.data, overrides.size) | 1 : 0;
+}
+
+static enum status read_run(struct apply *a, const struct id *execution, struct work *work)
+{
+    struct execution_row run;
+    struct round_row round;
+    enum status status = apply_get(a, KEY(&executions_table, execution), &run);
+    if (status)
+        return status;
+    work->values = values_key(run.params);
+    work->overrides = overrides_key(run.overrides);
+    work->round = id_is_zero(&run.round) ? *execution : run.round;
+    work->trigger = run.trigger;
+    values_describe(run.params, true, work->text, sizeof work->text);
+    status = load_round(a, &work->round, &round);
+    work->is_backfill = work->trigger == TRIGGER_BACKFILL || (!status && round.trigger == TRIGGER_BACKFILL);
+    return or_absent(status);
+}
+
+enum status work_of(struct apply *a, uint64_t serial, const struct id *execution, struct work *ret)
+{
+    struct job_spec spec;
+    *ret = (struct work){.serial = serial, .trigger = TRIGGER_SCHEDULE};
+    enum status status = id_is_zero(execution) ? STATUS_OK : or_absent(read_run(a, execution, ret));
+    if (!status)
+        status = glance_spec(a, serial, &spec);
+    if (status)
+        return or_absent(status);
+    ret->is_on_all_nodes = spec.placement == PLACEMENT_ALL;
+    ret->counts_each_time = spec.rules.every_run_counts != 0;
+    ret->has_hosts = job_tracks_hosts(&spec.rules) && ret->overrides == 0;
+    return STATUS_OK;
+}
+
+/* --- earlier runs --- */
+
+/* Moves *at to the run before it. *ret_has_ended false: `ret` is not set. NOT_FOUND: retention has deleted it. */
+static enum status read_and_go_back(struct apply *a, struct id *at, struct execution_row *ret, bool *ret_has_ended)
+{
+    struct open_run open;
+    enum status status = apply_get(a, KEY(&executions_table, at), ret);
+    *ret_has_ended = status == STATUS_OK;
+    if (status == STATUS_NOT_FOUND)
+        status = apply_get(a, KEY(&open_table, at), &open);
+    if (!status)
+        *at = *ret_has_ended ? ret->previous : open.previous;
+    return status;
+}
+
+/* A trigger has the time of its request. So it does not cover a run that came after it for an earlier time, such as a
+ * late step. */
+static bool covers(const struct work *work, const struct job_result *result, const struct id *id,
+                   const struct execution_row *run)
+{
+    const bool is_earlier_trigger =
+        run->trigger == TRIGGER_MANUAL && work->trigger != TRIGGER_REPLAY && id_compare(id, &result->execution) < 0;
+    /* Only a replay asks for a time again; a step with `any` has several runs for one time. */
+    const bool is_later = run->scheduled_ms > result->scheduled_ms ||
+                          (run->scheduled_ms == result->scheduled_ms && work->trigger == TRIGGER_REPLAY &&
+                           (result->flags & ROUND_IS_REPAIR) == 0);
+    if (run->status != RUN_SUCCESS || !is_later || is_earlier_trigger || run->trigger == TRIGGER_CALL ||
+        run->overrides.size > 0 || values_key(run->params) != work->values)
+        return false;
+    return work_end_of(&(struct step_end){.status = RUN_SUCCESS, .reason = ended_reason(run)}, true) == WORK_DONE;
+}
+
+enum status work_is_covered(struct apply *a, const struct work *work, const struct job_marks *marks,
+                            const struct job_result *result, bool *ret)
+{
+    struct id at = marks->newest;
+    enum status status = STATUS_OK;
+    *ret = false;
+    if (marks->last_run_ms > a->wall_ms) /* a clock was ahead */
+        return STATUS_OK;
+    if (work->is_on_all_nodes) { /* one run is only a part of the work */
+        *ret = work->values == 0 && marks->last_status == RUN_SUCCESS && marks->last_run_ms > result->scheduled_ms &&
+               (marks->flags & MARKS_LAST_IS_TRIGGERED) == 0;
+        return STATUS_OK;
+    }
+    for (uint32_t i = 0; i < RUNS_READ_MAX && !status && !*ret && id_time_ms(&at) >= result->scheduled_ms; i++) {
+        const struct id id = at;
+        struct execution_row run;
+        bool has_ended = false;
+        status = read_and_go_back(a, &at, &run, &has_ended);
+        *ret = !status && has_ended && covers(work, result, &id, &run);
+    }
+    return or_absent(status);
+}
+
+/* Under `placement: all` a due time has several runs, and counts if one of them was replaced. */
+enum status work_count_replaced(struct apply *a, const struct work *work, const struct id *execution, uint32_t max,
+                                uint32_t *ret)
+{
+    struct id at = *execution;
+    enum status status = STATUS_OK;
+    int64_t due_ms = INT64_MIN;
+    bool is_counted = true;
+    *ret = 0;
+    for (uint32_t i = 0; i < RUNS_READ_MAX && *ret < max; i++) {
+        struct execution_row run;
+        bool has_ended = false;
+        status = read_and_go_back(a, &at, &run, &has_ended);
+        if (status)
+            break;
+        if (!has_ended || run.status == RUN_SKIPPED || values_key(run.params) != work->values)
+            continue;
+        if (run.scheduled_ms != due_ms && !is_counted)
+            break;
+        is_counted &= run.scheduled_ms == due_ms;
+        due_ms = run.scheduled_ms;
+        if (!is_counted && ended_reason(&run) == REASON_REPLACED) {
+            is_counted = true;
+            ++*ret;
+        }
+    }
+    return or_absent(status);
+}
