@@ -125,13 +125,13 @@ class ValueTest(CommandCase):
         job = self.node.patch(f"{JOBS}/patched", {"env": {"A": None}, "cwd": None}).json
         self.assertEqual(job["config"], {"command": "true", "env": {"B": "2"}, "umask": "027"})
         job = self.node.patch(f"{JOBS}/patched", {"command": "false", "env": {"C": 3}}).json
-        self.assertEqual(job["config"], {"command": "false", "env": {"C": "3"}})
+        self.assertEqual(job["config"], {"command": "false", "env": {"C": "3"}, "umask": "027"})
 
     def test_a_new_command_in_a_patch_keeps_the_user(self):
         me = str(os.getuid())
         self.node.create(name="mine", schedule="@manually", command="true", env={"A": 1}, user=me, nice=5, limits={"open_files": 100})
         job = self.node.patch(f"{JOBS}/mine", {"command": "false", "nice": 6}).json
-        self.assertEqual(job["config"], {"command": "false", "user": me, "nice": 6, "limits": {"open_files": 100}})
+        self.assertEqual(job["config"], {"command": "false", "env": {"A": "1"}, "user": me, "nice": 6, "limits": {"open_files": 100}})
         job = self.node.patch(f"{JOBS}/mine", {"command": {"command": "true", "nice": 7}, "limits": None}).json
         self.assertEqual(job["config"], {"command": "true", "user": me, "nice": 7})
 

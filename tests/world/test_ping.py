@@ -130,7 +130,8 @@ class Period(PingCase):
             for patch, schedule, every in (({"schedule": "@daily"}, "@daily", None), ({"ping": {"every": "2h"}}, "@every 2h", "2h"),
                                            ({"ping": {"grace": "1m"}}, "@every 2h", "2h"), ({"schedule": "@hourly"}, "@hourly", None)):
                 job = node.patch("/api/v1/jobs/nas", patch).json
-                self.assertEqual((job["schedule"], job["ping"].get("every"), job.get("warnings")), (schedule, every, None))
+                removed = ['ping: removed "every"'] if schedule == "@hourly" else None
+                self.assertEqual((job["schedule"], job["ping"].get("every"), job.get("warnings")), (schedule, every, removed))
 
 
 class Keys(PingCase):

@@ -7,34 +7,54 @@
 #include "node/job/fields.h"
 #include "node/job/masks.h"
 #include "node/job/ping.h"
-#include "node/job/read_member.h"
 #include "exec/attempt/params.h"
 
-/* Keeps options of the same executor that version 0.1.0 did not have, above all `user`: a new command must not run as
- * another user. Options at the patch's top level replace or remove the old ones. */
-static void drop_replaced_options(const struct plugin_component *component, cJSON *base, const cJSON *patch)
+/* "https://example.com:8443" of a URL. */
+static size_t server_size(const char *url)
 {
-    const cJSON *executor = json_get(base, "executor");
+    const char *slashes = strstr(url, "://");
+    return slashes != NULL ? (size_t)(slashes + 3 - url) + strcspn(slashes + 3, "/?#") : strlen(url);
+}
+
+/* A text changes one option. An object is a whole config, and the options for one server must not reach another. */
+static bool changes_one_option(const char *option, const cJSON *stored_config, const cJSON *given)
+{
+    if (option == NULL || strcmp(option, "url") != 0)
+        return option != NULL && !cJSON_IsObject(given);
+    const char *old = json_get_text(stored_config, option), *new = cJSON_GetStringValue(given);
+    return new != NULL &&server_size(old) == server_size(new) && memcmp(old, new, server_size(old)) == 0;
+}
+
+/* Even a whole config keeps the options of the same executor that version 0.1.0 did not have, above all `user`: a new
+ * command must not run as another user. Options at the patch's top level replace or remove the old ones. */
+static void drop_replaced_options(const struct plugin_component *component, const cJSON *stored, cJSON *base,
+                                  const cJSON *patch)
+{
+    const char *own = plugin_schema_first_job_option(component->schema);
     const cJSON *given = json_get(patch, component->shorthand); /* it may be an object of options */
+    const bool is_same = json_has_string(base, "executor", component->id);
+    const bool keeps_rest = changes_one_option(own, json_get(stored, "config"), given);
     cJSON *config = json_get(base, "config"), *next;
-    bool is_same = cJSON_IsString(executor) && strcmp(executor->valuestring, component->id) == 0;
     for (cJSON *option = config != NULL ? config->child : NULL; option != NULL; option = next) {
+        const char *name = option->string;
+        const bool stays = keeps_rest ? strcmp(name, own) != 0 && strcmp(name, "argv") != 0
+                                      : plugin_schema_needs_level_2(component->schema, name);
         next = option->next;
-        if (!is_same || !plugin_schema_needs_level_2(component->schema, option->string) ||
-            json_get(patch, option->string) != NULL || json_get(given, option->string) != NULL)
+        if (!is_same || !stays || json_get(patch, name) != NULL || json_get(given, name) != NULL)
             cJSON_Delete(cJSON_DetachItemViaPointer(config, option));
     }
 }
 
-/* A shorthand in a patch replaces the executor and its whole config. */
-static void drop_replaced_executor(const struct plugin_registry *registry, cJSON *base, const cJSON *patch)
+/* A shorthand in a patch names the executor. */
+static void drop_replaced_executor(const struct plugin_registry *registry, const cJSON *stored, cJSON *base,
+                                   const cJSON *patch)
 {
     const cJSON *member;
     cJSON_ArrayForEach(member, patch) {
         const struct plugin_component *component = plugin_find_shorthand(registry, member->string);
         if (cJSON_IsNull(member) || component == NULL)
             continue;
-        drop_replaced_options(component, base, patch);
+        drop_replaced_options(component, stored, base, patch);
         cJSON_DeleteItemFromObjectCaseSensitive(base, "executor");
     }
 }
@@ -113,7 +133,7 @@ cJSON *job_patch_apply(const struct plugin_registry *registry, const struct patc
         cJSON_Delete(base);
         return NULL;
     }
-    drop_replaced_executor(registry, base, patch);
+    drop_replaced_executor(registry, job->document, base, patch);
     drop_other_kind(registry, base, patch);
     drop_host_fields(base, patch);
     ping_drop_replaced(base, patch);
@@ -122,25 +142,4 @@ cJSON *job_patch_apply(const struct plugin_registry *registry, const struct patc
     cJSON *input = config_merge(base, patch);
     cJSON_Delete(base);
     return input;
-}
-
-void job_patch_warn(const struct plugin_registry *registry, const struct patched_job *job, const cJSON *patch,
-                    const cJSON *after, struct job_warnings *warnings)
-{
-    const struct plugin_component *component = plugin_find(registry, CHRONOS_KIND_EXECUTOR, job->executor);
-    const char *shorthand = component != NULL ? component->shorthand : NULL;
-    const cJSON *given = shorthand != NULL ? json_get(patch, shorthand) : NULL, *option;
-    if (given == NULL || cJSON_IsNull(given))
-        return;
-    cJSON_ArrayForEach(option, json_get(job->document, "config")) {
-        char pointer[ERROR_FIELD_SIZE] = "/config";
-        if (json_get(json_get(after, "config"), option->string) != NULL ||
-            json_get(patch, option->string) != NULL) /* null removes the option on purpose */
-            continue;
-        pointer_append(pointer, sizeof pointer, option->string);
-        job_warnings_add(warnings, pointer,
-                         "was removed, because \"%s\" in a patch replaces the config; to keep the rest, patch "
-                         "config.%s",
-                         shorthand, plugin_schema_first_job_option(component->schema));
-    }
 }

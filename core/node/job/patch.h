@@ -4,7 +4,6 @@
 
 #include "lib/base/json.h"
 #include "lib/plugin/registry.h"
-#include "node/job/warnings.h"
 
 struct patched_job {
     const cJSON *document; /* as stored */
@@ -16,8 +15,5 @@ struct patched_job {
 /* Returns the job as a PUT would send it, with masked secrets. Moves options from the top level of the patch into its
  * "config". NULL: out of memory. */
 cJSON *job_patch_apply(const struct plugin_registry *registry, const struct patched_job *job, cJSON *patch);
-/* Warns if a new command removes options, such as `env`, from the job. `after`: the patched job in its long form. */
-void job_patch_warn(const struct plugin_registry *registry, const struct patched_job *job, const cJSON *patch,
-                    const cJSON *after, struct job_warnings *warnings);
 
 #endif

@@ -42,8 +42,8 @@ static void test_names_and_ids(void **state)
     ask(METHOD_PUT, "/api/v1/jobs/c", NULL, JOB("c", ",\"depends_on\":[\"b\"]"));
     expect(200, "\"depends_on\":[\"b\"]");
     ask(METHOD_PATCH, "/api/v1/jobs/c", NULL, "{\"depends_on\":null}");
-    expect(200, NULL);
-    assert_null(strstr(world.answer.body, "depends"));
+    expect(200, "\"warnings\":[\"depends_on: removed \\\"b\\\"\"]");
+    assert_null(strstr(world.answer.body, "\"depends_on\":"));
 }
 
 static void test_refusals(void **state)
@@ -217,10 +217,10 @@ static void test_ping_in_a_patch(void **state)
     create(JOB("a", ",\"locks\":[\"db\"]"));
     ask(METHOD_PATCH, "/api/v1/jobs/a", NULL, "{\"ping\":{}}");
     expect(200, "\"ping\":{\"grace\":\"5m\"}");
-    assert_null(strstr(world.answer.body, "executor"));
+    assert_null(strstr(world.answer.body, "\"executor\":"));
     ask(METHOD_PATCH, "/api/v1/jobs/a", NULL, "{\"command\":\"false\"}");
     expect(200, "\"executor\":\"shell\"");
-    assert_null(strstr(world.answer.body, "ping"));
+    assert_null(strstr(world.answer.body, "\"ping\":"));
 }
 
 #define CASE(test) cmocka_unit_test_setup_teardown(test, world_setup, world_teardown)

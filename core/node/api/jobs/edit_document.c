@@ -15,6 +15,7 @@
 #include "node/api/request/team_rules.h"
 #include "node/job/autonomous.h"
 #include "node/job/calls.h"
+#include "node/job/effects/removals.h"
 #include "node/job/masks.h"
 #include "node/job/node_refusal.h"
 #include "node/job/patch.h"
@@ -465,8 +466,7 @@ static enum status check_users(struct edit *edit, const struct job_current *pres
 }
 
 /* `input`: the whole new document. */
-static enum status replace(struct edit *edit, const struct job_current *present, const struct patched_job *patched,
-                           cJSON *input, struct error *err)
+static enum status replace(struct edit *edit, const struct job_current *present, cJSON *input, struct error *err)
 {
     const struct api_config *config = &edit->change.api->config;
     struct job_document job;
@@ -474,10 +474,13 @@ static enum status replace(struct edit *edit, const struct job_current *present,
     if (status)
         return status;
     if (edit->kind == EDIT_PATCH)
-        job_patch_warn(config->registry, patched, edit->change.json, input, &edit->warnings);
+        status =
+            removals_warn(edit_state(edit), &(struct job_before){present->document, buffer_bytes(&present->depends)},
+                          edit->change.json, &job, &edit->warnings, err);
     else if (field_get(&(struct fields){.object = input}, "enabled") == NULL)
         job_finished_keep(present, moves_due_times(&present->spec, &job.spec), &job, &edit->warnings);
-    status = check_rights(edit, &job, present->document, err);
+    if (status == STATUS_OK)
+        status = check_rights(edit, &job, present->document, err);
     if (status == STATUS_OK)
         status = check_users(edit, present, input, &job, err);
     if (status == STATUS_OK)
@@ -503,7 +506,7 @@ static enum status build_version(struct edit *edit, cJSON *given, struct error *
     if (input == NULL || (edit->kind == EDIT_ROLLBACK && !keep_present(input, &patched)))
         status = error_no_memory(err);
     else
-        status = replace(edit, &present, &patched, input, err);
+        status = replace(edit, &present, input, err);
     cJSON_Delete(depends);
     cJSON_Delete(input);
     job_current_deinit(&present);

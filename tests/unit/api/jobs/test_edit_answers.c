@@ -126,24 +126,6 @@ static void test_warnings(void **state)
     expect(200, every_second);
 }
 
-static void test_what_a_new_command_takes_away_is_said(void **state)
-{
-    static const char gone[] =
-        "\"warnings\":[\"config/env: was removed, because \\\"command\\\" in a patch replaces the config; to keep "
-        "the rest, patch config.command\"]";
-    (void)state;
-    ask(METHOD_POST, "/api/v1/jobs", NULL,
-        "{\"name\":\"a\",\"schedule\":\"@manually\",\"command\":\"true\",\"env\":{\"A\":\"1\"}}");
-    ask(METHOD_PATCH, "/api/v1/jobs/a?dry_run=true", NULL, "{\"command\":\"false\"}");
-    expect(200, gone);
-    ask(METHOD_PATCH, "/api/v1/jobs/a", NULL, "{\"config\":{\"command\":\"false\"}}");
-    assert_null(strstr(world.answer.body, "warnings"));
-    ask(METHOD_PATCH, "/api/v1/jobs/a?dry_run=true", NULL, "{\"command\":\"true\",\"env\":null}");
-    assert_null(strstr(world.answer.body, "warnings"));
-    ask(METHOD_PATCH, "/api/v1/jobs/a", NULL, "{\"command\":\"true\"}");
-    expect(200, gone);
-}
-
 /* chronosctl 0.1.0 compares the members of the answer with those of the job. */
 static void test_a_dry_run_without_a_change_has_the_members_of_the_job(void **state)
 {
@@ -172,7 +154,6 @@ int main(void)
         CASE(test_changed_by_others_right_before),
         CASE(test_deleted_by_its_name),
         CASE(test_warnings),
-        CASE(test_what_a_new_command_takes_away_is_said),
         CASE(test_a_dry_run_without_a_change_has_the_members_of_the_job),
     };
     return RUN_ON_BACKENDS("edit answers", tests);

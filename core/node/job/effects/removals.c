@@ -1,0 +1,178 @@
+#include "node/job/effects/removals.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+#include "lib/base/json_get.h"
+#include "node/job/dependencies.h"
+
+enum { NAMED_MAX = 10, NAME_BYTES_MAX = 300, NAMES_BYTES_MAX = 64 * 1024 };
+
+/* --- one warning --- */
+
+struct removed {
+    struct buffer names; /* of the first NAMED_MAX */
+    uint32_t count;
+};
+
+static void removed_init(struct removed *removed)
+{
+    removed->count = 0;
+    buffer_init(&removed->names, NAMES_BYTES_MAX);
+}
+
+/* `text` NULL: the item is this number. */
+static void removed_add(struct removed *removed, const char *text, int number)
+{
+    if (removed->count++ >= NAMED_MAX)
+        return;
+    buffer_append_string(&removed->names, removed->count > 1 ? ", " : "");
+    if (text != NULL)
+        buffer_appendf(&removed->names, "\"%.*s\"", (int)utf8_cut(text, strlen(text), NAME_BYTES_MAX), text);
+    else
+        buffer_appendf(&removed->names, "%d", number);
+}
+
+/* Also frees it. */
+static void removed_warn(struct removed *removed, const char *pointer, struct job_warnings *warnings)
+{
+    if (removed->count > NAMED_MAX)
+        buffer_appendf(&removed->names, " and %u more", removed->count - NAMED_MAX);
+    if (removed->count > 0 && removed->names.failed == STATUS_OK)
+        job_warnings_add(warnings, pointer, "removed %s", removed->names.data);
+    buffer_deinit(&removed->names);
+}
+
+/* --- the document --- */
+
+struct comparing {
+    const cJSON *patch;
+    struct job_warnings *warnings;
+    bool has_new_executor;
+    char pointer[ERROR_FIELD_SIZE];
+};
+
+/* A single item may stand without a list. */
+static bool has_item(const cJSON *list, const cJSON *item)
+{
+    const cJSON *other;
+    cJSON_ArrayForEach(other, list)
+        if (cJSON_Compare(other, item, true))
+            return true;
+    return cJSON_Compare(list, item, true);
+}
+
+static void compare_lists(struct comparing *c, const cJSON *before, const cJSON *after)
+{
+    const bool is_list = cJSON_IsArray(before);
+    struct removed removed;
+    removed_init(&removed);
+    for (const cJSON *item = is_list ? before->child : before; item != NULL; item = is_list ? item->next : NULL)
+        if (!has_item(after, item))
+            removed_add(&removed, cJSON_GetStringValue(item), item->valueint);
+    removed_warn(&removed, c->pointer, c->warnings);
+}
+
+/* Options of the executor may stand at the top level of the patch. With a new executor, clients send null for each old
+ * option, which their user has not named. */
+static const cJSON *find_given(const struct comparing *c, const cJSON *patch, const char *name)
+{
+    const cJSON *given = json_get(patch, name);
+    if (strcmp(c->pointer, "/config") != 0)
+        return given;
+    return c->has_new_executor ? NULL : given != NULL ? given : json_get(c->patch, name);
+}
+
+/* The placement {"all": true} is stored as "all". */
+static bool is_short_for(const cJSON *map, const cJSON *member)
+{
+    return cJSON_IsString(map) && strcmp(map->valuestring, member->string) == 0;
+}
+
+/* A list in the config, such as `argv`, counts as one value. The parser limits the depth. */
+static void compare_maps(struct comparing *c, const cJSON *before, const cJSON *after, const cJSON *patch)
+{
+    const size_t size = strlen(c->pointer);
+    const bool is_config = strncmp(c->pointer, "/config", strlen("/config")) == 0;
+    struct removed removed;
+    const cJSON *old;
+    removed_init(&removed);
+    cJSON_ArrayForEach(old, before) {
+        const cJSON *new = json_get(after, old->string), *given = find_given(c, patch, old->string);
+        pointer_append(c->pointer, sizeof c->pointer, old->string);
+        if (cJSON_IsObject(old) && (new != NULL || cJSON_IsObject(given)))
+            compare_maps(c, old, new, given);
+        else if (!is_config && !cJSON_IsObject(old) && (cJSON_IsArray(old) || cJSON_IsArray(new)))
+            compare_lists(c, old, new);
+        else if (new == NULL && given == NULL && !is_short_for(after, old))
+            removed_add(&removed, old->string, 0);
+        c->pointer[size] = '\0';
+    }
+    removed_warn(&removed, c->pointer, c->warnings);
+}
+
+static enum status compare_documents(const cJSON *before, const cJSON *patch, const struct job_document *job,
+                                     struct job_warnings *warnings, struct error *err)
+{
+    struct comparing c = {.patch = patch,
+                          .warnings = warnings,
+                          .has_new_executor = !json_has_string(before, "executor", job->spec.executor)};
+    cJSON *after = NULL;
+    const enum status status = json_parse(job->text.data, job->text.size, &after, err);
+    if (status == STATUS_OK)
+        compare_maps(&c, before, after, patch);
+    cJSON_Delete(after);
+    return status;
+}
+
+/* --- depends_on --- */
+
+static int by_job(const void *a, const void *b)
+{
+    return memcmp(a, b, sizeof(struct id));
+}
+
+/* `kept` is sorted by by_job. */
+static void name_parents(struct state_view *view, struct bytes before, struct bytes kept, struct removed *removed)
+{
+    for (size_t at = 0; at < before.size; at += DEPENDS_ITEM_SIZE) {
+        const struct bytes item = {(const char *)before.data + at, DEPENDS_ITEM_SIZE};
+        if (kept.size > 0 &&
+            bsearch(item.data, kept.data, kept.size / DEPENDS_ITEM_SIZE, DEPENDS_ITEM_SIZE, by_job) != NULL)
+            continue;
+        cJSON *list = removed->count < NAMED_MAX ? depends_list(view, item) : NULL;
+        const cJSON *parent = cJSON_GetArrayItem(list, 0);
+        removed_add(removed, cJSON_IsString(parent) ? parent->valuestring : json_get_text(parent, "job"), 0);
+        cJSON_Delete(list);
+    }
+}
+
+static enum status compare_parents(const struct state *state, struct bytes before, struct bytes after,
+                                   struct job_warnings *warnings, struct error *err)
+{
+    struct state_view view;
+    struct removed removed;
+    struct buffer kept;
+    if (before.size == 0 || (before.size == after.size && memcmp(before.data, after.data, after.size) == 0))
+        return STATUS_OK;
+    buffer_init(&kept, DEPENDS_BYTES_MAX);
+    buffer_append(&kept, after.data, after.size);
+    const enum status status = kept.failed ? error_no_memory(err) : state_view_begin(state, &view, err);
+    if (status == STATUS_OK) {
+        if (kept.size > 0)
+            qsort(kept.data, kept.size / DEPENDS_ITEM_SIZE, DEPENDS_ITEM_SIZE, by_job);
+        removed_init(&removed);
+        name_parents(&view, before, buffer_bytes(&kept), &removed);
+        removed_warn(&removed, "/depends_on", warnings);
+        state_view_end(&view);
+    }
+    buffer_deinit(&kept);
+    return status;
+}
+
+enum status removals_warn(const struct state *state, const struct job_before *before, const cJSON *patch,
+                          const struct job_document *after, struct job_warnings *warnings, struct error *err)
+{
+    const enum status status = compare_documents(before->document, patch, after, warnings, err);
+    return status ? status : compare_parents(state, before->depends, buffer_bytes(&after->depends), warnings, err);
+}

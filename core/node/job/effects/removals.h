@@ -1,0 +1,18 @@
+/* Says what a patch takes from a job. A list in a patch replaces the whole list, and some fields take others with them.
+ * Loop thread. */
+#ifndef CHRONOS_NODE_JOB_EFFECTS_REMOVALS_H
+#define CHRONOS_NODE_JOB_EFFECTS_REMOVALS_H
+
+#include "node/job/document.h"
+
+struct job_before {
+    const cJSON *document; /* as stored */
+    struct bytes depends;  /* as in struct job_document */
+};
+
+/* Adds a warning such as `notify: removed "pager"` for each list that has lost items, and for each map that has lost
+ * members which the patch does not name. It quotes no value of the config, because those may be secret. */
+must_use enum status removals_warn(const struct state *state, const struct job_before *before, const cJSON *patch,
+                                   const struct job_document *after, struct job_warnings *warnings, struct error *err);
+
+#endif
