@@ -14,6 +14,7 @@
 #include "node/api/request/route.h"
 #include "node/api/request/team_rules.h"
 #include "node/api/runs/answer.h"
+#include "node/job/effects/needs.h"
 #include "node/job/hosts.h"
 #include "node/job/overrides.h"
 #include "node/job/references.h"
@@ -249,15 +250,31 @@ static void encode_trigger(struct edit *edit, const struct job_current *present)
     change->audit = describe_run(edit, present->spec.name, present->spec.executor);
 }
 
+static enum status check_needs(struct edit *edit, const struct job_current *present, struct error *err)
+{
+    const struct needy_trigger trigger = {.serial = present->row.serial,
+                                          .config = json_get(present->document, "config"),
+                                          .overrides = json_get(edit->change.json, "config"),
+                                          .given = &edit->given,
+                                          .may_repair = edit->overrides.size == 0 && !edit->no_dependents};
+    struct state_view view;
+    enum status status = state_view_begin(edit_state(edit), &view, err);
+    if (status)
+        return status;
+    status = needs_check(&view, &trigger, err);
+    state_view_end(&view);
+    return status;
+}
+
 static enum status check_trigger(struct edit *edit, const struct job_current *present, struct error *err)
 {
     if (present->row.disabled_reason == DISABLED_QUARANTINED)
         return error_set(err, STATUS_CONFLICT,
                          "the job is quarantined, because its runs crashed their executor; enable it to try again");
-    const enum status status = read_given(edit, present, err);
-    if (status || edit->overrides.size == 0)
-        return status;
-    return check_overrides(edit, present, err);
+    enum status status = read_given(edit, present, err);
+    if (status == STATUS_OK && edit->overrides.size > 0)
+        status = check_overrides(edit, present, err);
+    return status || present->depends.size == 0 ? status : check_needs(edit, present, err);
 }
 
 static enum status build_trigger(struct change *change, struct state_view *view, struct error *err)
