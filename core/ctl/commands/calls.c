@@ -11,6 +11,7 @@
 #include "ctl/client/rest.h"
 #include "ctl/commands/commands.h"
 #include "ctl/commands/host/copies.h"
+#include "ctl/commands/job/jobs.h"
 #include "ctl/commands/selection.h"
 #include "lib/base/clock.h"
 #include "lib/base/json.h"
@@ -104,6 +105,7 @@ static int add_one(struct invocation *invocation, const struct buffer *path, str
         return code;
     json_object_end(&w);
     code = post(invocation, NULL, path, body, &answer);
+    show_warnings(NULL, json_get(answer, "warnings"));
     const char *key = cJSON_GetStringValue(cJSON_GetArrayItem(json_get(answer, "keys"), 0));
     if (code == EXIT_CODE_OK && wants_document(invocation))
         code = invocation_show(invocation, answer);
@@ -157,6 +159,8 @@ static int send_batch(struct invocation *invocation, struct batches *b)
     const int code = response.status / 100 == 2 ? rest_parse(invocation, prefix, &response, &answer)
                                                 : report_batch(invocation, b, &response);
     response_deinit(&response);
+    if (b->added == 0) /* each request has the same */
+        show_warnings(NULL, json_get(answer, "warnings"));
     b->replaced += json_get_int(answer, "replaced", 0);
     cJSON_Delete(answer);
     buffer_clear(b->body);

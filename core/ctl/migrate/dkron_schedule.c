@@ -240,8 +240,10 @@ void dkron_add_schedule(struct dkron_job *job, const char *local_zone, int64_t n
     if (job->refusal.code == STATUS_OK) {
         dkron_add_text(job, job->json, "schedule", times.schedule.data);
         dkron_add_text(job, job->json, "timezone", choose_zone(job, &times, local_zone));
-        dkron_add_text(job, job->json, "dst_gap", "skip");
-        dkron_add_text(job, job->json, "dst_overlap", "both");
+        if (!times.is_manual) {
+            dkron_add_text(job, job->json, "dst_gap", "skip");
+            dkron_add_text(job, job->json, "dst_overlap", "both");
+        }
         if (job->reading.either_day)
             dkron_add_text(job, job->json, "day_match", "any");
         add_bounds(job, &times, now_ms);

@@ -4,6 +4,7 @@
 
 #include "ctl/migrate/dkron_job.h"
 #include "ctl/migrate/dkron_text.h"
+#include "lib/base/json_get.h"
 #include "lib/base/limits.h"
 
 enum { ATTEMPTS_LIMIT = 100 };
@@ -87,7 +88,8 @@ static void add_policies(struct dkron_job *job, bool is_shell)
 {
     static const char *const choices[] = {"allow", "forbid", NULL};
     dkron_add_text(job, job->json, "concurrency", choices[source_choice(job->from, "concurrency", choices, 0)]);
-    dkron_add_text(job, job->json, "missed_run_policy", "ignore");
+    if (!json_has_string(job->json, "schedule", "@manually"))
+        dkron_add_text(job, job->json, "missed_run_policy", "ignore");
     add_retries(job, is_shell);
     if (source_bool(job->from, "disabled", false))
         (void)cJSON_AddFalseToObject(job->json, "enabled");

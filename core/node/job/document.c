@@ -13,6 +13,7 @@
 #include "node/job/bounds.h"
 #include "node/job/command_text.h"
 #include "node/job/config_warnings.h"
+#include "node/job/effects/unused.h"
 #include "node/job/expect.h"
 #include "node/job/deadline.h"
 #include "node/job/fields.h"
@@ -663,7 +664,8 @@ static void parse(struct parsing *p)
     if (p->fields.errors->count == 0)
         rules_check_due_times(&p->fields, p->stored, p->defaults, p->schedule, &p->job->spec);
     if (p->fields.errors->count == 0) {
-        rules_warn_unused(p->schedule, p->job);
+        unused_warn(p->input, p->stored, p->defaults->config, p->schedule, p->job);
+        deadline_warn(&p->fields, p->defaults, p->schedule, p->job);
         bounds_warn_of_last_day(p->schedule, after_last_day_ms, p->job);
         warn_of_crowd(p);
         warn_of_spread(p);

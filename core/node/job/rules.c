@@ -270,22 +270,3 @@ void rules_check_due_times(const struct fields *document, const cJSON *stored, c
         field_refuse(document, calendars.only_count > 0 ? "only" : "exclude",
                      "leaves no time of the schedule before end_at");
 }
-
-void rules_warn_unused(const struct schedule *schedule, struct job_document *job)
-{
-    const struct job_rules *rules = &job->spec.rules;
-    const bool is_alone = rules->depends_count == 0; /* calendars and bounds also judge the runs after other jobs */
-    const struct {
-        const char *pointer;
-        bool is_unused;
-    } fields[] = {{"/max_runs", rules->max_runs != 0},
-                  {"/jitter", rules->jitter_ms != 0},
-                  {"/after_last", rules->deletes_after_last != AFTER_LAST_DISABLE},
-                  {"/start_at", is_alone && rules->start_ms != 0},
-                  {"/end_at", is_alone && rules->end_ms != 0},
-                  {"/exclude", is_alone && rules->exclude.size > 0},
-                  {"/only", is_alone && rules->only.size > 0}};
-    for (size_t i = 0; i < sizeof fields / sizeof *fields; i++)
-        if (fields[i].is_unused && schedule_is_manual(schedule) && !schedule_has_reboot(schedule))
-            job_warnings_add(&job->warnings, fields[i].pointer, "has no effect, because the job has no schedule");
-}

@@ -13,8 +13,6 @@ void rules_read(const struct fields *document, const cJSON *stored, const struct
 /* Refuses bounds and calendars that leave no due time of the schedule, unless they are as before. */
 void rules_check_due_times(const struct fields *document, const cJSON *stored, const struct job_defaults *defaults,
                            const struct schedule *schedule, const struct job_spec *spec);
-/* Warns of fields that act only on the times of a schedule, in a job that has none. */
-void rules_warn_unused(const struct schedule *schedule, struct job_document *job);
 
 /* The calendars of a job, as they are now. Borrowed from the scheduler and the rules. */
 struct rules_calendars {

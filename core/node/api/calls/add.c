@@ -5,6 +5,7 @@
 #include "lib/base/json_get.h"
 #include "node/api/calls/calls_internal.h"
 #include "node/api/request/route.h"
+#include "node/job/effects/unused.h"
 #include "state/level.h"
 #include "state/values/params.h"
 
@@ -19,6 +20,7 @@ struct adding {
     struct id made_key; /* calls without a key get this one, with their number */
     struct params *declared;
     struct buffer params;
+    struct job_warnings warnings;
     uint32_t count;
     char first_key[CALL_KEY_MAX + 1];
 };
@@ -29,6 +31,7 @@ static void deinit(struct change *change)
     cJSON_Delete(adding->body);
     params_free(adding->declared);
     buffer_deinit(&adding->params);
+    job_warnings_deinit(&adding->warnings);
 }
 
 /* --- one call --- */
@@ -138,6 +141,7 @@ static enum status read_job(struct adding *adding, struct state_view *view, stru
         obstacle = "this name";
     if (obstacle != NULL)
         return error_set(err, STATUS_CONFLICT, "a job with %s takes no calls", obstacle);
+    unused_warn_of_calls(adding->change.api->config.config, &spec, &adding->warnings);
     status = state_get_job(view, &ret->id, &job, err);
     if (status)
         return status;
@@ -152,6 +156,7 @@ static enum status read_calls(struct change *change, const struct http_request *
         return error_set(err, STATUS_INVALID, "calls need feature level 3; upgrade all nodes");
     adding->body = change_take_body(change);
     buffer_init(&adding->params, ENTRY_SIZE_MAX);
+    job_warnings_init(&adding->warnings);
     if (change->has_key) /* so that a repeated request gets the same answer */
         memcpy(adding->made_key.bytes, change->key.key, sizeof adding->made_key.bytes);
     else
@@ -212,6 +217,8 @@ static enum status answer_keys(struct change *change, struct state_view *view, s
     if (!change->is_replay)
         json_member_int(&w, "replaced", change->result.sweep_deleted);
     json_object_end(&w);
+    if (!job_warnings_empty(&adding->warnings))
+        job_warnings_append(&adding->warnings, change->out);
     return STATUS_OK;
 }
 

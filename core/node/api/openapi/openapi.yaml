@@ -1421,6 +1421,7 @@ types:
   AddedCalls:
     keys: list of text
     replaced?: integer - calls that took the place of one with their key; absent with Idempotency-Replayed
+    warnings?: list of text - fields of the job that do not apply to calls
   Call:
     key: text
     group: text or null
@@ -1511,7 +1512,7 @@ types:
   StartedExecution:
     like: Execution
     executions?: list of ExecutionId - with placement all, the runs on all nodes
-    warnings?: list of text - of a replay
+    warnings?: list of text - of a replay or a cancel
   RunApproval:
     state: waiting|approved|refused|timed_out|withdrawn - withdrawn if the run ended without a decision
     role: Role - the least one that may decide
@@ -1885,6 +1886,7 @@ types:
     states: text - p pending, r running, s success, f failed, u unknown, k skipped, c cancelled
     names?: list of text
     hosts: RoundCounts
+    halted_by?: text - no further host starts for this reason, such as disabled, job_deleted or user
   OutputGroup:
     group: integer
     count: integer

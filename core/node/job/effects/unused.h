@@ -1,0 +1,14 @@
+/* Warns of fields that are valid, but do nothing where the job runs. tests/world/test_fields.py has the table of all
+ * fields and placements. Pure. */
+#ifndef CHRONOS_NODE_JOB_EFFECTS_UNUSED_H
+#define CHRONOS_NODE_JOB_EFFECTS_UNUSED_H
+
+#include "node/job/document.h"
+
+/* For a job that is saved. `input` and `stored` as in job_document_parse. */
+void unused_warn(const cJSON *input, const cJSON *stored, const struct config *config, const struct schedule *schedule,
+                 struct job_document *job);
+/* For calls that are added to this job. */
+void unused_warn_of_calls(const struct config *config, const struct job_spec *spec, struct job_warnings *warnings);
+
+#endif
