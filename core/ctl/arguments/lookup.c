@@ -5,7 +5,7 @@
 
 #include "lib/base/json.h"
 
-enum { WORDS_MAX = 128 };
+enum { WORDS_MAX = 192 };
 
 /* A NULL-terminated list for nearest_word. */
 struct words {

@@ -510,6 +510,7 @@ static int cancel_execution(struct invocation *invocation, const char *text)
                                !is_terminal(execution) ? "is being cancelled"
                                : has_unknown           ? "will be cancelled on each lost host that returns"
                                                        : "cancelled");
+    show_warnings(json_get_string(execution, "job_name"), json_get(execution, "warnings"));
     cJSON_Delete(execution);
     return code;
 }

@@ -6,7 +6,7 @@
 #include "ctl/client/resolve.h"
 #include "ctl/client/rest.h"
 #include "ctl/commands/commands.h"
-#include "ctl/commands/host/rollout.h"
+#include "ctl/commands/job/open_runs.h"
 #include "ctl/commands/job/flags.h"
 #include "ctl/commands/job/jobs.h"
 #include "ctl/commands/resources.h"
@@ -93,6 +93,8 @@ static int send(struct invocation *invocation, const cJSON *pause)
         return code;
     show_warnings(NULL, json_get(answer, "warnings"));
     code = show_pause(invocation, answer, dry_run ? "is valid and would be created" : "created");
+    if (!dry_run)
+        open_runs_tell_of_pause(invocation, answer);
     cJSON_Delete(answer);
     return code;
 }
@@ -113,8 +115,6 @@ static int run_pause_set(struct invocation *invocation)
     int code = pause != NULL ? fill(invocation, pause) : complain_no_memory();
     if (code == EXIT_CODE_OK)
         code = send(invocation, pause);
-    if (code == EXIT_CODE_OK)
-        rollout_warn_of_paused(invocation);
     cJSON_Delete(pause);
     return code;
 }

@@ -134,7 +134,7 @@ static int append_grid(struct invocation *invocation, const cJSON *grid)
     return EXIT_CODE_OK;
 }
 
-static bool is_job_paused(struct invocation *invocation, const cJSON *run)
+bool rollout_job_is_paused(struct invocation *invocation, const cJSON *run)
 {
     cJSON *job = NULL;
     struct buffer path;
@@ -151,8 +151,7 @@ static bool is_job_paused(struct invocation *invocation, const cJSON *run)
     return is_paused;
 }
 
-/* A pause holds the hosts of all other runs. */
-static bool is_asked_for(const cJSON *run)
+bool rollout_is_asked_for(const cJSON *run)
 {
     const char *trigger = json_get_string(run, "trigger");
     return trigger != NULL && (strcmp(trigger, "manual") == 0 || strcmp(trigger, "replay") == 0);
@@ -179,7 +178,7 @@ static void append_advice(struct invocation *invocation, const cJSON *run)
     if (is_restored)
         buffer_append_string(out,
                              "The unknown hosts may have run it. Check there before a replay: chronos agent status\n");
-    if (is_paused && !is_asked_for(run) && is_job_paused(invocation, run))
+    if (is_paused && !rollout_is_asked_for(run) && rollout_job_is_paused(invocation, run))
         buffer_append_string(out,
                              "A pause of the job holds the further hosts. To see its end: chronosctl pause list\n");
     else if (is_paused)
@@ -208,43 +207,6 @@ int rollout_describe(struct invocation *invocation, const cJSON *run)
     code = outputs_show(invocation, run, OUTPUTS_BRIEF);
     append_advice(invocation, run);
     return code;
-}
-
-/* --- rollouts that outlast a change of their job --- */
-
-/* `job` NULL: of all jobs that a pause holds. */
-static void warn_of_runs(struct invocation *invocation, const char *job, const char *status)
-{
-    struct buffer path;
-    const cJSON *run;
-    cJSON *list = NULL;
-    api_path(&path, job != NULL ? "jobs" : "executions", job, job != NULL ? "/executions" : NULL);
-    query_append(&path, "status", status);
-    (void)rest_list(invocation, path.data, "executions", OPEN_READ_MAX, &list); /* it reports its error */
-    cJSON_ArrayForEach(run, json_get(list, "executions")) {
-        const int64_t pending = json_get_int(rollout_counts(run), "pending", 0);
-        if (pending > 0 && !json_has_true(rollout_counts(run), "paused") && json_get_string(run, "id") != NULL &&
-            (job != NULL || (is_asked_for(run) && is_job_paused(invocation, run))))
-            complain(json_get_string(run, "job_name"),
-                     "warning: a rollout goes on unchanged, and %" PRId64
-                     " more %s start; to stop that: chronosctl run pause %s (or run cancel)",
-                     pending, pending == 1 ? "host can" : "hosts can", json_get_string(run, "id"));
-    }
-    cJSON_Delete(list);
-    buffer_deinit(&path);
-}
-
-void rollout_warn_of_open(struct invocation *invocation, const cJSON *job)
-{
-    if (job_hosts(job) == NULL || json_get_string(job, "id") == NULL || json_has_true(job, "autonomous"))
-        return; /* the hosts of an autonomous job start by themselves, and the server warns of absent ones */
-    warn_of_runs(invocation, json_get_string(job, "id"), "running");
-    warn_of_runs(invocation, json_get_string(job, "id"), "pending");
-}
-
-void rollout_warn_of_paused(struct invocation *invocation)
-{
-    warn_of_runs(invocation, NULL, "running");
 }
 
 /* --- replays --- */

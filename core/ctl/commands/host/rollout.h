@@ -17,10 +17,10 @@ bool rollout_was_missed(const cJSON *run);
 void rollout_append_counts(const cJSON *counts, struct buffer *out);
 /* For `run get`: the grid, the largest groups of outputs, and the commands that help next. */
 int rollout_describe(struct invocation *invocation, const cJSON *run);
-/* After a job was changed or disabled: warns of each of its rollouts that can still start hosts. */
-void rollout_warn_of_open(struct invocation *invocation, const cJSON *job);
-/* The same after a pause was set, for the jobs that a pause holds. */
-void rollout_warn_of_paused(struct invocation *invocation);
+/* A person has requested the run. A pause holds the hosts of all other runs. */
+bool rollout_is_asked_for(const cJSON *run);
+/* Asks the server for the job of this run; false also after an error. */
+bool rollout_job_is_paused(struct invocation *invocation, const cJSON *run);
 /* Whether the job runs on all its hosts; false also after an error, which it reports. */
 bool rollout_is_used(struct invocation *invocation, const char *job);
 /* For a replay of the hosts that missed a run: warns if the run has already started dependent jobs. */

@@ -8,7 +8,7 @@
 #include "ctl/client/resolve.h"
 #include "ctl/client/rest.h"
 #include "ctl/commands/commands.h"
-#include "ctl/commands/host/rollout.h"
+#include "ctl/commands/job/open_runs.h"
 #include "ctl/manifest/batch.h"
 #include "ctl/manifest/job_match.h"
 #include "ctl/manifest/send.h"
@@ -113,7 +113,7 @@ static int replace(struct invocation *invocation, const struct applying *applyin
     show_warnings(applying->item->label, json_get(answer, "warnings"));
     code = show_item_done(invocation, applying->item->kind, answer, moved || etag[0] == '\0' ? "updated" : "unchanged");
     if (moved)
-        rollout_warn_of_open(invocation, answer);
+        open_runs_tell_of_change(invocation, answer);
     cJSON_Delete(answer);
     return code;
 }
@@ -249,7 +249,7 @@ static bool show_batched(struct invocation *invocation, const struct manifest *m
         warn_of_failed(item, job);
     *ret_code = plan != NULL ? EXIT_CODE_OK : show_item_done(invocation, KIND_JOB, job, words[dry_run][result.outcome]);
     if (result.outcome == BATCH_REPLACED && !dry_run)
-        rollout_warn_of_open(invocation, job);
+        open_runs_tell_of_change(invocation, job);
     return true;
 }
 

@@ -7,9 +7,9 @@
 #include "ctl/commands/commands.h"
 #include "ctl/commands/host/copies.h"
 #include "ctl/commands/host/host.h"
-#include "ctl/commands/host/rollout.h"
 #include "ctl/commands/job/flags.h"
 #include "ctl/commands/job/jobs.h"
+#include "ctl/commands/job/open_runs.h"
 #include "ctl/commands/job/times.h"
 #include "ctl/terminal/show.h"
 #include "lib/base/clock.h"
@@ -311,10 +311,23 @@ static int force_handover(struct invocation *invocation, const char *reference, 
     return code;
 }
 
+/* The patch gets whole lists, so it must be sent with the ETag: another change in between would be lost. */
+static int patch_items(struct invocation *invocation, const char *path, cJSON *patch, char ret_etag[128])
+{
+    struct error err;
+    cJSON *job = NULL;
+    int code = rest_json(invocation, NULL, &(struct request){.method = "GET", .path = path}, &job, ret_etag);
+    if (code == EXIT_CODE_OK && job_flags_items(&invocation->arguments, job, patch, &err) != STATUS_OK)
+        code = complain_input(&err);
+    cJSON_Delete(job);
+    return code;
+}
+
 static int send_patch(struct invocation *invocation, const char *reference, cJSON *patch,
                       struct executor_flags *executor)
 {
     struct buffer path;
+    char etag[128] = "";
     cJSON *answer = NULL;
     bool dry_run = arguments_switch(&invocation->arguments, "dry-run", false);
     int code = EXIT_CODE_OK;
@@ -323,15 +336,18 @@ static int send_patch(struct invocation *invocation, const char *reference, cJSO
         code = patch_executor(invocation, path.data, patch, executor);
     else if (!add_executor(patch, executor))
         code = EXIT_CODE_REFUSED;
+    if (code == EXIT_CODE_OK && job_flags_have_items(&invocation->arguments))
+        code = patch_items(invocation, path.data, patch, etag);
     if (code == EXIT_CODE_OK && dry_run)
         query_append(&path, "dry_run", "true");
+    const struct request request = {.method = "PATCH", .path = path.data, .if_match = etag[0] != '\0' ? etag : NULL};
     if (code == EXIT_CODE_OK)
-        code =
-            send_job(invocation, NULL, &(struct request){.method = "PATCH", .path = path.data}, patch, &answer, NULL);
+        code = send_job(invocation, NULL, &request, patch, &answer, NULL);
     buffer_deinit(&path);
     if (code != EXIT_CODE_OK)
         return code;
     show_warnings(NULL, json_get(answer, "warnings"));
+    job_flags_hint_at_items(&invocation->arguments, json_get(answer, "warnings"));
     if (!dry_run && arguments_switch(&invocation->arguments, "force", false))
         code = force_handover(invocation, reference, answer);
     if (code == EXIT_CODE_OK)
@@ -341,7 +357,7 @@ static int send_patch(struct invocation *invocation, const char *reference, cJSO
             NULL,
             "the job starts again when its old hosts have given it up and, unless it allows overlaps, their runs have ended; job update --force does not wait");
     if (!dry_run)
-        rollout_warn_of_open(invocation, answer);
+        open_runs_tell_of_change(invocation, answer);
     cJSON_Delete(answer);
     return code;
 }
@@ -468,9 +484,12 @@ const struct command command_job_update = {
     .summary = "Change the given fields of a job",
     .details =
         "All other fields stay as they are. --tag, --placement-tag, --host-tag, --env and --header add to the current values.\n"
+        "--notify, --lock, --depends-on and the other lists are replaced as a whole, and the command prints what it removed.\n"
+        "--add-FLAG and --remove-FLAG change one item.\n"
         "If --command, --webhook or --executor change the executor, the options of the old one are deleted.\n"
         "\n"
         "Examples:\n"
         "  chronosctl job update nightly --schedule '30 2 * * *'\n"
-        "  chronosctl job update nightly --run-timeout 10m --max-attempts 3 --dry-run\n",
+        "  chronosctl job update nightly --run-timeout 10m --max-attempts 3 --dry-run\n"
+        "  chronosctl job update nightly --add-notify chat --remove-lock database --remove-tag team\n",
 };

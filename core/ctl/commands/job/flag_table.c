@@ -49,7 +49,10 @@ static const struct flag layout[] = {
 };
 enum { LAYOUT_COUNT = sizeof layout / sizeof *layout };
 
-struct flag job_flags[LAYOUT_COUNT + JOB_FIELDS_MAX + 1], job_update_flags[LAYOUT_COUNT + JOB_FIELDS_MAX + 2];
+enum { ITEM_FLAGS_MAX = 48, ITEM_HELP_SIZE = 80 }; /* --add-FLAG and --remove-FLAG */
+
+struct flag job_flags[LAYOUT_COUNT + JOB_FIELDS_MAX + 1];
+struct flag job_update_flags[LAYOUT_COUNT + JOB_FIELDS_MAX + ITEM_FLAGS_MAX + 2];
 
 /* NULL: no row has this flag. */
 static const struct job_field *field_of(const char *flag)
@@ -97,6 +100,41 @@ static struct flag *add_rows(const struct job_field *field, struct flag *out)
     return out;
 }
 
+/* Such a flag adds to its field. The other list flags replace theirs. */
+static bool sets_map(const struct flag *flag)
+{
+    return strncmp(flag->value, "KEY=", strlen("KEY=")) == 0 || strcmp(flag->name, "header") == 0 ||
+           strcmp(flag->name, "param") == 0;
+}
+
+static struct flag make_item_flag(const struct flag *list, bool adds)
+{
+    static char names[ITEM_FLAGS_MAX][JOB_FLAG_FIELD_SIZE], helps[ITEM_FLAGS_MAX][ITEM_HELP_SIZE];
+    static size_t count;
+    assert(count < ITEM_FLAGS_MAX);
+    char *name = names[count], *help = helps[count++];
+    (void)snprintf(name, JOB_FLAG_FIELD_SIZE, "%s-%s", adds ? "add" : "remove", list->name);
+    (void)snprintf(help, ITEM_HELP_SIZE, "%s one --%s, and keep the others; repeatable", adds ? "add" : "remove",
+                   list->name);
+    const bool takes_name = sets_map(list) || (!adds && strchr(list->value, '[') != NULL);
+    return (struct flag){name, 0, FLAG_LIST, takes_name ? "NAME" : list->value, help};
+}
+
+static void fill_update_flags(void)
+{
+    struct flag *out = job_update_flags;
+    for (const struct flag *flag = job_flags; flag->name != NULL; flag++) {
+        *out++ = *flag;
+        if (flag->kind != FLAG_LIST || strcmp(flag->name, "file") == 0)
+            continue;
+        if (!sets_map(flag))
+            *out++ = make_item_flag(flag, true);
+        *out++ = make_item_flag(flag, false);
+    }
+    *out = (struct flag){"force", 0, FLAG_SWITCH, NULL,
+                         "do not wait for the old hosts of an autonomous job; a due time may run twice"};
+}
+
 /* Runs before main, so that the constant rows of commands can point to job_flags. */
 __attribute__((constructor)) static void fill_job_flags(void)
 {
@@ -107,9 +145,7 @@ __attribute__((constructor)) static void fill_job_flags(void)
         else
             *out++ = layout[i];
     }
-    memcpy(job_update_flags, job_flags, sizeof job_flags);
-    job_update_flags[out - job_flags] = (struct flag){
-        "force", 0, FLAG_SWITCH, NULL, "do not wait for the old hosts of an autonomous job; a due time may run twice"};
+    fill_update_flags();
 }
 
 void job_flag_field(const char *flag, char out[JOB_FLAG_FIELD_SIZE])

@@ -135,6 +135,11 @@ static cJSON *make_dependency(const char *text)
     return NULL;
 }
 
+cJSON *job_flag_item(const char *flag, const char *text)
+{
+    return strcmp(flag, "depends-on") == 0 ? make_dependency(text) : cJSON_CreateString(text);
+}
+
 /* Flags for lists of names. An empty value stands for none, so that job update can empty a list. */
 static enum status put_names(const struct arguments *arguments, const char *flag, cJSON *job, struct error *err)
 {
@@ -148,9 +153,7 @@ static enum status put_names(const struct arguments *arguments, const char *flag
     while (status == STATUS_OK && (text = arguments_next(arguments, flag, &cursor)) != NULL) {
         if (!utf8_valid(text, strlen(text), NULL))
             status = error_set(err, STATUS_INVALID, "--%s is not UTF-8", flag);
-        else if (*text != '\0' &&
-                 !cJSON_AddItemToArray(
-                     list, strcmp(flag, "depends-on") == 0 ? make_dependency(text) : cJSON_CreateString(text)))
+        else if (*text != '\0' && !cJSON_AddItemToArray(list, job_flag_item(flag, text)))
             status = error_no_memory(err);
     }
     if (status != STATUS_OK) {

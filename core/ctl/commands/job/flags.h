@@ -31,6 +31,16 @@ must_use enum status job_flags_executor(const struct arguments *arguments, struc
                                         struct error *err);
 void executor_flags_deinit(struct executor_flags *flags);
 
+/* One value of a list flag, as an item of its field. NULL: out of memory. */
+cJSON *job_flag_item(const char *flag, const char *text);
+/* --add-FLAG and --remove-FLAG. job_flags_items changes the lists of `job`, as the server has it, in the order of the
+ * flags, and puts them into the patch. It warns of an item that the job lacks. */
+bool job_flags_have_items(const struct arguments *arguments);
+must_use enum status job_flags_items(const struct arguments *arguments, const cJSON *job, cJSON *patch,
+                                     struct error *err);
+/* Names --add-FLAG if the `warnings` of the answer say that --FLAG has removed items. */
+void job_flags_hint_at_items(const struct arguments *arguments, const cJSON *warnings);
+
 /* Sets the member to the KEY=VALUE pairs of the flag, if that was given. */
 must_use enum status job_flags_pairs(const struct arguments *arguments, const char *flag, cJSON *object,
                                      const char *member, struct error *err);

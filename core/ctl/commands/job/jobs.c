@@ -12,6 +12,7 @@
 #include "ctl/commands/commands.h"
 #include "ctl/commands/host/copies.h"
 #include "ctl/commands/host/rollout.h"
+#include "ctl/commands/job/open_runs.h"
 #include "ctl/commands/job/times.h"
 #include "ctl/terminal/show.h"
 #include "ctl/terminal/text.h"
@@ -525,12 +526,13 @@ static int delete_job(struct invocation *invocation, const char *text)
     if (code != EXIT_CODE_OK)
         return code;
     api_path(&path, "jobs", reference, NULL);
-    if (arguments_switch(&invocation->arguments, "cancel", false))
+    const bool cancels = arguments_switch(&invocation->arguments, "cancel", false);
+    if (cancels)
         query_append(&path, "cancel", "true");
     const bool keeps_line = arguments_switch(&invocation->arguments, "keep-cron-line", false);
     if (keeps_line)
         query_append(&path, "keep_cron_line", "true");
-    cJSON *job = copies_peek_at_job(invocation, reference);
+    cJSON *job = copies_peek_at_job(invocation, reference), *runs = cancels ? NULL : open_runs_read(invocation, job);
     const cJSON *calls = json_get(job, "call_counts");
     const int64_t waiting = json_get_int(calls, "waiting", 0), failed = json_get_int(calls, "failed", 0);
     code = rest_call(invocation, NULL, &(struct request){.method = "DELETE", .path = path.data}, &response);
@@ -540,6 +542,9 @@ static int delete_job(struct invocation *invocation, const char *text)
     if (code == EXIT_CODE_OK && waiting + failed > 0)
         complain(NULL, "the calls of job \"%s\" are deleted with it: %" PRId64 " waiting, %" PRId64 " failed",
                  reference, waiting, failed);
+    if (code == EXIT_CODE_OK)
+        open_runs_tell_of_deletion(invocation, job, runs);
+    cJSON_Delete(runs);
     cJSON_Delete(job);
     if (code != EXIT_CODE_OK)
         return code;
@@ -584,7 +589,7 @@ static int post_to_job(struct invocation *invocation, const char *text, const ch
     code = show_job_done(invocation, job, done);
     show_warnings(json_get_string(job, "name"), json_get(job, "warnings"));
     if (strcmp(action, "/disable") == 0)
-        rollout_warn_of_open(invocation, job);
+        open_runs_tell_of_change(invocation, job);
     if (strcmp(action, "/enable") == 0 && show_health(job) != NULL && strcmp(show_health(job), "paused") == 0)
         complain(NULL, "job \"%s\" stays paused: see `chronosctl pause list`", json_get_string(job, "name"));
     cJSON_Delete(job);
@@ -785,10 +790,12 @@ const struct command command_job_delete = {
     .flags = delete_flags,
     .run = run_job_delete,
     .summary = "Delete jobs; asks only with --tag",
-    .details = "Active runs continue, unless you add --cancel. An adopted job gives its line back to cron.\n"
-               "\n"
-               "Example:\n"
-               "  chronosctl job delete nightly ping\n",
+    .details =
+        "Active runs continue, unless you add --cancel. Waiting runs are cancelled, and a rollout starts no further host.\n"
+        "An adopted job gives its line back to cron.\n"
+        "\n"
+        "Example:\n"
+        "  chronosctl job delete nightly ping\n",
 };
 
 const struct command command_job_enable = {
@@ -810,11 +817,13 @@ const struct command command_job_disable = {
     .flags = tag_flags,
     .run = run_job_disable,
     .summary = "Disable jobs, so that their schedules do not run them",
-    .details = "Runs that have started continue. Queued runs are skipped, unless a user requested them.\n"
-               "You can still trigger the jobs.\n"
-               "\n"
-               "Example:\n"
-               "  chronosctl job disable --tag team=backend\n",
+    .details =
+        "Runs that have started continue. Queued runs and the further hosts of a rollout are skipped, unless a user\n"
+        "requested them. "
+        "You can still trigger the jobs.\n"
+        "\n"
+        "Example:\n"
+        "  chronosctl job disable --tag team=backend\n",
 };
 
 const struct command command_job_renew_ping_url = {

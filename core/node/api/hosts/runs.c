@@ -177,6 +177,9 @@ static enum status write_grid(struct host_query *query, struct state_view *view,
     json_member_bool(w, "paused", round->rollout.is_paused || round->rollout.is_held);
     json_member_bool(w, "stopped", round->rollout.stop == REASON_ROLLOUT_STOPPED);
     json_object_end(w);
+    const int64_t halt = round->rollout.cancel != REASON_NONE ? round->rollout.cancel : round->rollout.stop;
+    if (halt != REASON_NONE && halt != REASON_ROLLOUT_STOPPED)
+        json_member_string(w, "halted_by", reason_name((enum reason)halt));
     json_object_end(w);
     return STATUS_OK;
 }

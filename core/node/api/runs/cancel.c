@@ -3,12 +3,15 @@
 #include "node/api/request/route.h"
 #include "node/api/runs/answer.h"
 #include "node/api/runs/runs.h"
+#include "node/job/warnings.h"
 #include "node/views/host_runs.h"
 #include "node/views/run_json.h"
+#include "state/hosts/read.h"
 
 struct cancelling {
     struct change change;
     struct id run;
+    bool misses_hosts;
 };
 
 static enum status read_run(struct change *change, const struct http_request *request, struct error *err)
@@ -37,6 +40,15 @@ static void describe(struct change *change, struct state_view *view, const struc
     change_audit(change, &target, NULL, NULL);
 }
 
+/* The agents of an autonomous job start a due time by themselves. */
+static bool misses_hosts(struct state_view *view, const struct id *run)
+{
+    struct rollout_row rollout;
+    struct error ignored; /* a run on a node */
+    return state_get_rollout(view, run, &rollout, &ignored) == STATUS_OK && rollout.is_autonomous &&
+           (rollout.counts[RUN_PENDING] > 0 || rollout.stage != ROLLOUT_SELECTED);
+}
+
 /* Apply does not know the run's job, so this checks it. */
 static enum status build_cancel(struct change *change, struct state_view *view, struct error *err)
 {
@@ -48,6 +60,7 @@ static enum status build_cancel(struct change *change, struct state_view *view, 
         return execution_missing(run, err);
     cancel_encode(&(struct cancel_run){.execution = *run, .reason = REASON_USER}, 1, change->command);
     describe(change, view, run);
+    ((struct cancelling *)change)->misses_hosts = misses_hosts(view, run);
     return STATUS_OK;
 }
 
@@ -61,13 +74,28 @@ static enum status judge_cancel(struct change *change, struct state_view *view, 
     return execution_missing(&((struct cancelling *)change)->run, err);
 }
 
+static enum status answer_cancel(struct change *change, struct state_view *view, struct error *err)
+{
+    struct job_warnings warnings;
+    const enum status status = run_answer_of_path(change, view, err);
+    if (status || !((struct cancelling *)change)->misses_hosts)
+        return status;
+    job_warnings_init(&warnings);
+    job_warnings_add(&warnings, "",
+                     "the job is autonomous, so hosts that have not started this run still start it; to stop them, "
+                     "disable or pause the job");
+    job_warnings_append(&warnings, change->out);
+    job_warnings_deinit(&warnings);
+    return STATUS_OK;
+}
+
 static const struct change_type cancel = {
     .action = "execution.cancel",
     .http_status = 202,
     .read = read_run,
     .build = build_cancel,
     .applied = judge_cancel,
-    .answer = run_answer_of_path,
+    .answer = answer_cancel,
     .size = sizeof(struct cancelling),
     .ignores_input = true,
     .is_optimistic = true,

@@ -66,14 +66,16 @@ let setSaid = (/** @type {any} */ _said) => {};
 /** @param {string} text @param {{text: string, href?: string, onClick?: () => void}} [link] */
 export const say = (text, link) => setSaid({text, link, at: Date.now()});
 
-/** Adds to the line that begins with `text` a rollout that can still start hosts, if `isMeant` accepts one. */
+/** Adds to the line that begins with `text` whether a rollout starts its further hosts, if `isMeant` accepts one. */
 async function addRollout(text, path, isMeant) {
   try {
     for (const status of ["running", "pending"])
       for (const run of (await call("GET", `${path}?status=${status}&limit=100`)).executions) {
-        if (!(run.hosts?.pending > 0) || run.hosts.paused || !(await isMeant(run))) continue;
-        const note = `A rollout of ${run.job_name} goes on unchanged, and ${count(run.hosts.pending, "more host")} can start.`;
-        setSaid((said) => (said?.text === text ? {...said, text: `${text} ${note}`, link: {href: `#/runs/${run.id}`, text: "Pause or cancel it"}} : said));
+        if (!(run.hosts?.pending + run.hosts?.skipped > 0) || !(await isMeant(run))) continue;
+        const stops = (await call("GET", `executions/${run.id}/grid?names=false`)).halted_by;
+        if (!stops && (run.hosts.pending === 0 || run.hosts.paused)) continue;
+        const note = `A rollout of ${run.job_name} ${stops ? "stops: no further host starts" : `goes on unchanged, and ${count(run.hosts.pending, "more host")} can start`}.`;
+        setSaid((said) => (said?.text === text ? {...said, text: `${text} ${note}`, link: {href: `#/runs/${run.id}`, text: stops ? "See it" : "Pause or cancel it"}} : said));
         return;
       }
   } catch {
@@ -81,16 +83,19 @@ async function addRollout(text, path, isMeant) {
   }
 }
 
-/** `say` for a job that was changed or disabled, which stops no rollout. */
+/** The agents of an autonomous job decide its due times by themselves. */
+const isOfCluster = (job, run) => job.id === run.job_id && !(job.autonomous && ["schedule", "catchup"].includes(run.trigger));
+
+/** `say` for a job that was changed or disabled. */
 export function sayChanged(job, text, link) {
   say(text, link);
-  if (job.placement?.hosts) addRollout(text, `jobs/${job.id}/executions`, () => true);
+  if (job.placement?.hosts) addRollout(text, `jobs/${job.id}/executions`, (run) => isOfCluster(job, run));
 }
 
 /** `say` for many jobs that were disabled. */
 export function sayDisabled(jobs, text, link) {
   say(text, link);
-  addRollout(text, "executions", (run) => jobs.some((job) => job.id === run.job_id));
+  addRollout(text, "executions", (run) => jobs.some((job) => isOfCluster(job, run)));
 }
 
 /** `say` for a pause that has begun, which stops no rollout that a person has started. */
@@ -163,7 +168,7 @@ export const enable = (name) =>
   act("POST", `jobs/${name}/enable`, undefined, (job) => say(`${name} is enabled${job.health?.state === "paused" ? ", but still paused" : ""}.${noted(job)}`));
 export const cancel = (run) =>
   act("POST", `executions/${run.id}/cancel`, undefined, (answer) =>
-    say(answer.status === "cancelled" ? "The run is cancelled." : "The run was asked to end. It is killed if it does not."),
+    say((answer.status === "cancelled" ? "The run is cancelled." : "The run was asked to end. It is killed if it does not.") + noted(answer)),
   );
 
 export const JobLink = ({name}) => h("a", {href: `#/jobs/${name}`}, name);
