@@ -38,7 +38,7 @@ class Effect:
     command: str = "true"
     due: tuple = (60,)
     plot: str = "calm"
-    by: str | None = None  # "calls" or "trigger" asks for the work, whatever the placement
+    by: str | None = None  # "calls", a "trigger" or two triggers with "values" ask for the work, whatever the placement
     has_control: bool = True  # False: no job can lack the field
 
     def but(self, **changes):
@@ -81,6 +81,10 @@ def events(job):
 
 def state_of_deadline(job):
     return [run.get("deadline", {}).get("state") for run in job.runs()]
+
+
+def problems(job):
+    return len(job.starts), job.stage.node.get(f"/api/v1/problems?job={job.name}").json["total"]
 
 
 def may_approve(token):
@@ -176,6 +180,8 @@ TABLE = {
                       call=Told("call refused", True, PLACES["one_host"]), step=Told("refused", True, PLACES["one_host"], "depends_on")),
     "cron_entry": {**dict.fromkeys(PLACES, Told("refused", ENTRY, field="autonomous")),
                    "autonomous": Told("refused", ENTRY, field="placement")},
+    "every_run_counts": row(Effect(True, problems, (2, 1), command="echo $CHRONOS_SCHEDULED_TIME | grep T00:37", due=TWICE),
+                            autonomous="refused", call="call warned"),
     "start_at": row(Effect(rfc3339(START + 90), starts, [120], due=TWICE), call="call warned"),
     "end_at": row(Effect(rfc3339(START + 90), starts, [60], due=TWICE), call="call warned"),
     "max_runs": row(Effect(1, starts, [60], due=TWICE), autonomous="refused", call="call warned", step="warned"),
@@ -191,6 +197,10 @@ TABLE = {
     "depends_on": row(PARENT, autonomous="refused", call="call warned"),
     "depends_match": row(EITHER, autonomous=Told("warned", "any"), call="call warned"),
     "params": row(Effect({"p": "given"}, results, ["success"], command='test "$CHRONOS_PARAM_P" = given')),
+    # `distinct` of a parameter: a success with another value covers a failure.
+    "params/p": row(Effect({"default": "", "distinct": False}, problems, (2, 0), {"params": {"p": ""}, "concurrency": "queue_all"},
+                           "test $CHRONOS_PARAM_P = new", by="values"),
+                    call=Told("call warned", {"default": "", "distinct": False}, field="params")),
     "outputs": row(Effect(["o"], lambda job: [run.get("outputs") for run in job.runs()], [{"o": "1"}], command='echo o=1 >"${CHRONOS_OUTPUTS:-/dev/null}"'),
                    all_nodes="refused", all_hosts="refused", autonomous="refused"),
     "skip_exit_codes": row(Effect([3], results, ["success"], command="exit 3")),
@@ -295,14 +305,13 @@ class Stage:
         if by:
             document["schedule"] = "@manually"
         if place == "step":
-            document["depends_on"] = ["never" if by == "calls" else self.triggered_parent(name) if by else self.parent(due)]
+            document["depends_on"] = ["never" if by == "calls" else f"{name}-parent" if by else self.parent(due)]
         document = merged(merged(document, beside), fields)
+        if document.get("depends_on") == [f"{name}-parent"]:
+            self.node.create(name=f"{name}-parent", schedule="@manually", command="true", params=document.get("params"))
         if document.get("executor") == "http":
             return {**document, "config": {"url": f"{self.receiver.url}/{name}"}}
         return {**document, "command": f"echo $CHRONOS_JOB_NAME $CHRONOS_NODE_ID >>{self.journal}; {command}"}
-
-    def triggered_parent(self, name):
-        return self.node.create(name=f"{name}-parent", schedule="@manually", command="true")["name"]
 
     def add(self, name, place, effect, has_field):
         """Returns the job, and the warnings of saving it and of asking for its work."""
@@ -310,8 +319,10 @@ class Stage:
         self.jobs[job.name] = job
         fields = as_fields(name, effect.value) if has_field else {}
         answers = [self.node.create(**self.document(job.name, place, effect.beside, fields, effect.command, effect.due, effect.by))]
-        if effect.by == "trigger":
-            answers.append(self.node.trigger(f"{job.name}-parent" if place == "step" else job.name))
+        if effect.by in ("trigger", "values"):
+            for body in [{}] if effect.by == "trigger" else [{"params": {"p": "old"}}, {"params": {"p": "new"}}]:
+                answers.append(self.node.trigger(f"{job.name}-parent" if place == "step" else job.name, **body))
+                self.node.clock.step(0.2)
         elif effect.by == "calls" or place == "call":
             answer = self.node.post(f"/api/v1/jobs/{job.name}/calls", {"calls": [{"at": rfc3339(self.begin + second), "group": "g"} for second in effect.due]})
             assert answer.status == 202, answer
@@ -373,7 +384,7 @@ class Fields(TestCase):
         self.assertEqual(len(rows), source.count('.name = "'))
         written = {f"{parent}/{name}".lstrip("/") for parent, name, kind in rows if kind != "ANSWER"}
         maps = {parent for parent, _, _ in rows} - {"approval"}  # their members have the rows; `approval: true` has none
-        self.assertEqual(set(TABLE), written - maps)
+        self.assertEqual(set(TABLE) - {"params/p"}, written - maps)
         self.assertEqual(len(cells((Effect, Told, Elsewhere))), len(TABLE) * len(PLACES))
 
     def test_other_tests_exist(self):

@@ -145,7 +145,11 @@ static enum status read_job(struct adding *adding, struct state_view *view, stru
     status = state_get_job(view, &ret->id, &job, err);
     if (status)
         return status;
-    return params_of_document(job.document, &adding->declared, err);
+    status = params_of_document(job.document, &adding->declared, err);
+    if (status == STATUS_OK && params_use_distinct(adding->declared))
+        job_warnings_add(&adding->warnings, "/params",
+                         "\"distinct\" does not apply to calls; their keys tell them apart");
+    return status;
 }
 
 static enum status read_calls(struct change *change, const struct http_request *request, struct error *err)

@@ -108,7 +108,8 @@ void unused_warn_of_calls(const struct config *config, const struct job_spec *sp
                      {"/end_at", rules->end_ms != 0}, {"/max_runs", rules->max_runs != 0},
                      {"/disable_on_failure", rules->disable_on_failure != 0}, {"/jitter", rules->jitter_ms != 0},
                      {"/exclude", rules->exclude.size > 0}, {"/only", rules->only.size > 0},
-                     {"/depends_on", rules->depends_count > 0}, {"/depends_match", rules->depends_any != 0}),
+                     {"/depends_on", rules->depends_count > 0}, {"/depends_match", rules->depends_any != 0},
+                     {"/every_run_counts", rules->every_run_counts != 0}),
             "does not apply to calls", warnings);
     if (uses_outputs(rules))
         job_warnings_add(warnings, "/config", "uses outputs of other jobs, and a call has none, so it will fail");
