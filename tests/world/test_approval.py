@@ -81,7 +81,7 @@ class Approval(CtlCase):
             self.problem(self.ask(who, "POST", f"executions/{run['id']}/approve"), 403, "FORBIDDEN", "others_only")
         return run["id"]
 
-    def test_others_only_follows_the_round_and_a_refusal_blocks(self):
+    def test_others_only_follows_the_round_and_a_refusal_skips_the_rest(self):
         self.make("extract")
         self.make("load", "extract", approval={"others_only": True})
         self.make("report", "load")
@@ -90,7 +90,7 @@ class Approval(CtlCase):
         refused = self.post("ann", f"executions/{run}/refuse")
         self.assertEqual((refused["status"], refused["reason"], refused["attempts"]), ("cancelled", "refused", []))
         self.assertIn("was refused", self.last("report")["error"])
-        self.assertEqual((self.health("load")["state"], self.health("report")["state"]), ("ok", "blocked"))
+        self.assertEqual((self.health("load")["state"], self.health("report")["state"]), ("ok", "ok"))
         self.post("bob", f"executions/{run}/replay")
         self.post("cy", f"executions/{self.barred('load', 'ann', 'bob')}/approve")
         self.assertEqual(self.last("report", 2)["status"], "success")

@@ -305,7 +305,7 @@ class HealthTest(StageCase):
         self.expect("b", "ok")
         self.expect("c", "ok")
 
-    def test_old_times_and_versions_change_nothing(self):
+    def test_only_a_success_of_that_time_or_a_later_one_heals(self):
         self.job("a", schedule="0 2 * * *")
         self.go_to(at(MONDAY, 2))
         old = self.newest("a")
@@ -316,9 +316,10 @@ class HealthTest(StageCase):
         self.then("POST", "/jobs/a/backfill", {"from": rfc3339(MONDAY - DAY_S), "to": rfc3339(MONDAY)})
         self.then("POST", f"/executions/{old['id']}/replay")
         self.api("PATCH", "/jobs/a", {"timeout": "2h"})
+        self.assertEqual(self.expect("a", "failing")["execution"], failed["id"])
         self.then("POST", f"/executions/{failed['id']}/replay")
         self.assertEqual(self.started(), ["a"] * 5)
-        self.assertEqual(self.expect("a", "failing")["execution"], failed["id"])
+        self.expect("a", "ok")
 
     def test_missed_unless_by_plan(self):
         self.api("PUT", "/calendars/holidays", {"days": ["01-01"]})
@@ -327,11 +328,11 @@ class HealthTest(StageCase):
         self.job("ignoring", schedule="0 2 * * *", missed_run_policy="ignore")
         self.job("late", schedule="0 2 * * *")
         self.go_to(at(MONDAY, 2) + MISFIRE_S + MINUTE_S)
-        self.expect("a", "missed")
-        for name in ("planned", "ignoring", "late"):
-            self.expect(name, "ok")
+        for name, state in {"a": "missed", "ignoring": "missed", "planned": "ok", "late": "ok"}.items():
+            self.expect(name, state)
         self.go_to(at(TUESDAY, 2))
         self.expect("a", "ok")
+        self.expect("ignoring", "ok")
 
     def test_silent(self):
         self.job("a", max_silence="1h")

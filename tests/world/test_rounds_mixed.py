@@ -32,7 +32,7 @@ class JoinTest(StageCase):
     def test_the_second_parent_catches_up_slowly(self):
         self.catch_up("b")
 
-    def test_a_disabled_parent_blocks_the_join(self):
+    def test_a_disabled_parent_skips_the_join(self):
         self.job("a", schedule="0 2 * * *")
         self.job("b", schedule="30 2 * * *")
         self.job("join", "a", "b")
@@ -40,7 +40,8 @@ class JoinTest(StageCase):
         self.go_to(at(MONDAY, 2))
         self.expect("join", "ok")
         self.go_to(at(TUESDAY, 2))
-        self.assertIn("its parent b was disabled", self.expect("join", "blocked")["reason"])
+        self.assertIn("its parent b was disabled", self.newest("join")["error"])
+        self.expect("join", "ok")
         self.api("POST", "/jobs/b/enable")
         self.go_to(at(TUESDAY, 2, 30))
         self.assert_parents("join", self.newest("a"), self.newest("b"))

@@ -180,9 +180,9 @@ static void write_help(const struct writing *p)
     json_member_string(p->w, "link", text);
 }
 
-enum status problem_write(const struct health_reader *reader, struct state_view *view,
-                          const struct problem_owner *owner, const struct problem *problem, struct json_writer *w,
-                          struct error *err)
+enum status problem_write_json(const struct health_reader *reader, struct state_view *view,
+                               const struct problem_owner *owner, const struct problem *problem, struct json_writer *w,
+                               struct error *err)
 {
     const enum health_state health = problem_health(problem), switched = owner->switched.state;
     const bool is_job = owner->serial != 0 && !owner->is_notifier;

@@ -37,8 +37,8 @@ void problem_cause(struct state_view *view, const struct problem_owner *owner, c
                    char ret[HEALTH_REASON_SIZE]);
 
 /* problem_json.c: writes an object. */
-must_use enum status problem_write(const struct health_reader *reader, struct state_view *view,
-                                   const struct problem_owner *owner, const struct problem *problem,
-                                   struct json_writer *w, struct error *err);
+must_use enum status problem_write_json(const struct health_reader *reader, struct state_view *view,
+                                        const struct problem_owner *owner, const struct problem *problem,
+                                        struct json_writer *w, struct error *err);
 
 #endif

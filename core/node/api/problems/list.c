@@ -76,7 +76,7 @@ static enum status write_page(const struct listing *listing, struct state_view *
         struct problem problem;
         status = problem_find(reader, view, &id, &owner, &problem, err);
         if (status == STATUS_OK)
-            status = problem_write(reader, view, &owner, &problem, &w, err);
+            status = problem_write_json(reader, view, &owner, &problem, &w, err);
         if (status != STATUS_OK)
             return status;
     }
@@ -106,7 +106,7 @@ static enum status read_one(void *data, struct state_view *view, struct buffer *
     struct problem_owner owner;
     struct problem problem;
     const enum status status = problem_of_path(reader, view, operand_of(listing), &owner, &problem, err);
-    return status == STATUS_OK ? problem_write(reader, view, &owner, &problem, &w, err) : status;
+    return status == STATUS_OK ? problem_write_json(reader, view, &owner, &problem, &w, err) : status;
 }
 
 /* --- the requests --- */

@@ -1,0 +1,276 @@
+"""The list of problems, case by case: what opens one, what covers it, and what notifiers hear. test_work.py has the law behind them."""
+import json
+import tempfile
+import unittest
+from pathlib import Path
+
+from world import Fleet, Node, listens
+
+from harness import Receiver, wait_for
+
+MINUTE_S, HOUR_S, DAY_S = 60, 3600, 86400
+ONCE = {"max_attempts": 1}
+
+
+class Case(unittest.TestCase):
+    """The command of a job fails while a file exists whose name is in `fails`: the job, a value of `who`, a host, or a date."""
+
+    def setUp(self):
+        self.folder = Path(self.enterContext(tempfile.TemporaryDirectory()))
+        self.node = self.enterContext(Node(listens()))
+        self.hook = self.enterContext(Receiver(lambda path, nth: (200, {}, b"")))
+        self.notifier("chat")
+
+    def api(self, method, path, body=None, status=None):
+        answer = self.node.request(method, "/api/v1" + path, body)
+        self.assertTrue(answer.status == status if status else answer.status < 300, answer)
+        return answer.json
+
+    def notifier(self, name, **fields):
+        self.api("PUT", f"/notifiers/{name}", {"webhook": {"url": f"{self.hook.url}/{name}"}, "group_wait": "0s", **fields})
+
+    def job(self, name, before="", **fields):
+        names = f'{name} "w$CHRONOS_PARAM_WHO" "$CHRONOS_NODE_ID" "${{CHRONOS_SCHEDULED_TIME%T*}}"'
+        command = f'{before} cd {self.folder}; for f in {names}; do if [ -e "$f" ]; then echo "broken $f"; exit 3; fi; done'
+        defaults = {"retry_policy": ONCE} | ({} if "depends_on" in fields else {"schedule": "@manually"})
+        self.node.create(name=name, command=command, **defaults | fields)
+
+    def fails(self, *names):
+        for file in self.folder.iterdir():
+            file.unlink()
+        for name in names:
+            (self.folder / name).touch()
+
+    def trigger(self, name, **params):
+        run = self.api("POST", f"/jobs/{name}/trigger", {"params": params})
+        self.node.clock.step(1)
+        return run["id"]
+
+    def problems(self, *members):
+        found = self.api("GET", "/problems?limit=1000")["problems"]
+        self.assertEqual(self.api("GET", "/attention")["counts"]["problems"], len(found))
+        return [tuple(problem[member] for member in members) if members else problem for problem in found]
+
+    def health(self, name):
+        return self.api("GET", f"/jobs/{name}")["health"]["state"]
+
+    def events(self, notifier="chat"):
+        self.node.clock.step(1)
+        return [event for _, path, _, body in self.hook.received if path == f"/{notifier}" for event in json.loads(body)["events"]]
+
+    def told(self, notifier="chat"):
+        return [f"{event['event']} {event.get('about', '')}".strip() for event in self.events(notifier)]
+
+    def dismiss(self, problem):
+        return self.api("POST", f"/problems/{problem['id']}/dismiss", {"comment": "known"})
+
+
+class Values(Case):
+    def test_a_success_covers_only_its_own_values(self):
+        self.job("dump", params={"who": "eu"})
+        self.job("load", depends_on=["dump"])
+        self.fails("wus")
+        self.trigger("dump", who="us")
+        self.trigger("dump")
+        self.assertEqual(self.problems("job_name", "params", "blocks", "output"), [("dump", {"who": "us"}, ["load"], "broken wus")])
+        self.assertEqual((self.health("dump"), self.health("load"), self.told()), ("failing", "blocked", ["failed who=us"]))
+        self.fails()
+        self.trigger("dump", who="us")
+        self.assertEqual((self.problems(), self.health("load"), self.told()), ([], "ok", ["failed who=us", "recovered who=us"]))
+
+    def test_a_value_that_is_not_distinct_tells_nothing_apart(self):
+        self.job("deploy", params={"who": {"distinct": False}})
+        self.fails("wv1")
+        self.trigger("deploy", who="v1")
+        self.assertEqual(self.problems("params"), [({},)])
+        self.trigger("deploy", who="v2")
+        self.assertEqual(self.problems(), [])
+
+    def test_a_config_of_its_own_covers_nothing_else(self):
+        self.job("a")
+        self.fails("a")
+        self.trigger("a")
+        self.api("POST", "/jobs/a/trigger", {"config": {"command": "true"}})
+        self.assertEqual(self.health("a"), "failing")
+
+    def test_other_values_wait_under_each_policy(self):
+        for policy in ("forbid", "queue", "replace"):
+            with self.subTest(policy):
+                self.job(policy, "sleep 10;", params={"who": "eu"}, concurrency=policy)
+                runs = [self.trigger(policy, who=who) for who in ("eu", "us", "ap")]
+                self.node.clock.step(MINUTE_S)
+                self.assertEqual([self.node.execution(run)["status"] for run in runs], ["success"] * 3)
+
+    def test_equal_values_overlap(self):
+        self.job("a", "sleep 10;", params={"who": "eu"})
+        runs = [self.trigger("a", who="us") for _ in range(2)]
+        self.assertEqual((self.node.execution(runs[1])["reason"], self.problems()), ("overlap", []))
+
+    def test_many_customers_are_one_alert_and_the_last_ones_one_problem(self):
+        self.job("bill", params=["who"], concurrency="allow")
+        self.fails("bill")
+        for number in range(1003):
+            self.api("POST", "/jobs/bill/trigger", {"params": {"who": str(number)}})
+        page = self.api("GET", "/problems?limit=1000")
+        rest = self.api("GET", f"/problems?cursor={page['next_cursor']}")["problems"]
+        self.assertEqual((page["total"], [(one["kind"], one["count"]) for one in rest]), (1001, [("rest", 3)]))
+        self.assertEqual((len(self.events()), len({event["alert_key"] for event in self.events()})), (11, 1))
+        self.node.clock.step(HOUR_S)
+        self.assertEqual([event["problems"] for event in self.events()[11:]], [1001])
+
+
+class Times(Case):
+    def test_a_later_success_covers_and_says_what_was_not_repeated(self):
+        self.job("nightly", schedule="@hourly")
+        self.fails("nightly")
+        self.node.clock.step(2 * HOUR_S)
+        self.assertEqual(self.problems("kind", "count"), [("work", 2)])
+        self.fails()
+        self.node.clock.step(HOUR_S)
+        self.assertEqual([(event["event"], event.get("not_repeated")) for event in self.events()], [("failed", None), ("recovered", 2)])
+
+    def test_every_run_counts(self):
+        self.job("a", schedule="@hourly", every_run_counts=True, missed_run_policy="ignore")
+        self.fails("a")
+        self.node.clock.step(HOUR_S)
+        self.fails()
+        self.node.clock.set(self.node.clock.now() + 3 * HOUR_S)
+        self.node.clock.step(HOUR_S)
+        self.assertEqual(self.problems("kind", "count"), [("times", 4)])
+        self.api("POST", "/jobs/a/backfill", {"from": "2035-01-01T02:30:00Z", "to": "2035-01-01T05:30:00Z"})
+        self.node.clock.step(5)
+        self.assertEqual(self.problems("count"), [(2,)])
+        self.api("POST", "/jobs/a/backfill", {"from": "2035-01-01T00:30:00Z", "to": "2035-01-01T05:30:00Z"})
+        self.node.clock.step(5)
+        self.assertEqual((self.problems(), self.told()[-1]), ([], "recovered"))
+
+    def test_a_backfill_is_one_problem(self):
+        self.job("a", schedule="0 2 * * *")
+        self.fails("2034-12-28", "2034-12-30")
+        self.api("POST", "/jobs/a/backfill", {"from": "2034-12-26T00:00:00Z", "to": "2034-12-31T00:00:00Z"})
+        self.node.clock.step(2 * HOUR_S)
+        self.assertRegex(self.problems()[0]["cause"], "^2 of 5 backfilled times are not done")
+        self.assertEqual(self.told()[0], "failed due 2034-12-28 02:00:00 UTC")
+
+    def test_three_replaced_runs_in_a_row(self):
+        self.job("hangs", "sleep 1000;", schedule="* * * * *", concurrency="replace")
+        self.node.clock.step(3 * MINUTE_S + 30)
+        self.assertEqual(self.problems(), [])
+        self.node.clock.step(MINUTE_S)
+        self.assertEqual((self.health("hangs"), self.told()), ("failing", ["failed"]))
+
+
+class Calls(Case):
+    def call(self, key, who):
+        self.api("POST", "/jobs/a/calls", {"key": key, "params": {"who": who}})
+        self.node.clock.step(1)
+
+    def test_failures_after_a_success_are_told_at_once_and_then_each_hour(self):
+        self.job("a", params=["who"])
+        self.fails("wbad")
+        for key, who in enumerate(["bad", "bad", "good", "bad", "good", "bad"]):
+            self.call(f"k{key}", who)
+        self.assertEqual((self.problems("kind", "count"), len(self.events())), ([("calls", 4)], 2))
+        self.node.clock.step(HOUR_S)
+        self.assertEqual([event["failed_calls"] for event in self.events()[1:]], [3, 4])
+
+    def test_a_success_covers_its_key(self):
+        self.job("a", params=["who"])
+        self.fails("wbad")
+        self.call("one", "bad")
+        self.call("two", "good")
+        self.assertEqual(self.health("a"), "failing")
+        self.call("one", "good")
+        self.assertEqual((self.problems(), self.api("GET", "/jobs/a/calls?status=failed")["calls"]), ([], []))
+
+
+class Hosts(Case):
+    def setUp(self):
+        super().setUp()
+        self.fleet = self.enterContext(Fleet(self.node))
+        self.fleet.add("web-1", "web-2")
+        self.job("a", params={"who": "eu"}, placement={"hosts": ["web-*"], "all": True})
+
+    def test_a_drained_host_still_lacks_the_work(self):
+        for params in ({}, {"who": "us"}):
+            with self.subTest(params):
+                self.fails("web-2")
+                self.trigger("a", **params)
+                self.fails()
+                self.api("POST", "/hosts/web-2/drain")
+                self.trigger("a", **params)
+                self.assertEqual(self.problems("hosts", "params", "output"), [(["web-2"], params, "broken web-2")])
+                self.api("DELETE", "/hosts/web-2/drain")
+                self.trigger("a", **params)
+                self.assertEqual(self.problems(), [])
+
+    def test_a_host_that_leaves_takes_its_problem_along(self):
+        self.fails("web-1", "web-2")
+        self.trigger("a", who="us")
+        self.api("PATCH", "/jobs/a", {"placement": {"hosts": ["web-2"], "all": True}})
+        self.assertEqual(self.problems("hosts"), [(["web-2"],)])
+        self.api("DELETE", "/hosts/web-2")
+        self.assertEqual(([kind for kind, in self.problems("kind") if kind != "held"], self.told()[:2]), ([], ["failed who=us", "recovered who=us"]))
+
+    def test_lost_hosts_are_one_problem(self):
+        for agent in self.fleet.agents.values():
+            agent.stop()
+        lost = wait_for(lambda: [one for one in self.problems() if one["kind"] == "hosts_lost"], "the loss")
+        self.assertEqual([one["hosts"] for one in lost], [["web-1", "web-2"]])
+        self.dismiss(lost[0])
+        self.node.clock.step(MINUTE_S)
+        self.assertNotIn(("hosts_lost",), self.problems("kind"))
+        self.assertEqual([told for told in self.told() if told.startswith("hosts")], ["hosts_lost", "hosts_back"])
+
+
+class Dismissal(Case):
+    def test_it_closes_the_blocked_steps_and_new_work_opens_a_new_problem(self):
+        self.job("a")
+        self.job("b", depends_on=["a"])
+        self.fails("a")
+        self.trigger("a")
+        first, = self.problems()
+        self.api("POST", f"/problems/{first['id']}/dismiss", {"comment": " "}, status=422)
+        self.assertEqual(self.dismiss(first)["remaining"], 0)
+        self.assertEqual((self.problems(), self.health("a"), self.health("b")), ([], "ok", "ok"))
+        self.assertIn("has dismissed the problem: known", self.events()[-1]["summary"])
+        self.assertIn('"known"', json.dumps(self.api("GET", "/audit?action=problem.dismiss")))
+        self.api("GET", f"/problems/{first['id']}", status=404)
+        self.trigger("a")
+        self.assertNotEqual(self.problems("id"), [(first["id"],)])
+        self.assertEqual(self.told(), ["failed", "recovered", "failed"])
+
+    def test_a_condition_stays_dismissed_until_it_has_ended(self):
+        self.job("a", max_silence="1m")
+        self.node.clock.step(2 * MINUTE_S)
+        self.dismiss(self.problems()[0])
+        self.node.clock.step(10 * MINUTE_S)
+        self.assertEqual((self.problems(), self.told()), ([], ["silent", "recovered"]))
+        self.trigger("a")
+        self.node.clock.step(2 * MINUTE_S)
+        self.assertEqual(self.problems("kind"), [("silent",)])
+
+    def test_a_job_that_disabled_itself_is_a_problem_until_it_is_enabled(self):
+        self.job("a", disable_on_failure=1)
+        self.fails("a")
+        self.trigger("a")
+        self.assertEqual(self.problems("kind"), [("work",)])
+        self.fails()
+        self.trigger("a")
+        self.assertEqual((self.problems("kind"), self.told()), ([("stopped",)], ["failed", "failed"]))
+        self.api("POST", "/jobs/a/enable")
+        self.assertEqual((self.problems(), self.told()[2:]), ([], ["recovered"]))
+
+    def test_an_alert_is_open_while_its_notifier_reports_a_problem(self):
+        self.notifier("pager", on=["failed", "recovered"])
+        self.job("a", params={"who": "eu"}, placement={"tags": {"no": "such"}})
+        self.api("PATCH", "/jobs/a", {"placement": "any", "max_silence": "1m"})
+        self.fails("wus")
+        self.trigger("a", who="us")
+        self.node.clock.step(2 * MINUTE_S)
+        self.dismiss(next(one for one in self.problems() if one["kind"] == "work"))
+        self.assertEqual((self.told("pager")[-1], self.told()[-1]), ("recovered who=us", "silent"))
+
+
+if __name__ == "__main__":
+    unittest.main()
