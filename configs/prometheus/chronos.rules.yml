@@ -226,23 +226,47 @@ groups:
         annotations:
           summary: "{{ $value }} Chronos jobs are not scheduled: their time zone or schedule cannot be read"
 
-  # Every node has the same metrics for each job.
+  # Every node has the same list of problems. A rule ends when its problems are solved or dismissed.
   - name: chronos-jobs
     rules:
+      # A job that runs often has five minutes to succeed again.
       - alert: ChronosJobFails
-        expr: max by (job, job_name) (chronos_job_failures) >= 3
-        labels:
-          severity: warning
-        annotations:
-          summary: "The Chronos job {{ $labels.job_name }} has failed {{ $value }} times in a row"
-
-      - alert: ChronosJobStopped
-        expr: max by (job, job_name, health) (chronos_job_health{health=~"held|silent"}) > 0
+        expr: max by (job, job_name) (chronos_job_problems{kind=~"work|times|calls|rest"}) > 0
         for: 5m
         labels:
           severity: warning
         annotations:
-          summary: "The Chronos job {{ $labels.job_name }} is {{ $labels.health }}"
+          summary: "The Chronos job {{ $labels.job_name }} has work that failed or was missed"
+
+      # A new kind of problem fires this rule.
+      - alert: ChronosJobStopped
+        expr: max by (job, job_name, kind) (chronos_job_problems{kind!~"work|times|calls|rest|slow|deadline"}) > 0
+        for: 5m
+        labels:
+          severity: warning
+        annotations:
+          summary: "The Chronos job {{ $labels.job_name }} has a problem of the kind {{ $labels.kind }}"
+
+      - alert: ChronosJobLate
+        expr: max by (job, job_name, kind) (chronos_job_problems{kind=~"slow|deadline"}) > 0
+        for: 5m
+        labels:
+          severity: warning
+        annotations:
+          summary: "The Chronos job {{ $labels.job_name }} is late ({{ $labels.kind }})"
+
+      # Only metrics.jobs_max jobs have metrics of their own.
+      - alert: ChronosOtherProblems
+        expr: >-
+          max by (job, kind) (
+            chronos_problems{kind!~"notifier|hosts_lost"} - on (job, instance, kind) sum by (job, instance, kind) (chronos_job_problems)
+            or on (job, instance, kind) chronos_problems{kind!~"notifier|hosts_lost"}
+          ) > 0
+        for: 5m
+        labels:
+          severity: warning
+        annotations:
+          summary: "Chronos has {{ $value }} problems of the kind {{ $labels.kind }} that no alert of a job reports"
 
       - alert: ChronosNotifierFails
         expr: max by (job, notifier) (chronos_notifier_failing) > 0
@@ -262,9 +286,9 @@ groups:
   # Every node reports all hosts of the cluster, and its own links.
   - name: chronos-hosts
     rules:
-      # A reboot takes less than five minutes.
+      # A reboot takes less than five minutes. Dismissing the problem ends the alert.
       - alert: ChronosHostsLost
-        expr: min by (job) (chronos_hosts{status="lost"}) > 0
+        expr: min by (job) (chronos_hosts{status="lost"}) > 0 unless max by (job) (chronos_problems{kind="hosts_lost"}) == 0
         for: 5m
         labels:
           severity: warning

@@ -127,6 +127,8 @@ class Files(TestCase):
         with Node() as node:
             node.create(name="a", schedule="@daily", command="sleep 0.01")
             node.ended(node.trigger("a")["id"])
+            node.create(name="b", schedule="@daily", command="exit 1")
+            node.ended(node.trigger("b")["id"])
             self.assertEqual(node.put("/api/v1/notifiers/ops", {"command": "true"}).status, 201)
             page = node.get("/metrics").body
         code, said = promtool("check", "metrics", stdin=page)

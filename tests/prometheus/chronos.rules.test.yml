@@ -43,7 +43,7 @@ tests:
       - {series: 'chronos_executors_wedged{job="chronos",instance="n1"}', values: '0x240'}
       - {series: 'chronos_jobs_held{job="chronos",instance="n1"}', values: '0x240'}
       - {series: 'chronos_missed_runs_total{job="chronos",instance="n1",reason="paused"}', values: '0+1x240'}
-      - {series: 'chronos_job_failures{job="chronos",instance="n1",job_name="a"}', values: '0 1 2 0x237'}
+      - {series: 'chronos_job_problems{job="chronos",instance="n1",job_name="a",kind="work"}', values: '_ 1 1 stale'}
       - {series: 'chronos_job_next_run_time_seconds{job="chronos",instance="n1",job_name="a"}', values: '30+30x240'}
     promql_expr_test:
       - {expr: 'count by (alertname) (max_over_time(ALERTS{alertstate="firing"}[2h]))', eval_time: 2h, exp_samples: []}
@@ -421,8 +421,10 @@ tests:
     interval: 30s
     input_series:
       - {series: 'chronos_raft_is_leader{job="chronos",instance="n1"}', values: '1x60'}
-      - {series: 'chronos_job_failures{job="chronos",instance="n1",job_name="a"}', values: '0x9 1x9 2x9 3 stale'}
-      - {series: 'chronos_job_failures{job="chronos",instance="n2",job_name="a"}', values: '_x31 3x30'}
+      - {series: 'chronos_job_problems{job="chronos",instance="n1",job_name="a",kind="work"}', values: '_x20 1x4 stale'}
+      - {series: 'chronos_job_problems{job="chronos",instance="n2",job_name="a",kind="times"}', values: '_x25 1x35'}
+      - {series: 'chronos_job_problems{job="chronos",instance="n1",job_name="recovers",kind="work"}', values: '1x4 stale'}
+      - {series: 'chronos_job_failures{job="chronos",instance="n1",job_name="dismissed"}', values: '3x60'}
       - {series: 'chronos_job_next_run_time_seconds{job="chronos",instance="n1",job_name="b"}', values: '600x60'}
       - {series: 'chronos_job_next_run_time_seconds{job="chronos",instance="n1",job_name="c"}', values: '100000x60'}
     promql_expr_test:
@@ -437,7 +439,7 @@ tests:
         eval_time: 20m
         exp_alerts:
           - exp_labels: {severity: warning, job: chronos, job_name: a}
-            exp_annotations: {summary: "The Chronos job a has failed 3 times in a row"}
+            exp_annotations: {summary: "The Chronos job a has work that failed or was missed"}
       - {alertname: ChronosJobOverdue, eval_time: 15m, exp_alerts: []}
       - alertname: ChronosJobOverdue
         eval_time: 20m
@@ -449,10 +451,10 @@ tests:
     interval: 30s
     input_series:
       - {series: 'chronos_raft_is_leader{job="chronos",instance="n1"}', values: '1x60'}
-      - {series: 'chronos_job_health{job="chronos",instance="n1",job_name="a",health="held"}', values: '1x60'}
-      - {series: 'chronos_job_health{job="chronos",instance="n1",job_name="b",health="silent"}', values: '1x60'}
-      - {series: 'chronos_job_health{job="chronos",instance="n1",job_name="c",health="paused"}', values: '1x60'}
-      - {series: 'chronos_job_health{job="chronos",instance="n1",job_name="d",health="held"}', values: '1x6 stale'}
+      - {series: 'chronos_job_problems{job="chronos",instance="n1",job_name="a",kind="held"}', values: '1x60'}
+      - {series: 'chronos_job_problems{job="chronos",instance="n1",job_name="b",kind="silent"}', values: '1x60'}
+      - {series: 'chronos_job_problems{job="chronos",instance="n1",job_name="c",kind="deadline"}', values: '1x60'}
+      - {series: 'chronos_job_problems{job="chronos",instance="n1",job_name="d",kind="held"}', values: '1x6 stale'}
       - {series: 'chronos_notifier_failing{job="chronos",instance="n1",notifier="ops"}', values: '0x19 1x40'}
       - {series: 'chronos_notifier_failing{job="chronos",instance="n1",notifier="mail"}', values: '0x60'}
     promql_expr_test:
@@ -461,6 +463,7 @@ tests:
         exp_samples:
           - {labels: '{alertname="ChronosJobStopped", job_name="a"}', value: 1}
           - {labels: '{alertname="ChronosJobStopped", job_name="b"}', value: 1}
+          - {labels: '{alertname="ChronosJobLate", job_name="c"}', value: 1}
           - {labels: '{alertname="ChronosNotifierFails", notifier="ops"}', value: 1}
     alert_rule_test:
       - {alertname: ChronosNotifierFails, eval_time: 9m, exp_alerts: []}
@@ -469,6 +472,32 @@ tests:
         exp_alerts:
           - exp_labels: {severity: critical, job: chronos, notifier: ops}
             exp_annotations: {summary: "The Chronos notifier ops cannot deliver its messages"}
+
+  - name: problems of jobs without metrics, and lost hosts that are dismissed
+    interval: 30s
+    input_series:
+      - {series: 'chronos_raft_is_leader{job="chronos",instance="n1"}', values: '1x60'}
+      - {series: 'chronos_problems{job="chronos",instance="n1",kind="work"}', values: '3x60'}
+      - {series: 'chronos_problems{job="chronos",instance="n1",kind="held"}', values: '1x60'}
+      - {series: 'chronos_problems{job="chronos",instance="n1",kind="calls"}', values: '1x60'}
+      - {series: 'chronos_problems{job="chronos",instance="n1",kind="hosts_lost"}', values: '1x30 0x29'}
+      - {series: 'chronos_job_problems{job="chronos",instance="n1",job_name="a",kind="work"}', values: '1x60'}
+      - {series: 'chronos_job_problems{job="chronos",instance="n1",job_name="b",kind="held"}', values: '1x60'}
+      - {series: 'chronos_hosts{job="chronos",instance="n1",status="lost"}', values: '2x60'}
+    alert_rule_test:
+      - alertname: ChronosOtherProblems
+        eval_time: 10m
+        exp_alerts:
+          - exp_labels: {severity: warning, job: chronos, kind: work}
+            exp_annotations: {summary: "Chronos has 2 problems of the kind work that no alert of a job reports"}
+          - exp_labels: {severity: warning, job: chronos, kind: calls}
+            exp_annotations: {summary: "Chronos has 1 problems of the kind calls that no alert of a job reports"}
+      - alertname: ChronosHostsLost
+        eval_time: 10m
+        exp_alerts:
+          - exp_labels: {severity: warning, job: chronos}
+            exp_annotations: {summary: "2 Chronos hosts are lost"}
+      - {alertname: ChronosHostsLost, eval_time: 20m, exp_alerts: []}
 
   - name: a host reboots, a token is mistyped once, and a port scanner calls
     interval: 30s

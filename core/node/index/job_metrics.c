@@ -6,6 +6,7 @@
 #include "lib/base/array.h"
 #include "lib/base/codec.h"
 #include "lib/base/turn.h"
+#include "node/index/problem_list.h"
 #include "state/tables.h"
 
 struct figures {
@@ -505,23 +506,56 @@ bool job_metrics_write(const struct job_metrics *metrics, struct scheduler *sche
     return true;
 }
 
+/* These two write nothing after an error: the job was just deleted, or other reads report the damage. */
+static void write_health(const struct figures *job, const struct health_reader *reader, struct state_view *view,
+                         struct buffer *out)
+{
+    struct job_health health;
+    struct error ignored;
+    if (job_health_read(reader, view, job->serial, &health, &ignored) == STATUS_OK)
+        buffer_appendf(out, "chronos_job_health{job=\"%s\",job_name=\"%s\",health=\"%s\"} 1\n", job->name, job->name,
+                       health_name(health.state));
+}
+
+static void write_problems(const struct figures *job, const struct health_reader *reader, struct state_view *view,
+                           struct buffer *out)
+{
+    struct problem_list list = {.count = 0};
+    struct error ignored;
+    const enum status status = problem_list_add_job(&list, reader, view, job->serial, false, &ignored);
+    for (int kind = 0; kind < SHOWN_KIND_COUNT && status == STATUS_OK; kind++)
+        if (list.count_by_kind[kind] > 0)
+            buffer_appendf(out, "chronos_job_problems{job=\"%s\",job_name=\"%s\",kind=\"%s\"} %u\n", job->name,
+                           job->name, shown_kind_name(kind), list.count_by_kind[kind]);
+    problem_list_deinit(&list);
+}
+
+/* Their numbers follow those of `families`. */
+static const struct health_family {
+    const char *name, *help;
+    void (*write)(const struct figures *job, const struct health_reader *reader, struct state_view *view,
+                  struct buffer *out);
+} health_families[] = {
+    {"chronos_job_health", "1, with the job's health in the label.", write_health},
+    {"chronos_job_problems", "Open problems of the job of this kind; no sample: none.", write_problems},
+};
+enum { ALL_FAMILY_COUNT = FAMILY_COUNT + sizeof health_families / sizeof health_families[0] };
+
 bool job_metrics_write_health(const struct job_metrics *metrics, const struct health_reader *reader,
                               struct state_view *view, struct job_metrics_place *at, size_t size_max,
                               struct buffer *out)
 {
-    if (at->serial == 0)
-        metrics_head(out, "chronos_job_health", "gauge", "1, with the job's health in the label.");
     const struct turn_slice slice = turn_slice_begin();
-    for (uint32_t first = place_of(metrics, at->serial), i = first; i < metrics->count; i++) {
-        const struct figures *job = metrics->items[i];
-        struct job_health health;
-        struct error ignored; /* the job was just deleted, or other reads report the damage */
-        at->serial = job->serial;
-        if (out->size >= size_max || (i > first && turn_slice_is_over(slice)))
-            return false;
-        if (job_health_read(reader, view, job->serial, &health, &ignored) == STATUS_OK)
-            buffer_appendf(out, "chronos_job_health{job=\"%s\",job_name=\"%s\",health=\"%s\"} 1\n", job->name,
-                           job->name, health_name(health.state));
+    for (; at->family < ALL_FAMILY_COUNT; *at = (struct job_metrics_place){.family = at->family + 1}) {
+        const struct health_family *family = &health_families[at->family - FAMILY_COUNT];
+        if (at->serial == 0)
+            metrics_head(out, family->name, "gauge", family->help);
+        for (uint32_t first = place_of(metrics, at->serial), i = first; i < metrics->count; i++) {
+            at->serial = metrics->items[i]->serial;
+            if (out->size >= size_max || (i > first && turn_slice_is_over(slice)))
+                return false;
+            family->write(metrics->items[i], reader, view, out);
+        }
     }
     return true;
 }

@@ -25,7 +25,7 @@ struct job_metrics_place {
 /* Appends samples until `out` has `size_max` bytes. False: there are more. */
 bool job_metrics_write(const struct job_metrics *metrics, struct scheduler *scheduler, struct job_metrics_place *at,
                        size_t size_max, struct buffer *out);
-/* The same for the health of the jobs, after job_metrics_write has returned true. */
+/* The same for the health and the problems of the jobs, after job_metrics_write has returned true. */
 bool job_metrics_write_health(const struct job_metrics *metrics, const struct health_reader *reader,
                               struct state_view *view, struct job_metrics_place *at, size_t size_max,
                               struct buffer *out);

@@ -19,6 +19,11 @@ struct id problem_place_id(const struct problem_place *place)
     return inverse_of(place->inverse);
 }
 
+const char *shown_kind_name(int kind)
+{
+    return kind == SHOWN_KIND_NOTIFIER ? "notifier" : problem_kind_name((enum problem_kind)kind);
+}
+
 void problem_list_deinit(struct problem_list *list)
 {
     free(list->places);
@@ -29,6 +34,7 @@ struct adding {
     struct problem_list *list;
     const struct health_reader *reader;
     struct state_view *view;
+    const struct problem_owner *owner;
     bool has_effects;
     enum status status;
     struct error *err;
@@ -50,14 +56,16 @@ static bool add_problem(void *arg, const struct problem *problem)
         return false;
     }
     list->places[list->count++] = (struct problem_place){(uint8_t)problem_rank(problem), inverse_of(problem->id)};
+    list->count_by_kind[a->owner->is_notifier ? SHOWN_KIND_NOTIFIER : (int)problem->key.kind]++;
     return true;
 }
 
 enum status problem_list_add_job(struct problem_list *list, const struct health_reader *reader, struct state_view *view,
                                  uint64_t serial, bool has_effects, struct error *err)
 {
-    struct adding adding = {.list = list, .reader = reader, .view = view, .has_effects = has_effects, .err = err};
     struct problem_owner owner;
+    struct adding adding = {
+        .list = list, .reader = reader, .view = view, .owner = &owner, .has_effects = has_effects, .err = err};
     enum status status = problem_owner_read(reader, view, serial, &owner, err);
     if (status == STATUS_OK)
         status = problems_walk(reader, view, &owner, add_problem, &adding, err);

@@ -11,10 +11,15 @@ struct problem_place {
 };
 struct id problem_place_id(const struct problem_place *place);
 
+/* The kinds that users see: those of the rows, and "notifier" for each problem of a notifier. */
+enum { SHOWN_KIND_NOTIFIER = PROBLEM_KIND_COUNT, SHOWN_KIND_COUNT };
+const char *shown_kind_name(int kind);
+
 /* Start with zeros. */
 struct problem_list {
     struct problem_place *places;
     uint32_t count, capacity;
+    uint32_t count_by_kind[SHOWN_KIND_COUNT];
 };
 void problem_list_deinit(struct problem_list *list);
 /* Adds the problems of a job in the reader's scope; a deleted one has none. Without `has_effects`, it leaves out those

@@ -129,6 +129,10 @@ static enum status read_health(void *data, struct state_view *view, struct buffe
     enum status status = attention_scan_read(&metrics->scan, view, err);
     if (status != STATUS_OK || (status = write_deadlines(&metrics->scan, view, out, err)) != STATUS_OK)
         return status;
+    metrics_head(out, "chronos_problems", "gauge", "Open problems of this kind.");
+    for (int kind = 0; kind < SHOWN_KIND_COUNT; kind++)
+        buffer_appendf(out, "chronos_problems{kind=\"%s\"} %u\n", shown_kind_name(kind),
+                       metrics->scan.problems.count_by_kind[kind]);
     metrics_head(out, "chronos_jobs_by_health", "gauge", "Jobs with this health.");
     for (int state = 0; state < HEALTH_COUNT; state++)
         buffer_appendf(out, "chronos_jobs_by_health{health=\"%s\"} %u\n", health_name((enum health_state)state),
@@ -162,7 +166,7 @@ static void handle_metrics(void *arg, const struct http_request *request, const 
         return;
     }
     struct health_metrics *metrics = calloc(1, sizeof *metrics);
-    if (metrics == NULL || !attention_scan_begin(&metrics->scan, &api->indexes, &api->caller, true)) {
+    if (metrics == NULL || !attention_scan_begin(&metrics->scan, &api->indexes, &api->caller, false)) {
         if (metrics != NULL)
             discard(metrics);
         answer_problem(api, request->token, request->request_id, STATUS_NO_MEMORY, "", NULL);
