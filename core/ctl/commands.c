@@ -30,6 +30,7 @@ static const struct group groups[] = {
     {"round",
      {"rounds"},
      "Passes through pipelines. ROUND is the id of one of its runs, or a job for its newest round."},
+    {"problem", {"problems"}, "Unfinished work, and conditions that last. PROBLEM is an id, or a prefix of one."},
     {"host",
      {"hosts", "agent", "agents"},
      "Machines with an agent. HOSTS is a name, a pattern such as 'web-*', or a list such as 'db-1,web-[01-20]'."},
@@ -65,6 +66,7 @@ static const struct command *const commands[] = {
         &command_run_approvals, &command_run_approve, &command_run_refuse,
         &command_run_replay, &command_run_hosts, &command_run_pause, &command_run_resume, &command_run_give_up,
     &command_round_list, &command_round_get, &command_round_cancel, &command_round_resume,
+    &command_problem_list, &command_problem_get, &command_problem_dismiss,
     &command_host_list, &command_host_get, &command_host_run, &command_host_runs, &command_host_jobs,
         &command_host_import, &command_host_drop, &command_host_edit,
         &command_host_drain, &command_host_remove, &command_host_replace, &command_host_token_create,
@@ -125,7 +127,8 @@ const struct command_set chronosctl_commands = {
                 "  chronosctl --server 10.0.0.1:8080,10.0.0.2:8080 job trigger hello --wait\n"
                 "\n"
                 "Exit codes: 0 done, 1 refused by the server or failed, 2 wrong usage, 3 no server reached,\n"
-                "4 the run did not succeed (--wait, host run), 5 not found, 6 there are differences (job diff -f).\n"
+                "4 the run did not succeed (--wait, host run) or there is a problem (status --check), 5 not found,\n"
+                "6 there are differences (job diff -f).\n"
                 "\n"
                 "chronosctl COMMAND --help explains a command, with examples.\n",
 };

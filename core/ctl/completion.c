@@ -134,7 +134,8 @@ static void append_cases(struct buffer *out, const struct command_set *set)
         append_flag_words(out, command->flags);
         append_flag_words(out, set->global_flags);
         buffer_appendf(out, "'%s ;;\n",
-                       arguments_take_job_first(command)                ? " names=job"
+                       strncmp(command->operands, "PROBLEM", 7) == 0    ? " names=problem"
+                       : arguments_take_job_first(command)              ? " names=job"
                        : strncmp(command->operands, "HOST", 4) == 0     ? " names=host"
                        : strncmp(command->operands, "[CONTEXT", 8) == 0 ? " names=context"
                                                                         : "");

@@ -214,7 +214,7 @@ class Daily(CtlCase):
         failed = self.ran("broken")
         running = self.node.trigger("busy")["id"]
         top = Session(self, "top")
-        lines = top.shows(r"(?s)^> broken +failed .*^  busy +running .*^  yearly +in .*^  broken +failed").split("\n")
+        lines = top.shows(r"(?s)^> broken [^\n]*: failed.*^  busy +running .*^  yearly +in .*^  broken +failed").split("\n")
         self.assertEqual(len(lines), 30)
         top.shows(f"(?s)run get {failed}.*^id: +{failed}", "\n")
         top.shows("^disk full$", "l")

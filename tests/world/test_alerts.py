@@ -74,13 +74,13 @@ class Alerts(CtlCase):
         self.fail_job("backup", "true")
         [failing] = wait_for(lambda: self.node.get("/api/v1/attention").json["notifiers"], "the message to be given up")
         self.assertEqual((failing["name"], failing["health"]["state"]), ("ops", "failing"))
-        self.assertRegex(self.out("status"), r"(?m)^Notifier: ops can't deliver: .*503")
+        self.assertRegex(self.out("status"), r"(?m)^notifier ops: .*503")
         self.assertEqual([one["name"] for one in json.loads(self.out("status", "-o", "json"))["notifiers"]], ["ops"])
         self.assertRegex(self.out("notifier", "list"), r"(?m)^ops .* failing$")
         self.assertEqual(self.node.metric('chronos_notifier_failing{notifier="ops"}'), 1)
         self.status = 200
         self.out("notifier", "set", "ops", "--description", "repaired")
-        wait_for(lambda: "Notifier:" not in self.out("status"), "the owed message")
+        wait_for(lambda: "notifier ops" not in self.out("status"), "the owed message")
         self.assertEqual(json.loads(self.hook.received[-1][3])["events"][0]["job"], "backup")
         self.assertEqual(self.node.metric('chronos_notifier_failing{notifier="ops"}'), 0)
 

@@ -48,7 +48,7 @@ class OneNode(CtlCase):
             self.assertEqual(becomes(self.node, "train", "held")["reason"], 'no node has the executor "shell" and the tag gpu=yes')
             self.assertEqual(self.node.metric('chronos_jobs_by_health{health="held"}'), 1)
             self.assertRegex(self.node.get("/metrics").body.decode(), r'(?m)^chronos_job_health\{job="train",.*health="held"\} 1$')
-            self.assertRegex(self.out("status"), r"(?m)^train +held .* no node has .* gpu=yes$")
+            self.assertRegex(self.out("status"), r"(?m)^train: no node has .* gpu=yes$")
             wait_for(lambda: hook.received, "the message")
             self.assertIn("gpu=yes", json.loads(hook.received[0][3])["text"])
             self.node.patch("/api/v1/jobs/train", {"placement": None})
@@ -63,7 +63,7 @@ class OneNode(CtlCase):
         self.assertEqual(becomes(self.node, "first", "slow")["execution"], run)
         [item] = self.node.get("/api/v1/attention").json["attention"]
         self.assertEqual((item["kind"], item["typical_ms"], item["execution"]["id"]), ("slow", None, run))
-        self.assertRegex(self.out("status"), r"(?m)^first +running too long .* warn_after$")
+        self.assertRegex(self.out("status"), r"(?m)^first: .* warn_after$")
 
     def test_filter(self):
         for name, command in (("bad", "false"), ("bad-too", "false"), ("good", "true")):

@@ -217,7 +217,8 @@ static const struct flag job_operand = {"job", 'j', FLAG_TEXT, "JOB", NULL};
 bool arguments_take_job_first(const struct command *command)
 {
     const char *first = command->operands + (command->operands[0] == '[');
-    return strncmp(first, "JOB", 3) == 0 || strncmp(first, "RUN", 3) == 0 || strncmp(first, "ROUND", 5) == 0;
+    return strncmp(first, "JOB", 3) == 0 || strncmp(first, "RUN", 3) == 0 || strncmp(first, "ROUND", 5) == 0 ||
+           strncmp(first, "PROBLEM", 7) == 0;
 }
 
 static const struct flag *find_flag(const struct scan *scan, int at, const char **ret_value)

@@ -4,8 +4,8 @@
  * Flags may stand anywhere. If a flag before the command's words exists both as a global flag and as one of the
  * command, it is the global one (`chronosctl --timeout 5s job create --timeout 10m`). "--" ends the flags.
  *
- * A job may be named in both ways: --job JOB stands for a first operand JOB, RUN or ROUND, and the reverse holds for a
- * command without operands.
+ * A job may be named in both ways: --job JOB stands for a first operand JOB, RUN, ROUND or PROBLEM, and the reverse
+ * holds for a command without operands.
  *
  * Older names of commands and flags still work, but help and completion do not show them. */
 #ifndef CHRONOS_CTL_ARGUMENTS_ARGUMENTS_H

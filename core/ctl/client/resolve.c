@@ -15,6 +15,7 @@ struct id_kind {
 static const struct id_kind job_kind = {"job_", "job", "/api/v1/jobs?fields=id,name", "jobs", "name"};
 static const struct id_kind execution_kind = {"exec_", "run", "/api/v1/executions", "executions", "job_name"};
 static const struct id_kind pause_kind = {"pause_", "pause", "/api/v1/pauses", "pauses", "reason"};
+static const struct id_kind problem_kind = {"prob_", "problem", "/api/v1/problems", "problems", "subject"};
 
 static int complain_ambiguous(const struct id_kind *kind, const char *text, const cJSON *rows, int found)
 {
@@ -101,4 +102,28 @@ int resolve_run_id(struct invocation *invocation, const char *text, char ret[REF
 int resolve_pause(struct invocation *invocation, const char *text, char ret[REFERENCE_SIZE])
 {
     return resolve(invocation, &pause_kind, text, ret);
+}
+
+int resolve_problem(struct invocation *invocation, const char *text, char ret[REFERENCE_SIZE])
+{
+    return resolve(invocation, &problem_kind, text, ret);
+}
+
+bool names_a_problem(struct invocation *invocation, const char *text)
+{
+    struct buffer path;
+    struct response response = {.status = 0};
+    struct error ignored; /* the next request reports it */
+    struct id id;
+    if (strncmp(text, problem_kind.prefix, strlen(problem_kind.prefix)) != 0)
+        return false;
+    if (id_parse(problem_kind.prefix, text, strlen(text), &id))
+        return true;
+    api_path(&path, "jobs", text, NULL);
+    const struct request request = {.method = "GET", .path = path.data};
+    const bool is_job =
+        client_call(invocation->client, &request, &response, &ignored) == STATUS_OK && response.status == 200;
+    response_deinit(&response);
+    buffer_deinit(&path);
+    return !is_job;
 }

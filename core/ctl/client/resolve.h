@@ -1,4 +1,4 @@
-/* Finds a job, run or pause by its name, its id, or a unique prefix of an id. */
+/* Finds a job, run, pause or problem by its name, its id, or a unique prefix of an id. */
 #ifndef CHRONOS_CTL_CLIENT_RESOLVE_H
 #define CHRONOS_CTL_CLIENT_RESOLVE_H
 
@@ -16,5 +16,8 @@ int resolve_run_id(struct invocation *invocation, const char *text, char ret[REF
 /* Also takes a job for its newest run: see newest_run.h. */
 int resolve_execution(struct invocation *invocation, const char *text, char ret[REFERENCE_SIZE]);
 int resolve_pause(struct invocation *invocation, const char *text, char ret[REFERENCE_SIZE]);
+int resolve_problem(struct invocation *invocation, const char *text, char ret[REFERENCE_SIZE]);
+/* Whether the text is the id of a problem, or a prefix of one. A job with this name comes before a prefix. */
+bool names_a_problem(struct invocation *invocation, const char *text);
 
 #endif

@@ -17,6 +17,7 @@ extern const struct command command_job_list, command_job_get, command_job_creat
 extern const struct command command_run_list, command_run_get, command_run_output, command_run_cancel,
     command_run_replay, command_run_hosts, command_run_pause, command_run_resume, command_run_give_up;
 extern const struct command command_round_list, command_round_get, command_round_cancel, command_round_resume;
+extern const struct command command_problem_list, command_problem_get, command_problem_dismiss;
 extern const struct command command_host_list, command_host_get, command_host_run, command_host_runs, command_host_edit,
     command_host_drain, command_host_remove, command_host_replace, command_host_token_create, command_host_token_list,
     command_host_token_revoke, command_host_key_get, command_host_key_rotate;

@@ -4,19 +4,18 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "ctl/client/listing.h"
 #include "lib/base/clock.h"
 #include "lib/base/json_get.h"
 #include "lib/base/system_clock.h"
 #include "ctl/client/rest.h"
 #include "ctl/commands/host/copies.h"
 #include "ctl/commands/job/jobs.h"
+#include "ctl/commands/problem/problems.h"
 #include "ctl/terminal/name_ranges.h"
 #include "ctl/terminal/show.h"
 #include "ctl/terminal/text.h"
-#include "ctl/terminal/output.h"
 
-enum { WAITING_MAX = 1000, LINE_MAX = 4096, CELL_WIDTH_MAX = 60, LOSSES_SHOWN = 5, UNUSUAL_SHOWN = 5 };
+enum { WAITING_MAX = 1000, LINE_MAX = 4096, UNUSUAL_SHOWN = 5 };
 #define MINUTE_MS INT64_C(60000)
 
 /* --- reading --- */
@@ -128,6 +127,22 @@ static void read_lines(struct invocation *invocation, struct overview *overview)
                           ignored);
 }
 
+static int read_problems(struct invocation *invocation, int64_t limit, struct overview *overview, char *message)
+{
+    const int64_t count = json_get_int(json_get(overview->attention, "counts"), "problems", -1);
+    char path[64];
+    (void)snprintf(path, sizeof path, "/api/v1/problems?limit=%" PRId64, limit);
+    if (count >= 0)
+        return count > 0 ? get(invocation, path, &overview->problems, message) : EXIT_CODE_OK;
+    overview->problems = problems_of_old_node(overview->attention);
+    return overview->problems != NULL ? EXIT_CODE_OK : complain_no_memory();
+}
+
+int64_t overview_count_problems(const struct overview *overview)
+{
+    return json_get_int(overview->problems, "total", 0);
+}
+
 int overview_read(struct invocation *invocation, int64_t limit, struct overview *ret, char *message)
 {
     char path[64];
@@ -136,6 +151,8 @@ int overview_read(struct invocation *invocation, int64_t limit, struct overview 
     int code = get(invocation, "/api/v1/cluster/status", &ret->cluster, message);
     if (code == EXIT_CODE_OK)
         code = get(invocation, path, &ret->attention, message);
+    if (code == EXIT_CODE_OK)
+        code = read_problems(invocation, limit, ret, message);
     if (code == EXIT_CODE_OK)
         code = read_late(invocation, ret, message);
     if (code == EXIT_CODE_OK)
@@ -151,6 +168,7 @@ void overview_deinit(struct overview *overview)
 {
     cJSON_Delete(overview->cluster);
     cJSON_Delete(overview->attention);
+    cJSON_Delete(overview->problems);
     cJSON_Delete(overview->lines);
     *overview = (struct overview){.cluster = NULL};
 }
@@ -196,29 +214,12 @@ static void append_cluster(const struct invocation *invocation, const cJSON *clu
     buffer_deinit(&text);
 }
 
-/* "web-[001-010] and 110 more (3m ago)" */
-static void write_loss(const cJSON *loss, struct buffer *text)
-{
-    const cJSON *names = json_get(loss, "hosts");
-    const int64_t more = json_get_int(loss, "count", 0) - cJSON_GetArraySize(names);
-    char since[RELATIVE_TEXT_SIZE] = "";
-    int64_t since_ms;
-    name_ranges_fold(names, text);
-    if (more > 0)
-        buffer_appendf(text, " and %" PRId64 " more", more);
-    if (json_get_time(loss, "since", &since_ms)) {
-        show_relative(since_ms, clock_wall_ms(), since);
-        buffer_appendf(text, " (%s)", since);
-    }
-}
-
 static void append_hosts(const struct invocation *invocation, const cJSON *attention, struct buffer *out)
 {
     static const char *const states[] = {"up", "away", "lost", "draining", "paused"};
     const cJSON *counts = json_get(json_get(attention, "counts"), "hosts");
-    const cJSON *loss, *paused = json_get(attention, "paused_hosts");
+    const cJSON *paused = json_get(attention, "paused_hosts");
     struct buffer text;
-    int shown = 0;
     if (json_get_int(counts, "all", 0) == 0)
         return;
     buffer_init(&text, LINE_MAX);
@@ -226,15 +227,6 @@ static void append_hosts(const struct invocation *invocation, const cJSON *atten
         if (i == 0 || json_get_int(counts, states[i], 0) > 0)
             buffer_appendf(&text, "%s%" PRId64 " %s", i > 0 ? ", " : "", json_get_int(counts, states[i], 0), states[i]);
     append_line(invocation, out, "Hosts:", json_get_int(counts, "lost", 0) > 0 ? CELL_BAD : CELL_PLAIN, &text);
-    cJSON_ArrayForEach(loss, json_get(attention, "lost_hosts")) {
-        buffer_clear(&text);
-        if (shown++ < LOSSES_SHOWN)
-            write_loss(loss, &text);
-        else
-            buffer_append_string(&text, "and more; see chronosctl host list --status lost");
-        if (shown <= LOSSES_SHOWN + 1)
-            append_line(invocation, out, "Lost:", CELL_BAD, &text);
-    }
     if (cJSON_GetArraySize(paused) > 0) {
         buffer_clear(&text);
         name_ranges_fold(paused, &text);
@@ -333,23 +325,20 @@ static void append_when(struct buffer *text, const char *words, const cJSON *ite
     buffer_appendf(text, ", %s %s", words, when);
 }
 
-static void append_deadlines(const struct invocation *invocation, const cJSON *attention, struct buffer *out)
+/* Work that was done after its deadline is no problem any more, but people ask for it in the morning. */
+static void append_late_work(const struct invocation *invocation, const cJSON *attention, struct buffer *out)
 {
     const cJSON *deadline;
     struct buffer text;
     buffer_init(&text, LINE_MAX);
     cJSON_ArrayForEach(deadline, json_get(attention, "deadlines")) {
-        const bool is_missed = json_has_string(deadline, "state", "missed");
+        if (json_get_string(deadline, "completed_at") == NULL)
+            continue;
         buffer_clear(&text);
-        buffer_appendf(&text, "%s %s", text_in(deadline, "job_name"), is_missed ? "missed it" : "is at risk");
+        buffer_appendf(&text, "%s missed it", text_in(deadline, "job_name"));
         append_when(&text, "due", deadline, "at");
-        if (json_get_string(deadline, "completed_at") != NULL)
-            append_when(&text, "done", deadline, "completed_at");
-        else
-            append_when(&text, "expected", deadline, "expected_at");
-        if (json_get_string(deadline, "cause") != NULL)
-            buffer_appendf(&text, ": %s", text_in(deadline, "cause"));
-        append_line(invocation, out, "Deadline:", is_missed ? CELL_BAD : CELL_BUSY, &text);
+        append_when(&text, "done", deadline, "completed_at");
+        append_line(invocation, out, "Deadline:", CELL_BUSY, &text);
     }
     buffer_deinit(&text);
 }
@@ -375,19 +364,14 @@ static void append_unusual(const struct invocation *invocation, const cJSON *att
     buffer_deinit(&text);
 }
 
-static const char *reason_of(const cJSON *item)
-{
-    return json_get_string(json_get(item, "health"), "reason");
-}
-
 static void append_counts(const struct invocation *invocation, const struct overview *overview, struct buffer *out)
 {
     const cJSON *counts = json_get(overview->attention, "counts");
-    const cJSON *health = json_get(counts, "health"), *notifier;
+    const cJSON *health = json_get(counts, "health");
     int64_t jobs = json_get_int(counts, "jobs", 0),
             disabled = json_get_int(health, "disabled", jobs - json_get_int(counts, "enabled", 0)),
             paused = json_get_int(health, "paused", 0);
-    int64_t needing = json_get_int(counts, "attention", 0);
+    const int64_t problems = overview_count_problems(overview);
     struct buffer text;
     buffer_init(&text, LINE_MAX);
     if (overview->starts_per_second >= 0)
@@ -406,79 +390,17 @@ static void append_counts(const struct invocation *invocation, const struct over
         buffer_appendf(&text, ", %" PRId64 " disabled", disabled);
     if (paused > 0)
         buffer_appendf(&text, ", %" PRId64 " paused", paused);
-    if (needing > 0)
-        buffer_appendf(&text, "; %" PRId64 " %s attention", needing, needing == 1 ? "needs" : "need");
+    if (problems > 0)
+        buffer_appendf(&text, "; %" PRId64 " %s attention", problems,
+                       problems == 1 ? "problem needs" : "problems need");
     else
-        buffer_append_string(&text, jobs > 0 ? "; none needs attention" : "");
-    append_line(invocation, out, "Jobs:", needing > 0 ? CELL_BAD : CELL_PLAIN, &text);
-    cJSON_ArrayForEach(notifier, json_get(overview->attention, "notifiers")) {
-        const char *name = json_get_string(notifier, "name"), *reason = reason_of(notifier);
-        buffer_clear(&text);
-        buffer_appendf(&text, "%s can't deliver: %s", name != NULL ? name : "?", reason != NULL ? reason : "");
-        append_line(invocation, out, "Notifier:", CELL_BAD, &text);
-    }
+        buffer_append_string(&text, jobs > 0 ? "; none needs attention" : ""); /* scripts look for these words */
+    append_line(invocation, out, "Jobs:", problems > 0 ? CELL_BAD : CELL_PLAIN, &text);
     buffer_deinit(&text);
-}
-
-/* "failed 3 times", "missed", "still running" */
-static void cell_problem(struct cell *cell)
-{
-    const char *kind = json_get_text(cell->object, "kind");
-    const int64_t count = json_get_int(cell->object, "count", 0);
-    if (strcmp(kind, "slow") == 0) {
-        cell_put(cell, CELL_BUSY, "running too long");
-    } else if (strcmp(kind, "failing") == 0) {
-        cell_put(cell, CELL_BAD, "failed");
-        if (count > 1)
-            buffer_appendf(cell->text, " %" PRId64 " times", count);
-    } else {
-        cell_put(cell, CELL_BAD, kind);
-    }
-}
-
-static void cell_from_now(struct cell *cell)
-{
-    char text[RELATIVE_TEXT_SIZE];
-    int64_t at_ms;
-    if (!json_get_time(cell->object, cell->member, &at_ms))
-        return;
-    show_relative(at_ms, clock_wall_ms(), text);
-    buffer_append_string(cell->text, text);
-}
-
-static void cell_reason(struct cell *cell)
-{
-    const cJSON *item = cell->object, *run = json_get(item, "execution");
-    const char *line = json_get_string(item, "last_error"), *error = json_get_string(run, "error");
-    const int64_t exit_code = json_get_int(run, "exit_code", -1), status_code = json_get_int(run, "status_code", -1);
-    const bool names_nodes = cJSON_HasObjectItem(json_get(item, "health"), "nodes");
-    if (reason_of(item) != NULL &&
-        (names_nodes || (line == NULL && error == NULL && status_code <= 0 && exit_code <= 0)))
-        cell_put(cell, CELL_PLAIN, reason_of(item));
-    else if (line != NULL)
-        output_append(cell->text, line, strlen(line), false);
-    else if (error != NULL)
-        output_append(cell->text, error, strlen(error), false);
-    else if (status_code > 0)
-        buffer_appendf(cell->text, "HTTP %" PRId64, status_code);
-    else if (exit_code > 0)
-        buffer_appendf(cell->text, "exit %" PRId64, exit_code);
-    else
-        cell_put(cell, CELL_PLAIN, json_get_string(item, "detail"));
 }
 
 void overview_append(struct invocation *invocation, const struct overview *overview, struct buffer *out)
 {
-    static const struct column columns[] = {
-        {"JOB", .member = "job_name"},
-        {"PROBLEM", .write = cell_problem},
-        {"SINCE", .member = "since", .write = cell_from_now},
-        {"NEXT RUN", .member = "next_run", .write = cell_from_now},
-        {"REASON", .write = cell_reason},
-        END_OF_COLUMNS,
-    };
-    const cJSON *items = json_get(overview->attention, "attention"), *item;
-    struct listing listing;
     append_cluster(invocation, overview->cluster, out);
     append_hosts(invocation, overview->attention, out);
     append_copies(invocation, overview->attention, out);
@@ -486,15 +408,8 @@ void overview_append(struct invocation *invocation, const struct overview *overv
     append_lines(invocation, overview->lines, "comment", "that neither cron nor a job runs", out);
     append_paused_rollouts(invocation, overview->attention, out);
     append_approvals(invocation, overview->attention, out);
-    append_deadlines(invocation, overview->attention, out);
+    append_late_work(invocation, overview->attention, out);
     append_unusual(invocation, overview->attention, out);
     append_counts(invocation, overview, out);
-    if (cJSON_GetArraySize(items) == 0)
-        return;
-    buffer_append_char(out, '\n');
-    listing_init(&listing, invocation, (struct layout){.columns = columns, .cell_width_max = CELL_WIDTH_MAX});
-    cJSON_ArrayForEach(item, items)
-        listing_add(&listing, item);
-    table_print(&listing.table, invocation->colour, out);
-    table_deinit(&listing.table);
+    problems_append(invocation, overview->problems, NULL, out);
 }

@@ -1,4 +1,4 @@
-/* What `status` and `top` show: the leader, the nodes, the hosts, the runs, and the jobs that need attention. */
+/* What `status` and `top` show: the leader, the nodes, the hosts, the runs, and the problems. */
 #ifndef CHRONOS_CTL_COMMANDS_OVERVIEW_H
 #define CHRONOS_CTL_COMMANDS_OVERVIEW_H
 
@@ -6,6 +6,7 @@
 
 struct overview {
     cJSON *cluster, *attention; /* answers of the server */
+    cJSON *problems;            /* likewise: the first page of the list; NULL: there is none */
     cJSON *lines;               /* likewise: entries whose marked line is not what runs; NULL: not known */
     int64_t late;               /* runs that wait for longer than LATE_MS */
     char late_jobs[160];        /* the names of the first ones, with commas */
@@ -16,8 +17,9 @@ enum { LATE_MS = 10000, OVERVIEW_MESSAGE_SIZE = 512 };
 bool overview_is_late(const cJSON *run, int64_t now_ms); /* of a pending run */
 /* Returns an exit code. `message` NULL: reports errors; otherwise it gets the text. */
 int overview_read(struct invocation *invocation, int64_t limit, struct overview *ret, char *message);
+int64_t overview_count_problems(const struct overview *overview);
 void overview_deinit(struct overview *overview); /* accepts a zeroed one */
-/* Appends some lines, and a table of the jobs that need attention. */
+/* Appends some lines, and the problems. */
 void overview_append(struct invocation *invocation, const struct overview *overview, struct buffer *out);
 
 #endif

@@ -4,7 +4,7 @@
 #include "ctl/terminal/show.h"
 #include "lib/base/json_get.h"
 
-enum { STATUS_JOBS = 10 };
+enum { STATUS_PROBLEMS = 10 };
 
 static int show_values(struct invocation *invocation, struct overview *overview)
 {
@@ -19,6 +19,8 @@ static int show_values(struct invocation *invocation, struct overview *overview)
     for (size_t i = 0; i < sizeof same / sizeof *same; i++)
         (void)cJSON_AddItemToObject(all, same[i],
                                     cJSON_DetachItemFromObjectCaseSensitive(overview->attention, same[i]));
+    cJSON *problems = cJSON_DetachItemFromObjectCaseSensitive(overview->problems, "problems");
+    (void)cJSON_AddItemToObject(all, "problems", problems != NULL ? problems : cJSON_CreateArray());
     int code = invocation_show(invocation, all);
     cJSON_Delete(all);
     return code;
@@ -35,8 +37,12 @@ static void append_names(struct invocation *invocation, const cJSON *items)
 
 static int run_status(struct invocation *invocation)
 {
+    const struct arguments *arguments = &invocation->arguments;
+    const bool checks = arguments->command == &command_status && arguments_switch(arguments, "check", false);
     struct overview overview;
-    int code = overview_read(invocation, STATUS_JOBS, &overview, NULL);
+    if (checks && arguments_switch(arguments, "watch", false))
+        return complain_usage("--watch and --check exclude each other");
+    int code = overview_read(invocation, STATUS_PROBLEMS, &overview, NULL);
     if (code != EXIT_CODE_OK)
         return code;
     if (invocation->format == FORMAT_TABLE)
@@ -45,18 +51,25 @@ static int run_status(struct invocation *invocation)
         append_names(invocation, json_get(overview.attention, "attention"));
     else
         code = show_values(invocation, &overview);
+    if (code == EXIT_CODE_OK && checks &&
+        (overview_count_problems(&overview) > 0 || json_get_string(overview.cluster, "leader_id") == NULL))
+        code = EXIT_CODE_RUN_FAILED;
     overview_deinit(&overview);
     return code;
 }
 
+static const struct flag status_flags[] = {
+    {"check", 0, FLAG_SWITCH, NULL, "exit with 4 if there is a problem, or no leader"}, END_OF_FLAGS};
+
 const struct command command_status = {
     .name = "status",
     .operands = "",
+    .flags = status_flags,
     .run = run_status,
-    .summary = "Show whether anything is wrong: leader, nodes, hosts, runs, jobs",
-    .details =
-        "The list has the jobs that failed, were missed, or run far too long: at most 10. A run is late after waiting 10 s.\n"
-        "\n"
-        "Example:\n"
-        "  chronosctl status\n",
+    .summary = "Show whether anything is wrong: leader, nodes, hosts, runs, problems",
+    .details = "It shows the 10 worst problems; problem list has all. A run is late after waiting 10 s.\n"
+               "\n"
+               "Examples:\n"
+               "  chronosctl status\n"
+               "  chronosctl status --check >/dev/null || echo 'look at Chronos'\n",
 };

@@ -11,7 +11,7 @@ enum exit_code {
     EXIT_CODE_REFUSED = 1, /* the server refused the request or failed */
     EXIT_CODE_USAGE = 2,
     EXIT_CODE_UNREACHABLE = 3,
-    EXIT_CODE_RUN_FAILED = 4, /* --wait: the run did not succeed */
+    EXIT_CODE_RUN_FAILED = 4, /* --wait: the run did not succeed; status --check: there is a problem */
     EXIT_CODE_NOT_FOUND = 5,
     EXIT_CODE_DIFFERENT = 6, /* job diff -f: job apply would change something */
 };

@@ -1,6 +1,7 @@
 """Law 1: all views agree on each job's health, and it matches what the commands really did."""
 import collections
 import itertools
+import json
 import re
 from typing import NamedTuple
 
@@ -196,10 +197,12 @@ def in_ctl_list(stage, _):
     return {row.split()[0]: row[head.index("HEALTH"):].split()[0] for row in rows if row.strip() and "HEALTH" in head}
 
 
-def in_ctl_status(stage, states):
-    """`status` has its own words, so this reads only which jobs it names."""
-    table = stage.ctl("status").stdout.partition("\nJOB ")[2]
-    return {name: state for name, state in states.items() if re.search(rf"^\W*{name}\s", table, re.M)}
+def in_ctl_problems(stage, states):
+    """The jobs that a problem makes unhealthy, and those that it blocks."""
+    problems = json.loads(stage.ctl("problem", "list", "-o", "json").stdout)["problems"]
+    names = {one["job_name"] for one in problems if one["health"] and not one["job_state"]}
+    blocked = {name for one in problems for name in one["blocks"]}
+    return {name: state for name, state in states.items() if name in names or (name in blocked and state not in FINE)}
 
 
 VIEWS = {  # name: (function, whether it shows only jobs with a problem)
@@ -210,5 +213,5 @@ VIEWS = {  # name: (function, whether it shows only jobs with a problem)
     "GET /attention": (in_attention, True),
     "chronos_job_health": (in_metrics, False),
     "chronosctl job list": (in_ctl_list, False),
-    "chronosctl status": (in_ctl_status, True),
+    "chronosctl problem list": (in_ctl_problems, True),
 }

@@ -14,6 +14,7 @@
 #include "ctl/commands/host/rollout.h"
 #include "ctl/commands/job/open_runs.h"
 #include "ctl/commands/job/times.h"
+#include "ctl/commands/problem/problems.h"
 #include "ctl/terminal/show.h"
 #include "ctl/terminal/text.h"
 #include "ctl/commands/selection.h"
@@ -495,6 +496,8 @@ static int get_job(struct invocation *invocation, const char *text)
         code = describe_job(invocation, job, reference);
     else
         code = show_job_done(invocation, job, "");
+    if (code == EXIT_CODE_OK && invocation->format == FORMAT_TABLE)
+        problems_append_of_job(invocation, reference);
     cJSON_Delete(job);
     return code;
 }

@@ -12,6 +12,7 @@
 #include "lib/base/json_get.h"
 
 enum { CELL_WIDTH_MAX = 70, ROWS_LEAST = 2, TABLE_LINES = 2 /* an empty line and the head */, PATH_SIZE = 160 };
+enum { PROBLEM_LINES = 5 }; /* of a usual one */
 
 struct section {
     const struct column *columns;
@@ -101,7 +102,7 @@ static void add_target(struct board *board, int line, const char *name)
     (void)snprintf(board->targets[board->count++].name, BOARD_NAME_SIZE, "%s", name);
 }
 
-/* Each line with this label stands for the next item of the overview's list; `key` names its run. */
+/* Each line with this label names the job of one of the next items of the overview's list; `key` names its run. */
 static void add_note_targets(struct board *board, const cJSON *items, const char *label, const char *key,
                              const struct buffer *text)
 {
@@ -109,29 +110,30 @@ static void add_note_targets(struct board *board, const cJSON *items, const char
     int line = 0;
     for (const char *at = text->data, *end; item != NULL && at != NULL && (end = strchr(at, '\n')) != NULL;
          at = end + 1, line++) {
-        const char *name = json_get_string(item, "job_name");
         if (strncmp(at, label, strlen(label)) != 0)
             continue;
-        if (name != NULL && memmem(at, (size_t)(end - at), name, strlen(name)) != NULL) /* not "and more" */
-            add_target(board, line, json_get_string(item, key));
-        item = item->next;
+        for (; item != NULL; item = item->next) { /* "and more" names none */
+            const char *name = json_get_text(item, "job_name");
+            if (memmem(at, (size_t)(end - at), name, strlen(name)) != NULL)
+                break;
+        }
+        add_target(board, line, json_get_string(item, key));
+        item = item != NULL ? item->next : NULL;
     }
 }
 
-/* The line of a job that needs attention begins with its name. It opens the run that shows the problem. */
-static void add_attention_targets(struct board *board, const cJSON *items, const struct buffer *text)
+/* Each problem follows an empty line. It opens the run that shows the problem, or else its job. */
+static void add_problem_targets(struct board *board, const cJSON *problems, const struct buffer *text)
 {
-    const cJSON *item = cJSON_GetArrayItem(items, 0);
+    const cJSON *problem = cJSON_GetArrayItem(problems, 0);
     int line = 0;
-    for (const char *at = text->data, *end; item != NULL && at != NULL && (end = strchr(at, '\n')) != NULL;
+    for (const char *at = text->data, *end; problem != NULL && at != NULL && (end = strchr(at, '\n')) != NULL;
          at = end + 1, line++) {
-        const char *name = json_get_string(item, "job_name");
-        const char *run = json_get_string(json_get(item, "execution"), "id");
-        const size_t size = strcspn(at, " \xe2\n"); /* a long name is cut with an ellipsis */
-        if (name == NULL || size == 0 || strncmp(at, name, size) != 0 || (name[size] != '\0' && at[size] != '\xe2'))
+        const char *run = json_get_string(problem, "execution");
+        if (end != at)
             continue;
-        add_target(board, line, run != NULL ? run : name);
-        item = item->next;
+        add_target(board, line + 1, run != NULL ? run : json_get_string(problem, "job_name"));
+        problem = problem->next;
     }
 }
 
@@ -191,12 +193,12 @@ void board_read(struct board *board, struct invocation *invocation, struct buffe
                                            {"approvals", "Approval:", "execution"},
                                            {"deadlines", "Deadline:", "round"},
                                            {"unusual", "Unusual:", "execution_id"}};
-    const int jobs = pager_height() / 6 + ROWS_LEAST;
+    const int problems = pager_height() / (3 * PROBLEM_LINES) + 1;
     char message[OVERVIEW_MESSAGE_SIZE] = "";
     struct overview overview;
     board->count = 0;
     buffer_clear(text);
-    if (overview_read(invocation, board->shows_all || jobs > BOARD_ROWS_MAX ? BOARD_ROWS_MAX : jobs, &overview,
+    if (overview_read(invocation, board->shows_all || problems > BOARD_ROWS_MAX ? BOARD_ROWS_MAX : problems, &overview,
                       message) != EXIT_CODE_OK) {
         buffer_appendf(text, "%s\n", message);
         return;
@@ -206,7 +208,7 @@ void board_read(struct board *board, struct invocation *invocation, struct buffe
     overview_append(invocation, &overview, text);
     for (size_t i = 0; i < sizeof notes / sizeof *notes; i++)
         add_note_targets(board, json_get(overview.attention, notes[i][0]), notes[i][1], notes[i][2], text);
-    add_attention_targets(board, json_get(overview.attention, "attention"), text);
+    add_problem_targets(board, json_get(overview.problems, "problems"), text);
     overview_deinit(&overview);
     complain_into(text);
     append_tables(board, invocation, text);

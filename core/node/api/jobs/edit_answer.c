@@ -8,6 +8,7 @@
 #include "node/api/hosts/copies.h"
 #include "node/api/jobs/jobs.h"
 #include "node/api/request/answer.h"
+#include "node/index/problem_list.h"
 #include "node/job/dependencies.h"
 #include "node/job/masks.h"
 #include "node/job/references.h"
@@ -62,6 +63,21 @@ static enum status read_job(const struct edit *edit, struct state_view *view, st
     return STATUS_OK;
 }
 
+/* The reader has no pauses: they hide no problem that a disabled job has. */
+static enum status warn_of_problems(const struct edit *edit, struct state_view *view, uint64_t serial,
+                                    struct job_warnings *warnings, struct error *err)
+{
+    const struct health_reader reader = {.now_ms = edit->change.now_ms, .scope = &edit->change.caller->scope};
+    struct problem_list list = {.count = 0};
+    const enum status status = problem_list_add_job(&list, &reader, view, serial, true, err);
+    if (status == STATUS_OK && list.count == 1)
+        job_warnings_add(warnings, "", "its problem stays open; solve or dismiss it");
+    else if (status == STATUS_OK && list.count > 1)
+        job_warnings_add(warnings, "", "its %u problems stay open; solve or dismiss them", list.count);
+    problem_list_deinit(&list);
+    return status;
+}
+
 static enum status warn_of_switch(const struct edit *edit, struct state_view *view, uint64_t serial, struct buffer *job,
                                   struct error *err)
 {
@@ -73,11 +89,13 @@ static enum status warn_of_switch(const struct edit *edit, struct state_view *vi
     job_warnings_init(&warnings);
     if (edit->kind == EDIT_DISABLE && (marks.flags & MARKS_HAS_DEPENDENTS) != 0)
         job_warnings_add(&warnings, "", "other jobs depend on this one, and stop with it");
+    if (edit->kind == EDIT_DISABLE)
+        status = warn_of_problems(edit, view, serial, &warnings, err);
     copies_warn_of_absent(edit->change.api, &edit->change.caller->scope, &edit->job, &warnings);
     if (!job_warnings_empty(&warnings))
         job_warnings_append(&warnings, job);
     job_warnings_deinit(&warnings);
-    return STATUS_OK;
+    return status;
 }
 
 static enum status write_job(struct edit *edit, struct state_view *view, struct error *err)

@@ -1,0 +1,23 @@
+/* Problems (docs/reference/problems.md), as `problem`, `status`, `top` and `job get` show them. */
+#ifndef CHRONOS_CTL_COMMANDS_PROBLEM_PROBLEMS_H
+#define CHRONOS_CTL_COMMANDS_PROBLEM_PROBLEMS_H
+
+#include "ctl/client/invocation.h"
+
+/* --- show.c --- */
+
+/* Appends each problem of an answer of GET /problems after an empty line, and says how many more there are.
+ * `page` may be NULL. `job` NULL: the answer is about all jobs. */
+void problems_append(const struct invocation *invocation, const cJSON *page, const char *job, struct buffer *out);
+/* Appends the last `count` lines of the problem's output, each behind a mark. */
+void problem_append_output(const struct invocation *invocation, const cJSON *problem, size_t count, struct buffer *out);
+/* Appends the first problems of a job to the invocation's output. Reports no error: a node of 0.3.0 has no list. */
+void problems_append_of_job(struct invocation *invocation, const char *job);
+
+/* --- old_node.c --- */
+
+/* Makes an answer of GET /problems from the answer of GET /attention of a node of 0.3.0. Its problems have no id. NULL:
+ * no memory. */
+cJSON *problems_of_old_node(const cJSON *attention);
+
+#endif

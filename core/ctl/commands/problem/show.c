@@ -1,0 +1,147 @@
+/* A problem in a few lines. */
+#include <inttypes.h>
+#include <string.h>
+
+#include "ctl/client/rest.h"
+#include "ctl/commands/problem/problems.h"
+#include "ctl/terminal/output.h"
+#include "ctl/terminal/show.h"
+#include "ctl/terminal/text.h"
+#include "lib/base/json_get.h"
+
+enum { TEXT_MAX = 1 << 20, OUTPUT_LINES = 3, BLOCKS_NAMED = 8 };
+
+static void append_safe(const struct invocation *invocation, enum cell_style style, const char *text,
+                        struct buffer *out)
+{
+    struct buffer plain, safe;
+    buffer_init(&plain, TEXT_MAX);
+    buffer_init(&safe, TEXT_MAX);
+    output_append(&plain, text, strlen(text), false); /* a cause can quote coloured output */
+    text_append_safe(&safe, plain.data, plain.size, TEXT_ONE_LINE);
+    style_append(out, style, invocation->colour, safe.data != NULL ? safe.data : "", safe.size);
+    buffer_deinit(&plain);
+    buffer_deinit(&safe);
+}
+
+void problem_append_output(const struct invocation *invocation, const cJSON *problem, size_t count, struct buffer *out)
+{
+    static const char mark[] = "  output| ";
+    const char *output = json_get_text(problem, "output");
+    struct buffer text;
+    size_t lines = 0;
+    buffer_init(&text, TEXT_MAX);
+    output_append(&text, output, strlen(output), false);
+    while (text.size > 0 && text.data[text.size - 1] == '\n')
+        text.size--;
+    for (size_t i = 0; i < text.size; i++)
+        lines += text.data[i] == '\n';
+    for (size_t at = 0, line = 0; at < text.size; line++) {
+        const char *end = memchr(text.data + at, '\n', text.size - at);
+        const size_t size = end != NULL ? (size_t)(end - text.data) - at : text.size - at;
+        if (lines - line < count) {
+            style_append(out, CELL_FAINT, invocation->colour, mark, sizeof mark - 1);
+            buffer_append(out, text.data + at, size);
+            buffer_append_char(out, '\n');
+        }
+        at += size + 1;
+    }
+    buffer_deinit(&text);
+}
+
+static void begin_fact(struct buffer *facts)
+{
+    buffer_append_string(facts, facts->size > 0 ? "; " : "");
+}
+
+static void write_blocks(const cJSON *blocks, struct buffer *facts)
+{
+    const cJSON *name;
+    int named = 0;
+    if (cJSON_GetArraySize(blocks) > 0)
+        begin_fact(facts);
+    cJSON_ArrayForEach(name, blocks)
+        if (cJSON_IsString(name) && named++ < BLOCKS_NAMED)
+            buffer_appendf(facts, "%s%s", named == 1 ? "blocks " : ", ", name->valuestring);
+    if (named > BLOCKS_NAMED)
+        buffer_append_string(facts, " and more");
+}
+
+/* "prob_...; began 3h ago; the job is paused; blocks load, report" */
+static void append_facts(const struct invocation *invocation, const cJSON *problem, struct buffer *out)
+{
+    char since[RELATIVE_TEXT_SIZE];
+    struct buffer facts;
+    int64_t since_ms;
+    buffer_init(&facts, TEXT_MAX);
+    buffer_append_string(&facts, json_get_text(problem, "id"));
+    if (json_get_time(problem, "since", &since_ms)) {
+        show_relative(since_ms, invocation->now_ms, since);
+        begin_fact(&facts);
+        buffer_appendf(&facts, "began %s", since);
+    }
+    if (json_get_string(problem, "job_state") != NULL) {
+        begin_fact(&facts);
+        buffer_appendf(&facts, "the job is %s", json_get_text(problem, "job_state"));
+    }
+    write_blocks(json_get(problem, "blocks"), &facts);
+    if (facts.size > 0) {
+        buffer_append_string(out, "  ");
+        text_append_safe(out, facts.data, facts.size, TEXT_ONE_LINE);
+        buffer_append_char(out, '\n');
+    }
+    buffer_deinit(&facts);
+}
+
+static void append_problem(const struct invocation *invocation, const cJSON *problem, struct buffer *out)
+{
+    buffer_append_char(out, '\n');
+    append_safe(invocation, CELL_BAD, json_get_text(problem, "subject"), out);
+    buffer_append_string(out, ": ");
+    append_safe(invocation, CELL_PLAIN, json_get_text(problem, "cause"), out);
+    buffer_append_char(out, '\n');
+    append_facts(invocation, problem, out);
+    problem_append_output(invocation, problem, OUTPUT_LINES, out);
+    buffer_append_string(out, "  try: ");
+    append_safe(invocation, CELL_PLAIN, json_get_text(problem, "command"), out);
+    buffer_append_char(out, '\n');
+}
+
+void problems_append(const struct invocation *invocation, const cJSON *page, const char *job, struct buffer *out)
+{
+    const cJSON *problems = json_get(page, "problems"), *problem;
+    const int64_t more = json_get_int(page, "total", 0) - cJSON_GetArraySize(problems);
+    cJSON_ArrayForEach(problem, problems)
+        append_problem(invocation, problem, out);
+    if (more <= 0)
+        return;
+    buffer_appendf(out, "\nand %" PRId64 " more", more);
+    if (json_get_string(cJSON_GetArrayItem(problems, 0), "id") != NULL) {
+        buffer_append_string(out,
+                             job != NULL ? "; see chronosctl problem list --job " : "; see chronosctl problem list");
+        append_safe(invocation, CELL_PLAIN, job != NULL ? job : "", out);
+    }
+    buffer_append_char(out, '\n');
+}
+
+void problems_append_of_job(struct invocation *invocation, const char *job)
+{
+    struct buffer path;
+    struct response response;
+    struct error ignored;
+    cJSON *page = NULL;
+    api_path(&path, "problems", NULL, "?limit=10");
+    query_append(&path, "job", job);
+    if (client_call(invocation->client, &(struct request){.method = "GET", .path = path.data}, &response, &ignored) ==
+        STATUS_OK) {
+        if (response.status == 200)
+            (void)rest_parse(invocation, NULL, &response, &page); /* it reports its error */
+        response_deinit(&response);
+    }
+    if (json_get_int(page, "total", 0) > 0) {
+        buffer_appendf(&invocation->out, "problems:          %" PRId64 "\n", json_get_int(page, "total", 0));
+        problems_append(invocation, page, job, &invocation->out);
+    }
+    cJSON_Delete(page);
+    buffer_deinit(&path);
+}
