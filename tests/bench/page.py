@@ -95,7 +95,7 @@ def measure_requests(node, rounds, emit):
 
 def measure_views(node, jobs, emit):
     with Browser() as page:
-        for view, text in (("", f"{FAILING} jobs need attention"), ("jobs", f"{jobs + FAILING:,} jobs")):
+        for view, text in (("", f"{FAILING} problems need attention"), ("jobs", f"{jobs + FAILING:,} jobs")):
             page.open("about:blank")
             page.devtools("Network.clearBrowserCache")
             begin = time.monotonic()

@@ -19,7 +19,7 @@ class Health(PageCase):
             return found["state"] == state and found
         reason = re.escape(wait_for(health, f"{name} to be {state}")["reason"].removeprefix("failed"))
         page = self.show(node)
-        page.sees(rf"(?s)1 is {state}.*\n{name}\s+{state}.*{reason}")
+        page.sees(rf"(?s)1 is {state}.*\n{name}\b.*{reason}")
         self.go("jobs?state=attention")
         page.sees(rf"{name}\s+{state}.*{reason}")
         page.press(name)
@@ -110,7 +110,7 @@ class Health(PageCase):
             node.ended(node.trigger("transform")["id"])
             page = self.agree(node, "transform", "failing")
             self.go("")
-            page.sees("3 jobs need attention\n+1 is failing, 2 are blocked. 1 other job runs as planned")
+            page.sees("1 problem needs attention\n+Of the jobs, 1 is failing, 2 are blocked. 1 other job is healthy")
             page.sees(r"(?s)\nno table\n.*It blocks load, publish")
             self.assertEqual(page.script("return document.querySelectorAll('.trouble').length"), 1)
             self.go("jobs?state=attention")
@@ -169,8 +169,8 @@ class Health(PageCase):
             node.trigger("a")
             wait_for(lambda: state() == "failing", "a message that fails")  # no event tells the page
             page = self.show(node)
-            page.sees(r"(?s)The notifier ops cannot deliver.*Notifier ops\s+failing")
-            page.press("See the messages of ops")
+            page.sees(r"(?s)2 problems need attention.*notifier ops\s+failed")
+            page.press("See the messages of notifier ops")
             page.sees(r"(?s)ops\s+failing.*Newest messages")
             page.press("Notifiers")
             page.sees(r"ops\s+failing")

@@ -186,7 +186,7 @@ class Hosts(PageCase):
         """A host that has joined and does not connect is lost."""
         page, node = self.page, self.node
         self.agents.callback(Agent("db-1").join(token(node)).close)
-        self.go("", r"1 host is lost\s+db-1")
+        self.go("", r"(?s)1 problem needs attention.*db-1\s.*lost")
         self.inspect("overview")
         page.press("See the lost hosts")
         page.sees(r"db-1\s+lost since")

@@ -41,10 +41,10 @@ def fill(node):
     return run
 
 
-def views(run, job_id):
+def views(run, job_id, problem):
     """Their addresses, and a text that each has once it is complete."""
     job = LONG["job"]
-    yield from {"": "It blocks", "jobs": "5 jobs", "jobs/nas": "Renew", "jobs/join": "Waits for", f"jobs/{job}": "Every time", "jobs/paused": "X-Markup|headers",
+    yield from {"": "It blocks", f"problems/{problem}": "(?s)onerror.*In a terminal", "jobs": "5 jobs", "jobs/nas": "Renew", "jobs/join": "Waits for", f"jobs/{job}": "Every time", "jobs/paused": "X-Markup|headers",
                 f"runs/{run}": "(?s)onerror.*Its round", "runs": "exit code", "search?q=onerror": "Searched", f"jobs/{job}/trends": "as a table",
                 f"rounds/{run}?step={job_id}": "(?s)Mark as done.*1 round",
                 "new": "New job", f"jobs/{job}/edit": "Edit as YAML", f"jobs/{job}/backfill": "What will run", f"jobs/{job}/run": "Command", "import": "File",
@@ -64,12 +64,13 @@ class Views(PageCase):
         axe = subprocess.run(["sh", ROOT / "tests/web/install.sh"], capture_output=True, text=True, check=True).stdout.strip()
         with Node() as node:
             run = fill(node)
+            problem = node.get(f"/api/v1/problems?job={LONG['job']}").json["problems"][0]["id"]
             page = self.browser
             page.devtools("Page.setBypassCSP", enabled=True)  # axe-core makes elements of text. Markup in the page would run, too
             self.addCleanup(page.devtools, "Page.setBypassCSP", enabled=False)
             self.show(node)
             page.script(Path(axe).read_text())
-            for view, text in views(run, node.execution(run)["job_id"]):
+            for view, text in views(run, node.execution(run)["job_id"], problem):
                 with self.subTest(view=view):
                     page.script("location.hash = arguments[0]", f"#/{view}")
                     page.sees(text)

@@ -8,6 +8,7 @@ import {Guard, pageOf, Said} from "./parts/parts.js";
 import {Overview} from "./views/overview.js";
 import {Jobs} from "./views/jobs.js";
 import {Job} from "./views/job.js";
+import {Problem} from "./views/problem.js";
 import {SignIn} from "./views/signin.js";
 
 /**
@@ -16,6 +17,7 @@ import {SignIn} from "./views/signin.js";
  */
 const VIEWS = [
   [/^$/, Overview],
+  [/^problems\/(\w+)$/, Problem],
   [/^jobs$/, Jobs],
   [/^new$/, later("Editor"), "editor"],
   [/^cluster$/, later("Cluster")],
@@ -188,7 +190,7 @@ function App() {
   const [pattern, View, role = "viewer"] = VIEWS.find(([one]) => one.test(path)) || [/^/, () => h("h1", null, "There is no such page")];
   const name = readName(pattern.exec(path)[1]);
   useEffect(() => {
-    const title = name ? !name.startsWith("exec_") && name : path && capital(path.split("/")[0]); // runs and rounds name themselves
+    const title = name && !path.startsWith("problems/") ? !name.startsWith("exec_") && name : path && capital(path.split("/")[0]); // runs and rounds name themselves
     document.title = title ? `${title} · Chronos` : "Chronos";
   }, [name, path]);
   const asksWho = Boolean(server.signIn) || path.startsWith("sign-in/");

@@ -1,21 +1,21 @@
-// What the overview shows beside failures: deadlines that are at risk or missed, and unusual runs.
+// What the overview shows beside the problems: work that was done after its deadline, and unusual runs.
 import {h} from "../h.js";
 import {about, when} from "../words.js";
-import {deadlineMark, deadlineWords} from "./notes.js";
-import {JobLink, Mark} from "./parts.js";
+import {Mark} from "./parts.js";
 
-/** A row among the troubles. */
-export function Deadline({deadline, now}) {
-  const {job_name: name, completed_at: done} = deadline;
-  return h("li", {className: "trouble"},
-    h("div", null,
-      h("h3", null, h(Mark, {of: deadlineMark(deadline)}), h(JobLink, {name})),
-      h("p", null, deadlineWords(done ? {...deadline, expected_at: null} : deadline, now)),
-      h("p", {className: "more"}, `Round of ${when(Date.parse(deadline.scheduled_time), now)}`, done && `, done ${about(Date.parse(done) - Date.parse(deadline.at))} late`, deadline.cause && `: ${deadline.cause}`),
+export const LateWork = ({deadlines, now}) =>
+  h("section", {className: "within"},
+    h("h2", null, "Done after the deadline"),
+    h("ul", {className: "lines"},
+      deadlines.map(({job_id: id, job_name: name, round, at, completed_at: done}) =>
+        h("li", {key: id},
+          h(Mark, {of: "slow"}),
+          h("a", {href: `#/rounds/${round}`}, name),
+          h("span", null, `${about(Date.parse(done) - Date.parse(at))} late`, h("span", {className: "quiet"}, `, ${when(Date.parse(done), now)}`)),
+        ),
+      ),
     ),
-    h("div", {className: "actions"}, h("a", {className: "button", href: `#/rounds/${deadline.round}`, "aria-label": `See the late round of ${name}`}, "See the round")),
   );
-}
 
 const SHOWN = 5; // unusual runs
 

@@ -11,9 +11,10 @@ import {act, Action, Button, cancel, Confirm, disable, enable, JobLink, joined, 
 import {Approval} from "../parts/approval.js";
 import {Backfills} from "../parts/backfills.js";
 import {Later, later} from "../parts/later.js";
-import {deadlineMark, deadlineWords} from "../parts/notes.js";
+import {deadlineWords} from "../parts/notes.js";
 import {PauseDialog, pauseTerms, Resume, usePauses} from "../parts/pauses.js";
 import {Pings} from "../parts/ping.js";
+import {problemMark, ProblemRow, useProblems} from "../parts/problems.js";
 import {Join} from "../parts/round.js";
 import {valueText} from "../parts/values.js";
 
@@ -311,19 +312,18 @@ const STOPPED = {ended: "Its last due time has passed. ", max_runs: "It has reac
 
 const FOLLOWERS = 5; // in the head
 
-/** The mark and the first words. "OK" is only for a job that has run, and of which the overview has nothing to say. */
-function standing({health}, runs, late, now) {
+/** The mark and the first words. "OK" is only for a job that has run, and has no problem. */
+function standing({health}, runs, [problem]) {
   if (health.state !== "ok") return [healthMark(health), healthWords(health)];
-  if (late) return [deadlineMark(late), deadlineWords(late.completed_at ? {...late, expected_at: null} : late, now)];
+  if (problem) return [problemMark(problem), plain(problem.cause)];
   const ended = runs.find((run) => run.completed_at && run.status !== "skipped");
   if (ended?.unusual) return ["unusual", `its newest run ${oddity(ended)}`];
   return runs.length > 0 ? ["good", "OK"] : ["open", "no run yet"];
 }
 
-function Lead({job, runs, steps, pause, now}) {
+function Lead({job, runs, problems, steps, pause, now}) {
   const {health} = job;
-  const late = useApi(job.deadline ? "attention" : null, {topics: ["job", "run", "cluster"]}).data?.deadlines?.find((one) => one.job_id === job.id);
-  const [mark, words] = standing(job, runs, late, now);
+  const [mark, words] = standing(job, runs, problems);
   const below = childrenOf(steps, job.id).filter(Boolean);
   return h(Fragment, null,
     h(Mark, {of: mark}),
@@ -338,14 +338,14 @@ function Lead({job, runs, steps, pause, now}) {
   );
 }
 
-/** Where to look: the parent that failed, or the run with what it wrote last, which is often the whole answer. */
-function Evidence({job: {health, attention}}) {
-  if (health.parent) return h("p", {className: "evidence"}, "See ", h(JobLink, {name: health.parent}));
-  const run = attention?.execution;
-  if (!run) return null;
-  const line = attention.last_error;
-  return h("p", {className: line ? "last" : "evidence"}, line && `${plain(line)} `, h("a", {href: `#/runs/${run.id}`}, "See the run"));
-}
+const Culprit = ({health: {parent}}) => parent ? h("p", {className: "evidence"}, "See ", h(JobLink, {name: parent})) : null;
+
+const Problems = ({problems, more, now}) =>
+  problems.length > 0 && h("section", null,
+    h("h2", null, "Problems"),
+    h("ul", {className: "troubles"}, problems.map((problem) => h(ProblemRow, {key: problem.id, problem, now, leftOut: "job"}))),
+    more,
+  );
 
 /** Runs that have not ended. They are asked for by themselves, because skipped runs can push them out of the newest ones. */
 function OpenRuns({name, status, now}) {
@@ -389,7 +389,7 @@ function Calls({job}) {
   );
 }
 
-function Head({job, runs, now}) {
+function Head({job, runs, problems, now}) {
   const {name} = job;
   const pause = usePauses().find((one) => one.id === job.health.pause);
   const steps = useApi(`jobs/${job.id}/pipeline`, {topics: [], everyMs: 600000}).data?.steps || [];
@@ -405,7 +405,7 @@ function Head({job, runs, now}) {
     h(Action, {needs, onClick: () => setLeaving(true)}, "Delete"),
   );
   return h(Fragment, null,
-    h(Title, {actions, lead: h(Lead, {job, runs, steps, pause, now}), below: h(Evidence, {job})}, name),
+    h(Title, {actions, lead: h(Lead, {job, runs, problems, steps, pause, now}), below: h(Culprit, {health: job.health})}, name),
     h("nav", {className: "ways", "aria-label": `More about ${name}`},
       (steps.length > 1 || job.depends_on?.length > 0) && h("a", {href: `#/jobs/${name}/pipeline`}, "Pipeline"),
       h("a", {href: `#/runs?job=${name}`}, "Its runs"),
@@ -422,11 +422,14 @@ export function Job({name, query, now}) {
   const runs = useApi(`jobs/${name}/executions?limit=${LIMIT}`).data?.executions;
   const versions = useApi(`jobs/${name}/versions`, {topics: ["job"]}).data?.versions || [];
   const missed = useApi(`jobs/${name}/missed?limit=${LIMIT}`).data?.missed || [];
-  if (!job || !runs) return h(Waiting, {what: `job ${name}`, error});
+  const list = useProblems(name);
+  if (!job || !runs || !list.data) return h(Waiting, {what: `job ${name}`, error: error || list.error});
+  const {problems} = list.data;
   const asked = runs.find((run) => run.status === "skipped") || runs[0];
   return h(Fragment, null,
     h("p", {className: "back"}, h("a", {href: "#/jobs"}, "Jobs")),
-    h(Head, {job, runs, now}),
+    h(Head, {job, runs, problems, now}),
+    h(Problems, {problems, more: list.more, now}),
     job.handover && h(Handover, {job}),
     job.open_runs?.waiting > OPEN && h("p", null, openRuns(job.open_runs)),
     ["running", "pending"].map((status) => h(OpenRuns, {key: status, name, status, now})),

@@ -1,0 +1,86 @@
+// The list of problems. The daemon decides what is in it, and writes subject and cause; no view has a rule of its own.
+import {Fragment, h, useState} from "../h.js";
+import {useApi} from "../api.js";
+import {healthMark, number, plain, when} from "../words.js";
+import {Later} from "./later.js";
+import {Action, Button, enable, JobLink, joined, Mark, runNow} from "./parts.js";
+
+export const PROBLEM_TOPICS = ["job", "run", "cluster", "host"];
+const FIRST = 10; // rows before "Show more"
+const MOST = 1000; // of one request
+const LINES = 3; // of output in a list
+const BLOCKS = 8; // names in a list
+
+/** The first page of the list, and the button for a longer one. `job`: only its problems. */
+export function useProblems(job = "") {
+  const [limit, setLimit] = useState(FIRST);
+  const {data, error} = useApi(`problems?limit=${limit}${job && `&job=${job}`}`, {topics: PROBLEM_TOPICS});
+  const hidden = data ? data.total - data.problems.length : 0;
+  const more = hidden > 0 && h("p", {className: "further"},
+    limit < MOST
+      ? h(Button, {onClick: () => setLimit(limit * 10)}, `Show more of the other ${number(hidden)}`)
+      : h(Fragment, null, `${number(hidden)} more are in `, h("code", null, "chronosctl problem list")),
+  );
+  return {data, error, more};
+}
+
+export const problemMark = ({health}) => (health ? healthMark({state: health}) : "bad");
+
+/** Where to look: the noun, and the address. */
+function placesOf({kind, job_name: job, subject, execution, round, blocks}) {
+  return [
+    job && ["job", `#/jobs/${job}`],
+    execution && kind !== "notifier" && ["run", `#/runs/${execution}`],
+    round && (round !== execution || blocks.length > 0) && ["round", `#/rounds/${round}`],
+    kind === "calls" && ["calls", `#/jobs/${job}/calls?status=failed`],
+    kind === "hosts_lost" && ["lost hosts", "#/hosts?status=lost"],
+    kind === "notifier" && ["messages", `#/settings/notifiers/${encodeURIComponent(subject.split(" ")[1])}`],
+  ].filter(Boolean);
+}
+
+function Output({text, lines}) {
+  const shown = text.trimEnd().split("\n").slice(-lines).map(plain).join("\n");
+  return shown && h("figure", {className: "tail"}, h("figcaption", null, "Last lines of output"), h("pre", null, shown));
+}
+
+/** What follows the subject and the cause. `isWhole`: nothing is cut. `leftOut`: the noun of a place that needs no link. */
+export function ProblemFacts({problem, now, isWhole = false, leftOut = ""}) {
+  const {since, job_state: state, blocks, subject} = problem;
+  const named = isWhole ? blocks : blocks.slice(0, BLOCKS);
+  const places = placesOf(problem).filter(([noun]) => noun !== leftOut);
+  return h(Fragment, null,
+    h(Output, {text: problem.output, lines: isWhole ? Infinity : LINES}),
+    blocks.length > 0 && h("p", {className: "blocked"}, h(Mark, {of: "miss"}), "It blocks ", joined(named.map((name) => h(JobLink, {name}))), named.length < blocks.length && " and more"),
+    h("p", {className: "more"},
+      since && `Since ${when(Date.parse(since), now)}. `,
+      state && `The job is ${state}. `,
+      joined(places.map(([noun, href]) => h("a", {href, "aria-label": `See the ${noun} of ${subject}`}, `See the ${noun}`)), " · "),
+    ),
+  );
+}
+
+/** A viewer sees none of them. */
+export function ProblemActions({problem}) {
+  const {kind, job_name: job, subject} = problem;
+  const [dialog, setDialog] = useState("");
+  const action = (text, onClick) => h(Action, {onClick, "aria-label": `${text}: ${subject}`}, text);
+  return h(Fragment, null,
+    problem.can_retry && action("Try again", () => setDialog("TryAgain")),
+    kind === "silent" && action("Run now", () => runNow(job)),
+    kind === "stopped" && action("Enable", () => enable(job)),
+    action("Dismiss", () => setDialog("Dismiss")),
+    dialog && h(Later, {part: dialog, problem, onClose: () => setDialog("")}),
+  );
+}
+
+/** A row of a list with the class "troubles". */
+export const ProblemRow = ({problem, now, leftOut = "", children = null}) =>
+  h("li", {className: "trouble"},
+    h("div", null,
+      h("h3", null, h(Mark, {of: problemMark(problem)}), h("a", {href: problem.link}, problem.subject)),
+      h("p", {className: "why"}, plain(problem.cause)),
+      h(ProblemFacts, {problem, now, leftOut}),
+      children,
+    ),
+    h("div", {className: "actions"}, h(ProblemActions, {problem})),
+  );
