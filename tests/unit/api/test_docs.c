@@ -11,6 +11,7 @@
 #include "lib/base/file.h"
 #include "node/api/jobs/explain.h"
 #include "node/api/routes.h"
+#include "state/problems/classes.h"
 
 static struct buffer page; /* api.md, which is generated, then the pages that are written by hand */
 static const char *by_hand;
@@ -126,7 +127,7 @@ static void plain(const char *from, char *out, size_t size)
     out[used] = '\0';
 }
 
-/* The table of reasons has the same sentences as the program. */
+/* The table of reasons has the same classes and sentences as the program. */
 static void test_sentences(void **state)
 {
     struct buffer text;
@@ -138,10 +139,11 @@ static void test_sentences(void **state)
     for (int i = REASON_NONE + 1; i < REASON_COUNT; i++) {
         const char *sentence = reason_sentence((enum reason)i);
         char row[64], cell[512];
-        (void)snprintf(row, sizeof row, "\n| `%s` |", reason_name((enum reason)i));
+        (void)snprintf(row, sizeof row, "\n| `%s` | %s |", reason_name((enum reason)i),
+                       reason_class_name(reason_class((enum reason)i)));
         const char *at = strstr(strstr(text.data, "## All reasons"), row);
         if (at == NULL)
-            fail_msg("docs/reference/health-and-reasons.md lacks the reason %s", reason_name((enum reason)i));
+            fail_msg("docs/reference/health-and-reasons.md lacks a row that begins with %s", row + 1);
         at = strchr(at + strlen(row), '|') + 2; /* behind "shown for" */
         plain(at, cell, sizeof cell);
         if (strncmp(cell, sentence, strlen(sentence) - 1) != 0)
