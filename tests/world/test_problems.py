@@ -111,6 +111,7 @@ class Values(Case):
         self.fails("bill")
         for number in range(1003):
             self.api("POST", "/jobs/bill/trigger", {"params": {"who": str(number)}})
+        self.node.clock.step(5)
         page = self.api("GET", "/problems?limit=1000")
         rest = self.api("GET", f"/problems?cursor={page['next_cursor']}")["problems"]
         self.assertEqual((page["total"], [(one["kind"], one["count"]) for one in rest]), (1001, [("rest", 3)]))
@@ -197,10 +198,10 @@ class Hosts(Case):
                 self.fails("web-2")
                 self.trigger("a", **params)
                 self.fails()
-                self.api("POST", "/hosts/web-2/drain")
+                self.api("PATCH", "/hosts/web-2", {"draining": True})
                 self.trigger("a", **params)
                 self.assertEqual(self.problems("hosts", "params", "output"), [(["web-2"], params, "broken web-2")])
-                self.api("DELETE", "/hosts/web-2/drain")
+                self.api("PATCH", "/hosts/web-2", {"draining": False})
                 self.trigger("a", **params)
                 self.assertEqual(self.problems(), [])
 
@@ -209,7 +210,7 @@ class Hosts(Case):
         self.trigger("a", who="us")
         self.api("PATCH", "/jobs/a", {"placement": {"hosts": ["web-2"], "all": True}})
         self.assertEqual(self.problems("hosts"), [(["web-2"],)])
-        self.api("DELETE", "/hosts/web-2")
+        self.node.delete("/api/v1/hosts/web-2")
         self.assertEqual(([kind for kind, in self.problems("kind") if kind != "held"], self.told()[:2]), ([], ["failed who=us", "recovered who=us"]))
 
     def test_lost_hosts_are_one_problem(self):
