@@ -24,7 +24,7 @@ import machine  # noqa: E402
 # In this order: `kill` leaves two nodes, and `command` leaves the machine's network.
 OF_SWARM = {"idle": hosts_swarm.idle, "state": hosts_swarm.state, "round": hosts_swarm.rounds, "dead": hosts_swarm.dead,
             "inventory": hosts_autonomous.inventory, "copies": hosts_autonomous.copies, "kill": hosts_swarm.kill}
-OF_OWN_SITE = {"backlog": hosts_autonomous.backlog}
+OF_OWN_SITE = {"loss": hosts_swarm.loss, "backlog": hosts_autonomous.backlog}
 OF_AGENTS = {"agent": hosts_real.agent_memory, "start": hosts_real.start, "command": hosts_real.command}
 
 

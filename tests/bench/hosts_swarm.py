@@ -8,7 +8,7 @@ import subprocess
 import time
 
 from agents import LISTENS, token
-from harness import ENDED, instant, wait_for
+from harness import ENDED, Receiver, instant, wait_for
 from members import Cluster
 from processes import anonymous_kib, cpu_s
 from swarm import Swarm
@@ -185,3 +185,23 @@ def kill(site, options):
               "cancelled": swarm.counts["cancelled"] - before["cancelled"]}
     return {"agents_of_node": links, "back_s": round(seconds, 1), "resumed": swarm.counts["resumed"] - before["resumed"], **faults,
             "target": "30 s, no run lost, doubled or cancelled", "met": seconds <= 30 and not any(faults.values())}
+
+
+def loss(options):
+    """All hosts end at once. The longest turn is that of any node since its start, so it includes the joins."""
+    def longest_ms(site):
+        pages = (node.get("/metrics").body.decode() for node in site.cluster.running())
+        return max((round(float(seconds) * 1000, 1), work) for page in pages
+                   for work, seconds in re.findall(r'^chronos_loop_longest_turn_seconds\{work="(.*)"\} (.*)$', page, re.MULTILINE))
+
+    with Site(options.hosts) as site, Receiver(lambda path, nth: (200, {}, b"")) as hook:
+        site.node.request("PUT", "/api/v1/notifiers/chat", {"webhook": {"url": hook.url}, "group_wait": "0s"})
+        before = longest_ms(site)
+        site.swarm.order("away")
+        wait_for(lambda: hook.received, "the message", DEADLINE_S)
+        time.sleep(60)
+        problems, (ms, work) = site.node.get("/api/v1/problems").json["problems"], longest_ms(site)
+    counts = [problem["host_count"] for problem in problems]
+    return {"hosts": site.count, "hosts_in_problems": counts, "messages": len(hook.received), "longest_turn_ms": ms, "work": work,
+            "longest_turn_before_ms": before[0], "target": "one problem, one message, 50 ms",
+            "met": counts == [site.count] and len(hook.received) == 1 and ms <= 50}

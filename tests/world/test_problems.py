@@ -273,5 +273,25 @@ class Dismissal(Case):
         self.assertEqual((self.told("pager")[-1], self.told()[-1]), ("recovered who=us", "silent"))
 
 
+class Scopes(unittest.TestCase):
+    def test_a_team_sees_and_dismisses_only_its_own(self):
+        with Node(listens()).require_token("root-" + "x" * 32) as node:
+            def ask(role, method, path, body=None):
+                return node.request(method, "/api/v1" + path, body, headers={"Authorization": f"Bearer {tokens[role]}"})
+            tokens = {role: node.post("/api/v1/tokens", {"name": role, "role": role, "tags": {"team": "b"}}).json["token"] for role in ("viewer", "operator")}
+            node.create(name="first", schedule="@manually", command="false", retry_policy=ONCE, tags={"team": "a"})
+            node.create(name="second", depends_on=["first"], command="true", tags={"team": "b"})
+            node.trigger("first")
+            node.clock.step(1)
+            (cause,), (effect,) = node.get("/api/v1/problems").json["problems"], ask("viewer", "GET", "/problems").json["problems"]
+            self.assertEqual((cause["job_name"], effect["job_name"], effect["health"]), ("first", "second", "blocked"))
+            body = {"comment": "known"}
+            tries = [("operator", "GET", f"/problems/{cause['id']}"), ("operator", "GET", "/problems?job=first"),
+                     ("operator", "POST", f"/problems/{cause['id']}/dismiss", body), ("viewer", "POST", f"/problems/{effect['id']}/dismiss", body),
+                     ("operator", "POST", f"/problems/{effect['id']}/dismiss", body)]
+            self.assertEqual([ask(*one).status for one in tries], [404, 404, 404, 403, 200])
+            self.assertEqual([(one["id"], one["blocks"]) for one in node.get("/api/v1/problems").json["problems"]], [(cause["id"], [])])
+
+
 if __name__ == "__main__":
     unittest.main()

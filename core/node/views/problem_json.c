@@ -93,7 +93,7 @@ static enum status read_output_of_hosts(const struct writing *p, char **ret)
     enum status status = STATUS_OK;
     for (uint32_t i = 0; i < GROUPS_READ_MAX && *ret == NULL && !status && rows_next(&rows, &group); i++) {
         const struct bytes text = group.tail.size > 0 ? group.tail : group.head;
-        if (group.count == 0 || text.size == 0 || !run_status_is_failure((enum run_status)group.status))
+        if (text.size == 0 || !run_status_is_failure((enum run_status)group.status))
             continue;
         *ret = strndup(text.data, text.size);
         status = *ret != NULL ? STATUS_OK : error_no_memory(p->err);

@@ -137,11 +137,11 @@ static bool finish_attention(struct api *api, void *data, struct bytes read, str
     buffer_appendf(out, ",\"counts\":{\"jobs\":%u,\"enabled\":%u,\"running\":%llu,\"attention\":%u",
                    overview->scan.counts.jobs, overview->scan.counts.enabled,
                    (unsigned long long)overview->scan.counts.running, overview->scan.counts.attention);
-    buffer_appendf(out, ",\"problems\":%u", overview->scan.problems.count);
     if (scope_is_all(&overview->scan.caller.scope))
         scheduler_count_runs(api->config.scheduler, 0, &overview->runs);
     open_runs_append(&overview->runs, out);
     attention_scan_append_health(&overview->scan, out);
+    buffer_appendf(out, ",\"problems\":%u", overview->scan.problems.count);
     hosts_append_counts(api, &overview->scan.caller.scope, out);
     copies_append_counts(api, &overview->scan.caller.scope, out);
     buffer_append_string(out, "}}");

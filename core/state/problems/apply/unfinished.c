@@ -131,6 +131,12 @@ enum status problems_add(struct job_problems *p, const struct work *work, const 
 
 /* --- hosts --- */
 
+static bool has_same_hosts(const struct problem *x, const struct problem *y)
+{
+    return x->host_count == y->host_count && strcmp(x->hosts, y->hosts) == 0 && x->failed.count == y->failed.count &&
+           x->missed.count == y->missed.count && x->blocked.count == y->blocked.count;
+}
+
 enum status problem_follow_hosts(struct job_problems *p, struct problem *problem, bool adds_misses)
 {
     const struct problem before = *problem;
@@ -161,7 +167,7 @@ enum status problem_follow_hosts(struct job_problems *p, struct problem *problem
         if (problem->failed.count + problem->missed.count == 0) /* a run that is open has failed on a host */
             *problem = before;
     }
-    return memcmp(problem, &before, sizeof before) == 0 ? STATUS_OK : problem_settle(p, problem);
+    return has_same_hosts(problem, &before) ? STATUS_OK : problem_settle(p, problem);
 }
 
 /* --- work is done --- */
