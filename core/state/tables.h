@@ -48,7 +48,9 @@
     X(tombstones_table) X(tombstone_order_table) X(copy_documents_table) \
     /* unusual/rows.c */ \
     X(usual_hours_table) X(usual_histories_table) X(usual_by_host_table) X(unusual_notes_table) \
-    X(unusual_hosts_table) X(unusual_events_table) \
+    X(unusual_hosts_table) X(unusual_events_table) X(usual_sets_table) \
+    /* retention/rows.c */ \
+    X(histories_table) \
     /* inventory/rows.c */ \
     X(inventories_table) X(inventory_notes_table) X(entries_table) X(entry_counts_table) X(entry_places_table) \
     X(entry_hosts_table) X(removed_inventories_table) \

@@ -42,6 +42,8 @@ class Retention(Later):
         monthly, mended = self.job("monthly", [0]), self.job("mended", [1, 1] + [0] * 12)
         gone, = self.job("gone", [0])
         self.node.delete("/api/v1/jobs/gone")
+        problem, = self.node.get("/api/v1/problems").json["problems"]  # it would keep its first run
+        self.node.post(f"/api/v1/problems/{problem['id']}/dismiss", {"comment": "a test"})
         self.come_back(MONTH_S)
         self.sweep(gone)
         self.assertEqual((self.ids("monthly"), self.ids("mended")), (monthly, [mended[1]] + mended[-10:]))
@@ -54,11 +56,37 @@ class Retention(Later):
         self.come_back(MONTH_S)
         self.sweep(only)
 
-    def test_the_limit_by_count_spares_nothing(self):
+    def test_failures_have_their_own_limit(self):
         self.begin("storage: {executions_per_job: 2}\n")
-        runs = self.job("mended", [1, 0, 0])
+        self.node.create(name="poll", schedule="@manually", command=f"test ! -e {self.node.work}/broken", retry_policy={"max_attempts": 1})
+        runs = [self.poll(is_broken) for is_broken in (1, 0, 1, 1, 0, 0, 0, 0)]
+        self.sweep(runs[5])
+        self.assertEqual(self.ids("poll"), runs[2:4] + runs[6:])
+        due = [self.node.execution(run)["scheduled_time"] for run in (runs[2], runs[3], runs[6])]
+        self.assertTrue(due[1] < self.listed("job=poll")["complete_since"] <= due[2])
+        self.assertLessEqual(self.listed("job=poll&status=failed")["complete_since"], due[0])
+        self.assertNotIn("complete_since", self.listed(f"job=poll&since={due[2]}"))
+        self.assertIn("complete_since", self.listed("limit=1"))
+        self.assertIn(b"Retention has deleted earlier runs", self.node.get("/api/v1/search?q=x&job=poll").body)
+        self.assertIn(b'"complete":true', self.node.get(f"/api/v1/search?q=x&job=poll&since={due[2]}").body)
+
+    def test_a_problem_keeps_its_first_and_newest_run(self):
+        self.begin("storage: {executions_per_job: 2}\n")
+        self.node.create(name="poll", schedule="@manually", command=f"test ! -e {self.node.work}/broken", retry_policy={"max_attempts": 1})
+        runs = [self.poll(True) for _ in range(5)]
+        self.sweep(runs[2])
+        self.assertEqual(self.ids("poll"), [runs[0], *runs[3:]])
+        self.poll(False)
+        self.node.delete("/api/v1/jobs/fresh")
         self.sweep(runs[0])
-        self.assertEqual(self.ids("mended"), runs[1:])
+
+    def poll(self, is_broken):
+        self.node.clock.step(1)
+        (self.node.work / "broken").touch() if is_broken else (self.node.work / "broken").unlink(missing_ok=True)
+        return self.node.ended(self.node.trigger("poll")["id"])["id"]
+
+    def listed(self, query):
+        return self.node.get(f"/api/v1/executions?{query}").json
 
 
 class Order(Later):

@@ -26,6 +26,18 @@ class Unusual(CtlCase):
             (self.node.work / f"{name}-{host}").touch()
         return self.node.ended(self.node.trigger(name)["id"])
 
+    def test_only_runs_with_the_same_values_are_compared(self):
+        """The default and `copy` print much, and each other mode nothing."""
+        self.node.create(name="dump", schedule="@manually", params={"mode": "full"},
+                         command=f"case $CHRONOS_PARAM_MODE in full|copy) {self.command('dump')};; esac")
+
+        def note(mode):
+            return self.node.ended(self.node.trigger("dump", params={"mode": mode})["id"]).get("unusual")
+        modes = ["full", "copy"] * RUNS_MIN + ["check"] * 2 + [f"rare-{number}" for number in range(9)]
+        self.assertEqual({note(mode) for mode in modes}, {None})
+        (self.node.work / f"dump-{self.node.get('/api/v1/cluster/status').json['leader_id']}").touch()
+        self.assertEqual([note(mode) for mode in ("full", "copy", "check")], [NOTE, NOTE, None])
+
     def test_it_is_a_note_and_an_event_but_no_failure(self):
         with Receiver() as asking, Receiver() as other:
             for name, fields in (("asking", {"webhook": asking.url, "on": ["unusual"]}), ("other", {"webhook": other.url})):
@@ -65,11 +77,12 @@ class Unusual(CtlCase):
     def test_each_host_has_its_own_history(self):
         with Fleet(self.node) as fleet:
             fleet.add("web-1", "web-2", "web-3")
-            fleet.job("all", command=self.command("all"))
+            fleet.job("all", command=self.command("all"), params={"mode": "full"})
             fleet.job("one", hosts="web-1", all=False, command=self.command("one"))
             (self.node.work / "all-web-3").touch()  # it never prints
             self.assertRegex(self.break_after_usual_runs("all", "web-1", "web-2")["unusual"], rf"^2 hosts \((web-[12]), web-[12]\): \1 {NOTE}$")
             self.assertEqual(self.break_after_usual_runs("one", "web-1")["unusual"], NOTE)
+            self.assertNotIn("unusual", self.node.ended(self.node.trigger("all", params={"mode": "check"})["id"]))
             (self.node.work / "all-web-1").unlink()
             self.assertEqual(fleet.run("all")["unusual"], f"web-2 {NOTE}")
             self.assertLess(self.node.delete("/api/v1/hosts/web-2").status, 300)

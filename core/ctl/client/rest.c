@@ -135,6 +135,9 @@ static int list_pages(struct invocation *invocation, const char *path, const cha
             code = EXIT_CODE_REFUSED;
         }
         (void)snprintf(cursor, sizeof cursor, "%s", next != NULL ? next : "");
+        cJSON_DeleteItemFromObjectCaseSensitive(answer, "complete_since"); /* that of the last page counts */
+        (void)cJSON_AddItemToObject(answer, "complete_since",
+                                    cJSON_DetachItemFromObjectCaseSensitive(page, "complete_since")); /* or none */
         cJSON_Delete(page);
         if (next == NULL || (limit > 0 && count >= limit))
             break;

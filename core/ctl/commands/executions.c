@@ -339,6 +339,22 @@ static int export_csv(struct invocation *invocation, const char *path, int64_t l
     return code;
 }
 
+/* Only if the list reaches back to the runs that retention has deleted. */
+static void note_deleted_runs(const cJSON *answer)
+{
+    const cJSON *rows = json_get(answer, "executions"),
+                *oldest = cJSON_GetArrayItem(rows, cJSON_GetArraySize(rows) - 1);
+    char time[TIME_TEXT_SIZE];
+    int64_t since_ms, oldest_ms;
+    if (!json_get_time(answer, "complete_since", &since_ms))
+        return;
+    const bool is_reached = json_get_time(oldest, "scheduled_time", &oldest_ms) && oldest_ms < since_ms;
+    time_format(since_ms, time);
+    if (is_reached || json_get_string(answer, "next_cursor") == NULL)
+        complain(NULL, "the list is complete only from %.10s %.8s UTC on; retention has deleted earlier runs", time,
+                 time + 11);
+}
+
 static int run_execution_list(struct invocation *invocation)
 {
     struct buffer path;
@@ -368,6 +384,8 @@ static int run_execution_list(struct invocation *invocation)
     if (!limited && invocation->format == FORMAT_TABLE && invocation->out_is_terminal &&
         json_get_string(answer, "next_cursor") != NULL)
         complain(NULL, "these are the newest %d; --limit shows more", cJSON_GetArraySize(rows));
+    if (invocation->format == FORMAT_TABLE)
+        note_deleted_runs(answer);
     if (invocation->format == FORMAT_TABLE && cJSON_GetArraySize(rows) == 0 &&
         arguments_has(&invocation->arguments, "call"))
         complain(

@@ -7,6 +7,7 @@
 
 #include "lib/base/clock.h"
 #include "node/search/search_internal.h"
+#include "state/retention/history.h"
 #include "state/tables.h"
 
 enum {
@@ -304,6 +305,19 @@ static bool advance(struct search *search, struct state_view *view, struct buffe
     return true;
 }
 
+/* At the end, because retention goes on during the search. One that stopped at its limit claims nothing about old runs.
+ */
+static void note_deleted_runs(struct search *search, struct state_view *view)
+{
+    const struct search_query *query = &search->query;
+    struct error ignored; /* the walk has reported a damaged run */
+    int64_t since_ms = 0;
+    if (search->gaps[GAP_LIMIT] == 0 &&
+        history_complete_since(view, query->serial, false, &since_ms, &ignored) == STATUS_OK &&
+        since_ms > query->since_ms)
+        search->complete_since_ms = since_ms;
+}
+
 enum search_state search_step(struct search *search, struct state_view *view, struct buffer *out)
 {
     const uint64_t begun_ns = clock_read_monotonic_ns(search->query.clock), until_ns = begun_ns + SEARCH_SLICE_NS;
@@ -314,6 +328,7 @@ enum search_state search_step(struct search *search, struct state_view *view, st
     do {
         const bool is_batch_done = search->current == search->count;
         if (search->gaps[GAP_LIMIT] > 0 || (is_batch_done && search->is_walked)) {
+            note_deleted_runs(search, view);
             stream_write_end(search, out);
             return SEARCH_ENDED;
         }

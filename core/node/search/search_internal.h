@@ -67,6 +67,7 @@ struct search {
     /* For the stream: */
     uint64_t runs, outputs, bytes, matches, gaps[GAP_COUNT];
     int64_t time_ms;
+    int64_t complete_since_ms; /* retention has deleted runs that the query wants, due before this time; 0: none */
     uint64_t told_ns;
 };
 

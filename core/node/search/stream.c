@@ -81,6 +81,17 @@ static void write_gap(struct json_writer *w, const struct gap_text *text, const 
     json_object_end(w);
 }
 
+static void write_deleted_runs(const struct search *search, struct json_writer *w)
+{
+    char time[TIME_TEXT_SIZE], text[TIME_TEXT_SIZE + 192];
+    time_format(search->complete_since_ms, time);
+    (void)snprintf(text, sizeof text,
+                   "The search is complete only from %.10s %.8s UTC on. Retention has deleted earlier runs%s "
+                   "(storage.executions_per_job, storage.execution_retention).",
+                   time, time + 11, search->query.serial != 0 ? "" : " of some jobs"); /* fits */
+    write_gap(w, &(struct gap_text){"retention", "", text}, NULL, 0);
+}
+
 #define ONLY_ENDS ", at most the beginning and the end were searched."
 
 void stream_write_end(const struct search *search, struct buffer *out)
@@ -111,8 +122,12 @@ void stream_write_end(const struct search *search, struct buffer *out)
     for (const struct source *source = search->sources; source < search->sources + SEARCH_NODES_MAX; source++)
         if (source->missed > 0)
             write_gap(&w, &failures[source->failure], source->node, source->missed);
+    if (search->complete_since_ms != 0)
+        write_deleted_runs(search, &w);
     const bool is_complete = out->size == before;
     json_array_end(&w);
+    if (search->complete_since_ms != 0)
+        json_member_time(&w, "complete_since", search->complete_since_ms);
     json_member_bool(&w, "complete", is_complete);
     end_item(&w);
 }

@@ -53,6 +53,8 @@ enum rule {
     RULE_PROBLEMS = 4,
     /* `concurrency` also drops and replaces runs with other values, and a trigger beside a run on all hosts. */
     RULE_OTHER_WORK_WAITS = 4,
+    /* Failures count with the other runs for the limit of a job, and retention notes nothing about what it deletes. */
+    RULE_FAILURES_KEPT_APART = 4,
 };
 
 static inline bool level_has_rule(uint32_t level, enum rule rule)

@@ -4,6 +4,8 @@
 #include <string.h>
 
 #include "state/deadlines/apply_internal.h"
+#include "state/problems/problems.h"
+#include "state/retention/apply_internal.h"
 #include "state/retention/history.h"
 #include "state/rounds/apply/pipelines.h"
 #include "state/trends/apply_internal.h"
@@ -17,6 +19,28 @@ static bool is_beyond_bytes(const struct apply *a, const struct sweep *sweep)
 static bool is_beyond_count(const struct sweep *sweep, uint64_t count)
 {
     return sweep->per_job > 0 && count > sweep->per_job;
+}
+
+/* What counts with the run for the limit of its job. From level 4 on, failures have a limit of their own. */
+struct peers {
+    uint64_t count;
+    struct id floor; /* none is older; zero: unknown */
+};
+
+static enum status count_peers(struct apply *a, const struct sweep *sweep, const struct execution_row *run,
+                               const struct job_marks *marks, struct peers *ret)
+{
+    struct history_row history;
+    *ret = (struct peers){.count = marks->executions};
+    if (!has_rule(a, RULE_FAILURES_KEPT_APART) || !is_beyond_count(sweep, marks->executions))
+        return STATUS_OK;
+    const enum status status = apply_get(a, KEY(&histories_table, run->serial), &history);
+    if (status)
+        return or_absent(status);
+    const uint64_t failures = history.failures < marks->executions ? (uint64_t)history.failures : marks->executions;
+    *ret = run_status_is_failure(run->status) ? (struct peers){.count = failures}
+                                              : (struct peers){marks->executions - failures, history.floor};
+    return STATUS_OK;
 }
 
 /* A run leaves after the one before it: lists of a job's runs end at the first one that is missing. A step of a sweep
@@ -101,16 +125,18 @@ static uint32_t kept_per_job(const struct apply *a)
     return count.size == 4 ? load_le32(count.data) : 0;
 }
 
-/* Whether its round keeps the run: it is open, or has the newest failure of a job. Without `kept`, a failure leaves at
- * its age. */
+/* Whether its round keeps the run: it is open, has the newest failure of a job, or a problem names it. Without `kept`,
+ * only an open one stays beyond its age. */
 static enum status is_spared(struct apply *a, const struct sweep *sweep, const struct id *id,
                              const struct execution_row *execution, bool *ret)
 {
     struct round_row round = {.active = 0};
     enum status status = has_rule(a, RULE_ROUNDS) ? load_round(a, round_of(id, execution), &round) : STATUS_OK;
-    *ret = round.active > 0 ||
-           (round.failures > 0 && (kept_per_job(a) > 0 || execution->completed_ms >= sweep->before_ms));
-    return status == STATUS_NOT_FOUND ? STATUS_OK : status;
+    const bool may_stay = kept_per_job(a) > 0 || execution->completed_ms >= sweep->before_ms;
+    *ret = round.active > 0 || (round.failures > 0 && may_stay);
+    if (or_absent(status) || *ret || !may_stay || !has_rule(a, RULE_PROBLEMS))
+        return or_absent(status);
+    return state_round_has_problem(&a->view, round_of(id, execution), ret, a->err);
 }
 
 /* NOT_FOUND: the run is open or deleted. `ret_size`: as executions_bytes counts it. */
@@ -129,41 +155,65 @@ static enum status read_older(struct apply *a, const struct sweep *sweep, const 
     return is_spared(a, sweep, id, ret, ret_is_spared);
 }
 
-/* The runs from `at` to the oldest one. *ret 0: one of them is not spared. */
-static enum status count_spared(struct apply *a, const struct sweep *sweep, struct id at, uint32_t *ret)
+/* The runs before one in its chain. */
+struct elders {
+    bool stay;       /* there are some, and none of them leaves before it */
+    uint32_t spared; /* of its peers */
+};
+
+static enum status read_elders(struct apply *a, const struct sweep *sweep, const struct execution_row *of,
+                               const struct peers *peers, struct elders *ret)
 {
-    struct execution_row run;
-    uint64_t size;
-    bool stays = true;
-    enum status status = STATUS_OK;
-    for (*ret = 0; stays && *ret < HISTORY_SEARCH_MAX && !(status = read_older(a, sweep, &at, &run, &size, &stays));
-         at = run.previous)
-        *ret = stays ? *ret + 1 : 0;
-    return status == STATUS_NOT_FOUND ? STATUS_OK : status;
+    const bool is_apart = has_rule(a, RULE_FAILURES_KEPT_APART), is_failure = run_status_is_failure(of->status);
+    struct id at = of->previous;
+    *ret = (struct elders){.stay = false};
+    for (uint32_t i = 0; i < HISTORY_SEARCH_MAX; i++) {
+        struct execution_row run;
+        uint64_t size;
+        bool stays = false;
+        const enum status status = read_older(a, sweep, &at, &run, &size, &stays);
+        if (status)
+            return or_absent(status);
+        const bool is_peer = !is_apart || run_status_is_failure(run.status) == is_failure;
+        ret->stay = stays || !is_peer;
+        ret->spared += is_peer;
+        if (!ret->stay || id_compare(&at, &peers->floor) < 0)
+            break;
+        at = run.previous;
+    }
+    return STATUS_OK;
 }
 
-/* A run that follows spared ones leaves when the sweep is at its successor `next`, which keeps those in the chain.
- * Spared runs do not count for the limit of the job. */
+/* A run behind ones that stay leaves when the sweep is at its successor `next`, which keeps those in the chain. Spared
+ * runs do not count for the limit of the job. */
 static enum status sweep_previous(struct apply *a, const struct sweep *sweep, const struct id *next, struct id id,
                                   struct job_marks *marks)
 {
     const uint32_t young = kept_per_job(a) > 0 ? HISTORY_SEARCH_MAX : 0; /* thin_out decides about these */
     struct execution_row run;
+    struct elders elders;
+    struct peers peers;
     uint64_t size = 0;
-    uint32_t spared = 0;
     bool stays = false;
     if (!is_beyond_count(sweep, marks->executions) &&
         (marks->executions <= young || id_time_ms(&id) >= sweep->before_ms))
         return STATUS_OK;
     enum status status = read_older(a, sweep, &id, &run, &size, &stays);
-    if (!status && !stays)
-        status = count_spared(a, sweep, run.previous, &spared);
-    if (status || spared == 0)
-        return status == STATUS_NOT_FOUND ? STATUS_OK : status;
-    const uint64_t others = marks->executions - spared;
-    if (!is_beyond_count(sweep, others) && (others <= young || run.completed_ms >= sweep->before_ms))
+    if (status || stays || (status = count_peers(a, sweep, &run, marks, &peers)))
+        return or_absent(status);
+    const bool is_old = run.completed_ms < sweep->before_ms;
+    if (has_rule(a, RULE_FAILURES_KEPT_APART) && !is_old && !is_beyond_count(sweep, peers.count))
         return STATUS_OK;
-    status = relink_run(a, next, &run.previous);
+    status = read_elders(a, sweep, &run, &peers, &elders);
+    if (status || !elders.stay)
+        return status;
+    const bool is_too_much = peers.count > elders.spared && is_beyond_count(sweep, peers.count - elders.spared);
+    if (!is_too_much && (marks->executions - elders.spared <= young || !is_old))
+        return STATUS_OK;
+    const bool is_floor = elders.spared == 0 && !run_status_is_failure(run.status);
+    status = history_note_deletion(a, &run, &marks->newest, is_floor ? &id : NULL);
+    if (!status)
+        status = relink_run(a, next, &run.previous);
     return status ? status : delete_execution(a, &id, &run, size, marks);
 }
 
@@ -171,19 +221,23 @@ static enum status sweep_previous(struct apply *a, const struct sweep *sweep, co
 
 /* `marks` NULL: the job is deleted. */
 static enum status must_leave(struct apply *a, const struct sweep *sweep, const struct id *id,
-                              const struct execution_row *execution, const struct job_marks *marks, bool *ret)
+                              const struct execution_row *execution, const struct job_marks *marks, bool *ret,
+                              bool *ret_has_older)
 {
     const bool has_job = marks && !marks->deleted;
-    const bool is_too_much = is_beyond_bytes(a, sweep) || (has_job && is_beyond_count(sweep, marks->executions));
+    struct peers peers = {.count = 0};
+    enum status status = has_job ? count_peers(a, sweep, execution, marks, &peers) : STATUS_OK;
+    const bool is_too_much = is_beyond_bytes(a, sweep) || is_beyond_count(sweep, peers.count);
     const uint32_t kept = has_job ? kept_per_job(a) : 0;
     const bool is_old = execution->completed_ms < sweep->before_ms && (kept == 0 || marks->executions > kept);
-    bool stays = false, has_older = false;
+    bool stays = false;
     *ret = false;
-    if (!is_too_much && !is_old)
-        return STATUS_OK;
-    enum status status = is_beyond_bytes(a, sweep) ? STATUS_OK : is_spared(a, sweep, id, execution, &stays);
-    if (status || stays || (status = look_for_older(a, execution, &has_older)))
+    if (status || (!is_too_much && !is_old))
         return status;
+    status = is_beyond_bytes(a, sweep) ? STATUS_OK : is_spared(a, sweep, id, execution, &stays);
+    if (status || stays || (status = look_for_older(a, execution, ret_has_older)))
+        return status;
+    const bool has_older = *ret_has_older;
     if (kept > 0 && (has_older ? is_old && !is_beyond_bytes(a, sweep) : !is_too_much))
         return thin_out(a, id, execution, marks, kept, has_older, ret);
     *ret = !has_older;
@@ -202,10 +256,13 @@ static enum status sweep_execution(struct apply *a, const struct sweep *sweep, s
     if (status && status != STATUS_NOT_FOUND)
         return status;
     struct job_marks *of_job = status == STATUS_OK ? &marks : NULL;
-    bool leaves;
-    status = must_leave(a, sweep, &id, &execution, of_job, &leaves);
+    const uint64_t size = ID_SIZE + rows->bytes.size;
+    bool leaves, has_older = false;
+    status = must_leave(a, sweep, &id, &execution, of_job, &leaves, &has_older);
+    if (!status && leaves)
+        status = history_note_deletion(a, &execution, has_older && of_job ? &marks.newest : NULL, NULL);
     if (status || leaves)
-        return status ? status : delete_execution(a, &id, &execution, ID_SIZE + rows->bytes.size, of_job);
+        return status ? status : delete_execution(a, &id, &execution, size, of_job);
     return has_rule(a, RULE_KEPT_RUNS) && of_job && !marks.deleted
                ? sweep_previous(a, sweep, &id, execution.previous, &marks)
                : STATUS_OK;

@@ -1,5 +1,6 @@
 #include "state/retention/history.h"
 
+#include "state/problems/problems.h"
 #include "state/state_internal.h"
 
 /* SUCCESS, FAILED, or SKIPPED for all that is neither. */
@@ -48,6 +49,57 @@ enum status history_find(struct state_view *view, const struct id *newest, const
     return STATUS_OK;
 }
 
+/* --- from when on the history is complete --- */
+
+/* A run is not due after its creation, so the first missing run of the chain limits all older ones. *ret_ms 0: the
+ * chain is whole. TOO_MANY, without a message: it is too long to tell. */
+static enum status find_cut(struct state_view *view, uint64_t serial, int64_t *ret_ms, struct error *err)
+{
+    struct job_marks marks;
+    enum status status = state_get_marks(view, serial, &marks, err);
+    if (status)
+        return or_absent(status);
+    struct id at = marks.newest;
+    for (uint32_t i = 0; !id_is_zero(&at); i++) {
+        struct execution_row run;
+        if (i == HISTORY_SEARCH_MAX)
+            return STATUS_TOO_MANY;
+        status = history_read_run(view, &at, &run, err);
+        if (status == STATUS_NOT_FOUND)
+            *ret_ms = id_time_ms(&at);
+        if (status)
+            return or_absent(status);
+        at = run.previous;
+    }
+    return STATUS_OK;
+}
+
+static enum status read_deleted(struct state_view *view, uint64_t serial, bool only_failures, int64_t *ret_ms,
+                                struct error *err)
+{
+    struct history_row row;
+    const enum status status = row_get_or_zeros(view, KEY(&histories_table, serial), &row, err);
+    const int64_t deleted_ms = only_failures ? row.deleted_failure_ms : row.deleted_ms;
+    if (!status && deleted_ms > *ret_ms)
+        *ret_ms = deleted_ms;
+    return status;
+}
+
+enum status history_complete_since(struct state_view *view, uint64_t serial, bool only_failures, int64_t *ret_ms,
+                                   struct error *err)
+{
+    int64_t deleted_ms = 0;
+    enum status status = serial != 0 ? find_cut(view, serial, &deleted_ms, err) : STATUS_OK;
+    if (status == STATUS_TOO_MANY)
+        status = read_deleted(view, 0, only_failures, &deleted_ms, err);
+    if (!status)
+        status = read_deleted(view, serial, only_failures, &deleted_ms, err);
+    *ret_ms = deleted_ms != 0 ? deleted_ms + 1 : 0;
+    return status;
+}
+
+/* --- output --- */
+
 enum status history_keeps_output(struct state_view *view, const struct id *execution, bool *ret, struct error *err)
 {
     struct execution_row row;
@@ -60,6 +112,10 @@ enum status history_keeps_output(struct state_view *view, const struct id *execu
         *ret = status == STATUS_OK || view->stamp_ms < id_time_ms(execution);
         return status == STATUS_NOT_FOUND ? STATUS_OK : status;
     }
+    if (!status)
+        status = state_round_has_problem(view, id_is_zero(&row.round) ? execution : &row.round, ret, err);
+    if (!status && *ret)
+        return STATUS_OK;
     if (!status)
         status = state_get_marks(view, row.serial, &marks, err);
     if (!status && !marks.deleted)

@@ -1,8 +1,22 @@
-/* Which old runs retention keeps: the newest ones of each existing job, and its newest success and failure. */
+/* Which old runs retention keeps: the newest ones of each existing job, and its newest success and failure. From level
+ * 4 on also the runs that problems name, and a job's failures apart from its other runs. */
 #ifndef CHRONOS_STATE_RETENTION_HISTORY_H
 #define CHRONOS_STATE_RETENTION_HISTORY_H
 
 #include "state/state.h"
+
+/* histories_table (level 4), key = serial: of a job that has had a failure, or whose chain has a gap. The job 0 stands
+ * for all, and has only the two times. */
+struct history_row {
+    int64_t failures; /* among the job's ended runs */
+    int64_t deleted_ms,
+        deleted_failure_ms; /* the newest due time of a deleted run, and of a deleted failure; 0: none */
+    struct id floor;        /* all older ended runs are failures; zero: unknown */
+};
+/* The due time from which on retention has deleted no run of the job, or with `only_failures` no failure. Serial 0: of
+ * any job. *ret_ms 0: it has deleted none, as far as the state knows. */
+must_use enum status history_complete_since(struct state_view *view, uint64_t serial, bool only_failures,
+                                            int64_t *ret_ms, struct error *err);
 
 /* One run of a job's chain. An open run has the status PENDING, and only `trigger`, `previous` and `scheduled_ms`.
  * NOT_FOUND: retention has deleted it. */
@@ -24,8 +38,8 @@ must_use enum status history_find(struct state_view *view, const struct id *newe
                                   enum run_status status, bool only_newest, struct history_place *ret,
                                   struct error *err);
 
-/* Whether the output of the run must stay at any age: the run is the newest success or failure of an existing job, or
- * this state does not know yet how it ends. */
+/* Whether the output of the run must stay at any age: a problem names its round, it is the newest success or failure of
+ * an existing job, or this state does not know yet how it ends. */
 must_use enum status history_keeps_output(struct state_view *view, const struct id *execution, bool *ret,
                                           struct error *err);
 

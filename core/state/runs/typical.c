@@ -1,5 +1,6 @@
 #include "state/runs/typical.h"
 
+#include "state/rounds/values.h"
 #include "state/runs/ended.h"
 #include "state/trends/trends.h"
 
@@ -11,6 +12,7 @@ enum {
 struct estimate {
     struct state_view *view;
     uint64_t serial;
+    const uint64_t *values; /* NULL: any */
     uint32_t work;
 };
 
@@ -57,7 +59,8 @@ static enum status step_back(struct estimate *e, struct id *at, int64_t *ret_ms,
     *ret_ms = -1;
     enum status status = state_get_execution(e->view, at, &ended, err);
     if (!status) {
-        *ret_ms = ended.status == RUN_SUCCESS ? ended_duration_ms(&ended) : -1;
+        const bool is_alike = e->values == NULL || values_key(ended.params) == *e->values;
+        *ret_ms = ended.status == RUN_SUCCESS && is_alike ? ended_duration_ms(&ended) : -1;
         *at = ended.previous;
     } else if (status == STATUS_NOT_FOUND && !(status = state_get_open(e->view, at, &open, err))) {
         *at = open.previous;
@@ -84,15 +87,26 @@ static enum status recent_time(struct estimate *e, int64_t *ret_ms, struct error
     return or_absent(status);
 }
 
-enum status typical_duration(struct state_view *view, uint64_t serial, int64_t due_ms, struct typical *ret,
-                             struct error *err)
+/* Trends do not tell values apart, so weekdays count only for the defaults. */
+static enum status estimate(struct estimate e, int64_t due_ms, struct typical *ret, struct error *err)
 {
-    struct estimate e = {.view = view, .serial = serial};
     const uint32_t day = trend_day_of(due_ms);
     enum status status = STATUS_OK;
-    ret->ms = time_apart(&e, day - 7);
+    ret->ms = e.values == NULL || *e.values == 0 ? time_apart(&e, day - 7) : -1;
     if (ret->ms < 0 || time_apart(&e, day - 14) < 0)
         status = recent_time(&e, &ret->ms, err);
     ret->work = e.work;
     return status;
+}
+
+enum status typical_duration(struct state_view *view, uint64_t serial, int64_t due_ms, struct typical *ret,
+                             struct error *err)
+{
+    return estimate((struct estimate){.view = view, .serial = serial}, due_ms, ret, err);
+}
+
+enum status typical_duration_of(struct state_view *view, uint64_t serial, uint64_t values, int64_t due_ms,
+                                struct typical *ret, struct error *err)
+{
+    return estimate((struct estimate){.view = view, .serial = serial, .values = &values}, due_ms, ret, err);
 }

@@ -15,5 +15,8 @@ struct typical {
  * from the days next to it in both weeks before. */
 must_use enum status typical_duration(struct state_view *view, uint64_t serial, int64_t due_ms, struct typical *ret,
                                       struct error *err);
+/* The same among the runs that have this values_key. */
+must_use enum status typical_duration_of(struct state_view *view, uint64_t serial, uint64_t values, int64_t due_ms,
+                                         struct typical *ret, struct error *err);
 
 #endif

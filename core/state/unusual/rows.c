@@ -1,6 +1,7 @@
 /* Encodes, checks and reads the rows about unusual runs. */
 #include <string.h>
 
+#include "state/state_internal.h"
 #include "state/unusual/rows_internal.h"
 #include "state/tables.h"
 
@@ -124,6 +125,29 @@ const struct row_table usual_histories_table = {
     .key = {KEY_KIND(48), KEY_U64, KEY_U32, KEY_KIND(24)},
     ROW_CODEC(struct usual_history, history),
     .limit = {LIMIT_OWNER, "its job, or its host"},
+};
+
+#define SET_FIELDS(i) INT(10 + 2 * i, usual_sets, items[i].values), INT(11 + 2 * i, usual_sets, items[i].uses)
+static const struct member_field sets_fields[] = {
+    INT(1, usual_sets, strangers),
+    ID(2, usual_sets, newest),
+    SET_FIELDS(0),
+    SET_FIELDS(1),
+    SET_FIELDS(2),
+    SET_FIELDS(3),
+    SET_FIELDS(4),
+    SET_FIELDS(5),
+    SET_FIELDS(6),
+    SET_FIELDS(7),
+};
+
+/* Key: job. */
+const struct row_table usual_sets_table = {
+    .name = "usual_sets",
+    .store = STATE_COPIES,
+    .key = {KEY_KIND(141), KEY_U64},
+    ROW_FIELDS(usual_sets, sets_fields),
+    .limit = {LIMIT_OWNER, "its job"},
 };
 
 /* Key: host, job: the host has a history of the job. The row is 0. */

@@ -3,6 +3,8 @@
 
 #include "lib/base/array.h"
 #include "node/views/explain_verdict.h"
+#include "state/retention/history.h"
+#include "state/tables.h"
 
 enum status found_runs_add(struct found_runs *runs, const struct found_run *run, struct error *err)
 {
@@ -21,7 +23,9 @@ enum status found_runs_read(struct explain_context *e, struct found_runs *runs)
     static _Thread_local struct open_run open;
     struct execution_row ended;
     struct id at = e->timetable.marks.newest;
-    enum status status = STATUS_OK;
+    struct history_row history;
+    enum status status = row_get_or_zeros(view, KEY(&histories_table, e->timetable.job.serial), &history, e->err);
+    runs->deleted_ms = history.deleted_ms; /* the chain does not show its gaps */
     while (!id_is_zero(&at) && status == STATUS_OK) {
         struct found_run run = {.execution = at};
         status = state_get_open(view, &at, &open, e->err);
@@ -33,7 +37,7 @@ enum status found_runs_read(struct explain_context *e, struct found_runs *runs)
             at = open.previous;
         } else if (status == STATUS_NOT_FOUND) {
             status = state_get_execution(view, &at, &ended, e->err);
-            if (status == STATUS_NOT_FOUND)
+            if (status == STATUS_NOT_FOUND && id_time_ms(&at) > runs->deleted_ms)
                 runs->deleted_ms = id_time_ms(&at);
             if (status != STATUS_OK)
                 return status == STATUS_NOT_FOUND ? STATUS_OK : status; /* retention has deleted the rest */

@@ -20,6 +20,7 @@
 #include "node/views/lock_users.h"
 #include "node/views/run_history.h"
 #include "node/views/run_member.h"
+#include "state/retention/history.h"
 #include "state/rows/members.h"
 #include "state/runs/typical.h"
 #include "state/tables.h"
@@ -471,6 +472,19 @@ static enum status read_runs(struct run_list_query *query, struct error *err)
     return query->by_job ? list_chain(query, err) : is_indexed(query) ? list_failed(query, err) : list_all(query, err);
 }
 
+/* Retention deletes no open run, and a round says itself whether it lacks runs. */
+static enum status write_completeness(struct run_list_query *query, struct error *err)
+{
+    int64_t since_ms = 0;
+    const enum status status =
+        wants_only_open(query) || !id_is_zero(&query->round)
+            ? STATUS_OK
+            : history_complete_since(query->view, query->serial, is_indexed(query), &since_ms, err);
+    if (since_ms > query->since_ms)
+        json_member_time(&query->w, "complete_since", since_ms);
+    return status;
+}
+
 static enum status read_list(void *data, struct state_view *view, struct buffer *out, struct error *err)
 {
     struct run_list_query *query = data;
@@ -496,6 +510,7 @@ static enum status read_list(void *data, struct state_view *view, struct buffer 
     if (!query->is_csv) {
         json_array_end(&query->w);
         pagination_write_next(&query->w, cursor_kind(query), next_key(query));
+        status = status != STATUS_OK ? status : write_completeness(query, err);
         json_object_end(&query->w);
     }
     state_view_end(&query->jobs);

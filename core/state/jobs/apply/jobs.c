@@ -4,6 +4,7 @@
 
 #include "state/calls/apply_internal.h"
 #include "state/copies/apply/copies.h"
+#include "state/retention/apply_internal.h"
 #include "state/rounds/apply/rounds_internal.h"
 #include "state/rows/members.h"
 #include "state/runs/apply/approval.h"
@@ -515,6 +516,8 @@ static enum status remove_job(struct apply *a, struct job *job)
         status = forget_rules(a, &job->spec);
     if (!status)
         status = trends_forget_job(a, job->row.serial, job->row.created_ms);
+    if (!status)
+        status = history_forget_job(a, job->row.serial);
     if (!status)
         status = publish_deleted(a, job);
     if (!status)

@@ -2,6 +2,7 @@
 #include <string.h>
 
 #include "state/calls/apply_internal.h"
+#include "state/retention/apply_internal.h"
 #include "state/rounds/apply/rounds_internal.h"
 #include "state/runs/apply/approval.h"
 #include "state/runs/apply/detach.h"
@@ -111,7 +112,9 @@ static enum status put_failed(struct apply *a, const struct open_run *run, enum 
 {
     if (!run_status_is_failure(status))
         return STATUS_OK;
-    return apply_insert(a, KEY(&failed_table, &run->execution), &(struct failed_row){status, run->serial});
+    const enum status put =
+        apply_insert(a, KEY(&failed_table, &run->execution), &(struct failed_row){status, run->serial});
+    return put ? put : history_count_failure(a, run, +1);
 }
 
 enum status rewrite_execution(struct apply *a, struct open_run *run, struct run_end *end, bool *ret_had_failed)
@@ -133,6 +136,8 @@ enum status rewrite_execution(struct apply *a, struct open_run *run, struct run_
     status = apply_delete(a, KEY(&executions_table, &run->execution));
     if (!status && *ret_had_failed)
         status = apply_delete(a, KEY(&failed_table, &run->execution));
+    if (!status && *ret_had_failed)
+        status = history_count_failure(a, run, -1);
     char unusual[ERROR_TEXT_SIZE];
     struct run_end noted = *end;
     if (!status)

@@ -43,6 +43,8 @@ export function Runs({query, now}) {
   const jobs = useJobs();
   const {pages, error, older} = usePages("executions", toParameters(filter, opened), opened, ["run"]);
   const runs = pages.flatMap((page) => page.executions);
+  const completeSince = Date.parse(pages.at(-1)?.complete_since);
+  const isCut = completeSince > 0 && (!older || Date.parse(runs.at(-1)?.scheduled_time) < completeSince);
   const shown = filter.unusual ? {...filter, status: "unusual"} : filter;
   const setShown = (next) => setFilter(next.status === "unusual" ? {...next, status: "", unusual: "true"} : {...next, unusual: ""});
   const lead = filter.round && h("button", {type: "button", onClick: () => setFilter({...filter, round: ""})}, "Show all rounds");
@@ -53,6 +55,7 @@ export function Runs({query, now}) {
     error?.status === 404 ? h(NoSuchJob, {name: filter.job, jobs, onChoose: (job) => setFilter({...filter, job})}) : pages.length === 0 && h(Waiting, {what: "the runs", error}),
     pages.length > 0 && runs.length === 0 && !older && h("p", {className: "quiet"}, "There is no such run."),
     runs.length > 0 && h(Table, {isPlain: true, columns: ["Job", "Due", "Result", "Took", "Ran on"], rows: runs.map(toRow(now))}),
+    isCut && h("p", {className: "quiet"}, `The list is complete only from ${when(completeSince, now)} on. Retention has deleted earlier runs.`),
     older,
   );
 }

@@ -1,0 +1,16 @@
+/* Keeps histories_table (history.h). Below feature level 4 these do nothing. Conventions: state/apply/apply_internal.h.
+ */
+#ifndef CHRONOS_STATE_RETENTION_APPLY_INTERNAL_H
+#define CHRONOS_STATE_RETENTION_APPLY_INTERNAL_H
+
+#include "state/apply/apply_internal.h"
+
+/* The ended run has become a failure (+1), or is none any more (-1). */
+must_use enum status history_count_failure(struct apply *a, const struct open_run *run, int change);
+/* Before retention deletes a run. `newest`: of its job's chain, if the run leaves a gap in it; otherwise NULL. `floor`:
+ * see struct history_row; NULL: unchanged. */
+must_use enum status history_note_deletion(struct apply *a, const struct execution_row *run, const struct id *newest,
+                                           const struct id *floor);
+must_use enum status history_forget_job(struct apply *a, uint64_t serial);
+
+#endif

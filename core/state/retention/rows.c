@@ -1,0 +1,22 @@
+/* The table of history.h. */
+#include "state/retention/history.h"
+#include "state/state_internal.h"
+
+static const struct member_field history_fields[] = {INT(1, history_row, failures), INT(2, history_row, deleted_ms),
+                                                     INT(3, history_row, deleted_failure_ms),
+                                                     ID(4, history_row, floor)};
+
+static bool is_possible(const void *decoded)
+{
+    const struct history_row *row = decoded;
+    return row->failures >= 0 && row->deleted_ms < INT64_MAX && row->deleted_failure_ms < INT64_MAX;
+}
+
+const struct row_table histories_table = {
+    .name = "histories",
+    .store = STATE_COPIES,
+    .key = {KEY_KIND(140), KEY_U64},
+    ROW_FIELDS(history_row, history_fields),
+    .limit = {LIMIT_OWNER, "its job"},
+    .is_possible = is_possible,
+};
