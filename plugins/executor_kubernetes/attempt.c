@@ -8,6 +8,7 @@
 
 enum {
     QUIET_MS = 2000,
+    PATIENCE_MS = 30000, /* a shorter outage, such as a restart of the API server, alerts nobody */
     REPEAT_FIRST_MS = 1000,
     REPEAT_DOUBLINGS = 3,
     REPEAT_MS_PER_ATTEMPT = 30 /* so that all attempts together repeat at most 33 steps a second */
@@ -47,6 +48,7 @@ void attempt_free(struct attempt *attempt)
     stop_step(attempt);
     timer_stop(&attempt->limit_timer);
     timer_stop(&attempt->quiet_timer);
+    timer_stop(&attempt->patience_timer);
     pod_log_stop(attempt->log);
     manifest_deinit(&attempt->manifest);
     run_outputs_deinit(&attempt->outputs);
@@ -98,9 +100,12 @@ static void show(void *arg)
 {
     const struct attempt *attempt = arg;
     const char *why = attempt->trouble[0] != '\0' ? attempt->trouble : attempt->reason;
+    const bool is_stuck = attempt->trouble[0] != '\0' && attempt->patience_timer.link == NULL;
+    char text[sizeof(CHRONOS_WAITS_STUCK) + SENTENCE_SIZE];
 
+    (void)snprintf(text, sizeof(text), "%s%s", is_stuck ? CHRONOS_WAITS_STUCK : "", why);
     if (attempt->quiet_timer.link == NULL) {
-        (void)attempt->site->detach->waits(attempt->site->host, attempt->token, why[0] != '\0' ? why : NULL);
+        (void)attempt->site->detach->waits(attempt->site->host, attempt->token, text[0] != '\0' ? text : NULL);
     }
 }
 
@@ -139,6 +144,11 @@ void attempt_waits(struct attempt *attempt, const char *what, const char *detail
 
 void attempt_trouble(struct attempt *attempt, const char *why)
 {
+    if (why == NULL) {
+        timer_stop(&attempt->patience_timer);
+    } else if (attempt->trouble[0] == '\0') {
+        timer_start(attempt->site->client, &attempt->patience_timer, PATIENCE_MS, show, attempt);
+    }
     change(attempt, attempt->trouble, why != NULL ? WAITS_FOR_API : "", why != NULL ? why : "");
 }
 

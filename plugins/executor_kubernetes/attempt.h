@@ -62,6 +62,7 @@ struct attempt {
     int64_t blocked_since_ms; /* a quota refuses the Kubernetes Job or the Secret; 0: it has not */
 
     struct timer quiet_timer;
+    struct timer patience_timer; /* runs while `trouble` is young */
     char reason[SENTENCE_SIZE];  /* why it waits; "": it runs */
     char trouble[SENTENCE_SIZE]; /* why the API does not answer; "": it does */
 

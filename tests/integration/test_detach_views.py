@@ -29,7 +29,11 @@ class Views(DetachCase):
             self.says(other, "waits: no quota", "run", "list")
             self.says(other, "It waits: no quota.", *explain)
             self.says(other, "1 running (1 waiting in the executor)", "status")
+            work.put("waits", "the executor cannot go on: the token is refused")
+            wait_for(lambda: other.get("/api/v1/jobs/report").json["health"]["state"] == "held", "the problem")
+            self.assertIn("the token is refused", other.get("/api/v1/problems").json["problems"][0]["cause"])
             work.remove("waits")
+            wait_for(lambda: other.get("/api/v1/problems").json["total"] == 0, "the end of the problem")
 
             work.put("output", "one\n")
             connection = http.client.HTTPConnection("127.0.0.1", other.port, timeout=DEADLINE_S)

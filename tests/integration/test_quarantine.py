@@ -188,6 +188,18 @@ class NodeTest(TestCase):
             wait_for(lambda: self.node.execution(run)["status"] == "lost", "the end of the run")  # pylint: disable=cell-var-from-loop
         wait_for(lambda: self.is_quarantined("long") and self.is_quarantined("fatal"), "both jobs to be quarantined")
 
+    def test_a_quarantined_plugin_is_a_problem_of_its_jobs(self):
+        def causes():
+            return [problem["cause"] for problem in self.node.get("/api/v1/problems?job=sound").json["problems"]]
+        self.node.close()
+        self.begin(4)
+        self.node.create(**fatal("sound", how=""))
+        for name in ("one", "two", "three"):
+            self.quarantine(name)
+        self.assertIn("its plugin is quarantined", wait_for(causes, "the problem")[0])
+        self.assertEqual(self.node.post("/api/v1/executors/crash/release").status, 204)
+        wait_for(lambda: not causes(), "the end of the problem")
+
     def test_answers(self):
         self.node.create(**fatal("four", how=""))
         notifier = {"on": ["failed"], "command": 'echo "$CHRONOS_EVENT_SUBJECT: $CHRONOS_EVENT_TEXT"'}

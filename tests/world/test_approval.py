@@ -184,7 +184,8 @@ class Approval(CtlCase):
 
     def test_pagerduty_is_not_asked_by_default(self):
         webhook = {"url": "http://127.0.0.1:1/", "form": "pagerduty", "routing_key": "k"}
-        self.assertNotIn("approval", self.node.put("/api/v1/notifiers/pager?dry_run=true", {"webhook": webhook}).json["on"])
+        events = self.node.put("/api/v1/notifiers/pager?dry_run=true", {"webhook": webhook}).json["on"]
+        self.assertEqual(("approval" in events, "deadline_missed" in events), (False, True))
 
     def test_it_holds_no_lock_and_approved_runs_take_turns(self):
         self.make("load", approval=True, locks=["db"])

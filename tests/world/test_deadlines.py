@@ -75,6 +75,7 @@ class OneNode(DeadlineCase):
         self.release("extract")
         self.assertGreater(instant(self.deadline(run, "missed")["completed_at"]), at(MONDAY, 5, 20))
         self.deadline(self.newest("load"), "met")
+        self.eventually(lambda: self.stage.get("/problems")["total"], 0)
         self.assertEqual((self.overview(), self.health("extract")["state"]), ([("extract", "missed")], "ok"))
         self.go_to(at(TUESDAY, 3))
         self.deadline(self.newest("extract"), "met")
@@ -147,7 +148,7 @@ class OneNode(DeadlineCase):
         self.go_to(at(MONDAY, 2, 1))
         self.told(*((name, event) for name in late for event in (RISK, MISSED)))
         self.assertEqual(self.error("paused", MISSED), "it was due by 02:00 UTC, and a step was paused")
-        self.assertRegex(self.stage.ctl("status").stdout, "end missed it.*: end-2 was disabled")
+        self.assertRegex(self.stage.ctl("status").stdout, "end .*missed its deadline: .*, and end-2 was disabled")
 
     def test_repeats_are_held_back_for_12_hours(self):
         self.api("PUT", "/notifiers/all", self.inbox.notifier("all", on=[MISSED], repeat=True))
@@ -207,7 +208,72 @@ class OneNode(DeadlineCase):
         self.deadline(self.newest("old"), None)
         self.told(("new", RISK), ("waits", RISK))
         self.go_to(at(MONDAY, 3, 30))
-        self.eventually(lambda: self.inbox.events("slow"), [("new", RISK)])
+        self.eventually(lambda: sorted(self.inbox.events("slow")), [("new", RISK), ("waits", RISK)])
+
+
+class Problems(DeadlineCase):
+    def problems(self):
+        return sorted((one["job_name"], one["kind"], one["params"].get("region")) for one in self.stage.get("/problems")["problems"])
+
+    def test_one_cause_is_one_problem_until_the_work_is_done(self):
+        self.api("PUT", "/notifiers/usual", self.inbox.notifier("usual"))
+        self.api("PUT", "/notifiers/pager", self.inbox.notifier("pager", on=[RISK, MISSED, "recovered"]))
+        self.job("extract", deadline="10m", params={"region": "eu"})
+        self.job("load", "extract", **ONCE)
+        self.commands.set_fault("load")
+        self.trigger("extract", params={"region": "us"})
+        self.told(("extract", RISK))
+        self.assertEqual((self.problems(), self.inbox.events("usual")), ([("load", "work", "us")], [("load", "failed")]))
+        self.commands.set_fault("load", None)
+        self.trigger("extract")
+        self.go_to(self.stage.clock.now() + 11 * MINUTE_S)
+        self.told(("extract", RISK), ("extract", MISSED))
+        self.assertEqual((self.problems(), self.health("extract")["state"]), ([("extract", "deadline", "us"), ("load", "work", "us")], "ok"))
+        self.trigger("extract", params={"region": "us"})
+        self.eventually(self.problems, [])
+        self.eventually(lambda: self.inbox.events("pager"), [("extract", RISK), ("extract", MISSED), ("extract", "recovered")])
+        self.assertEqual(len({notice.alert for notice in self.inbox.accepted if notice.notifier == "pager"}), 1)
+
+    def test_a_dismissed_failure_misses_no_deadline(self):
+        self.job("report", deadline="10m", **ONCE)
+        self.fail_once("report")
+        self.told(("report", RISK))
+        problem, = self.stage.get("/problems")["problems"]
+        self.api("POST", f"/problems/{problem['id']}/dismiss", {"comment": "not needed"})
+        self.go_to(self.stage.clock.now() + 11 * MINUTE_S)
+        self.deadline(self.newest("report"), "missed")
+        self.assertEqual((self.problems(), self.inbox.events("chat")), ([], [("report", RISK)]))
+
+    def test_it_holds_when_no_run_starts(self):
+        self.job("payroll", schedule="0 1 * * *", missed_run_policy="ignore", deadline="2h")
+        self.job("pay", "payroll", deadline="2h")
+        self.go_to(at(MONDAY, 3, 1))
+        self.told(*((name, MISSED) for name in ("payroll", "pay")))
+        self.assertEqual((self.started(), sorted(self.overview())), ([], [("pay", "missed"), ("payroll", "missed")]))
+        self.trigger("payroll")
+        self.eventually(self.problems, [])
+
+    def test_a_job_that_has_disabled_itself_keeps_its_deadlines(self):
+        self.job("stopped", schedule="0 1 * * *", deadline="1h", disable_on_failure=1, **ONCE)
+        self.commands.set_fault("stopped")
+        self.go_to(at(MONDAY, 1))
+        self.told(("stopped", RISK))
+        for count, day in enumerate((MONDAY, TUESDAY), 1):
+            self.go_to(at(day, 2, 1))
+            self.told(("stopped", RISK), *[("stopped", MISSED)] * count)
+        self.commands.set_fault("stopped", None)
+        self.api("POST", "/jobs/stopped/enable")
+        self.trigger("stopped")
+        self.eventually(self.problems, [])
+
+    def test_an_approval_needs_time(self):
+        self.job("deploy", deadline="20m", approval=True)
+        run = self.api("POST", "/jobs/deploy/trigger")
+        self.deadline(run, "on_time")
+        self.stage.clock.move_to(self.stage.clock.now() + 6 * MINUTE_S)
+        self.told(("deploy", RISK))
+        self.then("POST", f"/executions/{run['id']}/approve")
+        self.eventually(self.problems, [])
 
 
 class Hosts(TestCase):
@@ -223,11 +289,11 @@ class Hosts(TestCase):
         fleet.hold("late")
         run = node.trigger("late")["id"]
         wait_for(lambda: any(b"late missed its deadline" in body for *_, body in hook.received), "the message")
-        fleet.release("late")
-        self.assertEqual(node.ended(run)["deadline"]["state"], "missed")
         for team, count in (("a", 1), ("b", 0)):
             token = node.post("/api/v1/tokens", {"name": team, "role": "viewer", "tags": {"team": team}}).json["token"]
             self.assertEqual(len(node.get("/api/v1/attention", headers={"Authorization": f"Bearer {token}"}).json["deadlines"]), count)
+        fleet.release("late")
+        self.assertEqual(node.ended(run)["deadline"]["state"], "missed")
         self.check_what_does_not_meet_it(node, fleet)
         self.check_causes(node)
         self.check_a_late_report(node, fleet, hook)

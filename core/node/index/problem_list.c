@@ -49,7 +49,8 @@ static bool add_problem(void *arg, const struct problem *problem)
         a->status = state_problem_is_effect(a->view, problem, &is_effect, a->err);
     if (a->status != STATUS_OK)
         return false;
-    if (is_effect && scope_has_job(a->view, (uint64_t)problem->blocked.culprit, a->reader->scope))
+    const int64_t culprit = problem_is_echo(problem) ? problem->failed.culprit : problem->blocked.culprit;
+    if (is_effect && scope_has_job(a->view, (uint64_t)culprit, a->reader->scope))
         return true;
     if (!ARRAY_RESERVE(&list->places, &list->capacity, list->count + 1)) {
         a->status = error_no_memory(a->err);

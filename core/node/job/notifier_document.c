@@ -48,14 +48,15 @@ static bool is_for_pagerduty(const cJSON *config)
 }
 
 /* The bit of `deleted` says that the list was made at level 3: see notifier_events. By default PagerDuty gets no
- * `approval` and no deadlines, because nothing would resolve such an incident. */
+ * `approval`, and below level 4 no deadlines, because nothing would resolve such an incident. */
 static int64_t read_events(const struct fields *fields, uint32_t level)
 {
     const bool pages = is_for_pagerduty(field_get(fields, "config")) || is_for_pagerduty(field_get(fields, "webhook"));
     const cJSON *list = field_get(fields, "on"), *event;
     const int64_t of_level_3 = event_bits(NULL) >> EVENT_HELD << EVENT_HELD;
     const int64_t on_request = 1 << EVENT_BLOCKED | 1 << EVENT_UNUSUAL;
-    const int64_t unresolved = 1 << EVENT_APPROVAL | 1 << EVENT_DEADLINE_AT_RISK | 1 << EVENT_DEADLINE_MISSED;
+    const int64_t of_deadlines = 1 << EVENT_DEADLINE_AT_RISK | 1 << EVENT_DEADLINE_MISSED;
+    const int64_t unresolved = 1 << EVENT_APPROVAL | (level < LEVEL_POLICY ? of_deadlines : 0);
     const int64_t left_out = level < LEVEL_ROUNDS ? of_level_3 : on_request | (pages ? unresolved : 0);
     int64_t tells = list == NULL ? event_bits(NULL) & ~left_out : 0;
     cJSON_ArrayForEach(event, list) {

@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "node/job/scope.h"
+#include "state/problems/problems.h"
 #include "state/rounds/read.h"
 #include "state/tables.h"
 
@@ -43,10 +44,11 @@ static enum status read_deadline(struct deadline_reader *r, const struct deadlin
     r->last.state = outlook_judge(&outlook, row.at_ms, is_missed);
     r->last.culprit = outlook.culprit;
     r->last.cause = outlook_cause(&outlook);
+    r->last.has_round = row.missed_for == REASON_NONE;
     r->last.due_ms = row.due_ms;
     r->last.at_ms = row.at_ms;
     r->last.expected_ms = expected_ms(&outlook);
-    r->last.done_ms = outlook.kind == OUTLOOK_DONE ? outlook.end_ms : 0;
+    r->last.done_ms = outlook.kind == OUTLOOK_DONE ? outlook.end_ms : row.done_ms;
     return STATUS_OK;
 }
 
@@ -92,7 +94,8 @@ static void write_object(struct deadline_reader *r, const struct shown_deadline 
     json_member_string(w, "job_name", is_there ? spec.name : NULL);
     if (is_listed && is_there) {
         write_id(w, "job_id", JOB_ID_PREFIX, &spec.id);
-        write_id(w, "round", EXECUTION_ID_PREFIX, &shown->key.round);
+        if (shown->has_round)
+            write_id(w, "round", EXECUTION_ID_PREFIX, &shown->key.round);
         json_member_time(w, "scheduled_time", shown->due_ms);
         write_cause(r, shown, w);
     }
@@ -216,23 +219,55 @@ static void add_alarm(struct deadline_alarms *alarms, const struct shown_deadlin
         alarms->items[at] = *shown;
 }
 
-enum status deadline_alarms_read(struct deadline_reader *r, struct deadline_alarms *ret)
+static enum status take_alarm(struct deadline_reader *r, const struct deadline_key *key, struct deadline_alarms *ret)
 {
     const struct shown_deadline *shown = &r->last;
+    const enum status status = read_deadline(r, key);
+    const bool is_old = shown->done_ms != 0 && r->outlook.now_ms - shown->done_ms > SHOWN_AFTER_DONE_MS;
+    if (!status && (shown->state == DEADLINE_AT_RISK || shown->state == DEADLINE_MISSED) && !is_old &&
+        !is_switched_off(r, key->serial))
+        add_alarm(ret, shown);
+    return status;
+}
+
+static enum status read_alarm_rows(struct deadline_reader *r, struct deadline_alarms *ret)
+{
     struct deadline_key job = {.serial = 0};
     struct deadline_row alarm;
     enum status status = STATUS_OK;
-    ret->count = ret->at_risk = ret->missed = 0;
-    for (int i = 0; i < DEADLINE_ALARMS_READ_MAX && r->has_any; i++) {
-        if ((status = state_next_deadline(r->outlook.view, &deadline_alarms_table, &job, &alarm, r->outlook.err)) ||
-            (status = read_deadline(r, &(struct deadline_key){alarm.round, job.serial})))
-            break;
-        const bool is_old = shown->done_ms != 0 && r->outlook.now_ms - shown->done_ms > SHOWN_AFTER_DONE_MS;
-        if ((shown->state == DEADLINE_AT_RISK || shown->state == DEADLINE_MISSED) && !is_old &&
-            !is_switched_off(r, job.serial))
-            add_alarm(ret, shown);
-    }
+    for (int i = 0; i < DEADLINE_ALARMS_READ_MAX && !status; i++)
+        if (!(status = state_next_deadline(r->outlook.view, &deadline_alarms_table, &job, &alarm, r->outlook.err)))
+            status = take_alarm(r, &(struct deadline_key){alarm.round, job.serial}, ret);
     return or_absent(status);
+}
+
+/* Of the problems of a job with equal values, the one with the newest round counts. The keys put them side by side. */
+static enum status read_problems(struct deadline_reader *r, struct deadline_alarms *ret)
+{
+    struct rows rows = rows_of(r->outlook.view, KEY(&problems_table), r->outlook.err);
+    struct problem problem, newest = {.key.serial = 0};
+    enum status status = STATUS_OK;
+    for (int count = 0; count < DEADLINE_ALARMS_READ_MAX && !status && rows_next_key(&rows);) {
+        if (key_number(&rows.key, 2) != PROBLEM_DEADLINE || !rows_decode(&rows, &problem) || problem.is_dismissed)
+            continue;
+        count++;
+        const bool is_same = problem.key.serial == newest.key.serial && problem.key.values == newest.key.values;
+        if (!is_same && newest.key.serial != 0)
+            status = take_alarm(r, &(struct deadline_key){newest.first_round, newest.key.serial}, ret);
+        if (!is_same || problem.last_ms > newest.last_ms)
+            newest = problem;
+    }
+    status = rows_end(&rows, status);
+    if (status || newest.key.serial == 0)
+        return status;
+    return take_alarm(r, &(struct deadline_key){newest.first_round, newest.key.serial}, ret);
+}
+
+enum status deadline_alarms_read(struct deadline_reader *r, struct deadline_alarms *ret)
+{
+    ret->count = ret->at_risk = ret->missed = 0;
+    const enum status status = r->has_any ? read_alarm_rows(r, ret) : STATUS_OK;
+    return status || !r->has_any ? status : read_problems(r, ret);
 }
 
 enum status deadlines_append(struct state_view *view, const struct scope *scope, int64_t now_ms, struct buffer *out,

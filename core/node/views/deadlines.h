@@ -10,6 +10,7 @@ struct shown_deadline {
     struct deadline_key key;
     enum deadline_state state;                   /* VOID: there is none */
     int64_t due_ms, at_ms, expected_ms, done_ms; /* the last two: 0 if unknown */
+    bool has_round;                              /* false: the due time had no run */
     uint64_t culprit;                            /* see struct outlook */
     const char *cause;                           /* see outlook_cause */
 };
@@ -32,7 +33,8 @@ must_use enum status deadline_write_of_round(struct deadline_reader *r, const st
 must_use enum status deadline_write_of_step(struct deadline_reader *r, const struct deadline_key *key,
                                             struct json_writer *w);
 
-/* The jobs whose deadline is at risk or missed, among the first DEADLINE_ALARMS_READ_MAX that were reported. */
+/* The deadlines that are at risk or missed, one for a job and its values, among the first DEADLINE_ALARMS_READ_MAX that
+ * were reported. */
 enum { DEADLINES_LISTED = 50, DEADLINE_ALARMS_READ_MAX = 10000 };
 struct deadline_alarms {
     uint32_t at_risk, missed;

@@ -5,6 +5,7 @@
 
 #include "node/job/scope.h"
 #include "node/views/problems.h"
+#include "state/deadlines/outlook.h"
 #include "state/hosts/rollout.h"
 #include "state/rounds/values.h"
 #include "state/runs/ended.h"
@@ -30,6 +31,22 @@ static void write_id(struct json_writer *w, const char *key, const char *prefix,
     json_member_string(w, key, id_is_zero(id) ? NULL : text);
 }
 
+/* The stored text of a deadline names no other step, because a reader may not see that job. */
+static void name_late_step(const struct writing *p, char cause[HEALTH_REASON_SIZE])
+{
+    const struct deadline_key key = {p->problem->first_round, p->problem->key.serial};
+    struct error ignored; /* the name is left out */
+    struct outlook_reader reader = {.view = p->view, .err = &ignored, .now_ms = p->reader->now_ms};
+    struct outlook outlook;
+    struct job_spec spec;
+    char *step = strstr(cause, ", and a step ");
+    if (step != NULL && !outlook_of_steps(&reader, &key, true, &outlook) && outlook.culprit != 0 &&
+        scope_has_job(p->view, outlook.culprit, p->reader->scope) &&
+        !state_get_spec(p->view, outlook.culprit, &spec, &ignored))
+        (void)snprintf(step, HEALTH_REASON_SIZE - (size_t)(step - cause), ", and %s %s", spec.name,
+                       outlook_cause(&outlook));
+}
+
 static void write_subject(const struct writing *p)
 {
     const struct problem *problem = p->problem;
@@ -47,6 +64,8 @@ static void write_subject(const struct writing *p)
                        subject.failed == STATUS_OK && subject.size > 0 ? subject.data : p->owner->name);
     buffer_deinit(&subject);
     problem_cause(p->view, p->owner, problem, cause);
+    if (problem->key.kind == PROBLEM_DEADLINE)
+        name_late_step(p, cause);
     json_member_string(p->w, "cause", cause);
 }
 

@@ -8,6 +8,7 @@
 #include "node/job/scope.h"
 #include "state/jobs/selection.h"
 #include "state/rounds/rows.h"
+#include "state/rounds/values.h"
 #include "state/runs/typical.h"
 #include "state/tables.h"
 
@@ -90,7 +91,8 @@ static enum status judge_run(const struct walk *w, const struct id *execution, s
     ret->failed.count = run.extras.is_warned || (limit_ms > 0 && elapsed_ms > limit_ms);
     if (ret->failed.count > 0 || run.phase != PHASE_RUNNING || run_is_old(&run) || elapsed_ms <= SLOW_MIN_MS)
         return STATUS_OK;
-    status = typical_duration(w->view, w->owner->serial, run.scheduled_ms, &usual, w->err);
+    status =
+        typical_duration_of(w->view, w->owner->serial, values_key(run.extras.params), run.scheduled_ms, &usual, w->err);
     if (status != STATUS_OK || usual.ms < 0 || elapsed_ms / SLOW_FACTOR <= usual.ms)
         return status;
     duration_format(usual.ms < 1000 ? usual.ms : usual.ms / 1000 * 1000, text);
@@ -192,7 +194,7 @@ enum health_state problem_health(const struct problem *problem)
     static const enum health_state of_kind[PROBLEM_KIND_COUNT] = {
         [PROBLEM_HELD] = HEALTH_HELD,       [PROBLEM_SLOW] = HEALTH_SLOW,   [PROBLEM_SILENT] = HEALTH_SILENT,
         [PROBLEM_STOPPED] = HEALTH_FAILING, [PROBLEM_DEADLINE] = HEALTH_OK, [PROBLEM_HOSTS_LOST] = HEALTH_OK,
-        [PROBLEM_EXECUTOR] = HEALTH_HELD};
+    };
     enum job_event event;
     if (!problem_is_work(problem->key.kind))
         return of_kind[problem->key.kind];
@@ -307,6 +309,19 @@ static void say_work(char text[HEALTH_REASON_SIZE], struct state_view *view, con
         say_block(text, view, problem);
 }
 
+/* The leader knows only that no node offers the executor. */
+static void say_quarantine(char text[HEALTH_REASON_SIZE], struct state_view *view, uint64_t serial)
+{
+    char version[STRIKE_VERSION_SIZE];
+    struct job_spec spec;
+    struct error ignored; /* the advice is left out */
+    int64_t since_ms;
+    if (!state_get_spec(view, serial, &spec, &ignored) && strstr(text, " has the executor ") != NULL &&
+        !state_find_quarantine(view, spec.executor, version, &since_ms, &ignored))
+        say(text, "; its plugin is quarantined: install another version, or run `chronosctl executor release %s`",
+            spec.executor);
+}
+
 void problem_cause(struct state_view *view, const struct problem_owner *owner, const struct problem *problem,
                    char ret[HEALTH_REASON_SIZE])
 {
@@ -334,9 +349,13 @@ void problem_cause(struct state_view *view, const struct problem_owner *owner, c
                                                          : "disabled by disable_on_failure; enable it");
         break;
     case PROBLEM_HELD:
+        say(ret, "%s", error);
+        say_quarantine(ret, view, owner->serial);
+        break;
     case PROBLEM_DEADLINE:
+        say(ret, "%s its deadline: %s", (problem->troubles & TROUBLE_LATE) != 0 ? "missed" : "may miss", error);
+        break;
     case PROBLEM_HOSTS_LOST:
-    case PROBLEM_EXECUTOR:
     case PROBLEM_KIND_COUNT:
         say(ret, "%s", error);
         break;

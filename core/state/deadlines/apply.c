@@ -2,6 +2,7 @@
 #include "state/deadlines/apply_internal.h"
 
 #include "state/deadlines/outlook.h"
+#include "state/problems/classes.h"
 #include "state/rounds/apply/pipelines.h"
 
 /* --- rows --- */
@@ -26,14 +27,20 @@ static enum status drop(struct apply *a, const struct row_table *table, const st
     return apply_drop(a, &at);
 }
 
-static enum status publish(struct apply *a, const struct deadline_key *key, bool is_open)
+static enum status publish(struct apply *a, const struct deadline_key *key, enum deadline_change what)
 {
     struct state_change *change = state_changes_add(a->changes, CHANGE_DEADLINE, key->serial);
     if (change == NULL)
         return error_set(a->err, STATUS_NO_MEMORY, "out of memory for the changes of a batch");
     change->execution = key->round;
-    change->count = is_open;
+    change->count = what;
     return STATUS_OK;
+}
+
+enum status deadline_save(struct apply *a, const struct deadline_key *key, const struct deadline_row *row)
+{
+    const enum status status = save(a, &deadlines_table, key, row);
+    return status || deadline_is_watched(row) ? status : publish(a, key, DEADLINE_CLOSED);
 }
 
 /* --- new rounds --- */
@@ -47,7 +54,7 @@ static enum status open_deadline(struct apply *a, const struct open_run *run, ui
         return status;
     row = (struct deadline_row){.due_ms = run->scheduled_ms, .at_ms = deadline > 0 ? run->scheduled_ms + deadline : 0};
     status = save(a, &deadlines_table, &key, &row);
-    return status ? status : publish(a, &key, true);
+    return status ? status : publish(a, &key, DEADLINE_OPENED);
 }
 
 static bool has_serial(const uint64_t *serials, uint32_t count, uint64_t serial)
@@ -93,15 +100,52 @@ enum status deadlines_begin(struct apply *a, const struct job_spec *spec, const 
     return status || !has_steps ? status : open_below(a, run);
 }
 
+/* --- due times without a run --- */
+
+/* The old cluster may have done the times that a restore drops. */
+static bool is_owed(const struct apply *a, const struct decided_range *range)
+{
+    return has_rule(a, RULE_PROBLEMS) && reason_class(range->reason) == CLASS_PROBLEM &&
+           range->reason != REASON_RESTORED;
+}
+
+/* The last time stands for the range. The leader computes `at_ms`. */
+enum status deadlines_miss(struct apply *a, uint64_t serial, const struct decided_range *range)
+{
+    const struct deadline_key key = deadline_key_of_time(serial, range->last_ms);
+    struct deadline_row row;
+    struct job_spec spec;
+    if (!is_owed(a, range))
+        return STATUS_OK;
+    enum status status = glance_spec(a, serial, &spec);
+    if (status || spec.rules.deadline == 0)
+        return or_absent(status);
+    status = load(a, &deadlines_table, &key, &row);
+    if (status != STATUS_NOT_FOUND)
+        return status;
+    row = (struct deadline_row){.due_ms = range->last_ms, .missed_for = range->reason};
+    status = save(a, &deadlines_table, &key, &row);
+    return status ? status : publish(a, &key, DEADLINE_OPENED);
+}
+
+enum status deadlines_miss_below(struct apply *a, const struct id *round, uint64_t serial,
+                                 const struct decided_range *range)
+{
+    const struct open_run first = {.execution = *round, .serial = serial, .scheduled_ms = range->last_ms};
+    return is_owed(a, range) ? open_below(a, &first) : STATUS_OK;
+}
+
 /* --- edits and retention --- */
 
 enum status deadlines_follow_edit(struct apply *a, uint64_t serial, const struct job_rules *rules)
 {
     const struct deadline_key key = {.serial = serial};
     const bool has_deadline = rules != NULL && rules->deadline != 0;
-    const enum status status = has_deadline && rules->depends_count > 0
-                                   ? save(a, &deadline_steps_table, &key, &(struct deadline_row){.due_ms = 0})
-                                   : drop(a, &deadline_steps_table, &key);
+    enum status status = has_deadline && rules->depends_count > 0
+                             ? save(a, &deadline_steps_table, &key, &(struct deadline_row){.due_ms = 0})
+                             : drop(a, &deadline_steps_table, &key);
+    if (!status && !has_deadline && rules != NULL && has_rule(a, RULE_PROBLEMS))
+        status = deadline_problems_forget(a, serial);
     return status || has_deadline ? status : drop(a, &deadline_alarms_table, &key);
 }
 
@@ -123,14 +167,14 @@ enum status deadlines_sweep(struct apply *a, const struct id *from, const struct
         status = state_next_deadline(&a->view, &deadlines_table, &key, &row, a->err);
         if (status || (id_compare(to, from) > 0 && id_compare(&key.round, to) >= 0))
             break;
-        if (row.state >= DEADLINE_MISSED && (status = find_round(a, &key.round)) == STATUS_NOT_FOUND &&
+        if (!deadline_is_watched(&row) && (status = find_round(a, &key.round)) == STATUS_NOT_FOUND &&
             (status = apply_find(a, KEY(&open_table, &key.round))) == STATUS_NOT_FOUND)
             status = drop(a, &deadlines_table, &key);
     }
     return or_absent(status);
 }
 
-/* --- DEADLINE --- */
+/* --- DEADLINE at feature level 3 --- */
 
 /* Fills in the times at which the new alarm `row` was told. Returns whether its event is a repeat. */
 static bool note_telling(struct deadline_row *row, const struct deadline_row *alarm)
@@ -182,7 +226,7 @@ static enum status follow_alarm(struct apply *a, const struct deadline_note *not
     return is_over ? drop(a, &deadline_alarms_table, &note->key) : STATUS_OK;
 }
 
-static enum status take_note_of(struct apply *a, const struct deadline_note *note)
+static enum status take_old_note(struct apply *a, const struct deadline_note *note)
 {
     struct deadline_row row;
     enum status status = load(a, &deadlines_table, &note->key, &row);
@@ -199,22 +243,92 @@ static enum status take_note_of(struct apply *a, const struct deadline_note *not
     status = note->state == DEADLINE_VOID ? drop(a, &deadlines_table, &note->key)
                                           : save(a, &deadlines_table, &note->key, &row);
     if (!status && row.state >= DEADLINE_MISSED)
-        status = publish(a, &note->key, false);
+        status = publish(a, &note->key, DEADLINE_CLOSED);
     return status || !is_new ? status : follow_alarm(a, note, &row);
+}
+
+/* --- DEADLINE --- */
+
+/* NOT_FOUND: the note is outdated. */
+static enum status load_noted(struct apply *a, const struct deadline_note *note, struct deadline_row *ret)
+{
+    enum status status = load(a, &deadlines_table, &note->key, ret);
+    if (status != STATUS_NOT_FOUND || note->stopped_due_ms == 0)
+        return status || deadline_is_watched(ret) ? status : STATUS_NOT_FOUND;
+    *ret = (struct deadline_row){.due_ms = note->stopped_due_ms, .missed_for = REASON_FAILURES};
+    status = apply_find(a, KEY(&sched_table, note->key.serial));
+    return status ? status : publish(a, &note->key, DEADLINE_OPENED);
+}
+
+/* Work that was done late is no problem, but the overview shows it for a while. */
+static enum status follow_late_work(struct apply *a, const struct deadline_note *note, const struct deadline_row *row,
+                                    bool raises)
+{
+    struct deadline_row late = *row;
+    late.round = note->key.round;
+    if (note->state == DEADLINE_MISSED && note->done_ms != 0 && row->missed_for == REASON_NONE)
+        return save(a, &deadline_alarms_table, &note->key, &late);
+    if (raises)
+        return drop(a, &deadline_alarms_table, &note->key);
+    return note->state >= DEADLINE_MET ? follow_alarm(a, note, row) : STATUS_OK;
+}
+
+/* A deadline that has passed stays missed, unless a host reports late that the work was done in time. */
+static enum status take_note_of(struct apply *a, const struct deadline_note *note)
+{
+    struct deadline_row row;
+    enum status status = load_noted(a, note, &row);
+    if (status == STATUS_NOT_FOUND) {
+        apply_void_item(a, STATUS_STALE);
+        return STATUS_OK;
+    }
+    if (status)
+        return status;
+    const bool was_missed = row.state == DEADLINE_MISSED, is_void = note->state == DEADLINE_VOID;
+    const bool is_alarm = note->state == DEADLINE_AT_RISK || note->state == DEADLINE_MISSED;
+    const bool raises = is_alarm && (int64_t)note->state > row.state;
+    const bool ends = !is_alarm || note->done_ms != 0;
+    if (!is_void && (!was_missed || note->state == DEADLINE_MET)) {
+        row.state = note->state;
+        row.at_ms = note->at_ms;
+    }
+    row.done_ms = note->done_ms;
+    if (raises)
+        status = deadline_problem_raise(a, note, &row);
+    if (!status && ends)
+        status = deadline_problems_end(a, note, &row);
+    if (!status)
+        status = follow_late_work(a, note, &row, raises);
+    if (status || !is_void || was_missed)
+        return status ? status : deadline_save(a, &note->key, &row);
+    status = drop(a, &deadlines_table, &note->key);
+    return status ? status : publish(a, &note->key, DEADLINE_CLOSED);
+}
+
+static struct deadline_note take_note_bytes(struct apply *a)
+{
+    struct deadline_note note = {.key.round = take_id(&a->body)};
+    note.key.serial = take_u64(&a->body);
+    const uint8_t form = take_u8(&a->body);
+    const bool is_long = has_rule(a, RULE_PROBLEMS) && (form & DEADLINE_NOTE_IS_LONG) != 0;
+    note.state = (enum deadline_state)(is_long ? form - DEADLINE_NOTE_IS_LONG : form);
+    note.at_ms = take_i64(&a->body);
+    note.done_ms = take_i64(&a->body);
+    take_string(&a->body, note.why, sizeof note.why);
+    note.culprit = is_long ? take_u64(&a->body) : 0;
+    note.stopped_due_ms = is_long ? take_i64(&a->body) : 0;
+    a->body.failed |= note.state > DEADLINE_VOID || note.at_ms < 0 || note.stopped_due_ms < 0;
+    return note;
 }
 
 enum status apply_deadline(struct apply *a)
 {
     a->item_count = take_u32(&a->body);
     for (uint32_t i = 0; i < a->item_count && !a->body.failed; i++) {
-        struct deadline_note note = {.key.round = take_id(&a->body)};
-        note.key.serial = take_u64(&a->body);
-        note.state = (enum deadline_state)take_enum(&a->body, DEADLINE_VOID + 1);
-        note.at_ms = take_i64(&a->body);
-        note.done_ms = take_i64(&a->body);
-        take_string(&a->body, note.why, sizeof note.why);
-        a->body.failed |= note.at_ms < 0;
-        const enum status status = a->body.failed ? STATUS_OK : take_note_of(a, &note);
+        const struct deadline_note note = take_note_bytes(a);
+        if (a->body.failed)
+            break;
+        const enum status status = has_rule(a, RULE_PROBLEMS) ? take_note_of(a, &note) : take_old_note(a, &note);
         if (status)
             return status;
     }

@@ -5,13 +5,17 @@
 
 #include "lib/base/codec.h"
 #include "lib/base/map.h"
+#include "state/problems/problems.h"
 #include "state/rounds/read.h"
 #include "state/runs/ended.h"
 #include "state/runs/typical.h"
 #include "state/trends/trends.h"
 #include "state/tables.h"
 
-enum { THOROUGH_STEPS = 200 }; /* further steps are expected to take as long as their last run */
+enum {
+    THOROUGH_STEPS = 200, /* further steps are expected to take as long as their last run */
+    COVER_READ_MAX = 200, /* runs among which a success can make up for a step */
+};
 
 static int64_t later(int64_t a_ms, int64_t b_ms)
 {
@@ -28,19 +32,30 @@ static enum status last_time(struct outlook_reader *r, uint64_t serial, struct t
     return or_absent(status);
 }
 
-static enum status usual_time(struct outlook_reader *r, uint64_t serial, int64_t due_ms, bool is_thorough,
-                              int64_t *ret_ms)
+/* Runs with other values count only if none with these values has succeeded. */
+static enum status thorough_time(struct outlook_reader *r, uint64_t serial, uint64_t values, int64_t due_ms,
+                                 struct typical *ret)
+{
+    const enum status status = typical_duration_of(r->view, serial, values, due_ms, ret, r->err);
+    if (status || ret->ms >= 0)
+        return status;
+    r->work += ret->work;
+    return typical_duration(r->view, serial, due_ms, ret, r->err);
+}
+
+static enum status usual_time(struct outlook_reader *r, uint64_t serial, uint64_t values, int64_t due_ms,
+                              bool is_thorough, int64_t *ret_ms)
 {
     struct usual_time *known = &r->known[serial % OUTLOOK_KNOWN_JOBS];
     const uint32_t day = trend_day_of(due_ms);
     struct typical typical;
     *ret_ms = known->ms;
-    if (known->serial == serial && known->day == day)
+    if (known->serial == serial && known->values == values && known->day == day)
         return STATUS_OK;
     const enum status status =
-        is_thorough ? typical_duration(r->view, serial, due_ms, &typical, r->err) : last_time(r, serial, &typical);
+        is_thorough ? thorough_time(r, serial, values, due_ms, &typical) : last_time(r, serial, &typical);
     r->work += typical.work;
-    *known = (struct usual_time){serial, day, typical.ms};
+    *known = (struct usual_time){serial, values, day, typical.ms};
     *ret_ms = typical.ms;
     return status;
 }
@@ -58,6 +73,7 @@ static void expect_end(const struct outlook_reader *r, int64_t start_ms, int64_t
 static enum status expect_run(struct outlook_reader *r, const struct open_run *run, bool is_thorough,
                               struct outlook *ret)
 {
+    const uint64_t values = values_key(run->extras.params);
     int64_t start_ms = r->now_ms, behind_ms = 0, usual_ms = -1;
     enum status status = STATUS_OK;
     if (run->phase == PHASE_RUNNING && run->started_ms != 0) {
@@ -69,7 +85,7 @@ static enum status expect_run(struct outlook_reader *r, const struct open_run *r
     *ret = (struct outlook){.is_guess = run->phase == PHASE_APPROVAL || run->reason == REASON_PING};
     ret->culprit = run->phase == PHASE_APPROVAL ? run->serial : 0;
     if (!status)
-        status = usual_time(r, run->serial, run->scheduled_ms, is_thorough, &usual_ms);
+        status = usual_time(r, run->serial, values, run->scheduled_ms, is_thorough, &usual_ms);
     expect_end(r, start_ms, usual_ms, ret);
     return status;
 }
@@ -107,7 +123,8 @@ struct step_outlook {
 struct survey {
     struct outlook_reader *r;
     struct round round;
-    uint64_t top; /* the job that has the deadline */
+    uint64_t top;    /* the job that has the deadline */
+    uint64_t values; /* of the round's first step */
     bool accepts_later;
     struct map by_serial;
     uint32_t count, links;
@@ -121,41 +138,86 @@ static bool is_done(const struct step_end *end)
            (end->reason == REASON_NONE || end->reason == REASON_SKIPS_REST || end->reason == REASON_MARKED_DONE);
 }
 
+/* A job that has disabled itself keeps its deadline. */
 static bool is_left_out(const struct survey *s, uint64_t serial, const struct step_end *end)
 {
     const bool is_off = end->reason == REASON_DISABLED || end->reason == REASON_PAUSED;
-    return end->status == RUN_SKIPPED && (end->is_planned || (is_off && serial == s->top));
+    struct error ignored; /* the list of problems reports it */
+    if (end->status != RUN_SKIPPED || end->is_planned)
+        return end->status == RUN_SKIPPED;
+    return is_off && serial == s->top &&
+           row_find(s->r->view, KEY(&problems_table, serial, 0, PROBLEM_STOPPED, 0), &ignored) != STATUS_OK;
 }
 
-static bool has_host_reason(const struct execution_row *success)
+/* --- a success that makes up for a step --- */
+
+struct cover {
+    uint64_t values;
+    int64_t due_ms, after_ms; /* the success has ended after `after_ms` */
+    int64_t until_ms;         /* the job's newest success; a later run is only a part of one */
+    bool is_overlap, needs_own_time;
+};
+
+/* A call, a run with a config of its own and a run that hosts missed cannot. */
+static bool can_stand_in(const struct cover *c, const struct execution_row *run)
 {
-    const enum reason reason = ended_reason(success);
-    return reason != REASON_NONE && reason != REASON_SKIPS_REST;
+    if (run->status != RUN_SUCCESS || run->completed_ms <= c->after_ms || run->completed_ms > c->until_ms ||
+        run->trigger == TRIGGER_CALL || run->overrides.size > 0 || values_key(run->params) != c->values)
+        return false;
+    const enum reason reason = ended_reason(run);
+    const bool is_in_time = c->needs_own_time ? run->scheduled_ms == c->due_ms : run->scheduled_ms >= c->due_ms;
+    return (c->is_overlap || is_in_time) && (reason == REASON_NONE || reason == REASON_SKIPS_REST);
 }
 
-/* Whether the job's newest success can stand for another run: a call or a run that hosts missed cannot. */
-static bool can_stand_in(struct outlook_reader *r, const struct job_marks *marks)
+/* The end of the newest such run; 0: there is none. */
+static int64_t find_stand_in(struct outlook_reader *r, const struct cover *c, struct id at)
 {
-    struct id at = marks->newest;
     struct error ignored; /* lists of the runs report it */
-    for (int i = 0; i < TYPICAL_READ_MAX && !id_is_zero(&at); i++, r->work++) {
+    for (int i = 0; i < COVER_READ_MAX && !id_is_zero(&at); i++, r->work++) {
         struct execution_row ended;
         struct open_run open;
         if (state_get_execution(r->view, &at, &ended, &ignored) != STATUS_OK)
             at = state_get_open(r->view, &at, &open, &ignored) == STATUS_OK ? open.previous : (struct id){{0}};
-        else if (ended.status == RUN_SUCCESS && ended.completed_ms == marks->success_ms)
-            return ended.trigger != TRIGGER_CALL && !has_host_reason(&ended);
+        else if (can_stand_in(c, &ended))
+            return ended.completed_ms;
         else
             at = ended.previous;
     }
-    return true;
+    return 0;
 }
+
+/* *ret_ms: when a later success with the same values has done the work of the step; 0: none has. */
+static enum status find_cover(struct survey *s, const struct step_row *row, uint64_t serial, bool is_overlap,
+                              int64_t *ret_ms)
+{
+    struct outlook_reader *r = s->r;
+    struct cover cover = {
+        .due_ms = row->scheduled_ms, .after_ms = later(row->completed_ms, row->scheduled_ms), .is_overlap = is_overlap};
+    struct bytes params = {NULL, 0};
+    struct job_marks marks;
+    struct job_spec spec;
+    struct problem work;
+    enum status status = state_get_marks(r->view, serial, &marks, r->err);
+    if (status || marks.success_ms <= cover.after_ms || (status = state_get_spec(r->view, serial, &spec, r->err)))
+        return status;
+    cover.until_ms = marks.success_ms;
+    cover.needs_own_time = spec.rules.every_run_counts != 0;
+    status = or_absent(state_get_step_params(r->view, &s->round, serial, &params, r->err));
+    cover.values = values_key(params);
+    if (!status) /* under `placement: all` one run says nothing about the other nodes */
+        status = row_get_or_zeros(r->view, KEY(&problems_table, serial, cover.values, PROBLEM_WORK, 0), &work, r->err);
+    if (!status && (work.troubles == 0 || work.since_ms > cover.due_ms))
+        *ret_ms = find_stand_in(r, &cover, marks.newest);
+    return status;
+}
+
+/* --- one step --- */
 
 /* After an overlap, the run that was in the way does the work. */
 static enum status take_result(struct survey *s, const struct step_row *row, struct step_outlook *step)
 {
     const bool is_overlap = row->end.status == RUN_SKIPPED && reason_is_overlap((enum reason)row->end.cause);
-    struct job_marks marks = {.success_ms = 0};
+    int64_t covered_ms = 0;
     step->outlook = (struct outlook){.kind = OUTLOOK_DONE, .end_ms = row->completed_ms};
     if (is_done(&row->end))
         return STATUS_OK;
@@ -163,10 +225,9 @@ static enum status take_result(struct survey *s, const struct step_row *row, str
     if (is_left_out(s, step->serial, &row->end))
         return STATUS_OK;
     const bool accepts_later = s->accepts_later && s->round.row.trigger != TRIGGER_CALL;
-    const enum status status = accepts_later ? state_get_marks(s->r->view, step->serial, &marks, s->r->err) : STATUS_OK;
-    if (marks.last_status == RUN_SUCCESS && marks.success_ms > later(row->completed_ms, row->scheduled_ms) &&
-        (is_overlap || marks.last_run_ms >= row->scheduled_ms) && can_stand_in(s->r, &marks))
-        step->outlook = (struct outlook){.kind = OUTLOOK_DONE, .end_ms = marks.success_ms};
+    const enum status status = accepts_later ? find_cover(s, row, step->serial, is_overlap, &covered_ms) : STATUS_OK;
+    if (covered_ms != 0)
+        step->outlook = (struct outlook){.kind = OUTLOOK_DONE, .end_ms = covered_ms};
     else if (is_overlap)
         step->outlook = (struct outlook){.kind = OUTLOOK_OPEN, .end_ms = s->r->now_ms, .is_guess = true};
     else
@@ -178,7 +239,7 @@ static enum status expect_step(struct survey *s, int64_t start_ms, struct step_o
 {
     int64_t usual_ms;
     const enum status status =
-        usual_time(s->r, step->serial, s->round.row.scheduled_ms, s->count <= THOROUGH_STEPS, &usual_ms);
+        usual_time(s->r, step->serial, s->values, s->round.row.scheduled_ms, s->count <= THOROUGH_STEPS, &usual_ms);
     expect_end(s->r, start_ms, usual_ms, &step->outlook);
     return status;
 }
@@ -313,6 +374,28 @@ static struct outlook whole_round(const struct round_row *row, int64_t now_ms)
                             .end_ms = row->completed_ms};
 }
 
+/* A due time without a run counts as a round of one skipped step. */
+static enum status find_round(struct survey *s, const struct deadline_key *key)
+{
+    struct outlook_reader *r = s->r;
+    struct deadline_row row;
+    struct bytes params;
+    enum status status = state_find_round(r->view, &key->round, &s->round, r->err);
+    if (!status &&
+        !(status = state_get_step_params(r->view, &s->round, (uint64_t)s->round.row.first, &params, r->err))) {
+        s->values = values_key(params);
+        return STATUS_OK;
+    }
+    if (status != STATUS_NOT_FOUND || (status = state_get_deadline(r->view, &deadlines_table, key, &row, r->err)))
+        return status;
+    s->round = (struct round){
+        .id = key->round,
+        .row = {.first = (int64_t)key->serial, .trigger = TRIGGER_SCHEDULE, .scheduled_ms = row.due_ms},
+        .is_single = true,
+        .single = {.scheduled_ms = row.due_ms, .end = {.status = RUN_SKIPPED, .reason = row.missed_for}}};
+    return row.missed_for != REASON_NONE ? STATUS_OK : STATUS_NOT_FOUND;
+}
+
 enum status outlook_of_steps(struct outlook_reader *r, const struct deadline_key *key, bool accepts_later,
                              struct outlook *ret)
 {
@@ -324,7 +407,7 @@ enum status outlook_of_steps(struct outlook_reader *r, const struct deadline_key
     s->accepts_later = accepts_later;
     map_init(&s->by_serial);
     *ret = (struct outlook){.kind = OUTLOOK_NONE};
-    enum status status = state_find_round(r->view, &key->round, &s->round, r->err);
+    enum status status = find_round(s, key);
     s->top = key->serial != 0 ? key->serial : (uint64_t)s->round.row.first;
     if (!status)
         status = sum_steps(s, s->top, ret);
@@ -353,5 +436,8 @@ enum deadline_state outlook_judge(const struct outlook *outlook, int64_t at_ms, 
         return outlook->end_ms <= at_ms ? DEADLINE_MET : DEADLINE_MISSED;
     if (has_passed)
         return DEADLINE_MISSED;
-    return outlook->kind == OUTLOOK_BROKEN || outlook->end_ms > at_ms ? DEADLINE_AT_RISK : DEADLINE_ON_TIME;
+    if (outlook->kind == OUTLOOK_BROKEN)
+        return DEADLINE_AT_RISK;
+    const int64_t margin_ms = outlook->culprit != 0 ? APPROVAL_MARGIN_MS : 0;
+    return outlook->end_ms + margin_ms > at_ms ? DEADLINE_AT_RISK : DEADLINE_ON_TIME;
 }

@@ -6,7 +6,11 @@
 #include "state/deadlines/deadlines.h"
 #include "state/tables.h"
 
-enum { DEADLINE_STEPS_MAX = 1000, OUTLOOK_KNOWN_JOBS = 64 };
+enum {
+    DEADLINE_STEPS_MAX = 1000,
+    OUTLOOK_KNOWN_JOBS = 64,
+    APPROVAL_MARGIN_MS = 15 * 60 * 1000, /* a deadline is at risk if a person has less time left to approve a step */
+};
 
 /* Set the first three members, and zero the others. */
 struct outlook_reader {
@@ -15,7 +19,7 @@ struct outlook_reader {
     int64_t now_ms;
     uint32_t work; /* rows that it has read, roughly */
     struct usual_time {
-        uint64_t serial;
+        uint64_t serial, values;
         uint32_t day;
         int64_t ms;
     } known[OUTLOOK_KNOWN_JOBS];
@@ -39,7 +43,7 @@ struct outlook {
 /* Of one open run. */
 must_use enum status outlook_of_run(struct outlook_reader *r, const struct open_run *run, struct outlook *ret);
 /* Of the job and the steps below it in the round; serial 0: of the whole round. With `accepts_later`, a later success
- * of a job makes up for its step. Beyond DEADLINE_STEPS_MAX steps, the round counts as a whole. */
+ * of a job with the same values makes up for its step. Beyond DEADLINE_STEPS_MAX steps, the round counts as a whole. */
 must_use enum status outlook_of_steps(struct outlook_reader *r, const struct deadline_key *key, bool accepts_later,
                                       struct outlook *ret);
 /* What the culprit did, such as "failed", to follow its name. NULL: the outlook has no culprit. */

@@ -6,16 +6,24 @@
 #include "state/state_internal.h"
 
 static const struct member_field row_fields[] = {
-    INT(1, deadline_row, due_ms),       INT(2, deadline_row, at_ms), INT(3, deadline_row, state),
-    INT(4, deadline_row, done_ms),      ID(5, deadline_row, round),  INT(6, deadline_row, risk_told_ms),
-    INT(7, deadline_row, miss_told_ms),
+    INT(1, deadline_row, due_ms),       INT(2, deadline_row, at_ms),   INT(3, deadline_row, state),
+    INT(4, deadline_row, done_ms),      ID(5, deadline_row, round),    INT(6, deadline_row, risk_told_ms),
+    INT(7, deadline_row, miss_told_ms), INT(8, deadline_row, is_owed), INT(9, deadline_row, missed_for),
 };
 
 static bool is_possible(const void *decoded)
 {
     const struct deadline_row *row = decoded;
     return row->state >= DEADLINE_ON_TIME && row->state <= DEADLINE_MET && row->due_ms >= 0 && row->at_ms >= 0 &&
-           row->risk_told_ms >= 0 && row->miss_told_ms >= 0;
+           row->risk_told_ms >= 0 && row->miss_told_ms >= 0 && row->missed_for >= 0 && row->missed_for < REASON_COUNT;
+}
+
+/* It has a time in front like the id of a round, so that SWEEP passes it. */
+struct deadline_key deadline_key_of_time(uint64_t serial, int64_t due_ms)
+{
+    struct deadline_key key = {.serial = serial};
+    store_be64(key.round.bytes, (uint64_t)due_ms << 16);
+    return key;
 }
 
 struct row_key deadline_row_key(const struct row_table *table, const struct deadline_key *key)
@@ -52,12 +60,17 @@ void deadline_notes_encode(const struct deadline_note *items, uint32_t count, st
     put_tagged_header(out, COMMAND_DEADLINE);
     put_u32(out, count);
     for (const struct deadline_note *note = items; note < items + count; note++) {
+        const bool is_long = note->culprit != 0 || note->stopped_due_ms != 0;
         put_id(out, &note->key.round);
         put_u64(out, note->key.serial);
-        put_u8(out, (uint8_t)note->state);
+        put_u8(out, (uint8_t)(note->state | (is_long ? DEADLINE_NOTE_IS_LONG : 0)));
         put_i64(out, note->at_ms);
         put_i64(out, note->done_ms);
         put_string(out, note->why);
+        if (!is_long)
+            continue;
+        put_u64(out, note->culprit);
+        put_i64(out, note->stopped_due_ms);
     }
     fields_end(out, fields_begin(out));
 }

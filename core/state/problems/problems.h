@@ -37,8 +37,7 @@ enum {
     X(SILENT, "silent")                                                                                                \
     X(STOPPED, "stopped") /* the job has disabled itself */                                                            \
     X(DEADLINE, "deadline")                                                                                            \
-    X(HOSTS_LOST, "hosts_lost") /* `variant`: when it began. It has the hosts lost from `since_ms` to `last_ms` */     \
-    X(EXECUTOR, "executor")
+    X(HOSTS_LOST, "hosts_lost") /* `variant`: when it began. It has the hosts lost from `since_ms` to `last_ms` */
 #define X(symbol, text) PROBLEM_##symbol,
 enum problem_kind { PROBLEM_KIND_TABLE(X) PROBLEM_KIND_COUNT };
 #undef X
@@ -87,6 +86,11 @@ struct problem {
 };
 /* The part that says best what is wrong, and its event. */
 const struct problem_part *problem_shown_part(const struct problem *problem, enum job_event *ret_event);
+/* A deadline that is at risk only because `failed.culprit` has unfinished work. That problem says it all. */
+static inline bool problem_is_echo(const struct problem *problem)
+{
+    return problem->key.kind == PROBLEM_DEADLINE && problem->failed.culprit != 0;
+}
 /* Its time is `since_ms`. `nonce` keeps apart the problems that one key has over time. */
 struct id problem_make_id(const struct problem_key *key, int64_t since_ms, uint64_t nonce);
 uint64_t problem_id_serial(const struct id *id);
@@ -111,7 +115,8 @@ must_use enum status state_walk_problems(struct state_view *view, uint64_t seria
 /* NOT_FOUND, also for a dismissed one. */
 must_use enum status state_find_problem(struct state_view *view, const struct id *id, struct problem *ret,
                                         struct error *err);
-/* Whether the problem is only blocked, by a job that has a problem with the same values. Then it belongs to that. */
+/* Whether the problem is only blocked, by a job that has a problem with the same values. Then it belongs to that. So
+ * does an echo. */
 must_use enum status state_problem_is_effect(struct state_view *view, const struct problem *problem, bool *ret,
                                              struct error *err);
 /* Whether a problem needs the runs of this round. */

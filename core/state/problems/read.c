@@ -222,7 +222,7 @@ enum status state_problem_is_effect(struct state_view *view, const struct proble
                                     struct error *err)
 {
     const uint64_t culprit = (uint64_t)problem->blocked.culprit;
-    *ret = false;
+    *ret = problem_is_echo(problem);
     if (problem->troubles != TROUBLE_BLOCKED || culprit == 0 || culprit == problem->key.serial)
         return STATUS_OK;
     return has_cause(view, culprit, problem->key.values, ret, err);

@@ -76,10 +76,15 @@ enum status alert_changed(struct scheduler *s, struct bytes change)
 static int64_t owed_troubles(const struct scheduler *s, const struct rules *notifier, const struct watched *watched,
                              const struct job *job, const struct alert *alert)
 {
-    const int64_t reported = watched->troubles & ~watched->untold & notifier_events(&notifier->given);
+    const int64_t events = notifier_events(&notifier->given);
+    /* A risk is untold if a failure causes it (problem_is_echo), which only a notifier of failures knows. */
+    const int64_t untold = watched->untold & ((events & TROUBLE_FAILED) != 0 ? ~INT64_C(0) : ~TROUBLE_AT_RISK);
+    const int64_t reported = watched->troubles & ~untold & events;
     if (reported == 0 || (alert == NULL && !job->enabled && !job->disabled_itself))
         return 0;
     int64_t owed = reported & ~(alert != NULL ? alert->delivered.troubles : 0);
+    if ((reported & TROUBLE_LATE) != 0)
+        owed &= ~TROUBLE_AT_RISK; /* the miss says more */
     bool is_outdated = alert != NULL &&
                        (alert->given_up.event != EVENT_NONE || (watched->troubles >> alert->delivered.event & 1) == 0);
     const bool hides_failure =

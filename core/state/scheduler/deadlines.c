@@ -1,5 +1,6 @@
 /* An outlook depends on many rows, so the leader looks at each open deadline by a timer: when it could first be at
- * risk, when it passes, and in between at intervals that grow with its age. */
+ * risk, when it passes, and in between at intervals that grow with its age. It looks at those that are at risk or
+ * missed also after a success, which may have done their work. */
 #include "state/scheduler/deadlines.h"
 
 #include <stdio.h>
@@ -7,6 +8,7 @@
 
 #include "lib/base/clock.h"
 #include "state/deadlines/outlook.h"
+#include "state/problems/problems.h"
 #include "state/restore/rows.h"
 #include "state/scheduler/scheduler_internal.h"
 #include "state/tables.h"
@@ -15,21 +17,26 @@ enum {
     DAY_S = 24 * 60 * 60,
     LOOK_MIN_MS = 100,
     LOOK_MAX_MS = 30 * 1000,
-    NOTES_MAX = 128,      /* in one command */
-    WORK_PER_TURN = 4000, /* see outlook_reader */
+    RENEW_MS_PER_DEADLINE = 10, /* limits the looks after successes to 100 a second */
+    STOPPED_TIMES_MAX = 1000,   /* due times that one look passes */
+    NOTES_MAX = 128,            /* in one command */
+    WORK_PER_TURN = 4000,       /* see outlook_reader */
 };
 
 struct open_deadline {
-    struct heap_node look; /* first, so that it has the address of the struct */
-    struct deadline_key key;
-    uint32_t version; /* of the job at the last look */
+    struct heap_node look;   /* first, so that it has the address of the struct */
+    struct deadline_key key; /* without a round: the due times of a job that has disabled itself */
+    uint32_t version;        /* of the job at the last look */
+    bool is_alarmed;         /* at the last look it was at risk or missed */
+    int64_t passed_ms;       /* without a round: the due times up to this one need no note */
 };
 
 struct deadline_watch {
     struct map open; /* by key */
     struct heap looks;
-    int64_t wall_ms;
-    bool has_edits, is_in_flight;
+    int64_t wall_ms, next_renewal_ms;
+    uint32_t alarmed;
+    bool has_edits, has_success, is_in_flight;
     struct deadline_note notes[NOTES_MAX];
 };
 
@@ -65,16 +72,34 @@ static void watch(struct scheduler *s, const struct deadline_key *key)
     must_be(heap_set(&s->deadlines->looks, &open->look, 0));
 }
 
+static void set_alarmed(struct deadline_watch *w, struct open_deadline *open, bool is_alarmed)
+{
+    w->alarmed += (uint32_t)is_alarmed - (uint32_t)open->is_alarmed;
+    open->is_alarmed = is_alarmed;
+}
+
+static void forget(struct deadline_watch *w, const struct deadline_key *key)
+{
+    struct open_deadline *open = map_remove(&w->open, key, sizeof *key);
+    if (open == NULL)
+        return;
+    set_alarmed(w, open, false);
+    heap_remove(&w->looks, &open->look);
+    free(open);
+}
+
+void deadlines_follow_stop(struct scheduler *s, const struct job *job)
+{
+    watch(s, &(struct deadline_key){.serial = job->serial});
+}
+
 void deadlines_change(struct scheduler *s, const struct state_change *change)
 {
     const struct deadline_key key = {change->execution, change->serial};
-    struct open_deadline *open;
-    if (change->count != 0) {
+    if (change->count == DEADLINE_OPENED)
         watch(s, &key);
-    } else if (s->deadlines != NULL && (open = map_remove(&s->deadlines->open, &key, sizeof key)) != NULL) {
-        heap_remove(&s->deadlines->looks, &open->look);
-        free(open);
-    }
+    else if (s->deadlines != NULL)
+        forget(s->deadlines, &key);
 }
 
 enum status deadlines_load(struct scheduler *s, struct state_view *view, struct error *err)
@@ -83,7 +108,7 @@ enum status deadlines_load(struct scheduler *s, struct state_view *view, struct 
     struct deadline_row row;
     struct error ignored; /* readers of the round report a damaged row */
     while (rows_next_key(&rows))
-        if (row_decode(&deadlines_table, rows.bytes, &row, &ignored) == STATUS_OK && row.state < DEADLINE_MISSED)
+        if (row_decode(&deadlines_table, rows.bytes, &row, &ignored) == STATUS_OK && deadline_is_watched(&row))
             watch(s, &(struct deadline_key){key_id(&rows.key, 0), key_number(&rows.key, 1)});
     return rows_end(&rows, STATUS_OK);
 }
@@ -106,6 +131,11 @@ void deadlines_follow_edits(struct scheduler *s)
     s->deadlines->has_edits = true;
 }
 
+void deadlines_follow_success(struct scheduler *s)
+{
+    s->deadlines->has_success |= s->deadlines->alarmed > 0;
+}
+
 void deadlines_clear_in_flight(struct scheduler *s)
 {
     s->deadlines->is_in_flight = false;
@@ -113,8 +143,11 @@ void deadlines_clear_in_flight(struct scheduler *s)
 
 int64_t deadlines_next_ms(const struct scheduler *s)
 {
-    const struct heap_node *top = heap_peek(&s->deadlines->looks);
-    return top == NULL || s->deadlines->is_in_flight || s->config.begin_view == NULL ? INT64_MAX : top->key;
+    const struct deadline_watch *w = s->deadlines;
+    const struct heap_node *top = heap_peek(&w->looks);
+    if (top == NULL || w->is_in_flight || s->config.begin_view == NULL)
+        return INT64_MAX;
+    return w->has_success && w->next_renewal_ms < top->key ? w->next_renewal_ms : top->key;
 }
 
 /* After an edit of its job, or after the clock was set back, a deadline is looked at again at once. */
@@ -126,6 +159,17 @@ static void renew_looks(struct scheduler *s, bool is_all)
         if (is_all || job == NULL || job->version != open->version)
             must_be(heap_set(&s->deadlines->looks, &open->look, 0));
     }
+}
+
+static void renew_alarmed(struct deadline_watch *w, int64_t now_ms)
+{
+    struct open_deadline *open;
+    for (uint32_t cursor = 0; (open = map_next(&w->open, &cursor)) != NULL;)
+        if (open->is_alarmed)
+            must_be(heap_set(&w->looks, &open->look, 0));
+    const int64_t wait_ms = LOOK_MIN_MS + (int64_t)w->open.count * RENEW_MS_PER_DEADLINE;
+    w->next_renewal_ms = now_ms + (wait_ms < LOOK_MAX_MS ? wait_ms : LOOK_MAX_MS);
+    w->has_success = false;
 }
 
 /* --- one look --- */
@@ -193,7 +237,16 @@ static enum deadline_state spare(struct scheduler *s, const struct deadline_note
     return note->state == DEADLINE_MISSED ? DEADLINE_VOID : DEADLINE_ON_TIME;
 }
 
-/* The present `deadline` of the job counts. A job that has disabled itself still owes its last round. */
+/* The first job that has not succeeded, also if it has only blocked the steps of this deadline. */
+static uint64_t culprit_of(const struct outlook *outlook)
+{
+    if (outlook->kind != OUTLOOK_BROKEN)
+        return 0;
+    return outlook->end.reason == REASON_PARENT ? (uint64_t)outlook->end.culprit : outlook->culprit;
+}
+
+/* The present `deadline` of the job counts, unless it is missed already. A job that has disabled itself still owes its
+ * last round. */
 static enum status judge(struct scheduler *s, struct open_deadline *open, struct look *look, struct deadline_note *ret)
 {
     struct outlook_reader *r = &look->reader;
@@ -209,13 +262,23 @@ static enum status judge(struct scheduler *s, struct open_deadline *open, struct
     if ((status = scheduler_zone(s, spec.timezone, &look->zone, r->err)) ||
         (status = outlook_of_steps(r, &open->key, true, &look->outlook)))
         return status;
-    ret->at_ms = deadline_time(spec.rules.deadline, look->zone, look->row.due_ms);
-    ret->state = outlook_judge(&look->outlook, ret->at_ms, r->now_ms > ret->at_ms);
-    ret->state = spare(s, ret, r);
-    ret->done_ms = ret->state == DEADLINE_MET ? look->outlook.end_ms : 0;
-    if (ret->state == DEADLINE_AT_RISK || ret->state == DEADLINE_MISSED)
-        describe(look, ret);
+    const bool is_owed = look->row.is_owed != 0, has_problems = s->now.feature_level >= LEVEL_POLICY;
+    ret->at_ms = is_owed ? look->row.at_ms : deadline_time(spec.rules.deadline, look->zone, look->row.due_ms);
+    ret->state = outlook_judge(&look->outlook, ret->at_ms, is_owed || r->now_ms > ret->at_ms);
+    ret->state = is_owed ? ret->state : spare(s, ret, r);
+    const bool is_late = has_problems && ret->state == DEADLINE_MISSED && look->outlook.kind == OUTLOOK_DONE;
+    ret->done_ms = ret->state == DEADLINE_MET || is_late ? look->outlook.end_ms : 0;
+    if (ret->state != DEADLINE_AT_RISK && ret->state != DEADLINE_MISSED)
+        return STATUS_OK;
+    ret->culprit = has_problems ? culprit_of(&look->outlook) : 0;
+    describe(look, ret);
     return STATUS_OK;
+}
+
+static bool is_change(const struct scheduler *s, const struct deadline_row *row, const struct deadline_note *note)
+{
+    const bool is_back = s->now.feature_level >= LEVEL_POLICY && (int64_t)note->state < row->state;
+    return (int64_t)note->state > row->state || note->at_ms != row->at_ms || note->done_ms != 0 || is_back;
 }
 
 /* Without a change of the state, the expected end moves at most as fast as the clock. */
@@ -232,19 +295,99 @@ static int64_t next_look_ms(const struct look *look, const struct deadline_note 
     return now_ms + (wait_ms > LOOK_MIN_MS ? wait_ms : LOOK_MIN_MS);
 }
 
+/* Returns whether it has made a note. */
+static bool look_at_round(struct scheduler *s, struct open_deadline *open, struct look *look,
+                          struct deadline_note *note)
+{
+    struct deadline_watch *w = s->deadlines;
+    const bool is_judged = judge(s, open, look, note) == STATUS_OK;
+    const bool has_timer = is_judged && !look->row.is_owed;
+    set_alarmed(w, open, note->state == DEADLINE_AT_RISK || note->state == DEADLINE_MISSED);
+    must_be(heap_set(&w->looks, &open->look, has_timer ? next_look_ms(look, note) : look->reader.now_ms + LOOK_MAX_MS));
+    return is_judged && is_change(s, &look->row, note);
+}
+
+/* --- a job that has disabled itself --- */
+
+static int64_t later(int64_t a_ms, int64_t b_ms)
+{
+    return a_ms > b_ms ? a_ms : b_ms;
+}
+
+/* *ret_ms: the due times up to it have their deadlines. NOT_FOUND: the job is not stopped, or has no deadline. */
+static enum status read_stop(struct scheduler *s, const struct job *job, struct look *look, int64_t *ret_ms)
+{
+    struct outlook_reader *r = &look->reader;
+    struct problem missed;
+    struct job_spec spec;
+    struct job_row row;
+    if (job == NULL || job->enabled || job->rules == NULL || job->rules->given.deadline == 0 || job->schedule == NULL)
+        return STATUS_NOT_FOUND;
+    enum status status = state_get_job(r->view, &job->rules->id, &row, r->err);
+    if (status || (row.disabled_reason != DISABLED_FAILURES && row.disabled_reason != DISABLED_QUARANTINED))
+        return status ? status : STATUS_NOT_FOUND;
+    if ((status = state_get_spec(r->view, job->serial, &spec, r->err)) ||
+        (status = scheduler_zone(s, spec.timezone, &look->zone, r->err)))
+        return status;
+    const struct row_key *key = KEY(&problems_table, job->serial, 0, PROBLEM_DEADLINE, DEADLINE_PROBLEM_IS_MISSED);
+    status = row_get_or_zeros(r->view, key, &missed, r->err);
+    *ret_ms = later(missed.last_ms, row.disabled_ms);
+    return status;
+}
+
+/* Notes the newest due time whose deadline has passed. A job that level 3 has left stopped has no problem row, and so
+ * the upgrade sends nothing for it. Returns whether it has made a note. */
+static bool look_at_stopped(struct scheduler *s, struct open_deadline *open, struct look *look,
+                            struct deadline_note *note)
+{
+    struct outlook_reader *r = &look->reader;
+    struct job *job = scheduler_job(s, open->key.serial);
+    int64_t due_ms = 0, next_ms = r->now_ms + LOOK_MAX_MS;
+    enum status status = read_stop(s, job, look, &due_ms);
+    if (!status)
+        status = row_find(r->view, KEY(&problems_table, job->serial, 0, PROBLEM_STOPPED, 0), r->err);
+    if (status == STATUS_NOT_FOUND) {
+        forget(s->deadlines, &open->key);
+        return false;
+    }
+    *note = (struct deadline_note){.state = DEADLINE_MISSED};
+    due_ms = open->passed_ms = later(later(due_ms, job->last_run_ms), open->passed_ms);
+    for (int i = 0; !status && i < STOPPED_TIMES_MAX && job_next_due_time(job, due_ms, &due_ms); i++, r->work++) {
+        const struct deadline_note missed = {.key = deadline_key_of_time(job->serial, due_ms),
+                                             .state = DEADLINE_MISSED,
+                                             .at_ms = deadline_time(job->rules->given.deadline, look->zone, due_ms),
+                                             .stopped_due_ms = due_ms};
+        if (missed.at_ms >= r->now_ms) {
+            next_ms = missed.at_ms < next_ms ? missed.at_ms + 1 : next_ms;
+            break;
+        }
+        if (!job_leaves_out(s, job, due_ms) && spare(s, &missed, r) == DEADLINE_MISSED)
+            *note = missed;
+        else if (note->stopped_due_ms == 0)
+            open->passed_ms = due_ms;
+    }
+    must_be(heap_set(&s->deadlines->looks, &open->look, next_ms));
+    look->outlook = (struct outlook){
+        .kind = OUTLOOK_BROKEN, .culprit = open->key.serial, .end = {.status = RUN_SKIPPED, .reason = REASON_DISABLED}};
+    if (note->stopped_due_ms != 0)
+        describe(look, note);
+    return note->stopped_due_ms != 0;
+}
+
+/* --- all looks --- */
+
 /* Returns the number of notes. */
 static uint32_t look_at_due(struct scheduler *s, struct look *look)
 {
     struct deadline_watch *w = s->deadlines;
-    const int64_t now_ms = look->reader.now_ms;
     struct heap_node *top;
     uint32_t count = 0;
-    while (count < NOTES_MAX && look->reader.work < WORK_PER_TURN && (top = heap_peek(&w->looks))->key <= now_ms) {
-        struct deadline_note *note = &w->notes[count];
-        const bool is_judged = judge(s, (struct open_deadline *)top, look, note) == STATUS_OK;
+    while (count < NOTES_MAX && look->reader.work < WORK_PER_TURN && (top = heap_peek(&w->looks)) != NULL &&
+           top->key <= look->reader.now_ms) {
+        struct open_deadline *open = (struct open_deadline *)top;
         look->reader.work += 8;
-        count += is_judged && ((int64_t)note->state > look->row.state || note->at_ms != look->row.at_ms);
-        must_be(heap_set(&w->looks, top, is_judged ? next_look_ms(look, note) : now_ms + LOOK_MAX_MS));
+        count += id_is_zero(&open->key.round) ? look_at_stopped(s, open, look, &w->notes[count])
+                                              : look_at_round(s, open, look, &w->notes[count]);
     }
     return count;
 }
@@ -256,6 +399,10 @@ void deadlines_propose(struct scheduler *s, int64_t now_ms)
     struct error ignored; /* `held` has a missing zone, and other reads report a damaged row */
     if (w->has_edits || now_ms < w->wall_ms)
         renew_looks(s, now_ms < w->wall_ms);
+    if (w->has_success && now_ms >= w->next_renewal_ms)
+        renew_alarmed(w, now_ms);
+    if (now_ms < w->wall_ms)
+        w->next_renewal_ms = now_ms;
     w->has_edits = false;
     w->wall_ms = now_ms;
     if (deadlines_next_ms(s) > now_ms || !flight_can_begin(s) || !s->config.begin_view(s->config.arg, &view))

@@ -1,7 +1,10 @@
-/* Jobs that the leader can't schedule or place. It writes the reason to the state, so that all nodes show the same
- * health and notifiers report it. */
+/* Jobs that the leader can't schedule or place, or whose executor cannot go on. It writes the reason to the state, so
+ * that all nodes show the same health and notifiers report it. */
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
+
+#include <chronos/ext/detach.h>
 
 #include "lib/base/codec.h"
 #include "state/scheduler/scheduler_internal.h"
@@ -12,6 +15,49 @@ uint64_t hold_hash(const char *why)
 {
     return why[0] == '\0' ? 0 : hash64(0, why, strlen(why)) | 1;
 }
+
+/* --- runs whose executor cannot go on --- */
+
+struct stuck_run {
+    struct id execution;
+    char why[ERROR_TEXT_SIZE];
+};
+
+void hold_follow_run(struct scheduler *s, const struct run *run, const struct open_run *open)
+{
+    const char *why = open != NULL ? texts_next(open->extras.attachment.waiting_for, NULL) : NULL;
+    const bool is_stuck = why != NULL && strncmp(why, CHRONOS_WAITS_STUCK, strlen(CHRONOS_WAITS_STUCK)) == 0;
+    struct stuck_run *stuck = map_remove(&s->stuck, &run->execution, sizeof run->execution);
+    if (run->job != NULL && (is_stuck || stuck != NULL))
+        watched_look_at(s, must_have(watched_need(s, run->serial)), INT64_MIN);
+    free(stuck);
+    if (!is_stuck)
+        return;
+    stuck = must_have(malloc(sizeof *stuck));
+    stuck->execution = run->execution;
+    (void)snprintf(stuck->why, sizeof stuck->why, "%s", why);
+    must_be(map_put(&s->stuck, &stuck->execution, sizeof stuck->execution, stuck, NULL));
+}
+
+void holds_deinit(struct scheduler *s)
+{
+    struct stuck_run *stuck;
+    for (uint32_t cursor = 0; (stuck = map_next(&s->stuck, &cursor)) != NULL;)
+        free(stuck);
+    map_deinit(&s->stuck);
+}
+
+static bool has_stuck_run(const struct scheduler *s, const struct job *job, char why[ERROR_TEXT_SIZE])
+{
+    const struct stuck_run *stuck = NULL;
+    for (const struct run *run = job->runs; s->stuck.count > 0 && run != NULL && stuck == NULL; run = run->job_next)
+        stuck = map_get(&s->stuck, &run->execution, sizeof run->execution);
+    if (stuck != NULL)
+        memcpy(why, stuck->why, ERROR_TEXT_SIZE);
+    return stuck != NULL;
+}
+
+/* --- one job --- */
 
 /* A new leader does not know for how long a node was lost, so a held job stays held until one of its nodes answers. */
 static bool lacks_node(const struct scheduler *s, const struct job *job, bool is_held, char why[ERROR_TEXT_SIZE])
@@ -38,6 +84,8 @@ static void find_hold(struct scheduler *s, struct job *job, bool is_held, char w
         (void)snprintf(why, ERROR_TEXT_SIZE, "handover: the hosts that had the job still run it, or have not answered");
         return;
     }
+    if (has_stuck_run(s, job, why))
+        return;
     if (rules != NULL && rules->ping_grace_ms > 0)
         return; /* it runs elsewhere */
     if (rules != NULL && rules->variables.size > 0 && s->config.lacks_key != NULL &&

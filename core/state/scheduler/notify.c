@@ -41,6 +41,15 @@ static bool ends_its_troubles(const struct rules *notifier, const struct pending
     return (event->closes & troubles) != 0 && (event->remains & troubles) == 0;
 }
 
+/* A deadline that is at risk because the job `source` has failed. A notifier with all the usual events has reported
+ * that failure. One with a shorter list gets each event that a person has chosen. */
+static bool is_echo(const struct scheduler *s, const struct rules *notifier, const struct pending_event *event)
+{
+    const int64_t usual = TROUBLE_FAILED | TROUBLE_MISSED | TROUBLE_SLOW | TROUBLE_SILENT;
+    return event->kind == EVENT_DEADLINE_AT_RISK && event->source != 0 && (notifier->given.tells & usual) == usual &&
+           notifier_chooses(s, notifier, event->source);
+}
+
 /* Events that waited behind a message that was given up are outdated: the notifier owes the present state instead. */
 static bool wants(struct scheduler *s, const struct rules *notifier, const struct pending_event *event)
 {
@@ -61,7 +70,7 @@ static bool wants(struct scheduler *s, const struct rules *notifier, const struc
         return event->notifier == notifier->job->serial;
     if (event->serial == 0)
         return notifier_tells_of_hosts(notifier, event->kind);
-    if (event->closes != 0 && !ends_its_troubles(notifier, event))
+    if ((event->closes != 0 && !ends_its_troubles(notifier, event)) || is_echo(s, notifier, event))
         return false;
     return (notifier->given.tells >> event->kind & 1) != 0 &&
            (!event->is_repeat || notifier->given.tells_repeats != 0) &&

@@ -208,6 +208,8 @@ static enum status put_job(struct scheduler *s, uint64_t serial, struct bytes ro
     hold_watch(s, job);
     if (s->deadlines != NULL && is_edited)
         deadlines_follow_edits(s);
+    if (job->disabled_itself && spec.rules.deadline != 0)
+        deadlines_follow_stop(s, job);
     if (is_edited)
         pass_forget(s, job); /* the new schedule has other due times */
     return STATUS_OK;
@@ -296,6 +298,8 @@ static enum status put_run(struct scheduler *s, const struct id *execution, stru
     run->phase = (uint8_t)open.phase;
     run->reason = (uint8_t)open.reason;
     detached_follow(s, run, &open);
+    if (s->stuck.count > 0 || open.extras.attachment.waiting_for.size > 0)
+        hold_follow_run(s, run, &open);
     run_count(s, run, +1);
     run->cancel = (uint8_t)open.cancel;
     run->attempt = open.attempt;
@@ -328,6 +332,8 @@ static void close_run(struct scheduler *s, const struct id *execution)
     run_unlink(s, run);
     run_count(s, run, -1);
     pause_pass_remove(s, run);
+    if (s->stuck.count > 0)
+        hold_follow_run(s, run, NULL);
     runs_follow_start(s, run->job);
     if (run->job != NULL)
         scheduler_attend(s, run->job);
@@ -366,6 +372,8 @@ void scheduler_change(struct scheduler *s, const struct state_change *change)
         s->executions++;
         s->ended_since_sweep++;
         close_run(s, &change->execution);
+        if (s->deadlines != NULL && change->status == RUN_SUCCESS)
+            deadlines_follow_success(s);
         break;
     case CHANGE_HOST:
     case CHANGE_CENSUS:
@@ -487,6 +495,7 @@ static void drop_rows(struct scheduler *s)
     schedule_pool_deinit(&s->schedules);
     map_deinit(&s->runs);
     map_deinit(&s->held);
+    holds_deinit(s);
     demands_deinit(s);
     shares_deinit(s);
     events_clear(s);
@@ -506,6 +515,7 @@ static void init_rows(struct scheduler *s)
     s->counts = (struct run_counts){.running = 0};
     s->pause_pass = (struct pause_pass){.next = NULL};
     map_init(&s->held);
+    map_init(&s->stuck);
     map_init(&s->ruled);
     heap_init(&s->due);
     s->crowd_ms = INT64_MIN;

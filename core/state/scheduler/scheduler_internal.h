@@ -376,6 +376,7 @@ struct scheduler {
     struct map watched; /* by serial */
     struct heap looks;
     struct holds holds;
+    struct map stuck;    /* by execution: runs whose executor cannot go on */
     struct fleet *fleet; /* hosts_internal.h */
     /* calls.c */
     struct map calls;                 /* by serial */
@@ -558,6 +559,8 @@ void alerts_look(struct scheduler *s, struct watched *watched, struct owing *owi
 void alerts_propose(struct scheduler *s, const struct owing *owing);
 
 /* holds.c */
+void hold_follow_run(struct scheduler *s, const struct run *run, const struct open_run *open); /* NULL: it has ended */
+void holds_deinit(struct scheduler *s);
 struct holding {
     uint32_t count;
     struct hold items[HOLDS_PER_ENTRY_MAX];

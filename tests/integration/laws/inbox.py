@@ -6,7 +6,7 @@ from dataclasses import dataclass
 from harness import LocalServer
 
 CLOSING = {"recovered", "deleted", "resolve"}
-NOTES = {"approval", "unusual", "deadline_at_risk", "deadline_missed"}  # they open no alert
+NOTES = {"approval", "unusual"}  # they open no alert
 
 
 @dataclass

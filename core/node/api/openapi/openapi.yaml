@@ -1541,6 +1541,7 @@ types:
   ExecutionPage:
     executions: list of Execution
     next_cursor: text or null
+    complete_since?: time - retention has deleted runs that were due before it and may belong to this list
   OutputLines:
     lines?: list of OutputLine - with format=lines
     complete?: boolean - the output is complete
@@ -1600,7 +1601,7 @@ types:
   LateDeadline:
     like: Deadline
     job_id: JobId
-    round: ExecutionId
+    round?: ExecutionId - left out if the due time had no run
     scheduled_time: time
     cause?: text - the step that holds it up, and why; without its name outside the scope
   StepCounts: map of integer - steps, by StepStatus
@@ -2203,7 +2204,7 @@ types:
   ProblemId: text matching ^prob_[0-9a-z]{26}$
   OpenProblem:
     id: ProblemId
-    kind: work|times|calls|rest|held|slow|silent|stopped|deadline|hosts_lost|executor|notifier
+    kind: work|times|calls|rest|held|slow|silent|stopped|deadline|hosts_lost|notifier
     health: HealthState or null - what it makes of its job's health
     job_id: JobId or null
     job_name: text or null
@@ -2370,6 +2371,7 @@ types:
     bytes: integer 0..
     matches: integer 0..
     gaps: list of SearchGap - what was not searched
+    complete_since?: time - retention has deleted runs that were due before it and may belong to this search
     complete: boolean
   SearchGap:
     reason: limit|per_output|retention|deleted|cut|error|node_away|upgrade

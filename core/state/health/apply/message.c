@@ -165,7 +165,7 @@ static bool list_problem(void *arg, const struct problem *problem)
     char about[PROBLEM_ABOUT_SIZE];
     if (problem->key.kind == PROBLEM_CALLS)
         listing->calls = problem->count;
-    if (problem->is_dismissed)
+    if (problem->is_dismissed || problem_is_echo(problem))
         return true;
     problem_about(problem, problem->last_ms, problem->values[0] == '\0', about);
     const bool is_named = about[0] != '\0' && problem->key.kind <= PROBLEM_TIMES;

@@ -173,9 +173,9 @@ static enum status summarize(struct job_problems *p, struct health_row *ret)
     ret->summary.problems = ret->summary.open = 0;
     while (rows_next(&rows, &problem)) {
         ret->summary.problems++;
-        ret->summary.open += !problem.is_dismissed;
+        ret->summary.open += !problem.is_dismissed && !problem_is_echo(&problem);
         ret->troubles |= problem.troubles;
-        told |= problem.troubles & ~problem_untold(&problem);
+        told |= problem_is_echo(&problem) ? 0 : problem.troubles & ~problem_untold(&problem);
         if (problem.key.kind == PROBLEM_HELD)
             memcpy(ret->held.why, problem.failed.error, sizeof ret->held.why);
     }

@@ -37,6 +37,7 @@ static struct event_row event_of(const struct apply *a, const struct problem *pr
                               .error = texts_one(part->error),
                               .executions = run_id_bytes(&part->execution),
                               .nodes = texts_one(kind == EVENT_BLOCKED ? "" : problem->nodes),
+                              .source = problem_is_echo(problem) ? part->culprit : 0,
                               .problem = problem->id};
     problem_about(problem, part->due_ms, false, about);
     if (kind == EVENT_MISSED && problem->troubles == TROUBLE_MISSED && id_is_zero(&part->execution))

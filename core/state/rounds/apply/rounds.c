@@ -501,5 +501,7 @@ enum status round_drop(struct apply *a, uint64_t serial, struct job_marks *marks
                                 .end = step_end_of(serial, RUN_SKIPPED, range->reason)}};
     const struct open_run due = {.trigger = TRIGGER_SCHEDULE, .scheduled_ms = range->last_ms};
     enum status status = create_round(a, &step.round, &due, serial);
+    if (!status)
+        status = deadlines_miss_below(a, &step.round, serial, range);
     return status ? status : step_settle(a, &step, marks);
 }

@@ -4,6 +4,7 @@
 
 #include "state/calls/calls.h"
 #include "state/copies/apply/copies.h"
+#include "state/deadlines/apply_internal.h"
 #include "state/rounds/apply/offers.h"
 #include "state/rounds/apply/rounds_internal.h"
 
@@ -112,6 +113,8 @@ static enum status follow_dropped(struct apply *a, uint64_t serial, struct job_m
                                   const struct decision *decision, const struct decided_range *dropped)
 {
     enum status status = health_miss(a, serial, dropped, decision->due_time_count > 0);
+    if (!status)
+        status = deadlines_miss(a, serial, dropped);
     return status || (marks->flags & MARKS_HAS_DEPENDENTS) == 0 ? status : round_drop(a, serial, marks, dropped);
 }
 

@@ -21,6 +21,10 @@ struct chronos_run;
 #define CHRONOS_DETACH "chronos.executor.detach/1"
 enum { CHRONOS_HANDLE_MAX = 1024, CHRONOS_WAITS_MAX = 256 }; /* bytes */
 
+/* A sentence for waits() begins with this if the executor cannot go on, such as after its credentials were refused for
+ * some time. The job is then `held`, and notifiers report it. An older host only shows the sentence. */
+#define CHRONOS_WAITS_STUCK "the executor cannot go on: "
+
 /* What the host's get_extension returns. */
 struct chronos_detach_host {
     uint32_t struct_size;

@@ -24,7 +24,7 @@ const EVENTS = [
   ["unusual", "succeeds, but with an unusual duration or amount of output", "unusual runs"],
 ];
 const USUAL = EVENTS.map(([event]) => event).filter((event) => !["blocked", "unusual"].includes(event)); // what the server chooses, too
-const NOTES = ["approval", "deadline_at_risk", "deadline_missed"]; // no incidents: nothing resolves them
+const NOTES = ["approval"]; // no incidents: nothing resolves them
 const FRESH = {name: "", description: "", executor: "http", config: TYPES[FORMS[0].name].config, on: USUAL, repeat: false, output: false};
 const UNTAGGED = "Empty: for all jobs. A job can also choose it itself, unless it is a team's.";
 const toBody = ({config, description, executor, on, repeat, output, group_wait}) => ({description, executor, config: filled(config), on, repeat, output: output || undefined, group_wait});
