@@ -13,7 +13,7 @@ import time
 import unittest
 
 from clock import Clock
-from harness import BUILD, DEADLINE_S, Node, TestCase, instant, rfc3339, wait_for
+from harness import BUILD, DEADLINE_S, Node, Receiver, TestCase, instant, rfc3339, wait_for
 from members import QuickCluster
 
 CTL = str(BUILD / "bin" / "chronosctl")
@@ -136,6 +136,33 @@ class Overview(TestCase):
             self.assertEqual(json.loads(ctl(node, "status", "-o", "json"))["counts"]["attention"], 1)
             self.assertEqual(ctl(node, "status", "-o", "name"), "backup\n")
             self.assertIn("needs attention", ctl(node, "top"))  # no terminal: once
+
+    def check(self, server):
+        done = subprocess.run([CTL, "--server", server, "status", "--check"], capture_output=True, text=True, timeout=DEADLINE_S)
+        return done.returncode, done.stdout
+
+    def test_status_of_a_node_of_0_3_0(self):
+        """It has no list of problems. Without a leader, --check fails even if nothing else is wrong."""
+        answers = {"cluster/status": {"leader_id": "old", "nodes": []}, "attention": {"counts": {"jobs": 2, "attention": 0}}, "executions": {}, "timeline": {}}
+
+        def answer(path, _):
+            found = answers.get(path.removeprefix("/api/v1/").partition("?")[0])
+            return 404 if found is None else 200, {}, json.dumps(found).encode()
+        with Receiver(answer) as old:
+            server = old.url
+            self.assertEqual(self.check(server)[0], 0)
+            answers["cluster/status"]["leader_id"] = None
+            self.assertEqual(self.check(server)[0], 4)
+            self.assertIn("no leader", self.check(server)[1])
+            answers["cluster/status"]["leader_id"] = "old"
+            answers["attention"] = {
+                "counts": {"jobs": 2, "attention": 2}, "lost_hosts": [{"count": 3, "hosts": ["web-1", "web-2"]}],
+                "attention": [{"job_name": "a", "health": {"reason": "failed: exit code 1"}, "last_error": "boom"}],
+                "notifiers": [{"name": "ops", "health": {"reason": "503"}}], "deadlines": [{"job_name": "b", "state": "at_risk", "at": "06:00", "round": "exec_1"}]}
+            code, text = self.check(server)
+            self.assertEqual(code, 4)
+            self.assertRegex(text, r"(?s)5 problems need attention\n\nweb-.* and 1 more: lost\n.*\na: failed: exit code 1\n  output\| boom\n"
+                                   r".*\nnotifier ops: can't deliver: 503\n.*\nb: its deadline of 06:00 is at risk\n.*\nand 1 more\n")
 
     def test_top(self):
         with Node() as node:

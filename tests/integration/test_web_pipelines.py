@@ -136,6 +136,11 @@ class Pipelines(PageCase):
         viewer = node.post("/api/v1/tokens", {"name": "vera", "role": "viewer"}).json["token"]
         self.visit(f"rounds/{first['id']}?step={first['job_id']}", viewer).sees("(?s)See the job.*vera, viewer")
         self.assertNotIn("Resume from", page.text())
+        node.create(name="broken", schedule="@manually", command="exit 1")
+        node.ended(node.trigger("broken")["id"])
+        page.script("location.hash = '#/'")
+        page.sees(r"broken \(due")
+        self.assertEqual(page.script("return document.querySelectorAll('.trouble button').length"), 0)
 
     def test_many_steps(self):
         """Parallel steps share a box, which leads to the one that failed."""

@@ -484,6 +484,11 @@ tests:
       - {series: 'chronos_job_problems{job="chronos",instance="n1",job_name="a",kind="work"}', values: '1x60'}
       - {series: 'chronos_job_problems{job="chronos",instance="n1",job_name="b",kind="held"}', values: '1x60'}
       - {series: 'chronos_hosts{job="chronos",instance="n1",status="lost"}', values: '2x60'}
+    promql_expr_test:
+      - expr: 'count by (alertname) (ALERTS{alertstate="firing",job_name=""})'
+        eval_time: 20m
+        exp_samples:
+          - {labels: '{alertname="ChronosOtherProblems"}', value: 2}
     alert_rule_test:
       - alertname: ChronosOtherProblems
         eval_time: 10m
