@@ -1,4 +1,6 @@
 /* Keeps the table `alerts`: what each notifier is sending, has delivered, and owes. */
+#include "state/health/apply/alerts.h"
+
 #include <stdio.h>
 #include <string.h>
 
@@ -54,6 +56,23 @@ enum status alerts_keep_name(struct apply *a, uint64_t serial, const char *name)
         notifier += found >= serial;
     }
     return status == STATUS_NOT_FOUND ? STATUS_OK : status;
+}
+
+enum status alerts_drop_event(struct apply *a, const struct event_row *event)
+{
+    struct alert_row alert;
+    uint64_t notifier = 0, serial = (uint64_t)event->serial, found = serial;
+    enum status status = STATUS_OK;
+    if (id_is_zero(&event->problem) || serial == 0 || event->is_repeat || event->notifier != 0 || event->told.size > 0)
+        return STATUS_OK;
+    for (; !status && !(status = seek_alert(a, &notifier, &found, &alert)); found = serial) {
+        if (found == serial && alert.given_up.event == EVENT_NONE && (alert.delivered.troubles >> event->kind & 1)) {
+            alert.given_up.event = event->kind;
+            status = save_alert(a, notifier, serial, &alert);
+        }
+        notifier += found >= serial;
+    }
+    return or_absent(status);
 }
 
 /* --- messages --- */

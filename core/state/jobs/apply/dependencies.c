@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "lib/base/map.h"
+#include "state/health/apply/alerts.h"
 #include "state/rounds/apply/offers.h"
 #include "state/rounds/apply/rounds_internal.h"
 #include "state/rows/members.h"
@@ -319,6 +320,8 @@ static enum status drop_event(struct apply *a, const struct event_key *key, cons
     }
     if (event->kind == EVENT_START && !id_is_zero(&event->round))
         status = round_pass_over(a, event, REASON_DISABLED);
+    else if (!status)
+        status = alerts_drop_event(a, event);
     return status && status != STATUS_NOT_FOUND ? status : remove_event(a, key);
 }
 
