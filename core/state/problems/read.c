@@ -204,18 +204,31 @@ enum status state_find_problem(struct state_view *view, const struct id *id, str
     return status || search.is_found ? status : STATUS_NOT_FOUND;
 }
 
-/* A problem from level 3 has no known values. */
-static enum status has_cause(struct state_view *view, uint64_t serial, uint64_t values, bool *ret, struct error *err)
+/* The times may differ if a later success covers both, because a join has the time of its last parent. */
+static bool has_times_of(const struct problem *cause, const struct problem *effect)
 {
+    if (cause->is_inherited || (cause->key.kind == PROBLEM_WORK && effect->key.kind == PROBLEM_WORK))
+        return true;
+    return cause->since_ms <= effect->since_ms && effect->blocked.due_ms <= cause->last_ms;
+}
+
+/* A problem from level 3 has no known values. */
+static enum status has_cause(struct state_view *view, const struct problem *effect, bool *ret, struct error *err)
+{
+    const uint64_t serial = (uint64_t)effect->blocked.culprit;
     struct health_row health;
     enum status status = state_get_health(view, serial, &health, err);
     *ret = (health.troubles & (TROUBLE_FAILED | TROUBLE_MISSED)) != 0;
     if (status || !*ret || health.summary.problems == 0)
         return status;
-    status = row_exists(view, KEY(&problems_table, serial, values, PROBLEM_WORK, 0), ret, err);
-    if (status || *ret)
-        return status;
-    return row_exists(view, KEY(&problems_table, serial, values, PROBLEM_TIMES, 0), ret, err);
+    *ret = false;
+    for (enum problem_kind kind = PROBLEM_WORK; kind <= PROBLEM_TIMES && !status && !*ret; kind++) {
+        struct problem cause;
+        status = row_get(view, KEY(&problems_table, serial, effect->key.values, kind, 0), &cause, err);
+        *ret = !status && has_times_of(&cause, effect);
+        status = status == STATUS_NOT_FOUND ? STATUS_OK : status;
+    }
+    return status;
 }
 
 enum status state_problem_is_effect(struct state_view *view, const struct problem *problem, bool *ret,
@@ -225,7 +238,7 @@ enum status state_problem_is_effect(struct state_view *view, const struct proble
     *ret = problem_is_echo(problem);
     if (problem->troubles != TROUBLE_BLOCKED || culprit == 0 || culprit == problem->key.serial)
         return STATUS_OK;
-    return has_cause(view, culprit, problem->key.values, ret, err);
+    return has_cause(view, problem, ret, err);
 }
 
 enum status state_round_has_problem(struct state_view *view, const struct id *round, bool *ret, struct error *err)

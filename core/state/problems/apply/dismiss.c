@@ -5,14 +5,19 @@
 #include "state/problems/apply/problems_internal.h"
 #include "state/rows/fields.h"
 
-static enum status unblock_job(struct apply *a, uint64_t serial, const struct problem_key *cause)
+static enum status unblock_job(struct apply *a, uint64_t serial, const struct problem *cause)
 {
-    struct problem problem = {.key = {.serial = serial, .values = cause->values}};
+    struct problem problem = {.key = {.serial = serial, .values = cause->key.values}};
     struct job_problems p;
     enum status status = job_problems_open(a, serial, &p);
-    for (bool is_first = true; !status && !(status = problem_next(&p, true, &is_first, &problem));)
-        if ((uint64_t)problem.blocked.culprit == cause->serial)
+    for (bool is_first = true; !status && !(status = problem_next(&p, true, &is_first, &problem));) {
+        if ((uint64_t)problem.blocked.culprit != cause->key.serial)
+            continue;
+        if (cause->is_inherited || (cause->key.kind == PROBLEM_WORK && problem.key.kind == PROBLEM_WORK))
             status = problem_unblock(&p, &problem, 0, INT64_MAX);
+        else /* its other times have another cause */
+            status = problem_unblock(&p, &problem, cause->since_ms, cause->last_ms);
+    }
     return job_problems_close(&p, or_absent(status));
 }
 
@@ -35,7 +40,7 @@ static enum status unblock_below(struct apply *a, const struct problem *cause)
     enum status status = cause->is_inherited ? inherit_blocked(a, cause->key.serial) : STATUS_OK;
     struct rows rows = apply_rows(a, KEY(&blocked_jobs_table, cause->key.serial, cause->key.values));
     while (!status && rows_next_key(&rows))
-        status = unblock_job(a, key_number(&rows.key, 2), &cause->key);
+        status = unblock_job(a, key_number(&rows.key, 2), cause);
     return rows_end(&rows, status);
 }
 
