@@ -246,7 +246,10 @@ static enum status take_backlog(struct job_problems *p, const struct backlog_res
         status = problem_save(p, &problem);
     }
     p->recovery.scheduled_ms = hosts->ran_ms;
-    return status ? status : problem_follow_hosts(p, &problem, true);
+    const bool is_new = problem_is_new(&problem);
+    if (!status)
+        status = problem_follow_hosts(p, &problem, true);
+    return status || !is_new ? status : problem_tell(p, &problem, EVENT_MISSED, GROWTH_NEW);
 }
 
 enum status count_backlog(struct apply *a, uint64_t serial, struct job_marks *marks,
