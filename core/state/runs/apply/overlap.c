@@ -446,7 +446,8 @@ struct neighbours {
     bool has_same, has_other;
 };
 
-/* A run replaces one with the same distinct values. It is dropped only beside one with equal parameters and config. */
+/* A run replaces one with the same distinct values. It is dropped only beside one with equal parameters and config,
+ * which under `every_run_counts` must have started. */
 static enum status compare_work(struct apply *a, const struct job_spec *spec, const struct open_run *run,
                                 struct neighbours *ret)
 {
@@ -464,7 +465,7 @@ static enum status compare_work(struct apply *a, const struct job_spec *spec, co
         const bool is_same = values_key(other.extras.params) == values &&
                              texts_equal(run->overrides, other.overrides) &&
                              (replaces || !is_triggered || values_include(other.extras.params, run->extras.params));
-        ret->has_same |= is_same;
+        ret->has_same |= is_same && (replaces || !spec->rules.every_run_counts || other.started_ms != 0);
         ret->has_other |= !is_same;
     }
     return rows_end(&rows, status);
@@ -485,7 +486,7 @@ static enum status judge_work(struct apply *a, const struct job_spec *spec, cons
         !job_tracks_hosts(&spec->rules))
         *ret = REASON_OVERLAP;
     const bool is_rollout = spec->rules.on_all_hosts && run->trigger == TRIGGER_MANUAL;
-    if (replaces ? open.has_other : (open.has_other && !open.has_same) || is_rollout)
+    if (replaces ? open.has_other : ((open.has_other || spec->rules.every_run_counts) && !open.has_same) || is_rollout)
         run->extras.round_flags |= RUN_HAS_OTHER_WORK;
     return status;
 }
