@@ -17,6 +17,7 @@ struct assigned {
     int index;           /* in the journal; -1: it could not be written, and the attempt did not start */
     int watch;           /* of the supervisor; -1: it has ended */
     int64_t reported_ms; /* when its result was first sent; 0: not yet */
+    bool is_plain;       /* it does the same work as a due time of its job; unknown after a restart */
     /* On this link: */
     bool is_start_sent, is_result_sent;
     uint64_t sent_bytes, wanted_bytes; /* of the output stream */

@@ -8,6 +8,7 @@
 #include "agent/keeper.h"
 #include "agent/supervisor/supervisor.h"
 #include "agent/text.h"
+#include "exec/attempt/run_values.h"
 #include "lib/base/json_get.h"
 #include "lib/base/system_clock.h"
 
@@ -129,6 +130,8 @@ static enum status start(struct keeper *keeper, struct assigned *assigned, const
     if (run_assignment_decode(assign->assignment, &assignment, err) != STATUS_OK)
         return err->code;
     TEXT_COPY(assigned->record.job, assignment.job_name);
+    assigned->is_plain = assignment.trigger != TRIGGER_BACKFILL && assignment.overrides.size == 0 &&
+                         run_values_of(assignment.values).params.size == 0;
     const char *cause = give_back_cause(keeper, assign);
     if (cause != NULL)
         return error_set(err, STATUS_CANCELLED, "%s", cause);

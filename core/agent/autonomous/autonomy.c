@@ -46,6 +46,15 @@ static uint32_t count_assigned(void *arg, const char *job)
     return count;
 }
 
+static bool runs_other_work(void *arg, const char *job)
+{
+    const struct keeper *keeper = arg;
+    for (const struct assigned *assigned = keeper->assigned.first; assigned != NULL; assigned = assigned->next)
+        if (runs_job(assigned, job) && !assigned->is_plain)
+            return true;
+    return false;
+}
+
 static void replace_assigned(void *arg, const char *job)
 {
     const struct keeper *keeper = arg;
@@ -89,6 +98,7 @@ enum status autonomy_open(struct keeper *keeper, struct error *err)
                                .is_paused = is_paused,
                                .places = places,
                                .assigned = count_assigned,
+                               .runs_other_work = runs_other_work,
                                .replace_assigned = replace_assigned,
                                .crontab_changed_ms = crontab_changed_ms,
                                .launch = launch,

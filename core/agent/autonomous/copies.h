@@ -40,8 +40,9 @@ struct copies_host {
     int64_t (*wall_ms)(void *arg);
     int64_t (*boot_ms)(void *arg);
     bool (*is_paused)(void *arg);
-    uint32_t (*places)(void *arg);                    /* for running attempts of copies */
-    uint32_t (*assigned)(void *arg, const char *job); /* running attempts of the job that a node has assigned */
+    uint32_t (*places)(void *arg);                       /* for running attempts of copies */
+    uint32_t (*assigned)(void *arg, const char *job);    /* running attempts of the job that a node has assigned */
+    bool (*runs_other_work)(void *arg, const char *job); /* one of them may do something else than a due time */
     void (*replace_assigned)(void *arg, const char *job);
     int64_t (*crontab_changed_ms)(void *arg, const struct id *job); /* as adoptions_changed_ms */
     /* As supervisor_start. CONFLICT: cron has the line. */

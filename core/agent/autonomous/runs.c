@@ -284,7 +284,8 @@ static void admit(struct copies *copies, struct copy *copy, uint32_t index)
         make_ready(copies, run);
         return;
     }
-    const bool keeps_turn = policy_keeps_turn(concurrency, run->is_catchup ? TRIGGER_CATCHUP : TRIGGER_SCHEDULE);
+    const bool keeps_turn = policy_keeps_turn(concurrency, run->is_catchup ? TRIGGER_CATCHUP : TRIGGER_SCHEDULE) ||
+                            copies->host.runs_other_work(copies->host.arg, copy->name);
     const enum reason reason = policy_skip_reason(concurrency, &lane.crowd, keeps_turn);
     if (reason != REASON_NONE) {
         give_up(copies, copy, index, reason);

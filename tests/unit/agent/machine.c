@@ -193,6 +193,13 @@ static uint32_t assigned(void *arg, const char *job)
     return ((struct simulated *)arg)->assigned;
 }
 
+static bool runs_other_work(void *arg, const char *job)
+{
+    (void)arg;
+    (void)job;
+    return false;
+}
+
 static void replace_assigned(void *arg, const char *job)
 {
     (void)job;
@@ -373,6 +380,7 @@ static void open_copies(void)
                                      .is_paused = is_paused,
                                      .places = places,
                                      .assigned = assigned,
+                                     .runs_other_work = runs_other_work,
                                      .replace_assigned = replace_assigned,
                                      .crontab_changed_ms = crontab_changed_ms,
                                      .launch = launch,
