@@ -47,6 +47,21 @@ static void name_late_step(const struct writing *p, char cause[HEALTH_REASON_SIZ
                        outlook_cause(&outlook));
 }
 
+static int64_t newest_due_ms(const struct problem *problem)
+{
+    if (problem->key.kind == PROBLEM_WORK)
+        return problem->last_ms;
+    const int64_t failed_ms = problem->failed.due_ms, missed_ms = problem->missed.due_ms;
+    const int64_t own_ms = failed_ms > missed_ms ? failed_ms : missed_ms;
+    return own_ms > problem->blocked.due_ms ? own_ms : problem->blocked.due_ms;
+}
+
+/* "": each host lacks a time, or the job has none. */
+static const char *hosts_of(const struct problem *problem)
+{
+    return problem->key.kind == PROBLEM_WORK && problem->whole_ms != 0 ? "" : problem->hosts;
+}
+
 static void write_subject(const struct writing *p)
 {
     const struct problem *problem = p->problem;
@@ -59,7 +74,7 @@ static void write_subject(const struct writing *p)
     if (problem->key.kind == PROBLEM_HOSTS_LOST)
         buffer_append_string(&subject, problem->hosts);
     else
-        problem_subject(p->owner->name, about, problem->hosts, &subject);
+        problem_subject(p->owner->name, about, hosts_of(problem), &subject);
     json_member_string(p->w, "subject",
                        subject.failed == STATUS_OK && subject.size > 0 ? subject.data : p->owner->name);
     buffer_deinit(&subject);
@@ -73,13 +88,13 @@ static void write_hosts(const struct writing *p)
 {
     json_key(p->w, "hosts");
     json_array_begin(p->w);
-    for (const char *at = p->problem->hosts; *at != '\0' && strcmp(at, "...") != 0; at += strspn(at, ", ")) {
+    for (const char *at = hosts_of(p->problem); *at != '\0' && strcmp(at, "...") != 0; at += strspn(at, ", ")) {
         const size_t size = strcspn(at, ",");
         json_string_bytes(p->w, at, size);
         at += size;
     }
     json_array_end(p->w);
-    json_member_int(p->w, "host_count", p->problem->host_count);
+    json_member_int(p->w, "host_count", hosts_of(p->problem) == p->problem->hosts ? p->problem->host_count : 0);
     node_list_json(p->w, "nodes", p->problem->nodes);
 }
 
@@ -136,6 +151,15 @@ static void write_params(struct json_writer *w, struct bytes params)
     json_object_end(w);
 }
 
+/* For a problem whose newest time had no run of its own. */
+static void write_first_params(const struct writing *p)
+{
+    struct execution_row run;
+    struct error ignored; /* the subject has the values, too */
+    const bool is_kept = state_get_execution(p->view, &p->problem->first_execution, &run, &ignored) == STATUS_OK;
+    write_params(p->w, is_kept ? run.params : (struct bytes){NULL, 0});
+}
+
 /* A call outlives its run, and the limit in bytes deletes any run. */
 static enum status write_run(const struct writing *p)
 {
@@ -143,7 +167,10 @@ static enum status write_run(const struct writing *p)
     char *output = NULL;
     bool is_there = true;
     enum status status = state_get_execution(p->view, &p->part->execution, &run, p->err);
-    write_params(p->w, run.params);
+    if (status == STATUS_NOT_FOUND && p->problem->key.values != 0)
+        write_first_params(p);
+    else
+        write_params(p->w, run.params);
     if (status == STATUS_OK)
         status = ended_text(&run, ENDED_OUTPUT, &output, p->err);
     else if (status == STATUS_NOT_FOUND)
@@ -218,7 +245,7 @@ enum status problem_write_json(const struct health_reader *reader, struct state_
     json_member_string(w, "job_state", switched != HEALTH_OK ? health_name(switched) : NULL);
     write_subject(&p);
     json_member_time(w, "since", problem->since_ms);
-    json_member_time(w, "scheduled_time", p.part->due_ms);
+    json_member_time(w, "scheduled_time", newest_due_ms(problem));
     json_member_int(w, "count", problem->count);
     write_hosts(&p);
     enum status status = write_run(&p);

@@ -35,12 +35,14 @@ static enum status show_newest(struct job_problems *p, struct problem *problem, 
     struct rows rows =
         rows_backward(&p->a->view, KEY(&problem_times_table, p->serial, problem->key.values), NULL, p->a->err);
     struct problem_time time;
+    part->due_ms = 0;
     while (rows_next(&rows, &time)) {
-        if (time.event != event)
+        if (time.event != event || time.part.due_ms <= part->due_ms)
             continue;
         time.part.count = part->count;
         *part = time.part;
-        break;
+        if (key_number(&rows.key, 2) == TIME_SINGLE) /* the ranges came first */
+            break;
     }
     return rows_end(&rows, STATUS_OK);
 }
@@ -117,7 +119,8 @@ enum status times_add(struct job_problems *p, struct problem *problem, const str
     problem->count += gap->part.count;
     struct problem_part *part = problem_part_of(problem, gap->event);
     const int64_t count = part->count + gap->part.count;
-    *part = gap->part;
+    if (gap->part.due_ms >= part->due_ms)
+        *part = gap->part;
     part->count = count;
     return apply_put(p->a, key, &time);
 }
