@@ -6,7 +6,8 @@
 #   mutants.sh --check              only checks that the patches apply; builds nothing
 #
 # A mutant is a patch in mutants/. Its head describes the bug, the command to run, and the text that this must print; "scripts: none"
-# means that no scripted test finds the bug. MUTANT_JOBS (2) copies of the sources are built, and each patch rebuilds what it changes.
+# means that no scripted test finds the bug. The command "world VARIABLE=VALUE..." runs tests/world/test_work_law.py.
+# MUTANT_JOBS (2) copies of the sources are built, and each patch rebuilds what it changes.
 set -u
 here=$(cd "$(dirname "$0")" && pwd)
 root=$(cd "$here/../.." && pwd)
@@ -81,6 +82,7 @@ run_simulator() { # name; in the build folder
     local command says line
     command=$(head_of "$1" run) says=$(head_of "$1" says)
     ninja "${command%% *}" >out 2>&1 || return
+    [ "${command%% *}" != world ] || command="env CHRONOS_BUILD=$PWD ${command#world } python3 -B ../tests/world/test_work_law.py"
     # shellcheck disable=SC2086
     timeout 600 $command >out 2>&1
     local rc=$?

@@ -19,7 +19,7 @@ rounds() {
 
 power_cuts() { build/bin/chronos-power lmdb "$1-$(($1 + 99))" && build/bin/chronos-power sqlite "$1-$(($1 + 99))"; }
 unit_tests() { ctest --test-dir build --output-on-failure -R '^unit\.' -E quarantine -LE long; }
-world() { ctest --test-dir build --output-on-failure -R '^world\.'; }
+world() { ctest --test-dir build --output-on-failure -R '^world\.' -E work_law; }
 laws() { CHRONOS_TEST_SEEDS=3 python3 -B tests/integration/test_laws.py; }
 crashes() { ctest --test-dir build --output-on-failure -R '^integration\.(crash|store_repair|migrate.*)\.'; }
 requests() { CHRONOS_TEST_SCALE=full CHRONOS_TEST_SEEDS=20 python3 -B tests/integration/test_openapi.py -k made_up; }
@@ -39,8 +39,11 @@ explore_parsers() {
     build fuzz && check "fuzzing" sh tests/fuzz/explore.sh build-fuzz $(($1 / 3))
 }
 
+# The work law runs on a fixed number of seeds, also if that takes longer than the time.
 explore_laws() {
-    check "laws" rounds "$1" 3 laws
+    laws_until_s=$(($(date +%s) + $1))
+    check "work law" env CHRONOS_TEST_SEED="$first_seed" CHRONOS_TEST_SEEDS=10000 python3 -B tests/world/test_work_law.py
+    check "laws" rounds $((laws_until_s - $(date +%s))) 3 laws
 }
 
 run_explore() {

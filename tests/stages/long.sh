@@ -45,7 +45,7 @@ part_adoption() { # twenty hosts under Debian's cron and under cronie
     end cronie
 }
 
-part_mutants() { # the simulator finds each planted fault
+part_mutants() { # the simulator or the work law finds each planted fault
     check "mutants" tests/sim/mutants.sh
 }
 

@@ -1,0 +1,37 @@
+"""Nothing is green by default: the work that was asked for, against the work that was done. work_law/law.py has the law.
+
+CHRONOS_TEST_SEED is the first seed, and CHRONOS_TEST_SEEDS their number. The seeds take the placements of work_law/story.py in turn."""
+import os
+import unittest
+
+import world  # noqa: F401 (it comes before the harness)
+
+import simulation
+from work_law import operations
+from work_law.story import Story
+
+SEEDS = 64
+KEPT_SEEDS = (69, 85, 124, 133, 192, 245, 305, 388)  # each has failed once
+
+
+def failure_of(seed):
+    simulation.SEED = seed
+    with Story(seed) as story:
+        try:
+            return operations.play(story)
+        except AssertionError as error:
+            return f"CHRONOS_TEST_SEED={seed} ({story.kind}): {error}\n\n{story.describe()}"
+
+
+class WorkLaw(unittest.TestCase):
+    def test_missing_work_is_a_problem_and_nothing_else_is(self):
+        first = os.environ.get("CHRONOS_TEST_SEED")
+        seeds = range(int(first or 1), int(first or 1) + int(os.environ.get("CHRONOS_TEST_SEEDS", SEEDS)))
+        for seed in (*seeds, *(() if first else KEPT_SEEDS)):
+            if failure := failure_of(seed):
+                self.fail(failure)
+        print(f"seeds {seeds.start} to {seeds.stop - 1}: {dict(operations.performed.most_common())}")
+
+
+if __name__ == "__main__":
+    unittest.main()

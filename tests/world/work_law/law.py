@@ -1,0 +1,94 @@
+"""The law. Work that was asked for and not done is an open problem with a delivered message, unless it was dismissed, later work covers it, or an
+operation of the test explains it. Each problem about work has such a cause, each open alert has a problem, and no work is done twice."""
+from harness import instant, rfc3339
+
+from work_law.ledger import MAYBE, YES
+
+ABOUT_WORK = ("work", "times", "calls")
+TOLD_AT_ONCE = 10  # problems of a job
+
+
+def describe(work):
+    return f"{work.origin} of {work.job.key} for {rfc3339(work.time)[14:23]} with {work.region}" + (f" on {work.machine}" if work.machine else "")
+
+
+def is_about(problem, work):
+    """Whether a person who reads the problem learns that this work is missing."""
+    is_own = problem["job_id"] == work.job.id
+    is_of_backfill = work.origin == "backfill" and problem["kind"] == "times" and work.job.parent and problem["job_id"] == work.job.parent.id
+    if problem["kind"] not in ABOUT_WORK or not (is_own or is_of_backfill or work.job.name in problem["blocks"]):
+        return False
+    if "call" in (work.origin, problem["kind"][:4]):
+        return (work.origin, problem["kind"]) == ("call", "calls")
+    machines = problem["hosts"] + problem["nodes"]
+    if is_own and work.machine and machines and work.machine not in machines:
+        return False
+    return problem["params"].get("region", "eu") == work.region and instant(problem["since"]) <= work.time <= instant(problem["scheduled_time"])
+
+
+def violations(story, problems):
+    missing = {work: story.ledger.is_missing(work) for work in story.ledger.work}
+    owed = [work for work, answer in missing.items() if answer == YES and work not in story.in_progress]
+    yield from (f"no problem shows missing work: {describe(work)}" for work in owed if not any(is_about(problem, work) for problem in problems))
+    for problem in (problem for problem in problems if problem["kind"] in ABOUT_WORK):
+        causes = [work for work, answer in missing.items() if answer >= MAYBE and is_about(problem, work)]
+        yield from has_causes(problem, causes)
+        own = [work for work in owed if work.job.id == problem["job_id"] and [one for one in problems if is_about(one, work)] == [problem]]
+        yield from counts_all(problem, own)
+        yield from was_told(story, problem, own)
+    yield from alerts_match(story, problems)
+    yield from (f"work was done twice: {describe(work)}" for work in story.ledger.doubled())
+
+
+def has_causes(problem, causes):
+    if not causes:
+        yield f"a problem without missing work: {problem['subject']}"
+    elif all(work.machine for work in causes) and (others := set(problem["hosts"]) - {work.machine for work in causes}):
+        yield f"a problem names hosts that miss nothing: {problem['subject']}: {sorted(others)}"
+
+
+def counts_all(problem, own):
+    if problem["kind"] != "work" and problem["count"] < len({work.key or work.time for work in own}):
+        yield f"a problem counts too little: {problem['subject']}"
+
+
+def was_told(story, problem, own):
+    job = story.job_with_id(problem["job_id"])
+    if story.is_now("paused", job.key) or problem["health"] == "blocked":  # the message about its cause has come
+        return
+    told = [event for event in story.events(job) if event["event"] != "recovered"]
+    was_paused = bool(story.ledger.spans["paused", job.key])  # one message then lists what the pause has held back
+    named = [event for event in told if event.get("problem") == problem["id"] or (was_paused and lists(event, own))]
+    ids = [event.get("problem") for event in told]
+    if not named and len(set(ids)) < TOLD_AT_ONCE:
+        yield f"no message names a problem: {problem['subject']}"
+    if named and len(set(ids)) == len(ids) and has_grown(story.ledger, job, own, instant(told[-1]["at"])):  # a second growth may wait for an hour
+        yield f"no message says that a problem grew after a success: {problem['subject']}"
+
+
+def lists(event, own):
+    return "problem_list" in event and (not own or any(work.open.begin <= instant(event["at"]) for work in own))
+
+
+def has_grown(ledger, job, own, told_at):
+    """Whether the job succeeded as a whole after the message, and then missed more work."""
+    runs = {}
+    for work in ledger.work:
+        if work.job is job and work.open.begin > told_at and work.origin != "backfill":
+            runs.setdefault((work.time, work.region), []).append(work)
+    ends = [max(one.latest_end for work in run for one in ledger.attempts(work)) for run in runs.values() if all(ledger.is_done(work) == YES for work in run)]
+    return any(work.open.begin > end for work in own for end in ends)
+
+
+def alerts_match(story, problems):
+    for job in story.jobs.values():
+        if story.is_now("paused", job.key):  # it sends nothing
+            continue
+        events = story.events(job)
+        is_open = {event["event"] != "recovered" for event in events if event["at"] == events[-1]["at"]}  # events of one moment have no order
+        own = [problem for problem in problems if problem["job_id"] == job.id]
+        is_reported = any(problem["kind"] in ABOUT_WORK and (problem["health"] != "blocked" or "blocked" in story.reported) for problem in own)
+        if is_reported and True not in is_open:
+            yield f"a job with a problem has no open alert: {job.key}"
+        if is_open == {True} and not own and not any(job.name in problem["blocks"] for problem in problems):
+            yield f"a job without a problem has an open alert: {job.key}"

@@ -1,0 +1,211 @@
+"""The work that was asked for, and which of it is missing. This follows the manual's definition of a problem, and reads no status or reason of a run.
+
+Where the test can't know what came first, such as a disable and the start of a run, the answer is MAYBE."""
+import collections
+import enum
+import math
+from dataclasses import dataclass, field, replace
+
+from work_law.journal import Span
+
+RETRY_WAIT_S = 2
+NOTICED_AFTER_S = 45  # until then the cluster may take an absent host for one that still runs its command
+
+
+class Answer(enum.IntEnum):
+    NO = 0
+    MAYBE = 1
+    YES = 2
+
+
+NO, MAYBE, YES = Answer
+
+
+@dataclass
+class Job:
+    key: str  # stays when the job is renamed
+    fields: dict
+    parent: "Job" = None
+    id: str = None
+    name: str = None
+
+    @property
+    def concurrency(self):
+        return self.fields.get("concurrency", "forbid")
+
+    @property
+    def attempts(self):
+        return self.fields.get("retry_policy", {}).get("max_attempts", 1)
+
+
+@dataclass(eq=False)
+class Work:
+    job: Job
+    origin: str  # schedule, trigger, backfill or call; a step has that of its round
+    time: float
+    region: str
+    machine: str  # None unless the placement has `all`
+    open: Span  # from the request until the test saw no run for it
+    key: str = None  # of a call
+    parents: list = field(default_factory=list)
+    withdrawn: Answer = NO  # by a cancel, or by a newer call with its key
+    dismissed: Answer = NO
+
+    @property
+    def line(self):
+        """Later work covers earlier work of its line."""
+        return self.job.key, self.region, self.machine
+
+
+class Ledger:
+    def __init__(self, journal):
+        self.journal, self.work = journal, []
+        self.spans = collections.defaultdict(list)  # by (what, of whom): paused and disabled jobs; absent, drained and gone hosts; the outage of the node
+
+    def begin(self, what, whom, now):
+        self.spans[what, whom].append(Span(now))
+
+    def end(self, what, whom, now):
+        self.spans[what, whom][-1].end = now
+
+    def holds(self, what, whom, time):
+        return any(span.has(time) for span in self.spans[what, whom])
+
+    def met(self, what, whom, span):
+        return any(one.meets(span) for one in self.spans[what, whom])
+
+    # --- what was done ---
+
+    def attempts_in_line(self, work):
+        return [one for one in self.journal.attempts if (one.job, one.region) == (work.job.key, work.region) and work.machine in (None, one.machine)]
+
+    def attempts(self, work):
+        return [one for one in self.attempts_in_line(work) if one.time == work.time]
+
+    def is_done(self, work):
+        """MAYBE: its host could not report it yet, or its run goes on on other hosts."""
+        def is_reported(attempt):
+            absences = self.spans["absent", attempt.machine]
+            return work.open.end < math.inf and not any(span.end == math.inf and span.begin <= attempt.ended.end for span in absences)
+        return max((YES if is_reported(one) else MAYBE for one in self.attempts(work) if one.result == "success"), default=NO)
+
+    def failures(self, work):
+        return sum(one.result == "failed" and one.ended.end >= work.open.begin for one in self.attempts(work))
+
+    def is_covered(self, work):
+        later = [other for other in self.work if other.time > work.time and other.job is work.job]
+        if work.origin == "call":
+            return max((self.is_done(other) for other in later if other.key == work.key), default=NO)
+        if work.origin == "backfill":
+            return NO
+        later = [other for other in later if other.origin != "call" and other.line == work.line]
+        if work.job.fields.get("every_run_counts"):
+            return MAYBE if any(self.may_repair(other) and self.is_done(other) for other in later) else NO
+        return max(map(self.is_done, later), default=NO)
+
+    def may_repair(self, work):
+        """A trigger in a pipeline asks for the work of the newest round again, if that has failed."""
+        return work.origin == "trigger" and any(other.job.parent for other in self.work)
+
+    # --- what the test's own operations explain ---
+
+    def is_unwanted(self, work):
+        if work.machine and self.met("gone", work.machine, Span(work.open.begin)):
+            return MAYBE if self.met("gone", work.machine, work.open) else YES
+        if self.failures(work) >= work.job.attempts and work.origin != "call":
+            return NO
+        return max(work.withdrawn, self.is_switched_off(work), self.is_left_out_by_host(work), self.is_dropped(work), self.is_replaced(work),
+                   self.follows_unwanted(work))
+
+    def is_switched_off(self, work):
+        job = work.job
+        is_off = any(self.holds(what, job.key, work.time) for what in ("paused", "disabled"))
+        if job.fields.get("autonomous") and self.may_have_old_orders(work):
+            return MAYBE
+        if work.origin == "schedule" and not job.parent and is_off:
+            return YES
+        if self.met("disabled", job.key, work.open) and work.origin != "call":
+            return MAYBE
+        return MAYBE if job.parent and self.met("paused", job.key, work.open) else NO
+
+    def may_have_old_orders(self, work):
+        """An agent learns of the start or the end of a pause only when it is back."""
+        orders = (("paused", work.job.key), ("disabled", work.job.key), ("drained", work.machine))
+        return any(self.met(*order, away) for away in self.spans["absent", work.machine] if away.meets(work.open) for order in orders)
+
+    def is_left_out_by_host(self, work):
+        placement = work.job.fields.get("placement")
+        if placement == "all":
+            return MAYBE if self.met("outage", None, work.open) else NO  # a node that is down owes nothing
+        host = work.machine or (placement and placement["hosts"][0])
+        if any(span.begin <= work.open.begin and work.open.end <= span.end for span in self.spans["drained", work.machine]):
+            return MAYBE if self.met("absent", host, work.open) or self.met("outage", None, work.open) else YES
+        return MAYBE if self.met("drained", host, work.open) else NO
+
+    def is_dropped(self, work):
+        """By `concurrency`, beside a run with equal values that is really running."""
+        if work.job.concurrency not in ("forbid", "queue") or work.origin in ("backfill", "call") or self.attempts(work):
+            return NO
+        others, moment, answer = self.attempts_in_line(work), self.arrival(work), NO
+        if not work.job.fields.get("every_run_counts") and any(other.open.meets(moment) for other in self.others_in_line(work)):
+            answer = MAYBE  # a run that still waits does the same work
+        if work.job.fields.get("rollout", {}).keys() & {"at_once", "first"}:  # a host waits for the others
+            others = self.attempts_in_line(replace(work, machine=None))
+        is_plain = work.job.concurrency == "forbid" and not work.job.parent and not any(self.met(*what, work.open) for what in self.spans)
+        if is_plain and any(one.ended and one.started.end < work.time < one.ended.begin and one.time % 1 == 0 for one in others):
+            return YES
+        return MAYBE if any(Span(one.started.begin, self.known_end(one) + RETRY_WAIT_S).meets(moment) for one in others) else answer
+
+    def others_in_line(self, work):
+        return [other for other in self.work if other.line == work.line and other.time != work.time]
+
+    def arrival(self, work):
+        """When `concurrency` decides about it."""
+        is_late = work.job.parent or (work.machine and work.job.fields.get("rollout")) or self.met("absent", work.machine, work.open)
+        return work.open if is_late else Span(work.time, work.time)
+
+    def known_end(self, attempt):
+        absences = [span for span in self.spans["absent", attempt.machine] if span.meets(Span(attempt.started.begin, attempt.latest_end))]
+        return max([attempt.latest_end, *(min(span.end, span.begin + NOTICED_AFTER_S) for span in absences)])
+
+    def is_replaced(self, work):
+        if work.job.concurrency != "replace" or work.origin == "call" or self.failures(work):
+            return NO
+        if not any(other.job is work.job and other.time != work.time and other.open.meets(work.open) for other in self.work):
+            return NO
+        row = [other for other in self.work if other.job is work.job and other.machine == work.machine and other.time <= work.time][-3:]
+        return NO if len(row) == 3 and all(self.was_killed(other) and other.line == work.line for other in row) else MAYBE
+
+    def was_killed(self, work):
+        attempts = self.attempts(work)
+        is_undisturbed = work.withdrawn == work.dismissed == NO and work.open.end < math.inf and not self.met("outage", None, work.open)
+        return work.origin in ("schedule", "trigger") and is_undisturbed and attempts and not any(one.result for one in attempts)
+
+    def follows_unwanted(self, work):
+        """A step has the class of its cause."""
+        undone = [parent for parent in work.parents if self.is_done(parent) != YES]
+        if not undone or self.attempts(work):
+            return NO
+        if self.may_repair(work) and work.job.fields.get("every_run_counts"):
+            return MAYBE
+        answers = [max(self.is_unwanted(parent), min(parent.dismissed, MAYBE)) for parent in undone]
+        return YES if len(undone) == len(work.parents) and min(answers) == YES else min(max(answers), MAYBE)
+
+    # --- the difference ---
+
+    def is_missing(self, work):
+        for question in (self.is_done, self.is_covered):
+            if question(work) == YES:
+                return NO
+        return Answer(YES - max(self.is_done(work), self.is_covered(work), work.dismissed, self.is_unwanted(work)))
+
+    def doubled(self):
+        """The work that succeeded more often than it was asked for. A lost machine explains that, too."""
+        for work in self.work:
+            successes = [one for one in self.attempts(work) if one.result == "success"]
+            if len(successes) < 2:
+                continue
+            asked = sum((other.line, other.time) == (work.line, work.time) for other in self.work)
+            lost = sum(self.met("absent", one.machine, Span(one.started.begin, one.ended.end)) for one in successes)
+            if len(successes) > asked + lost:
+                yield work

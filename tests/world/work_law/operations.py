@@ -1,0 +1,262 @@
+"""What people and machines do in a story. An operation returns a text for the diary, or None if it had nothing to do."""
+import collections
+
+from harness import instant, rfc3339
+
+from work_law.law import ABOUT_WORK, is_about
+from work_law.ledger import MAYBE, NO, YES
+from work_law.story import BEAT_S, EACH_HOST, HOSTS, OPERATE_AT_S
+
+BEATS, ENDS_WITHIN_BEATS = 7, 60
+WEIGHTS = {}
+performed = collections.Counter()
+
+
+def operation(weight):
+    def register(function):
+        WEIGHTS[function] = weight
+        return function
+    return register
+
+
+def a_job(story):
+    return story.numbers.choice(list(story.jobs.values()))
+
+
+def some_values(story, may_have_version=True):
+    declared = story.first.fields.get("params", {})
+    values = {"region": story.numbers.choice(("eu", "us", "us"))} if declared else {}
+    if "version" in declared and may_have_version:
+        values["version"] = str(story.numbers.randint(1, 3))
+    return values
+
+
+def toggle(story, what, whom):
+    """Returns whether it holds from now on."""
+    begins = not story.is_now(what, whom)
+    (story.ledger.begin if begins else story.ledger.end)(what, whom, story.now)
+    return begins
+
+
+# --- commands ---
+
+@operation(7)
+def plan(story):
+    job = a_job(story)
+    faults = ["none", "none", "always", "always", "attempt-1"] + ["us", "us", "eu"] * ("params" in story.first.fields) + list(story.agents)
+    fault, is_slow = story.numbers.choice(faults), story.numbers.random() < (0.6 if job.concurrency == "replace" else 0.25)
+    story.journal.plan(job.key, fault, is_slow)
+    return f"{job.key} fails: {fault}" + ", and is slow" * is_slow
+
+
+# --- requests for work ---
+
+@operation(5)
+def trigger(story, values=None):
+    values = values or some_values(story)
+    run = story.api("POST", f"/jobs/{story.first.id}/trigger", {"params": values} if values else None)
+    story.ask(story.first, "trigger", instant(run["scheduled_time"]), values.get("region", "eu"))
+    return str(values)
+
+
+@operation(2)
+def backfill(story):
+    """Of two due times: recent ones, or those of the day before."""
+    values = some_values(story, may_have_version=False)
+    last = (story.now // BEAT_S - story.numbers.choice((0, 1, 2, 4320))) * BEAT_S
+    body = {"from": rfc3339(last - BEAT_S), "to": rfc3339(last), **({"params": values} if values else {})}
+    path = f"/jobs/{story.first.id}/backfill"
+    times = "schedule" in story.first.fields and (story.api("POST", path + "?dry_run=true", body, may_refuse=(409,)) or {}).get("slots")
+    if not times or not story.api("POST", path, body, may_refuse=(409,)):
+        return None
+    for time in times:
+        story.ask(story.first, "backfill", instant(time), values.get("region", "eu"))
+    return f"{times} {values}"
+
+
+@operation(14)
+def call(story):
+    if story.kind != "a call":
+        return None
+    key, values, time = story.numbers.choice("abc"), some_values(story), story.now // 1 + 0.125
+    if story.api("POST", f"/jobs/{story.first.id}/calls", {"key": key, "at": rfc3339(time), "params": values}).get("replaced"):
+        [work for work in story.ledger.work if work.key == key][-1].withdrawn = YES
+    story.ask(story.first, "call", time, values.get("region", "eu"), key)
+    return f"{key} {values}"
+
+
+# --- people ---
+
+@operation(1.5)
+def cancel(story):
+    story.find_work_in_progress()
+    if not story.runs:
+        return None
+    run = story.numbers.choice(story.runs)
+    story.api("POST", f"/executions/{run['id']}/cancel")
+    for work in story.ledger.work:
+        if (work.job.id, work.time, work.region) == (run["job_id"], instant(run["scheduled_time"]), run.get("params", {}).get("region", "eu")):
+            attempts = story.ledger.attempts(work)
+            is_plain = len(attempts) == 1 and attempts[0].execution == run["id"] and not story.agents
+            work.withdrawn = max(work.withdrawn, (YES if is_plain and not attempts[0].result else MAYBE) if work in story.in_progress else NO)
+    return f"{run['job_name']} for {run['scheduled_time']}"
+
+
+def a_problem(story):
+    story.violations()
+    problems = [problem for problem in story.problems if problem["kind"] in ABOUT_WORK]
+    return story.numbers.choice(problems) if problems else None
+
+
+@operation(2)
+def dismiss(story):
+    if not (problem := a_problem(story)):
+        return None
+    story.api("POST", f"/problems/{problem['id']}/dismiss", {"comment": "not needed"})
+    for work in (work for work in story.ledger.work if is_about(problem, work)):
+        is_in_others = work in story.in_progress or sum(is_about(other, work) for other in story.problems) > 1
+        work.dismissed = max(work.dismissed, MAYBE if is_in_others else YES)
+    return problem["subject"]
+
+
+@operation(1.5)
+def edit(story):
+    job = a_job(story)
+    job.name = f"{job.key}-{len(story.diary)}"
+    story.api("PATCH", f"/jobs/{job.id}", {"name": job.name, "command": f"{story.journal.command(job.key)} # {job.name}"})
+    return job.name
+
+
+@operation(1)
+def pause(story, job=None):
+    job = job or a_job(story)
+    if toggle(story, "paused", job.key):
+        story.pauses[job.key] = story.api("POST", "/pauses", {"jobs": [job.name]})["id"]
+        return job.key
+    story.api("DELETE", f"/pauses/{story.pauses.pop(job.key)}")
+    return f"of {job.key} ends"
+
+
+@operation(1)
+def disable(story, job=None):
+    job = job or a_job(story)
+    word = "disable" if toggle(story, "disabled", job.key) else "enable"
+    story.api("POST", f"/jobs/{job.id}/{word}")
+    return f"{word} {job.key}"
+
+
+# --- machines ---
+
+def await_agents(story):
+    for name, agent in story.agents.items():
+        if not story.is_now("absent", name):
+            agent.await_link()
+
+
+@operation(2)
+def outage(story):
+    """A crash ends the agents and all commands, too."""
+    is_crash = story.numbers.random() < 0.3
+    running = [name for name in story.agents if not story.is_now("absent", name)]
+    story.note("the node crashes" if is_crash else "the node stops")
+    toggle(story, "outage", None)
+    story.node.kill9() if is_crash else story.node.stop()
+    for name in running * is_crash:
+        toggle(story, "absent", name)
+    story.wait(story.numbers.choice((1, 30, 50)))
+    story.node.start()
+    for name in running * is_crash:
+        story.agents[name].spawn().await_link()
+        toggle(story, "absent", name)
+    await_agents(story)
+    toggle(story, "outage", None)
+    return "ends"
+
+
+@operation(4)
+def absence(story, name=None):
+    if not story.agents:
+        return None
+    name = name or story.numbers.choice((*HOSTS, HOSTS[1]))
+    if name not in story.agents:
+        return None
+    if toggle(story, "absent", name):
+        story.agents[name].stop()
+        return f"of {name}"
+    story.agents[name].start()
+    return f"of {name} ends"
+
+
+@operation(1.5)
+def drain(story):
+    if HOSTS[1] not in story.agents:
+        return None
+    is_drained = toggle(story, "drained", HOSTS[1])
+    story.api("PATCH", f"/hosts/{HOSTS[1]}", {"draining": is_drained})
+    return "begins" if is_drained else "ends"
+
+
+@operation(1)
+def leave(story):
+    """A host is removed, or loses the tag that the jobs on all hosts ask for."""
+    placements = [job.fields["placement"] for job in story.jobs.values() if isinstance(job.fields.get("placement"), dict)]
+    if not placements or any(placement != EACH_HOST for placement in placements) or story.is_now("gone", HOSTS[1]):
+        return None
+    toggle(story, "gone", HOSTS[1])
+    if story.numbers.random() < 0.5:
+        story.api("PATCH", f"/hosts/{HOSTS[1]}", {"tags": {"role": None}})
+        return "loses its tag"
+    story.api("DELETE", f"/hosts/{HOSTS[1]}")
+    del story.agents[HOSTS[1]]
+    return "is removed"
+
+
+# --- the story ---
+
+def perform(story, function, *arguments):
+    """Never near a due time, so that the order is known."""
+    if not OPERATE_AT_S - 0.01 <= story.now % BEAT_S <= BEAT_S / 2:
+        story.wait_until(OPERATE_AT_S)
+    if (text := function(story, *arguments)) is None:
+        return False
+    story.note(f"{function.__name__} {text}")
+    performed[function.__name__] += 1
+    story.wait(1)
+    return True
+
+
+def mend(story):
+    """Ends each disturbance."""
+    for job in story.jobs.values():
+        story.journal.plan(job.key, "none", False)
+        for what, function in (("paused", pause), ("disabled", disable)):
+            if story.is_now(what, job.key):
+                perform(story, function, job)
+    for name in HOSTS:
+        if story.is_now("absent", name):
+            perform(story, absence, name)
+    if story.is_now("drained", HOSTS[1]):
+        perform(story, drain)
+    story.note("all is mended")
+
+
+def play(story):
+    story.start()
+    perform(story, plan)
+    for _ in range(BEATS):
+        count = story.numbers.choice((0, 1, 1, 2, 2))
+        while count:
+            count -= perform(story, *story.numbers.choices(list(WEIGHTS), WEIGHTS.values()))
+        story.check()
+        story.wait_until(OPERATE_AT_S)
+    mend(story)
+    for _ in range(ENDS_WITHIN_BEATS):
+        story.wait(1)
+        story.check()
+        if not story.in_progress:
+            break
+    assert not story.in_progress, "runs stay open"
+    while perform(story, dismiss):
+        pass
+    story.check()
+    assert not story.problems, "all work is done, covered or dismissed, but the list is not empty"
