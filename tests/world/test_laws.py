@@ -58,7 +58,7 @@ class World(Stage, world.World):
 
 class LawsTest(Laws, unittest.TestCase):
     new_world, seeds, laws = World, 6, Laws.laws - {6, 7, 10}
-    kept_seeds = (339478970,)  # a job stops being autonomous while a trigger of it runs
+    kept_steps = ("handover-during-trigger.json",)
 
 
 if __name__ == "__main__":

@@ -26,7 +26,7 @@ def setting(name, default):
 class Laws:
     """For a TestCase that sets new_world and seeds."""
     laws = set(search.LAWS)
-    kept_seeds = ()  # each has failed once
+    kept_steps = ()  # files in this folder; each has failed once. A seed gives other steps with each new operation
 
     def play(self, steps, origin):
         laws = self.laws & {int(law) for law in setting("LAWS", ",".join(map(str, self.laws))).split(",")}
@@ -38,7 +38,9 @@ class Laws:
         if path := setting("LAWS_STEPS", None):
             return self.play(json.loads(Path(path).read_text()), path)
         first = int(setting("TEST_SEED", 1))
-        seeds = [*range(first, first + int(setting("TEST_SEEDS", self.seeds))), *(() if setting("TEST_SEED", None) else self.kept_seeds)]
+        seeds = [*range(first, first + int(setting("TEST_SEEDS", self.seeds)))]
+        for name in () if setting("TEST_SEED", None) else self.kept_steps:
+            self.play(json.loads(Path(__file__).with_name(name).read_text()), name)
         for seed in seeds:
             self.play(search.draw_sequence(seed), f"CHRONOS_TEST_SEED={seed}")
         print(f"seeds {seeds}: {dict(search.performed.most_common())}")

@@ -17,7 +17,7 @@ from laws.world import ONCE, SCHEDULES
 AUTOMATIC = ("schedule", "catchup", "dependency")
 ALL_HOSTS = {"hosts": ["host-*"], "all": True}
 ALL_MATCHING_HOSTS = (ALL_HOSTS, *({**ALL_HOSTS, label: value} for label, value in LABELS.items()))
-NEED_THE_CLUSTER = ("depends_on", "depends_match", "locks", "max_runs", "disable_on_failure", "ping", "rollout")
+NEED_THE_CLUSTER = ("depends_on", "depends_match", "locks", "max_runs", "disable_on_failure", "ping", "rollout", "every_run_counts")
 
 
 @dataclass
@@ -86,6 +86,7 @@ def draw_parents(random, keys):
 @feature("notify", 0.5, ["pager"])
 @feature("tags", 0.8, {"team": "ops"})
 @feature("ping", 0.08, {"grace": "9m"})
+@feature("every_run_counts", 0.1, True)
 @feature("outputs", 0)
 @feature("env", 0)
 @feature("skip_exit_codes", 0)

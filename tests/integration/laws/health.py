@@ -1,30 +1,23 @@
-"""Law 1: all views agree on each job's health, and it matches what the commands really did."""
+"""Law 1: the history matches what the commands really did, health is a job's worst problem, and all views agree on it.
+
+tests/world/work_law/ judges the problems."""
 import collections
 import itertools
 import json
 import re
-from typing import NamedTuple
 
 from laws.hosts import hosts_with
-from laws.results import FAILED, counts_for_health, has_attempts, result_of, rounds_of
 
 FINE = ("ok", "disabled", "paused")
-STATES = FINE + ("held", "slow", "failing", "blocked", "missed", "silent")
-
-
-class Outcome(NamedTuple):
-    state: str
-    time: float = 0  # scheduled time of the round that has given it
-    is_triggered: bool = False  # then a round with an earlier time can still follow
-    troubles: frozenset = frozenset()  # (host, failing or missed), by the newest result of each host
+STATES = FINE + ("held", "slow", "failing", "blocked", "missed", "silent")  # the worst first
 
 
 def check_health(world):
     yield from history_is_true(world)
     states = by_name(world.documents())
-    for job in () if world.pipeline else world.jobs.values():  # allowed_states knows no resumes and calls
-        if states[job.name] not in (allowed := allowed_states(world, job)):
-            yield f"{job.name} is {states[job.name]}, and should be {' or '.join(sorted(allowed))}"
+    for job in world.jobs.values():
+        if states[job.name] != (state := expected_state(world, job)):
+            yield f"{job.name} is {states[job.name]}, and should be {state}"
     yield from views_agree(world, states)
 
 
@@ -45,101 +38,19 @@ def history_is_true(world):
             yield f"{run['id']} of {run['key']} is {run['status']}, but its command did: {did}"
 
 
-# --- the health that follows from it ---
+# --- health is the worst problem ---
 
-def allowed_states(world, job):
+def problems_of(world, job):
+    """Also those that belong to the problem of a job above it."""
+    return world.get(f"/problems?job={job.id}&limit=1000")["problems"]
+
+
+def expected_state(world, job):
     if job.is_disabled:
-        return {"disabled"}
+        return "disabled"
     if job.is_paused:
-        return {"paused"}
-    if job.shown.get("disabled_reason") == "failures":
-        return {"failing"}
-    outcomes = {Outcome("ok")}
-    for group, runs in results_in_order(world, job):
-        counts = counts_for_health(world, group[0])
-        outcomes = {after for before in outcomes for choice in ((True, False) if counts is None else (counts,))
-                    for deciding in possibly_newest(runs) for after in (after_round if choice else after_old_round)(world, job, before, deciding)}
-    return with_lost_times(world, job, {outcome.state for outcome in outcomes})
-
-
-def results_in_order(world, job):
-    """Yields the runs of each round as they came, and those that give its result: a replay under placement all repeats one node only."""
-    standing = {}
-    for group in sorted(rounds_of(world.history(job.key)), key=lambda group: group[0]["id"]):
-        first, kept = group[0], []
-        if first["trigger"] == "replay" and world.replays[first["id"]][1].fields.get("placement") == "all":
-            kept = [run for run in standing.get(first["time"], ()) if run["node_id"] not in (first["node_id"], None)]
-        standing[first["time"]] = [{**run, "round": first["round"]} for run in kept] + group
-        yield group, standing[first["time"]]
-
-
-def possibly_newest(runs):
-    """A job can be in several rounds with the same time: by its schedule, and after each parent. Each can be the newest."""
-    return [[run for run in runs if run["round"] == one] for one in {run["round"] for run in runs}]
-
-
-def after_round(world, job, before, runs):
-    """The outcomes that this round allows. A round that was cancelled, or skipped by plan, changes nothing."""
-    result, reasons, newest = result_of(runs), {run["reason"] for run in runs}, runs[-1]
-    was_missed = any(hosts_with(run, "reason", "host_absent") for run in runs)
-    troubles = troubles_after(before.troubles, runs)
-    if result in ("success", "failed"):
-        states = {"failing" if result == "failed" else worst(troubles)}
-    elif "parent" in reasons:
-        states = {"blocked"} | ({before.state} & {"failing"} if is_surely_blocked(world, job, runs) else {before.state, "ok"})
-    elif "catchup_window" in reasons or (was_missed and result == "skipped"):
-        states = {"failing" if before.state == "failing" else "missed"}
-    else:
-        return {before._replace(troubles=troubles)}
-    triggers = {cause["trigger"] for cause in world.causes(newest)}
-    after = {Outcome(state, newest["time"], "manual" in triggers, troubles) for state in states}
-    if newest["time"] >= before.time:
-        return after
-    may_count = (before.is_triggered and newest["trigger"] != "replay") or (before.state == "blocked" and result == "success")
-    return {before} | (after if may_count else set())
-
-
-def after_old_round(world, job, before, runs):
-    """A backfill or a replay of an older version only heals, and only the time that it has succeeded for."""
-    heals = result_of(runs) == "success" and runs[-1]["time"] >= before.time and before.state != "ok"
-    healed = {host for run in runs if run["time"] >= before.time for host in hosts_with(run, "status", "success")}
-    troubles = frozenset(trouble for trouble in before.troubles if trouble[0] not in healed)
-    if not heals:
-        return {before._replace(troubles=troubles)}
-    return {Outcome(worst(left), before.time, troubles=left) for left in (troubles, troubles & troubles_after(troubles, runs))}
-
-
-def troubles_after(troubles, runs):
-    """A host that a run leaves out keeps its trouble. One that the job no longer has stops counting."""
-    for run in (run for run in runs if has_attempts(run) or run["host_runs"]):
-        kept = hosts_with(run, "status", "skipped", "cancelled")
-        troubles = frozenset({trouble for trouble in troubles if trouble[0] in kept} |
-                             {(host, "failing") for host in hosts_with(run, "status", *FAILED)} |
-                             {(host, "missed") for host in hosts_with(run, "reason", "host_absent")})
-    return troubles
-
-
-def worst(troubles):
-    return min(["ok", *(state for _, state in troubles)], key=("failing", "missed", "ok").index)
-
-
-def is_surely_blocked(world, job, group):
-    """A job above it failed in that round, and nothing above it has changed since."""
-    step = group[0]["step"]
-    return (any(cause["status"] in FAILED for run in group for cause in world.causes(run)) and job.changed_step < step and
-            all(run["step"] < step or (run["step"] == step and run["time"] <= group[0]["time"]) for key in world.above(job) for run in world.history(key)))
-
-
-def with_lost_times(world, job, states):
-    runs = world.history(job.key)
-    due = [tick for tick in world.ticks if (then := tick.jobs.get(job.key)) and then.id == job.id and then.is_scheduled_at(tick.time)]
-    lost = [tick for tick in due if tick.was_outage and (then := tick.jobs[job.key]).is_active and not then.left_out_by(tick.time) and
-            "catchup_window" in then.fields]
-    if not lost or any(run["time"] > lost[-1].time and run["trigger"] == "schedule" and run["status"] == "success" for run in runs):
-        return states
-    is_newest = (lost[-1] is due[-1] and job.changed_step < lost[-1].step and all(run["time"] < lost[-1].time for run in runs) and
-                 job.fields.get("missed_run_policy") != "ignore")
-    return (states - {"ok"} if is_newest else states) | ({"missed"} if states & {"ok", "blocked"} else set())
+        return "paused"
+    return min((problem["health"] for problem in problems_of(world, job) if problem["health"]), key=STATES.index, default="ok")
 
 
 # --- the views ---

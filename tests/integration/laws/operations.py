@@ -12,6 +12,7 @@ from laws.alerts import NOTIFIERS
 from laws.clock import HOUR_S, MINUTE_S
 from laws.features import FEATURES, draw_fields
 from laws.files import attempt, export
+from laws.health import problems_of
 from laws.hosts import CHANGING_HOST
 from laws.pictures import picture
 from laws.results import has_attempts
@@ -307,6 +308,17 @@ def meanwhile(world, job, start, then):
     world.commands.release()
 
 
+@operation(2, 0.5, a_job())
+def dismiss(world, job):
+    """The worst problem of the job. A dismissal resets the count of `disable_on_failure`."""
+    problems = [problem for problem in problems_of(world, job) if problem["kind"] in ("work", "times")]
+    if not problems:
+        raise NothingToDo
+    world.api("POST", f"/problems/{problems[0]['id']}/dismiss", {"comment": "not needed"})
+    job.changed_step = world.step
+    must(1, (f"{one['subject']} stays in the list" for one in problems_of(world, job) if one["id"] == problems[0]["id"]))
+
+
 # --- notifiers ---
 
 @operation(1, draw=one_of(name=list(NOTIFIERS)))
@@ -359,7 +371,8 @@ def failover(world, is_crash):
 def team(world, job, exists):
     """A team whose limits no job reaches changes nothing, also while runs wait or go on."""
     if exists:
-        world.api("PUT", f"/teams/{job.key}", {"name_prefix": job.key, "max_jobs": 10, "max_running": 100, "max_pauses": 100, "min_interval": "1s"})
+        running = {} if "autonomous" in job.fields else {"max_running": 100}  # such a team could not import the job
+        world.api("PUT", f"/teams/{job.key}", {"name_prefix": job.key, "max_jobs": 10, "max_pauses": 100, "min_interval": "1s", **running})
     else:
         unless_refused((404,), world, "DELETE", f"/teams/{job.key}")
 

@@ -14,8 +14,8 @@ CALLED = KEYS[-1]  # a job beside the pipeline
 STEPS = 16
 
 
-def region(default):
-    return {"region": {"default": default}}
+def region(default, is_distinct=True):
+    return {"region": {"default": default, **({} if is_distinct else {"distinct": False})}}
 
 
 def draw_pipeline_job(random, key, earlier):

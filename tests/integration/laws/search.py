@@ -60,7 +60,7 @@ def draw_sequence(seed):
     if seed % 6 == 2:
         jobs[favourite]["fields"] = make_autonomous(numbers, jobs[favourite]["fields"])
     for key in keys[seed % 2::2]:
-        jobs[key]["fields"] |= {} if "ping" in jobs[key]["fields"] else {"params": region(key)}
+        jobs[key]["fields"] |= {} if "ping" in jobs[key]["fields"] else {"params": region(key, is_distinct=key != favourite)}
     steps += [{"do": "create", **job} for job in jobs.values()]
     steps += [{"do": "fail", "job": favourite, "fault": CHANGING_HOST if is_about_hosts else "always"}] * (numbers.random() < 0.6)
     steps += [draw_step(numbers, keys + [favourite] * len(keys), only_on_hosts=is_about_hosts and numbers.random() < 0.4) for _ in range(STEPS)]
