@@ -8,6 +8,7 @@ from collections import Counter
 from agents import PROGRAM, Agent
 from fleet import Fleet
 from harness import instant, wait_for
+from laws.inbox import Inbox
 from members import QUIET, free_port, write
 from releases import NEW, UpgradeCase, build, take_snapshot
 
@@ -143,6 +144,77 @@ class UnderLoad(UpgradeCase):
             finally:
                 self.writer.is_over.set()
                 self.writer.thread.join()
+
+
+class WithAlerts(UpgradeCase):
+    """The rows of health from before the upgrade are problems, and their alerts continue."""
+    OPENED = [("blocked", "blocked"), ("failing", "failed"), ("hopeless", "failed"), ("missed", "missed")]
+
+    def problems(self):
+        problems = self.cluster.leader().get("/api/v1/problems?consistent=true").json["problems"]
+        return {problem["job_name"]: (problem["id"], problem["health"], problem["blocks"]) for problem in problems}
+
+    def dismiss(self, job):
+        return self.cluster.leader().post(f"/api/v1/problems/{self.problems()[job][0]}/dismiss", {"comment": "nobody needs it"})
+
+    def await_events(self, *events):
+        """Since the last call, the receiver has got exactly these."""
+        wait_for(lambda: len(self.inbox.accepted) >= self.seen + len(events), f"the events {events}")
+        self.assertCountEqual(self.inbox.events("chat")[self.seen:], events)
+        self.seen += len(events)
+
+    def nothing_was_sent(self, marker):
+        """The leader sends what it owes before the failure of a new job."""
+        node = self.cluster.leader()
+        write(node, name=marker, schedule="@manually", command="false")
+        node.trigger(marker)
+        self.await_events((marker, "failed"))
+        self.assertEqual(node.delete(f"/api/v1/jobs/{marker}").status, 204)
+        self.await_events((marker, "deleted"))
+
+    def recovers(self, job, change, *jobs_below):
+        node = self.cluster.leader()
+        self.assertEqual(node.patch(f"/api/v1/jobs/{job}", change).status, 200)
+        node.trigger(job)
+        self.await_events(*((name, "recovered") for name in (job, *jobs_below)))
+
+    def test_no_message_for_the_upgrade_and_each_alert_closes(self):
+        self.found(OLD)
+        first, second, third = self.cluster.nodes
+        with self.cluster, Inbox() as self.inbox:
+            self.at_level(3)
+            self.seen = 0
+            notifier = self.inbox.notifier("chat", on=["failed", "missed", "blocked", "recovered"])
+            self.assertEqual(first.put("/api/v1/notifiers/chat", notifier).status, 201)
+            write(first, name="failing", schedule="@manually", command="false")
+            write(first, name="blocked", depends_on=["failing"], command="true")
+            write(first, name="hopeless", schedule="@manually", command="false")
+            write(first, name="missed", schedule="@manually", command="true", approval={"timeout": "1s"})
+            for job in ("failing", "hopeless", "missed"):
+                first.trigger(job)
+            self.await_events(*self.OPENED)
+            wait_for(lambda: all(run["status"] == "success" for run in first.get("/api/v1/notifiers/chat/executions").json["executions"]), "the delivery")
+
+            self.become(third, NEW)
+            self.lead(third)
+            problems = self.problems()
+            self.assertEqual({job: rest for job, (_, *rest) in problems.items()},
+                             {"failing": ["failing", ["blocked"]], "hopeless": ["failing", []], "missed": ["missed", []]})
+            self.problem(self.dismiss("hopeless"), 409, "CONFLICT", "feature level 4")
+            self.nothing_was_sent("at-level-3")
+
+            self.become(first, NEW)
+            self.become(second, NEW)
+            self.at_level(4)
+            self.assertEqual(self.problems(), problems)
+            self.nothing_was_sent("at-level-4")
+
+            self.assertEqual(self.dismiss("hopeless").status, 200)
+            self.await_events(("hopeless", "recovered"))
+            self.recovers("missed", {"approval": None})
+            self.recovers("failing", {"command": "true"}, "blocked")
+            self.assertEqual((self.problems(), self.inbox.open_alerts("chat")), ({}, []))
+            self.states_agree("after the recoveries")
 
 
 class OldFleet(Fleet):
