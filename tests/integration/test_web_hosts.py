@@ -186,9 +186,9 @@ class Hosts(PageCase):
         """A host that has joined and does not connect is lost."""
         page, node = self.page, self.node
         self.agents.callback(Agent("db-1").join(token(node)).close)
-        self.go("", r"(?s)1 problem needs attention.*db-1\s.*lost")
+        self.go("", "1 host is lost")
         self.inspect("overview")
-        page.press("See the lost hosts")
+        page.press("1 host is lost")
         page.sees(r"db-1\s+lost since")
         page.rows(1)
         node.create(name="both", schedule="@manually", command="echo here", placement={"hosts": ["db-1", "web-1"], "all": True})

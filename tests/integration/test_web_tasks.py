@@ -80,8 +80,8 @@ class Tasks(PageCase):
             node.trigger("load")
             wait_for(lambda: node.get("/api/v1/attention").json.get("deadlines"), "the deadline to pass")
             page = self.show(node)
-            page.sees(r"(?s)1 deadline was missed.*load\s+missed the deadline of")
-            page.press("load")
+            page.sees(r"(?s)1 problem needs attention.*load \(due .*missed its deadline")
+            page.press("See the job of " + node.get("/api/v1/problems").json["problems"][0]["subject"])
             page.sees("Running for .* Missed the deadline of")
 
     def test_an_unusual_run(self):
@@ -127,9 +127,7 @@ class Tasks(PageCase):
             page.press("Pause all jobs")
             page.sees("The pause of all jobs has begun")
             self.assertIsNotNone(node.get("/api/v1/pauses").json["pauses"][0]["until"])
-            self.show(node).sees("The last run of 1 paused job failed")
-            page.press("See which")
-            page.sees(r"(?s)Last result.*broken")
+            self.show(node).sees(r"(?s)1 problem needs attention.*broken \(due .*The job is paused")
 
     def test_a_second_tab(self):
         with Guarded() as node:

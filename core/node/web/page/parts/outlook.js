@@ -7,10 +7,10 @@ export const LateWork = ({deadlines, now}) =>
   h("section", {className: "within"},
     h("h2", null, "Done after the deadline"),
     h("ul", {className: "lines"},
-      deadlines.map(({job_id: id, job_name: name, round, at, completed_at: done}) =>
-        h("li", {key: id},
+      deadlines.map(({job_name: name, round = "", at, completed_at: done}) =>
+        h("li", {key: `${name} ${round} ${at}`},
           h(Mark, {of: "slow"}),
-          h("a", {href: `#/rounds/${round}`}, name),
+          h("a", {href: round ? `#/rounds/${round}` : `#/jobs/${name}`}, name),
           h("span", null, `${about(Date.parse(done) - Date.parse(at))} late`, h("span", {className: "quiet"}, `, ${when(Date.parse(done), now)}`)),
         ),
       ),

@@ -26,23 +26,24 @@ const STRAYS = [
 ];
 const straysOf = (copies) => STRAYS.map(([stages, what, more]) => ({stages, what, more, n: stages.split(",").reduce((sum, stage) => sum + (copies?.stages[stage] || 0), 0)})).filter(({n}) => n > 0);
 
-/** `total`: of problems. `counts`: jobs by health. */
-function headline(total, counts, gone, strays, {approvals = [], unusual = []}, isLate) {
+/** `total`: of problems. `counts`: jobs by health. `hasNotes`: something is no problem, and still not as planned. */
+function headline(total, counts, gone, strays, {approvals = []}, hasNotes) {
   if (total > 0) return `${count(total, "problem needs", "problems need")} attention`;
   if (gone.length > 0) return down(gone);
   if (strays.length > 0) return "Copies on hosts need attention";
   if (approvals.length > 0) return approvals.length === 1 ? "A run waits for approval" : "Runs wait for approval";
-  if (counts.ok) return counts.paused || unusual.length > 0 || isLate ? "No job needs attention" : "Everything runs as planned";
+  if (counts.ok) return hasNotes ? "No job needs attention" : "Everything runs as planned";
   return `All jobs are ${["paused", "disabled"].filter((state) => counts[state]).join(" or ")}`;
 }
 
-function summary(total, counts, gone, {unusual = []}, isLate) {
+function summary(total, counts, gone, lost, {unusual = []}, isLate) {
   const unhealthy = PROBLEMS.filter((state) => counts[state]).map((state) => are(counts[state], state)).join(", ");
   const {ok = 0} = counts;
   const resting = ["paused", "disabled"].filter((state) => counts[state]);
   const sentences = [
     unhealthy && `Of the jobs, ${unhealthy}`,
     total > 0 && gone.length > 0 && down(gone),
+    lost > 0 && h("a", {href: "#/hosts?status=lost"}, `${count(lost, "host is", "hosts are")} lost`),
     unusual.length > 0 && (unusual.length === 1 ? `A run of ${unusual[0].job_name} was unusual` : "Some runs were unusual"),
     ok > 0 && `${count(ok, unhealthy ? "other job" : "job")} ${total > 0 || isLate ? `${ok === 1 ? "is" : "are"} healthy` : `${ok === 1 ? "runs" : "run"} as planned`}`,
     ...resting.map((state) => h("a", {href: `#/jobs?state=${state}`}, are(counts[state], state))),
@@ -188,17 +189,18 @@ export function Overview({now}) {
   if (data.counts.jobs + strays.length + total === 0) return h(FirstStart);
   const {attention: items, counts: {health}, paused_rollouts: rollouts = [], approvals = [], deadlines = [], unusual = []} = data;
   const {problems} = list.data;
+  const lost = data.counts.hosts?.lost || 0; // also those that are no problem, such as one that has never connected
   const late = deadlines.filter((deadline) => deadline.completed_at);
   const gone = isLost() ? [] : nodes.filter((one) => !one.reachable && !one.draining);
   return h(Fragment, null,
-    h("h1", null, isLost() ? `${node} has lost the other nodes` : headline(total, health, gone, strays, data, late.length > 0)),
+    h("h1", null, isLost() ? `${node} has lost the other nodes` : headline(total, health, gone, strays, data, health.paused + unusual.length + late.length + lost > 0)),
     h("p", {className: "lead"},
       isLost()
         ? h(Fragment, null,
             "If the others reach each other, they keep running: open this page on one of them. If not, no job starts until a majority is back. Due times until then are not lost. ",
             h("a", {href: "#/cluster"}, "See the nodes"),
           )
-        : summary(total, health, gone, data, late.length > 0),
+        : summary(total, health, gone, lost, data, late.length > 0),
     ),
     h(PauseNotices, {pauses, now}),
     approvals.length > 0 && h(Approvals, {now}),
