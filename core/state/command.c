@@ -518,8 +518,11 @@ void trigger_cause_encode(const struct trigger_cause *cause, struct buffer *comm
         command_add_field(command, COMMAND_FIELD_LINK, cause->link);
     if (!id_is_zero(&cause->replayed))
         command_add_field(command, COMMAND_FIELD_REPLAYED, (struct bytes){cause->replayed.bytes, ID_SIZE});
-    if (!id_is_zero(&cause->failed_hosts_of))
-        command_add_field(command, COMMAND_FIELD_FAILED_HOSTS, (struct bytes){cause->failed_hosts_of.bytes, ID_SIZE});
+    if (!id_is_zero(&cause->failed_hosts_of) || cause->repeat != REPEAT_EVERYWHERE) {
+        uint8_t hosts[ID_SIZE + 1] = {[ID_SIZE] = (uint8_t)cause->repeat};
+        memcpy(hosts, cause->failed_hosts_of.bytes, ID_SIZE);
+        command_add_field(command, COMMAND_FIELD_FAILED_HOSTS, (struct bytes){hosts, ID_SIZE + (hosts[ID_SIZE] != 0)});
+    }
     if (cause->params.size > 0)
         command_add_field(command, COMMAND_FIELD_PARAMS, cause->params);
     if (cause->defaults.size > 0)

@@ -214,6 +214,9 @@ struct trigger_run {
 };
 void trigger_run_encode(const struct trigger_run *command, struct buffer *out);
 
+/* Level 4: on which hosts or nodes of a job with `all` work is repeated. Numbers are on disk. */
+enum repeat { REPEAT_EVERYWHERE, REPEAT_MISSING /* state/hosts/missing.h */, REPEAT_MISSING_AND_LOST };
+
 /* Tagged fields of a TRIGGER, for runs that no user asked for just now. */
 struct trigger_cause {
     enum run_trigger trigger;          /* MANUAL, DEPENDENCY, REPLAY, NOTIFICATION */
@@ -224,6 +227,7 @@ struct trigger_cause {
     struct bytes link;         /* see struct run_extras; borrowed */
     struct id replayed;        /* REPLAY at level 3: the round of the run; zero: not given */
     struct id failed_hosts_of; /* level 3, a job with `all` hosts: those that this run failed on or stopped before */
+    enum repeat repeat;        /* level 4, REPLAY: it chooses the hosts, and `failed_hosts_of` may be zero */
     /* DEPENDENCY: the START event that it answers. NOTIFICATION: those that the message reports (none: a sample, for a
      * test); `is_last`: no other notifier needs them. The command takes effect only while all of them are there. */
     uint32_t event_count;

@@ -420,8 +420,12 @@ bool take_trigger_cause(const struct command_own *own, struct trigger_cause *ret
         return false;
     if (own_value(own, COMMAND_FIELD_REPLAYED)->size == ID_SIZE)
         memcpy(ret->replayed.bytes, own_value(own, COMMAND_FIELD_REPLAYED)->data, ID_SIZE);
-    if (own_value(own, COMMAND_FIELD_FAILED_HOSTS)->size == ID_SIZE)
-        memcpy(ret->failed_hosts_of.bytes, own_value(own, COMMAND_FIELD_FAILED_HOSTS)->data, ID_SIZE);
+    const struct bytes *hosts = own_value(own, COMMAND_FIELD_FAILED_HOSTS);
+    if (hosts->size == ID_SIZE || hosts->size == ID_SIZE + 1)
+        memcpy(ret->failed_hosts_of.bytes, hosts->data, ID_SIZE);
+    if (hosts->size == ID_SIZE + 1)
+        ret->repeat =
+            ((const uint8_t *)hosts->data)[ID_SIZE] == REPEAT_MISSING ? REPEAT_MISSING : REPEAT_MISSING_AND_LOST;
     if (trigger->data != NULL)
         ret->trigger = (enum run_trigger) * (const uint8_t *)trigger->data;
     if (scheduled->data != NULL)

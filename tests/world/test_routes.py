@@ -185,6 +185,15 @@ class Samples:
     def resumeRound(self):
         return f"rounds/{self.failed_round()}/resume", None
 
+    def retryRound(self):
+        return f"rounds/{self.failed_round()}/retry", None
+
+    def retryJob(self):
+        return f"jobs/{self.failed_calls()}/retry", {"all": True}
+
+    def retryProblem(self):
+        return self.dismissProblem()[0].replace("/dismiss", "/retry"), None
+
     def pauseRollout(self):
         return f"executions/{self.rollout(self.host())}/pause", None
 

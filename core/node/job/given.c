@@ -162,6 +162,18 @@ static enum status read_outputs(struct taken *t, const struct scope *scope, cons
     return STATUS_OK;
 }
 
+/* From feature level 4 on, a trigger of a first job has the defaults. */
+static enum status find_inheritance(struct state_view *view, uint64_t serial, bool *ret, struct error *err)
+{
+    struct job_spec spec;
+    uint32_t level = 0;
+    enum status status = state_get_feature_level(view, &level, err);
+    if (status == STATUS_OK)
+        status = state_get_spec(view, serial, &spec, err);
+    *ret = status == STATUS_OK && (level < LEVEL_POLICY || spec.rules.depends_count > 0);
+    return status;
+}
+
 enum status given_read(struct state_view *view, uint64_t serial, const struct scope *scope, const cJSON *request,
                        bool may_repair, struct given_values *ret, struct error *err)
 {
@@ -170,7 +182,9 @@ enum status given_read(struct state_view *view, uint64_t serial, const struct sc
     struct taken taken;
     struct id broken;
     enum status status = taken_init(&taken, view, serial, NULL, err);
-    const bool repairs = status == STATUS_OK && may_repair && taken.own_count > 0 &&
+    if (status == STATUS_OK && may_repair && taken.count > 0)
+        status = find_inheritance(view, serial, &ret->may_inherit, err);
+    const bool repairs = status == STATUS_OK && ret->may_inherit && taken.own_count > 0 &&
                          cJSON_GetArraySize(params) + cJSON_GetArraySize(outputs) == 0 &&
                          state_find_broken_round(view, serial, &broken, err) == STATUS_OK;
     if (status == STATUS_OK)

@@ -10,6 +10,7 @@
 /* Lists of values, as in struct trigger_cause. */
 struct given_values {
     struct buffer params, defaults, outputs;
+    bool may_inherit; /* the run gets the other parameters of a round that it repairs */
 };
 void given_init(struct given_values *given);
 void given_deinit(struct given_values *given); /* accepts a zeroed one */

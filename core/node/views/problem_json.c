@@ -191,10 +191,17 @@ static enum status write_run(const struct writing *p)
     return status;
 }
 
+static bool runs_elsewhere(const struct writing *p)
+{
+    struct job_spec spec;
+    struct error ignored; /* problem_owner_read has read this row */
+    return state_get_spec(p->view, p->owner->serial, &spec, &ignored) == STATUS_OK && spec.rules.ping_grace_ms > 0;
+}
+
 static void write_help(const struct writing *p)
 {
     const enum problem_kind kind = p->problem->key.kind;
-    const bool can_retry = !p->owner->is_notifier && kind <= PROBLEM_CALLS;
+    const bool can_retry = !p->owner->is_notifier && kind <= PROBLEM_CALLS && !runs_elsewhere(p);
     const char *words = "job get", *operand = p->owner->name;
     char text[ID_TEXT_SIZE + JOB_NAME_TEXT_SIZE + 64], round[ID_TEXT_SIZE];
     id_format(EXECUTION_ID_PREFIX, &p->part->round, round);

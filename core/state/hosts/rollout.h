@@ -130,6 +130,7 @@ struct rollout_row {
     int64_t delay_ms;                       /* by how much the latest result was late */
     int64_t completed_ms;                   /* of the last result that an agent has reported; 0: none */
     int64_t correct_ms;                     /* a stamp: when the ended run follows its host runs; 0: it does */
+    int64_t left_out;                       /* level 4: hosts with an unknown result, which it does not repeat */
     struct id failed_of;   /* it goes only to the hosts that failed in this run, or that its stop left out */
     struct id suspects_of; /* the hosts that failed in this run go first */
 };

@@ -55,6 +55,9 @@ enum rule {
     RULE_OTHER_WORK_WAITS = 4,
     /* Failures count with the other runs for the limit of a job, and retention notes nothing about what it deletes. */
     RULE_FAILURES_KEPT_APART = 4,
+    /* A resume repeats a step on all its hosts and nodes, and gives it no default that a job above it has got since. A
+     * trigger of a first job takes the values of a broken round. A backfill counts no failure of a later step. */
+    RULE_RETRY = 4,
 };
 
 static inline bool level_has_rule(uint32_t level, enum rule rule)

@@ -11,7 +11,7 @@ enum { LINKS_READ_MAX = 20 * RESUME_STEPS_MAX };
 struct node {
     struct resume_step planned;
     struct step_end end;
-    int64_t flags;
+    int64_t flags, due_ms;
     int status;        /* step_status */
     bool has_step;     /* false: a job that the round has not reached */
     bool is_deleted;   /* its job; only known if the step has not succeeded */
@@ -27,7 +27,8 @@ struct planner {
     struct node *nodes; /* RESUME_STEPS_MAX */
     uint32_t count, links_read;
     struct node *first, *last; /* the queue: all whose action is not KEEP */
-    struct buffer document;
+    bool has_left_out;         /* lost work */
+    uint64_t settled;          /* serial of a step without a success whose hosts lack nothing; 0: none */
 };
 
 static struct node *find(const struct planner *p, uint64_t serial)
@@ -70,6 +71,8 @@ static void set_action(struct planner *p, struct node *node, enum resume_action 
         p->last = node;
     }
     node->planned.action = action;
+    if (action != RESUME_RUN)
+        node->planned.repeat = REPEAT_EVERYWHERE;
 }
 
 /* --- links --- */
@@ -100,41 +103,15 @@ static enum status or_end(enum status status)
 
 /* --- the steps --- */
 
-/* A rename, and disabling and enabling, make versions that do the same. */
-static enum status find_change(struct planner *p, const struct step_row *step, struct resume_step *planned)
-{
-    struct job_spec spec;
-    struct job_row job;
-    struct bytes old;
-    enum status status =
-        id_is_zero(&step->newest_run) ? STATUS_NOT_FOUND : state_get_spec(p->view, planned->serial, &spec, p->err);
-    if (status || step->job_version == spec.version)
-        return or_end(status);
-    planned->is_changed = true;
-    status = state_get_version(p->view, planned->serial, (uint32_t)step->job_version, &old, p->err);
-    if (status)
-        return or_end(status);
-    buffer_clear(&p->document);
-    buffer_append(&p->document, old.data, old.size);
-    status = state_get_job(p->view, &spec.id, &job, p->err);
-    if (!status && !p->document.failed)
-        planned->is_changed =
-            !texts_equal(document_behind_name(buffer_bytes(&p->document)), document_behind_name(job.document));
-    return status;
-}
-
 static enum status find_fate(struct planner *p, const struct step_row *step, struct node *node)
 {
-    struct job_marks marks;
+    struct resume_step *planned = &node->planned;
     struct job_spec spec;
-    enum status status = state_get_marks(p->view, node->planned.serial, &marks, p->err);
-    node->planned.is_overtaken = !status && marks.last_status == RUN_SUCCESS && marks.last_run_ms > step->run_ms &&
-                                 marks.last_run_ms > step->scheduled_ms;
-    if (!or_end(status) && node->status != RUN_SUCCESS && node->status != STEP_NOT_PLANNED) {
-        status = state_get_spec(p->view, node->planned.serial, &spec, p->err);
-        node->is_deleted = status == STATUS_NOT_FOUND;
-    }
-    return or_end(status);
+    const enum status status = state_get_spec(p->view, planned->serial, &spec, p->err);
+    node->is_deleted = status == STATUS_NOT_FOUND && node->status != RUN_SUCCESS && node->status != STEP_NOT_PLANNED;
+    if (status || id_is_zero(&step->newest_run))
+        return or_end(status);
+    return state_job_has_changed(p->view, planned->serial, (uint32_t)step->job_version, &planned->is_changed, p->err);
 }
 
 static enum status read_steps(struct planner *p)
@@ -149,8 +126,8 @@ static enum status read_steps(struct planner *p)
         node->end = step.end;
         node->flags = step.flags;
         node->status = step_status(&step);
-        if (!(status = find_change(p, &step, &node->planned)))
-            status = find_fate(p, &step, node);
+        node->due_ms = step.run_ms > step.scheduled_ms ? step.run_ms : step.scheduled_ms;
+        status = find_fate(p, &step, node);
     }
     return or_end(status);
 }
@@ -191,7 +168,45 @@ static enum status is_blocked(struct planner *p, const struct node *node, bool *
     return or_end(status);
 }
 
-static enum status plan_if_broken(struct planner *p, struct node *node)
+/* Sets `repeat` and `is_lost`. *ret_runs false: no host lacks the work, or the request leaves out all that do. */
+static enum status find_missing(struct planner *p, struct node *node, enum repeat repeat, bool *ret_runs)
+{
+    struct resume_step *planned = &node->planned;
+    struct missing_hosts hosts;
+    struct step_row step;
+    uint64_t serial;
+    enum status status = state_next_step(p->view, p->round, planned->serial - 1, &serial, &step, p->err);
+    if (status || (status = state_count_hosts_of_step(p->view, p->round, serial, &step, &hosts, p->err)))
+        return status;
+    const bool has_hosts = hosts.lacking.count + hosts.lost.count > 0;
+    if (!has_hosts && hosts.done > 0) {
+        p->settled = serial;
+        *ret_runs = false;
+        return STATUS_OK;
+    }
+    planned->is_lost = has_hosts ? hosts.lost.count > 0 : work_may_be_done(step.end.status, step.end.reason);
+    planned->repeat = has_hosts || step.nodes[0] != '\0' ? repeat : REPEAT_EVERYWHERE;
+    *ret_runs = !planned->is_lost || repeat == REPEAT_MISSING_AND_LOST || hosts.lacking.count > 0;
+    p->has_left_out |= !*ret_runs;
+    return STATUS_OK;
+}
+
+static enum status plan_run(struct planner *p, struct node *node, enum repeat repeat)
+{
+    bool runs = true;
+    const enum status status = repeat != REPEAT_EVERYWHERE ? find_missing(p, node, repeat, &runs) : STATUS_OK;
+    if (!status && runs)
+        set_action(p, node, RESUME_RUN);
+    return status;
+}
+
+/* Some hosts or nodes lack its work, and its dependents have not waited for them. */
+static bool is_partial(const struct node *node)
+{
+    return (node->flags & (STEP_IS_PARTIAL | STEP_IS_COMPLETING)) != 0 && node->status != RUN_SUCCESS;
+}
+
+static enum status plan_if_broken(struct planner *p, struct node *node, enum repeat repeat)
 {
     struct job_spec spec;
     bool stays = false;
@@ -201,8 +216,9 @@ static enum status plan_if_broken(struct planner *p, struct node *node)
     enum status status = node->end.reason == REASON_PARENT ? is_blocked(p, node, &stays) : STATUS_OK;
     if (status || stays || (status = state_get_spec(p->view, node->planned.serial, &spec, p->err)))
         return or_end(status);
-    if (spec.enabled || run_status_is_failure((enum run_status)node->status) || node->end.reason == REASON_USER)
-        set_action(p, node, RESUME_RUN);
+    if (spec.enabled || run_status_is_failure((enum run_status)node->status) || node->end.reason == REASON_USER ||
+        is_partial(node))
+        return plan_run(p, node, repeat);
     return STATUS_OK;
 }
 
@@ -214,7 +230,8 @@ static enum status plan_beginning(struct planner *p, const struct resume_request
     for (uint32_t i = 0; i < request->from_count && !status; i++)
         status = plan_named(p, request->from[i], RESUME_RUN);
     for (uint32_t i = 0; i < p->count && request->from_count == 0 && !status; i++)
-        status = plan_if_broken(p, &p->nodes[i]);
+        if (request->repeat == REPEAT_EVERYWHERE || !is_partial(&p->nodes[i]))
+            status = plan_if_broken(p, &p->nodes[i], request->repeat);
     for (struct node *node = p->nodes; node < p->nodes + p->count && !status; node++) {
         if (node->is_deleted && p->first == NULL && p->round->row.active == 0)
             return fail_at_job(p, STATUS_CONFLICT, node->planned.serial,
@@ -222,8 +239,27 @@ static enum status plan_beginning(struct planner *p, const struct resume_request
         if (node->is_deleted && p->first != NULL && node->status == RUN_SKIPPED)
             set_action(p, node, RESUME_FOLLOW); /* it ends as not planned, so that the round can succeed */
     }
+    return status;
+}
+
+/* This comes last, because nothing follows from such a step. */
+static enum status plan_partial(struct planner *p, const struct resume_request *request)
+{
+    enum status status = STATUS_OK;
+    for (struct node *node = p->nodes; node < p->nodes + p->count && request->from_count == 0 && !status; node++) {
+        if (node->planned.action != RESUME_KEEP || !is_partial(node))
+            continue;
+        status = plan_if_broken(p, node, request->repeat);
+        node->planned.is_completing = node->planned.action == RESUME_RUN;
+    }
     if (status || p->first != NULL)
         return status;
+    if (p->has_left_out)
+        return error_set_field(p->err, STATUS_CONFLICT, "/include_lost", "%s", lost_work_refusal);
+    if (p->settled != 0)
+        return fail_at_job(p, STATUS_CONFLICT, p->settled,
+                           "has no host that lacks its work in this round; mark the step as done (round resume "
+                           "--mark-done), or repeat it on all hosts (--from)");
     return error_set(p->err, STATUS_CONFLICT, "%s",
                      p->round->row.active > 0 ? "the round is open, and no step has failed yet"
                                               : "no step of the round is left to repeat; name one to resume from");
@@ -384,6 +420,18 @@ static enum status check_request(struct planner *p, const struct resume_request 
 
 /* --- the result --- */
 
+static enum status find_later_successes(const struct planner *p)
+{
+    enum status status = STATUS_OK;
+    for (struct node *node = p->first; node != NULL && !status; node = node->next) {
+        int64_t later_ms = 0;
+        if (node->has_step)
+            status = state_find_later_success(p->view, node->planned.serial, node->due_ms, &later_ms, p->err);
+        node->planned.is_overtaken = later_ms != 0;
+    }
+    return status;
+}
+
 static int compare_steps(const void *a, const void *b)
 {
     const uint64_t left = ((const struct resume_step *)a)->serial, right = ((const struct resume_step *)b)->serial;
@@ -426,12 +474,11 @@ enum status resume_plan_init(struct resume_plan *ret, struct state_view *view, c
     if ((p.nodes = malloc(RESUME_STEPS_MAX * sizeof *p.nodes)) == NULL)
         return error_set(err, STATUS_NO_MEMORY, "out of memory for the plan of a resume");
     map_init(&p.by_serial);
-    buffer_init(&p.document, ENTRY_SIZE_MAX);
     enum status status = read_steps(&p);
-    if (!status && !(status = plan_beginning(&p, request)) && !(status = plan_rest(&p)) && !(status = check_runs(&p)) &&
-        !(status = check_request(&p, request)))
+    if (!status && !(status = plan_beginning(&p, request)) && !(status = plan_rest(&p)) &&
+        !(status = plan_partial(&p, request)) && !(status = check_runs(&p)) && !(status = check_request(&p, request)) &&
+        !(status = find_later_successes(&p)))
         status = list_steps(&p, ret);
-    buffer_deinit(&p.document);
     map_deinit(&p.by_serial);
     free(p.nodes);
     return status;

@@ -4,6 +4,7 @@
 
 #include "lib/base/clock.h"
 #include "state/jobs/selection.h"
+#include "state/problems/classes.h"
 #include "state/runs/ended.h"
 #include "state/state_internal.h"
 
@@ -24,6 +25,7 @@ static void take_ended(const struct execution_row *run, struct round *round)
     if (ended_error(run, step->error, &ignored) != STATUS_OK)
         step->error[0] = '\0';
     step->end = step_end_of(run->serial, run->status, ended_reason(run));
+    step->flags = run->status == RUN_SUCCESS && work_end_of(&step->end, true) == WORK_MISSED ? STEP_IS_PARTIAL : 0;
     step->execution = round->id;
     step->results = round->row.runs = 1;
     step->followed = INT64_MAX;

@@ -3,6 +3,8 @@
 #ifndef CHRONOS_STATE_ROUNDS_RESUME_H
 #define CHRONOS_STATE_ROUNDS_RESUME_H
 
+#include "state/command.h"
+#include "state/hosts/missing.h"
 #include "state/rounds/read.h"
 
 /* ROUND_CANCEL: cancels the open runs of the round, and no further step starts. `round`: round.id. NOT_FOUND; CONFLICT:
@@ -18,6 +20,8 @@ struct resume_request {
     const uint64_t *from; /* serials; none: all steps that failed, were cancelled, or were skipped for no parent */
     const struct resume_mark *marks; /* at most RESUME_MARKS_MAX */
     uint32_t from_count, mark_count;
+    /* Level 4, without `from`. REPEAT_MISSING also leaves out the steps that were lost. */
+    enum repeat repeat;
 };
 
 /* Numbers are on disk. */
@@ -31,17 +35,21 @@ const char *resume_action_name(enum resume_action action);
 struct resume_step {
     uint64_t serial;
     enum resume_action action;
-    bool is_changed;   /* the job differs from the one that its run had */
-    bool is_overtaken; /* the job's newest run is a success for a later time */
+    enum repeat repeat; /* RUN */
+    bool is_completing; /* RUN: see STEP_IS_COMPLETING */
+    bool is_lost;       /* it may have done its work, on some or all of its hosts */
+    bool is_changed;    /* the job differs from the one that its run had */
+    bool is_overtaken;  /* unless KEEP: the job has succeeded for a later time */
     bool is_elsewhere; /* FOLLOW: a join that another round has blocked, and that runs if this repairs its collection */
 };
 struct resume_plan {
     struct resume_step *steps; /* by serial: all steps of the round, and the further jobs that follow */
     uint32_t count;
 };
-/* Reads up to some rows for each step, so a large round belongs on the thread pool. Refusals have a sentence for the
- * user in `err`, which may name any job of the round: CONFLICT (open steps, lost parts, nothing to resume, a step of
- * `from` that its parents do not let run), INVALID (a job of the request does not fit), TOO_MANY. */
+/* Reads up to some rows for each step, and for each host of a step that it repeats, so a large round belongs on the
+ * thread pool. Refusals have a sentence for the user in `err`, which may name any job of the round: CONFLICT (open
+ * steps, lost parts, nothing to resume, a step of `from` that its parents do not let run; with the field
+ * "/include_lost": only lost work is left), INVALID (a job of the request does not fit), TOO_MANY. */
 must_use enum status resume_plan_init(struct resume_plan *plan, struct state_view *view, const struct round *round,
                                       const struct resume_request *request, struct error *err);
 void resume_plan_deinit(struct resume_plan *plan); /* accepts a zeroed one */
@@ -54,6 +62,27 @@ const struct resume_step *resume_plan_find(const struct resume_plan *plan, uint6
  * A large round takes several entries. */
 void round_resume_encode(const struct round *round, const struct resume_request *request,
                          const struct resume_plan *plan, struct buffer *out);
-enum { RESUME_ITEM_SIZE = 8, RESUME_ACTION_SHIFT = 56 }; /* in the command: a serial, with the action in its top byte */
+enum { RESUME_ITEM_SIZE = 8 };
+struct resume_step resume_item_at(struct bytes items, size_t index); /* of the command: up to `is_completing` */
+
+/* --- what other repetitions share with a resume; the thread pool --- */
+
+/* The newest run of the step that had hosts. *ret zero: none. */
+must_use enum status state_find_run_with_hosts(struct state_view *view, const struct step_row *step, struct id *ret,
+                                               struct error *err);
+/* *ret is empty if the step has no run on all hosts, or its job has another placement now. */
+must_use enum status state_count_hosts_of_step(struct state_view *view, const struct round *round, uint64_t serial,
+                                               const struct step_row *step, struct missing_hosts *ret,
+                                               struct error *err);
+/* Whether the job does something else than this version did. A rename, and disabling and enabling, change nothing. */
+must_use enum status state_job_has_changed(struct state_view *view, uint64_t serial, uint32_t version, bool *ret,
+                                           struct error *err);
+/* A due time after `after_ms` for which one of the job's newest runs has succeeded, with any values. *ret_ms 0: none.
+ */
+must_use enum status state_find_later_success(struct state_view *view, uint64_t serial, int64_t after_ms,
+                                              int64_t *ret_ms, struct error *err);
+/* Whether work that has ended so may have been done. */
+bool work_may_be_done(int64_t status, int64_t reason);
+extern const char lost_work_refusal[];
 
 #endif

@@ -39,7 +39,7 @@ static const struct member_field step_fields[] = {
     INT(16, step_row, attempts),    ID(17, step_row, execution),   STRING(18, step_row, error),
     STRING(19, step_row, nodes),    INT(20, step_row, delay_ms),   ID(21, step_row, newest_run),
     INT(22, step_row, job_version), INT(23, step_row, started_ms), INT(24, step_row, completed_ms),
-    INT(25, step_row, counted),
+    INT(25, step_row, counted),     ID(26, step_row, repeats),
 };
 static_assert(STEP_STATUS_COUNT == 10, "each count has a tag");
 static const struct member_field values_fields[] = {BYTES(1, values_row, list), ID(2, values_row, from)};

@@ -29,6 +29,10 @@ enum {
     STEP_OWES_REPAIR = 32768,    /* a join with a result: a parent was repaired, and another one had not ended yet */
     STEP_IS_PARTIAL = 65536,     /* level 4: its success lacks hosts or nodes, so it counts as skipped in its round */
     RUN_HAS_OTHER_WORK = 131072, /* level 4: an open run of its job has other values, so it waits for its turn */
+    STEP_ONLY_MISSING =
+        262144,              /* level 4: it goes to the hosts or nodes that lack its work; a step: until it has a run */
+    STEP_WITH_LOST = 524288, /* ... and to hosts whose result is unknown */
+    STEP_IS_COMPLETING = 1048576, /* level 4: its dependents have had its partial success, and ignore further results */
 };
 
 /* How a step counts in its round: an enum run_status, or one of these. RUN_PENDING: it has an open run, or is about to
@@ -89,6 +93,7 @@ struct step_row {
     int64_t job_version;                                /* of that run; 0: it had overrides, or there is none */
     int64_t started_ms, completed_ms; /* the first start and the last end of the runs that have ended; 0: none */
     int64_t counted;                  /* 1 + the step_status that round_row.counts has it under */
+    struct id repeats; /* level 4: the run whose missing hosts the newest run was for; zero: it was for all */
 };
 /* A step that a person has marked as done is a success with REASON_MARKED_DONE; `execution` is its earlier run. */
 int step_status(const struct step_row *step);

@@ -19,6 +19,7 @@
 #include "node/job/overrides.h"
 #include "node/job/references.h"
 #include "node/job/variables.h"
+#include "node/views/retry/words.h"
 #include "node/views/run_json.h"
 #include "state/level.h"
 #include "state/scheduler/calls.h"
@@ -76,6 +77,25 @@ static void append_executions(const struct edit *edit, struct buffer *body)
     buffer_append(body, "]}", 2);
 }
 
+/* The trigger has not given these values, so the answer names them. */
+static enum status warn_of_repair(struct edit *edit, struct state_view *view, struct error *err)
+{
+    char id[ID_TEXT_SIZE], values[ERROR_TEXT_SIZE];
+    struct bytes params;
+    struct job_row job;
+    struct round round;
+    enum status status = state_find_round(view, &edit->execution, &round, err);
+    if (status || round.row.restarts == 0 || (status = state_get_job(view, &edit->job, &job, err)) ||
+        (status = state_get_step_params(view, &round, job.serial, &params, err)) || params.size == 0)
+        return or_absent(status);
+    values_describe(params, false, values, sizeof values);
+    id_format(EXECUTION_ID_PREFIX, &round.id, id);
+    job_warnings_deinit(&edit->warnings);
+    job_warnings_init(&edit->warnings);
+    job_warnings_add(&edit->warnings, "", "the run repairs the round %s, and has its values: %s", id, values);
+    return STATUS_OK;
+}
+
 static enum status answer_run(struct change *change, struct state_view *unused, struct error *err)
 {
     struct edit *edit = edit_of(change);
@@ -90,6 +110,8 @@ static enum status answer_run(struct change *change, struct state_view *unused, 
     if (status)
         return status;
     status = run_answer(change, &view, &edit->execution, err);
+    if (status == STATUS_OK && edit->kind == EDIT_TRIGGER && edit->given.may_inherit)
+        status = warn_of_repair(edit, &view, err);
     state_view_end(&view);
     if (status)
         return status;
@@ -355,18 +377,43 @@ static enum status check_repair(struct edit *edit, struct state_view *view, cons
     return STATUS_OK;
 }
 
+/* Apply chooses the hosts, as for a retry that includes lost work. */
+static enum status plan_missing_hosts(struct edit *edit, struct state_view *view, struct job_replay *old,
+                                      struct error *err)
+{
+    bool has_changed = false;
+    int64_t later_ms = 0;
+    old->cause.repeat = REPEAT_MISSING_AND_LOST;
+    enum status status = state_job_has_changed(view, old->serial, old->old_version, &has_changed, err);
+    if (status == STATUS_OK)
+        status = state_find_later_success(view, old->serial, old->cause.scheduled_ms, &later_ms, err);
+    if (has_changed)
+        job_warnings_add(&edit->warnings, "", "%s has changed since its run; the present version %u runs",
+                         old->job_name, old->present_version);
+    if (later_ms != 0)
+        warn_of_later_success(&edit->warnings, old->job_name);
+    return status;
+}
+
 /* OK: close *ret with job_replay_deinit. */
 static enum status read_old_run(struct edit *edit, struct state_view *view, struct job_replay *ret, struct error *err)
 {
     if (!scope_has_run(view, &edit->old_run, &edit->change.caller->scope))
         return execution_missing(&edit->old_run, err);
-    enum status status = job_replay_read(view, &edit->old_run, &edit->overrides, ret, err);
+    const bool is_retry =
+        edit->only_failed_hosts && cluster_feature_level(edit->change.api->config.cluster) >= LEVEL_POLICY;
+    enum status status = job_replay_read(view, &edit->old_run, is_retry, &edit->overrides, ret, err);
     if (status)
         return status;
     if (edit->only_failed_hosts)
         status = job_replay_keep_failed(view, &edit->old_run, ret, err);
     if (status == STATUS_OK)
         status = check_repair(edit, view, ret, err);
+    if (status == STATUS_OK && is_retry)
+        status = plan_missing_hosts(edit, view, ret, err);
+    else if (status == STATUS_OK)
+        status = warn_of_old_version(&edit->warnings, view, ret->serial, ret->old_version,
+                                     "chronosctl retry and job trigger use the present one", err);
     if (status)
         job_replay_deinit(ret);
     return status;

@@ -41,7 +41,7 @@ static enum status read_answer(struct state_view *view, const struct execution_r
         return error_wrap(err, "a stored run");
     const cJSON *version = json_get(json, "job_version");
     const cJSON *node = json_get(json, "node_id");
-    ret->cause.job_version = cJSON_IsNumber(version) ? (uint32_t)version->valuedouble : 0;
+    ret->old_version = ret->cause.job_version = cJSON_IsNumber(version) ? (uint32_t)version->valuedouble : 0;
     if (cJSON_IsString(node))
         (void)snprintf(ret->node, sizeof ret->node, "%s", node->valuestring);
     status = read_call(view, json, ret, err);
@@ -113,13 +113,15 @@ static enum status read_version(struct state_view *view, struct job_replay *ret,
     return json_parse(document.data, document.size, &ret->document, err);
 }
 
-enum status job_replay_read(struct state_view *view, const struct id *run, struct buffer *overrides,
+enum status job_replay_read(struct state_view *view, const struct id *run, bool uses_present, struct buffer *overrides,
                             struct job_replay *ret, struct error *err)
 {
     *ret = (struct job_replay){.cause = {.trigger = TRIGGER_REPLAY}};
     enum status status = read_run(view, run, overrides, ret, err);
     if (status == STATUS_OK)
         status = read_job(view, ret, err);
+    if (uses_present)
+        ret->cause.job_version = ret->present_version;
     if (status == STATUS_OK)
         status = read_version(view, ret, err);
     if (status == STATUS_OK && job_has_hosts(ret->document) != job_has_hosts(ret->present))

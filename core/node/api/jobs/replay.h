@@ -13,14 +13,15 @@ struct job_replay {
     enum placement placement; /* of the job today */
     bool is_on_all_hosts;     /* likewise */
     char job_name[JOB_NAME_TEXT_SIZE], node[NODE_TEXT_SIZE];
-    cJSON *document, *present; /* the job as it was, and as it is */
-    uint32_t present_version;
+    cJSON *document, *present;             /* the job as it was, and as it is */
+    uint32_t present_version, old_version; /* the second: of the run */
     bool has_succeeded;
     struct buffer params; /* of the run; `cause` borrows them */
 };
-/* Writes the run's own config into `overrides`. CONFLICT: it cannot be repeated; NOT_FOUND. Both have a message. */
-must_use enum status job_replay_read(struct state_view *view, const struct id *run, struct buffer *overrides,
-                                     struct job_replay *ret, struct error *err);
+/* Writes the run's own config into `overrides`. `uses_present`: the job's present version replaces that of the run.
+ * CONFLICT: it cannot be repeated; NOT_FOUND. Both have a message. */
+must_use enum status job_replay_read(struct state_view *view, const struct id *run, bool uses_present,
+                                     struct buffer *overrides, struct job_replay *ret, struct error *err);
 /* Limits the replay to the hosts that failed in the run. CONFLICT with a message. */
 must_use enum status job_replay_keep_failed(struct state_view *view, const struct id *run, struct job_replay *replay,
                                             struct error *err);

@@ -292,6 +292,13 @@ routes:
     "202": StartedExecution
     sends: Location
     refuses: 409
+  POST /api/v1/jobs/{job}/retry:
+    id: retryJob
+    summary: Repeat the unfinished work of a job
+    takes: dry_run
+    body?: Retry
+    "200": RetryPlan
+    refuses: 409
   POST /api/v1/jobs/{job}/enable:
     id: enableJob
     summary: Enable a job
@@ -531,7 +538,7 @@ routes:
     id: approveExecution
     summary: Let a run start that waits for approval; needs `approval.role`
     body?: Decision
-    "200": Execution
+    "200": StartedExecution
     refuses: 409
   POST /api/v1/executions/{execution}/refuse:
     id: refuseExecution
@@ -574,7 +581,14 @@ routes:
     takes: dry_run
     body?: Resume
     "200": ResumePreview - with dry_run
-    "202": Round
+    "202": ResumedRound
+  POST /api/v1/rounds/{round}/retry:
+    id: retryRound
+    summary: Repeat the work that a round lacks
+    takes: dry_run
+    body?: Retry
+    "200": RetryPlan
+    refuses: 409
   GET /api/v1/jobs/{job}/pipeline:
     id: getPipeline
     summary: Read the graph of all jobs that dependencies connect to this one
@@ -1083,6 +1097,13 @@ routes:
     id: getProblem
     summary: An open problem
     "200": OpenProblem
+  POST /api/v1/problems/{problem}/retry:
+    id: retryProblem
+    summary: Repeat the work that a problem lacks
+    takes: dry_run
+    body?: Retry
+    "200": RetryPlan
+    refuses: 409
   POST /api/v1/problems/{problem}/dismiss:
     id: dismissProblem
     summary: Close a problem that nobody needs to solve
@@ -1112,6 +1133,7 @@ types:
     detail?: text - for people
     code: Code
     errors?: list 1..20 of FieldError
+    needs?: force|include_lost|all - the member of a retry that lifts this conflict
     sign_in?: list of token|password|oidc - ways to sign in, with status 401
     request_id: text
   FieldError:
@@ -1512,7 +1534,7 @@ types:
   StartedExecution:
     like: Execution
     executions?: list of ExecutionId - with placement all, the runs on all nodes
-    warnings?: list of text - of a replay or a cancel
+    warnings?: list of text - for people
   RunApproval:
     state: waiting|approved|refused|timed_out|withdrawn - withdrawn if the run ended without a decision
     role: Role - the least one that may decide
@@ -1645,7 +1667,26 @@ types:
   StepMark:
     job: text
     outputs?: map of any
+  ResumedRound:
+    like: Round
+    plan: list of text - what runs, for people
+    warnings: list of text
+  Retry:
+    force?: boolean - also if the job has succeeded for a later time
+    include_lost?: boolean - also lost and unknown work, which may have been done
+    all?: boolean - each problem of the job
+  RetryPlan:
+    job_name: text or null
+    plan: list of text - what runs, for people
+    warnings: list of text - also what is left out
+    round: ExecutionId or null - the only one of `rounds`
+    rounds: list of ExecutionId - resumed rounds, and new ones by their first run; a dry run lacks the new ones
+    executions: list of ExecutionId - the runs that begin new rounds
+    calls: integer - failed calls that are repeated
+    call_keys: list of text - the first 1000
   ResumePreview:
+    plan: list of text - what would run, for people
+    warnings: list of text
     steps: list of ResumedStep
     is_truncated: boolean
   ResumedStep:

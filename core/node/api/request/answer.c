@@ -126,6 +126,18 @@ static void append_ways(const struct api *api, struct buffer *body)
     buffer_deinit(&ways);
 }
 
+/* A conflict with a field names the option of a retry that lifts it. */
+static void append_needs(const struct field_errors *errors, struct buffer *body)
+{
+    static const char *const options[] = {"/force", "/include_lost", "/all"};
+    for (size_t i = 0; i < sizeof options / sizeof *options && body->failed == STATUS_OK; i++) {
+        if (strcmp(errors->items[0].field, options[i]) != 0)
+            continue;
+        body->size--; /* removes the closing brace */
+        buffer_appendf(body, ",\"needs\":\"%s\"}", options[i] + 1);
+    }
+}
+
 void answer_problem(struct api *api, struct http_token token, const char *request_id, enum status code,
                     const char *detail, const struct field_errors *errors)
 {
@@ -145,6 +157,8 @@ void answer_problem(struct api *api, struct http_token token, const char *reques
     problem_write(&body, code, status_http(code), detail, request_id, errors);
     if (status_http(code) == 401)
         append_ways(api, &body);
+    if (code == STATUS_CONFLICT && errors != NULL && errors->count == 1)
+        append_needs(errors, &body);
     if (body.failed != STATUS_OK)
         buffer_clear(&body); /* out of memory: the status line still reports the error */
     answer_bytes(api, token, status_http(code), "application/problem+json", &body, problem_headers(code));

@@ -79,6 +79,7 @@ enum route_flags {
     X(metrics_routes)                                                                                                  \
     X(debug_routes)                                                                                                    \
     X(problem_routes)                                                                                                  \
+    X(retry_routes)                                                                                                    \
     X(dismiss_routes)                                                                                                  \
     X(attention_routes)                                                                                                \
     X(event_routes)                                                                                                    \

@@ -5,6 +5,7 @@
 #include "node/api/rounds/resume_body.h"
 #include "node/api/rounds/rounds.h"
 #include "node/api/runs/approvals.h"
+#include "node/views/retry/plan.h"
 #include "state/level.h"
 #include "state/rows/members.h"
 
@@ -20,6 +21,7 @@ struct round_change {
     struct field_errors errors;
     struct job_brief first; /* name "": the job is deleted */
     struct buffer command, answer;
+    struct plan_words words;
 };
 
 static enum status read_round(struct change *base, const struct http_request *request, struct error *err)
@@ -29,6 +31,7 @@ static enum status read_round(struct change *base, const struct http_request *re
     change->json = change_take_body(base);
     buffer_init(&change->command, ENTRY_SIZE_MAX);
     buffer_init(&change->answer, API_ANSWER_MAX);
+    plan_words_init(&change->words);
     return round_parse(&base->match, &change->round, err);
 }
 
@@ -39,18 +42,10 @@ static void deinit(struct change *base)
     resume_body_deinit(&change->body);
     buffer_deinit(&change->command);
     buffer_deinit(&change->answer);
+    plan_words_deinit(&change->words);
 }
 
 /* --- on the pool --- */
-
-static enum status check_scope(struct round_reader *r, const struct graph *graph)
-{
-    for (uint32_t i = 0; i < graph->count; i++)
-        if (!scope_is_all(r->scope) &&
-            (graph->is_truncated || !scope_has_job(r->view, graph->nodes[i]->serial, r->scope)))
-            return error_set(r->err, STATUS_FORBIDDEN, "the round has steps outside the scope of this token");
-    return STATUS_OK;
-}
 
 /* A mark lets the steps below run, as an approval does. A later resume or repair makes the command stale, so the people
  * of the round cannot change after this check. */
@@ -76,27 +71,34 @@ static enum status check_marks(const struct round_change *change, struct round_r
     return status;
 }
 
+/* A person who names the round asks for its lost work too. */
+static enum status read_request(struct round_change *change, struct round_reader *r)
+{
+    uint32_t level = 0;
+    resume_body_read(&change->body, change->json, r, &change->errors);
+    const enum status status = state_get_feature_level(r->view, &level, r->err);
+    if (level >= LEVEL_POLICY)
+        change->body.request.repeat = REPEAT_MISSING_AND_LOST;
+    return status;
+}
+
 static enum status prepare_resume(struct round_change *change, struct round_reader *r, struct graph *graph)
 {
+    const struct resume_request *request = &change->body.request;
     struct json_writer w = json_writer_on(&change->answer);
     struct resume_plan plan = {.count = 0};
-    struct graph_node *ignored;
-    if (r->round.row.trigger == TRIGGER_CALL)
-        return error_set(r->err, STATUS_CONFLICT, "this run is a call; repeat the call instead");
-    resume_body_read(&change->body, change->json, r, &change->errors);
-    if (change->errors.count > 0)
-        return STATUS_OK; /* build_change reports them */
-    enum status status = resume_plan_init(&plan, r->view, &r->round, &change->body.request, r->err);
-    for (uint32_t i = 0; i < plan.count && status == STATUS_OK; i++)
-        status = graph_add(graph, plan.steps[i].serial, &ignored);
-    if (status == STATUS_OK)
-        status = check_scope(r, graph);
+    enum status status = read_request(change, r);
+    if (status || change->errors.count > 0)
+        return status; /* build_change reports them */
+    status = retry_plan_resume(r, request, change->change.is_dry_run, graph, &plan);
     if (status == STATUS_OK)
         status = check_marks(change, r);
+    if (status == STATUS_OK)
+        status = plan_words_add_resume(&change->words, r, &plan);
     if (status == STATUS_OK && change->change.is_dry_run)
-        status = round_write_plan(r, graph, &change->body.request, &plan, &w);
+        status = round_write_plan(r, graph, request, &plan, &w);
     else if (status == STATUS_OK)
-        round_resume_encode(&r->round, &change->body.request, &plan, &change->command);
+        round_resume_encode(&r->round, request, &plan, &change->command);
     resume_plan_deinit(&plan);
     return status;
 }
@@ -107,7 +109,7 @@ static enum status prepare_command(struct round_change *change, struct round_rea
     graph_init(&graph, r->view, r->err);
     enum status status = round_survey(r, &graph);
     if (status == STATUS_OK)
-        status = check_scope(r, &graph); /* before the plan, whose refusals name jobs */
+        status = round_check_scope(r, &graph); /* before the body and the plan, whose refusals name jobs */
     if (status == STATUS_OK && change->change.type->variant == RESUMES)
         status = prepare_resume(change, r, &graph);
     else if (status == STATUS_OK)
@@ -171,6 +173,7 @@ static enum status build_change(struct change *base, struct state_view *view, st
         return STATUS_INVALID;
     }
     if (base->is_dry_run) {
+        plan_words_append(&change->words, &change->answer);
         change_move_answer(base, &change->answer);
         return STATUS_OK;
     }
@@ -196,6 +199,8 @@ static enum status answer_round(struct change *base, struct state_view *view, st
     (void)err;
     if (change->answer.size == 0 && !change->answer.failed)
         return change_scan(base, write_answer);
+    if (base->type->variant == RESUMES)
+        plan_words_append(&change->words, &change->answer);
     change_move_answer(base, &change->answer);
     return STATUS_OK;
 }

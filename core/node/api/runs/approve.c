@@ -6,9 +6,11 @@
 #include "node/api/request/route.h"
 #include "node/api/runs/answer.h"
 #include "node/api/runs/approvals.h"
+#include "node/views/retry/words.h"
 #include "node/views/run_json.h"
 #include "state/jobs/selection.h"
 #include "state/runs/approval.h"
+#include "state/runs/ended.h"
 
 enum { REFUSES, APPROVES };
 
@@ -81,12 +83,50 @@ static enum status judge_decision(struct change *change, struct state_view *view
     return explain_conflict(view, &run, err);
 }
 
+static enum status warn_of_age(struct state_view *view, const struct id *execution, struct job_warnings *warnings,
+                               struct error *err)
+{
+    static struct open_run run; /* large; only the loop comes here */
+    struct execution_row ended;
+    struct job_spec spec;
+    int64_t later_ms = 0;
+    enum status status = state_get_open(view, execution, &run, err);
+    if (status == STATUS_NOT_FOUND && (status = state_get_execution(view, execution, &ended, err)) == STATUS_OK) {
+        run.serial = ended.serial;
+        run.scheduled_ms = ended.scheduled_ms;
+        run.job_version = ended_job_version(&ended);
+    }
+    if (status || (status = state_find_later_success(view, run.serial, run.scheduled_ms, &later_ms, err)) ||
+        (status = state_get_spec(view, run.serial, &spec, err)))
+        return or_absent(status);
+    if (later_ms != 0)
+        warn_of_later_success(warnings, spec.name);
+    return warn_of_old_version(warnings, view, run.serial, run.job_version, "job trigger uses the present one", err);
+}
+
+static enum status answer_approval(struct change *change, struct state_view *view, struct error *err)
+{
+    struct job_warnings warnings;
+    struct id run;
+    enum status status = execution_parse(&change->match, &run, err);
+    if (status || (status = run_answer(change, view, &run, err)))
+        return status;
+    job_warnings_init(&warnings);
+    status = warn_of_age(view, &run, &warnings, err);
+    if (!job_warnings_empty(&warnings))
+        job_warnings_append(&warnings, change->out);
+    job_warnings_deinit(&warnings);
+    return status;
+}
+
 #define DECISION                                                                                                       \
     .fields = CHANGE_NAMES("comment"), .http_status = 200, .build = build_decision, .applied = judge_decision,         \
-    .refusal = "the cluster has refused the decision", .answer = run_answer_of_path, .has_old_key = true
+    .refusal = "the cluster has refused the decision", .has_old_key = true
 
-static const struct change_type approval = {DECISION, .action = "execution.approve", .variant = APPROVES};
-static const struct change_type refusal = {DECISION, .action = "execution.refuse", .variant = REFUSES};
+static const struct change_type approval = {DECISION, .action = "execution.approve", .answer = answer_approval,
+                                            .variant = APPROVES};
+static const struct change_type refusal = {DECISION, .action = "execution.refuse", .answer = run_answer_of_path,
+                                           .variant = REFUSES};
 
 const struct route approve_routes[] = {
     {METHOD_POST, "/api/v1/executions/:execution/approve", change_handle, ROLE_OPERATOR, &approval},

@@ -28,6 +28,15 @@ enum status round_read(struct round_reader *r, const struct id *id)
     return error_set(r->err, STATUS_NOT_FOUND, "no round %s; retention may have deleted it", text);
 }
 
+enum status round_check_scope(struct round_reader *r, const struct graph *graph)
+{
+    for (uint32_t i = 0; i < graph->count; i++)
+        if (!scope_is_all(r->scope) &&
+            (graph->is_truncated || !scope_has_job(r->view, graph->nodes[i]->serial, r->scope)))
+            return error_set(r->err, STATUS_FORBIDDEN, "the round has steps outside the scope of this token");
+    return STATUS_OK;
+}
+
 /* --- steps --- */
 
 static void take_open_run(const struct open_run *run, struct shown_step *step)

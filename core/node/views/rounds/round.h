@@ -37,6 +37,12 @@ bool round_is_visible(struct round_reader *r);
  * sum them up. `graph` NULL: only the members. */
 must_use enum status round_survey(struct round_reader *r, struct graph *graph);
 
+/* FORBIDDEN with a message unless the scope has each job of the graph. */
+must_use enum status round_check_scope(struct round_reader *r, const struct graph *graph);
+/* Adds texts "JOB.NAME": the outputs that the step needs, and that the round will lack after this resume. */
+void round_find_missing_outputs(struct round_reader *r, const struct resume_request *request,
+                                const struct resume_plan *plan, uint64_t serial, struct buffer *ret);
+
 /* Writes `round` with its graph. */
 must_use enum status round_write(struct round_reader *r, struct json_writer *w);
 /* Writes `round` for a list, after round_survey. */

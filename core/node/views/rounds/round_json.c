@@ -282,8 +282,8 @@ static bool will_lack(struct round_reader *r, const struct resume_request *reque
            !values_find(outputs, name, &value);
 }
 
-static void write_missing(struct round_reader *r, const struct resume_request *request, const struct resume_plan *plan,
-                          uint64_t serial, struct json_writer *w)
+void round_find_missing_outputs(struct round_reader *r, const struct resume_request *request,
+                                const struct resume_plan *plan, uint64_t serial, struct buffer *ret)
 {
     char text[JOB_NAME_TEXT_SIZE + 1 + VALUE_REFERENCE_NAME_MAX];
     struct job_spec spec;
@@ -295,8 +295,6 @@ static void write_missing(struct round_reader *r, const struct resume_request *r
         return;
     buffer_init(&uses, ENTRY_SIZE_MAX);
     buffer_append(&uses, spec.rules.value_uses.data, spec.rules.value_uses.size);
-    json_key(w, "missing_outputs");
-    json_array_begin(w);
     for (const char *use = NULL; (use = texts_next(texts_of(&uses), use)) != NULL;) {
         const char *dot = strrchr(use, '.');
         if (dot == NULL || !id_parse(JOB_ID_PREFIX, use, (size_t)(dot - use), &id) ||
@@ -305,10 +303,27 @@ static void write_missing(struct round_reader *r, const struct resume_request *r
             state_get_spec(r->view, job.serial, &spec, &ignored) != STATUS_OK)
             continue;
         (void)snprintf(text, sizeof text, "%s%.65s", spec.name, dot);
-        json_string(w, text);
+        texts_add(ret, text);
     }
-    json_array_end(w);
     buffer_deinit(&uses);
+}
+
+static void write_missing(struct round_reader *r, const struct resume_request *request, const struct resume_plan *plan,
+                          uint64_t serial, struct json_writer *w)
+{
+    struct job_spec spec;
+    struct buffer names;
+    struct error ignored; /* the run reports a damaged row */
+    if (state_get_spec(r->view, serial, &spec, &ignored) != STATUS_OK || spec.rules.value_uses.size == 0)
+        return;
+    buffer_init(&names, ENTRY_SIZE_MAX);
+    round_find_missing_outputs(r, request, plan, serial, &names);
+    json_key(w, "missing_outputs");
+    json_array_begin(w);
+    for (const char *name = NULL; (name = texts_next(texts_of(&names), name)) != NULL;)
+        json_string(w, name);
+    json_array_end(w);
+    buffer_deinit(&names);
 }
 
 enum status round_write_plan(struct round_reader *r, struct graph *graph, const struct resume_request *request,

@@ -238,6 +238,16 @@ static enum status name_missed(struct rollout *r, struct ending *e)
     return status ? status : m.status;
 }
 
+/* Nobody knows whether the hosts that a retry has left out have done the work, so no dependent job may start. */
+static void end_with_unknown(const struct rollout_row *row, struct ending *e)
+{
+    (void)snprintf(e->error, sizeof e->error, "the retry has left out %" PRId64 " host%s whose result is unknown",
+                   row->left_out, row->left_out == 1 ? "" : "s");
+    e->end.error = e->error;
+    e->end.status = RUN_FAILED;
+    e->end.reason = REASON_HOST_LOST;
+}
+
 static enum status end_of_round(struct rollout *r, const struct open_run *run, struct ending *e)
 {
     if (r->row.completed_ms != 0 && (r->row.delay_ms > 0 || r->row.has_ended))
@@ -247,7 +257,10 @@ static enum status end_of_round(struct rollout *r, const struct open_run *run, s
     if (rollout_failed(&r->row) > 0)
         return end_with_failure(r, e);
     end_without_failure(&r->row, &e->end);
-    return name_missed(r, e);
+    const enum status status = name_missed(r, e);
+    if (e->end.status == RUN_SUCCESS && r->row.left_out > 0)
+        end_with_unknown(&r->row, e);
+    return status;
 }
 
 static enum status take_output(struct rollout *r, uint32_t number, struct run_end *end)

@@ -19,11 +19,26 @@ static enum status take_timeout(struct apply *a, uint32_t version, struct job_sp
     return or_absent(status);
 }
 
+/* A resume has noted the run in its step; a replay names it. */
+static enum status take_repeated(struct apply *a, const struct open_run *run, struct id *ret)
+{
+    const struct bytes named = a->own.values[COMMAND_FIELD_FAILED_HOSTS - COMMAND_FIELD_OWN];
+    struct step step;
+    if (named.size == ID_SIZE || named.size == ID_SIZE + 1) {
+        memcpy(ret->bytes, named.data, ID_SIZE);
+        return STATUS_OK;
+    }
+    if ((run->extras.round_flags & STEP_ONLY_MISSING) == 0)
+        return STATUS_OK;
+    const enum status status = need_step(a, run_round(run), run->serial, &step);
+    *ret = step.row.repeats;
+    return status;
+}
+
 /* The hosts and the placement are those of this moment, so that no later edit or host widens the run. */
 enum status rollout_create(struct apply *a, const struct job_spec *spec, struct open_run *run, bool force)
 {
     static const struct rollout_row none;
-    const struct bytes failed_of = a->own.values[COMMAND_FIELD_FAILED_HOSTS - COMMAND_FIELD_OWN];
     const bool is_all = spec->rules.on_all_hosts != 0;
     const struct id shared = due_run_id(&spec->id, run->scheduled_ms);
     struct host_census census;
@@ -44,8 +59,8 @@ enum status rollout_create(struct apply *a, const struct job_spec *spec, struct 
     }
     row.is_autonomous = row.has_copies && spec->rules.is_autonomous;
     row.is_forced &= !row.has_copies; /* a host run that a handover gives to the cluster obeys the policy */
-    if (failed_of.size == ID_SIZE)
-        memcpy(row.failed_of.bytes, failed_of.data, ID_SIZE);
+    if (!status)
+        status = take_repeated(a, run, &row.failed_of);
     run->extras.on_hosts = is_all ? ON_ALL_HOSTS : ON_ONE_HOST;
     struct job_spec plan = *spec;
     if (!status && run->job_version != spec->version)

@@ -1,4 +1,5 @@
 /* Gives a rollout its hosts: the named one, all that match, or the least loaded one. */
+#include "state/hosts/missing.h"
 #include "state/results/apply/results_internal.h"
 
 static struct host_run new_host_run(const struct rollout *r, const struct host_row *host)
@@ -140,6 +141,24 @@ static enum status next_adopters(struct rollout *r, struct batch *ret)
     return or_absent(status);
 }
 
+static enum status select_if_missing(struct rollout *r, uint32_t serial)
+{
+    const struct host_work work = {(uint64_t)r->row.serial, (uint64_t)r->row.values, r->row.scheduled_ms,
+                                   r->row.failed_of, r->row.has_overrides != 0};
+    enum host_need need = HOST_OWES_NOTHING;
+    struct host_row host;
+    enum status status = load_host(r->a, serial, &host);
+    if (!status)
+        status = state_find_host_need(&r->a->view, &work, &host, texts_have(r->plan.rules.hosts, host.name), &need,
+                                      r->a->err);
+    if (status)
+        return or_absent(status);
+    if (need == HOST_LACKS_WORK || (need == HOST_MAY_HAVE_DONE && (r->row.round_flags & STEP_WITH_LOST) != 0))
+        return add_host_run(r, &host);
+    r->row.left_out += need == HOST_MAY_HAVE_DONE;
+    return STATUS_OK;
+}
+
 static enum status select_host(struct rollout *r, uint32_t serial)
 {
     struct host_run reported;
@@ -149,6 +168,8 @@ static enum status select_host(struct rollout *r, uint32_t serial)
         r->row.has_copies ? state_get_host_run(&r->a->view, &r->id, serial, &reported, r->a->err) : STATUS_NOT_FOUND;
     if (status != STATUS_NOT_FOUND)
         return status;
+    if ((r->row.round_flags & STEP_ONLY_MISSING) != 0)
+        return select_if_missing(r, serial);
     status = id_is_zero(&r->row.failed_of) ? STATUS_OK : has_failed_in(r, &r->row.failed_of, serial, true, &is_wanted);
     if (status || !is_wanted)
         return status;

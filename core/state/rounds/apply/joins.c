@@ -249,7 +249,7 @@ static enum status arrive(struct apply *a, const struct arrival *arrival, uint64
     struct step step;
     bool is_apart = false, is_resumed = false;
     enum status status = resume_arrive(a, arrived, serial, &is_resumed);
-    if (status || is_resumed)
+    if (status || is_resumed || (arrived->row.flags & STEP_IS_COMPLETING) != 0)
         return status;
     status = peek_spec(a, serial, &spec);
     if (!status && !run_status_is_failure((enum run_status)arrived->row.end.status))

@@ -14,9 +14,9 @@ must_use enum status round_put_values(struct apply *a, const struct row_table *t
 /* Completes the parameters of a new run. `step` NULL: it has none. */
 must_use enum status run_fill_params(struct apply *a, const struct job_spec *spec, const struct step *step,
                                      struct open_run *run);
-/* Whether a trigger gives no value that the step has otherwise. */
-must_use enum status step_fits_trigger(struct apply *a, const struct step *step, const struct trigger_cause *cause,
-                                       bool *ret);
+/* Whether a trigger gives no value that the step has otherwise. A trigger of the first job also gives the defaults. */
+must_use enum status step_fits_trigger(struct apply *a, const struct job_spec *spec, const struct step *step,
+                                       const struct trigger_cause *cause, bool *ret);
 must_use enum status round_give_outputs(struct apply *a, const struct id *round, struct bytes outputs);
 /* A parent of a step, in another round. */
 struct source {
@@ -35,6 +35,7 @@ must_use enum status run_fill_askers(struct apply *a, struct open_run *run);
 
 /* --- resume.c, cancel.c --- */
 
+int64_t step_flags_of_repeat(enum repeat repeat);
 /* *ret_is_taken: the dependent waits in a resume, which has dealt with the result. */
 must_use enum status resume_arrive(struct apply *a, const struct step *arrived, uint64_t serial, bool *ret_is_taken);
 /* Does a part of the round's resume and cancel. An event DEPENDENTS without a job, with the count ROUND_GOES_ON, asks

@@ -37,16 +37,27 @@ static enum status flag_age(struct apply *a, struct step *step)
     return status;
 }
 
-/* `is_alone`: the plan has only this step. */
-static enum status void_step(struct apply *a, const struct id *round, uint64_t serial, enum resume_action action,
-                             bool is_alone)
+int64_t step_flags_of_repeat(enum repeat repeat)
 {
+    return repeat == REPEAT_EVERYWHERE ? 0 : STEP_ONLY_MISSING | (repeat == REPEAT_MISSING ? 0 : STEP_WITH_LOST);
+}
+
+/* `is_alone`: the plan has only this step. */
+static enum status void_step(struct apply *a, const struct id *round, const struct resume_step *planned, bool is_alone)
+{
+    const uint64_t serial = planned->serial;
+    const enum resume_action action = planned->action;
+    struct id repeats = {{0}};
     struct step step;
     struct step_row *row = &step.row;
     enum status status = load_or_make(a, round, serial, &step);
+    if (!status && planned->repeat != REPEAT_EVERYWHERE)
+        status = state_find_run_with_hosts(&a->view, row, &repeats, a->err);
     if (status || (status = flag_age(a, &step)))
         return status;
+    row->repeats = repeats;
     row->flags &= ROUND_IS_OLD | STEP_IS_COLLECTED | STEP_IS_OBSTRUCTED | (is_alone ? STEP_IS_ALONE : 0);
+    row->flags |= step_flags_of_repeat(planned->repeat) | (planned->is_completing ? STEP_IS_COMPLETING : 0);
     row->flags |= STEP_IS_RESUMED | ROUND_IS_REPAIR | ROUND_WAITS | ROUND_IS_MANUAL |
                   (action == RESUME_RUN         ? STEP_IS_FORCED
                    : action == RESUME_MARK_DONE ? STEP_IS_TO_MARK
@@ -266,16 +277,15 @@ enum status resume_arrive(struct apply *a, const struct step *arrived, uint64_t 
 static enum status pass_item(struct apply *a, const struct id *round, int64_t work, struct bytes items, size_t index,
                              uint32_t *budget)
 {
-    const uint64_t item = load_le64((const uint8_t *)items.data + index * RESUME_ITEM_SIZE);
-    const uint64_t serial = item & ((UINT64_C(1) << RESUME_ACTION_SHIFT) - 1);
+    const struct resume_step planned = resume_item_at(items, index);
+    const uint64_t serial = planned.serial;
     struct step step;
     uint32_t reads = 0;
     --*budget;
     if (serial == 0)
         return STATUS_OK;
     if (work == ROUND_WORK_VOID)
-        return void_step(a, round, serial, (enum resume_action)(item >> RESUME_ACTION_SHIFT),
-                         items.size == RESUME_ITEM_SIZE);
+        return void_step(a, round, &planned, items.size == RESUME_ITEM_SIZE);
     enum status status = load_resumed(a, round, serial, &step);
     if (!status)
         status = try_step(a, &step, 0, &reads);

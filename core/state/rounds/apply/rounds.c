@@ -19,7 +19,8 @@ static int64_t flags_of(const struct open_run *run)
                                                           [TRIGGER_CATCHUP] = ROUND_WAITS,
                                                           [TRIGGER_BACKFILL] = ROUND_IS_OLD | ROUND_WAITS,
                                                           [TRIGGER_REPLAY] = ROUND_IS_MANUAL | ROUND_WAITS};
-    return run->extras.round_flags | by_trigger[run->trigger] | (run->extras.no_dependents ? STEP_IS_ALONE : 0);
+    const int64_t of_run = run->extras.round_flags & ~(int64_t)(STEP_ONLY_MISSING | STEP_WITH_LOST);
+    return of_run | by_trigger[run->trigger] | (run->extras.no_dependents ? STEP_IS_ALONE : 0);
 }
 
 static enum status create_round(struct apply *a, const struct id *round, const struct open_run *run, uint64_t serial)
@@ -66,22 +67,30 @@ static enum status begin_with_step(struct apply *a, struct open_run *first, uint
     return status;
 }
 
-static void remove_node(char nodes[NODE_LIST_SIZE], const char *node)
+/* False: the list lacks it. */
+static bool remove_node(char nodes[NODE_LIST_SIZE], const char *node)
 {
     const size_t size = strlen(node);
     for (char *at = nodes, *end; (end = strchr(at, ' ')) != NULL; at = end + 1) {
         if ((size_t)(end - at) == size && memcmp(at, node, size) == 0) {
             memmove(at, end + 1, strlen(end + 1) + 1);
-            return;
+            return true;
         }
     }
+    return false;
 }
 
 /* A replay under `placement: all` repeats the run of one node; the failures of the others stay. */
-static enum status repair(struct apply *a, struct step *step, struct open_run *first, uint32_t count)
+static enum status repair(struct apply *a, struct step *step, struct open_run *first, uint32_t count,
+                          const struct trigger_cause *cause)
 {
     struct step_row *row = &step->row;
+    const bool only_missing = (first->extras.round_flags & STEP_ONLY_MISSING) != 0;
+    const int64_t completing =
+        only_missing && (row->flags & (STEP_IS_PARTIAL | STEP_IS_COMPLETING)) != 0 ? STEP_IS_COMPLETING : 0;
     bool is_partial = first->trigger == TRIGGER_REPLAY && first->pinned;
+    row->flags &= ~(int64_t)STEP_ONLY_MISSING;
+    row->repeats = only_missing ? cause->failed_hosts_of : (struct id){{0}};
     if (is_partial)
         remove_node(row->nodes, first->node);
     if (!is_partial || row->nodes[0] == '\0')
@@ -90,8 +99,8 @@ static enum status repair(struct apply *a, struct step *step, struct open_run *f
         row->scheduled_ms = first->scheduled_ms; /* no other step keeps the old time alive */
     first->extras.round = step->round;
     first->extras.round_flags |= STEP_HAS_ROW;
-    row->flags =
-        (row->flags & (STEP_IS_COLLECTED | STEP_IS_OBSTRUCTED)) | flags_of(first) | ROUND_IS_REPAIR | ROUND_WAITS;
+    row->flags = (row->flags & (STEP_IS_COLLECTED | STEP_IS_OBSTRUCTED)) | flags_of(first) | completing |
+                 ROUND_IS_REPAIR | ROUND_WAITS;
     row->open = count;
     row->delay_ms = 0;
     struct round_row round;
@@ -157,29 +166,30 @@ static enum status flag_replay(struct apply *a, const struct job_spec *spec, con
 }
 
 /* The step that a replay repeats, and whether it may repair it. NOT_FOUND: the round has no rows. */
-static enum status find_replayed(struct apply *a, uint64_t serial, const struct id *replayed, struct step *ret,
-                                 bool *ret_repairs)
+static enum status find_replayed(struct apply *a, uint64_t serial, const struct id *replayed, bool only_missing,
+                                 struct step *ret, bool *ret_repairs)
 {
     struct round_row round;
     enum status status = replayed != NULL ? state_get_round(&a->view, replayed, &round, a->err) : STATUS_NOT_FOUND;
     if (!status)
         status = load_step(a, replayed, serial, ret);
-    *ret_repairs = !status && step_has_result(&ret->row) && !round.is_cancelled && ret->row.end.status != RUN_SUCCESS;
+    *ret_repairs = !status && step_has_result(&ret->row) && !round.is_cancelled &&
+                   (ret->row.end.status != RUN_SUCCESS || (only_missing && (ret->row.flags & STEP_IS_PARTIAL) != 0));
     return status;
 }
 
 /* The step that a trigger repairs. */
-static enum status find_broken(struct apply *a, uint64_t serial, const struct open_run *run,
+static enum status find_broken(struct apply *a, const struct job_spec *spec, const struct open_run *run,
                                const struct trigger_cause *cause, struct step *ret, bool *ret_repairs)
 {
     struct id round;
     if (run->extras.no_dependents || run->overrides.size > 0)
         return STATUS_OK;
-    enum status status = state_find_broken_round(&a->view, serial, &round, a->err);
+    enum status status = state_find_broken_round(&a->view, spec->serial, &round, a->err);
     if (!status)
-        status = need_step(a, &round, serial, ret);
+        status = need_step(a, &round, spec->serial, ret);
     if (!status)
-        status = step_fits_trigger(a, ret, cause, ret_repairs);
+        status = step_fits_trigger(a, spec, ret, cause, ret_repairs);
     return status == STATUS_NOT_FOUND ? STATUS_OK : status;
 }
 
@@ -192,15 +202,16 @@ static enum status begin_asked(struct apply *a, const struct job_spec *spec, con
     struct step step;
     bool repairs = false, takes_values = false;
     (void)take_trigger_cause(&a->own, &cause); /* the caller has checked it */
+    const int64_t repeat = has_rule(a, RULE_RETRY) ? step_flags_of_repeat(cause.repeat) : 0;
+    first->extras.round_flags |= repeat;
     first->extras.params = cause.params;
     first->extras.triggered_by = texts_one(a->origin.principal);
     if (starts_dependents(marks, first) && !values_include(spec->rules.params, cause.params))
         first->extras.round_flags |= ROUND_WAITS; /* no other round does its work */
-    enum status status = first->trigger == TRIGGER_REPLAY
-                             ? flag_replay(a, spec, marks, first, replayed)
-                             : find_broken(a, spec->serial, first, &cause, &step, &repairs);
+    enum status status = first->trigger == TRIGGER_REPLAY ? flag_replay(a, spec, marks, first, replayed)
+                                                          : find_broken(a, spec, first, &cause, &step, &repairs);
     if (!status && first->trigger == TRIGGER_REPLAY && replayed != NULL) {
-        status = find_replayed(a, spec->serial, replayed, &step, &repairs);
+        status = find_replayed(a, spec->serial, replayed, repeat != 0, &step, &repairs);
         takes_values = !status && !repairs;
         if (status == STATUS_NOT_FOUND) {
             first->extras.round = *replayed;
@@ -209,7 +220,7 @@ static enum status begin_asked(struct apply *a, const struct job_spec *spec, con
     }
     if (status || !(repairs || takes_values || first->pinned || cause.outputs.size > 0))
         return status;
-    status = repairs ? repair(a, &step, first, count) : begin_with_step(a, first, spec->serial, count, &step);
+    status = repairs ? repair(a, &step, first, count, &cause) : begin_with_step(a, first, spec->serial, count, &step);
     if (!status && takes_values && !(status = round_copy_people(a, &step.round, replayed)))
         status = step_take_values(a, &step, (struct bytes){&(struct source){0, *replayed}, sizeof(struct source)});
     if (!status)
@@ -296,11 +307,35 @@ enum status round_continue(struct apply *a, const struct event_row *start, uint3
     extras->round_flags = (step.row.flags & ROUND_INHERITED) | STEP_HAS_ROW |
                           ((step.row.flags & STEP_IS_FORCED) != 0 ? STEP_IS_RESUMED : 0);
     extras->no_dependents = (step.row.flags & STEP_IS_ALONE) != 0;
-    if (count == 1)
+    const int64_t repeat = step.row.flags & (STEP_ONLY_MISSING | STEP_WITH_LOST);
+    if (count == 1 && repeat == 0 && id_is_zero(&step.row.repeats))
         return STATUS_OK;
+    extras->round_flags |= repeat;
+    step.row.flags &= ~repeat;
+    if (repeat == 0)
+        step.row.repeats = (struct id){{0}};
     step.row.open += count - 1; /* the start counts as the first */
     status = save_step(a, &step);
-    return status ? status : round_count(a, &step.round, count - 1);
+    return status || count == 1 ? status : round_count(a, &step.round, count - 1);
+}
+
+/* A node that is down owes nothing. If all are, the first one gets a run, which says so. */
+enum status round_choose_homes(struct apply *a, const struct event_row *start, struct trigger_run *command)
+{
+    struct step step;
+    char *nodes = step.row.nodes;
+    uint32_t count = 0;
+    const enum status status = need_step(a, &start->round, (uint64_t)start->serial, &step);
+    if (status || (step.row.flags & STEP_ONLY_MISSING) == 0 || nodes[0] == '\0')
+        return status;
+    for (uint32_t i = 0; i < command->home_count; i++)
+        if (remove_node(nodes, command->homes[i].node))
+            command->homes[count++] = command->homes[i];
+    if (count == 0)
+        (void)snprintf(command->homes[count++].node, NODE_TEXT_SIZE, "%.*s", (int)strcspn(nodes, " "), nodes);
+    command->home_count = count;
+    nodes[0] = '\0';
+    return save_step(a, &step);
 }
 
 enum status round_pass_over(struct apply *a, const struct event_row *start, enum reason reason)

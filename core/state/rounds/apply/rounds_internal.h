@@ -65,6 +65,8 @@ must_use enum status round_join(struct apply *a, const struct job_spec *spec, co
 /* The same for the runs that answer the START event of a step. */
 must_use enum status round_continue(struct apply *a, const struct event_row *start, uint32_t count,
                                     struct run_extras *extras);
+/* Before that, under `placement: all`: leaves only the nodes that lack the work in `command`, if a resume asks so. */
+must_use enum status round_choose_homes(struct apply *a, const struct event_row *start, struct trigger_run *command);
 /* For each new run, before its row is written: gives it its parameters, and begins the round if dependents will
  * follow. The run borrows from state->params and state->people afterwards. */
 must_use enum status round_admit(struct apply *a, const struct job_spec *spec, const struct job_marks *marks,
@@ -111,6 +113,11 @@ must_use enum status collect_again(struct apply *a, const struct step *arrived, 
 
 /* Ends the run, or asks its node or its hosts to. */
 must_use enum status cancel_open_run(struct apply *a, struct open_run *run, enum reason reason);
+
+/* --- state/runs/apply/backfill.c --- */
+
+must_use enum status count_backfill_failure(struct apply *a, uint64_t serial,
+                                            const struct id *id); /* of a later step */
 
 /* --- reach.c --- */
 

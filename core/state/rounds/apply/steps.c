@@ -91,11 +91,22 @@ enum status round_list(struct apply *a, const struct id *round)
 
 enum { STEP_CHARGE_BYTES = 256 }; /* about the rows of a step */
 
+/* The end of its first run has counted, if that did not succeed. */
+static enum status leave_backfill(struct apply *a, const struct id *round, const struct round_row *row)
+{
+    struct step first;
+    enum status status = STATUS_OK;
+    if (has_rule(a, RULE_RETRY) && round_status(row) != RUN_SUCCESS &&
+        !(status = need_step(a, round, (uint64_t)row->first, &first)) && step_status(&first.row) == RUN_SUCCESS)
+        status = count_backfill_failure(a, (uint64_t)row->backfill_serial, &row->backfill);
+    return status ? status : hold_backfill(a, (uint64_t)row->backfill_serial, &row->backfill, false);
+}
+
 static enum status end_round(struct apply *a, const struct id *round, struct round_row *row)
 {
     enum status status = STATUS_OK;
     if (!id_is_zero(&row->backfill))
-        status = hold_backfill(a, (uint64_t)row->backfill_serial, &row->backfill, false);
+        status = leave_backfill(a, round, row);
     if (status || row->runs == 0 || !(row->is_kept || row->is_listed))
         return status ? status : round_delete(a, round, row);
     const int64_t bytes = (1 + round_step_count(row)) * STEP_CHARGE_BYTES + row->value_bytes;
@@ -169,7 +180,9 @@ void step_reopen(struct step_row *step)
         return;
     step->end = (struct step_end){.status = RUN_PENDING};
     step->execution = (struct id){{0}};
-    step->error[0] = step->nodes[0] = '\0';
+    step->error[0] = '\0';
+    if ((step->flags & STEP_ONLY_MISSING) == 0)
+        step->nodes[0] = '\0';
     step->started_ms = step->completed_ms = step->attempts = 0;
 }
 

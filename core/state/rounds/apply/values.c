@@ -75,6 +75,41 @@ static enum status add_params_of_round(struct apply *a, const struct job_spec *s
     return status ? status : add_params_of(a, list, &step->round, step->serial);
 }
 
+enum { ANCESTORS_READ_MAX = 256 };
+struct ancestors {
+    uint64_t serials[ANCESTORS_READ_MAX]; /* the nearest first */
+    uint32_t count;
+};
+
+static enum status add_parents(struct apply *a, uint64_t serial, struct ancestors *above)
+{
+    enum status status = STATUS_OK;
+    uint64_t parent = 0;
+    while (above->count < ANCESTORS_READ_MAX && !(status = next_link(a, &parents_table, serial, parent, &parent))) {
+        uint32_t i = 0;
+        while (i < above->count && above->serials[i] != parent)
+            i++;
+        if (i == above->count)
+            above->serials[above->count++] = parent;
+    }
+    return or_absent(status);
+}
+
+/* The jobs above a repeated step keep their results, and may have got parameters since. */
+static enum status add_defaults_above(struct apply *a, uint64_t serial, struct buffer *list)
+{
+    struct ancestors above = {.count = 0};
+    enum status status = add_parents(a, serial, &above);
+    for (uint32_t i = 0; i < above.count && !status; i++) {
+        struct job_spec spec;
+        status = glance_spec(a, above.serials[i], &spec);
+        status = status ? or_absent(status) : add_params(a, list, spec.rules.params);
+        if (!status)
+            status = add_parents(a, above.serials[i], &above);
+    }
+    return status;
+}
+
 enum status run_fill_params(struct apply *a, const struct job_spec *spec, const struct step *step, struct open_run *run)
 {
     static const struct bytes none;
@@ -86,6 +121,8 @@ enum status run_fill_params(struct apply *a, const struct job_spec *spec, const 
     enum status status = apply_keep(a, list, run->extras.params);
     if (!status && step != NULL)
         status = add_params_of_round(a, spec, step, run, list);
+    if (!status && step != NULL && (step->row.flags & ROUND_IS_REPAIR) != 0 && has_rule(a, RULE_RETRY))
+        status = add_defaults_above(a, step->serial, list);
     if (!status)
         status = add_params(a, list, spec->rules.params);
     if (!status)
@@ -113,12 +150,25 @@ static enum status find_given(struct apply *a, const struct id *round, struct va
     return state_get_outputs(&a->view, round, job.serial, ret_outputs, a->err);
 }
 
-enum status step_fits_trigger(struct apply *a, const struct step *step, const struct trigger_cause *cause, bool *ret)
+/* A parameter that is newer than the step gets its default in any case. */
+static bool has_defaults(struct bytes params, struct bytes defaults, struct bytes given)
 {
+    struct value had;
+    for (struct value at = {.name = NULL}; values_next(defaults, &at);)
+        if (!values_find(given, at.name, &had) && values_find(params, at.name, &had) && strcmp(had.text, at.text) != 0)
+            return false;
+    return true;
+}
+
+enum status step_fits_trigger(struct apply *a, const struct job_spec *spec, const struct step *step,
+                              const struct trigger_cause *cause, bool *ret)
+{
+    const bool gives_defaults = has_rule(a, RULE_RETRY) && spec->rules.depends_count == 0;
     struct values_row params;
     enum status status =
         row_get_or_zeros(&a->view, KEY(&round_params_table, &step->round, step->serial), &params, a->err);
-    *ret = !status && values_include(params.list, cause->params);
+    *ret = !status && values_include(params.list, cause->params) &&
+           (!gives_defaults || has_defaults(params.list, spec->rules.params, cause->params));
     for (struct value at = {.name = NULL}; *ret && values_next(cause->outputs, &at);) {
         struct value given = at, known;
         struct bytes outputs;

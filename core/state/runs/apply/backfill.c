@@ -2,6 +2,7 @@
  */
 #include <string.h>
 
+#include "state/problems/classes.h"
 #include "state/rounds/apply/rounds_internal.h"
 
 static enum status load(struct apply *a, const struct row_key *key, struct backfill_row *ret)
@@ -177,7 +178,8 @@ enum status end_backfill_run(struct apply *a, const struct open_run *run, const 
         return status == STATUS_NOT_FOUND ? STATUS_OK : status; /* it was ended before its runs */
     backfill.active -= backfill.active > 0;
     backfill.ended++;
-    backfill.failed += end->status != RUN_SUCCESS;
+    const struct step_end result = {.status = end->status, .reason = end->reason};
+    backfill.failed += has_rule(a, RULE_RETRY) ? work_end_of(&result, true) != WORK_DONE : end->status != RUN_SUCCESS;
     if (backfill.stopped_ms != 0 && run->scheduled_ms < backfill.resume_ms)
         backfill.resume_ms = run->scheduled_ms;
     return is_done(&backfill) ? drop(a, key) : save(a, key, &backfill);
@@ -192,6 +194,17 @@ enum status hold_backfill(struct apply *a, uint64_t serial, const struct id *id,
         return status == STATUS_NOT_FOUND ? STATUS_OK : status;
     backfill.active += holds ? 1 : -(backfill.active > 0);
     return is_done(&backfill) ? drop(a, key) : save(a, key, &backfill);
+}
+
+enum status count_backfill_failure(struct apply *a, uint64_t serial, const struct id *id)
+{
+    const struct row_key *key = KEY(&backfills_table, serial, id);
+    struct backfill_row backfill;
+    const enum status status = load(a, key, &backfill);
+    if (status)
+        return or_absent(status);
+    backfill.failed++;
+    return save(a, key, &backfill);
 }
 
 enum status forget_backfills(struct apply *a, uint64_t serial)

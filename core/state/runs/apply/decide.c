@@ -350,6 +350,7 @@ static enum status trigger_on_any(struct apply *a, struct triggering *t)
     struct open_run run = {.execution = t->command->execution, .reason = t->command->reason};
     struct placement_node node = t->command->node;
     bool current;
+    t->count = 1;
     begin_runs_of_job(a);
     enum status status = node_is_current(a, &node, &current);
     if (!current)
@@ -359,10 +360,14 @@ static enum status trigger_on_any(struct apply *a, struct triggering *t)
 
 static enum status trigger_on_all(struct apply *a, struct triggering *t)
 {
-    enum status status = STATUS_OK;
+    struct trigger_run chosen = *t->command;
+    enum status status = t->cause.trigger == TRIGGER_REPLAY && !id_is_zero(&t->start.round)
+                             ? round_choose_homes(a, &t->start, &chosen)
+                             : STATUS_OK;
+    t->count = chosen.home_count;
     begin_runs_of_job(a);
-    for (uint32_t i = 0; i < t->command->home_count && !status; i++) {
-        const struct trigger_home *home = &t->command->homes[i];
+    for (uint32_t i = 0; i < chosen.home_count && !status; i++) {
+        const struct trigger_home *home = &chosen.homes[i];
         struct open_run run = {.execution = home->execution,
                                .pinned = true,
                                .reason = home->node[0] == '\0' ? REASON_NO_NODE : REASON_NONE};
@@ -459,7 +464,6 @@ static enum status create_runs(struct apply *a, struct triggering *t)
         (command->reason == REASON_CALENDAR || !t->spec->enabled))
         return round_pass_over(a, &t->start, command->reason == REASON_CALENDAR ? REASON_CALENDAR : REASON_DISABLED);
     const bool on_all = t->spec->placement == PLACEMENT_ALL && t->skipped_as == REASON_NONE; /* one run says why */
-    t->count = on_all ? command->home_count : 1;
     enum status status = on_all ? trigger_on_all(a, t) : trigger_on_any(a, t);
     return status ? status : save_marks(a, t->spec->serial, t->marks);
 }

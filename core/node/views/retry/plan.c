@@ -1,0 +1,350 @@
+/* Finds the missing work of a problem, a job or a round. */
+#include "node/views/retry/plan.h"
+
+#include <stdlib.h>
+
+#include "lib/base/array.h"
+#include "node/job/scope.h"
+#include "node/views/retry/plan_internal.h"
+#include "node/views/timetable.h"
+#include "state/calls/calls.h"
+#include "state/jobs/selection.h"
+#include "state/rows/members.h"
+
+enum { TIMES_READ_MAX = 100000 /* of one range */ };
+
+/* The other work goes on, so the reason becomes a warning. One that the caller can lift says more than others. */
+static enum status or_left_out(struct retry_planner *p, enum status status)
+{
+    if (status != STATUS_CONFLICT && status != STATUS_FORBIDDEN && status != STATUS_TOO_MANY)
+        return status;
+    if (p->refusal.code == STATUS_OK || (p->refusal.field[0] == '\0' && p->err->field[0] != '\0'))
+        p->refusal = *p->err;
+    job_warnings_add(&p->plan->words.warnings, "", "some work is left out: %s", p->err->message);
+    return STATUS_OK;
+}
+
+/* More runs than may wait would be skipped. */
+static enum status plan_if_space(struct retry_planner *p, const struct missing_work *work)
+{
+    struct job_marks marks;
+    const enum status status = state_get_marks(p->view, work->serial, &marks, p->err);
+    if (status)
+        return status;
+    p->is_full = p->plan->count + marks.waiting >= RETRY_ACTIONS_MAX;
+    if (!p->is_full)
+        return or_left_out(p, plan_work(p, work));
+    return or_left_out(
+        p, error_set(p->err, STATUS_CONFLICT, "at most %d runs of a job can wait; retry again when they have ended",
+                     RETRY_ACTIONS_MAX));
+}
+
+/* --- a problem that a later success covers: only its newest time --- */
+
+static enum status plan_newest(struct retry_planner *p, const struct problem *problem)
+{
+    const struct problem_part *parts[] = {&problem->failed, &problem->missed, &problem->blocked}, *newest = NULL;
+    for (size_t i = 0; i < sizeof parts / sizeof *parts; i++)
+        if (parts[i]->count > 0 && (newest == NULL || parts[i]->due_ms > newest->due_ms))
+            newest = parts[i];
+    if (newest == NULL)
+        return STATUS_OK;
+    const struct missing_work work = {.serial = problem->key.serial,
+                                      .values = problem->key.values | problem->key.variant,
+                                      .part = newest,
+                                      .first_execution = problem->first_execution,
+                                      .nodes = id_is_zero(&newest->execution) ? "" : problem->nodes,
+                                      .is_blocked = newest == &problem->blocked,
+                                      .is_of_hosts = problem->host_count > 0 && problem->whole_ms == 0};
+    return plan_if_space(p, &work);
+}
+
+/* --- a problem of single times --- */
+
+static enum status plan_time(struct retry_planner *p, const struct problem *problem, const struct problem_time *time)
+{
+    const struct missing_work work = {.serial = problem->key.serial,
+                                      .values = problem->key.values,
+                                      .part = &time->part,
+                                      .first_execution = problem->first_execution,
+                                      .nodes = "",
+                                      .is_blocked = time->event == EVENT_BLOCKED};
+    return time->event != EVENT_NONE ? plan_if_space(p, &work) : STATUS_OK;
+}
+
+/* A time of the range that has had a result since has a row of its own. */
+static enum status plan_range(struct retry_planner *p, const struct problem *problem, int64_t due_ms,
+                              struct problem_time time)
+{
+    const struct problem_key *key = &problem->key;
+    const int64_t last_ms = time.part.due_ms;
+    struct timetable timetable;
+    struct job_spec spec;
+    enum status status = state_get_spec(p->view, key->serial, &spec, p->err);
+    if (status || (status = timetable_open(&timetable, p->view, (struct bytes){spec.name, strlen(spec.name)},
+                                           p->request->zones, p->err)))
+        return status;
+    for (int i = 0; i < TIMES_READ_MAX && !status && !p->is_full; i++) {
+        bool has_row = false;
+        time.part.due_ms = due_ms;
+        status = row_exists(p->view, KEY(&problem_times_table, key->serial, key->values, TIME_SINGLE, due_ms), &has_row,
+                            p->err);
+        if (!status && !has_row)
+            status = plan_time(p, problem, &time);
+        if (due_ms == last_ms)
+            break;
+        if (!timetable_after(&timetable, due_ms, &due_ms) || due_ms > last_ms)
+            due_ms = last_ms;
+    }
+    timetable_close(&timetable);
+    return status;
+}
+
+static enum status plan_times(struct retry_planner *p, const struct problem *problem)
+{
+    const struct problem_key *key = &problem->key;
+    struct rows rows = rows_of(p->view, KEY(&problem_times_table, key->serial, key->values), p->err);
+    struct problem_time time;
+    enum status status = STATUS_OK;
+    while (!status && !p->is_full && rows_next(&rows, &time))
+        status = key_number(&rows.key, 2) == TIME_RANGE
+                     ? plan_range(p, problem, (int64_t)key_number(&rows.key, 3), time)
+                     : plan_time(p, problem, &time);
+    return rows_end(&rows, status);
+}
+
+/* --- failed calls --- */
+
+struct listed_calls {
+    struct retry_planner *planner;
+    uint64_t serial;
+    struct retry_action *action; /* the newest one; NULL: none */
+    uint32_t count, lost;
+    bool lacks_memory;
+};
+
+static bool add_call(void *arg, const struct call *call)
+{
+    struct listed_calls *calls = arg;
+    struct retry_plan *plan = calls->planner->plan;
+    struct call named = *call;
+    if (call->losses > 0 && !calls->planner->request->includes_lost) {
+        calls->lost++;
+        return true;
+    }
+    if (calls->count % CALLS_PER_REQUEST_MAX == 0) {
+        calls->lacks_memory = (calls->action = plan_add_action(plan)) == NULL;
+        if (calls->lacks_memory)
+            return false;
+        calls->action->kind = RETRY_CALLS;
+        calls_begin(&calls->action->command, CALLS_REPEAT, calls->serial);
+    }
+    named.params.size = 0;
+    calls_add(&calls->action->command, &named);
+    calls->action->calls++;
+    if (calls->count++ < RETRY_KEYS_SHOWN_MAX)
+        texts_add(&plan->call_keys, call->key);
+    return true;
+}
+
+static enum status plan_calls(struct retry_planner *p, const struct problem *problem, const char *job)
+{
+    struct listed_calls calls = {.planner = p, .serial = problem->key.serial};
+    struct call_query query = {.serial = calls.serial, .status = CALL_FAILED};
+    const uint32_t first = p->plan->count;
+    enum status status;
+    do
+        status = state_list_calls(p->view, &query, add_call, &calls, p->err);
+    while (!status && !calls.lacks_memory && query.cursor_size > 0 && calls.count + calls.lost < RETRY_CALLS_MAX);
+    if (status || calls.lacks_memory)
+        return status ? status : error_no_memory(p->err);
+    for (uint32_t i = first; i < p->plan->count; i++)
+        calls_end(&p->plan->actions[i].command);
+    if (calls.count > 0)
+        job_warnings_add(&p->plan->words.lines, "", "%s repeats %u failed call%s, with the present version", job,
+                         calls.count, calls.count == 1 ? "" : "s");
+    if (query.cursor_size > 0)
+        job_warnings_add(&p->plan->words.warnings, "", "%s has more failed calls; retry again, or use call repeat",
+                         job);
+    if (calls.lost == 0)
+        return STATUS_OK;
+    return or_left_out(p, error_set_field(p->err, STATUS_CONFLICT, "/include_lost", "%u call%s: %s", calls.lost,
+                                          calls.lost == 1 ? "" : "s", lost_work_refusal));
+}
+
+/* --- problems --- */
+
+static enum status plan_own_work(struct retry_planner *p, const struct problem *problem, const char *job)
+{
+    if (problem->key.kind == PROBLEM_CALLS)
+        return plan_calls(p, problem, job);
+    return problem->key.kind == PROBLEM_TIMES ? plan_times(p, problem) : plan_newest(p, problem);
+}
+
+struct found_problems {
+    struct problem *items;
+    uint32_t count, capacity;
+    bool lacks_memory;
+};
+
+static bool add_if_retriable(void *arg, const struct problem *problem)
+{
+    struct found_problems *found = arg;
+    if (problem->key.kind > PROBLEM_CALLS)
+        return true;
+    found->lacks_memory = !ARRAY_RESERVE(&found->items, &found->capacity, found->count + 1);
+    if (!found->lacks_memory)
+        found->items[found->count++] = *problem;
+    return !found->lacks_memory;
+}
+
+/* The caller frees the items, also after an error. */
+static enum status find_problems(struct retry_planner *p, uint64_t serial, struct found_problems *ret)
+{
+    *ret = (struct found_problems){.count = 0};
+    const enum status status = state_walk_problems(p->view, serial, add_if_retriable, ret, p->err);
+    return !status && ret->lacks_memory ? error_no_memory(p->err) : status;
+}
+
+/* A blocked job follows when the job that blocks it has done its work, which may belong to another round. */
+static enum status plan_problem(struct retry_planner *p, const struct problem *problem)
+{
+    const uint64_t culprit = (uint64_t)problem->blocked.culprit;
+    const uint32_t before = p->plan->count;
+    struct found_problems causes;
+    bool is_effect = false;
+    enum status status = plan_own_work(p, problem, p->plan->job_name);
+    if (!status && p->plan->count == before)
+        status = state_problem_is_effect(p->view, problem, &is_effect, p->err);
+    if (status || !is_effect || !scope_has_job(p->view, culprit, p->request->reader->scope))
+        return status;
+    status = find_problems(p, culprit, &causes);
+    for (uint32_t i = 0; i < causes.count && !status; i++) {
+        const struct problem_key *key = &causes.items[i].key;
+        if (key->values == problem->key.values && key->kind != PROBLEM_CALLS && key->variant == 0)
+            status = plan_own_work(p, &causes.items[i], "");
+    }
+    free(causes.items);
+    return status;
+}
+
+/* --- the targets --- */
+
+static enum status take_job(struct retry_planner *p, uint64_t serial)
+{
+    struct job_spec spec;
+    const enum status status = state_get_spec(p->view, serial, &spec, p->err);
+    if (status)
+        return or_absent(status);
+    p->plan->job = spec.id;
+    memcpy(p->plan->job_name, spec.name, sizeof spec.name);
+    return STATUS_OK;
+}
+
+static enum status plan_named_problem(struct retry_planner *p)
+{
+    struct problem_owner owner;
+    struct problem problem;
+    enum status status = problem_find(p->request->reader, p->view, &p->request->id, &owner, &problem, p->err);
+    if (status)
+        return status;
+    if (owner.is_notifier || problem.key.kind > PROBLEM_CALLS)
+        return error_set(p->err, STATUS_CONFLICT,
+                         "this problem has no work that a retry could repeat; its member \"command\" says what helps "
+                         "(chronosctl problem get)");
+    status = take_job(p, problem.key.serial);
+    return status ? status : plan_problem(p, &problem);
+}
+
+static enum status plan_job(struct retry_planner *p)
+{
+    const char *name = p->plan->job_name;
+    struct found_problems found;
+    struct job_row job;
+    struct id id;
+    enum status status = scope_lookup(p->view, p->request->job, p->request->reader->scope, &id, p->err);
+    if (status || (status = state_get_job(p->view, &id, &job, p->err)) || (status = take_job(p, job.serial)))
+        return status;
+    status = find_problems(p, job.serial, &found);
+    if (!status && found.count == 0)
+        status =
+            error_set(p->err, STATUS_CONFLICT, "the job %s has no unfinished work; trigger it for a new run", name);
+    if (!status && found.count > 1 && !p->request->takes_all)
+        status =
+            error_set_field(p->err, STATUS_CONFLICT, "/all",
+                            "the job %s has %u problems; name one by its id, or retry all (--all)", name, found.count);
+    for (uint32_t i = 0; i < found.count && !status && !p->is_full; i++)
+        status = plan_problem(p, &found.items[i]);
+    free(found.items);
+    return status;
+}
+
+/* A resume would drop the config that the trigger of the first step had. */
+static enum status plan_named_round(struct retry_planner *p)
+{
+    struct round_reader r = {.view = p->view, .scope = p->request->reader->scope, .err = p->err};
+    struct execution_row run = {.overrides = {NULL, 0}};
+    struct step_row first;
+    uint64_t serial;
+    enum status status = round_read(&r, &p->request->id);
+    if (status ||
+        (status = state_next_step(p->view, &r.round, (uint64_t)r.round.row.first - 1, &serial, &first, p->err)))
+        return status;
+    const bool is_visible = scope_has_job(p->view, serial, r.scope);
+    if ((status = take_job(p, serial)) ||
+        (status = or_absent(state_get_execution(p->view, &first.execution, &run, p->err))))
+        return status;
+    if (!is_visible || id_is_zero(&p->plan->job) || run.overrides.size == 0 || step_status(&first) == RUN_SUCCESS)
+        return plan_round(p, &r);
+    const struct problem_part part = {.due_ms = first.scheduled_ms,
+                                      .status = first.end.status,
+                                      .reason = first.end.reason,
+                                      .execution = first.execution};
+    return plan_work(p, &(struct missing_work){.serial = serial, .part = &part, .nodes = first.nodes});
+}
+
+static enum status refuse_without_force(struct retry_planner *p)
+{
+    struct job_label label;
+    state_get_label(p->view, p->overtaken, &label);
+    job_label_deinit(&label);
+    return error_set_field(p->err, STATUS_CONFLICT, "/force",
+                           "the job %s has succeeded for a later time, and older work may overwrite that result; if "
+                           "that does no harm, retry with force (--force)",
+                           label.name);
+}
+
+enum status retry_plan_init(struct retry_plan *plan, struct state_view *view, const struct retry_request *request,
+                            struct error *err)
+{
+    struct retry_planner p = {.plan = plan, .request = request, .view = view, .err = err};
+    *plan = (struct retry_plan){.count = 0};
+    plan_words_init(&plan->words);
+    buffer_init(&plan->call_keys, RETRY_KEYS_SHOWN_MAX * (CALL_KEY_MAX + 1) + 1);
+    const enum status status = request->target == RETRY_OF_PROBLEM ? plan_named_problem(&p)
+                               : request->target == RETRY_OF_JOB   ? plan_job(&p)
+                                                                   : plan_named_round(&p);
+    if (status)
+        return status;
+    if (plan->count > 0)
+        return p.overtaken != 0 && !request->force ? refuse_without_force(&p) : STATUS_OK;
+    if (p.refusal.code == STATUS_OK)
+        return error_set(err, STATUS_CONFLICT, "no work is left to repeat");
+    *err = p.refusal;
+    return err->code;
+}
+
+void retry_plan_deinit(struct retry_plan *plan)
+{
+    for (uint32_t i = 0; i < plan->count; i++) {
+        struct retry_action *action = &plan->actions[i];
+        buffer_deinit(&action->command);
+        buffer_deinit(&action->params);
+        buffer_deinit(&action->overrides);
+        cJSON_Delete(action->document);
+    }
+    free(plan->actions);
+    plan_words_deinit(&plan->words);
+    buffer_deinit(&plan->call_keys);
+    *plan = (struct retry_plan){.count = 0};
+}

@@ -1,0 +1,202 @@
+#include "node/views/retry/words.h"
+
+#include "state/problems/problems.h"
+
+enum { LINE_MAX_BYTES = 2048 };
+
+void plan_words_init(struct plan_words *words)
+{
+    job_warnings_init(&words->lines);
+    job_warnings_init(&words->warnings);
+    words->line_count = 0;
+}
+
+void plan_words_deinit(struct plan_words *words)
+{
+    job_warnings_deinit(&words->lines);
+    job_warnings_deinit(&words->warnings);
+}
+
+void plan_words_append(const struct plan_words *words, struct buffer *object)
+{
+    if (object->failed != STATUS_OK)
+        return;
+    object->size--; /* removes the closing brace */
+    buffer_append_string(object, ",\"plan\":[");
+    buffer_append(object, words->lines.texts.data, words->lines.texts.size);
+    if (words->line_count > PLAN_LINES_MAX)
+        buffer_appendf(object, ",\"and %u more\"", words->line_count - PLAN_LINES_MAX);
+    buffer_append_string(object, "]}");
+    job_warnings_append(&words->warnings, object);
+}
+
+static void add_line(struct plan_words *words, const char *subject, const char *rest)
+{
+    if (words->line_count++ < PLAN_LINES_MAX)
+        job_warnings_add(&words->lines, "", "%s %s", subject, rest);
+}
+
+/* --- warnings --- */
+
+void warn_of_later_success(struct job_warnings *warnings, const char *job)
+{
+    job_warnings_add(warnings, "", "%s has succeeded for a later time; this older work may overwrite that result", job);
+}
+
+enum status warn_of_old_version(struct job_warnings *warnings, struct state_view *view, uint64_t serial,
+                                uint32_t version, const char *advice, struct error *err)
+{
+    struct job_spec spec;
+    bool has_changed = false;
+    enum status status = state_job_has_changed(view, serial, version, &has_changed, err);
+    if (status || !has_changed || (status = state_get_spec(view, serial, &spec, err)))
+        return status;
+    job_warnings_add(warnings, "", "%s has changed since: this runs version %u, and the job has version %u; %s",
+                     spec.name, version, spec.version, advice);
+    return STATUS_OK;
+}
+
+static void warn_of_run(struct job_warnings *warnings, const char *job, const struct repeated_work *work)
+{
+    const struct counted_hosts *lost = &work->hosts->lost;
+    if (work->is_overtaken)
+        warn_of_later_success(warnings, job);
+    if (lost->count > 0 && work->repeat == REPEAT_MISSING)
+        job_warnings_add(warnings, "", "%s is left out on %s, where it may have been done; --include-lost repeats it",
+                         job, lost->names);
+    else if (work->is_lost)
+        job_warnings_add(warnings, "", "the result of %s%s%s is unknown, so its work may be done twice", job,
+                         lost->count > 0 ? " on " : "", lost->names);
+    if (work->hosts->absent > 0)
+        job_warnings_add(warnings, "", "%u of the hosts of %s %s absent; the run fails unless they return in time",
+                         work->hosts->absent, job, work->hosts->absent == 1 ? "is" : "are");
+}
+
+/* --- lines --- */
+
+static void append_places(const struct job_spec *spec, const struct repeated_work *work, struct buffer *out)
+{
+    const struct missing_hosts *hosts = work->hosts;
+    const bool has_lost = work->repeat == REPEAT_MISSING_AND_LOST && hosts->lost.count > 0;
+    const uint32_t count = hosts->lacking.count + (has_lost ? hosts->lost.count : 0);
+    if (count > 0) {
+        buffer_appendf(out, " on %u host%s: %s%s%s", count, count == 1 ? "" : "s", hosts->lacking.names,
+                       has_lost && hosts->lacking.count > 0 ? ", " : "", has_lost ? hosts->lost.names : "");
+    } else if (spec->rules.on_all_hosts) {
+        buffer_append_string(out, " on all hosts");
+    } else if (spec->placement == PLACEMENT_ALL && work->repeat != REPEAT_EVERYWHERE && work->nodes[0] != '\0') {
+        buffer_appendf(out, " on %.*s", (int)strlen(work->nodes) - 1, work->nodes);
+    } else if (spec->placement == PLACEMENT_ALL) {
+        buffer_append_string(out, " on all nodes");
+    }
+}
+
+static void add_change(struct plan_words *words, const struct job_spec *spec)
+{
+    job_warnings_add(&words->lines, "", "%s has changed since its run; the present version %u runs", spec->name,
+                     spec->version);
+}
+
+enum status plan_words_add_run(struct plan_words *words, struct state_view *view, const struct repeated_work *work,
+                               struct error *err)
+{
+    struct problem problem = {.key.kind = PROBLEM_WORK};
+    char about[PROBLEM_ABOUT_SIZE];
+    struct buffer subject, rest;
+    struct job_spec spec;
+    enum status status = state_get_spec(view, work->serial, &spec, err);
+    if (status)
+        return or_absent(status);
+    values_describe(work->params, false, problem.values, sizeof problem.values);
+    problem_about(&problem, work->due_ms, true, about);
+    buffer_init(&subject, LINE_MAX_BYTES);
+    buffer_init(&rest, LINE_MAX_BYTES);
+    problem_subject(spec.name, about, "", &subject);
+    buffer_append_string(&rest, spec.rules.approval_role != 0 ? "waits for approval, then runs" : "runs");
+    buffer_append_string(&rest, work->has_overrides ? " with the config of its trigger" : "");
+    append_places(&spec, work, &rest);
+    if (subject.failed || rest.failed)
+        status = error_no_memory(err);
+    else
+        add_line(words, subject.data, rest.data);
+    if (work->is_changed && words->line_count <= PLAN_LINES_MAX)
+        add_change(words, &spec);
+    warn_of_run(&words->warnings, spec.name, work);
+    buffer_deinit(&subject);
+    buffer_deinit(&rest);
+    return status;
+}
+
+/* --- a resume --- */
+
+/* A step that had no run has the values of the round. */
+static enum status copy_params(struct round_reader *r, uint64_t serial, struct buffer *ret)
+{
+    struct bytes params;
+    enum status status = state_get_step_params(r->view, &r->round, serial, &params, r->err);
+    if (!status && params.size == 0)
+        status = state_get_step_params(r->view, &r->round, (uint64_t)r->round.row.first, &params, r->err);
+    if (!status)
+        buffer_append(ret, params.data, params.size);
+    return status;
+}
+
+static enum status add_running_step(struct plan_words *words, struct round_reader *r, const struct resume_step *planned)
+{
+    struct missing_hosts hosts = {.done = 0};
+    struct step_row step;
+    struct buffer params;
+    uint64_t serial;
+    enum status status = state_next_step(r->view, &r->round, planned->serial - 1, &serial, &step, r->err);
+    if (!status && planned->repeat != REPEAT_EVERYWHERE)
+        status = state_count_hosts_of_step(r->view, &r->round, serial, &step, &hosts, r->err);
+    if (status)
+        return status;
+    buffer_init(&params, ENTRY_SIZE_MAX);
+    status = copy_params(r, serial, &params);
+    const struct repeated_work work = {.serial = serial,
+                                       .due_ms = step.scheduled_ms,
+                                       .params = buffer_bytes(&params),
+                                       .repeat = planned->repeat,
+                                       .hosts = &hosts,
+                                       .nodes = step.nodes,
+                                       .is_lost = planned->is_lost,
+                                       .is_changed = planned->is_changed,
+                                       .is_overtaken = planned->is_overtaken};
+    if (!status)
+        status = plan_words_add_run(words, r->view, &work, r->err);
+    buffer_deinit(&params);
+    return status;
+}
+
+static enum status add_other_step(struct plan_words *words, struct round_reader *r, const struct resume_step *step)
+{
+    struct job_spec spec;
+    const enum status status = state_get_spec(r->view, step->serial, &spec, r->err);
+    if (status)
+        return or_absent(status);
+    if (step->action == RESUME_KEEP) {
+        job_warnings_add(&words->warnings, "",
+                         "%s is left out, because it may have been done; --include-lost repeats it", spec.name);
+        return STATUS_OK;
+    }
+    add_line(words, spec.name, step->action == RESUME_FOLLOW ? "follows its parents" : "is marked as done");
+    if (step->action == RESUME_FOLLOW && step->is_changed && words->line_count <= PLAN_LINES_MAX)
+        add_change(words, &spec);
+    if (step->action == RESUME_FOLLOW && step->is_overtaken)
+        warn_of_later_success(&words->warnings, spec.name);
+    return STATUS_OK;
+}
+
+enum status plan_words_add_resume(struct plan_words *words, struct round_reader *r, const struct resume_plan *plan)
+{
+    const struct resume_step *const end = plan->steps + plan->count;
+    enum status status = STATUS_OK;
+    for (const struct resume_step *step = plan->steps; step < end && !status; step++)
+        if (step->action == RESUME_RUN)
+            status = add_running_step(words, r, step);
+    for (const struct resume_step *step = plan->steps; step < end && !status; step++)
+        if (step->action != RESUME_RUN && (step->action != RESUME_KEEP || step->is_lost))
+            status = add_other_step(words, r, step);
+    return status;
+}

@@ -1,0 +1,40 @@
+/* Tells people what a repetition of work does: the members "plan" and "warnings" of an answer. Any thread. */
+#ifndef CHRONOS_NODE_VIEWS_RETRY_WORDS_H
+#define CHRONOS_NODE_VIEWS_RETRY_WORDS_H
+
+#include "node/job/warnings.h"
+#include "node/views/rounds/round.h"
+
+enum { PLAN_LINES_MAX = 100 }; /* further ones are counted */
+
+struct plan_words {
+    struct job_warnings lines, warnings;
+    uint32_t line_count;
+};
+void plan_words_init(struct plan_words *words);
+void plan_words_deinit(struct plan_words *words); /* accepts a zeroed one */
+/* Adds both members to a complete JSON object. */
+void plan_words_append(const struct plan_words *words, struct buffer *object);
+
+/* Work that runs again. */
+struct repeated_work {
+    uint64_t serial;
+    int64_t due_ms;
+    struct bytes params; /* not borrowed from the view */
+    bool has_overrides;
+    enum repeat repeat;
+    const struct missing_hosts *hosts; /* with `repeat` */
+    const char *nodes;                 /* likewise; as in struct step_row */
+    bool is_lost, is_changed, is_overtaken;
+};
+must_use enum status plan_words_add_run(struct plan_words *words, struct state_view *view,
+                                        const struct repeated_work *work, struct error *err);
+must_use enum status plan_words_add_resume(struct plan_words *words, struct round_reader *r,
+                                           const struct resume_plan *plan);
+
+void warn_of_later_success(struct job_warnings *warnings, const char *job);
+/* Warns if the job has changed since this version, which runs. `advice` says how to get the present one. */
+must_use enum status warn_of_old_version(struct job_warnings *warnings, struct state_view *view, uint64_t serial,
+                                         uint32_t version, const char *advice, struct error *err);
+
+#endif

@@ -1,0 +1,347 @@
+/* Plans one piece of missing work: a resume of its round, or a new run. */
+#include <stdio.h>
+
+#include "lib/base/array.h"
+#include "node/job/scope.h"
+#include "node/views/retry/plan_internal.h"
+#include "state/hosts/match.h"
+#include "state/rows/members.h"
+#include "state/runs/ended.h"
+
+struct retry_action *plan_add_action(struct retry_plan *plan)
+{
+    if (!ARRAY_RESERVE(&plan->actions, &plan->capacity, plan->count + 1))
+        return NULL;
+    struct retry_action *action = &plan->actions[plan->count++];
+    *action = (struct retry_action){.kind = RETRY_RESUME};
+    buffer_init(&action->command, ENTRY_SIZE_MAX);
+    buffer_init(&action->params, ENTRY_SIZE_MAX);
+    buffer_init(&action->overrides, ENTRY_SIZE_MAX);
+    return action;
+}
+
+static enum repeat repeat_of(const struct retry_planner *p)
+{
+    return p->request->includes_lost ? REPEAT_MISSING_AND_LOST : REPEAT_MISSING;
+}
+
+/* --- work that is certain to fail --- */
+
+static enum status check_job(struct state_view *view, uint64_t serial, struct error *err)
+{
+    struct job_marks marks;
+    struct job_spec spec;
+    enum status status = state_get_marks(view, serial, &marks, err);
+    if (status || (status = state_get_spec(view, serial, &spec, err)))
+        return or_absent(status);
+    if (spec.rules.ping_grace_ms > 0)
+        return error_set(err, STATUS_CONFLICT, "the job %s runs elsewhere, so Chronos cannot run it again", spec.name);
+    if ((marks.flags & MARKS_IS_QUARANTINED) != 0)
+        return error_set(err, STATUS_CONFLICT,
+                         "the job %s is quarantined, because its runs crashed their executor; enable it first",
+                         spec.name);
+    return STATUS_OK;
+}
+
+/* Only a first job: the others may get a value from a job above them. */
+static enum status check_params(const struct job_spec *spec, struct bytes params, struct error *err)
+{
+    struct value value;
+    for (const char *name = NULL; (name = texts_next(spec->rules.param_names, name)) != NULL;)
+        if (spec->rules.depends_count == 0 && !values_find(params, name, &value) &&
+            !values_find(spec->rules.params, name, &value))
+            return error_set(err, STATUS_CONFLICT,
+                             "the job %s has a new parameter %s without a default; give it one, or trigger the job",
+                             spec->name, name);
+    return STATUS_OK;
+}
+
+static enum status check_step_params(struct round_reader *r, uint64_t serial)
+{
+    struct job_spec spec;
+    struct buffer params;
+    struct bytes stored;
+    enum status status = state_get_step_params(r->view, &r->round, serial, &stored, r->err);
+    if (status)
+        return status;
+    buffer_init(&params, ENTRY_SIZE_MAX);
+    buffer_append(&params, stored.data, stored.size);
+    status = params.failed ? error_no_memory(r->err) : state_get_spec(r->view, serial, &spec, r->err);
+    if (!status)
+        status = check_params(&spec, buffer_bytes(&params), r->err);
+    buffer_deinit(&params);
+    return or_absent(status);
+}
+
+static enum status check_outputs(struct round_reader *r, const struct resume_request *request,
+                                 const struct resume_plan *plan, uint64_t serial)
+{
+    struct buffer names;
+    buffer_init(&names, ENTRY_SIZE_MAX);
+    round_find_missing_outputs(r, request, plan, serial, &names);
+    const char *name = texts_next(texts_of(&names), NULL);
+    const enum status status =
+        name == NULL ? STATUS_OK
+                     : error_set(r->err, STATUS_CONFLICT,
+                                 "a step would fail, because the round lacks the output %s; give it (round resume "
+                                 "--with-output %s=VALUE), or repeat the job that writes it (--from)",
+                                 name, name);
+    buffer_deinit(&names);
+    return status;
+}
+
+/* --- a resume --- */
+
+enum status retry_plan_resume(struct round_reader *r, const struct resume_request *request, bool is_preview,
+                              struct graph *graph, struct resume_plan *ret)
+{
+    struct graph_node *ignored;
+    if (r->round.row.trigger == TRIGGER_CALL)
+        return error_set(r->err, STATUS_CONFLICT, "this run is a call; repeat the call instead");
+    enum status status = resume_plan_init(ret, r->view, &r->round, request, r->err);
+    if (status)
+        return status;
+    for (uint32_t i = 0; i < ret->count && !status; i++)
+        status = graph_add(graph, ret->steps[i].serial, &ignored);
+    if (!status)
+        status = round_check_scope(r, graph);
+    for (const struct resume_step *step = ret->steps; step < ret->steps + ret->count && !status; step++)
+        if (step->action == RESUME_RUN && !(status = check_job(r->view, step->serial, r->err)) &&
+            !(status = check_step_params(r, step->serial)) && !is_preview)
+            status = check_outputs(r, request, ret, step->serial);
+    return status;
+}
+
+static enum status add_resume(struct retry_planner *p, struct round_reader *r, const struct resume_request *request,
+                              const struct resume_plan *plan)
+{
+    struct retry_action *action = plan_add_action(p->plan);
+    if (action == NULL)
+        return error_no_memory(p->err);
+    action->round = r->round.id;
+    round_resume_encode(&r->round, request, plan, &action->command);
+    for (const struct resume_step *step = plan->steps; step < plan->steps + plan->count; step++)
+        if (step->action == RESUME_RUN && step->is_overtaken)
+            p->overtaken = step->serial;
+    return plan_words_add_resume(&p->plan->words, r, plan);
+}
+
+enum status plan_round(struct retry_planner *p, struct round_reader *r)
+{
+    const struct resume_request request = {.repeat = repeat_of(p)};
+    struct resume_plan plan = {.count = 0};
+    struct graph graph;
+    for (uint32_t i = 0; i < p->plan->count; i++)
+        if (id_compare(&p->plan->actions[i].round, &r->round.id) == 0)
+            return STATUS_OK;
+    graph_init(&graph, p->view, p->err);
+    enum status status = round_survey(r, &graph);
+    if (!status)
+        status = round_check_scope(r, &graph); /* before the plan, whose refusals name jobs */
+    if (!status)
+        status = retry_plan_resume(r, &request, false, &graph, &plan);
+    if (!status)
+        status = add_resume(p, r, &request, &plan);
+    resume_plan_deinit(&plan);
+    graph_deinit(&graph);
+    return status;
+}
+
+/* --- what is known of the work --- */
+
+struct earlier {
+    struct buffer params, overrides;
+    uint32_t version; /* 0: it had no run */
+    struct round_reader reader;
+    bool has_step; /* the next one, in the reader's round */
+    struct step_row step;
+};
+
+static enum status read_values(struct retry_planner *p, const struct missing_work *work, struct earlier *e)
+{
+    struct execution_row run;
+    enum status status = state_get_execution(p->view, &work->part->execution, &run, p->err);
+    if (!status)
+        e->version = ended_job_version(&run);
+    if (status == STATUS_NOT_FOUND && !id_is_zero(&work->part->execution))
+        status = state_get_execution(p->view, &work->first_execution, &run, p->err);
+    if (status == STATUS_NOT_FOUND && work->values != 0)
+        return error_set(p->err, STATUS_CONFLICT,
+                         "retention has deleted the run that had the values of this work; trigger the job with them");
+    if (status)
+        return or_absent(status);
+    buffer_append(&e->params, run.params.data, run.params.size);
+    buffer_append(&e->overrides, run.overrides.data, run.overrides.size);
+    return e->params.failed || e->overrides.failed ? error_no_memory(p->err) : STATUS_OK;
+}
+
+static enum status read_step(struct retry_planner *p, const struct missing_work *work, struct earlier *e)
+{
+    struct round *round = &e->reader.round;
+    uint64_t serial = 0;
+    enum status status = state_find_round(p->view, &work->part->execution, round, p->err);
+    if (!status)
+        status = state_next_step(p->view, round, work->serial - 1, &serial, &e->step, p->err);
+    e->has_step = !status && serial == work->serial;
+    return or_absent(status);
+}
+
+static enum status check_not_open(struct retry_planner *p, const struct missing_work *work, const struct earlier *e)
+{
+    static _Thread_local struct open_run run;
+    struct rows rows = rows_of(p->view, KEY(&open_by_job_table, work->serial), p->err);
+    const uint64_t values = values_key(buffer_bytes(&e->params));
+    enum status status = STATUS_OK;
+    char text[ID_TEXT_SIZE];
+    while (!status && rows_next_key(&rows)) {
+        const struct id id = key_id(&rows.key, 1);
+        status = state_get_open(p->view, &id, &run, p->err);
+        if (status || run.scheduled_ms != work->part->due_ms || values_key(run.extras.params) != values)
+            continue;
+        id_format(EXECUTION_ID_PREFIX, &id, text);
+        status = error_set(p->err, STATUS_CONFLICT, "the run %s is already doing this work; wait for its end", text);
+    }
+    return rows_end(&rows, status);
+}
+
+/* --- a new run --- */
+
+static enum status find_hosts(struct retry_planner *p, const struct missing_work *work, const struct earlier *e,
+                              struct trigger_cause *cause, struct missing_hosts *ret)
+{
+    struct host_work on_hosts = {.serial = work->serial,
+                                 .values = values_key(buffer_bytes(&e->params)),
+                                 .due_ms = work->part->due_ms,
+                                 .has_overrides = e->overrides.size > 0};
+    const struct step_row of_run = {.execution = work->part->execution, .repeats = e->step.repeats};
+    enum status status = state_find_run_with_hosts(p->view, &of_run, &on_hosts.run, p->err);
+    if (status || (id_is_zero(&on_hosts.run) && !work->is_of_hosts) ||
+        (status = state_count_missing_hosts(p->view, &on_hosts, ret, p->err)))
+        return status;
+    if (ret->lacking.count + ret->lost.count == 0)
+        return ret->done == 0 ? STATUS_OK
+                              : error_set(p->err, STATUS_CONFLICT,
+                                          "no host that the job has now lacks this work; dismiss the problem");
+    cause->repeat = repeat_of(p);
+    cause->failed_hosts_of = on_hosts.run;
+    return STATUS_OK;
+}
+
+/* A replay takes the outputs of the round that it names. Under `placement: all` it would repair only one node there. */
+static void take_round(const struct earlier *e, const struct job_spec *spec, struct trigger_cause *cause)
+{
+    const struct round *round = &e->reader.round;
+    if (!e->has_step)
+        return;
+    cause->no_dependents = round->is_single || (e->step.flags & STEP_IS_ALONE) != 0 ||
+                           (e->step.end.status == RUN_SUCCESS && (e->step.flags & STEP_IS_PARTIAL) == 0);
+    if (!round->is_single && spec->placement != PLACEMENT_ALL)
+        cause->replayed = round->id;
+}
+
+static enum status add_run(struct retry_planner *p, const struct job_spec *spec, const struct earlier *e,
+                           const struct trigger_cause *cause, const char *nodes)
+{
+    struct retry_action *action = plan_add_action(p->plan);
+    struct job_row job;
+    if (action == NULL)
+        return error_no_memory(p->err);
+    action->kind = RETRY_RUN;
+    action->serial = spec->serial;
+    action->job = spec->id;
+    action->version = spec->version;
+    action->cause = *cause;
+    action->is_on_all_nodes = spec->placement == PLACEMENT_ALL;
+    (void)snprintf(action->nodes, sizeof action->nodes, "%s", nodes);
+    buffer_append(&action->params, e->params.data, e->params.size);
+    buffer_append(&action->overrides, e->overrides.data, e->overrides.size);
+    if (action->params.failed || action->overrides.failed)
+        return error_no_memory(p->err);
+    if (e->overrides.size == 0)
+        return STATUS_OK;
+    const enum status status = state_get_job(p->view, &spec->id, &job, p->err);
+    return status ? status : json_parse(job.document.data, job.document.size, &action->document, p->err);
+}
+
+static enum status compare_with_present(struct retry_planner *p, uint32_t version, struct repeated_work *work)
+{
+    int64_t later_ms = 0;
+    enum status status = state_find_later_success(p->view, work->serial, work->due_ms, &later_ms, p->err);
+    work->is_overtaken = later_ms != 0;
+    if (work->is_overtaken)
+        p->overtaken = work->serial;
+    if (!status && version != 0)
+        status = state_job_has_changed(p->view, work->serial, version, &work->is_changed, p->err);
+    return status;
+}
+
+static enum status plan_run(struct retry_planner *p, const struct missing_work *work, const struct earlier *e)
+{
+    struct trigger_cause cause = {.trigger = TRIGGER_REPLAY, .scheduled_ms = work->part->due_ms};
+    struct missing_hosts hosts = {.done = 0};
+    struct job_spec spec;
+    enum status status = state_get_spec(p->view, work->serial, &spec, p->err);
+    if (!status)
+        status = check_params(&spec, buffer_bytes(&e->params), p->err);
+    if (!status && spec.rules.on_all_hosts)
+        status = find_hosts(p, work, e, &cause, &hosts);
+    if (status)
+        return status;
+    struct repeated_work shown = {.serial = work->serial,
+                                  .due_ms = work->part->due_ms,
+                                  .params = buffer_bytes(&e->params),
+                                  .has_overrides = e->overrides.size > 0,
+                                  .repeat = repeat_of(p),
+                                  .hosts = &hosts,
+                                  .nodes = work->nodes,
+                                  .is_lost = cause.repeat != REPEAT_EVERYWHERE
+                                                 ? hosts.lost.count > 0
+                                                 : work_may_be_done(work->part->status, work->part->reason)};
+    if (shown.is_lost && !p->request->includes_lost && hosts.lacking.count == 0)
+        return error_set_field(p->err, STATUS_CONFLICT, "/include_lost", "%s", lost_work_refusal);
+    take_round(e, &spec, &cause);
+    if ((status = compare_with_present(p, e->version, &shown)) || (status = add_run(p, &spec, e, &cause, work->nodes)))
+        return status;
+    return plan_words_add_run(&p->plan->words, p->view, &shown, p->err);
+}
+
+/* --- the choice --- */
+
+/* A resume would drop the overrides, and leaves out a disabled job that was skipped. */
+static enum status is_resumable(struct retry_planner *p, const struct missing_work *work, const struct earlier *e,
+                                bool *ret)
+{
+    struct job_spec spec;
+    const enum status status = state_get_spec(p->view, work->serial, &spec, p->err);
+    const int ended = step_status(&e->step);
+    *ret = !status && e->has_step && e->overrides.size == 0 && !e->reader.round.row.lost_parts &&
+           ended != RUN_SUCCESS && ended != STEP_NOT_PLANNED &&
+           (spec.enabled || e->step.end.status != RUN_SKIPPED || work->is_blocked);
+    return status;
+}
+
+static enum status choose(struct retry_planner *p, const struct missing_work *work, struct earlier *e)
+{
+    bool resumes = false;
+    enum status status = check_job(p->view, work->serial, p->err);
+    if (status || (status = read_values(p, work, e)) || (status = check_not_open(p, work, e)) ||
+        (status = read_step(p, work, e)) || (status = is_resumable(p, work, e, &resumes)))
+        return status;
+    if (resumes)
+        return plan_round(p, &e->reader);
+    if (work->is_blocked)
+        return error_set(p->err, STATUS_CONFLICT,
+                         "the job waits for a parent, and its round cannot be resumed; trigger that parent");
+    return plan_run(p, work, e);
+}
+
+enum status plan_work(struct retry_planner *p, const struct missing_work *work)
+{
+    struct earlier e = {.reader = {.view = p->view, .scope = p->request->reader->scope, .err = p->err}};
+    buffer_init(&e.params, ENTRY_SIZE_MAX);
+    buffer_init(&e.overrides, ENTRY_SIZE_MAX);
+    const enum status status = choose(p, work, &e);
+    buffer_deinit(&e.params);
+    buffer_deinit(&e.overrides);
+    return status;
+}
