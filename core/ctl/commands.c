@@ -26,10 +26,10 @@ static const struct group groups[] = {
     {"job", {"jobs"}, "Jobs and their schedules. JOB is a name, an id, or a prefix of an id."},
     {"run",
      {"runs", "execution", "executions", "exec"},
-     "Runs of jobs. RUN is an id, a prefix of one, or a job for its newest run."},
+     "Runs of jobs. RUN is an id, a prefix of one, or a job for its problem or newest run."},
     {"round",
      {"rounds"},
-     "Passes through pipelines. ROUND is the id of one of its runs, or a job for its newest round."},
+     "Passes through pipelines. ROUND is the id of one of its runs, or a job for its problem or newest round."},
     {"problem", {"problems"}, "Unfinished work, and conditions that last. PROBLEM is an id, or a prefix of one."},
     {"host",
      {"hosts", "agent", "agents"},
@@ -94,7 +94,7 @@ static const struct command *const commands[] = {
     &command_session_list, &command_session_end,
     &command_audit_list, &command_audit_export,
     &command_token_generate, &command_token_hash, &command_token_password,
-    &command_status, &command_top, &command_search, &command_login, &command_logout, &command_version, &command_help,
+    &command_status, &command_top, &command_retry, &command_search, &command_login, &command_logout, &command_version, &command_help,
         &command_completion,
 };
 /* clang-format on */

@@ -5,6 +5,7 @@
 
 #include "ctl/client/rest.h"
 #include "ctl/terminal/show.h"
+#include "lib/base/json.h"
 #include "lib/base/json_get.h"
 
 #define ENDED "success,failed,timeout,cancelled,lost"
@@ -14,7 +15,8 @@ enum { RUNS_READ = 100 /* of those that wait, or that share a round */ };
 struct search {
     struct invocation *invocation;
     char job[REFERENCE_SIZE];
-    cJSON *run; /* the best so far; NULL: none */
+    cJSON *run;                      /* the best so far; NULL: none */
+    char of_problem[REFERENCE_SIZE]; /* the id of a run that replaces it; "": none */
 };
 
 bool run_is_id(const char *text)
@@ -27,6 +29,67 @@ bool run_awaits_ping(const cJSON *run)
     return json_has_string(run, "status", "pending") &&
            (json_has_string(run, "reason", "ping") || json_has_string(run, "reason", "not_reported"));
 }
+
+/* --- problems and due times --- */
+
+static bool has_run(const cJSON *problem, enum run_choice choice)
+{
+    const bool has_started =
+        json_has_string(problem, "health", "failing") || json_get_int(problem, "host_count", 0) > 0;
+    const bool is_work = json_has_string(problem, "kind", "work") || json_has_string(problem, "kind", "times") ||
+                         json_has_string(problem, "kind", "calls");
+    return is_work && json_get_string(problem, "execution") != NULL && (has_started || choice == RUN_CHOICE_NEWEST);
+}
+
+cJSON *open_problem_get(struct invocation *invocation, const char *job, enum run_choice choice)
+{
+    struct response response;
+    struct buffer path;
+    struct error ignored; /* a server of 0.3.0 has no problems, and the next request reports other errors */
+    cJSON *answer = NULL;
+    api_path(&path, "problems", NULL, NULL);
+    query_append(&path, "job", job);
+    if (client_call(invocation->client, &(struct request){.method = "GET", .path = path.data}, &response, &ignored) ==
+        STATUS_OK) {
+        if (response.status == 200)
+            (void)rest_parse(invocation, NULL, &response, &answer); /* it reports its error */
+        response_deinit(&response);
+    }
+    buffer_deinit(&path);
+    cJSON *problems = json_get(answer, "problems"), *problem = cJSON_GetArrayItem(problems, 0);
+    while (problem != NULL && !has_run(problem, choice))
+        problem = problem->next;
+    problem = problem != NULL ? cJSON_DetachItemViaPointer(problems, problem) : NULL;
+    cJSON_Delete(answer);
+    return problem;
+}
+
+bool run_serves_problem(const cJSON *run, const cJSON *problem)
+{
+    const cJSON *value;
+    cJSON_ArrayForEach(value, json_get(problem, "params"))
+        if (!cJSON_Compare(value, json_get(json_get(run, "params"), value->string), true))
+            return false;
+    return true;
+}
+
+bool run_is_for_its_time(const cJSON *run)
+{
+    return json_has_string(run, "trigger", "schedule") || json_has_string(run, "trigger", "manual") ||
+           json_has_string(run, "trigger", "call");
+}
+
+/* The API writes all times in one form, which sorts as text. */
+cJSON *run_latest_due(const cJSON *runs)
+{
+    cJSON *run, *latest = NULL;
+    cJSON_ArrayForEach(run, runs)
+        if (latest == NULL || strcmp(json_get_text(run, "scheduled_time"), json_get_text(latest, "scheduled_time")) > 0)
+            latest = run;
+    return latest;
+}
+
+/* --- runs --- */
 
 /* Takes the newest run that is better than the best so far. `statuses`, `round` and `is_better` may be NULL. */
 static int look(struct search *search, const char *statuses, const char *round,
@@ -70,6 +133,42 @@ static bool is_on_other_node(const cJSON *run, const cJSON *best)
            !json_has_string(run, "node_id", json_get_text(best, "node_id"));
 }
 
+static int look_for_latest_due(struct search *search)
+{
+    struct buffer path;
+    cJSON *answer = NULL;
+    api_path(&path, "executions", NULL, NULL);
+    query_append(&path, "job", search->job);
+    query_append(&path, "status", ENDED);
+    const int code = rest_list(search->invocation, path.data, "executions", LATEST_DUE_READ_MAX, &answer);
+    cJSON *runs = json_get(answer, "executions"), *run = run_latest_due(runs);
+    if (run != NULL) {
+        cJSON_Delete(search->run);
+        search->run = cJSON_DetachItemViaPointer(runs, run);
+    }
+    cJSON_Delete(answer);
+    buffer_deinit(&path);
+    return code;
+}
+
+static bool is_open(const cJSON *run)
+{
+    return json_has_string(run, "status", "running") || json_has_string(run, "status", "pending");
+}
+
+/* An open run with the values of the problem is doing its work. False: the best run stays. */
+static bool take_problem(struct search *search, enum run_choice choice)
+{
+    cJSON *problem = open_problem_get(search->invocation, search->job, choice);
+    if (problem == NULL || (is_open(search->run) && run_serves_problem(search->run, problem))) {
+        cJSON_Delete(problem);
+        return false;
+    }
+    (void)snprintf(search->of_problem, sizeof search->of_problem, "%s", json_get_text(problem, "execution"));
+    cJSON_Delete(problem);
+    return true;
+}
+
 static int choose(struct search *search, enum run_choice choice)
 {
     const char *statuses = choice == RUN_CHOICE_OPEN    ? "running"
@@ -78,7 +177,11 @@ static int choose(struct search *search, enum run_choice choice)
     int code = look(search, statuses, NULL, NULL);
     if (code == EXIT_CODE_OK && choice != RUN_CHOICE_ENDED && !json_has_string(search->run, "status", "running"))
         code = look(search, "pending", NULL, choice == RUN_CHOICE_BEGUN ? is_newer_retry : is_newer);
-    if (code == EXIT_CODE_OK && choice == RUN_CHOICE_NEWEST && search->run == NULL)
+    if (code != EXIT_CODE_OK || (choice != RUN_CHOICE_OPEN && take_problem(search, choice)))
+        return code;
+    if (search->run != NULL && !is_open(search->run) && !run_is_for_its_time(search->run))
+        code = look_for_latest_due(search);
+    if (choice == RUN_CHOICE_NEWEST && search->run == NULL)
         return look(search, NULL, NULL, NULL);
     /* With `placement: all`, the failure on one node is the result of all. */
     const char *round = json_get_string(search->run, "round");
@@ -89,13 +192,14 @@ static int choose(struct search *search, enum run_choice choice)
 
 static int finish(struct search *search, int code, const char *which, const char *detail, char ret[REFERENCE_SIZE])
 {
-    if (code == EXIT_CODE_OK && search->run == NULL) {
+    const char *id = search->of_problem[0] != '\0' ? search->of_problem : json_get_string(search->run, "id");
+    if (code == EXIT_CODE_OK && id == NULL) {
         complain(NULL, "job \"%s\" has no run%s%s; see chronosctl run list --job %s", search->job, which, detail,
                  search->job);
         code = EXIT_CODE_NOT_FOUND;
     }
     if (code == EXIT_CODE_OK)
-        (void)snprintf(ret, REFERENCE_SIZE, "%s", json_get_text(search->run, "id"));
+        (void)snprintf(ret, REFERENCE_SIZE, "%s", id);
     cJSON_Delete(search->run);
     return code;
 }

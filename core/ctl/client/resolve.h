@@ -13,7 +13,7 @@ enum {
 /* Return exit codes. *ret is the text for a path: a name, or a complete id. */
 int resolve_job(struct invocation *invocation, const char *text, char ret[REFERENCE_SIZE]);
 int resolve_run_id(struct invocation *invocation, const char *text, char ret[REFERENCE_SIZE]);
-/* Also takes a job for its newest run: see newest_run.h. */
+/* Also takes a job for one of its runs: see newest_run.h. */
 int resolve_execution(struct invocation *invocation, const char *text, char ret[REFERENCE_SIZE]);
 int resolve_pause(struct invocation *invocation, const char *text, char ret[REFERENCE_SIZE]);
 int resolve_problem(struct invocation *invocation, const char *text, char ret[REFERENCE_SIZE]);

@@ -127,6 +127,7 @@ static int decide_one(struct invocation *invocation, const char *text, const str
     buffer_deinit(&path);
     if (code != EXIT_CODE_OK)
         return code;
+    show_warnings(NULL, json_get(run, "warnings"));
     code = show_execution_done(invocation, run, approves ? "approved" : "refused");
     cJSON_Delete(run);
     return code;

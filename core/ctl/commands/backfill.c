@@ -129,9 +129,7 @@ static int send(struct invocation *invocation, const char *reference, const stru
     advise_failed(answer);
     if ((json_get_int(answer, "left_out", 0) > 0 || json_get_int(answer, "total", 0) == 0) &&
         rollout_is_used(invocation, reference))
-        complain(
-            NULL,
-            "a run that only some hosts missed counts as done; job missed lists such runs, and run replay RUN --failed-hosts repeats one");
+        complain(NULL, "a run that only some hosts missed counts as done; chronosctl retry repeats it on those hosts");
     cJSON_Delete(answer);
     return code;
 }
@@ -184,6 +182,45 @@ static void cell_state(struct cell *cell)
     buffer_append_string(cell->text, cJSON_HasObjectItem(cell->object, "stopped") ? "ended by a restore" : "running");
 }
 
+static bool is_in_pipeline(const cJSON *pipeline, const cJSON *problem)
+{
+    const cJSON *step;
+    cJSON_ArrayForEach(step, json_get(pipeline, "steps"))
+        if (json_has_string(step, "job_id", json_get_text(problem, "job_id")))
+            return true;
+    return false;
+}
+
+/* False: no answer, as from a server of 0.3.0. */
+static bool get_quietly(struct invocation *invocation, const char *path, cJSON **ret)
+{
+    struct response response;
+    struct error ignored; /* the backfills are shown, and `status` has the problems */
+    if (client_call(invocation->client, &(struct request){.method = "GET", .path = path}, &response, &ignored))
+        return false;
+    const bool is_read = response.status == 200 && rest_parse(invocation, NULL, &response, ret) == EXIT_CODE_OK;
+    response_deinit(&response);
+    return is_read;
+}
+
+/* A backfill is deleted at its end, and its failed times stay as problems of the steps. */
+static void name_failed_times(struct invocation *invocation, const char *reference)
+{
+    cJSON *problems = NULL, *pipeline = NULL;
+    const cJSON *problem;
+    struct buffer path;
+    api_path(&path, "jobs", reference, "/pipeline");
+    if (get_quietly(invocation, path.data, &pipeline) &&
+        get_quietly(invocation, "/api/v1/problems?limit=1000", &problems))
+        cJSON_ArrayForEach(problem, json_get(problems, "problems"))
+            if (json_has_string(problem, "kind", "times") && is_in_pipeline(pipeline, problem))
+                complain(NULL, "%s: %s; %s", json_get_text(problem, "subject"), json_get_text(problem, "cause"),
+                         json_get_text(problem, "command"));
+    buffer_deinit(&path);
+    cJSON_Delete(problems);
+    cJSON_Delete(pipeline);
+}
+
 static int show_backfills(struct invocation *invocation, const char *reference)
 {
     static const struct column columns[] = {
@@ -211,6 +248,7 @@ static int show_backfills(struct invocation *invocation, const char *reference)
     const cJSON *rows = json_get(answer, "backfills");
     if (cJSON_GetArraySize(rows) == 0) {
         complain(NULL, "the job has no active backfill; --from TIME starts one");
+        name_failed_times(invocation, reference);
         cJSON_Delete(answer);
         return EXIT_CODE_OK;
     }
@@ -219,6 +257,7 @@ static int show_backfills(struct invocation *invocation, const char *reference)
         code = invocation_print(invocation);
     cJSON_ArrayForEach(row, rows)
         advise_stopped(invocation, row);
+    name_failed_times(invocation, reference);
     cJSON_Delete(answer);
     return code;
 }

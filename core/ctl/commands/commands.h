@@ -87,6 +87,7 @@ extern const struct flag job_list_flags[];
 
 /* approvals.c */
 extern const struct command command_run_approvals, command_run_approve, command_run_refuse;
+extern const struct command command_retry;
 extern const struct command command_search;
 
 #endif

@@ -310,7 +310,10 @@ static int run_job_trigger(struct invocation *invocation)
 {
     cJSON *answer;
     int code = send_trigger(invocation, invocation->arguments.operands[0], &answer);
-    return code == EXIT_CODE_OK ? round_follow_runs(invocation, answer, "triggered") : code;
+    if (code != EXIT_CODE_OK)
+        return code;
+    show_warnings(NULL, json_get(answer, "warnings"));
+    return round_follow_runs(invocation, answer, "triggered");
 }
 
 /* --- replay --- */
@@ -322,7 +325,8 @@ static int show_replay_preview(struct invocation *invocation, const cJSON *answe
         return invocation->format == FORMAT_NAME ? EXIT_CODE_OK : invocation_show(invocation, answer);
     buffer_append_string(&invocation->out, "this would run:\n");
     cJSON_ArrayForEach(member, answer)
-        append_member(invocation, member);
+        if (strcmp(member->string, "warnings") != 0)
+            append_member(invocation, member);
     return EXIT_CODE_OK;
 }
 
@@ -365,10 +369,7 @@ static int run_execution_replay(struct invocation *invocation)
     buffer_deinit(&path);
     if (code != EXIT_CODE_OK)
         return code;
-    if (arguments_switch(arguments, "failed-hosts", false) && !arguments_switch(arguments, "no-dependents", false))
-        rollout_warn_of_dependents(invocation, id);
-    if (!dry_run)
-        show_warnings(NULL, json_get(answer, "warnings"));
+    show_warnings(NULL, json_get(answer, "warnings"));
     if (!dry_run)
         return follow_replay(invocation, id, answer);
     code = show_replay_preview(invocation, answer);
@@ -411,8 +412,7 @@ const struct command command_job_trigger = {
 
 static const struct flag replay_flags[] = {
     {"dry-run", 0, FLAG_SWITCH, NULL, "show what would run, start nothing"},
-    {"failed-hosts", 0, FLAG_SWITCH, NULL,
-     "only on hosts that are failed, unknown, cancelled, missed, drained or stopped"},
+    {"failed-hosts", 0, FLAG_SWITCH, NULL, "only on the hosts that lack the work, with the present version of the job"},
     {"force", 0, FLAG_SWITCH, NULL, "run even if a resume has repaired the run, or the job's concurrency forbids it"},
     NO_DEPENDENTS_FLAG,
     WAIT_FLAG,
@@ -430,7 +430,7 @@ const struct command command_run_replay = {
     .run = run_execution_replay,
     .summary = "Replay a run",
     .details =
-        "The new run has the same job version, options, parameters and due time. A job means its newest ended run.\n"
+        "The new run has the same job version, options, parameters and due time. chronosctl retry uses the present version.\n"
         "\n"
         "Example:\n"
         "  chronosctl run replay transform --wait\n",

@@ -220,35 +220,6 @@ bool rollout_is_used(struct invocation *invocation, const char *job)
     return is_used;
 }
 
-static bool is_child_of(const cJSON *run, const char *id)
-{
-    const cJSON *parent;
-    cJSON_ArrayForEach(parent, json_get(run, "parents"))
-        if (cJSON_IsString(parent) && strcmp(parent->valuestring, id) == 0)
-            return !json_has_string(run, "status", "skipped");
-    return false;
-}
-
-void rollout_warn_of_dependents(struct invocation *invocation, const char *old)
-{
-    cJSON *run = NULL, *list = NULL;
-    const cJSON *other;
-    struct buffer path;
-    api_path(&path, "executions", NULL, NULL);
-    if (get_execution(invocation, old, &run) == EXIT_CODE_OK && rollout_was_missed(run)) {
-        query_append(&path, "round", json_get_string(run, "round") != NULL ? json_get_string(run, "round") : old);
-        (void)rest_list(invocation, path.data, "executions", OPEN_READ_MAX, &list); /* it reports its error */
-    }
-    cJSON_ArrayForEach(other, json_get(list, "executions"))
-        if (is_child_of(other, old))
-            complain(
-                json_get_string(other, "job_name"),
-                "warning: this job has run after the old run, and runs again after a replay without --no-dependents");
-    buffer_deinit(&path);
-    cJSON_Delete(list);
-    cJSON_Delete(run);
-}
-
 /* Both grids are in the order of the hosts' serials, and the hosts of the replay are among the old ones. */
 static void find_left_out(const cJSON *old, const cJSON *replay, cJSON *names)
 {

@@ -23,8 +23,6 @@ bool rollout_is_asked_for(const cJSON *run);
 bool rollout_job_is_paused(struct invocation *invocation, const cJSON *run);
 /* Whether the job runs on all its hosts; false also after an error, which it reports. */
 bool rollout_is_used(struct invocation *invocation, const char *job);
-/* For a replay of the hosts that missed a run: warns if the run has already started dependent jobs. */
-void rollout_warn_of_dependents(struct invocation *invocation, const char *old);
 /* After the end of a replay of failed hosts: names those that failed or were cancelled in `old`, and are not in it. */
 void rollout_warn_of_left_out(struct invocation *invocation, const char *old, const char *replay);
 

@@ -4,6 +4,7 @@
 #include "ctl/client/listing.h"
 #include "ctl/client/rest.h"
 #include "ctl/commands/commands.h"
+#include "ctl/commands/job/jobs.h"
 #include "ctl/commands/round/round.h"
 #include "ctl/commands/round/steps.h"
 #include "lib/base/json.h"
@@ -188,7 +189,7 @@ static int resume_one(struct invocation *invocation, const char *round, bool is_
 {
     char id[REFERENCE_SIZE];
     cJSON *answer;
-    int code = round_resolve(invocation, round, id);
+    int code = round_resolve(invocation, round, RUN_CHOICE_ENDED, id);
     if (code == EXIT_CODE_OK)
         code = send_resume(invocation, id, is_dry, &answer);
     if (code != EXIT_CODE_OK)
@@ -198,9 +199,11 @@ static int resume_one(struct invocation *invocation, const char *round, bool is_
     if (is_dry)
         code = show_preview(invocation, answer);
     else if (invocation->format == FORMAT_TABLE)
-        buffer_appendf(&invocation->out, "round %s resumed\n", id);
+        buffer_appendf(&invocation->out, "round %s resumed\n", json_get_text(answer, "id"));
     else if (!waits)
         code = round_show(invocation, answer, false);
+    round_show_plan(invocation, answer);
+    show_warnings(NULL, json_get(answer, "warnings"));
     cJSON_Delete(answer);
     return waits ? round_follow(invocation, id) : code;
 }
@@ -243,6 +246,7 @@ const struct command command_round_resume = {
     .run = run_round_resume,
     .summary = "Repeat the failed steps of a round, and all below them",
     .details = "The steps get the round's parameters, outputs and due time, and use the jobs as they are now.\n"
+               "A step with `all` runs only on the hosts or nodes that lack its work; with --from, on all.\n"
                "Several rounds are resumed in the given order; with --wait, each when the one before has ended.\n"
                "\n"
                "Examples:\n"

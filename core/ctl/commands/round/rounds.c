@@ -32,19 +32,47 @@ static int list_rounds(struct invocation *invocation, const char *job, bool has_
     return code;
 }
 
-int round_resolve(struct invocation *invocation, const char *text, char ret[REFERENCE_SIZE])
+/* *ret: the id in `answer`; NULL: the job has no round. */
+static int choose_round(struct invocation *invocation, const char *job, enum run_choice choice, cJSON **answer,
+                        const char **ret)
 {
-    static const char prefix[] = "exec_";
-    cJSON *answer;
-    if (strncmp(text, prefix, sizeof prefix - 1) == 0)
-        return resolve_execution(invocation, text, ret);
-    int code = list_rounds(invocation, text, false, 1, &answer);
-    if (code != EXIT_CODE_OK)
+    int code = list_rounds(invocation, job, false, 1, answer);
+    const cJSON *round = cJSON_GetArrayItem(json_get(*answer, "rounds"), 0);
+    *ret = json_get_string(round, "id");
+    if (code != EXIT_CODE_OK || round == NULL || choice == RUN_CHOICE_OPEN)
         return code;
-    const char *id = json_get_string(cJSON_GetArrayItem(json_get(answer, "rounds"), 0), "id");
-    if (id == NULL)
+    const bool is_open = !is_terminal(round) && choice != RUN_CHOICE_ENDED;
+    cJSON *problem = open_problem_get(invocation, job, RUN_CHOICE_NEWEST);
+    if (problem != NULL && !(is_open && run_serves_problem(round, problem))) {
+        cJSON_Delete(*answer);
+        *answer = problem;
+        *ret = json_get_string(problem, "execution");
+        return EXIT_CODE_OK;
+    }
+    cJSON_Delete(problem);
+    if (is_open || run_is_for_its_time(round))
+        return EXIT_CODE_OK;
+    cJSON_Delete(*answer);
+    *answer = NULL;
+    code = list_rounds(invocation, job, false, LATEST_DUE_READ_MAX, answer);
+    *ret = json_get_string(run_latest_due(json_get(*answer, "rounds")), "id");
+    return code;
+}
+
+int round_resolve(struct invocation *invocation, const char *text, enum run_choice choice, char ret[REFERENCE_SIZE])
+{
+    char job[REFERENCE_SIZE];
+    cJSON *answer = NULL;
+    const char *id = NULL;
+    if (run_is_id(text))
+        return resolve_execution(invocation, text, ret);
+    int code = resolve_job(invocation, text, job);
+    if (code == EXIT_CODE_OK)
+        code = choose_round(invocation, job, choice, &answer, &id);
+    if (code == EXIT_CODE_OK && id == NULL)
         complain(NULL, "job \"%s\" has no round; chronosctl job trigger begins one", text);
-    code = id != NULL ? resolve_execution(invocation, id, ret) : EXIT_CODE_NOT_FOUND;
+    if (code == EXIT_CODE_OK)
+        code = id != NULL ? resolve_execution(invocation, id, ret) : EXIT_CODE_NOT_FOUND;
     cJSON_Delete(answer);
     return code;
 }
@@ -118,7 +146,7 @@ static int run_round_get(struct invocation *invocation)
     cJSON *round;
     if (is_whole && waits)
         return complain_usage("--all cannot be combined with --wait");
-    int code = round_resolve(invocation, invocation->arguments.operands[0], id);
+    int code = round_resolve(invocation, invocation->arguments.operands[0], RUN_CHOICE_NEWEST, id);
     if (code == EXIT_CODE_OK && waits)
         return round_follow(invocation, id);
     if (code == EXIT_CODE_OK)
@@ -135,7 +163,7 @@ static int run_round_cancel(struct invocation *invocation)
     char id[REFERENCE_SIZE];
     struct buffer path;
     cJSON *round;
-    int code = round_resolve(invocation, invocation->arguments.operands[0], id);
+    int code = round_resolve(invocation, invocation->arguments.operands[0], RUN_CHOICE_OPEN, id);
     if (code != EXIT_CODE_OK)
         return code;
     api_path(&path, "rounds", id, "/cancel");

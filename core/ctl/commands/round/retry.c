@@ -1,0 +1,230 @@
+/* retry: repeats the work that a job, a problem or a round lacks. */
+#include <stdio.h>
+#include <string.h>
+
+#include "ctl/client/newest_run.h"
+#include "ctl/client/rest.h"
+#include "ctl/commands/commands.h"
+#include "ctl/commands/executions.h"
+#include "ctl/commands/job/jobs.h"
+#include "ctl/commands/round/round.h"
+#include "ctl/terminal/text.h"
+#include "lib/base/json_get.h"
+
+enum { PROBLEMS_SHOWN_MAX = 50 };
+
+void round_show_plan(struct invocation *invocation, const cJSON *answer)
+{
+    const cJSON *line;
+    cJSON_ArrayForEach(line, json_get(answer, "plan")) {
+        if (invocation->format != FORMAT_TABLE || !cJSON_IsString(line))
+            continue;
+        buffer_append_string(&invocation->out, "  ");
+        text_append_safe(&invocation->out, line->valuestring, strlen(line->valuestring), TEXT_ONE_LINE);
+        buffer_append_char(&invocation->out, '\n');
+    }
+}
+
+/* --- the request --- */
+
+static int find_target(struct invocation *invocation, const char **ret_collection, char ret[REFERENCE_SIZE])
+{
+    const char *text = invocation->arguments.operands[0];
+    if (run_is_id(text)) {
+        *ret_collection = "rounds";
+        return resolve_run_id(invocation, text, ret);
+    }
+    if (strncmp(text, "prob_", strlen("prob_")) != 0) {
+        *ret_collection = "jobs";
+        return resolve_job(invocation, text, ret);
+    }
+    *ret_collection = "problems";
+    (void)snprintf(ret, REFERENCE_SIZE, "%s", text);
+    return EXIT_CODE_OK;
+}
+
+static void list_choices(struct invocation *invocation, const char *job)
+{
+    const cJSON *problem;
+    cJSON *answer = NULL;
+    struct buffer path;
+    api_path(&path, "problems", NULL, NULL);
+    query_append(&path, "job", job);
+    (void)rest_list(invocation, path.data, "problems", PROBLEMS_SHOWN_MAX, &answer); /* it reports its error */
+    cJSON_ArrayForEach(problem, json_get(answer, "problems"))
+        if (json_has_true(problem, "can_retry"))
+            complain(NULL, "  %s  %s: %s", json_get_text(problem, "id"), json_get_text(problem, "subject"),
+                     json_get_text(problem, "cause"));
+    buffer_deinit(&path);
+    cJSON_Delete(answer);
+}
+
+/* A refusal that a flag lifts has that flag in its sentence. */
+static int report_refusal(struct invocation *invocation, const char *target, struct response *response)
+{
+    struct error ignored; /* problem_report describes such an answer */
+    cJSON *refusal = NULL;
+    int code = EXIT_CODE_REFUSED;
+    if (json_parse(response->body.data, response->body.size, &refusal, &ignored) == STATUS_OK &&
+        json_get_string(refusal, "needs") != NULL)
+        complain(NULL, "%s", json_get_text(refusal, "detail"));
+    else
+        code = problem_report(&invocation->arguments, NULL, client_server(invocation->client), response);
+    if (json_has_string(refusal, "needs", "all"))
+        list_choices(invocation, target);
+    cJSON_Delete(refusal);
+    return code;
+}
+
+static int send_retry(struct invocation *invocation, bool is_dry, cJSON **ret)
+{
+    const struct arguments *arguments = &invocation->arguments;
+    char target[REFERENCE_SIZE], body[96];
+    const char *collection;
+    struct response response;
+    struct buffer path;
+    struct error err;
+    int code = find_target(invocation, &collection, target);
+    if (code != EXIT_CODE_OK)
+        return code;
+    (void)snprintf(body, sizeof body, "{\"force\": %s, \"include_lost\": %s, \"all\": %s}",
+                   arguments_switch(arguments, "force", false) ? "true" : "false",
+                   arguments_switch(arguments, "include-lost", false) ? "true" : "false",
+                   arguments_switch(arguments, "all", false) ? "true" : "false");
+    api_path(&path, collection, target, is_dry ? "/retry?dry_run=true" : "/retry");
+    const struct request request = {
+        .method = "POST", .path = path.data, .body = body, .repeatable = is_dry, .once = !is_dry};
+    const enum status status = client_call(invocation->client, &request, &response, &err);
+    buffer_deinit(&path);
+    if (status != STATUS_OK)
+        return complain_error(NULL, &err);
+    code = response.status == 200 ? rest_parse(invocation, NULL, &response, ret)
+                                  : report_refusal(invocation, target, &response);
+    response_deinit(&response);
+    return code;
+}
+
+/* --- the wait --- */
+
+/* *ret NULL: the call has succeeded. A call that has had no run is a newer one with this key. */
+static int get_call(struct invocation *invocation, const char *job, const char *key, cJSON **ret)
+{
+    struct response response;
+    struct buffer path;
+    struct error err;
+    *ret = NULL;
+    api_path(&path, "jobs", job, "/calls");
+    path_append(&path, key);
+    const enum status status =
+        client_call(invocation->client, &(struct request){.method = "GET", .path = path.data}, &response, &err);
+    buffer_deinit(&path);
+    if (status != STATUS_OK)
+        return complain_error(NULL, &err);
+    int code = EXIT_CODE_OK;
+    if (response.status == 200)
+        code = rest_parse(invocation, NULL, &response, ret);
+    else if (response.status != 404)
+        code = problem_report(NULL, NULL, client_server(invocation->client), &response);
+    response_deinit(&response);
+    return code;
+}
+
+static int wait_for_call(struct invocation *invocation, const char *job, const char *key)
+{
+    for (int64_t pause_ms = 0;; pause_ms = poll_pause(pause_ms)) {
+        cJSON *call;
+        const int code = get_call(invocation, job, key, &call);
+        const bool has_failed = json_has_string(call, "status", "failed");
+        const bool is_open = !has_failed && json_get_string(call, "execution_id") != NULL;
+        if (has_failed)
+            complain(NULL, "the call %s has failed again: %s", key, json_get_text(call, "error"));
+        cJSON_Delete(call);
+        if (code != EXIT_CODE_OK || !is_open)
+            return has_failed ? EXIT_CODE_RUN_FAILED : code;
+    }
+}
+
+static int worse_of(int code, int next)
+{
+    return next == EXIT_CODE_OK ? code : next;
+}
+
+static int wait_for_work(struct invocation *invocation, const cJSON *answer)
+{
+    const cJSON *item, *keys = json_get(answer, "call_keys");
+    int code = invocation_print(invocation);
+    cJSON_ArrayForEach(item, json_get(answer, "rounds"))
+        if ((code == EXIT_CODE_OK || code == EXIT_CODE_RUN_FAILED) && cJSON_IsString(item))
+            code = worse_of(code, round_follow(invocation, item->valuestring));
+    cJSON_ArrayForEach(item, keys)
+        if ((code == EXIT_CODE_OK || code == EXIT_CODE_RUN_FAILED) && cJSON_IsString(item))
+            code = worse_of(code, wait_for_call(invocation, json_get_text(answer, "job_name"), item->valuestring));
+    if (code != EXIT_CODE_OK || json_get_int(answer, "calls", 0) <= cJSON_GetArraySize(keys))
+        return code;
+    complain(NULL, "the first %d calls have succeeded; for the others, see chronosctl call list %s",
+             cJSON_GetArraySize(keys), json_get_text(answer, "job_name"));
+    return EXIT_CODE_REFUSED;
+}
+
+/* --- the command --- */
+
+static int show_answer(struct invocation *invocation, const cJSON *answer, bool is_dry)
+{
+    const cJSON *round;
+    if (invocation->format == FORMAT_JSON || invocation->format == FORMAT_YAML)
+        return invocation_show(invocation, answer);
+    if (invocation->format == FORMAT_TABLE)
+        buffer_append_string(&invocation->out, is_dry ? "a retry would do this:\n" : "retrying:\n");
+    round_show_plan(invocation, answer);
+    if (invocation->format == FORMAT_NAME && !is_dry)
+        cJSON_ArrayForEach(round, json_get(answer, "rounds"))
+            buffer_appendf(&invocation->out, "%s\n", cJSON_IsString(round) ? round->valuestring : "?");
+    return EXIT_CODE_OK;
+}
+
+static int run_retry(struct invocation *invocation)
+{
+    const bool is_dry = arguments_switch(&invocation->arguments, "dry-run", false);
+    const bool waits = arguments_switch(&invocation->arguments, "wait", false);
+    cJSON *answer = NULL;
+    if (is_dry && waits)
+        return complain_usage("--dry-run starts nothing that --wait could wait for");
+    int code = send_retry(invocation, is_dry, &answer);
+    if (code != EXIT_CODE_OK)
+        return code;
+    if (!waits || invocation->format == FORMAT_TABLE)
+        code = show_answer(invocation, answer, is_dry);
+    if (code == EXIT_CODE_OK)
+        code = invocation_print(invocation);
+    show_warnings(NULL, json_get(answer, "warnings"));
+    if (code == EXIT_CODE_OK && waits)
+        code = wait_for_work(invocation, answer);
+    cJSON_Delete(answer);
+    return code;
+}
+
+static const struct flag retry_flags[] = {
+    {"all", 0, FLAG_SWITCH, NULL, "each problem of the job"},
+    {"force", 0, FLAG_SWITCH, NULL, "even if the job has succeeded for a later time"},
+    {"include-lost", 0, FLAG_SWITCH, NULL, "also lost and unknown work, which may have been done"},
+    {"dry-run", 0, FLAG_SWITCH, NULL, "show the plan, start nothing"},
+    {"wait", 0, FLAG_SWITCH, NULL, "follow the work to its end; exit code 4 if some of it does not succeed"},
+    END_OF_FLAGS,
+};
+
+const struct command command_retry = {
+    .name = "retry",
+    .operands = "JOB|PROBLEM|ROUND",
+    .operands_min = 1,
+    .operands_max = 1,
+    .flags = retry_flags,
+    .run = run_retry,
+    .summary = "Run the work again that is missing",
+    .details = "Only the steps, hosts, nodes, due times and calls without a success run. They get the values and due\n"
+               "time of that work, and use the jobs as they are now.\n"
+               "\n"
+               "Examples:\n"
+               "  chronosctl retry backup --dry-run\n"
+               "  chronosctl retry backup --wait\n"
+               "  chronosctl retry invoice --all --force\n",
+};

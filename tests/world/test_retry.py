@@ -1,0 +1,229 @@
+"""One way to try again: what a retry repeats on each placement, and that its success closes the problem."""
+import pathlib
+import tempfile
+import unittest
+
+from world import START, CtlCase, Fleet, Node, listens
+
+from harness import rfc3339, wait_for
+
+HOUR = 3600
+ALL_HOSTS = {"hosts": ["web-*"], "all": True}
+REGION = {"region": {"default": "eu"}}
+
+
+class RetryCase(CtlCase):
+    def new_node(self):
+        return Node(listens())
+
+    def setUp(self):
+        super().setUp()
+        self.folder = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory()))
+
+    def command(self, word="$CHRONOS_NODE_ID"):
+        """It notes the word, and fails while `fail` has named that."""
+        return f'echo "{word}" >>{self.folder}/did; test ! -e "{self.folder}/bad-{word}"'
+
+    def fail_for(self, *words):
+        for old in self.folder.glob("bad-*"):
+            old.unlink()
+        for word in words:
+            (self.folder / f"bad-{word}").touch()
+
+    def did(self):
+        """The words since the last call."""
+        notes = self.folder / "did"
+        words = notes.read_text().split() if notes.exists() else []
+        notes.write_text("")
+        return sorted(words)
+
+    def problems(self):
+        return self.node.get("/api/v1/problems").json["problems"]
+
+    def say(self, *words, code=0):
+        return "".join(self.ctl(*words, code=code))
+
+    def trigger(self, job, **body):
+        run = self.node.trigger(job, **body)["id"]
+        wait_for(lambda: self.node.get(f"/api/v1/rounds/{run}").json["completed_at"], "the end of the round")
+        self.node.clock.step(1)
+        return run
+
+    def needs(self, path, **body):
+        answer = self.node.post(f"/api/v1/{path}/retry", body)
+        self.assertEqual(answer.status, 409, answer)
+        return answer.json.get("needs")
+
+
+class OnNodes(RetryCase):
+    def test_it_uses_the_values_of_the_work_and_the_present_version(self):
+        self.node.create(name="dump", schedule="@manually", params=REGION, command="false")
+        failed = [self.trigger("dump", params={"region": region}) for region in ("us", "asia")]
+        self.node.patch("/api/v1/jobs/dump", {"command": self.command("$CHRONOS_PARAM_REGION-$CHRONOS_PARAM_MODE"),
+                                              "params": {**REGION, "mode": {"default": "fast"}}})
+        self.assertRegex(self.say("retry", "dump", code=1), r"(?s)2 problems.*--all.*prob_\w+ +dump .*region=")
+        self.trigger("dump")
+        self.assertEqual((self.did(), self.needs("jobs/dump", all=True)), (["eu-fast"], "force"))
+        self.assertRegex(self.say("retry", failed[0], "--force", "--dry-run"), r"(?s)region=us\) runs\n.*dump has changed.*later time")
+        self.assertEqual(self.did(), [])
+        self.say("retry", "dump", "--all", "--force", "--wait")
+        self.assertEqual((self.did(), self.problems()), (["asia-fast", "us-fast"], []))
+        self.assertIn("no unfinished work", self.say("retry", "dump", code=1))
+
+    def test_a_step_gets_the_default_of_a_new_parameter_above_it(self):
+        self.node.create(name="dump", schedule="@manually", command=self.command("dump"))
+        self.node.create(name="pack", depends_on=["dump"], command="true")
+        self.node.create(name="prune", depends_on=["pack"], command="false")
+        self.node.create(name="report", depends_on=["prune"], command=self.command("report"))
+        self.trigger("dump")
+        self.say("retry", "prune", "--wait", code=4)
+        self.node.patch("/api/v1/jobs/dump", {"params": {"folder": {"default": "old"}}})
+        self.node.patch("/api/v1/jobs/prune", {"command": self.command("$CHRONOS_PARAM_FOLDER")})
+        self.assertIn("report follows", self.say("retry", "report", "--wait"))
+        self.assertEqual((self.did(), self.problems()), (["dump", "old", "report"], []))
+
+    def test_a_trigger_with_a_config_keeps_it(self):
+        self.node.create(name="job", schedule="@manually", command=self.command("plain"))
+        self.fail_for("special")
+        self.trigger("job", config={"command": self.command("special")})
+        self.fail_for()
+        self.say("retry", self.problems()[0]["id"], "--wait")
+        self.assertEqual((self.did(), self.problems()), (["special", "special"], []))
+
+    def test_each_missed_time_runs_if_each_counts_and_otherwise_the_newest(self):
+        for name in ("each", "newest"):
+            self.node.create(name=name, schedule="@hourly", missed_run_policy="ignore", every_run_counts=name == "each",
+                             command=self.command(f"{name}-$CHRONOS_SCHEDULED_TIME"))
+        self.node.stop()
+        self.node.clock.set(START + 3 * HOUR)
+        self.node.start()
+        wait_for(lambda: len(self.problems()) == 2, "the missed times")
+        self.say("retry", "each", "--wait")
+        self.say("retry", "newest", "--wait")
+        self.assertEqual([word.split(":")[0].replace("2035-01-01T", "") for word in self.did()], ["each-01", "each-02", "each-03", "newest-03"])
+        self.assertEqual(self.problems(), [])
+
+    def test_a_backfill_counts_and_names_the_failure_of_a_later_step(self):
+        hours = [rfc3339((START // HOUR - back) * HOUR) for back in (3, 2, 1)]
+        self.node.create(name="extract", schedule="@hourly", command="sleep 10")
+        self.node.create(name="load", depends_on=["extract"], command=f"T=$(echo $CHRONOS_SCHEDULED_TIME | cut -c12-13); {self.command('$T')}")
+        self.fail_for("21")
+        self.node.post("/api/v1/jobs/extract/backfill", {"from": hours[0], "to": hours[2]})
+        self.node.clock.step(15)
+        self.assertEqual([one["failed"] for one in self.node.get("/api/v1/jobs/extract/backfills").json["backfills"]], [1])
+        self.node.clock.step(30)
+        self.assertRegex(self.say("job", "backfill", "extract"), r"load .*chronosctl retry prob_")
+        self.assertIn("T21:00", self.say("run", "get", "load", "-o", "json"))
+        self.fail_for()
+        self.say("retry", "load", "--force", "--wait")
+        self.assertEqual((self.did(), self.problems()), (["21", "21", "22", "23"], []))
+        self.assertIn("T23:00", self.say("run", "get", "load", "-o", "json"))  # the newest due time, not the newest run
+
+    def test_failed_calls(self):
+        self.node.create(name="mail", schedule="@manually", params={"to": {}}, command=self.command("$CHRONOS_PARAM_TO"))
+        self.fail_for("ana", "bo")
+        for name in ("ana", "bo", "cy"):
+            self.say("call", "add", "mail", "--key", name, "-p", f"to={name}")
+        wait_for(lambda: [one["count"] for one in self.problems()] == [2], "the failed calls")
+        self.fail_for("bo")
+        self.assertRegex(self.say("retry", "mail", "--wait", code=4), r"(?s)repeats 2 failed calls.*bo has failed again")
+        self.fail_for()
+        self.say("retry", "mail", "--wait")
+        self.assertEqual((self.did(), self.problems()), (["ana", "ana", "bo", "bo", "bo", "cy"], []))
+
+    def test_work_that_is_certain_to_fail_is_refused(self):
+        self.node.create(name="job", schedule="@manually", command="false")
+        self.trigger("job")
+        self.node.patch("/api/v1/jobs/job", {"params": {"tenant": {}}})
+        self.assertIn("tenant without a default", self.say("retry", "job", code=1))
+
+    def test_a_first_job_is_triggered_with_its_defaults_and_a_later_step_names_the_values(self):
+        self.node.create(name="dump", schedule="@manually", params=REGION, command=self.command("$CHRONOS_PARAM_REGION"))
+        self.node.create(name="load", depends_on=["dump"], command=self.command("load-$CHRONOS_PARAM_REGION"))
+        self.fail_for("us")
+        broken = self.trigger("dump", params={"region": "us"})
+        self.assertNotEqual(self.node.execution(self.trigger("dump"))["round"], broken)
+        self.assertEqual(self.say("round", "get", "dump", "-o", "name").strip(), broken)
+        self.fail_for("load-us")
+        self.assertIn("later time", self.say("round", "resume", "dump", "--wait", code=4))
+        self.trigger("dump", params={"region": "us"})
+        self.fail_for()
+        self.assertIn("region=us", self.say("job", "trigger", "load", "--wait"))
+        self.assertEqual(self.problems(), [])
+
+    def test_a_replay_and_an_approval_say_that_the_job_has_changed(self):
+        self.node.create(name="job", schedule="@manually", approval=True, command=self.command("old"))
+        run = self.node.trigger("job")["id"]
+        self.node.patch("/api/v1/jobs/job", {"command": self.command("new")})
+        self.assertIn("this runs version 1", self.say("run", "approve", run))
+        self.node.ended(run)
+        self.assertIn("this runs version 1", self.say("run", "replay", run, "--dry-run"))
+        self.assertEqual(self.did(), ["old"])
+
+
+class OnHosts(RetryCase):
+    def setUp(self):
+        super().setUp()
+        self.fleet = self.enterContext(Fleet(self.node))
+        self.fleet.add("web-1", "web-2", "web-3")
+
+    def test_only_the_hosts_that_lack_the_work_run_it(self):
+        self.node.create(name="migrate", schedule="@manually", placement=ALL_HOSTS, command=self.command())
+        self.node.create(name="announce", depends_on=["migrate"], command=self.command("announce"))
+        self.fail_for("web-2", "web-3")
+        self.trigger("migrate")
+        self.did()
+        self.fail_for("web-3")
+        self.assertIn("on 2 hosts: web-2, web-3", self.say("round", "resume", "migrate", "--wait", code=4))
+        self.fail_for()
+        self.say("retry", "migrate", "--wait")
+        self.assertEqual((self.did(), self.problems()), (["announce", "web-2", "web-3", "web-3"], []))
+        self.assertIn("on all hosts", self.say("round", "resume", "migrate", "--from", "migrate", "--wait"))
+        self.assertEqual(self.did(), ["announce", "web-1", "web-2", "web-3"])
+
+    def test_a_step_that_a_host_missed_runs_there_and_its_dependents_do_not_run_again(self):
+        self.node.create(name="deploy", schedule="@manually", placement=ALL_HOSTS, rollout={"wait_for_absent": "2s"}, command=self.command())
+        self.node.create(name="announce", depends_on=["deploy"], command=self.command("announce"))
+        self.fleet.agents["web-2"].stop()
+        self.say("job", "trigger", "deploy", "--round", code=4)
+        self.assertIn("absent", self.say("retry", "deploy", "--wait", code=4))
+        self.fleet.agents["web-2"].start()
+        self.say("retry", "deploy", "--wait")
+        self.assertEqual((self.did(), self.problems()), (["announce", "web-1", "web-2", "web-3"], []))
+
+    def test_a_host_with_an_unknown_result_is_left_out_unless_asked(self):
+        self.node.create(name="job", schedule="@manually", placement=ALL_HOSTS, params=REGION, command=f"sleep 5; {self.command()}")
+        self.fail_for("web-1")
+        run = self.node.trigger("job", params={"region": "us"})["id"]
+        self.node.clock.step(1)
+        self.fleet.agents["web-2"].stop()
+        self.node.ended(run)
+        self.fail_for()
+        self.assertIn("left out on web-2", self.say("retry", "job", "--wait", code=4))
+        self.assertEqual((self.needs("jobs/job"), [one["hosts"] for one in self.problems()]), ("include_lost", [["web-2"]]))
+        self.fleet.agents["web-2"].start()
+        self.did()
+        self.say("retry", "job", "--include-lost", "--wait")
+        self.assertEqual((self.did(), self.problems()), (["web-2"], []))
+
+    def test_a_replay_of_failed_hosts_has_the_present_version(self):
+        self.node.create(name="job", schedule="@manually", placement=ALL_HOSTS, command=self.command())
+        self.fail_for("web-2")
+        run = self.trigger("job")
+        self.did()
+        self.node.patch("/api/v1/jobs/job", {"command": self.command("new-$CHRONOS_NODE_ID")})
+        self.assertIn("has changed", self.say("run", "replay", run, "--failed-hosts", "--wait"))
+        self.assertEqual((self.did(), self.problems()), (["new-web-2"], []))
+
+    def test_an_autonomous_job(self):
+        self.node.create(name="job", schedule="@hourly", autonomous=True, placement=ALL_HOSTS, command=self.command())
+        self.fail_for("web-3")
+        self.node.clock.step(HOUR / 2)
+        self.assertEqual(self.did(), ["web-1", "web-2", "web-3"])
+        self.fail_for()
+        self.say("retry", "job", "--wait")
+        self.assertEqual((self.did(), self.problems()), (["web-3"], []))
+
+
+if __name__ == "__main__":
+    unittest.main()
