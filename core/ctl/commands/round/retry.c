@@ -9,6 +9,7 @@
 #include "ctl/commands/job/jobs.h"
 #include "ctl/commands/round/round.h"
 #include "ctl/terminal/text.h"
+#include "lib/base/json.h"
 #include "lib/base/json_get.h"
 
 enum { PROBLEMS_SHOWN_MAX = 50 };

@@ -100,7 +100,7 @@ static void write_ids(struct json_writer *w, const char *key, const struct buffe
     char text[ID_TEXT_SIZE];
     json_key(w, key);
     json_array_begin(w);
-    for (size_t at = 0; at < ids->size; at += ID_SIZE) {
+    for (size_t at = 0; at < ids->size; at += sizeof(struct id)) {
         id_format(EXECUTION_ID_PREFIX, (const struct id *)(ids->data + at), text);
         json_string(w, text);
     }
@@ -114,12 +114,13 @@ static enum status answer_retry(struct change *change, struct state_view *view, 
     struct json_writer w = json_writer_on(change->out);
     (void)view;
     if (change->is_replay && r->rounds.size == 0 && !id_is_zero(&change->result.id))
-        buffer_append(&r->rounds, &change->result.id, ID_SIZE);
+        buffer_append(&r->rounds, &change->result.id, sizeof(struct id));
     if (r->rounds.failed || r->executions.failed)
         return error_no_memory(err);
     json_object_begin(&w);
     json_member_string(&w, "job_name", r->plan.job_name[0] != '\0' ? r->plan.job_name : NULL);
-    round_write_id(&w, "round", EXECUTION_ID_PREFIX, r->rounds.size == ID_SIZE ? (struct id *)r->rounds.data : NULL);
+    round_write_id(&w, "round", EXECUTION_ID_PREFIX,
+                   r->rounds.size == sizeof(struct id) ? (struct id *)r->rounds.data : NULL);
     write_ids(&w, "rounds", &r->rounds);
     write_ids(&w, "executions", &r->executions);
     json_member_int(&w, "calls", r->calls);
@@ -137,10 +138,10 @@ static void note_action(struct retrying *r, const struct retry_action *action)
 {
     r->calls += action->calls;
     if (action->kind == RETRY_RESUME)
-        buffer_append(&r->rounds, &action->round, ID_SIZE);
+        buffer_append(&r->rounds, &action->round, sizeof(struct id));
     if (action->kind != RETRY_RUN || r->run_count == 0)
         return;
-    buffer_append(&r->rounds, &r->runs[0], ID_SIZE);
+    buffer_append(&r->rounds, &r->runs[0], sizeof(struct id));
     buffer_append(&r->executions, r->runs, r->run_count * sizeof *r->runs);
 }
 
