@@ -49,6 +49,12 @@ class RetryCase(CtlCase):
         self.node.clock.step(1)
         return run
 
+    def retry(self, job, *flags):
+        """For work that takes time, which does not pass while chronosctl waits. Returns what it has said."""
+        said = self.say("retry", job, *flags)
+        self.node.clock.step(10)
+        return said
+
     def needs(self, path, **body):
         answer = self.node.post(f"/api/v1/{path}/retry", body)
         self.assertEqual(answer.status, 409, answer)
@@ -185,8 +191,8 @@ class OnHosts(RetryCase):
         self.node.create(name="deploy", schedule="@manually", placement=ALL_HOSTS, rollout={"wait_for_absent": "2s"}, command=self.command())
         self.node.create(name="announce", depends_on=["deploy"], command=self.command("announce"))
         self.fleet.agents["web-2"].stop()
-        self.say("job", "trigger", "deploy", "--round", code=4)
-        self.assertIn("absent", self.say("retry", "deploy", "--wait", code=4))
+        self.say("round", "get", self.trigger("deploy"), "--wait", code=4)
+        self.assertIn("absent", self.retry("deploy"))
         self.fleet.agents["web-2"].start()
         self.say("retry", "deploy", "--wait")
         self.assertEqual((self.did(), self.problems()), (["announce", "web-1", "web-2", "web-3"], []))
@@ -199,11 +205,11 @@ class OnHosts(RetryCase):
         self.fleet.agents["web-2"].stop()
         self.node.ended(run)
         self.fail_for()
-        self.assertIn("left out on web-2", self.say("retry", "job", "--wait", code=4))
+        self.assertIn("left out on web-2", self.retry("job"))
         self.assertEqual((self.needs("jobs/job"), [one["hosts"] for one in self.problems()]), ("include_lost", [["web-2"]]))
         self.fleet.agents["web-2"].start()
         self.did()
-        self.say("retry", "job", "--include-lost", "--wait")
+        self.retry("job", "--include-lost")
         self.assertEqual((self.did(), self.problems()), (["web-2"], []))
 
     def test_a_replay_of_failed_hosts_has_the_present_version(self):

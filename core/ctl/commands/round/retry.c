@@ -40,8 +40,7 @@ static int find_target(struct invocation *invocation, const char **ret_collectio
         return resolve_job(invocation, text, ret);
     }
     *ret_collection = "problems";
-    (void)snprintf(ret, REFERENCE_SIZE, "%s", text);
-    return EXIT_CODE_OK;
+    return resolve_problem(invocation, text, ret);
 }
 
 static void list_choices(struct invocation *invocation, const char *job)
