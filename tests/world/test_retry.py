@@ -191,6 +191,7 @@ class OnHosts(RetryCase):
         self.node.create(name="deploy", schedule="@manually", placement=ALL_HOSTS, rollout={"wait_for_absent": "2s"}, command=self.command())
         self.node.create(name="announce", depends_on=["deploy"], command=self.command("announce"))
         self.fleet.agents["web-2"].stop()
+        self.fleet.await_status("web-2", "lost")
         self.say("round", "get", self.trigger("deploy"), "--wait", code=4)
         self.assertIn("absent", self.retry("deploy"))
         self.fleet.agents["web-2"].start()
@@ -207,10 +208,10 @@ class OnHosts(RetryCase):
         self.fail_for()
         self.assertIn("left out on web-2", self.retry("job"))
         self.assertEqual((self.needs("jobs/job"), [one["hosts"] for one in self.problems()]), ("include_lost", [["web-2"]]))
-        self.fleet.agents["web-2"].start()
-        self.did()
-        self.retry("job", "--include-lost")
-        self.assertEqual((self.did(), self.problems()), (["web-2"], []))
+        self.assertIn("runs on 1 host: web-2", self.say("retry", "job", "--include-lost", "--dry-run"))
+        self.fleet.agents["web-2"].start()  # it reports its success
+        self.node.clock.step(10)
+        self.assertEqual((self.did(), self.problems()), (["web-1", "web-1", "web-2", "web-3"], []))
 
     def test_a_replay_of_failed_hosts_has_the_present_version(self):
         self.node.create(name="job", schedule="@manually", placement=ALL_HOSTS, command=self.command())

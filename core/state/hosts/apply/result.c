@@ -2,6 +2,7 @@
 #include <inttypes.h>
 #include <stdio.h>
 
+#include "state/problems/apply/problems_internal.h"
 #include "state/results/apply/results_internal.h"
 
 void host_names_add(struct host_names *names, const char *name)
@@ -391,6 +392,8 @@ static enum status correct_run(struct rollout *r)
         const struct job_result result = result_of(&run, &e.end);
         status = due_run_repair(r, &result);
     }
+    if (!status && has_rule(a, RULE_PROBLEMS) && !r->row.has_copies && e.end.status != RUN_SUCCESS)
+        return problems_follow_report(a, run.serial, (uint64_t)r->row.values);
     return status || !has_failed || e.end.status != RUN_SUCCESS ? or_absent(status) : heal(a, &run, &e.end);
 }
 

@@ -123,6 +123,8 @@ must_use enum status times_remove_round(struct job_problems *p, struct problem *
 /* --- results.c --- */
 
 must_use enum status problems_follow_placement(struct apply *a, uint64_t serial);
+/* A host has reported late, and its run has still failed. */
+must_use enum status problems_follow_report(struct apply *a, uint64_t serial, uint64_t values);
 
 /* --- conditions.c --- */
 

@@ -326,6 +326,18 @@ enum status problems_note_success(struct apply *a, uint64_t serial)
 
 /* --- hosts that leave --- */
 
+enum status problems_follow_report(struct apply *a, uint64_t serial, uint64_t values)
+{
+    struct job_problems p;
+    bool has_hosts = false;
+    enum status status = apply_exists(a, KEY(&host_problems_table, serial, values), &has_hosts);
+    if (status || !has_hosts)
+        return status;
+    status = job_problems_open(a, serial, &p);
+    p.recovery.error = texts_one("the hosts have reported late that they did the work");
+    return job_problems_close(&p, status ? status : follow_hosts(&p, values, false));
+}
+
 static enum status prune_hosts(struct apply *a, uint64_t serial, uint64_t values, uint32_t host)
 {
     struct job_problems p;

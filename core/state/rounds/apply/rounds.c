@@ -204,7 +204,7 @@ static enum status begin_asked(struct apply *a, const struct job_spec *spec, con
     (void)take_trigger_cause(&a->own, &cause); /* the caller has checked it */
     const int64_t repeat = has_rule(a, RULE_RETRY) ? step_flags_of_repeat(cause.repeat) : 0;
     const bool is_retry = first->trigger == TRIGGER_REPLAY && (cause.job_version == 0 || repeat != 0);
-    first->extras.round_flags |= repeat | (is_retry && has_rule(a, RULE_RETRY) ? ROUND_WAITS : 0);
+    first->extras.round_flags |= repeat | (is_retry && has_rule(a, RULE_RETRY) ? STEP_IS_RESUMED : 0);
     first->extras.params = cause.params;
     first->extras.triggered_by = texts_one(a->origin.principal);
     if (starts_dependents(marks, first) && !values_include(spec->rules.params, cause.params))
