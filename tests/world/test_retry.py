@@ -38,7 +38,7 @@ class RetryCase(CtlCase):
         return sorted(words)
 
     def problems(self):
-        return self.node.get("/api/v1/problems").json["problems"]
+        return [one for one in self.node.get("/api/v1/problems").json["problems"] if one["job_id"]]
 
     def say(self, *words, code=0):
         return "".join(self.ctl(*words, code=code))
