@@ -121,7 +121,8 @@ def change(world, job, name, fields):
     changed = Job(job.key, name, fields, is_disabled=job.is_disabled)
     if ("ping" in fields) != ("ping" in job.fields) and world.is_disturbed:
         raise NothingToDo  # the test can't tell who does the work of the open run
-    answer = unless_refused((422,), world, "PUT", f"/jobs/{job.id}?dry_run=true", world.document(changed))
+    by_team = (403,) if "autonomous" in changed.fields.keys() - job.fields.keys() else ()  # a team with max_running has no autonomous jobs
+    answer = unless_refused((422, *by_team), world, "PUT", f"/jobs/{job.id}?dry_run=true", world.document(changed))
     if (name, changed.fields) == (job.name, job.fields):
         raise NothingToDo
     job.earlier.append((job.shown["version"], job.name, job.fields))
