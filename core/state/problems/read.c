@@ -238,7 +238,10 @@ enum status state_problem_is_effect(struct state_view *view, const struct proble
     *ret = problem_is_echo(problem);
     if (problem->troubles != TROUBLE_BLOCKED || culprit == 0 || culprit == problem->key.serial)
         return STATUS_OK;
-    return has_cause(view, problem, ret, err);
+    /* A row of level 3 is in no index, so the problem of its cause could not name it. */
+    const enum status status =
+        row_exists(view, KEY(&blocked_jobs_table, culprit, problem->key.values, problem->key.serial), ret, err);
+    return status || !*ret ? status : has_cause(view, problem, ret, err);
 }
 
 enum status state_round_has_problem(struct state_view *view, const struct id *round, bool *ret, struct error *err)
