@@ -152,7 +152,7 @@ class WithAlerts(UpgradeCase):
 
     def problems(self):
         problems = self.cluster.leader().get("/api/v1/problems?consistent=true").json["problems"]
-        return {problem["job_name"]: (problem["id"], problem["health"], problem["blocks"]) for problem in problems}
+        return {problem["job_name"]: (problem["id"], problem["health"]) for problem in problems}
 
     def dismiss(self, job):
         return self.cluster.leader().post(f"/api/v1/problems/{self.problems()[job][0]}/dismiss", {"comment": "nobody needs it"})
@@ -198,8 +198,8 @@ class WithAlerts(UpgradeCase):
             self.become(third, NEW)
             self.lead(third)
             problems = self.problems()
-            self.assertEqual({job: rest for job, (_, *rest) in problems.items()},
-                             {"failing": ["failing", ["blocked"]], "hopeless": ["failing", []], "missed": ["missed", []]})
+            self.assertEqual({job: health for job, (_, health) in problems.items()},
+                             {"failing": "failing", "blocked": "blocked", "hopeless": "failing", "missed": "missed"})
             self.problem(self.dismiss("hopeless"), 409, "CONFLICT", "feature level 4")
             self.nothing_was_sent("at-level-3")
 

@@ -31,8 +31,7 @@ def violations(story, problems):
     owed = [work for work, answer in missing.items() if answer == YES and work not in story.in_progress]
     yield from (f"no problem shows missing work: {describe(work)}" for work in owed if not any(is_about(problem, work) for problem in problems))
     for problem in (problem for problem in problems if problem["kind"] in ABOUT_WORK):
-        causes = [work for work, answer in missing.items() if answer >= MAYBE and is_about(problem, work)]
-        yield from has_causes(problem, causes)
+        yield from has_causes(problem, [work for work, answer in missing.items() if answer >= MAYBE])
         own = [work for work in owed if work.job.id == problem["job_id"] and [one for one in problems if is_about(one, work)] == [problem]]
         yield from counts_all(problem, own)
         yield from was_told(story, problem, own)
@@ -40,10 +39,11 @@ def violations(story, problems):
     yield from (f"work was done twice: {describe(work)}" for work in story.ledger.doubled())
 
 
-def has_causes(problem, causes):
-    if not causes:
+def has_causes(problem, missing):
+    if not any(is_about(problem, work) for work in missing):
         yield f"a problem without missing work: {problem['subject']}"
-    elif all(work.machine for work in causes) and (others := set(problem["hosts"]) - {work.machine for work in causes}):
+    region = problem["params"].get("region", "eu")
+    if others := set(problem["hosts"]) - {work.machine for work in missing if (work.job.id, work.region) == (problem["job_id"], region)}:
         yield f"a problem names hosts that miss nothing: {problem['subject']}: {sorted(others)}"
 
 

@@ -85,7 +85,7 @@ class Ledger:
     def is_done(self, work):
         """MAYBE: its host could not report it yet, or its run goes on on other hosts."""
         def is_reported(attempt):
-            absences = self.spans["absent", attempt.machine]
+            absences = self.spans["absent", attempt.machine] + self.spans["gone", attempt.machine]
             return work.open.end < math.inf and not any(span.end == math.inf and span.begin <= attempt.ended.end for span in absences)
         return max((YES if is_reported(one) else MAYBE for one in self.attempts(work) if one.result == "success"), default=NO)
 
@@ -166,7 +166,11 @@ class Ledger:
 
     def known_end(self, attempt):
         absences = [span for span in self.spans["absent", attempt.machine] if span.meets(Span(attempt.started.begin, attempt.latest_end))]
-        return max([attempt.latest_end, *(min(span.end, span.begin + NOTICED_AFTER_S) for span in absences)])
+        return max([attempt.latest_end, *(min(span.end, self.noticed_at(span)) for span in absences)])
+
+    def noticed_at(self, absence):
+        """A node that starts waits for its hosts anew."""
+        return max([absence.begin, *(outage.end for outage in self.spans["outage", None] if outage.meets(absence))]) + NOTICED_AFTER_S
 
     def is_replaced(self, work):
         if work.job.concurrency != "replace" or work.origin == "call" or self.failures(work):
@@ -177,9 +181,9 @@ class Ledger:
         return NO if len(row) == 3 and all(self.was_killed(other) and other.line == work.line for other in row) else MAYBE
 
     def was_killed(self, work):
-        attempts = self.attempts(work)
+        attempts = self.attempts(replace(work, machine=None))
         is_undisturbed = work.withdrawn == work.dismissed == NO and work.open.end < math.inf and not self.met("outage", None, work.open)
-        return work.origin in ("schedule", "trigger") and is_undisturbed and attempts and not any(one.result for one in attempts)
+        return work.origin in ("schedule", "trigger") and is_undisturbed and self.attempts(work) and not any(one.result for one in attempts)
 
     def follows_unwanted(self, work):
         """A step has the class of its cause."""
