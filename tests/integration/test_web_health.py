@@ -122,6 +122,21 @@ class Health(PageCase):
             page.press("transform", "dd a")
             page.sees("transform failed: exit code 3")
 
+    def test_trying_again_after_a_later_success(self):
+        with Node() as node:
+            mended = node.work / "mended"
+            node.create(name="export", schedule="@manually", params={"region": "eu"}, command=f"[ $CHRONOS_PARAM_REGION = eu -o -e {mended} ]")
+            for region in ("us", "eu"):
+                node.ended(node.post("/api/v1/jobs/export/trigger", {"params": {"region": region}}).json["id"])
+            mended.touch()
+            page = self.show(node, "jobs/export")
+            page.press("Try again: " + node.get("/api/v1/problems").json["problems"][0]["subject"])
+            page.sees("It cannot be tried again")
+            page.press("Run it anyway (force)")
+            self.assertTrue(page.until("return document.querySelector('.plan').innerText.includes('region=us') && !document.querySelector('dialog [type=submit]').disabled"))
+            page.press("Run this plan")
+            page.sees(r"OK\.")
+
     def test_a_node_that_fails(self):
         with QuickCluster() as cluster:
             node, bad = cluster.leader(), cluster.followers()[0].name

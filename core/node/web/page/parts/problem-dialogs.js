@@ -1,7 +1,7 @@
 // The dialogs "Try again", with the daemon's plan, and "Dismiss".
 import {h, useEffect, useState} from "../h.js";
 import {call} from "../api.js";
-import {capital, count} from "../words.js";
+import {count} from "../words.js";
 import {Field} from "./form.js";
 import {Ask, Check, noted, say} from "./parts.js";
 
@@ -40,7 +40,7 @@ export function TryAgain({problem, onClose}) {
     h("div", {className: "plan", role: "status"},
       refusal && h("p", {className: "problem"}, `It cannot be tried again: ${refusal}`),
       plan?.map((line, i) => h("p", {key: i}, line)),
-      warnings.map((line) => h("p", {key: line, className: "notice"}, capital(line))),
+      warnings.map((line) => h("p", {key: line, className: "notice"}, line)),
     ),
     offered.map(({name, text}) => h(Check, {key: name, text, checked: Boolean(body[name]), onChange: (isOn) => setBody({...body, [name]: isOn})})),
   );
