@@ -71,6 +71,20 @@ class PlacementAll(TestCase):
             self.assertEqual((triggered["status"], triggered["reason"], triggered["node_id"]), ("pending", "no_node", None))
             self.assertEqual(triggered["executions"], [triggered["id"]])
 
+    def test_a_retry_runs_only_on_the_node_that_failed(self):
+        with self.cluster() as cluster:
+            self.all_have(cluster)
+            leader = cluster.leader()
+            write(leader, name="job", schedule="@manually", command="test $CHRONOS_NODE_ID != chronos-2", placement="all")
+            for one in leader.trigger("job")["executions"]:
+                leader.ended(one)
+            leader.patch("/api/v1/jobs/job", {"command": "true"})
+            done = subprocess.run([CTL, "--server", f"127.0.0.1:{leader.port}", "retry", "job", "--wait"], capture_output=True, text=True, timeout=60)
+            self.assertEqual(done.returncode, 0, done)
+            self.assertIn("runs on chronos-2\n", done.stdout)
+            self.assertEqual([run["node_id"] for run in leader.executions("job") if run["trigger"] == "replay"], ["chronos-2"])
+            self.assertEqual(leader.get("/api/v1/problems").json["problems"], [])
+
     def test_a_node_is_lost(self):
         with self.cluster() as cluster:
             self.all_have(cluster)

@@ -137,6 +137,17 @@ class OnNodes(RetryCase):
         self.say("retry", "mail", "--wait")
         self.assertEqual((self.did(), self.problems()), (["ana", "ana", "bo", "bo", "bo", "cy"], []))
 
+    def test_a_lost_run_is_repeated_only_if_asked(self):
+        self.node.create(name="job", schedule="@manually", on_node_loss="fail", command=f"sleep 5; {self.command('job')}")
+        self.node.trigger("job")
+        self.node.clock.step(1)
+        self.node.kill9()
+        self.node.start()
+        wait_for(self.problems, "the loss")
+        self.assertEqual(self.needs("jobs/job"), "include_lost")
+        self.assertIn("may be done twice", self.retry("job", "--include-lost"))
+        self.assertEqual((self.did(), self.problems()), (["job"], []))
+
     def test_work_that_is_certain_to_fail_is_refused(self):
         self.node.create(name="job", schedule="@manually", command="false")
         self.trigger("job")
@@ -167,6 +178,44 @@ class OnNodes(RetryCase):
         self.assertEqual(self.did(), ["old"])
 
 
+class Rights(RetryCase):
+    def new_node(self):
+        return Node(listens()).require_token(f"chr_{1:064x}")
+
+    def status_for(self, path, **token):
+        secret = self.node.post("/api/v1/tokens", {"name": f"t{len(self.node.get('/api/v1/tokens').json['tokens'])}", **token}).json["token"]
+        return self.node.post(f"/api/v1/{path}/retry?dry_run=true", headers={"Authorization": f"Bearer {secret}"}).status
+
+    def test_a_retry_needs_the_scope_of_all_steps_and_the_role_of_its_config(self):
+        self.node.create(name="a-dump", schedule="@manually", tags={"team": "a"}, command="false")
+        self.node.create(name="b-load", depends_on=["a-dump"], tags={"team": "b"}, command="true")
+        self.node.create(name="other", schedule="@manually", command="true")
+        self.trigger("a-dump")
+        self.trigger("other", config={"command": "false"})
+        scoped = {"role": "operator", "tags": {"team": "a"}}
+        self.assertEqual([self.status_for("jobs/a-dump", **scoped), self.status_for("jobs/other", **scoped)], [403, 404])
+        self.assertEqual([self.status_for("jobs/other", role=role) for role in ("operator", "editor")], [403, 200])
+
+
+class FromLevel3(RetryCase):
+    def new_node(self):
+        return Node(listens(), {"CHRONOS_TEST_FEATURE_LEVEL": "3"})
+
+    def test_a_retry_closes_an_inherited_problem(self):
+        self.node.create(name="dump", schedule="@manually", params=REGION, command=self.command("$CHRONOS_PARAM_REGION"))
+        self.node.create(name="load", depends_on=["dump"], command=self.command("load"))
+        self.fail_for("us")
+        self.trigger("dump", params={"region": "us"})
+        self.assertIn("feature level", self.say("retry", "dump", code=1))
+        self.node.kill9()
+        del self.node.environment["CHRONOS_TEST_FEATURE_LEVEL"]
+        self.node.start()
+        wait_for(lambda: self.node.status()["feature_level"] == 4, "the rise")
+        self.fail_for()
+        self.say("retry", "dump", "--wait")
+        self.assertEqual((self.did(), self.problems()), (["load", "us", "us"], []))
+
+
 class OnHosts(RetryCase):
     def setUp(self):
         super().setUp()
@@ -180,7 +229,8 @@ class OnHosts(RetryCase):
         self.trigger("migrate")
         self.did()
         self.fail_for("web-3")
-        self.assertIn("on 2 hosts: web-2, web-3", self.say("round", "resume", "migrate", "--wait", code=4))
+        self.assertIn("on 2 hosts: web-2, web-3", self.say("round", "resume", "migrate", "--dry-run"))
+        self.say("round", "resume", "migrate", "--wait", code=4)
         self.fail_for()
         self.say("retry", "migrate", "--wait")
         self.assertEqual((self.did(), self.problems()), (["announce", "web-2", "web-3", "web-3"], []))

@@ -169,11 +169,13 @@ static int show_preview(struct invocation *invocation, const cJSON *answer)
     const cJSON *steps = json_get(answer, "steps"), *step;
     const bool is_large = cJSON_GetArraySize(steps) > STEPS_SHOWN_MAX;
     struct listing listing;
+    bool names_hosts = false;
     int left_out = 0;
     if (invocation->format != FORMAT_TABLE)
         return invocation->format == FORMAT_NAME ? EXIT_CODE_OK : invocation_show(invocation, answer);
     listing_init(&listing, invocation, (struct layout){.columns = columns});
     cJSON_ArrayForEach(step, steps) {
+        names_hosts |= json_has_true(step, "only_missing");
         if (is_large && json_has_string(step, "action", "keep"))
             left_out++;
         else
@@ -182,6 +184,8 @@ static int show_preview(struct invocation *invocation, const cJSON *answer)
     const int code = invocation_table(invocation, &listing.table);
     if (left_out > 0)
         buffer_appendf(&invocation->out, "other steps that keep their results: %d\n", left_out);
+    if (names_hosts)
+        round_show_plan(invocation, answer);
     return code;
 }
 
@@ -202,7 +206,8 @@ static int resume_one(struct invocation *invocation, const char *round, bool is_
         buffer_appendf(&invocation->out, "round %s resumed\n", json_get_text(answer, "id"));
     else if (!waits)
         code = round_show(invocation, answer, false);
-    round_show_plan(invocation, answer);
+    if (!is_dry)
+        round_show_plan(invocation, answer);
     show_warnings(NULL, json_get(answer, "warnings"));
     cJSON_Delete(answer);
     return waits ? round_follow(invocation, id) : code;

@@ -1693,6 +1693,7 @@ types:
     like: StepJob
     action: run|mark_done|follow|keep
     changed: boolean - the job was edited since its run
+    only_missing?: boolean - it runs only on the hosts or nodes that lack its work
     has_newer_success?: boolean - the job has succeeded for a later time
     missing_outputs?: list of text - each JOB.NAME that the step needs and the round will lack
 

@@ -338,6 +338,7 @@ enum status round_write_plan(struct round_reader *r, struct graph *graph, const 
         json_member_string(w, "action", resume_action_name(step != NULL ? step->action : RESUME_KEEP));
         json_member_bool(w, "changed", step != NULL && step->is_changed);
         if (step != NULL && (step->action == RESUME_RUN || step->action == RESUME_FOLLOW)) {
+            write_flag(w, "only_missing", step->repeat != REPEAT_EVERYWHERE);
             write_flag(w, "has_newer_success", step->is_overtaken);
             write_missing(r, request, plan, step->serial, w);
         }
