@@ -164,7 +164,7 @@ class HostsTest(CtlCase):
         self.assertIn("db-1", self.err("run", "output", run, "--host", "db-1", code=NOT_FOUND))
         self.assertRegex(self.out(*from_guide("host runs")), rf"\n{run} +clean .* failed ")
         fixed.touch()
-        self.assertIn("runs on 1 host: web-07", self.out(*from_guide("retry", RUN=run), "--dry-run"))
+        self.assertIn("runs on 1 host: web-07", self.out(*from_guide("retry RUN", RUN=run), "--dry-run"))
         self.assertIn("1 host: 1 success\nweb-07: success\n  ok\n", self.out("run", "replay", run, "--failed-hosts", "--wait"))
         self.assertIn("has already repeated these hosts", self.err("run", "replay", run, "--failed-hosts", code=REFUSED))
         for host in ("web-06", "web-07"):

@@ -91,10 +91,11 @@ class OnNodes(RetryCase):
     def test_a_trigger_with_a_config_keeps_it(self):
         self.node.create(name="job", schedule="@manually", command=self.command("plain"))
         self.fail_for("special")
-        self.trigger("job", config={"command": self.command("special")})
+        run = self.trigger("job", config={"command": self.command("special")})
         self.fail_for()
         self.say("retry", self.problems()[0]["id"], "--wait")
         self.assertEqual((self.did(), self.problems()), (["special", "special"], []))
+        self.assertIn("left to repeat", self.say("retry", run, code=1))
 
     def test_each_missed_time_runs_if_each_counts_and_otherwise_the_newest(self):
         for name in ("each", "newest"):
@@ -271,6 +272,7 @@ class OnHosts(RetryCase):
         self.node.patch("/api/v1/jobs/job", {"command": self.command("new-$CHRONOS_NODE_ID")})
         self.assertIn("has changed", self.say("run", "replay", run, "--failed-hosts", "--wait"))
         self.assertEqual((self.did(), self.problems()), (["new-web-2"], []))
+        self.assertIn("left to repeat", self.say("retry", run, code=1))
 
     def test_an_autonomous_job(self):
         self.node.create(name="job", schedule="@hourly", autonomous=True, placement=ALL_HOSTS, command=self.command())

@@ -9,9 +9,10 @@
 #include "node/views/timetable.h"
 #include "state/calls/calls.h"
 #include "state/jobs/selection.h"
+#include "state/retention/history.h"
 #include "state/rows/members.h"
 
-enum { TIMES_READ_MAX = 100000 /* of one range */ };
+enum { TIMES_READ_MAX = 100000 /* of one range */, RUNS_READ_MAX = 1000 };
 
 /* The other work goes on, so the reason becomes a warning. One that the caller can lift says more than others. */
 static enum status or_left_out(struct retry_planner *p, enum status status)
@@ -279,6 +280,27 @@ static enum status plan_job(struct retry_planner *p)
     return status;
 }
 
+/* A round without rows does not know its replays, and the newest one says what is still missing. */
+static enum status follow_replays(struct round_reader *r)
+{
+    const struct id original = r->round.id;
+    struct execution_row run;
+    struct job_marks marks;
+    enum status status = state_get_marks(r->view, (uint64_t)r->round.row.first, &marks, r->err);
+    struct id at = status ? original : marks.newest;
+    for (int i = 0; i < RUNS_READ_MAX && id_compare(&at, &original) != 0; i++, at = run.previous) {
+        if ((status = history_read_run(r->view, &at, &run, r->err)))
+            break;
+        if (run.trigger != TRIGGER_REPLAY || run.scheduled_ms != r->round.row.scheduled_ms || run.status == RUN_SKIPPED)
+            continue;
+        if (run.status == RUN_PENDING)
+            return error_set(r->err, STATUS_CONFLICT, "a replay for this due time is open; wait for its end");
+        if (id_compare(&run.round, &original) == 0)
+            return round_read(r, &at);
+    }
+    return or_absent(status);
+}
+
 /* A resume would drop the config that the trigger of the first step had. */
 static enum status plan_named_round(struct retry_planner *p)
 {
@@ -287,6 +309,10 @@ static enum status plan_named_round(struct retry_planner *p)
     struct step_row first;
     uint64_t serial;
     enum status status = round_read(&r, &p->request->id);
+    for (struct id asked = {{0}}; !status && r.round.is_single && id_compare(&asked, &r.round.id) != 0;) {
+        asked = r.round.id;
+        status = follow_replays(&r);
+    }
     if (status ||
         (status = state_next_step(p->view, &r.round, (uint64_t)r.round.row.first - 1, &serial, &first, p->err)))
         return status;

@@ -235,7 +235,7 @@ static void take_round(const struct earlier *e, const struct job_spec *spec, str
         return;
     cause->no_dependents = round->is_single || (e->step.flags & STEP_IS_ALONE) != 0 ||
                            (e->step.end.status == RUN_SUCCESS && (e->step.flags & STEP_IS_PARTIAL) == 0);
-    if (!round->is_single && spec->placement != PLACEMENT_ALL)
+    if (spec->placement != PLACEMENT_ALL)
         cause->replayed = round->id;
 }
 
