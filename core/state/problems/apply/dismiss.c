@@ -54,7 +54,9 @@ static enum status dismiss_in(struct job_problems *p, struct problem *problem)
         return problem_save(p, problem);
     }
     const bool has_hosts = key->kind == PROBLEM_WORK && key->variant == 0;
-    const enum status status = has_hosts ? owing_hosts_release(p->a, p->serial, key->values, INT64_MAX) : STATUS_OK;
+    /* A host may have failed in a later run that is still open. Nobody has seen that yet. */
+    const int64_t until_ms = problem->is_inherited ? INT64_MAX : problem->last_ms;
+    const enum status status = has_hosts ? owing_hosts_release(p->a, p->serial, key->values, until_ms) : STATUS_OK;
     return status ? status : problem_close(p, problem);
 }
 
