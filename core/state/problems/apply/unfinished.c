@@ -111,7 +111,8 @@ enum status problems_add(struct job_problems *p, const struct work *work, const 
         status = problem_load(p, &key, &problem);
     if (status)
         return status;
-    enum growth growth = problem_is_new(&problem) ? GROWTH_NEW : GROWTH_NONE;
+    /* Nobody may have heard of a problem that was only blocked. */
+    enum growth growth = (problem.troubles & ~TROUBLE_BLOCKED) == 0 ? GROWTH_NEW : GROWTH_NONE;
     if (problem_is_new(&problem) && p->health.summary.problems >= JOB_PROBLEMS_MAX)
         status = STATUS_TOO_MANY;
     else if (key.kind == PROBLEM_TIMES)
