@@ -113,7 +113,8 @@ enum status work_count_replaced(struct apply *a, const struct work *work, const 
         status = read_and_go_back(a, &at, &run, &has_ended);
         if (status)
             break;
-        if (!has_ended || run.status == RUN_SKIPPED || values_key(run.params) != work->values)
+        if (!has_ended || run.status == RUN_SKIPPED || run.trigger == TRIGGER_CALL ||
+            values_key(run.params) != work->values)
             continue;
         if (run.scheduled_ms != due_ms && !is_counted)
             break;
