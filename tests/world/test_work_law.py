@@ -10,8 +10,8 @@ import simulation
 from work_law import operations
 from work_law.story import Story
 
-SEEDS = 64
-KEPT_SEEDS = (69, 85, 124, 133, 192, 245, 305, 388)  # each has failed once
+SEEDS = 80
+KEPT_SEEDS = (1487,)  # each has failed once; 54 is among the others
 
 
 def failure_of(seed):

@@ -7,7 +7,7 @@ from harness import instant
 SLOW_S = 25
 SCRIPT = """
 region=${CHRONOS_PARAM_REGION:-eu}
-say() { echo "$1 $job $CHRONOS_SCHEDULED_TIME $region $CHRONOS_NODE_ID $CHRONOS_EXECUTION_ID $CHRONOS_ATTEMPT" >>journal; }
+say() { echo "$1 $job $CHRONOS_SCHEDULED_TIME $region $CHRONOS_NODE_ID $CHRONOS_EXECUTION_ID $CHRONOS_ATTEMPT $CHRONOS_IDEMPOTENCY_KEY" >>journal; }
 read -r fault seconds <"plan-$job"
 say start
 [ "$seconds" = 0 ] || sleep "$seconds"
@@ -49,6 +49,7 @@ class Journal:
     def __init__(self, folder, now):
         self.folder, self.read_at = folder, now
         self.attempts, self.unended = [], {}
+        self.repeated_calls = {}  # their first times, by idempotency key
         (folder / "script").write_text(SCRIPT)
         self.file = open(folder / "journal", "a+")
 
@@ -62,9 +63,9 @@ class Journal:
     def read(self, now):
         span, self.read_at = Span(self.read_at, now), now
         for line in self.file.readlines():
-            word, job, time, region, machine, execution, number = line.split()
+            word, job, time, region, machine, execution, number, key = line.split()
             if word == "start":
-                self.attempts.append(Attempt(job, instant(time), region, machine, execution, span))
+                self.attempts.append(Attempt(job, self.repeated_calls.get(key) or instant(time), region, machine, execution, span))
                 self.unended[execution, number, machine] = self.attempts[-1]
             else:
                 attempt = self.unended.pop((execution, number, machine))

@@ -2,7 +2,7 @@
 operation of the test explains it. Each problem about work has such a cause, each open alert has a problem, and no work is done twice."""
 from harness import instant, rfc3339
 
-from work_law.ledger import MAYBE, YES
+from work_law.ledger import MAYBE, NO, YES
 
 ABOUT_WORK = ("work", "times", "calls")
 TOLD_AT_ONCE = 10  # problems of a job
@@ -23,7 +23,9 @@ def is_about(problem, work):
     machines = problem["hosts"] + problem["nodes"]
     if is_own and work.machine and machines and work.machine not in machines:
         return False
-    return problem["params"].get("region", "eu") == work.region and instant(problem["since"]) <= work.time <= instant(problem["scheduled_time"])
+    is_of_backlog = problem["kind"] == "work" and (work.job.parent or work.job).fields.get("autonomous")  # it names only its newest failure
+    since = 0 if is_of_backlog and work.dismissed == NO else instant(problem["since"])
+    return problem["params"].get("region", "eu") == work.region and since <= work.time <= instant(problem["scheduled_time"])
 
 
 def violations(story, problems):
@@ -62,7 +64,8 @@ def was_told(story, problem, own):
     ids = [event.get("problem") for event in told]
     if not named and len(set(ids)) < TOLD_AT_ONCE:
         yield f"no message names a problem: {problem['subject']}"
-    if named and len(set(ids)) == len(ids) and has_grown(story.ledger, job, own, instant(told[-1]["at"])):  # a second growth may wait for an hour
+    is_first_growth = named and len(set(ids)) == len(ids) and not was_paused  # a later one may wait for an hour
+    if is_first_growth and has_grown(story.ledger, job, own, instant(told[-1]["at"])):
         yield f"no message says that a problem grew after a success: {problem['subject']}"
 
 

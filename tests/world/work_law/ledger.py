@@ -112,7 +112,8 @@ class Ledger:
     def is_unwanted(self, work):
         if work.machine and self.met("gone", work.machine, Span(work.open.begin)):
             return MAYBE if self.met("gone", work.machine, work.open) else YES
-        if self.failures(work) >= work.job.attempts and work.origin != "call":
+        may_be_unheard = work.withdrawn and self.met("absent", work.machine, work.open)
+        if self.failures(work) >= work.job.attempts and work.origin != "call" and not may_be_unheard:
             return NO
         return max(work.withdrawn, self.is_switched_off(work), self.is_left_out_by_host(work), self.is_dropped(work), self.is_replaced(work),
                    self.follows_unwanted(work))
@@ -147,8 +148,9 @@ class Ledger:
         if work.job.concurrency not in ("forbid", "queue") or work.origin in ("backfill", "call") or self.attempts(work):
             return NO
         others, moment, answer = self.attempts_in_line(work), self.arrival(work), NO
-        if not work.job.fields.get("every_run_counts") and any(other.open.meets(moment) for other in self.others_in_line(work)):
-            answer = MAYBE  # a run that still waits does the same work
+        open_beside = [other for other in self.others_in_line(work) if other.open.meets(moment)]
+        if any(self.failures(other) or not work.job.fields.get("every_run_counts") for other in open_beside):
+            answer = MAYBE  # a run that waits for its start or its retry does the same work
         if work.job.fields.get("rollout", {}).keys() & {"at_once", "first"}:  # a host waits for the others
             others = self.attempts_in_line(replace(work, machine=None))
         is_plain = work.job.concurrency == "forbid" and not work.job.parent and not any(self.met(*what, work.open) for what in self.spans)
@@ -182,7 +184,8 @@ class Ledger:
 
     def was_killed(self, work):
         attempts = self.attempts(replace(work, machine=None))
-        is_undisturbed = work.withdrawn == work.dismissed == NO and work.open.end < math.inf and not self.met("outage", None, work.open)
+        is_away = any(self.met(what, whom, work.open) for what, whom in list(self.spans) if what in ("outage", "absent"))
+        is_undisturbed = work.withdrawn == work.dismissed == NO and work.open.end < math.inf and not is_away and "timeout" not in work.job.fields
         return work.origin in ("schedule", "trigger") and is_undisturbed and self.attempts(work) and not any(one.result for one in attempts)
 
     def follows_unwanted(self, work):

@@ -95,9 +95,9 @@ def cancel(story):
     run = story.numbers.choice(story.runs)
     story.api("POST", f"/executions/{run['id']}/cancel")
     for work in story.ledger.work:
-        if (work.job.id, work.time, work.region) == (run["job_id"], instant(run["scheduled_time"]), run.get("params", {}).get("region", "eu")):
+        if (work.job.id, work.time, work.region) == (run["job_id"], story.time_of(run), run.get("params", {}).get("region", "eu")):
             attempts = story.ledger.attempts(work)
-            is_plain = len(attempts) == 1 and attempts[0].execution == run["id"] and not story.agents
+            is_plain = len(attempts) == 1 and attempts[0].execution == run["id"] and run["trigger"] != "replay" and not story.agents
             work.withdrawn = max(work.withdrawn, (YES if is_plain and not attempts[0].result else MAYBE) if work in story.in_progress else NO)
     return f"{run['job_name']} for {run['scheduled_time']}"
 
@@ -117,6 +117,19 @@ def dismiss(story):
         is_in_others = work in story.in_progress or sum(is_about(other, work) for other in story.problems) > 1
         work.dismissed = max(work.dismissed, MAYBE if is_in_others else YES)
     return problem["subject"]
+
+
+@operation(3)
+def retry(story, includes_lost=None):
+    """It asks for no new work, so it may not repeat a success."""
+    if not (problem := a_problem(story)):
+        return None
+    for failed in story.api("GET", f"/jobs/{story.first.id}/calls?status=failed")["calls"] if problem["kind"] == "calls" else ():
+        time = story.journal.repeated_calls.setdefault(failed["idempotency_key"], instant(failed["at"]))
+        story.repeated[failed["key"]] = time
+    body = {"force": True, "include_lost": includes_lost or story.numbers.random() < 0.5}
+    answer = story.api("POST", f"/problems/{problem['id']}/retry", body, may_refuse=(409,))
+    return answer and f"{problem['subject']}: {answer['plan']} {answer['warnings']}"
 
 
 @operation(1.5)
@@ -240,6 +253,15 @@ def mend(story):
     story.note("all is mended")
 
 
+def settle(story):
+    for _ in range(ENDS_WITHIN_BEATS):
+        story.wait(1)
+        story.check()
+        if not story.in_progress:
+            return
+    raise AssertionError("runs stay open")
+
+
 def play(story):
     story.start()
     perform(story, plan)
@@ -250,12 +272,9 @@ def play(story):
         story.check()
         story.wait_until(OPERATE_AT_S)
     mend(story)
-    for _ in range(ENDS_WITHIN_BEATS):
-        story.wait(1)
-        story.check()
-        if not story.in_progress:
-            break
-    assert not story.in_progress, "runs stay open"
+    settle(story)
+    if story.problems and perform(story, retry, True):
+        settle(story)
     while perform(story, dismiss):
         pass
     story.check()

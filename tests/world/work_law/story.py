@@ -64,6 +64,7 @@ class Story(contextlib.ExitStack):
         self.numbers, self.kind = random.Random(seed), KINDS[seed % len(KINDS)]
         self.jobs = {job.key: job for job in draw_jobs(self.numbers, self.kind)}
         self.first = self.jobs["first"]
+        self.repeated = {}  # the first time of a call, by key
         self.agents, self.pauses, self.problems, self.runs, self.in_progress, self.diary = {}, {}, [], [], set(), []
 
     def start(self):
@@ -149,10 +150,16 @@ class Story(contextlib.ExitStack):
     def read_problems(self):
         return self.api("GET", "/problems?limit=1000")["problems"]
 
+    def time_of(self, run):
+        """A call that is repeated gets a new time, which is none of the test."""
+        time = instant(run["scheduled_time"])
+        is_repeated = run["trigger"] == "call" and all(work.time != time for work in self.ledger.work)
+        return self.repeated[run["call"]["key"]] if is_repeated else time
+
     def find_work_in_progress(self):
         """The law judges work when no run, call or backfill is open for it. The end of the story shows that none stays open."""
         self.runs = [run for run in self.api("GET", "/executions?status=pending,running&limit=1000")["executions"] if run["trigger"] != "notification"]
-        times = [(run["job_id"], instant(run["scheduled_time"])) for run in self.runs]
+        times = [(run["job_id"], self.time_of(run)) for run in self.runs]
         origins = {work.origin for work in self.ledger.work}
         queued = {"call": "call" in origins and self.api("GET", f"/jobs/{self.first.id}").get("call_counts", {}).get("waiting"),
                   "backfill": "backfill" in origins and self.api("GET", f"/jobs/{self.first.id}/backfills")["backfills"]}
