@@ -1,0 +1,112 @@
+"""Problems between features. The work law has found each of these cases."""
+import unittest
+
+from world import START, Fleet, Node, listens
+
+from harness import TestCase, instant, rfc3339
+from laws.inbox import Inbox
+
+EACH_MINUTE = "* * * * *"
+REGION = {"region": {"default": "eu"}}
+
+
+class Mixed(TestCase):
+    def setUp(self):
+        self.inbox = self.enterContext(Inbox())
+        self.node = self.enterContext(Node(listens()))
+        self.node.put("/api/v1/notifiers/chat", self.inbox.notifier("chat"))
+
+    def until(self, seconds):
+        self.node.clock.step(START + seconds - self.node.clock.now())
+
+    def problems(self):
+        return [problem for problem in self.node.get("/api/v1/problems").json["problems"] if problem["kind"] in ("work", "times")]
+
+    def dismiss(self, problem):
+        self.assertEqual(self.node.post(f"/api/v1/problems/{problem['id']}/dismiss", {"comment": "not needed"}).status, 200)
+
+    def hosts(self, *names):
+        fleet = self.enterContext(Fleet(self.node))
+        fleet.add(*names)
+        return fleet
+
+    def due_runs(self, job):
+        return [run["status"] for run in reversed(self.node.executions(job)) if run["trigger"] == "schedule"]
+
+    def test_a_problem_from_a_pause_is_told_although_the_alert_is_open(self):
+        self.node.create(name="job", schedule="@manually", command="false", params=REGION)
+        self.node.trigger("job")
+        self.until(5)
+        pause = self.node.post("/api/v1/pauses", {"jobs": ["job"]}).json["id"]
+        self.node.trigger("job", params={"region": "us"})
+        self.until(10)
+        self.node.delete(f"/api/v1/pauses/{pause}")
+        self.until(15)
+        self.assertEqual([(notice.event, notice.details.get("about")) for notice in self.inbox.accepted], [("failed", None), ("failed", "region=us")])
+
+    def test_a_step_that_was_blocked_and_then_fails_is_told_beside_its_other_problem(self):
+        fault = self.node.work / "fault"
+        self.node.create(name="first", schedule=EACH_MINUTE, command=f"[ ! -e {fault} ]", params=REGION)
+        self.node.create(name="step", depends_on=["first"], command="false")
+        self.node.trigger("first", params={"region": "us"})
+        self.until(5)
+        fault.touch()
+        self.until(65)
+        fault.unlink()
+        self.until(125)
+        self.assertEqual([event for job, event in self.inbox.events("chat") if job == "step"], ["failed", "failed"])
+
+    def test_the_dismissal_of_a_backfill_leaves_the_other_blocked_times(self):
+        fault = self.node.work / "fault"
+        fault.touch()
+        self.node.create(name="first", schedule=EACH_MINUTE, command=f"[ ! -e {fault} ]")
+        self.node.create(name="step", depends_on=["first"], command="true", every_run_counts=True)
+        self.node.post("/api/v1/jobs/first/backfill", {"from": rfc3339(START - 600), "to": rfc3339(START - 600)})
+        self.until(65)
+        fault.unlink()
+        self.until(125)
+        backfill, step = self.problems()
+        self.dismiss(backfill)
+        self.assertEqual([(problem["id"], problem["job_name"], problem["health"]) for problem in self.problems()], [(step["id"], "step", "blocked")])
+
+    def test_a_dismissal_spares_the_failure_in_a_run_that_is_still_open(self):
+        fleet = self.hosts("web-1", "web-2")
+        fleet.job("job")
+        fleet.fail("job", "web-1", "web-2")
+        fleet.run("job")
+        fleet.agents["web-2"].stop()
+        self.until(10)
+        self.node.trigger("job")
+        self.until(15)
+        self.dismiss(*self.problems())
+        fleet.agents["web-2"].start()
+        self.until(25)
+        self.assertEqual([problem["hosts"] for problem in self.problems()], [["web-1", "web-2"]])
+
+    def test_times_that_all_hosts_missed_do_not_look_like_those_of_one(self):
+        fleet = self.hosts("web-1", "web-2")
+        fleet.job("job", schedule=EACH_MINUTE, missed_run_policy="ignore")
+        fleet.fail("job", "web-2")
+        self.until(65)
+        self.node.stop()
+        self.until(150)
+        self.node.start()
+        self.until(155)
+        self.assertEqual([(problem["hosts"], instant(problem["scheduled_time"])) for problem in self.problems()], [([], START + 120)])
+
+    def test_every_run_counts_drops_no_time_beside_one_that_only_waits(self):
+        self.node.create(name="job", schedule=EACH_MINUTE, command='[ "$CHRONOS_PARAM_REGION" = eu ] || sleep 150', params=REGION, every_run_counts=True)
+        self.node.trigger("job", params={"region": "us"})
+        self.until(160)
+        self.assertEqual(self.due_runs("job"), ["success", "success"])
+
+    def test_an_agent_lets_a_due_time_wait_for_a_trigger_with_other_values(self):
+        self.hosts("web-1").job("job", schedule=EACH_MINUTE, command='[ "$CHRONOS_PARAM_REGION" = eu ] || sleep 90', params=REGION, autonomous=True)
+        self.until(10)
+        self.node.trigger("job", params={"region": "us"})
+        self.until(110)
+        self.assertEqual(self.due_runs("job"), ["success"])
+
+
+if __name__ == "__main__":
+    unittest.main()
