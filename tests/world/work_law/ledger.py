@@ -59,7 +59,7 @@ class Work:
 
 class Ledger:
     def __init__(self, journal):
-        self.journal, self.work = journal, []
+        self.journal, self.work, self.retries = journal, [], []  # `retries` has their times
         self.spans = collections.defaultdict(list)  # by (what, of whom): paused and disabled jobs; absent, drained and gone hosts; the outage of the node
 
     def begin(self, what, whom, now):
@@ -111,7 +111,8 @@ class Ledger:
 
     def is_unwanted(self, work):
         if work.machine and self.met("gone", work.machine, Span(work.open.begin)):
-            return MAYBE if self.met("gone", work.machine, work.open) else YES
+            is_single_time = work.origin == "backfill" or work.job.fields.get("every_run_counts")  # its problem knows no hosts
+            return MAYBE if is_single_time or self.met("gone", work.machine, work.open) else YES
         may_be_unheard = work.withdrawn and self.met("absent", work.machine, work.open)
         if self.failures(work) >= work.job.attempts and work.origin != "call" and not may_be_unheard:
             return NO
@@ -177,7 +178,8 @@ class Ledger:
     def is_replaced(self, work):
         if work.job.concurrency != "replace" or work.origin == "call" or self.failures(work):
             return NO
-        if not any(other.job is work.job and other.time != work.time and other.open.meets(work.open) for other in self.work):
+        has_rival = any(other.job is work.job and other.time != work.time and other.open.meets(work.open) for other in self.work)
+        if not has_rival and not any(map(work.open.has, self.retries)):
             return NO
         row = [other for other in self.work if other.job is work.job and other.machine == work.machine and other.time <= work.time][-3:]
         return NO if len(row) == 3 and all(self.was_killed(other) and other.line == work.line for other in row) else MAYBE

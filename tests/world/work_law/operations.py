@@ -125,10 +125,10 @@ def retry(story, includes_lost=None):
     if not (problem := a_problem(story)):
         return None
     for failed in story.api("GET", f"/jobs/{story.first.id}/calls?status=failed")["calls"] if problem["kind"] == "calls" else ():
-        time = story.journal.repeated_calls.setdefault(failed["idempotency_key"], instant(failed["at"]))
-        story.repeated[failed["key"]] = time
+        story.journal.repeated_calls.setdefault(failed["idempotency_key"], instant(failed["at"]))
     body = {"force": True, "include_lost": includes_lost or story.numbers.random() < 0.5}
     answer = story.api("POST", f"/problems/{problem['id']}/retry", body, may_refuse=(409,))
+    story.ledger.retries += [story.now] * bool(answer)
     return answer and f"{problem['subject']}: {answer['plan']} {answer['warnings']}"
 
 

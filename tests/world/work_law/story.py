@@ -64,7 +64,6 @@ class Story(contextlib.ExitStack):
         self.numbers, self.kind = random.Random(seed), KINDS[seed % len(KINDS)]
         self.jobs = {job.key: job for job in draw_jobs(self.numbers, self.kind)}
         self.first = self.jobs["first"]
-        self.repeated = {}  # the first time of a call, by key
         self.agents, self.pauses, self.problems, self.runs, self.in_progress, self.diary = {}, {}, [], [], set(), []
 
     def start(self):
@@ -151,10 +150,8 @@ class Story(contextlib.ExitStack):
         return self.api("GET", "/problems?limit=1000")["problems"]
 
     def time_of(self, run):
-        """A call that is repeated gets a new time, which is none of the test."""
-        time = instant(run["scheduled_time"])
-        is_repeated = run["trigger"] == "call" and all(work.time != time for work in self.ledger.work)
-        return self.repeated[run["call"]["key"]] if is_repeated else time
+        """A call that is repeated gets a new time; the test knows it by its first one."""
+        return self.journal.repeated_calls.get(run.get("idempotency_key")) or instant(run["scheduled_time"])
 
     def find_work_in_progress(self):
         """The law judges work when no run, call or backfill is open for it. The end of the story shows that none stays open."""
