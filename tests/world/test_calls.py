@@ -154,7 +154,7 @@ class OneNode(CtlCase):
             self.assertEqual(self.job("remind")["health"]["state"], "ok")
             wait_for(lambda: b"recovered" in chat.received[-1][3], "the recovery")
             self.assertEqual(len(chat.received), 2)
-            self.assertIn("failed calls were dropped", json.loads(chat.received[-1][3])["text"])
+            self.assertIn("or were dropped", json.loads(chat.received[-1][3])["text"])
 
     def test_more_failed_calls_than_one_entry_takes(self):
         self.remind(command="true", enabled=False, retry_policy={"max_attempts": 1})

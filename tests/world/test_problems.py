@@ -120,6 +120,32 @@ class Values(Case):
         self.assertEqual([event["problems"] for event in self.events()[11:]], [1001])
 
 
+class Steps(Case):
+    def test_a_step_that_a_resume_skips_keeps_its_problem(self):
+        self.job("a")
+        self.job("b", depends_on=["a"])
+        self.fails("a")
+        failed = self.trigger("a")
+        self.fails()
+        self.api("POST", "/pauses", {"jobs": ["b"], "reason": "work"})
+        self.api("POST", f"/rounds/{failed}/resume")
+        self.node.clock.step(1)
+        self.assertEqual(self.problems("job_name", "cause"), [("b", "skipped, because it was paused when its round went on")])
+
+    def test_a_refusal_ends_the_work_below_it(self):
+        self.job("a")
+        self.job("b", depends_on=["a"], approval=True)
+        self.job("c", depends_on=["b"])
+        self.fails("a")
+        failed = self.trigger("a")
+        self.fails()
+        self.api("POST", f"/rounds/{failed}/resume")
+        self.node.clock.step(1)
+        self.api("POST", f"/executions/{self.node.executions('b')[0]['id']}/refuse")
+        self.node.clock.step(1)
+        self.assertEqual(self.problems(), [])
+
+
 class Times(Case):
     def test_a_later_success_covers_and_says_what_was_not_repeated(self):
         self.job("nightly", schedule="@hourly")
@@ -174,6 +200,21 @@ class Calls(Case):
         self.assertEqual((self.problems("kind", "count"), len(self.events())), ([("calls", 4)], 2))
         self.node.clock.step(HOUR_S)
         self.assertEqual([event["failed_calls"] for event in self.events()[1:]], [3, 4])
+
+    def test_a_repeated_call_stays_until_it_has_succeeded_and_a_dismissed_one_stays_out(self):
+        self.job("a", "sleep 10;", params=["who"])
+        self.fails("a")
+        for key in ("dismissed", "repeated"):
+            for problem in self.problems():
+                self.dismiss(problem)
+            self.call(key, key)
+            self.node.clock.step(15)
+        self.fails()
+        self.assertEqual(self.api("POST", "/jobs/a/retry")["call_keys"], ["repeated"])
+        self.assertEqual(self.problems("count"), [(1,)])
+        self.api("POST", "/jobs/a/retry", status=409)
+        self.node.clock.step(15)
+        self.assertEqual((self.problems(), self.api("GET", "/jobs/a")["call_counts"]["failed"]), ([], 1))
 
     def test_a_success_covers_its_key(self):
         self.job("a", params=["who"])

@@ -589,6 +589,18 @@ static void warn_of_crowd(struct parsing *p)
                          SCHEDULER_CROWD);
 }
 
+/* A time that `concurrency` drops is not wanted, so it is no problem. */
+static void warn_of_dropped_times(struct parsing *p)
+{
+    const struct job_spec *spec = &p->job->spec;
+    const bool drops = spec->concurrency != CONCURRENCY_QUEUE_ALL && spec->concurrency != CONCURRENCY_ALLOW;
+    int64_t first_ms, second_ms;
+    if (spec->rules.every_run_counts && drops && schedule_next(p->schedule, p->defaults->now_ms, &first_ms) &&
+        schedule_next(p->schedule, first_ms, &second_ms) && spec->timeout_ms > second_ms - first_ms)
+        job_warnings_add(&p->job->warnings, "/concurrency",
+                         "drops due times if a run is slow, also with every_run_counts; queue_all keeps them");
+}
+
 static void warn_of_spread(struct parsing *p)
 {
     int64_t first_ms, second_ms;
@@ -669,6 +681,7 @@ static void parse(struct parsing *p)
         bounds_warn_of_last_day(p->schedule, after_last_day_ms, p->job);
         warn_of_crowd(p);
         warn_of_spread(p);
+        warn_of_dropped_times(p);
         references_warn_of_required(p->defaults, p->input, p->job);
         config_warn_sandbox(job_has_hosts(p->input) ? NULL : p->defaults->runner, p->config, p->job);
     }

@@ -28,7 +28,7 @@ static inline int64_t calls_now_us(const struct apply *a)
 
 /* --- state/health/apply/health.c --- */
 
-/* The job has so many failed calls now. `failure`: the run of the one that was added; NULL: there are fewer. */
+/* The problem of the job has so many calls now. `failure`: the run of the one that was added; NULL: there are fewer. */
 must_use enum status health_count_calls(struct apply *a, uint64_t serial, const struct job_marks *marks, int64_t failed,
                                         const struct job_result *failure);
 
@@ -50,6 +50,21 @@ must_use enum status queue_add(struct call_queue *q, const struct call *call);
 must_use enum status queue_remove(struct call_queue *q, const struct row_key *at, struct call *ret);
 /* Deletes the rows of a loaded call; the caller saves its group. */
 must_use enum status queue_delete_rows(struct call_queue *q, const struct call *call);
+
+/* --- failed.c --- */
+
+int64_t queue_count_unfinished(const struct call_queue *q); /* the calls that the job's problem has */
+must_use enum status failed_add(struct call_queue *q, struct call *call);
+/* `at`: a key of failed_calls_table. NOT_FOUND. With `repeats`, it stays in the problem until repeat_end. */
+must_use enum status failed_remove(struct call_queue *q, const struct row_key *at, bool repeats, struct call *ret);
+/* A success covers the failed calls with its key that were added before it. */
+must_use enum status failed_cover(struct call_queue *q, const struct call *call);
+/* The call has ended, or is deleted. Nothing happens unless it was being repeated. */
+must_use enum status repeat_end(struct call_queue *q, const struct call *call);
+/* The failed calls stay listed, but are no problem any more. */
+must_use enum status calls_dismiss(struct apply *a, uint64_t serial);
+
+/* --- queue.c: groups --- */
 
 must_use enum status group_load(struct call_queue *q, const char *name, struct call_group *ret); /* zeros: none */
 bool group_is_full(const struct call_queue *q, const char *name, const struct call_group *group);

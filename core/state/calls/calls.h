@@ -23,6 +23,7 @@ struct call {
     struct id execution; /* its newest run; zero: none. A call that has had a run is not changed by its key */
     int64_t attempts;    /* of that run */
     struct bytes error;  /* one text, or empty; borrowed */
+    int64_t failed_ms;   /* level 4, of a failed call: a stamp */
 };
 
 /* A job without calls has no row. */
@@ -35,7 +36,14 @@ struct call_counts {
     /* 1: an edit has changed the limits, and the groups from `review_from` on have not followed yet. */
     int64_t is_reviewing;
     char review_from[CALL_GROUP_MAX + 2];
+    /* Level 4. The job's problem has the failed calls that are not dismissed, and those that are being repeated. */
+    int64_t repeated;                /* rows of repeated_calls_table */
+    int64_t dismissed, dismissed_ms; /* calls that had failed by this stamp */
 };
+static inline bool call_is_dismissed(const struct call_counts *counts, const struct call *failed)
+{
+    return counts->dismissed > 0 && failed->failed_ms <= counts->dismissed_ms;
+}
 
 /* Why a job cannot run calls, as the name of its field; NULL: it can. */
 const char *calls_obstacle(const struct job_rules *rules, bool is_on_all_nodes);

@@ -39,6 +39,9 @@ static const struct member_field counts_fields[] = {
     INT(8, call_counts, held_ms),
     INT(9, call_counts, is_reviewing),
     STRING(10, call_counts, review_from),
+    INT(11, call_counts, repeated),
+    INT(12, call_counts, dismissed),
+    INT(13, call_counts, dismissed_ms),
 };
 static const struct member_field group_fields[] = {
     INT(1, call_group, running),
@@ -48,8 +51,9 @@ static const struct member_field group_fields[] = {
 };
 enum { QUEUE_FIELDS = 6 }; /* the others are in the key */
 static const struct member_field call_fields[] = {
-    STRING(1, call, key),  BYTES(2, call, params), INT(3, call, losses), ID(4, call, execution), INT(5, call, attempts),
-    TEXTS(6, call, error), STRING(7, call, group), INT(8, call, at_ms),  ID(9, call, id),
+    STRING(1, call, key),   BYTES(2, call, params),   INT(3, call, losses),   ID(4, call, execution),
+    INT(5, call, attempts), TEXTS(6, call, error),    STRING(7, call, group), INT(8, call, at_ms),
+    ID(9, call, id),        INT(10, call, failed_ms),
 };
 
 static void take_place(const struct row_key *key, void *row)
@@ -269,6 +273,16 @@ const struct row_table call_turns_table = {
     .key = {KEY_KIND(4), KEY_U64, KEY_U64, KEY_U64},
     ROW_CODEC(struct call_turn, turn),
     .limit = {LIMIT_OWNER, "its group"},
+};
+
+/* Key: key, id. A failed call that waits for another run, or has one. */
+const struct row_table repeated_calls_table = {
+    .name = "repeated_calls",
+    .store = STATE_COPIES,
+    .key = {KEY_KIND(134), KEY_U64, KEY_TEXT(0, CALL_KEY_MAX), KEY_ID},
+    ROW_EMPTY,
+    .limit = {LIMIT_OWNER, "the problem of its job, until the call ends"},
+    .needs = {&sched_table, {0}, NULL},
 };
 
 /* Key: key, id. */

@@ -58,14 +58,18 @@ uint64_t problem_id_serial(const struct id *id)
 void problem_about(const struct problem *problem, int64_t due_ms, bool has_time, char ret[PROBLEM_ABOUT_SIZE])
 {
     const enum problem_kind kind = problem->key.kind;
+    const bool has_values = problem->values[0] != '\0';
+    const char *config = kind != PROBLEM_WORK || problem->key.variant == 0 ? ""
+                         : has_values                                      ? ", changed config"
+                                                                           : "changed config";
     char time[TIME_TEXT_SIZE];
     if (due_ms == 0 || !(kind == PROBLEM_TIMES || (has_time && (kind == PROBLEM_WORK || kind == PROBLEM_DEADLINE)))) {
-        (void)snprintf(ret, PROBLEM_ABOUT_SIZE, "%s", problem->values);
+        (void)snprintf(ret, PROBLEM_ABOUT_SIZE, "%s%s", problem->values, config);
         return;
     }
     time_format(due_ms, time);
-    (void)snprintf(ret, PROBLEM_ABOUT_SIZE, "due %.10s %.8s UTC%s%s", time, time + 11,
-                   problem->values[0] != '\0' ? ", " : "", problem->values);
+    (void)snprintf(ret, PROBLEM_ABOUT_SIZE, "due %.10s %.8s UTC%s%s%s", time, time + 11,
+                   has_values || config[0] != '\0' ? ", " : "", problem->values, config);
 }
 
 void problem_subject(const char *job, const char *about, const char *hosts, struct buffer *out)

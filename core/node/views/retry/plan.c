@@ -11,6 +11,7 @@
 #include "state/jobs/selection.h"
 #include "state/retention/history.h"
 #include "state/rows/members.h"
+#include "state/tables.h"
 
 enum { TIMES_READ_MAX = 100000 /* of one range */, RUNS_READ_MAX = 1000 };
 
@@ -117,6 +118,7 @@ static enum status plan_times(struct retry_planner *p, const struct problem *pro
 /* --- failed calls --- */
 
 struct listed_calls {
+    struct call_counts counts;
     struct retry_planner *planner;
     uint64_t serial;
     struct retry_action *action; /* the newest one; NULL: none */
@@ -129,6 +131,8 @@ static bool add_call(void *arg, const struct call *call)
     struct listed_calls *calls = arg;
     struct retry_plan *plan = calls->planner->plan;
     struct call named = *call;
+    if (call_is_dismissed(&calls->counts, call))
+        return true;
     if (call->losses > 0 && !calls->planner->request->includes_lost) {
         calls->lost++;
         return true;
@@ -153,7 +157,11 @@ static enum status plan_calls(struct retry_planner *p, const struct problem *pro
     struct listed_calls calls = {.planner = p, .serial = problem->key.serial};
     struct call_query query = {.serial = calls.serial, .status = CALL_FAILED};
     const uint32_t first = p->plan->count;
-    enum status status;
+    enum status status = row_get_or_zeros(p->view, KEY(&call_counts_table, calls.serial), &calls.counts, p->err);
+    if (status)
+        return status;
+    if (calls.counts.of[CALL_FAILED] == calls.counts.dismissed)
+        return or_left_out(p, error_set(p->err, STATUS_CONFLICT, "%s is already repeating its failed calls", job));
     do
         status = state_list_calls(p->view, &query, add_call, &calls, p->err);
     while (!status && !calls.lacks_memory && query.cursor_size > 0 && calls.count + calls.lost < RETRY_CALLS_MAX);

@@ -30,26 +30,22 @@ static enum status put_call(struct call_queue *q, struct call *call)
     return queue_add(q, call);
 }
 
-static enum status drop_failed(struct call_queue *q, const struct row_key *key)
-{
-    q->counts.of[CALL_FAILED]--;
-    return apply_delete(q->a, key);
-}
-
 /* NOT_FOUND: there is none. */
 static enum status delete_first(struct call_queue *q, const char *key)
 {
     struct row_key at;
     struct call old;
     enum status status = apply_first_key(q->a, KEY(&calls_by_key_table, q->serial, key), &at);
-    if (status == STATUS_OK)
-        return queue_remove(q, &at, &old);
+    if (status == STATUS_OK) {
+        status = queue_remove(q, &at, &old);
+        return status ? status : repeat_end(q, &old);
+    }
     if (status != STATUS_NOT_FOUND)
         return status;
     status = apply_first_key(q->a, KEY(&failed_calls_table, q->serial, key), &at);
     if (status)
         return status;
-    return drop_failed(q, &at);
+    return failed_remove(q, &at, false, &old);
 }
 
 static enum status delete_calls(struct call_queue *q, const char *key)
@@ -65,10 +61,7 @@ static enum status settle_failed(struct call_queue *q, const struct call *named,
 {
     const struct row_key *key = KEY(&failed_calls_table, q->serial, named->key, &named->id);
     struct call call;
-    enum status status = apply_load(q->a, key, &q->row, &call);
-    if (status)
-        return status;
-    status = drop_failed(q, key);
+    const enum status status = failed_remove(q, key, repeats, &call);
     if (status || !repeats)
         return status;
     call.at_ms = due_at(q->a, 0);
@@ -79,7 +72,7 @@ static enum status settle_failed(struct call_queue *q, const struct call *named,
 static enum status change_calls(struct call_queue *q, enum calls_action action)
 {
     struct apply *a = q->a;
-    const int64_t failed = q->counts.of[CALL_FAILED];
+    const int64_t unfinished = queue_count_unfinished(q);
     struct job_marks marks;
     enum status status = STATUS_OK;
     while (!status && a->body.at < a->body.end) {
@@ -94,9 +87,9 @@ static enum status change_calls(struct call_queue *q, enum calls_action action)
             status = STATUS_OK;
         }
     }
-    if (status || failed == q->counts.of[CALL_FAILED] || (status = need_marks(a, q->serial, &marks)))
+    if (status || unfinished == queue_count_unfinished(q) || (status = need_marks(a, q->serial, &marks)))
         return status;
-    return health_count_calls(a, q->serial, &marks, q->counts.of[CALL_FAILED], NULL);
+    return health_count_calls(a, q->serial, &marks, queue_count_unfinished(q), NULL);
 }
 
 /* 0: they are damaged. */

@@ -27,28 +27,6 @@ static enum status leave_group(struct call_queue *q, const char *name)
     return status ? status : group.turn_ms != 0 ? group_store(q, name, &group) : group_save(q, name, &group);
 }
 
-static enum status keep_failed(struct call_queue *q, const struct call *call, const struct job_marks *marks,
-                               const struct job_result *result)
-{
-    enum status status = apply_put(q->a, KEY(&failed_calls_table, q->serial, call->key, &call->id), call);
-    if (status)
-        return status;
-    return health_count_calls(q->a, q->serial, marks, ++q->counts.of[CALL_FAILED], result);
-}
-
-/* A success covers the failed calls with its key that were added before it. */
-static enum status cover_failed(struct call_queue *q, const struct call *call, const struct job_marks *marks)
-{
-    uint64_t count = 0;
-    if (q->counts.of[CALL_FAILED] == 0)
-        return STATUS_OK;
-    const enum status status =
-        apply_delete_range(q->a, KEY(&failed_calls_table, q->serial, call->key),
-                           KEY(&failed_calls_table, q->serial, call->key, &call->id), CALLS_PER_REQUEST_MAX, &count);
-    q->counts.of[CALL_FAILED] -= (int64_t)count;
-    return status || count == 0 ? status : health_count_calls(q->a, q->serial, marks, q->counts.of[CALL_FAILED], NULL);
-}
-
 static enum status settle_call(struct call_queue *q, const struct job_spec *spec, const struct open_run *run,
                                const struct job_marks *marks, const struct run_end *end)
 {
@@ -63,16 +41,22 @@ static enum status settle_call(struct call_queue *q, const struct job_spec *spec
     call.error = texts_one(result.error);
     call.losses += end->status == RUN_LOST && end->reason != REASON_RESTORED;
     const enum fate fate = fate_of(spec, &call, end);
+    const int64_t unfinished = queue_count_unfinished(q);
     enum status status = leave_group(q, call.group);
-    if (!status && end->status == RUN_SUCCESS && has_rule(q->a, RULE_PROBLEMS))
-        status = cover_failed(q, &call, marks);
-    if (status || fate == FATE_DONE)
-        return status;
     if (end->status == RUN_SKIPPED) {
         q->counts.held_ms = q->a->wall_ms + SKIPPED_WAIT_MS;
         q->has_new_turns = true;
     }
-    return fate == FATE_WAITS ? queue_add(q, &call) : keep_failed(q, &call, marks, &result);
+    if (status || fate == FATE_WAITS)
+        return status ? status : queue_add(q, &call);
+    status = repeat_end(q, &call);
+    if (!status && fate == FATE_FAILED)
+        status = failed_add(q, &call);
+    if (!status && end->status == RUN_SUCCESS)
+        status = failed_cover(q, &call);
+    if (status || (fate == FATE_DONE && unfinished == queue_count_unfinished(q)))
+        return status;
+    return health_count_calls(q->a, q->serial, marks, queue_count_unfinished(q), fate == FATE_FAILED ? &result : NULL);
 }
 
 /* The last result of a job with a schedule or with parents is that of those runs. At level 3, a call that succeeds

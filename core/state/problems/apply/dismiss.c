@@ -1,6 +1,7 @@
 /* DISMISS: unfinished work leaves the list. A condition stays, without troubles, until it has ended. */
 #include <stdio.h>
 
+#include "state/calls/apply_internal.h"
 #include "state/hosts/apply/hosts_internal.h"
 #include "state/problems/apply/problems_internal.h"
 #include "state/rows/fields.h"
@@ -82,6 +83,8 @@ static enum status dismiss(struct apply *a, const struct id *id, const char *com
         return survey_by(a, a->now_ms);
     if (!problem_is_work(problem.key.kind) || serial == 0)
         return STATUS_OK;
+    if (problem.key.kind == PROBLEM_CALLS)
+        return calls_dismiss(a, serial);
     status = forget_failures(a, serial, NULL);
     return status || problem.key.kind > PROBLEM_TIMES ? status : unblock_below(a, &problem);
 }

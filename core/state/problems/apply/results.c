@@ -93,15 +93,32 @@ static enum status count_replaced(struct job_problems *p, const struct work *wor
     return count_gap(p, work, marks, result, &gap, &is_added);
 }
 
-/* A person who refuses to repeat the only time that a problem has does not want that work. */
+/* A step that was blocked, and that a retry has not run either, still lacks its work, but for another reason. */
+static enum status restate_block(struct job_problems *p, struct problem *problem, const struct job_result *result)
+{
+    struct problem_part *blocked = &problem->blocked;
+    if (blocked->count == 0 || blocked->due_ms != result->scheduled_ms)
+        return STATUS_OK;
+    if (result->end.reason == REASON_PARENT)
+        (void)snprintf(blocked->error, sizeof blocked->error, "%s", result->error);
+    else
+        (void)snprintf(blocked->error, sizeof blocked->error, "it %s when its round went on",
+                       step_end_words(&result->end));
+    return problem_save(p, problem);
+}
+
+/* A person who refuses to repeat the only time that a problem has does not want that work, nor the steps below it. */
 static enum status count_not_wanted(struct job_problems *p, const struct work *work, const struct job_result *result)
 {
     const int64_t due_ms = result->scheduled_ms;
+    const bool is_refused = result->end.reason == REASON_REFUSED || result->end.cause == REASON_REFUSED;
     struct problem problem;
-    enum status status = problems_unblock(p, work, due_ms, due_ms);
+    enum status status = is_refused ? problems_unblock(p, work, due_ms, due_ms) : STATUS_OK;
     if (!status)
         status =
             problem_load(p, &(struct problem_key){p->serial, work->values, PROBLEM_WORK, work->overrides}, &problem);
+    if (!status)
+        status = restate_block(p, &problem, result);
     if (status)
         return status;
     if (result->end.reason == REASON_REFUSED && (problem_is_new(&problem) || problem.since_ms == due_ms)) {
@@ -279,7 +296,6 @@ enum status count_backlog(struct apply *a, uint64_t serial, struct job_marks *ma
 
 /* --- calls --- */
 
-/* After a dismissal, only another failure opens the problem again. */
 static enum status take_calls(struct job_problems *p, int64_t failed, const struct job_result *failure)
 {
     struct problem problem;
@@ -294,8 +310,10 @@ static enum status take_calls(struct job_problems *p, int64_t failed, const stru
         problem_take_gap(&problem, &work, &gap);
     }
     problem.count = problem.failed.count = failed;
+    if (failed > 1) /* the values are those of one call */
+        problem.values[0] = '\0';
     if (failed == 0)
-        p->recovery.error = texts_one("its failed calls were dropped, or wait for another run");
+        p->recovery.error = texts_one("its failed calls have succeeded since, or were dropped");
     if (!status)
         status = problem_settle(p, &problem);
     return status || failure == NULL ? status : problem_tell(p, &problem, EVENT_FAILED, growth);

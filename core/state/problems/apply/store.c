@@ -173,7 +173,9 @@ static enum status summarize(struct job_problems *p, struct health_row *ret)
     ret->summary.problems = ret->summary.open = 0;
     while (rows_next(&rows, &problem)) {
         ret->summary.problems++;
-        ret->summary.open += !problem.is_dismissed && !problem_is_echo(&problem);
+        const bool is_stopped_by_failure =
+            problem.failed.reason == REASON_FAILURES && (ret->troubles & TROUBLE_FAILED) != 0;
+        ret->summary.open += !problem.is_dismissed && !problem_is_echo(&problem) && !is_stopped_by_failure;
         ret->troubles |= problem.troubles;
         told |= problem_is_echo(&problem) ? 0 : problem.troubles & ~problem_untold(&problem);
         if (problem.key.kind == PROBLEM_HELD)
@@ -251,5 +253,5 @@ enum status problems_forget(struct apply *a, uint64_t serial)
     enum status status = STATUS_OK;
     for (bool is_first = true; !status && !(status = problem_next(&p, false, &is_first, &problem));)
         status = problem_delete(&p, &problem.key);
-    return or_absent(status);
+    return or_absent(status) ? status : apply_delete_all(a, KEY(&repeated_calls_table, serial));
 }
