@@ -226,14 +226,15 @@ class Parameters(CtlCase):
         self.node.trigger("middle-load", outputs={"middle.top.file": "y"}, config={"env": {"REGION": "${output:middle.top.file}"}})
         self.assertEqual(self.newest("middle-load", 3)["output"], "y y\n")
 
-    def test_a_repair_needs_no_parameters(self):
+    def test_a_trigger_repairs_a_round_with_equal_parameters(self):
         self.make("repaired", params=["user"], command="false")
         self.make("repaired-next", "repaired")
-        self.node.trigger("repaired", params={"user": "ann"})
+        failed = self.node.trigger("repaired", params={"user": "ann"})
         self.newest("repaired-next")
         self.edit("repaired", command="true")
-        self.node.trigger("repaired")
-        self.assertEqual(self.newest("repaired-next", 2)["params"], {"user": "ann"})
+        self.refused(self.node.post("/api/v1/jobs/repaired/trigger"), "/params/user", "is required")
+        self.node.trigger("repaired", params={"user": "ann"})
+        self.assertEqual(self.newest("repaired-next", 2)["round"], failed["id"])
 
     def test_a_backfill_gives_parameters(self):
         self.make("filled", schedule="0 * * * *", enabled=False, params={"region": {"choices": ["eu", "us"], "default": "eu"}})

@@ -188,7 +188,7 @@ class Backfills(RestoreCase):
         listing = self.stage.ctl("job", "backfill", "a")
         self.assertIn("ended by a restore", listing.stdout)
         self.assertIn("--no-dependents", listing.stderr)
-        self.assertEqual(self.stage.ctl(*shlex.split(listing.stderr.split("continue: chronosctl")[1])).returncode, 0)
+        self.assertEqual(self.stage.ctl(*shlex.split(listing.stderr.split("continue: chronosctl")[1].splitlines()[0])).returncode, 0)
         wait_for(lambda: not self.stage.get("/jobs/a/backfills")["backfills"], "the new backfill to replace the old one, and to end")
         self.assertEqual([attempt.time for attempt in self.commands.attempts()], [days[0], *days])
 

@@ -78,7 +78,7 @@ class Health(PageCase):
             self.assertEqual([pause["state"] for pause in node.get("/api/v1/pauses").json["pauses"]], ["ended", "ended"])
 
     def test_a_run_that_hangs(self):
-        with Node() as node:
+        with Node("storage: {executions_per_job: 1000}\n") as node:
             node.create(name="hangs", schedule="@manually", command="exec sleep 600", warn_after="1s")
             run = node.trigger("hangs")["id"]
             for _ in range(101):  # more than the view loads

@@ -121,6 +121,18 @@ static enum status visit_slow_run(const struct walk *w)
 
 /* --- all problems of a job --- */
 
+/* A step that was only blocked is on its way once a resume has given it a run. */
+static bool is_unblocked(const struct walk *w, const struct problem *problem)
+{
+    struct step_row step;
+    struct error ignored; /* the problem stays */
+    if (problem->key.kind != PROBLEM_WORK || problem->troubles != TROUBLE_BLOCKED)
+        return false;
+    return row_get(w->view, KEY(&steps_table, &problem->blocked.round, problem->key.serial), &step, &ignored) ==
+               STATUS_OK &&
+           step.open > 0 && step.end.culprit == 0;
+}
+
 /* The failure that has disabled a job comes before that condition, and says so. */
 static bool visit_row(void *arg, const struct problem *problem)
 {
@@ -133,7 +145,8 @@ static bool visit_row(void *arg, const struct problem *problem)
     if (problem->is_dismissed ||
         (is_switched && (kind == PROBLEM_HELD || kind == PROBLEM_SLOW || kind == PROBLEM_SILENT)))
         return true;
-    if (kind == PROBLEM_STOPPED && problem->failed.reason == REASON_FAILURES && w->has_failure)
+    if ((kind == PROBLEM_STOPPED && problem->failed.reason == REASON_FAILURES && w->has_failure) ||
+        is_unblocked(w, problem))
         return true;
     w->is_over = !w->visit(w->arg, problem);
     return !w->is_over;

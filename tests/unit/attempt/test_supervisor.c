@@ -348,7 +348,7 @@ static void references_do_not_read_as_root(void **state)
     assignment.overrides = (struct bytes){"{\"user\":\"root\"}", 15};
     run_until(RUN_SUCCESS);
     assignment.overrides.size = 0;
-    configure("{\"command\":\"true\",\"env\":{\"X\":\"${file:/proc/self/maps}\"}}");
+    configure("{\"command\":\"true\",\"env\":{\"X\":\"${file:/proc/self/status}\"}}");
     run_until(RUN_FAILED);
     assert_error_has("no job may refer to it");
     assert_int_equal(setenv("OF_THE_KEEPER", "value", 1), 0);
