@@ -1,5 +1,6 @@
 /* The groups of commands, their order in the help, and the flags of every command. */
 #include "ctl/commands/commands.h"
+#include "ctl/commands/round/round.h"
 
 #include "ctl/commands/job/flags.h"
 
@@ -101,7 +102,8 @@ static const struct command *const commands[] = {
 
 /* --- older names --- */
 
-static const struct command *const old_commands[] = {&command_cluster_nodes, &command_cluster_transfer};
+static const struct command *const old_commands[] = {&command_cluster_nodes, &command_cluster_transfer,
+                                                     &command_problem_retry};
 static const struct old_flag old_flags[] = {
     {global_flags, "timeout", "request-timeout"},  {job_flags, "timeout", "run-timeout"},
     {job_flags, "retries", "max-attempts"},        {job_update_flags, "timeout", "run-timeout"},

@@ -3,6 +3,7 @@
 import collections
 import subprocess
 import unittest
+from concurrent.futures import ThreadPoolExecutor
 
 from ctl import CTL, RUN_FAILED
 from harness import TestCase, wait_for
@@ -84,6 +85,28 @@ class PlacementAll(TestCase):
             self.assertIn("runs on chronos-2\n", done.stdout)
             self.assertEqual([run["node_id"] for run in leader.executions("job") if run["trigger"] == "replay"], ["chronos-2"])
             self.assertEqual(leader.get("/api/v1/problems").json["problems"], [])
+
+    def test_a_retry_asks_before_it_repeats_a_lost_node_and_takes_effect_once(self):
+        with self.cluster() as cluster:
+            self.all_have(cluster)
+            leader, lost = cluster.leader(), cluster.followers()[0]
+            command = f"test $CHRONOS_NODE_ID = {lost.name} && sleep 300"
+            write(leader, name="step", schedule="@manually", command=command, placement="all", on_node_loss="fail")
+            write(leader, name="own", schedule="@manually", command="true", placement="all", on_node_loss="fail", concurrency="allow")
+            triggers = [leader.trigger("step"), leader.trigger("own", config={"command": command})]
+            for one in triggers:
+                wait_for(lambda: sorted(r["status"] for r in self.runs(leader, one).values()) == ["failed", "failed", "running"], "two failures")
+            lost.kill9()
+            for _ in range(12):  # the lease, and the tenth that the leader adds
+                cluster.step(12)
+            lost.start()
+            cluster.settle()
+            for job, one in zip(("step", "own"), triggers):
+                self.assertEqual(leader.ended(self.runs(leader, one)[lost.name]["id"])["status"], "lost")
+                self.assertEqual(leader.post(f"/api/v1/jobs/{job}/retry").json.get("needs"), "include_lost")
+            with ThreadPoolExecutor(3) as pool:
+                answers = list(pool.map(lambda node: node.post("/api/v1/jobs/own/retry", {"include_lost": True}), cluster.nodes))
+            self.assertEqual(sorted(answer.status for answer in answers), [200, 409, 409])
 
     def test_a_node_is_lost(self):
         with self.cluster() as cluster:

@@ -146,6 +146,7 @@ class OnNodes(RetryCase):
         self.node.start()
         wait_for(self.problems, "the loss")
         self.assertEqual(self.needs("jobs/job"), "include_lost")
+        self.assertRegex(self.problems()[0]["command"], r"retry prob_\w+ --include-lost$")
         self.assertIn("may be done twice", self.retry("job", "--include-lost"))
         self.assertEqual((self.did(), self.problems()), (["job"], []))
 
@@ -178,6 +179,93 @@ class OnNodes(RetryCase):
         self.assertIn("this runs version 1", self.say("run", "replay", run, "--dry-run"))
         self.assertEqual(self.did(), ["old"])
 
+    def test_a_backfill_and_a_retry_leave_out_the_times_of_each_other(self):
+        first = rfc3339((START // HOUR - 2) * HOUR)
+        self.node.create(name="bf", schedule="@hourly", command=f"sleep 10; T=$(echo $CHRONOS_SCHEDULED_TIME | cut -c12-13); {self.command('$T')}")
+        self.fail_for("22", "23", "00")
+        for is_retried in (False, True):
+            self.say("job", "backfill", "bf", "--from", first)
+            if is_retried:
+                self.assertRegex(self.say("retry", "bf", code=1), "already doing|backfill will still run")
+            self.node.clock.step(60)
+            self.assertEqual(self.did(), ["00", "22", "23"])
+        self.fail_for()
+        self.say("retry", "bf")
+        self.assertIn("still open", self.say("job", "backfill", "bf", "--from", first))
+        self.node.clock.step(60)
+        self.assertEqual((self.did(), self.problems()), (["00", "22", "23"], []))
+
+    def test_an_open_run_that_will_cover_the_work_needs_force(self):
+        self.node.create(name="rr", schedule="@manually", concurrency="queue", command="sleep 5; false")
+        self.trigger("rr")
+        self.node.trigger("rr")
+        self.assertIn("already doing this work", self.say("problem", "retry", "rr", code=1))
+        self.assertRegex(self.say("retry", "rr", "--dry-run"), r"(?s)rr .*runs\n.*needs --force")
+
+    def test_a_held_job_points_to_the_nodes(self):
+        self.node.create(name="job", schedule="@hourly", placement={"tags": {"disk": "none"}}, command="true")
+        self.node.clock.step(HOUR)
+        self.assertEqual([one["command"] for one in self.problems() if one["kind"] == "held"], ["chronosctl node list"])
+
+    def test_a_slow_run_of_a_job_that_took_no_time(self):
+        self.node.create(name="job", schedule="@manually", command=f"test ! -e {self.folder}/bad-slow || sleep 9000")
+        for _ in range(10):
+            self.trigger("job")
+        self.fail_for("slow")
+        self.node.trigger("job")
+        self.node.clock.step(HOUR / 2)
+        self.assertEqual([one["cause"] for one in self.problems()], ["a run takes much longer than usual"])
+
+    def test_a_covered_step_runs_again_only_for_its_outputs(self):
+        self.node.create(name="s1", schedule="@manually", command="true")
+        self.node.create(name="s2", depends_on=["s1"], command=self.command("s2"))
+        self.node.create(name="s3", depends_on=["s2"], command=self.command("s3"))
+        self.fail_for("s2")
+        self.trigger("s1")
+        self.say("pause", "set", "--job", "s3", "--for", "1m")
+        self.assertIn("s3 is paused", self.say("retry", "s2", "--dry-run"))
+        self.assertIn("s3 is paused", self.say("retry", "s3", code=1))
+        self.node.clock.step(61)
+        self.fail_for()
+        self.say("job", "trigger", "s2", "--no-dependents", "--wait")
+        self.node.patch("/api/v1/jobs/s2", {"outputs": ["file"]})
+        self.node.patch("/api/v1/jobs/s3", {"config": {"env": {"FILE": "${output:s2.file}"}}})
+        self.assertIn("lacks the output s2.file", self.say("retry", "s3", "--dry-run"))
+        self.node.patch("/api/v1/jobs/s3", {"config": {"env": None}})
+        self.assertIn("s2 is marked as done", self.say("retry", "s3", "--wait"))
+        self.assertEqual((self.did(), self.problems()), (["s2", "s2", "s3"], []))
+
+    def test_a_join_is_retried_by_its_parent_without_a_warning(self):
+        self.node.create(name="a", schedule="@manually", command=self.command("a"))
+        self.node.create(name="b", schedule="@manually", command="true")
+        self.node.create(name="join", depends_on=["a", "b"], command=self.command("join"))
+        self.fail_for("a")
+        self.trigger("a")
+        self.trigger("b")
+        self.fail_for()
+        self.assertNotIn("left out", self.retry("join"))
+        self.assertEqual((self.did(), self.problems()), (["a", "a", "join"], []))
+
+    def test_it_names_a_restore_and_a_job_that_has_disabled_itself(self):
+        self.node.create(name="job", schedule="@manually", disable_on_failure=1, command="false")
+        self.trigger("job")
+        snapshot = self.folder / "snapshot"
+        snapshot.write_bytes(pathlib.Path(self.node.post("/api/v1/cluster/snapshots").json["file"]).read_bytes())
+        self.assertNotIn("old cluster", self.say("retry", "job", "--dry-run"))
+        self.node.stop()
+        self.node.clock.step(60)
+        self.node.arguments = ["--restore-snapshot", str(snapshot)]
+        self.node.start()
+        self.assertRegex(self.retry("job"), r"(?s)stays disabled.*old cluster may have done")
+        self.assertNotIn("old cluster", self.say("retry", "job", "--dry-run"))
+
+    def test_removing_an_item_says_what_happens(self):
+        self.node.create(name="job", schedule="@daily", placement=ALL_HOSTS, command="true")
+        self.assertIn('"web-*" still matches web-3', self.say("job", "update", "job", "--remove-hosts", "web-3", code=2))
+        self.assertIn("is unchanged", self.say("job", "update", "job", "--remove-hosts", "db-1"))
+        self.assertIn("last host", self.say("job", "update", "job", "--remove-hosts", "web-*", code=2))
+        self.assertIn("last schedule", self.say("job", "update", "job", "--remove-schedule", "@daily", code=2))
+
 
 class Rights(RetryCase):
     def new_node(self):
@@ -196,6 +284,9 @@ class Rights(RetryCase):
         scoped = {"role": "operator", "tags": {"team": "a"}}
         self.assertEqual([self.status_for("jobs/a-dump", **scoped), self.status_for("jobs/other", **scoped)], [403, 404])
         self.assertEqual([self.status_for("jobs/other", role=role) for role in ("operator", "editor")], [403, 200])
+        secret = self.node.post("/api/v1/tokens", {"name": "b", "role": "operator", "tags": {"team": "b"}}).json["token"]
+        blocked, = self.node.get("/api/v1/problems", headers={"Authorization": f"Bearer {secret}"}).json["problems"]
+        self.assertEqual((blocked["can_retry"], blocked["command"]), (False, f"chronosctl run get {blocked['execution']}"))
 
 
 class FromLevel3(RetryCase):
@@ -273,6 +364,31 @@ class OnHosts(RetryCase):
         self.assertIn("has changed", self.say("run", "replay", run, "--failed-hosts", "--wait"))
         self.assertEqual((self.did(), self.problems()), (["new-web-2"], []))
         self.assertIn("left to repeat", self.say("retry", run, code=1))
+
+    def test_drained_hosts_are_refused_and_removed_ones_owe_nothing(self):
+        self.node.create(name="migrate", schedule="@manually", placement=ALL_HOSTS, every_run_counts=True, command=self.command())
+        self.node.create(name="announce", depends_on=["migrate"], command=self.command("announce"))
+        self.fail_for("web-2", "web-3")
+        self.trigger("migrate")
+        self.did()
+        self.fail_for()
+        self.say("host", "drain", "web-2", "web-3")
+        self.assertIn("is drained, such as web-2", self.say("retry", "migrate", code=1))
+        self.say("job", "update", "migrate", "--hosts", "web-1")
+        self.assertIn("migrate is marked as done", self.say("retry", "migrate", "--wait"))
+        self.assertEqual((self.did(), self.problems()), (["announce"], []))
+
+    def test_a_time_that_only_a_former_host_missed_is_done_and_nothing_runs_again(self):
+        for name in ("deploy", "alone"):
+            self.node.create(name=name, schedule="@manually", placement=ALL_HOSTS, every_run_counts=True, rollout={"wait_for_absent": "2s"}, command="true")
+        self.node.create(name="announce", depends_on=["deploy"], command=self.command("announce"))
+        self.fleet.agents["web-2"].stop()
+        self.fleet.await_status("web-2", "lost")
+        for name in ("deploy", "alone"):
+            self.trigger(name)
+            self.say("job", "update", name, "--hosts", "web-1")
+            self.assertIn("is marked as done", self.retry(name))
+        self.assertEqual((self.did(), self.problems()), (["announce"], []))
 
     def test_an_autonomous_job(self):
         self.node.create(name="job", schedule="@hourly", autonomous=True, placement=ALL_HOSTS, command=self.command())

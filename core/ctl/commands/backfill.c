@@ -87,8 +87,8 @@ static int show_begun(struct invocation *invocation, const cJSON *answer)
     else if (id == NULL)
         buffer_append_string(
             &invocation->out,
-            "0 runs: each due time in this range has a successful run, or waits for the report of an absent host\n"
-            "(see job explain). --include-done runs such times again.\n"
+            "0 runs: each due time in this range has a run that has succeeded or is still open, or waits for the report\n"
+            "of an absent host (see job explain). --include-done runs such times again.\n"
             "For a job that runs after another, backfill that one, or replay its failed run.\n");
     else
         buffer_appendf(&invocation->out, "%s began: %" PRId64 " run%s; chronosctl job backfill %s shows its progress\n",

@@ -7,6 +7,7 @@
 #include "node/views/problems.h"
 #include "state/deadlines/outlook.h"
 #include "state/hosts/rollout.h"
+#include "state/rounds/resume.h"
 #include "state/rounds/values.h"
 #include "state/runs/ended.h"
 #include "state/tables.h"
@@ -191,17 +192,23 @@ static enum status write_run(const struct writing *p)
     return status;
 }
 
-static bool runs_elsewhere(const struct writing *p)
+/* The job that blocks it is outside of the reader's scope. */
+static bool has_hidden_cause(const struct writing *p)
 {
-    struct job_spec spec;
-    struct error ignored; /* problem_owner_read has read this row */
-    return state_get_spec(p->view, p->owner->serial, &spec, &ignored) == STATUS_OK && spec.rules.ping_grace_ms > 0;
+    const uint64_t culprit = (uint64_t)p->problem->blocked.culprit;
+    return p->problem->troubles == TROUBLE_BLOCKED && culprit != 0 &&
+           !scope_has_job(p->view, culprit, p->reader->scope);
 }
 
 static void write_help(const struct writing *p)
 {
     const enum problem_kind kind = p->problem->key.kind;
-    const bool can_retry = !p->owner->is_notifier && kind <= PROBLEM_CALLS && !runs_elsewhere(p);
+    struct job_spec spec = {.serial = 0};
+    struct error ignored; /* problem_owner_read has read this row */
+    const bool is_job = !p->owner->is_notifier && !state_get_spec(p->view, p->owner->serial, &spec, &ignored);
+    const bool is_hidden = has_hidden_cause(p);
+    const bool can_retry = is_job && kind <= PROBLEM_CALLS && spec.rules.ping_grace_ms <= 0 && !is_hidden;
+    const bool is_lost = can_retry && work_may_be_done(p->part->status, p->part->reason);
     const char *words = "job get", *operand = p->owner->name;
     char text[ID_TEXT_SIZE + JOB_NAME_TEXT_SIZE + 64], round[ID_TEXT_SIZE];
     id_format(EXECUTION_ID_PREFIX, &p->part->round, round);
@@ -219,14 +226,17 @@ static void write_help(const struct writing *p)
     } else if (kind == PROBLEM_HOSTS_LOST) {
         words = "host list --status";
         operand = "lost";
-    } else if (!id_is_zero(&p->part->round)) {
+    } else if (kind == PROBLEM_HELD) {
+        words = spec.rules.hosts.size > 0 ? "host" : "node";
+        operand = "list";
+    } else if (!id_is_zero(&p->part->round) && !is_hidden) {
         words = "round get";
         operand = round;
     } else if (!id_is_zero(&p->part->execution)) {
         words = "run get";
         operand = p->run;
     }
-    (void)snprintf(text, sizeof text, "chronosctl %s %s", words, operand);
+    (void)snprintf(text, sizeof text, "chronosctl %s %s%s", words, operand, is_lost ? " --include-lost" : "");
     json_member_string(p->w, "command", text);
     json_member_bool(p->w, "can_retry", can_retry);
     (void)snprintf(text, sizeof text, "#/problems/%s", p->id);

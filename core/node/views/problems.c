@@ -96,7 +96,8 @@ static enum status judge_run(const struct walk *w, const struct id *execution, s
     if (status != STATUS_OK || usual.ms < 0 || elapsed_ms / SLOW_FACTOR <= usual.ms)
         return status;
     duration_format(usual.ms < 1000 ? usual.ms : usual.ms / 1000 * 1000, text);
-    (void)snprintf(ret->failed.error, sizeof ret->failed.error, "a run takes much longer than the usual %s", text);
+    (void)snprintf(ret->failed.error, sizeof ret->failed.error, "a run takes much longer than %s%s",
+                   usual.ms > 0 ? "the usual " : "usual", usual.ms > 0 ? text : "");
     ret->failed.count = 1;
     return STATUS_OK;
 }

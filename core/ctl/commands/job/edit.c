@@ -319,6 +319,8 @@ static int patch_items(struct invocation *invocation, const char *path, cJSON *p
     int code = rest_json(invocation, NULL, &(struct request){.method = "GET", .path = path}, &job, ret_etag);
     if (code == EXIT_CODE_OK && job_flags_items(&invocation->arguments, job, patch, &err) != STATUS_OK)
         code = complain_input(&err);
+    if (code == EXIT_CODE_OK && patch->child == NULL)
+        code = show_job_done(invocation, job, "is unchanged");
     cJSON_Delete(job);
     return code;
 }
@@ -336,15 +338,17 @@ static int send_patch(struct invocation *invocation, const char *reference, cJSO
         code = patch_executor(invocation, path.data, patch, executor);
     else if (!add_executor(patch, executor))
         code = EXIT_CODE_REFUSED;
-    if (code == EXIT_CODE_OK && job_flags_have_items(&invocation->arguments))
+    const bool has_items = job_flags_have_items(&invocation->arguments);
+    if (code == EXIT_CODE_OK && has_items)
         code = patch_items(invocation, path.data, patch, etag);
+    const bool is_unchanged = has_items && patch->child == NULL;
     if (code == EXIT_CODE_OK && dry_run)
         query_append(&path, "dry_run", "true");
     const struct request request = {.method = "PATCH", .path = path.data, .if_match = etag[0] != '\0' ? etag : NULL};
-    if (code == EXIT_CODE_OK)
+    if (code == EXIT_CODE_OK && !is_unchanged)
         code = send_job(invocation, NULL, &request, patch, &answer, NULL);
     buffer_deinit(&path);
-    if (code != EXIT_CODE_OK)
+    if (code != EXIT_CODE_OK || is_unchanged)
         return code;
     show_warnings(NULL, json_get(answer, "warnings"));
     job_flags_hint_at_items(&invocation->arguments, json_get(answer, "warnings"));

@@ -7,6 +7,7 @@
 #include "ctl/terminal/problem.h"
 #include "lib/base/json.h"
 #include "lib/base/json_get.h"
+#include "state/hosts/match.h"
 
 static const char add_prefix[] = "add-", remove_prefix[] = "remove-";
 
@@ -107,18 +108,41 @@ static bool change_item(const struct item_change *change, cJSON *list, const cJS
     return true;
 }
 
+/* A host that is removed by name must not stay by a pattern. */
+static enum status check_patterns(const cJSON *list, const char *host, struct error *err)
+{
+    const cJSON *pattern;
+    cJSON_ArrayForEach(pattern, list)
+        if (cJSON_IsString(pattern) && strchr(host, '*') == NULL && strcmp(pattern->valuestring, host) != 0 &&
+            host_pattern_matches(pattern->valuestring, host))
+            return error_set(
+                err, STATUS_INVALID,
+                "--remove-hosts: the pattern \"%s\" still matches %s; remove that first, or name the hosts "
+                "with --hosts",
+                pattern->valuestring, host);
+    return STATUS_OK;
+}
+
 static enum status change_list(const struct item_change *change, const char *text, struct error *err)
 {
+    const bool is_given = json_get(change->parent, change->key) != NULL;
+    const bool is_of_hosts = strcmp(change->list_flag, "hosts") == 0;
     cJSON *list = open_list(change), *items = cJSON_CreateArray();
+    const int size = cJSON_GetArraySize(list);
     const cJSON *item;
     enum status status = list != NULL && items != NULL ? STATUS_OK : error_no_memory(err);
-    if (status == STATUS_OK && strcmp(change->list_flag, "hosts") == 0)
+    if (status == STATUS_OK && is_of_hosts)
         status = name_ranges_expand(text, items, err);
     else if (status == STATUS_OK && !cJSON_AddItemToArray(items, job_flag_item(change->list_flag, text)))
         status = error_no_memory(err);
-    cJSON_ArrayForEach(item, items)
+    cJSON_ArrayForEach(item, items) {
+        if (status == STATUS_OK && is_of_hosts && !change->adds)
+            status = check_patterns(list, item->valuestring, err);
         if (status == STATUS_OK && !change_item(change, list, item))
             status = error_no_memory(err);
+    }
+    if (!change->adds && !is_given && cJSON_GetArraySize(list) == size)
+        cJSON_DeleteItemFromObjectCaseSensitive(change->parent, change->key);
     cJSON_Delete(items);
     return status;
 }
@@ -162,16 +186,21 @@ static enum status put_item(const struct arguments *arguments, const struct give
         return error_set(err, STATUS_INVALID, "--%s is empty or not UTF-8", change.flag);
     change.adds = change.list_flag == change.flag + strlen(add_prefix);
     job_flag_field(change.list_flag, field);
-    const enum status status = find_field(&change, field, job, patch, err);
+    enum status status = find_field(&change, field, job, patch, err);
     if (status)
         return status;
-    if (!change.adds && change.present == NULL) {
+    if (!change.adds && change.present == NULL)
         warn_of_absent(&change, given->value);
-        if (change.parent != patch && change.parent->child == NULL) /* an empty map would replace `placement: all` */
-            cJSON_Delete(cJSON_DetachItemViaPointer(patch, change.parent));
-        return STATUS_OK;
-    }
-    return (is_map(arguments, &change, given->value) ? change_map : change_list)(&change, given->value, err);
+    else
+        status = (is_map(arguments, &change, given->value) ? change_map : change_list)(&change, given->value, err);
+    if (change.parent != patch && change.parent->child == NULL) /* an empty map would replace `placement: all` */
+        cJSON_Delete(cJSON_DetachItemViaPointer(patch, change.parent));
+    return status;
+}
+
+static bool is_empty_list(const cJSON *list)
+{
+    return cJSON_IsArray(list) && list->child == NULL;
 }
 
 enum status job_flags_items(const struct arguments *arguments, const cJSON *job, cJSON *patch, struct error *err)
@@ -179,6 +208,12 @@ enum status job_flags_items(const struct arguments *arguments, const cJSON *job,
     enum status status = STATUS_OK;
     for (size_t i = 0; i < arguments->given_count && status == STATUS_OK; i++)
         status = put_item(arguments, &arguments->given[i], job, patch, err);
+    if (!status && is_empty_list(json_get(json_get(patch, "placement"), "hosts")))
+        return error_set(err, STATUS_INVALID,
+                         "this would remove the last host of the job; add another, or disable the job");
+    if (!status && is_empty_list(json_get(patch, "schedule")))
+        return error_set(err, STATUS_INVALID,
+                         "this would remove the last schedule of the job; add another, or use --schedule @manually");
     return status;
 }
 

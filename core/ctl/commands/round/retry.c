@@ -76,25 +76,62 @@ static int report_refusal(struct invocation *invocation, const char *target, str
     return code;
 }
 
+static const struct {
+    const char *member, *flag;
+} options[] = {{"force", "force"}, {"include_lost", "include-lost"}, {"all", "all"}};
+enum { OPTION_COUNT = sizeof options / sizeof *options };
+
+/* Sets the option that lifts the refusal, and says so. False: there is none. */
+static bool take_needed(struct invocation *invocation, const char *target, struct response *response,
+                        bool given[OPTION_COUNT])
+{
+    struct error ignored; /* report_refusal describes such an answer */
+    cJSON *refusal = NULL;
+    size_t i = 0;
+    if (json_parse(response->body.data, response->body.size, &refusal, &ignored) != STATUS_OK)
+        return false;
+    while (i < OPTION_COUNT && (given[i] || !json_has_string(refusal, "needs", options[i].member)))
+        i++;
+    if (i < OPTION_COUNT) {
+        given[i] = true;
+        complain(NULL, "this plan needs --%s: %s", options[i].flag, json_get_text(refusal, "detail"));
+        if (json_has_string(refusal, "needs", "all"))
+            list_choices(invocation, target);
+    }
+    cJSON_Delete(refusal);
+    return i < OPTION_COUNT;
+}
+
+static enum status post_retry(struct invocation *invocation, const char *path, bool is_dry,
+                              const bool given[OPTION_COUNT], struct response *ret, struct error *err)
+{
+    char body[96];
+    (void)snprintf(body, sizeof body, "{\"force\": %s, \"include_lost\": %s, \"all\": %s}", given[0] ? "true" : "false",
+                   given[1] ? "true" : "false", given[2] ? "true" : "false");
+    const struct request request = {
+        .method = "POST", .path = path, .body = body, .repeatable = is_dry, .once = !is_dry};
+    return client_call(invocation->client, &request, ret, err);
+}
+
+/* A dry run asks again with each option that the retry needs. */
 static int send_retry(struct invocation *invocation, bool is_dry, cJSON **ret)
 {
-    const struct arguments *arguments = &invocation->arguments;
-    char target[REFERENCE_SIZE], body[96];
+    char target[REFERENCE_SIZE];
+    bool given[OPTION_COUNT];
     const char *collection;
     struct response response;
     struct buffer path;
     struct error err;
+    enum status status;
     int code = find_target(invocation, &collection, target);
     if (code != EXIT_CODE_OK)
         return code;
-    (void)snprintf(body, sizeof body, "{\"force\": %s, \"include_lost\": %s, \"all\": %s}",
-                   arguments_switch(arguments, "force", false) ? "true" : "false",
-                   arguments_switch(arguments, "include-lost", false) ? "true" : "false",
-                   arguments_switch(arguments, "all", false) ? "true" : "false");
+    for (size_t i = 0; i < OPTION_COUNT; i++)
+        given[i] = arguments_switch(&invocation->arguments, options[i].flag, false);
     api_path(&path, collection, target, is_dry ? "/retry?dry_run=true" : "/retry");
-    const struct request request = {
-        .method = "POST", .path = path.data, .body = body, .repeatable = is_dry, .once = !is_dry};
-    const enum status status = client_call(invocation->client, &request, &response, &err);
+    while (!(status = post_retry(invocation, path.data, is_dry, given, &response, &err)) && is_dry &&
+           response.status == 409 && take_needed(invocation, target, &response, given))
+        response_deinit(&response);
     buffer_deinit(&path);
     if (status != STATUS_OK)
         return complain_error(NULL, &err);
@@ -210,6 +247,17 @@ static const struct flag retry_flags[] = {
     {"dry-run", 0, FLAG_SWITCH, NULL, "show the plan, start nothing"},
     {"wait", 0, FLAG_SWITCH, NULL, "follow the work to its end; exit code 4 if some of it does not succeed"},
     END_OF_FLAGS,
+};
+
+const struct command command_problem_retry = {
+    .group = "problem",
+    .name = "retry",
+    .operands = "PROBLEM|JOB",
+    .operands_min = 1,
+    .operands_max = 1,
+    .flags = retry_flags,
+    .run = run_retry,
+    .summary = "The same as chronosctl retry",
 };
 
 const struct command command_retry = {

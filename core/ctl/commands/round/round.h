@@ -22,4 +22,6 @@ int round_follow_runs(struct invocation *invocation, cJSON *answer, const char *
         "round", 0, FLAG_SWITCH, NULL, "wait for the dependent jobs too, and draw the round; implies --wait"           \
     }
 
+extern const struct command command_problem_retry; /* another name of retry */
+
 #endif

@@ -222,6 +222,20 @@ static void write_failed(struct json_writer *w, const struct filling *filling)
     json_array_end(w);
 }
 
+/* A step that a retry has reopened may have no open run yet. */
+static enum status add_if_reopened(struct state_view *view, uint64_t serial, struct failed_round run,
+                                   struct done_due_times *done, struct error *err)
+{
+    struct round round = {.id = run.id};
+    struct step_row step;
+    uint64_t found = 0;
+    enum status status = state_get_round(view, &run.id, &round.row, err);
+    if (!status && round.row.active > 0)
+        status = state_next_step(view, &round, serial - 1, &found, &step, err);
+    return !status && found == serial && !step_has_result(&step) ? add_done(done, run.due_time_ms, err)
+                                                                 : or_absent(status);
+}
+
 /* Due times with a run that has the wanted parameters, and has succeeded or not ended. */
 static enum status find_done(struct filling *filling, const struct timetable *timetable, struct done_due_times *done,
                              struct error *err)
@@ -243,6 +257,8 @@ static enum status find_done(struct filling *filling, const struct timetable *ti
             at = ended.previous;
             if (ended.status == RUN_SUCCESS && has_wanted(filling, ended.params))
                 status = add_success(filling, timetable->view, run, done, err);
+            else if (has_wanted(filling, ended.params))
+                status = add_if_reopened(timetable->view, timetable->spec.serial, run, done, err);
         }
     }
     /* NOT_FOUND: retention has deleted the rest */

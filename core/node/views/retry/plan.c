@@ -22,7 +22,8 @@ static enum status or_left_out(struct retry_planner *p, enum status status)
         return status;
     if (p->refusal.code == STATUS_OK || (p->refusal.field[0] == '\0' && p->err->field[0] != '\0'))
         p->refusal = *p->err;
-    job_warnings_add(&p->plan->words.warnings, "", "some work is left out: %s", p->err->message);
+    if (!p->is_quiet)
+        job_warnings_add(&p->plan->words.warnings, "", "some work is left out: %s", p->err->message);
     return STATUS_OK;
 }
 
@@ -222,10 +223,16 @@ static enum status plan_problem(struct retry_planner *p, const struct problem *p
     const uint32_t before = p->plan->count;
     struct found_problems causes;
     bool is_effect = false;
-    enum status status = plan_own_work(p, problem, p->plan->job_name);
-    if (!status && p->plan->count == before)
-        status = state_problem_is_effect(p->view, problem, &is_effect, p->err);
-    if (status || !is_effect || !scope_has_job(p->view, culprit, p->request->reader->scope))
+    enum status status = state_problem_is_effect(p->view, problem, &is_effect, p->err);
+    is_effect = is_effect && scope_has_job(p->view, culprit, p->request->reader->scope);
+    p->serial = problem->key.serial;
+    p->is_quiet = is_effect && problem->key.kind == PROBLEM_WORK;
+    if (!status)
+        status = plan_own_work(p, problem, p->plan->job_name);
+    p->is_quiet = false;
+    if (!status && problem->key.kind == PROBLEM_CALLS)
+        status = warn_of_restore(&p->plan->words.warnings, p->view, p->plan->job_name, problem->since_ms, p->err);
+    if (status || !is_effect || p->plan->count > before)
         return status;
     status = find_problems(p, culprit, &causes);
     for (uint32_t i = 0; i < causes.count && !status; i++) {
@@ -354,6 +361,7 @@ enum status retry_plan_init(struct retry_plan *plan, struct state_view *view, co
     struct retry_planner p = {.plan = plan, .request = request, .view = view, .err = err};
     *plan = (struct retry_plan){.count = 0};
     plan_words_init(&plan->words);
+    plan->words.reader = request->reader;
     buffer_init(&plan->call_keys, RETRY_KEYS_SHOWN_MAX * (CALL_KEY_MAX + 1) + 1);
     const enum status status = request->target == RETRY_OF_PROBLEM ? plan_named_problem(&p)
                                : request->target == RETRY_OF_JOB   ? plan_job(&p)

@@ -1,4 +1,4 @@
-/* plan.c finds the missing work, and work.c plans each piece. */
+/* plan.c finds the missing work, and work.c plans each piece: as a new run, or by round.c. */
 #ifndef CHRONOS_NODE_VIEWS_RETRY_PLAN_INTERNAL_H
 #define CHRONOS_NODE_VIEWS_RETRY_PLAN_INTERNAL_H
 
@@ -12,7 +12,18 @@ struct retry_planner {
     struct error refusal; /* why the first piece of work is left out; code OK: none is */
     uint64_t overtaken;   /* serial of a job that has succeeded since; 0: none */
     bool is_full;         /* further work does not fit */
+    bool is_quiet;        /* work that is left out gets no warning, because other work takes its place */
+    uint64_t serial;      /* of the job that the request names, itself or by a problem; 0: it names a round */
+    struct backfill_walk {
+        struct id backfill;
+        int64_t at_ms, count; /* its due times up to this one */
+    } walk;                   /* where check_backfills goes on */
 };
+
+static inline enum repeat repeat_of(const struct retry_planner *p)
+{
+    return p->request->includes_lost ? REPEAT_MISSING_AND_LOST : REPEAT_MISSING;
+}
 
 /* One due time or trigger of a job. */
 struct missing_work {
@@ -27,6 +38,28 @@ struct missing_work {
 /* These return CONFLICT or FORBIDDEN with a message if the work cannot be repeated. */
 must_use enum status plan_work(struct retry_planner *p, const struct missing_work *work);
 must_use enum status plan_round(struct retry_planner *p, struct round_reader *r);
+
+/* Marks a step as done, and repeats none below it. */
+must_use enum status plan_completion(struct retry_planner *p, struct round_reader *r, uint64_t serial);
+/* CONFLICT: only drained hosts lack the work. Warns if others do, too. */
+must_use enum status check_drained(struct retry_planner *p, const struct host_work *work,
+                                   const struct missing_hosts *hosts);
+
+/* --- others.c --- */
+
+struct work_key {
+    uint64_t serial, values;
+    int64_t due_ms;
+};
+/* CONFLICT: an open run does this work, or `with_later`: one for a later time will cover it, and force is not given. */
+must_use enum status check_open_runs(struct retry_planner *p, const struct work_key *work, bool with_later);
+/* CONFLICT: a backfill of this job, which is that of the work or one above it, will still run the work. */
+must_use enum status check_backfills(struct retry_planner *p, const struct work_key *work, uint64_t of_job);
+/* The round of the newest success that covers the work. *ret zero: none does. */
+must_use enum status find_covering_round(struct retry_planner *p, const struct work_key *work, struct id *ret);
+/* Under `placement: all`, sets *ret if one of the `nodes` that lack the work of this run may have done it. */
+must_use enum status find_lost_node(struct state_view *view, uint64_t serial, const struct id *execution,
+                                    const char *nodes, bool *ret, struct error *err);
 
 /* NULL: no memory. */
 struct retry_action *plan_add_action(struct retry_plan *plan);

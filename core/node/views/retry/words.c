@@ -1,6 +1,7 @@
 #include "node/views/retry/words.h"
 
 #include "state/problems/problems.h"
+#include "state/restore/rows.h"
 
 enum { LINE_MAX_BYTES = 2048 };
 
@@ -9,6 +10,7 @@ void plan_words_init(struct plan_words *words)
     job_warnings_init(&words->lines);
     job_warnings_init(&words->warnings);
     words->line_count = 0;
+    words->reader = NULL;
 }
 
 void plan_words_deinit(struct plan_words *words)
@@ -37,6 +39,45 @@ static void add_line(struct plan_words *words, const char *subject, const char *
 }
 
 /* --- warnings --- */
+
+enum status find_skipping_state(const struct health_reader *reader, struct state_view *view, uint64_t serial,
+                                const char **ret, struct error *err)
+{
+    struct job_spec spec;
+    struct job_row job;
+    *ret = NULL;
+    enum status status = state_get_spec(view, serial, &spec, err);
+    if (status || (status = state_get_job(view, &spec.id, &job, err)))
+        return or_absent(status);
+    if (!spec.enabled)
+        *ret = "disabled";
+    else if (reader != NULL && health_is_paused(reader, job.document, NULL))
+        *ret = "paused";
+    return STATUS_OK;
+}
+
+enum status warn_of_restore(struct job_warnings *warnings, struct state_view *view, const char *job, int64_t found_ms,
+                            struct error *err)
+{
+    struct restores restores;
+    const enum status status = state_get_restores(view, &restores, err);
+    if (!status && restores.count > 0 && found_ms < restores.items[restores.count - 1].restored_ms)
+        job_warnings_add(
+            warnings, "",
+            "the cluster was restored from a snapshot since; the old cluster may have done this work of %s", job);
+    return status;
+}
+
+static enum status warn_of_own_disabling(struct job_warnings *warnings, struct state_view *view,
+                                         const struct job_spec *spec, struct error *err)
+{
+    struct job_marks marks = {.flags = 0};
+    const enum status status = spec->enabled ? STATUS_OK : state_get_marks(view, spec->serial, &marks, err);
+    if (!status && (marks.flags & MARKS_DISABLED_ITSELF) != 0)
+        job_warnings_add(warnings, "", "%s has disabled itself, and stays disabled; job enable changes that",
+                         spec->name);
+    return status;
+}
 
 void warn_of_later_success(struct job_warnings *warnings, const char *job)
 {
@@ -122,6 +163,9 @@ enum status plan_words_add_run(struct plan_words *words, struct state_view *view
     if (work->is_changed && words->line_count <= PLAN_LINES_MAX)
         add_change(words, &spec);
     warn_of_run(&words->warnings, spec.name, work);
+    const int64_t found_ms = id_is_zero(&work->execution) ? work->due_ms : id_time_ms(&work->execution);
+    if (!status && !(status = warn_of_own_disabling(&words->warnings, view, &spec, err)))
+        status = warn_of_restore(&words->warnings, view, spec.name, found_ms, err);
     buffer_deinit(&subject);
     buffer_deinit(&rest);
     return status;
@@ -160,6 +204,7 @@ static enum status add_running_step(struct plan_words *words, struct round_reade
                                        .repeat = planned->repeat,
                                        .hosts = &hosts,
                                        .nodes = step.nodes,
+                                       .execution = step.execution,
                                        .is_lost = planned->is_lost,
                                        .is_changed = planned->is_changed,
                                        .is_overtaken = planned->is_overtaken};
@@ -172,9 +217,14 @@ static enum status add_running_step(struct plan_words *words, struct round_reade
 static enum status add_other_step(struct plan_words *words, struct round_reader *r, const struct resume_step *step)
 {
     struct job_spec spec;
-    const enum status status = state_get_spec(r->view, step->serial, &spec, r->err);
-    if (status)
+    const char *state;
+    enum status status = state_get_spec(r->view, step->serial, &spec, r->err);
+    if (status || (status = find_skipping_state(words->reader, r->view, step->serial, &state, r->err)))
         return or_absent(status);
+    if (step->action == RESUME_FOLLOW && state != NULL) {
+        job_warnings_add(&words->warnings, "", "%s is %s, so its step is skipped", spec.name, state);
+        return STATUS_OK;
+    }
     if (step->action == RESUME_KEEP) {
         job_warnings_add(&words->warnings, "",
                          "%s is left out, because it may have been done; --include-lost repeats it", spec.name);

@@ -3,6 +3,7 @@
 #define CHRONOS_NODE_VIEWS_RETRY_WORDS_H
 
 #include "node/job/warnings.h"
+#include "node/views/health.h"
 #include "node/views/rounds/round.h"
 
 enum { PLAN_LINES_MAX = 100 }; /* further ones are counted */
@@ -10,6 +11,7 @@ enum { PLAN_LINES_MAX = 100 }; /* further ones are counted */
 struct plan_words {
     struct job_warnings lines, warnings;
     uint32_t line_count;
+    const struct health_reader *reader; /* knows the pauses; NULL: they are not named */
 };
 void plan_words_init(struct plan_words *words);
 void plan_words_deinit(struct plan_words *words); /* accepts a zeroed one */
@@ -25,6 +27,7 @@ struct repeated_work {
     enum repeat repeat;
     const struct missing_hosts *hosts; /* with `repeat` */
     const char *nodes;                 /* likewise; as in struct step_row */
+    struct id execution;               /* its newest run; zero: none */
     bool is_lost, is_changed, is_overtaken;
 };
 must_use enum status plan_words_add_run(struct plan_words *words, struct state_view *view,
@@ -32,6 +35,14 @@ must_use enum status plan_words_add_run(struct plan_words *words, struct state_v
 must_use enum status plan_words_add_resume(struct plan_words *words, struct round_reader *r,
                                            const struct resume_plan *plan);
 
+/* Why a step that follows its parents would be skipped: "disabled" or "paused"; NULL: it is not. `reader` may be NULL.
+ */
+must_use enum status find_skipping_state(const struct health_reader *reader, struct state_view *view, uint64_t serial,
+                                         const char **ret, struct error *err);
+
+/* Warns if the cluster was restored since this work was found to be missing. */
+must_use enum status warn_of_restore(struct job_warnings *warnings, struct state_view *view, const char *job,
+                                     int64_t found_ms, struct error *err);
 void warn_of_later_success(struct job_warnings *warnings, const char *job);
 /* Warns if the job has changed since this version, which runs. `advice` says how to get the present one. */
 must_use enum status warn_of_old_version(struct job_warnings *warnings, struct state_view *view, uint64_t serial,

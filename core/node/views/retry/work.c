@@ -20,11 +20,6 @@ struct retry_action *plan_add_action(struct retry_plan *plan)
     return action;
 }
 
-static enum repeat repeat_of(const struct retry_planner *p)
-{
-    return p->request->includes_lost ? REPEAT_MISSING_AND_LOST : REPEAT_MISSING;
-}
-
 /* --- work that is certain to fail --- */
 
 static enum status check_job(struct state_view *view, uint64_t serial, struct error *err)
@@ -90,7 +85,67 @@ static enum status check_outputs(struct round_reader *r, const struct resume_req
     return status;
 }
 
+/* A host that an earlier retry has skipped for its drain is not among `hosts`, but its problem still has it. */
+static enum status find_drained(struct retry_planner *p, const struct host_work *work, const struct job_spec *spec,
+                                uint32_t *ret_counted, char ret_name[HOST_NAME_TEXT_SIZE])
+{
+    struct rows rows = rows_of(p->view, KEY(&hosts_table), p->err);
+    struct host_work of_problem = *work;
+    struct host_row host;
+    enum status status = STATUS_OK;
+    of_problem.run = (struct id){{0}};
+    while (!status && rows_next(&rows, &host)) {
+        enum host_need need = HOST_OWES_NOTHING;
+        if (!host.is_draining || !host_matches(&host, spec))
+            continue;
+        status = state_find_host_need(p->view, work, &host, texts_have(spec->rules.hosts, host.name), &need, p->err);
+        *ret_counted += need >= HOST_LACKS_WORK;
+        host.is_draining = 0;
+        if (!status && need == HOST_OWES_NOTHING)
+            status = state_find_host_need(p->view, &of_problem, &host, false, &need, p->err);
+        if (need >= HOST_LACKS_WORK && ret_name[0] == '\0')
+            memcpy(ret_name, host.name, HOST_NAME_TEXT_SIZE);
+    }
+    return rows_end(&rows, status);
+}
+
+enum status check_drained(struct retry_planner *p, const struct host_work *work, const struct missing_hosts *hosts)
+{
+    char name[HOST_NAME_TEXT_SIZE] = "";
+    uint32_t counted = 0;
+    struct job_spec spec;
+    struct buffer kept;
+    buffer_init(&kept, ENTRY_SIZE_MAX);
+    enum status status = row_load(p->view, KEY(&sched_table, work->serial), &kept, &spec, p->err);
+    if (!status)
+        status = find_drained(p, work, &spec, &counted, name);
+    if (!status && name[0] != '\0' && counted == hosts->lacking.count + hosts->lost.count)
+        status = error_set(p->err, STATUS_CONFLICT,
+                           "each host that lacks the work of %s is drained, such as %s; end the drain (host drain "
+                           "--undo), or remove the host, and retry then",
+                           spec.name, name);
+    else if (!status && name[0] != '\0')
+        job_warnings_add(&p->plan->words.warnings, "", "%s does not run on drained hosts, such as %s", spec.name, name);
+    buffer_deinit(&kept);
+    return status;
+}
+
 /* --- a resume --- */
+
+/* The step has only the worst result of its nodes. */
+static enum status check_lost_nodes(struct round_reader *r, struct resume_step *planned)
+{
+    struct step_row step;
+    uint64_t serial;
+    bool is_lost = false;
+    enum status status = state_next_step(r->view, &r->round, planned->serial - 1, &serial, &step, r->err);
+    if (status || (status = find_lost_node(r->view, serial, &step.execution, step.nodes, &is_lost, r->err)))
+        return status;
+    planned->is_lost |= is_lost;
+    if (is_lost && planned->repeat == REPEAT_MISSING)
+        return error_set_field(r->err, STATUS_CONFLICT, "/include_lost", "on a node, %s", lost_work_refusal);
+    return STATUS_OK;
+}
 
 enum status retry_plan_resume(struct round_reader *r, const struct resume_request *request, bool is_preview,
                               struct graph *graph, struct resume_plan *ret)
@@ -105,45 +160,10 @@ enum status retry_plan_resume(struct round_reader *r, const struct resume_reques
         status = graph_add(graph, ret->steps[i].serial, &ignored);
     if (!status)
         status = round_check_scope(r, graph);
-    for (const struct resume_step *step = ret->steps; step < ret->steps + ret->count && !status; step++)
+    for (struct resume_step *step = ret->steps; step < ret->steps + ret->count && !status; step++)
         if (step->action == RESUME_RUN && !(status = check_job(r->view, step->serial, r->err)) &&
-            !(status = check_step_params(r, step->serial)) && !is_preview)
+            !(status = check_step_params(r, step->serial)) && !(status = check_lost_nodes(r, step)) && !is_preview)
             status = check_outputs(r, request, ret, step->serial);
-    return status;
-}
-
-static enum status add_resume(struct retry_planner *p, struct round_reader *r, const struct resume_request *request,
-                              const struct resume_plan *plan)
-{
-    struct retry_action *action = plan_add_action(p->plan);
-    if (action == NULL)
-        return error_no_memory(p->err);
-    action->round = r->round.id;
-    round_resume_encode(&r->round, request, plan, &action->command);
-    for (const struct resume_step *step = plan->steps; step < plan->steps + plan->count; step++)
-        if (step->action == RESUME_RUN && step->is_overtaken)
-            p->overtaken = step->serial;
-    return plan_words_add_resume(&p->plan->words, r, plan);
-}
-
-enum status plan_round(struct retry_planner *p, struct round_reader *r)
-{
-    const struct resume_request request = {.repeat = repeat_of(p)};
-    struct resume_plan plan = {.count = 0};
-    struct graph graph;
-    for (uint32_t i = 0; i < p->plan->count; i++)
-        if (id_compare(&p->plan->actions[i].round, &r->round.id) == 0)
-            return STATUS_OK;
-    graph_init(&graph, p->view, p->err);
-    enum status status = round_survey(r, &graph);
-    if (!status)
-        status = round_check_scope(r, &graph); /* before the plan, whose refusals name jobs */
-    if (!status)
-        status = retry_plan_resume(r, &request, false, &graph, &plan);
-    if (!status)
-        status = add_resume(p, r, &request, &plan);
-    resume_plan_deinit(&plan);
-    graph_deinit(&graph);
     return status;
 }
 
@@ -186,24 +206,6 @@ static enum status read_step(struct retry_planner *p, const struct missing_work 
     return or_absent(status);
 }
 
-static enum status check_not_open(struct retry_planner *p, const struct missing_work *work, const struct earlier *e)
-{
-    static _Thread_local struct open_run run;
-    struct rows rows = rows_of(p->view, KEY(&open_by_job_table, work->serial), p->err);
-    const uint64_t values = values_key(buffer_bytes(&e->params));
-    enum status status = STATUS_OK;
-    char text[ID_TEXT_SIZE];
-    while (!status && rows_next_key(&rows)) {
-        const struct id id = key_id(&rows.key, 1);
-        status = state_get_open(p->view, &id, &run, p->err);
-        if (status || run.scheduled_ms != work->part->due_ms || values_key(run.extras.params) != values)
-            continue;
-        id_format(EXECUTION_ID_PREFIX, &id, text);
-        status = error_set(p->err, STATUS_CONFLICT, "the run %s is already doing this work; wait for its end", text);
-    }
-    return rows_end(&rows, status);
-}
-
 /* --- a new run --- */
 
 static enum status find_hosts(struct retry_planner *p, const struct missing_work *work, const struct earlier *e,
@@ -218,10 +220,8 @@ static enum status find_hosts(struct retry_planner *p, const struct missing_work
     if (status || (id_is_zero(&on_hosts.run) && !work->is_of_hosts) ||
         (status = state_count_missing_hosts(p->view, &on_hosts, ret, p->err)))
         return status;
-    if (ret->lacking.count + ret->lost.count == 0)
-        return ret->done == 0 ? STATUS_OK
-                              : error_set(p->err, STATUS_CONFLICT,
-                                          "no host that the job has now lacks this work; dismiss the problem");
+    if ((status = check_drained(p, &on_hosts, ret)) || ret->lacking.count + ret->lost.count == 0)
+        return status;
     cause->repeat = repeat_of(p);
     cause->failed_hosts_of = on_hosts.run;
     return STATUS_OK;
@@ -275,8 +275,17 @@ static enum status compare_with_present(struct retry_planner *p, uint32_t versio
     return status;
 }
 
-static enum status plan_run(struct retry_planner *p, const struct missing_work *work, const struct earlier *e)
+static enum status plan_settled(struct retry_planner *p, const struct missing_work *work, struct earlier *e)
 {
+    const struct round_row *round = &e->reader.round.row;
+    if (e->has_step && !round->lost_parts && round->active == 0 && e->reader.round.is_single)
+        return plan_completion(p, &e->reader, work->serial);
+    return error_set(p->err, STATUS_CONFLICT, "no host that the job has now lacks this work; dismiss the problem");
+}
+
+static enum status plan_run(struct retry_planner *p, const struct missing_work *work, struct earlier *e)
+{
+    const struct work_key key = {work->serial, values_key(buffer_bytes(&e->params)), work->part->due_ms};
     struct trigger_cause cause = {.trigger = TRIGGER_REPLAY, .scheduled_ms = work->part->due_ms};
     struct missing_hosts hosts = {.done = 0};
     struct job_spec spec;
@@ -285,8 +294,10 @@ static enum status plan_run(struct retry_planner *p, const struct missing_work *
         status = check_params(&spec, buffer_bytes(&e->params), p->err);
     if (!status && spec.rules.on_all_hosts)
         status = find_hosts(p, work, e, &cause, &hosts);
-    if (status)
+    if (status || (status = check_open_runs(p, &key, true)) || (status = check_backfills(p, &key, work->serial)))
         return status;
+    if (hosts.done > 0 && hosts.lacking.count + hosts.lost.count == 0)
+        return plan_settled(p, work, e);
     struct repeated_work shown = {.serial = work->serial,
                                   .due_ms = work->part->due_ms,
                                   .params = buffer_bytes(&e->params),
@@ -294,9 +305,12 @@ static enum status plan_run(struct retry_planner *p, const struct missing_work *
                                   .repeat = repeat_of(p),
                                   .hosts = &hosts,
                                   .nodes = work->nodes,
+                                  .execution = work->part->execution,
                                   .is_lost = cause.repeat != REPEAT_EVERYWHERE
                                                  ? hosts.lost.count > 0
                                                  : work_may_be_done(work->part->status, work->part->reason)};
+    if ((status = find_lost_node(p->view, work->serial, &work->part->execution, work->nodes, &shown.is_lost, p->err)))
+        return status;
     if (shown.is_lost && !p->request->includes_lost && hosts.lacking.count == 0)
         return error_set_field(p->err, STATUS_CONFLICT, "/include_lost", "%s", lost_work_refusal);
     take_round(e, &spec, &cause);
@@ -324,8 +338,11 @@ static enum status choose(struct retry_planner *p, const struct missing_work *wo
 {
     bool resumes = false;
     enum status status = check_job(p->view, work->serial, p->err);
-    if (status || (status = read_values(p, work, e)) || (status = check_not_open(p, work, e)) ||
-        (status = read_step(p, work, e)) || (status = is_resumable(p, work, e, &resumes)))
+    if (status || (status = read_values(p, work, e)))
+        return status;
+    const struct work_key key = {work->serial, values_key(buffer_bytes(&e->params)), work->part->due_ms};
+    if ((status = check_open_runs(p, &key, false)) || (status = read_step(p, work, e)) ||
+        (status = is_resumable(p, work, e, &resumes)))
         return status;
     if (resumes)
         return plan_round(p, &e->reader);

@@ -7,6 +7,7 @@
 #include "state/deadlines/apply_internal.h"
 #include "state/rounds/apply/offers.h"
 #include "state/rounds/apply/rounds_internal.h"
+#include "state/rounds/values.h"
 
 bool decision_fits(const struct decision *decision, const struct job_spec *spec, const struct job_marks *marks)
 {
@@ -490,6 +491,27 @@ enum status trigger_by_offer(struct apply *a, const struct event_key *start, con
     return status ? status : create_runs(a, &t);
 }
 
+/* Of two retries that were planned at once, only the first takes effect. Other replays name a version or an event. */
+static enum status refuse_second_retry(struct apply *a, const struct triggering *t)
+{
+    const struct trigger_cause *cause = &t->cause;
+    if (!has_rule(a, RULE_RETRY) || cause->trigger != TRIGGER_REPLAY || cause->job_version != 0 ||
+        cause->event_count > 0 || t->command->expected_version == 0)
+        return STATUS_OK;
+    struct rows rows = apply_rows(a, KEY(&open_by_job_table, t->spec->serial));
+    enum status status = STATUS_OK;
+    while (!status && !a->result->status && rows_next_key(&rows)) {
+        const struct id execution = key_id(&rows.key, 1);
+        struct open_run other;
+        status = apply_need(a, KEY(&open_table, &execution), &other);
+        if (!status && other.scheduled_ms == cause->scheduled_ms &&
+            values_key(other.extras.params) == values_key(cause->params) &&
+            texts_equal(other.overrides, t->command->overrides))
+            status = apply_refuse(a, STATUS_STALE);
+    }
+    return rows_end(&rows, status);
+}
+
 static enum status trigger(struct apply *a, struct triggering *t)
 {
     const struct trigger_run *command = t->command;
@@ -500,6 +522,8 @@ static enum status trigger(struct apply *a, struct triggering *t)
     if (on_all != (command->home_count > 0))
         return apply_refuse(a, STATUS_STALE);
     enum status status = take_cause(a, t);
+    if (!status && !a->result->status)
+        status = refuse_second_retry(a, t);
     return status || a->result->status ? status : create_runs(a, t);
 }
 

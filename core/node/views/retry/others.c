@@ -1,0 +1,154 @@
+/* What other runs of a job, and its backfills, mean for a piece of its work. */
+#include "node/views/retry/plan_internal.h"
+#include "node/views/timetable.h"
+#include "state/retention/history.h"
+#include "state/rows/members.h"
+#include "state/runs/ended.h"
+
+enum { RUNS_READ_MAX = 10000 };
+
+/* Whether no other due time covers the work. */
+static enum status is_timed(struct retry_planner *p, const struct work_key *work, bool *ret)
+{
+    struct job_spec spec;
+    const enum status status = state_get_spec(p->view, work->serial, &spec, p->err);
+    *ret = !status && spec.rules.every_run_counts != 0;
+    if (status || *ret)
+        return status;
+    return row_exists(p->view, KEY(&problem_times_table, work->serial, work->values, TIME_SINGLE, work->due_ms), ret,
+                      p->err);
+}
+
+/* --- work that is on its way --- */
+
+enum status check_open_runs(struct retry_planner *p, const struct work_key *work, bool with_later)
+{
+    static _Thread_local struct open_run run;
+    bool needs_own = true;
+    enum status status = with_later && !p->request->force ? is_timed(p, work, &needs_own) : STATUS_OK;
+    struct rows rows = rows_of(p->view, KEY(&open_by_job_table, work->serial), p->err);
+    char text[ID_TEXT_SIZE];
+    while (!status && rows_next_key(&rows)) {
+        const struct id id = key_id(&rows.key, 1);
+        status = state_get_open(p->view, &id, &run, p->err);
+        if (status || values_key(run.extras.params) != work->values)
+            continue;
+        id_format(EXECUTION_ID_PREFIX, &id, text);
+        if (run.scheduled_ms == work->due_ms && !with_later)
+            status =
+                error_set(p->err, STATUS_CONFLICT, "the run %s is already doing this work; wait for its end", text);
+        else if (!needs_own && run.scheduled_ms > work->due_ms && run.trigger != TRIGGER_CALL &&
+                 run.overrides.size == 0 && run.cancel == REASON_NONE)
+            status = error_set_field(p->err, STATUS_CONFLICT, "/force",
+                                     "the run %s of %s is already doing this work for a later time; wait for its end, "
+                                     "or retry with force (--force)",
+                                     text, run.job_name);
+    }
+    return rows_end(&rows, status);
+}
+
+/* Moves p->walk to the first due time of the backfill that is not before `due_ms`. */
+static enum status walk_backfill(struct retry_planner *p, uint64_t serial, int64_t due_ms)
+{
+    struct timetable timetable;
+    struct job_spec spec;
+    enum status status = state_get_spec(p->view, serial, &spec, p->err);
+    if (status || (status = timetable_open(&timetable, p->view, (struct bytes){spec.name, strlen(spec.name)},
+                                           p->request->zones, p->err)))
+        return status;
+    struct era *era = &timetable.eras[timetable.era_count - 1];
+    status = era_compile(&timetable, era, p->err);
+    while (!status && p->walk.at_ms < due_ms && p->walk.count < BACKFILL_DUE_TIMES_MAX &&
+           era_next(era, p->walk.at_ms, &p->walk.at_ms))
+        p->walk.count++;
+    timetable_close(&timetable);
+    return status;
+}
+
+static enum status check_backfill(struct retry_planner *p, uint64_t serial, const struct id *id, int64_t due_ms,
+                                  struct backfill_row *row)
+{
+    if (id_compare(id, &p->walk.backfill) != 0 || p->walk.at_ms > due_ms)
+        p->walk = (struct backfill_walk){*id, row->cursor_ms, row->position};
+    enum status status = walk_backfill(p, serial, due_ms);
+    if (status || p->walk.at_ms != due_ms ||
+        (status = row_get(p->view, KEY(&backfills_table, serial, id), row, p->err))) /* `left_out` is borrowed */
+        return status;
+    const size_t position = (size_t)p->walk.count - 1;
+    const uint8_t *bits = row->left_out.data;
+    if (position / 8 < row->left_out.size && (bits[position / 8] >> position % 8 & 1) != 0)
+        return STATUS_OK;
+    return error_set(p->err, STATUS_CONFLICT,
+                     "an active backfill will still run this work; wait for its end, or cancel it (job backfill)");
+}
+
+enum status check_backfills(struct retry_planner *p, const struct work_key *work, uint64_t of_job)
+{
+    struct rows rows = rows_of(p->view, KEY(&backfills_table, of_job), p->err);
+    struct backfill_row row;
+    enum status status = STATUS_OK;
+    while (!status && rows_next(&rows, &row)) {
+        const struct id id = key_id(&rows.key, 1);
+        if (row.stopped_ms == 0 && row.cursor_ms < work->due_ms && work->due_ms <= row.to_ms &&
+            values_key(row.params) == work->values && (of_job == work->serial || !row.no_dependents))
+            status = check_backfill(p, of_job, &id, work->due_ms, &row);
+    }
+    return rows_end(&rows, status);
+}
+
+/* --- ended runs --- */
+
+enum status find_covering_round(struct retry_planner *p, const struct work_key *work, struct id *ret)
+{
+    struct execution_row run;
+    struct job_marks marks;
+    struct problem problem;
+    bool needs_own = false;
+    *ret = (struct id){{0}};
+    enum status status =
+        row_get(p->view, KEY(&problems_table, work->serial, work->values, PROBLEM_WORK, 0), &problem, p->err);
+    if (or_absent(status) || (!status && problem.since_ms <= work->due_ms))
+        return status;
+    if ((status = is_timed(p, work, &needs_own)) || needs_own ||
+        (status = state_get_marks(p->view, work->serial, &marks, p->err)))
+        return or_absent(status);
+    struct id at = marks.newest;
+    for (int i = 0; i < RUNS_READ_MAX && id_time_ms(&at) >= work->due_ms; i++, at = run.previous) {
+        if ((status = history_read_run(p->view, &at, &run, p->err)))
+            break;
+        if (run.status != RUN_SUCCESS || run.scheduled_ms < work->due_ms || run.trigger == TRIGGER_CALL ||
+            run.overrides.size > 0 || values_key(run.params) != work->values)
+            continue;
+        *ret = id_is_zero(&run.round) ? at : run.round;
+        break;
+    }
+    return or_absent(status);
+}
+
+/* Each of the nodes has one of the newest runs for this time that did not succeed. */
+enum status find_lost_node(struct state_view *view, uint64_t serial, const struct id *execution, const char *nodes,
+                           bool *ret, struct error *err)
+{
+    struct execution_row run;
+    struct job_marks marks;
+    uint32_t left = 0;
+    for (const char *end = nodes; (end = strchr(end, ' ')) != NULL; end++)
+        left++;
+    if (left < 2)
+        return STATUS_OK;
+    enum status status = state_get_marks(view, serial, &marks, err);
+    if (status || (status = state_get_execution(view, execution, &run, err)))
+        return or_absent(status);
+    const struct work_key work = {serial, values_key(run.params), run.scheduled_ms};
+    struct id at = marks.newest;
+    for (int i = 0; i < RUNS_READ_MAX && left > 0 && id_time_ms(&at) >= work.due_ms; i++, at = run.previous) {
+        if ((status = history_read_run(view, &at, &run, err)))
+            break;
+        if (run.status == RUN_PENDING || run.status == RUN_SUCCESS || run.scheduled_ms != work.due_ms ||
+            values_key(run.params) != work.values)
+            continue;
+        *ret |= work_may_be_done(run.status, ended_reason(&run));
+        left--;
+    }
+    return or_absent(status);
+}

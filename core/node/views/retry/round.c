@@ -1,0 +1,233 @@
+/* Plans the retry of a round: a resume in which the steps that lack nothing any more count as done. */
+#include "node/job/scope.h"
+#include "node/views/retry/plan_internal.h"
+#include "state/rows/members.h"
+
+struct survey {
+    struct retry_planner *p;
+    struct round_reader *r;
+    /* First the steps whose hosts lack nothing, then those that a later success covers. */
+    struct resume_mark marks[RESUME_MARKS_MAX];
+    struct buffer outputs[RESUME_MARKS_MAX];
+    uint32_t count, settled;
+    uint64_t completed;    /* a step whose hosts lack nothing, and whose dependents have run; 0: none */
+    struct error drained;  /* about the first step that only drained hosts lack; code OK: there is none */
+    uint32_t drained_runs; /* such steps that a resume would start */
+};
+
+static enum status read_key(struct round_reader *r, uint64_t serial, struct step_row *ret_step, struct work_key *ret)
+{
+    struct bytes params;
+    enum status status = state_next_step(r->view, &r->round, serial - 1, &serial, ret_step, r->err);
+    if (status || (status = state_get_step_params(r->view, &r->round, serial, &params, r->err)))
+        return status;
+    *ret = (struct work_key){serial, values_key(params), ret_step->scheduled_ms};
+    return STATUS_OK;
+}
+
+/* --- steps that count as done --- */
+
+static enum status add_mark(struct survey *s, uint64_t serial, const struct id *outputs_of)
+{
+    struct bytes outputs;
+    if (s->count == RESUME_MARKS_MAX)
+        return STATUS_OK;
+    const enum status status = state_get_outputs(s->r->view, outputs_of, serial, &outputs, s->r->err);
+    if (status)
+        return status;
+    struct buffer *copy = &s->outputs[s->count];
+    buffer_init(copy, ENTRY_SIZE_MAX);
+    buffer_append(copy, outputs.data, outputs.size);
+    s->marks[s->count++] = (struct resume_mark){.serial = serial, .outputs = buffer_bytes(copy)};
+    return copy->failed ? error_no_memory(s->r->err) : STATUS_OK;
+}
+
+static enum status survey_hosts(struct survey *s, uint64_t serial)
+{
+    struct round_reader *r = s->r;
+    struct missing_hosts hosts;
+    struct step_row step;
+    struct work_key key;
+    enum status status = read_key(r, serial, &step, &key);
+    if (status || (status = state_count_hosts_of_step(r->view, &r->round, serial, &step, &hosts, r->err)))
+        return status;
+    const bool lacks = hosts.lacking.count + hosts.lost.count > 0;
+    struct host_work work = {.serial = serial, .values = key.values, .due_ms = key.due_ms};
+    if ((!lacks && hosts.done == 0) || (status = state_find_run_with_hosts(r->view, &step, &work.run, r->err)))
+        return status;
+    status = check_drained(s->p, &work, &hosts);
+    if (status == STATUS_CONFLICT) {
+        s->drained = s->drained.code == STATUS_OK ? *r->err : s->drained;
+        s->drained_runs += lacks;
+        return STATUS_OK;
+    }
+    if (status || lacks)
+        return status;
+    if ((step.flags & (STEP_IS_PARTIAL | STEP_IS_COMPLETING)) == 0)
+        return run_status_is_failure((enum run_status)step.end.status) ? add_mark(s, serial, &r->round.id) : STATUS_OK;
+    s->completed = serial;
+    return STATUS_OK;
+}
+
+static enum status survey_steps(struct survey *s)
+{
+    struct step_row step;
+    enum status status = STATUS_OK;
+    for (uint64_t serial = 0;
+         !status && !(status = state_next_step(s->r->view, &s->r->round, serial, &serial, &step, s->r->err));)
+        if (step_has_result(&step) && step_status(&step) != RUN_SUCCESS && step_status(&step) != STEP_NOT_PLANNED)
+            status = survey_hosts(s, serial);
+    s->settled = s->count;
+    return or_absent(status);
+}
+
+static enum status mark_if_covered(struct survey *s, uint64_t serial)
+{
+    struct step_row step;
+    struct work_key key;
+    struct id round;
+    enum status status = read_key(s->r, serial, &step, &key);
+    if (status || (status = find_covering_round(s->p, &key, &round)) || id_is_zero(&round))
+        return status;
+    return add_mark(s, serial, &round);
+}
+
+/* Keeps `plan` if a step below a covered one would lack an output, and then says so. */
+static enum status leave_out_covered(struct survey *s, struct resume_request *request, struct graph *graph,
+                                     struct resume_plan *plan)
+{
+    struct resume_request shorter = *request;
+    struct resume_plan other = {.count = 0};
+    struct buffer names;
+    enum status status = STATUS_OK;
+    for (const struct resume_step *step = plan->steps; step < plan->steps + plan->count && !status; step++)
+        if (step->action == RESUME_RUN && !step->is_completing && step->serial != s->p->serial)
+            status = mark_if_covered(s, step->serial);
+    if (status || s->count == s->settled)
+        return status;
+    shorter.mark_count = s->count;
+    status = retry_plan_resume(s->r, &shorter, false, graph, &other);
+    buffer_init(&names, ENTRY_SIZE_MAX);
+    for (const struct resume_step *step = other.steps; step < other.steps + other.count && !status; step++)
+        if (step->action == RESUME_FOLLOW)
+            round_find_missing_outputs(s->r, &shorter, &other, step->serial, &names);
+    const char *name = texts_next(texts_of(&names), NULL);
+    if (name != NULL) {
+        job_warnings_add(&s->p->plan->words.lines, "",
+                         "a step that has succeeded since runs again, because the round lacks the output %s", name);
+    } else if (!status) {
+        const struct resume_plan longer = *plan;
+        *plan = other;
+        other = longer;
+        *request = shorter;
+    }
+    buffer_deinit(&names);
+    resume_plan_deinit(&other);
+    return status;
+}
+
+/* --- checks --- */
+
+static enum status check_running_step(struct survey *s, uint64_t serial)
+{
+    const uint64_t first = (uint64_t)s->r->round.row.first;
+    struct step_row step;
+    struct work_key key;
+    enum status status = read_key(s->r, serial, &step, &key);
+    if (status || (status = check_open_runs(s->p, &key, true)) || (status = check_backfills(s->p, &key, serial)))
+        return status;
+    return first != serial ? check_backfills(s->p, &key, first) : STATUS_OK;
+}
+
+static enum status check_following_target(struct retry_planner *p)
+{
+    const char *state;
+    const enum status status = find_skipping_state(p->request->reader, p->view, p->serial, &state, p->err);
+    if (status || state == NULL)
+        return status;
+    return error_set(p->err, STATUS_CONFLICT,
+                     "the job %s is %s, so its step would be skipped; change that first, or retry the job above it",
+                     p->plan->job_name, state);
+}
+
+static enum status check_steps(struct survey *s, const struct resume_plan *plan)
+{
+    enum status status = STATUS_OK;
+    uint32_t starts = 0;
+    for (const struct resume_step *step = plan->steps; step < plan->steps + plan->count && !status; step++) {
+        starts += step->action == RESUME_RUN || step->action == RESUME_MARK_DONE;
+        if (step->action == RESUME_RUN)
+            status = check_running_step(s, step->serial);
+        else if (step->action == RESUME_FOLLOW && step->serial == s->p->serial)
+            status = check_following_target(s->p);
+    }
+    if (status || s->drained.code == STATUS_OK)
+        return status;
+    if (starts > s->drained_runs) {
+        job_warnings_add(&s->p->plan->words.warnings, "", "%s", s->drained.message);
+        return STATUS_OK;
+    }
+    *s->r->err = s->drained;
+    return STATUS_CONFLICT;
+}
+
+/* --- the action --- */
+
+static enum status add_resume(struct retry_planner *p, struct round_reader *r, const struct resume_request *request,
+                              const struct resume_plan *plan)
+{
+    struct retry_action *action = plan_add_action(p->plan);
+    if (action == NULL)
+        return error_no_memory(p->err);
+    action->round = r->round.id;
+    round_resume_encode(&r->round, request, plan, &action->command);
+    for (const struct resume_step *step = plan->steps; step < plan->steps + plan->count; step++)
+        if (step->is_overtaken &&
+            (step->action == RESUME_RUN || (step->action == RESUME_FOLLOW && request->mark_count > 0)))
+            p->overtaken = step->serial;
+    return plan_words_add_resume(&p->plan->words, r, plan);
+}
+
+enum status plan_completion(struct retry_planner *p, struct round_reader *r, uint64_t serial)
+{
+    struct resume_step step = {.serial = serial, .action = RESUME_MARK_DONE, .is_completing = true};
+    return add_resume(p, r, &(struct resume_request){.mark_count = 0}, &(struct resume_plan){&step, 1});
+}
+
+static enum status plan_surveyed(struct survey *s, struct graph *graph)
+{
+    struct resume_request request = {.marks = s->marks, .mark_count = s->count, .repeat = repeat_of(s->p)};
+    struct resume_plan plan = {.count = 0};
+    enum status status = retry_plan_resume(s->r, &request, false, graph, &plan);
+    const bool has_no_step = status == STATUS_CONFLICT && plan.count == 0 && s->r->err->field[0] == '\0' &&
+                             s->r->round.row.active == 0 && !s->r->round.row.lost_parts;
+    if (has_no_step && s->drained.code != STATUS_OK)
+        *s->r->err = s->drained;
+    else if (has_no_step && s->completed != 0)
+        return plan_completion(s->p, s->r, s->completed);
+    if (!status && s->p->request->target != RETRY_OF_ROUND)
+        status = leave_out_covered(s, &request, graph, &plan);
+    if (!status && !(status = check_steps(s, &plan)))
+        status = add_resume(s->p, s->r, &request, &plan);
+    resume_plan_deinit(&plan);
+    return status;
+}
+
+enum status plan_round(struct retry_planner *p, struct round_reader *r)
+{
+    struct survey s = {.p = p, .r = r};
+    struct graph graph;
+    for (uint32_t i = 0; i < p->plan->count; i++)
+        if (id_compare(&p->plan->actions[i].round, &r->round.id) == 0)
+            return STATUS_OK;
+    graph_init(&graph, p->view, p->err);
+    enum status status = round_survey(r, &graph);
+    if (!status)
+        status = round_check_scope(r, &graph); /* before the plan, whose refusals name jobs */
+    if (!status && !(status = survey_steps(&s)))
+        status = plan_surveyed(&s, &graph);
+    for (uint32_t i = 0; i < s.count; i++)
+        buffer_deinit(&s.outputs[i]);
+    graph_deinit(&graph);
+    return status;
+}
