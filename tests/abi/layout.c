@@ -56,6 +56,7 @@ TEXT(CHRONOS_CHECKPOINT, "chronos.storage.checkpoint/1");
 TEXT(CHRONOS_DEFER, "chronos.host.defer/1");
 IS(CHRONOS_CANCEL_RECALL, 7);
 TEXT(CHRONOS_DETACH, "chronos.executor.detach/1");
+TEXT(CHRONOS_WAITS_STUCK, "the executor cannot go on: ");
 TEXT(CHRONOS_LOOP, "chronos.host.loop/1");
 IS(CHRONOS_LOOP_READ, 1);
 IS(CHRONOS_LOOP_WRITE, 2);
