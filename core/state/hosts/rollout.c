@@ -437,7 +437,7 @@ const struct row_table host_health_table = {
     .needs = {&sched_table, {0}, NULL},
 };
 
-/* Key: job, values, host. Only hosts that lack the work have a row. */
+/* Key: job, values, host. A host that has done the work has a row only while an earlier run is open. */
 const struct row_table owing_hosts_table = {
     .name = "owing_hosts",
     .store = STATE_COPIES,

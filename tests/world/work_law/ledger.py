@@ -195,7 +195,8 @@ class Ledger:
         undone = [parent for parent in work.parents if self.is_done(parent) != YES]
         if not undone or self.attempts(work):
             return NO
-        if self.may_repair(work) and work.job.fields.get("every_run_counts"):
+        was_dismissed = any(other.dismissed for other in self.others_in_line(work))
+        if self.may_repair(work) and (work.job.fields.get("every_run_counts") or was_dismissed):  # a repair that fails skips no step again
             return MAYBE
         answers = [max(self.is_unwanted(parent), min(parent.dismissed, MAYBE)) for parent in undone]
         return YES if len(undone) == len(work.parents) and min(answers) == YES else min(max(answers), MAYBE)

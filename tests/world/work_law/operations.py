@@ -79,6 +79,7 @@ def call(story):
     if story.kind != "a call":
         return None
     key, values, time = story.numbers.choice("abc"), some_values(story), story.now // 1 + 0.125
+    time += time < story.now  # a time in the past would mean now
     if story.api("POST", f"/jobs/{story.first.id}/calls", {"key": key, "at": rfc3339(time), "params": values}).get("replaced"):
         [work for work in story.ledger.work if work.key == key][-1].withdrawn = YES
     story.ask(story.first, "call", time, values.get("region", "eu"), key)
@@ -93,7 +94,8 @@ def cancel(story):
     if not story.runs:
         return None
     run = story.numbers.choice(story.runs)
-    story.api("POST", f"/executions/{run['id']}/cancel")
+    if not story.api("POST", f"/executions/{run['id']}/cancel", may_refuse=(409,)):  # it has ended since the list
+        return None
     for work in story.ledger.work:
         if (work.job.id, work.time, work.region) == (run["job_id"], story.time_of(run), run.get("params", {}).get("region", "eu")):
             attempts = story.ledger.attempts(work)

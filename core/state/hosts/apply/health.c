@@ -1,5 +1,5 @@
 /* The newest result of a job with `all`, or of an autonomous one, on each of its hosts. The job's health follows from
- * these rows. Work with other values than the defaults has rows only for the hosts that lack it. */
+ * these rows. Work with other values than the defaults keeps only the rows that it needs. */
 #include "state/problems/apply/problems_internal.h"
 #include "state/results/apply/results_internal.h"
 
@@ -74,7 +74,7 @@ enum status host_health_note(struct apply *a, uint64_t job, uint32_t host, const
     if (status)
         return or_absent(status);
     take_result(&health, result, a->wall_ms);
-    return result->values == 0 || is_owing(&health) ? apply_put(a, key, &health) : apply_drop(a, key);
+    return apply_put(a, key, &health);
 }
 
 static bool agent_has_missed(const struct apply *a, enum reason reason)
@@ -285,5 +285,28 @@ enum status owing_hosts_prune(struct apply *a, uint64_t job, uint64_t values, ui
             status = apply_delete(a, &rows.key);
     }
     buffer_deinit(&kept);
+    return rows_end(&rows, status);
+}
+
+/* An open run may still fail on a host for an earlier time than that of its success. */
+enum status owing_hosts_tidy(struct apply *a, uint64_t job)
+{
+    struct open_run oldest = {.scheduled_ms = INT64_MAX};
+    struct row_key first;
+    enum status status = apply_first_key(a, KEY(&owing_hosts_table, job), &first);
+    if (status)
+        return or_absent(status);
+    status = apply_first_key(a, KEY(&open_by_job_table, job), &first);
+    if (!status) {
+        const struct id execution = key_id(&first, 1);
+        status = peek_open(a, &execution, &oldest);
+    }
+    if (or_absent(status))
+        return status;
+    struct rows rows = apply_rows(a, KEY(&owing_hosts_table, job));
+    struct host_health health;
+    for (status = STATUS_OK; !status && rows_next(&rows, &health);)
+        if (!is_owing(&health) && health.ran_ms <= oldest.scheduled_ms)
+            status = apply_delete(a, &rows.key);
     return rows_end(&rows, status);
 }

@@ -136,6 +136,7 @@ must_use enum status host_health_report(struct apply *a, uint64_t job, uint32_t 
 must_use enum status host_health_follow(struct rollout *r, const struct host_run *run); /* notes its result, if any */
 /* Forgets the hosts that are removed or no longer match. Those with a success since `due_ms` are not looked at. */
 must_use enum status host_health_prune(struct apply *a, uint64_t job, int64_t due_ms);
+must_use enum status owing_hosts_tidy(struct apply *a, uint64_t job); /* after a run; level 3 has no such rows */
 /* Whether a host that owes a report has come up since that time. */
 must_use enum status host_health_find_returned(struct apply *a, uint64_t job, int64_t since_ms, bool *ret);
 /* Skipped, and not by plan. */

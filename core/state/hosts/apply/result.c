@@ -353,6 +353,8 @@ static enum status end_run(struct rollout *r, struct open_run *run)
         status = finish_run(a, run, true, &marks, &e.end);
     if (!status)
         status = save_marks(a, serial, &marks);
+    if (!status && r->row.tracks_hosts)
+        status = owing_hosts_tidy(a, serial);
     if (status || !r->row.has_copies)
         return status;
     status = due_run_note_delay(r);

@@ -183,6 +183,10 @@ static const struct sample {
     {"/api/v1/jobs/:job/calls/drop", METHOD_POST, NULL, NULL, NULL},
     /* world/test_problems.py for this one */
     {"/api/v1/problems/:problem/dismiss", METHOD_POST, NULL, NULL, NULL},
+    /* world/test_routes.py for these */
+    {"/api/v1/problems/:problem/retry", METHOD_POST, NULL, NULL, NULL},
+    {"/api/v1/jobs/:job/retry", METHOD_POST, NULL, NULL, NULL},
+    {"/api/v1/rounds/:round/retry", METHOD_POST, NULL, NULL, NULL},
     /* world/test_approval.py for these */
     {"/api/v1/executions/:execution/approve", METHOD_POST, NULL, NULL, NULL},
     {"/api/v1/executions/:execution/refuse", METHOD_POST, NULL, NULL, NULL},
