@@ -86,7 +86,8 @@ class Ledger:
         """MAYBE: its host could not report it yet, or its run goes on on other hosts."""
         def is_reported(attempt):
             absences = self.spans["absent", attempt.machine] + self.spans["gone", attempt.machine]
-            return work.open.end < math.inf and not any(span.end == math.inf and span.begin <= attempt.ended.end for span in absences)
+            may_move = work.machine is None and "*" in str(work.job.fields.get("placement"))  # the cluster gives up such a run on an absent host
+            return work.open.end < math.inf and not any((span.end == math.inf or may_move) and span.begin <= attempt.ended.end <= span.end for span in absences)
         return max((YES if is_reported(one) else MAYBE for one in self.attempts(work) if one.result == "success"), default=NO)
 
     def failures(self, work):
@@ -176,7 +177,8 @@ class Ledger:
         return max([absence.begin, *(outage.end for outage in self.spans["outage", None] if outage.meets(absence))]) + NOTICED_AFTER_S
 
     def is_replaced(self, work):
-        if work.job.concurrency != "replace" or work.origin == "call" or self.failures(work):
+        has_lost_attempt = sum(not one.result for one in self.attempts(work)) > 1  # that one comes after the failure, and hides it
+        if work.job.concurrency != "replace" or work.origin == "call" or (self.failures(work) and not has_lost_attempt):
             return NO
         has_rival = any(other.job is work.job and other.time != work.time and other.open.meets(work.open) for other in self.work)
         if not has_rival and not any(map(work.open.has, self.retries)):

@@ -173,12 +173,12 @@ enum status problem_follow_hosts(struct job_problems *p, struct problem *problem
 
 /* --- work is done --- */
 
-/* A trigger has the time of its request, so a run that came after it covers it, also for an earlier time. */
+/* A trigger has the time of its request, so a late run of the schedule covers it, also for an earlier time. */
 static bool is_later(const struct job_problems *p, const struct problem *problem, const struct done *done)
 {
     if (done->due_ms >= problem->whole_ms || problem->whole_ms > p->a->wall_ms)
         return true;
-    return problem->is_triggered && !done->is_by_hand && (done->flags & (ROUND_IS_OLD | STEP_IS_TRIGGERED)) == 0 &&
+    return problem->is_triggered && !done->is_by_hand && (done->flags & (ROUND_IS_OLD | ROUND_IS_MANUAL)) == 0 &&
            id_time_ms(&done->execution) > problem->whole_ms;
 }
 

@@ -98,6 +98,12 @@ enum status work_is_covered(struct apply *a, const struct work *work, const stru
     return or_absent(status);
 }
 
+/* Nothing replaces these, so they say nothing about the runs around them. */
+static bool is_beside_the_row(const struct execution_row *run)
+{
+    return run->trigger == TRIGGER_CALL || (run->trigger == TRIGGER_REPLAY && run_status_is_failure(run->status));
+}
+
 /* Under `placement: all` a due time has several runs, and counts if one of them was replaced. */
 enum status work_count_replaced(struct apply *a, const struct work *work, const struct id *execution, uint32_t max,
                                 uint32_t *ret)
@@ -113,7 +119,7 @@ enum status work_count_replaced(struct apply *a, const struct work *work, const 
         status = read_and_go_back(a, &at, &run, &has_ended);
         if (status)
             break;
-        if (!has_ended || run.status == RUN_SKIPPED || run.trigger == TRIGGER_CALL ||
+        if (!has_ended || run.status == RUN_SKIPPED || is_beside_the_row(&run) ||
             values_key(run.params) != work->values)
             continue;
         if (run.scheduled_ms != due_ms && !is_counted)
