@@ -58,6 +58,8 @@ enum rule {
     /* A resume repeats a step on all its hosts and nodes, and gives it no default that a job above it has got since. A
      * trigger of a first job takes the values of a broken round. A backfill counts no failure of a later step. */
     RULE_RETRY = 4,
+    /* A join across rounds collects the newest end of each parent, whatever its parameters are. It has no backfill. */
+    RULE_JOIN_PAIRS_VALUES = 4,
 };
 
 static inline bool level_has_rule(uint32_t level, enum rule rule)

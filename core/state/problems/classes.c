@@ -63,6 +63,7 @@ enum reason_class reason_class(enum reason reason)
     case REASON_ROLLOUT_STOPPED:
     case REASON_HANDOVER:
     case REASON_APPROVAL_TIMEOUT:
+    case REASON_VALUES_DIFFER:
     /* Runs wait for these, and do not end with them. */
     case REASON_WAITING:
     case REASON_RETRY:

@@ -63,6 +63,7 @@ struct round_row {
     int64_t lost_parts;             /* 1: retention has deleted one */
     int64_t failures;               /* jobs whose newest failure is in it */
     int64_t is_deleted;             /* 1: see deleted_rounds_table; readers do not find it */
+    int64_t is_corrected;           /* level 4: 1: it has a row of corrections_table */
     int64_t has_params, has_people; /* 1: it has such rows of round_params_table */
     int64_t value_bytes;            /* written to its rows of values */
     int64_t charged_bytes;          /* what it adds to the bytes of `executions` */
@@ -93,6 +94,7 @@ struct step_row {
     int64_t job_version;                                /* of that run; 0: it had overrides, or there is none */
     int64_t started_ms, completed_ms; /* the first start and the last end of the runs that have ended; 0: none */
     int64_t counted;                  /* 1 + the step_status that round_row.counts has it under */
+    int64_t correction, first_values; /* level 4: enum step_correction, and values_key from before it */
     struct id repeats; /* level 4: the run whose missing hosts the newest run was for; zero: it was for all */
 };
 /* A step that a person has marked as done is a success with REASON_MARKED_DONE; `execution` is its earlier run. */

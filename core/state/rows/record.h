@@ -101,7 +101,9 @@ enum {
     X(ROUND_CANCELLED, "round_cancelled", "A user cancelled the round.")                                               \
     X(MARKED_DONE, "marked_done", "A user marked the step as done.")                                                   \
     X(DETACHED, "detached", "The node of the run went away, and the attempt waits for a node to attach.")              \
-    X(NOT_ATTACHED, "not_attached", "No node could attach to the attempt. Its result is unknown, and it may still run.")
+    X(NOT_ATTACHED, "not_attached",                                                                                    \
+      "No node could attach to the attempt. Its result is unknown, and it may still run.")                             \
+    X(VALUES_DIFFER, "values_differ", "The parents of the join have run with different values of a parameter.")
 #define CONCURRENCY_TABLE(X)                                                                                           \
     X(FORBID, "forbid") X(ALLOW, "allow") X(REPLACE, "replace") X(QUEUE, "queue") X(QUEUE_ALL, "queue_all")
 #define MISSED_POLICY_TABLE(X) X(EXECUTE_ONE, "execute_one") X(EXECUTE_ALL, "execute_all") X(IGNORE, "ignore")

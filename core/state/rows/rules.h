@@ -290,6 +290,7 @@ struct backfill_row {
     int64_t with_done;     /* level 3: 1: it repeats what a host has reported as a success */
     struct bytes params;   /* level 3: values (values.h) that each of its runs is given */
     struct bytes asked_by; /* level 3: one text: who began it; empty: not known */
+    struct bytes joined;   /* level 4, of a join: its `total` runs (state/rounds/joined.h); empty: it has a schedule */
 };
 
 /* job_strikes_table and plugin_strikes_table: crashes of executors, and the quarantined jobs and plugins. */

@@ -230,6 +230,7 @@ const ENDS = {
   paused: "skipped: the job was paused",
   disabled: "skipped: the job was disabled",
   parent: "skipped: because of a job before it",
+  values_differ: "skipped: its parents have different values",
   failures: "skipped: the job was disabled after its failures",
   capacity: "skipped: the previous run still waited for a free node",
   no_node: "skipped: the previous run still waited for a node",

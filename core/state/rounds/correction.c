@@ -1,0 +1,52 @@
+#include "state/rounds/correction.h"
+
+#include <stdio.h>
+
+#include "state/rounds/values.h"
+#include "state/rows/record_internal.h"
+#include "state/tables.h"
+
+/* Tags are on disk: append only. */
+static const struct member_field correction_fields[] = {
+    BYTES(1, correction, before),
+    BYTES(2, correction, after),
+    STRING(3, correction, comment),
+    STRING(4, correction, by),
+    INT(5, correction, approval_role),
+    INT(6, correction, approval_timeout_ms),
+    INT(7, correction, approval_others_only),
+};
+
+/* Key: id of a round. */
+const struct row_table corrections_table = {
+    .name = "corrections",
+    .store = STATE_COPIES,
+    .key = {KEY_KIND(181), KEY_ID},
+    ROW_FIELDS(correction, correction_fields),
+    .limit = {LIMIT_OWNER, "its round"},
+    .needs = {&rounds_table, {0}, "its round is not there"},
+};
+
+void correction_encode(const struct correction *correction, struct buffer *command)
+{
+    struct buffer row;
+    buffer_init(&row, ENTRY_SIZE_MAX);
+    row_encode(&corrections_table, correction, &row);
+    command_add_field(command, COMMAND_FIELD_CORRECTION, buffer_bytes(&row));
+    if (row.failed && !command->failed)
+        command->failed = row.failed;
+    buffer_deinit(&row);
+}
+
+void correction_describe(const struct correction *correction, char ret[ERROR_TEXT_SIZE])
+{
+    char before[ERROR_TEXT_SIZE / 4], after[ERROR_TEXT_SIZE / 4];
+    values_describe(correction->before, false, before, sizeof before);
+    values_describe(correction->after, false, after, sizeof after);
+    (void)snprintf(ret, ERROR_TEXT_SIZE, "%s to %s", before[0] != '\0' ? before : "no value", after);
+}
+
+uint64_t step_work_values(const struct step_row *step, struct bytes params)
+{
+    return step->correction == CORRECTION_OPEN ? (uint64_t)step->first_values : values_key(params);
+}

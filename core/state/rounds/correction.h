@@ -1,0 +1,31 @@
+/* A correction (feature level 4) is a resume that gives new values of parameters to the steps that it repeats. Until
+ * such a step succeeds, it stands for the work with its first values: a failure stays in that problem, and the success
+ * closes it. Conventions: state/state.h. */
+#ifndef CHRONOS_STATE_ROUNDS_CORRECTION_H
+#define CHRONOS_STATE_ROUNDS_CORRECTION_H
+
+#include "state/command.h"
+#include "state/rounds/rows.h"
+
+enum { COMMAND_FIELD_CORRECTION = COMMAND_FIELD_OWN /* of ROUND_RESUME: a row of corrections_table */ };
+enum { CORRECTION_COMMENT_MAX = 400 };
+
+/* Numbers are on disk. */
+enum step_correction { CORRECTION_NONE, CORRECTION_OPEN, CORRECTION_DONE /* the step had succeeded with it */ };
+
+/* The row of corrections_table: all corrections of a round together. */
+struct correction {
+    struct bytes before, after; /* values; borrowed */
+    char comment[CORRECTION_COMMENT_MAX + 1], by[PRINCIPAL_TEXT_SIZE];
+    /* As in struct job_rules: the approval of jobs above the repeated steps, which was given for other values. */
+    int64_t approval_role, approval_timeout_ms, approval_others_only;
+};
+/* Adds it to a complete ROUND_RESUME. */
+void correction_encode(const struct correction *correction, struct buffer *command);
+/* "region=uss to region=us" */
+void correction_describe(const struct correction *correction, char ret[ERROR_TEXT_SIZE]);
+
+/* values_key of the work that the step stands for. `params`: its present ones. */
+uint64_t step_work_values(const struct step_row *step, struct bytes params);
+
+#endif
