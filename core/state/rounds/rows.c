@@ -40,10 +40,11 @@ static const struct member_field step_fields[] = {
     STRING(19, step_row, nodes),     INT(20, step_row, delay_ms),   ID(21, step_row, newest_run),
     INT(22, step_row, job_version),  INT(23, step_row, started_ms), INT(24, step_row, completed_ms),
     INT(25, step_row, counted),      ID(26, step_row, repeats),     INT(80, step_row, correction),
-    INT(81, step_row, first_values),
+    INT(81, step_row, first_values), INT(35, step_row, is_awaited),
 };
 static_assert(STEP_STATUS_COUNT == 10, "each count has a tag");
-static const struct member_field values_fields[] = {BYTES(1, values_row, list), ID(2, values_row, from)};
+static const struct member_field values_fields[] = {BYTES(1, values_row, list), ID(2, values_row, from),
+                                                    INT(3, values_row, is_of_failure)};
 static const struct member_field health_fields[] = {
     INT(1, health_row, troubles),
     INT(2, health_row, failed.since_ms),

@@ -38,6 +38,13 @@ enum {
 /* How a step counts in its round: an enum run_status, or one of these. RUN_PENDING: it has an open run, or is about to
  * get one. RUN_RUNNING is not used: only the run says that. */
 enum { STEP_WAITING = RUN_STATUS_COUNT /* for parents */, STEP_NOT_PLANNED, STEP_STATUS_COUNT };
+/* Further flags, of level 4. */
+enum {
+    STEP_AWAITS_ABOVE = 1 << 24,  /* a cleanup that waits for a step above its parents */
+    STEP_KEEPS_OUTPUTS = 1 << 25, /* an attempt of its open run has written outputs, and has not succeeded */
+    RUN_CANCELS_ROUND = 1 << 26,  /* its round was cancelled before it had rows */
+};
+enum round_cancel { CANCEL_NONE, CANCEL_STEPS /* only cleanups still run */, CANCEL_CLEANUPS /* level 4 */ };
 enum round_work { ROUND_WORK_NONE, ROUND_WORK_VOID, ROUND_WORK_DECIDE /* the two passes of a resume */ };
 
 struct round_row {
@@ -58,7 +65,7 @@ struct round_row {
     int64_t counts[STEP_STATUS_COUNT];      /* of its steps */
     int64_t resumes;
     int64_t restarts;               /* resumes, repairs and cancels */
-    int64_t is_cancelled;           /* 1: no further step starts; 0 again once it has ended */
+    int64_t is_cancelled;           /* enum round_cancel; 0 again once it has ended */
     int64_t runs;                   /* ended ones that retention has not deleted */
     int64_t lost_parts;             /* 1: retention has deleted one */
     int64_t failures;               /* jobs whose newest failure is in it */
@@ -81,6 +88,7 @@ struct step_row {
     int64_t flags;
     int64_t open;       /* runs that have not ended, and starts that have no run yet */
     int64_t is_waiting; /* 1: for parents */
+    int64_t is_awaited; /* level 4: 1: a cleanup below it waits for its result */
     int64_t cursor;     /* serial of the parent up to which all have ended as asked */
     int64_t results;    /* how often it has had a result */
     int64_t followed;   /* serial of the dependent up to which all have got the newest result */
@@ -102,8 +110,9 @@ int step_status(const struct step_row *step);
 bool step_has_result(const struct step_row *step);
 
 struct values_row {
-    struct bytes list; /* values.h; borrowed */
-    struct id from;    /* of outputs: the round that they were copied from; zero: they are this round's */
+    struct bytes list;     /* values.h; borrowed */
+    struct id from;        /* of outputs: the round that they were copied from; zero: they are this round's */
+    int64_t is_of_failure; /* level 4: 1: an attempt without a success wrote these outputs */
 };
 
 /* What the end of a parent means for a job that depends on it. */

@@ -56,6 +56,9 @@ static const struct member_field rule_fields[] = {
     INT(51, job_rules, calls_group_rate),
     INT(52, job_rules, calls_group_period_ms),
     INT(53, job_rules, calls_group_max_concurrent),
+    INT(57, job_rules, is_cleanup),
+    INT(58, job_rules, has_not_failed),
+    TEXTS(59, job_rules, optional_uses),
     INT(60, job_rules, deadline),
     INT(61, job_rules, every_run_counts),
 };
@@ -291,6 +294,18 @@ bool resource_key_read(struct bytes key, enum resource_kind *ret_kind, char ret_
 }
 
 /* --- links --- */
+
+const char *link_on_name(enum link_on on)
+{
+    static const char *const names[] = {"success", "failed", "any", "always", "not_failed"};
+    return names[on >= LINK_ON_SUCCESS && on <= LINK_ON_NOT_FAILED ? on - LINK_ON_SUCCESS : 0];
+}
+
+bool link_follows(enum link_on on, bool is_success)
+{
+    return on == LINK_ON_ANY || on == LINK_ON_ALWAYS ||
+           (on == LINK_ON_SUCCESS || on == LINK_ON_NOT_FAILED) == is_success;
+}
 
 static bool link_is_possible(const void *row)
 {

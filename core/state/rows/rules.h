@@ -26,6 +26,7 @@ struct job_rules {
     int64_t warn_after_ms, max_silence_ms; /* events running_too_long, silent */
     int64_t ping_grace_ms;                 /* the job runs elsewhere and reports by HTTP */
     int64_t depends_count, depends_any;    /* jobs in depends_on; 1: any of them starts a run */
+    int64_t is_cleanup, has_not_failed;    /* level 4: 1: one of them has `on: always`; `on: not_failed` */
     struct bytes exclude, only;            /* calendars */
     struct bytes locks;
     struct bytes notify;    /* notifiers */
@@ -44,10 +45,11 @@ struct job_rules {
     int64_t is_autonomous;   /* 1: the agents decide its due times (state/copies/rows.h) */
     struct bytes cron_entry; /* one text: the id of the entry that it has adopted; empty: none */
     /* Level 3, of pipelines and calls. The declarations of parameters are in the document. */
-    struct bytes params;      /* values (values.h): the defaults */
-    struct bytes param_names; /* texts: all parameters that it declares, also those without a default */
-    struct bytes outputs;     /* texts: the outputs that it declares */
-    struct bytes value_uses;  /* texts: what its config refers to: "NAME" of a parameter, "JOBID.NAME" of an output */
+    struct bytes params;        /* values (values.h): the defaults */
+    struct bytes param_names;   /* texts: all parameters that it declares, also those without a default */
+    struct bytes outputs;       /* texts: the outputs that it declares */
+    struct bytes value_uses;    /* texts: what its config refers to: "NAME" of a parameter, "JOBID.NAME" of an output */
+    struct bytes optional_uses; /* level 4, texts: those of value_uses that have a default in each reference */
     struct bytes skip_exit_codes; /* a byte for each, ascending */
     int64_t approval_role;        /* the weakest enum role that may approve; 0: runs need no approval */
     int64_t approval_timeout_ms;  /* 0: a run waits without limit */
@@ -191,7 +193,11 @@ bool resource_key_read(struct bytes key, enum resource_kind *ret_kind, char ret_
 
 /* The rows of parents_table, children_table and the other indexes of references in `links`. */
 enum { PING_KEY_MAX = 64 };
-enum link_on { LINK_ON_SUCCESS = 1, LINK_ON_FAILED = 2, LINK_ON_ANY = 3 };
+enum link_on { LINK_ON_SUCCESS = 1, LINK_ON_FAILED, LINK_ON_ANY, /* level 4: */ LINK_ON_ALWAYS, LINK_ON_NOT_FAILED };
+/* The word for `on`. */
+const char *link_on_name(enum link_on on);
+/* Whether a link starts its job after a run that has succeeded, or failed. */
+bool link_follows(enum link_on on, bool is_success);
 /* How a job ended in a round. */
 struct step_end {
     int64_t status, reason; /* enum run_status, PENDING: it has not; enum reason */

@@ -223,7 +223,8 @@ static enum status take_outputs(struct taking *t, const struct id *from, uint64_
     if (status || outputs.size == 0 || (t->budget -= (int64_t)outputs.size) < 0 ||
         (status = apply_keep(a, list, outputs)))
         return status;
-    return round_put_values(a, &round_outputs_table, t->round, serial, &(struct values_row){buffer_bytes(list), *rank});
+    return round_put_values(a, &round_outputs_table, t->round, serial,
+                            &(struct values_row){.list = buffer_bytes(list), .from = *rank});
 }
 
 static enum status take_all_outputs(struct taking *t, const struct id *from)
