@@ -529,6 +529,11 @@ void trigger_cause_encode(const struct trigger_cause *cause, struct buffer *comm
         command_add_field(command, COMMAND_FIELD_DEFAULTS, cause->defaults);
     if (cause->outputs.size > 0)
         command_add_field(command, COMMAND_FIELD_OUTPUTS, cause->outputs);
+    if (cause->paused_ms != 0) {
+        uint8_t paused[8];
+        store_le64(paused, (uint64_t)cause->paused_ms);
+        command_add_field(command, COMMAND_FIELD_PAUSED, (struct bytes){paused, sizeof paused});
+    }
 }
 
 static void end_without_fields(struct buffer *out)

@@ -59,6 +59,7 @@ enum {
     COMMAND_FIELD_PARAMS = COMMAND_FIELD_OWN + 8,
     COMMAND_FIELD_DEFAULTS = COMMAND_FIELD_OWN + 9,
     COMMAND_FIELD_OUTPUTS = COMMAND_FIELD_OWN + 10,
+    COMMAND_FIELD_PAUSED = COMMAND_FIELD_OWN + 12,
 };
 /* Adds a field of the command's type; in ascending order. A command of format 1 becomes one of format 2. */
 void command_add_field(struct buffer *command, uint16_t tag, struct bytes value);
@@ -228,6 +229,7 @@ struct trigger_cause {
     struct id replayed;        /* REPLAY at level 3: the round of the run; zero: not given */
     struct id failed_hosts_of; /* level 3, a job with `all` hosts: those that this run failed on or stopped before */
     enum repeat repeat;        /* level 4, REPLAY: it chooses the hosts, and `failed_hosts_of` may be zero */
+    int64_t paused_ms;         /* level 4, a step with REASON_PAUSED: when the pause began; 0: not given */
     /* DEPENDENCY: the START event that it answers. NOTIFICATION: those that the message reports (none: a sample, for a
      * test); `is_last`: no other notifier needs them. The command takes effect only while all of them are there. */
     uint32_t event_count;

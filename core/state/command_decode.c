@@ -420,6 +420,8 @@ bool take_trigger_cause(const struct command_own *own, struct trigger_cause *ret
         return false;
     if (own_value(own, COMMAND_FIELD_REPLAYED)->size == ID_SIZE)
         memcpy(ret->replayed.bytes, own_value(own, COMMAND_FIELD_REPLAYED)->data, ID_SIZE);
+    if (own_value(own, COMMAND_FIELD_PAUSED)->size == 8)
+        ret->paused_ms = (int64_t)load_le64(own_value(own, COMMAND_FIELD_PAUSED)->data);
     const struct bytes *hosts = own_value(own, COMMAND_FIELD_FAILED_HOSTS);
     if (hosts->size == ID_SIZE || hosts->size == ID_SIZE + 1)
         memcpy(ret->failed_hosts_of.bytes, hosts->data, ID_SIZE);

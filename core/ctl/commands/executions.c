@@ -192,6 +192,8 @@ static void append_outcome(const cJSON *execution, struct buffer *out)
             status_code = json_get_int(execution, "status_code", -1);
     if (cJSON_HasObjectItem(execution, "waits_for"))
         append_wait(json_get(execution, "waits_for"), out);
+    else if (cJSON_HasObjectItem(execution, "waits_behind"))
+        buffer_appendf(out, "waiting for the earlier run %s", json_get_text(execution, "waits_behind"));
     else if (json_has_true(execution, "detached"))
         buffer_appendf(out, "detached: %s", why != NULL ? why : "waits for a node to attach");
     else if (why != NULL)

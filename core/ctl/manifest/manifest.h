@@ -28,6 +28,7 @@ struct manifest_item {
     /* The server does not have it yet, so it refuses a reference to it. The caller sets this during a dry run. */
     bool is_coming;
     bool is_changing; /* the same if the server has another version of it */
+    bool is_new;      /* job apply has created it, or would */
     bool has_cycle;   /* a job in or below a cycle of depends_on, after the files were applied */
     char *cycle;      /* "a -> b -> a" for the jobs of a cycle that manifest_sort has followed; otherwise NULL */
 };

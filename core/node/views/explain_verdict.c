@@ -10,6 +10,7 @@
 #include "lib/base/clock.h"
 #include "lib/base/codec.h"
 #include "state/restore/rows.h"
+#include "node/views/run_in_front.h"
 #include "node/views/run_json.h"
 #include "state/resources/team.h"
 #include "state/tables.h"
@@ -190,13 +191,46 @@ static enum status explain_host(struct explain_context *e, const struct found_ru
     return STATUS_OK;
 }
 
-static enum status say_mark(struct explain_context *e, const struct found_run *run, struct verdict *verdict)
+/* The result of the step, where it is not that of the run. */
+static enum status say_step(struct explain_context *e, const struct found_run *run, struct verdict *verdict)
 {
+    char round[ID_TEXT_SIZE];
     struct step_row step;
     const enum status status = state_get_step(e->timetable.view, &run->round, e->timetable.job.serial, &step, e->err);
-    if (status == STATUS_OK && step.end.reason == REASON_MARKED_DONE)
+    if (status != STATUS_OK)
+        return or_absent(status);
+    id_format(EXECUTION_ID_PREFIX, &step.superseded_by, round);
+    if (step.end.reason == REASON_MARKED_DONE)
         verdict_say(verdict, "%s", reason_sentence(REASON_MARKED_DONE));
-    return status == STATUS_NOT_FOUND ? STATUS_OK : status;
+    else if (!id_is_zero(&step.superseded_by) && step_has_result(&step))
+        verdict_say(verdict, "Its round took the result of the step in round %s, which %s.", round,
+                    step_end_words(&step.end));
+    else if (!id_is_zero(&step.superseded_by))
+        verdict_say(verdict, "Its round waits for the result of the step in round %s.", round);
+    return STATUS_OK;
+}
+
+static enum status say_pause(struct explain_context *e, struct verdict *verdict);
+
+static enum status say_wait(struct explain_context *e, const struct found_run *run, enum reason reason,
+                            struct verdict *verdict)
+{
+    char text[ID_TEXT_SIZE];
+    struct id front;
+    const enum status status = run_in_front_find(e->timetable.view, &run->execution, &front, e->err);
+    if (or_absent(status))
+        return status;
+    verdict_judge_reason(verdict, EXPLAIN_WAITING, !status && reason == REASON_NONE ? REASON_WAITING : reason);
+    if (status == STATUS_OK) {
+        id_format(EXECUTION_ID_PREFIX, &front, text);
+        verdict_say(verdict, "It waits for the run %s.", text);
+    } else if (reason == REASON_NONE) {
+        verdict_say(verdict, "The run waits for its %s to start it.",
+                    e->timetable.spec.rules.hosts.size > 0 ? "host" : "node");
+    }
+    if (reason == REASON_NO_NODE)
+        quarantine_explain_executor(e->timetable.view, e->timetable.spec.executor, &verdict->detail);
+    return run->trigger == TRIGGER_DEPENDENCY ? say_pause(e, verdict) : STATUS_OK;
 }
 
 static enum status explain_whole(struct explain_context *e, const struct found_run *run, struct verdict *verdict)
@@ -214,12 +248,7 @@ static enum status explain_whole(struct explain_context *e, const struct found_r
     enum reason reason = reason_parse(json_get_string(execution, "reason"));
     bool has_started = json_get_string(execution, "started_at") != NULL;
     if (run->status == RUN_PENDING) {
-        verdict_judge_reason(verdict, EXPLAIN_WAITING, reason);
-        if (reason == REASON_NONE)
-            verdict_say(verdict, "The run waits for its %s to start it.",
-                        e->timetable.spec.rules.hosts.size > 0 ? "host" : "node");
-        if (reason == REASON_NO_NODE)
-            quarantine_explain_executor(e->timetable.view, e->timetable.spec.executor, &verdict->detail);
+        status = say_wait(e, run, reason, verdict);
     } else if (run->status == RUN_SKIPPED || !has_started) {
         verdict_judge_reason(verdict, EXPLAIN_SKIPPED, reason);
         const char *error = json_get_string(execution, "error");
@@ -236,12 +265,12 @@ static enum status explain_whole(struct explain_context *e, const struct found_r
     if (json_get_string(execution, "waiting_for") != NULL)
         verdict_say(verdict, "It waits: %s.", json_get_string(execution, "waiting_for"));
     say_hosts(verdict, json_get(execution, "hosts"));
-    if (reason == REASON_RESTORED)
+    if (status == STATUS_OK && reason == REASON_RESTORED)
         status = say_restore_of_run(e, execution, verdict);
-    if (reason_is_team(reason))
+    if (status == STATUS_OK && reason_is_team(reason))
         status = say_team(e, reason, verdict);
     if (status == STATUS_OK)
-        status = say_mark(e, run, verdict);
+        status = say_step(e, run, verdict);
     cJSON_Delete(execution);
     return status != STATUS_OK ? status : explain_unreported(e, run, verdict);
 }
@@ -310,6 +339,27 @@ static void look_at_pause(struct pause_search *search, struct resource_row row)
     cJSON_Delete(pause);
 }
 
+static enum status find_pause(struct explain_context *e, struct pause_search *search)
+{
+    struct rows rows = rows_of(e->timetable.view, KEY(&resources_table, RESOURCE_PAUSE), e->err);
+    for (struct resource_row pause; !search->is_paused && rows_next(&rows, &pause);)
+        look_at_pause(search, pause);
+    return rows_end(&rows, STATUS_OK);
+}
+
+/* For a step that has not started. */
+static enum status say_pause(struct explain_context *e, struct verdict *verdict)
+{
+    struct pause_search search = {
+        .era = timetable_era(&e->timetable, e->now_ms), .job = e->timetable.spec.name, .at_ms = e->now_ms};
+    const enum status status = search.era != NULL ? find_pause(e, &search) : STATUS_OK;
+    if (search.is_paused)
+        verdict_say(verdict, "The step starts after the pause of its job has ended.");
+    if (search.reason[0] != '\0')
+        verdict_say(verdict, "Reason of the pause: %s", search.reason);
+    return status;
+}
+
 /* Which pause or calendar it is, as far as it is still there. False: none. */
 static enum status say_filter(struct explain_context *e, struct era *era, int64_t due_time_ms, enum reason *ret,
                               struct verdict *verdict)
@@ -319,10 +369,7 @@ static enum status say_filter(struct explain_context *e, struct era *era, int64_
     *ret = REASON_NONE;
     if (era == NULL || era->schedule == NULL)
         return STATUS_OK;
-    struct rows rows = rows_of(e->timetable.view, KEY(&resources_table, RESOURCE_PAUSE), e->err);
-    for (struct resource_row pause; !search.is_paused && rows_next(&rows, &pause);)
-        look_at_pause(&search, pause);
-    enum status status = rows_end(&rows, STATUS_OK);
+    enum status status = find_pause(e, &search);
     if (status == STATUS_OK && search.is_paused) {
         *ret = REASON_PAUSED;
         if (search.reason[0] != '\0')

@@ -226,6 +226,8 @@ static void write_help(const struct writing *p)
     } else if (kind == PROBLEM_HOSTS_LOST) {
         words = "host list --status";
         operand = "lost";
+    } else if (kind == PROBLEM_HELD && strcmp(p->part->error, STEPS_QUEUE_UP) == 0) {
+        words = "run list --status running,pending --job";
     } else if (kind == PROBLEM_HELD) {
         words = spec.rules.hosts.size > 0 ? "host" : "node";
         operand = "list";

@@ -72,6 +72,7 @@ static const struct member_field rollout_fields[] = {
     INT(65, rollout_row, values),
     INT(66, rollout_row, has_overrides),
     INT(67, rollout_row, left_out),
+    INT(68, rollout_row, step_key),
 };
 static_assert(HOST_STATUS_COUNT == 9 && ROLLOUT_ROUNDS_KEPT == 3, "each has a tag");
 static const struct member_field job_fields[] = {

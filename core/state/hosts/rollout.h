@@ -121,6 +121,7 @@ struct rollout_row {
     int64_t scheduled_ms, round_flags;      /* of the ordinary run, once it has begun */
     int64_t tracks_hosts;                   /* the job had `all` or was autonomous: its hosts have a health */
     int64_t values, has_overrides;          /* level 4: values_key of the run; 1: it has a config of its own */
+    int64_t step_key;                       /* level 4: as in struct run_extras */
     int64_t skips_done;                     /* a backfill that leaves out what a host has reported as a success */
     int64_t has_copies;                     /* agents may report it: its id is a due_run_id */
     int64_t is_autonomous;                  /* has_copies, and the job was autonomous */

@@ -62,6 +62,9 @@ enum rule {
     RULE_RETRY = 4,
     /* A join across rounds collects the newest end of each parent, whatever its parameters are. It has no backfill. */
     RULE_JOIN_PAIRS_VALUES = 4,
+    /* `forbid` skips a step behind a run of its job, and any pause skips it. An edit or a disable that leaves a round
+     * incomplete, and a step that stays blocked after the problem of its parent, send no message. */
+    RULE_STEPS_WAIT = 4,
 };
 
 static inline bool level_has_rule(uint32_t level, enum rule rule)

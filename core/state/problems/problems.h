@@ -24,7 +24,10 @@ enum {
     PROBLEM_REMIND_MS = 3600 * 1000, /* between messages about problems that grow */
     PROBLEM_COMMENT_MAX = 400,
     PROBLEM_VALUES_SIZE = 256,
+    STEPS_WAITING_MAX = 10, /* so many steps that wait for their job's earlier run make it HELD, with this cause: */
 };
+#define STEPS_QUEUE_UP                                                                                                 \
+    "its steps queue up: 10 or more have had to wait at once, because rounds come faster than it runs"
 
 /* Numbers are on disk: append only. The first four are unfinished work. */
 #define PROBLEM_KIND_TABLE(X)                                                                                          \
@@ -82,6 +85,7 @@ struct problem {
     int64_t rows;         /* TIMES: in problem_times_table */
     int64_t total;        /* TIMES: due times of its backfills; 0: none */
     struct id backfill;   /* TIMES: the newest one */
+    int64_t is_stranded;  /* 1: `blocked` has no cause among the problems, so it has the trouble `missed`, too */
     int64_t is_dismissed; /* 1: of a condition, which stays until it ends; it has no troubles */
 };
 /* The part that says best what is wrong, and its event. */

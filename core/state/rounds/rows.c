@@ -29,18 +29,20 @@ static const struct member_field round_fields[] = {
     INT(45, round_row, counts[5]),       INT(46, round_row, counts[6]),
     INT(47, round_row, counts[7]),       INT(48, round_row, counts[8]),
     INT(49, round_row, counts[9]),       INT(80, round_row, is_corrected),
+    INT(81, round_row, repeated_ms),     INT(82, round_row, has_closed_problem),
 };
 static const struct member_field step_fields[] = {
-    INT(1, step_row, scheduled_ms),  INT(2, step_row, origin),      INT(3, step_row, source),
-    INT(4, step_row, flags),         INT(5, step_row, open),        INT(6, step_row, is_waiting),
-    INT(7, step_row, cursor),        INT(8, step_row, results),     INT(9, step_row, followed),
-    INT(10, step_row, end.status),   INT(11, step_row, end.reason), INT(12, step_row, end.is_planned),
-    INT(13, step_row, end.culprit),  INT(14, step_row, end.cause),  INT(15, step_row, run_ms),
-    INT(16, step_row, attempts),     ID(17, step_row, execution),   STRING(18, step_row, error),
-    STRING(19, step_row, nodes),     INT(20, step_row, delay_ms),   ID(21, step_row, newest_run),
-    INT(22, step_row, job_version),  INT(23, step_row, started_ms), INT(24, step_row, completed_ms),
-    INT(25, step_row, counted),      ID(26, step_row, repeats),     INT(80, step_row, correction),
-    INT(81, step_row, first_values), INT(35, step_row, is_awaited),
+    INT(1, step_row, scheduled_ms), INT(2, step_row, origin),        INT(3, step_row, source),
+    INT(4, step_row, flags),        INT(5, step_row, open),          INT(6, step_row, is_waiting),
+    INT(7, step_row, cursor),       INT(8, step_row, results),       INT(9, step_row, followed),
+    INT(10, step_row, end.status),  INT(11, step_row, end.reason),   INT(12, step_row, end.is_planned),
+    INT(13, step_row, end.culprit), INT(14, step_row, end.cause),    INT(15, step_row, run_ms),
+    INT(16, step_row, attempts),    ID(17, step_row, execution),     STRING(18, step_row, error),
+    STRING(19, step_row, nodes),    INT(20, step_row, delay_ms),     ID(21, step_row, newest_run),
+    INT(22, step_row, job_version), INT(23, step_row, started_ms),   INT(24, step_row, completed_ms),
+    INT(25, step_row, counted),     ID(26, step_row, repeats),       INT(35, step_row, is_awaited),
+    ID(40, step_row, group),        ID(41, step_row, superseded_by), INT(42, step_row, superseded),
+    INT(80, step_row, correction),  INT(81, step_row, first_values),
 };
 static_assert(STEP_STATUS_COUNT == 10, "each count has a tag");
 static const struct member_field values_fields[] = {BYTES(1, values_row, list), ID(2, values_row, from),
@@ -272,6 +274,16 @@ const struct row_table waiting_steps_table = {
     ROW_EMPTY,
     .limit = {LIMIT_OWNER, "its step, while it waits"},
     .needs = {&rounds_table, {1}, "its round is not there"},
+};
+
+/* Key: serial of a job, `group` of its step, id of a round in which that step waits for the result of the group. */
+const struct row_table superseded_steps_table = {
+    .name = "superseded_steps",
+    .store = STATE_COPIES,
+    .key = {KEY_KIND(160), KEY_U64, KEY_ID, KEY_ID},
+    ROW_EMPTY,
+    .limit = {LIMIT_OWNER, "its step, while it waits"},
+    .needs = {&rounds_table, {2}, "its round is not there"},
 };
 
 /* Key: serial of a job (0: any), id of a listed round that has a step of it. */

@@ -40,9 +40,11 @@ enum {
 enum { STEP_WAITING = RUN_STATUS_COUNT /* for parents */, STEP_NOT_PLANNED, STEP_STATUS_COUNT };
 /* Further flags, of level 4. */
 enum {
-    STEP_AWAITS_ABOVE = 1 << 24,  /* a cleanup that waits for a step above its parents */
-    STEP_KEEPS_OUTPUTS = 1 << 25, /* an attempt of its open run has written outputs, and has not succeeded */
-    RUN_CANCELS_ROUND = 1 << 26,  /* its round was cancelled before it had rows */
+    STEP_AWAITS_ABOVE = 1 << 24,     /* a cleanup that waits for a step above its parents */
+    STEP_KEEPS_OUTPUTS = 1 << 25,    /* an attempt of its open run has written outputs, and has not succeeded */
+    RUN_CANCELS_ROUND = 1 << 26,     /* its round was cancelled before it had rows */
+    RUN_QUEUES = 1 << 28,            /* a step that waits for its turn; once it runs, it overlaps due times */
+    STEP_HAS_NEWER_RESULT = 1 << 29, /* its result is that of the step that has superseded it */
 };
 enum round_cancel { CANCEL_NONE, CANCEL_STEPS /* only cleanups still run */, CANCEL_CLEANUPS /* level 4 */ };
 enum round_work { ROUND_WORK_NONE, ROUND_WORK_VOID, ROUND_WORK_DECIDE /* the two passes of a resume */ };
@@ -76,6 +78,8 @@ struct round_row {
     int64_t charged_bytes;          /* what it adds to the bytes of `executions` */
     int64_t work, work_cursor;      /* enum round_work, and the items that this pass has done */
     int64_t cancel_cursor;          /* serial up to which the runs are cancelled */
+    int64_t repeated_ms;            /* level 4: when its newest replay, repair or resume began; 0: it had none */
+    int64_t has_closed_problem;     /* level 4: 1: its end looks for jobs that such a problem has left blocked */
 };
 /* RUN_RUNNING while it is open; then FAILED, CANCELLED, SKIPPED (a step was blocked, or none ran) or SUCCESS. */
 enum run_status round_status(const struct round_row *row);
@@ -104,6 +108,10 @@ struct step_row {
     int64_t counted;                  /* 1 + the step_status that round_row.counts has it under */
     int64_t correction, first_values; /* level 4: enum step_correction, and values_key from before it */
     struct id repeats; /* level 4: the run whose missing hosts the newest run was for; zero: it was for all */
+    /* Level 4. Steps of a job that have superseded each other form a group, whose newest one gives all their result. */
+    struct id group;         /* its oldest round; zero: the step is in none, or the group has its result */
+    struct id superseded_by; /* a round; zero: none. While `group` is set too, `open` counts the wait for the result */
+    int64_t superseded;      /* of the newest step of a group: how many older ones have joined it */
 };
 /* A step that a person has marked as done is a success with REASON_MARKED_DONE; `execution` is its earlier run. */
 int step_status(const struct step_row *step);

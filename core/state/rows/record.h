@@ -326,6 +326,8 @@ bool run_is_old(const struct open_run *run); /* a backfill or a replay of an old
 /* A step of a backfill, catch-up or replay, or a run with approval: it waits for the other runs of its job, and none
  * replaces it. */
 bool run_keeps_turn(const struct open_run *run);
+/* Such a run, unless it only has RUN_QUEUES: under `forbid`, due times wait for it and are not skipped. */
+bool run_delays_due_times(const struct open_run *run);
 void open_run_encode(const struct open_run *run, struct buffer *out);
 enum run_phase open_row_phase(struct bytes row); /* reads only the phase; 0: the row is damaged */
 must_use enum status open_run_decode(const struct id *key, struct bytes row, struct open_run *ret, struct error *err);

@@ -82,6 +82,7 @@ static const struct member_field extra_fields[] = {
     INT(19, run_extras, on_hosts),
     TEXTS(20, run_extras, host),
     BYTES(21, run_extras, host_counts),
+    INT(30, run_extras, step_key),
     BYTES(40, run_extras, call),
     ID(41, run_extras, call_id),
     INT(42, run_extras, call_losses),

@@ -118,6 +118,7 @@ struct run_extras {
     /* Feature level 3: */
     struct id round;          /* zero, or its own id: the run begins its round */
     int64_t round_flags;      /* rounds.h; those that follow from the trigger are left out */
+    int64_t step_key;         /* level 4: a newer step with this hash of values and outputs supersedes it; 0: none */
     struct bytes alerts;      /* of a notification: serials of the jobs that it is about, 8 bytes each */
     int64_t fencing_number;   /* of the newest attempt; 0: it got no lock */
     int64_t on_hosts;         /* ON_...: it has a rollout (state/hosts/rollout.h), and never a node; 0: on a node */

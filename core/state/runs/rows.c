@@ -56,6 +56,11 @@ bool run_is_old(const struct open_run *run)
 
 bool run_keeps_turn(const struct open_run *run)
 {
+    return (run->extras.round_flags & RUN_QUEUES) != 0 || run_delays_due_times(run);
+}
+
+bool run_delays_due_times(const struct open_run *run)
+{
     return run->trigger == TRIGGER_CALL || (run->extras.round_flags & (STEP_IS_RESUMED | RUN_HAS_OTHER_WORK)) != 0 ||
            ((run->trigger == TRIGGER_DEPENDENCY || run->trigger == TRIGGER_MANUAL) &&
             (run->extras.round_flags & ROUND_WAITS) != 0) ||

@@ -3,7 +3,9 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "state/policy/old_rules.h"
 #include "state/scheduler/offers_internal.h"
+#include "state/scheduler/pause_table.h"
 #include "state/tables.h"
 
 /* A flight names an event by its key, in the place of an execution's id. */
@@ -162,6 +164,16 @@ enum reason step_refusal(struct scheduler *s, struct job *job, int64_t scheduled
     return job_is_paused(s, job->serial, now_ms, &ignored) ? REASON_PAUSED : REASON_NONE;
 }
 
+/* When the pause began that holds the job now. */
+static int64_t paused_since(struct scheduler *s, uint64_t serial, int64_t now_ms)
+{
+    struct pause_sweep sweep;
+    job_sweep_begin(s, serial, now_ms, &sweep);
+    const int64_t from_ms = pause_sweep_to(&sweep, now_ms) && sweep.from_ms <= now_ms ? sweep.from_ms : 0;
+    pause_sweep_end(&sweep);
+    return from_ms;
+}
+
 bool trigger_propose(struct scheduler *s, struct job *job, const struct trigger_cause *cause,
                      struct pending_event *const *events, int64_t now_ms)
 {
@@ -272,12 +284,17 @@ static bool answer(struct scheduler *s, struct following *following, struct pend
     if (event->kind == EVENT_DEPENDENTS)
         return follow(s, following, event);
     const bool is_resumed = event->kind == EVENT_START && job != NULL && !job->deleted && !id_is_zero(&event->job);
-    if (is_resumed || (event->kind == EVENT_START && has_rules && job->enabled)) {
+    const bool is_start = event->kind == EVENT_START && has_rules;
+    /* Apply knows whether a pause or a disable came after the round began. */
+    const bool asks_apply = is_start && event->is_of_round && level_has_rule(s->now.feature_level, RULE_STEPS_WAIT);
+    if (is_resumed || (is_start && job->enabled) || (asks_apply && !job->deleted && step_can_be_judged(job))) {
         cause.trigger = is_resumed ? TRIGGER_REPLAY : TRIGGER_DEPENDENCY;
         struct caused_event item = {.key = event->key, .is_last = true};
         if (!is_resumed && !step_can_be_judged(job))
             return true;
         cause.events = &item;
+        if (asks_apply && !is_resumed && s->pauses != NULL)
+            cause.paused_ms = paused_since(s, job->serial, now_ms);
         flush(s, following); /* one command is built at a time */
         return trigger_propose(s, job, &cause, &event, now_ms);
     }

@@ -90,8 +90,7 @@ static bool are_free(struct scheduler *s, const struct run *run)
 bool run_is_paused(struct scheduler *s, const struct run *run)
 {
     int64_t ignored;
-    bool is_asked_for = run->trigger == TRIGGER_MANUAL || run->trigger == TRIGGER_REPLAY;
-    return s->pauses != NULL && !is_asked_for && run->trigger != TRIGGER_NOTIFICATION &&
+    return s->pauses != NULL && !run_is_asked_for(run) && run->trigger != TRIGGER_NOTIFICATION &&
            job_is_paused(s, run->serial, s->wall_ms, &ignored);
 }
 

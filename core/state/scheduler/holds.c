@@ -1,5 +1,5 @@
-/* Jobs that the leader can't schedule or place, or whose executor cannot go on. It writes the reason to the state, so
- * that all nodes show the same health and notifiers report it. */
+/* Jobs that the leader can't schedule or place, whose executor cannot go on, or whose steps queue up. It writes the
+ * reason to the state, so that all nodes show the same health and notifiers report it. */
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -7,6 +7,7 @@
 #include <chronos/ext/detach.h>
 
 #include "lib/base/codec.h"
+#include "state/problems/problems.h"
 #include "state/scheduler/scheduler_internal.h"
 
 enum { JOBS_PER_TURN = 4096, HOSTS_PER_TURN = 50000 };
@@ -57,6 +58,40 @@ static bool has_stuck_run(const struct scheduler *s, const struct job *job, char
     return stuck != NULL;
 }
 
+/* --- steps that queue up --- */
+
+/* Whether so many steps wait for the job, or for one of its nodes. Only apply knows where runs on all hosts wait, so
+ * each of those counts but one. */
+static bool has_queue(const struct job *job, int length)
+{
+    int waiting[COMMAND_NODES_MAX + 1] = {0}, on_hosts = 0;
+    const bool is_on_all_hosts = job->rules != NULL && job->rules->given.on_all_hosts;
+    for (const struct run *run = job->runs; run != NULL; run = run->job_next) {
+        int *count = &waiting[run->pinned ? run->node + 1 : 0];
+        *count += run->is_queued_step && run->phase == PHASE_WAITING;
+        on_hosts += is_on_all_hosts && run->is_queued_step;
+        if (*count >= length || on_hosts > length)
+            return true;
+    }
+    return false;
+}
+
+/* The condition ends at half of the limit, so that a queue near the limit sends one message. */
+static bool has_long_queue(const struct scheduler *s, const struct job *job)
+{
+    const struct watched *watched = watched_find(s, job->serial);
+    const bool had_one = watched != NULL && watched->hold == hold_hash(STEPS_QUEUE_UP);
+    return job->runs != NULL && has_queue(job, had_one ? STEPS_WAITING_MAX / 2 : STEPS_WAITING_MAX);
+}
+
+void hold_follow_step(struct scheduler *s, const struct run *run)
+{
+    struct watched *watched = watched_find(s, run->serial);
+    if (watched == NULL && run->job != NULL && has_queue(run->job, STEPS_WAITING_MAX))
+        watched = must_have(watched_need(s, run->serial));
+    watched_look_at(s, watched, INT64_MIN);
+}
+
 /* --- one job --- */
 
 /* A new leader does not know for how long a node was lost, so a held job stays held until one of its nodes answers. */
@@ -72,7 +107,7 @@ static bool lacks_node(const struct scheduler *s, const struct job *job, bool is
 }
 
 /* "": the job can run. */
-static void find_hold(struct scheduler *s, struct job *job, bool is_held, char why[ERROR_TEXT_SIZE])
+static void find_obstacle(struct scheduler *s, struct job *job, bool is_held, char why[ERROR_TEXT_SIZE])
 {
     const struct job_rules *rules = job->rules != NULL ? &job->rules->given : NULL;
     why[0] = '\0';
@@ -97,6 +132,13 @@ static void find_hold(struct scheduler *s, struct job *job, bool is_held, char w
     }
     (void)job_follow_teams(s, job);         /* the demand is current either way */
     (void)lacks_node(s, job, is_held, why); /* it writes the answer */
+}
+
+static void find_hold(struct scheduler *s, struct job *job, bool is_held, char why[ERROR_TEXT_SIZE])
+{
+    find_obstacle(s, job, is_held, why);
+    if (why[0] == '\0' && has_long_queue(s, job))
+        (void)snprintf(why, ERROR_TEXT_SIZE, "%s", STEPS_QUEUE_UP);
 }
 
 void hold_watch(struct scheduler *s, struct job *job)

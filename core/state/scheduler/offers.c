@@ -96,10 +96,13 @@ static bool has_earlier_event(const struct scheduler *s, uint64_t serial)
     return false;
 }
 
-static bool takes_offer(struct scheduler *s, struct job *job)
+/* An offer cannot say when a pause began. */
+static bool takes_offer(struct scheduler *s, struct job *job, int64_t now_ms)
 {
+    int64_t ignored;
     return job != NULL && job->rules != NULL && job->enabled && step_can_be_judged(job) &&
-           !demand_is_for_all(job->demand) && !has_earlier_event(s, job->serial);
+           !demand_is_for_all(job->demand) && !has_earlier_event(s, job->serial) &&
+           !job_is_paused(s, job->serial, now_ms, &ignored);
 }
 
 /* Otherwise its run takes the usual way, through the gate and the queues. */
@@ -130,7 +133,7 @@ static void propose_list(struct scheduler *s, struct offer_list *list, int64_t n
     struct buffer bytes;
     uint32_t kept = 0;
     for (uint32_t i = 0; i < list->count; i++)
-        if (takes_offer(s, scheduler_job(s, list->items[i].serial)))
+        if (takes_offer(s, scheduler_job(s, list->items[i].serial), now_ms))
             list->items[kept++] = list->items[i];
     list->count = kept;
     struct flight *flight = kept > 0 ? flight_begin(s, COMMAND_FOLLOW) : NULL;

@@ -54,6 +54,11 @@ bool run_is_under_way(const struct run *run)
     return run->phase == PHASE_ASSIGNED || run->phase == PHASE_RUNNING;
 }
 
+bool run_is_asked_for(const struct run *run)
+{
+    return run->trigger == TRIGGER_MANUAL || run->trigger == TRIGGER_REPLAY;
+}
+
 bool run_is_deferred(const struct run *run)
 {
     return run->phase == PHASE_ASSIGNED && reason_is_deferred((enum reason)run->reason);
@@ -354,7 +359,7 @@ static bool is_of(const struct run *run, int node)
 }
 
 /* NULL also while an assignment of such a run is in flight, because the next run must not overtake it. */
-static struct run *oldest_waiting(const struct job *job, int node)
+static struct run *oldest_waiting(const struct job *job, int node, bool only_asked_for)
 {
     struct run *oldest = NULL;
     for (struct run *run = job->runs; run != NULL; run = run->job_next) {
@@ -362,6 +367,8 @@ static struct run *oldest_waiting(const struct job *job, int node)
             continue;
         if (run->in_flight)
             return NULL;
+        if (only_asked_for && !run_is_asked_for(run))
+            continue;
         if (oldest == NULL || id_compare(&run->execution, &oldest->execution) < 0)
             oldest = run;
     }
@@ -407,7 +414,9 @@ static void enqueue_waiting(struct scheduler *s, struct run *run, int at)
 
 static void advance_waiting(struct scheduler *s, struct job *job, int at)
 {
-    struct run *run = oldest_waiting(job, at);
+    struct run *run = oldest_waiting(job, at, false), *asked_for;
+    if (run != NULL && run_is_paused(s, run) && (asked_for = oldest_waiting(job, at, true)) != NULL)
+        run = asked_for;
     if (run == NULL || run->list != NULL) /* it waits for locks or a node */
         return;
     if (!run_is_paused(s, run) && !is_delayed(s, run)) {

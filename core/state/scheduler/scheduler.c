@@ -8,6 +8,7 @@
 
 #include "state/policy/policy.h"
 #include "state/restore/rows.h"
+#include "state/rounds/rows.h"
 #include "state/scheduler/deadlines.h"
 #include "state/scheduler/offers_internal.h"
 #include "state/tables.h"
@@ -257,6 +258,7 @@ static struct run *add_run(struct scheduler *s, const struct open_run *row)
     run->pinned = row->pinned;
     run->has_approval = row->extras.approval.state != APPROVAL_NONE;
     run->keeps_turn = policy_keeps_turn(CONCURRENCY_REPLACE, row->trigger) || run_keeps_turn(row);
+    run->is_queued_step = (row->extras.round_flags & (RUN_QUEUES | ROUND_IS_OLD | ROUND_IS_REPAIR)) == RUN_QUEUES;
     run->demand = demand_of_run(s, run->job, row->executor, run->pinned ? row->node : "", row->extras.on_hosts != 0);
     if (run->demand == NULL ||
         map_put(&s->runs, run->execution.bytes, sizeof run->execution.bytes, run, NULL) != STATUS_OK) {
@@ -317,6 +319,8 @@ static enum status put_run(struct scheduler *s, const struct id *execution, stru
         return error_set(err, STATUS_NO_MEMORY, "out of memory for a run of job %s", open.job_name);
     node_occupy(s, run);
     run_classify(s, run);
+    if (run->is_queued_step)
+        hold_follow_step(s, run);
     if (was_assigned)
         runs_follow_start(s, run->job);
     if (run->job != NULL)
@@ -334,6 +338,8 @@ static void close_run(struct scheduler *s, const struct id *execution)
     pause_pass_remove(s, run);
     if (s->stuck.count > 0)
         hold_follow_run(s, run, NULL);
+    if (run->is_queued_step)
+        hold_follow_step(s, run);
     runs_follow_start(s, run->job);
     if (run->job != NULL)
         scheduler_attend(s, run->job);

@@ -193,12 +193,13 @@ struct run {
     bool home_gone; /* `pinned`, but the node is unknown */
     bool in_flight;
     uint8_t reason;
-    bool is_warned;        /* as in open_run */
-    bool keeps_turn;       /* a backfill, or run_keeps_turn: it replaces no run, and none replaces it */
-    bool is_in_turn;       /* `list` is that of a run_queue */
-    bool has_approval : 1; /* it waits for one or has got it, so catchup_window does not end it */
-    bool is_ruled : 1;     /* has a struct ruled_run */
-    bool lacks_place : 1;  /* in the last pass of the gate its locks were free, but no place was */
+    bool is_warned;          /* as in open_run */
+    bool keeps_turn;         /* a backfill, or run_keeps_turn: it replaces no run, and none replaces it */
+    bool is_in_turn;         /* `list` is that of a run_queue */
+    bool has_approval : 1;   /* it waits for one or has got it, so catchup_window does not end it */
+    bool is_queued_step : 1; /* it counts for the job's limit of waiting steps (holds.c) */
+    bool is_ruled : 1;       /* has a struct ruled_run */
+    bool lacks_place : 1;    /* in the last pass of the gate its locks were free, but no place was */
     /* detached.c */
     bool is_detached : 1; /* no node has it; `node` is -1 unless it is pinned */
     bool has_handle : 1;
@@ -560,6 +561,7 @@ void alerts_propose(struct scheduler *s, const struct owing *owing);
 
 /* holds.c */
 void hold_follow_run(struct scheduler *s, const struct run *run, const struct open_run *open); /* NULL: it has ended */
+void hold_follow_step(struct scheduler *s, const struct run *run); /* with is_queued_step: it has changed or ended */
 void holds_deinit(struct scheduler *s);
 struct holding {
     uint32_t count;
@@ -622,8 +624,9 @@ void run_list_insert(struct run_list *list, struct run *run); /* in the order of
 void run_list_remove(struct run *run);                        /* for a run that may be in a queue use run_unlist */
 struct run *job_oldest_run(const struct job *job);            /* the others follow by job_previous; NULL: none */
 bool run_is_under_way(const struct run *run);
-bool run_is_deferred(const struct run *run); /* its node has it, and it waits for a connection */
-bool run_is_reported(const struct run *run); /* it runs elsewhere, and no node gets it */
+bool run_is_asked_for(const struct run *run); /* by a person, so no pause holds it */
+bool run_is_deferred(const struct run *run);  /* its node has it, and it waits for a connection */
+bool run_is_reported(const struct run *run);  /* it runs elsewhere, and no node gets it */
 /* A node got a run of the job and does not start it. The job may have crashed that node, so no other one gets it
  * now. */
 bool job_awaits_start(const struct scheduler *s, const struct job *job);

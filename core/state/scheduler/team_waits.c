@@ -14,8 +14,9 @@ static bool is_outdated(const struct scheduler *s, const struct run *run, enum r
     const struct team *team = run->demand->team->team;
     if (reason == REASON_NONE || reason == run->reason)
         return false;
-    if (run->list == &s->gated && (reason == REASON_NO_NODE || run->reason == REASON_NO_NODE ||
-                                   run->reason == REASON_CAPACITY || run->reason == REASON_LOCK))
+    if (run->list == &s->gated &&
+        (reason == REASON_NO_NODE || run->reason == REASON_NO_NODE || run->reason == REASON_CAPACITY ||
+         run->reason == REASON_LOCK || run->reason == REASON_PAUSED))
         return true;
     return reason_is_team(reason) || run->reason == REASON_TEAM_NODES ||
            (run->reason == REASON_TEAM_LIMIT && (team == NULL || team->max_running == 0));

@@ -90,7 +90,7 @@ def alerts_match(story, problems):
         events = story.events(job)
         is_open = {event["event"] != "recovered" for event in events if event["at"] == events[-1]["at"]}  # events of one moment have no order
         own = [problem for problem in problems if problem["job_id"] == job.id]
-        is_reported = any(problem["kind"] in ABOUT_WORK and (problem["health"] != "blocked" or "blocked" in story.reported) for problem in own)
+        is_reported = any(problem["kind"] in ABOUT_WORK and (problem["health"] != "blocked" or "blocked" in story.reported or not story.runs) for problem in own)
         if is_reported and True not in is_open:
             yield f"a job with a problem has no open alert: {job.key}"
         if is_open == {True} and not own and not any(job.name in problem["blocks"] for problem in problems):

@@ -127,9 +127,16 @@ class Ledger:
             return MAYBE
         if work.origin == "schedule" and not job.parent and is_off:
             return YES
-        if self.met("disabled", job.key, work.open) and work.origin != "call":
-            return MAYBE
-        return MAYBE if job.parent and self.met("paused", job.key, work.open) else NO
+        if job.parent:
+            return MAYBE if any(self.met(what, job.key, span) for what in ("paused", "disabled") for span in self.beginnings(work)) else NO
+        return MAYBE if self.met("disabled", job.key, work.open) and work.origin != "call" else NO
+
+    def beginnings(self, step):
+        """When its round may have begun. A later pause only delays a step, and a later disable leaves it missing, unless a parent blocks it."""
+        is_late = step.origin == "backfill" or step.job.parent.fields.get("autonomous") or self.met("outage", None, step.open)
+        if is_late or any(self.is_done(parent) != YES for parent in step.parents):
+            return [step.open]
+        return [Span(time, time) for time in (step.open.begin, *filter(step.open.has, self.retries))]
 
     def may_have_old_orders(self, work):
         """An agent learns of the start or the end of a pause only when it is back."""
@@ -149,16 +156,23 @@ class Ledger:
         """By `concurrency`, beside a run with equal values that is really running."""
         if work.job.concurrency not in ("forbid", "queue") or work.origin in ("backfill", "call") or self.attempts(work):
             return NO
+        if work.job.parent and work.job.concurrency == "forbid":
+            return self.is_superseded(work)
         others, moment, answer = self.attempts_in_line(work), self.arrival(work), NO
         open_beside = [other for other in self.others_in_line(work) if other.open.meets(moment)]
         if any(self.failures(other) or not work.job.fields.get("every_run_counts") for other in open_beside):
             answer = MAYBE  # a run that waits for its start or its retry does the same work
         if work.job.fields.get("rollout", {}).keys() & {"at_once", "first"}:  # a host waits for the others
             others = self.attempts_in_line(replace(work, machine=None))
-        is_plain = work.job.concurrency == "forbid" and not work.job.parent and not any(self.met(*what, work.open) for what in self.spans)
+        is_plain = work.job.concurrency == "forbid" and not any(self.met(*what, work.open) for what in self.spans)
         if is_plain and any(one.ended and one.started.end < work.time < one.ended.begin and one.time % 1 == 0 for one in others):
             return YES
         return MAYBE if any(Span(one.started.begin, self.known_end(one) + RETRY_WAIT_S).meets(moment) for one in others) else answer
+
+    def is_superseded(self, step):
+        """Under `forbid` a step waits. Only a later one that waited beside it stands for it, and the law judges that one."""
+        has_later = any(other.time > step.time and other.open.meets(step.open) for other in self.others_in_line(step))
+        return MAYBE if has_later and not step.job.fields.get("every_run_counts") else NO
 
     def others_in_line(self, work):
         return [other for other in self.work if other.line == work.line and other.time != work.time]

@@ -73,6 +73,7 @@ static int create(struct invocation *invocation, const struct applying *applying
     response_deinit(&response);
     if (code != EXIT_CODE_OK)
         return code;
+    item->is_new = true;
     item->is_coming = applying->dry_run;
     manifest_drop_warnings(applying->manifest, json_get(answer, "warnings"));
     show_warnings(item->label, json_get(answer, "warnings"));
@@ -240,7 +241,8 @@ static bool show_batched(struct invocation *invocation, const struct manifest *m
     cJSON *warnings = json_get(result.line, "warnings");
     if (job == NULL || result.outcome == BATCH_SKIPPED || (plan != NULL && result.outcome != BATCH_UNCHANGED))
         return false;
-    item->is_coming = dry_run && result.outcome == BATCH_CREATED;
+    item->is_new = result.outcome == BATCH_CREATED;
+    item->is_coming = dry_run && item->is_new;
     item->is_changing = dry_run && result.outcome == BATCH_REPLACED;
     manifest_drop_warnings(manifest, warnings);
     manifest_drop_warnings(manifest, json_get(job, "warnings"));
@@ -276,7 +278,10 @@ static int apply_items(struct invocation *invocation, struct manifest *manifest,
 int apply_manifest(struct invocation *invocation, struct manifest *manifest, cJSON *plan)
 {
     bool is_full = false;
-    return apply_items(invocation, manifest, plan, &is_full);
+    const int code = apply_items(invocation, manifest, plan, &is_full);
+    if (code != EXIT_CODE_UNREACHABLE)
+        renames_warn(invocation, manifest, NULL);
+    return code;
 }
 
 /* The user decides, because the server may refuse the new jobs for another reason once the old ones are gone. */
@@ -300,6 +305,8 @@ static int apply_and_prune(struct invocation *invocation, struct manifest *manif
         return code;
     bool is_full = false;
     code = apply_items(invocation, manifest, NULL, &is_full);
+    if (code == EXIT_CODE_OK)
+        renames_warn(invocation, manifest, jobs);
     if (code == EXIT_CODE_OK)
         code = prune_delete(invocation, jobs);
     else if (jobs->child != NULL)

@@ -12,6 +12,10 @@ int apply_manifest(struct invocation *invocation, struct manifest *manifest, cJS
  * stores it (NULL: not there); takes the server's members out of both. False: out of memory. */
 bool plan_add(cJSON *plan, const struct manifest_item *item, cJSON *present, cJSON *wanted);
 
+/* renames.c: after the items were applied, warns of each new job in a pipeline that may be an old one with another
+ * name. `pruned`: the jobs of prune_choose, or NULL. */
+void renames_warn(struct invocation *invocation, const struct manifest *manifest, const cJSON *pruned);
+
 /* ctl/commands/versions.c: job diff JOB */
 int diff_versions(struct invocation *invocation);
 

@@ -79,6 +79,12 @@ static const char *cause_of(const cJSON *step)
         return "marked as done";
     if (step_awaits_approval(step))
         return "waits for approval";
+    if (json_has_string(step, "status", "pending") && json_has_string(step, "reason", "waiting"))
+        return "waits for an earlier run";
+    if (json_has_string(step, "status", "pending") && json_has_string(step, "reason", "paused"))
+        return "waits for the end of a pause";
+    if (json_has_string(step, "status", "pending") && json_has_string(step, "reason", "superseded"))
+        return "waits for a newer run";
     if (json_has_string(step, "reason", "skips_rest"))
         return "skips the steps below";
     if (error == NULL &&
@@ -107,6 +113,9 @@ void step_details_append(const cJSON *step, struct buffer *out)
         buffer_appendf(out, "%sthe job is deleted", out->size > begin ? "; " : "");
     if (earlier != NULL)
         buffer_appendf(out, "%sran before the resume: %s", out->size > begin ? "; " : "", earlier);
+    if (cJSON_HasObjectItem(step, "superseded_by"))
+        buffer_appendf(out, "%ssuperseded by round %s", out->size > begin ? "; " : "",
+                       json_get_text(step, "superseded_by"));
     if (attempts > 1)
         buffer_appendf(out, "%s%" PRId64 " attempts", out->size > begin ? "; " : "", attempts);
     if (on != NULL)

@@ -1501,6 +1501,7 @@ types:
     unusual?: text - of a success that is far from the history of its job, such as "succeeded in 2 s, usually 50 min"
     round?: ExecutionId - the id of the run that began its round; runs that ended below feature level 3 have none
     waits_for?: LockWait - while the run waits for a lock
+    waits_behind?: ExecutionId - the earlier run of the job that it waits for
     parents?: list of ExecutionId - runs that started this one
     fencing_number?: integer - of the newest attempt, if it got locks; greater than that of each earlier holder
     typical_ms?: integer or null - with overview=true; usual duration of the job
@@ -1650,6 +1651,7 @@ types:
     outputs?: map of any
     error?: text
     earlier_execution_id?: ExecutionId - its run before a resume that has left it out
+    superseded_by?: ExecutionId - the newer round whose result the step waits for, or has taken
     marked_done?: boolean
     is_critical?: boolean - it decided the total time
   Pipeline:

@@ -11,6 +11,7 @@
 #include "state/jobs/selection.h"
 #include "state/runs/approval.h"
 #include "state/runs/ended.h"
+#include "state/tables.h"
 
 enum { REFUSES, APPROVES };
 
@@ -83,6 +84,22 @@ static enum status judge_decision(struct change *change, struct state_view *view
     return explain_conflict(view, &run, err);
 }
 
+/* Whether a run for a later time has its turn, so that this older work comes after it. */
+static enum status find_later_run(struct state_view *view, uint64_t serial, int64_t after_ms, bool *ret,
+                                  struct error *err)
+{
+    static struct open_run other; /* large; only the loop comes here */
+    struct rows rows = rows_of(view, KEY(&open_by_job_table, serial), err);
+    enum status status = STATUS_OK;
+    while (!status && !*ret && rows_next_key(&rows)) {
+        const struct id execution = key_id(&rows.key, 1);
+        status = state_get_open(view, &execution, &other, err);
+        *ret =
+            !status && other.scheduled_ms > after_ms && other.phase != PHASE_APPROVAL && other.phase != PHASE_WAITING;
+    }
+    return rows_end(&rows, status);
+}
+
 static enum status warn_of_age(struct state_view *view, const struct id *execution, struct job_warnings *warnings,
                                struct error *err)
 {
@@ -90,6 +107,7 @@ static enum status warn_of_age(struct state_view *view, const struct id *executi
     struct execution_row ended;
     struct job_spec spec;
     int64_t later_ms = 0;
+    bool has_later_run = false;
     enum status status = state_get_open(view, execution, &run, err);
     if (status == STATUS_NOT_FOUND && (status = state_get_execution(view, execution, &ended, err)) == STATUS_OK) {
         run.serial = ended.serial;
@@ -97,10 +115,15 @@ static enum status warn_of_age(struct state_view *view, const struct id *executi
         run.job_version = ended_job_version(&ended);
     }
     if (status || (status = state_find_later_success(view, run.serial, run.scheduled_ms, &later_ms, err)) ||
+        (status = find_later_run(view, run.serial, run.scheduled_ms, &has_later_run, err)) ||
         (status = state_get_spec(view, run.serial, &spec, err)))
         return or_absent(status);
     if (later_ms != 0)
         warn_of_later_success(warnings, spec.name);
+    else if (has_later_run)
+        job_warnings_add(warnings, "",
+                         "a run of %s for a later time was approved first; this older work may overwrite its result",
+                         spec.name);
     return warn_of_old_version(warnings, view, run.serial, run.job_version, "job trigger uses the present one", err);
 }
 

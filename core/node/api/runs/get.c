@@ -10,6 +10,7 @@
 #include "node/api/runs/runs.h"
 #include "node/views/deadlines.h"
 #include "node/views/lock_users.h"
+#include "node/views/run_in_front.h"
 #include "node/views/run_history.h"
 #include "node/views/run_json.h"
 
@@ -111,6 +112,8 @@ static void handle_execution_get(void *arg, const struct http_request *request, 
             status = execution_write(&view, &execution, &body, &err);
         if (status == STATUS_OK)
             status = lock_wait_append(&view, &execution, &api->caller.scope, &body, &err);
+        if (status == STATUS_OK)
+            status = run_in_front_append(&view, &execution, &body, &err);
         if (status == STATUS_OK)
             status = add_deadline(api, &view, &execution, &body, &err);
         if (status == STATUS_OK && has_overview)

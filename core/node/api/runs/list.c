@@ -18,6 +18,7 @@
 #include "node/api/runs/runs.h"
 #include "node/views/deadlines.h"
 #include "node/views/lock_users.h"
+#include "node/views/run_in_front.h"
 #include "node/views/run_history.h"
 #include "node/views/run_member.h"
 #include "state/retention/history.h"
@@ -199,6 +200,8 @@ static enum status list_open(struct run_list_query *query, const struct open_run
     enum status status = facts.status == RUN_PENDING
                              ? lock_wait_append(query->view, &open->execution, &query->scope, &one, err)
                              : STATUS_OK;
+    if (status == STATUS_OK && facts.status == RUN_PENDING)
+        status = run_in_front_append(query->view, &open->execution, &one, err);
     if (status == STATUS_OK)
         status = one.failed == STATUS_OK ? list_run(query, &open->execution, true, open->serial, open->scheduled_ms,
                                                     buffer_bytes(&one), err)

@@ -74,6 +74,8 @@ enum status round_show_step(struct round_reader *r, struct shown_step *step)
     const enum status status = state_get_open(r->view, &row->newest_run, &run, r->err);
     if (status == STATUS_OK)
         take_open_run(&run, step);
+    else if (!id_is_zero(&row->superseded_by))
+        step->reason = REASON_SUPERSEDED;
     else if (row->end.status != RUN_PENDING)
         step->status = RUN_RUNNING; /* it has ended on some nodes */
     return status == STATUS_NOT_FOUND ? STATUS_OK : status;

@@ -143,6 +143,8 @@ static enum status write_result(struct round_reader *r, struct graph *graph, uin
     struct bytes outputs = {NULL, 0};
     if (!id_is_zero(&row->execution))
         round_write_id(w, "execution_id", EXECUTION_ID_PREFIX, &row->execution);
+    if (!id_is_zero(&row->superseded_by))
+        round_write_id(w, "superseded_by", EXECUTION_ID_PREFIX, &row->superseded_by);
     if (row->error[0] != '\0')
         json_member_string(w, "error", row->error);
     if (step_status(row) == STEP_NOT_PLANNED && id_is_zero(&row->execution) && !id_is_zero(&row->newest_run))

@@ -213,6 +213,7 @@ const WAITS = {
   jitter: "waits for a moment, as the job asks",
   ping: "waits for a ping",
   paused: "waits for the end of a pause",
+  superseded: "waits for a newer run that does the same work",
   retry: "waits for the next attempt",
   detached: "waits for a node to attach",
   shutdown: "waits: its node was stopped",

@@ -204,6 +204,10 @@ enum status host_run_follow(struct rollout *r, struct host_run *run, const struc
             run->cancel = cancel == REASON_NONE && lane.is_replaced ? REASON_REPLACED : cancel;
         return follow_sent(r, run, host);
     }
+    const bool is_waiting_step = r->row.step_key != 0 && run->phase == HOST_WAITING && run->attempt == 0;
+    if (is_waiting_step && r->plan.concurrency == CONCURRENCY_FORBID && cancel == REASON_NONE && !is_stopped(r, run) &&
+        (status = lane_supersede(r, run->host, &lane.is_replaced)))
+        return status;
     if (cancel != REASON_NONE)
         host_run_cancel(r, run, cancel);
     else if (lane.is_replaced || is_stopped(r, run))

@@ -90,7 +90,7 @@ static enum status write_entries(struct rollout *r, uint32_t host, struct entrie
     if (status || from.lane == to.lane)
         return status;
     status = to.lane >= 0 ? apply_put_number(r->a, lane, (uint32_t)to.lane) : apply_drop(r->a, lane);
-    if (!status && to.lane == LANE_WAITING && r->plan.concurrency == CONCURRENCY_REPLACE)
+    if (!status && to.lane == LANE_WAITING && (r->plan.concurrency == CONCURRENCY_REPLACE || r->row.step_key != 0))
         return ask_for_visit(r->a, host, (uint64_t)r->row.serial); /* the older runs learn that they are replaced */
     const bool frees =
         from.lane >= 0 && from.lane != LANE_AWAITED && (to.lane <= LANE_COMING || to.lane == LANE_AWAITED);

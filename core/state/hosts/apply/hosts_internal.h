@@ -111,6 +111,8 @@ struct lane_verdict {
     bool waits_for_newer;
     bool is_replaced; /* a newer run waits under `replace` */
 };
+/* For a step that waits on the host. *ret: the newest one that waits there supersedes it (step_supersede). */
+must_use enum status lane_supersede(struct rollout *r, uint32_t host, bool *ret);
 must_use enum status lane_judge(struct rollout *r, uint32_t host, struct lane_verdict *ret);
 must_use enum status lane_wake(struct rollout *r, uint32_t host);               /* if a run waits in it */
 must_use enum status lane_is_busy(struct rollout *r, uint32_t host, bool *ret); /* another run is admitted */

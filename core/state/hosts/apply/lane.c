@@ -1,5 +1,6 @@
 /* Counts the runs of one job on one host for state/policy/policy.h. Each open host run has one entry in its lane. */
 #include "state/hosts/apply/hosts_internal.h"
+#include "state/rounds/apply/waits.h"
 
 struct lane_count {
     const struct rollout *r;
@@ -92,12 +93,12 @@ static bool overlaps(const struct rollout *r, const struct rollout_row *holder, 
     return !holder->keeps_turn && began_ms <= r->a->now_ms - late_ms;
 }
 
-/* A catch-up waits for its turn, but once it runs, it overlaps as any other run does. */
-static enum status forget_turn_of_catchup(struct apply *a, const struct id *execution, struct rollout_row *row)
+/* A catch-up or a step waits for its turn, but once it runs, it overlaps as any other run does. */
+static enum status forget_turn(struct apply *a, const struct id *execution, struct rollout_row *row)
 {
     struct open_run run;
     const enum status status = apply_get(a, KEY(&open_table, execution), &run);
-    if (!status && run.trigger == TRIGGER_CATCHUP && !run_keeps_turn(&run))
+    if (!status && run.trigger != TRIGGER_BACKFILL && !run_delays_due_times(&run))
         row->keeps_turn = false;
     return or_absent(status);
 }
@@ -116,7 +117,7 @@ static enum status blame_holder(struct rollout *r, uint32_t host, const struct l
     if (!status)
         status = state_get_host_run(&r->a->view, &c->holder, host, &run, r->a->err);
     if (!status && holder.keeps_turn && has_rule(r->a, RULE_SAME_OVERLAP))
-        status = forget_turn_of_catchup(r->a, &c->holder, &holder);
+        status = forget_turn(r->a, &c->holder, &holder);
     if (!status && holder.is_paused && !host_run_is_sent(&run))
         *reason = REASON_ROLLOUT;
     else if (!status && !overlaps(r, &holder, &run))
@@ -130,6 +131,21 @@ static enum status check_replacement(struct rollout *r, const struct id *newer, 
     const enum status status = state_get_rollout(&r->a->view, newer, &row, r->a->err);
     *replaces = status || (row.values == r->row.values && row.has_overrides == r->row.has_overrides);
     return or_absent(status);
+}
+
+enum status lane_supersede(struct rollout *r, uint32_t host, bool *ret)
+{
+    struct open_run older, newer;
+    struct lane_count c;
+    enum status status = count_lane(r, host, &c);
+    *ret = false;
+    if (status || !c.has_newer_waiting)
+        return status;
+    r->budget -= 4;
+    if ((status = apply_get(r->a, KEY(&open_table, &r->id), &older)) ||
+        (status = apply_get(r->a, KEY(&open_table, &c.newest_waiting), &newer)))
+        return or_absent(status);
+    return newer.cancel == REASON_NONE ? step_supersede(r->a, &older, &newer, ret) : STATUS_OK;
 }
 
 enum status lane_judge(struct rollout *r, uint32_t host, struct lane_verdict *ret)

@@ -56,6 +56,7 @@ enum status rollout_create(struct apply *a, const struct job_spec *spec, struct 
     if (has_rule(a, RULE_PROBLEMS)) {
         row.values = (int64_t)values_key(run->extras.params);
         row.has_overrides = run->overrides.size > 0;
+        row.step_key = run->extras.step_key;
     }
     row.is_autonomous = row.has_copies && spec->rules.is_autonomous;
     row.is_forced &= !row.has_copies; /* a host run that a handover gives to the cluster obeys the policy */

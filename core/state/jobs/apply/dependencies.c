@@ -5,7 +5,7 @@
 #include "lib/base/map.h"
 #include "state/health/apply/alerts.h"
 #include "state/rounds/apply/offers.h"
-#include "state/rounds/apply/rounds_internal.h"
+#include "state/rounds/apply/waits.h"
 #include "state/rows/members.h"
 
 enum status need_parent_link(struct apply *a, uint64_t serial, uint64_t parent, struct link_row *ret)
@@ -193,6 +193,15 @@ static enum status has_these_links(struct apply *a, uint64_t serial, bool *ret)
     return status == STATUS_NOT_FOUND ? STATUS_OK : status;
 }
 
+/* A round without failures is complete without a job that only handles them. */
+static bool stays_step(struct bytes items)
+{
+    for (size_t at = 0; at + DEPENDS_ITEM_SIZE <= items.size; at += DEPENDS_ITEM_SIZE)
+        if (((const uint8_t *)items.data)[at + ID_SIZE] != LINK_ON_FAILED)
+            return true;
+    return false;
+}
+
 enum status set_depends(struct apply *a, uint64_t serial)
 {
     struct bytes items = depends_of(a);
@@ -200,7 +209,10 @@ enum status set_depends(struct apply *a, uint64_t serial)
     enum status status = has_rule(a, RULE_ROUNDS) ? has_these_links(a, serial, &is_same) : STATUS_OK;
     if (status || is_same)
         return status; /* a join keeps what it has collected */
-    status = remove_links(a, &parents_table, serial, &ignored);
+    if (has_rule(a, RULE_STEPS_WAIT) && stays_step(items))
+        status = rounds_expect_job(a, serial);
+    if (!status)
+        status = remove_links(a, &parents_table, serial, &ignored);
     for (size_t at = 0; !status && at + DEPENDS_ITEM_SIZE <= items.size; at += DEPENDS_ITEM_SIZE) {
         const uint8_t *item = (const uint8_t *)items.data + at;
         struct link_row link = {.on = item[ID_SIZE]};

@@ -70,6 +70,10 @@ static enum status dismiss(struct apply *a, const struct id *id, const char *com
     enum status status = state_find_problem(&a->view, id, &problem, a->err);
     if (status)
         return status == STATUS_NOT_FOUND ? apply_refuse(a, status) : status;
+    if (problem.key.kind <= PROBLEM_TIMES && serial != 0) /* first, or these jobs would be stranded */
+        status = unblock_below(a, &problem);
+    if (status)
+        return status;
     status = job_problems_open(a, serial, &p);
     (void)snprintf(why, sizeof why, "%s has dismissed the problem: %s",
                    a->origin.principal[0] != '\0' ? a->origin.principal : "a user", comment);
@@ -85,8 +89,7 @@ static enum status dismiss(struct apply *a, const struct id *id, const char *com
         return STATUS_OK;
     if (problem.key.kind == PROBLEM_CALLS)
         return calls_dismiss(a, serial);
-    status = forget_failures(a, serial, NULL);
-    return status || problem.key.kind > PROBLEM_TIMES ? status : unblock_below(a, &problem);
+    return forget_failures(a, serial, NULL);
 }
 
 /* The run counts as past warn_after from now on, so its end also ends the condition. */

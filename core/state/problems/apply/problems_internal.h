@@ -18,6 +18,9 @@ struct job_problems {
     int64_t told;             /* the troubles that have opened alerts */
     int64_t announced;        /* those and the ones that this change has reported */
     bool is_changed;
+    bool has_closed_work; /* with these values, by a result in this round or else zero */
+    uint64_t closed_values;
+    struct id round;
     /* For the event `recovered`: */
     struct event_row recovery;
     struct id recovered_by;
@@ -119,6 +122,13 @@ must_use enum status times_add(struct job_problems *p, struct problem *problem, 
 must_use enum status times_remove(struct job_problems *p, struct problem *problem, int64_t due_ms);
 /* The same for the time that had its result in this round. */
 must_use enum status times_remove_round(struct job_problems *p, struct problem *problem, const struct id *round);
+
+/* --- stranded.c --- */
+
+/* Sets `is_stranded` of the job's problems with these values, where it applies. */
+must_use enum status problems_find_stranded(struct job_problems *p, uint64_t values);
+/* The same for the jobs that closed work has blocked: at once, or when its round ends. */
+must_use enum status problems_follow_close(struct job_problems *p);
 
 /* --- results.c --- */
 

@@ -68,10 +68,13 @@ static enum status count_gap(struct job_problems *p, const struct work *work, co
                              const struct job_result *result, const struct gap *gap, bool *ret_is_added)
 {
     bool covered = false;
-    /* The problem of the step that blocks it has this time of the backfill. */
-    if (gap->event == EVENT_BLOCKED && work->is_backfill)
-        return STATUS_OK;
-    enum status status = is_covered(p, work, marks, result, gap, &covered);
+    /* The problem of the step that blocks it has this time of the backfill. After an edit, there is no such step. */
+    enum status status = gap->event == EVENT_BLOCKED && work->is_backfill && gap->part.culprit != 0
+                             ? apply_exists(p->a, KEY(&steps_table, &work->round, gap->part.culprit), &covered)
+                             : STATUS_OK;
+    if (status || covered)
+        return status;
+    status = is_covered(p, work, marks, result, gap, &covered);
     *ret_is_added = !status && !covered;
     if (*ret_is_added)
         status = problems_add(p, work, gap);
@@ -128,32 +131,43 @@ static enum status count_not_wanted(struct job_problems *p, const struct work *w
     return work->has_hosts ? follow_hosts(p, work->values, false) : STATUS_OK;
 }
 
-static enum status count_end(struct job_problems *p, const struct job_marks *marks, const struct job_result *result,
-                             enum work_end end, bool *ret_is_added)
+static enum status count_work(struct job_problems *p, const struct work *work, const struct job_marks *marks,
+                              const struct job_result *result, enum work_end end, bool *ret_is_added)
 {
     static const enum job_event events[] = {
         [WORK_FAILED] = EVENT_FAILED, [WORK_MISSED] = EVENT_MISSED, [WORK_BLOCKED] = EVENT_BLOCKED};
+    enum status status;
+    if (end == WORK_DONE) {
+        p->is_changed |= !p->health.summary.has_succeeded;
+        p->health.summary.has_succeeded = 1;
+        return count_done(p, work, result, false);
+    }
+    if (end == WORK_NOT_WANTED) {
+        status = count_not_wanted(p, work, result);
+        return status || result->end.reason != REASON_REPLACED ? status : count_replaced(p, work, marks, result);
+    }
+    const struct gap gap = gap_of(events[end], work, result);
+    if (result->end.status == RUN_SUCCESS && work->has_hosts && result->end.reason != REASON_NO_HOST) {
+        status = count_gap(p, work, marks, result, &gap, ret_is_added);
+        return status || work->is_backfill || work->counts_each_time ? status : count_done(p, work, result, false);
+    }
+    return count_gap(p, work, marks, result, &gap, ret_is_added);
+}
+
+/* A step gets no run if its job was disabled before its round began. So one that has a run was still wanted. */
+static enum status count_end(struct job_problems *p, const struct job_marks *marks, const struct job_result *result,
+                             enum work_end end, bool *ret_is_added)
+{
     struct work work;
     enum status status = work_of(p->a, p->serial, &result->execution, &work);
     work.backfill = result->backfill;
     work.backfill_total = result->backfill_total;
-    if (status)
-        return status;
-    if (end == WORK_DONE) {
-        p->is_changed |= !p->health.summary.has_succeeded;
-        p->health.summary.has_succeeded = 1;
-        return count_done(p, &work, result, false);
-    }
-    if (end == WORK_NOT_WANTED) {
-        status = count_not_wanted(p, &work, result);
-        return status || result->end.reason != REASON_REPLACED ? status : count_replaced(p, &work, marks, result);
-    }
-    const struct gap gap = gap_of(events[end], &work, result);
-    if (result->end.status == RUN_SUCCESS && work.has_hosts && result->end.reason != REASON_NO_HOST) {
-        status = count_gap(p, &work, marks, result, &gap, ret_is_added);
-        return status || work.is_backfill || work.counts_each_time ? status : count_done(p, &work, result, false);
-    }
-    return count_gap(p, &work, marks, result, &gap, ret_is_added);
+    if (end == WORK_NOT_WANTED && result->end.reason == REASON_DISABLED && work.trigger == TRIGGER_DEPENDENCY)
+        end = WORK_MISSED;
+    if (!status)
+        status = count_work(p, &work, marks, result, end, ret_is_added);
+    const bool may_be_blocked = end == WORK_BLOCKED || (p->health.troubles & TROUBLE_BLOCKED) != 0;
+    return status || !may_be_blocked ? status : problems_find_stranded(p, work.values);
 }
 
 /* `consecutive_failures`, `disable_on_failure` and `max_silence` look at the newest result, whatever its values are. */
@@ -175,7 +189,9 @@ enum status problems_count_result(struct apply *a, uint64_t serial, struct job_m
 {
     const enum work_end end = work_end_of(&result->end, result->attempts > 0);
     const bool is_failure = run_status_is_failure((enum run_status)result->end.status);
-    bool looks = end > WORK_NOT_WANTED || result->end.reason == REASON_REPLACED, is_added = false, has_healed = false;
+    bool looks =
+        end > WORK_NOT_WANTED || result->end.reason == REASON_REPLACED || result->end.reason == REASON_DISABLED;
+    bool is_added = false, has_healed = false;
     enum status status = looks ? STATUS_OK : job_has_problems(a, serial, &looks);
     if (!status && looks) {
         struct job_problems p;

@@ -87,6 +87,8 @@ enum status problem_close(struct job_problems *p, const struct problem *problem)
     if (problem_is_new(problem))
         return STATUS_OK;
     p->recovery.problem = problem->id;
+    p->has_closed_work = true;
+    p->closed_values = problem->key.values;
     problem_about(problem, 0, false, p->about);
     return problem_delete(p, &problem->key);
 }
@@ -109,6 +111,9 @@ enum status problem_settle(struct job_problems *p, struct problem *problem)
         else
             *part = (struct problem_part){.count = 0};
     }
+    problem->is_stranded &= problem->blocked.count > 0;
+    if (problem->is_stranded)
+        problem->troubles |= TROUBLE_MISSED;
     return problem->troubles != 0 ? problem_save(p, problem) : problem_close(p, problem);
 }
 
@@ -219,7 +224,9 @@ enum status job_problems_close(struct job_problems *p, enum status status)
         status = job_has_problems(p->a, p->serial, &had_row);
     if (!status && (health.summary.problems > 0 || had_row))
         status = save_health(p->a, p->serial, &health);
-    return status ? status : tell_recovery(p, &health);
+    if (!status)
+        status = tell_recovery(p, &health);
+    return status || !p->has_closed_work ? status : problems_follow_close(p);
 }
 
 enum status forget_failures(struct apply *a, uint64_t serial, struct job_marks *marks)

@@ -22,21 +22,22 @@ enum status add_problem_event(struct apply *a, const struct event_row *event)
 static struct event_row event_of(const struct apply *a, const struct problem *problem, enum job_event kind,
                                  char about[PROBLEM_ABOUT_SIZE])
 {
-    const struct problem_part *part = kind == EVENT_MISSED    ? &problem->missed
-                                      : kind == EVENT_BLOCKED ? &problem->blocked
-                                                              : &problem->failed;
-    const bool is_in_a_row = problem->key.kind == PROBLEM_WORK && kind != EVENT_BLOCKED;
+    const bool is_block = kind == EVENT_BLOCKED || (kind == EVENT_MISSED && problem->missed.count == 0);
+    const struct problem_part *part = is_block               ? &problem->blocked
+                                      : kind == EVENT_MISSED ? &problem->missed
+                                                             : &problem->failed;
+    const bool is_in_a_row = problem->key.kind == PROBLEM_WORK && !is_block;
     struct event_row event = {.kind = kind,
                               .serial = (int64_t)problem->key.serial,
                               .at_ms = a->wall_ms,
                               .status = kind == EVENT_RUNNING_TOO_LONG ? RUN_RUNNING : part->status,
-                              .reason = kind == EVENT_BLOCKED ? REASON_PARENT : part->reason,
+                              .reason = is_block ? REASON_PARENT : part->reason,
                               .scheduled_ms = part->due_ms != 0 ? part->due_ms : problem->since_ms,
                               .attempts = part->attempts,
                               .count = is_in_a_row || problem->key.kind == PROBLEM_STOPPED ? part->count : 1,
                               .error = texts_one(part->error),
                               .executions = run_id_bytes(&part->execution),
-                              .nodes = texts_one(kind == EVENT_BLOCKED ? "" : problem->nodes),
+                              .nodes = texts_one(is_block ? "" : problem->nodes),
                               .source = problem_is_echo(problem) ? part->culprit : 0,
                               .problem = problem->id};
     problem_about(problem, part->due_ms, false, about);

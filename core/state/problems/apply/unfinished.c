@@ -228,6 +228,7 @@ enum status problems_cover(struct job_problems *p, const struct work *work, cons
     enum status status = work->values != 0 ? cover_inherited(p, work, done) : STATUS_OK;
     p->recovered_by = done->is_by_hand ? (struct id){{0}} : done->execution;
     p->recovery.scheduled_ms = done->due_ms;
+    p->round = work->round;
     for (bool is_first = true; !status && !(status = problem_next(p, true, &is_first, &problem));) {
         if (problem.key.kind == PROBLEM_WORK)
             status = cover_work(p, &problem, work, done);

@@ -1,5 +1,6 @@
 /* ROUND_CANCEL, and how a cancel or a resume continues over several entries. */
 #include "state/rounds/apply/pipelines.h"
+#include "state/rounds/apply/waits.h"
 
 enum { RUNS_READ_PER_LINK = 8 }; /* for the budget */
 
@@ -27,6 +28,16 @@ static enum status cancel_step(struct apply *a, const struct id *round, uint64_t
     return status;
 }
 
+/* The run of the newer round continues. */
+static enum status cancel_superseded(struct apply *a, struct step *step)
+{
+    if (id_is_zero(&step->row.group) || id_is_zero(&step->row.superseded_by))
+        return STATUS_OK;
+    step->row.end = step_end_of(step->serial, RUN_SKIPPED, REASON_ROUND_CANCELLED);
+    const enum status status = step_leave_group(a, step);
+    return status ? status : step_settle_stored(a, step);
+}
+
 static enum status cancel_go_on(struct apply *a, const struct id *round, uint64_t serial, uint32_t *budget)
 {
     struct round_row row;
@@ -36,6 +47,8 @@ static enum status cancel_go_on(struct apply *a, const struct id *round, uint64_
            !(status = round_next_serial(&a->view, &steps_table, round, serial, &serial, a->err))) {
         --*budget;
         status = need_step(a, round, serial, &step);
+        if (!status)
+            status = cancel_superseded(a, &step);
         if (!status && step.row.open > 0)
             status = cancel_step(a, round, serial, budget);
     }

@@ -11,6 +11,12 @@
 /* Writes a row of values of a round that exists; an empty list deletes it. `row` does not borrow from the store. */
 must_use enum status round_put_values(struct apply *a, const struct row_table *table, const struct id *round,
                                       uint64_t serial, const struct values_row *row);
+enum { ANCESTORS_READ_MAX = 256 };
+struct ancestors {
+    uint64_t serials[ANCESTORS_READ_MAX]; /* the nearest first; further ones are left out */
+    uint32_t count;
+};
+must_use enum status find_ancestors(struct apply *a, uint64_t serial, struct ancestors *ret);
 /* Completes the parameters of a new run. `step` NULL: it has none. */
 must_use enum status run_fill_params(struct apply *a, const struct job_spec *spec, const struct step *step,
                                      struct open_run *run);

@@ -375,6 +375,7 @@ static enum status begin_resume(struct apply *a, const struct id *round, struct 
         return status;
     row.resumes++;
     row.restarts++;
+    row.repeated_ms = has_rule(a, RULE_STEPS_WAIT) ? a->wall_ms : 0;
     row.work = ROUND_WORK_VOID;
     status = save_round(a, round, &row);
     return status ? status : round_begin_work(a, round);

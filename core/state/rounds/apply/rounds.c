@@ -5,6 +5,7 @@
 #include "state/deadlines/apply_internal.h"
 #include "state/problems/classes.h"
 #include "state/rounds/apply/pipelines.h"
+#include "state/rounds/apply/waits.h"
 
 /* --- the first runs of a round --- */
 
@@ -28,6 +29,8 @@ static enum status create_round(struct apply *a, const struct id *round, const s
     const char *by = texts_next(run->extras.triggered_by, NULL);
     struct round_row row = {.first = (int64_t)serial, .trigger = run->trigger, .scheduled_ms = run->scheduled_ms};
     (void)snprintf(row.triggered_by, sizeof row.triggered_by, "%s", by != NULL ? by : "");
+    if (run->trigger == TRIGGER_REPLAY && has_rule(a, RULE_STEPS_WAIT))
+        row.repeated_ms = a->wall_ms; /* it may have the id of an old run */
     if (run->extras.link.size == sizeof row.link)
         memcpy(row.link, run->extras.link.data, sizeof row.link);
     enum status status = save_round(a, round, &row);
@@ -106,6 +109,7 @@ static enum status repair(struct apply *a, struct step *step, struct open_run *f
     struct round_row round;
     enum status status = need_round(a, &step->round, &round);
     round.restarts++;
+    round.repeated_ms = has_rule(a, RULE_STEPS_WAIT) ? a->wall_ms : 0;
     if (status || (status = save_round(a, &step->round, &round)) || (status = save_step(a, step)) ||
         (status = round_add_people(a, &step->round, first->extras.triggered_by)))
         return status;
@@ -359,6 +363,12 @@ static bool is_missed(const struct step_end *end)
     return end->status != RUN_PENDING && work_end_of(end, false) == WORK_MISSED;
 }
 
+/* Any other end of a superseded step, on one of its nodes or hosts, is its own result. */
+static bool is_done_or_superseded(const struct step_end *end)
+{
+    return end->reason == REASON_SUPERSEDED || work_end_of(end, false) == WORK_DONE;
+}
+
 static void add_node(char nodes[NODE_LIST_SIZE], const char *node)
 {
     remove_node(nodes, node); /* an `any` job can fail there twice */
@@ -397,6 +407,7 @@ static void take_end(struct step_row *step, const struct open_run *run, const st
         return;
     struct step_end blocked_by = step->end;
     step->end = result->end;
+    step->flags &= ~(int64_t)STEP_HAS_NEWER_RESULT;
     if (result->end.reason == REASON_PARENT) {
         step->end.culprit = blocked_by.culprit;
         step->end.cause = blocked_by.cause;
@@ -460,6 +471,8 @@ static enum status end_in_step(struct apply *a, const struct open_run *run, stru
     take_end(&step.row, run, result);
     if (has_rule(a, RULE_PROBLEMS))
         note_missed_part(&step.row, run, &before, &result->end);
+    if (!id_is_zero(&step.row.group) && !is_done_or_superseded(&result->end) && (status = step_leave_group(a, &step)))
+        return status;
     bool may_disable =
         run_status_is_failure((enum run_status)step.row.end.status) && (marks->flags & MARKS_HAS_RULES) != 0;
     if (may_disable && (end->status == RUN_SKIPPED || end->status == RUN_CANCELLED))

@@ -2,6 +2,7 @@
 #include <string.h>
 
 #include "state/rounds/apply/pipelines.h"
+#include "state/rounds/apply/waits.h"
 
 /* --- rows --- */
 
@@ -104,8 +105,9 @@ static enum status leave_backfill(struct apply *a, const struct id *round, const
 
 static enum status end_round(struct apply *a, const struct id *round, struct round_row *row)
 {
-    enum status status = STATUS_OK;
-    if (!id_is_zero(&row->backfill))
+    enum status status = row->has_closed_problem ? problems_follow_round(a, round) : STATUS_OK;
+    row->has_closed_problem = 0;
+    if (!status && !id_is_zero(&row->backfill))
         status = leave_backfill(a, round, row);
     if (status || row->runs == 0 || !(row->is_kept || row->is_listed))
         return status ? status : round_delete(a, round, row);
@@ -179,7 +181,8 @@ void step_reopen(struct step_row *step)
     if (!step_has_result(step))
         return;
     step->end = (struct step_end){.status = RUN_PENDING};
-    step->execution = (struct id){{0}};
+    step->execution = step->superseded_by = (struct id){{0}};
+    step->flags &= ~(int64_t)STEP_HAS_NEWER_RESULT;
     step->error[0] = '\0';
     if ((step->flags & STEP_ONLY_MISSING) == 0)
         step->nodes[0] = '\0';
@@ -191,7 +194,7 @@ static enum status note_newest(struct apply *a, const struct step *step)
 {
     const struct step_row *row = &step->row;
     struct job_tally tally;
-    if ((row->flags & ROUND_IS_OLD) != 0 || id_is_zero(&row->execution) ||
+    if ((row->flags & (ROUND_IS_OLD | STEP_HAS_NEWER_RESULT)) != 0 || id_is_zero(&row->execution) ||
         reason_is_overlap((enum reason)row->end.cause))
         return STATUS_OK;
     enum status status = load_tally(a, step->serial, &tally);
@@ -227,9 +230,13 @@ enum status step_settle(struct apply *a, struct step *step, struct job_marks *ma
     bool is_announced = (marks->flags & MARKS_HAS_DEPENDENTS) != 0 && (row->flags & STEP_IS_ALONE) == 0;
     row->results++;
     row->followed = is_announced ? 0 : INT64_MAX;
-    enum status status = save_step(a, step);
+    enum status status = id_is_zero(&row->group) ? STATUS_OK : step_share_result(a, step, marks);
+    if (!status)
+        status = save_step(a, step);
     if (!status && is_announced)
         status = announce(a, step);
+    if ((row->flags & STEP_HAS_NEWER_RESULT) != 0)
+        return status;
     if (!status && run_status_is_failure((enum run_status)row->end.status) && (row->flags & ROUND_IS_OLD) == 0 &&
         !marks->deleted &&
         (is_announced || (row->flags & ROUND_IS_REPAIR) != 0 || (marks->flags & MARKS_HAS_MORE) != 0))

@@ -75,12 +75,6 @@ static enum status add_params_of_round(struct apply *a, const struct job_spec *s
     return status ? status : add_params_of(a, list, &step->round, step->serial);
 }
 
-enum { ANCESTORS_READ_MAX = 256 };
-struct ancestors {
-    uint64_t serials[ANCESTORS_READ_MAX]; /* the nearest first */
-    uint32_t count;
-};
-
 static enum status add_parents(struct apply *a, uint64_t serial, struct ancestors *above)
 {
     enum status status = STATUS_OK;
@@ -95,17 +89,24 @@ static enum status add_parents(struct apply *a, uint64_t serial, struct ancestor
     return or_absent(status);
 }
 
+enum status find_ancestors(struct apply *a, uint64_t serial, struct ancestors *ret)
+{
+    ret->count = 0;
+    enum status status = add_parents(a, serial, ret);
+    for (uint32_t i = 0; i < ret->count && !status; i++)
+        status = add_parents(a, ret->serials[i], ret);
+    return status;
+}
+
 /* The jobs above a repeated step keep their results, and may have got parameters since. */
 static enum status add_defaults_above(struct apply *a, uint64_t serial, struct buffer *list)
 {
-    struct ancestors above = {.count = 0};
-    enum status status = add_parents(a, serial, &above);
+    struct ancestors above;
+    enum status status = find_ancestors(a, serial, &above);
     for (uint32_t i = 0; i < above.count && !status; i++) {
         struct job_spec spec;
         status = glance_spec(a, above.serials[i], &spec);
         status = status ? or_absent(status) : add_params(a, list, spec.rules.params);
-        if (!status)
-            status = add_parents(a, above.serials[i], &above);
     }
     return status;
 }

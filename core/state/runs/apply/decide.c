@@ -6,7 +6,7 @@
 #include "state/copies/apply/copies.h"
 #include "state/deadlines/apply_internal.h"
 #include "state/rounds/apply/offers.h"
-#include "state/rounds/apply/rounds_internal.h"
+#include "state/rounds/apply/waits.h"
 #include "state/rounds/values.h"
 
 bool decision_fits(const struct decision *decision, const struct job_spec *spec, const struct job_marks *marks)
@@ -311,6 +311,8 @@ struct triggering {
     /* Level 3: the step that an event START names. */
     struct event_row start; /* without its texts */
     enum reason skipped_as; /* NONE: it runs */
+    int64_t asked_ms;       /* round_asked_ms */
+    bool waits_for_pause;   /* that has begun since */
     char error[ERROR_TEXT_SIZE];
 };
 
@@ -337,7 +339,9 @@ static enum status trigger_one(struct apply *a, struct triggering *t, struct ope
     enum status status = has_rule(a, RULE_ROUNDS) && t->count > 0 ? begin_round(a, t, run) : STATUS_OK;
     if (status)
         return status;
-    if (t->cause.trigger == TRIGGER_DEPENDENCY && t->command->reason == REASON_PAUSED)
+    if (t->waits_for_pause)
+        run->reason = REASON_PAUSED;
+    else if (t->cause.trigger == TRIGGER_DEPENDENCY && t->command->reason == REASON_PAUSED)
         return skip_run(a, t->spec, t->marks, run, REASON_PAUSED, NULL);
     if (t->skipped_as != REASON_NONE)
         return skip_run(a, t->spec, t->marks, run, t->skipped_as, t->error);
@@ -395,6 +399,8 @@ static enum status take_step(struct apply *a, struct triggering *t, const struct
     t->skipped_as = (enum reason)start->reason;
     (void)snprintf(t->error, sizeof t->error, "%s", start->error.size > 0 ? (const char *)start->error.data : "");
     enum status status = load_round(a, &start->round, &round);
+    t->asked_ms = round_asked_ms(&start->round, &round);
+    t->waits_for_pause = has_rule(a, RULE_STEPS_WAIT) && t->cause.paused_ms > t->asked_ms;
     if (round.is_restored && t->skipped_as == REASON_NONE)
         t->skipped_as = REASON_RESTORED;
     if (round.is_cancelled && t->skipped_as == REASON_NONE)
@@ -458,12 +464,28 @@ static enum status take_cause(struct apply *a, struct triggering *t)
     return status;
 }
 
+/* If a person has disabled the job since its round began, a skipped run stands for the work that the round lacks. */
+static enum status answer_for_disabled(struct apply *a, struct triggering *t)
+{
+    struct job_row job;
+    enum status status = apply_need(a, KEY(&jobs_table, &t->spec->id), &job);
+    if (status)
+        return status;
+    if (!has_rule(a, RULE_STEPS_WAIT) || t->skipped_as != REASON_NONE || job.disabled_reason != DISABLED_USER ||
+        job.disabled_ms <= t->asked_ms || (t->command->reason == REASON_PAUSED && !t->waits_for_pause))
+        return round_pass_over(a, &t->start, REASON_DISABLED);
+    t->skipped_as = REASON_DISABLED;
+    status = trigger_on_any(a, t);
+    return status ? status : save_marks(a, t->spec->serial, t->marks);
+}
+
 static enum status create_runs(struct apply *a, struct triggering *t)
 {
-    const struct trigger_run *command = t->command;
-    if (!id_is_zero(&t->start.round) && t->cause.trigger != TRIGGER_REPLAY &&
-        (command->reason == REASON_CALENDAR || !t->spec->enabled))
-        return round_pass_over(a, &t->start, command->reason == REASON_CALENDAR ? REASON_CALENDAR : REASON_DISABLED);
+    const bool is_step = !id_is_zero(&t->start.round) && t->cause.trigger != TRIGGER_REPLAY;
+    if (is_step && t->command->reason == REASON_CALENDAR)
+        return round_pass_over(a, &t->start, REASON_CALENDAR);
+    if (is_step && !t->spec->enabled)
+        return answer_for_disabled(a, t);
     const bool on_all = t->spec->placement == PLACEMENT_ALL && t->skipped_as == REASON_NONE; /* one run says why */
     enum status status = on_all ? trigger_on_all(a, t) : trigger_on_any(a, t);
     return status ? status : save_marks(a, t->spec->serial, t->marks);

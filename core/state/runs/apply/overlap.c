@@ -7,7 +7,7 @@
 #include <string.h>
 
 #include "state/hosts/match.h"
-#include "state/rounds/apply/rounds_internal.h"
+#include "state/rounds/apply/waits.h"
 #include "state/rounds/values.h"
 #include "state/runs/apply/approval.h"
 #include "state/runs/recall.h"
@@ -17,6 +17,12 @@
 static bool keeps_turn(const struct apply *a, const struct job_spec *spec, const struct open_run *run)
 {
     return run_keeps_turn(run) || level_keeps_turn_on_nodes(a->level, spec->concurrency, run->trigger);
+}
+
+/* Of a new run. */
+static bool waits_for_pause(const struct open_run *run)
+{
+    return run->trigger == TRIGGER_DEPENDENCY && run->reason == REASON_PAUSED;
 }
 
 static enum reason held_by(const struct open_run *run)
@@ -41,7 +47,7 @@ static void look_in_front(struct run_in_front *front, const struct open_run *run
                                    .is_there = true,
                                    .created_ms = run->created_ms,
                                    .started_ms = run->started_ms,
-                                   .is_backfill = run->trigger == TRIGGER_BACKFILL || run_keeps_turn(run),
+                                   .is_backfill = run->trigger == TRIGGER_BACKFILL || run_delays_due_times(run),
                                    .has_waited = run->phase == PHASE_ASSIGNED && run->reason == REASON_WAITING,
                                    .held_by = held_by(run)};
 }
@@ -229,7 +235,7 @@ static enum status begin_waiting(struct apply *a, const struct job_spec *spec, s
         if (lane->node[0] == '\0')
             marks->waiting_run = run->execution;
     }
-    run_move(run, PHASE_WAITING, REASON_WAITING);
+    run_move(run, PHASE_WAITING, waits_for_pause(run) ? REASON_PAUSED : REASON_WAITING);
     marks->waiting++;
     lane->waiting++;
     return insert_open(a, run);
@@ -313,7 +319,7 @@ static enum status begin_at_once(struct apply *a, const struct job_spec *spec, s
         return await_ping(a, spec, run);
     if (spec->rules.locks.size == 0)
         return begin_started(a, run, node);
-    if (run->reason != REASON_JITTER)
+    if (run->reason != REASON_JITTER && !waits_for_pause(run))
         run->reason = REASON_LOCK; /* the leader gives locks out, to the oldest run first */
     return begin_started(a, run, NULL);
 }
@@ -366,7 +372,7 @@ static enum status judge_round(struct apply *a, const struct job_spec *spec, str
     for (uint32_t i = 0; i < count && !status; i++) {
         struct open_run other;
         status = peek_open(a, &a->state->open_runs[i].execution, &other);
-        if (status || other.trigger == TRIGGER_BACKFILL || run_keeps_turn(&other))
+        if (status || other.trigger == TRIGGER_BACKFILL || run_delays_due_times(&other))
             continue;
         has_holder |= rollout_has_begun(&other);
         locked_out += other.phase == PHASE_READY;
@@ -437,17 +443,28 @@ static enum status judge_run(struct apply *a, const struct job_spec *spec, const
     if (status)
         return status;
     *ret = admit(a, spec, marks, *lane, run, overlap);
+    ret->waits |= waits_for_pause(run); /* without a turn, so that a trigger can start in the pause */
     return STATUS_OK;
 }
 
 /* --- other work --- */
 
 struct neighbours {
-    bool has_same, has_other;
+    bool has_any, has_same, has_other;
 };
 
-/* A run replaces one with the same distinct values. It is dropped only beside one with equal parameters and config,
- * which under `every_run_counts` must have started. */
+/* Whether `run` may be dropped beside this equal one. A run that only waits will do the work of a due time, or of a
+ * trigger that was sent twice. It may be cancelled or stay in a pause, so nothing else relies on it. */
+static bool stands_in(const struct job_spec *spec, const struct open_run *run, const struct open_run *other)
+{
+    if (other->started_ms != 0 || spec->rules.every_run_counts)
+        return other->started_ms != 0;
+    if (other->phase == PHASE_ASSIGNED && (other->reason == REASON_NONE || other->reason == REASON_WAITING))
+        return true; /* it is about to start */
+    return run->trigger != TRIGGER_DEPENDENCY && (run->trigger != TRIGGER_MANUAL || other->trigger == TRIGGER_MANUAL);
+}
+
+/* A run replaces one with the same distinct values. It is dropped only beside one with equal parameters and config. */
 static enum status compare_work(struct apply *a, const struct job_spec *spec, const struct open_run *run,
                                 struct neighbours *ret)
 {
@@ -465,8 +482,9 @@ static enum status compare_work(struct apply *a, const struct job_spec *spec, co
         const bool is_same = values_key(other.extras.params) == values &&
                              texts_equal(run->overrides, other.overrides) &&
                              (replaces || !is_triggered || values_include(other.extras.params, run->extras.params));
-        ret->has_same |= is_same && (replaces || !spec->rules.every_run_counts || other.started_ms != 0);
+        ret->has_same |= is_same && (replaces || stands_in(spec, run, &other));
         ret->has_other |= !is_same;
+        ret->has_any = true;
     }
     return rows_end(&rows, status);
 }
@@ -486,9 +504,58 @@ static enum status judge_work(struct apply *a, const struct job_spec *spec, cons
         !job_tracks_hosts(&spec->rules))
         *ret = REASON_OVERLAP;
     const bool is_rollout = spec->rules.on_all_hosts && run->trigger == TRIGGER_MANUAL;
-    if (replaces ? open.has_other : ((open.has_other || spec->rules.every_run_counts) && !open.has_same) || is_rollout)
+    if (replaces ? open.has_other : ((open.has_any || spec->rules.every_run_counts) && !open.has_same) || is_rollout)
         run->extras.round_flags |= RUN_HAS_OTHER_WORK;
     return status;
+}
+
+/* --- steps --- */
+
+/* A step waits for its turn under `forbid`, and in a pause. A run on all hosts can meet a newer
+ * one on a host that was absent, so it needs the flag in any case. */
+static enum status queue_step(struct apply *a, const struct job_spec *spec, const struct job_marks *marks,
+                              struct open_run *run)
+{
+    const bool forbids = spec->concurrency == CONCURRENCY_FORBID;
+    const bool is_held = waits_for_pause(run) && spec->concurrency != CONCURRENCY_REPLACE;
+    const bool may_wait = is_held || (forbids && marks->active > 0);
+    if (!may_wait && !(forbids && spec->rules.on_all_hosts))
+        return STATUS_OK;
+    run->extras.round_flags |= RUN_QUEUES;
+    return forbids && may_wait ? step_find_key(a, spec, run) : STATUS_OK;
+}
+
+/* A run on all hosts waits as a whole only for locks or a pause; hosts/apply/lane.c judges each host later. */
+static bool waits_beside(const struct open_run *run, const struct open_run *other)
+{
+    const bool waits =
+        other->phase == PHASE_WAITING || (other->phase == PHASE_READY && other->extras.on_hosts == ON_ALL_HOSTS);
+    return waits && other->pinned == run->pinned && strcmp(other->node, run->node) == 0;
+}
+
+/* `run` is new, and will wait. Each earlier one has done the same, so at most one can be superseded. */
+static enum status supersede_step(struct apply *a, struct job_marks *marks, struct lane *lane,
+                                  const struct open_run *run)
+{
+    struct open_run older;
+    uint32_t count = 0;
+    bool is_superseded = false;
+    enum status status = list_open_runs(a, run->serial, &count);
+    while (!status && !is_superseded && count > 0) {
+        status = peek_open(a, &a->state->open_runs[--count].execution, &older);
+        if (!status && waits_beside(run, &older))
+            status = step_supersede(a, &older, run, &is_superseded);
+    }
+    if (status || !is_superseded || (status = need_open(a, &a->state->open_runs[count].execution, &older)))
+        return status;
+    char error[ERROR_TEXT_SIZE], id[ID_TEXT_SIZE];
+    struct run_end end = plain_end(a, RUN_SKIPPED, REASON_SUPERSEDED);
+    id_format(EXECUTION_ID_PREFIX, &run->execution, id);
+    (void)snprintf(error, sizeof error, "the newer run %s does the same work, and this round takes its result", id);
+    end.error = error;
+    lane->active--;
+    lane->waiting -= older.phase == PHASE_WAITING;
+    return finish_run(a, &older, true, marks, &end);
 }
 
 enum status begin_run(struct apply *a, const struct job_spec *spec, struct job_marks *marks, struct open_run *run,
@@ -504,7 +571,9 @@ enum status begin_run(struct apply *a, const struct job_spec *spec, struct job_m
         has_rule(a, RULE_HOSTS) && spec->rules.hosts.size > 0 && !run->pinned && spec->rules.ping_grace_ms == 0;
     if (has_rule(a, RULE_APPROVAL) && needs_approval(spec, run, force))
         return begin_asking(a, spec, marks, run, force, is_on_hosts);
-    if (has_rule(a, RULE_OTHER_WORK_WAITS) && !force)
+    if (has_rule(a, RULE_STEPS_WAIT) && run->trigger == TRIGGER_DEPENDENCY)
+        status = queue_step(a, spec, marks, run);
+    if (!status && has_rule(a, RULE_OTHER_WORK_WAITS) && !force)
         status = judge_work(a, spec, marks, run, &admission.skipped_as);
     if (status || admission.skipped_as != REASON_NONE)
         return status ? status : begin_skipped(a, marks, run, admission.skipped_as, NULL);
@@ -516,6 +585,8 @@ enum status begin_run(struct apply *a, const struct job_spec *spec, struct job_m
         return status;
     if (admission.skipped_as != REASON_NONE)
         return begin_skipped(a, marks, run, admission.skipped_as, NULL);
+    if (run->extras.step_key != 0 && (status = supersede_step(a, marks, lane, run)) != STATUS_OK)
+        return status;
     if (is_on_hosts && (status = rollout_create(a, spec, run, force)) != STATUS_OK)
         return status;
     marks->active++;
