@@ -1,5 +1,6 @@
 /* The groups of commands, their order in the help, and the flags of every command. */
 #include "ctl/commands/commands.h"
+#include "ctl/commands/pipeline/pipelines.h"
 #include "ctl/commands/round/round.h"
 
 #include "ctl/commands/job/flags.h"
@@ -28,6 +29,7 @@ static const struct group groups[] = {
     {"run",
      {"runs", "execution", "executions", "exec"},
      "Runs of jobs. RUN is an id, a prefix of one, or a job for its problem or newest run."},
+    {"pipeline", {"pipelines"}, "Jobs that depends_on connects, named after their first job. JOB is any step."},
     {"round",
      {"rounds"},
      "Passes through pipelines. ROUND is the id of one of its runs, or a job for its problem or newest round."},
@@ -66,6 +68,8 @@ static const struct command *const commands[] = {
     &command_run_list, &command_run_get, &command_run_output, &command_run_cancel,
         &command_run_approvals, &command_run_approve, &command_run_refuse,
         &command_run_replay, &command_run_hosts, &command_run_pause, &command_run_resume, &command_run_give_up,
+    &command_pipeline_list, &command_pipeline_get, &command_pipeline_run, &command_pipeline_pause,
+        &command_pipeline_unpause, &command_pipeline_backfill,
     &command_round_list, &command_round_get, &command_round_cancel, &command_round_resume,
     &command_problem_list, &command_problem_get, &command_problem_dismiss,
     &command_host_list, &command_host_get, &command_host_run, &command_host_runs, &command_host_jobs,

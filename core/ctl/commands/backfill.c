@@ -317,7 +317,7 @@ static int run_job_backfill(struct invocation *invocation)
 
 /* --- flags and help --- */
 
-static const struct flag backfill_flags[] = {
+const struct flag backfill_flags[] = {
     {"from", 0, FLAG_TEXT, "TIME", "first due time to run, such as \"monday 00:00\", in the job's time zone"},
     {"to", 0, FLAG_TEXT, "TIME", "last due time to run (default: now)"},
     {"parallel", 0, FLAG_NUMBER, "N", "concurrent runs, 1 to 100 (default 1)"},

@@ -51,7 +51,7 @@ extern const struct command command_status, command_top, command_login, command_
 extern const struct command command_job_logs;
 
 extern const struct flag wide_flags[]; /* only --wide */
-extern const struct flag job_list_flags[];
+extern const struct flag job_list_flags[], backfill_flags[];
 
 /* clang-format off */
 #define END_OF_FLAGS {.name = NULL}
@@ -79,6 +79,11 @@ extern const struct flag job_list_flags[];
     {"tag", 0, FLAG_LIST, "KEY=VALUE", \
      "only jobs with this tag may use it; repeatable (default: unchanged, or the token's)"}, \
     {"shared", 0, FLAG_SWITCH, NULL, "remove its tags, so that all jobs may use it"}
+#define PAUSE_TERMS_FLAGS \
+    {"until", 0, FLAG_TEXT, "TIME", "end, such as 18:00 or \"monday 06:00\", in this machine's time zone"}, \
+    {"for", 0, FLAG_DURATION, "DURATION", "duration, instead of --until"}, \
+    {"from", 0, FLAG_TEXT, "TIME", "start (default: now)"}, \
+    {"reason", 0, FLAG_TEXT, "TEXT", "text for people"}
 #define CLOCK_FLAGS \
     {"dst-gap", 0, FLAG_TEXT, "POLICY", "time that DST skips: fire (default; runs at the end of the gap) or skip"}, \
     {"dst-overlap", 0, FLAG_TEXT, "POLICY", "time that DST repeats: first (default), second or both"}, \

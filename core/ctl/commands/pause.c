@@ -145,14 +145,7 @@ const struct command command_pause_get = {
 };
 
 static const struct flag pause_flags[] = {
-    {"until", 0, FLAG_TEXT, "TIME", "end, such as 18:00 or \"monday 06:00\", in this machine's time zone"},
-    {"for", 0, FLAG_DURATION, "DURATION", "duration, instead of --until"},
-    {"from", 0, FLAG_TEXT, "TIME", "start (default: now)"},
-    {"reason", 0, FLAG_TEXT, "TEXT", "text for people"},
-    JOB_TAG_FLAG,
-    {"all", 0, FLAG_SWITCH, NULL, "all jobs"},
-    DRY_RUN_FLAG,
-    END_OF_FLAGS,
+    PAUSE_TERMS_FLAGS, JOB_TAG_FLAG, {"all", 0, FLAG_SWITCH, NULL, "all jobs"}, DRY_RUN_FLAG, END_OF_FLAGS,
 };
 
 const struct command command_pause_set = {

@@ -147,19 +147,6 @@ static void draw_heading(struct canvas *c, const cJSON *round)
 
 /* --- the rows --- */
 
-static const char *symbol_of(const struct drawn_step *step)
-{
-    if (step_has_failed(step->json))
-        return "✗";
-    if (step_awaits_approval(step->json))
-        return "◆";
-    if (strcmp(step->status, "success") == 0)
-        return "●";
-    if (strcmp(step->status, "running") == 0)
-        return "◐";
-    return strcmp(step->status, "waiting") == 0 || strcmp(step->status, "pending") == 0 ? "○" : "◌";
-}
-
 static enum cell_style style_of(const struct drawn_step *step)
 {
     return strcmp(step->status, "not_planned") == 0 ? CELL_FAINT : show_status_style(step->status);
@@ -170,7 +157,7 @@ static void draw_tracks(struct canvas *c, const struct track_row *row, const str
 {
     for (size_t i = 0; i < c->graph_width; i++) {
         if (step != NULL && i == (c->has_tracks ? 2 * (size_t)c->tracks.column : 0))
-            (void)put(c, style_of(step), symbol_of(step), SIZE_MAX);
+            (void)put(c, style_of(step), step_symbol(step->json), SIZE_MAX);
         else
             buffer_append_string(c->out, c->has_tracks && row->cells[i] != NULL ? row->cells[i] : " ");
     }

@@ -33,6 +33,19 @@ const char *step_name(const cJSON *step)
     return name != NULL ? name : "(hidden)";
 }
 
+const char *step_symbol(const cJSON *step)
+{
+    if (step_has_failed(step))
+        return "✗";
+    if (step_awaits_approval(step))
+        return "◆";
+    if (json_has_string(step, "status", "success"))
+        return "●";
+    if (json_has_string(step, "status", "running"))
+        return "◐";
+    return json_has_string(step, "status", "waiting") || json_has_string(step, "status", "pending") ? "○" : "◌";
+}
+
 void cell_step_name(struct cell *cell)
 {
     buffer_append_string(cell->text, step_name(cell->object));

@@ -42,6 +42,7 @@ bool step_has_failed(const cJSON *step);
 bool step_awaits_approval(const cJSON *step);
 bool step_is_deleted(const cJSON *step);
 const char *step_name(const cJSON *step);
+const char *step_symbol(const cJSON *step); /* of its status; also for a round */
 void cell_step_name(struct cell *cell);
 const char *deadline_words(const cJSON *deadline); /* its state: "at risk" */
 /* Appends "4 success, 1 failed" for `counts` of a round. */

@@ -65,6 +65,7 @@ void list_overview_free(struct list_overview *overview)
         return;
     attention_scan_deinit(&overview->scan);
     zone_table_free(overview->zones);
+    pipelines_deinit(&overview->pipelines);
     buffer_deinit(&overview->tags);
     free(overview);
 }
@@ -82,7 +83,27 @@ enum status list_overview_read(struct list_overview *overview, struct state_view
     return status;
 }
 
-enum status list_overview_append(const struct list_overview *overview, struct state_view *view, uint64_t serial,
+static enum status append_pipeline(struct list_overview *overview, struct state_view *view, uint64_t serial,
+                                   struct buffer *out, struct error *err)
+{
+    char name[JOB_NAME_TEXT_SIZE];
+    struct json_writer w = json_writer_on(out);
+    struct linked_job *oldest = NULL;
+    enum status status = pipelines_find(&overview->pipelines, view, serial, &oldest, err);
+    if (status != STATUS_OK || oldest == NULL)
+        return status;
+    status = pipeline_name(&overview->pipelines, oldest, view, &overview->scan.caller.scope, name, err);
+    if (status != STATUS_OK)
+        return status;
+    buffer_append_string(out, ",\"pipeline\":");
+    json_object_begin(&w);
+    json_member_string(&w, "name", name);
+    json_member_int(&w, "step_count", oldest->step_count);
+    json_object_end(&w);
+    return STATUS_OK;
+}
+
+enum status list_overview_append(struct list_overview *overview, struct state_view *view, uint64_t serial,
                                  struct buffer *out, struct error *err)
 {
     struct job_spec spec;
@@ -95,7 +116,7 @@ enum status list_overview_append(const struct list_overview *overview, struct st
         schedule = NULL;
     status = job_overview_append(&overview->scan.reader, view, serial, schedule, out, err);
     schedule_free(schedule);
-    return status;
+    return status == STATUS_OK ? append_pipeline(overview, view, serial, out, err) : status;
 }
 
 void list_overview_finish(struct list_overview *overview, struct api *api, struct buffer *out)

@@ -217,7 +217,7 @@ routes:
       sort: name|created_at|last_run|next_run - created_at is oldest first, last_run newest first, next_run soonest first; default name, or last_run with last_status or node
       health: text - one or more of HealthState, with commas between them
       state: all|attention|running|disabled|paused - paused is an older name of disabled; attention (most failures first) and running take no sort; paused selects disabled jobs, as health=disabled does
-      overview: boolean - true adds recent, typical_ms, schedule_description and attention; takes no fields
+      overview: boolean - true adds recent, typical_ms, schedule_description, attention and pipeline; takes no fields
     "200": JobPage
   POST /api/v1/jobs:
     id: createJob
@@ -589,6 +589,18 @@ routes:
     body?: Retry
     "200": RetryPlan
     refuses: 409
+  GET /api/v1/pipelines:
+    id: listPipelines
+    summary: List the pipelines, by name
+    takes: limit cursor
+    query:
+      q: text - part of the name of a step
+      problems: boolean - true lists only those with an open problem
+    "200": PipelinePage
+  GET /api/v1/pipelines/{job}:
+    id: getPipelineSummary
+    summary: Read the pipeline that has this job as a step, with its last rounds and problems
+    "200": PipelineSummary
   GET /api/v1/jobs/{job}/pipeline:
     id: getPipeline
     summary: Read the graph of all jobs that dependencies connect to this one
@@ -1256,6 +1268,7 @@ types:
     recent?: list 0..20 of RecentRun - newest first; only with overview=true, like the next three fields
     typical_ms?: integer or null - the usual duration, as for deadlines
     schedule_description?: text
+    pipeline?: PipelineName - only in a list, of a job with a dependency
     attention?: Attention or null - without next_run
   NewJob:
     table: request
@@ -1661,6 +1674,28 @@ types:
     like: StepJob
     enabled?: boolean
     last_status?: RunStatus or null
+    health?: HealthState - only in a PipelineSummary
+  PipelineName:
+    name: text - of its oldest first job; only jobs of the scope count, and without a first job the oldest step
+    step_count: integer
+  PipelineSummary:
+    like: PipelineName
+    first_jobs: list 0..100 of text - the steps of the scope that have no parents
+    hidden_steps: integer - outside the scope
+    paused_steps: integer
+    disabled_steps: integer
+    steps: list of PipelineStep - parents come first; a list has the first 20
+    is_truncated: boolean - steps or edges are left out
+    problem_count: integer - of all steps in the scope
+    problems: list 0..10 of OpenProblem - the worst first; a list has one
+    recent: list 0..10 of DueRounds - by their start, the newest first
+    next_run: time or null - the earliest next due time of a step
+  DueRounds:
+    counts: map of integer - the rounds of one due time, by RoundStatus; running includes pending
+    round: Round - the worst of them
+  PipelinePage:
+    pipelines: list of PipelineSummary
+    next_cursor: text or null
   Resume:
     from?: list of text - jobs to repeat; default all failed and cancelled steps
     mark_done?: list of StepMark

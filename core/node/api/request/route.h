@@ -32,6 +32,7 @@ enum route_flags {
     X(cancel_routes)                                                                                                   \
     X(search_routes)                                                                                                   \
     X(round_read_routes)                                                                                               \
+    X(pipeline_routes)                                                                                                 \
     X(round_change_routes)                                                                                             \
     X(cluster_routes)                                                                                                  \
     X(snapshot_routes)                                                                                                 \

@@ -5,6 +5,7 @@
 
 #include "lib/auth/caller.h"
 #include "node/views/deadlines.h"
+#include "node/views/health.h"
 #include "node/views/rounds/graph.h"
 #include "state/rounds/resume.h"
 
@@ -52,6 +53,10 @@ must_use enum status round_write_plan(struct round_reader *r, struct graph *grap
                                       const struct resume_plan *plan, struct json_writer *w);
 /* Writes all jobs that dependencies connect to this one. Needs no `round`. */
 must_use enum status pipeline_write(struct round_reader *r, uint64_t serial, struct json_writer *w);
+/* Writes the members "steps", with the first `most` jobs of a sorted graph, and "is_truncated". `health` NULL: without
+ * the health of each job. */
+must_use enum status pipeline_write_steps(struct round_reader *r, const struct health_reader *health,
+                                          const struct graph *graph, uint32_t most, struct json_writer *w);
 
 /* Writes a member with an id; null for NULL. */
 void round_write_id(struct json_writer *w, const char *key, const char *prefix, const struct id *id);

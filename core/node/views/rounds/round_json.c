@@ -350,12 +350,22 @@ enum status round_write_plan(struct round_reader *r, struct graph *graph, const 
     return status;
 }
 
-static enum status write_job(struct round_reader *r, const struct graph *graph, const struct graph_node *node,
-                             struct json_writer *w)
+static enum status write_health(struct round_reader *r, const struct health_reader *reader, uint64_t serial,
+                                struct json_writer *w)
+{
+    struct job_health health;
+    const enum status status = job_health_read(reader, r->view, serial, &health, r->err);
+    if (status == STATUS_OK)
+        json_member_string(w, "health", health_name(health.state));
+    return status;
+}
+
+static enum status write_job(struct round_reader *r, const struct health_reader *health, const struct graph *graph,
+                             const struct graph_node *node, struct json_writer *w)
 {
     struct job_marks marks = {.last_status = RUN_PENDING};
     const struct shown_job job = begin_job(r, node->serial, w);
-    const enum status status = job.is_there ? state_get_marks(r->view, node->serial, &marks, r->err) : STATUS_OK;
+    enum status status = job.is_there ? state_get_marks(r->view, node->serial, &marks, r->err) : STATUS_OK;
     graph_write_parents(graph, node, w);
     write_flag(w, "needs_approval", job.needs_approval);
     if (job.is_there) {
@@ -363,7 +373,21 @@ static enum status write_job(struct round_reader *r, const struct graph *graph, 
         json_member_string(w, "last_status",
                            marks.last_status != RUN_PENDING ? run_status_name(marks.last_status) : NULL);
     }
+    if (status == STATUS_OK && job.is_there && health != NULL)
+        status = write_health(r, health, node->serial, w);
     json_object_end(w);
+    return status;
+}
+
+enum status pipeline_write_steps(struct round_reader *r, const struct health_reader *health, const struct graph *graph,
+                                 uint32_t most, struct json_writer *w)
+{
+    enum status status = STATUS_OK;
+    begin_steps(w);
+    for (uint32_t i = 0; i < graph->count && i < most && status == STATUS_OK; i++)
+        status = write_job(r, health, graph, graph->nodes[i], w);
+    json_array_end(w);
+    json_member_bool(w, "is_truncated", graph->is_truncated || graph->count > most);
     return status;
 }
 
@@ -375,10 +399,9 @@ enum status pipeline_write(struct round_reader *r, uint64_t serial, struct json_
     if (status == STATUS_OK)
         status = graph_sort(&graph);
     json_object_begin(w);
-    begin_steps(w);
-    for (uint32_t i = 0; i < graph.count && status == STATUS_OK; i++)
-        status = write_job(r, &graph, graph.nodes[i], w);
-    end_steps(w, graph.is_truncated);
+    if (status == STATUS_OK)
+        status = pipeline_write_steps(r, NULL, &graph, GRAPH_JOBS_MAX, w);
+    json_object_end(w);
     graph_deinit(&graph);
     return status;
 }
