@@ -55,8 +55,8 @@ class Pipelines(PageCase):
         [run] = node.executions("dump")
         self.assertEqual((run["params"], run["outputs"]), ({"note": HOSTILE, "region": "us", "rows": 9}, {"file": HOSTILE}))
         page.press("See the graph")
-        page.sees(r"(?s)The round of dump failed.*4 steps: 1 failed, 1 blocked, 2 succeeded.*Outputs\s+file\s+<img")
-        self.assertRegex(self.box("publish: blocked"), "after (orders, customers|customers, orders)")
+        page.sees(r"(?s)The round of dump failed.*4 steps: 1 failed, 1 skipped, 2 succeeded.*Outputs\s+file\s+<img")
+        self.assertRegex(self.box("publish: skipped"), "after (orders, customers|customers, orders)")
         self.assertIn("decided the total time", self.box("dump: succeeded"))
 
         page.script("document.querySelector('.box[tabindex=\"0\"]').focus()")
@@ -107,6 +107,34 @@ class Pipelines(PageCase):
         page.press("Refuse it")
         page.sees("the approval was refused")
 
+    def test_from_the_list_to_the_error(self):
+        """Two clicks, on a desk and on a phone. The round of another region has succeeded since."""
+        node, branches = self.node, ["tax", "fees", "refunds", "credits"]
+        node.create(name="ledger", schedule="0 2 29 2 *", command="true", params={"region": {"default": "eu"}})
+        for name in branches:
+            node.create(name=name, depends_on=["ledger"], command='seq 40; echo "no rate for $CHRONOS_PARAM_REGION"; test $CHRONOS_PARAM_REGION = eu' if name == "fees" else "true")
+        for region, status in (("us", "failed"), ("eu", "success")):
+            first = node.post("/api/v1/jobs/ledger/trigger", {"params": {"region": region}}).json["id"]
+            wait_for(lambda first=first, status=status: node.get(f"/api/v1/rounds/{first}").json["status"] == status, "the end of the round")
+        [problem] = node.get("/api/v1/pipelines/tax").json["problems"]
+        for width, height in ((1280, 800), (360, 640)):
+            self.browser.look(width, height)
+            page = self.visit("pipelines?q=ledger")
+            page.sees(r"(?s)ledger\s+1 problem.*5 steps: ledger, tax, fees.*succeeded.*Next: ")
+            page.press("ledger")
+            page.press(f"See the round of {problem['subject']}")
+            page.sees(r"(?s)The round of ledger failed\s+\w+ \d+ \w+ [\d:]+, region=us.*code 1.*no rate for us.*region=us.*region=eu.*2 rounds")
+            self.assertTrue(page.script(f"return scrollY === 0 && document.querySelector('.failure pre').getBoundingClientRect().bottom <= {height}"), width)
+            self.assertEqual(page.script(f"return [...document.querySelectorAll('.box')].map((box) => box.getBoundingClientRect()).filter((at) => at.left >= 0 && at.right <= {width}).length"), 5)
+        self.visit("pipelines?q=ledger").press("Pause: ledger")
+        page.press("Pause them")
+        page.sees("1 problem, paused")
+        page.press("End the pause: ledger")
+        page.sees("The pause of the pipeline ledger has ended")
+        page.press("Backfill: ledger")
+        page.sees("Backfill past times")
+        self.visit("jobs?q=e").sees(r"(?s)Pipeline ledger\s*4 of 5 steps\s+ledger\s.*\scredits\s.*\sfees\s")
+
     def test_mark_and_cancel(self):
         node = self.node
         node.create(name="fetch", schedule="@manually", outputs=["path"], command="exit 1")
@@ -114,8 +142,8 @@ class Pipelines(PageCase):
         first = node.ended(node.trigger("fetch")["id"])
         page = self.visit("jobs/fetch")
         page.press("Pipeline")
-        page.sees(r"(?s)2 jobs.*The round of .* failed.*1 round")
-        self.box("use: blocked")
+        page.sees(r"(?s)2 steps.*The round of .* failed.*1 round")
+        self.box("use: skipped")
         page.script("document.querySelector('.history td a').click()")  # the cell of fetch
         page.press("Mark as done")
         page.sees("Missing outputs: fetch.path. Without them, use will fail")

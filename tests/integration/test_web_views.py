@@ -14,7 +14,8 @@ AXE_WIDTHS = (390, 1600) if os.environ.get("CHRONOS_TEST_SCALE") == "full" else 
 CHECK = """
 const [rules, done] = arguments;
 const tell = (one) => one.nodes.map((node) => `${one.id}: ${node.html} ${node.failureSummary}`);
-axe.run(document, {resultTypes: ["violations"], ...(rules && {runOnly: rules})}).then((found) => done(found.passes.length ? found.violations.flatMap(tell) : ["nothing was checked"]));
+const chosen = rules ? {runOnly: rules} : {rules: {"label-content-name-mismatch": {enabled: true}}}; // axe calls this one experimental
+axe.run(document, {resultTypes: ["violations"], ...chosen}).then((found) => done(found.passes.length ? found.violations.flatMap(tell) : ["nothing was checked"]));
 """
 
 
@@ -46,7 +47,7 @@ def views(run, job_id, problem):
     job = LONG["job"]
     yield from {"": "It blocks", f"problems/{problem}": "(?s)onerror.*In a terminal", "jobs": "5 jobs", "jobs/nas": "Renew", "jobs/join": "Waits for", f"jobs/{job}": "Every time", "jobs/paused": "X-Markup|headers",
                 f"runs/{run}": "(?s)onerror.*Its round", "runs": "exit code", "search?q=onerror": "Searched", f"jobs/{job}/trends": "as a table",
-                f"rounds/{run}?step={job_id}": "(?s)Mark as done.*1 round",
+                f"rounds/{run}?step={job_id}": "(?s)Last lines.*Mark as done.*1 round", "pipelines": "4 steps", "pipelines/join": "(?s)Begins with.*1 round",
                 "new": "New job", f"jobs/{job}/edit": "Edit as YAML", f"jobs/{job}/backfill": "What will run", f"jobs/{job}/run": "Command", "import": "File",
                 "cluster": "1 node", "settings": "Audit log", "settings/pauses": "onerror", "new/pause": "Reason", "new/token": "It ends after",
                 "settings/audit": "created the token", "new/notifier": "Slack"}.items()

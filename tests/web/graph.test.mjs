@@ -4,7 +4,8 @@ import {spawnSync} from "node:child_process";
 import {test} from "node:test";
 import {outputLines, readDeclarations, readOutputs, writeDeclarations} from "../../core/node/web/page/declarations.js";
 import {BOXES_MAX, commonName, fold, SPANS_MAX} from "../../core/node/web/page/graph/fold.js";
-import {brief, keyIn, outcome, outputsAbove, roundWords, tally, tallyWords} from "../../core/node/web/page/graph/steps.js";
+import {stack} from "../../core/node/web/page/graph/stack.js";
+import {brief, dueWords, keyIn, outcome, outputsAbove, roundWords, tally, tallyWords, valueWords} from "../../core/node/web/page/graph/steps.js";
 
 const range = (n, from = 0) => Array.from({length: n}, (_, i) => from + i);
 const stepsOf = (parents) => parents.map((one) => ({parents: one}));
@@ -67,19 +68,30 @@ test("steps and rounds in words", () => {
   const steps = [
     [{status: "success", duration_ms: 41000}, "41 s", "succeeded"],
     [{status: "success", marked_done: true}, "marked as done", "marked as done"],
-    [{status: "timeout", duration_ms: 60000}, "failed, 1 min", "timed out after 1 min"],
+    [{status: "timeout", duration_ms: 60000}, "timed out, 1 min", "timed out after 1 min"],
     [{status: "failed", duration_ms: 7, error: "the output file is missing"}, "failed, 7 ms", "failed: the output file is missing"],
     [{status: "running", started_at: "2026-12-24T09:59:30Z"}, "running, 30 s", "running for 30 s"],
-    [{status: "pending", reason: "approval"}, "needs approval", "waits for approval"],
-    [{status: "skipped", reason: "parent", error: "load failed"}, "blocked", "blocked: load failed"],
+    [{status: "pending", reason: "approval"}, "waits for approval", "waits for approval"],
+    [{status: "skipped", reason: "parent", error: "load failed"}, "skipped", "skipped: load failed"],
     [{status: "waiting"}, "waiting", "waits for the steps before it"],
   ];
   for (const [step, short, long] of steps) assert.deepEqual([brief(step, now), outcome(step, now)], [short, long]);
-  assert.equal(tallyWords(tally(steps.map(([step]) => step))), "2 failed, 1 to approve, 1 running, 1 blocked, 1 waiting, 2 succeeded");
+  assert.equal(tallyWords(tally(steps.map(([step]) => step))), "1 failed, 1 timed out, 1 to approve, 1 running, 1 skipped, 1 waiting, 2 succeeded");
   assert.deepEqual([{status: "running", reason: "approval"}, {status: "cancelled"}].map(roundWords), ["waits for approval", "was cancelled"]);
   const paused = {status: "skipped", reason: "paused"};
-  assert.deepEqual([[{status: "success"}, paused, paused], [paused]].map((steps) => roundWords({status: "skipped", steps})), ["is incomplete: a pause skipped 2 steps", "was skipped"]);
+  assert.deepEqual([[{status: "success"}, paused, paused], [paused]].map((steps) => roundWords({status: "skipped", steps})), ["was skipped in part: a pause covered 2 steps", "was skipped"]);
   assert.deepEqual([["load-010", "load-011"], ["a", "b"]].map(commonName), ["load-*", ""]);
+  assert.deepEqual([{failed: 1}, {failed: 1, success: 999}].map((counts) => dueWords({counts, round: {status: "failed"}})), ["failed", "1 failed, 999 succeeded"]);
+  assert.equal(valueWords({params: {a: "x\ny", b: 2, c: "z".repeat(99), d: true, e: 5}}), `a=x y, b=2, c=${"z".repeat(31)}…, d=true, …`);
+});
+
+test("a stacked graph fits into a phone", () => {
+  const boxes = fold(stepsOf(random(40, 12, 7)));
+  const {places, lines} = stack(boxes, 286);
+  assert.ok(places.every(({left, width}) => width >= 150 && left + width <= 286));
+  assert.equal(lines.length, boxes.flatMap((box) => box.parents).length);
+  const track = ({path}) => /H([\d.]+)q/.exec(path)[1];
+  for (const a of lines) for (const b of lines) assert.ok(a.from >= b.from || track(a) !== track(b) || a.to <= b.from, "two parents share a track");
 });
 
 test("the outputs above a step, and the keys of hidden steps", () => {

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import {test} from "node:test";
 import {cloned} from "../../core/node/web/page/document.js";
-import {address, childrenOf, countStates, deletion, grouped, readView, request, sorted} from "../../core/node/web/page/job-list.js";
+import {address, byPipeline, childrenOf, countStates, deletion, grouped, readView, request, sorted} from "../../core/node/web/page/job-list.js";
 import {returnsTo} from "../../core/node/web/page/versions.js";
 
 const view = (text) => readView(new URLSearchParams(text));
@@ -62,4 +62,10 @@ test("a version that has the settings of an earlier one", () => {
 test("a clone has the settings and nothing of the state", () => {
   assert.deepEqual(cloned({id: "job_1", name: "a", version: 3, ping: {grace: "5m"}, ping_url: "/ping/k", cron_entry: "x", health: {}}), {name: "a-copy", ping: {grace: "5m"}});
   assert.equal(cloned({name: "n".repeat(128)}).name.length, 128);
+});
+
+test("the steps of a pipeline come together, parents first", () => {
+  const step = (name, ...parents) => job(name, "ok", {pipeline: {name: "dump"}, depends_on: parents});
+  const groups = byPipeline([job("a", "ok"), step("announce", {job: "load", on: "any"}), job("b", "ok"), step("dump"), job("e", "ok"), step("load", "dump", "hidden")]);
+  assert.deepEqual(groups.map(({name, jobs}) => [name, jobs.map((one) => one.name).join()]), [["", "a"], ["dump", "dump,load,announce"], ["", "b,e"]]);
 });

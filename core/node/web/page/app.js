@@ -29,6 +29,8 @@ const VIEWS = [
   [/^jobs\/(\w[\w.:-]*)\/pipeline$/, later("Pipeline")],
   [/^jobs\/(\w[\w.:-]*)\/calls$/, later("Calls")],
   [/^jobs\/(\w[\w.:-]*)\/trends$/, later("Trends")],
+  [/^pipelines$/, later("Pipelines")],
+  [/^pipelines\/(\w[\w.:-]*)$/, later("Pipeline")],
   [/^rounds\/(\w+)$/, later("RoundView")],
   [/^rounds$/, later("Rounds")],
   [/^runs\/(\w+)$/, later("Run")],
@@ -89,14 +91,14 @@ function readName(text = "") {
 
 const areKeysOff = () => localStorage.getItem("chronos.keys") === "off";
 
-/** Keys work while no field has the focus: / finds a job, g then o, j, r, h, c or s opens a view, n makes a job. */
+/** Keys work while no field has the focus: / finds a job, g then o, j, p, r, h, c or s opens a view, n makes a job. */
 function useKeys() {
   const last = useRef("");
   useEffect(() => {
     const listener = (event) => {
       const isTaken = event.ctrlKey || event.metaKey || event.altKey || event.target.closest("input, textarea, select, dialog");
       if (areKeysOff() || isTaken) return;
-      const to = last.current === "g" ? {o: "#/", j: "#/jobs", r: "#/runs", h: "#/hosts", c: "#/cluster", s: "#/settings"}[event.key] : {"/": "#/jobs?find", n: "#/new"}[event.key];
+      const to = last.current === "g" ? {o: "#/", j: "#/jobs", p: "#/pipelines", r: "#/runs", h: "#/hosts", c: "#/cluster", s: "#/settings"}[event.key] : {"/": "#/jobs?find", n: "#/new"}[event.key];
       last.current = event.key;
       if (!to) return;
       event.preventDefault();
@@ -131,7 +133,8 @@ function Head({path, now}) {
     h("nav", {"aria-label": "Views"},
       tab("", "Overview", path === ""),
       tab("jobs", "Jobs", /^(jobs|import|new$)/.test(path)),
-      tab("runs", "Runs", /^(runs|rounds|search)/.test(path)),
+      tab("pipelines", "Pipelines", /^(pipelines|rounds)/.test(path)),
+      tab("runs", "Runs", /^(runs|search)/.test(path)),
       tab("hosts", "Hosts", path.startsWith("host")),
       may("administrator") && tab("cron", "Cron", path.startsWith("cron")),
       tab("cluster", "Cluster", path === "cluster"),

@@ -73,7 +73,7 @@ const compare = (a, b) => (a < b ? -1 : Number(a > b));
 /** Equal jobs are in the order of their names. Without `sort`, the order stays. */
 export const sorted = (jobs, sort) => (sort ? [...jobs].sort((a, b) => compare(KEYS[sort](a), KEYS[sort](b)) || compare(a.name, b.name)) : jobs);
 
-/** @returns {{name: string, jobs: any[]}[]} jobs without the tag come last; without `group`, one that has no name */
+/** @returns {{name: string, jobs: any[], pipeline?: any}[]} jobs without the tag come last; without `group`, one that has no name */
 export function grouped(jobs, group) {
   if (!group) return [{name: "", jobs}];
   const key = group.slice(4);
@@ -85,6 +85,33 @@ export function grouped(jobs, group) {
   }
   const values = group === BY_HEALTH ? STATES.filter((state) => groups.has(state)) : [...groups.keys()].sort(); // puts undefined last
   return values.map((value) => ({name: group === BY_HEALTH ? value : value === undefined ? `without ${key}` : `${key}=${value}`, jobs: groups.get(value)}));
+}
+
+/** Parents first; otherwise the order stays. */
+function inStepOrder(jobs) {
+  const left = new Map(jobs.map((job) => [job.name, job]));
+  const take = (name) => {
+    const job = left.get(name);
+    return left.delete(name) ? [...(job.depends_on || []).flatMap((one) => take(one.job || one)), job] : [];
+  };
+  return jobs.flatMap((job) => take(job.name));
+}
+
+/**
+ * Brings the steps of each pipeline together, at the place of the first of them.
+ * @returns {{name: string, jobs: any[], pipeline?: any}[]} the jobs between two pipelines are a group without a name
+ */
+export function byPipeline(jobs) {
+  const groups = [];
+  const pipelines = new Map();
+  for (const job of jobs) {
+    const {pipeline} = job;
+    const isNew = pipeline ? !pipelines.has(pipeline.name) : groups.at(-1)?.name !== "";
+    if (isNew) groups.push({name: pipeline?.name ?? "", jobs: [], pipeline});
+    if (isNew && pipeline) pipelines.set(pipeline.name, groups.at(-1));
+    (pipeline ? pipelines.get(pipeline.name) : groups.at(-1)).jobs.push(job);
+  }
+  return groups.map((group) => (group.pipeline ? {...group, jobs: inStepOrder(group.jobs)} : group));
 }
 
 /** The names of the jobs that run after a job, from the steps of its pipeline; null for one outside of the caller's scope. */

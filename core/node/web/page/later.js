@@ -21,6 +21,7 @@ export {Notifier, Notifiers} from "./views/notifiers.js";
 export {Once, Trigger} from "./views/once.js";
 export {NewPause, Pauses} from "./views/pauses.js";
 export {Pipeline, Rounds} from "./views/pipeline.js";
+export {Pipelines} from "./views/pipelines.js";
 export {RoundView} from "./views/round.js";
 export {Run} from "./views/run.js";
 export {Runs} from "./views/runs.js";

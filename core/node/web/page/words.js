@@ -52,6 +52,9 @@ export function readTime(text, now, isComing = false) {
   return t > now ? t - DAY : t;
 }
 
+const dayOrYear = (t, now, at) => day(t, at) + (Math.abs(t - now) > 300 * DAY ? ` ${parts(t, {year: "numeric"}, at)}` : "");
+const seconds = (t, at) => (t % MINUTE === 0 ? "" : parts(t, {second: "2-digit"}, at).padStart(2, "0").padStart(3, ":"));
+
 /** "today 04:00", "yesterday 22:00", "Fri 18 Dec 06:00" */
 export function when(t, now, at) {
   const which = [
@@ -59,8 +62,7 @@ export function when(t, now, at) {
     ["yesterday", -DAY],
     ["tomorrow", DAY],
   ].find(([, move]) => date(t, at) === date(now + move, at));
-  const far = Math.abs(t - now) > 300 * DAY ? ` ${parts(t, {year: "numeric"}, at)}` : "";
-  return `${which ? which[0] : day(t, at) + far} ${clock(t, at)}`;
+  return `${which ? which[0] : dayOrYear(t, now, at)} ${clock(t, at)}`;
 }
 
 /** "2026-12-15 02:00" */
@@ -73,7 +75,10 @@ export const stamp = (t) => {
 export const editable = (t, now) => (/^(today|yesterday)/.test(when(t, now)) ? when(t, now) : stamp(t));
 
 /** With the seconds, where a schedule has them. */
-export const exactly = (t, now, at) => when(t, now, at) + (t % MINUTE === 0 ? "" : parts(t, {second: "2-digit"}, at).padStart(2, "0").padStart(3, ":"));
+export const exactly = (t, now, at) => when(t, now, at) + seconds(t, at);
+
+/** As `exactly`, but with the date also for today. */
+export const dated = (t, now) => `${dayOrYear(t, now)} ${clock(t)}${seconds(t)}`;
 
 /** "40 ms", "0.2 s", "41 s", "12 min", "4 h 2 min", "3 days": two units at most */
 export function duration(ms) {

@@ -5,11 +5,14 @@ import {useWidth} from "../parts/charts.js";
 import {Mark} from "../parts/parts.js";
 import {fold} from "./fold.js";
 import {directionOf, layOut, neighbour, scaleToFit, VIEW_HEIGHT} from "./layout.js";
+import {stack} from "./stack.js";
 import {brief, labelOf, markOf, outcome, stepMark, tally, tallyWords} from "./steps.js";
 
 const ARROWS = {ArrowLeft: [-1, 0], ArrowRight: [1, 0], ArrowUp: [0, -1], ArrowDown: [0, 1]};
-const URGENT = ["failed", "approval", "running"]; // a picture that scrolls begins at such a step
+const URGENT = ["failed", "timeout", "lost", "approval", "running"]; // a picture that scrolls begins at such a step
 const READABLE = 0.75; // a picture shrinks so far by itself; a larger one scrolls
+const PHONE = 520; // pixels. A narrower view never scrolls sideways: it stacks the boxes
+const STACKED_WHOLE = 16; // boxes; a longer stack scrolls
 
 /** The boxes of these steps, each with its `label`. They stay the same objects while only the states change. */
 export function useBoxes(steps) {
@@ -75,7 +78,9 @@ function drag(event) {
 function Picture({steps, boxes, room, chosen, here = -1, onChoose, now}) {
   const boxWidth = useMemo(() => widthFor(boxes), [boxes]);
   const direction = directionOf(boxes, boxWidth, room);
-  const picture = useMemo(() => layOut(boxes, boxWidth, direction), [boxes, boxWidth, direction]);
+  const spread = useMemo(() => layOut(boxes, boxWidth, direction), [boxes, boxWidth, direction]);
+  const isStacked = room < PHONE && scaleToFit(spread, room) < READABLE;
+  const picture = useMemo(() => (isStacked ? stack(boxes, room) : spread), [spread, isStacked && room]);
   const summaries = useMemo(() => boxes.map((box) => summarize(box, steps)), [boxes, steps]);
   const classes = useMemo(() => classesOf(picture.lines, boxes, summaries, steps), [picture, summaries]);
   const urgent = () => URGENT.map((state) => summaries.findIndex(({counts}) => counts[0][0] === state)).find((i) => i >= 0) ?? 0;
@@ -83,8 +88,9 @@ function Picture({steps, boxes, room, chosen, here = -1, onChoose, now}) {
   const current = Math.min(wanted, boxes.length - 1);
   const [isWhole, setWhole] = useState(false);
   const view = useRef(null);
-  const fit = scaleToFit(picture, room);
+  const fit = isStacked ? 1 : scaleToFit(picture, room);
   const scale = isWhole || fit >= READABLE ? fit : 1;
+  const scrolls = isStacked ? boxes.length > STACKED_WHOLE : scale !== fit;
   useLayoutEffect(() => {
     const {left, top, width, height} = picture.places[current];
     view.current.scrollTo((left + width / 2) * scale - room / 2, (top + height / 2) * scale - view.current.clientHeight / 2);
@@ -100,7 +106,7 @@ function Picture({steps, boxes, room, chosen, here = -1, onChoose, now}) {
     onChoose(i === chosen && !isWhole ? -1 : i);
   };
   return h(Fragment, null,
-    h("div", {className: scale < 0.45 ? "graph far" : "graph", ref: view, role: "group", "aria-label": "Graph of the steps. Arrow keys move, Enter shows a step.", style: {maxHeight: scale === fit ? undefined : `min(${VIEW_HEIGHT}px, 70vh)`}, onKeyDown: move, onPointerMove: drag},
+    h("div", {className: scale < 0.45 ? "graph far" : "graph", ref: view, role: "group", "aria-label": "Graph of the steps. Arrow keys move, Enter shows a step.", style: {maxHeight: scrolls ? `min(${VIEW_HEIGHT}px, 70vh)` : undefined}, onKeyDown: move, onPointerMove: drag},
       h("div", {style: {width: Math.floor(picture.width * scale), height: Math.floor(picture.height * scale)}},
         h("div", {style: {transform: `scale(${scale})`}},
           h(Lines, {picture, classes, chosen}),

@@ -1,12 +1,12 @@
 // Earlier rounds as a grid: a column for each round, the newest at the right, and a row for each box of the graph.
 import {Fragment, h, useMemo, useState} from "../h.js";
 import {useApi} from "../api.js";
-import {clock, count, day, duration, exactly} from "../words.js";
+import {count, dated, duration} from "../words.js";
 import {useWidth} from "../parts/charts.js";
 import {Button, JobLink, Mark, Waiting} from "../parts/parts.js";
-import {brief, elapsed, keyIn, markOf, roundMark, roundWords, tally, tallyWords} from "./steps.js";
+import {brief, elapsed, keyIn, markOf, roundMark, roundName, roundWords, tally, tallyWords, valueWords} from "./steps.js";
 
-const [NAMES, COLUMN] = [150, 28]; // the least pixels for the names, and those for a round
+const [NAMES, COLUMN] = [150, 32]; // the least pixels for the names, and those for a round
 const ROUNDS_MAX = 30;
 const ROWS = 40; // before "Show all"
 const MANY_STEPS = 300; // with more, the grid is read when a round begins or ends, not after each run
@@ -33,20 +33,20 @@ function Cell({steps, round, job, isCut, now}) {
 
 function Column({round, longest, isHere, now}) {
   const ms = elapsed(round, now);
-  const words = `Round of ${exactly(Date.parse(round.scheduled_time), now)} ${roundWords(round)}${ms === null ? "" : `, ${duration(ms)}`}`;
+  const words = `${roundWords(round)}${ms === null ? "" : `, ${duration(ms)}`}`;
   return h("th", {scope: "col"},
-    h("a", {href: `#/rounds/${round.id}`, title: words, "aria-current": isHere ? "page" : undefined},
-      h("span", {className: "hidden"}, words),
-      h("span", {className: `bar ${roundMark(round)}`, style: {height: `${Math.max(6, (100 * ms) / longest)}%`}}),
+    h("a", {href: `#/rounds/${round.id}`, title: `The round of ${roundName(round, now)} ${words}`, "aria-current": isHere ? "page" : undefined},
+      h("span", {className: "upright"}, h("span", null, dated(Date.parse(round.scheduled_time), now).replace(/^\S+ /, "")), " ", h("b", null, valueWords(round))),
+      h("span", {className: "hidden"}, ` ${words}`),
+      h("span", {className: "room"}, h("span", {className: `bar ${roundMark(round)}`, style: {height: `${Math.max(6, (100 * ms) / longest)}%`}})),
     ),
   );
 }
 
-function Grid({rounds, boxes, steps, here, now}) {
+function Grid({rounds, hasOlder, boxes, steps, here, now}) {
   const [isAll, setAll] = useState(false);
   const cells = useMemo(() => cellsOf(rounds, boxes, steps), [rounds, boxes]);
   const longest = Math.max(1, ...rounds.map((round) => elapsed(round, now)));
-  const [first, last] = [rounds[0], rounds.at(-1)].map((round) => Date.parse(round.scheduled_time)).map((t) => `${day(t)} ${clock(t)}`);
   const isCut = rounds.map((round) => round.steps.length >= 1000);
   const row = ({label, members}, box) =>
     h("tr", {key: box},
@@ -58,7 +58,7 @@ function Grid({rounds, boxes, steps, here, now}) {
       h("thead", null, h("tr", null, h("th", {scope: "col"}, `Total time, up to ${duration(longest)}`), rounds.map((round) => h(Column, {key: round.id, round, longest, isHere: round.id === here, now})))),
       h("tbody", null, boxes.slice(0, isAll ? undefined : ROWS).map(row)),
     ),
-    h("p", {className: "caption quiet"}, `${count(rounds.length, "round")}, ${first === last ? first : `from ${first} to ${last}`}. The newest is at the right.`, isCut.includes(true) && " The grid has the first 1,000 steps of each."),
+    h("p", {className: "caption quiet"}, `${hasOlder ? "The last " : ""}${count(rounds.length, "round")}, the newest at the right.`, isCut.includes(true) && " The grid has the first 1,000 steps of each."),
     boxes.length > ROWS && !isAll && h("p", {className: "further"}, h(Button, {onClick: () => setAll(true)}, "Show all steps")),
   );
 }
@@ -69,8 +69,10 @@ export function History({job, boxes, steps, here = "", now}) {
   const limit = Math.min(ROUNDS_MAX, Math.max(1, Math.floor((width - NAMES) / COLUMN)));
   const {data, error} = useApi(width ? `rounds?job=${job}&steps=true&limit=${limit}` : null, {topics: steps.length > MANY_STEPS ? ["round"] : ["run", "round"]});
   const rounds = useMemo(() => data && data.rounds.slice(0, limit).reverse(), [data, limit]);
+  const name = steps.find((step) => step.job_id === job)?.job_name || job;
+  const hasOthers = steps.filter((step) => step.parents.length === 0).length > 1; // each first job has rounds of its own
   return h("section", {ref},
-    h("div", {className: "title"}, h("h2", null, "Rounds"), h("a", {href: `#/rounds?job=${steps.find((step) => step.job_id === job)?.job_name || job}`}, "All rounds")),
-    !rounds ? error && h(Waiting, {what: "the rounds", error}) : rounds.length === 0 ? h("p", {className: "quiet"}, "It has no round yet.") : h(Grid, {rounds, boxes, steps, here, now}),
+    h("div", {className: "title"}, h("h2", null, hasOthers ? `Rounds of ${name}` : "Rounds"), h("a", {href: `#/rounds?job=${name}`}, "All rounds")),
+    !rounds ? error && h(Waiting, {what: "the rounds", error}) : rounds.length === 0 ? h("p", {className: "quiet"}, "It has no round yet.") : h(Grid, {rounds, hasOlder: Boolean(data.next_cursor), boxes, steps, here, now}),
   );
 }

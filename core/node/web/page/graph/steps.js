@@ -1,15 +1,17 @@
 // Steps and rounds in words. Pure functions.
-import {count, duration, number, result} from "../words.js";
+import {count, dated, duration, number, result, value} from "../words.js";
 import {commonName} from "./fold.js";
 
-/** The states that the page tells apart, the most urgent first: their mark and their word. */
+/** The states that the page tells apart, the most urgent first: their mark, and the word that chronosctl has, too. */
 const STATES = {
   failed: ["bad", "failed"],
-  approval: ["slow", "needs approval", "to approve"],
+  timeout: ["bad", "timed out"],
+  lost: ["bad", "lost"],
+  approval: ["slow", "waits for approval", "to approve"],
   running: ["run", "running"],
   cancelled: ["off", "cancelled"],
-  blocked: ["miss", "blocked"],
-  skipped: ["off", "skipped"],
+  skipped: ["miss", "skipped"],
+  pending: ["open", "pending"],
   waiting: ["open", "waiting"],
   success: ["good", "succeeded"],
   not_planned: ["off", "not planned"],
@@ -20,12 +22,12 @@ const STATES = {
 const ORDER = Object.keys(STATES);
 
 export function stateOf({status, reason}) {
-  if (status === "pending") return reason === "approval" ? "approval" : "waiting";
-  if (status === "skipped" && reason === "parent") return "blocked";
-  return status === "timeout" || status === "lost" ? "failed" : STATES[status] ? status : "never";
+  if (status === "pending" && reason === "approval") return "approval";
+  return STATES[status] ? status : "never";
 }
 
 export const markOf = (state) => STATES[state][0];
+export const hasFailed = (step) => markOf(stateOf(step)) === "bad";
 /** Only the view of a round adds this note to its steps. */
 export const isUnusual = (step) => "unusual" in step;
 export const stepMark = (step) => (isUnusual(step) ? "unusual" : markOf(stateOf(step)));
@@ -62,12 +64,12 @@ export const tallyWords = (counts) => counts.map(([state, n]) => `${number(n)} $
 /** How long a step or round took, or has taken so far; null if it has not started. */
 export const elapsed = (one, now) => (isOpen(one) && one.started_at ? Math.max(0, now - Date.parse(one.started_at)) : (one.duration_ms ?? null));
 
-/** The few words in a box: "41 s", "failed, 2.0 s", "blocked" */
+/** The few words in a box: "41 s", "failed, 2.0 s", "skipped" */
 export function brief(step, now) {
   const state = stateOf(step);
   const ms = elapsed(step, now);
   if (step.marked_done) return "marked as done";
-  if (ms === null || !["success", "failed", "running"].includes(state)) return STATES[state][1];
+  if (ms === null || !(hasFailed(step) || ["success", "running"].includes(state))) return STATES[state][1];
   const time = ms < 100 ? `${ms} ms` : duration(ms);
   if (isUnusual(step)) return `unusual, ${time}`;
   return state === "success" ? time : `${STATES[state][1]}, ${time}`;
@@ -81,18 +83,38 @@ export function outcome(step, now) {
   if (step.status === "not_planned") return "not planned in this round";
   const {status, reason, started_at: started, duration_ms: ms, error} = step;
   if (status === "failed" && error) return `failed: ${error}`;
-  const words = result({status, reason, started_at: started, duration_ms: ms, ...(error && {error})}, now);
-  return reason === "parent" ? words.replace("skipped", "blocked") : words;
+  return result({status, reason, started_at: started, duration_ms: ms, ...(error && {error})}, now);
 }
 
-const isIncomplete = (round) => round.status === "skipped" && (round.counts?.success > 0 || Boolean(round.steps?.some((step) => step.status === "success")));
+const isInPart = (round) => round.status === "skipped" && (round.counts?.success > 0 || Boolean(round.steps?.some((step) => step.status === "success")));
 
-/** "failed", "waits for approval", "is running", "is incomplete: a pause skipped 2 steps" */
+/** "failed", "waits for approval", "is running", "was skipped in part" */
 export function roundWords(round) {
   if (round.reason === "approval") return "waits for approval";
-  if (!isIncomplete(round)) return {pending: "waits", running: "is running", success: "succeeded", failed: "failed"}[round.status] || `was ${round.status}`;
+  if (!isInPart(round)) return {pending: "is pending", running: "is running", success: "succeeded", failed: "failed"}[round.status] || `was ${round.status}`;
   const paused = round.steps?.filter((step) => step.status === "skipped" && step.reason === "paused").length;
-  return paused > 0 ? `is incomplete: a pause skipped ${count(paused, "step")}` : "is incomplete";
+  return paused > 0 ? `was skipped in part: a pause covered ${count(paused, "step")}` : "was skipped in part";
 }
 
-export const roundMark = (round) => (isIncomplete(round) ? "miss" : markOf(round.reason === "approval" ? "approval" : stateOf(round)));
+export const roundMark = (round) => markOf(round.reason === "approval" ? "approval" : stateOf(round));
+
+/** "failed", "running" */
+export const roundResult = (round) => roundWords(round).replace(/^(is|was) /, "");
+
+/** The rounds of one due time: "failed", or "1 failed, 999 succeeded" */
+export function dueWords({counts, round}) {
+  const all = Object.entries(counts);
+  return all.length === 1 && all[0][1] === 1 ? roundResult(round) : tallyWords(all);
+}
+
+const [VALUES_SHOWN, VALUE_SHOWN] = [4, 32]; // in a title; characters of each
+
+/** "region=us, rows=9" on one line; empty without parameters */
+export function valueWords({params = {}}) {
+  const cut = (text) => (text.length > VALUE_SHOWN ? `${text.slice(0, VALUE_SHOWN - 1)}…` : text);
+  const all = Object.entries(params).map(([name, one]) => `${cut(name)}=${cut(value(one).replace(/\s+/g, " "))}`);
+  return [...all.slice(0, VALUES_SHOWN), ...(all.length > VALUES_SHOWN ? ["…"] : [])].join(", ");
+}
+
+/** What tells the rounds of a pipeline apart: "Thu 24 Dec 02:00, region=us" */
+export const roundName = (round, now) => [dated(Date.parse(round.scheduled_time), now), valueWords(round)].filter(Boolean).join(", ");

@@ -47,8 +47,8 @@ export function Resume({pause, name}) {
   );
 }
 
-/** Begins a pause. `which` has `jobs` or `tags`; without them it is for all jobs. */
-export function PauseDialog({which, onBegin = () => {}, onClose}) {
+/** Begins a pause. `which` has `jobs` or `tags`; without them it is for all jobs. `label` names them in the title. */
+export function PauseDialog({which, label = pausedJobs(which), onBegin = () => {}, onClose}) {
   const [ms, setMs] = useState(HOUR);
   const [reason, setReason] = useState("");
   const begin = () => {
@@ -56,7 +56,7 @@ export function PauseDialog({which, onBegin = () => {}, onClose}) {
     onBegin();
     act("POST", "pauses", {...which, until, reason}, (pause) => sayPaused(pause, `${arePaused(pause)} ${pauseTerms(pause, clockNow())}.${noted(pause)}`, {text: "Undo", onClick: () => resume(pause)}));
   };
-  return h(Confirm, {title: `Pause ${pausedJobs(which)}?`, action: which.jobs?.length === 1 ? "Pause it" : "Pause them", otherwise: "Not now", onConfirm: begin, onClose},
+  return h(Confirm, {title: `Pause ${label}?`, action: which.jobs?.length === 1 ? "Pause it" : "Pause them", otherwise: "Not now", onConfirm: begin, onClose},
     h("p", null, "During a pause, schedules start no run, and due times in the pause are not run later. Active runs finish. You can still trigger jobs."),
     h("p", null, "In a running round, paused steps that have not begun are skipped. To run them later, open the round and press \"Resume\"."),
     h("fieldset", {className: "field options"},

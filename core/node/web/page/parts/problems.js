@@ -31,16 +31,17 @@ function placesOf({kind, job_name: job, subject, execution, round, blocks}) {
   return [
     job && ["job", `#/jobs/${job}`],
     execution && kind !== "notifier" && ["run", `#/runs/${execution}`],
-    round && (round !== execution || blocks.length > 0) && ["round", `#/rounds/${round}`],
+    round && (round !== execution || blocks.length > 0 || kind === "deadline") && ["round", `#/rounds/${round}`],
     kind === "calls" && ["calls", `#/jobs/${job}/calls?status=failed`],
     kind === "hosts_lost" && ["lost hosts", "#/hosts?status=lost"],
     kind === "notifier" && ["messages", `#/settings/notifiers/${encodeURIComponent(subject.split(" ")[1])}`],
   ].filter(Boolean);
 }
 
-function Output({text, lines}) {
+/** The last lines of an output. `where`: "on web-1". */
+export function Tail({text, lines, where = ""}) {
   const shown = text.trimEnd().split("\n").slice(-lines).map(plain).join("\n");
-  return shown && h("figure", {className: "tail"}, h("figcaption", null, "Last lines of output"), h("pre", null, shown));
+  return shown && h("figure", {className: "tail"}, h("figcaption", null, `Last lines of output ${where}`.trim()), h("pre", null, shown));
 }
 
 /** What follows the subject and the cause. `isWhole`: nothing is cut. `leftOut`: the noun of a place that needs no link. */
@@ -49,7 +50,7 @@ export function ProblemFacts({problem, now, isWhole = false, leftOut = ""}) {
   const named = isWhole ? blocks : blocks.slice(0, BLOCKS);
   const places = placesOf(problem).filter(([noun]) => noun !== leftOut);
   return h(Fragment, null,
-    h(Output, {text: problem.output, lines: isWhole ? Infinity : LINES}),
+    problem.kind !== "deadline" && h(Tail, {text: problem.output, lines: isWhole ? Infinity : LINES}), // the first run of a late round has often succeeded
     blocks.length > 0 && h("p", {className: "blocked"}, h(Mark, {of: "miss"}), "It blocks ", joined(named.map((name) => h(JobLink, {name}))), named.length < blocks.length && " and more"),
     h("p", {className: "more"},
       since && `Since ${when(Date.parse(since), now)}. `,

@@ -407,7 +407,7 @@ function Head({job, runs, problems, now}) {
   return h(Fragment, null,
     h(Title, {actions, lead: h(Lead, {job, runs, problems, steps, pause, now}), below: h(Culprit, {health: job.health})}, name),
     h("nav", {className: "ways", "aria-label": `More about ${name}`},
-      (steps.length > 1 || job.depends_on?.length > 0) && h("a", {href: `#/jobs/${name}/pipeline`}, "Pipeline"),
+      (steps.length > 1 || job.depends_on?.length > 0) && h("a", {href: `#/pipelines/${name}`}, "Pipeline"),
       h("a", {href: `#/runs?job=${name}`}, "Its runs"),
       h("a", {href: `#/jobs/${name}/trends`}, "Trends"),
       h("a", {href: `#/search?job=${name}`}, "Search its output"),

@@ -2,7 +2,7 @@
 import {Fragment, h, useEffect, useRef, useState} from "../h.js";
 import {call, may, useApi} from "../api.js";
 import {about, after, capital, coming, count, distance, hasSchedule, number, result, when, zone, zoneName} from "../words.js";
-import {address, ALL, BY_HEALTH, countRequest, countStates, grouped, isNarrowed, MOST, readTag, readView, request, ROWS, sorted, UNSUCCESSFUL} from "../job-list.js";
+import {address, ALL, BY_HEALTH, byPipeline, countRequest, countStates, grouped, isNarrowed, MOST, readTag, readView, request, ROWS, sorted, UNSUCCESSFUL} from "../job-list.js";
 import {Strip} from "../parts/charts.js";
 import {Health} from "../parts/health.js";
 import {Later} from "../parts/later.js";
@@ -86,12 +86,19 @@ function Standing({job, outlook: {deadlines = [], unusual = []}, now}) {
   return h(Fragment, null, h(Health, {health}), h("span", {className: "quiet"}, `, ${newest(job, now)}`));
 }
 
+/** An order or a grouping that the user has chosen can part the steps of a pipeline. */
+const gathersSteps = (view) => !view.sort && !view.group;
+
 function Row({job, outlook, view, now, chosen, onChoose, onTag}) {
   const {health} = job;
   return h("tr", {className: ["disabled", "paused"].includes(health.state) ? "resting" : undefined},
     may("operator") &&
       h("td", {className: "pick"}, h("input", {type: "checkbox", checked: chosen, onChange: onChoose, "aria-label": `Choose ${job.name}`})),
-    h("th", {scope: "row"}, h("a", {href: `#/jobs/${job.name}`, title: job.description || undefined}, job.name), h(Tags, {job, view, onTag})),
+    h("th", {scope: "row"},
+      h("a", {href: `#/jobs/${job.name}`, title: job.description || undefined}, job.name),
+      job.pipeline && !gathersSteps(view) && h(Below, null, "in the pipeline ", h("a", {href: `#/pipelines/${job.name}`}, job.pipeline.name)),
+      h(Tags, {job, view, onTag}),
+    ),
     h("td", {className: "recent"}, h(Strip, {runs: job.recent})),
     h("td", {className: "result"}, h("span", {className: "clamp"}, h(Standing, {job, outlook, now}))),
     h("td", {className: "usual"}, job.typical_ms === null || job.ping ? "" : about(job.typical_ms)),
@@ -145,6 +152,15 @@ function GroupHead({name, jobs, isByHealth, ...choice}) {
   );
 }
 
+const PipelineHead = ({pipeline: {name, step_count: all}, jobs, ...choice}) =>
+  h("tr", {className: "heading"},
+    h(ChooseAll, {jobs, ...choice, label: `Choose the steps of ${name}`}),
+    h("th", {scope: "rowgroup", colSpan: COLUMNS.length},
+      h("a", {href: `#/pipelines/${name}`}, `Pipeline ${name}`),
+      h("span", {className: "tag"}, jobs.length < all && `${number(jobs.length)} of `, count(all, "step")),
+    ),
+  );
+
 function Table({jobs, view, change, chosen, choose, now}) {
   const outlook = useApi("attention", TOPICS).data || {};
   const row = (job) => h(Row, {key: job.id, job, outlook, view, now, chosen: chosen.has(job.id), onChoose: ({target}) => choose([job], target.checked), onTag: (tag) => change({tag})});
@@ -154,8 +170,11 @@ function Table({jobs, view, change, chosen, choose, now}) {
     );
   return h("table", {className: "jobs"},
     h("thead", null, h("tr", null, h(ChooseAll, {jobs, chosen, choose, label: "Choose all that are shown"}), COLUMNS.map(column))),
-    grouped(jobs, view.group).map((group) =>
-      h("tbody", {key: group.name}, group.name && h(GroupHead, {...group, isByHealth: view.group === BY_HEALTH, chosen, choose}), group.jobs.map(row)),
+    (gathersSteps(view) ? byPipeline(jobs) : grouped(jobs, view.group)).map((group, i) =>
+      h("tbody", {key: group.name || `#${i}`, className: group.pipeline && "of-pipeline"},
+        group.name && h(group.pipeline ? PipelineHead : GroupHead, {...group, isByHealth: view.group === BY_HEALTH, chosen, choose}),
+        group.jobs.map(row),
+      ),
     ),
   );
 }

@@ -1,20 +1,40 @@
-// The pipeline of a job in the state of its newest round, and the list of rounds.
+// One pipeline with its problems, its graph and its rounds; and the list of all rounds.
 import {Fragment, h, useEffect, useMemo, useState} from "../h.js";
 import {useApi} from "../api.js";
-import {count, duration, exactly, number} from "../words.js";
+import {coming, count, duration, exactly, number, when} from "../words.js";
 import {Graph, useBoxes} from "../graph/graph.js";
 import {History} from "../graph/history.js";
 import {StepList} from "../graph/list.js";
-import {brief, elapsed, keyIn, nameOf, roundMark, roundWords} from "../graph/steps.js";
+import {brief, dueWords, elapsed, keyIn, nameOf, roundMark, roundName, roundResult, roundWords, valueWords} from "../graph/steps.js";
 import {Filters, useFilter, usePages} from "../parts/pages.js";
-import {JobLink, Mark, Title, Waiting} from "../parts/parts.js";
+import {Facts, JobLink, joined, Mark, Title, Waiting} from "../parts/parts.js";
+import {PIPELINE_TOPICS, PipelineActions, pipelineMark, Recent, stateWords} from "../parts/pipeline.js";
+import {ProblemRow} from "../parts/problems.js";
 import {Table} from "../parts/table.js";
 import {Chosen} from "./round.js";
 
+const PROBLEMS = 3;
 const MANY_JOBS = 1000; // with more, the pipeline is read when a round begins or ends, not after each run
 
-const Newest = ({round, now}) =>
-  h("p", {className: "evidence"}, h(Mark, {of: roundMark(round)}), h("a", {href: `#/rounds/${round.id}`}, `The round of ${exactly(Date.parse(round.scheduled_time), now)} ${roundWords(round)}`));
+const Shown = ({round, now}) =>
+  h("p", {className: "shown"}, h(Mark, {of: roundMark(round)}), h("a", {href: `#/rounds/${round.id}`}, `The round of ${roundName(round, now)} ${roundWords(round)}`));
+
+function facts(pipeline, now) {
+  const {recent, next_run: next, first_jobs: firsts} = pipeline;
+  return [
+    next && ["Next due", `${when(Date.parse(next), now)}, ${coming(Date.parse(next), now)}`],
+    firsts.length > 1 && ["Begins with", joined(firsts.map((name) => h(JobLink, {name})))],
+    recent.length > 0 && ["Last rounds", h(Fragment, null, h(Recent, {recent, now}), " ", dueWords(recent[0]))],
+  ];
+}
+
+function Problems({pipeline: {problems, problem_count: total}, now}) {
+  return problems.length > 0 && h("section", null,
+    h("h2", null, "Problems"),
+    h("ul", {className: "troubles"}, problems.slice(0, PROBLEMS).map((problem) => h(ProblemRow, {key: problem.id, problem, now}))),
+    total > PROBLEMS && h("p", {className: "further"}, h("a", {href: "#/"}, `The overview has ${number(total - PROBLEMS)} more`)),
+  );
+}
 
 /** The jobs with their state in the round. The last result of a job would not show that it runs, or that it is blocked. */
 function inRound(jobs, round) {
@@ -25,7 +45,6 @@ function inRound(jobs, round) {
 
 function Whole({name, pipeline, round, now}) {
   const steps = useMemo(() => inRound(pipeline.steps, round), [pipeline, round]);
-  const states = !round ? "each with its last result" : round.steps.length < steps.length ? "as in the newest round; those outside it show their last result" : "as in the newest round";
   const boxes = useBoxes(steps);
   const [chosen, setChosen] = useState(-1);
   const box = boxes[chosen];
@@ -36,28 +55,37 @@ function Whole({name, pipeline, round, now}) {
     else setChosen(i);
   };
   const own = steps.find((step) => step.job_name === name || step.job_id === name);
+  const isChosenFirst = pipeline.first_jobs.includes(name);
   return h(Fragment, null,
-    h("p", {className: "back"}, h("a", {href: "#/jobs"}, "Jobs"), " / ", h(JobLink, {name})),
-    h(Title, {lead: `${count(steps.length, "job")}, ${states}.${pipeline.is_truncated ? " The pipeline has more, which are left out." : ""}`, below: round && h(Newest, {round, now})}, `Pipeline of ${name}`),
-    h(Graph, {steps, boxes, chosen: box ? chosen : -1, here: boxes.findIndex((one) => one.members.some((i) => steps[i] === own)), onChoose: choose, now}),
+    h("p", {className: "back"}, h("a", {href: "#/pipelines"}, "Pipelines")),
+    h(Title, {lead: `A pipeline of ${count(pipeline.step_count, "step")}: ${stateWords(pipeline)}.`, actions: h(PipelineActions, {pipeline, isMain: true})}, h(Mark, {of: pipelineMark(pipeline)}), pipeline.name),
+    h(Facts, {of: facts(pipeline, now)}),
+    h(Problems, {pipeline, now}),
+    h("section", null,
+      h("h2", null, "Steps"),
+      round && h(Shown, {round, now}),
+      round?.steps.length < steps.length && h("p", {className: "quiet"}, "Steps outside this round show their last result."),
+      pipeline.is_truncated && h("p", {className: "notice"}, "This pipeline is too large to show in full."),
+      h(Graph, {steps, boxes, chosen: box ? chosen : -1, here: name === pipeline.name ? -1 : boxes.findIndex((one) => one.members.some((i) => steps[i] === own)), onChoose: choose, now}),
+    ),
     h(Chosen, {box}, box && h(Fragment, null, h("h2", null, box.label), h(StepList, {key: chosen, steps: members, words: brief, now}))),
-    h(History, {job: own?.job_id || name, boxes, steps, now}),
+    h(History, {job: (!isChosenFirst && round?.job_id) || own?.job_id || name, boxes, steps, now}),
   );
 }
 
 export function Pipeline({name, now}) {
   const [isLarge, setLarge] = useState(false);
-  const changes = {topics: isLarge ? ["round"] : ["job", "run", "round"]};
-  const {data, error} = useApi(`jobs/${name}/pipeline`, changes);
-  const newest = useApi(`rounds?job=${name}&limit=1`, changes).data?.rounds[0];
-  const {data: round} = useApi(newest ? `rounds/${newest.id}` : null, changes);
+  const changes = {topics: isLarge ? ["round", "cluster"] : PIPELINE_TOPICS};
+  const {data, error} = useApi(`pipelines/${name}`, changes);
+  const shown = data?.recent[0]?.round; // the worst one of the newest due time
+  const {data: round} = useApi(shown ? `rounds/${shown.id}` : null, changes);
   useEffect(() => setLarge(data?.steps.length > MANY_JOBS), [data]);
-  return data ? h(Whole, {name, pipeline: data, round, now}) : h(Waiting, {what: `job ${name}`, error});
+  return data ? h(Whole, {name, pipeline: data, round, now}) : h(Waiting, {what: `pipeline with the job ${name}`, error, list: "pipelines"});
 }
 
 const FIELDS = [
   ["job", "With a step of the job", "any"],
-  ["status", "Result", [["", "any"], ["failed", "failed"], ["cancelled", "cancelled"], ["skipped", "skipped"], ["success", "succeeded"], ["running", "running"], ["pending", "waiting"]]],
+  ["status", "Result", [["", "any"], ["failed", "failed"], ["cancelled", "cancelled"], ["skipped", "skipped"], ["success", "succeeded"], ["running", "running"], ["pending", "pending"]]],
 ];
 
 function toRow(round, now) {
@@ -68,8 +96,8 @@ function toRow(round, now) {
     key: round.id,
     cells: [
       round.job_name ? h(JobLink, {name: round.job_name}) : nameOf(round),
-      exactly(Date.parse(round.scheduled_time), now),
-      h(Fragment, null, h(Mark, {of: roundMark(round)}), h("a", {href: `#/rounds/${round.id}`}, roundWords(round).replace(/^(is|was) /, ""))),
+      [exactly(Date.parse(round.scheduled_time), now), valueWords(round)].filter(Boolean).join(", "),
+      h(Fragment, null, h(Mark, {of: roundMark(round)}), h("a", {href: `#/rounds/${round.id}`}, roundResult(round))),
       `${number(counts.success || 0)} of ${count(total, "step")} succeeded`,
       ms === null ? "" : duration(ms),
     ],
@@ -81,7 +109,7 @@ export function Rounds({query, now}) {
   const {pages, error, older} = usePages("rounds", filter, now, ["run", "round"]);
   const rounds = pages.flatMap((page) => page.rounds);
   return h(Fragment, null,
-    h("p", {className: "back"}, h("a", {href: "#/jobs"}, "Jobs")),
+    h("p", {className: "back"}, h("a", {href: "#/pipelines"}, "Pipelines")),
     h(Title, {lead: "A round is one pass through a pipeline."}, "Rounds"),
     h(Filters, {filter, setFilter, fields: FIELDS, now}),
     error?.status === 404 ? h("p", {className: "quiet"}, "No job has this name.") : pages.length === 0 && h(Waiting, {what: "the rounds", error}),

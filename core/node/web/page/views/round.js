@@ -1,12 +1,13 @@
 // One round: its graph while it runs, one step in detail, where the time went, and the rounds before it.
 import {Fragment, h, useEffect, useMemo, useRef, useState} from "../h.js";
 import {useApi} from "../api.js";
-import {capital, clockSeconds, count, duration, exactly, number} from "../words.js";
+import {capital, clockSeconds, count, duration, number} from "../words.js";
+import {Failure} from "../graph/failure.js";
 import {Graph, useBoxes} from "../graph/graph.js";
 import {History} from "../graph/history.js";
 import {StepLink, StepList} from "../graph/list.js";
 import {mayChange, Resume} from "../graph/resume.js";
-import {elapsed, isOpen, nameOf, outcome, roundMark, roundWords, stateOf, stepMark, tally, tallyWords} from "../graph/steps.js";
+import {elapsed, hasFailed, isOpen, nameOf, outcome, roundMark, roundName, roundWords, stateOf, stepMark, tally, tallyWords} from "../graph/steps.js";
 import {ApprovalOf} from "../parts/approval.js";
 import {Paused} from "../parts/decide.js";
 import {Choice} from "../parts/form.js";
@@ -24,7 +25,6 @@ function facts(round, now) {
   const ms = elapsed(round, now);
   const started = round.triggered_by ? `by ${round.triggered_by}` : TRIGGERS[round.trigger];
   return [
-    ["Due", exactly(Date.parse(round.scheduled_time), now)],
     started && ["Started", started],
     ms !== null && [isOpen(round) ? "Running for" : "Took", duration(ms)],
     ...deadlineFacts(round, now),
@@ -47,7 +47,6 @@ function stepFacts(step, steps, now) {
 }
 
 function Step({step, steps, mayResume, onResume, now}) {
-  const state = stateOf(step);
   const hasEnded = !isOpen(step) && step.status !== "waiting" && step.status !== "not_planned";
   return h(Fragment, null,
     h("div", {className: "title"},
@@ -57,20 +56,20 @@ function Step({step, steps, mayResume, onResume, now}) {
           step.execution_id && h("a", {className: "button", href: `#/runs/${step.execution_id}`}, "See the run"),
           h("a", {className: "button", href: `#/jobs/${step.job_name}`}, "See the job"),
           mayResume && hasEnded && h(Action, {onClick: () => onResume({from: step})}, "Resume from here"),
-          mayResume && (state === "failed" || state === "cancelled") && h(Action, {onClick: () => onResume({done: step})}, "Mark as done"),
+          mayResume && (hasFailed(step) || step.status === "cancelled") && h(Action, {onClick: () => onResume({done: step})}, "Mark as done"),
         ),
     ),
-    h("p", {className: state === "failed" ? "problem" : undefined}, capital(outcome(step, now))),
+    h("p", {className: hasFailed(step) ? "problem" : undefined}, capital(outcome(step, now))),
     h(Facts, {of: stepFacts(step, steps, now)}),
     h(Values, {title: "Outputs", of: step.outputs, level: "h3"}),
   );
 }
 
-/** What the chosen box of a graph holds. It comes into view, and the focus stays in the graph. */
-export function Chosen({box, inner = null, children}) {
+/** What the chosen box of a graph holds. It comes into view unless `staysPut`, and the focus stays in the graph. */
+export function Chosen({box, inner = null, staysPut = false, children}) {
   const ref = useRef(null);
   useEffect(() => {
-    if (box) ref.current.firstChild.scrollIntoView({block: "nearest"});
+    if (box && !staysPut) ref.current.firstChild.scrollIntoView({block: "nearest"});
   }, [box?.label, inner]);
   return h("div", {ref, className: "step", role: "region", "aria-label": "Chosen step", hidden: !box}, children);
 }
@@ -108,14 +107,14 @@ function Cancel({round, onClose}) {
   );
 }
 
-function Head({round, counts, onAsk}) {
+function Head({round, counts, onAsk, now}) {
   const actions = mayChange(round) && h(Fragment, null,
     round.can_resume && h(Action, {primary: true, onClick: () => onAsk({resume: {}})}, "Resume"),
     isOpen(round) && h(Action, {onClick: () => onAsk({isCancel: true})}, "Cancel the round"),
   );
   return h(Fragment, null,
-    h("p", {className: "back"}, h("a", {href: "#/rounds"}, "Rounds"), round.job_name && h(Fragment, null, " / ", h(JobLink, {name: round.job_name}))),
-    h(Title, {actions, lead: h("span", {role: "status"}, `${count(round.steps.length, "step")}: ${tallyWords(counts)}.`)}, h(Mark, {of: roundMark(round)}), `The round of ${nameOf(round)} ${roundWords(round)}`),
+    h("p", {className: "back"}, h("a", {href: "#/rounds"}, "Rounds"), round.job_name && h(Fragment, null, " / ", round.steps.length > 1 && round.job_id ? h("a", {href: `#/pipelines/${round.job_name}`}, round.job_name) : h(JobLink, {name: round.job_name}))),
+    h(Title, {actions, lead: h("span", {role: "status"}, `${count(round.steps.length, "step")}: ${tallyWords(counts)}.`)}, h(Mark, {of: roundMark(round)}), `The round of ${nameOf(round)} ${roundWords(round)} `, h("small", null, roundName(round, now))),
   );
 }
 
@@ -143,16 +142,21 @@ function Whole({round, first, now}) {
   const choose = (i) => setJob(i < 0 ? null : (steps[boxes[i].members[0]].job_id ?? `${boxes[i].members[0]}`));
   const [inner, setInner] = useState(first); // the job of a step within a box of many
   const step = members?.length === 1 ? members[0] : members?.find((one) => one.job_id && one.job_id === inner);
-  return h(Fragment, null,
-    h(Head, {round, counts, onAsk: setAsked}),
-    h(DeadlineNotice, {of: round, now}),
+  const failed = useMemo(() => steps.filter(hasFailed), [steps]);
+  const failure = step && hasFailed(step) ? step : failed.find((one) => one.job_name) || failed[0];
+  return h("div", {className: failure ? "round has-failure" : "round"},
+    h(Head, {round, counts, onAsk: setAsked, now}),
     h(Facts, {of: facts(round, now)}),
+    h(DeadlineNotice, {of: round, now}),
     round.lost_parts && h("p", {className: "notice"}, "Parts of this round are no longer stored, so it cannot be resumed."),
     round.is_truncated && h("p", {className: "notice"}, "This round is too large to show in full: some steps, lines or outputs are left out."),
     waiting.map(({execution_id: id}) => h(ApprovalOf, {key: id, id, now})),
     approved.map(({job_id: id}) => h(Paused, {key: id, job: id, now})),
-    h(Graph, {steps, boxes, chosen, onChoose: choose, now}),
-    h(Chosen, {box, inner},
+    h("div", {className: "stage"},
+      failure && h(Failure, {key: failure.execution_id, step: failure, others: failed.length - 1, now}),
+      h(Graph, {steps, boxes, chosen, onChoose: choose, now}),
+    ),
+    h(Chosen, {box, inner, staysPut: Boolean(step) && step === failure && job === first}, // a link to a failed step leads to its error
       step && h(Step, {step, steps, mayResume: !round.lost_parts && mayChange(round), onResume: (resume) => setAsked({resume}), now}),
       members?.length > 1 && h("div", {className: "members"}, h("h2", null, `${box.label}: ${tallyWords(tally(members))}`), h(StepList, {key: box.label, steps: members, span, onChoose: setInner, now})),
     ),
@@ -168,6 +172,6 @@ export function RoundView({name: id, query, now}) {
   const [isLarge, setLarge] = useState(false); // and has ended: the runs of other jobs are no reason to read it again
   const {data: round, error} = useApi(`rounds/${id}`, {topics: isLarge ? ["round"] : ["run", "round"]});
   useEffect(() => setLarge(Boolean(round) && !isOpen(round) && round.steps.length > 1000), [round]);
-  useTitle(round && `Round of ${nameOf(round)} ${exactly(Date.parse(round.scheduled_time), now)}`);
+  useTitle(round && `Round of ${nameOf(round)} ${roundName(round, now)}`);
   return round ? h(Whole, {round, first: query.get("step"), now}) : h(Waiting, {what: "round with this id", error, list: "rounds"});
 }

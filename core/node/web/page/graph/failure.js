@@ -1,0 +1,33 @@
+// Why a step has failed: its error, and the last lines of its output.
+import {h} from "../h.js";
+import {useApi} from "../api.js";
+import {capital, count, plain} from "../words.js";
+import {Mark} from "../parts/parts.js";
+import {Tail} from "../parts/problems.js";
+import {nameOf, outcome} from "./steps.js";
+
+const LINES = 12;
+
+/** The record of a long output has its beginning and its end. The end begins within a line. */
+const endOf = (text) => text.replace(/^[^]*\n\.\.\. \d+ bytes left out \.\.\.\n(.*\n(?=.))?/, "");
+
+/** A run on all hosts has no output of its own: that of its largest group of failed hosts stands for it. */
+function useOutput(id) {
+  const {data: run} = useApi(id ? `executions/${id}` : null, {topics: []});
+  const groups = useApi(run?.hosts ? `executions/${id}/outputs?hosts=1` : null, {topics: []}).data?.outputs;
+  const group = groups?.find(({status}) => status !== "success" && status !== "skipped");
+  if (!group) return {text: run && !run.hosts ? run.output || "" : null};
+  return {text: group.output, where: `on ${group.hosts[0]}${group.count > 1 ? ` and ${count(group.count - 1, "more host")}` : ""}`};
+}
+
+/** `others`: the number of further steps that have failed. */
+export function Failure({step, others, now}) {
+  const {text, where} = useOutput(step.execution_id);
+  return h("section", {className: "failure", "aria-label": "Failed step"},
+    h("h2", null, h(Mark, {of: "bad"}), nameOf(step)),
+    h("p", {className: "problem clamp"}, capital(plain(outcome(step, now)))),
+    text?.trim() ? h(Tail, {text: endOf(text), lines: LINES, where}) : text !== null && h("p", {className: "quiet"}, "It printed nothing."),
+    step.execution_id && h("p", null, h("a", {href: `#/runs/${step.execution_id}`}, "See the whole output")),
+    others > 0 && h("p", {className: "quiet"}, `${count(others, "more step has", "more steps have")} failed. Choose one in the graph.`),
+  );
+}

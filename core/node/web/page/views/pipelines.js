@@ -1,0 +1,56 @@
+// All pipelines: how each goes, and when it is due.
+import {Fragment, h} from "../h.js";
+import {coming, count, exactly, number, plain, when} from "../words.js";
+import {dueWords, nameOf} from "../graph/steps.js";
+import {Filters, useFilter, usePages} from "../parts/pages.js";
+import {Mark, Title, Waiting} from "../parts/parts.js";
+import {PIPELINE_TOPICS, PipelineActions, pipelineMark, Recent, stateWords} from "../parts/pipeline.js";
+
+const NAMED = 8; // steps in a row
+const FIELDS = [
+  ["q", "With a step", "part of its name"],
+  ["problems", "State", [["", "any"], ["true", "has a problem"]]],
+];
+
+function stepWords({steps, step_count: all}) {
+  const names = steps.filter((step) => step.job_name).slice(0, NAMED).map(nameOf);
+  return `${count(all, "step")}: ${names.join(", ")}${names.length < all ? ` and ${number(all - names.length)} more` : ""}`;
+}
+
+function Worst({problem: {subject, cause, round, job_id: job, link}}) {
+  return h("p", {className: "worst clamp"}, h("a", {href: round ? `#/rounds/${round}?step=${job}` : link}, subject), `: ${plain(cause)}`);
+}
+
+function Row({pipeline, now}) {
+  const {name, recent, problems} = pipeline;
+  const next = pipeline.next_run && Date.parse(pipeline.next_run);
+  const [newest] = recent;
+  return h("li", null,
+    h("div", null,
+      h("h2", null, h(Mark, {of: pipelineMark(pipeline)}), h("a", {href: `#/pipelines/${name}`}, name), " ", h("span", {className: problems.length > 0 ? "tag problem" : "tag"}, stateWords(pipeline))),
+      h("p", {className: "quiet clamp"}, stepWords(pipeline)),
+    ),
+    h("div", null,
+      newest && h(Recent, {recent, now}),
+      h("p", {className: "quiet"}, newest ? h("a", {href: `#/rounds/${newest.round.id}`}, `${exactly(Date.parse(newest.round.scheduled_time), now)}: ${dueWords(newest)}`) : "No round yet"),
+    ),
+    h("div", null, next ? h(Fragment, null, h("p", null, `Next: ${when(next, now)}`), h("p", {className: "quiet soon"}, coming(next, now))) : h("p", {className: "quiet"}, "No next due time")),
+    problems.length > 0 && h(Worst, {problem: problems[0]}),
+    h("div", {className: "actions"}, h(PipelineActions, {pipeline})),
+  );
+}
+
+export function Pipelines({query, now}) {
+  const [filter, setFilter] = useFilter({q: "", problems: ""}, query, "pipelines");
+  const {pages, error, older} = usePages("pipelines", filter, now, PIPELINE_TOPICS, {further: "Show more"});
+  const pipelines = pages.flatMap((page) => page.pipelines);
+  const none = filter.q || filter.problems ? "No pipeline matches." : "There is no pipeline yet. Give a job depends_on, and it runs after another one.";
+  return h(Fragment, null,
+    h(Title, {actions: h("a", {href: "#/rounds"}, "All rounds")}, "Pipelines"),
+    h(Filters, {filter, setFilter, fields: FIELDS, now}),
+    pages.length === 0 && h(Waiting, {what: "the pipelines", error}),
+    pages.length > 0 && pipelines.length === 0 && !older && h("p", {className: "quiet"}, none),
+    pipelines.length > 0 && h("ul", {className: "pipelines"}, pipelines.map((pipeline) => h(Row, {key: pipeline.name, pipeline, now}))),
+    older,
+  );
+}
