@@ -90,7 +90,9 @@ def alerts_match(story, problems):
         events = story.events(job)
         is_open = {event["event"] != "recovered" for event in events if event["at"] == events[-1]["at"]}  # events of one moment have no order
         own = [problem for problem in problems if problem["job_id"] == job.id]
-        is_reported = any(problem["kind"] in ABOUT_WORK and (problem["health"] != "blocked" or "blocked" in story.reported or not story.runs) for problem in own)
+        # The list shows a block only if no other problem explains it. Then it is `missed` too, unless a run may cover it or the job is disabled.
+        tells_blocked = "blocked" in story.reported or not (story.runs or story.is_now("disabled", job.key))
+        is_reported = any(problem["kind"] in ABOUT_WORK and (problem["health"] != "blocked" or tells_blocked) for problem in own)
         if is_reported and True not in is_open:
             yield f"a job with a problem has no open alert: {job.key}"
         if is_open == {True} and not own and not any(job.name in problem["blocks"] for problem in problems):
