@@ -113,12 +113,15 @@ static enum status take_scope(struct attention_scan *scan, struct state_view *vi
 /* Keeps the candidates that need attention. The job of the backups is in no count of jobs. */
 static enum status judge_candidates(struct attention_scan *scan, struct state_view *view, struct error *err)
 {
+    const struct health_reader *reader = &scan->reader.health;
     const uint32_t count = scan->count;
     scan->count = 0;
     for (uint32_t i = 0; i < count; i++) {
         const uint64_t serial = scan->candidates[i].serial;
         struct job_health health;
-        enum status status = job_health_read(&scan->reader.health, view, serial, &health, err);
+        enum status status = scan->is_of_list
+                                 ? job_health_read(reader, view, serial, &health, err)
+                                 : problem_list_add_judged(&scan->problems, reader, view, serial, &health, err);
         if (status != STATUS_OK && status != STATUS_NOT_FOUND)
             return status;
         scan->counts.health[HEALTH_DISABLED] += status == STATUS_OK && health.is_acknowledged;
@@ -128,7 +131,7 @@ static enum status judge_candidates(struct attention_scan *scan, struct state_vi
         scan->candidates[scan->count++] = (struct attention_candidate){serial, attention_urgency(&health)};
     }
     scan->counts.attention = scan->count;
-    return STATUS_OK;
+    return scan->is_of_list ? STATUS_OK : problem_list_add_others(&scan->problems, reader, view, err);
 }
 
 static bool is_counted_as_paused(struct attention_scan *scan, struct bytes row)
@@ -182,7 +185,7 @@ enum status attention_scan_problems(struct attention_scan *scan, struct state_vi
 enum status attention_scan_read(struct attention_scan *scan, struct state_view *view, struct error *err)
 {
     const bool is_all_paused = scan->reader.health.are_all_paused;
-    enum status status = scan->is_of_list ? take_scope(scan, view, err) : attention_scan_problems(scan, view, err);
+    enum status status = take_scope(scan, view, err);
     if (status == STATUS_OK)
         status = judge_candidates(scan, view, err);
     if (status == STATUS_OK && scan->reader.health.pause_count > 0 && !is_all_paused)

@@ -73,6 +73,17 @@ enum status problem_list_add_job(struct problem_list *list, const struct health_
     return status == STATUS_OK || status == STATUS_NOT_FOUND ? adding.status : status;
 }
 
+enum status problem_list_add_judged(struct problem_list *list, const struct health_reader *reader,
+                                    struct state_view *view, uint64_t serial, struct job_health *ret, struct error *err)
+{
+    struct problem_owner owner;
+    struct adding adding = {.list = list, .reader = reader, .view = view, .owner = &owner, .err = err};
+    enum status status = problem_owner_read(reader, view, serial, &owner, err);
+    if (status == STATUS_OK)
+        status = job_health_walk(reader, view, &owner, add_problem, &adding, ret, err);
+    return status == STATUS_OK ? adding.status : status;
+}
+
 enum status problem_list_add_others(struct problem_list *list, const struct health_reader *reader,
                                     struct state_view *view, struct error *err)
 {

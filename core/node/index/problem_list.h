@@ -27,6 +27,10 @@ void problem_list_deinit(struct problem_list *list);
 must_use enum status problem_list_add_job(struct problem_list *list, const struct health_reader *reader,
                                           struct state_view *view, uint64_t serial, bool has_effects,
                                           struct error *err);
+/* The same without effects, and job_health_read. NOT_FOUND: the job is deleted. */
+must_use enum status problem_list_add_judged(struct problem_list *list, const struct health_reader *reader,
+                                             struct state_view *view, uint64_t serial, struct job_health *ret,
+                                             struct error *err);
 /* Adds those of notifiers and of the cluster. */
 must_use enum status problem_list_add_others(struct problem_list *list, const struct health_reader *reader,
                                              struct state_view *view, struct error *err);

@@ -85,11 +85,15 @@ bool job_is_disabled_by_person(const struct job_row *row)
 struct worst {
     struct problem problem;
     bool is_there;
+    problem_visit visit; /* or NULL */
+    void *arg;
 };
 
 static bool keep_worst(void *arg, const struct problem *problem)
 {
     struct worst *worst = arg;
+    if (worst->visit != NULL && !worst->visit(worst->arg, problem))
+        return false;
     if (problem_health(problem) == HEALTH_OK)
         return true;
     const uint32_t rank = problem_rank(problem), known = worst->is_there ? problem_rank(&worst->problem) : UINT32_MAX;
@@ -137,28 +141,37 @@ static void describe(struct state_view *view, const struct problem_owner *owner,
     }
 }
 
-enum status job_health_read(const struct health_reader *reader, struct state_view *view, uint64_t serial,
-                            struct job_health *ret, struct error *err)
+enum status job_health_walk(const struct health_reader *reader, struct state_view *view, struct problem_owner *owner,
+                            problem_visit visit, void *arg, struct job_health *ret, struct error *err)
 {
-    struct problem_owner owner;
-    struct worst worst;
+    struct worst worst; /* not cleared, because it is large */
     worst.is_there = false;
-    enum status status = problem_owner_read(reader, view, serial, &owner, err);
-    *ret = owner.switched;
-    if (status != STATUS_OK || ret->state != HEALTH_OK)
-        return status;
-    status = problems_walk(reader, view, &owner, keep_worst, &worst, err);
-    if (status == STATUS_OK && owner.is_acknowledged) {
+    worst.visit = visit;
+    worst.arg = arg;
+    *ret = owner->switched;
+    if (ret->state != HEALTH_OK)
+        return visit != NULL ? problems_walk(reader, view, owner, visit, arg, err) : STATUS_OK;
+    const enum status status = problems_walk(reader, view, owner, keep_worst, &worst, err);
+    if (status == STATUS_OK && owner->is_acknowledged) {
         *ret = (struct job_health){.state = HEALTH_DISABLED, .count = 1, .is_acknowledged = true};
         (void)stpcpy(ret->reason, "it has disabled itself; enable it");
         return STATUS_OK;
     }
     if (status != STATUS_OK || !worst.is_there)
         return status;
-    describe(view, &owner, &worst.problem, ret);
+    describe(view, owner, &worst.problem, ret);
     if (ret->state != HEALTH_BLOCKED)
         return STATUS_OK;
     return name_parent(reader, view, (uint64_t)worst.problem.blocked.culprit, ret, err);
+}
+
+enum status job_health_read(const struct health_reader *reader, struct state_view *view, uint64_t serial,
+                            struct job_health *ret, struct error *err)
+{
+    struct problem_owner owner;
+    const enum status status = problem_owner_read(reader, view, serial, &owner, err);
+    *ret = owner.switched;
+    return status != STATUS_OK ? status : job_health_walk(reader, view, &owner, NULL, NULL, ret, err);
 }
 
 /* --- writing --- */

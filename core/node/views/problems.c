@@ -160,9 +160,10 @@ enum status problems_walk(const struct health_reader *reader, struct state_view 
     struct job_marks marks = {.active = 0};
     bool may_have_rows = !owner->is_enabled;
     enum status status = owner->serial != 0 ? state_get_marks(view, owner->serial, &marks, err) : STATUS_OK;
+    may_have_rows |= marks.failures > 0;
     if (status == STATUS_OK && !may_have_rows)
         status = row_exists(view, KEY(&health_table, owner->serial), &may_have_rows, err);
-    if (status == STATUS_OK && (may_have_rows || marks.failures > 0))
+    if (status == STATUS_OK && may_have_rows)
         status = state_walk_problems(view, owner->serial, visit_row, &w, err);
     const bool may_be_slow = marks.active > marks.waiting && owner->switched.state == HEALTH_OK &&
                              !owner->is_notifier && (marks.flags & MARKS_IS_QUARANTINED) == 0;

@@ -28,6 +28,11 @@ must_use enum status problem_find(const struct health_reader *reader, struct sta
                                   struct problem_owner *ret_owner, struct problem *ret, struct error *err);
 bool problem_is_derived(const struct problem *problem); /* no row has it */
 
+/* health.c: job_health_read and problems_walk in one walk, for lists of many jobs. `visit` may be NULL. */
+must_use enum status job_health_walk(const struct health_reader *reader, struct state_view *view,
+                                     struct problem_owner *owner, problem_visit visit, void *arg,
+                                     struct job_health *ret, struct error *err);
+
 /* OK: it changes no health. */
 enum health_state problem_health(const struct problem *problem);
 /* Lower for a worse one. */
