@@ -290,20 +290,23 @@ class Pipelines(CtlCase):
         self.set()
         self.assertEqual([self.ended(one)["status"] for one in rounds], ["success"] * 2)
 
-    def test_other_parameters_wait_and_the_defaults_overlap(self):
+    def test_other_parameters_wait_and_the_defaults_overlap_only_in_the_first_job(self):
         self.add("top", params={"p": {"default": "eu"}})
         self.add("last", "top")
         for held in ("top", "last"):
             self.set(f"{held}.hold")
             first = self.node.trigger("top")["id"]
             self.await_states(first, **{held: "running"})
-            same = self.run_round(params={"p": "eu"})
-            self.assertEqual(same["status"], "skipped")
-            self.assertIn(f"round resume {same['id']}", self.out("round", "get", same["id"]))
+            same = self.node.trigger("top", params={"p": "eu"})["id"]
+            if held == "top":
+                self.assertEqual(self.ended(same)["status"], "skipped")
+                self.assertIn(f"round resume {same}", self.out("round", "get", same))
+            else:
+                wait_for(lambda: any(step["reason"] == "waiting" for step in self.round(same)["steps"]), "the step to wait")
             other = self.node.trigger("top", params={"p": "us"})["id"]
             wait_for(lambda: any(step["reason"] == "waiting" for step in self.round(other)["steps"]), "it to wait")
             self.set()
-            self.assertEqual([self.ended(one)["status"] for one in (first, other)], ["success"] * 2)
+            self.assertEqual([self.ended(one)["status"] for one in (first, other, same)], ["success", "success", "skipped" if held == "top" else "success"])
 
     def test_a_repaired_run_is_not_replayed_by_accident(self):
         self.add("top")
