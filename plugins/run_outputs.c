@@ -20,8 +20,10 @@ bool run_outputs_init(struct run_outputs *outputs, const struct chronos_run *run
     bool ok = outputs->items != NULL && outputs->attributes != NULL;
     for (size_t i = 0; ok && i < count; i++) {
         struct run_output_value *item = &outputs->items[outputs->count++];
+        const char *source = run->outputs[i].value.data;
         item->name = strdup(run->outputs[i].key.data);
-        item->source = strdup(run->outputs[i].value.data);
+        item->is_optional = source[0] == '?';
+        item->source = strdup(source + item->is_optional);
         ok = item->name != NULL && item->source != NULL;
     }
     return ok;
@@ -58,6 +60,14 @@ void run_outputs_set(struct run_outputs *outputs, const char *name, size_t name_
         if (item->value != NULL) {
             memcpy(item->value, value, item->size);
         }
+    }
+}
+
+void run_outputs_clear(struct run_outputs *outputs)
+{
+    for (size_t i = 0; i < outputs->count; i++) {
+        free(outputs->items[i].value);
+        outputs->items[i].value = NULL;
     }
 }
 

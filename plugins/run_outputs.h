@@ -14,6 +14,7 @@ struct run_output_value {
     char *name, *source; /* see chronos_run.outputs */
     char *value;         /* NULL: not set */
     size_t size;
+    bool is_optional;
 };
 
 struct run_outputs {
@@ -33,7 +34,9 @@ void run_outputs_set(struct run_outputs *outputs, const char *name, size_t name_
  * Accepts a byte order mark, CRLF and empty lines, and a name twice with one value. False: `problem` says what is
  * wrong, without a value. */
 bool run_outputs_read(struct run_outputs *outputs, const char *text, size_t size, char problem[OUTPUTS_PROBLEM_SIZE]);
-/* Sets the attributes of the result, which borrows them. */
+/* Unsets all values. Call it after a file that could not be read, because a value from there may be incomplete. */
+void run_outputs_clear(struct run_outputs *outputs);
+/* Sets the attributes of the result, which borrows them. Call it for any outcome. */
 void run_outputs_give(const struct run_outputs *outputs, struct chronos_result *result);
 
 #endif

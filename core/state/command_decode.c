@@ -307,7 +307,7 @@ void take_report(struct reader *r, struct run_report *ret)
         ret->usage.cpu_ms = take_amount(r);
         ret->usage.peak_memory_bytes = take_amount(r);
     }
-    if (ret->outcome != RUN_SUCCESS || ret->outputs.size > RUN_OUTPUTS_BYTES_MAX || !values_are_valid(ret->outputs))
+    if (ret->outputs.size > RUN_OUTPUTS_BYTES_MAX || !values_are_valid(ret->outputs))
         ret->outputs = (struct bytes){NULL, 0};
     cut_output(ret);
     bool ended = ret->kind != REPORT_FINISHED || (run_status_terminal(ret->outcome) && ret->outcome != RUN_SKIPPED);

@@ -299,6 +299,9 @@ static bool get_outputs(struct work *w)
     }
     path_of(w, "/archive?path=/" CONTAINER_OUTPUTS_FILE, path);
     bool is_good = begin(w, &call, "GET", path, NULL) && finish_call(w, &call, false) && read_outputs(w, &call);
+    if (!is_good) {
+        run_outputs_clear(run_outputs_of(w->thread));
+    }
     engine_end(&w->engine, &call);
     return is_good;
 }
@@ -436,6 +439,9 @@ static void conclude(struct work *w, const struct calls *calls)
         conclude_killed(w);
     } else {
         (void)run_ends(w->end, CHRONOS_OUTCOME_FAILED, "exit code %d", w->end->exit_code);
+    }
+    if (w->end->exit_code != 0) {
+        (void)get_outputs(w); /* the run keeps its end */
     }
 }
 

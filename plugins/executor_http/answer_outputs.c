@@ -77,6 +77,9 @@ static bool take(struct run_outputs *outputs, size_t index, const cJSON *documen
     const char *name = outputs->items[index].name, *pointer = outputs->items[index].source;
     const cJSON *found = find(document, pointer, &text);
     const char *end = skip_value(text), *string = cJSON_GetStringValue(found);
+    if ((found == NULL || cJSON_IsNull(found)) && outputs->items[index].is_optional) {
+        return true;
+    }
     if (found == NULL || cJSON_IsNull(found) || (string != NULL && has_nul(text, end))) {
         (void)snprintf(why, why_size, "the output %.70s is missing: the answer has %s at \"%.120s\"", name,
                        found == NULL    ? "nothing"
@@ -97,14 +100,17 @@ bool answer_outputs_take(struct run_outputs *outputs, const char *answer, size_t
     }
     cJSON *document = strlen(answer) == size ? cJSON_ParseWithOpts(answer, NULL, true) : NULL;
     const char *text = skip_blanks(answer + (strncmp(answer, "\xef\xbb\xbf", 3) == 0 ? 3 : 0));
-    bool ok = document != NULL;
+    bool ok = true;
 
-    if (!ok) {
-        (void)snprintf(why, why_size, "the output %.70s is missing: the answer is not JSON of at most 1 MiB",
-                       outputs->items[0].name);
-    }
-    for (size_t i = 0; ok && i < outputs->count; i++) {
-        ok = take(outputs, i, document, text, why, why_size);
+    for (size_t i = 0; i < outputs->count; i++) {
+        const size_t room = ok ? why_size : 0; /* the first problem stays */
+        if (document != NULL) {
+            ok &= take(outputs, i, document, text, why, room);
+        } else if (size > 0 || !outputs->items[i].is_optional) {
+            (void)snprintf(why, room, "the output %.70s is missing: the answer is not JSON of at most 1 MiB",
+                           outputs->items[i].name);
+            ok = false;
+        }
     }
     cJSON_Delete(document);
     return ok;

@@ -155,10 +155,14 @@ void outcome_of_content(struct transfer *t, long status, struct chronos_result *
     char why[300] = "there is no memory to check the answer";
     const char *answer = t->answer_size == 0 ? "" : t->answer;
 
-    if (result->outcome != CHRONOS_OUTCOME_SUCCESS ||
-        (!t->answer_lost && assertions_hold(&t->job.assertions, answer, t->answer_size, why, sizeof(why)) &&
-         answer_outputs_take(&t->job.outputs, answer, t->answer_size, why, sizeof(why)))) {
-        run_outputs_give(&t->job.outputs, result);
+    if (result->outcome != CHRONOS_OUTCOME_SUCCESS) {
+        return;
+    }
+    const bool holds = !t->answer_lost && assertions_hold(&t->job.assertions, answer, t->answer_size, why, sizeof(why));
+    const bool has_outputs =
+        !t->answer_lost && answer_outputs_take(&t->job.outputs, answer, t->answer_size, why, holds ? sizeof(why) : 0);
+    run_outputs_give(&t->job.outputs, result);
+    if (holds && has_outputs) {
         return;
     }
     result->outcome = CHRONOS_OUTCOME_FAILED;

@@ -80,9 +80,7 @@ void attempt_complete(struct attempt *attempt)
     struct chronos_result result = result_of(&attempt->verdict);
 
     result.flags = attempt->is_output_lost ? CHRONOS_RESULT_OUTPUT_LOST : 0;
-    if (result.outcome == CHRONOS_OUTCOME_SUCCESS) {
-        run_outputs_give(&attempt->outputs, &result);
-    }
+    run_outputs_give(&attempt->outputs, &result);
     (void)host->ops->complete(host, attempt->token, &result);
     attempt_free(attempt);
 }

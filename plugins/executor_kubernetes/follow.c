@@ -237,7 +237,7 @@ static void note_pod(struct attempt *attempt, const cJSON *pod)
                     verdict_is(&before.verdict, "pod_deleted") ? "pod_deleted" : "evicted", "%s",
                     before.verdict.message);
     }
-    if (attempt->pod.verdict.outcome == CHRONOS_OUTCOME_SUCCESS && attempt->outputs.count > 0) {
+    if (attempt->pod.verdict.outcome != 0 && attempt->outputs.count > 0) {
         pod_read_outputs(pod, containers->child->valuestring, &attempt->outputs, &attempt->pod.verdict);
     }
     logs_update(attempt);

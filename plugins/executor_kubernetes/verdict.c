@@ -281,9 +281,13 @@ void pod_read_outputs(const cJSON *pod, const char *container, struct run_output
     char problem[OUTPUTS_PROBLEM_SIZE];
 
     if (strlen(text) >= (size_t)limit) {
-        verdict_set(verdict, CHRONOS_OUTCOME_FAILED, "bad_outputs",
-                    "Kubernetes cuts $CHRONOS_OUTPUTS of this pod at %d bytes; write less", limit);
-    } else if (!run_outputs_read(outputs, text, strlen(text), problem)) {
+        (void)snprintf(problem, sizeof(problem), "Kubernetes cuts $CHRONOS_OUTPUTS of this pod at %d bytes; write less",
+                       limit);
+    } else if (run_outputs_read(outputs, text, strlen(text), problem)) {
+        return;
+    }
+    run_outputs_clear(outputs);
+    if (verdict->outcome == CHRONOS_OUTCOME_SUCCESS) {
         verdict_set(verdict, CHRONOS_OUTCOME_FAILED, "bad_outputs", "%s", problem);
     }
 }

@@ -37,7 +37,7 @@ struct pod_view {
 
 /* `containers`: see struct manifest. */
 void pod_judge(const cJSON *pod, const cJSON *containers, struct pod_view *ret);
-/* Reads the termination message of the container. Turns the verdict into a failure if it is malformed or may be cut. */
+/* Reads the termination message of the container. Turns a success into a failure if it is malformed or may be cut. */
 void pod_read_outputs(const cJSON *pod, const char *container, struct run_outputs *outputs, struct verdict *verdict);
 
 enum job_state {

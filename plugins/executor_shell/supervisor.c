@@ -144,14 +144,17 @@ static void finish_with(struct supervisor *s, struct run *run, int32_t outcome, 
     finish(s, run, &result);
 }
 
+/* A failure keeps its own message. */
 static void add_outputs(struct supervisor *s, struct run *run, struct chronos_result *result, char *message)
 {
+    char ignored[MESSAGE_SIZE];
+    const bool is_success = result->outcome == CHRONOS_OUTCOME_SUCCESS;
     static_assert(sizeof(s->buffer) > OUTPUTS_FILE_MAX && (int)MESSAGE_SIZE >= (int)OUTPUTS_PROBLEM_SIZE, "they fit");
     ssize_t size = pread(run->outputs_fd, s->buffer, sizeof(s->buffer), 0);
 
-    if (run_outputs_read(&run->job.outputs, s->buffer, size > 0 ? (size_t)size : 0, message)) {
+    if (run_outputs_read(&run->job.outputs, s->buffer, size > 0 ? (size_t)size : 0, is_success ? message : ignored)) {
         run_outputs_give(&run->job.outputs, result);
-    } else {
+    } else if (is_success) {
         result->outcome = CHRONOS_OUTCOME_FAILED;
         result->message = message;
     }
@@ -162,7 +165,7 @@ static void finish_exited(struct supervisor *s, struct run *run)
     char message[MESSAGE_SIZE];
     struct chronos_result result = outcome_of_exit(run, message);
 
-    if (result.outcome == CHRONOS_OUTCOME_SUCCESS && run->outputs_fd >= 0) {
+    if (run->outputs_fd >= 0) {
         add_outputs(s, run, &result, message);
     }
     finish(s, run, &result);

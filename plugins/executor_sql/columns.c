@@ -66,6 +66,9 @@ bool columns_check(const struct columns *columns, const struct run_outputs *outp
 
     for (size_t i = 0; i < outputs->count; i++) {
         const struct run_output_value *item = &outputs->items[i];
+        if (item->value == NULL && item->is_optional) {
+            continue;
+        }
         if (item->value == NULL) {
             (void)snprintf(problem, COLUMNS_PROBLEM_SIZE, "the output %.64s is missing: %s%s", item->name,
                            why_missing(columns, bit_of(i)), (columns->seen & bit_of(i)) != 0 ? "" : columns->names);

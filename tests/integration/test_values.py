@@ -137,11 +137,32 @@ class ValuesTest(TestCase):
             self.assertEqual((os.path.lexists(run["output"]), other.exists()), (False, True))
 
     def test_what_is_not_published(self):
-        for command, words in (('echo a=1 >"$CHRONOS_OUTPUTS"; exit 1', "code 1"), ('printf "a=\\377" >"$CHRONOS_OUTPUTS"', "not UTF-8"),
-                               ('echo "a=<$S>" >"$CHRONOS_OUTPUTS"', "output a contains a secret")):
+        for command, words in (('printf "a=1\\nrest/of/it" >"$CHRONOS_OUTPUTS"; exit 1', "code 1"), ('printf "a=\\377" >"$CHRONOS_OUTPUTS"', "not UTF-8"),
+                               ('echo "a=<$S>" >"$CHRONOS_OUTPUTS"', "output a contains a secret"), ('echo "a=<$S>" >"$CHRONOS_OUTPUTS"; exit 1', "code 1")):
             run = self.steps.run("shell", {"command": command, "env": {"S": "${env:SECRET}"}}, outputs=["a"])
             self.assertIn(words, self.failure(run))
             self.assertNotIn(SECRET, json.dumps(run))
+
+    def test_a_failure_has_the_outputs_that_it_wrote(self):
+        for placement in None, {"hosts": ["web-1"]}:
+            run = self.steps.run("shell", {"command": 'echo a=1 >"$CHRONOS_OUTPUTS"; exit 1'}, outputs=["a", "b"], placement=placement)
+            self.assertEqual((run["status"], run["outputs"], run["exit_code"]), ("failed", {"a": "1"}, 1))
+        run = self.steps.run("http", {"url": self.receiver.url}, outputs={"gone": "/data/gone", "top": "/top"})
+        self.assertEqual((run["status"], run["outputs"]), ("failed", {"top": "-1e3"}))
+
+    def test_optional_outputs_of_a_webhook(self):
+        run = self.steps.run("http", {"url": self.receiver.url}, outputs={"gone?": "/data/gone", "none?": "/none", "top?": "/top"})
+        self.assertEqual((run["status"], run["outputs"]), ("success", {"top": "-1e3"}))
+
+    def test_a_default_is_escaped_and_may_be_a_secret(self):
+        first = self.steps.create("shell", {"command": ":"}, outputs=["a?"])
+        key = f"output:{first['name']}.a"
+        user = self.steps.below(first, "http", {"url": f"{self.receiver.url}/${{{key}:-x/y}}", "body": f"[${{{key}:-0}}, ${{{key}:-no, none}}, ${{{key}:-}}]",
+                                                "auth": {"type": "bearer", "token": f"${{{key}:-hunter2}}"}})
+        self.assertNotIn("hunter2", json.dumps(user))
+        self.steps.round(first, user["name"])
+        _, target, headers, body = self.receiver.received[-1]
+        self.assertEqual((target, headers["Authorization"], json.loads(body)), ("/x%2Fy", "Bearer hunter2", [0, "no, none", ""]))
 
     def test_outputs_of_a_webhook(self):
         first = self.steps.create("http", {"url": self.receiver.url}, outputs={"id": "/data/id", "text": "/data/text", "tree": "/data/a~1b/1", "yes": "/data/a~1b/0"})

@@ -171,12 +171,13 @@ static void complete(struct command *command)
     run->exit.exit_code = WIFEXITED(status) ? WEXITSTATUS(status) : -1;
     run->exit.term_signal = WIFSIGNALED(status) ? WTERMSIG(status) : 0;
     struct chronos_result result = outcome_of_exit(run, message);
-    if (result.outcome == CHRONOS_OUTCOME_SUCCESS && run->job.outputs.count > 0) {
+    char problem[MESSAGE_SIZE];
+    if (run->job.outputs.count > 0) {
         const ssize_t size = pread(run->outputs_fd, file, sizeof file, 0);
-        if (run_outputs_read(&run->job.outputs, file, size > 0 ? (size_t)size : 0, message))
+        if (run_outputs_read(&run->job.outputs, file, size > 0 ? (size_t)size : 0, problem))
             run_outputs_give(&run->job.outputs, &result);
-        else
-            result = outcome_plain(CHRONOS_OUTCOME_FAILED, CHRONOS_RETRY_BY_OUTCOME, message);
+        else if (result.outcome == CHRONOS_OUTCOME_SUCCESS)
+            result = outcome_plain(CHRONOS_OUTCOME_FAILED, CHRONOS_RETRY_BY_OUTCOME, problem);
     }
     run_output_end(&run->output, run->pid, true);
     (void)host->ops->complete(host, run->token, &result);

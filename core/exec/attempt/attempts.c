@@ -598,8 +598,9 @@ int32_t attempts_complete(struct attempts *attempts, const struct dispatcher *di
     struct outlet outlet = find_outlet(attempts, dispatcher, token);
     outlet.is_whole = chronos_output_is_whole(result);
     close_outlet(attempts, &outlet); /* here, so that the loop has no work with long output */
-    const bool lacks_outputs = outlet.has_values && result->outcome == CHRONOS_OUTCOME_SUCCESS &&
-                               take_outputs(attempts, token, result, outlet.masker, &outputs, &err) != STATUS_OK;
+    const bool lacks_outputs = outlet.has_values &&
+                               take_outputs(attempts, token, result, outlet.masker, &outputs, &err) != STATUS_OK &&
+                               result->outcome == CHRONOS_OUTCOME_SUCCESS;
     if (lacks_outputs)
         copy_message(masked, err.message);
     else

@@ -2,6 +2,7 @@
 
 #include <assert.h>
 #include <ctype.h>
+#include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
 
@@ -16,6 +17,26 @@ static_assert(CHRONOS_OUTPUTS_MAX == RUN_OUTPUTS_BYTES_MAX, "plugins know the li
 
 /* --- encoding --- */
 
+static bool is_optional(const struct value *declared)
+{
+    return declared->text[0] == '?';
+}
+
+/* Agents of 0.3.0 would take "?" for a part of the pointer. Returns whether an output is optional. */
+static bool put_as_required(struct bytes declared, struct buffer *out)
+{
+    uint32_t marks = 0;
+    for (struct value value = {.name = NULL}; values_next(declared, &value);)
+        marks += is_optional(&value);
+    put_u32(out, (uint32_t)declared.size - marks); /* a blob */
+    for (struct value value = {.name = NULL}; values_next(declared, &value);) {
+        const char *source = value.text + is_optional(&value);
+        buffer_append(out, value.name, (size_t)(value.text - value.name));
+        buffer_append(out, source, strlen(source) + 1);
+    }
+    return marks > 0;
+}
+
 void run_values_encode(const struct run_values *values, struct buffer *out)
 {
     put_blob(out, values->params.data, values->params.size);
@@ -25,13 +46,15 @@ void run_values_encode(const struct run_values *values, struct buffer *out)
             values_set_distinct(out, &value, false);
     }
     put_blob(out, values->used.data, values->used.size);
-    put_blob(out, values->declared.data, values->declared.size);
+    const bool has_optional = put_as_required(values->declared, out);
     put_blob(out, values->skip_exit_codes.data, values->skip_exit_codes.size);
     put_u8(out, values->are_references_live);
-    if (values->params_digest != 0 || values->expect.size > 0)
+    if (values->params_digest != 0 || values->expect.size > 0 || has_optional)
         put_u64(out, values->params_digest);
-    if (values->expect.size > 0)
+    if (values->expect.size > 0 || has_optional)
         put_blob(out, values->expect.data, values->expect.size);
+    if (has_optional)
+        put_blob(out, values->declared.data, values->declared.size);
 }
 
 static bool decode(struct bytes encoded, struct run_values *ret)
@@ -48,6 +71,8 @@ static bool decode(struct bytes encoded, struct run_values *ret)
     ret->params_digest = reader_done(&r) ? 0 : take_u64(&r);
     if (!reader_done(&r))
         ret->expect = take_blob(&r);
+    if (!reader_done(&r))
+        ret->declared = take_blob(&r);
     return !r.failed;
 }
 
@@ -88,12 +113,41 @@ bool run_values_digest(struct bytes params, struct bytes defaults, uint64_t *ret
 
 /* --- to the executor --- */
 
+void run_values_default_key(const struct value_reference *reference, char ret[RUN_VALUE_KEY_SIZE])
+{
+    (void)snprintf(ret, RUN_VALUE_KEY_SIZE, "default.d%016" PRIx64,
+                   hash64(0, reference->fallback.data, reference->fallback.size));
+}
+
+static bool find_value(const struct run_values *values, const struct value_reference *reference, struct value *ret)
+{
+    char key[RUN_VALUE_KEY_SIZE];
+    (void)snprintf(key, sizeof key, "%.*s", (int)reference->key.size, (const char *)reference->key.data); /* fits */
+    const bool is_found = values_find(reference->job.size > 0 ? values->used : values->params, key, ret);
+    if (reference->fallback.data == NULL || (is_found && ret->text[0] != '\0'))
+        return is_found;
+    run_values_default_key(reference, key);
+    return values_find(values->used, key, ret);
+}
+
+void run_values_drop_defaults(const struct run_values *values, struct bytes json, struct buffer *out)
+{
+    struct value_reference reference;
+    struct value value;
+    for (struct bytes rest = json; values->are_references_live && value_reference_next(&rest, &reference);) {
+        if (reference.fallback.data == NULL || !find_value(values, &reference, &value))
+            continue;
+        buffer_append(out, json.data, (size_t)((const char *)reference.key.data - (const char *)json.data));
+        buffer_appendf(out, "%s}", value.name);
+        json = rest;
+    }
+    buffer_append(out, json.data, json.size);
+}
+
 const char *run_values_find(const struct run_values *values, const struct value_reference *reference, bool *ret_is_json)
 {
-    char key[JOB_NAME_MAX + VALUE_REFERENCE_NAME_MAX + 2];
     struct value value;
-    (void)snprintf(key, sizeof key, "%.*s", (int)reference->key.size, (const char *)reference->key.data); /* fits */
-    if (!values_find(reference->job.size > 0 ? values->used : values->params, key, &value))
+    if (!find_value(values, reference, &value))
         return NULL;
     *ret_is_json = value.kind == VALUE_JSON;
     return value.text;
@@ -159,15 +213,17 @@ enum status run_values_take_outputs(struct bytes declared, const struct chronos_
 {
     enum status status = STATUS_OK;
     buffer_init(out, RUN_VALUES_MAX);
-    for (struct value wanted = {.name = NULL}; status == STATUS_OK && values_next(declared, &wanted);) {
-        const char *problem = add_output(wanted.name, find_attribute(result, wanted.name), masker, out);
-        if (problem != NULL)
+    for (struct value wanted = {.name = NULL}; values_next(declared, &wanted);) {
+        const struct chronos_bytes *given = find_attribute(result, wanted.name);
+        const char *problem =
+            given == NULL && is_optional(&wanted) ? NULL : add_output(wanted.name, given, masker, out);
+        if (problem != NULL && status == STATUS_OK)
             status = error_set(err, STATUS_INVALID, "the output %s %s", wanted.name, problem);
-        else if (out->failed != STATUS_OK)
-            status = error_set(err, STATUS_NO_MEMORY, "out of memory for the outputs");
     }
-    if (status != STATUS_OK)
+    if (out->failed != STATUS_OK) {
+        status = error_set(err, STATUS_NO_MEMORY, "out of memory for the outputs");
         buffer_deinit(out);
+    }
     if (status != STATUS_OK && result->retry == CHRONOS_RETRY_NO) {
         const struct error cause = *err;
         return error_set(err, status, "the work is committed, so the run is not retried: %s", cause.message);

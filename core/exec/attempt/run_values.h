@@ -6,6 +6,7 @@
 #include <chronos/executor.h>
 
 #include "exec/attempt/masker.h"
+#include "lib/base/limits.h"
 #include "lib/base/value_reference.h"
 
 enum { RUN_VALUES_MAX = 512 * 1024 }; /* encoded bytes, with the outputs that the config refers to */
@@ -13,8 +14,8 @@ enum { RUN_VALUES_MAX = 512 * 1024 }; /* encoded bytes, with the outputs that th
 /* Borrowed. The first three are lists of values (state/rounds/values.h). */
 struct run_values {
     struct bytes params;
-    struct bytes used;            /* outputs of jobs above, named as the config refers to them */
-    struct bytes declared;        /* the job's own outputs; the text says where the executor finds one */
+    struct bytes used;            /* outputs of jobs above, named as the config refers to them, and their defaults */
+    struct bytes declared;        /* the job's own outputs; the text is as in chronos_run.outputs */
     struct bytes skip_exit_codes; /* a byte for each */
     bool are_references_live;
     uint64_t params_digest; /* of a backfill, for the idempotency key; 0: none */
@@ -28,14 +29,21 @@ struct run_values run_values_of(struct bytes encoded);                       /* 
 /* The digest of the parameters that differ from their defaults; 0 if none does. False: out of memory. */
 must_use bool run_values_digest(struct bytes params, struct bytes defaults, uint64_t *ret);
 
-/* NULL: the run has no such value. */
+enum { RUN_VALUE_KEY_SIZE = JOB_NAME_MAX + VALUE_REFERENCE_NAME_MAX + 2 };
+/* The name in `used` of the reference's default. It has the form of an output, and no job has such an id. */
+void run_values_default_key(const struct value_reference *reference, char ret[RUN_VALUE_KEY_SIZE]);
+/* Appends the JSON text with references that have no default, and give the same values. Agents of 0.3.0 know no others.
+ */
+void run_values_drop_defaults(const struct run_values *values, struct bytes json, struct buffer *out);
+/* A default stands in for an output that is missing or empty. NULL: the run has no such value. */
 const char *run_values_find(const struct run_values *values, const struct value_reference *reference,
                             bool *ret_is_json);
 /* Sets `parameters` and `outputs` of the run. They borrow from `values` and from *ret_memory, which the caller frees.
  * False: out of memory. */
 must_use bool run_values_give(const struct run_values *values, struct chronos_run *run, struct chronos_kv **ret_memory);
 /* Initialises `out`, and writes the declared outputs of a result to it, as a list of values. `masker` may be NULL.
- * INVALID names an output that is missing, too large, no text, or has a secret; NO_MEMORY. `out` is then empty. */
+ * INVALID names the first output that is missing, too large, no text, or has a secret; `out` has the others. NO_MEMORY;
+ * `out` is then empty. */
 must_use enum status run_values_take_outputs(struct bytes declared, const struct chronos_result *result,
                                              struct masker *masker, struct buffer *out, struct error *err);
 

@@ -28,6 +28,23 @@ static const char *skip(const char *at, const char *end, const char *prefix)
     return (size_t)(end - at) > size && memcmp(at, prefix, size) == 0 ? at + size : NULL;
 }
 
+static bool is_default_char(char c)
+{
+    return (unsigned char)c >= ' ' && c != 0x7f && strchr("}$\"\\", c) == NULL;
+}
+
+/* Returns the position after it. */
+static const char *read_default(const char *at, const char *end, struct bytes *ret)
+{
+    const char *text = skip(at, end, ":-");
+    if (text == NULL)
+        return at;
+    for (at = text; at < end && at - text < VALUE_REFERENCE_DEFAULT_MAX && is_default_char(*at);)
+        at++;
+    *ret = (struct bytes){text, (size_t)(at - text)};
+    return at;
+}
+
 static bool read_reference(const char *begin, const char *end, struct value_reference *ret)
 {
     const char *output = skip(begin, end, "${output:"), *key = output != NULL ? output : skip(begin, end, "${param:");
@@ -36,10 +53,12 @@ static bool read_reference(const char *begin, const char *end, struct value_refe
         return false;
     for (; at < end && (is_word_char(*at) || *at == '.' || *at == '-'); at++)
         name = *at == '.' && output != NULL ? at + 1 : name;
-    *ret = (struct value_reference){.whole = {begin, (size_t)(at - begin) + 1},
-                                    .key = {key, (size_t)(at - key)},
+    *ret = (struct value_reference){.key = {key, (size_t)(at - key)},
                                     .job = {key, name > key ? (size_t)(name - key) - 1 : 0},
                                     .name = {name, (size_t)(at - name)}};
+    if (output != NULL)
+        at = read_default(at, end, &ret->fallback);
+    ret->whole = (struct bytes){begin, (size_t)(at - begin) + 1};
     return at < end && *at == '}' && value_reference_is_name(ret->name) && ret->job.size <= JOB_NAME_MAX &&
            (output == NULL || (ret->job.size > 0 && key[0] != '-'));
 }

@@ -48,21 +48,24 @@ static size_t cron_reference_size(const char *text, size_t size)
 
 size_t secret_value_reference_size(const char *text)
 {
-    enum { LONGEST = sizeof "${output:.}" + JOB_NAME_MAX + VALUE_REFERENCE_NAME_MAX };
+    enum { LONGEST = sizeof "${output:.:-}" + JOB_NAME_MAX + VALUE_REFERENCE_NAME_MAX };
     struct value_reference found;
     const bool may_be = strncmp(text, "${param:", 8) == 0 || strncmp(text, "${output:", 9) == 0;
     return may_be && value_reference_next(&(struct bytes){text, strnlen(text, LONGEST)}, &found) &&
-                   found.whole.data == text
+                   found.whole.data == text && found.fallback.size == 0
                ? found.whole.size
                : 0;
 }
 
-/* References to parameters and outputs are as open as those to secrets, so this turns them into such. */
+/* References to parameters and outputs are as open as those to secrets, so this turns them into such. A default
+ * may be a secret. */
 static char *copy_with_one_kind(const char *value, size_t size)
 {
     char *copy = strndup(value, size);
     struct bytes rest = {copy, copy != NULL ? strlen(copy) : 0};
     for (struct value_reference found; value_reference_next(&rest, &found);) {
+        if (found.fallback.size > 0)
+            continue;
         char *inner = copy + ((const char *)found.whole.data - copy) + 2;
         memset(inner, 'x', found.whole.size - 3);
         memcpy(inner, "var:", 4);

@@ -154,18 +154,18 @@ static int32_t host_log_level(const struct chronos_host *host)
 /* Far above what the outputs of a run may have, and far below the size of a message between processes. */
 enum { ATTRIBUTES_MAX = 1024, ATTRIBUTES_BYTES_MAX = 256 * 1024 };
 
-/* Only a success has attributes. */
+/* A failure keeps its own message. */
 static void check_attributes(struct chronos_result *result)
 {
     uint64_t left = ATTRIBUTES_BYTES_MAX;
-    const bool has_any = result->outcome == CHRONOS_OUTCOME_SUCCESS && result->attributes != NULL;
+    const bool has_any = result->attributes != NULL;
     bool fit = !has_any || result->n_attributes <= ATTRIBUTES_MAX;
     for (uint64_t i = 0; has_any && fit && i < 2 * result->n_attributes; i++) {
         const struct chronos_bytes *part = i % 2 ? &result->attributes[i / 2].value : &result->attributes[i / 2].key;
         fit = part->size <= left && (part->data != NULL || part->size == 0);
         left -= fit ? part->size : 0;
     }
-    if (!fit) {
+    if (!fit && result->outcome == CHRONOS_OUTCOME_SUCCESS) {
         result->outcome = CHRONOS_OUTCOME_FAILED;
         result->message = "the outputs are larger than 16 KiB together, or invalid; pass the name of a file instead";
     }

@@ -168,7 +168,7 @@ static bool keep_report(const struct agent_server *server, struct assigned *assi
     report->output_head = copy_to(&at, given->output_head.data, head);
     report->output_tail =
         copy_to(&at, tail > 0 ? (const char *)given->output_tail.data + given->output_tail.size - tail : NULL, tail);
-    report->outputs = copy_to(&at, given->outputs.data, given->outcome == RUN_SUCCESS ? given->outputs.size : 0);
+    report->outputs = copy_to(&at, given->outputs.data, given->outputs.size);
     report->cause = copy_to(&at, given->cause.data, given->cause.size);
     report->output_truncated |= is_cut;
     if ((unsigned)report->reason >= REASON_COUNT)

@@ -13,12 +13,12 @@
 #include "lib/base/map.h"
 #include "node/job/fields.h"
 #include "state/jobs/selection.h"
+#include "state/level.h"
 #include "lib/base/codec.h"
 #include "state/tables.h"
 
-enum { ON_WORDS = 3, PATH_SIZE = 200, LISTED_SIZE = 160, REFERENCE_MAX = JOB_NAME_MAX };
+enum { PATH_SIZE = 200, LISTED_SIZE = 160, REFERENCE_MAX = JOB_NAME_MAX };
 static_assert(DEPENDS_ITEM_SIZE == sizeof(struct id) + 1, "an item is an id and an enum link_on");
-static const char *const on_words[] = {"success", "failed", "any", NULL}; /* enum link_on, from 1 */
 
 /* --- rows --- */
 
@@ -62,11 +62,6 @@ enum status depends_load(struct state_view *view, uint64_t serial, struct buffer
     return status == STATUS_OK && out->failed != STATUS_OK ? error_set(err, out->failed, "out of memory") : status;
 }
 
-static const char *word_of(uint8_t on)
-{
-    return on_words[on >= LINK_ON_SUCCESS && on <= LINK_ON_ANY ? on - 1 : 0];
-}
-
 /* --- writing --- */
 
 /* `out` has JOB_NAME_TEXT_SIZE bytes. */
@@ -86,7 +81,8 @@ static cJSON *make_item(const char *name, uint8_t on)
     if (on == LINK_ON_SUCCESS)
         return cJSON_CreateString(name);
     cJSON *item = cJSON_CreateObject();
-    if (cJSON_AddStringToObject(item, "job", name) != NULL && cJSON_AddStringToObject(item, "on", word_of(on)) != NULL)
+    if (cJSON_AddStringToObject(item, "job", name) != NULL &&
+        cJSON_AddStringToObject(item, "on", link_on_name(on)) != NULL)
         return item;
     cJSON_Delete(item);
     return NULL;
@@ -131,7 +127,7 @@ enum status depends_append(struct state_view *view, uint64_t serial, struct buff
             }
             json_object_begin(&w);
             json_member_string(&w, "job", spec.name);
-            json_member_string(&w, "on", word_of(links.items[i].on));
+            json_member_string(&w, "on", link_on_name(links.items[i].on));
             json_object_end(&w);
         }
         json_array_end(&w);
@@ -259,10 +255,10 @@ static uint8_t read_on(const struct reading *r, const cJSON *item, int index)
         }
     if (on == NULL || cJSON_IsNull(on))
         return LINK_ON_SUCCESS;
-    for (uint8_t i = 0; cJSON_IsString(on) && on_words[i] != NULL; i++)
-        if (strcmp(on->valuestring, on_words[i]) == 0)
-            return (uint8_t)(i + 1);
-    refuse_item(r, index, "/on", "must be \"success\", \"failed\" or \"any\"");
+    for (uint8_t word = LINK_ON_SUCCESS; cJSON_IsString(on) && word <= LINK_ON_NOT_FAILED; word++)
+        if (strcmp(on->valuestring, link_on_name(word)) == 0)
+            return word;
+    refuse_item(r, index, "/on", "must be \"success\", \"failed\", \"any\", \"always\" or \"not_failed\"");
     return 0;
 }
 
@@ -462,6 +458,21 @@ static void take_long_list(const struct reading *r, struct long_depends *depends
     buffer_append(out, depends->depends.data, depends->depends.size);
 }
 
+static void read_conditions(const struct fields *document, uint32_t level, struct job_document *job)
+{
+    struct job_rules *rules = &job->spec.rules;
+    for (size_t at = sizeof(struct id); at < job->depends.size; at += DEPENDS_ITEM_SIZE) {
+        rules->is_cleanup |= job->depends.data[at] == LINK_ON_ALWAYS;
+        rules->has_not_failed |= job->depends.data[at] == LINK_ON_NOT_FAILED;
+    }
+    if ((rules->is_cleanup || rules->has_not_failed) && level < LEVEL_POLICY)
+        field_refuse(document, "depends_on", "on: %s " JOB_NEEDS_LEVEL_4,
+                     link_on_name(rules->is_cleanup ? LINK_ON_ALWAYS : LINK_ON_NOT_FAILED));
+    else if (rules->is_cleanup && rules->depends_any && rules->depends_count > 1)
+        field_refuse(document, "depends_match",
+                     "\"any\" cannot be combined with on: always, which waits for all steps above the job");
+}
+
 void depends_read(const struct fields *document, const struct job_defaults *defaults, struct job_document *job,
                   struct json_writer *out)
 {
@@ -496,6 +507,7 @@ void depends_read(const struct fields *document, const struct job_defaults *defa
         state_view_end(&view);
     job->spec.rules.depends_count = (int64_t)(job->depends.size / DEPENDS_ITEM_SIZE);
     job->spec.rules.depends_any = any;
+    read_conditions(document, defaults->feature_level, job);
     if (any != 0)
         json_member_string(out, "depends_match", job_field_word("depends_match", any));
 }

@@ -13,6 +13,7 @@
 #include "node/job/bounds.h"
 #include "node/job/command_text.h"
 #include "node/job/config_warnings.h"
+#include "node/job/effects/conditions.h"
 #include "node/job/effects/unused.h"
 #include "node/job/expect.h"
 #include "node/job/deadline.h"
@@ -344,9 +345,11 @@ static void bind_references(struct parsing *p, const struct plugin_component *co
                                  .report = is_final ? report_config : NULL,
                                  .arg = p,
                                  .warnings = is_final ? &p->job->warnings : NULL,
-                                 .uses = is_final ? &p->job->values.uses : NULL};
+                                 .uses = is_final ? &p->job->values.uses : NULL,
+                                 .optional_uses = &p->job->values.optional_uses};
     p->no_memory |= !references_bind(&job, config);
     p->job->spec.rules.value_uses = buffer_bytes(&p->job->values.uses);
+    p->job->spec.rules.optional_uses = buffer_bytes(&p->job->values.optional_uses);
     buffer_deinit(&depends);
 }
 
@@ -683,6 +686,7 @@ static void parse(struct parsing *p)
         warn_of_spread(p);
         warn_of_dropped_times(p);
         references_warn_of_required(p->defaults, p->input, p->job);
+        conditions_warn(p->defaults, p->input, p->job);
         config_warn_sandbox(job_has_hosts(p->input) ? NULL : p->defaults->runner, p->config, p->job);
     }
     if (p->fields.errors->count == 0 && !p->no_memory && !is_elsewhere)
@@ -768,6 +772,7 @@ void job_document_deinit(struct job_document *document)
     buffer_deinit(&document->values.param_names);
     buffer_deinit(&document->values.outputs);
     buffer_deinit(&document->values.uses);
+    buffer_deinit(&document->values.optional_uses);
     buffer_deinit(&document->values.exit_codes);
     free(document->node_tags);
     document->node_tags = NULL;

@@ -55,7 +55,8 @@ static bool read_params(const struct fields *document, const struct schedule *sc
     return job->values.defaults.failed == STATUS_OK && job->values.param_names.failed == STATUS_OK;
 }
 
-static bool read_outputs(const struct fields *document, struct job_document *job, struct json_writer *out)
+static bool read_outputs(const struct fields *document, uint32_t level, struct job_document *job,
+                         struct json_writer *out)
 {
     const cJSON *declared = field_get(document, "outputs");
     const char *executor = job->spec.executor;
@@ -63,7 +64,9 @@ static bool read_outputs(const struct fields *document, struct job_document *job
     const enum status status = outputs_declare(declared, &job->values.outputs, out, &err);
     if (status != STATUS_OK || job->values.outputs.size == 0 || executor[0] == '\0')
         return report(document, status, &err);
-    if (strcmp(executor, "mqtt") == 0 || strcmp(executor, "smtp") == 0)
+    if (level < LEVEL_POLICY && outputs_have_optional(declared))
+        field_refuse(document, "outputs", "an optional output " JOB_NEEDS_LEVEL_4);
+    else if (strcmp(executor, "mqtt") == 0 || strcmp(executor, "smtp") == 0)
         field_refuse(document, "outputs", "the executor \"%s\" gives none", executor);
     else if (cJSON_IsObject(declared) && strcmp(executor, "http") != 0)
         field_refuse(document, "outputs", "must be a list of names; only a webhook has JSON pointers");
@@ -239,7 +242,7 @@ bool pipeline_read(const struct fields *document, const struct schedule *schedul
     buffer_init(&job->values.param_names, JOB_DOCUMENT_MAX);
     buffer_init(&job->values.outputs, JOB_DOCUMENT_MAX);
     buffer_init(&job->values.exit_codes, EXIT_CODE_MAX);
-    const bool done = read_params(document, schedule, level, job, out) && read_outputs(document, job, out);
+    const bool done = read_params(document, schedule, level, job, out) && read_outputs(document, level, job, out);
     read_exit_codes(document, job, out);
     check_exit_codes(document, job);
     read_approval(document, &job->spec, out);

@@ -8,6 +8,7 @@
 #include "node/job/lineage.h"
 #include "node/job/scope.h"
 #include "state/jobs/selection.h"
+#include "state/level.h"
 #include "state/rounds/values.h"
 #include "state/rows/members.h"
 #include "state/tables.h"
@@ -21,6 +22,7 @@ struct binding {
     struct lineage above;
     struct buffer known; /* texts: the values that the stored version uses */
     struct buffer uses;
+    struct buffer needed;           /* texts: those of `uses` that have a reference without a default */
     char pointer[ERROR_FIELD_SIZE]; /* in the config */
     bool trusts_file;               /* a dry run, for which "changing" names values that a file will declare */
     bool needs_round, no_memory;
@@ -109,6 +111,23 @@ static bool may_use(struct binding *b, uint64_t serial, const char *use)
     return scope == NULL || texts_have(texts_of(&b->known), use) || scope_has_job(b->above.view, serial, scope);
 }
 
+/* Overwrites what `source` borrows. */
+static void warn_if_optional(struct binding *b, const struct job_spec *source, const char *name)
+{
+    char written[sizeof "\"?\"" + USE_SIZE], pointer[sizeof "/config" + ERROR_FIELD_SIZE];
+    struct job_row row;
+    struct error ignored; /* then there is no warning */
+    if (b->job->warnings == NULL || state_get_job(b->above.view, &source->id, &row, &ignored) != STATUS_OK)
+        return;
+    const struct bytes declared = document_member(row.document, "outputs");
+    (void)snprintf(written, sizeof written, "\"%s?\"", name);
+    (void)snprintf(pointer, sizeof pointer, "/config%s", b->pointer);
+    if (declared.size > 0 && memmem(declared.data, declared.size, written, strlen(written)) != NULL)
+        job_warnings_add(b->job->warnings, pointer,
+                         "the output %s.%s is optional, and without it this job fails; write ${output:%s.%s:-DEFAULT}",
+                         source->name, name, source->name, name);
+}
+
 /* Replaces `use`, "JOB.NAME", by the form with the id. */
 static void bind_output(struct binding *b, const struct value_reference *reference, char use[USE_SIZE])
 {
@@ -125,7 +144,14 @@ static void bind_output(struct binding *b, const struct value_reference *referen
     }
     if (is_above)
         copy_text((struct bytes){bound, strlen(bound)}, use);
-    b->needs_round = true;
+    if (reference->fallback.data == NULL && !texts_have(texts_of(&b->needed), use)) {
+        b->needs_round = true;
+        texts_add(&b->needed, use);
+        if (is_above && is_declared)
+            warn_if_optional(b, &spec, name);
+    } else if (reference->fallback.data != NULL && b->job->defaults->feature_level < LEVEL_POLICY) {
+        report_reference(b, "a default " JOB_NEEDS_LEVEL_4);
+    }
     if (!add_use(b, use) || is_in_file(b, is_above ? spec.name : job, name))
         return;
     if (!is_above && b->trusts_file) /* the dry run lacks the parents that are new */
@@ -154,7 +180,9 @@ static void bind_text(struct binding *b, cJSON *value)
         else
             check_param(b, use);
         buffer_append(&bound, at, (size_t)((const char *)reference.key.data - at));
-        buffer_appendf(&bound, "%s}", use);
+        buffer_append_string(&bound, use);
+        at = (const char *)reference.key.data + reference.key.size;
+        buffer_append(&bound, at, (size_t)((const char *)rest.data - at));
     }
     buffer_append_string(&bound, rest.data);
     if (bound.failed == STATUS_TOO_LARGE)
@@ -236,6 +264,15 @@ static void read_known(struct binding *b, const struct id *job)
         buffer_append(&b->known, spec.rules.value_uses.data, spec.rules.value_uses.size);
 }
 
+static bool list_optional(const struct binding *b, struct buffer *out)
+{
+    buffer_init(out, JOB_DOCUMENT_MAX);
+    for (const char *use = NULL; (use = texts_next(texts_of(&b->uses), use)) != NULL;)
+        if (strchr(use, '.') != NULL && !texts_have(texts_of(&b->needed), use))
+            texts_add(out, use);
+    return out->failed == STATUS_OK && b->needed.failed == STATUS_OK;
+}
+
 bool references_bind(const struct referrer *job, cJSON *config)
 {
     const struct job_defaults *defaults = job->defaults;
@@ -247,16 +284,19 @@ bool references_bind(const struct referrer *job, cJSON *config)
         return false;
     buffer_init(&b.known, JOB_DOCUMENT_MAX);
     buffer_init(&b.uses, JOB_DOCUMENT_MAX);
+    buffer_init(&b.needed, JOB_DOCUMENT_MAX);
     lineage_init(&b.above, &view, &parents_table);
     if (defaults->state != NULL) {
         read_known(&b, defaults->job);
         lineage_add_depends(&b.above, job->depends);
     }
     bind_config(&b, config);
-    const bool done = !b.no_memory && b.known.failed == STATUS_OK && b.uses.failed == STATUS_OK;
+    const bool done = !b.no_memory && b.known.failed == STATUS_OK && b.uses.failed == STATUS_OK &&
+                      (job->uses == NULL || list_optional(&b, job->optional_uses));
     lineage_deinit(&b.above);
     state_view_end(&view);
     buffer_deinit(&b.known);
+    buffer_deinit(&b.needed);
     if (job->uses != NULL)
         *job->uses = b.uses;
     else
@@ -314,7 +354,7 @@ void references_warn_of_typos(const cJSON *config, struct job_warnings *warnings
     if (cJSON_IsString(config) && has_typo(config->valuestring))
         job_warnings_add(warnings, "/config",
                          "has text that is nearly a reference, and stays as it is; write ${param:NAME} or "
-                         "${output:JOB.NAME}");
+                         "${output:JOB.NAME}; only an output has a default, without }, $, quotes and backslashes");
     cJSON_ArrayForEach(member, config)
         references_warn_of_typos(member, warnings);
 }

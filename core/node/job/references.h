@@ -17,6 +17,7 @@ struct referrer {
     void *arg;
     struct job_warnings *warnings; /* may be NULL, as the next one */
     struct buffer *uses;           /* gets job_rules.value_uses */
+    struct buffer *optional_uses;  /* with `uses`: likewise */
 };
 /* If the job declares or inherits a value, or has had references: replaces the names of jobs in `config` by ids, and
  * reports each reference that names no such value or stands in a wrong place. Otherwise they are plain text, with a

@@ -2,6 +2,7 @@
 #include <assert.h>
 #include <string.h>
 
+#include "exec/attempt/run_values.h"
 #include "node/runner/runner_internal.h"
 #include "node/runner/values.h"
 #include "node/runner/variables.h"
@@ -58,36 +59,48 @@ static enum status add_variables(struct runner *runner, const struct job *job, s
     return status;
 }
 
-static enum status add_values(struct runner *runner, const struct job *job, const struct open_run *run,
-                              struct buffer *out, struct error *err)
+static void add_config(const struct job *job, const struct run_values *values, struct buffer *out)
 {
-    struct buffer values;
-    enum status status = values_take(cluster_state(runner->cluster), job, run, &values, err);
-    buffer_append(out, values.data, values.size);
-    buffer_deinit(&values);
-    return status;
+    struct buffer text;
+    if (job->config == NULL) {
+        buffer_append_string(out, "{}");
+        return;
+    }
+    if (!values->are_references_live) {
+        json_print(out, job->config);
+        return;
+    }
+    buffer_init(&text, RUN_ASSIGNMENT_MAX);
+    json_print(&text, job->config);
+    if (text.failed != STATUS_OK)
+        out->failed = text.failed;
+    run_values_drop_defaults(values, buffer_bytes(&text), out);
+    buffer_deinit(&text);
 }
 
 static enum status add_texts(struct runner *runner, const struct job *job, const struct open_run *run,
                              struct run_assignment *assignment, struct buffer *memory, struct error *err)
 {
     const struct bytes overrides = run->overrides;
-    if (job->config != NULL)
-        json_print(memory, job->config);
-    else
-        buffer_append_string(memory, "{}");
-    const size_t config_size = memory->size;
-    buffer_append(memory, overrides.data, overrides.size);
-    const size_t values_at = memory->size;
-    if (add_values(runner, job, run, memory, err) != STATUS_OK)
+    struct buffer encoded;
+    if (values_take(cluster_state(runner->cluster), job, run, &encoded, err) != STATUS_OK) {
+        buffer_deinit(&encoded);
         return err->code;
+    }
+    const struct run_values values = run_values_of(buffer_bytes(&encoded));
+    add_config(job, &values, memory);
+    const size_t config_size = memory->size;
+    run_values_drop_defaults(&values, overrides, memory);
+    const size_t values_at = memory->size;
+    buffer_append(memory, encoded.data, encoded.size);
+    buffer_deinit(&encoded);
     const size_t variables_at = memory->size;
     if (add_variables(runner, job, overrides, memory, err) != STATUS_OK)
         return err->code;
     if (memory->failed != STATUS_OK)
         return error_set(err, memory->failed, "config, values and variables of a run on a host must fit into 1 MiB");
     assignment->config = (struct bytes){memory->data, config_size};
-    assignment->overrides = (struct bytes){memory->data + config_size, overrides.size};
+    assignment->overrides = (struct bytes){memory->data + config_size, values_at - config_size};
     assignment->values = (struct bytes){memory->data + values_at, variables_at - values_at};
     assignment->variables = (struct bytes){memory->data + variables_at, memory->size - variables_at};
     return STATUS_OK;

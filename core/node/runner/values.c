@@ -9,12 +9,22 @@
 #include "lib/base/json_get.h"
 #include "lib/base/map.h"
 #include "lib/options/value_places.h"
-#include "state/rounds/read.h"
+#include "state/rounds/conditions.h"
 #include "state/rounds/values.h"
+#include "state/values/outputs.h"
 #include "state/values/params.h"
 #include "state/tables.h"
 
 /* --- the job --- */
+
+static void add_declared(const cJSON *item, struct buffer *out)
+{
+    char name[OUTPUT_NAME_SIZE], source[sizeof "?" + OUTPUT_POINTER_MAX];
+    const bool is_optional = output_split(item->string != NULL ? item->string : item->valuestring, name);
+    (void)snprintf(source, sizeof source, "%s%s", is_optional ? "?" : "",
+                   item->string != NULL ? item->valuestring : "");
+    values_add(out, name, VALUE_TEXT, source);
+}
 
 enum status values_read_job(struct job *job, struct bytes document, struct error *err)
 {
@@ -23,8 +33,7 @@ enum status values_read_job(struct job *job, struct bytes document, struct error
     buffer_init(&job->skip_exit_codes, RUN_VALUES_MAX);
     cJSON_ArrayForEach(item, json_get(job->document, "outputs"))
         if (cJSON_IsString(item))
-            values_add(&job->outputs, item->string != NULL ? item->string : item->valuestring, VALUE_TEXT,
-                       item->string != NULL ? item->valuestring : "");
+            add_declared(item, &job->outputs);
     cJSON_ArrayForEach(item, json_get(job->document, "skip_exit_codes"))
         put_u8(&job->skip_exit_codes, (uint8_t)item->valueint);
     buffer_init(&job->expect, RUN_VALUES_MAX);
@@ -104,29 +113,47 @@ static enum status say_missing(struct taking *t, const struct value_reference *r
     const struct bytes job = is_known ? (struct bytes){spec.name, strlen(spec.name)} : reference->job;
     return error_set(t->err, STATUS_INVALID,
                      "the round has no output %.*s.%.*s; run that job first, or give the output with the trigger or "
-                     "when you mark the job as done",
+                     "when you mark the job as done, or write a default with :- into the reference",
                      (int)job.size, (const char *)job.data, (int)reference->name.size,
                      (const char *)reference->name.data);
 }
 
+/* NOT_FOUND: the run cannot have it. *ret_serial 0: the job is gone. */
+static enum status find_output(struct taking *t, const struct value_reference *reference, const char *name,
+                               uint64_t *ret_serial, struct value *ret)
+{
+    const struct id *round = run_round(t->run);
+    struct job_row job;
+    struct bytes outputs;
+    bool is_hidden;
+    enum status status = find_job(t, reference->job, &job);
+    *ret_serial = status ? 0 : job.serial;
+    if (status || (status = state_hides_outputs(&t->view, round, job.serial, t->run->serial, &is_hidden, t->err)) ||
+        (status = state_get_outputs(&t->view, round, job.serial, &outputs, t->err)))
+        return status;
+    return !is_hidden && values_find(outputs, name, ret) ? STATUS_OK : STATUS_NOT_FOUND;
+}
+
 static enum status take_output(struct taking *t, const struct value_reference *reference)
 {
-    char key[JOB_NAME_MAX + VALUE_REFERENCE_NAME_MAX + 2];
-    struct job_row job = {.serial = 0};
-    struct bytes outputs = {NULL, 0};
+    char key[RUN_VALUE_KEY_SIZE], fallback[VALUE_REFERENCE_DEFAULT_MAX + 1];
+    uint64_t serial;
     struct value value;
+    if (reference->fallback.data != NULL) {
+        run_values_default_key(reference, key);
+        (void)snprintf(fallback, sizeof fallback, "%.*s", (int)reference->fallback.size,
+                       (const char *)reference->fallback.data);
+        values_add(&t->used, key, VALUE_TEXT, fallback);
+    }
     (void)snprintf(key, sizeof key, "%.*s", (int)reference->key.size, (const char *)reference->key.data); /* fits */
     if (values_find(buffer_bytes(&t->used), key, &value))
         return STATUS_OK;
-    enum status status = find_job(t, reference->job, &job);
+    const enum status status = find_output(t, reference, key + reference->job.size + 1, &serial, &value);
     if (status == STATUS_OK)
-        status = state_get_outputs(&t->view, run_round(t->run), job.serial, &outputs, t->err);
-    if (status != STATUS_OK && status != STATUS_NOT_FOUND)
+        values_add(&t->used, key, value.kind, value.text);
+    if (status != STATUS_NOT_FOUND)
         return status;
-    if (status != STATUS_OK || !values_find(outputs, key + reference->job.size + 1, &value))
-        return say_missing(t, reference, job.serial);
-    values_add(&t->used, key, value.kind, value.text);
-    return STATUS_OK;
+    return reference->fallback.data != NULL ? STATUS_OK : say_missing(t, reference, serial);
 }
 
 static enum status take_outputs(struct taking *t, const cJSON *json)

@@ -3,6 +3,7 @@
 
 #include "lib/base/map.h"
 #include "state/jobs/selection.h"
+#include "state/rounds/conditions.h"
 #include "state/rounds/resume.h"
 #include "state/state_internal.h"
 
@@ -242,7 +243,34 @@ static enum status plan_beginning(struct planner *p, const struct resume_request
     return status;
 }
 
-/* This comes last, because nothing follows from such a step. */
+static enum status repeat_cleanup(struct planner *p, struct node *node)
+{
+    struct job_spec spec;
+    if (node == NULL || !node->has_step || node->status != RUN_SUCCESS || node->planned.action != RESUME_KEEP)
+        return STATUS_OK;
+    const enum status status = state_get_spec(p->view, node->planned.serial, &spec, p->err);
+    if (status || !spec.enabled || spec.rules.ping_grace_ms > 0)
+        return status;
+    set_action(p, node, RESUME_RUN);
+    node->planned.is_completing = true;
+    return STATUS_OK;
+}
+
+/* The dependents of a completing step keep their results, but a cleanup has to follow its new runs. */
+static enum status plan_cleanups_below(struct planner *p, const struct node *node)
+{
+    struct link_walk walk;
+    enum status status = STATUS_OK;
+    link_walk_init(&walk, p->view, &children_table, node->planned.serial, p->err);
+    while (!status && link_walk_next(&walk))
+        if (++p->links_read > LINKS_READ_MAX)
+            status = too_large(p);
+        else if (walk.on == LINK_ON_ALWAYS)
+            status = repeat_cleanup(p, find(p, walk.to));
+    return link_walk_end(&walk, status);
+}
+
+/* This comes last, because only cleanups follow from such a step. */
 static enum status plan_partial(struct planner *p, const struct resume_request *request)
 {
     enum status status = STATUS_OK;
@@ -251,6 +279,8 @@ static enum status plan_partial(struct planner *p, const struct resume_request *
             continue;
         status = plan_if_broken(p, node, request->repeat);
         node->planned.is_completing = node->planned.action == RESUME_RUN;
+        if (!status && node->planned.is_completing)
+            status = plan_cleanups_below(p, node);
     }
     if (status || p->first != NULL)
         return status;

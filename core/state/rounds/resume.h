@@ -7,8 +7,8 @@
 #include "state/hosts/missing.h"
 #include "state/rounds/read.h"
 
-/* ROUND_CANCEL: cancels the open runs of the round, and no further step starts. `round`: round.id. NOT_FOUND; CONFLICT:
- * it has ended. A large round takes several entries. */
+/* ROUND_CANCEL: cancels the open runs of the round, and no further step starts. Only a second one reaches cleanups.
+ * `round`: round.id. NOT_FOUND; CONFLICT: it has ended. A large round takes several entries. */
 void round_cancel_encode(const struct id *round, struct buffer *out);
 
 struct resume_mark {

@@ -164,6 +164,8 @@ int step_status(const struct step_row *step)
 enum step_verdict step_verdict(enum link_on on, const struct step_end *parent)
 {
     bool has_failed = run_status_is_failure((enum run_status)parent->status);
+    if (on == LINK_ON_ALWAYS || (on == LINK_ON_NOT_FAILED && (parent->status == RUN_SUCCESS || parent->is_planned)))
+        return VERDICT_RUNS;
     if (parent->reason == REASON_SKIPS_REST)
         return VERDICT_NOT_PLANNED;
     if (on == LINK_ON_FAILED)

@@ -48,7 +48,7 @@ static void list_dependents(const struct state *state, const struct run *run, bo
     struct rows rows = rows_of(&view, KEY(&children_table, run->serial), &ignored);
     while (list->count < OFFERS_MAX && rows_next(&rows, &link))
         add_dependent(list, key_number(&rows.key, 1), run->scheduled_ms,
-                      link.on == LINK_ON_ANY || (link.on == LINK_ON_SUCCESS) == is_success);
+                      link_follows((enum link_on)link.on, is_success));
     if (rows_end(&rows, STATUS_OK) != STATUS_OK)
         list->count = 0;
     state_view_end(&view);

@@ -5,11 +5,9 @@
 #include "state/rows/members.h"
 #include "state/values/values_internal.h"
 
-enum { POINTER_MAX = 256 };
-
 static bool is_pointer(const char *text)
 {
-    if (text == NULL || strlen(text) > POINTER_MAX || (text[0] != '\0' && text[0] != '/'))
+    if (text == NULL || strlen(text) > OUTPUT_POINTER_MAX || (text[0] != '\0' && text[0] != '/'))
         return false;
     for (; (text = strchr(text, '~')) != NULL; text++)
         if (text[1] != '0' && text[1] != '1')
@@ -17,26 +15,44 @@ static bool is_pointer(const char *text)
     return true;
 }
 
+bool output_split(const char *written, char ret_name[OUTPUT_NAME_SIZE])
+{
+    const size_t size = strlen(written);
+    const bool is_optional = size > 0 && written[size - 1] == '?';
+    (void)snprintf(ret_name, OUTPUT_NAME_SIZE, "%.*s", (int)(size - is_optional), written);
+    return is_optional;
+}
+
+bool outputs_have_optional(const cJSON *declared)
+{
+    const cJSON *item;
+    cJSON_ArrayForEach(item, declared)
+        if (strchr(cJSON_IsObject(declared) ? item->string : item->valuestring, '?') != NULL)
+            return true;
+    return cJSON_IsString(declared) && strchr(declared->valuestring, '?') != NULL;
+}
+
 static enum status declare(const cJSON *item, bool is_map, struct buffer *names, struct error *err)
 {
-    const char *name = is_map ? item->string : cJSON_GetStringValue(item);
-    char field[ERROR_FIELD_SIZE];
-    if (name == NULL)
+    const char *written = is_map ? item->string : cJSON_GetStringValue(item);
+    char field[ERROR_FIELD_SIZE], name[OUTPUT_NAME_SIZE];
+    if (written == NULL)
         return error_set_field(err, STATUS_INVALID, "/outputs",
                                "must be a list of names, or for a webhook a map such as {id: /data/id}");
-    if (!value_reference_is_name((struct bytes){name, strlen(name)}))
+    const bool is_optional = output_split(written, name);
+    if (!value_reference_is_name((struct bytes){written, strlen(written) - is_optional}))
         return error_set_field(err, STATUS_INVALID, "/outputs",
                                "\"%.*s\": a name has 1 to 64 letters, digits and \"_\", and no digit first",
-                               (int)utf8_cut(name, strlen(name), QUOTED_MAX), name);
+                               (int)utf8_cut(written, strlen(written), QUOTED_MAX), written);
     if (value_names_have(texts_of(names), name))
         return error_set_field(err, STATUS_INVALID, "/outputs", "\"%s\" is given twice; case does not count", name);
     texts_add(names, name);
     if (!is_map || is_pointer(cJSON_GetStringValue(item)))
         return STATUS_OK;
-    (void)snprintf(field, sizeof field, "/outputs/%s", name);
+    (void)snprintf(field, sizeof field, "/outputs/%s%s", name, is_optional ? "?" : "");
     return error_set_field(err, STATUS_INVALID, field,
                            "must be a JSON pointer into the answer, such as /data/id, of at most %d bytes",
-                           POINTER_MAX);
+                           OUTPUT_POINTER_MAX);
 }
 
 enum status outputs_declare(const cJSON *declared, struct buffer *names, struct json_writer *w, struct error *err)

@@ -3,9 +3,17 @@
 #define CHRONOS_STATE_VALUES_OUTPUTS_H
 
 #include "lib/base/json.h"
+#include "lib/base/value_reference.h"
+
+enum { OUTPUT_NAME_SIZE = VALUE_REFERENCE_NAME_MAX + 1, OUTPUT_POINTER_MAX = 256 };
+
+/* A job writes "name?" for an output that a run may leave out. Returns whether it is optional. */
+bool output_split(const char *written, char ret_name[OUTPUT_NAME_SIZE]);
+bool outputs_have_optional(const cJSON *declared); /* of a valid "outputs", or NULL */
 
 /* Checks "outputs" of a job: a list of names, one name, or a map from names to JSON pointers. Appends the names to
- * `names` as texts, and writes the normalised member, a list or a map, if there is one. INVALID with a field. */
+ * `names` as texts without "?", and writes the normalised member, a list or a map, if there is one. INVALID with a
+ * field. */
 must_use enum status outputs_declare(const cJSON *declared, struct buffer *names, struct json_writer *w,
                                      struct error *err);
 

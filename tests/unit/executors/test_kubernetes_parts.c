@@ -458,7 +458,7 @@ static bool takes_outputs(const char *containers, int size)
     const struct chronos_run run = {.struct_size = sizeof(run), .outputs = &declared, .n_outputs = 1};
     cJSON *pod = parse("{'spec':{'containers':[%s]},'status':{" MAIN("'terminated':{'message':'a=%0*d'}") "}}",
                        containers, size - 2, 0);
-    struct verdict verdict = {0};
+    struct verdict verdict = {.outcome = CHRONOS_OUTCOME_SUCCESS};
     struct run_outputs outputs;
 
     assert_true(run_outputs_init(&outputs, &run));
@@ -466,7 +466,7 @@ static bool takes_outputs(const char *containers, int size)
     assert_true(verdict_is(&verdict, "bad_outputs") || outputs.items[0].size == (size_t)size - 2);
     run_outputs_deinit(&outputs);
     cJSON_Delete(pod);
-    return verdict.outcome == 0;
+    return verdict.outcome == CHRONOS_OUTCOME_SUCCESS;
 }
 
 static void test_limits_of_outputs(void **state)

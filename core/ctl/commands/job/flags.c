@@ -119,7 +119,8 @@ static enum status put_enabled(const struct arguments *arguments, cJSON *job, st
     return put(job, "enabled", cJSON_CreateBool(value), err);
 }
 
-/* "a", or "a:failed" and "a:any", which are objects. No name has a colon, so the server checks what is behind it. */
+/* "a", or "a:failed" and other conditions, which are objects. No name has a colon, so the server checks what is behind
+ * it. */
 static cJSON *make_dependency(const char *text)
 {
     const char *colon = strcmp(text, BACKUP_JOB) != 0 ? strrchr(text, ':') : NULL; /* the one name with a colon */

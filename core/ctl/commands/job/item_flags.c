@@ -76,6 +76,13 @@ static const char *identity_of(const cJSON *item, char number[DECIMAL_TEXT_SIZE]
     return number;
 }
 
+/* An output is the same with and without its "?". */
+static bool is_same_item(const struct item_change *change, const char *one, const char *other)
+{
+    const char *end = strcmp(change->list_flag, "outputs") == 0 ? "?" : "";
+    return strcspn(one, end) == strcspn(other, end) && strncmp(one, other, strcspn(one, end)) == 0;
+}
+
 /* The list in the patch, which begins as a copy of the job's. NULL: out of memory. */
 static cJSON *open_list(const struct item_change *change)
 {
@@ -95,7 +102,7 @@ static bool change_item(const struct item_change *change, cJSON *list, const cJS
     char number[DECIMAL_TEXT_SIZE], other[DECIMAL_TEXT_SIZE];
     const char *identity = identity_of(item, number);
     cJSON *old = list->child;
-    while (old != NULL && strcmp(identity_of(old, other), identity) != 0)
+    while (old != NULL && !is_same_item(change, identity_of(old, other), identity))
         old = old->next;
     if (change->adds && old != NULL)
         return cJSON_ReplaceItemViaPointer(list, old, cJSON_Duplicate(item, true));

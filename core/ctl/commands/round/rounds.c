@@ -176,6 +176,7 @@ static int run_round_cancel(struct invocation *invocation)
         buffer_appendf(&invocation->out, "round %s %s\n", id, is_terminal(round) ? "cancelled" : "is being cancelled");
     else
         code = round_show(invocation, round, false);
+    show_warnings(NULL, json_get(round, "warnings"));
     cJSON_Delete(round);
     return code;
 }
@@ -234,6 +235,7 @@ const struct command command_round_cancel = {
     .operands_max = 1,
     .run = run_round_cancel,
     .summary = "Cancel the open runs of a round, and start no further step",
-    .details = "Example:\n"
+    .details = "Steps with on: always still run. A second cancel stops them.\n\n"
+               "Example:\n"
                "  chronosctl round cancel extract\n",
 };

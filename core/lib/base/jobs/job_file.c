@@ -16,8 +16,11 @@ const char *job_file_reference_name(const cJSON *reference)
 
 static bool is_condition(const cJSON *on)
 {
-    const char *word = cJSON_IsString(on) ? on->valuestring : "";
-    return cJSON_IsNull(on) || strcmp(word, "success") == 0 || strcmp(word, "failed") == 0 || strcmp(word, "any") == 0;
+    static const char *const words[] = {"success", "failed", "any", "always", "not_failed"};
+    for (size_t i = 0; cJSON_IsString(on) && i < sizeof words / sizeof *words; i++)
+        if (strcmp(on->valuestring, words[i]) == 0)
+            return true;
+    return cJSON_IsNull(on);
 }
 
 static bool is_well_formed(const cJSON *reference, bool is_dependency)

@@ -14,14 +14,20 @@ static bool is_text(struct bytes bytes, const char *text)
     return text != NULL && strlen(text) == bytes.size && memcmp(text, bytes.data, bytes.size) == 0;
 }
 
+/* "?" makes an output optional. */
+static bool is_declaration(struct bytes name, const char *text)
+{
+    return text != NULL && strcspn(text, "?") == name.size && memcmp(text, name.data, name.size) == 0;
+}
+
 /* `declared`: one name, a list of names, or a map. */
 static bool declares(const cJSON *declared, struct bytes name)
 {
     const cJSON *item;
     cJSON_ArrayForEach(item, declared)
-        if (is_text(name, cJSON_IsObject(declared) ? item->string : cJSON_GetStringValue(item)))
+        if (is_declaration(name, cJSON_IsObject(declared) ? item->string : cJSON_GetStringValue(item)))
             return true;
-    return is_text(name, cJSON_GetStringValue(declared));
+    return is_declaration(name, cJSON_GetStringValue(declared));
 }
 
 static bool add_name(cJSON *job, const char *name)
@@ -113,7 +119,8 @@ static bool name_source(void *arg, const struct value_reference *reference)
 {
     struct sources *s = arg;
     char text[JOB_NAME_MAX + VALUE_REFERENCE_NAME_MAX + sizeof "output:."];
-    (void)snprintf(text, sizeof text, "%.*s", (int)reference->whole.size - 3, (const char *)reference->whole.data + 2);
+    (void)snprintf(text, sizeof text, "%s:%.*s", reference->job.size > 0 ? "output" : "param", (int)reference->key.size,
+                   (const char *)reference->key.data);
     if (is_provided(s, reference))
         return add_name(s->job, text);
     return !inherits(s, s->job, NULL) || add_name(s->job, "");

@@ -23,6 +23,7 @@
 #include "node/views/run_json.h"
 #include "state/level.h"
 #include "state/scheduler/calls.h"
+#include "state/rounds/conditions.h"
 
 /* --- what both share --- */
 
@@ -96,6 +97,27 @@ static enum status warn_of_repair(struct edit *edit, struct state_view *view, st
     return STATUS_OK;
 }
 
+static enum status warn_of_cleanup(struct edit *edit, struct state_view *view, struct error *err)
+{
+    char id[ID_TEXT_SIZE];
+    struct job_row job;
+    struct round round;
+    bool has_run = false;
+    enum status status = state_find_round(view, &edit->execution, &round, err);
+    if (status || round.row.restarts == 0 || (status = state_get_job(view, &edit->job, &job, err)) ||
+        (int64_t)job.serial == round.row.first ||
+        (status = state_has_cleanup_below(view, &round.id, job.serial, &has_run, err)) || !has_run)
+        return or_absent(status);
+    id_format(EXECUTION_ID_PREFIX, &round.id, id);
+    if (job_warnings_empty(&edit->warnings))
+        job_warnings_init(&edit->warnings);
+    job_warnings_add(&edit->warnings, "",
+                     "a step with on: always has already run in this round, and may have undone the work of earlier "
+                     "steps; to repeat those too: chronosctl round resume %s --from JOB",
+                     id);
+    return STATUS_OK;
+}
+
 static enum status answer_run(struct change *change, struct state_view *unused, struct error *err)
 {
     struct edit *edit = edit_of(change);
@@ -112,6 +134,8 @@ static enum status answer_run(struct change *change, struct state_view *unused, 
     status = run_answer(change, &view, &edit->execution, err);
     if (status == STATUS_OK && edit->kind == EDIT_TRIGGER && edit->given.may_inherit)
         status = warn_of_repair(edit, &view, err);
+    if (status == STATUS_OK)
+        status = warn_of_cleanup(edit, &view, err);
     state_view_end(&view);
     if (status)
         return status;

@@ -71,6 +71,7 @@ struct finding {
     char job[JOB_NAME_TEXT_SIZE];
     enum run_status status; /* PENDING: it had no run */
     enum link_on on;
+    struct id round;    /* of its run */
     enum reason reason; /* of its step, if that is SKIPS_REST or MARKED_DONE */
     bool is_autonomous, is_call;
     struct verdict verdict; /* of the parent, if it had no run */
@@ -89,6 +90,7 @@ static enum status take_run(struct explain_context *parent, const struct found_r
         end = step.end;
     ret->status = (enum run_status)end.status;
     ret->reason = (enum reason)end.reason;
+    ret->round = run->round;
     ret->lead = run_status_terminal(ret->status) ? leads[step_verdict(ret->on, &end)] : LEAD_WAITS;
     ret->is_call = run->trigger == TRIGGER_CALL;
     if (ret->is_call)
@@ -105,7 +107,7 @@ static enum lead lead_of_verdict(const struct verdict *verdict, enum link_on on)
         return LEAD_UNKNOWN;
     bool is_planned = verdict->result == EXPLAIN_NOT_A_DUE_TIME ? reason != REASON_DISABLED
                                                                 : step_end_of(0, RUN_SKIPPED, reason).is_planned;
-    return is_planned || on == LINK_ON_FAILED ? LEAD_NOT_PLANNED : LEAD_BLOCKS;
+    return is_planned || on == LINK_ON_FAILED || on == LINK_ON_ALWAYS ? LEAD_NOT_PLANNED : LEAD_BLOCKS;
 }
 
 static enum status look_at_parent(struct explain_context *parent, int64_t at_ms, struct finding *ret)
@@ -165,10 +167,26 @@ static enum status find_lead(struct explain_context *e, int64_t at_ms, struct fi
 
 /* --- the job --- */
 
+/* False: its step does not explain it. */
+static bool say_of_cleanup(const struct explain_context *e, const struct finding *f, struct verdict *verdict)
+{
+    struct step_row step;
+    struct error ignored; /* the round reports a damaged row */
+    if (state_get_step(e->timetable.view, &f->round, e->timetable.job.serial, &step, &ignored) != STATUS_OK ||
+        !(step.is_waiting || step.end.is_planned))
+        return false;
+    verdict_judge(verdict, step.is_waiting ? EXPLAIN_WAITING : EXPLAIN_NOT_A_DUE_TIME, reason_name(REASON_PARENT));
+    verdict_say(verdict, step.is_waiting ? "The job waits until all steps above it have ended (on: always)."
+                                         : "No step above the job has started, so it is not needed (on: always).");
+    return true;
+}
+
 /* The parent ended as asked, and the job has no run of that time. */
 static void say_ended(const struct explain_context *e, const struct finding *f, struct verdict *verdict)
 {
     const struct job_rules *rules = &e->timetable.spec.rules;
+    if (rules->is_cleanup && say_of_cleanup(e, f, verdict))
+        return;
     if (rules->depends_count > 1 && !rules->depends_any) {
         verdict_judge(verdict, EXPLAIN_NOT_A_DUE_TIME, reason_name(REASON_PARENT));
         verdict_say(verdict,

@@ -573,8 +573,8 @@ routes:
     "200": Round
   POST /api/v1/rounds/{round}/cancel:
     id: cancelRound
-    summary: Cancel the open runs of a round, and start no further step
-    "200": Round
+    summary: Cancel the open runs of a round, and start no further step; only a second cancel stops cleanup steps
+    "200": CancelledRound
   POST /api/v1/rounds/{round}/resume:
     id: resumeRound
     summary: Repeat steps of a round, and all below them
@@ -1315,7 +1315,7 @@ types:
   Parent: text or ParentRule
   ParentRule:
     job: text - name or id
-    on?: success|failed|any - the end that this job waits for
+    on?: success|failed|any|always|not_failed - the end that this job waits for
   JobPage:
     jobs: list of Job
     counts?: JobCounts - only with overview=true, like tags
@@ -1524,7 +1524,7 @@ types:
     context?: any - events of a notification
     approval?: RunApproval
     params?: map of any
-    outputs?: map of any - of a success; `output` is the text that the run has printed
+    outputs?: map of any - those of a failure may be incomplete; `output` is the text that the run has printed
     call?: RunCall - with the trigger call
     idempotency_key?: text - of the call; also in a replay of its run
     host?: text or null - of a job that runs on one host
@@ -1704,6 +1704,9 @@ types:
   StepMark:
     job: text
     outputs?: map of any
+  CancelledRound:
+    like: Round
+    warnings?: list of text - the cleanup steps that still run
   ResumedRound:
     like: Round
     plan: list of text - what runs, for people

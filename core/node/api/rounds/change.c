@@ -103,6 +103,24 @@ static enum status prepare_resume(struct round_change *change, struct round_read
     return status;
 }
 
+static enum status prepare_cancel(struct round_change *change, struct round_reader *r, const struct graph *graph)
+{
+    enum status status = STATUS_OK;
+    round_cancel_encode(&r->round.id, &change->command);
+    for (uint32_t i = 0; i < graph->count && !r->round.row.is_cancelled && !status; i++) {
+        const struct graph_node *node = graph->nodes[i];
+        struct job_spec spec;
+        if (node->followed != 0)
+            continue; /* it has ended */
+        status = state_get_spec(r->view, node->serial, &spec, r->err);
+        if (!status && spec.rules.is_cleanup)
+            job_warnings_add(&change->words.warnings, "",
+                             "%s has on: always, so this cancel spares it; a second cancel stops it", spec.name);
+        status = or_absent(status);
+    }
+    return status;
+}
+
 static enum status prepare_command(struct round_change *change, struct round_reader *r)
 {
     struct graph graph;
@@ -113,7 +131,7 @@ static enum status prepare_command(struct round_change *change, struct round_rea
     if (status == STATUS_OK && change->change.type->variant == RESUMES)
         status = prepare_resume(change, r, &graph);
     else if (status == STATUS_OK)
-        round_cancel_encode(&r->round.id, &change->command);
+        status = prepare_cancel(change, r, &graph);
     graph_deinit(&graph);
     return status;
 }
@@ -201,6 +219,8 @@ static enum status answer_round(struct change *base, struct state_view *view, st
         return change_scan(base, write_answer);
     if (base->type->variant == RESUMES)
         plan_words_append(&change->words, &change->answer);
+    else if (!job_warnings_empty(&change->words.warnings))
+        job_warnings_append(&change->words.warnings, &change->answer);
     change_move_answer(base, &change->answer);
     return STATUS_OK;
 }

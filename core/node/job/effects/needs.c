@@ -5,7 +5,7 @@
 
 #include "exec/attempt/params.h"
 #include "state/jobs/selection.h"
-#include "state/rounds/read.h"
+#include "state/rounds/conditions.h"
 #include "state/rows/members.h"
 
 struct checking {
@@ -68,11 +68,13 @@ static enum status check_output(struct checking *c, const char *key, struct erro
     if (values_find(buffer_bytes(&c->trigger->given->outputs), key, &value) || !split_key(key, &job, &name))
         return STATUS_OK;
     enum status status = find_in_round(c, key, &value, err);
-    if (status != STATUS_NOT_FOUND)
+    bool is_missing = status == STATUS_NOT_FOUND;
+    if (or_absent(status) || (status = state_get_job(c->view, &job, &row, err)))
+        return or_absent(status);
+    if (!is_missing)
+        status = state_hides_outputs(c->view, &c->round, row.serial, c->trigger->serial, &is_missing, err);
+    if (status || !is_missing || (status = state_get_job(c->view, &job, &row, err))) /* its document is borrowed */
         return status;
-    status = state_get_job(c->view, &job, &row, err);
-    if (status)
-        return status == STATUS_NOT_FOUND ? STATUS_OK : status;
     const struct bytes parent = document_member_text(row.document, "name");
     return error_set_field(err, STATUS_INVALID, "/outputs",
                            "the job needs an output of an earlier job; trigger that job, or give the value in "
@@ -131,7 +133,9 @@ enum status needs_check(struct state_view *view, const struct needy_trigger *tri
     buffer_init(&c.uses, JOB_DOCUMENT_MAX);
     buffer_init(&c.defaults, RUN_PARAMS_BYTES_MAX);
     buffer_init(&c.config, 4 * JOB_DOCUMENT_MAX);
-    buffer_append(&c.uses, spec.rules.value_uses.data, spec.rules.value_uses.size);
+    for (const char *use = NULL; (use = texts_next(spec.rules.value_uses, use)) != NULL;)
+        if (!texts_have(spec.rules.optional_uses, use))
+            texts_add(&c.uses, use);
     buffer_append(&c.defaults, spec.rules.params.data, spec.rules.params.size);
     status = check_uses(&c, err);
     buffer_deinit(&c.uses);

@@ -90,7 +90,7 @@ void unused_warn(const cJSON *input, const cJSON *stored, const struct config *c
 static bool uses_outputs(const struct job_rules *rules)
 {
     for (const char *use = NULL; (use = texts_next(rules->value_uses, use)) != NULL;)
-        if (strchr(use, '.') != NULL)
+        if (strchr(use, '.') != NULL && !texts_have(rules->optional_uses, use))
             return true;
     return false;
 }

@@ -2,6 +2,7 @@
 
 #include "state/problems/problems.h"
 #include "state/restore/rows.h"
+#include "state/rounds/conditions.h"
 
 enum { LINE_MAX_BYTES = 2048 };
 
@@ -238,6 +239,32 @@ static enum status add_other_step(struct plan_words *words, struct round_reader 
     return STATUS_OK;
 }
 
+/* The steps that keep their results may have made something that the cleanup has removed. */
+static enum status warn_of_cleanup(struct plan_words *words, struct round_reader *r, const struct resume_plan *plan,
+                                   uint64_t serial)
+{
+    const struct resume_step *first = resume_plan_find(plan, (uint64_t)r->round.row.first);
+    char round[ID_TEXT_SIZE];
+    struct job_spec cleanup, top;
+    struct step_row step;
+    enum status status = state_get_spec(r->view, serial, &cleanup, r->err);
+    if (status || !cleanup.rules.is_cleanup ||
+        (status = state_get_step(r->view, &r->round.id, serial, &step, r->err)) || !step_has_started(&step))
+        return or_absent(status);
+    if (first == NULL || first->action == RESUME_RUN) {
+        add_line(words, cleanup.name, "has already run in this round (on: always), and runs again at the end");
+        return STATUS_OK;
+    }
+    if ((status = state_get_spec(r->view, first->serial, &top, r->err)))
+        return or_absent(status);
+    id_format(EXECUTION_ID_PREFIX, &r->round.id, round);
+    job_warnings_add(&words->warnings, "",
+                     "%s has already run in this round (on: always), and may have undone the work of earlier steps; to "
+                     "repeat those too: chronosctl round resume %s --from %s",
+                     cleanup.name, round, top.name);
+    return STATUS_OK;
+}
+
 enum status plan_words_add_resume(struct plan_words *words, struct round_reader *r, const struct resume_plan *plan)
 {
     const struct resume_step *const end = plan->steps + plan->count;
@@ -248,5 +275,8 @@ enum status plan_words_add_resume(struct plan_words *words, struct round_reader 
     for (const struct resume_step *step = plan->steps; step < end && !status; step++)
         if (step->action != RESUME_RUN && (step->action != RESUME_KEEP || step->is_lost))
             status = add_other_step(words, r, step);
+    for (const struct resume_step *step = plan->steps; step < end && !status; step++)
+        if (step->action == RESUME_FOLLOW)
+            status = warn_of_cleanup(words, r, plan, step->serial);
     return status;
 }

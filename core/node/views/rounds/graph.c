@@ -196,7 +196,7 @@ void graph_write_parents(const struct graph *graph, const struct graph_node *nod
         }
         has_conditions = true;
         (void)decimal_format(edge->parent->index, key);
-        json_member_string(w, key, edge->on == LINK_ON_FAILED ? "failed" : "any");
+        json_member_string(w, key, link_on_name(edge->on));
     }
     if (has_conditions)
         json_object_end(w);

@@ -296,7 +296,9 @@ void round_find_missing_outputs(struct round_reader *r, const struct resume_requ
     if (state_get_spec(r->view, serial, &spec, &ignored) != STATUS_OK || spec.rules.value_uses.size == 0)
         return;
     buffer_init(&uses, ENTRY_SIZE_MAX);
-    buffer_append(&uses, spec.rules.value_uses.data, spec.rules.value_uses.size);
+    for (const char *use = NULL; (use = texts_next(spec.rules.value_uses, use)) != NULL;)
+        if (!texts_have(spec.rules.optional_uses, use))
+            texts_add(&uses, use);
     for (const char *use = NULL; (use = texts_next(texts_of(&uses), use)) != NULL;) {
         const char *dot = strrchr(use, '.');
         if (dot == NULL || !id_parse(JOB_ID_PREFIX, use, (size_t)(dot - use), &id) ||

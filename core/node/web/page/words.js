@@ -152,7 +152,7 @@ export const hasSchedule = (job) => [].concat(job.schedule || []).some((line) =>
 
 /** The jobs that a job depends on, each with the end that it waits for unless that is success. */
 export const parentsOf = (job) =>
-  (job.depends_on || []).map((one) => ({name: one.job || one, end: {failed: " has failed", any: " has ended in any way"}[one.on] || ""}));
+  (job.depends_on || []).map((one) => ({name: one.job || one, end: {failed: " has failed", any: " has succeeded or failed", always: " has ended in any way", not_failed: " has succeeded or had nothing to do"}[one.on] || ""}));
 
 /** "after a and b", "after a or b has failed"; empty without parents */
 export function after(job) {

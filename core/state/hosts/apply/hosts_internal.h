@@ -22,7 +22,7 @@ struct rollout {
     struct job_spec plan; /* borrows from state->plan_row */
     int64_t budget;
     bool is_reported;     /* a report has changed a host run */
-    struct bytes outputs; /* of a success that this entry reports; borrowed from it */
+    struct bytes outputs; /* of the attempt that this entry reports; borrowed from it */
 };
 
 /* The first names of some hosts, for a message: "web-1, web-2, ...". */

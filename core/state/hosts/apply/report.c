@@ -65,6 +65,7 @@ static enum status finish(struct rollout *r, struct host_run *run, struct run_re
     const enum reason reason = trusted_reason(report->reason);
     if (status)
         return status;
+    r->outputs = report->outputs;
     if (run->cancel == REASON_NONE && was_replaced_by_agent(r, report))
         run->cancel = REASON_REPLACED;
     if (report->outcome == RUN_CANCELLED && run->cancel == REASON_REPLACED) {
@@ -80,7 +81,6 @@ static enum status finish(struct rollout *r, struct host_run *run, struct run_re
     }
     if (report->outcome != RUN_SUCCESS && is_retried(r, run, report))
         return rollout_keep_attempt(r, run);
-    r->outputs = report->outputs;
     host_run_end(r, run, report->outcome, report->outcome == RUN_SUCCESS ? if_success : reason);
     return usual_judge_host_run(r, run, report);
 }
@@ -146,6 +146,8 @@ static enum status report_one(struct rollout *r, const struct host_report *item,
     r->is_reported = true;
     struct host_run run = before;
     struct run_report report = item->report;
+    if ((status = round_take_report(r->a, &r->id, &report)))
+        return status;
     report.started_ms = bounded_start(r, &run, report.started_ms);
     memcpy(run.node, node, sizeof run.node);
     if (!item->has_output)

@@ -286,8 +286,7 @@ static enum status end_of_one(struct rollout *r, struct open_run *run, struct en
         add_attempt(r, run, one);
     e->end.status = one->phase == HOST_UNKNOWN ? RUN_LOST : one->outcome;
     e->end.reason = one->reason;
-    if (e->end.status == RUN_SUCCESS)
-        e->end.outputs = r->outputs;
+    e->end.outputs = r->outputs;
     if (one->duration_ms >= 0 && one->started_ms != 0) {
         e->end.completed_ms = one->completed_ms;
         e->end.duration_ms =

@@ -249,11 +249,6 @@ enum status forget_collected(struct apply *a, uint64_t serial)
 
 /* --- FOLLOW. Ends that level 2 has recorded are followed here, those of rounds in state/rounds/apply/joins.c --- */
 
-static bool matches(int64_t on, int64_t status)
-{
-    return on == LINK_ON_ANY || (on == LINK_ON_SUCCESS) == (status == RUN_SUCCESS);
-}
-
 /* The runs that the job's dependencies ended with in this round, the parent's own first. */
 static enum status list_parents(struct apply *a, uint64_t serial, int64_t round, const struct event_row *ended,
                                 struct buffer *out)
@@ -300,7 +295,7 @@ static enum status look_at_dependent(struct apply *a, const struct event_row *en
     enum status status = peek_spec(a, serial, &spec);
     if (!status)
         status = apply_get(a, key, &link);
-    if (status || !spec.enabled || !matches(link.on, ended->status))
+    if (status || !spec.enabled || !link_follows((enum link_on)link.on, ended->status == RUN_SUCCESS))
         return status == STATUS_NOT_FOUND ? apply_missing(a, key) : status;
     status = load_tally(a, serial, &tally);
     if (status)

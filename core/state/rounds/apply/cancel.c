@@ -1,6 +1,7 @@
 /* ROUND_CANCEL, and how a cancel or a resume continues over several entries. */
 #include "state/rounds/apply/pipelines.h"
 #include "state/rounds/apply/waits.h"
+#include "state/rounds/conditions.h"
 
 enum { RUNS_READ_PER_LINK = 8 }; /* for the budget */
 
@@ -38,7 +39,18 @@ static enum status cancel_superseded(struct apply *a, struct step *step)
     return status ? status : step_settle_stored(a, step);
 }
 
-static enum status cancel_go_on(struct apply *a, const struct id *round, uint64_t serial, uint32_t *budget)
+static enum status cancel_unless_spared(struct apply *a, struct step *step, int64_t cancel, uint32_t *budget)
+{
+    struct job_spec spec;
+    enum status status = glance_spec(a, step->serial, &spec);
+    if (or_absent(status) || (!status && spec.rules.is_cleanup && cancel < CANCEL_CLEANUPS))
+        return status;
+    status = cancel_superseded(a, step);
+    return status || step->row.open == 0 ? status : cancel_step(a, &step->round, step->serial, budget);
+}
+
+static enum status cancel_go_on(struct apply *a, const struct id *round, int64_t cancel, uint64_t serial,
+                                uint32_t *budget)
 {
     struct round_row row;
     struct step step;
@@ -47,10 +59,8 @@ static enum status cancel_go_on(struct apply *a, const struct id *round, uint64_
            !(status = round_next_serial(&a->view, &steps_table, round, serial, &serial, a->err))) {
         --*budget;
         status = need_step(a, round, serial, &step);
-        if (!status)
-            status = cancel_superseded(a, &step);
         if (!status && step.row.open > 0)
-            status = cancel_step(a, round, serial, budget);
+            status = cancel_unless_spared(a, &step, cancel, budget);
     }
     const bool is_done = status == STATUS_NOT_FOUND;
     if ((status && !is_done) || (status = need_round(a, round, &row)))
@@ -72,7 +82,7 @@ enum status round_go_on(struct apply *a, const struct id *round, uint32_t *budge
         *ret_is_done = !is_cancelling(&row) && row.work == ROUND_WORK_NONE;
         if (*ret_is_done || *budget == 0)
             break;
-        status = is_cancelling(&row) ? cancel_go_on(a, round, (uint64_t)row.cancel_cursor, budget)
+        status = is_cancelling(&row) ? cancel_go_on(a, round, row.is_cancelled, (uint64_t)row.cancel_cursor, budget)
                                      : resume_go_on(a, round, budget);
         if (status)
             break;
@@ -92,14 +102,22 @@ enum status round_begin_work(struct apply *a, const struct id *round)
     return status ? status : is_done ? round_count(a, round, -1) : add_event(a, &event);
 }
 
-/* The run may succeed before its node receives the cancellation. */
+/* The run may succeed before its node receives the cancellation. A cleanup below it needs the rows of the round, which
+ * the end of the run makes. */
 static enum status cancel_single(struct apply *a, const struct id *execution)
 {
     struct open_run run;
+    bool has_cleanup = false;
     enum status status = need_open(a, execution, &run);
-    run.extras.no_dependents = 1;
-    if (!status)
-        status = save_open(a, &run);
+    if (!status && has_rule(a, RULE_CLEANUPS) && (run.extras.round_flags & RUN_CANCELS_ROUND) == 0)
+        status = state_has_cleanup_below(&a->view, NULL, run.serial, &has_cleanup, a->err);
+    if (status)
+        return status;
+    if (has_cleanup)
+        run.extras.round_flags |= RUN_CANCELS_ROUND;
+    else
+        run.extras.no_dependents = 1;
+    status = save_open(a, &run);
     return status ? status : cancel_open_run(a, &run, REASON_USER);
 }
 
@@ -114,9 +132,12 @@ enum status apply_round_cancel(struct apply *a)
         return status == STATUS_NOT_FOUND ? apply_refuse(a, status) : status;
     if (round.row.active == 0)
         return apply_refuse(a, STATUS_CONFLICT);
-    if (round.is_single || round.row.is_cancelled)
-        return round.is_single ? cancel_single(a, &round.id) : STATUS_OK;
-    round.row.is_cancelled = 1;
+    if (round.is_single)
+        return cancel_single(a, &round.id);
+    if (round.row.is_cancelled >= (has_rule(a, RULE_CLEANUPS) ? CANCEL_CLEANUPS : CANCEL_STEPS))
+        return STATUS_OK;
+    round.row.is_cancelled++;
+    round.row.cancel_cursor = 0;
     round.row.restarts++;
     status = save_round(a, &round.id, &round.row);
     return status ? status : round_begin_work(a, &round.id);

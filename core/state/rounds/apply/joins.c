@@ -2,6 +2,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "state/rounds/apply/cleanups.h"
 #include "state/rounds/apply/offers.h"
 #include "state/rounds/apply/pipelines.h"
 #include "state/rows/members.h"
@@ -330,6 +331,9 @@ static enum status end_waiting(struct apply *a, const struct id *round)
         status = row.active > 1 ? STATUS_NOT_FOUND : find_waiting(a, round, &step);
     if (status)
         return status == STATUS_NOT_FOUND ? STATUS_OK : status;
+    bool is_started;
+    if ((status = cleanup_end_wait(a, &step, &is_started)) || is_started)
+        return status;
     status = next_link(a, &parents_table, step.serial, (uint64_t)step.row.cursor, &parent);
     if (!status)
         status = load_step(a, round, parent, &missing);
@@ -355,7 +359,8 @@ static enum status follow_result(struct apply *a, const struct event_row *event,
     }
     if (status || !step_has_result(&step->row) || step->row.results != event->count)
         return status; /* a repair has begun since, whose result has an event of its own */
-    return visit_dependents(a, &arrival, budget, ret_is_done);
+    status = visit_dependents(a, &arrival, budget, ret_is_done);
+    return status || !*ret_is_done || !step->row.is_awaited ? status : cleanups_wake(a, step);
 }
 
 enum status follow_step(struct apply *a, const struct event_key *key, const struct event_row *event,

@@ -24,6 +24,9 @@ must_use enum status run_fill_params(struct apply *a, const struct job_spec *spe
 must_use enum status step_fits_trigger(struct apply *a, const struct job_spec *spec, const struct step *step,
                                        const struct trigger_cause *cause, bool *ret);
 must_use enum status round_give_outputs(struct apply *a, const struct id *round, struct bytes outputs);
+/* For each report on an attempt. Below level 4 it removes the outputs of a failure. Otherwise the round keeps them at
+ * once, because the run may end without a further report. */
+must_use enum status round_take_report(struct apply *a, const struct id *execution, struct run_report *report);
 /* A parent of a step, in another round. */
 struct source {
     uint64_t parent; /* 0: no parent, but the round that a replay repeats */
@@ -42,6 +45,8 @@ must_use enum status run_fill_askers(struct apply *a, struct open_run *run);
 /* --- resume.c, cancel.c --- */
 
 int64_t step_flags_of_repeat(enum repeat repeat);
+/* As step_start, for a step with STEP_IS_FORCED. */
+must_use enum status step_force_start(struct apply *a, struct step *step, const struct id *job, struct bytes parents);
 /* *ret_is_taken: the dependent waits in a resume, which has dealt with the result. */
 must_use enum status resume_arrive(struct apply *a, const struct step *arrived, uint64_t serial, bool *ret_is_taken);
 /* Does a part of the round's resume and cancel. An event DEPENDENTS without a job, with the count ROUND_GOES_ON, asks

@@ -178,7 +178,7 @@ static enum status survey_parents(struct apply *a, struct survey *s)
 /* --- the decision --- */
 
 /* The leader knows the ids only of jobs with rules, so the event has it. */
-static enum status force_start(struct apply *a, struct step *step, const struct id *job, struct bytes parents)
+enum status step_force_start(struct apply *a, struct step *step, const struct id *job, struct bytes parents)
 {
     const struct event_row start = {.kind = EVENT_START,
                                     .serial = (int64_t)step->serial,
@@ -228,7 +228,7 @@ static enum status decide(struct apply *a, const struct survey *s, const struct 
         return step_skip(a, step, VERDICT_NOT_PLANNED, 0, &(struct step_end){.status = RUN_SKIPPED}, job);
     if (!goes_on)
         return step_skip(a, step, s->verdict, s->parent, &s->end, &s->execution);
-    return (flags & STEP_IS_FORCED) != 0 ? force_start(a, step, job, parent_runs_bytes(&s->runs))
+    return (flags & STEP_IS_FORCED) != 0 ? step_force_start(a, step, job, parent_runs_bytes(&s->runs))
                                          : step_start(a, step, parent_runs_bytes(&s->runs));
 }
 

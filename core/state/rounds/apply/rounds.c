@@ -4,6 +4,7 @@
 
 #include "state/deadlines/apply_internal.h"
 #include "state/problems/classes.h"
+#include "state/rounds/apply/cleanups.h"
 #include "state/rounds/apply/pipelines.h"
 #include "state/rounds/apply/waits.h"
 
@@ -31,6 +32,10 @@ static enum status create_round(struct apply *a, const struct id *round, const s
     (void)snprintf(row.triggered_by, sizeof row.triggered_by, "%s", by != NULL ? by : "");
     if (run->trigger == TRIGGER_REPLAY && has_rule(a, RULE_STEPS_WAIT))
         row.repeated_ms = a->wall_ms; /* it may have the id of an old run */
+    if ((run->extras.round_flags & RUN_CANCELS_ROUND) != 0) {
+        row.is_cancelled = CANCEL_STEPS;
+        row.cancel_cursor = INT64_MAX;
+    }
     if (run->extras.link.size == sizeof row.link)
         memcpy(row.link, run->extras.link.data, sizeof row.link);
     enum status status = save_round(a, round, &row);
@@ -107,10 +112,12 @@ static enum status repair(struct apply *a, struct step *step, struct open_run *f
     row->open = count;
     row->delay_ms = 0;
     struct round_row round;
-    enum status status = need_round(a, &step->round, &round);
+    enum status status = cleanups_reopen(a, step);
+    if (status || (status = need_round(a, &step->round, &round)))
+        return status;
     round.restarts++;
     round.repeated_ms = has_rule(a, RULE_STEPS_WAIT) ? a->wall_ms : 0;
-    if (status || (status = save_round(a, &step->round, &round)) || (status = save_step(a, step)) ||
+    if ((status = save_round(a, &step->round, &round)) || (status = save_step(a, step)) ||
         (status = round_add_people(a, &step->round, first->extras.triggered_by)))
         return status;
     return round_count(a, &step->round, count);
@@ -438,10 +445,14 @@ static enum status note_in_round(struct apply *a, const struct step *step, const
     }
     if (!status)
         status = save_round(a, &step->round, &round);
-    if (status || (end->outputs.size == 0 && (round.value_bytes == 0 || step->row.end.status != RUN_PENDING)))
+    const bool is_failure = end->status != RUN_SUCCESS;
+    const bool keeps_outputs =
+        step->row.end.status != RUN_PENDING || (is_failure && (step->row.flags & STEP_KEEPS_OUTPUTS) != 0);
+    if (status || (end->outputs.size == 0 && (round.value_bytes == 0 || keeps_outputs)))
         return status;
-    return round_put_values(a, &round_outputs_table, &step->round, step->serial,
-                            &(struct values_row){.list = end->outputs});
+    return round_put_values(
+        a, &round_outputs_table, &step->round, step->serial,
+        &(struct values_row){.list = end->outputs, .is_of_failure = is_failure && end->outputs.size > 0});
 }
 
 /* Before anything that can end other runs, because `run` borrows from a buffer that they use. */
@@ -468,6 +479,7 @@ static enum status end_in_step(struct apply *a, const struct open_run *run, stru
     if (status)
         return status;
     const struct step_end before = step.row.end;
+    step.row.flags &= ~(int64_t)STEP_KEEPS_OUTPUTS;
     take_end(&step.row, run, result);
     if (has_rule(a, RULE_PROBLEMS))
         note_missed_part(&step.row, run, &before, &result->end);

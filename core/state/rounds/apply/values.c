@@ -9,7 +9,8 @@ enum status round_put_values(struct apply *a, const struct row_table *table, con
     struct round_row head;
     enum status status = row_get_or_zeros(&a->view, key, &old, a->err);
     const size_t old_size = old.list.size;
-    if (status || (texts_equal(old.list, row->list) && id_compare(&old.from, &row->from) == 0))
+    if (status || (texts_equal(old.list, row->list) && id_compare(&old.from, &row->from) == 0 &&
+                   old.is_of_failure == row->is_of_failure))
         return status;
     status = row->list.size > 0 ? apply_put(a, key, row) : apply_delete(a, key);
     if (status || (status = need_round(a, round, &head)))
@@ -132,6 +133,31 @@ enum status run_fill_params(struct apply *a, const struct job_spec *spec, const 
     return status;
 }
 
+/* --- outputs of a failure --- */
+
+enum status round_take_report(struct apply *a, const struct id *execution, struct run_report *report)
+{
+    struct open_run run;
+    struct step step;
+    if (report->outputs.size == 0 || report->outcome == RUN_SUCCESS)
+        return STATUS_OK;
+    if (!has_rule(a, RULE_OUTPUTS_OF_FAILURE) || report->kind != REPORT_FINISHED) {
+        report->outputs = (struct bytes){NULL, 0};
+        return STATUS_OK;
+    }
+    enum status status = apply_get(a, KEY(&open_table, execution), &run);
+    if (status || (run.extras.round_flags & STEP_HAS_ROW) == 0)
+        return or_absent(status); /* a host may report after the end of the run */
+    const struct id round = id_is_zero(&run.extras.round) ? *execution : run.extras.round;
+    if ((status = need_step(a, &round, run.serial, &step)))
+        return status;
+    step.row.flags |= STEP_KEEPS_OUTPUTS;
+    status = save_step(a, &step);
+    return status ? status
+                  : round_put_values(a, &round_outputs_table, &round, step.serial,
+                                     &(struct values_row){.list = report->outputs, .is_of_failure = 1});
+}
+
 /* --- outputs that a trigger gives --- */
 
 /* Takes "job_ID." from the name, and finds the outputs that the job has in the round. NOT_FOUND: it is deleted. */
@@ -214,7 +240,7 @@ static enum status take_outputs(struct taking *t, const struct id *from, uint64_
 {
     struct apply *a = t->a;
     struct buffer *list = &a->state->scratch;
-    struct values_row known;
+    struct values_row known, original;
     struct bytes outputs;
     t->budget -= READ_BYTES;
     enum status status = row_get_or_zeros(&t->a->view, KEY(&round_outputs_table, t->round, serial), &known, a->err);
@@ -222,10 +248,12 @@ static enum status take_outputs(struct taking *t, const struct id *from, uint64_
         return status;
     status = state_get_outputs(&t->a->view, from, serial, &outputs, a->err);
     if (status || outputs.size == 0 || (t->budget -= (int64_t)outputs.size) < 0 ||
-        (status = apply_keep(a, list, outputs)))
+        (status = apply_keep(a, list, outputs)) ||
+        (status = apply_need(a, KEY(&round_outputs_table, from, serial), &original)))
         return status;
-    return round_put_values(a, &round_outputs_table, t->round, serial,
-                            &(struct values_row){.list = buffer_bytes(list), .from = *rank});
+    return round_put_values(
+        a, &round_outputs_table, t->round, serial,
+        &(struct values_row){.list = buffer_bytes(list), .from = *rank, .is_of_failure = original.is_of_failure});
 }
 
 static enum status take_all_outputs(struct taking *t, const struct id *from)

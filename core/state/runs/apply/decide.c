@@ -5,6 +5,7 @@
 #include "state/calls/calls.h"
 #include "state/copies/apply/copies.h"
 #include "state/deadlines/apply_internal.h"
+#include "state/rounds/apply/cleanups.h"
 #include "state/rounds/apply/offers.h"
 #include "state/rounds/apply/waits.h"
 #include "state/rounds/values.h"
@@ -403,7 +404,8 @@ static enum status take_step(struct apply *a, struct triggering *t, const struct
     t->waits_for_pause = has_rule(a, RULE_STEPS_WAIT) && t->cause.paused_ms > t->asked_ms;
     if (round.is_restored && t->skipped_as == REASON_NONE)
         t->skipped_as = REASON_RESTORED;
-    if (round.is_cancelled && t->skipped_as == REASON_NONE)
+    if (round.is_cancelled >= (t->spec->rules.is_cleanup ? CANCEL_CLEANUPS : CANCEL_STEPS) &&
+        t->skipped_as == REASON_NONE)
         t->skipped_as = REASON_ROUND_CANCELLED;
     return status == STATUS_NOT_FOUND ? apply_missing(a, KEY(&rounds_table, &start->round)) : status;
 }
@@ -481,6 +483,13 @@ static enum status answer_for_disabled(struct apply *a, struct triggering *t)
 
 static enum status create_runs(struct apply *a, struct triggering *t)
 {
+    const struct job_rules *rules = &t->spec->rules;
+    if ((rules->is_cleanup || rules->has_not_failed) && !id_is_zero(&t->start.round) && t->skipped_as == REASON_NONE) {
+        bool runs;
+        const enum status status = cleanup_admit(a, t->spec, &t->start, &runs);
+        if (status || !runs)
+            return status;
+    }
     const bool is_step = !id_is_zero(&t->start.round) && t->cause.trigger != TRIGGER_REPLAY;
     if (is_step && t->command->reason == REASON_CALENDAR)
         return round_pass_over(a, &t->start, REASON_CALENDAR);

@@ -257,7 +257,7 @@ static bool report_fits(const struct open_run *run, const struct run_report *rep
     return report->kind > REPORT_HANDLE || run->phase == PHASE_ASSIGNED || attaches;
 }
 
-static enum status report_one(struct apply *a, const struct run_report *report)
+static enum status report_one(struct apply *a, struct run_report *report)
 {
     struct open_run run;
     struct job_marks marks;
@@ -274,8 +274,7 @@ static enum status report_one(struct apply *a, const struct run_report *report)
         return note_attached(a, &run, report);
     if (report->kind == REPORT_WAITS)
         return note_wait(a, &run, report->reason);
-    status = need_marks(a, run.serial, &marks);
-    if (status)
+    if ((status = round_take_report(a, &run.execution, report)) || (status = need_marks(a, run.serial, &marks)))
         return status;
     if (report->kind == REPORT_DETACHED || (report->kind == REPORT_RELEASED && run_has_handle(&run)))
         return leave_attempt(a, &run, &marks, report);

@@ -19,13 +19,13 @@ function usePreview(path, body) {
   const [preview, setPreview] = useState(null);
   useEffect(() => {
     const stop = new AbortController();
-    call("POST", `${path}?dry_run=true`, JSON.parse(asked), {signal: stop.signal}).then(({steps, is_truncated: isCut}) => setPreview({steps, isCut}), (error) => stop.signal.aborted || setPreview({error}));
+    call("POST", `${path}?dry_run=true`, JSON.parse(asked), {signal: stop.signal}).then(({steps, warnings, is_truncated: isCut}) => setPreview({steps, warnings, isCut}), (error) => stop.signal.aborted || setPreview({error}));
     return () => stop.abort();
   }, [path, asked]);
   return preview;
 }
 
-function Preview({steps, isCut}) {
+function Preview({steps, warnings = [], isCut}) {
   const changed = steps.filter((step) => step.changed && ["run", "follow"].includes(step.action));
   const lacking = steps.filter((step) => step.missing_outputs?.length > 0);
   const names = (all) => some(all.map(nameOf), NAMED);
@@ -39,6 +39,7 @@ function Preview({steps, isCut}) {
     isCut && h("p", {className: "quiet"}, "The round has more steps than this preview."),
     lacking.length > 0 && h("p", {className: "notice"}, h("strong", null, `Missing outputs: ${some([...new Set(lacking.flatMap((step) => step.missing_outputs))], NAMED)}.`), ` Without them, ${names(lacking)} will fail.`),
     changed.length > 0 && h("p", {className: "notice"}, h("strong", null, `Changed since this round: ${names(changed)}.`), " Jobs run as they are now."),
+    warnings.map((text) => h("p", {key: text, className: "notice"}, text)),
   );
 }
 
@@ -58,7 +59,7 @@ export function Resume({round, from = null, done = null, onClose}) {
   const title = done ? `Mark ${done.job_name} as done?` : from ? `Resume from ${from.job_name}?` : "Resume this round?";
   return h(Ask, {title, action: done ? "Mark it and resume" : "Resume it", isReady: Boolean(preview?.steps), onConfirm: send, onClose},
     h("p", null, done && `${done.job_name} does not run, and counts as a success. `, `The round of ${exactly(Date.parse(round.scheduled_time), now())} keeps its parameters, outputs and due time.`),
-    (Array.isArray(declared) ? declared : Object.keys(declared)).map((name) =>
+    (Array.isArray(declared) ? declared : Object.keys(declared)).map((name) => name.replace("?", "")).map((name) =>
       h(Field, {key: name, label: `Output ${name}`, help: "Without it, a step that uses it fails."}, (common) =>
         h("textarea", {...common, rows: 1, onChange: (event) => setOutputs({...outputs, [name]: event.target.value})}),
       ),

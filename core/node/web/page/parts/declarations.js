@@ -96,7 +96,7 @@ export function PipelineFields({job, set, errorOf}) {
   return h("details", {className: "field", open: isUsed || Boolean(errorOf(...PIPELINE_FIELDS)) || undefined},
     h("summary", null, "Parameters, outputs, approval, calls"),
     h(Declarations, {params: job.params, errorOf, onChange: (next) => set("params", next)}),
-    h(Parsed, {label: "Outputs, one a line", help: `${help} Jobs below use \${output:${job.name || "job"}.name}.`, value: job.outputs, toLines: outputLines, fromLines: readOutputs, ...own("outputs")}),
+    h(Parsed, {label: "Outputs, one a line", help: `${help} Write name? for an optional one. Jobs below use \${output:${job.name || "job"}.name}, or .name:-default.`, value: job.outputs, toLines: outputLines, fromLines: readOutputs, ...own("outputs")}),
     (["shell", "kubernetes"].includes(job.executor) || job.skip_exit_codes) &&
       h(Parsed, {label: "Exit codes that skip the steps below", help: "The run counts as a success.", value: job.skip_exit_codes, toLines: (codes) => [[].concat(codes || []).join(", ")], fromLines: readCodes, ...own("skip_exit_codes")}),
     h(ApprovalFields, {approval: job.approval, ...own("approval")}),

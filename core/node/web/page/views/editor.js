@@ -276,7 +276,7 @@ function More({job, isFresh, set, setJob, errorOf}) {
     h(Some, {legend: "Not in the times of", known: calendars, chosen: job.exclude, onChange: (next) => set("exclude", next)}),
     h(Some, {legend: "Only in the times of", known: calendars, chosen: job.only, onChange: (next) => set("only", next)}),
     !job.ping && h(Names, {label: "Locks, one a line", help: "Runs of jobs with the same lock wait for each other.", value: job.locks, ...lists("locks")}),
-    h(Parsed, {label: "Runs after these jobs, one a line", help: "After their success. \"report failed\" or \"report any\" is for another end.", value: job.depends_on, toLines: parentLines, fromLines: readParents, error: errorOf("depends_on"), onChange: (next) => setJob(withParents(job, next, isFresh))}),
+    h(Parsed, {label: "Runs after these jobs, one a line", help: "After their success. Add a word for another end, as in \"report failed\": failed, any, always (a cleanup), or not_failed (also if it had nothing to do).", value: job.depends_on, toLines: parentLines, fromLines: readParents, error: errorOf("depends_on"), onChange: (next) => setJob(withParents(job, next, isFresh))}),
     OTHER_CONTROLS.map((control) => h(Control, {key: control.name, control, job, set, errorOf})),
   );
 }

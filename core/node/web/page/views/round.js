@@ -34,7 +34,7 @@ function facts(round, now) {
 
 function stepFacts(step, steps, now) {
   const ms = elapsed(step, now);
-  const ends = {failed: " (if it fails)", any: " (after any end)"};
+  const ends = {failed: " (if it fails)", any: " (if it succeeds or fails)", always: " (always)", not_failed: " (also if it has nothing to do)"};
   const parents = step.parents.slice(0, LINKED).map((i) => h(Fragment, null, h(StepLink, {step: steps[i]}), ends[{...step.conditions}[i]]));
   const more = step.parents.length - parents.length + (step.other_parents || 0);
   return [
@@ -103,7 +103,7 @@ function useSpan(steps, now) {
 function Cancel({round, onClose}) {
   const cancel = () => act("POST", `rounds/${round.id}/cancel`, undefined, () => say("The round is cancelled. Steps that run were asked to end."));
   return h(Confirm, {title: "Cancel this round?", action: "Cancel it", otherwise: "Let it run", onConfirm: cancel, onClose},
-    h("p", null, "Steps that run or wait are cancelled, and no further step starts, also none that follows any end. You can resume the round later."),
+    h("p", null, "Steps that run or wait are cancelled, and no further step starts. Steps with \"always\" still run, until you cancel a second time. You can resume the round later."),
   );
 }
 
