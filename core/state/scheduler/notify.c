@@ -50,6 +50,13 @@ static bool is_echo(const struct scheduler *s, const struct rules *notifier, con
            notifier_chooses(s, notifier, event->source);
 }
 
+/* A job that a person has disabled owes no message (alerts.c). If a pause has dropped one, its next failure is told. */
+static bool is_never_owed(struct scheduler *s, const struct pending_event *event)
+{
+    const struct job *job = scheduler_job(s, event->serial);
+    return event->names_problem && job != NULL && !job->enabled && !job->disabled_itself;
+}
+
 /* Events that waited behind a message that was given up are outdated: the notifier owes the present state instead. */
 static bool wants(struct scheduler *s, const struct rules *notifier, const struct pending_event *event)
 {
@@ -73,7 +80,7 @@ static bool wants(struct scheduler *s, const struct rules *notifier, const struc
     if ((event->closes != 0 && !ends_its_troubles(notifier, event)) || is_echo(s, notifier, event))
         return false;
     return (notifier->given.tells >> event->kind & 1) != 0 &&
-           (!event->is_repeat || notifier->given.tells_repeats != 0) &&
+           (!event->is_repeat || notifier->given.tells_repeats != 0 || (alert == NULL && is_never_owed(s, event))) &&
            !job_is_paused(s, event->serial, event->at_ms, &ignored) && notifier_chooses(s, notifier, event->serial);
 }
 

@@ -28,9 +28,15 @@ def is_about(problem, work):
     return problem["params"].get("region", "eu") == work.region and since <= work.time <= instant(problem["scheduled_time"])
 
 
+def is_being_repaired(story, work):
+    """A trigger repairs the round in which this step was blocked. The step is judged when that has ended."""
+    return work.job.parent and not story.ledger.attempts(work) and any(
+        other.line == work.line and other.time > work.time and story.ledger.may_repair(other) for other in story.in_progress)
+
+
 def violations(story, problems):
     missing = {work: story.ledger.is_missing(work) for work in story.ledger.work}
-    owed = [work for work, answer in missing.items() if answer == YES and work not in story.in_progress]
+    owed = [work for work, answer in missing.items() if answer == YES and work not in story.in_progress and not is_being_repaired(story, work)]
     yield from (f"no problem shows missing work: {describe(work)}" for work in owed if not any(is_about(problem, work) for problem in problems))
     for problem in (problem for problem in problems if problem["kind"] in ABOUT_WORK):
         yield from has_causes(problem, [work for work, answer in missing.items() if answer >= MAYBE])

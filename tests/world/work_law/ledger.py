@@ -225,6 +225,10 @@ class Ledger:
                 return NO
         return Answer(YES - max(self.is_done(work), self.is_covered(work), work.dismissed, self.is_unwanted(work)))
 
+    def may_be_lost(self, attempt):
+        span = Span(attempt.started.begin, attempt.ended.end)
+        return self.met("absent", attempt.machine, span) or (attempt.machine.startswith("node") and self.met("outage", None, span))
+
     def doubled(self):
         """The work that succeeded more often than it was asked for. A lost machine explains that, too."""
         for work in self.work:
@@ -232,6 +236,6 @@ class Ledger:
             if len(successes) < 2:
                 continue
             asked = sum((other.line, other.time) == (work.line, work.time) for other in self.work)
-            lost = sum(self.met("absent", one.machine, Span(one.started.begin, one.ended.end)) for one in successes)
+            lost = sum(self.may_be_lost(one) for one in successes)
             if len(successes) > asked + lost:
                 yield work
