@@ -74,6 +74,20 @@ class Files(TestCase):
 
 
 class Page(PageCase):
+    def test_try_again_corrects_a_value(self):
+        with Node() as node:
+            node.create(name="export", schedule="@manually", params={"region": {"default": "eu"}, "mode": {"default": "full"}}, command='test "$CHRONOS_PARAM_REGION" = us')
+            node.ended(node.trigger("export", params={"region": "uss"})["id"])
+            page = self.show(node)
+            page.press("Try again: " + node.get("/api/v1/problems").json["problems"][0]["subject"])
+            page.press("Correct a value")
+            page.write("region", "us")
+            page.write("Why was the value wrong?", "a typo")
+            page.sees("corrects region=uss to region=us;")
+            page.until("return !document.querySelector('dialog [type=submit]').disabled")
+            page.press("Run this plan")
+            page.sees("Everything runs as planned")
+
     def test_overview(self):
         with Node() as node:
             page = self.show(node)

@@ -60,10 +60,12 @@ static void show_preview(struct invocation *invocation, const cJSON *answer, con
     int shown = 0;
     buffer_appendf(out, "%" PRId64 " run%s would start", total, total == 1 ? "" : "s");
     if (left_out > 0)
-        buffer_appendf(out,
-                       "; %" PRId64
-                       " more time%s left out: done already, not reported by an absent host, or excluded by a calendar",
-                       left_out, left_out == 1 ? " is" : "s are");
+        buffer_appendf(
+            out,
+            "; %" PRId64
+            " more time%s left out: %sdone already, not reported by an absent host, or excluded by a calendar",
+            left_out, left_out == 1 ? " is" : "s are",
+            json_get(answer, "warnings") != NULL ? "named in a warning, " : "");
     buffer_append_char(out, '\n');
     cJSON_ArrayForEach(due_time, due_times) {
         if (!cJSON_IsString(due_time) ||
@@ -84,6 +86,8 @@ static int show_begun(struct invocation *invocation, const cJSON *answer)
     int64_t total = json_get_int(answer, "total", 0);
     if (invocation->format == FORMAT_NAME)
         buffer_appendf(&invocation->out, "%s\n", id != NULL ? id : "?");
+    else if (id == NULL && json_get(answer, "warnings") != NULL)
+        buffer_append_string(&invocation->out, "0 runs\n");
     else if (id == NULL)
         buffer_append_string(
             &invocation->out,
@@ -126,6 +130,7 @@ static int send(struct invocation *invocation, const char *reference, const stru
         show_preview(invocation, answer, zone);
     else
         code = show_begun(invocation, answer);
+    show_warnings(NULL, json_get(answer, "warnings"));
     advise_failed(answer);
     if ((json_get_int(answer, "left_out", 0) > 0 || json_get_int(answer, "total", 0) == 0) &&
         rollout_is_used(invocation, reference))

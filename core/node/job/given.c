@@ -195,6 +195,36 @@ enum status given_read(struct state_view *view, uint64_t serial, const struct sc
     return status;
 }
 
+static enum status read_taken(const struct taken *t, cJSON *given, struct buffer *ret, struct error *err)
+{
+    struct params *params = NULL;
+    for (cJSON *item = given->child, *next; item != NULL; item = next) {
+        next = item->next;
+        if (cJSON_GetObjectItem(t->declarations, item->string) == NULL) /* in any case */
+            cJSON_Delete(cJSON_DetachItemViaPointer(given, item));
+    }
+    enum status status = params_compile(t->declarations, &params, err);
+    if (status == STATUS_OK)
+        status = params_read(params, given, false, ret, err);
+    if (status == STATUS_OK)
+        params_mark_distinct(params, ret);
+    params_free(params);
+    return status;
+}
+
+enum status given_read_taken(struct state_view *view, uint64_t serial, const cJSON *params, struct buffer *ret,
+                             struct error *err)
+{
+    cJSON *given = cJSON_Duplicate(params, true);
+    struct taken taken;
+    enum status status = taken_init(&taken, view, serial, NULL, err);
+    if (status == STATUS_OK)
+        status = given != NULL ? read_taken(&taken, given, ret, err) : error_no_memory(err);
+    taken_deinit(&taken);
+    cJSON_Delete(given);
+    return status;
+}
+
 /* --- for forms --- */
 
 static void write_outputs(struct taken *t, struct bytes uses, struct json_writer *w)

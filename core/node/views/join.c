@@ -5,7 +5,7 @@
 
 #include "lib/base/codec.h"
 #include "node/job/dependencies.h"
-#include "state/tables.h"
+#include "state/rounds/joined.h"
 
 enum { ROUNDS_SHOWN_MAX = 10, PARENTS_SHOWN_MAX = 100 };
 
@@ -16,6 +16,14 @@ struct joining {
     int64_t collection; /* `round` of the job's tally */
     uint32_t round_count;
     struct id rounds[ROUNDS_SHOWN_MAX];
+    uint64_t serial;
+    /* Of a join whose parents have parameters: unused ends, with different values, and those that are being written. */
+    uint32_t set_count;
+    struct waiting_set {
+        uint64_t values;
+        struct buffer params;
+    } sets[ROUNDS_SHOWN_MAX];
+    const struct waiting_set *set;
     struct error *err;
 };
 
@@ -27,12 +35,45 @@ static enum status collect_rounds(struct joining *j, uint64_t serial)
     return rows_end(&rows, STATUS_OK);
 }
 
+static enum status collect_sets(struct joining *j)
+{
+    struct rows rows = rows_of(j->view, KEY(&joined_ends_table, j->serial), j->err);
+    struct joined_end end;
+    enum status status = STATUS_OK;
+    while (!status && j->set_count < ROUNDS_SHOWN_MAX && rows_next(&rows, &end)) {
+        struct waiting_set *set = j->sets;
+        while (set < j->sets + j->set_count && set->values != end.values)
+            set++;
+        if (!joined_end_is_fresh(&end) || set < j->sets + j->set_count)
+            continue;
+        j->set_count++;
+        set->values = end.values;
+        buffer_init(&set->params, ENTRY_SIZE_MAX);
+        buffer_append(&set->params, end.params.data, end.params.size);
+        status = set->params.failed ? error_no_memory(j->err) : STATUS_OK;
+    }
+    return rows_end(&rows, status);
+}
+
+static enum status find_end_of_set(struct joining *j, uint64_t parent, struct parent_end *ret)
+{
+    struct rows rows = rows_of(j->view, KEY(&joined_ends_table, j->serial, parent), j->err);
+    struct joined_end end;
+    while (rows_next(&rows, &end))
+        if (joined_end_is_fresh(&end) && (end.values == 0 || j->set->values != 0) &&
+            values_agree(end.params, buffer_bytes(&j->set->params)))
+            *ret = (struct parent_end){(enum run_status)end.link.end.status, end.link.scheduled_ms, end.execution};
+    return rows_end(&rows, STATUS_OK);
+}
+
 /* The end of the parent in the round, or (NULL) in the collection. ret->status PENDING: there is none. */
 static enum status find_end(struct joining *j, const struct id *round, const struct found_link *parent,
                             struct parent_end *ret)
 {
     struct step_row step;
     *ret = (struct parent_end){.status = RUN_PENDING};
+    if (j->set != NULL)
+        return find_end_of_set(j, parent->serial, ret);
     if (round == NULL) {
         if (parent->collection != 0 && parent->collection == j->collection)
             *ret = parent->end;
@@ -89,6 +130,8 @@ static enum status write_round(struct joining *j, const struct id *round)
 {
     json_object_begin(&j->w);
     write_id(&j->w, "round", round);
+    if (j->set != NULL && j->set->values != 0)
+        values_write(&j->w, "params", buffer_bytes(&j->set->params));
     enum status status = write_parents(j, round, true);
     if (status == STATUS_OK)
         status = write_parents(j, round, false);
@@ -96,28 +139,37 @@ static enum status write_round(struct joining *j, const struct id *round)
     return status;
 }
 
+static enum status write_join(struct joining *j, const struct job_tally *tally, struct buffer *out)
+{
+    j->collection = tally->round;
+    enum status status = list_links(j->view, &parents_table, j->serial, DEPENDS_ON_MAX, &j->parents, j->err);
+    buffer_append_string(out, ",\"join\":");
+    json_array_begin(&j->w);
+    for (uint32_t i = 0; i < j->round_count && status == STATUS_OK; i++)
+        status = write_round(j, &j->rounds[i]);
+    if (status == STATUS_OK && tally->collected > 0)
+        status = write_round(j, NULL);
+    for (j->set = j->sets; j->set < j->sets + j->set_count && status == STATUS_OK; j->set++)
+        status = write_round(j, NULL);
+    json_array_end(&j->w);
+    free(j->parents.items);
+    return status;
+}
+
 enum status job_join_append(struct state_view *view, uint64_t serial, struct buffer *out, struct error *err)
 {
-    struct joining j = {.view = view, .w = json_writer_on(out), .err = err};
     struct job_tally tally = {.collected = 0};
     struct job_spec spec;
     enum status status = state_get_spec(view, serial, &spec, err);
     if (status != STATUS_OK || spec.rules.depends_count < 2 || spec.rules.depends_any)
         return status;
+    struct joining j = {.view = view, .w = json_writer_on(out), .serial = serial, .err = err};
     status = state_get_tally(view, serial, &tally, err);
-    if (status == STATUS_OK)
-        status = collect_rounds(&j, serial);
-    if (status != STATUS_OK || (j.round_count == 0 && tally.collected == 0))
-        return status;
-    j.collection = tally.round;
-    status = list_links(view, &parents_table, serial, DEPENDS_ON_MAX, &j.parents, err);
-    buffer_append_string(out, ",\"join\":");
-    json_array_begin(&j.w);
-    for (uint32_t i = 0; i < j.round_count && status == STATUS_OK; i++)
-        status = write_round(&j, &j.rounds[i]);
-    if (status == STATUS_OK && tally.collected > 0)
-        status = write_round(&j, NULL);
-    json_array_end(&j.w);
-    free(j.parents.items);
+    if (status == STATUS_OK && (status = collect_rounds(&j, serial)) == STATUS_OK)
+        status = collect_sets(&j);
+    if (status == STATUS_OK && (j.round_count + j.set_count > 0 || tally.collected > 0))
+        status = write_join(&j, &tally, out);
+    for (uint32_t i = 0; i < j.set_count; i++)
+        buffer_deinit(&j.sets[i].params);
     return status;
 }

@@ -99,23 +99,50 @@ static void write_hosts(const struct writing *p)
     node_list_json(p->w, "nodes", p->problem->nodes);
 }
 
+static enum status write_blocked(const struct writing *p, uint64_t serial)
+{
+    struct job_spec spec;
+    if (!scope_has_job(p->view, serial, p->reader->scope))
+        return STATUS_OK;
+    const enum status status = state_get_spec(p->view, serial, &spec, p->err);
+    if (status == STATUS_OK)
+        json_string(p->w, spec.name);
+    return or_absent(status);
+}
+
+/* A backfill gives the steps that it blocks no problems, so the round of its newest time names them. */
+static enum status write_blocked_steps(const struct writing *p, uint32_t left)
+{
+    const struct problem_key *key = &p->problem->key;
+    struct rows rows = rows_of(p->view, KEY(&steps_table, &p->part->round), p->err);
+    struct step_row step;
+    enum status status = STATUS_OK;
+    while (status == STATUS_OK && left > 0 && rows_next(&rows, &step)) {
+        const uint64_t serial = key_number(&rows.key, 1);
+        bool is_listed = false;
+        if (step.end.reason != REASON_PARENT || step.end.is_planned || (uint64_t)step.end.culprit != key->serial)
+            continue;
+        left--;
+        status = row_exists(p->view, KEY(&blocked_jobs_table, key->serial, key->values, serial), &is_listed, p->err);
+        if (status == STATUS_OK && !is_listed)
+            status = write_blocked(p, serial);
+    }
+    return rows_end(&rows, status);
+}
+
 static enum status write_blocks(const struct writing *p)
 {
     const struct problem_key *key = &p->problem->key;
     struct rows rows = rows_of(p->view, KEY(&blocked_jobs_table, key->serial, key->values), p->err);
     const bool may_block = key->kind <= PROBLEM_TIMES && key->variant == 0;
-    struct job_spec spec;
+    uint32_t left = may_block ? BLOCKS_SHOWN_MAX : 0;
     enum status status = STATUS_OK;
     json_key(p->w, "blocks");
     json_array_begin(p->w);
-    for (uint32_t i = 0; may_block && i < BLOCKS_SHOWN_MAX && status == STATUS_OK && rows_next_key(&rows); i++) {
-        const uint64_t serial = key_number(&rows.key, 2);
-        if (!scope_has_job(p->view, serial, p->reader->scope))
-            continue;
-        status = state_get_spec(p->view, serial, &spec, p->err);
-        if (status == STATUS_OK)
-            json_string(p->w, spec.name);
-    }
+    for (; left > 0 && status == STATUS_OK && rows_next_key(&rows); left--)
+        status = write_blocked(p, key_number(&rows.key, 2));
+    if (status == STATUS_OK && key->kind == PROBLEM_TIMES)
+        status = write_blocked_steps(p, left);
     json_array_end(p->w);
     return rows_end(&rows, status);
 }
@@ -152,7 +179,7 @@ static void write_params(struct json_writer *w, struct bytes params)
     json_object_end(w);
 }
 
-/* For a problem whose newest time had no run of its own. */
+/* For a problem whose newest time had no run of its own, or one with corrected values. */
 static void write_first_params(const struct writing *p)
 {
     struct execution_row run;
@@ -168,14 +195,15 @@ static enum status write_run(const struct writing *p)
     char *output = NULL;
     bool is_there = true;
     enum status status = state_get_execution(p->view, &p->part->execution, &run, p->err);
-    if (status == STATUS_NOT_FOUND && p->problem->key.values != 0)
-        write_first_params(p);
-    else
+    const bool has_others = p->problem->key.kind <= PROBLEM_TIMES && values_key(run.params) != p->problem->key.values;
+    if (!has_others)
         write_params(p->w, run.params);
     if (status == STATUS_OK)
         status = ended_text(&run, ENDED_OUTPUT, &output, p->err);
     else if (status == STATUS_NOT_FOUND)
         status = row_exists(p->view, KEY(&open_table, &p->part->execution), &is_there, p->err);
+    if (has_others)
+        write_first_params(p);
     if (status == STATUS_OK && output != NULL && output[0] == '\0') {
         free(output);
         output = NULL;
@@ -206,8 +234,9 @@ static void write_help(const struct writing *p)
     struct job_spec spec = {.serial = 0};
     struct error ignored; /* problem_owner_read has read this row */
     const bool is_job = !p->owner->is_notifier && !state_get_spec(p->view, p->owner->serial, &spec, &ignored);
-    const bool is_hidden = has_hidden_cause(p);
-    const bool can_retry = is_job && kind <= PROBLEM_CALLS && spec.rules.ping_grace_ms <= 0 && !is_hidden;
+    const bool is_hidden = has_hidden_cause(p), is_unpaired = p->part->reason == REASON_VALUES_DIFFER;
+    const bool can_retry =
+        is_job && kind <= PROBLEM_CALLS && spec.rules.ping_grace_ms <= 0 && !is_hidden && !is_unpaired;
     const bool is_lost = can_retry && work_may_be_done(p->part->status, p->part->reason);
     const char *words = "job get", *operand = p->owner->name;
     char text[ID_TEXT_SIZE + JOB_NAME_TEXT_SIZE + 64], round[ID_TEXT_SIZE];
@@ -231,6 +260,8 @@ static void write_help(const struct writing *p)
     } else if (kind == PROBLEM_HELD) {
         words = spec.rules.hosts.size > 0 ? "host" : "node";
         operand = "list";
+    } else if (is_unpaired) {
+        words = "job get";
     } else if (!id_is_zero(&p->part->round) && !is_hidden) {
         words = "round get";
         operand = round;

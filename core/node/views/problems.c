@@ -281,6 +281,8 @@ static void say_miss(char text[HEALTH_REASON_SIZE], struct state_view *view, con
     const struct bytes hosts = has_hosts ? document_member_text(run.json, "error") : (struct bytes){NULL, 0};
     if (hosts.size > 0) {
         say(text, "%.*s", (int)hosts.size, (const char *)hosts.data);
+    } else if (part->reason == REASON_VALUES_DIFFER) {
+        say(text, "skipped, because %s", part->error);
     } else if (part->reason == REASON_APPROVAL_TIMEOUT) {
         say(text, "nobody approved its run in time");
     } else {

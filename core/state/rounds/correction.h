@@ -11,7 +11,11 @@ enum { COMMAND_FIELD_CORRECTION = COMMAND_FIELD_OWN /* of ROUND_RESUME: a row of
 enum { CORRECTION_COMMENT_MAX = 400 };
 
 /* Numbers are on disk. */
-enum step_correction { CORRECTION_NONE, CORRECTION_OPEN, CORRECTION_DONE /* the step had succeeded with it */ };
+enum step_correction {
+    CORRECTION_NONE,
+    CORRECTION_OPEN,  /* it has the new values, and stands for the work with its first ones */
+    CORRECTION_TAKEN, /* it has the new values, and lacked no work of its own */
+};
 
 /* The row of corrections_table: all corrections of a round together. */
 struct correction {

@@ -1,5 +1,8 @@
 #include "state/rounds/joined.h"
 
+#include "lib/base/codec.h"
+#include "lib/base/json_get.h"
+#include "state/jobs/selection.h"
 #include "state/rows/record_internal.h"
 
 /* Tags are on disk: append only. */
@@ -48,3 +51,82 @@ const struct row_table joined_ends_table = {
     .is_possible = end_is_possible,
     .needs = {&parents_table, {0, 1}, "the join has no such parent"},
 };
+
+/* --- parameters --- */
+
+static void drop_indistinct(const cJSON *declarations, struct buffer *params)
+{
+    size_t size = 0;
+    struct value next = {.name = NULL};
+    for (bool has_next = values_next(buffer_bytes(params), &next); has_next;) {
+        const struct value at = next;
+        const size_t value_size = (size_t)(at.text - at.name) + strlen(at.text) + 1;
+        has_next = values_next(buffer_bytes(params), &next);
+        if (!at.is_distinct && cJSON_IsFalse(json_get(cJSON_GetObjectItem(declarations, at.name), "distinct")))
+            continue;
+        memmove(params->data + size, at.name, value_size);
+        size += value_size;
+    }
+    params->size = size;
+}
+
+static enum status drop_indistinct_of(struct state_view *view, uint64_t serial, struct buffer *params,
+                                      struct error *err)
+{
+    static const char member[] = "\"distinct\":false";
+    struct job_spec spec;
+    struct job_row job;
+    enum status status = state_get_spec(view, serial, &spec, err);
+    if (status || (status = state_get_job(view, &spec.id, &job, err)))
+        return or_absent(status);
+    const struct bytes text = document_member(job.document, "params");
+    if (text.size == 0 || memmem(text.data, text.size, member, sizeof member - 1) == NULL)
+        return STATUS_OK;
+    cJSON *declarations = document_member_parse(job.document, "params");
+    if (declarations == NULL)
+        return error_no_memory(err);
+    drop_indistinct(declarations, params);
+    cJSON_Delete(declarations);
+    return STATUS_OK;
+}
+
+/* A step that had no run has the values of the first one. */
+enum status state_get_paired_params(struct state_view *view, const struct round *round, uint64_t parent,
+                                    struct buffer *ret, struct error *err)
+{
+    const uint64_t first = (uint64_t)round->row.first;
+    struct bytes params;
+    buffer_clear(ret);
+    enum status status = state_get_step_params(view, round, parent, &params, err);
+    if (!status && params.size == 0 && first != parent)
+        status = state_get_step_params(view, round, first, &params, err);
+    if (status || params.size == 0)
+        return status;
+    buffer_append(ret, params.data, params.size);
+    if (ret->failed)
+        return error_no_memory(err);
+    status = drop_indistinct_of(view, parent, ret, err);
+    return status || first == parent ? status : drop_indistinct_of(view, first, ret, err);
+}
+
+/* --- the runs of a backfill --- */
+
+void joined_run_encode(const struct joined_run *run, struct buffer *out)
+{
+    put_i64(out, run->due_ms);
+    put_blob(out, run->params.data, run->params.size);
+    put_blob(out, run->sources.data, run->sources.size);
+    put_blob(out, run->outputs.data, run->outputs.size);
+}
+
+bool joined_run_at(struct bytes joined, int64_t position, struct joined_run *ret)
+{
+    struct reader r = reader_of(joined.data, joined.size);
+    for (int64_t i = 0; i <= position && !r.failed; i++) {
+        ret->due_ms = take_i64(&r);
+        ret->params = take_blob(&r);
+        ret->sources = take_blob(&r);
+        ret->outputs = take_blob(&r);
+    }
+    return position >= 0 && !r.failed;
+}

@@ -29,6 +29,7 @@ struct planner {
     uint32_t count, links_read;
     struct node *first, *last; /* the queue: all whose action is not KEEP */
     bool has_left_out;         /* lost work */
+    uint64_t unpaired;         /* serial of a join whose parents have different values; 0: none */
     uint64_t settled;          /* serial of a step without a success whose hosts lack nothing; 0: none */
 };
 
@@ -215,6 +216,10 @@ static enum status plan_if_broken(struct planner *p, struct node *node, enum rep
         node->status == STEP_NOT_PLANNED)
         return STATUS_OK;
     enum status status = node->end.reason == REASON_PARENT ? is_blocked(p, node, &stays) : STATUS_OK;
+    if (node->end.reason == REASON_VALUES_DIFFER) {
+        p->unpaired = node->planned.serial;
+        return STATUS_OK;
+    }
     if (status || stays || (status = state_get_spec(p->view, node->planned.serial, &spec, p->err)))
         return or_end(status);
     if (spec.enabled || run_status_is_failure((enum run_status)node->status) || node->end.reason == REASON_USER ||
@@ -286,6 +291,10 @@ static enum status plan_partial(struct planner *p, const struct resume_request *
         return status;
     if (p->has_left_out)
         return error_set_field(p->err, STATUS_CONFLICT, "/include_lost", "%s", lost_work_refusal);
+    if (p->unpaired != 0)
+        return fail_at_job(p, STATUS_CONFLICT, p->unpaired,
+                           "has parents with different values, so it cannot run; trigger the parent that lacks the "
+                           "value (job trigger PARENT -p NAME=VALUE), or dismiss the problem");
     if (p->settled != 0)
         return fail_at_job(p, STATUS_CONFLICT, p->settled,
                            "has no host that lacks its work in this round; mark the step as done (round resume "

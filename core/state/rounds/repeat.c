@@ -1,6 +1,7 @@
 /* What a resume, a retry and a replay need to know about the work that they repeat (state/rounds/resume.h). */
 #include "state/jobs/selection.h"
 #include "state/retention/history.h"
+#include "state/rounds/correction.h"
 #include "state/rounds/resume.h"
 #include "state/rows/members.h"
 
@@ -38,7 +39,7 @@ enum status state_count_hosts_of_step(struct state_view *view, const struct roun
     status = state_find_run_with_hosts(view, step, &work.run, err);
     if (status || id_is_zero(&work.run) || (status = state_get_step_params(view, round, serial, &params, err)))
         return status;
-    work.values = values_key(params);
+    work.values = step_work_values(step, params);
     return state_count_missing_hosts(view, &work, ret, err);
 }
 

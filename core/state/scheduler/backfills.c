@@ -3,6 +3,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "state/rounds/joined.h"
 #include "state/scheduler/scheduler_internal.h"
 #include "state/tables.h"
 
@@ -14,7 +15,7 @@ struct backfill_run {
     struct row_key key;
     struct id id, job;
     uint64_t serial;
-    struct backfill_row row; /* left_out points behind the struct */
+    struct backfill_row row; /* left_out and joined point behind the struct */
     bool in_flight;
 };
 
@@ -30,7 +31,7 @@ void backfills_clear(struct scheduler *s)
 
 static enum status keep(struct scheduler *s, const struct row_key *key, const struct backfill_row *row, bool in_flight)
 {
-    struct backfill_run *backfill = calloc(1, sizeof *backfill + row->left_out.size);
+    struct backfill_run *backfill = calloc(1, sizeof *backfill + row->left_out.size + row->joined.size);
     if (backfill == NULL)
         return STATUS_NO_MEMORY;
     backfill->key = *key;
@@ -43,6 +44,9 @@ static enum status keep(struct scheduler *s, const struct row_key *key, const st
     backfill->row.left_out.data = backfill + 1;
     if (row->left_out.size > 0)
         memcpy(backfill + 1, row->left_out.data, row->left_out.size);
+    backfill->row.joined.data = (char *)(backfill + 1) + row->left_out.size;
+    if (row->joined.size > 0)
+        memcpy((char *)(backfill + 1) + row->left_out.size, row->joined.data, row->joined.size);
     if (map_put(&s->backfills, backfill->key.bytes, backfill->key.size, backfill, NULL) == STATUS_OK)
         return STATUS_OK;
     free(backfill);
@@ -89,7 +93,8 @@ static int64_t room_for(const struct job *job, const struct backfill_run *backfi
 {
     const struct backfill_row *row = &backfill->row;
     int64_t parallel, most;
-    if (backfill->in_flight || row->stopped_ms != 0 || job == NULL || job->schedule == NULL || job->in_flight)
+    if (backfill->in_flight || row->stopped_ms != 0 || job == NULL ||
+        (job->schedule == NULL && row->joined.size == 0) || job->in_flight)
         return 0;
     if (job->concurrency != CONCURRENCY_ALLOW)
         return job->active == 0 && row->active == 0 ? 1 : 0; /* `active` also counts rounds with steps left */
@@ -139,6 +144,18 @@ static void take_due_times(struct scheduler *s, struct job *job, const struct ba
     }
 }
 
+/* The cursor passes a time with its last item. */
+static void take_joined_run(struct scheduler *s, struct job *job, const struct backfill_row *row,
+                            struct backfill_due_time *due_times, struct backfill *command, int64_t now_ms)
+{
+    struct joined_run run, next;
+    if (!joined_run_at(row->joined, command->row.position++, &run))
+        return;
+    const bool has_more = joined_run_at(row->joined, command->row.position, &next) && next.due_ms == run.due_ms;
+    command->row.cursor_ms = run.due_ms - has_more;
+    add_due_time(s, job, run.due_ms, due_times, command, now_ms);
+}
+
 void backfills_propose(struct scheduler *s, int64_t now_ms)
 {
     struct backfill_run *backfill;
@@ -164,7 +181,10 @@ void backfills_propose(struct scheduler *s, int64_t now_ms)
                                            .total = backfill->row.total,
                                            .cursor_ms = backfill->row.cursor_ms,
                                            .position = backfill->row.position}};
-        take_due_times(s, job, &backfill->row, room, due_times, &command, now_ms);
+        if (backfill->row.joined.size > 0)
+            take_joined_run(s, job, &backfill->row, due_times, &command, now_ms);
+        else
+            take_due_times(s, job, &backfill->row, room, due_times, &command, now_ms);
         struct flight *flight = flight_begin(s, COMMAND_BACKFILL);
         if (flight == NULL || !flight_add(flight, (union flight_item){.execution = backfill->id}))
             return;

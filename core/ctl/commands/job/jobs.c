@@ -1,12 +1,11 @@
 /* Commands for jobs: list, get, delete, enable, disable, upcoming; and validate-schedule. */
 #include "ctl/commands/job/jobs.h"
+#include "ctl/commands/round/steps.h"
 
 #include <inttypes.h>
 #include <stdio.h>
 #include <string.h>
 
-#include "lib/base/clock.h"
-#include "lib/base/json.h"
 #include "ctl/client/resolve.h"
 #include "ctl/client/rest.h"
 #include "ctl/commands/commands.h"
@@ -15,9 +14,11 @@
 #include "ctl/commands/job/open_runs.h"
 #include "ctl/commands/job/times.h"
 #include "ctl/commands/problem/problems.h"
+#include "ctl/commands/selection.h"
 #include "ctl/terminal/show.h"
 #include "ctl/terminal/text.h"
-#include "ctl/commands/selection.h"
+#include "lib/base/clock.h"
+#include "lib/base/json.h"
 #include "lib/base/json_get.h"
 
 enum { LONG_LIST = 10000, UPCOMING_SHOWN = 5, KEY_WIDTH = 18 };
@@ -261,6 +262,10 @@ static void append_join(const cJSON *rounds, struct buffer *out)
     cJSON_ArrayForEach(round, rounds) {
         const cJSON *has = json_get(round, "has"), *waits = json_get(round, "waits_for");
         buffer_append_string(out, round != rounds->child ? "; " : "");
+        if (json_get(round, "params") != NULL) {
+            step_values_append(json_get(round, "params"), out);
+            buffer_append_string(out, ": ");
+        }
         cJSON_ArrayForEach(item, has) {
             const char *job = json_get_string(item, "job"), *status = json_get_string(item, "status"),
                        *time = json_get_string(item, "scheduled_time");

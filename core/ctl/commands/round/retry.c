@@ -6,11 +6,13 @@
 #include "ctl/client/rest.h"
 #include "ctl/commands/commands.h"
 #include "ctl/commands/executions.h"
+#include "ctl/commands/job/flags.h"
 #include "ctl/commands/job/jobs.h"
 #include "ctl/commands/round/round.h"
 #include "ctl/terminal/text.h"
 #include "lib/base/json.h"
 #include "lib/base/json_get.h"
+#include "lib/base/limits.h"
 
 enum { PROBLEMS_SHOWN_MAX = 50 };
 
@@ -102,19 +104,43 @@ static bool take_needed(struct invocation *invocation, const char *target, struc
     return i < OPTION_COUNT;
 }
 
-static enum status post_retry(struct invocation *invocation, const char *path, bool is_dry,
+/* `correction` has the further members of the body. */
+static enum status post_retry(struct invocation *invocation, const char *path, bool is_dry, const cJSON *correction,
                               const bool given[OPTION_COUNT], struct response *ret, struct error *err)
 {
-    char body[96];
-    (void)snprintf(body, sizeof body, "{\"force\": %s, \"include_lost\": %s, \"all\": %s}", given[0] ? "true" : "false",
-                   given[1] ? "true" : "false", given[2] ? "true" : "false");
+    const cJSON *member;
+    struct buffer body;
+    buffer_init(&body, ENTRY_SIZE_MAX);
+    struct json_writer w = json_writer_on(&body);
+    json_object_begin(&w);
+    for (size_t i = 0; i < OPTION_COUNT; i++)
+        json_member_bool(&w, options[i].member, given[i]);
+    cJSON_ArrayForEach(member, correction) {
+        json_key(&w, member->string);
+        json_tree(&w, member);
+    }
+    json_object_end(&w);
     const struct request request = {
-        .method = "POST", .path = path, .body = body, .repeatable = is_dry, .once = !is_dry};
-    return client_call(invocation->client, &request, ret, err);
+        .method = "POST", .path = path, .body = body.data, .repeatable = is_dry, .once = !is_dry};
+    const enum status status = body.failed ? error_set(err, body.failed, "the parameters are too large")
+                                           : client_call(invocation->client, &request, ret, err);
+    buffer_deinit(&body);
+    return status;
+}
+
+static int read_correction(const struct arguments *arguments, cJSON *body)
+{
+    const char *comment = arguments_text(arguments, "comment");
+    struct error err;
+    if (arguments_has(arguments, "param") && comment == NULL)
+        return complain_usage("--param corrects a value, and needs --comment TEXT: say why the value was wrong");
+    if (body == NULL || (comment != NULL && cJSON_AddStringToObject(body, "comment", comment) == NULL))
+        return complain_no_memory();
+    return job_flags_pairs(arguments, "param", body, "params", &err) ? complain_usage("%s", err.message) : EXIT_CODE_OK;
 }
 
 /* A dry run asks again with each option that the retry needs. */
-static int send_retry(struct invocation *invocation, bool is_dry, cJSON **ret)
+static int send_retry(struct invocation *invocation, bool is_dry, const cJSON *correction, cJSON **ret)
 {
     char target[REFERENCE_SIZE];
     bool given[OPTION_COUNT];
@@ -129,7 +155,7 @@ static int send_retry(struct invocation *invocation, bool is_dry, cJSON **ret)
     for (size_t i = 0; i < OPTION_COUNT; i++)
         given[i] = arguments_switch(&invocation->arguments, options[i].flag, false);
     api_path(&path, collection, target, is_dry ? "/retry?dry_run=true" : "/retry");
-    while (!(status = post_retry(invocation, path.data, is_dry, given, &response, &err)) && is_dry &&
+    while (!(status = post_retry(invocation, path.data, is_dry, correction, given, &response, &err)) && is_dry &&
            response.status == 409 && take_needed(invocation, target, &response, given))
         response_deinit(&response);
     buffer_deinit(&path);
@@ -226,7 +252,11 @@ static int run_retry(struct invocation *invocation)
     cJSON *answer = NULL;
     if (is_dry && waits)
         return complain_usage("--dry-run starts nothing that --wait could wait for");
-    int code = send_retry(invocation, is_dry, &answer);
+    cJSON *correction = cJSON_CreateObject();
+    int code = read_correction(&invocation->arguments, correction);
+    if (code == EXIT_CODE_OK)
+        code = send_retry(invocation, is_dry, correction, &answer);
+    cJSON_Delete(correction);
     if (code != EXIT_CODE_OK)
         return code;
     if (!waits || invocation->format == FORMAT_TABLE)
@@ -244,6 +274,8 @@ static const struct flag retry_flags[] = {
     {"all", 0, FLAG_SWITCH, NULL, "each problem of the job"},
     {"force", 0, FLAG_SWITCH, NULL, "even if the job has succeeded for a later time"},
     {"include-lost", 0, FLAG_SWITCH, NULL, "also lost and unknown work, which may have been done"},
+    {"param", 'p', FLAG_LIST, "NAME=VALUE", "correct a value; a success closes the problem"},
+    {"comment", 0, FLAG_TEXT, "TEXT", "why, for the audit log; --param needs it"},
     {"dry-run", 0, FLAG_SWITCH, NULL, "show the plan, start nothing"},
     {"wait", 0, FLAG_SWITCH, NULL, "follow the work to its end; exit code 4 if some of it does not succeed"},
     END_OF_FLAGS,
@@ -274,5 +306,6 @@ const struct command command_retry = {
                "Examples:\n"
                "  chronosctl retry backup --dry-run\n"
                "  chronosctl retry backup --wait\n"
-               "  chronosctl retry invoice --all --force\n",
+               "  chronosctl retry invoice --all --force\n"
+               "  chronosctl retry export -p region=us --comment \"the trigger had a typo\"\n",
 };

@@ -18,8 +18,9 @@
 #include "node/job/field_errors.h"
 #include "node/job/given.h"
 #include "node/job/read_member.h"
-#include "node/views/timetable.h"
-#include "state/rounds/read.h"
+#include "node/views/backfill/joins.h"
+#include "state/level.h"
+#include "state/rounds/joined.h"
 #include "state/tables.h"
 
 #define BACKFILL_ID_PREFIX "backfill_"
@@ -52,6 +53,9 @@ struct filling {
     struct id job_id, id;
     int64_t total, left;          /* due times of the schedule; those that get a run */
     struct buffer left_out, text; /* text: the answer to a preview */
+    bool is_join;
+    struct buffer joined; /* then: as in struct backfill_row */
+    struct job_warnings warnings;
 };
 
 static void filling_deinit(struct change *change)
@@ -63,6 +67,8 @@ static void filling_deinit(struct change *change)
     buffer_deinit(&filling->wanted);
     buffer_deinit(&filling->left_out);
     buffer_deinit(&filling->text);
+    buffer_deinit(&filling->joined);
+    job_warnings_deinit(&filling->warnings);
 }
 
 /* --- the request --- */
@@ -99,6 +105,8 @@ static enum status read_range(struct change *change, const struct http_request *
     (void)err;
     buffer_init(&filling->left_out, BACKFILL_ROW_MAX);
     buffer_init(&filling->text, API_ANSWER_MAX);
+    buffer_init(&filling->joined, JOINED_BYTES_MAX);
+    job_warnings_init(&filling->warnings);
     filling->zones = scheduler_zone_loader(change->api->config.scheduler);
     filling->body = change_take_body(change);
     filling->from_ms = read_time(&fields, "from");
@@ -326,12 +334,60 @@ static enum status walk_due_times(struct filling *filling, const struct era *era
     return filling->left_out.failed == STATUS_OK ? STATUS_OK : error_no_memory(err);
 }
 
+static enum status find_own_times(struct filling *filling, const struct timetable *timetable, const struct era *era,
+                                  const struct era_calendars *calendars, struct json_writer *list, struct error *err)
+{
+    struct done_due_times done = {.times = NULL};
+    enum status status = find_wanted(filling, timetable, err);
+    if (status == STATUS_OK && !filling->with_done)
+        status = find_done(filling, timetable, &done, err);
+    if (status == STATUS_OK && !filling->with_done && !filling->has_other_params)
+        status = find_reported(filling, timetable, era, &done, err);
+    sort_done(&done);
+    if (status == STATUS_OK)
+        status = walk_due_times(filling, era, calendars, &done, list, err);
+    free(done.times);
+    return status;
+}
+
+static enum status find_joined_times(struct filling *filling, const struct timetable *timetable,
+                                     const struct era_calendars *calendars, struct json_writer *list, struct error *err)
+{
+    struct join_backfill plan = {.from_ms = filling->from_ms,
+                                 .to_ms = filling->to_ms,
+                                 .with_done = filling->with_done,
+                                 .params = buffer_bytes(&filling->given.params),
+                                 .scope = &filling->change.caller->scope,
+                                 .zones = filling->zones,
+                                 .calendars = calendars,
+                                 .runs = &filling->joined,
+                                 .warnings = &filling->warnings};
+    struct joined_run run;
+    const enum status status = join_backfill_plan(&plan, timetable->view, timetable->spec.serial, err);
+    filling->left = plan.count;
+    filling->total = plan.count + plan.left_out;
+    for (int64_t i = 0; status == STATUS_OK && list != NULL && joined_run_at(buffer_bytes(&filling->joined), i, &run);
+         i++)
+        json_time(list, run.due_ms);
+    return status;
+}
+
+static enum status find_is_join(struct filling *filling, const struct timetable *timetable, struct error *err)
+{
+    struct job_spec spec;
+    uint32_t level = 0;
+    enum status status = state_get_feature_level(timetable->view, &level, err);
+    if (status == STATUS_OK)
+        status = state_get_spec(timetable->view, timetable->spec.serial, &spec, err);
+    filling->is_join = status == STATUS_OK && level >= LEVEL_POLICY && spec_is_backfilled_as_join(&spec);
+    return status;
+}
+
 static enum status find_due_times(struct filling *filling, struct state_view *view, struct json_writer *list,
                                   struct error *err)
 {
     struct timetable timetable;
     struct era_calendars calendars = {.zone = NULL};
-    struct done_due_times done = {.times = NULL};
     enum status status = timetable_open(&timetable, view, filling->change.match.params[0], filling->zones, err);
     if (status != STATUS_OK)
         return status;
@@ -346,15 +402,13 @@ static enum status find_due_times(struct filling *filling, struct state_view *vi
     if (status == STATUS_OK)
         status = era_calendars_open(&timetable, newest, &calendars, err);
     if (status == STATUS_OK)
-        status = find_wanted(filling, &timetable, err);
-    if (status == STATUS_OK && !filling->with_done)
-        status = find_done(filling, &timetable, &done, err);
-    if (status == STATUS_OK && !filling->with_done && !filling->has_other_params)
-        status = find_reported(filling, &timetable, newest, &done, err);
-    sort_done(&done);
+        status = find_is_join(filling, &timetable, err);
     if (status == STATUS_OK)
-        status = walk_due_times(filling, newest, &calendars, &done, list, err);
-    free(done.times);
+        status = filling->is_join ? find_joined_times(filling, &timetable, &calendars, list, err)
+                                  : find_own_times(filling, &timetable, newest, &calendars, list, err);
+    if (status == STATUS_OK && filling->left > 0 && !filling->no_dependents)
+        status = warn_of_left_out_joins(&filling->warnings, view, timetable.spec.serial, &filling->change.caller->scope,
+                                        err);
     era_calendars_close(&calendars);
     timetable_close(&timetable);
     return status;
@@ -372,6 +426,8 @@ static enum status list_due_times(struct filling *filling, struct state_view *vi
     json_member_int(&w, "left_out", filling->total - filling->left);
     write_failed(&w, filling);
     json_object_end(&w);
+    if (!job_warnings_empty(&filling->warnings))
+        job_warnings_append(&filling->warnings, &filling->text);
     return status;
 }
 
@@ -449,13 +505,14 @@ static struct backfill_row row_of(const struct filling *filling)
     return (struct backfill_row){.from_ms = filling->from_ms,
                                  .to_ms = filling->to_ms,
                                  .parallel = filling->parallel,
-                                 .total = filling->total,
+                                 .total = filling->is_join ? filling->left : filling->total,
                                  .cursor_ms = filling->from_ms - 1,
                                  .no_dependents = filling->no_dependents,
                                  .with_done = (filling->with_done || filling->has_other_params) && filling->is_on_hosts,
                                  .most_active = filling->most_active,
                                  .params = buffer_bytes(&filling->given.params),
-                                 .left_out = buffer_bytes(&filling->left_out)};
+                                 .left_out = buffer_bytes(&filling->left_out),
+                                 .joined = buffer_bytes(&filling->joined)};
 }
 
 /* --- begin --- */
@@ -532,6 +589,8 @@ static enum status answer_begun(struct change *change, struct state_view *view, 
         answer_write_id(BACKFILL_ID_PREFIX, &change->result.id, change->out);
     else
         write_backfill(&w, &filling->id, &row, filling);
+    if (!change->is_replay && !job_warnings_empty(&filling->warnings))
+        job_warnings_append(&filling->warnings, change->out);
     return STATUS_OK;
 }
 

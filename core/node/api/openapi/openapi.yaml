@@ -1429,6 +1429,7 @@ types:
     failed?: integer - runs that ended without success
     params?: map of any
     failed_rounds?: list of ExecutionId - as in BackfillPreview; only when it begins
+    warnings?: list of text - likewise
     stopped?: BackfillStop - it starts no more runs
   BackfillStop:
     reason: Reason
@@ -1443,6 +1444,7 @@ types:
     total: integer
     left_out: integer
     failed_rounds?: list of ExecutionId - of times that are left out although a later step failed; at most 50
+    warnings?: list of text - joins that are left out; of a join, the times that a parent lacks
 
   # --- calls ---
   NewCall:
@@ -1715,6 +1717,8 @@ types:
     force?: boolean - also if the job has succeeded for a later time
     include_lost?: boolean - also lost and unknown work, which may have been done
     all?: boolean - each problem of the job
+    params?: map of any - corrects these values; a success closes the problem
+    comment?: text - for the audit log, at most 400 bytes; required with `params`
   RetryPlan:
     job_name: text or null
     plan: list of text - what runs, for people
@@ -2397,6 +2401,7 @@ types:
     round: ExecutionId or null - null for ends that it has collected from several rounds
     has: list of JoinedEnd - at most 100
     waits_for: list of text - at most 100 names
+    params?: map of any - the values that it waits with, unless they are the defaults
   JoinedEnd:
     job: text
     status: RunStatus

@@ -15,6 +15,7 @@
 
 struct retrying {
     struct change change;
+    cJSON *body; /* NULL: none */
     struct retry_request request;
     struct health_reader reader;
     bool is_planned;
@@ -25,6 +26,20 @@ struct retrying {
     struct buffer rounds, executions; /* ids */
     int64_t calls;
 };
+
+static void read_correction(const struct fields *body, struct retry_request *request)
+{
+    const cJSON *params = field_get(body, "params");
+    request->comment = field_string(body, "comment", "");
+    request->params = cJSON_GetArraySize(params) > 0 ? params : NULL;
+    if (params != NULL && !cJSON_IsObject(params))
+        field_refuse(body, "params", "must be an object: {\"NAME\": VALUE}");
+    else if (strlen(request->comment) > CORRECTION_COMMENT_MAX)
+        field_refuse(body, "comment", "must have at most %d bytes", CORRECTION_COMMENT_MAX);
+    else if (request->params != NULL && request->comment[strspn(request->comment, " \t\r\n")] == '\0' &&
+             body->errors->count == 0)
+        field_refuse(body, "comment", "is required with params: say why the values were wrong");
+}
 
 static enum status read_retry(struct change *change, const struct http_request *request, struct error *err)
 {
@@ -40,6 +55,8 @@ static enum status read_retry(struct change *change, const struct http_request *
                                         .job = operand,
                                         .reader = &r->reader,
                                         .zones = scheduler_zone_loader(change->api->config.scheduler)};
+    read_correction(&change->body, &r->request);
+    r->body = change_take_body(change);
     if (r->request.target == RETRY_OF_PROBLEM &&
         !id_parse(PROBLEM_ID_PREFIX, operand.data, operand.size, &r->request.id))
         return error_set(err, STATUS_NOT_FOUND, "this is no id of a problem; those begin with " PROBLEM_ID_PREFIX);
@@ -49,6 +66,7 @@ static enum status read_retry(struct change *change, const struct http_request *
 static void deinit(struct change *change)
 {
     struct retrying *r = (struct retrying *)change;
+    cJSON_Delete(r->body);
     retry_plan_deinit(&r->plan);
     health_reader_deinit(&r->reader);
     buffer_deinit(&r->rounds);
@@ -188,18 +206,37 @@ static void encode_run(struct retrying *r, const struct retry_action *action)
     trigger_cause_encode(&cause, change->command);
 }
 
+static void describe_correction(struct retrying *r, const struct audit_target *target)
+{
+    struct buffer before, after;
+    buffer_init(&before, API_ANSWER_MAX);
+    buffer_init(&after, API_ANSWER_MAX);
+    struct json_writer w = json_writer_on(&before);
+    json_object_begin(&w);
+    values_write(&w, "params", buffer_bytes(&r->plan.corrected));
+    json_object_end(&w);
+    w = json_writer_on(&after);
+    json_tree(&w, r->body);
+    change_audit_texts(&r->change, target, &before, &after);
+    buffer_deinit(&before);
+    buffer_deinit(&after);
+}
+
 static void describe(struct retrying *r)
 {
     static const char *const types[] = {"problem", "job", "round"};
     static const char *const prefixes[] = {PROBLEM_ID_PREFIX, JOB_ID_PREFIX, EXECUTION_ID_PREFIX};
     const struct retry_request *request = &r->request;
-    const struct audit_side asked = {r->change.json, r->change.json};
+    const struct audit_side asked = {r->body, r->body};
     const bool has_job = !id_is_zero(&r->plan.job);
     char id[ID_TEXT_SIZE];
     id_format(prefixes[request->target], request->target == RETRY_OF_JOB ? &r->plan.job : &request->id, id);
     const struct audit_target target = {types[request->target], id, has_job ? &r->plan.job : NULL,
                                         has_job ? r->plan.job_name : NULL};
-    change_audit(&r->change, &target, NULL, r->change.json != NULL ? &asked : NULL);
+    if (request->params != NULL)
+        describe_correction(r, &target);
+    else
+        change_audit(&r->change, &target, NULL, r->body != NULL ? &asked : NULL);
 }
 
 static enum status build_retry(struct change *change, struct state_view *view, struct error *err)
@@ -248,10 +285,10 @@ static enum status judge_action(struct change *change, struct state_view *view, 
 }
 
 #define RETRY                                                                                                          \
-    .query = CHANGE_NAMES("dry_run"), .fields = CHANGE_NAMES("force", "include_lost", "all"), .http_status = 200,      \
-    .level = LEVEL_POLICY, .read = read_retry, .build = build_retry, .applied = judge_action, .answer = answer_retry,  \
-    .refusal = "the job or its round has changed meanwhile; retry again", .size = sizeof(struct retrying),             \
-    .deinit = deinit, .has_own_views = true
+    .query = CHANGE_NAMES("dry_run"), .fields = CHANGE_NAMES("force", "include_lost", "all", "params", "comment"),     \
+    .http_status = 200, .level = LEVEL_POLICY, .read = read_retry, .build = build_retry, .applied = judge_action,      \
+    .answer = answer_retry, .refusal = "the job or its round has changed meanwhile; retry again",                      \
+    .size = sizeof(struct retrying), .deinit = deinit, .has_own_views = true
 
 static const struct change_type of_problem = {RETRY, .action = "problem.retry", .variant = RETRY_OF_PROBLEM};
 static const struct change_type of_job = {RETRY, .action = "job.retry", .variant = RETRY_OF_JOB};

@@ -94,7 +94,7 @@ static enum status prepare_resume(struct round_change *change, struct round_read
     if (status == STATUS_OK)
         status = check_marks(change, r);
     if (status == STATUS_OK)
-        status = plan_words_add_resume(&change->words, r, &plan);
+        status = plan_words_add_resume(&change->words, r, &plan, NULL);
     if (status == STATUS_OK && change->change.is_dry_run)
         status = round_write_plan(r, graph, request, &plan, &w);
     else if (status == STATUS_OK)

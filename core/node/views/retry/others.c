@@ -2,6 +2,7 @@
 #include "node/views/retry/plan_internal.h"
 #include "node/views/timetable.h"
 #include "state/retention/history.h"
+#include "state/rounds/joined.h"
 #include "state/rows/members.h"
 #include "state/runs/ended.h"
 
@@ -65,6 +66,22 @@ static enum status walk_backfill(struct retry_planner *p, uint64_t serial, int64
     return status;
 }
 
+static enum status refuse_for_backfill(struct retry_planner *p)
+{
+    return error_set(p->err, STATUS_CONFLICT,
+                     "an active backfill will still run this work; wait for its end, or cancel it (job backfill)");
+}
+
+static enum status check_joined_runs(struct retry_planner *p, const struct work_key *work,
+                                     const struct backfill_row *row)
+{
+    struct joined_run run;
+    for (int64_t i = row->position; joined_run_at(row->joined, i, &run) && run.due_ms <= work->due_ms; i++)
+        if (run.due_ms == work->due_ms && values_key(run.params) == work->values)
+            return refuse_for_backfill(p);
+    return STATUS_OK;
+}
+
 static enum status check_backfill(struct retry_planner *p, uint64_t serial, const struct id *id, int64_t due_ms,
                                   struct backfill_row *row)
 {
@@ -78,8 +95,7 @@ static enum status check_backfill(struct retry_planner *p, uint64_t serial, cons
     const uint8_t *bits = row->left_out.data;
     if (position / 8 < row->left_out.size && (bits[position / 8] >> position % 8 & 1) != 0)
         return STATUS_OK;
-    return error_set(p->err, STATUS_CONFLICT,
-                     "an active backfill will still run this work; wait for its end, or cancel it (job backfill)");
+    return refuse_for_backfill(p);
 }
 
 enum status check_backfills(struct retry_planner *p, const struct work_key *work, uint64_t of_job)
@@ -89,8 +105,11 @@ enum status check_backfills(struct retry_planner *p, const struct work_key *work
     enum status status = STATUS_OK;
     while (!status && rows_next(&rows, &row)) {
         const struct id id = key_id(&rows.key, 1);
-        if (row.stopped_ms == 0 && row.cursor_ms < work->due_ms && work->due_ms <= row.to_ms &&
-            values_key(row.params) == work->values && (of_job == work->serial || !row.no_dependents))
+        if (row.stopped_ms != 0 || row.cursor_ms >= work->due_ms || (of_job != work->serial && row.no_dependents))
+            continue;
+        if (row.joined.size > 0)
+            status = check_joined_runs(p, work, &row);
+        else if (work->due_ms <= row.to_ms && values_key(row.params) == work->values)
             status = check_backfill(p, of_job, &id, work->due_ms, &row);
     }
     return rows_end(&rows, status);

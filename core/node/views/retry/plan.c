@@ -186,6 +186,10 @@ static enum status plan_calls(struct retry_planner *p, const struct problem *pro
 
 static enum status plan_own_work(struct retry_planner *p, const struct problem *problem, const char *job)
 {
+    if (problem->key.kind == PROBLEM_CALLS && p->request->params != NULL)
+        return error_set(
+            p->err, STATUS_CONFLICT,
+            "a retry cannot correct calls; add each call again, with its key and the right values (call add)");
     if (problem->key.kind == PROBLEM_CALLS)
         return plan_calls(p, problem, job);
     return problem->key.kind == PROBLEM_TIMES ? plan_times(p, problem) : plan_newest(p, problem);
@@ -285,6 +289,10 @@ static enum status plan_job(struct retry_planner *p)
     if (!status && found.count == 0)
         status =
             error_set(p->err, STATUS_CONFLICT, "the job %s has no unfinished work; trigger it for a new run", name);
+    if (!status && found.count > 1 && p->request->params != NULL)
+        status = error_set(p->err, STATUS_CONFLICT,
+                           "the job %s has %u problems, and a correction is for one; name it by its id (problem list)",
+                           name, found.count);
     if (!status && found.count > 1 && !p->request->takes_all)
         status =
             error_set_field(p->err, STATUS_CONFLICT, "/all",
@@ -362,6 +370,7 @@ enum status retry_plan_init(struct retry_plan *plan, struct state_view *view, co
     *plan = (struct retry_plan){.count = 0};
     plan_words_init(&plan->words);
     plan->words.reader = request->reader;
+    buffer_init(&plan->corrected, RUN_PARAMS_BYTES_MAX);
     buffer_init(&plan->call_keys, RETRY_KEYS_SHOWN_MAX * (CALL_KEY_MAX + 1) + 1);
     const enum status status = request->target == RETRY_OF_PROBLEM ? plan_named_problem(&p)
                                : request->target == RETRY_OF_JOB   ? plan_job(&p)
@@ -387,6 +396,7 @@ void retry_plan_deinit(struct retry_plan *plan)
     }
     free(plan->actions);
     plan_words_deinit(&plan->words);
+    buffer_deinit(&plan->corrected);
     buffer_deinit(&plan->call_keys);
     *plan = (struct retry_plan){.count = 0};
 }

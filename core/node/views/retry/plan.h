@@ -19,6 +19,8 @@ struct retry_request {
     struct id id;     /* of the problem or the round */
     struct bytes job; /* its name or id */
     bool force, includes_lost, takes_all;
+    const cJSON *params; /* an object with the values to correct (state/rounds/correction.h); NULL: none */
+    const char *comment; /* with `params` */
     const struct health_reader *reader; /* with the caller's scope */
     struct zone_loader zones;
 };
@@ -44,6 +46,7 @@ struct retry_plan {
     struct retry_action *actions;
     uint32_t count, capacity;
     struct plan_words words;
+    struct buffer corrected;           /* values: those that `params` replace, in the first round */
     struct buffer call_keys;           /* texts: the first ones */
     struct id job;                     /* of the target; of a round, its first job. Zero: it is deleted */
     char job_name[JOB_NAME_TEXT_SIZE]; /* likewise */

@@ -3,6 +3,7 @@
 #define CHRONOS_NODE_VIEWS_RETRY_PLAN_INTERNAL_H
 
 #include "node/views/retry/plan.h"
+#include "state/rounds/correction.h"
 
 struct retry_planner {
     struct retry_plan *plan;
@@ -44,6 +45,18 @@ must_use enum status plan_completion(struct retry_planner *p, struct round_reade
 /* CONFLICT: only drained hosts lack the work. Warns if others do, too. */
 must_use enum status check_drained(struct retry_planner *p, const struct host_work *work,
                                    const struct missing_hosts *hosts);
+
+/* --- correction.c --- */
+
+struct planned_correction {
+    struct correction row; /* borrows from the buffers */
+    struct buffer before, after;
+};
+/* Checks the request's `params` for this resume, and says in the plan what they change. INVALID with a field; CONFLICT.
+ * Call planned_correction_deinit also after an error. */
+must_use enum status plan_correction(struct retry_planner *p, struct round_reader *r, const struct resume_plan *plan,
+                                     struct planned_correction *ret);
+void planned_correction_deinit(struct planned_correction *correction); /* accepts a zeroed one */
 
 /* --- others.c --- */
 

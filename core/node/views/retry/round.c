@@ -21,7 +21,7 @@ static enum status read_key(struct round_reader *r, uint64_t serial, struct step
     enum status status = state_next_step(r->view, &r->round, serial - 1, &serial, ret_step, r->err);
     if (status || (status = state_get_step_params(r->view, &r->round, serial, &params, r->err)))
         return status;
-    *ret = (struct work_key){serial, values_key(params), ret_step->scheduled_ms};
+    *ret = (struct work_key){serial, step_work_values(ret_step, params), ret_step->scheduled_ms};
     return STATUS_OK;
 }
 
@@ -173,19 +173,35 @@ static enum status check_steps(struct survey *s, const struct resume_plan *plan)
 
 /* --- the action --- */
 
-static enum status add_resume(struct retry_planner *p, struct round_reader *r, const struct resume_request *request,
-                              const struct resume_plan *plan)
+/* `correction` NULL: none. */
+static enum status add_action(struct retry_planner *p, struct round_reader *r, const struct resume_request *request,
+                              const struct resume_plan *plan, const struct correction *correction)
 {
     struct retry_action *action = plan_add_action(p->plan);
     if (action == NULL)
         return error_no_memory(p->err);
     action->round = r->round.id;
     round_resume_encode(&r->round, request, plan, &action->command);
+    if (correction != NULL)
+        correction_encode(correction, &action->command);
     for (const struct resume_step *step = plan->steps; step < plan->steps + plan->count; step++)
         if (step->is_overtaken &&
             (step->action == RESUME_RUN || (step->action == RESUME_FOLLOW && request->mark_count > 0)))
             p->overtaken = step->serial;
-    return plan_words_add_resume(&p->plan->words, r, plan);
+    return plan_words_add_resume(&p->plan->words, r, plan, correction);
+}
+
+static enum status add_resume(struct retry_planner *p, struct round_reader *r, const struct resume_request *request,
+                              const struct resume_plan *plan)
+{
+    struct planned_correction correction;
+    if (p->request->params == NULL)
+        return add_action(p, r, request, plan, NULL);
+    enum status status = plan_correction(p, r, plan, &correction);
+    if (!status)
+        status = add_action(p, r, request, plan, &correction.row);
+    planned_correction_deinit(&correction);
+    return status;
 }
 
 enum status plan_completion(struct retry_planner *p, struct round_reader *r, uint64_t serial)
@@ -205,7 +221,7 @@ static enum status plan_surveyed(struct survey *s, struct graph *graph)
         *s->r->err = s->drained;
     else if (has_no_step && s->completed != 0)
         return plan_completion(s->p, s->r, s->completed);
-    if (!status && s->p->request->target != RETRY_OF_ROUND)
+    if (!status && s->p->request->target != RETRY_OF_ROUND && s->p->request->params == NULL)
         status = leave_out_covered(s, &request, graph, &plan);
     if (!status && !(status = check_steps(s, &plan)))
         status = add_resume(s->p, s->r, &request, &plan);

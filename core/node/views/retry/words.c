@@ -154,7 +154,8 @@ enum status plan_words_add_run(struct plan_words *words, struct state_view *view
     buffer_init(&subject, LINE_MAX_BYTES);
     buffer_init(&rest, LINE_MAX_BYTES);
     problem_subject(spec.name, about, "", &subject);
-    buffer_append_string(&rest, spec.rules.approval_role != 0 ? "waits for approval, then runs" : "runs");
+    buffer_append_string(
+        &rest, spec.rules.approval_role != 0 || work->needs_approval ? "waits for approval, then runs" : "runs");
     buffer_append_string(&rest, work->has_overrides ? " with the config of its trigger" : "");
     append_places(&spec, work, &rest);
     if (subject.failed || rest.failed)
@@ -175,18 +176,19 @@ enum status plan_words_add_run(struct plan_words *words, struct state_view *view
 /* --- a resume --- */
 
 /* A step that had no run has the values of the round. */
-static enum status copy_params(struct round_reader *r, uint64_t serial, struct buffer *ret)
+static enum status copy_params(struct round_reader *r, uint64_t serial, struct bytes corrected, struct buffer *ret)
 {
     struct bytes params;
     enum status status = state_get_step_params(r->view, &r->round, serial, &params, r->err);
     if (!status && params.size == 0)
         status = state_get_step_params(r->view, &r->round, (uint64_t)r->round.row.first, &params, r->err);
     if (!status)
-        buffer_append(ret, params.data, params.size);
+        values_merge(corrected, params, ret);
     return status;
 }
 
-static enum status add_running_step(struct plan_words *words, struct round_reader *r, const struct resume_step *planned)
+static enum status add_running_step(struct plan_words *words, struct round_reader *r, const struct resume_step *planned,
+                                    const struct correction *correction)
 {
     struct missing_hosts hosts = {.done = 0};
     struct step_row step;
@@ -198,10 +200,11 @@ static enum status add_running_step(struct plan_words *words, struct round_reade
     if (status)
         return status;
     buffer_init(&params, ENTRY_SIZE_MAX);
-    status = copy_params(r, serial, &params);
+    status = copy_params(r, serial, correction->after, &params);
     const struct repeated_work work = {.serial = serial,
                                        .due_ms = step.scheduled_ms,
                                        .params = buffer_bytes(&params),
+                                       .needs_approval = correction->approval_role != 0,
                                        .repeat = planned->repeat,
                                        .hosts = &hosts,
                                        .nodes = step.nodes,
@@ -265,18 +268,25 @@ static enum status warn_of_cleanup(struct plan_words *words, struct round_reader
     return STATUS_OK;
 }
 
-enum status plan_words_add_resume(struct plan_words *words, struct round_reader *r, const struct resume_plan *plan)
+enum status plan_words_add_resume(struct plan_words *words, struct round_reader *r, const struct resume_plan *plan,
+                                  const struct correction *correction)
 {
     const struct resume_step *const end = plan->steps + plan->count;
-    enum status status = STATUS_OK;
+    struct correction stored = {.approval_role = 0};
+    struct buffer kept;
+    buffer_init(&kept, ENTRY_SIZE_MAX);
+    enum status status = r->round.row.is_corrected
+                             ? row_load(r->view, KEY(&corrections_table, &r->round.id), &kept, &stored, r->err)
+                             : STATUS_OK;
     for (const struct resume_step *step = plan->steps; step < end && !status; step++)
         if (step->action == RESUME_RUN)
-            status = add_running_step(words, r, step);
+            status = add_running_step(words, r, step, correction != NULL ? correction : &stored);
     for (const struct resume_step *step = plan->steps; step < end && !status; step++)
         if (step->action != RESUME_RUN && (step->action != RESUME_KEEP || step->is_lost))
             status = add_other_step(words, r, step);
     for (const struct resume_step *step = plan->steps; step < end && !status; step++)
         if (step->action == RESUME_FOLLOW)
             status = warn_of_cleanup(words, r, plan, step->serial);
+    buffer_deinit(&kept);
     return status;
 }

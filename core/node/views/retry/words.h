@@ -5,6 +5,7 @@
 #include "node/job/warnings.h"
 #include "node/views/health.h"
 #include "node/views/rounds/round.h"
+#include "state/rounds/correction.h"
 
 enum { PLAN_LINES_MAX = 100 }; /* further ones are counted */
 
@@ -22,8 +23,8 @@ void plan_words_append(const struct plan_words *words, struct buffer *object);
 struct repeated_work {
     uint64_t serial;
     int64_t due_ms;
-    struct bytes params; /* not borrowed from the view */
-    bool has_overrides;
+    struct bytes params;                /* not borrowed from the view */
+    bool has_overrides, needs_approval; /* the second: also if its job does not */
     enum repeat repeat;
     const struct missing_hosts *hosts; /* with `repeat` */
     const char *nodes;                 /* likewise; as in struct step_row */
@@ -32,8 +33,9 @@ struct repeated_work {
 };
 must_use enum status plan_words_add_run(struct plan_words *words, struct state_view *view,
                                         const struct repeated_work *work, struct error *err);
+/* `correction` NULL: the resume has none, and uses that of the round. */
 must_use enum status plan_words_add_resume(struct plan_words *words, struct round_reader *r,
-                                           const struct resume_plan *plan);
+                                           const struct resume_plan *plan, const struct correction *correction);
 
 /* Why a step that follows its parents would be skipped: "disabled" or "paused"; NULL: it is not. `reader` may be NULL.
  */

@@ -349,6 +349,11 @@ static enum status choose(struct retry_planner *p, const struct missing_work *wo
     if (work->is_blocked)
         return error_set(p->err, STATUS_CONFLICT,
                          "the job waits for a parent, and its round cannot be resumed; trigger that parent");
+    if (p->request->params != NULL)
+        return error_set(p->err, STATUS_CONFLICT,
+                         "a retry cannot correct this work, because %s; trigger or backfill the job with the right "
+                         "values, and dismiss the problem",
+                         e->overrides.size > 0 ? "its trigger had a config of its own" : "it has no run to resume");
     return plan_run(p, work, e);
 }
 

@@ -4,6 +4,7 @@
 #include "lib/base/clock.h"
 #include "state/jobs/selection.h"
 #include "state/results/apply/results_internal.h"
+#include "state/rounds/apply/correction.h"
 #include "state/rounds/values.h"
 
 /* A replay may run an older version, and the agent gets the timeout of that. */
@@ -53,8 +54,10 @@ enum status rollout_create(struct apply *a, const struct job_spec *spec, struct 
         .has_copies = id_compare(&run->execution, &shared) == 0,
         .skips_done = run->trigger == TRIGGER_BACKFILL && (run->extras.round_flags & STEP_REPEATS_DONE) == 0,
         .keeps_turn = level_keeps_turn_on_hosts(a->level, spec->concurrency, run->trigger) || run_keeps_turn(run)};
-    if (has_rule(a, RULE_PROBLEMS)) {
-        row.values = (int64_t)values_key(run->extras.params);
+    if (!status && has_rule(a, RULE_PROBLEMS)) {
+        uint64_t values;
+        status = run_work_values(a, run, &values);
+        row.values = (int64_t)values;
         row.has_overrides = run->overrides.size > 0;
         row.step_key = run->extras.step_key;
     }

@@ -241,6 +241,8 @@ enum status forget_collected(struct apply *a, uint64_t serial)
 {
     struct job_tally tally;
     enum status status = load_tally(a, serial, &tally);
+    if (!status && has_rule(a, RULE_JOIN_PAIRS_VALUES))
+        status = apply_delete_all(a, KEY(&joined_ends_table, serial));
     if (status)
         return status;
     tally_empty_collection(&tally);

@@ -371,6 +371,8 @@ enum status forget_rules(struct apply *a, const struct job_spec *spec)
         status = link_lists(a, &spec->rules, spec->serial, false);
     if (!status && spec->rules.depends_count > 0)
         status = remove_links(a, &parents_table, spec->serial, &ignored);
+    if (!status && spec->rules.depends_count > 1)
+        status = apply_delete_all(a, KEY(&joined_ends_table, spec->serial));
     if (!status)
         status = forget_backfills(a, spec->serial);
     if (status)

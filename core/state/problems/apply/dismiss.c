@@ -36,7 +36,7 @@ static enum status inherit_blocked(struct apply *a, uint64_t culprit)
     return rows_end(&rows, status);
 }
 
-static enum status unblock_below(struct apply *a, const struct problem *cause)
+enum status problem_unblock_below(struct apply *a, const struct problem *cause)
 {
     enum status status = cause->is_inherited ? inherit_blocked(a, cause->key.serial) : STATUS_OK;
     struct rows rows = apply_rows(a, KEY(&blocked_jobs_table, cause->key.serial, cause->key.values));
@@ -71,7 +71,7 @@ static enum status dismiss(struct apply *a, const struct id *id, const char *com
     if (status)
         return status == STATUS_NOT_FOUND ? apply_refuse(a, status) : status;
     if (problem.key.kind <= PROBLEM_TIMES && serial != 0) /* first, or these jobs would be stranded */
-        status = unblock_below(a, &problem);
+        status = problem_unblock_below(a, &problem);
     if (status)
         return status;
     status = job_problems_open(a, serial, &p);

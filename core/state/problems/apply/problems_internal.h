@@ -25,6 +25,7 @@ struct job_problems {
     struct event_row recovery;
     struct id recovered_by;
     char about[PROBLEM_ABOUT_SIZE];
+    char note[ERROR_TEXT_SIZE]; /* space for its `error` */
 };
 /* Gives a job from feature level 3 its rows. */
 must_use enum status job_problems_open(struct apply *a, uint64_t serial, struct job_problems *ret);
@@ -75,7 +76,9 @@ struct work {
     bool is_backfill, counts_each_time, is_on_all_nodes;
     struct id backfill; /* as in struct job_result, with the next one */
     int64_t backfill_total;
-    bool has_hosts; /* each of its hosts has a row that says whether it lacks the work */
+    bool is_corrected;   /* state/rounds/correction.h: `values` are its first ones */
+    uint64_t run_values; /* those that the run had */
+    bool has_hosts;      /* each of its hosts has a row that says whether it lacks the work */
 };
 must_use enum status work_of(struct apply *a, uint64_t serial, const struct id *execution, struct work *ret);
 /* Whether a success with these values for this time or a later one came before this result. */
@@ -135,6 +138,20 @@ must_use enum status problems_follow_close(struct job_problems *p);
 must_use enum status problems_follow_placement(struct apply *a, uint64_t serial);
 /* A host has reported late, and its run has still failed. */
 must_use enum status problems_follow_report(struct apply *a, uint64_t serial, uint64_t values);
+
+/* --- corrections.c --- */
+
+/* The success of corrected work. It covers the work with its first values, and that with the new ones. */
+must_use enum status correction_cover(struct job_problems *p, const struct work *work, const struct done *done);
+/* Puts the new values in front of the error. */
+must_use enum status correction_name_in(struct apply *a, const struct work *work, struct problem_part *part);
+/* Whether a corrected step has blocked this one again. The problem for the first values already says so. */
+must_use enum status correction_has_blocked(struct apply *a, const struct work *work, const struct gap *gap, bool *ret);
+
+/* --- dismiss.c --- */
+
+/* The jobs that this problem blocks are blocked no more. */
+must_use enum status problem_unblock_below(struct apply *a, const struct problem *cause);
 
 /* --- conditions.c --- */
 

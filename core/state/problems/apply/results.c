@@ -35,7 +35,7 @@ static enum status count_done(struct job_problems *p, const struct work *work, c
 {
     const struct done done = {result->scheduled_ms, result->execution, result->flags, is_by_hand};
     p->recovery.attempts = result->attempts;
-    return problems_cover(p, work, &done);
+    return work->is_corrected && !is_by_hand ? correction_cover(p, work, &done) : problems_cover(p, work, &done);
 }
 
 /* The hosts that did the work cover their earlier times, also if others lack it. */
@@ -72,6 +72,8 @@ static enum status count_gap(struct job_problems *p, const struct work *work, co
     enum status status = gap->event == EVENT_BLOCKED && work->is_backfill && gap->part.culprit != 0
                              ? apply_exists(p->a, KEY(&steps_table, &work->round, gap->part.culprit), &covered)
                              : STATUS_OK;
+    if (!status && !covered && gap->event == EVENT_BLOCKED)
+        status = correction_has_blocked(p->a, work, gap, &covered);
     if (status || covered)
         return status;
     status = is_covered(p, work, marks, result, gap, &covered);
@@ -110,11 +112,13 @@ static enum status restate_block(struct job_problems *p, struct problem *problem
     return problem_save(p, problem);
 }
 
-/* A person who refuses to repeat the only time that a problem has does not want that work, nor the steps below it. */
+/* A person who refuses to repeat the only time that a problem has does not want that work, nor the steps below it. A
+ * refusal of a correction is only about the new values. */
 static enum status count_not_wanted(struct job_problems *p, const struct work *work, const struct job_result *result)
 {
     const int64_t due_ms = result->scheduled_ms;
-    const bool is_refused = result->end.reason == REASON_REFUSED || result->end.cause == REASON_REFUSED;
+    const bool is_refused =
+        !work->is_corrected && (result->end.reason == REASON_REFUSED || result->end.cause == REASON_REFUSED);
     struct problem problem;
     enum status status = is_refused ? problems_unblock(p, work, due_ms, due_ms) : STATUS_OK;
     if (!status)
@@ -124,7 +128,8 @@ static enum status count_not_wanted(struct job_problems *p, const struct work *w
         status = restate_block(p, &problem, result);
     if (status)
         return status;
-    if (result->end.reason == REASON_REFUSED && (problem_is_new(&problem) || problem.since_ms == due_ms)) {
+    if (is_refused && result->end.reason == REASON_REFUSED &&
+        (problem_is_new(&problem) || problem.since_ms == due_ms)) {
         p->recovery.error = texts_one("a person has refused to run it again");
         return count_done(p, work, result, true);
     }
@@ -146,7 +151,9 @@ static enum status count_work(struct job_problems *p, const struct work *work, c
         status = count_not_wanted(p, work, result);
         return status || result->end.reason != REASON_REPLACED ? status : count_replaced(p, work, marks, result);
     }
-    const struct gap gap = gap_of(events[end], work, result);
+    struct gap gap = gap_of(events[end], work, result);
+    if (work->is_corrected && end != WORK_BLOCKED && (status = correction_name_in(p->a, work, &gap.part)))
+        return status;
     if (result->end.status == RUN_SUCCESS && work->has_hosts && result->end.reason != REASON_NO_HOST) {
         status = count_gap(p, work, marks, result, &gap, ret_is_added);
         return status || work->is_backfill || work->counts_each_time ? status : count_done(p, work, result, false);

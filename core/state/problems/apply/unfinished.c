@@ -18,7 +18,7 @@ static void take_subject(struct problem *problem, const struct work *work, const
         if (gap->event == EVENT_FAILED || problem->failed.count == 0)
             (void)snprintf(problem->nodes, sizeof problem->nodes, "%s", gap->nodes);
     }
-    if (problem->key.kind != PROBLEM_REST)
+    if (problem->key.kind != PROBLEM_REST && (!work->is_corrected || problem_is_new(problem)))
         memcpy(problem->values, work->text, sizeof problem->values);
     problem->is_inherited = 0;
 }

@@ -2,6 +2,7 @@
 #include "state/hosts/match.h"
 #include "state/hosts/read.h"
 #include "state/problems/apply/problems_internal.h"
+#include "state/rounds/correction.h"
 #include "state/runs/ended.h"
 
 enum { RUNS_READ_MAX = 200 }; /* beyond them, work counts as unfinished */
@@ -11,6 +12,16 @@ static uint64_t overrides_key(struct bytes overrides)
     return overrides.size > 0 ? hash64(0, overrides.data, overrides.size) | 1 : 0;
 }
 
+static enum status read_correction(struct apply *a, struct work *work)
+{
+    struct step step;
+    const enum status status = load_step(a, &work->round, work->serial, &step);
+    work->is_corrected = step.row.correction == CORRECTION_OPEN;
+    if (work->is_corrected)
+        work->values = (uint64_t)step.row.first_values;
+    return status;
+}
+
 static enum status read_run(struct apply *a, const struct id *execution, struct work *work)
 {
     struct execution_row run;
@@ -18,14 +29,14 @@ static enum status read_run(struct apply *a, const struct id *execution, struct 
     enum status status = apply_get(a, KEY(&executions_table, execution), &run);
     if (status)
         return status;
-    work->values = values_key(run.params);
+    work->values = work->run_values = values_key(run.params);
     work->overrides = overrides_key(run.overrides);
     work->round = id_is_zero(&run.round) ? *execution : run.round;
     work->trigger = run.trigger;
     values_describe(run.params, true, work->text, sizeof work->text);
     status = load_round(a, &work->round, &round);
     work->is_backfill = work->trigger == TRIGGER_BACKFILL || (!status && round.trigger == TRIGGER_BACKFILL);
-    return or_absent(status);
+    return or_absent(!status && round.is_corrected ? read_correction(a, work) : status);
 }
 
 enum status work_of(struct apply *a, uint64_t serial, const struct id *execution, struct work *ret)

@@ -1,22 +1,14 @@
 /* Joins whose parents end in different rounds. The join collects the newest end of each parent in its rows of `links`:
- * those with the number `round` of its tally. */
+ * those with the number `round` of its tally. Once a parent has had parameters, pairs.c keeps the ends instead. */
+#include "state/rounds/apply/collect.h"
+
 #include <stdlib.h>
 #include <string.h>
 
 #include "state/retention/history.h"
-#include "state/rounds/apply/pipelines.h"
 #include "state/runs/ended.h"
 
 enum { PAIRING_READS_MAX = 2000 }; /* runs that one end may look at in the history of the other parents */
-
-struct collection {
-    struct apply *a;
-    const struct arrival *arrival; /* the end that has come last */
-    uint64_t serial;               /* of the join */
-    struct job_tally tally;
-    uint32_t reads;
-    struct buffer sources; /* struct source: the parents in other rounds, of the newest survey */
-};
 
 static enum status put_end(struct collection *c, int64_t on, int64_t number)
 {
@@ -48,12 +40,18 @@ static bool is_due_more_often(const struct collection *c, const struct link_row 
     return link->times.period_ms > 0 && (own_ms == 0 || link->times.period_ms < own_ms - own_ms / 5);
 }
 
+static bool has_values_of_other(const struct collection *c, struct bytes params)
+{
+    return c->other == NULL || values_key(params) == c->other->values;
+}
+
 /* Each due time gives an end, so one that is not collected is still to come. A person who triggers a job does not wait
  * for the night. */
 static enum status has_coming_run(struct collection *c, const struct link_row *link, bool *ret)
 {
     struct job_spec source;
-    if (link->times.next_ms == 0 || (c->arrival->step.row.flags & ROUND_IS_MANUAL) != 0 ||
+    const bool is_unique = c->other != NULL && c->other->values != 0 && (c->other->flags & END_IS_MANUAL) != 0;
+    if (link->times.next_ms == 0 || is_unique || (c->arrival->step.row.flags & ROUND_IS_MANUAL) != 0 ||
         !is_nearer(c, link->times.next_ms, link))
         return STATUS_OK;
     enum status status = glance_spec(c->a, (uint64_t)link->source, &source);
@@ -69,12 +67,12 @@ static enum status has_open_run(struct collection *c, uint64_t parent, const str
         struct open_run run;
         status = peek_open(c->a, &c->a->state->open_runs[i].execution, &run);
         *ret = !status && !run_is_old(&run) && !run.extras.no_dependents && run.scheduled_ms > link->scheduled_ms &&
-               is_nearer(c, run.scheduled_ms, link);
+               is_nearer(c, run.scheduled_ms, link) && has_values_of_other(c, run.extras.params);
     }
     return status;
 }
 
-static enum status is_worth_waiting(struct collection *c, uint64_t parent, const struct link_row *link, bool *ret)
+enum status collect_is_worth_waiting(struct collection *c, uint64_t parent, const struct link_row *link, bool *ret)
 {
     const struct step *arrived = &c->arrival->step;
     *ret = false;
@@ -99,7 +97,7 @@ static enum status wait_for_nearer(struct collection *c)
         bool waits = false;
         status = need_parent_link(c->a, c->serial, parent, &link);
         if (!status)
-            status = is_worth_waiting(c, parent, &link, &waits);
+            status = collect_is_worth_waiting(c, parent, &link, &waits);
         if (status || !waits)
             continue;
         c->tally.collected--;
@@ -111,8 +109,7 @@ static enum status wait_for_nearer(struct collection *c)
 
 /* --- parents that catch up at different speeds --- */
 
-/* The collected end belongs to a later due time of the parent that is catching up. */
-static bool is_ahead(const struct collection *c, const struct link_row *link)
+bool collect_is_ahead(const struct collection *c, const struct link_row *link)
 {
     const struct step_row *arrived = &c->arrival->step.row;
     const int64_t period_ms = c->arrival->times.period_ms;
@@ -120,9 +117,7 @@ static bool is_ahead(const struct collection *c, const struct link_row *link)
            link->scheduled_ms - arrived->scheduled_ms >= period_ms / 2;
 }
 
-/* Replaces the end in `link` by the parent's run that was due nearest to the arrived one, within half a period.
- * *ret_execution zero: it has none. */
-static enum status find_pair(struct collection *c, uint64_t parent, struct link_row *link, struct id *ret_execution)
+enum status collect_find_pair(struct collection *c, uint64_t parent, struct link_row *link, struct id *ret_execution)
 {
     const int64_t at_ms = c->arrival->step.row.scheduled_ms, half_ms = c->arrival->times.period_ms / 2;
     struct execution_row run;
@@ -136,6 +131,8 @@ static enum status find_pair(struct collection *c, uint64_t parent, struct link_
         const int64_t gap_ms = run.scheduled_ms - at_ms;
         if (run.trigger == TRIGGER_CATCHUP && gap_ms < -half_ms)
             break;
+        if (run.status != RUN_PENDING && !has_values_of_other(c, run.params))
+            continue;
         if (run.status == RUN_PENDING && llabs(gap_ms) < llabs(open_ms - at_ms))
             open_ms = run.scheduled_ms;
         if (run.status == RUN_PENDING || gap_ms < -half_ms || gap_ms >= half_ms ||
@@ -168,7 +165,7 @@ static enum status keep_ahead(struct collection *c, int64_t number)
         const struct row_key *key = KEY(&parents_table, c->serial, parent);
         struct link_row link;
         status = need_parent_link(c->a, c->serial, parent, &link);
-        if (status || link.round != number || !is_ahead(c, &link))
+        if (status || link.round != number || !collect_is_ahead(c, &link))
             continue;
         link.round = c->tally.round;
         c->tally.collected++;
@@ -179,17 +176,7 @@ static enum status keep_ahead(struct collection *c, int64_t number)
 
 /* --- a complete collection --- */
 
-struct survey {
-    bool is_complete;
-    bool is_obstructed; /* see STEP_IS_OBSTRUCTED */
-    enum step_verdict verdict;
-    uint64_t parent; /* whose end gives a verdict other than RUNS */
-    struct step_end end;
-    struct id execution;
-    struct parent_runs runs;
-};
-
-static void take_link(struct collection *c, struct survey *survey, uint64_t parent, const struct link_row *link)
+void collect_take_link(struct collection *c, struct survey *survey, uint64_t parent, const struct link_row *link)
 {
     struct id execution = {{0}};
     /* Level 2 collected only ends that were as asked, and did not store them. */
@@ -222,18 +209,17 @@ static enum status survey_links(struct collection *c, int64_t number, struct sur
         struct id paired;
         status = need_parent_link(c->a, c->serial, parent, &link);
         ret->is_complete = !status && link.round == number;
-        if (ret->is_complete && is_ahead(c, &link)) {
-            status = find_pair(c, parent, &link, &paired);
+        if (ret->is_complete && collect_is_ahead(c, &link)) {
+            status = collect_find_pair(c, parent, &link, &paired);
             ret->is_complete = !status && !id_is_zero(&paired);
         }
         if (ret->is_complete)
-            take_link(c, ret, parent, &link);
+            collect_take_link(c, ret, parent, &link);
     }
     return status == STATUS_NOT_FOUND ? STATUS_OK : status;
 }
 
-/* The join becomes a step of the round that has completed it, and the origin of the steps below it. */
-static enum status decide(struct collection *c, const struct survey *survey, int64_t scheduled_ms)
+enum status collect_decide(struct collection *c, const struct survey *survey, int64_t scheduled_ms)
 {
     const struct step *arrived = &c->arrival->step;
     struct step step;
@@ -252,7 +238,8 @@ static enum status decide(struct collection *c, const struct survey *survey, int
                                : step_take_values(c->a, &step, buffer_bytes(&c->sources));
     if (status)
         return status;
-    status = survey->verdict == VERDICT_RUNS
+    status = survey->why != NULL ? step_skip_for(c->a, &step, (enum reason)survey->end.reason, survey->why)
+             : survey->verdict == VERDICT_RUNS
                  ? step_start(c->a, &step, parent_runs_bytes(&survey->runs))
                  : step_skip(c->a, &step, survey->verdict, survey->parent, &survey->end, &survey->execution);
     return status ? status : step_settle_stored(c->a, &step);
@@ -279,7 +266,7 @@ static enum status complete(struct collection *c)
     c->tally.blocked_round = is_blocked ? number : 0;
     c->tally.blocked_ms = is_blocked ? scheduled_ms : 0;
     status = keep_ahead(c, number);
-    return status ? status : decide(c, &survey, scheduled_ms);
+    return status ? status : collect_decide(c, &survey, scheduled_ms);
 }
 
 /* The end replaces one with which the join was skipped. *ret false: another parent has ended again since. */
@@ -294,28 +281,35 @@ static enum status repair(struct collection *c, int64_t on, bool *ret)
     if (status || !survey.is_complete || survey.verdict != VERDICT_RUNS)
         return status;
     c->tally.blocked_round = c->tally.blocked_ms = 0;
-    return decide(c, &survey, own_ms > blocked_ms ? own_ms : blocked_ms);
+    return collect_decide(c, &survey, own_ms > blocked_ms ? own_ms : blocked_ms);
 }
 
 /* --- a parent that does not come --- */
 
+enum status collect_find_stopped(struct apply *a, uint64_t parent, uint64_t *ret)
+{
+    struct job_spec spec;
+    uint64_t source = 0;
+    enum status status = find_source(a, parent, &source);
+    if (!status && source != 0 && !(status = glance_spec(a, source, &spec)) && !spec.enabled)
+        *ret = source;
+    return status;
+}
+
 /* *ret: a disabled job on whose schedule a parent depends that the collection lacks; 0: none. */
 static enum status find_stopped(struct collection *c, uint64_t *ret)
 {
-    uint64_t parent = 0, source = 0;
+    uint64_t parent = 0;
     enum status status = STATUS_OK;
     *ret = 0;
     for (int i = 0; i < EVENTS_LISTED_MAX && !status && *ret == 0; i++) {
         struct link_row link;
-        struct job_spec spec;
         status = next_link(c->a, &parents_table, c->serial, parent, &parent);
         if (!status)
             status = need_parent_link(c->a, c->serial, parent, &link);
         if (status || link.round == c->tally.round || link.on == LINK_ON_FAILED)
             continue;
-        status = find_source(c->a, parent, &source);
-        if (!status && source != 0 && !(status = glance_spec(c->a, source, &spec)) && !spec.enabled)
-            *ret = source;
+        status = collect_find_stopped(c->a, parent, ret);
     }
     return status == STATUS_NOT_FOUND ? STATUS_OK : status;
 }
@@ -331,7 +325,7 @@ static enum status skip_if_stopped(struct collection *c)
     if (status || survey.parent == 0)
         return status ? status : save_tally(c->a, c->serial, &c->tally);
     survey.end = step_end_of(survey.parent, RUN_SKIPPED, REASON_DISABLED);
-    return decide(c, &survey, arrived->row.scheduled_ms);
+    return collect_decide(c, &survey, arrived->row.scheduled_ms);
 }
 
 static enum status collect(struct collection *c, uint32_t parent_count)
@@ -367,8 +361,13 @@ static enum status collect(struct collection *c, uint32_t parent_count)
 enum status collect_end(struct apply *a, const struct arrival *arrival, uint64_t serial, uint32_t parent_count)
 {
     struct collection c = {.a = a, .arrival = arrival, .serial = serial};
+    bool is_paired = false;
+    enum status status =
+        has_rule(a, RULE_JOIN_PAIRS_VALUES) ? pairs_collect(a, arrival, serial, parent_count, &is_paired) : STATUS_OK;
+    if (status || is_paired)
+        return status;
     buffer_init(&c.sources, DEPENDS_ON_MAX * sizeof(struct source));
-    enum status status = collect(&c, parent_count);
+    status = collect(&c, parent_count);
     buffer_deinit(&c.sources);
     return status;
 }
@@ -377,7 +376,9 @@ enum status collect_again(struct apply *a, const struct step *arrived, uint64_t 
 {
     const struct row_key *key = KEY(&parents_table, serial, arrived->serial);
     struct link_row link;
-    enum status status = need_parent_link(a, serial, arrived->serial, &link);
+    enum status status = has_rule(a, RULE_JOIN_PAIRS_VALUES) ? pairs_collect_again(a, arrived, serial) : STATUS_OK;
+    if (!status)
+        status = need_parent_link(a, serial, arrived->serial, &link);
     if (status || id_compare(&link.of_round, &arrived->round) != 0)
         return status;
     link.end = arrived->row.end;

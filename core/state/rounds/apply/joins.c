@@ -70,6 +70,11 @@ enum status step_skip(struct apply *a, struct step *step, enum step_verdict verd
     return ask_leader(a, step, &start);
 }
 
+enum status step_skip_for(struct apply *a, struct step *step, enum reason reason, const char *why)
+{
+    return ask_leader(a, step, &(struct event_row){.reason = reason, .error = texts_one(why)});
+}
+
 /* --- the parents of a step --- */
 
 /* A parent counts once its result has arrived at the step: each result decides once. */
@@ -350,7 +355,7 @@ static enum status end_waiting(struct apply *a, const struct id *round)
 static enum status follow_result(struct apply *a, const struct event_row *event, struct source_times times,
                                  uint32_t *budget, bool *ret_is_done)
 {
-    struct arrival arrival = {.times = times};
+    struct arrival arrival = {.times = times, .budget = budget};
     struct step *step = &arrival.step;
     enum status status = need_step(a, &event->round, (uint64_t)event->serial, step);
     if (!status && event->count == STEP_ENDS) {

@@ -3,7 +3,8 @@
  * step sees an old result of a parent that is repeated, and each is decided once. */
 #include "state/rounds/resume.h"
 
-#include "state/rounds/apply/pipelines.h"
+#include "state/rounds/apply/correction.h"
+#include "state/rounds/apply/pairs.h"
 
 /* --- the first pass --- */
 
@@ -53,6 +54,8 @@ static enum status void_step(struct apply *a, const struct id *round, const stru
     enum status status = load_or_make(a, round, serial, &step);
     if (!status && planned->repeat != REPEAT_EVERYWHERE)
         status = state_find_run_with_hosts(&a->view, row, &repeats, a->err);
+    if (!status && action != RESUME_MARK_DONE)
+        status = correction_give_values(a, &step);
     if (status || (status = flag_age(a, &step)))
         return status;
     row->repeats = repeats;
@@ -121,6 +124,14 @@ static enum status look_elsewhere(struct apply *a, struct survey *s, uint64_t pa
     s->is_complete = !is_coming;
     if (status || is_coming || s->is_any || flags == STEP_IS_COLLECTED ||
         (status = load_tally(a, s->step->serial, &tally)))
+        return status;
+    struct joined_end paired;
+    status = flags != 0 ? pairs_find_used(a, s->step, parent, &paired) : STATUS_NOT_FOUND;
+    if (!status) {
+        take_end(s, parent, (enum link_on)link->on, &paired.link.end, &paired.execution);
+        buffer_append(&s->sources, &(struct source){parent, paired.link.of_round}, sizeof(struct source));
+    }
+    if (status != STATUS_NOT_FOUND)
         return status;
     const bool counts = flags != 0 && ((link->round != 0 && link->round == tally.blocked_round) ||
                                        step_verdict((enum link_on)link->on, &link->end) != VERDICT_RUNS);
@@ -371,7 +382,8 @@ static enum status begin_resume(struct apply *a, const struct id *round, struct 
     enum status status = round_list(a, round);
     if (status || (status = round_add_people(a, round, texts_one(a->origin.principal))) ||
         (status = round_put_values(a, &round_outputs_table, round, 0, &(struct values_row){.list = items})) ||
-        (status = take_marks(a, a->body, round)) || (status = need_round(a, round, &row)))
+        (status = take_marks(a, a->body, round)) || (status = correction_begin(a, round)) ||
+        (status = need_round(a, round, &row)))
         return status;
     row.resumes++;
     row.restarts++;

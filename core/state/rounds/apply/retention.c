@@ -36,8 +36,8 @@ enum status round_delete(struct apply *a, const struct id *round, struct round_r
 {
     uint32_t budget = DELETED_AT_ONCE;
     a->state->work.executions_bytes -= (uint64_t)row->charged_bytes;
-    enum status status = delete_rows(a, round, &budget);
-    if (status || budget > 0)
+    enum status status = row->is_corrected ? apply_drop(a, KEY(&corrections_table, round)) : STATUS_OK;
+    if (status || (status = delete_rows(a, round, &budget)) || budget > 0)
         return status;
     status = save_round(a, round, &(struct round_row){.is_deleted = 1});
     if (status)

@@ -2,10 +2,11 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "lib/base/codec.h"
 #include "state/deadlines/apply_internal.h"
 #include "state/problems/classes.h"
 #include "state/rounds/apply/cleanups.h"
-#include "state/rounds/apply/pipelines.h"
+#include "state/rounds/apply/pairs.h"
 #include "state/rounds/apply/waits.h"
 
 /* --- the first runs of a round --- */
@@ -264,6 +265,34 @@ enum status round_join(struct apply *a, const struct job_spec *spec, const struc
     enum status status = round_begin(a, spec, marks, run, 1 + following, NULL);
     *siblings = (struct siblings){.left = following, .round = run->extras.round};
     return status;
+}
+
+static enum status take_joined_values(struct apply *a, const struct step *step, const struct joined_run *joined)
+{
+    struct reader r = reader_of(joined->sources.data, joined->sources.size);
+    struct buffer sources;
+    buffer_init(&sources, DEPENDS_ON_MAX * sizeof(struct source));
+    while (r.at < r.end && !r.failed) {
+        struct source source = {.parent = take_u64(&r)};
+        take_raw(&r, source.round.bytes, ID_SIZE);
+        buffer_append(&sources, &source, sizeof source);
+    }
+    const enum status status = sources.failed ? apply_buffer_failed(a, &sources, "a list of rounds")
+                                              : step_take_values(a, step, buffer_bytes(&sources));
+    buffer_deinit(&sources);
+    return status ? status : round_give_outputs(a, &step->round, joined->outputs);
+}
+
+enum status round_begin_joined(struct apply *a, uint64_t serial, const struct joined_run *joined,
+                               struct open_run *first)
+{
+    struct step step;
+    enum status status =
+        first->pinned ? need_step(a, run_round(first), serial, &step) : begin_with_step(a, first, serial, 1, &step);
+    step.row.flags |= STEP_IS_COLLECTED;
+    if (!status)
+        status = save_step(a, &step);
+    return status ? status : take_joined_values(a, &step, joined);
 }
 
 /* --- each new run --- */
@@ -550,6 +579,13 @@ static struct id id_of_entry(const struct apply *a)
     store_be64(id.bytes, (uint64_t)a->wall_ms << 16);
     memcpy(id.bytes + 6, key.bytes + 2, sizeof key.bytes - 2);
     return id;
+}
+
+enum status round_begin_empty(struct apply *a, uint64_t serial, int64_t scheduled_ms, struct id *ret)
+{
+    *ret = id_of_entry(a);
+    return create_round(a, ret, &(struct open_run){.trigger = TRIGGER_DEPENDENCY, .scheduled_ms = scheduled_ms},
+                        serial);
 }
 
 enum status round_drop(struct apply *a, uint64_t serial, struct job_marks *marks, const struct decided_range *range)

@@ -85,6 +85,7 @@ must_use enum status round_drop(struct apply *a, uint64_t serial, struct job_mar
 struct arrival {
     struct step step;
     struct source_times times;
+    uint32_t *budget; /* as in follow_step; at least 1 */
 };
 /* The runs that start a step, each once; more than EVENTS_LISTED_MAX are left out. */
 struct parent_runs {
@@ -101,6 +102,8 @@ must_use enum status step_start(struct apply *a, struct step *step, struct bytes
 /* Ends the step because of this end of a parent: with a skipped run if it is BLOCKED. The caller settles the step. */
 must_use enum status step_skip(struct apply *a, struct step *step, enum step_verdict verdict, uint64_t parent,
                                const struct step_end *end, const struct id *execution);
+/* The same for a reason of its own, always with a skipped run. */
+must_use enum status step_skip_for(struct apply *a, struct step *step, enum reason reason, const char *why);
 
 /* --- collect.c: joins across rounds --- */
 

@@ -61,8 +61,14 @@ static enum status add_params_above(struct apply *a, const struct job_spec *spec
     return status == STATUS_NOT_FOUND ? STATUS_OK : status;
 }
 
-/* The parents come before the step's own row: a run that was skipped early has not seen them all. The first step is
- * above all others, also if the steps between had no run. */
+/* A correction or the pairing of a join has written the step's row. */
+static bool has_own_params(const struct apply *a, const struct step_row *step)
+{
+    return step->correction != 0 || ((step->flags & STEP_IS_COLLECTED) != 0 && has_rule(a, RULE_JOIN_PAIRS_VALUES));
+}
+
+/* Otherwise the parents come before the step's own row: a run that was skipped early has not seen them all. The first
+ * step is above all others, also if the steps between had no run. */
 static enum status add_params_of_round(struct apply *a, const struct job_spec *spec, const struct step *step,
                                        const struct open_run *run, struct buffer *list)
 {
@@ -70,7 +76,10 @@ static enum status add_params_of_round(struct apply *a, const struct job_spec *s
     enum status status = need_round(a, &step->round, &round);
     if (status || !round.has_params)
         return status;
-    status = add_params_above(a, spec, step, run, list);
+    if (has_own_params(a, &step->row))
+        status = add_params_of(a, list, &step->round, step->serial);
+    if (!status)
+        status = add_params_above(a, spec, step, run, list);
     if (!status)
         status = add_params_of(a, list, &step->round, (uint64_t)round.first);
     return status ? status : add_params_of(a, list, &step->round, step->serial);
@@ -276,6 +285,8 @@ enum status step_take_values(struct apply *a, const struct step *step, struct by
     struct id highest;
     memset(highest.bytes, 0xff, sizeof highest.bytes);
     buffer_clear(params);
+    if (has_own_params(a, &step->row))
+        status = add_params_of(a, params, &step->round, step->serial);
     for (size_t i = 0; i < count && !status && items[i].parent != 0; i++)
         if (!(status = take_outputs(&t, &items[i].round, items[i].parent, &highest)))
             status = add_params_of(a, params, &items[i].round, items[i].parent);

@@ -3,7 +3,7 @@
 #include <string.h>
 
 #include "state/problems/classes.h"
-#include "state/rounds/apply/rounds_internal.h"
+#include "state/rounds/apply/pairs.h"
 
 static enum status load(struct apply *a, const struct row_key *key, struct backfill_row *ret)
 {
@@ -42,6 +42,10 @@ static enum status begin_runs(struct apply *a, const struct backfill *command, s
 {
     struct job_marks marks;
     struct siblings siblings = {.left = 0};
+    struct joined_run joined = {.params = backfill->params};
+    const bool is_joined = backfill->joined.size > 0; /* the command has the runs of one item */
+    if (is_joined && !joined_run_at(backfill->joined, backfill->position - 1, &joined))
+        return apply_refuse(a, STATUS_STALE);
     enum status status = need_marks(a, spec->serial, &marks);
     begin_runs_of_job(a);
     for (uint32_t i = 0; i < command->due_time_count && !status; i++) {
@@ -53,7 +57,7 @@ static enum status begin_runs(struct apply *a, const struct backfill *command, s
                                .scheduled_ms = due_time.scheduled_ms,
                                .extras = {.backfill = {command->id.bytes, sizeof command->id.bytes},
                                           .no_dependents = backfill->no_dependents,
-                                          .params = backfill->params,
+                                          .params = joined.params,
                                           .triggered_by = backfill->asked_by,
                                           .round_flags = backfill->with_done ? STEP_REPEATS_DONE : 0}};
         if ((due_time.home != 0) != (spec->placement == PLACEMENT_ALL))
@@ -65,6 +69,8 @@ static enum status begin_runs(struct apply *a, const struct backfill *command, s
             status = round_join(a, spec, &marks, &run, &siblings,
                                 count_siblings(*due_times, command->due_time_count - i - 1, command->node_count,
                                                due_time.scheduled_ms));
+        if (!status && is_joined && i == 0)
+            status = round_begin_joined(a, spec->serial, &joined, &run);
         if (!status)
             status = begin_run(a, spec, &marks, &run, false, NULL);
         backfill->active += run.phase != 0;
@@ -83,7 +89,9 @@ static enum status go_on(struct apply *a, const struct backfill *command, struct
         return apply_refuse(a, STATUS_NOT_FOUND);
     if (status)
         return status;
-    if (backfill.cursor_ms != command->from_cursor_ms || backfill.stopped_ms != 0)
+    if (backfill.cursor_ms != command->from_cursor_ms || backfill.stopped_ms != 0 ||
+        (backfill.joined.size > 0 &&
+         command->row.position != backfill.position + 1)) /* a time can have several items */
         return apply_refuse(a, STATUS_STALE);
     struct buffer row = a->state->event_row; /* `backfill` borrows from it, and runs use that buffer, too */
     buffer_init(&a->state->event_row, row.limit);

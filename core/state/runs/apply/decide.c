@@ -6,6 +6,7 @@
 #include "state/copies/apply/copies.h"
 #include "state/deadlines/apply_internal.h"
 #include "state/rounds/apply/cleanups.h"
+#include "state/rounds/apply/correction.h"
 #include "state/rounds/apply/offers.h"
 #include "state/rounds/apply/waits.h"
 #include "state/rounds/values.h"
@@ -314,6 +315,7 @@ struct triggering {
     enum reason skipped_as; /* NONE: it runs */
     int64_t asked_ms;       /* round_asked_ms */
     bool waits_for_pause;   /* that has begun since */
+    bool is_corrected;      /* its round */
     char error[ERROR_TEXT_SIZE];
 };
 
@@ -402,6 +404,7 @@ static enum status take_step(struct apply *a, struct triggering *t, const struct
     enum status status = load_round(a, &start->round, &round);
     t->asked_ms = round_asked_ms(&start->round, &round);
     t->waits_for_pause = has_rule(a, RULE_STEPS_WAIT) && t->cause.paused_ms > t->asked_ms;
+    t->is_corrected = round.is_corrected != 0;
     if (round.is_restored && t->skipped_as == REASON_NONE)
         t->skipped_as = REASON_RESTORED;
     if (round.is_cancelled >= (t->spec->rules.is_cleanup ? CANCEL_CLEANUPS : CANCEL_STEPS) &&
@@ -543,6 +546,15 @@ static enum status refuse_second_retry(struct apply *a, const struct triggering 
     return rows_end(&rows, status);
 }
 
+static enum status create_corrected_runs(struct apply *a, const struct triggering *t)
+{
+    struct job_spec spec = *t->spec;
+    struct triggering corrected = *t;
+    corrected.spec = &spec;
+    const enum status status = correction_add_approval(a, &t->start.round, &spec.rules);
+    return status ? status : create_runs(a, &corrected);
+}
+
 static enum status trigger(struct apply *a, struct triggering *t)
 {
     const struct trigger_run *command = t->command;
@@ -555,7 +567,9 @@ static enum status trigger(struct apply *a, struct triggering *t)
     enum status status = take_cause(a, t);
     if (!status && !a->result->status)
         status = refuse_second_retry(a, t);
-    return status || a->result->status ? status : create_runs(a, t);
+    if (status || a->result->status)
+        return status;
+    return t->is_corrected && t->cause.trigger == TRIGGER_REPLAY ? create_corrected_runs(a, t) : create_runs(a, t);
 }
 
 enum status apply_trigger(struct apply *a)

@@ -1,9 +1,11 @@
 // The dialogs "Try again", with the daemon's plan, and "Dismiss".
-import {h, useEffect, useState} from "../h.js";
-import {call} from "../api.js";
+import {Fragment, h, useEffect, useState} from "../h.js";
+import {call, useApi} from "../api.js";
 import {count} from "../words.js";
 import {Field} from "./form.js";
-import {Ask, Check, noted, say} from "./parts.js";
+import {useValues} from "./params.js";
+import {Ask, Check, noted, say, useRested} from "./parts.js";
+import {valueText} from "./values.js";
 
 /** The members of the request that lift a refusal or widen the plan. The dialog offers one when the daemon names it. */
 const OPTIONS = [
@@ -26,23 +28,44 @@ function usePlan(path, body) {
   return answer?.asked === asked ? answer : null;
 }
 
+/** The fields for the parameters of the problem's run, and those of them that the person has changed. */
+function useCorrection(problem) {
+  const {data: run} = useApi(problem.execution && problem.kind !== "calls" ? `executions/${problem.execution}` : null, {topics: []});
+  const first = run?.params || {};
+  const {fields, body} = useValues(problem.job_name, null, {first});
+  const changed = Object.entries(body.params || {}).filter(([name, text]) => name in first && text !== valueText(first[name]));
+  return {fields: Object.keys(first).length > 0 && fields, changed: Object.fromEntries(changed)};
+}
+
 export function TryAgain({problem, onClose}) {
   const path = `problems/${problem.id}/retry`;
   const [body, setBody] = useState({});
-  const {plan = null, warnings = [], refusal = ""} = usePlan(path, body) || {};
+  const [isCorrected, setCorrected] = useState(false);
+  const [comment, setComment] = useState("");
+  const {fields, changed} = useCorrection(problem);
+  const typed = JSON.stringify(isCorrected ? changed : {});
+  const rested = useRested(typed);
+  const params = JSON.parse(rested);
+  const corrects = Object.keys(params).length > 0;
+  const {plan = null, warnings = [], refusal = ""} = usePlan(path, corrects ? {...body, params, comment: "a dry run"} : body) || {};
+  const isReady = Boolean(plan) && typed === rested && (!isCorrected || (corrects && comment.trim() !== ""));
   const offered = OPTIONS.filter(({name, named}) => name in body || named.test([refusal, ...warnings, ...(plan || [])].join(" ")));
   const send = async () => {
-    const answer = await call("POST", path, body);
+    const answer = await call("POST", path, corrects ? {...body, params, comment} : body);
     const link = answer.round ? {href: `#/rounds/${answer.round}`, text: "See the round"} : {href: `#/runs?job=${problem.job_name}`, text: "See the runs"};
     say(`${problem.job_name} is tried again.${noted(answer)}`, link);
   };
-  return h(Ask, {title: `Try ${problem.subject} again?`, action: "Run this plan", isReady: Boolean(plan), onConfirm: send, onClose},
+  return h(Ask, {title: `Try ${problem.subject} again?`, action: "Run this plan", isReady, onConfirm: send, onClose},
     h("div", {className: "plan", role: "status"},
       refusal && h("p", {className: "problem"}, `It cannot be tried again: ${refusal}`),
       plan?.map((line, i) => h("p", {key: i}, line)),
       warnings.map((line) => h("p", {key: line, className: "notice"}, line)),
     ),
     offered.map(({name, text}) => h(Check, {key: name, text, checked: Boolean(body[name]), onChange: (isOn) => setBody({...body, [name]: isOn})})),
+    fields && h(Check, {text: "Correct a value", checked: isCorrected, onChange: setCorrected}),
+    isCorrected && h(Fragment, null, fields,
+      h(Field, {label: "Why was the value wrong?", value: comment, required: true, maxLength: 400, onChange: (event) => setComment(event.target.value)}),
+    ),
   );
 }
 

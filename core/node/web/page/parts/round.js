@@ -52,9 +52,10 @@ const End = ({end, now}) => {
 
 /** What a job with several parents has of them, and what it waits for. */
 export const Join = ({join = [], now}) =>
-  join.map(({round, has, waits_for: missing}) =>
-    h("p", {key: round || "", className: "notice going"},
-      h("strong", null, "Waits for ", missing.length > 0 ? joined(missing.map((name) => h(JobLink, {name}))) : "its parents", "."),
+  join.map(({round, has, waits_for: missing, params}) =>
+    h("p", {key: round || JSON.stringify(params ?? ""), className: "notice going"},
+      h("strong", null, "Waits for ", missing.length > 0 ? joined(missing.map((name) => h(JobLink, {name}))) : "its parents",
+        params && ` with ${Object.entries(params).map(([name, value]) => `${name}=${typeof value === "string" ? value : JSON.stringify(value)}`).join(", ")}`, "."),
       has.length > 0 && h(Fragment, null, " It has ", joined(has.map((end) => h(End, {end, now}))), "."),
     ),
   );

@@ -28,12 +28,13 @@ function usePlan(name, question) {
 function Plan({data, error, now}) {
   if (error) return h("p", {className: "problem"}, explain(error));
   if (!data) return null;
-  const {slots, total, left_out: others, failed_rounds: failed = []} = data;
+  const {slots, total, left_out: others, failed_rounds: failed = [], warnings = []} = data;
   return h(Fragment, null,
     h("p", {className: "sentence"}, total ? count(total, "run") : others ? "Nothing is left to run" : "It was not due in this time"),
     h("ol", {className: "lines next5"}, slots.slice(0, SHOWN).map((one) => h("li", {key: one}, exactly(Date.parse(one), now)))),
     total > SHOWN && h("p", {className: "quiet"}, `and ${count(total - SHOWN, "more", "more")}, the last ${exactly(Date.parse(slots.at(-1)), now)}`),
-    others > 0 && h("p", {className: "quiet"}, `${count(others, "time")} ${others === 1 ? "is" : "are"} left out: a run has succeeded or is running, or a calendar excludes it.`),
+    others > 0 && h("p", {className: "quiet"}, `${count(others, "time")} ${others === 1 ? "is" : "are"} left out: a run has succeeded or is running, or a calendar excludes it${warnings.length > 0 ? ", unless a note names another cause" : ""}.`),
+    warnings.map((line) => h("p", {key: line, className: "notice"}, line)),
     failed.length > 0 &&
       h("p", {className: "notice"}, h("strong", null, "A later step has failed in rounds that are left out."), " Resume them: ", joined(failed.map((id, i) => h("a", {href: `#/rounds/${id}`}, `round ${i + 1}`)))),
   );

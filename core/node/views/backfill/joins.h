@@ -1,0 +1,32 @@
+/* Backfills and joins across rounds. A join has no due times of its own, so its backfill takes the results that its
+ * parents have. The thread pool. */
+#ifndef CHRONOS_NODE_VIEWS_BACKFILL_JOINS_H
+#define CHRONOS_NODE_VIEWS_BACKFILL_JOINS_H
+
+#include "lib/auth/caller.h"
+#include "node/job/warnings.h"
+#include "node/views/timetable.h"
+
+struct join_backfill {
+    int64_t from_ms, to_ms;
+    bool with_done;
+    struct bytes params; /* only results that agree with these count */
+    const struct scope *scope;
+    struct zone_loader zones;
+    const struct era_calendars *calendars; /* of the join */
+    /* The results; the caller initialises the first two. */
+    struct buffer *runs;           /* as backfill_row.joined */
+    struct job_warnings *warnings; /* which times are left out, and why */
+    int64_t count, left_out;
+};
+/* Whether a backfill of this job takes the times of its parents. */
+bool spec_is_backfilled_as_join(const struct job_spec *spec);
+/* INVALID: the range is too long; CONFLICT: the join has too many parents. */
+must_use enum status join_backfill_plan(struct join_backfill *plan, struct state_view *view, uint64_t serial,
+                                        struct error *err);
+
+/* Names the joins below the job that the rounds of its backfill do not reach. */
+must_use enum status warn_of_left_out_joins(struct job_warnings *warnings, struct state_view *view, uint64_t serial,
+                                            const struct scope *scope, struct error *err);
+
+#endif

@@ -1,0 +1,86 @@
+#include "state/rounds/apply/correction.h"
+
+#include <stdio.h>
+
+#include "state/rounds/apply/pipelines.h"
+
+enum status correction_begin(struct apply *a, const struct id *round)
+{
+    const struct bytes field = a->own.values[COMMAND_FIELD_CORRECTION - COMMAND_FIELD_OWN];
+    struct correction correction;
+    struct round_row row;
+    if (field.data == NULL)
+        return STATUS_OK;
+    if (!has_rule(a, RULE_RETRY) || row_decode(&corrections_table, field, &correction, a->err) != STATUS_OK)
+        return apply_malformed(a);
+    (void)snprintf(correction.by, sizeof correction.by, "%s", a->origin.principal);
+    enum status status = apply_put(a, KEY(&corrections_table, round), &correction);
+    if (status || (status = need_round(a, round, &row)))
+        return status;
+    row.is_corrected = 1;
+    return save_round(a, round, &row);
+}
+
+static bool lacks_own_work(const struct step_row *step)
+{
+    const int status = step_status(step);
+    return status != RUN_SUCCESS && status != STEP_NOT_PLANNED && !id_is_zero(&step->execution) &&
+           step->end.reason != REASON_PARENT;
+}
+
+/* The first step has the values of a step that had no run. */
+static enum status keep_params(struct apply *a, const struct step *step, uint64_t first, struct buffer *ret)
+{
+    struct values_row row;
+    enum status status = apply_get_or_zeros(a, KEY(&round_params_table, &step->round, step->serial), &row);
+    if (!status && row.list.size == 0)
+        status = apply_get_or_zeros(a, KEY(&round_params_table, &step->round, first), &row);
+    return status ? status : apply_keep(a, ret, row.list);
+}
+
+enum status correction_give_values(struct apply *a, struct step *step)
+{
+    struct buffer *old = &a->state->params, *new = &a->state->scratch;
+    struct step_row *row = &step->row;
+    struct correction correction;
+    struct round_row round;
+    enum status status = need_round(a, &step->round, &round);
+    if (status || !round.is_corrected)
+        return status;
+    if ((status = keep_params(a, step, (uint64_t)round.first, old)) ||
+        (status = apply_need(a, KEY(&corrections_table, &step->round), &correction)))
+        return status;
+    if (row->correction != CORRECTION_OPEN)
+        row->first_values = (int64_t)values_key(buffer_bytes(old));
+    const bool stays_open = row->correction == CORRECTION_OPEN && step_status(row) != RUN_SUCCESS;
+    row->correction = stays_open || lacks_own_work(row) ? CORRECTION_OPEN : CORRECTION_TAKEN;
+    buffer_clear(new);
+    values_merge(correction.after, buffer_bytes(old), new);
+    if (new->failed)
+        return apply_buffer_failed(a, new, "the parameters of a step");
+    return round_put_values(a, &round_params_table, &step->round, step->serial,
+                            &(struct values_row){.list = buffer_bytes(new)});
+}
+
+enum status correction_add_approval(struct apply *a, const struct id *round, struct job_rules *rules)
+{
+    struct correction correction;
+    const enum status status = apply_need(a, KEY(&corrections_table, round), &correction);
+    if (status || correction.approval_role == 0)
+        return status;
+    if (rules->approval_role == 0)
+        rules->approval_timeout_ms = correction.approval_timeout_ms;
+    if (rules->approval_role < correction.approval_role)
+        rules->approval_role = correction.approval_role;
+    rules->approval_others_only |= correction.approval_others_only;
+    return STATUS_OK;
+}
+
+enum status run_work_values(struct apply *a, const struct open_run *run, uint64_t *ret)
+{
+    struct step step = {.row.correction = CORRECTION_NONE};
+    const bool is_repeated = (run->extras.round_flags & ROUND_IS_REPAIR) != 0;
+    const enum status status = is_repeated ? load_step(a, run_round(run), run->serial, &step) : STATUS_OK;
+    *ret = step_work_values(&step.row, run->extras.params);
+    return or_absent(status);
+}

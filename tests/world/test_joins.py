@@ -1,0 +1,172 @@
+"""Joins across rounds whose parents have parameters, and the backfill of a join."""
+import unittest
+
+from world import START
+
+from harness import rfc3339
+from laws.inbox import Inbox
+from test_retry import HOUR, REGION, RetryCase
+
+DAY = 24 * HOUR
+MIDNIGHT = START // DAY * DAY
+
+
+class JoinCase(RetryCase):
+    def source(self, name, schedule="@manually", **fields):
+        """Its output is its name, the day of its due time and its region. It fails for the word NAME-REGION."""
+        write = f'echo "file={name}$(echo $CHRONOS_SCHEDULED_TIME | cut -c9-10)$CHRONOS_PARAM_REGION" >>$CHRONOS_OUTPUTS'
+        self.node.create(name=name, schedule=schedule, outputs=["file"], **fields,
+                         command=f'{write}; test ! -e "{self.folder}/bad-{name}-$CHRONOS_PARAM_REGION"')
+
+    def join(self, **fields):
+        self.node.create(name="report", depends_on=["a", "b"], env={"A": "${output:a.file}", "B": "${output:b.file}"},
+                         command=self.command("$CHRONOS_PARAM_REGION:$A+$B"), **fields)
+
+    def run_for(self, job, region=None):
+        return self.trigger(job, **({"params": {"region": region}} if region else {}))
+
+    def go_to(self, day, hour, minute=0):
+        """Past this time, with no due time on the way."""
+        self.node.clock.set(MIDNIGHT + (day - 1) * DAY + hour * HOUR + minute * 60 - 2)
+        self.node.clock.step(5)
+
+    def subjects(self):
+        return sorted((one["job_name"], one["params"].get("region")) for one in self.problems())
+
+
+class Values(JoinCase):
+    def test_values_that_differ_are_a_problem_until_the_parent_has_run_with_them(self):
+        inbox = self.enterContext(Inbox())
+        self.node.request("PUT", "/api/v1/notifiers/chat", inbox.notifier("chat"))
+        self.source("a", params=REGION)
+        self.source("b", params=REGION)
+        self.join()
+        self.node.create(name="mail", depends_on=["report"], command="true")
+        for job, region in ("a", None), ("a", "us"), ("b", None):
+            self.run_for(job, region)
+        self.assertEqual((self.did(), self.subjects()), (["eu:a01eu+b01eu"], [("report", "us")]))
+        problem = self.problems()[0]
+        self.assertIn("a has region=us, but b has region=eu", problem["cause"])
+        self.assertEqual((problem["blocks"], problem["can_retry"]), (["mail"], False))
+        self.assertIn("a has region=us, but b has region=eu", next(one.details["summary"] for one in inbox.accepted if one.job == "report"))
+        self.assertIn("job trigger PARENT -p", self.say("retry", "report", code=1))
+        self.assertRegex(self.say("job", "get", "report"), "region=us: has a .*waits for b")
+        self.run_for("b", "us")
+        self.assertEqual((self.did(), self.problems()), (["us:a01us+b01us"], []))
+
+    def test_different_defaults_are_one_problem_unless_they_do_not_count(self):
+        self.source("a", params=REGION)
+        self.source("b", params={"region": {"default": "us"}})
+        self.join()
+        self.run_for("a")
+        self.run_for("b")
+        self.assertEqual((self.did(), [(one["count"], "distinct: false" in one["cause"]) for one in self.problems()]), ([], [(1, True)]))
+        self.node.patch("/api/v1/jobs/b", {"params": {"region": {"default": "us", "distinct": False}}})
+        self.run_for("b")
+        self.assertEqual((self.did(), self.problems()), (["eu:a01eu+b01us"], []))
+
+    def test_parents_that_are_triggered_one_by_one_wait_for_each_other(self):
+        self.source("a", params=REGION)
+        self.source("b", params={"limit": {"default": "1"}})
+        self.join()
+        for region, limit in ("us", "1"), ("asia", "5"), ("us", "1"), ("eu", "1"):
+            self.run_for("a", region)
+            self.assertEqual(self.did(), [])
+            last = self.trigger("b", params={"limit": limit})
+            self.assertEqual(self.did(), [f"{region}:a01{region}+b01"])
+            self.assertEqual(self.node.executions("report")[0]["round"], last)
+
+    def test_one_end_without_values_serves_each_waiting_value_and_so_does_its_repair(self):
+        self.source("a", params=REGION)
+        self.source("b")
+        self.join()
+        self.fail_for("b-")
+        for job, region in ("a", "us"), ("a", "asia"), ("b", None):
+            self.run_for(job, region)
+        self.assertEqual(self.did(), [])
+        self.fail_for()
+        self.retry("b")
+        self.assertEqual((self.did(), self.problems()), (["asia:a01asia+b01", "us:a01us+b01"], []))
+
+    def test_it_runs_once_after_both_parents_are_repaired_in_any_order(self):
+        self.source("a", params=REGION)
+        self.source("b", params=REGION)
+        self.join()
+        for order in "ab", "ba":
+            self.fail_for("a-us", "b-us")
+            self.run_for("a", "us")
+            self.run_for("b", "us")
+            self.fail_for()
+            for job in order:
+                self.assertEqual(self.did(), [])
+                self.retry(job)
+            self.assertEqual((self.did(), self.problems()), (["us:a01us+b01us"], []))
+
+    def test_a_corrected_parent_pairs_with_its_new_value(self):
+        self.source("a", params=REGION)
+        self.source("b")
+        self.join()
+        self.fail_for("a-uss")
+        self.run_for("a", "uss")
+        self.run_for("b")
+        self.retry("a", "-p", "region=us", "--comment", "typo")
+        self.assertEqual((self.did(), self.problems()), (["us:a01us+b01"], []))
+
+    def test_a_trigger_with_other_values_does_not_disturb_the_nights(self):
+        self.source("a", "0 2 * * *", params=REGION)
+        self.source("b", "30 2 * * *", params=REGION)
+        self.join()
+        self.run_for("b")
+        self.run_for("b", "us")
+        for day in 1, 2:
+            self.go_to(day, 2)
+            self.assertEqual(self.did(), [])
+            self.go_to(day, 2, 30)
+            self.assertEqual((self.did(), [one["count"] for one in self.problems()]), ([f"eu:a0{day}eu+b0{day}eu"], [1]))
+
+
+class Backfills(JoinCase):
+    def backfill(self, job, first, last, *flags):
+        """Of days in December, the month before the start."""
+        said = self.say("job", "backfill", job, "--from", rfc3339(MIDNIGHT + (first - 32) * DAY), "--to", rfc3339(MIDNIGHT + (last - 31) * DAY), *flags)
+        self.node.clock.step(10)
+        return said
+
+    def test_it_runs_each_time_and_value_that_all_sources_have(self):
+        self.source("a", "0 2 * * *", params=REGION)
+        self.source("b", "30 2 * * *", params=REGION)
+        self.backfill("a", 20, 21)  # without a dependent, these have no rounds
+        self.join()
+        self.assertIn("the join report is left out", self.backfill("a", 22, 23))
+        self.backfill("b", 21, 24)
+        self.backfill("a", 21, 22, "-p", "region=us")
+        self.backfill("b", 22, 22, "-p", "region=us")
+        self.assertEqual(self.did(), [])
+        self.assertIn("1 run would start", self.backfill("report", 20, 24, "-p", "region=us", "--dry-run"))
+        said = self.backfill("report", 20, 24)
+        self.assertEqual(self.did(), ["eu:a21eu+b21eu", "eu:a22eu+b22eu", "eu:a23eu+b23eu", "us:a22us+b22us"])
+        for line in (r"12-20T02:30\S* is left out, because b has no run for 2034-12-20T02:30", r"12-21T02:30\S* is left out for region=us, because only a",
+                     r"12-24T02:30\S* is left out, because a has no run for 2034-12-24T02:00"):
+            self.assertRegex(said, line)
+        self.assertIn("0 runs", self.backfill("report", 21, 23))
+        self.backfill("report", 23, 23, "--include-done")
+        self.assertEqual((self.did(), self.problems()), (["eu:a23eu+b23eu"], []))
+
+    def test_a_failed_time_names_the_steps_that_it_blocks_and_a_retry_keeps_its_outputs(self):
+        self.source("a", "0 */12 * * *")
+        self.source("b", "0 13 * * *")
+        self.join(placement="all")
+        self.node.create(name="mail", depends_on=["report"], command=self.command("mail"))
+        self.backfill("a", 21, 22)
+        self.backfill("b", 21, 22)
+        self.fail_for(":a22+b22")
+        self.backfill("report", 21, 22)
+        self.assertEqual(self.did(), [":a21+b21", ":a22+b22", "mail"])
+        self.assertEqual([(one["job_name"], one["blocks"], one["cause"][:17]) for one in self.problems()], [("report", ["mail"], "1 of 2 backfilled")])
+        self.fail_for()
+        self.retry("report")
+        self.assertEqual((self.did(), self.problems()), ([":a22+b22", "mail"], []))
+
+
+if __name__ == "__main__":
+    unittest.main()
