@@ -38,6 +38,7 @@ void run_outputs_deinit(struct run_outputs *outputs)
     }
     free(outputs->items);
     free(outputs->attributes);
+    free(outputs->warning);
     *outputs = (struct run_outputs){.count = 0};
 }
 
@@ -75,6 +76,10 @@ void run_outputs_give(const struct run_outputs *outputs, struct chronos_result *
 {
     result->attributes = outputs->attributes;
     result->n_attributes = 0;
+    if (outputs->warning != NULL && result->outcome == CHRONOS_OUTCOME_SUCCESS) {
+        result->message = outputs->warning;
+        result->cause = CHRONOS_CAUSE_WARNING;
+    }
     for (size_t i = 0; i < outputs->count; i++) {
         const struct run_output_value *item = &outputs->items[i];
         if (item->value != NULL) {
@@ -84,12 +89,24 @@ void run_outputs_give(const struct run_outputs *outputs, struct chronos_result *
     }
 }
 
-/* ---- The file ---- */
+/* ---- The file: lines ---- */
+
+enum {
+    QUOTED_MAX = 60,    /* bytes of a line or a name in a message */
+    WARNING_SIZE = 400, /* a message has the first warnings that fit */
+    /* Each block with a loose last line costs a search to the end of the file. */
+    LOOSE_BLOCKS_MAX = 128,
+};
+#define SEVERAL_LINES "for several lines write name<<END, the lines, and END"
+
+struct span {
+    const char *text;
+    size_t size;
+};
 
 struct lines {
     const char *next, *end;
-    const char *text; /* the current line, without its line end */
-    size_t size;
+    struct span line; /* the current one, without its line end */
     unsigned number;
 };
 
@@ -99,80 +116,275 @@ static bool next_line(struct lines *lines)
         return false;
     }
     const char *stop = memchr(lines->next, '\n', (size_t)(lines->end - lines->next));
-    lines->text = lines->next;
-    lines->size = (size_t)((stop != NULL ? stop : lines->end) - lines->text);
-    lines->size -= lines->size > 0 && lines->text[lines->size - 1] == '\r';
+    struct span *line = &lines->line;
+    *line = (struct span){lines->next, (size_t)((stop != NULL ? stop : lines->end) - lines->next)};
+    line->size -= line->size > 0 && line->text[line->size - 1] == '\r';
     lines->next = stop != NULL ? stop + 1 : lines->end;
     lines->number++;
     return true;
 }
 
-/* A second value may come from a line end in another one. NULL, or what is wrong with the line. */
-static const char *set_once(struct run_outputs *outputs, const char *name, size_t name_size, const char *value,
-                            size_t size)
+static bool is_blank(char c)
+{
+    return c == ' ' || c == '\t';
+}
+
+static struct span behind(struct span span, size_t count)
+{
+    return (struct span){span.text + count, span.size - count};
+}
+
+static struct span trim_front(struct span span)
+{
+    while (span.size > 0 && is_blank(span.text[0])) {
+        span = behind(span, 1);
+    }
+    return span;
+}
+
+static struct span trim(struct span span)
+{
+    while (span.size > 0 && is_blank(span.text[span.size - 1])) {
+        span.size--;
+    }
+    return trim_front(span);
+}
+
+/* The number of bytes at the start that are in `set`, or that are not. */
+static size_t count_front(struct span span, const char *set, bool are_in_set)
+{
+    size_t count = 0;
+
+    while (count < span.size && (span.text[count] != '\0' && strchr(set, span.text[count]) != NULL) == are_in_set) {
+        count++;
+    }
+    return count;
+}
+
+static bool is_equal(struct span a, struct span b)
+{
+    return a.size == b.size && memcmp(a.text, b.text, a.size) == 0;
+}
+
+static bool is_quoted(struct span span)
+{
+    return span.size >= 2 && (span.text[0] == '"' || span.text[0] == '\'') && span.text[span.size - 1] == span.text[0];
+}
+
+/* The host masks a secret that is cut before "...", but not one with changed bytes. So this only cuts. */
+static const char *quote(struct span span, char out[QUOTED_MAX + 8])
+{
+    size_t size = 0;
+
+    while (size < span.size && size < QUOTED_MAX &&
+           ((unsigned char)span.text[size] >= ' ' || span.text[size] == '\t')) {
+        size++;
+    }
+    while (size > 0 && size < span.size && ((unsigned char)span.text[size] & 0xc0) == 0x80) {
+        size--;
+    }
+    (void)snprintf(out, QUOTED_MAX + 8, "\"%.*s%s\"", (int)size, span.text, size < span.size ? "..." : "");
+    return out;
+}
+
+/* ---- The file: entries ---- */
+
+struct reading {
+    struct run_outputs *outputs;
+    struct lines lines;
+    unsigned loose_blocks;
+    char warning[WARNING_SIZE];
+    unsigned unsaid; /* warnings that did not fit */
+};
+
+struct entry {
+    unsigned number; /* of its first line */
+    struct span name, value;
+    bool is_block;
+    bool is_loose; /* its name is indented, exported, or followed by a space */
+};
+
+static void warn(struct reading *r, const struct entry *entry, const char *what)
+{
+    char name[QUOTED_MAX + 8];
+    const size_t used = strlen(r->warning), room = sizeof(r->warning) - used;
+    const int size = snprintf(r->warning + used, room, "%sline %u of $" OUTPUTS_VARIABLE ": %s %s",
+                              used > 0 ? "; " : "", entry->number, quote(entry->name, name), what);
+
+    if (r->unsaid > 0 || (size_t)size >= room) {
+        r->warning[used] = '\0';
+        r->unsaid++;
+    }
+}
+
+/* Without memory the warning is lost. */
+static void keep_warning(const struct reading *r)
+{
+    const size_t size = WARNING_SIZE + 32;
+    char **kept = &r->outputs->warning;
+
+    free(*kept);
+    *kept = r->warning[0] != '\0' ? malloc(size) : NULL;
+    if (*kept != NULL) {
+        (void)snprintf(*kept, size, r->unsaid > 0 ? "%s; and %u more" : "%s", r->warning, r->unsaid);
+    }
+}
+
+static struct run_output_value *find_declared(const struct run_outputs *outputs, struct span name)
 {
     for (size_t i = 0; i < outputs->count; i++) {
-        const struct run_output_value *item = &outputs->items[i];
-        if (item->value != NULL && is_named(item, name, name_size) &&
-            (item->size != size || memcmp(item->value, value, size) != 0)) {
-            return "gives an output a second, different value; for several lines write name<<END, the lines, and END";
+        if (is_named(&outputs->items[i], name.text, name.size)) {
+            return &outputs->items[i];
         }
     }
-    run_outputs_set(outputs, name, name_size, value, size);
     return NULL;
 }
 
-/* The current line is "name<<END". The value keeps its inner line ends as they are. NULL, or what is wrong. */
-static const char *read_block(struct run_outputs *outputs, struct lines *lines, size_t name_size)
+/* Moves behind the line `mark`. The value keeps its inner line ends as they are. False: there is no such line. */
+static bool read_until(struct lines *lines, struct span mark, bool trims, struct span *ret_value)
 {
-    const char *name = lines->text, *mark = name + name_size + 2, *value = lines->next, *value_end = value;
-    size_t mark_size = lines->size - name_size - 2;
-
-    while (next_line(lines)) {
-        if (lines->size == mark_size && memcmp(lines->text, mark, mark_size) == 0) {
-            return set_once(outputs, name, name_size, value, (size_t)(value_end - value));
+    *ret_value = (struct span){lines->next, 0};
+    for (struct lines ahead = *lines; next_line(&ahead);) {
+        if (is_equal(trims ? trim(ahead.line) : ahead.line, mark)) {
+            *lines = ahead;
+            return true;
         }
-        value_end = lines->text + lines->size;
+        ret_value->size = (size_t)(ahead.line.text + ahead.line.size - ret_value->text);
     }
-    return "begins a value whose last line is missing";
+    return false;
 }
 
-/* NULL, or what is wrong with the current line. */
-static const char *read_entry(struct run_outputs *outputs, struct lines *lines)
+/* `mark` follows "<<". If no line is exactly that, it is read as in a shell: without spaces, "-" and quotes. */
+static bool read_block(struct reading *r, struct span mark, struct span *ret_value)
 {
-    const char *text = lines->text;
-    size_t name_size = 0;
+    if (read_until(&r->lines, mark, false, ret_value)) {
+        return true;
+    }
+    mark = trim(behind(mark, mark.text[0] == '-'));
+    if (is_quoted(mark)) {
+        mark = (struct span){mark.text + 1, mark.size - 2};
+    }
+    return mark.size > 0 && r->loose_blocks++ < LOOSE_BLOCKS_MAX && read_until(&r->lines, mark, true, ret_value);
+}
 
-    while (name_size < lines->size && text[name_size] != '=' && text[name_size] != '<') {
-        name_size++;
+/* Reads the entry that begins in the current line. NULL, or what is wrong with the line. */
+static const char *read_entry(struct reading *r, struct entry *ret)
+{
+    static const char keyword[] = "export";
+    const struct span line = r->lines.line;
+    const size_t name_size = count_front(line, "=<", false), skipped = strlen(keyword);
+    const struct span rest = behind(line, name_size);
+    struct span name = trim((struct span){line.text, name_size});
+
+    if (name.size > skipped && memcmp(name.text, keyword, skipped) == 0 && is_blank(name.text[skipped])) {
+        name = trim_front(behind(name, skipped));
     }
-    size_t rest = lines->size - name_size;
-    if (name_size > 0 && rest > 0 && text[name_size] == '=') {
-        return set_once(outputs, text, name_size, text + name_size + 1, rest - 1);
+    *ret = (struct entry){.number = r->lines.number,
+                          .name = name,
+                          .is_block = rest.size > 2 && rest.text[0] == '<' && rest.text[1] == '<',
+                          .is_loose = name.size != name_size};
+    if (name.size == 0 || rest.size == 0 || (rest.text[0] != '=' && !ret->is_block)) {
+        return "is not name=value; " SEVERAL_LINES;
     }
-    if (name_size > 0 && rest > 2 && text[name_size + 1] == '<') {
-        return read_block(outputs, lines, name_size);
+    if (ret->is_block) {
+        return read_block(r, behind(rest, 2), &ret->value) ? NULL : "begins a value whose last line is missing";
     }
-    return "is not name=value; for several lines write name<<END, the lines, and END";
+    const bool is_spaced = is_blank(line.text[name_size - 1]);
+    const bool is_like_a_value =
+        is_spaced || count_front(name, "/ \t", false) < name.size || count_front(rest, "=", true) == rest.size;
+    if (is_like_a_value && find_declared(r->outputs, name) == NULL) {
+        return "sets no output of the job, and looks like the rest of a value; write name=value, or " SEVERAL_LINES;
+    }
+    ret->value = is_spaced ? trim_front(behind(rest, 1)) : behind(rest, 1);
+    return NULL;
+}
+
+static void warn_of_value(struct reading *r, const struct entry *entry)
+{
+    const struct span value = entry->value, inner = trim(value);
+
+    if (entry->is_block) {
+        return;
+    }
+    if (is_quoted(inner)) {
+        warn(r, entry, "keeps the quotes around its value; write name=value without quotes");
+    }
+    if (memchr(value.text, '\r', value.size) != NULL) {
+        warn(r, entry, "keeps a carriage return in its value; end lines with LF or CRLF");
+    }
+    if (inner.size < value.size) {
+        warn(r, entry,
+             is_blank(value.text[value.size - 1]) ? "keeps the trailing spaces of its value"
+                                                  : "keeps the leading spaces of its value");
+    }
+}
+
+/* NULL, or what is wrong with the entry. A second value may come from a line end in another one. Version 0.3.0 ignores
+ * loose entries, so a plain one wins over them. */
+static const char *take_entry(struct reading *r, const struct entry *entry)
+{
+    struct run_output_value *item = find_declared(r->outputs, entry->name);
+
+    if (item == NULL) {
+        warn(r, entry, "is ignored, because the job declares no such output");
+        return NULL;
+    }
+    if (item->value != NULL && is_equal((struct span){item->value, item->size}, entry->value)) {
+        item->is_loose &= entry->is_loose;
+        return NULL;
+    }
+    if (item->value != NULL && item->is_loose == entry->is_loose) {
+        return "gives an output a second, different value; " SEVERAL_LINES;
+    }
+    if (item->value != NULL) {
+        warn(r, entry, "has two values; the one without indentation or export counts");
+    }
+    if (item->value == NULL || !entry->is_loose) {
+        item->is_loose = entry->is_loose;
+        run_outputs_set(r->outputs, entry->name.text, entry->name.size, entry->value.text, entry->value.size);
+        warn_of_value(r, entry);
+    }
+    return NULL;
+}
+
+static bool begins_with(const char *text, size_t size, const char *mark)
+{
+    return size >= strlen(mark) && memcmp(text, mark, strlen(mark)) == 0;
+}
+
+/* NULL, or what is wrong with the whole file. */
+static const char *judge_file(const char *text, size_t size)
+{
+    if (size > OUTPUTS_FILE_MAX) {
+        return "is larger than 64 KiB; outputs may have 16 KiB together";
+    }
+    return begins_with(text, size, "\xff\xfe") || begins_with(text, size, "\xfe\xff") ? "is UTF-16; write UTF-8" : NULL;
 }
 
 bool run_outputs_read(struct run_outputs *outputs, const char *text, size_t size, char problem[OUTPUTS_PROBLEM_SIZE])
 {
-    struct lines lines = {.next = text + (size >= 3 && memcmp(text, "\xef\xbb\xbf", 3) == 0 ? 3 : 0),
-                          .end = text + size};
+    struct reading r = {
+        .outputs = outputs,
+        .lines = {.next = text + (begins_with(text, size, "\xef\xbb\xbf") ? 3 : 0), .end = text + size}};
+    const char *why = judge_file(text, size);
 
-    if (size > OUTPUTS_FILE_MAX) {
-        (void)snprintf(problem, OUTPUTS_PROBLEM_SIZE,
-                       "$" OUTPUTS_VARIABLE " is larger than 64 KiB; outputs may have 16 KiB together");
+    if (why != NULL) {
+        (void)snprintf(problem, OUTPUTS_PROBLEM_SIZE, "$" OUTPUTS_VARIABLE " %s", why);
         return false;
     }
-    while (next_line(&lines)) {
-        unsigned number = lines.number;
-        const char *why = lines.size > 0 ? read_entry(outputs, &lines) : NULL;
-        if (why != NULL) {
-            (void)snprintf(problem, OUTPUTS_PROBLEM_SIZE, "line %u of $" OUTPUTS_VARIABLE " %s", number, why);
+    while (next_line(&r.lines)) {
+        const struct span line = trim(r.lines.line);
+        char quoted[QUOTED_MAX + 8];
+        struct entry entry;
+        if (line.size == 0 || line.text[0] == '#') {
+            continue;
+        }
+        if ((why = read_entry(&r, &entry)) != NULL || (why = take_entry(&r, &entry)) != NULL) {
+            (void)snprintf(problem, OUTPUTS_PROBLEM_SIZE, "line %u of $" OUTPUTS_VARIABLE " %s. The line is %s",
+                           entry.number, why, quote(line, quoted));
             return false;
         }
     }
+    keep_warning(&r);
     return true;
 }

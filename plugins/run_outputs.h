@@ -8,19 +8,21 @@
 #include <chronos/executor.h>
 
 #define OUTPUTS_VARIABLE "CHRONOS_OUTPUTS"
-enum { OUTPUTS_FILE_MAX = 64 * 1024, OUTPUTS_PROBLEM_SIZE = 160 };
+enum { OUTPUTS_FILE_MAX = 64 * 1024, OUTPUTS_PROBLEM_SIZE = 280 };
 
 struct run_output_value {
     char *name, *source; /* see chronos_run.outputs */
     char *value;         /* NULL: not set */
     size_t size;
     bool is_optional;
+    bool is_loose; /* its line in the file was indented, or had `export` or a space before "=" */
 };
 
 struct run_outputs {
     size_t count; /* 0: the job declares none, and nothing is allocated */
     struct run_output_value *items;
     struct chronos_kv *attributes;
+    char *warning; /* about the file; NULL: none */
 };
 
 /* False: out of memory. Call run_outputs_deinit in every case. */
@@ -31,12 +33,12 @@ void run_outputs_deinit(struct run_outputs *outputs); /* accepts a zeroed one */
  * host then fails the attempt. Cuts a value behind the size that the host refuses. */
 void run_outputs_set(struct run_outputs *outputs, const char *name, size_t name_size, const char *value, size_t size);
 /* Reads the file $CHRONOS_OUTPUTS: lines "name=value", and "name<<END" before several lines that end at the line "END".
- * Accepts a byte order mark, CRLF and empty lines, and a name twice with one value. False: `problem` says what is
- * wrong, without a value. */
+ * Accepts a byte order mark, CRLF, empty lines, comments, indentation, `export`, and a name twice with one value. Notes
+ * a warning of undeclared names, and of quotes or spaces around a value. False: `problem` quotes the wrong line. */
 bool run_outputs_read(struct run_outputs *outputs, const char *text, size_t size, char problem[OUTPUTS_PROBLEM_SIZE]);
 /* Unsets all values. Call it after a file that could not be read, because a value from there may be incomplete. */
 void run_outputs_clear(struct run_outputs *outputs);
-/* Sets the attributes of the result, which borrows them. Call it for any outcome. */
+/* Sets the attributes of the result, and the warning of a success. It borrows them. Call it for any outcome. */
 void run_outputs_give(const struct run_outputs *outputs, struct chronos_result *result);
 
 #endif

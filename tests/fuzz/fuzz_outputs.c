@@ -24,6 +24,20 @@ static void check_answer(struct run_outputs *outputs, const char *text, size_t s
     cJSON_Delete(document);
 }
 
+/* In a file without blocks, the first line that begins with "a=" has the value. */
+static void check_plain_line(const struct run_outputs *outputs, const char *text, size_t size)
+{
+    const char *line = size >= 2 && memcmp(text, "a=", 2) == 0 ? text : NULL, *found = memmem(text, size, "\na=", 3);
+    line = line != NULL ? line : found != NULL ? found + 1 : NULL;
+    if (line == NULL || memmem(text, size, "<<", 2) != NULL || outputs->items[0].size == CHRONOS_OUTPUTS_MAX)
+        return;
+    const char *value = line + 2, *end = memchr(value, '\n', (size_t)(text + size - value));
+    end = end != NULL ? end : text + size;
+    end -= end > value && end[-1] == '\r';
+    CHECK(outputs->items[0].value != NULL && outputs->items[0].size == (size_t)(end - value));
+    CHECK(memcmp(outputs->items[0].value, value, outputs->items[0].size) == 0);
+}
+
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
     struct run_outputs outputs;
@@ -33,7 +47,11 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     CHECK(text != NULL && run_outputs_init(&outputs, &run));
     if (size > 0)
         memcpy(text, data, size);
-    CHECK(run_outputs_read(&outputs, text, size, problem) || strstr(problem, OUTPUTS_VARIABLE) != NULL);
+    if (run_outputs_read(&outputs, text, size, problem))
+        check_plain_line(&outputs, text, size);
+    else
+        CHECK(strstr(problem, OUTPUTS_VARIABLE) != NULL && strchr(problem, '\n') == NULL);
+    CHECK(outputs.warning == NULL || (strncmp(outputs.warning, "line ", 5) == 0 && strlen(outputs.warning) < 512));
     CHECK(outputs.items[0].value == NULL || memmem(text, size, outputs.items[0].value, outputs.items[0].size) != NULL);
     if (archive_read(text, size, &file, &file_size))
         CHECK(file >= text && file_size <= size - (size_t)(file - text));

@@ -71,6 +71,12 @@ class SearchTest(TestCase):
         self.assertEqual(self.node.get("/api/v1/search?q=a&job=long", headers={"Authorization": f"Bearer {token}"}).status, 404)
         self.assertEqual([len(found(self.node, "disk FULL", ignore_case=flag)) for flag in ("false", "true")], [0, 3])
 
+    def test_errors_and_the_case_of_other_letters(self):
+        self.assertEqual(found(self.node, "exited with code 1", "attempt", "in_error", job="long"), [(2, True), (1, True)])
+        self.assertEqual(gaps(self.node, "exited with code 1", job="long", limit=1), [("limit", None, 0)])
+        self.assertRegex(ctl(self.node, "EXITED with", "--job", "long")[1], "\n error: the process exited with code 1")
+        self.assertEqual([ctl(self.node, "FULL Ä", *flags)[0] for flags in ((), ("--ignore-case=false",))], [0, 5])
+
     def test_limits(self):
         self.assertEqual(found(self.node, "row", "line", job="long"), [(line + 1,) for line in range(SEARCH_MATCHES_DEFAULT)])
         self.assertEqual(gaps(self.node, "row", job="long", limit=1), [("limit", None, 0)])

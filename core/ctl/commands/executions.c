@@ -228,6 +228,9 @@ void cell_result(struct cell *cell)
         buffer_appendf(cell->text, "unusual: %s%s", unusual, is_missed ? "; deadline missed" : "");
     } else if (is_well && (is_missed || json_has_string(deadline, "state", "at_risk"))) {
         cell_put(cell, CELL_BAD, is_missed ? "deadline missed" : "deadline at risk");
+    } else if (json_get_string(execution, "warning") != NULL) {
+        cell->style = CELL_BUSY;
+        buffer_appendf(cell->text, "warning: %s", json_get_string(execution, "warning"));
     } else {
         append_outcome(execution, cell->text);
     }
@@ -498,6 +501,8 @@ int show_execution_done(struct invocation *invocation, const cJSON *execution, c
         append_run_error(error, status != NULL ? status : "?", &line);
     if (json_get_string(execution, "unusual") != NULL)
         buffer_appendf(&line, ", but unusual: %s", json_get_string(execution, "unusual"));
+    if (json_get_string(execution, "warning") != NULL)
+        buffer_appendf(&line, ", with a warning: %s", json_get_string(execution, "warning"));
     if (error == NULL && json_get_int(rollout_counts(execution), "total", 0) > 0) {
         buffer_append_string(&line, ", ");
         rollout_append_counts(rollout_counts(execution), &line);

@@ -1,4 +1,4 @@
-/* search: the lines of output that contain a text. */
+/* search: the lines of output and errors that contain a text. */
 #include <inttypes.h>
 #include <stdio.h>
 
@@ -70,7 +70,10 @@ static void append_line(struct invocation *invocation, const cJSON *match)
 {
     const char *text = json_get_text(match, "text"), *hit = skip_points(text, json_get_int(match, "match_start", 0));
     const char *behind = skip_points(hit, json_get_int(match, "match_length", 0));
-    buffer_appendf(&invocation->out, "%6" PRId64 ": ", json_get_int(match, "line", 0));
+    if (json_has_true(match, "in_error"))
+        buffer_append_string(&invocation->out, " error: ");
+    else
+        buffer_appendf(&invocation->out, "%6" PRId64 ": ", json_get_int(match, "line", 0));
     append_styled(invocation, CELL_PLAIN, text, (size_t)(hit - text));
     append_styled(invocation, CELL_BAD, hit, (size_t)(behind - hit));
     append_styled(invocation, CELL_PLAIN, behind, strlen(behind));
@@ -209,7 +212,7 @@ static int search_path(struct invocation *invocation, struct buffer *path)
     selection_query(arguments, "status", "status", path);
     if (is_repeated(arguments, "job") || is_repeated(arguments, "node"))
         return complain_usage("search takes one --job and one --node; --tag selects several jobs");
-    if (arguments_switch(arguments, "ignore-case", false))
+    if (arguments_switch(arguments, "ignore-case", true))
         query_append(path, "ignore_case", "true");
     int code = append_tag_filters(invocation, path);
     if (code == EXIT_CODE_OK)
@@ -245,7 +248,7 @@ static int run_search(struct invocation *invocation)
 }
 
 static const struct flag search_flags[] = {
-    {"ignore-case", 'i', FLAG_SWITCH, NULL, "treat A to Z like a to z"},
+    {"ignore-case", 'i', FLAG_SWITCH, NULL, "ignore case (default); --ignore-case=false matches it"},
     {"since", 0, FLAG_TEXT, "TIME",
      "runs due at this time or later: yesterday, \"monday 06:00\", or 2h for two hours ago"},
     {"until", 0, FLAG_TEXT, "TIME", "runs due before this time"},
@@ -266,13 +269,13 @@ const struct command command_search = {
     .operands_max = 1,
     .flags = search_flags,
     .run = run_search,
-    .summary = "Find a text in the output of runs, the newest first",
+    .summary = "Find a text in the output and errors of runs, the newest first",
     .details =
         "TEXT is plain text, not a pattern. Standard error names what could not be searched. Without a match, the\n"
         "exit code is 5, or 1 if a node did not search. -o json prints one line for each match, -o name the runs.\n"
         "\n"
         "Examples:\n"
         "  chronosctl search 'No space left'\n"
-        "  chronosctl search -i timeout --since yesterday --tag team=billing\n"
+        "  chronosctl search timeout --since yesterday --tag team=billing\n"
         "  chronosctl search --job backup --host db-1 -- --force\n",
 };

@@ -523,22 +523,19 @@ static void mask_stream(const struct outlet *outlet, int32_t index, const struct
         masker_end(outlet->masker, (uint32_t)index, !outlet->is_whole, out);
 }
 
-static enum status outlet_keep(const struct outlet *outlet, int64_t at_ms, int32_t stream, struct bytes masked)
-{
-    output_watch_write(outlet->watch, stream, masked);
-    return capture_append(outlet->capture, at_ms, stream, masked.data, masked.size);
-}
-
 /* Errors are those of capture_append, and NO_MEMORY. */
 static enum status outlet_write(const struct outlet *outlet, int64_t at_ms, int32_t stream, const struct bytes *data)
 {
     struct buffer masked;
+    if (data != NULL)
+        output_watch_write(outlet->watch, stream, *data);
     if (outlet->masker == NULL)
-        return data != NULL ? outlet_keep(outlet, at_ms, stream, *data) : STATUS_OK;
+        return data != NULL ? capture_append(outlet->capture, at_ms, stream, data->data, data->size) : STATUS_OK;
     buffer_init(&masked, SIZE_MAX / 2); /* the size of the data limits it */
     mask_stream(outlet, stream - 1, data, &masked);
-    enum status status =
-        masked.failed == STATUS_OK ? outlet_keep(outlet, at_ms, stream, buffer_bytes(&masked)) : STATUS_NO_MEMORY;
+    enum status status = masked.failed == STATUS_OK
+                             ? capture_append(outlet->capture, at_ms, stream, masked.data, masked.size)
+                             : STATUS_NO_MEMORY;
     if (status == STATUS_TOO_LARGE)
         masker_note_limit(outlet->masker);
     buffer_deinit(&masked);
@@ -587,6 +584,17 @@ static enum status take_outputs(struct attempts *attempts, uint64_t token, const
     return status;
 }
 
+/* The warning may name the cause, such as a misspelled output. */
+static void explain_lack(struct masker *masker, const char *error, const struct chronos_result *result,
+                         char out[ERROR_TEXT_SIZE])
+{
+    char warning[ERROR_TEXT_SIZE] = "", both[2 * ERROR_TEXT_SIZE];
+    if (result->cause != NULL && result->message != NULL && strcmp(result->cause, CHRONOS_CAUSE_WARNING) == 0)
+        mask_message(masker, TRIGGER_MANUAL, result->message, warning);
+    (void)snprintf(both, sizeof both, "%.*s%s%s", RUN_ERROR_MAX - 2, error, warning[0] != '\0' ? "; " : "", warning);
+    copy_message(out, both);
+}
+
 int32_t attempts_complete(struct attempts *attempts, const struct dispatcher *dispatcher, uint64_t token,
                           const struct chronos_result *result)
 {
@@ -602,7 +610,7 @@ int32_t attempts_complete(struct attempts *attempts, const struct dispatcher *di
                                take_outputs(attempts, token, result, outlet.masker, &outputs, &err) != STATUS_OK &&
                                result->outcome == CHRONOS_OUTCOME_SUCCESS;
     if (lacks_outputs)
-        copy_message(masked, err.message);
+        explain_lack(outlet.masker, err.message, result, masked);
     else
         mask_message(outlet.masker, outlet.trigger, result->message != NULL ? result->message : "", masked);
     outlet_deinit(&outlet);
@@ -618,7 +626,7 @@ int32_t attempts_complete(struct attempts *attempts, const struct dispatcher *di
             attempt->result.message = NULL;
             attempt->result.attributes = NULL;
             attempt->result.cause = NULL;
-            if (result->cause != NULL)
+            if (result->cause != NULL && !lacks_outputs)
                 (void)snprintf(attempt->cause, sizeof attempt->cause, "%s", result->cause);
             attempt->outputs = outputs;
             copy_message(attempt->message, masked);

@@ -11,8 +11,8 @@
 void expectation_encode(const cJSON *expect, struct buffer *out);
 bool expectation_is_valid(struct bytes rules); /* for untrusted bytes; the other functions need valid ones */
 
-/* Looks for the texts of the rules in output as it comes, in linear time. Escape sequences of terminals are skipped.
- * Any thread. It has a lock of its own, and takes no other. The last reference frees it. */
+/* Looks for the texts of the rules in output as it comes, before it is masked, in linear time. Escape sequences of
+ * terminals are skipped. Any thread. It has a lock of its own, and takes no other. The last reference frees it. */
 struct output_watch;
 
 /* *ret is NULL if the rules have no text. False: out of memory. */

@@ -122,6 +122,8 @@ static void check_expectations(struct attempt *attempt)
         return;
     report->outcome = RUN_FAILED;
     report->outputs = (struct bytes){NULL, 0};
+    masker_clean(attempt->masker, attempt->message,
+                 sizeof attempt->message); /* the text of the rule may have a secret */
     memcpy(attempt->cause, EXPECTATION_CAUSE, sizeof EXPECTATION_CAUSE);
 }
 

@@ -7,6 +7,8 @@
 #include "lib/base/logging.h"
 #include "node/runner/node_sandbox.h"
 #include "node/runner/runner_internal.h"
+#include "state/runs/warning.h"
+#include "state/level.h"
 
 /* --- shared steps --- */
 
@@ -151,6 +153,9 @@ void attempt_started(struct runner *runner, struct attempt *attempt)
 /* Nodes below that level cannot read these members. */
 static void fit_to_level(const struct runner *runner, struct run_report *report)
 {
+    if (report->outcome == RUN_SUCCESS && report->cause.size > 0 && strcmp(report->cause.data, WARNING_CAUSE) == 0 &&
+        cluster_feature_level(runner->cluster) < LEVEL_POLICY)
+        report->error = report->cause = (struct bytes){NULL, 0};
     if (cluster_feature_level(runner->cluster) >= DETACH_LEVEL)
         return;
     report->cause = (struct bytes){NULL, 0};

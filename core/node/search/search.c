@@ -283,11 +283,36 @@ static bool advance_any_node(struct search *search, struct state_view *view, str
     return true;
 }
 
+struct error_match {
+    const struct target *target;
+    struct buffer *out;
+};
+
+static bool write_first(void *arg, const struct search_match *match)
+{
+    const struct error_match *found = arg;
+    stream_write_match(found->target, match, found->out);
+    return false;
+}
+
+static void take_error(struct search *search, struct buffer *out)
+{
+    struct error_match found = {&search->targets[search->current], out};
+    char *error = search->errors[search->current++];
+    (void)search_window(&search->query.text, error, strlen(error), true, &(struct search_position){.offset = 0},
+                        write_first, &found); /* it has a match */
+    search->gaps[GAP_LIMIT] = ++search->matches == search->query.limit;
+}
+
 /* False: the node of the current target has not answered yet. */
 static bool advance(struct search *search, struct state_view *view, struct buffer *out)
 {
     if (search->targets[search->current].source == ANY_NODE)
         return advance_any_node(search, view, out);
+    if (search->targets[search->current].source == IN_ERROR) {
+        take_error(search, out);
+        return true;
+    }
     struct source *source = &search->sources[search->targets[search->current].source];
     if (source->taken < source->items.size) {
         take_item(search, view, source, out);

@@ -4,7 +4,7 @@
 
 #include "node/search/search.h"
 
-enum { TARGETS_MAX = SEARCH_PART_OUTPUTS_MAX, KNOWN_JOBS = 256, IN_RECORD = SEARCH_NODES_MAX, ANY_NODE };
+enum { TARGETS_MAX = SEARCH_PART_OUTPUTS_MAX, KNOWN_JOBS = 256, IN_RECORD = SEARCH_NODES_MAX, ANY_NODE, IN_ERROR };
 
 /* The meaning of an output that its node does not have. */
 enum absence {
@@ -13,7 +13,7 @@ enum absence {
     ABSENCE_DELETED,
 };
 
-/* The output of one attempt. */
+/* The output of one attempt, or with the source IN_ERROR its error, which has the text. */
 struct target {
     struct id execution;
     char job_id[ID_TEXT_SIZE], job_name[JOB_NAME_TEXT_SIZE];
@@ -62,6 +62,7 @@ struct search {
     bool has_matched; /* the current target */
     uint8_t asked;    /* of a current target with ANY_NODE: the sources before this one are done */
     bool is_found;    /* one of them had the output */
+    char errors[TARGETS_MAX][ERROR_TEXT_SIZE]; /* of the targets with IN_ERROR */
     struct source sources[SEARCH_NODES_MAX + 1];
     struct buffer record; /* scratch */
     /* For the stream: */

@@ -38,6 +38,8 @@ void stream_write_match(const struct target *target, const struct search_match *
     json_member_int(&w, "attempt", target->attempt);
     json_member_string(&w, "status", host_status_name(target->status));
     json_member_time(&w, "time", target->scheduled_ms);
+    if (target->source == IN_ERROR)
+        json_member_bool(&w, "in_error", true);
     json_member_int(&w, "line", match->line);
     json_key(&w, "text");
     json_string_bytes(&w, match->text.data, match->text.size);

@@ -1,4 +1,4 @@
-/* Walks open and ended runs, newest first, and lists the outputs that the query wants. */
+/* Walks open and ended runs, newest first, and lists the outputs and errors that the query wants. */
 #include <stdio.h>
 #include <stdlib.h>
 
@@ -9,8 +9,9 @@
 #include "node/views/run_member.h"
 #include "state/hosts/match.h"
 #include "state/tables.h"
+#include "state/runs/warning.h"
 
-enum { PASSED_OVER_MAX = 1024 /* rows in one call */, RUN_TARGETS_MAX = ATTEMPTS_KEPT + 1 };
+enum { PASSED_OVER_MAX = 1024 /* rows in one call */, RUN_TARGETS_MAX = 2 * (ATTEMPTS_KEPT + 1) };
 _Static_assert(2 * RUN_TARGETS_MAX <= TARGETS_MAX, "a batch holds the attempts of a run");
 
 static void copy_text(char *to, size_t size, struct bytes text)
@@ -107,6 +108,36 @@ static void add(struct search *search, const struct target *target)
         search->targets[search->count++] = *target;
 }
 
+static bool stop_at_match(void *arg, const struct search_match *match)
+{
+    (void)arg;
+    (void)match;
+    return false;
+}
+
+/* Adds the error of the target's attempt if it has the text. */
+static void add_error(struct search *search, struct target target, struct bytes error)
+{
+    char window[ERROR_TEXT_SIZE];
+    if (error.size == 0 || search->count == TARGETS_MAX)
+        return;
+    copy_text(window, sizeof window, error);
+    memcpy(search->errors[search->count], window, strlen(window) + 1);
+    target.source = IN_ERROR;
+    if (search_window(&search->query.text, window, strlen(window), true, &(struct search_position){.offset = 0},
+                      stop_at_match, NULL) == WINDOW_FULL)
+        add(search, &target);
+}
+
+/* `json` begins with a JSON text, or is null. */
+static void add_json_error(struct search *search, const struct target *target, struct bytes json)
+{
+    cJSON *text = json.size > 0 && *(const char *)json.data == '"' ? cJSON_ParseWithLength(json.data, json.size) : NULL;
+    if (text != NULL)
+        add_error(search, *target, (struct bytes){text->valuestring, strlen(text->valuestring)});
+    cJSON_Delete(text);
+}
+
 static bool has_space(const struct search *search)
 {
     return search->count + RUN_TARGETS_MAX <= TARGETS_MAX;
@@ -130,6 +161,7 @@ static void add_open(struct search *search, struct target *target)
         target->is_lost = attempt->outcome == RUN_LOST || attempt->is_output_lost;
         target->absence = attempt->output_bytes > 0 ? ABSENCE_DELETED : ABSENCE_UNKNOWN;
         memcpy(target->node, attempt->node, sizeof target->node);
+        add_error(search, *target, (struct bytes){attempt->error, strlen(attempt->error)});
         if (attempt->node[0] != '\0')
             add(search, target);
     }
@@ -138,7 +170,7 @@ static void add_open(struct search *search, struct target *target)
 /* Quotes in the texts of a record are escaped, so a key with its quotes is no part of a text. */
 static void add_ended(struct search *search, struct target *target, struct bytes json)
 {
-    static const char key[] = "{\"attempt\":";
+    static const char key[] = "{\"attempt\":", error_key[] = ",\"error\":";
     const struct bytes list = json_member_text(json, "attempts");
     const bool is_whole = has_all_output(json);
     const bool has_output = json_member_number(json, "output_bytes") > 0;
@@ -152,6 +184,8 @@ static void add_ended(struct search *search, struct target *target, struct bytes
     begins[count] = end;
     target->is_newest = true;
     target->source = IN_RECORD;
+    if (count == 0)
+        add_json_error(search, target, json_member_text(json, "error"));
     if (count == 0 && has_output)
         add(search, target);
     for (uint32_t i = count; i-- > 0; target->is_newest = false) {
@@ -163,6 +197,10 @@ static void add_ended(struct search *search, struct target *target, struct bytes
         target->source = target->is_newest && (is_whole || target->node[0] == '\0') ? IN_RECORD : 0;
         target->is_lost = has_text(attempt, ",\"outcome\":\"lost\"") || has_text(attempt, ",\"output_lost\":true");
         target->absence = is_known ? ABSENCE_DELETED : ABSENCE_UNKNOWN;
+        const char *error = memmem(attempt.data, attempt.size, error_key, strlen(error_key));
+        if (error != NULL)
+            add_json_error(search, target,
+                           (struct bytes){error + strlen(error_key), (size_t)(end - error) - strlen(error_key)});
         if (has_printed || target->is_lost)
             add(search, target);
     }
@@ -186,6 +224,20 @@ static void place_packed(const struct search_query *query, struct target *target
     target->absence = ABSENCE_EMPTY;
 }
 
+/* Of the newest attempt. A packed host run has its error in its group. */
+static enum status add_host_error(struct search *search, struct state_view *view, const struct target *target,
+                                  const struct host_run *run, struct error *err)
+{
+    const char *error = error_unless_warning(run->facts.cause, run->error);
+    struct output_group group = {.error = {error, strlen(error)}};
+    const bool is_in_group = run->is_packed && run->group != 0 && run->outcome != RUN_SUCCESS;
+    const enum status status =
+        is_in_group ? state_get_output_group(view, &target->execution, run->group, &group, err) : STATUS_OK;
+    if (status == STATUS_OK)
+        add_error(search, *target, group.error);
+    return or_absent(status);
+}
+
 /* The state knows the node of a host's newest attempt, which is also asked for the earlier ones. */
 static enum status add_host_run(struct search *search, struct state_view *view, struct target *target,
                                 struct host_run *run, struct error *err)
@@ -200,7 +252,10 @@ static enum status add_host_run(struct search *search, struct state_view *view, 
     target->attempt = run->is_packed ? has_run : run->attempt;
     target->is_newest = true;
     target->is_lost = target->status == RUN_LOST || target->status == HOST_STATUS_UNKNOWN;
-    const enum status status = target_read_record(search, view, target, NULL, &is_whole, err);
+    enum status status = add_host_error(search, view, target, run, err);
+    if (status != STATUS_OK)
+        return status;
+    status = target_read_record(search, view, target, NULL, &is_whole, err);
     target->source = is_whole ? IN_RECORD : 0;
     target->absence = status == STATUS_OK || run->is_packed ? ABSENCE_DELETED : ABSENCE_EMPTY;
     if (run->is_packed && !is_whole)

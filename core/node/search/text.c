@@ -27,19 +27,51 @@ static uint32_t count_newlines(const char *at, const char *end)
     return count;
 }
 
-static char lower(char c)
+/* The lower case of a Latin, Greek or Cyrillic letter. Both cases have the same size in UTF-8. */
+static uint32_t lower(uint32_t point)
 {
-    return c >= 'A' && c <= 'Z' ? (char)(c | CASE_BIT) : c;
+    static const struct {
+        uint16_t first, last, step, distance;
+    } capitals[] = {{'A', 'Z', 1, 32},      {0xc0, 0xd6, 1, 32},   {0xd8, 0xde, 1, 32},   {0x100, 0x12e, 2, 1},
+                    {0x132, 0x136, 2, 1},   {0x139, 0x147, 2, 1},  {0x14a, 0x176, 2, 1},  {0x179, 0x17d, 2, 1},
+                    {0x1a0, 0x1a4, 2, 1},   {0x1af, 0x1af, 1, 1},  {0x1cd, 0x1db, 2, 1},  {0x1f8, 0x21e, 2, 1},
+                    {0x386, 0x386, 1, 38},  {0x388, 0x38a, 1, 37}, {0x38c, 0x38c, 1, 64}, {0x38e, 0x38f, 1, 63},
+                    {0x391, 0x3ab, 1, 32},  {0x3c2, 0x3c2, 1, 1},  {0x400, 0x40f, 1, 80}, {0x410, 0x42f, 1, 32},
+                    {0x460, 0x480, 2, 1},   {0x48a, 0x4be, 2, 1},  {0x4c1, 0x4cd, 2, 1},  {0x4d0, 0x52e, 2, 1},
+                    {0x1e00, 0x1e94, 2, 1}, {0x1ea0, 0x1efe, 2, 1}};
+    for (size_t i = 0; i < sizeof capitals / sizeof *capitals && point >= capitals[i].first; i++)
+        if (point <= capitals[i].last && (point - capitals[i].first) % capitals[i].step == 0)
+            return point + capitals[i].distance;
+    return point == 0x178 ? 0xff : point;
+}
+
+/* `size` is that of a valid sequence. */
+static uint32_t point_at(const char *at, size_t size)
+{
+    uint32_t point = size == 1 ? (uint8_t)*at : (uint8_t)*at & (0x7fu >> size);
+    for (size_t i = 1; i < size; i++)
+        point = point << 6 | ((uint8_t)at[i] & 0x3fu);
+    return point;
 }
 
 static bool is_at(const struct search_text *text, const char *at)
 {
     if (!text->ignores_case)
         return memcmp(at, text->bytes, text->size) == 0;
-    for (uint32_t i = 0; i < text->size; i++)
-        if (lower(at[i]) != lower(text->bytes[i]))
+    for (size_t i = 0, size; i < text->size; i += size) {
+        size = utf8_sequence_size(text->bytes + i, text->size - i);
+        if (size == 0 || utf8_sequence_size(at + i, size) != size ||
+            lower(point_at(at + i, size)) != lower(point_at(text->bytes + i, size)))
             return false;
+    }
     return true;
+}
+
+/* The bits of this byte of the text that can differ in a match. */
+static stripes free_bits(const struct search_text *text, uint32_t index)
+{
+    const bool is_ascii = (uint8_t)text->bytes[index] < 0x80;
+    return (stripes){0} | (uint8_t)(!text->ignores_case ? 0 : is_ascii ? CASE_BIT : 0x7f);
 }
 
 /* Compares the first, the middle and the last byte of the text at 16 places at once, and the rest only where these
@@ -48,8 +80,8 @@ static const char *find(const struct search_text *text, const char *at, const ch
 {
     const uint32_t middle = text->size / 2, last = text->size - 1;
     const uint8_t *bytes = (const uint8_t *)text->bytes;
-    const stripes fold = (stripes){0} | (uint8_t)(text->ignores_case ? CASE_BIT : 0);
-    const stripes firsts = fold | bytes[0], middles = fold | bytes[middle], lasts = fold | bytes[last];
+    const stripes fold_a = free_bits(text, 0), fold_b = free_bits(text, middle), fold_c = free_bits(text, last);
+    const stripes firsts = fold_a | bytes[0], middles = fold_b | bytes[middle], lasts = fold_c | bytes[last];
     for (; end - at >= (ptrdiff_t)(last + STRIPES); at += STRIPES) {
         stripes a, b, c;
         uint64_t halves[2];
@@ -57,7 +89,7 @@ static const char *find(const struct search_text *text, const char *at, const ch
         memcpy(&b, at + middle, STRIPES);
         memcpy(&c, at + last, STRIPES);
         const stripes fits =
-            (stripes)((a | fold) == firsts) & (stripes)((b | fold) == middles) & (stripes)((c | fold) == lasts);
+            (stripes)((a | fold_a) == firsts) & (stripes)((b | fold_b) == middles) & (stripes)((c | fold_c) == lasts);
         memcpy(halves, &fits, STRIPES);
         if ((halves[0] | halves[1]) == 0)
             continue;

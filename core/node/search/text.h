@@ -9,7 +9,7 @@
 struct search_text {
     char bytes[SEARCH_TEXT_MAX + 1];
     uint32_t size;       /* from 1 */
-    bool ignores_case;   /* of A to Z */
+    bool ignores_case;   /* of Latin, Greek and Cyrillic letters */
     uint32_t per_output; /* matches of one output; 0: no limit */
 };
 

@@ -7,6 +7,7 @@
 #include "state/hosts/match.h"
 #include "state/jobs/selection.h"
 #include "state/runs/usage.h"
+#include "state/runs/warning.h"
 
 const char *const host_class_names[HOST_CLASS_COUNT + 1] = {"pending", "running", "success",   "failed",
                                                             "unknown", "skipped", "cancelled", NULL};
@@ -111,12 +112,11 @@ void host_run_json(const struct host_run *run, const struct hosts_parent *parent
     json_member_time(w, "completed_at", run->completed_ms);
     member_number(w, "duration_ms", run->is_packed ? -1 : run->duration_ms);
     member_number(w, "exit_code", run->is_packed ? -1 : run->exit_code);
-    if (run->facts.cause[0] != '\0')
-        json_member_string(w, "cause", run->facts.cause);
+    cause_write(w, run->facts.cause, run->error);
     usage_write(w, &run->facts.usage);
     if (run->facts.has_output_bytes)
         json_member_int(w, "output_bytes", run->facts.output_bytes);
-    json_member_string(w, "error", run->error[0] != '\0' ? run->error : NULL);
+    json_member_string(w, "error", run->error[0] != '\0' && !cause_is_warning(run->facts.cause) ? run->error : NULL);
     member_number(w, "output_group", (int64_t)run->group - 1);
     json_object_end(w);
 }

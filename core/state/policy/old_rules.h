@@ -46,7 +46,10 @@ enum rule {
     RULE_EDIT_REACHES_HOSTS = 4, /* open runs on all hosts keep the `concurrency` that their job had when they began */
     /* Under `forbid`, a node skips a trigger behind a backfill, and a host lets a due time wait behind a catch-up. */
     RULE_SAME_OVERLAP = 4,
-    RULE_QUEUE_BEHIND_LOCK = 4,    /* on all hosts, `queue` has no limit while another job holds a lock */
+    RULE_QUEUE_BEHIND_LOCK = 4, /* on all hosts, `queue` has no limit while another job holds a lock */
+    RULE_WARNINGS = 4,          /* the warning of a success is its `error` */
+    /* A call that has a run is not deleted, moved or replaced by its key. `forbid` does not hold calls. */
+    RULE_CALLS_FOLLOW_KEY = 4,
     RULE_REPORT_AFTER_RESTORE = 4, /* a run that a restore has ended ignores the result that its agent reports */
     /* No problems: a job's newest result decides its health (state/health/apply/old_health.h). A run on all hosts or
      * nodes that some of them missed is a success in its round. */

@@ -9,6 +9,7 @@
 #include "state/rows/record_internal.h"
 #include "state/runs/approval.h"
 #include "state/runs/usage.h"
+#include "state/runs/warning.h"
 
 static void member_id(struct json_writer *w, const char *key, const char *prefix, const struct id *id)
 {
@@ -39,8 +40,7 @@ static void member_code(struct json_writer *w, int32_t exit_code, int32_t status
 
 static void write_attempt_facts(struct json_writer *w, const struct attempt_record *attempt)
 {
-    if (attempt->cause[0] != '\0')
-        json_member_string(w, "cause", attempt->cause);
+    cause_write(w, attempt->cause, attempt->error);
     if (attempt->is_output_lost)
         json_member_bool(w, "output_lost", true);
     usage_write(w, &attempt->usage);
@@ -59,7 +59,7 @@ static void write_attempt(struct json_writer *w, const struct attempt_record *at
     write_attempt_facts(w, attempt);
     if (attempt->has_output_bytes)
         json_member_int(w, "output_bytes", attempt->output_bytes);
-    member_text(w, "error", attempt->error);
+    member_text(w, "error", error_unless_warning(attempt->cause, attempt->error));
     json_object_end(w);
 }
 

@@ -4,6 +4,7 @@
 
 #include "state/rounds/rows.h"
 #include "state/state_internal.h"
+#include "state/runs/warning.h"
 
 static void put_attempt(struct buffer *out, const struct attempt_record *attempt)
 {
@@ -71,7 +72,8 @@ const char *run_error(const struct open_run *run, const struct run_end *end)
 {
     if (end != NULL && end->error != NULL)
         return end->error;
-    return run->history_count > 0 ? run->history[run->history_count - 1].error : "";
+    const struct attempt_record *last = run->history_count > 0 ? &run->history[run->history_count - 1] : NULL;
+    return last != NULL ? error_unless_warning(last->cause, last->error) : "";
 }
 
 /* For each attempt that has either: u8 index in the history, u8 is_output_lost, u8 size of the cause, the cause. */

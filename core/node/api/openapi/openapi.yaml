@@ -486,10 +486,10 @@ routes:
     refuses: 404
   GET /api/v1/search:
     id: searchOutput
-    summary: Lines of output with a text, newest run first, as server-sent events; each has a SearchMatch, SearchProgress or SearchEnd
+    summary: Lines of output and errors with a text, newest run first, as server-sent events; each has a SearchMatch, SearchProgress or SearchEnd
     query:
       q!: text 1..SEARCH_TEXT_MAX - plain text
-      ignore_case: boolean - of A to Z
+      ignore_case: boolean - of Latin, Greek and Cyrillic letters
       since: time - scheduled_time at or after it
       until: time - scheduled_time before it
       job: text - id or name
@@ -1513,6 +1513,7 @@ types:
     output_truncated: boolean
     output_bytes: integer or null
     error: text or null
+    warning?: text - of a success, such as about a line of $CHRONOS_OUTPUTS
     unusual?: text - of a success that is far from the history of its job, such as "succeeded in 2 s, usually 50 min"
     round?: ExecutionId - the id of the run that began its round; runs that ended below feature level 3 have none
     waits_for?: LockWait - while the run waits for a lock
@@ -1544,6 +1545,7 @@ types:
     usage?: Usage
     output_bytes?: integer - all that it printed
     error: text or null
+    warning?: text
   Usage:
     cpu_ms?: integer - user and system time
     peak_memory_bytes?: integer
@@ -1959,6 +1961,7 @@ types:
     duration_ms: integer or null
     exit_code: integer or null
     cause?: text
+    warning?: text
     usage?: Usage
     output_bytes?: integer
     error: text or null
@@ -2440,6 +2443,7 @@ types:
     attempt: integer 0..
     status: text
     time: time - scheduled_time
+    in_error?: boolean - true if the line is in the error, not in the output
     line: integer 1..
     text: text
     match_start: integer 0.. - in code points of text

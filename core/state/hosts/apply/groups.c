@@ -2,6 +2,7 @@
 #include <openssl/evp.h>
 
 #include "state/hosts/apply/hosts_internal.h"
+#include "state/runs/warning.h"
 
 static struct bytes last_bytes(struct bytes text, size_t most)
 {
@@ -30,7 +31,7 @@ enum status group_find(struct rollout *r, const struct host_run *run, const stru
     struct output_group group = {.status = report->outcome,
                                  .exit_code = run->exit_code,
                                  .status_code = run->status_code,
-                                 .error = {run->error, strlen(run->error)},
+                                 .error = {run->error, cause_is_warning(run->facts.cause) ? 0 : strlen(run->error)},
                                  .head = report->output_head,
                                  .tail = report->output_tail,
                                  .output_bytes = (int64_t)(report->output_bytes & INT64_MAX),

@@ -6,6 +6,7 @@
 #include "state/rounds/apply/pipelines.h"
 #include "state/runs/apply/detach.h"
 #include "state/runs/recall.h"
+#include "state/runs/warning.h"
 
 enum { SIGNAL_EXIT_BASE = 128 }; /* a process that signal n ended gets 128 + n, as in a shell */
 
@@ -52,6 +53,13 @@ static int32_t status_code_of(const struct apply *a, const struct run_report *re
     return has_rule(a, RULE_TAGGED_ROWS) && report->status_code < 0 ? 0 : -1;
 }
 
+static void record_cause(const struct apply *a, const struct run_report *report, struct attempt_record *record)
+{
+    *(char *)mempcpy(record->cause, report->cause.data, report->cause.size) = '\0';
+    if (report->outcome == RUN_SUCCESS && has_rule(a, RULE_WARNINGS) && strcmp(record->cause, WARNING_CAUSE) == 0)
+        memcpy(record->cause, record->error[0] != '\0' ? WARNING_MARK : "\0", sizeof WARNING_MARK);
+}
+
 void describe_attempt(const struct apply *a, const struct run_report *report, struct attempt_record *record)
 {
     record->outcome = report->outcome;
@@ -65,7 +73,7 @@ void describe_attempt(const struct apply *a, const struct run_report *report, st
     if (!has_rule(a, RULE_ATTEMPT_FACTS))
         return;
     if (report->cause.size > 0)
-        *(char *)mempcpy(record->cause, report->cause.data, report->cause.size) = '\0';
+        record_cause(a, report, record);
     record->is_output_lost = report->is_output_lost;
     record->has_output_bytes = report->output_bytes > 0 || report->outcome != RUN_LOST;
     record->output_bytes = report->output_bytes < INT64_MAX ? (int64_t)report->output_bytes : INT64_MAX;

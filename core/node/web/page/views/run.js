@@ -135,6 +135,7 @@ export function Run({name: id, query, now}) {
     h(Title, {lead: isAway(run) ? "If the node stays away, the run starts on another node or ends as lost." : reason, actions: !isNotifier && h(Actions, {run, job, cause, now})}, h(Mark, {of: run.reason === "approval" ? "slow" : kind(run)}), title),
     cause.path && h(Repaired, {run, cause, now}),
     run.unusual && h(Unusual, {run}),
+    run.warning && h("p", {className: "notice"}, h("strong", null, "Warning: "), run.warning),
     h(DeadlineNotice, {of: run, now}),
     h(Facts, {of: facts(run, job, good, now)}),
     h(Approval, {run, now}),

@@ -56,13 +56,13 @@ function byOutput(matches) {
   return [...groups];
 }
 
-const link = ({execution_id: id, line, attempt, host}, find) => `#/runs/${id}?${new URLSearchParams(Object.entries({line, attempt, host, find}).filter(([, value]) => value))}`;
+const link = ({execution_id: id, line, attempt, host, in_error: isError}, find) => `#/runs/${id}?${new URLSearchParams(Object.entries({line: !isError && line, attempt, host, find: !isError && find}).filter(([, value]) => value))}`;
 
 function Line({match, text}) {
   const characters = [...match.text];
   const part = (from, to) => characters.slice(from, to).join("");
   const [from, to] = [match.match_start, match.match_start + match.match_length];
-  return h("li", null, h("a", {href: link(match, text)}, h("code", {className: "quiet"}, match.line), h("code", null, part(0, from), h("mark", null, part(from, to)), part(to))));
+  return h("li", null, h("a", {href: link(match, text)}, h("code", {className: "quiet"}, match.in_error ? "error" : match.line), h("code", null, part(0, from), h("mark", null, part(from, to)), part(to))));
 }
 
 function Found({matches, text, now}) {
@@ -70,7 +70,7 @@ function Found({matches, text, now}) {
   const facts = [when(Date.parse(time), now), result({status}, now).split(":")[0], host || node, attempt > 1 && `attempt ${attempt}`];
   return h("li", null,
     h("p", null, h(Mark, {of: kind({status})}), h("a", {href: link(matches[0], text)}, name), h("span", {className: "quiet"}, facts.filter(Boolean).join(", "))),
-    h("ul", null, matches.map((match) => h(Line, {key: match.line, match, text}))),
+    h("ul", null, matches.map((match) => h(Line, {key: match.in_error ? "error" : match.line, match, text}))),
   );
 }
 
@@ -118,7 +118,7 @@ export function Search({query, now}) {
       h(Check, {text: "Match case", checked: Boolean(hasCase), onChange: (isOn) => setFilter({...filter, case: isOn ? "true" : ""})}),
     ),
     h(RunFilters, {names: FIELDS, filter, setFilter, jobs, now}),
-    !path && h("p", {className: "quiet"}, "Finds plain text in the kept output of all runs, on nodes and hosts, the newest first."),
+    !path && h("p", {className: "quiet"}, "Finds plain text in the kept output and the errors of all runs, on nodes and hosts, the newest first."),
     path && refusal === 404 && filter.job && /job/.test(search.error.message)
       ? h(NoSuchJob, {name: filter.job, jobs, onChoose: (job) => setFilter({...filter, job})})
       : path && (refusal ? h("p", {className: "problem", role: "alert"}, `Not searched: ${explain(search.error)}`) : h(Results, {search, text: filter.q, now})),
