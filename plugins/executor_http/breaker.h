@@ -1,6 +1,6 @@
-/* A circuit breaker for each host and port. After some failures in a row it opens, and attempts fail at once for a
- * cooldown; then one probe may begin, and the others wait for its end. If it fails, the cooldown doubles. Reads no
- * clock. Engine thread only. */
+/* A circuit breaker for each name: a host and port, or the requests of one job and group to it. After some failures in
+ * a row it opens, and attempts fail at once for a cooldown; then one probe may begin, and the others wait for its end.
+ * If it fails, the cooldown doubles. Reads no clock. Engine thread only. */
 #ifndef EXECUTOR_HTTP_BREAKER_H
 #define EXECUTOR_HTTP_BREAKER_H
 
@@ -24,10 +24,16 @@ struct breaker {
 enum breaker_result { BREAKER_ANSWERED, BREAKER_FAILED, BREAKER_UNKNOWN };
 enum breaker_change { BREAKER_SAME, BREAKER_OPENED, BREAKER_CLOSED };
 
+/* Connection errors count for the host. Its 5xx answers and timeouts count only for the job and the group of calls. */
+enum breaker_scope { SCOPE_HOST, SCOPE_JOB, SCOPE_COUNT };
+struct breaker_results {
+    enum breaker_result of[SCOPE_COUNT];
+};
+
 void breaker_deinit(struct breaker *breaker); /* accepts a zeroed one */
 
-/* How long attempts to `origin` ("https://host:443", perhaps followed by a team) still fail at once; 0: a request may
- * begin, or wait. */
+/* How long attempts to `origin` ("https://host:443", perhaps followed by a team or a job) still fail at once; 0: a
+ * request may begin, or wait. */
 int64_t breaker_wait_ms(const struct breaker *breaker, const char *origin, int64_t now_ns);
 /* A probe has begun: no other request may begin before its end. */
 bool breaker_is_probing(const struct breaker *breaker, const char *origin);

@@ -112,35 +112,62 @@ static void log_host(const struct engine *e, int32_t level, const char *origin, 
     host->ops->log(host, level, text, (uint64_t)size);
 }
 
-/* Call it before the hop's origin changes. */
-static void note_end(struct engine *e, const struct transfer *t, enum breaker_result result)
+static void note_result(struct engine *e, const struct transfer *t, enum breaker_scope scope,
+                        enum breaker_result result)
 {
     int64_t pause_ms = 0;
     char what[160], name[BREAKER_NAME_SIZE];
     enum breaker_change change =
-        breaker_end(&e->breaker, transfer_breaker_name(t, name), t, result, transfer_now_ns(t), &pause_ms);
+        breaker_end(&e->breaker, transfer_breaker_name(t, scope, name), t, result, transfer_now_ns(t), &pause_ms);
 
     if (change == BREAKER_OPENED) {
-        (void)snprintf(what, sizeof(what),
-                       "does not answer: attempts to this host fail at once for %.1f s (executors.http.breaker)",
-                       (double)pause_ms / 1000);
+        (void)snprintf(what, sizeof(what), "%s attempts to this host fail at once for %.1f s (executors.http.breaker)",
+                       scope == SCOPE_HOST ? "does not answer:" : "keeps failing: its", (double)pause_ms / 1000);
         log_host(e, CHRONOS_LOG_WARN, name, what);
     } else if (change == BREAKER_CLOSED) {
         log_host(e, CHRONOS_LOG_INFO, name, "answers again");
     }
 }
 
+static const struct breaker_results no_results = {{BREAKER_UNKNOWN, BREAKER_UNKNOWN}};
+
+/* Call it before the hop's origin changes. */
+static void note_end(struct engine *e, const struct transfer *t, struct breaker_results results)
+{
+    for (enum breaker_scope scope = 0; scope < SCOPE_COUNT; scope++) {
+        if (e->breaker.count > 0 || results.of[scope] == BREAKER_FAILED) {
+            note_result(e, t, scope, results.of[scope]);
+        }
+    }
+}
+
+/* How long the hop's attempts fail at once, and by which breaker; 0: they do not. */
+static int64_t find_pause_ms(const struct engine *e, const struct transfer *t, enum breaker_scope *ret_scope)
+{
+    char name[BREAKER_NAME_SIZE];
+
+    for (enum breaker_scope scope = 0; scope < SCOPE_COUNT && e->breaker.count > 0; scope++) {
+        int64_t wait_ms = breaker_wait_ms(&e->breaker, transfer_breaker_name(t, scope, name), transfer_now_ns(t));
+        if (wait_ms > 0) {
+            *ret_scope = scope;
+            return wait_ms;
+        }
+    }
+    return 0;
+}
+
 /* True: the hop must not be sent, and its run has ended. */
 static bool refuse(struct engine *e, struct transfer *t)
 {
     struct chronos_result result;
-    char message[MESSAGE_SIZE], name[BREAKER_NAME_SIZE];
-    int64_t wait_ms = breaker_wait_ms(&e->breaker, transfer_breaker_name(t, name), transfer_now_ns(t));
+    char message[MESSAGE_SIZE];
+    enum breaker_scope scope = SCOPE_HOST;
+    int64_t wait_ms = find_pause_ms(e, t, &scope);
 
     if (transfer_is_denied(t)) {
         outcome_of_denial(t, &result, message);
     } else if (wait_ms > 0) {
-        outcome_of_pause(t, wait_ms, &result, message);
+        outcome_of_pause(t, scope, wait_ms, &result, message);
     } else {
         return false;
     }
@@ -215,11 +242,13 @@ static void begin(struct engine *e, struct transfer *t)
     if (!t->is_claimed && !claim(e, t)) {
         return;
     }
-    breaker_begin(&e->breaker, transfer_breaker_name(t, name), t);
+    for (enum breaker_scope scope = 0; scope < SCOPE_COUNT && e->breaker.count > 0; scope++) {
+        breaker_begin(&e->breaker, transfer_breaker_name(t, scope, name), t);
+    }
     t->easy = t->easy == NULL ? handles_take(&e->handles) : t->easy;
     if (t->easy == NULL || !transfer_prepare(t) || !limit_connections(e) ||
         curl_multi_add_handle(e->multi, t->easy) != CURLM_OK) {
-        note_end(e, t, BREAKER_UNKNOWN);
+        note_end(e, t, no_results);
         complete_with(e, t, CHRONOS_OUTCOME_FAILED, "the request could not be set up");
     }
 }
@@ -258,7 +287,9 @@ static void abandon(struct engine *e, struct transfer *t, int32_t outcome, const
 {
     if (t->begun) {
         (void)curl_multi_remove_handle(e->multi, t->easy);
-        note_end(e, t, t->cancel_reason == CHRONOS_CANCEL_TIMEOUT ? BREAKER_FAILED : BREAKER_UNKNOWN);
+        note_end(
+            e, t,
+            t->cancel_reason == CHRONOS_CANCEL_TIMEOUT ? outcome_for_breaker(t, CURLE_OPERATION_TIMEDOUT) : no_results);
     }
     complete_with(e, t, outcome, message);
 }

@@ -50,16 +50,23 @@ static bool is_final_error(CURLcode code)
     }
 }
 
-enum breaker_result outcome_for_breaker(const struct transfer *t, CURLcode code)
+struct breaker_results outcome_for_breaker(const struct transfer *t, CURLcode code)
 {
     long status = 0;
 
-    if (code != CURLE_OK && !t->cut) {
-        bool is_local = is_final_error(code) || code == CURLE_OUT_OF_MEMORY || t->denied[0] != '\0';
-        return is_local ? BREAKER_UNKNOWN : BREAKER_FAILED;
+    if (code == CURLE_OK || t->cut) {
+        (void)curl_easy_getinfo(t->easy, CURLINFO_RESPONSE_CODE, &status);
+        const bool has_failed = status >= 500 && !status_set_has(&t->job.success, status);
+        return (struct breaker_results){{BREAKER_ANSWERED, has_failed ? BREAKER_FAILED : BREAKER_ANSWERED}};
     }
-    (void)curl_easy_getinfo(t->easy, CURLINFO_RESPONSE_CODE, &status);
-    return status >= 500 && !status_set_has(&t->job.success, status) ? BREAKER_FAILED : BREAKER_ANSWERED;
+    if (is_final_error(code) || code == CURLE_OUT_OF_MEMORY || t->denied[0] != '\0') {
+        return (struct breaker_results){{BREAKER_UNKNOWN, BREAKER_UNKNOWN}};
+    }
+    if (!transfer_was_sent(t)) {
+        return (struct breaker_results){{BREAKER_FAILED, BREAKER_UNKNOWN}};
+    }
+    return (struct breaker_results){
+        {code == CURLE_OPERATION_TIMEDOUT ? BREAKER_ANSWERED : BREAKER_FAILED, BREAKER_FAILED}};
 }
 
 /* "25s" or "1500ms". */
@@ -192,16 +199,20 @@ void outcome_of_denial(const struct transfer *t, struct chronos_result *result, 
                    http_method_name(t->method), t->origin, t->denied);
 }
 
-void outcome_of_pause(const struct transfer *t, int64_t wait_ms, struct chronos_result *result,
-                      char message[MESSAGE_SIZE])
+void outcome_of_pause(const struct transfer *t, enum breaker_scope scope, int64_t wait_ms,
+                      struct chronos_result *result, char message[MESSAGE_SIZE])
 {
     char limit[LIMIT_SIZE];
 
     *result = unsent(CHRONOS_RETRY_YES, wait_ms, message);
     (void)snprintf(message, MESSAGE_SIZE,
-                   "%s %s: the request was not sent, because the last ones to this host failed; the next one may "
+                   "%s %s: the request was not sent, because the last ones %sto this host failed; the next one may "
                    "begin in %s (executors.http.breaker)",
-                   http_method_name(t->method), t->origin, format_limit((wait_ms + 999) / 1000 * 1000, limit));
+                   http_method_name(t->method), t->origin,
+                   scope == SCOPE_HOST        ? ""
+                   : t->call_group[0] == '\0' ? "of this job "
+                                              : "of this group ",
+                   format_limit((wait_ms + 999) / 1000 * 1000, limit));
 }
 
 void outcome_of_wait(const struct transfer *t, struct chronos_result *result, char message[MESSAGE_SIZE])

@@ -13,10 +13,10 @@ void outcome_of_content(struct transfer *transfer, long status, struct chronos_r
 /* For a hop whose address, `transfer->denied`, may not be reached. */
 void outcome_of_denial(const struct transfer *transfer, struct chronos_result *result, char message[MESSAGE_SIZE]);
 /* For a request to a host that does not answer; see breaker.h. */
-void outcome_of_pause(const struct transfer *transfer, int64_t wait_ms, struct chronos_result *result,
-                      char message[MESSAGE_SIZE]);
-/* What the end of a hop says about its host. */
-enum breaker_result outcome_for_breaker(const struct transfer *transfer, CURLcode code);
+void outcome_of_pause(const struct transfer *transfer, enum breaker_scope scope, int64_t wait_ms,
+                      struct chronos_result *result, char message[MESSAGE_SIZE]);
+/* What the end of a hop says about its host and its job. */
+struct breaker_results outcome_for_breaker(const struct transfer *transfer, CURLcode code);
 /* For a request that got no free connection in time. */
 void outcome_of_wait(const struct transfer *transfer, struct chronos_result *result, char message[MESSAGE_SIZE]);
 

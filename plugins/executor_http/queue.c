@@ -127,11 +127,11 @@ static enum queue_limit limit_of(const struct queue *q, const struct transfer *t
     return has_place(q, t) && has_connection(q, t) ? LIMIT_NONE : LIMIT_NODE;
 }
 
-static bool awaits_probe(const struct queue *q, const struct transfer *t)
+static bool awaits_probe(const struct queue *q, const struct transfer *t, enum breaker_scope scope)
 {
     char name[BREAKER_NAME_SIZE];
 
-    return breaker_is_probing(q->breaker, transfer_breaker_name(t, name));
+    return q->breaker->count > 0 && breaker_is_probing(q->breaker, transfer_breaker_name(t, scope, name));
 }
 
 void queue_note_end(struct queue *q, struct transfer *t, long version, int64_t now_ns)
@@ -194,15 +194,20 @@ static void follow_line(const struct queue *q, struct transfer *t)
  * short. */
 static struct transfer *first_within_share(const struct queue *q, const struct group *lane)
 {
+    struct transfer *behind_probe = NULL; /* it holds up no other group */
+
     for (struct line_item *job = lane->waiting.first; job != NULL; job = job->behind) {
         for (struct line_item *item = ((struct group *)job)->waiting.first; item != NULL; item = item->behind) {
             struct group *group = (struct group *)item;
-            if (group->begun == 0 || group_may_take(q, (struct transfer *)group->waiting.first)) {
-                return (struct transfer *)group->waiting.first;
+            struct transfer *t = (struct transfer *)group->waiting.first;
+            if (group->begun > 0 && awaits_probe(q, t, SCOPE_JOB)) {
+                behind_probe = t;
+            } else if (group->begun == 0 || group_may_take(q, t)) {
+                return t;
             }
         }
     }
-    return NULL;
+    return behind_probe;
 }
 
 /* The first request of the host that may begin; NULL: none. Notes for each lane what holds it. */
@@ -214,7 +219,8 @@ static struct transfer *look_at_host(const struct queue *q, const struct group *
         struct group *lane = (struct group *)item;
         struct transfer *t = first_within_share(q, lane);
         enum queue_limit limit = t != NULL ? limit_of(q, t) : LIMIT_HOST;
-        lane->held_by = (int)(limit == LIMIT_NONE && awaits_probe(q, t) ? LIMIT_PROBE : limit);
+        bool is_probed = limit == LIMIT_NONE && (awaits_probe(q, t, SCOPE_HOST) || awaits_probe(q, t, SCOPE_JOB));
+        lane->held_by = (int)(is_probed ? LIMIT_PROBE : limit);
         next = next == NULL && lane->held_by == LIMIT_NONE ? t : next;
     }
     return next;

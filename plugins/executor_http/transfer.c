@@ -40,8 +40,13 @@ static void take_owner(struct transfer *t, const struct chronos_run *run)
     }
 }
 
-const char *transfer_breaker_name(const struct transfer *t, char out[BREAKER_NAME_SIZE])
+const char *transfer_breaker_name(const struct transfer *t, enum breaker_scope scope, char out[BREAKER_NAME_SIZE])
 {
+    if (scope == SCOPE_JOB) {
+        (void)snprintf(out, BREAKER_NAME_SIZE, "%s (%s%s%s)", t->origin, t->job_id,
+                       t->call_group[0] == '\0' ? "" : ", group ", t->call_group);
+        return out;
+    }
     (void)snprintf(out, BREAKER_NAME_SIZE, t->team[0] == '\0' ? "%s%s" : "%s (team %s)", t->origin, t->team);
     return out;
 }

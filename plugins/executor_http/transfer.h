@@ -3,6 +3,7 @@
 #ifndef EXECUTOR_HTTP_TRANSFER_H
 #define EXECUTOR_HTTP_TRANSFER_H
 
+#include "breaker.h"
 #include "groups.h"
 #include "http_job.h"
 #include "networks.h"
@@ -13,7 +14,7 @@ enum {
     TEAM_SIZE = 256,
     JOB_ID_SIZE = 64,
     CALL_GROUP_SIZE = 72,
-    BREAKER_NAME_SIZE = ORIGIN_SIZE + TEAM_SIZE + 8
+    BREAKER_NAME_SIZE = ORIGIN_SIZE + TEAM_SIZE + JOB_ID_SIZE + CALL_GROUP_SIZE + 16
 };
 
 /* The limit that a request waits for. */
@@ -91,8 +92,10 @@ bool transfer_finish(struct transfer *transfer, CURLcode code, struct chronos_re
 void transfer_wait(struct transfer *transfer);
 /* As if the first hop had begun to wait at `since_ns`, if that is later. */
 void transfer_wait_anew(struct transfer *transfer, int64_t since_ns);
-/* "https://host:443 (team data)": each team has its own breaker for a host. Returns `out`. */
-const char *transfer_breaker_name(const struct transfer *transfer, char out[BREAKER_NAME_SIZE]);
+/* "https://host:443 (team data)": each team has its own breaker for a host. SCOPE_JOB: "https://host:443 (job_...,
+ * group a)". Returns `out`. */
+const char *transfer_breaker_name(const struct transfer *transfer, enum breaker_scope scope,
+                                  char out[BREAKER_NAME_SIZE]);
 
 /* For outcome.h. */
 int64_t transfer_now_ns(const struct transfer *transfer); /* monotonic */

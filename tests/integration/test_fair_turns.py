@@ -1,4 +1,5 @@
 """One slow receiver, or one team, does not delay the others. Receivers answer when the test says so, so nothing depends on time."""
+import socket
 import threading
 import unittest
 
@@ -127,6 +128,8 @@ class FairTurns(TestCase):
         node, receiver = self.start("executors: {http: {breaker: {failures: 1, pause: 10m}}}\n"), self.slow_receiver()
         self.team("a")
         self.team("b")
+        closed = self.enterContext(socket.socket())  # it refuses connections
+        closed.bind(("127.0.0.1", 0))
         self.hook("a-fails", receiver.url + "/fail", tags={"team": "a"}, retry_policy={"max_attempts": 1})
         self.hook("a-works", receiver.url, tags={"team": "a"}, retry_policy={"max_attempts": 1})
         self.hook("b-works", receiver.url, tags={"team": "b"})
@@ -134,7 +137,11 @@ class FairTurns(TestCase):
         node.ended(node.trigger("a-fails")["id"])
         self.succeeds("b-works")
         self.succeeds("no-team")
-        self.assertIn("executors.http.breaker", node.ended(node.trigger("a-works")["id"])["error"])
+        self.succeeds("a-works")
+        self.assertIn("of this job to this host failed", node.ended(node.trigger("a-fails")["id"])["error"])
+        for name, team in ("a-first", "a"), ("a-second", "a"), ("b-first", "b"):
+            self.hook(name, f"http://127.0.0.1:{closed.getsockname()[1]}/", tags={"team": team}, retry_policy={"max_attempts": 1})
+            self.assertEqual("executors.http.breaker" in node.ended(node.trigger(name)["id"])["error"], name == "a-second")
 
     def test_a_team_says_that_it_is_the_cause(self):
         node = self.start("cluster: {tags: {zone: a}}\n")

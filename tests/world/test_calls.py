@@ -94,6 +94,21 @@ class OneNode(CtlCase):
         self.node.create(name="all", schedule="@manually", command="true", placement={"all": True})
         self.problem(self.node.post("/api/v1/jobs/all/calls", {}), 409, "CONFLICT", contains="placement.all")
 
+    def test_the_answer_says_when_the_call_is_due(self):
+        self.remind(command="true", enabled=False)
+        self.assertRegex(self.ctl("call", "add", "remind", "--at", "2034-01-01T09:00:00Z")[1], "(?s)2034-01-01T09:00:00.* is in the past.*due on 2035-01-01")
+        self.assertRegex(self.ctl("call", "add", "remind", "--delay", "72h")[1], "^[^\n]*due on 2035-01-04[^\n]*\n$")
+
+    def test_forms_of_a_file(self):
+        self.remind(command="true", enabled=False)
+        calls = [{"key": "a", "delay": "3d"}, {"key": "b"}]
+        for text in (json.dumps(calls), json.dumps({"calls": calls}, indent=1), "\ufeff" + json.dumps(calls, indent=2), "\r\n".join(json.dumps(call, indent=2) for call in calls)):
+            self.assertEqual(self.out("call", "add", "remind", "-f", "-", stdin=text), "calls added: 2\n")
+        for text, words in (('[\n{},\n{"key": 1}]', "line 3 .*in quotes"), ("key,delay\na,3d", "line 1 is no JSON object"), ("\n[{},", "line 2 begins a list"),
+                            ('{}\n{"key": "a}\\"\n{}', "line 2 is no JSON"), ('{"key": "' + "x" * (16 << 20), "line 1 .*16 MiB")):
+            self.assertRegex(self.err("call", "add", "remind", "-f", "-", stdin=text, code=1), "(?s)" + words)
+        self.assertEqual(self.counts()["waiting"], 2)
+
     def test_a_repeated_request_adds_nothing(self):
         self.remind()
         first, second = (self.node.post(CALLS, {"delay": "1h"}, headers={"Idempotency-Key": "once"}) for _ in range(2))
@@ -227,6 +242,121 @@ class OneNode(CtlCase):
         holds()
         self.node.delete(f"/api/v1/pauses/{pause['id']}")
         self.wait_counts()
+
+
+class ByKey(TestCase):
+    """A call whose parameter `code` is not 0 fails, and waits a minute for its retry."""
+
+    def start(self, host=None, **job):
+        self.node = self.enterContext(Node(listens() if host else None))
+        if host:
+            self.fleet = self.enterContext(Fleet(self.node))
+            self.fleet.add(host)
+        self.log = self.node.work / "log"
+        self.log.touch()
+        self.node.create(name="remind", schedule="@manually", params={"code": {"default": "0"}, "takes": {"default": "0"}},
+                         command=f"echo $CHRONOS_PARAM_CODE >>{self.log}; sleep $CHRONOS_PARAM_TAKES; exit $CHRONOS_PARAM_CODE",
+                         **{"retry_policy": {"max_attempts": 3, "initial_interval": "1m"}, **({"placement": {"hosts": [host]}} if host else {}), **job})
+
+    def call(self, key="k", delay="0s", **params):
+        answer = self.node.post(CALLS, {"key": key, "delay": delay, "params": {name: str(value) for name, value in params.items()}}).json
+        self.node.clock.step(1)
+        return answer
+
+    def ends_with(self, *codes):
+        self.node.clock.step(300)
+        job = self.node.get("/api/v1/jobs/remind").json
+        self.assertEqual((tuple(map(int, self.log.read_text().split())), job.get("call_counts"), job["health"]["state"]), (codes, None, "ok"))
+
+    def test_a_delete_and_a_newer_call_end_retries(self):
+        for host in None, "web-1":
+            with self.subTest(host):
+                self.start(host)
+                self.call("waits", code=1)
+                self.assertEqual(self.node.delete(f"{CALLS}/waits").status, 204)
+                self.call("runs", code=2, takes=10)
+                self.problem(self.node.delete(f"{CALLS}/runs"), 409, "CONFLICT", contains="no further attempt")
+                for takes in 0, 10:
+                    self.call(f"old{takes}", code=3, takes=takes)
+                    self.call(f"old{takes}")
+                self.ends_with(1, 2, 3, 0, 3, 0)
+                self.doCleanups()
+
+    def test_a_call_for_later_leaves_the_retries(self):
+        self.start()
+        self.call(code=1)
+        self.assertEqual(self.call(delay="200s")["replaced"], 0)
+        self.ends_with(1, 1, 1, 0)
+
+    def test_a_call_that_waits_for_its_host_is_moved(self):
+        for seconds in 1, 25:  # its run waits; its run was skipped
+            with self.subTest(seconds):
+                self.start("web-1", rollout={"wait_for_absent": "20s"})
+                self.fleet.agents["web-1"].stop()
+                self.node.clock.step(60)
+                self.call(code=1)
+                self.node.clock.step(seconds)
+                self.assertEqual(self.call(delay="100s")["replaced"], 1)
+                self.fleet.agents["web-1"].start()
+                self.ends_with(0)
+                self.doCleanups()
+
+    def test_forbid_holds_calls_behind_another_run(self):
+        self.start()
+        self.node.trigger("remind", params={"takes": "20"})
+        self.call()
+        self.assertEqual(self.node.get(f"{CALLS}/k").json["status"], "waiting")
+        self.ends_with(0, 0)
+
+    def test_a_pipeline(self):
+        self.start(retry_policy={"max_attempts": 1})
+        broken = self.node.work / "broken"
+        self.node.create(name="send", depends_on=["remind"], command=f"test ! -e {broken}")
+        self.node.create(name="last", depends_on=["send"], command="true")
+        self.assertIn("does not start the jobs that depend", self.call("alone")["warnings"][0])
+        self.node.patch("/api/v1/jobs/remind", {"calls": {"dependents": True}})
+
+        def problems():
+            return [(one["job_name"], one["kind"]) for one in self.node.get("/api/v1/problems").json["problems"]]
+
+        broken.touch()
+        self.assertNotIn("warnings", self.call("a"))
+        broken.unlink()
+        self.call("b")
+        self.assertEqual((problems(), len(self.node.executions("last", status="success"))), ([("send", "times")], 1))
+        [problem] = self.node.get("/api/v1/problems").json["problems"]
+        answer = self.node.post(f"/api/v1/problems/{problem['id']}/retry", {"force": True})
+        self.assertLess(answer.status, 300, answer)
+        self.node.clock.step(1)
+        self.assertEqual((problems(), len(self.node.executions("last", status="success"))), ([], 2))
+        self.call("c", code=1)
+        self.assertEqual(problems(), [("remind", "calls")])
+        self.problem(self.node.post(f"/api/v1/rounds/{self.node.executions('remind')[0]['round']}/resume", {}), 409, "CONFLICT", contains="repeat the call")
+        self.call("c")
+        self.ends_with(0, 0, 0, 1, 0)
+        self.assertEqual((problems(), len(self.node.executions("last", status="success"))), ([], 3))
+
+    def test_steps_of_calls_with_one_time_do_not_cover_each_other(self):
+        self.start(calls={"dependents": True})
+        steps = self.node.work / "steps"
+        self.node.create(name="send", depends_on=["remind"], command=f"echo >>{steps}; test $(wc -l <{steps}) -gt 2")
+        self.node.post(CALLS, {"calls": [{}] * 3})
+        self.node.clock.step(1)
+        [problem] = self.node.get("/api/v1/problems").json["problems"]
+        self.assertEqual(problem["count"], 2)
+        answer = self.node.post(f"/api/v1/problems/{problem['id']}/retry", {"force": True})
+        self.ends_with(0, 0, 0)
+        self.assertEqual((len(self.node.executions("send", status="success")), self.node.get("/api/v1/problems").json["problems"]), (3, []), answer)
+
+    def test_the_failures_of_one_group_stop_no_other(self):
+        with Node() as node, Receiver(lambda path, nth: (500 if path == "/bad" else 200, {}, b"")) as target:
+            node.create(name="remind", schedule="@manually", params=["user"], webhook=target.url + "/${param:user}", retry_policy={"max_attempts": 1})
+            for user in ["bad"] * 11 + ["good"]:
+                node.post(CALLS, {"group": user, "params": {"user": user}})
+                node.clock.step(0.1)
+            good, refused = node.executions("remind")[:2]
+            self.assertEqual((good["status"], len(target.received)), ("success", 11))
+            self.assertIn("the last ones of this group", refused["error"])
 
 
 class ShortHistory(TestCase):

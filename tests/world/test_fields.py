@@ -97,6 +97,14 @@ def removes_a_used_parameter(job):
     return job.stage.node.patch(f"/api/v1/jobs/{job.name}?dry_run=true", {"params": None, **changing}).status
 
 
+def call_runs_a_step(job):
+    node = job.stage.node
+    node.create(name=f"{job.name}-child", depends_on=[job.name], command="true")
+    node.post(f"/api/v1/jobs/{job.name}/calls", {})
+    node.clock.step(0.2)
+    return len(node.executions(f"{job.name}-child"))
+
+
 # --- the table ---
 
 def of_schedule(effect):
@@ -229,6 +237,7 @@ TABLE = {
     "approval/others_only": of_approval(Effect(True, may_approve("root"), [False], {"approval": {}}, by="trigger")),
 
     "calls/group_rate": of_calls(Effect("1/30s", lambda job: [round(second, -1) for second in job.starts], [60, 90])),
+    "calls/dependents": of_calls(Effect(True, call_runs_a_step, 1)),
     "calls/group_max_concurrent": of_calls(Effect(1, starts, [60, 70], command="sleep 10")),
 
     "expect/min_duration": row(Effect("10s", results, ["failed"])),

@@ -17,6 +17,8 @@
 #include "lib/base/json.h"
 #include "lib/base/json_get.h"
 #include "lib/base/limits.h"
+#include "ctl/terminal/show.h"
+#include "ctl/commands/call_file.h"
 
 enum { SHOWN_DEFAULT = 50, BATCH_BYTES = 48 * 1024, BODY_MAX = 1 << 20 };
 
@@ -91,6 +93,17 @@ static int write_params(const struct arguments *arguments, struct json_writer *w
     return EXIT_CODE_OK;
 }
 
+static void say_when_due(const struct invocation *invocation, const cJSON *answer)
+{
+    char time[TIME_TEXT_SIZE], relative[RELATIVE_TEXT_SIZE];
+    int64_t due_ms;
+    if (!json_get_time(answer, "due_at", &due_ms))
+        return;
+    time_format(due_ms, time);
+    show_relative(due_ms, invocation->now_ms, relative);
+    complain(NULL, "the call is due on %.10s at %.8s UTC (%s)", time, time + 11, relative);
+}
+
 static int add_one(struct invocation *invocation, const struct buffer *path, struct buffer *body)
 {
     const struct arguments *arguments = &invocation->arguments;
@@ -114,6 +127,8 @@ static int add_one(struct invocation *invocation, const struct buffer *path, str
     else if (key != NULL)
         buffer_appendf(&invocation->out, "call %s %s\n", key,
                        json_get_int(answer, "replaced", 0) > 0 ? "replaced" : "added");
+    if (invocation->format == FORMAT_TABLE && (arguments_has(arguments, "at") || arguments_has(arguments, "delay")))
+        say_when_due(invocation, answer);
     cJSON_Delete(answer);
     return code;
 }
@@ -121,6 +136,7 @@ static int add_one(struct invocation *invocation, const struct buffer *path, str
 struct batches {
     const struct buffer *path;
     struct buffer *body;
+    cJSON *warnings;                      /* of the newest request */
     int64_t line, added, replaced, count; /* `count`: calls in `body` */
     int64_t lines[CALLS_PER_REQUEST_MAX]; /* of these */
 };
@@ -159,8 +175,11 @@ static int send_batch(struct invocation *invocation, struct batches *b)
     const int code = response.status / 100 == 2 ? rest_parse(invocation, prefix, &response, &answer)
                                                 : report_batch(invocation, b, &response);
     response_deinit(&response);
-    if (b->added == 0) /* each request has the same */
-        show_warnings(NULL, json_get(answer, "warnings"));
+    if (answer != NULL && !cJSON_Compare(b->warnings, json_get(answer, "warnings"), true)) { /* most are the same */
+        cJSON_Delete(b->warnings);
+        b->warnings = cJSON_DetachItemFromObjectCaseSensitive(answer, "warnings");
+        show_warnings(NULL, b->warnings);
+    }
     b->replaced += json_get_int(answer, "replaced", 0);
     cJSON_Delete(answer);
     buffer_clear(b->body);
@@ -169,32 +188,39 @@ static int send_batch(struct invocation *invocation, struct batches *b)
     return code;
 }
 
-static int add_line(struct invocation *invocation, struct batches *b, const char *line, size_t size)
+static int add_call(struct invocation *invocation, struct batches *b, const cJSON *call)
 {
-    cJSON *call = NULL;
-    struct error err;
-    b->line++;
-    if (line[strspn(line, " \t\r\n")] == '\0')
-        return EXIT_CODE_OK;
-    if (json_parse(line, size, &call, &err) != STATUS_OK)
-        return refuse("line %" PRId64 " is no JSON (%s); %" PRId64 " calls were added", b->line, err.message, b->added);
     b->lines[b->count] = b->line;
     buffer_append_string(b->body, b->count++ == 0 ? "{\"calls\":[" : ",");
     json_print(b->body, call);
-    cJSON_Delete(call);
     return b->count == CALLS_PER_REQUEST_MAX || b->body->size >= BATCH_BYTES ? send_batch(invocation, b) : EXIT_CODE_OK;
+}
+
+/* `object` is a call, or the body of a request with several. */
+static int add_object(struct invocation *invocation, struct batches *b, const cJSON *object)
+{
+    const cJSON *list = json_get(object, "calls");
+    int code = EXIT_CODE_OK;
+    if (!cJSON_IsArray(list) || cJSON_GetArraySize(object) > 1)
+        return add_call(invocation, b, object);
+    for (const cJSON *call = list->child; call != NULL && code == EXIT_CODE_OK; call = call->next)
+        code = add_call(invocation, b, call);
+    return code;
 }
 
 static int add_lines(struct invocation *invocation, struct batches *b, FILE *file)
 {
-    char *line = NULL;
-    size_t capacity = 0;
+    struct call_file reader = call_file_of(file);
+    struct error err;
+    cJSON *object;
+    enum status status = STATUS_OK;
     int code = EXIT_CODE_OK;
-    for (ssize_t size; code == EXIT_CODE_OK && (size = getline(&line, &capacity, file)) > 0;)
-        code = add_line(invocation, b, line, (size_t)size);
-    free(line);
-    if (code == EXIT_CODE_OK && ferror(file))
-        return refuse("cannot read the file; %" PRId64 " calls were added", b->added);
+    while (code == EXIT_CODE_OK && (status = call_file_next(&reader, &object, &b->line, &err)) == STATUS_OK) {
+        code = add_object(invocation, b, object);
+        cJSON_Delete(object);
+    }
+    if (code == EXIT_CODE_OK && status != STATUS_NOT_FOUND)
+        return refuse("%s; %" PRId64 " calls were added", err.message, b->added);
     return code == EXIT_CODE_OK ? send_batch(invocation, b) : code;
 }
 
@@ -208,6 +234,7 @@ static int add_file(struct invocation *invocation, const char *name, struct batc
     if (file == NULL)
         return refuse("%s: %s", name, strerror(errno));
     const int code = add_lines(invocation, b, file);
+    cJSON_Delete(b->warnings);
     if (file != stdin)
         (void)fclose(file); /* it was only read */
     if (code == EXIT_CODE_OK)
@@ -435,7 +462,7 @@ static const struct flag add_flags[] = {
     {"delay", 0, FLAG_DURATION, "DURATION", "run after this time"},
     {"group", 0, FLAG_TEXT, "GROUP", "takes turns with other groups, such as a customer"},
     {"param", 'p', FLAG_LIST, "NAME=VALUE", "a parameter of the job"},
-    {"file", 'f', FLAG_TEXT, "FILE", "many calls, one JSON object in each line; - is standard input"},
+    {"file", 'f', FLAG_TEXT, "FILE", "many calls: JSON objects, or a JSON list of them; - is standard input"},
     END_OF_FLAGS,
 };
 static const struct flag list_flags[] = {
@@ -483,7 +510,7 @@ const struct command command_call_delete = {
     CALL_COMMAND("delete", "JOB KEY", 2, 2),
     .flags = no_call_flags,
     .run = run_call_delete,
-    .summary = "Delete a waiting or failed call",
+    .summary = "Delete a waiting or failed call, or end its retries",
     .details = "Example:\n  chronosctl call delete remind trial-4711\n",
 };
 const struct command command_call_repeat = {

@@ -197,7 +197,7 @@ const struct job_field job_fields[] = {
      FLAG("approval", NULL, "each run waits until a person approves it; =false ends that"),
      .help = "Each run waits until a person [approves](approval.md) it."},
     {.name = "calls", OWN("map"), .level = 3,
-     .help = "Limits for each group of calls."},
+     .help = "Limits for each group of [calls](calls.md), and whether calls start dependent jobs."},
     {.name = "expect", OWN("map"), .level = 3,
      .help = "A success that breaks one of these [expectations](expect.md) is a failure."},
     {.name = "changing", OWN("list of names"), .level = 3, .is_transient = true,
@@ -265,6 +265,9 @@ const struct job_field job_fields[] = {
      AT(rules.calls_group_max_concurrent),
      FLAG("group-max-concurrent", "N", "calls of each group that run at the same time; '': the default"),
      .help = "Calls of each group that run at the same time. Default: half of `max_concurrent`, at most 100."},
+    {.parent = "/calls", .name = "dependents", OWN("true or false"), .standard = "false",
+     FLAG("call-dependents", NULL, "a call also runs the jobs that depend on this one"),
+     .help = "`true`: a call also runs the jobs that depend on this one. Needs feature level 4."},
 
     {.parent = "/expect", .name = "min_duration", DURATION(0, 365 * DAYS),
      FLAG("expect-min-duration", "DURATION", "a run that succeeds sooner has failed; 0s: no rule"),

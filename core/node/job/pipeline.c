@@ -159,7 +159,7 @@ static void write_rate(const struct job_rules *rules, struct json_writer *out)
     json_member_string(out, "group_rate", text);
 }
 
-static void read_calls(const struct fields *document, struct job_spec *spec, struct json_writer *out)
+static void read_calls(const struct fields *document, uint32_t level, struct job_spec *spec, struct json_writer *out)
 {
     const struct fields calls = {field_get(document, "calls"), "/calls", document->errors};
     struct job_rules *rules = &spec->rules;
@@ -176,7 +176,10 @@ static void read_calls(const struct fields *document, struct job_spec *spec, str
                      RATE_MAX);
         return;
     }
-    if (read_simple(&calls, "group_max_concurrent", spec) == 0 && rate == NULL)
+    rules->calls_dependents = field_bool(&calls, "dependents", false);
+    if (rules->calls_dependents && level < LEVEL_POLICY)
+        field_refuse(&calls, "dependents", JOB_NEEDS_LEVEL_4);
+    if (read_simple(&calls, "group_max_concurrent", spec) == 0 && rate == NULL && !rules->calls_dependents)
         return;
     json_key(out, "calls");
     json_object_begin(out);
@@ -184,6 +187,8 @@ static void read_calls(const struct fields *document, struct job_spec *spec, str
         write_rate(rules, out);
     if (rules->calls_group_max_concurrent > 0)
         json_member_int(out, "group_max_concurrent", rules->calls_group_max_concurrent);
+    if (rules->calls_dependents)
+        json_member_bool(out, "dependents", true);
     json_object_end(out);
 }
 
@@ -193,7 +198,7 @@ static void check_combinations(const struct fields *document, struct job_documen
 {
     const struct job_rules *rules = &job->spec.rules;
     const bool is_ping = rules->ping_grace_ms > 0, has_outputs = rules->outputs.size > 0;
-    const bool has_calls = rules->calls_group_rate + rules->calls_group_max_concurrent > 0;
+    const bool has_calls = rules->calls_group_rate + rules->calls_group_max_concurrent + rules->calls_dependents > 0;
     const bool is_on_all = job->spec.placement == PLACEMENT_ALL || rules->on_all_hosts;
     const struct {
         const char *key;
@@ -246,7 +251,7 @@ bool pipeline_read(const struct fields *document, const struct schedule *schedul
     read_exit_codes(document, job, out);
     check_exit_codes(document, job);
     read_approval(document, &job->spec, out);
-    read_calls(document, &job->spec, out);
+    read_calls(document, level, &job->spec, out);
     rules->params = buffer_bytes(&job->values.defaults);
     rules->param_names = texts_of(&job->values.param_names);
     rules->outputs = texts_of(&job->values.outputs);

@@ -40,16 +40,35 @@ struct call_queue {
     struct call_counts counts;
     int64_t group_max; /* of the job; 0: it gives none */
     bool has_new_turns;
-    struct buffer row; /* the newest loaded call borrows from it */
+    struct buffer row;       /* the newest loaded call borrows from it */
+    struct buffer withdrawn; /* ids of the runs that withdrawn_end must stop */
 };
 /* Call queue_close also after an error, with that status. It saves the counts if `status` is OK. */
 must_use enum status queue_open(struct apply *a, const struct job_spec *spec, struct call_queue *ret);
 must_use enum status queue_close(struct call_queue *q, enum status status);
 must_use enum status queue_add(struct call_queue *q, const struct call *call);
 /* `at`: a key of calls_by_key_table. NOT_FOUND: there is no such call. */
+must_use enum status queue_load(struct call_queue *q, const struct row_key *at, struct call *ret);
 must_use enum status queue_remove(struct call_queue *q, const struct row_key *at, struct call *ret);
 /* Deletes the rows of a loaded call; the caller saves its group. */
 must_use enum status queue_delete_rows(struct call_queue *q, const struct call *call);
+
+/* --- withdraw.c: a delete or a newer call ends the calls with its key that have had a run (level 4) --- */
+
+enum withdrawal {
+    WITHDRAW_ALL,
+    WITHDRAW_OLDER,     /* than the given call */
+    WITHDRAW_UNSTARTED, /* those that have had no attempt */
+};
+struct withdrawn {
+    uint32_t ended;     /* calls */
+    uint32_t under_way; /* calls whose attempt goes on, as their last one */
+};
+/* Deletes the waiting ones, and notes the runs of the others. May change any group, and q->row. */
+must_use enum status withdraw_calls(struct call_queue *q, const struct call *call, enum withdrawal which,
+                                    struct withdrawn *ret);
+/* Stops the noted runs. Call it after queue_close, with that status, and when the marks of the job are saved. */
+must_use enum status withdrawn_end(struct call_queue *q, enum reason reason, enum status status);
 
 /* --- failed.c --- */
 

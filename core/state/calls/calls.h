@@ -20,7 +20,7 @@ struct call {
     int64_t at_ms;
     struct bytes params; /* values (state/rounds/values.h); borrowed */
     int64_t losses;      /* runs that were lost */
-    struct id execution; /* its newest run; zero: none. A call that has had a run is not changed by its key */
+    struct id execution; /* its newest run; zero: none */
     int64_t attempts;    /* of that run */
     struct bytes error;  /* one text, or empty; borrowed */
     int64_t failed_ms;   /* level 4, of a failed call: a stamp */
@@ -36,6 +36,7 @@ struct call_counts {
     /* 1: an edit has changed the limits, and the groups from `review_from` on have not followed yet. */
     int64_t is_reviewing;
     char review_from[CALL_GROUP_MAX + 2];
+    int64_t requeued; /* level 4: 1: a call that has had a run may be among the waiting ones */
     /* Level 4. The job's problem has the failed calls that are not dismissed, and those that are being repeated. */
     int64_t repeated;                /* rows of repeated_calls_table */
     int64_t dismissed, dismissed_ms; /* calls that had failed by this stamp */
@@ -43,6 +44,12 @@ struct call_counts {
 static inline bool call_is_dismissed(const struct call_counts *counts, const struct call *failed)
 {
     return counts->dismissed > 0 && failed->failed_ms <= counts->dismissed_ms;
+}
+
+/* Under `forbid`, no call starts beside another kind of run. `active`: the open runs of the job that do not wait. */
+static inline bool calls_are_forbidden(const struct call_counts *counts, enum concurrency concurrency, int64_t active)
+{
+    return concurrency == CONCURRENCY_FORBID && active > counts->of[CALL_RUNNING];
 }
 
 /* Why a job cannot run calls, as the name of its field; NULL: it can. */
@@ -58,11 +65,13 @@ enum { COMMAND_FIELD_CALL = 75 };
 /* --- CALLS: a client's change. NOT_FOUND: the job is deleted --- */
 
 enum calls_action {
-    /* Adds all calls or none. Each replaces the call with its key that waits for its first run. A time in the past
+    /* Adds all calls or none. Each replaces the call with its key that waits for its first attempt. A time in the past
      * means now. Apply gives the ids. `sweep_deleted` of the result counts the replaced calls. TOO_MANY:
      * CALLS_PER_JOB_MAX. CONFLICT: see calls_obstacle. */
     CALLS_PUT = 1,
-    /* Deletes waiting and failed calls with the key, at most CALLS_PER_REQUEST_MAX. STALE: there is none. */
+    /* Deletes waiting and failed calls with the key, at most CALLS_PER_REQUEST_MAX. Level 4: calls that have a run get
+     * no further attempt, and `sweep_deleted` is 1 if it has found only calls whose attempt goes on. STALE: there is
+     * none. */
     CALLS_DELETE,
     /* Failed calls, by key and id. An item is void (STALE) if there is no such call. */
     CALLS_REPEAT,

@@ -42,6 +42,7 @@ static const struct member_field counts_fields[] = {
     INT(11, call_counts, repeated),
     INT(12, call_counts, dismissed),
     INT(13, call_counts, dismissed_ms),
+    INT(14, call_counts, requeued),
 };
 static const struct member_field group_fields[] = {
     INT(1, call_group, running),
@@ -283,6 +284,17 @@ const struct row_table repeated_calls_table = {
     ROW_EMPTY,
     .limit = {LIMIT_OWNER, "the problem of its job, until the call ends"},
     .needs = {&sched_table, {0}, NULL},
+};
+
+static const struct member_field started_fields[] = {ID(1, started_call, execution)};
+
+/* Key: key, id. A call that has an open run, and is not withdrawn. */
+const struct row_table started_calls_table = {
+    .name = "started_calls",
+    .store = STATE_COPIES,
+    .key = {KEY_KIND(170), KEY_U64, KEY_TEXT(0, CALL_KEY_MAX), KEY_ID},
+    ROW_FIELDS(started_call, started_fields),
+    .limit = {LIMIT_OWNER, "its open run"},
 };
 
 /* Key: key, id. */

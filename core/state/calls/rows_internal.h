@@ -13,6 +13,9 @@ struct call_place {
     int64_t at_ms;
     struct id id;
 };
+struct started_call {
+    struct id execution;
+};
 struct call_turn {
     char group[CALL_GROUP_MAX + 1];
 };

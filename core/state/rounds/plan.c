@@ -394,11 +394,13 @@ static enum status check_runs(const struct planner *p)
     for (const struct node *node = p->first; node != NULL && !status; node = node->next)
         if (node->planned.action == RESUME_RUN &&
             !(status = state_get_spec(p->view, node->planned.serial, &spec, p->err)) &&
-            (spec.rules.ping_grace_ms > 0 || spec.rules.tells != 0 || p->round->row.trigger == TRIGGER_CALL))
+            (spec.rules.ping_grace_ms > 0 || spec.rules.tells != 0 ||
+             (p->round->row.trigger == TRIGGER_CALL && (int64_t)node->planned.serial == p->round->row.first)))
             return fail_at_job(p, STATUS_CONFLICT, node->planned.serial,
                                spec.rules.ping_grace_ms > 0
                                    ? "runs elsewhere, so Chronos cannot repeat it; mark it as done"
-                                   : "ran for a call or a message, which a resume cannot repeat");
+                               : spec.rules.tells != 0 ? "ran for a message, which a resume cannot repeat"
+                                                       : "ran for a call; repeat the call instead");
     return or_end(status);
 }
 

@@ -10,7 +10,7 @@
 
 /* Of a run and of its step. Steps inherit ROUND_* from their parents. */
 enum {
-    ROUND_IS_OLD = 1,    /* a backfill, or a replay of an older time */
+    ROUND_IS_OLD = 1,    /* a backfill, a call, or a replay of an older time */
     ROUND_WAITS = 2,     /* its runs wait for others of their job, and are never skipped as an overlap */
     ROUND_IS_REPAIR = 4, /* the step had a result in this round before */
     ROUND_IS_MANUAL = 8, /* a person began it */
@@ -40,10 +40,11 @@ enum {
 enum { STEP_WAITING = RUN_STATUS_COUNT /* for parents */, STEP_NOT_PLANNED, STEP_STATUS_COUNT };
 /* Further flags, of level 4. */
 enum {
-    STEP_AWAITS_ABOVE = 1 << 24,     /* a cleanup that waits for a step above its parents */
-    STEP_KEEPS_OUTPUTS = 1 << 25,    /* an attempt of its open run has written outputs, and has not succeeded */
-    RUN_CANCELS_ROUND = 1 << 26,     /* its round was cancelled before it had rows */
-    RUN_QUEUES = 1 << 28,            /* a step that waits for its turn; once it runs, it overlaps due times */
+    STEP_AWAITS_ABOVE = 1 << 24,  /* a cleanup that waits for a step above its parents */
+    STEP_KEEPS_OUTPUTS = 1 << 25, /* an attempt of its open run has written outputs, and has not succeeded */
+    STEP_IS_CALL = 1 << 30,      /* the first step of a call's round; its result counts for the call, not for the job */
+    RUN_CANCELS_ROUND = 1 << 26, /* its round was cancelled before it had rows */
+    RUN_QUEUES = 1 << 28,        /* a step that waits for its turn; once it runs, it overlaps due times */
     STEP_HAS_NEWER_RESULT = 1 << 29, /* its result is that of the step that has superseded it */
 };
 enum round_cancel { CANCEL_NONE, CANCEL_STEPS /* only cleanups still run */, CANCEL_CLEANUPS /* level 4 */ };

@@ -56,6 +56,7 @@ struct job_rules {
     int64_t approval_others_only; /* 1: not the person who triggered the round */
     int64_t calls_group_rate, calls_group_period_ms; /* each group starts at most so many calls in this time */
     int64_t calls_group_max_concurrent;
+    int64_t calls_dependents; /* level 4: 1: the run of a call starts the jobs below */
     int64_t deadline; /* above 0: ms after the due time; below 0: a time of day, see state/deadlines/deadlines.h */
     int64_t every_run_counts; /* level 4: 1: no due time is covered by another */
     /* Of a notifier: */
@@ -116,17 +117,18 @@ struct run_extras {
     int64_t ping_rid;           /* level 3: see struct ping */
     struct bytes link;          /* RUN_LINK_SIZE bytes: the span of the request that asked for the run */
     /* Feature level 3: */
-    struct id round;          /* zero, or its own id: the run begins its round */
-    int64_t round_flags;      /* rounds.h; those that follow from the trigger are left out */
-    int64_t step_key;         /* level 4: a newer step with this hash of values and outputs supersedes it; 0: none */
-    struct bytes alerts;      /* of a notification: serials of the jobs that it is about, 8 bytes each */
-    int64_t fencing_number;   /* of the newest attempt; 0: it got no lock */
-    int64_t on_hosts;         /* ON_...: it has a rollout (state/hosts/rollout.h), and never a node; 0: on a node */
-    struct bytes host;        /* ON_ONE_HOST: one text: the host of its newest attempt, or the one that it waits for */
-    struct bytes host_counts; /* ON_ALL_HOSTS: a u32 for each status of a host run, then `paused` and `stopped` */
-    struct bytes call;        /* of a call: two texts, its key and its group */
-    struct id call_id;        /* the same for all runs of the call */
-    int64_t call_losses;      /* earlier runs of the call that were lost */
+    struct id round;           /* zero, or its own id: the run begins its round */
+    int64_t round_flags;       /* rounds.h; those that follow from the trigger are left out */
+    int64_t step_key;          /* level 4: a newer step with this hash of values and outputs supersedes it; 0: none */
+    struct bytes alerts;       /* of a notification: serials of the jobs that it is about, 8 bytes each */
+    int64_t fencing_number;    /* of the newest attempt; 0: it got no lock */
+    int64_t on_hosts;          /* ON_...: it has a rollout (state/hosts/rollout.h), and never a node; 0: on a node */
+    struct bytes host;         /* ON_ONE_HOST: one text: the host of its newest attempt, or the one that it waits for */
+    struct bytes host_counts;  /* ON_ALL_HOSTS: a u32 for each status of a host run, then `paused` and `stopped` */
+    struct bytes call;         /* of a call: two texts, its key and its group */
+    struct id call_id;         /* the same for all runs of the call */
+    int64_t call_losses;       /* earlier runs of the call that were lost */
+    int64_t is_call_withdrawn; /* level 4: 1: its call was deleted or replaced, so it gets no further attempt */
     struct run_approval approval;
     /* Values (values.h). Whoever calls begin_run sets the given ones, and that adds those of the round and the job. */
     struct bytes params;

@@ -150,6 +150,8 @@ static int64_t room_of(const struct called_job *called, const struct job *job)
     if (!job->enabled ||
         calls_obstacle(job->rules != NULL ? &job->rules->given : &none, demand_is_for_all(job->demand)))
         return 0;
+    if (calls_are_forbidden(&called->counts, (enum concurrency)job->concurrency, job->active - job->waiting))
+        return 0;
     const int64_t room = called->counts.most - (job->active - job->waiting);
     return room <= 0 && called->version != job->version ? 1 : room; /* an edit may have raised the limit */
 }

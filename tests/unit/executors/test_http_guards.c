@@ -252,7 +252,7 @@ static void test_breaker_opens_and_closes(void **state)
     expect_open(w);
     struct job job = get(w->other, "/echo");
     assert_int_equal(fake_run(w->host, &job)->result.outcome, CHRONOS_OUTCOME_SUCCESS); /* another port */
-    assert_true(fake_logged(w->host, "attempts to this host fail at once for 120.0 s"));
+    assert_true(fake_logged(w->host, "keeps failing: its attempts to this host fail at once for 120.0 s"));
     fake_clock_step(PAUSE_MS);
     job = get(w->server, "/echo");
     assert_int_equal(fake_run(w->host, &job)->result.outcome, CHRONOS_OUTCOME_SUCCESS);

@@ -2,6 +2,7 @@
 operation of the test explains it. Each problem about work has such a cause, each open alert has a problem, and no work is done twice."""
 from harness import instant, rfc3339
 
+from work_law import calls
 from work_law.ledger import MAYBE, NO, YES
 
 ABOUT_WORK = ("work", "times", "calls")
@@ -18,6 +19,8 @@ def is_about(problem, work):
     is_of_backfill = work.origin == "backfill" and problem["kind"] == "times" and work.job.parent and problem["job_id"] == work.job.parent.id
     if problem["kind"] not in ABOUT_WORK or not (is_own or is_of_backfill or work.job.name in problem["blocks"]):
         return False
+    if work.origin == "call" and work.job.parent:
+        return is_own and problem["kind"] == "times" and problem["params"].get("region", "eu") == work.region
     if "call" in (work.origin, problem["kind"][:4]):
         return (work.origin, problem["kind"]) == ("call", "calls")
     machines = problem["hosts"] + problem["nodes"]
@@ -44,6 +47,7 @@ def violations(story, problems):
         yield from counts_all(problem, own)
         yield from was_told(story, problem, own)
     yield from alerts_match(story, problems)
+    yield from calls.violations(story)
     yield from (f"work was done twice: {describe(work)}" for work in story.ledger.doubled())
 
 

@@ -50,6 +50,7 @@ class Work:
     parents: list = field(default_factory=list)
     withdrawn: Answer = NO  # by a cancel, or by a newer call with its key
     dismissed: Answer = NO
+    deleted_at: float = math.inf  # of a call
 
     @property
     def line(self):
@@ -95,9 +96,9 @@ class Ledger:
 
     def is_covered(self, work):
         later = [other for other in self.work if other.time > work.time and other.job is work.job]
-        if work.origin == "call":
+        if work.key:
             return max((self.is_done(other) for other in later if other.key == work.key), default=NO)
-        if work.origin == "backfill":
+        if work.origin in ("backfill", "call"):
             return NO
         later = [other for other in later if other.origin != "call" and other.line == work.line]
         if work.job.fields.get("every_run_counts"):
@@ -115,7 +116,7 @@ class Ledger:
             is_single_time = work.origin == "backfill" or work.job.fields.get("every_run_counts")  # its problem knows no hosts
             return MAYBE if is_single_time or self.met("gone", work.machine, work.open) else YES
         may_be_unheard = work.withdrawn and self.met("absent", work.machine, work.open)
-        if self.failures(work) >= work.job.attempts and work.origin != "call" and not may_be_unheard:
+        if self.failures(work) >= work.job.attempts and not work.key and not may_be_unheard:
             return NO
         return max(work.withdrawn, self.is_switched_off(work), self.is_left_out_by_host(work), self.is_dropped(work), self.is_replaced(work),
                    self.follows_unwanted(work))
@@ -133,7 +134,7 @@ class Ledger:
 
     def beginnings(self, step):
         """When its round may have begun. A later pause only delays a step, and a later disable leaves it missing, unless a parent blocks it."""
-        is_late = step.origin == "backfill" or step.job.parent.fields.get("autonomous") or self.met("outage", None, step.open)
+        is_late = step.origin in ("backfill", "call") or step.job.parent.fields.get("autonomous") or self.met("outage", None, step.open)
         if is_late or any(self.is_done(parent) != YES for parent in step.parents):
             return [step.open]
         return [Span(time, time) for time in (step.open.begin, *filter(step.open.has, self.retries))]
@@ -211,6 +212,8 @@ class Ledger:
         undone = [parent for parent in work.parents if self.is_done(parent) != YES]
         if not undone or self.attempts(work):
             return NO
+        if work.origin == "call":  # the problem of the call stands for its steps
+            return MAYBE
         was_dismissed = any(other.dismissed for other in self.others_in_line(work))
         if self.may_repair(work) and (work.job.fields.get("every_run_counts") or was_dismissed):  # a repair that fails skips no step again
             return MAYBE

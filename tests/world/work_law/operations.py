@@ -3,6 +3,7 @@ import collections
 
 from harness import instant, rfc3339
 
+from work_law import calls
 from work_law.law import ABOUT_WORK, is_about
 from work_law.ledger import MAYBE, NO, YES
 from work_law.story import BEAT_S, EACH_HOST, HOSTS, OPERATE_AT_S
@@ -80,6 +81,9 @@ def call(story):
         return None
     key, values, time = story.numbers.choice("abc"), some_values(story), story.now // 1 + 0.125
     time += time < story.now  # a time in the past would mean now
+    if calls.with_key(story, key) and story.call_numbers.random() < 0.25:
+        return calls.delete(story, key)
+    calls.note_newer(story, key)
     if story.api("POST", f"/jobs/{story.first.id}/calls", {"key": key, "at": rfc3339(time), "params": values}).get("replaced"):
         [work for work in story.ledger.work if work.key == key][-1].withdrawn = YES
     story.ask(story.first, "call", time, values.get("region", "eu"), key)

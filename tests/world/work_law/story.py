@@ -8,7 +8,7 @@ from world import START, Agent, Node, listens
 from agents import token
 from harness import instant, rfc3339, wait_for
 from laws.inbox import Inbox
-from work_law import law
+from work_law import calls, law
 from work_law.journal import Journal, Span
 from work_law.ledger import Job, Ledger, Work
 
@@ -64,6 +64,8 @@ class Story(contextlib.ExitStack):
         self.numbers, self.kind = random.Random(seed), KINDS[seed % len(KINDS)]
         self.jobs = {job.key: job for job in draw_jobs(self.numbers, self.kind)}
         self.first = self.jobs["first"]
+        self.call_numbers = random.Random(f"calls {seed}")
+        self.jobs.update({job.key: job for job in calls.draw_step(self.call_numbers, self.first)} if self.kind == "a call" else {})
         self.agents, self.pauses, self.problems, self.runs, self.in_progress, self.diary = {}, {}, [], [], set(), []
 
     def start(self):
@@ -124,12 +126,14 @@ class Story(contextlib.ExitStack):
         asked = [Work(job, origin, time, region, machine, Span(begin), key, list(parents)) for machine in self.machines(job, begin)]
         self.ledger.work += asked
         for step in self.jobs.values():
-            if step.parent is job and origin != "call":
+            if step.parent is job and (origin != "call" or "calls" in job.fields):
                 self.ask(step, origin, time, region, parents=asked)
 
     def look(self):
         """Notes the due times that have passed, and what the commands did."""
+        known = len(self.journal.attempts)
         self.journal.read(self.now)
+        calls.follow_rounds(self, self.journal.attempts[known:])
         while "schedule" in self.first.fields and (time := (self.asked_until // BEAT_S + 1) * BEAT_S) <= self.now:
             self.ask(self.first, "schedule", time, "eu")
             self.asked_until = time
@@ -151,7 +155,7 @@ class Story(contextlib.ExitStack):
 
     def time_of(self, run):
         """A call that is repeated gets a new time; the test knows it by its first one."""
-        return self.journal.repeated_calls.get(run.get("idempotency_key")) or instant(run["scheduled_time"])
+        return self.journal.repeated_calls.get(run.get("idempotency_key")) or calls.time_of_round(self, run)
 
     def find_work_in_progress(self):
         """The law judges work when no run, call or backfill is open for it. The end of the story shows that none stays open."""

@@ -88,10 +88,24 @@ static enum status put_approval(const struct arguments *arguments, cJSON *job, s
     return STATUS_OK;
 }
 
+static enum status put_call_dependents(const struct arguments *arguments, cJSON *job, struct error *err)
+{
+    cJSON *calls = json_get(job, "calls");
+    if (!arguments_has(arguments, "call-dependents"))
+        return STATUS_OK;
+    if (calls == NULL)
+        calls = cJSON_AddObjectToObject(job, "calls");
+    if (cJSON_AddBoolToObject(calls, "dependents", arguments_switch(arguments, "call-dependents", false)) == NULL)
+        return error_no_memory(err);
+    return STATUS_OK;
+}
+
 enum status job_flags_pipeline(const struct arguments *arguments, cJSON *job, struct error *err)
 {
     static const char *const lists[] = {"param", "outputs", "skip-exit-code", "expect-output", "expect-no-output"};
     enum status status = put_approval(arguments, job, err);
+    if (status == STATUS_OK)
+        status = put_call_dependents(arguments, job, err);
     for (size_t i = 0; i < sizeof lists / sizeof *lists && status == STATUS_OK; i++)
         status = put_list(arguments, lists[i], job, err);
     return status;

@@ -9,6 +9,7 @@
 #include "state/level.h"
 #include "state/values/params.h"
 
+enum { LONG_AGO_MS = 10 * 60 * 1000 };                   /* more than clock skew and slow requests explain */
 enum { ENTRY_RESERVE = 8192 };                           /* for the origin and the audit record */
 static const int64_t latest_ms = INT64_C(7258118400000); /* 2200-01-01, which a host can still be told */
 
@@ -21,7 +22,8 @@ struct adding {
     struct params *declared;
     struct buffer params;
     struct job_warnings warnings;
-    uint32_t count;
+    uint32_t count, past_count;
+    int64_t earliest_ms; /* of the given times; a call without one counts as now */
     char first_key[CALL_KEY_MAX + 1];
 };
 
@@ -68,6 +70,13 @@ static enum status read_key(const struct adding *adding, const cJSON *object, ui
     return STATUS_OK;
 }
 
+static void note_time(struct adding *adding, int64_t at_ms)
+{
+    adding->past_count += at_ms < adding->change.now_ms - LONG_AGO_MS;
+    if (adding->count == 0 || at_ms < adding->earliest_ms)
+        adding->earliest_ms = at_ms;
+}
+
 static enum status add_call(struct adding *adding, const cJSON *object, struct error *err)
 {
     const cJSON *group = json_get_given(object, "group");
@@ -87,6 +96,7 @@ static enum status add_call(struct adding *adding, const cJSON *object, struct e
         params_mark_distinct(adding->declared, &adding->params);
     call.params = buffer_bytes(&adding->params);
     calls_add(adding->change.command, &call);
+    note_time(adding, call.at_ms != 0 ? call.at_ms : adding->change.now_ms);
     if (adding->count++ == 0)
         memcpy(adding->first_key, call.key, sizeof call.key);
     return STATUS_OK;
@@ -129,6 +139,28 @@ static enum status add_calls(struct adding *adding, struct error *err)
     return status;
 }
 
+static void warn_of_past(struct adding *adding)
+{
+    char time[TIME_TEXT_SIZE];
+    time_format(adding->earliest_ms, time);
+    if (adding->past_count == 1)
+        job_warnings_add(&adding->warnings, "/at", "%s is in the past, so the call runs at once", time);
+    else if (adding->past_count > 1)
+        job_warnings_add(&adding->warnings, "/at", "is in the past for %u calls, back to %s; they run at once",
+                         adding->past_count, time);
+}
+
+static enum status warn_of_dependents(struct adding *adding, struct state_view *view, const struct job_spec *spec,
+                                      struct error *err)
+{
+    struct job_marks marks;
+    const enum status status = state_get_marks(view, spec->serial, &marks, err);
+    if (!status && (marks.flags & MARKS_HAS_DEPENDENTS) != 0 && !spec->rules.calls_dependents)
+        job_warnings_add(&adding->warnings, "/calls/dependents",
+                         "a call does not start the jobs that depend on this one; set it to true to run the pipeline");
+    return status;
+}
+
 static enum status read_job(struct adding *adding, struct state_view *view, struct called *ret, struct error *err)
 {
     struct job_spec spec;
@@ -142,8 +174,8 @@ static enum status read_job(struct adding *adding, struct state_view *view, stru
     if (obstacle != NULL)
         return error_set(err, STATUS_CONFLICT, "a job with %s takes no calls", obstacle);
     unused_warn_of_calls(adding->change.api->config.config, &spec, &adding->warnings);
-    status = state_get_job(view, &ret->id, &job, err);
-    if (status)
+    status = warn_of_dependents(adding, view, &spec, err);
+    if (status || (status = state_get_job(view, &ret->id, &job, err)))
         return status;
     status = params_of_document(job.document, &adding->declared, err);
     if (status == STATUS_OK && params_use_distinct(adding->declared))
@@ -181,6 +213,7 @@ static enum status build_calls(struct change *change, struct state_view *view, s
     if (status)
         return status;
     calls_end(change->command);
+    warn_of_past(adding);
     if (change->command->failed == STATUS_TOO_LARGE || change->command->size > ENTRY_SIZE_MAX - ENTRY_RESERVE)
         return error_set(err, STATUS_TOO_LARGE, "the calls are too large for one request; send fewer at once");
     const int size =
@@ -218,8 +251,10 @@ static enum status answer_keys(struct change *change, struct state_view *view, s
         json_string(&w, key);
     } while (item != NULL && (item = item->next) != NULL);
     json_array_end(&w);
-    if (!change->is_replay)
+    if (!change->is_replay) {
         json_member_int(&w, "replaced", change->result.sweep_deleted);
+        json_member_time(&w, "due_at", adding->earliest_ms > change->now_ms ? adding->earliest_ms : change->now_ms);
+    }
     json_object_end(&w);
     if (!job_warnings_empty(&adding->warnings))
         job_warnings_append(&adding->warnings, change->out);

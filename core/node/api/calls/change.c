@@ -165,10 +165,15 @@ static enum status explain_absence(void *data, struct state_view *view, struct b
     char id[ID_TEXT_SIZE];
     (void)out;
     enum status status = state_list_calls(view, &query, note_running, &execution, err);
-    if (status || id_is_zero(&execution))
-        return status ? status : error_set(err, STATUS_NOT_FOUND, "the job has no call with this key");
+    const bool is_last_attempt = deleting->change.result.sweep_deleted > 0;
+    if (status)
+        return status;
+    if (id_is_zero(&execution))
+        return error_set(err, STATUS_NOT_FOUND,
+                         is_last_attempt ? "the call has just run" : "the job has no call with this key");
     id_format(EXECUTION_ID_PREFIX, &execution, id);
-    return error_set(err, STATUS_CONFLICT, "the call has started; to end it, cancel the run %s", id);
+    return error_set(err, STATUS_CONFLICT, "the call has started%s; to end it, cancel the run %s",
+                     is_last_attempt ? ", and gets no further attempt" : "", id);
 }
 
 static enum status build_deletion(struct change *change, struct state_view *view, struct error *err)
@@ -193,7 +198,7 @@ static enum status build_deletion(struct change *change, struct state_view *view
 static enum status judge_deletion(struct change *change, struct state_view *view, struct error *err)
 {
     (void)view;
-    if (change->result.status == STATUS_STALE)
+    if (change->result.status == STATUS_STALE || change->result.sweep_deleted > 0)
         return change_scan(change, explain_absence);
     return change_check_result(change, err);
 }

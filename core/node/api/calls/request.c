@@ -54,7 +54,9 @@ enum status call_name_read(struct bytes text, size_t max, const char *field, cha
 enum status call_name_of_json(const cJSON *text, size_t max, const char *field, char *ret, struct error *err)
 {
     if (!cJSON_IsString(text))
-        return error_set_field(err, STATUS_INVALID, field, "must be a string");
+        return error_set_field(
+            err, STATUS_INVALID, field,
+            cJSON_IsNumber(text) ? "must be a string; put the number in quotes" : "must be a string");
     return call_name_read((struct bytes){text->valuestring, strlen(text->valuestring)}, max, field, ret, err);
 }
 

@@ -92,7 +92,7 @@ static enum status take_run(struct explain_context *parent, const struct found_r
     ret->reason = (enum reason)end.reason;
     ret->round = run->round;
     ret->lead = run_status_terminal(ret->status) ? leads[step_verdict(ret->on, &end)] : LEAD_WAITS;
-    ret->is_call = run->trigger == TRIGGER_CALL;
+    ret->is_call = run->trigger == TRIGGER_CALL && (status != STATUS_OK || (step.flags & STEP_IS_ALONE) != 0);
     if (ret->is_call)
         ret->lead = LEAD_NOT_PLANNED;
     return status == STATUS_NOT_FOUND ? STATUS_OK : status;
@@ -210,7 +210,9 @@ static void say_lead(const struct explain_context *e, const struct finding *f, s
                     f->lead == LEAD_WAITS ? "The job waits for its parent %s." : "The job runs after its parent %s.",
                     f->job);
     else if (f->is_call)
-        verdict_say(verdict, "The run of its parent %s was a call, and calls start no dependents.", f->job);
+        verdict_say(verdict,
+                    "The run of its parent %s was a call, and calls start no dependents without calls.dependents.",
+                    f->job);
     else if (f->reason == REASON_SKIPS_REST)
         verdict_say(verdict, "Its parent %s ended with one of its skip_exit_codes, so nothing follows.", f->job);
     else if (f->status != RUN_PENDING)

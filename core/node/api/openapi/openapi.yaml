@@ -406,7 +406,7 @@ routes:
     "200": Call
   DELETE /api/v1/jobs/{job}/calls/{call}:
     id: deleteCall
-    summary: Delete the waiting and failed calls with this key
+    summary: Delete the waiting and failed calls with this key, and end its retries
     "204":
     refuses: 409
   POST /api/v1/jobs/{job}/calls/repeat:
@@ -1458,7 +1458,8 @@ types:
   AddedCalls:
     keys: list of text
     replaced?: integer - calls that took the place of one with their key; absent with Idempotency-Replayed
-    warnings?: list of text - fields of the job that do not apply to calls
+    due_at?: time - of the earliest call; absent with Idempotency-Replayed
+    warnings?: list of text - times in the past, dependent jobs that do not run, and fields that do not apply to calls
   Call:
     key: text
     group: text or null
@@ -2527,6 +2528,7 @@ job_fields:
   changing?: list of text
   others_only?: boolean
   group_rate?: text
+  dependents?: boolean
   output_contains?: text 1..EXPECT_TEXT_MAX or list 0..EXPECT_TEXTS_MAX of text 1..EXPECT_TEXT_MAX
   output_lacks?: text 1..EXPECT_TEXT_MAX or list 0..EXPECT_TEXTS_MAX of text 1..EXPECT_TEXT_MAX
   at_once?: integer 1.. or text

@@ -151,7 +151,7 @@ enum status retry_plan_resume(struct round_reader *r, const struct resume_reques
                               struct graph *graph, struct resume_plan *ret)
 {
     struct graph_node *ignored;
-    if (r->round.row.trigger == TRIGGER_CALL)
+    if (r->round.row.trigger == TRIGGER_CALL && (r->round.is_single || !r->round.row.is_listed))
         return error_set(r->err, STATUS_CONFLICT, "this run is a call; repeat the call instead");
     enum status status = resume_plan_init(ret, r->view, &r->round, request, r->err);
     if (status)

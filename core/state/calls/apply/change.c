@@ -24,7 +24,12 @@ static enum status put_call(struct call_queue *q, struct call *call)
     enum status status = queue_remove(q, KEY(&calls_by_key_table, q->serial, call->key), &old);
     if (status && status != STATUS_NOT_FOUND)
         return status;
-    q->a->result->sweep_deleted += status == STATUS_OK;
+    const bool has_replaced = status == STATUS_OK;
+    struct withdrawn moved;
+    status = withdraw_calls(q, call, WITHDRAW_UNSTARTED, &moved);
+    if (status)
+        return status;
+    q->a->result->sweep_deleted += has_replaced || moved.ended > 0;
     call->id = new_id(q->a);
     call->at_ms = due_at(q->a, call->at_ms);
     return queue_add(q, call);
@@ -48,13 +53,26 @@ static enum status delete_first(struct call_queue *q, const char *key)
     return failed_remove(q, &at, false, &old);
 }
 
-static enum status delete_calls(struct call_queue *q, const char *key)
+static enum status delete_stored(struct call_queue *q, const char *key)
 {
     enum status status = delete_first(q, key);
     for (uint32_t count = 1; !status && count < CALLS_PER_REQUEST_MAX; count++)
         if ((status = delete_first(q, key)) == STATUS_NOT_FOUND)
             return STATUS_OK;
     return status;
+}
+
+static enum status delete_calls(struct call_queue *q, const struct call *named)
+{
+    struct withdrawn started;
+    enum status status = withdraw_calls(q, named, WITHDRAW_ALL, &started);
+    if (status)
+        return status;
+    status = delete_stored(q, named->key);
+    if (status != STATUS_NOT_FOUND || started.ended + started.under_way == 0)
+        return status;
+    q->a->result->sweep_deleted = started.ended == 0;
+    return STATUS_OK;
 }
 
 static enum status settle_failed(struct call_queue *q, const struct call *named, bool repeats)
@@ -79,7 +97,7 @@ static enum status change_calls(struct call_queue *q, enum calls_action action)
         struct call call;
         take_call(&a->body, &call);
         status = action == CALLS_PUT      ? put_call(q, &call)
-                 : action == CALLS_DELETE ? delete_calls(q, call.key)
+                 : action == CALLS_DELETE ? delete_calls(q, &call)
                                           : settle_failed(q, &call, action == CALLS_REPEAT);
         a->item_count++;
         if (status == STATUS_NOT_FOUND) {
@@ -123,7 +141,8 @@ enum status apply_calls(struct apply *a)
         status = change_calls(&q, action);
     if (status || (a->result->status != STATUS_OK && a->result->stale_count == a->item_count)) {
         buffer_deinit(&q.row); /* a refused entry publishes no change */
+        buffer_deinit(&q.withdrawn);
         return status;
     }
-    return queue_close(&q, STATUS_OK);
+    return withdrawn_end(&q, action == CALLS_DELETE ? REASON_USER : REASON_REPLACED, queue_close(&q, STATUS_OK));
 }

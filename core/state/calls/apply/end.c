@@ -1,20 +1,22 @@
 /* What the end of a run means for its call. */
 #include "state/calls/apply_internal.h"
 #include "state/rows/members.h"
+#include "state/rounds/apply/pipelines.h"
 
 /* What skips one call, such as a missing host, would skip the others, too. So they all wait, and keep their order. */
 enum { SKIPPED_WAIT_MS = 10000 };
 
 enum fate { FATE_DONE, FATE_WAITS, FATE_FAILED };
 
-/* A call runs at least once, unless a person cancels it. */
-static enum fate fate_of(const struct job_spec *spec, const struct call *call, const struct run_end *end)
+/* A call runs at least once, unless a person cancels it, or it is withdrawn. */
+static enum fate fate_of(const struct job_spec *spec, const struct open_run *run, const struct run_end *end)
 {
-    if (end->status == RUN_SUCCESS || (end->status == RUN_CANCELLED && end->reason == REASON_USER))
+    if (end->status == RUN_SUCCESS || run->extras.is_call_withdrawn ||
+        (end->status == RUN_CANCELLED && end->reason == REASON_USER))
         return FATE_DONE;
     if (end->status == RUN_LOST && end->reason != REASON_RESTORED)
-        return policy_repeats_lost(spec->on_node_loss, CALL_LOSSES_MAX - (int64_t)call->losses) ? FATE_WAITS
-                                                                                                : FATE_FAILED;
+        return policy_repeats_lost(spec->on_node_loss, CALL_LOSSES_MAX - run->extras.call_losses - 1) ? FATE_WAITS
+                                                                                                      : FATE_FAILED;
     return end->status == RUN_FAILED || end->status == RUN_TIMEOUT ? FATE_FAILED : FATE_WAITS;
 }
 
@@ -40,10 +42,10 @@ static enum status settle_call(struct call_queue *q, const struct job_spec *spec
     call_of_run(run, &call);
     call.error = texts_one(result.error);
     call.losses += end->status == RUN_LOST && end->reason != REASON_RESTORED;
-    const enum fate fate = fate_of(spec, &call, end);
+    const enum fate fate = fate_of(spec, run, end);
     const int64_t unfinished = queue_count_unfinished(q);
     enum status status = leave_group(q, call.group);
-    if (end->status == RUN_SKIPPED) {
+    if (end->status == RUN_SKIPPED && fate == FATE_WAITS) {
         q->counts.held_ms = q->a->wall_ms + SKIPPED_WAIT_MS;
         q->has_new_turns = true;
     }
@@ -92,17 +94,59 @@ static enum status count_for_job(struct apply *a, const struct job_spec *spec, c
     return count_result(a, run->serial, marks, RUN_SUCCESS, result.scheduled_ms, &result.execution);
 }
 
-enum status call_end_run(struct apply *a, const struct open_run *run, struct job_marks *marks,
-                         const struct run_end *end)
+static enum status release_call(struct apply *a, const struct open_run *run, const struct run_end *end)
+{
+    const enum status status = release_holdings(a, run, end);
+    return status || run->extras.is_warned != WARNED_AS_SLOW ? status : health_set_slow(a, run, false);
+}
+
+/* With `calls.dependents`. A call that waits again gets a new round, so nothing follows in this one. */
+static enum status end_first_step(struct apply *a, const struct open_run *run, struct job_marks *marks,
+                                  const struct run_end *end, bool waits_again)
+{
+    struct step step;
+    if (!waits_again)
+        return round_end_run(a, run, marks, end);
+    if ((run->extras.round_flags & STEP_HAS_ROW) == 0)
+        return release_call(a, run, end);
+    enum status status = need_step(a, run_round(run), run->serial, &step);
+    step.row.flags |= STEP_IS_ALONE;
+    if (status || (status = save_step(a, &step)))
+        return status;
+    return round_end_run(a, run, marks, end);
+}
+
+static enum status forget_start(struct apply *a, const struct open_run *run)
+{
+    const char *key = texts_next(run->extras.call, NULL);
+    if (key == NULL || !has_rule(a, RULE_CALLS_FOLLOW_KEY))
+        return STATUS_OK;
+    return apply_drop(a, KEY(&started_calls_table, run->serial, key, &run->extras.call_id));
+}
+
+static enum status end_call(struct apply *a, const struct open_run *run, struct job_marks *marks,
+                            const struct run_end *end, bool *ret_waits_again)
 {
     struct call_queue q;
     struct job_spec spec;
-    enum status status = release_holdings(a, run, end);
-    if (!status && run->extras.is_warned == WARNED_AS_SLOW)
-        status = health_set_slow(a, run, false);
-    if (status || marks->deleted || (status = peek_spec(a, run->serial, &spec)) != STATUS_OK)
-        return status == STATUS_NOT_FOUND ? STATUS_OK : status;
+    enum status status = marks->deleted ? STATUS_NOT_FOUND : peek_spec(a, run->serial, &spec);
+    if (status)
+        return or_absent(status);
+    *ret_waits_again = fate_of(&spec, run, end) == FATE_WAITS;
     status = queue_open(a, &spec, &q);
     status = queue_close(&q, status ? status : settle_call(&q, &spec, run, marks, end));
     return status ? status : count_for_job(a, &spec, run, marks, end, q.counts.of[CALL_FAILED] > 0);
+}
+
+enum status call_end_run(struct apply *a, const struct open_run *run, struct job_marks *marks,
+                         const struct run_end *end)
+{
+    const bool is_alone = run->extras.no_dependents;
+    bool waits_again = false;
+    enum status status = forget_start(a, run);
+    if (!status && is_alone)
+        status = release_call(a, run, end);
+    if (!status)
+        status = end_call(a, run, marks, end, &waits_again);
+    return status || is_alone ? status : end_first_step(a, run, marks, end, waits_again);
 }

@@ -10,6 +10,7 @@ enum status queue_open(struct apply *a, const struct job_spec *spec, struct call
 {
     *ret = (struct call_queue){.a = a, .serial = spec->serial, .group_max = spec->rules.calls_group_max_concurrent};
     buffer_init(&ret->row, ENTRY_SIZE_MAX);
+    buffer_init(&ret->withdrawn, ENTRY_SIZE_MAX); /* holds the ids of all open runs of a job */
     enum status status = apply_get(a, KEY(&call_counts_table, spec->serial), &ret->counts);
     ret->counts.most = spec->max_concurrent > 0 ? spec->max_concurrent : JOB_CONCURRENT_MAX;
     return status == STATUS_NOT_FOUND ? STATUS_OK : status;
@@ -133,6 +134,7 @@ enum status queue_add(struct call_queue *q, const struct call *call)
     struct call_group group;
     memcpy(place.group, call->group, sizeof place.group);
     q->counts.of[CALL_WAITING]++;
+    q->counts.requeued |= !id_is_zero(&call->execution) && has_rule(q->a, RULE_CALLS_FOLLOW_KEY);
     enum status status =
         apply_put(q->a, KEY(&waiting_calls_table, q->serial, call->group, call->at_ms, &call->id), call);
     if (status)
@@ -149,22 +151,28 @@ enum status queue_add(struct call_queue *q, const struct call *call)
 enum status queue_delete_rows(struct call_queue *q, const struct call *call)
 {
     const struct row_key by_key = call_key_by_key(q->serial, call);
-    q->counts.of[CALL_WAITING]--;
+    if (--q->counts.of[CALL_WAITING] == 0)
+        q->counts.requeued = 0;
     enum status status = apply_delete(q->a, KEY(&waiting_calls_table, q->serial, call->group, call->at_ms, &call->id));
     if (status)
         return status;
     return apply_delete(q->a, &by_key);
 }
 
+enum status queue_load(struct call_queue *q, const struct row_key *at, struct call *ret)
+{
+    struct call_place place;
+    const enum status status = apply_get(q->a, at, &place);
+    if (status)
+        return status;
+    return apply_need_loaded(q->a, KEY(&waiting_calls_table, q->serial, place.group, place.at_ms, &place.id), &q->row,
+                             ret);
+}
+
 enum status queue_remove(struct call_queue *q, const struct row_key *at, struct call *ret)
 {
     struct call_group group;
-    struct call_place place;
-    enum status status = apply_get(q->a, at, &place);
-    if (status)
-        return status;
-    status = apply_need_loaded(q->a, KEY(&waiting_calls_table, q->serial, place.group, place.at_ms, &place.id), &q->row,
-                               ret);
+    enum status status = queue_load(q, at, ret);
     if (status)
         return status;
     status = queue_delete_rows(q, ret);

@@ -9,14 +9,39 @@ enum {
     RATE_SLACK_US = 20000,
 };
 
+struct call_name {
+    struct id id;
+    char key[CALL_KEY_MAX + 1];
+};
+
 struct taking {
     struct call_queue q;
     struct job_spec spec;
     struct job_marks marks;
     struct placement_node nodes[COMMAND_NODES_MAX];
     uint32_t node_count;
-    int64_t left; /* runs that it may create */
+    int64_t left;          /* runs that it may create */
+    struct buffer started; /* a struct call_name for each call that it has started */
 };
+
+static enum status note_start(struct taking *t, const struct call *call, const struct id *execution)
+{
+    struct apply *a = t->q.a;
+    struct call_name name = {.id = call->id};
+    if (!has_rule(a, RULE_CALLS_FOLLOW_KEY))
+        return STATUS_OK;
+    memcpy(name.key, call->key, sizeof name.key);
+    buffer_append(&t->started, &name, sizeof name);
+    if (t->started.failed)
+        return error_no_memory(a->err);
+    return apply_put(a, KEY(&started_calls_table, t->spec.serial, call->key, &call->id),
+                     &(struct started_call){*execution});
+}
+
+static bool starts_dependents(const struct taking *t)
+{
+    return t->spec.rules.calls_dependents && (t->marks.flags & MARKS_HAS_DEPENDENTS) != 0;
+}
 
 static enum status start_call(struct taking *t, const struct call *call)
 {
@@ -28,7 +53,7 @@ static enum status start_call(struct taking *t, const struct call *call)
     struct open_run run = {.execution = take_id(&a->body),
                            .trigger = TRIGGER_CALL,
                            .scheduled_ms = call->at_ms,
-                           .extras = {.no_dependents = 1,
+                           .extras = {.no_dependents = !starts_dependents(t),
                                       .params = call->params,
                                       .call = {names, (size_t)(end - names)},
                                       .call_id = call->id,
@@ -37,6 +62,9 @@ static enum status start_call(struct taking *t, const struct call *call)
     run.reason = (enum reason)take_enum(&a->body, REASON_COUNT);
     if (a->body.failed || (node != NODE_NONE && node >= t->node_count))
         return apply_malformed(a);
+    const enum status status = note_start(t, call, &run.execution);
+    if (status)
+        return status;
     t->left--;
     t->q.counts.of[CALL_RUNNING]++;
     return begin_run(a, &t->spec, &t->marks, &run, true, node != NODE_NONE ? &t->nodes[node] : NULL);
@@ -104,6 +132,24 @@ static enum status take_turn(struct taking *t)
     return status && status != STATUS_NOT_FOUND ? status : group_save(q, name, &group);
 }
 
+/* After all turns, because it changes groups. */
+static enum status withdraw_older(struct taking *t)
+{
+    struct call_queue *q = &t->q;
+    const int64_t unfinished = queue_count_unfinished(q);
+    const struct call_name *names = (const struct call_name *)t->started.data;
+    enum status status = STATUS_OK;
+    for (size_t i = 0; !status && i < t->started.size / sizeof *names; i++) {
+        struct call call = {.id = names[i].id};
+        struct withdrawn ignored;
+        memcpy(call.key, names[i].key, sizeof call.key);
+        status = withdraw_calls(q, &call, WITHDRAW_OLDER, &ignored);
+    }
+    if (status || unfinished == queue_count_unfinished(q))
+        return status;
+    return health_count_calls(q->a, q->serial, &t->marks, queue_count_unfinished(q), NULL);
+}
+
 static enum status take_calls(struct taking *t)
 {
     struct apply *a = t->q.a;
@@ -112,10 +158,16 @@ static enum status take_calls(struct taking *t)
                   offered = (a->body.end - a->body.at) / DUE_TIME_SIZE;
     enum status status = queue_review(&t->q, &t->spec.rules);
     t->left = room < offered ? room : offered;
+    if (has_rule(a, RULE_CALLS_FOLLOW_KEY) &&
+        calls_are_forbidden(&t->q.counts, t->spec.concurrency, active - t->marks.waiting))
+        t->left = 0;
     begin_runs_of_job(a);
     for (uint32_t i = 0; !status && i < TURNS_MAX && (t->left > 0 || t->q.counts.of[CALL_WAITING] == 0); i++)
         status = take_turn(t);
     if (status && status != STATUS_NOT_FOUND)
+        return status;
+    status = withdraw_older(t);
+    if (status)
         return status;
     return t->marks.active != active ? save_marks(a, t->spec.serial, &t->marks) : STATUS_OK;
 }
@@ -155,5 +207,8 @@ enum status apply_calls_take(struct apply *a)
         calls_obstacle(&t.spec.rules, t.spec.placement == PLACEMENT_ALL) != NULL)
         return apply_refuse(a, STATUS_STALE);
     status = queue_open(a, &t.spec, &t.q);
-    return queue_close(&t.q, status ? status : take_calls(&t));
+    buffer_init(&t.started, SIZE_MAX / 2); /* the size of the entry limits it */
+    status = queue_close(&t.q, status ? status : take_calls(&t));
+    buffer_deinit(&t.started);
+    return withdrawn_end(&t.q, REASON_REPLACED, status);
 }

@@ -54,6 +54,8 @@ void marks_set_last(struct job_marks *marks, const struct job_result *result)
 enum status count_job_result(struct apply *a, uint64_t serial, struct job_marks *marks, const struct job_result *result)
 {
     const enum run_status ended = (enum run_status)result->end.status;
+    if ((result->flags & STEP_IS_CALL) != 0) /* call_end_run has counted it */
+        return STATUS_OK;
     const bool is_last = is_newest(marks, result);
     /* A cancelled run says nothing about the job, so it hides no older result. */
     const bool counts = (is_last || marks->last_status == RUN_CANCELLED) && (result->flags & ROUND_IS_OLD) == 0;

@@ -73,7 +73,9 @@ struct work {
     char text[PROBLEM_VALUES_SIZE];
     struct id round;
     enum run_trigger trigger;
-    bool is_backfill, counts_each_time, is_on_all_nodes;
+    bool is_backfill; /* or of a call's round: only a success of its own time covers it */
+    bool is_of_call;  /* a step in the round of a call; it covers nothing else */
+    bool counts_each_time, is_on_all_nodes;
     struct id backfill; /* as in struct job_result, with the next one */
     int64_t backfill_total;
     bool is_corrected;   /* state/rounds/correction.h: `values` are its first ones */

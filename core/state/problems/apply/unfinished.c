@@ -56,11 +56,24 @@ static enum status count_backfill(struct job_problems *p, struct problem *proble
     return or_absent(status);
 }
 
+/* Calls can have the same time and values. Each round takes the next free millisecond. */
+static enum status add_time_of_call(struct job_problems *p, struct problem *problem, const struct work *work,
+                                    struct gap gap)
+{
+    bool is_taken = false;
+    enum status status = times_remove_round(p, problem, &work->round);
+    while (!status && !(status = times_has(p, work->values, gap.part.due_ms, &is_taken)) && is_taken &&
+           gap.part.due_ms - gap.first_ms < PROBLEM_TIMES_MAX)
+        gap.part.due_ms++;
+    gap.first_ms = gap.part.due_ms;
+    return status ? status : is_taken ? STATUS_TOO_MANY : times_add(p, problem, &gap);
+}
+
 static enum status add_time(struct job_problems *p, struct problem *problem, const struct work *work,
                             const struct gap *gap)
 {
     const int64_t count = problem->count;
-    enum status status = times_add(p, problem, gap);
+    enum status status = work->is_of_call ? add_time_of_call(p, problem, work, *gap) : times_add(p, problem, gap);
     if (!status && work->is_backfill && problem->count > count)
         status = count_backfill(p, problem, work);
     take_subject(problem, work, gap);
@@ -206,8 +219,8 @@ static enum status cover_time(struct job_problems *p, struct problem *problem, c
                               const struct done *done)
 {
     const int64_t count = problem->count;
-    enum status status = work->overrides == 0 ? times_remove(p, problem, done->due_ms) : STATUS_OK;
-    if (!status && problem->count == count && (done->flags & ROUND_IS_REPAIR) != 0)
+    enum status status = work->overrides == 0 && !work->is_of_call ? times_remove(p, problem, done->due_ms) : STATUS_OK;
+    if (!status && problem->count == count && ((done->flags & ROUND_IS_REPAIR) != 0 || work->is_of_call))
         status = times_remove_round(p, problem, &work->round); /* a trigger that repairs it gives it a new time */
     return status || problem->count == count ? status : problem_settle(p, problem);
 }
@@ -225,12 +238,12 @@ static enum status cover_inherited(struct job_problems *p, const struct work *wo
 enum status problems_cover(struct job_problems *p, const struct work *work, const struct done *done)
 {
     struct problem problem = {.key = {.serial = p->serial, .values = work->values}};
-    enum status status = work->values != 0 ? cover_inherited(p, work, done) : STATUS_OK;
+    enum status status = work->values != 0 && !work->is_of_call ? cover_inherited(p, work, done) : STATUS_OK;
     p->recovered_by = done->is_by_hand ? (struct id){{0}} : done->execution;
     p->recovery.scheduled_ms = done->due_ms;
     p->round = work->round;
     for (bool is_first = true; !status && !(status = problem_next(p, true, &is_first, &problem));) {
-        if (problem.key.kind == PROBLEM_WORK)
+        if (problem.key.kind == PROBLEM_WORK && !work->is_of_call)
             status = cover_work(p, &problem, work, done);
         else if (problem.key.kind == PROBLEM_TIMES)
             status = cover_time(p, &problem, work, done);

@@ -39,11 +39,22 @@ static enum status read_run(struct apply *a, const struct id *execution, struct 
     return or_absent(!status && round.is_corrected ? read_correction(a, work) : status);
 }
 
+static enum status is_of_call(struct apply *a, const struct id *round, bool *ret)
+{
+    struct round_row row;
+    const enum status status = id_is_zero(round) ? STATUS_NOT_FOUND : load_round(a, round, &row);
+    *ret = !status && row.trigger == TRIGGER_CALL;
+    return or_absent(status);
+}
+
 enum status work_of(struct apply *a, uint64_t serial, const struct id *execution, struct work *ret)
 {
     struct job_spec spec;
     *ret = (struct work){.serial = serial, .trigger = TRIGGER_SCHEDULE};
     enum status status = id_is_zero(execution) ? STATUS_OK : or_absent(read_run(a, execution, ret));
+    if (!status)
+        status = is_of_call(a, &ret->round, &ret->is_of_call);
+    ret->is_backfill |= ret->is_of_call;
     if (!status)
         status = glance_spec(a, serial, &spec);
     if (status)
@@ -104,7 +115,11 @@ enum status work_is_covered(struct apply *a, const struct work *work, const stru
         struct execution_row run;
         bool has_ended = false;
         status = read_and_go_back(a, &at, &run, &has_ended);
-        *ret = !status && has_ended && covers(work, result, &id, &run);
+        if (status || !has_ended || !covers(work, result, &id, &run))
+            continue;
+        bool is_called = false;
+        status = is_of_call(a, &run.round, &is_called);
+        *ret = !status && !is_called;
     }
     return or_absent(status);
 }

@@ -21,7 +21,8 @@ static int64_t flags_of(const struct open_run *run)
     static const int64_t by_trigger[RUN_TRIGGER_COUNT] = {[TRIGGER_MANUAL] = ROUND_IS_MANUAL | STEP_IS_TRIGGERED,
                                                           [TRIGGER_CATCHUP] = ROUND_WAITS,
                                                           [TRIGGER_BACKFILL] = ROUND_IS_OLD | ROUND_WAITS,
-                                                          [TRIGGER_REPLAY] = ROUND_IS_MANUAL | ROUND_WAITS};
+                                                          [TRIGGER_REPLAY] = ROUND_IS_MANUAL | ROUND_WAITS,
+                                                          [TRIGGER_CALL] = ROUND_IS_OLD | ROUND_WAITS | STEP_IS_CALL};
     const int64_t of_run = run->extras.round_flags & ~(int64_t)(STEP_ONLY_MISSING | STEP_WITH_LOST);
     return of_run | by_trigger[run->trigger] | (run->extras.no_dependents ? STEP_IS_ALONE : 0);
 }

@@ -126,7 +126,7 @@ static enum status fail_attempt(struct apply *a, struct open_run *run, struct jo
 {
     struct job_spec spec;
     run->failures++;
-    if (marks->deleted || (marks->flags & MARKS_IS_QUARANTINED) != 0)
+    if (marks->deleted || (marks->flags & MARKS_IS_QUARANTINED) != 0 || run->extras.is_call_withdrawn)
         return end_run(a, run, marks, report, report->outcome, report->reason);
     enum status status = need_spec(a, run->serial, &spec);
     if (status)
@@ -200,10 +200,11 @@ static enum status finish_attempt(struct apply *a, struct open_run *run, struct 
 static enum status release_attempt(struct apply *a, struct open_run *run, struct job_marks *marks, enum reason reason)
 {
     bool is_quarantined = (marks->flags & MARKS_IS_QUARANTINED) != 0;
-    enum reason cancel = run->cancel != REASON_NONE ? run->cancel
-                         : marks->deleted           ? REASON_JOB_DELETED
-                         : is_quarantined           ? REASON_QUARANTINED
-                                                    : REASON_NONE;
+    enum reason cancel = run->cancel != REASON_NONE      ? run->cancel
+                         : marks->deleted                ? REASON_JOB_DELETED
+                         : is_quarantined                ? REASON_QUARANTINED
+                         : run->extras.is_call_withdrawn ? REASON_USER
+                                                         : REASON_NONE;
     if (cancel != REASON_NONE || reason_skips_recalled(run->reason)) {
         struct run_end end =
             cancel != REASON_NONE ? cancelled_end(a, run, cancel) : plain_end(a, RUN_SKIPPED, run->reason);

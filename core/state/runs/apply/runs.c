@@ -462,7 +462,7 @@ static enum status may_take_over(struct apply *a, const struct open_run *run, co
 {
     struct job_spec spec;
     *ret = false;
-    if (marks->deleted || (marks->flags & MARKS_IS_QUARANTINED) != 0)
+    if (marks->deleted || (marks->flags & MARKS_IS_QUARANTINED) != 0 || run->extras.is_call_withdrawn)
         return STATUS_OK;
     enum status status = need_spec(a, run->serial, &spec);
     *ret = !status && policy_repeats_lost(spec.on_node_loss, TAKEOVERS_MAX - (int64_t)run->takeovers);

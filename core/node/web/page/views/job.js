@@ -198,7 +198,8 @@ function pipelineSettings({params, outputs, skip_exit_codes: codes, approval, ca
     outputs && ["Outputs", list(...(Array.isArray(outputs) ? outputs : Object.keys(outputs)))],
     codes && ["Exit codes that skip the steps below", list(...codes)],
     approval && ["Approval", list(`By the role ${approval.role}`, approval.others_only && "not by who started the round", approval.timeout && `refused after ${approval.timeout}`)],
-    calls && ["Calls of each group", list(calls.group_rate, calls.group_max_concurrent && `${calls.group_max_concurrent} at once`)],
+    (calls?.group_rate || calls?.group_max_concurrent) && ["Calls of each group", list(calls.group_rate, calls.group_max_concurrent && `${calls.group_max_concurrent} at once`)],
+    calls?.dependents && ["A call runs", "the whole pipeline"],
   ];
 }
 
