@@ -1,0 +1,33 @@
+"""The work law for joins across rounds, and for corrections; work_law/joins.py has it.
+
+CHRONOS_TEST_SEED is the first seed, and CHRONOS_TEST_SEEDS their number."""
+import os
+import unittest
+
+import world  # noqa: F401 (it comes before the harness)
+
+import simulation
+from work_law.joins import JoinStory
+
+SEEDS = 12
+
+
+def failure_of(seed):
+    simulation.SEED = seed
+    with JoinStory(seed) as story:
+        try:
+            return story.play()
+        except AssertionError as error:
+            return f"CHRONOS_TEST_SEED={seed}: {error}\n\n{story.describe()}"
+
+
+class JoinLaw(unittest.TestCase):
+    def test_each_result_is_joined_once_with_equal_values_or_is_a_problem(self):
+        first = int(os.environ.get("CHRONOS_TEST_SEED", 1))
+        for seed in range(first, first + int(os.environ.get("CHRONOS_TEST_SEEDS", SEEDS))):
+            if failure := failure_of(seed):
+                self.fail(failure)
+
+
+if __name__ == "__main__":
+    unittest.main()
