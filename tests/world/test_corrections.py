@@ -87,6 +87,16 @@ class Corrections(RetryCase):
         self.correct("extract", "us")
         self.assertEqual([(one["job_name"], one["params"]) for one in self.problems()], [("load", {"region": "us"})])
 
+    def test_the_success_closes_a_missed_deadline(self):
+        self.first("export", deadline="5s")
+        self.fail_for("uss")
+        self.trigger("export", params={"region": "uss"})
+        self.node.clock.step(10)
+        self.assertEqual(sorted(one["kind"] for one in self.problems()), ["deadline", "work"])
+        self.correct("export", "us")
+        self.node.clock.step(70)
+        self.assertEqual(self.problems(), [])
+
     def test_each_failed_time_of_a_backfill(self):
         self.first("export", schedule="@hourly")
         self.fail_for("uss")

@@ -124,6 +124,20 @@ class Values(JoinCase):
             self.go_to(day, 2, 30)
             self.assertEqual((self.did(), [one["count"] for one in self.problems()]), ([f"eu:a0{day}eu+b0{day}eu"], [1]))
 
+    def test_beyond_its_limit_it_is_skipped_and_used_results_make_space(self):
+        self.node.create(name="a", schedule="@manually", params={"text": {"default": ""}}, command="true")
+        self.node.create(name="b", schedule="@manually", command="true")
+        self.node.create(name="report", depends_on=["a", "b"], command="true", concurrency="allow")
+        texts = (f"{number:060000}" for number in range(1000))
+        fitting = (8 << 20) // 60300
+        for _ in range(fitting + 1):
+            self.node.trigger("a", params={"text": next(texts)})
+        self.node.clock.step(1)
+        self.assertEqual(["too many sets of values" in one["cause"] for one in self.problems()], [True])
+        self.trigger("b")
+        self.trigger("a", params={"text": next(texts)})
+        self.assertEqual((len(self.problems()), len(self.node.get("/api/v1/jobs/report").json["join"])), (1, 1))
+
 
 class Backfills(JoinCase):
     def backfill(self, job, first, last, *flags):
@@ -151,6 +165,14 @@ class Backfills(JoinCase):
         self.assertIn("0 runs", self.backfill("report", 21, 23))
         self.backfill("report", 23, 23, "--include-done")
         self.assertEqual((self.did(), self.problems()), (["eu:a23eu+b23eu"], []))
+
+    def test_a_range_with_too_many_values_is_refused(self):
+        self.source("a", "0 2 * * *", params={"text": {"default": ""}})
+        self.source("b", "30 2 * * *")
+        self.join()
+        self.backfill("a", 16, 20, "-p", "text=" + "x" * 60000)
+        self.backfill("b", 16, 20)
+        self.assertIn("choose a shorter range", self.say("job", "backfill", "report", "--from", rfc3339(MIDNIGHT - 20 * DAY), code=1))
 
     def test_a_failed_time_names_the_steps_that_it_blocks_and_a_retry_keeps_its_outputs(self):
         self.source("a", "0 */12 * * *")

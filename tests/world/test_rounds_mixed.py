@@ -56,6 +56,13 @@ class JoinTest(StageCase):
         self.assertEqual(self.started(), ["a", "b", "join"])
 
 
+class JoinWithValuesTest(JoinTest):
+    """The same, for parents that have a parameter."""
+
+    def job(self, name, *parents, **fields):
+        return super().job(name, *parents, **fields, **({"params": {"region": "eu"}} if name != "join" else {}))
+
+
 class BlockedTest(StageCase):
     def test_a_notifier_chooses_blocked_jobs(self):
         self.api("PUT", "/notifiers/chat", self.inbox.notifier("chat") | {"on": ["blocked", "recovered"], "tags": {"team": "b"}})

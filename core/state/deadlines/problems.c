@@ -3,6 +3,7 @@
  * row in deadlines_table, `whole_ms` is its deadline, and `failed` describes it. */
 #include "state/deadlines/apply_internal.h"
 #include "state/problems/apply/problems_internal.h"
+#include "state/rounds/correction.h"
 
 /* What the round says about the problem. */
 struct subject {
@@ -27,7 +28,12 @@ static enum status read_subject(struct apply *a, const struct deadline_key *key,
     ret->key.values = values_key(params);
     ret->key.variant = round.row.trigger == TRIGGER_CALL ? DEADLINE_PROBLEM_OF_CALLS : 0;
     values_describe(params, true, ret->values, sizeof ret->values);
-    return STATUS_OK;
+    if (!round.row.is_corrected)
+        return STATUS_OK;
+    struct correction correction;
+    if (!(status = apply_need(a, KEY(&corrections_table, &round.id), &correction)))
+        ret->key.values = (uint64_t)correction.round_values;
+    return status;
 }
 
 static bool names(const struct problem *problem, const struct deadline_key *key)

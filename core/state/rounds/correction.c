@@ -15,6 +15,7 @@ static const struct member_field correction_fields[] = {
     INT(5, correction, approval_role),
     INT(6, correction, approval_timeout_ms),
     INT(7, correction, approval_others_only),
+    INT(8, correction, round_values),
 };
 
 /* Key: id of a round. */

@@ -23,6 +23,7 @@ struct correction {
     char comment[CORRECTION_COMMENT_MAX + 1], by[PRINCIPAL_TEXT_SIZE];
     /* As in struct job_rules: the approval of jobs above the repeated steps, which was given for other values. */
     int64_t approval_role, approval_timeout_ms, approval_others_only;
+    int64_t round_values; /* apply sets it: values_key of the first step before any correction; deadlines keep it */
 };
 /* Adds it to a complete ROUND_RESUME. */
 void correction_encode(const struct correction *correction, struct buffer *command);

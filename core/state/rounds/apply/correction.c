@@ -4,6 +4,18 @@
 
 #include "state/rounds/apply/pipelines.h"
 
+static enum status find_round_values(struct apply *a, const struct id *round, const struct round_row *row, int64_t *ret)
+{
+    struct correction earlier;
+    struct values_row params;
+    const enum status status = row->is_corrected
+                                   ? apply_need(a, KEY(&corrections_table, round), &earlier)
+                                   : apply_get_or_zeros(a, KEY(&round_params_table, round, row->first), &params);
+    if (!status)
+        *ret = row->is_corrected ? earlier.round_values : (int64_t)values_key(params.list);
+    return status;
+}
+
 enum status correction_begin(struct apply *a, const struct id *round)
 {
     const struct bytes field = a->own.values[COMMAND_FIELD_CORRECTION - COMMAND_FIELD_OWN];
@@ -14,8 +26,9 @@ enum status correction_begin(struct apply *a, const struct id *round)
     if (!has_rule(a, RULE_RETRY) || row_decode(&corrections_table, field, &correction, a->err) != STATUS_OK)
         return apply_malformed(a);
     (void)snprintf(correction.by, sizeof correction.by, "%s", a->origin.principal);
-    enum status status = apply_put(a, KEY(&corrections_table, round), &correction);
-    if (status || (status = need_round(a, round, &row)))
+    enum status status = need_round(a, round, &row);
+    if (status || (status = find_round_values(a, round, &row, &correction.round_values)) ||
+        (status = apply_put(a, KEY(&corrections_table, round), &correction)))
         return status;
     row.is_corrected = 1;
     return save_round(a, round, &row);
