@@ -38,6 +38,15 @@ def note_newer(story, key):
             work.withdrawn = max(work.withdrawn, MAYBE)
 
 
+def note_repeat(story, failed):
+    """A newer call that is repeated with it, or that still waits, may end it when it starts."""
+    times = [story.journal.repeated_calls[call["idempotency_key"]] for call in failed]
+    for work in story.ledger.work:
+        newer = [other for other in with_key(story, work.key) if other.time > work.time] if work.key and work.time in times else []
+        if any(other.time in times or other in story.in_progress for other in newer):
+            work.withdrawn = max(work.withdrawn, MAYBE)
+
+
 def delete(story, key):
     story.look()
     story.api("DELETE", f"/jobs/{story.first.id}/calls/{key}", may_refuse=(404, 409))

@@ -130,8 +130,10 @@ def retry(story, includes_lost=None):
     """It asks for no new work, so it may not repeat a success."""
     if not (problem := a_problem(story)):
         return None
-    for failed in story.api("GET", f"/jobs/{story.first.id}/calls?status=failed")["calls"] if problem["kind"] == "calls" else ():
-        story.journal.repeated_calls.setdefault(failed["idempotency_key"], instant(failed["at"]))
+    failed = story.api("GET", f"/jobs/{story.first.id}/calls?status=failed")["calls"] if problem["kind"] == "calls" else ()
+    for one in failed:
+        story.journal.repeated_calls.setdefault(one["idempotency_key"], instant(one["at"]))
+    calls.note_repeat(story, failed)
     body = {"force": True, "include_lost": includes_lost or story.numbers.random() < 0.5}
     answer = story.api("POST", f"/problems/{problem['id']}/retry", body, may_refuse=(409,))
     story.ledger.retries += [story.now] * bool(answer)
