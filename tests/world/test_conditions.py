@@ -138,6 +138,16 @@ class Cleanups(Pipelines, CtlCase):
         self.node.delete(f"/api/v1/pauses/{pause['id']}")
         self.assertEqual((self.end_of(round_id)[0], self.started()), ("failed", ["back:vm-7"]))
 
+    def test_a_cleanup_joins_rounds(self):
+        self.job_of("a", None, f"{WRITES}; false", outputs=["id"])
+        self.job_of("b", approval=True)
+        self.job_of("back", on("always", "a", "b"), env={"ID": "${output:a.id}"}, placement="all")
+        self.run_round("a")
+        round_id = self.trigger("b")
+        self.post(f"/executions/{round_id}/refuse")
+        self.end_of(round_id)
+        self.assertEqual(self.started(), ["a", "back:vm-7"])
+
     def test_not_failed_follows_an_empty_branch_and_no_holiday(self):
         self.job_of("top")
         self.job_of("orders", ["top"], f"test ! -e {self.node.work}/broken")
@@ -184,6 +194,7 @@ class Cleanups(Pipelines, CtlCase):
         self.job_of("handler", on("failed", "top"), env={"ID": "${output:top.id}"})
         self.job_of("below", ["handler"], env={"ID": "${output:top.id}"})
         self.run_round("top")
+        self.assertRegex(self.out("round", "get", "top"), "top +failed.*id=vm-7")
         self.assertEqual(self.started(), ["top", "handler:vm-7", "below:vm-7"])
         self.assertIn("--with-output top.id", self.node.post("/api/v1/jobs/load/trigger").json["errors"][0]["message"])
 

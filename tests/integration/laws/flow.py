@@ -82,7 +82,7 @@ def follow(world, one, made):
             results[key] = None
         elif not begins & world.above(job) or all(is_met(on, results.get(parent)) for parent, on in job.parents.items()):
             results[key], starts = outcome(world, one, job)
-            outputs.update({key: made.get(key)} if results[key] == "success" and "outputs" in job.fields else {})
+            outputs.update({key: made.get(key)} if starts and results[key] != "cancelled" and "outputs" in job.fields else {})
         else:
             results[key] = None
         if starts:

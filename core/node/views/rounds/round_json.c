@@ -149,7 +149,7 @@ static enum status write_result(struct round_reader *r, struct graph *graph, uin
         json_member_string(w, "error", row->error);
     if (step_status(row) == STEP_NOT_PLANNED && id_is_zero(&row->execution) && !id_is_zero(&row->newest_run))
         round_write_id(w, "earlier_execution_id", EXECUTION_ID_PREFIX, &row->newest_run);
-    if (row->end.status != RUN_SUCCESS)
+    if (row->end.status == RUN_PENDING || row->end.status == RUN_SKIPPED)
         return STATUS_OK;
     if (r->round.is_single)
         return write_outputs_of_run(r, w);

@@ -33,14 +33,15 @@ function summarize({members}, steps) {
 function Box({box, summary: {step, counts, isCritical}, after, now, ...rest}) {
   const [[state, n]] = counts;
   const size = box.members.length;
+  const isCleanup = Object.values(step?.conditions || {}).includes("always");
   const words = step ? (step.status === "disabled" || !step.status ? brief(step, now) : outcome(step, now)) : `${count(size, "step")}: ${tallyWords(counts)}`;
   // The title is also the description for screen readers.
-  const said = [`${box.label}: ${words}`, after && `after ${after}`, isCritical && "decided the total time"].filter(Boolean).join("; ");
+  const said = [`${box.label}: ${words}`, after && `after ${after}`, isCleanup && "runs always", isCritical && "decided the total time"].filter(Boolean).join("; ");
   return h("button", {type: "button", className: `box is-${state}${step ? "" : " many"}`, title: said, ...rest},
     h(Mark, {of: step ? stepMark(step) : markOf(state)}),
     h("b", null, box.label),
     " ",
-    h("small", null, step ? brief(step, now) : counts.length === 1 && state === "success" ? count(size, "step") : tallyWords([[state, n]]).replace(" ", n < size ? ` of ${number(size)} ` : " ")),
+    h("small", null, isCleanup && "always: ", step ? brief(step, now) : counts.length === 1 && state === "success" ? count(size, "step") : tallyWords([[state, n]]).replace(" ", n < size ? ` of ${number(size)} ` : " ")),
     !step && h(Shares, {counts}),
   );
 }
@@ -119,7 +120,7 @@ function Picture({steps, boxes, room, chosen, here = -1, onChoose, now}) {
     ),
     h("p", {className: "legend caption quiet"},
       classes.some((one) => one.includes("critical")) && h("span", {className: "key critical"}, "decided the total time"),
-      classes.some((one) => one.includes("conditional")) && h("span", {className: "key conditional"}, "runs after a failure, or after any end"),
+      classes.some((one) => one.includes("conditional")) && h("span", {className: "key conditional"}, "also runs after other ends than a success"),
       fit < READABLE && h("button", {type: "button", onClick: () => setWhole(!isWhole)}, isWhole ? "Show it in full size" : "Show the whole graph"),
     ),
   );
