@@ -61,6 +61,9 @@ enum status correction_name_in(struct apply *a, const struct work *work, struct 
 enum status correction_has_blocked(struct apply *a, const struct work *work, const struct gap *gap, bool *ret)
 {
     struct step culprit;
+    *ret = false;
+    if (gap->part.culprit == 0) /* an edit has cut the step off; the key would be that of the round */
+        return STATUS_OK;
     const enum status status = load_step(a, &work->round, (uint64_t)gap->part.culprit, &culprit);
     *ret = !status && culprit.row.correction == CORRECTION_OPEN && (uint64_t)culprit.row.first_values != work->values;
     return or_absent(status);
