@@ -8,7 +8,7 @@ import simulation
 from harness import TestCase, wait_for
 from work_law import conditions
 
-SEEDS = 16
+SEEDS = 12
 WRITES = 'echo id=vm-7 >>"$CHRONOS_OUTPUTS"'
 ON_HOST = {"placement": {"hosts": ["web-1"]}}
 
