@@ -222,6 +222,7 @@ static void take_welcome(struct keeper *keeper, const struct protocol_welcome *w
     connection->trouble = TROUBLE_NONE;
     connection->unanswered_ms = 0;
     connection->beat_every_ms = PROTOCOL_BEAT_MS;
+    keeper->differences.changed = keeper->differences.checked;
     inventory_relink(&keeper->inventory);
     TEXT_COPY(connection->node, welcome->node);
     assigned_relink(&keeper->assigned);
@@ -257,6 +258,25 @@ static void beat(struct keeper *keeper)
     connection->beat_ms = message.now_boot_ms;
     if (connection->unanswered_ms == 0)
         connection->unanswered_ms = message.now_boot_ms;
+}
+
+void connection_report(struct keeper *keeper)
+{
+    struct differences *set = &keeper->differences;
+    struct uplink *uplink = &keeper->connection.uplink;
+    for (uint32_t kind = 0; set->changed >> kind != 0 && keeper->connection.stage == CONNECTION_UP; kind++) {
+        struct buffer list;
+        if ((set->changed >> kind & 1) == 0 || !uplink_has_room(uplink))
+            continue;
+        buffer_init(&list, DIFFERENCES_LIST_MAX);
+        differences_encode(set, kind, &list);
+        if (!list.failed) {
+            uplink_send(uplink, PROTOCOL_DIFFERENCES, &(struct protocol_differences){kind, buffer_bytes(&list)});
+            set->changed &= ~(1u << kind);
+        }
+        buffer_deinit(&list);
+        uplink_flush(uplink);
+    }
 }
 
 static void take_lease(struct keeper *keeper, const struct protocol_lease *lease)

@@ -31,6 +31,7 @@ struct connection {
 void connection_init(struct connection *connection);
 /* Does what is due, and returns when more will be. */
 int64_t connection_work(struct keeper *keeper);
+void connection_report(struct keeper *keeper); /* sends the differences that have changed */
 void connection_handle(struct keeper *keeper); /* the uplink is readable */
 /* After a change of settings, identity or pause: tells the node, or dials at once. */
 void connection_refresh(struct keeper *keeper);

@@ -80,6 +80,7 @@ static int64_t work(struct keeper *keeper)
     next_ms = earlier(next_ms, assigned_work(keeper));
     next_ms = earlier(next_ms, autonomy_work(keeper));
     next_ms = earlier(next_ms, inventory_work(keeper));
+    connection_report(keeper);
     if (keeper->connection.stage == CONNECTION_WAITING)
         next_ms = earlier(next_ms, keeper->connection.deadline_ms);
     return earlier(next_ms, control_work(&keeper->control));
@@ -187,6 +188,7 @@ int keeper_main(const struct paths *paths)
     uplink_deinit(&keeper->connection.uplink);
     assigned_close(&keeper->assigned);
     journal_close(&keeper->journal);
+    differences_deinit(&keeper->differences);
     fd_close(&keeper->signals);
     fd_close(&keeper->lock);
     free(keeper);

@@ -18,6 +18,7 @@
 #include "agent/journal.h"
 #include "agent/machine.h"
 #include "agent/paths.h"
+#include "state/differences/differences.h"
 
 struct keeper {
     const struct paths *paths;
@@ -34,6 +35,7 @@ struct keeper {
     struct assigned_list assigned;
     struct autonomy autonomy;
     struct control control;
+    struct differences differences; /* that the agent sees; the connection reports them */
 };
 
 int keeper_main(const struct paths *paths);           /* returns the exit code */

@@ -8,6 +8,7 @@
 #include "state/copies/keys_internal.h"
 #include "state/hosts/keys_internal.h"
 #include "state/audit/rows.h"
+#include "state/problems/problems.h"
 #include "state/state_internal.h"
 #include "state/trends/row.h"
 #include "state/inventory/keys_internal.h"
@@ -173,6 +174,13 @@ static void check_audit(struct check *c, const struct row_key *key, const void *
         c->status = audit_hash(row->json, c->audit.hash, c->err);
 }
 
+static void check_health(struct check *c, const struct row_key *key, const void *row)
+{
+    (void)row;
+    if (key_number(key, 0) != HOSTS_SERIAL)
+        need(c, key, KEY(&sched_table, key_number(key, 0)), "its job is not there");
+}
+
 static void check_host(struct check *c, const struct row_key *key, const void *row)
 {
     const struct host_row *host = row;
@@ -232,6 +240,7 @@ static const struct {
     {&sched_table, check_sched},
     {&marks_table, check_marks},
     {&open_table, check_open},
+    {&health_table, check_health},
     {&idempotency_table, check_idempotency},
     {&idempotency_counts_table, count_keys},
     {&ping_keys_table, check_ping_key},

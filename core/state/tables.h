@@ -62,6 +62,8 @@
     /* calls/rows.c */ \
     X(call_counts_table) X(calls_by_key_table) X(call_groups_table) X(waiting_calls_table) X(call_turns_table) \
     X(failed_calls_table) X(repeated_calls_table) X(started_calls_table) \
+    /* differences/rows.c */ \
+    X(differences_table) X(differing_hosts_table) \
     /* problems/rows.c */ \
     X(problems_table) X(problem_times_table) X(host_problems_table) X(blocked_jobs_table) X(problem_rounds_table)
 /* clang-format on */

@@ -134,6 +134,8 @@ static const struct field piece_fields[] = {
     FIELD(RAW, protocol_piece, job),       FIELD(RAW, protocol_piece, digest), FIELD(NUMBER, protocol_piece, size),
     FIELD(NUMBER, protocol_piece, offset), FIELD(BYTES, protocol_piece, data), {0},
 };
+static const struct field differences_fields[] = {
+    FIELD(NUMBER, protocol_differences, kind), FIELD(BYTES, protocol_differences, list), {0}};
 static const struct field no_fields[] = {{0}};
 static const struct field welcome_fields[] = {
     FIELD(NUMBER, protocol_welcome, level),   FIELD(TEXT, protocol_welcome, node),
@@ -216,6 +218,8 @@ static struct form form_of(unsigned type)
     case PROTOCOL_PIECE:
     case PROTOCOL_ASK:
         return FORM(piece);
+    case PROTOCOL_DIFFERENCES:
+        return FORM(differences);
     default:
         return (struct form){0};
     }

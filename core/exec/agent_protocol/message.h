@@ -43,17 +43,18 @@ enum {
 enum protocol_type {
     PROTOCOL_UNKNOWN = 0, /* of a newer peer: skip it */
     /* from the agent: */
-    PROTOCOL_JOIN = 1,       /* hello */
-    PROTOCOL_HELLO = 2,      /* hello */
-    PROTOCOL_BEAT = 3,       /* beat */
-    PROTOCOL_FACTS = 4,      /* facts */
-    PROTOCOL_OUTPUT = 5,     /* output */
-    PROTOCOL_REPORT = 6,     /* report */
-    PROTOCOL_COPY = 7,       /* copy */
-    PROTOCOL_LISTED = 8,     /* no body: each copy has had its COPY on this link */
-    PROTOCOL_RANGE = 9,      /* range */
-    PROTOCOL_INVENTORY = 10, /* piece, with only `digest` and `size` */
-    PROTOCOL_PIECE = 11,     /* piece */
+    PROTOCOL_JOIN = 1,         /* hello */
+    PROTOCOL_HELLO = 2,        /* hello */
+    PROTOCOL_BEAT = 3,         /* beat */
+    PROTOCOL_FACTS = 4,        /* facts */
+    PROTOCOL_OUTPUT = 5,       /* output */
+    PROTOCOL_REPORT = 6,       /* report */
+    PROTOCOL_COPY = 7,         /* copy */
+    PROTOCOL_LISTED = 8,       /* no body: each copy has had its COPY on this link */
+    PROTOCOL_RANGE = 9,        /* range */
+    PROTOCOL_INVENTORY = 10,   /* piece, with only `digest` and `size` */
+    PROTOCOL_PIECE = 11,       /* piece */
+    PROTOCOL_DIFFERENCES = 12, /* differences */
     /* from the node: */
     PROTOCOL_JOINED = 64,   /* welcome */
     PROTOCOL_WELCOME = 65,  /* welcome */
@@ -183,6 +184,12 @@ struct protocol_piece {
     struct bytes data; /* from `offset` on: PROTOCOL_PIECE_MAX bytes, or the rest */
 };
 
+/* All differences of one kind (state/differences/differences.h). */
+struct protocol_differences {
+    uint32_t kind;
+    struct bytes list;
+};
+
 struct protocol_welcome {
     uint32_t level;
     char node[NODE_TEXT_SIZE], host[PROTOCOL_NAME_SIZE];
@@ -258,6 +265,7 @@ struct protocol_message {
         struct protocol_copy copy;
         struct protocol_order order;
         struct protocol_piece piece;
+        struct protocol_differences differences;
         struct protocol_attempt ack;
         struct protocol_attempt probe; /* number 0: asks for a BEAT. Otherwise an agent that lacks it reports it lost */
     };

@@ -118,7 +118,8 @@ static void append_failure(struct buffer *out, const cJSON *event)
 
 static bool is_about_hosts(const cJSON *event)
 {
-    return strncmp(json_get_text(event, "event"), "hosts_", strlen("hosts_")) == 0;
+    return strncmp(json_get_text(event, "event"), "hosts_", strlen("hosts_")) == 0 ||
+           strcmp(json_get_text(event, "job"), HOSTS_NAME) == 0;
 }
 
 static bool is_about_deadline(const cJSON *event)
@@ -142,6 +143,16 @@ static void append_miss(struct buffer *out, const cJSON *event)
 static void append_sentence(struct buffer *out, const cJSON *event)
 {
     const char *kind = json_get_text(event, "event");
+    if (strcmp(json_get_text(event, "job"), HOSTS_NAME) == 0) {
+        const int hosts = number_of(event, "host_count");
+        if (strcmp(kind, "held") != 0)
+            buffer_append_string(out, "The problems of hosts have ended");
+        else if (hosts > 1)
+            buffer_appendf(out, "%d hosts have a problem", hosts);
+        else
+            problem_subject("A host has a problem", json_get_text(event, "about"), "", out);
+        return;
+    }
     if (is_about_hosts(event)) {
         const bool is_dismissed = strcmp(json_get_text(event, "reason"), reason_name(REASON_USER)) == 0;
         buffer_append_string(out, strcmp(kind, "hosts_lost") == 0 ? "Hosts are lost"
@@ -154,6 +165,8 @@ static void append_sentence(struct buffer *out, const cJSON *event)
         append_failure(out, event);
     } else if (strcmp(kind, "recovered") == 0) {
         buffer_append_string(out, json_get_text(event, "execution")[0] != '\0' ? " succeeded again" : " is ok again");
+    } else if (json_get_text(event, "problem_kind")[0] != '\0') {
+        buffer_append_string(out, " has a problem on a host");
     } else if (strcmp(kind, "held") == 0 || strcmp(kind, "blocked") == 0) {
         buffer_appendf(out, " is %s", kind);
     } else if (strcmp(kind, "approval") == 0) {
@@ -213,7 +226,7 @@ static void append_counts(struct buffer *out, const cJSON *event)
     if (calls > 0)
         buffer_appendf(out, "; %d calls have failed", calls);
     if (problems > 0)
-        buffer_appendf(out, "; the job has %d problems", problems);
+        buffer_appendf(out, "; %s %d problems", is_about_hosts(event) ? "the hosts have" : "the job has", problems);
     if (not_repeated > 0)
         buffer_appendf(out, "; %d earlier due %s not repeated", not_repeated,
                        not_repeated == 1 ? "time was" : "times were");
@@ -306,8 +319,11 @@ static void write_single(struct run_message *message, const cJSON *event)
     append_fact(out, "Execution: ", event, "execution");
     append_fact(out, "Problem: ", event, "problem");
     if (json_get_text(event, "problem_list")[0] != '\0')
-        buffer_appendf(out, "Problems of the job: %s%s\n", json_get_text(event, "problem_list"),
+        buffer_appendf(out, "Problems of the %s: %s%s\n", is_about_hosts(event) ? "hosts" : "job",
+                       json_get_text(event, "problem_list"),
                        number_of(event, "problems") > PROBLEMS_TOLD_AT_ONCE ? "; ..." : "");
+    if (json_get_text(event, "command")[0] != '\0')
+        buffer_appendf(out, "Try: %s\n", json_get_text(event, "command"));
     if (json_get_text(event, "url")[0] != '\0')
         buffer_appendf(out, "Link: %s\n", json_get_text(event, "url"));
     if (json_get_text(event, "output")[0] != '\0')

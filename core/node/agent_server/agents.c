@@ -87,6 +87,8 @@ static void detach(struct agent_server *server, struct agent *agent)
         assigned_free(server, OWNER_OF(agent->attempts.first, assigned, of_agent));
     copies_forget(server, agent);
     transfers_forget(server, agent);
+    server_queue_leave(&agent->differences.place);
+    differences_deinit(&agent->differences.set);
     if (agent->serial == 0)
         agent->heard_ms = INT32_MIN; /* the next tick frees it */
 }
@@ -200,6 +202,8 @@ static void serve(struct agent_server *server, struct agent *agent, const struct
         transfers_take_piece(server, agent, &message->piece);
     } else if (message->type == PROTOCOL_OUTPUT) {
         reports_take_output(server, agent, &message->output);
+    } else if (message->type == PROTOCOL_DIFFERENCES) {
+        differences_take(server, agent, &message->differences);
     } else if (message->type == PROTOCOL_FACTS) {
         agent->is_new_facts |= memcmp(&agent->facts, &message->facts, sizeof agent->facts) != 0;
         agent->facts = message->facts;
@@ -314,6 +318,7 @@ void agent_work(struct agent_server *server, struct agent *agent)
         admission_judge(server, agent);
     } else if (agent->stage == AGENT_ANNOUNCING && agent->is_up) {
         agent_set_stage(server, agent, AGENT_SERVED);
+        agent->differences.served_ms = server->now_ms;
         agent_send_welcome(server, agent, PROTOCOL_WELCOME);
         agent->needs_walk = true;
         attempts_work(server, agent); /* its cancels come before the first lease */
@@ -354,6 +359,7 @@ static void tick(struct agent_server *server, struct agent *agent)
         if (agent->has_waiting || agent->needs_walk)
             agent_wake(server, agent);
         propose_facts(server, agent);
+        differences_tick(server, agent);
     }
 }
 

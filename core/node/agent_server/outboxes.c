@@ -131,6 +131,7 @@ static const struct {
     [OUTBOX_COPY] = {PROPOSE_REPORT, confirmations_encode, confirmations_settle},
     [OUTBOX_DECIDED] = {PROPOSE_REPORT, decided_encode, decided_settle},
     [OUTBOX_BACKLOG] = {PROPOSE_DECISION, decided_encode, decided_settle},
+    [OUTBOX_DIFFERENCES] = {PROPOSE_REPORT, differences_encode_batch, differences_settle},
 };
 
 static void on_outcome(void *arg, uint64_t kind, const struct outcome *outcome)

@@ -5,6 +5,7 @@
 #include "lib/base/map.h"
 #include "node/agent_server/channel.h"
 #include "node/agent_server/node.h"
+#include "state/differences/differences.h"
 #include "state/hosts/read.h"
 
 enum {
@@ -48,6 +49,13 @@ struct agent_transfers {
     bool is_inventory_stale; /* the state may have another one */
 };
 
+struct agent_differences {
+    struct server_place place; /* in their outbox */
+    struct differences set;    /* `changed`: the state may have another list */
+    uint32_t proposed;         /* the kinds in the batch that is on its way */
+    int64_t served_ms;         /* since when the link is up */
+};
+
 /* One link of an agent. */
 struct agent {
     struct server_place all, place; /* `place`: in an outbox */
@@ -65,13 +73,14 @@ struct agent {
     int64_t compared_ms;     /* see attempts_probe; 0: never */
     int64_t leaves_ms;       /* then it is sent elsewhere, because this node cannot store its output; 0: no */
     struct {
-        int64_t changes_ms, confirmations_ms, reports_ms, inventories_ms;
+        int64_t changes_ms, confirmations_ms, reports_ms, inventories_ms, differences_ms;
     } spent; /* see agent_server_may_spend; the host's next link on this node inherits them */
     struct protocol_beat beat;
     struct server_queue attempts;
     uint32_t decided; /* of `attempts`: those with is_decided */
     struct agent_copies copies;
     struct agent_transfers transfers;
+    struct agent_differences differences;
     struct buffer open; /* of its HELLO, until that is accepted: a stranger must not cost the work on them */
     uint32_t welcome_version;
     bool is_join, is_confirmed; /* of the JOIN or HELLO that is being judged */
@@ -139,6 +148,7 @@ enum outbox_kind {
     OUTBOX_COPY,
     OUTBOX_DECIDED,
     OUTBOX_BACKLOG,
+    OUTBOX_DIFFERENCES,
     OUTBOX_COUNT
 };
 struct outbox {
@@ -292,6 +302,12 @@ void transfers_look(struct agent_server *server,
                     struct agent *agent); /* queues the agent if something must be fetched */
 bool transfers_work(struct agent_server *server, struct turn_slice slice); /* true: call it again in the next turn */
 void transfers_forget(struct agent_server *server, struct agent *agent);
+
+/* differences.c */
+void differences_take(struct agent_server *server, struct agent *agent, const struct protocol_differences *message);
+void differences_tick(struct agent_server *server, struct agent *agent); /* proposes the lists that have changed */
+void differences_encode_batch(struct agent_server *server, struct outbox *outbox, struct buffer *out);
+void differences_settle(struct agent_server *server, struct server_place *place, bool has_failed);
 
 /* outboxes.c */
 void outbox_add(struct agent_server *server, enum outbox_kind kind, struct server_place *place);

@@ -92,6 +92,8 @@ enum status problem_list_add_others(struct problem_list *list, const struct heal
     struct id id;
     enum status status =
         scope_is_all(reader->scope) ? problem_list_add_job(list, reader, view, 0, true, err) : STATUS_OK;
+    if (status == STATUS_OK && scope_is_all(reader->scope))
+        status = problem_list_add_job(list, reader, view, HOSTS_SERIAL, true, err);
     while (status == STATUS_OK && rows_next(&notifiers, &id)) {
         status = state_get_job(view, &id, &row, err);
         if (status == STATUS_OK && scope_has_job(view, row.serial, reader->scope))

@@ -72,8 +72,8 @@ static void write_subject(const struct writing *p)
     problem_about(problem, p->part->due_ms, !p->owner->is_notifier, about);
     if (p->owner->is_notifier)
         buffer_append_string(&subject, "notifier ");
-    if (problem->key.kind == PROBLEM_HOSTS_LOST)
-        buffer_append_string(&subject, problem->hosts);
+    if (!problem_serial_is_job(problem->key.serial))
+        problem_subject(problem->hosts, about, "", &subject);
     else
         problem_subject(p->owner->name, about, hosts_of(problem), &subject);
     json_member_string(p->w, "subject",
@@ -239,7 +239,8 @@ static void write_help(const struct writing *p)
         is_job && kind <= PROBLEM_CALLS && spec.rules.ping_grace_ms <= 0 && !is_hidden && !is_unpaired;
     const bool is_lost = can_retry && work_may_be_done(p->part->status, p->part->reason);
     const char *words = "job get", *operand = p->owner->name;
-    char text[ID_TEXT_SIZE + JOB_NAME_TEXT_SIZE + 64], round[ID_TEXT_SIZE];
+    char text[ID_TEXT_SIZE + JOB_NAME_TEXT_SIZE + HOST_NAME_TEXT_SIZE], round[ID_TEXT_SIZE], host[HOST_NAME_TEXT_SIZE];
+    (void)snprintf(host, sizeof host, "%.*s", (int)strcspn(p->problem->hosts, ","), p->problem->hosts);
     id_format(EXECUTION_ID_PREFIX, &p->part->round, round);
     if (p->owner->is_notifier) {
         words = "notifier test";
@@ -252,6 +253,9 @@ static void write_help(const struct writing *p)
         words = "job enable";
     } else if (kind == PROBLEM_SILENT) {
         words = "job trigger";
+    } else if (problem_is_difference(kind)) {
+        words = "host get";
+        operand = host;
     } else if (kind == PROBLEM_HOSTS_LOST) {
         words = "host list --status";
         operand = "lost";
@@ -270,7 +274,7 @@ static void write_help(const struct writing *p)
         operand = p->run;
     }
     (void)snprintf(text, sizeof text, "chronosctl %s %s%s", words, operand, is_lost ? " --include-lost" : "");
-    json_member_string(p->w, "command", text);
+    json_member_string(p->w, "command", p->problem->remedy[0] != '\0' ? p->problem->remedy : text);
     json_member_bool(p->w, "can_retry", can_retry);
     (void)snprintf(text, sizeof text, "#/problems/%s", p->id);
     json_member_string(p->w, "link", text);
@@ -281,7 +285,7 @@ enum status problem_write_json(const struct health_reader *reader, struct state_
                                struct error *err)
 {
     const enum health_state health = problem_health(problem), switched = owner->switched.state;
-    const bool is_job = owner->serial != 0 && !owner->is_notifier;
+    const bool is_job = problem_serial_is_job(owner->serial) && !owner->is_notifier;
     enum job_event event;
     struct writing p = {reader, view, owner, problem, problem_shown_part(problem, &event), "", "", w, err};
     id_format(PROBLEM_ID_PREFIX, &problem->id, p.id);

@@ -48,8 +48,8 @@ enum status problem_owner_read(const struct health_reader *reader, struct state_
 {
     struct job_spec spec;
     *ret = (struct problem_owner){.serial = serial, .switched = {.state = HEALTH_OK, .count = 1}};
-    const enum status status = serial != 0 ? state_get_spec(view, serial, &spec, err) : STATUS_OK;
-    if (status != STATUS_OK || serial == 0)
+    const enum status status = problem_serial_is_job(serial) ? state_get_spec(view, serial, &spec, err) : STATUS_OK;
+    if (status != STATUS_OK || !problem_serial_is_job(serial))
         return status;
     ret->id = spec.id;
     ret->is_notifier = spec.rules.tells != 0;
@@ -159,7 +159,8 @@ enum status problems_walk(const struct health_reader *reader, struct state_view 
     struct walk w = {.reader = reader, .view = view, .owner = owner, .visit = visit, .arg = arg, .err = err};
     struct job_marks marks = {.active = 0};
     bool may_have_rows = !owner->is_enabled;
-    enum status status = owner->serial != 0 ? state_get_marks(view, owner->serial, &marks, err) : STATUS_OK;
+    enum status status =
+        problem_serial_is_job(owner->serial) ? state_get_marks(view, owner->serial, &marks, err) : STATUS_OK;
     may_have_rows |= marks.failures > 0;
     if (status == STATUS_OK && !may_have_rows)
         status = row_exists(view, KEY(&health_table, owner->serial), &may_have_rows, err);
@@ -211,17 +212,20 @@ enum health_state problem_health(const struct problem *problem)
         [PROBLEM_STOPPED] = HEALTH_FAILING, [PROBLEM_DEADLINE] = HEALTH_OK, [PROBLEM_HOSTS_LOST] = HEALTH_OK,
     };
     enum job_event event;
+    if (problem_is_difference(problem->key.kind))
+        return problem->key.serial != HOSTS_SERIAL ? HEALTH_HELD : HEALTH_OK;
     if (!problem_is_work(problem->key.kind))
         return of_kind[problem->key.kind];
     (void)problem_shown_part(problem, &event);
     return event == EVENT_BLOCKED ? HEALTH_BLOCKED : event == EVENT_MISSED ? HEALTH_MISSED : HEALTH_FAILING;
 }
 
-/* Lost hosts and a quarantine explain other problems, so they come first. */
+/* Problems of hosts and a quarantine explain other problems, so they come first. */
 uint32_t problem_rank(const struct problem *problem)
 {
     const enum problem_kind kind = problem->key.kind;
-    if (kind == PROBLEM_HOSTS_LOST || (kind == PROBLEM_STOPPED && problem->failed.reason == REASON_QUARANTINED))
+    if (!problem_serial_is_job(problem->key.serial) ||
+        (kind == PROBLEM_STOPPED && problem->failed.reason == REASON_QUARANTINED))
         return 0;
     return 2 * problem_health(problem) + (kind != PROBLEM_WORK);
 }
@@ -372,8 +376,9 @@ void problem_cause(struct state_view *view, const struct problem_owner *owner, c
     case PROBLEM_DEADLINE:
         say(ret, "%s its deadline: %s", (problem->troubles & TROUBLE_LATE) != 0 ? "missed" : "may miss", error);
         break;
-    case PROBLEM_HOSTS_LOST:
-    case PROBLEM_KIND_COUNT:
+    default: /* a difference begins with its first host, which the subject of a single one has */
+        if (problem_is_difference(problem->key.kind) && problem->host_count == 1 && problem->key.serial == HOSTS_SERIAL)
+            error += strnlen(error, strlen(problem->hosts) + strlen(": "));
         say(ret, "%s", error);
         break;
     }

@@ -7,7 +7,7 @@
 
 /* What the problems of a job depend on, apart from their rows. */
 struct problem_owner {
-    uint64_t serial; /* 0: the cluster, which has the lost hosts */
+    uint64_t serial; /* see problem_serial_is_job */
     struct id id;
     char name[JOB_NAME_TEXT_SIZE]; /* of a notifier: without its prefix */
     bool is_notifier, is_enabled;

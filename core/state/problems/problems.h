@@ -8,7 +8,7 @@
  *   blocked_jobs_table    job that blocks, values, blocked job
  *   problem_rounds_table  round: how many problems need it, so that retention spares it
  *
- * `values` is values_key of the parameters of the work. The job 0 has the problems that belong to no job. */
+ * `values` is values_key of the parameters of the work. The job 0 has the lost hosts. */
 #ifndef CHRONOS_STATE_PROBLEMS_PROBLEMS_H
 #define CHRONOS_STATE_PROBLEMS_PROBLEMS_H
 
@@ -17,6 +17,14 @@
 
 #define PROBLEM_ID_PREFIX "prob_"
 
+/* Stands for a job, with a summary and alerts. It has the differences of hosts that belong to no job. */
+#define HOSTS_SERIAL ((UINT64_C(1) << 40) - 1)
+#define HOSTS_NAME "host problems" /* no job can have it */
+static inline bool problem_serial_is_job(uint64_t serial)
+{
+    return serial != 0 && serial != HOSTS_SERIAL;
+}
+
 enum {
     JOB_PROBLEMS_MAX = 1000,   /* further unfinished work goes to the problem REST */
     PROBLEM_TIMES_MAX = 10000, /* likewise for the rows of one problem in problem_times_table */
@@ -24,6 +32,7 @@ enum {
     PROBLEM_REMIND_MS = 3600 * 1000, /* between messages about problems that grow */
     PROBLEM_COMMENT_MAX = 400,
     PROBLEM_VALUES_SIZE = 256,
+    PROBLEM_REMEDY_SIZE = 256,
     STEPS_WAITING_MAX = 10, /* so many steps that wait for their job's earlier run make it HELD, with this cause: */
 };
 #define STEPS_QUEUE_UP                                                                                                 \
@@ -40,7 +49,14 @@ enum {
     X(SILENT, "silent")                                                                                                \
     X(STOPPED, "stopped") /* the job has disabled itself */                                                            \
     X(DEADLINE, "deadline")                                                                                            \
-    X(HOSTS_LOST, "hosts_lost") /* `variant`: when it began. It has the hosts lost from `since_ms` to `last_ms` */
+    X(HOSTS_LOST, "hosts_lost") /* `variant`: when it began. It has the hosts lost from `since_ms` to `last_ms` */     \
+    /* The rest: state/differences/differences.h. `values` has the file, and `failed.error` the first host's text. */  \
+    X(ORDER, "order")                                                                                                  \
+    X(CLOCK, "clock")                                                                                                  \
+    X(CLONE, "clone")                                                                                                  \
+    X(CRON_LINES, "cron_lines")                                                                                        \
+    X(CRON, "cron")                                                                                                    \
+    X(SETTINGS, "agent_settings")
 #define X(symbol, text) PROBLEM_##symbol,
 enum problem_kind { PROBLEM_KIND_TABLE(X) PROBLEM_KIND_COUNT };
 #undef X
@@ -48,6 +64,10 @@ const char *problem_kind_name(enum problem_kind kind);
 static inline bool problem_is_work(enum problem_kind kind)
 {
     return kind <= PROBLEM_REST;
+}
+static inline bool problem_is_difference(enum problem_kind kind)
+{
+    return kind >= PROBLEM_ORDER && kind <= PROBLEM_SETTINGS;
 }
 
 struct problem_key {
@@ -87,6 +107,7 @@ struct problem {
     struct id backfill;   /* TIMES: the newest one */
     int64_t is_stranded;  /* 1: `blocked` has no cause among the problems, so it has the trouble `missed`, too */
     int64_t is_dismissed; /* 1: of a condition, which stays until it ends; it has no troubles */
+    char remedy[PROBLEM_REMEDY_SIZE]; /* of a difference */
 };
 /* The part that says best what is wrong, and its event. */
 const struct problem_part *problem_shown_part(const struct problem *problem, enum job_event *ret_event);

@@ -174,7 +174,7 @@ enum status state_walk_problems(struct state_view *view, uint64_t serial, proble
     enum status status = state_get_health(view, serial, &job.health, err);
     if (status)
         return status;
-    if (serial == 0 || job.health.summary.problems > 0)
+    if (!problem_serial_is_job(serial) || job.health.summary.problems > 0)
         return walk_rows(view, serial, visit, arg, err);
     status = read_old_job(view, &job, err);
     if (!status)

@@ -119,6 +119,7 @@ static const struct member_field problem_fields[] = {
     ID(17, problem, backfill),
     INT(18, problem, is_dismissed),
     INT(30, problem, is_stranded),
+    STRING(35, problem, remedy),
     PART_FIELDS(40, problem, failed),
     PART_FIELDS(60, problem, missed),
     PART_FIELDS(80, problem, blocked),

@@ -345,7 +345,6 @@ const struct row_table health_table = {
     ROW_FIELDS(health_row, health_fields),
     .limit = {LIMIT_OWNER, "its job, while it has a trouble"},
     .is_possible = health_is_possible,
-    .needs = {&sched_table, {0}, "its job is not there"},
 };
 
 /* Key: serial of a notifier, serial of a job. */

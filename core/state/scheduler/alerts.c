@@ -3,6 +3,7 @@
 #include <stdlib.h>
 
 #include "lib/base/codec.h"
+#include "state/problems/problems.h"
 #include "state/scheduler/hosts_internal.h"
 #include "state/tables.h"
 
@@ -80,7 +81,7 @@ static int64_t owed_troubles(const struct scheduler *s, const struct rules *noti
     /* A risk is untold if a failure causes it (problem_is_echo), which only a notifier of failures knows. */
     const int64_t untold = watched->untold & ((events & TROUBLE_FAILED) != 0 ? ~INT64_C(0) : ~TROUBLE_AT_RISK);
     const int64_t reported = watched->troubles & ~untold & events;
-    if (reported == 0 || (alert == NULL && !job->enabled && !job->disabled_itself))
+    if (reported == 0 || (alert == NULL && job != NULL && !job->enabled && !job->disabled_itself))
         return 0;
     int64_t owed = reported & ~(alert != NULL ? alert->delivered.troubles : 0);
     if ((reported & TROUBLE_LATE) != 0)
@@ -118,10 +119,10 @@ static void compare(struct scheduler *s, const struct rules *notifier, struct wa
     const struct alert *alert = alert_find(watched, notifier->job->serial);
     const int64_t troubles =
         watched->troubles & (watched->has_problems ? notifier_events(&notifier->given) : ~INT64_C(0));
-    const bool closes = (job == NULL && watched->serial != 0) || troubles == 0;
+    const bool is_deleted = job == NULL && problem_serial_is_job(watched->serial), closes = is_deleted || troubles == 0;
     if ((closes && alert == NULL) || (alert != NULL && alert->is_sending) || notifier_has_events(s, notifier, watched))
         return;
-    const int64_t closing = INT64_C(1) << (job == NULL ? EVENT_DELETED : EVENT_RECOVERED);
+    const int64_t closing = INT64_C(1) << (is_deleted ? EVENT_DELETED : EVENT_RECOVERED);
     const int64_t events = watched->serial == 0 ? owed_of_hosts(notifier, alert, closes)
                            : closes             ? notifier_events(&notifier->given) & closing
                                                 : owed_troubles(s, notifier, watched, job, alert);

@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "lib/base/codec.h"
+#include "state/problems/problems.h"
 #include "state/scheduler/hosts_internal.h"
 
 /* Of the temporary job of `chronosctl host run`, whose user sees the result anyway. */
@@ -23,7 +24,7 @@ bool notifier_chooses(const struct scheduler *s, const struct rules *notifier, u
         return false;
     if (notifier->given.tells_of.size == 0)
         return true;
-    return s->config.selects != NULL &&
+    return serial != HOSTS_SERIAL && s->config.selects != NULL &&
            s->config.selects(s->config.arg, serial, (struct bytes){NULL, 0}, notifier->given.tells_of);
 }
 

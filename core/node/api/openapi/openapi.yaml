@@ -2294,7 +2294,7 @@ types:
   ProblemId: text matching ^prob_[0-9a-z]{26}$
   OpenProblem:
     id: ProblemId
-    kind: work|times|calls|rest|held|slow|silent|stopped|deadline|hosts_lost|notifier
+    kind: work|times|calls|rest|held|slow|silent|stopped|deadline|hosts_lost|order|clock|clone|cron_lines|cron|agent_settings|notifier
     health: HealthState or null - what it makes of its job's health
     job_id: JobId or null
     job_name: text or null
@@ -2303,7 +2303,7 @@ types:
     cause: text
     since: time or null - the first due time that is missing, or the start of a condition
     scheduled_time: time or null - the newest due time
-    count: integer - due times, calls, slow runs or lost hosts
+    count: integer - due times, calls, slow runs or hosts
     hosts: list of text - the first ones
     host_count: integer
     nodes: list of text - that lack the work, under placement all

@@ -29,7 +29,10 @@ static void describe(struct change *change, struct state_view *view, const struc
     buffer_init(&after, SHOWN_MAX);
     id_format(PROBLEM_ID_PREFIX, &problem->id, id);
     problem_about(problem, problem->last_ms, true, about);
-    problem_subject(owner->serial != 0 ? owner->name : "lost", about, problem->hosts, &subject);
+    problem_subject(problem_serial_is_job(owner->serial) ? owner->name
+                    : owner->serial == 0                 ? "lost"
+                                                         : HOSTS_NAME,
+                    about, problem->hosts, &subject);
     problem_cause(view, owner, problem, cause);
     struct json_writer w = json_writer_on(&after);
     json_object_begin(&w);
@@ -37,7 +40,7 @@ static void describe(struct change *change, struct state_view *view, const struc
     json_member_string(&w, "subject", subject.data);
     json_member_string(&w, "cause", cause);
     json_object_end(&w);
-    const bool is_job = owner->serial != 0 && !owner->is_notifier;
+    const bool is_job = problem_serial_is_job(owner->serial) && !owner->is_notifier;
     change_audit_new(change,
                      &(struct audit_target){"problem", id, is_job ? &owner->id : NULL, is_job ? owner->name : NULL},
                      buffer_bytes(&after));

@@ -168,7 +168,8 @@ static bool list_problem(void *arg, const struct problem *problem)
     if (problem->is_dismissed || problem_is_echo(problem))
         return true;
     problem_about(problem, problem->last_ms, problem->values[0] == '\0', about);
-    const bool is_named = about[0] != '\0' && problem->key.kind <= PROBLEM_TIMES;
+    const bool is_named =
+        about[0] != '\0' && (problem->key.kind <= PROBLEM_TIMES || problem_is_difference(problem->key.kind));
     buffer_appendf(listing->text, "%s%s", listing->shown > 0 ? "; " : "",
                    is_named ? about : problem_kind_name(problem->key.kind));
     return ++listing->shown < PROBLEMS_TOLD_AT_ONCE;
@@ -193,10 +194,26 @@ static enum status write_problems_of_job(struct apply *a, struct json_writer *w,
     return STATUS_OK;
 }
 
+/* The event of a difference is `held`, which says too little. */
+static enum status write_difference(struct apply *a, struct json_writer *w, const struct id *id)
+{
+    struct problem problem;
+    const enum status status = state_find_problem(&a->view, id, &problem, a->err);
+    if (status || !problem_is_difference(problem.key.kind))
+        return or_absent(status);
+    json_member_string(w, "problem_kind", problem_kind_name(problem.key.kind));
+    json_member_int(w, "host_count", problem.host_count);
+    if (problem.remedy[0] != '\0')
+        json_member_string(w, "command", problem.remedy);
+    return STATUS_OK;
+}
+
 static enum status write_problem(struct apply *a, struct json_writer *w, const struct event_row *event)
 {
     char id[ID_TEXT_SIZE], values[PROBLEM_VALUES_SIZE] = "";
-    const enum status status = id_is_zero(&event->problem) ? describe_run(a, event, values) : STATUS_OK;
+    const enum status status = id_is_zero(&event->problem) ? describe_run(a, event, values)
+                               : event->kind == EVENT_HELD ? write_difference(a, w, &event->problem)
+                                                           : STATUS_OK;
     const char *about = event->about.size > 0 ? event->about.data : values;
     if (about[0] != '\0')
         json_member_string(w, "about", about);

@@ -3,6 +3,7 @@
 
 #include "lib/base/json.h"
 #include "state/copies/apply/copies.h"
+#include "state/differences/rows.h"
 #include "state/inventory/apply_internal.h"
 #include "state/unusual/apply_internal.h"
 
@@ -63,7 +64,9 @@ enum status write_host(struct apply *a, const struct host_row *before, const str
     const uint32_t serial = after != NULL ? after->serial : before->serial;
     const bool keeps_key =
         before != NULL && after != NULL && memcmp(before->public_key, after->public_key, HOST_KEY_SIZE) == 0;
-    enum status status = before != NULL && !keeps_key ? index_host(a, before, false) : STATUS_OK;
+    enum status status = after == NULL ? differences_forget_host(a, serial) : STATUS_OK;
+    if (!status && before != NULL && !keeps_key)
+        status = index_host(a, before, false);
     if (!status && after != NULL && !keeps_key)
         status = index_host(a, after, true);
     if (status)

@@ -48,6 +48,8 @@ enum status problem_unblock_below(struct apply *a, const struct problem *cause)
 static enum status dismiss_in(struct job_problems *p, struct problem *problem)
 {
     const struct problem_key *key = &problem->key;
+    if (problem_is_difference(key->kind)) /* the lists of its hosts remember it */
+        return problem_close(p, problem);
     if (!problem_is_work(key->kind)) {
         p->recovery.problem = problem->id;
         problem->is_dismissed = 1;

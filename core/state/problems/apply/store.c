@@ -79,6 +79,8 @@ enum status problem_delete(struct job_problems *p, const struct problem_key *key
     p->health.summary.problems--;
     if (key->kind == PROBLEM_TIMES)
         status = apply_delete_all(p->a, KEY(&problem_times_table, key->serial, key->values));
+    else if (problem_is_difference(key->kind))
+        status = apply_delete_all(p->a, KEY(&differing_hosts_table, key->serial, key->variant));
     return status ? status : apply_delete(p->a, PROBLEM_KEY(key));
 }
 
@@ -87,8 +89,10 @@ enum status problem_close(struct job_problems *p, const struct problem *problem)
     if (problem_is_new(problem))
         return STATUS_OK;
     p->recovery.problem = problem->id;
-    p->has_closed_work = true;
-    p->closed_values = problem->key.values;
+    if (!problem_is_difference(problem->key.kind)) {
+        p->has_closed_work = true;
+        p->closed_values = problem->key.values;
+    }
     problem_about(problem, 0, false, p->about);
     return problem_delete(p, &problem->key);
 }
@@ -187,7 +191,7 @@ static enum status summarize(struct job_problems *p, struct health_row *ret)
             memcpy(ret->held.why, problem.failed.error, sizeof ret->held.why);
     }
     ret->summary.untold = ret->troubles & ~told;
-    if ((ret->troubles & (TROUBLE_FAILED | TROUBLE_MISSED)) == 0)
+    if ((ret->troubles & (TROUBLE_FAILED | TROUBLE_MISSED)) == 0 && p->serial != HOSTS_SERIAL)
         ret->summary.has_succeeded = ret->summary.grown_ms = ret->summary.owes_reminder = 0;
     return rows_end(&rows, STATUS_OK);
 }

@@ -15,7 +15,10 @@ enum status add_problem_event(struct apply *a, const struct event_row *event)
     if (or_absent(status))
         return status;
     const bool is_notifier = !status && spec.rules.tells != 0; /* its message would fail, too */
-    return is_notifier ? STATUS_OK : add_event(a, event);
+    struct event_row named = *event;
+    if ((uint64_t)event->serial == HOSTS_SERIAL)
+        named.job_name = texts_one(HOSTS_NAME);
+    return is_notifier ? STATUS_OK : add_event(a, &named);
 }
 
 /* Borrows from `problem` and `about`. */
@@ -115,5 +118,8 @@ enum status problems_remind(struct apply *a, uint64_t serial)
     status = save_health(a, serial, &health);
     if (status)
         return status;
-    return problems_tell_again(a, serial, (health.troubles & TROUBLE_FAILED) != 0 ? EVENT_FAILED : EVENT_MISSED, 0);
+    const enum job_event kind = (health.troubles & TROUBLE_FAILED) != 0   ? EVENT_FAILED
+                                : (health.troubles & TROUBLE_MISSED) != 0 ? EVENT_MISSED
+                                                                          : EVENT_HELD;
+    return problems_tell_again(a, serial, kind, 0);
 }

@@ -6,6 +6,7 @@ import {Later} from "./later.js";
 import {Action, Button, enable, JobLink, joined, Mark, runNow} from "./parts.js";
 
 export const PROBLEM_TOPICS = ["job", "run", "cluster", "host"];
+const DIFFERENCES = ["order", "clock", "clone", "cron_lines", "cron", "agent_settings"];
 const FIRST = 10; // rows before "Show more"
 const MOST = 1000; // of one request
 const LINES = 3; // of output in a list
@@ -27,13 +28,14 @@ export function useProblems(job = "") {
 export const problemMark = ({health}) => (health ? healthMark({state: health}) : "bad");
 
 /** Where to look: the noun, and the address. */
-function placesOf({kind, job_name: job, subject, execution, round, blocks}) {
+function placesOf({kind, job_name: job, subject, execution, round, blocks, hosts}) {
   return [
     job && ["job", `#/jobs/${job}`],
     execution && kind !== "notifier" && ["run", `#/runs/${execution}`],
     round && (round !== execution || blocks.length > 0 || kind === "deadline") && ["round", `#/rounds/${round}`],
     kind === "calls" && ["calls", `#/jobs/${job}/calls?status=failed`],
     kind === "hosts_lost" && ["lost hosts", "#/hosts?status=lost"],
+    DIFFERENCES.includes(kind) && ["host", `#/hosts/${hosts[0]}`],
     kind === "notifier" && ["messages", `#/settings/notifiers/${encodeURIComponent(subject.split(" ")[1])}`],
   ].filter(Boolean);
 }
