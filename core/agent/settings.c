@@ -162,6 +162,14 @@ static enum status read_cron_root(const struct tree *value, struct settings *set
     return STATUS_OK;
 }
 
+static enum status read_cron_running(const struct tree *value, struct settings *settings, struct error *err)
+{
+    bool is_running = true;
+    const enum status status = read_switch(value, &is_running, err);
+    settings->is_cron_stopped = !is_running;
+    return status;
+}
+
 static enum status read_options(const struct tree *value, struct settings *settings, struct error *err)
 {
     return executor_options_read(value, settings->options, err);
@@ -181,7 +189,7 @@ static const struct key {
     {"max_runs", read_max_runs},   {"log_level", read_log_level},
     {"options", read_options},     {"plugins", read_plugins},
     {"inventory", read_inventory}, {"allow_adopt", read_allow_adopt},
-    {"cron_root", read_cron_root},
+    {"cron_root", read_cron_root}, {"cron_running", read_cron_running},
 };
 
 static enum status read_member(const struct tree *member, struct settings *settings, struct error *err)
@@ -198,7 +206,7 @@ static enum status read_member(const struct tree *member, struct settings *setti
         return error_set(err, STATUS_INVALID, "unknown key; did you mean \"%s\"?", near);
     return error_set(err, STATUS_INVALID,
                      "unknown key; use users, executors, options, plugins, proxy, no_proxy, max_runs, "
-                     "inventory, allow_adopt, cron_root or log_level");
+                     "inventory, allow_adopt, cron_root, cron_running or log_level");
 }
 
 struct reading {

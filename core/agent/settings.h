@@ -29,6 +29,7 @@ struct settings {
     char proxy[PROXY_URL_SIZE], no_proxy[PROXY_URL_SIZE];                  /* "": as the environment says */
     char options[EXECUTOR_SETTINGS_SIZE], plugins[EXECUTOR_SETTINGS_SIZE]; /* JSON objects */
     char cron_root[CRON_ROOT_SIZE];                                        /* "": this machine's own files */
+    bool is_cron_stopped;                                                  /* `cron_running: false` */
     uint32_t max_runs;
     enum log_level log_level;
     bool has_inventory; /* `inventory` */

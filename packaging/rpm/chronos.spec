@@ -178,7 +178,8 @@ if [ "$1" -eq 0 ]; then
   # While the agent runs, so that no minute is lost; and again for a line that it has adopted meanwhile.
   /usr/lib/chronos/chronos-agent release --all || exit 1
   [ ! -d /run/systemd/system ] || systemctl --no-reload disable --now chronos-agent.service || :
-  /usr/lib/chronos/chronos-agent release --all >/dev/null
+  /usr/lib/chronos/chronos-agent release --all >/dev/null || exit 1
+  /usr/lib/chronos/end-runs || :
 fi
 
 %postun agent
@@ -187,7 +188,7 @@ if [ -d /run/systemd/system ]; then
   if [ "$1" -ne 0 ]; then
     systemctl try-restart chronos-agent.service || :
   elif ! grep -q /chronos-agent-runs.service /proc/self/cgroup; then
-    # This ends running commands. If a job removes the package, it would kill rpm.
+    # If a job removes the package, it would kill rpm.
     systemctl stop chronos-agent-runs.service 2>/dev/null || :
   fi
 fi
@@ -210,6 +211,7 @@ fi
 %config(noreplace) /etc/pam.d/chronos
 %dir /etc/chronos
 /usr/lib/chronos/chronos-agent*
+/usr/lib/chronos/end-runs
 /usr/lib/chronos/prepare-runs-cgroup
 %{_unitdir}/chronos-agent*.service
 /usr/lib/sysusers.d/chronos-agent.conf

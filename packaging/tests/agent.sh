@@ -128,9 +128,11 @@ is_restored() { [ "$(inside cat /etc/cron.d/adopted)" = "0 0 1 1 * root true" ] 
 
 agent_is_gone() { ! inside systemctl is-active -q chronos-agent chronos-agent-runs && ! inside test -e /usr/lib/chronos/chronos-agent; }
 
-# remove ends running commands. The host keeps its key, so it needs no second token.
+# remove ends running commands, but no program of an ended run; that can still write. The host keeps its key, so it needs no second token.
 agent_removed() {
-    begin_waiting web-1 && dpkg_ --remove chronos-agent && agent_is_gone && ! inside test -e "/proc/$(inside cat "/tmp/$job.starts")/cwd" &&
+    inside mkfifo -m 0666 /tmp/server && on_host web-1 server '{ read -r word </tmp/server; echo said; echo $word >/tmp/served; } &' >/dev/null &&
+        begin_waiting web-1 && dpkg_ --remove chronos-agent && agent_is_gone && ! inside test -e "/proc/$(inside cat "/tmp/$job.starts")/cwd" &&
+        inside timeout 30 sh -c 'echo on >/tmp/server' && until_true 30 inside test -s /tmp/served &&
         dpkg_ --install '/packages/chronos-agent_*.deb' && is_connected && on_host web-1 back true >/dev/null
 }
 

@@ -74,6 +74,12 @@ struct adoption_state adoptions_look(const struct adoptions *adoptions, const st
                                                        : (struct adoption_state){.stage = ADOPTION_NONE};
 }
 
+bool adoptions_has_old_masks(const void *adoptions, const struct id *job)
+{
+    const struct adoption *adoption = cron_ledger_find(&((const struct adoptions *)adoptions)->ledger, job);
+    return adoption != NULL && adoption->has_old_masks;
+}
+
 /* False: it is not valid. */
 static bool take_order(struct adoption *adoption, const struct adoption_order *order)
 {

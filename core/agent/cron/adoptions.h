@@ -52,6 +52,7 @@ int64_t adoptions_work(struct adoptions *adoptions);
 /* Grows with each change of a state. */
 uint64_t adoptions_changes(const struct adoptions *adoptions);
 struct adoption_state adoptions_look(const struct adoptions *adoptions, const struct id *job);
+bool adoptions_has_old_masks(const void *adoptions, const struct id *job); /* for struct cron_scan_options */
 /* When the file of the job's line last changed; now, if that is unknown. Changes no state. */
 int64_t adoptions_changed_ms(struct adoptions *adoptions, const struct id *job);
 

@@ -25,7 +25,7 @@ static void erase(struct buffer *buffer)
 /* --- reading --- */
 
 /* Neighbours often have the same secrets: those of the variables above them. */
-static void keep_secrets(struct crontab *crontab, const struct buffer *values, struct crontab_line *line)
+static void keep_secrets(struct crontab *crontab, const struct buffer *values, struct crontab_masking *line)
 {
     struct buffer *secrets = &crontab->secrets;
     if (values->size == 0)
@@ -52,15 +52,41 @@ static struct id shape_of(const struct cron_entry *entry)
     return shape;
 }
 
+static struct crontab_masking keep_masking(struct crontab *crontab, const struct cron_line *read)
+{
+    struct crontab_masking masking = {.entry = read->id, .shape = shape_of(&read->entry)};
+    keep_secrets(crontab, &read->masks->values, &masking);
+    return masking;
+}
+
+static void swap_masking(struct crontab_line *line)
+{
+    const struct crontab_masking next = line->other;
+    line->other = (struct crontab_masking){line->entry, line->shape, line->secrets_begin, line->secrets_size};
+    line->entry = next.entry;
+    line->shape = next.shape;
+    line->secrets_begin = next.secrets_begin;
+    line->secrets_size = next.secrets_size;
+}
+
+void crontab_line_choose_masks(struct crontab_line *line, bool are_old)
+{
+    if (line->has_old_masks != are_old)
+        swap_masking(line);
+    line->has_old_masks = are_old;
+}
+
 static bool keep_line(void *arg, const struct cron_line *read)
 {
     struct crontab *crontab = arg;
     if (read->is_refused)
         return true;
-    struct crontab_line line = {.begin = read->begin, .number = read->number, .entry = read->id, .job = read->job};
-    line.shape = shape_of(&read->entry);
+    struct crontab_line line = {.begin = read->begin, .number = read->number, .job = read->job};
+    const struct cron_line old = cron_line_with_old_masks(read);
     TEXT_COPY(line.user, read->entry.user);
-    keep_secrets(crontab, &read->masks->values, &line);
+    line.other = keep_masking(crontab, read);
+    swap_masking(&line);
+    line.other = keep_masking(crontab, &old);
     buffer_append(&crontab->memory, &line, sizeof line);
     return crontab->memory.failed == STATUS_OK && crontab->secrets.failed == STATUS_OK;
 }
@@ -155,6 +181,16 @@ struct crontab_line *crontab_find_unmarked(const struct crontab *crontab, const 
     return NULL;
 }
 
+struct crontab_line *crontab_find_unmarked_old(const struct crontab *crontab, const struct id *old_entry,
+                                               const struct id *entry)
+{
+    for (struct crontab_line *line = crontab->lines; line != NULL && line < crontab->lines + crontab->count; line++)
+        if (id_is_zero(&line->job) && id_compare(&line->other.entry, old_entry) == 0 &&
+            (entry == NULL || id_compare(&line->entry, entry) == 0))
+            return line;
+    return NULL;
+}
+
 /* --- writing --- */
 
 /* With its newline. */
@@ -164,16 +200,23 @@ static struct bytes line_at(struct bytes text, size_t begin)
     return (struct bytes){first, newline != NULL ? (size_t)(newline - first) + 1 : text.size - begin};
 }
 
-static bool loses_marker(struct bytes line, crontab_restores *restores, void *arg)
+/* The marker that goes; NULL: none. If the owner has put a "#" before it, the line stays a comment. */
+static const char *find_lost_marker(struct bytes line, crontab_restores *restores, void *arg)
 {
+    const char *at = line.data, *end = at + line.size;
     struct id job;
-    return cron_marker_parse(line, &job) && restores(arg, &job);
+    while (at < end && (*at == ' ' || *at == '\t'))
+        at++;
+    for (at = at < end && *at == '#' ? at : NULL; at != NULL; at = memchr(at + 1, '#', (size_t)(end - at - 1)))
+        if (cron_marker_parse((struct bytes){at, (size_t)(end - at)}, &job) && restores(arg, &job))
+            return at;
+    return NULL;
 }
 
 bool crontab_text_has_marker(struct bytes text, crontab_restores *restores, void *arg)
 {
     for (size_t begin = 0; begin < text.size; begin += line_at(text, begin).size)
-        if (loses_marker(line_at(text, begin), restores, arg))
+        if (find_lost_marker(line_at(text, begin), restores, arg) != NULL)
             return true;
     return false;
 }
@@ -196,9 +239,11 @@ static void rewrite(const struct crontab *crontab, crontab_restores *restores, v
         const struct bytes line = line_at(text, begin);
         const struct crontab_line *known =
             index < crontab->count && crontab->lines[index].begin == begin ? &crontab->lines[index++] : NULL;
-        size_t cut = 0;
-        if (loses_marker(line, restores, arg))
-            cut = known != NULL && has_come_back(crontab, known) ? line.size : CRON_MARKER_SIZE;
+        const char *lost = find_lost_marker(line, restores, arg);
+        size_t cut = lost != NULL ? (size_t)(lost - (const char *)line.data) : 0;
+        buffer_append(out, line.data, cut);
+        if (lost != NULL)
+            cut = cut == 0 && known != NULL && has_come_back(crontab, known) ? line.size : cut + CRON_MARKER_SIZE;
         if (known != NULL && !id_is_zero(&known->new_job)) {
             cron_marker_format(&known->new_job, marker);
             buffer_append_string(out, marker);

@@ -15,7 +15,14 @@ struct crontab_line {
     bool is_offered;   /* for the caller */
     char user[CRON_USER_MAX + 1];
     size_t secrets_begin, secrets_size; /* in `secrets`, as the values of struct cron_masks */
+    /* `entry`, `shape` and the secrets follow from the present masks, or from those of 0.3.0. */
+    bool has_old_masks;
+    struct crontab_masking {
+        struct id entry, shape;
+        size_t secrets_begin, secrets_size;
+    } other;
 };
+void crontab_line_choose_masks(struct crontab_line *line, bool are_old); /* for a marked line */
 
 struct crontab {
     char path[CRON_PATH_MAX + 1];
@@ -39,10 +46,13 @@ bool crontab_is_current(const struct crontab *crontab);
 /* NULL: none. */
 struct crontab_line *crontab_find_marked(const struct crontab *crontab, const struct id *job);
 struct crontab_line *crontab_find_unmarked(const struct crontab *crontab, const struct id *entry);
+/* By its id under the masks of 0.3.0; and by the present one, unless `entry` is NULL. */
+struct crontab_line *crontab_find_unmarked_old(const struct crontab *crontab, const struct id *old_entry,
+                                               const struct id *entry);
 
 /* Says which markers go. */
 typedef bool crontab_restores(void *arg, const struct id *job);
-/* Whether the text has such a marker, also on a line that is no longer valid. */
+/* Whether the text has such a marker, also behind a "#" or on a line that is not valid. */
 bool crontab_text_has_marker(struct bytes text, crontab_restores *restores, void *arg);
 /* Replaces the file by its text with the new markers, and without those that go. If such a line has come back already,
  * its comment goes as a whole: cron would run the command twice. The rest is as for crontab_replace. */

@@ -33,6 +33,20 @@ static struct adoption *next_job(const struct edit *edit, size_t *index)
 
 /* --- what may be adopted --- */
 
+/* Whether it is the digest of the same text, made while cron was stopped. */
+static bool is_of_stopped_cron(const uint8_t given[CRON_DIGEST_SIZE], const uint8_t digest[CRON_DIGEST_SIZE])
+{
+    uint8_t toggled[CRON_DIGEST_SIZE];
+    memcpy(toggled, digest, sizeof toggled);
+    cron_digest_toggle_stopped(toggled);
+    return memcmp(given, toggled, sizeof toggled) == 0;
+}
+
+static bool is_of_same_text(const uint8_t given[CRON_DIGEST_SIZE], const uint8_t digest[CRON_DIGEST_SIZE])
+{
+    return memcmp(given, digest, CRON_DIGEST_SIZE) == 0 || is_of_stopped_cron(given, digest);
+}
+
 /* The digest covers each byte but the markers, so the numbers of the lines are those of the inventory. */
 static void note_offers(const struct edit *edit, const uint8_t digest[CRON_DIGEST_SIZE])
 {
@@ -42,7 +56,7 @@ static void note_offers(const struct edit *edit, const uint8_t digest[CRON_DIGES
     size_t index = 0;
     for (struct cron_item item; cron_inventory_next(&reader, &item);) {
         if (item.place.obstacle != CRON_OBSTACLE_NONE || strcmp(item.place.path, edit->path) != 0 ||
-            memcmp(item.place.file_digest, digest, CRON_DIGEST_SIZE) != 0)
+            !is_of_same_text(item.place.file_digest, digest))
             continue;
         while (index < crontab->count && crontab->lines[index].number < item.place.line)
             index++;
@@ -57,7 +71,7 @@ static const char *refusal(const struct settings *settings, const struct adoptio
 {
     if (!settings->allows_adopt)
         return cron_obstacle_text(CRON_OBSTACLE_HOST_NOT_ALLOWED);
-    if (memcmp(adoption->digest, digest, CRON_DIGEST_SIZE) != 0)
+    if (!is_of_same_text(adoption->digest, digest))
         return "the file has changed since the preview; adopt the line again";
     if (line == NULL || !id_is_zero(&line->new_job))
         return "the file does not have the line, or another job has adopted it";
@@ -74,12 +88,16 @@ static void plan_adoption(struct edit *edit, struct adoption *adoption, const ui
 {
     struct crontab_line *line = crontab_find_unmarked(edit->crontab, &adoption->entry);
     const char *reason = refusal(edit->adoptions->config.settings, adoption, line, digest);
+    const bool is_cron_running = edit->crontab->system.is_running && !edit->adoptions->config.settings->is_cron_stopped;
+    if (reason == NULL && !is_cron_running && !is_of_stopped_cron(adoption->digest, digest))
+        reason = "cron has stopped since the preview; start it, or adopt the line with --force";
     if (reason != NULL || of_file != NULL) {
         adoption_move(edit->adoptions, adoption, ADOPTION_FAILED, reason != NULL ? reason : of_file);
         return;
     }
     line->new_job = adoption->job;
     adoption->shape = line->shape;
+    adoption->has_old_masks = false;
     adoption->intent_ms = edit->now_ms;
     edit->adoptions->ledger.is_dirty = true;
     edit->adopted++;

@@ -41,17 +41,44 @@ static enum status load(struct adoptions *adoptions, const char *path, const str
     return crontab_check_size(*slot, err);
 }
 
-static enum status look_in_file(struct adoptions *adoptions, const struct adoption *adoption, struct place *ret,
+/* The id of the entry tells, unless the line has changed. A lost record or a rebuilt host has nothing else. */
+static void choose_masks(struct adoptions *adoptions, struct adoption *adoption, struct crontab_line *marked)
+{
+    crontab_line_choose_masks(marked, adoption->has_old_masks);
+    if (id_compare(&marked->entry, &adoption->entry) == 0 || id_compare(&marked->other.entry, &adoption->entry) != 0)
+        return;
+    adoption->has_old_masks = !adoption->has_old_masks;
+    adoptions->ledger.is_dirty = adoptions->is_inventory_old = true;
+    crontab_line_choose_masks(marked, adoption->has_old_masks);
+}
+
+/* The line of the job as cron would run it. `marked` may be NULL. */
+static const struct crontab_line *find_unmarked(const struct crontab *crontab, const struct adoption *adoption,
+                                                const struct crontab_line *marked)
+{
+    const bool is_old = adoption->has_old_masks;
+    const struct crontab_line *found = NULL;
+    if (marked == NULL || id_compare(&marked->entry, &adoption->entry) != 0) /* an edit of a variable changes the ids */
+        found = is_old ? crontab_find_unmarked_old(crontab, &adoption->entry, NULL)
+                       : crontab_find_unmarked(crontab, &adoption->entry);
+    if (found != NULL || marked == NULL)
+        return found;
+    return is_old ? crontab_find_unmarked_old(crontab, &marked->entry, &marked->other.entry)
+                  : crontab_find_unmarked(crontab, &marked->entry);
+}
+
+static enum status look_in_file(struct adoptions *adoptions, struct adoption *adoption, struct place *ret,
                                 struct error *err)
 {
     *ret = (struct place){0};
     const enum status status = load(adoptions, adoption->path, &ret->crontab, err);
     if (status != STATUS_OK)
         return status == STATUS_NOT_FOUND ? STATUS_OK : status;
-    ret->marked = crontab_find_marked(ret->crontab, &adoption->job);
-    ret->unmarked = crontab_find_unmarked(ret->crontab, &adoption->entry);
-    if (ret->unmarked == NULL && ret->marked != NULL) /* an edit of a variable changes the ids */
-        ret->unmarked = crontab_find_unmarked(ret->crontab, &ret->marked->entry);
+    struct crontab_line *marked = crontab_find_marked(ret->crontab, &adoption->job);
+    if (marked != NULL)
+        choose_masks(adoptions, adoption, marked);
+    ret->marked = marked;
+    ret->unmarked = find_unmarked(ret->crontab, adoption, marked);
     return STATUS_OK;
 }
 
@@ -77,7 +104,7 @@ static bool has_line(const struct crontab *crontab, const struct adoption *adopt
 {
     const bool needs_marker = adoption->state.stage == ADOPTION_PENDING || adoption->state.stage == ADOPTION_RELEASING;
     return crontab_find_marked(crontab, &adoption->job) != NULL ||
-           (!needs_marker && crontab_find_unmarked(crontab, &adoption->entry) != NULL);
+           (!needs_marker && find_unmarked(crontab, adoption, NULL) != NULL);
 }
 
 /* A rename to a name that cron ignores is the usual way to turn a file off. Its markers can still be removed. */

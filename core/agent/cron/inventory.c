@@ -8,6 +8,7 @@
 #include <sys/syscall.h>
 #include <unistd.h>
 
+#include "agent/cron/adoptions.h"
 #include "agent/keeper.h"
 #include "agent/sockets.h"
 #include "lib/base/fd.h"
@@ -98,6 +99,9 @@ static bool look(const struct keeper *keeper, bool must_read)
     const struct settings *settings = &keeper->settings;
     struct cron_scan_options options = {.root = settings->cron_root,
                                         .allows_adoption = settings->allows_adopt,
+                                        .is_cron_stopped = settings->is_cron_stopped,
+                                        .has_old_masks = adoptions_has_old_masks,
+                                        .jobs = keeper->adoptions,
                                         .allows_user = allows_user,
                                         .arg = &settings->users};
     struct answer answer = {.stamp = cron_scan_stamp(options.root)};

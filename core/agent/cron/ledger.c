@@ -57,6 +57,7 @@ static void encode(const struct adoption *adoption, struct buffer *out)
     put_i64(out, adoption->restored_ms);
     put_u8(out, adoption->is_forgotten);
     buffer_append(out, adoption->shape.bytes, sizeof adoption->shape.bytes);
+    put_u8(out, adoption->has_old_masks);
     if (out->failed == STATUS_OK)
         store_le32(out->data + begin, (uint32_t)(out->size - begin - sizeof(uint32_t)));
 }
@@ -75,6 +76,7 @@ static bool decode(struct bytes bytes, struct adoption *ret)
     ret->restored_ms = take_i64(&reader);
     ret->is_forgotten = take_u8(&reader) != 0;
     take_raw(&reader, ret->shape.bytes, sizeof ret->shape.bytes);
+    ret->has_old_masks = reader_done(&reader) || take_u8(&reader) != 0;
     return !reader.failed && ret->state.stage != ADOPTION_NONE && ret->state.stage <= ADOPTION_LOST;
 }
 

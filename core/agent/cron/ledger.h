@@ -18,6 +18,7 @@ struct adoption {
     int64_t intent_ms;   /* PENDING: a rename may have happened in the minute of this time; 0: none has */
     int64_t restored_ms; /* RELEASED: when cron got the line back; 0: its comment stays */
     struct id shape;     /* of the line as it was adopted; zero: not known */
+    bool has_old_masks;  /* 0.3.0 has adopted it, so the job has the masks of that version */
     bool is_forgotten;   /* the copy is erased */
     int64_t failed_ms;   /* of the last try to release it; not stored */
     bool is_missing;     /* the last search of all files has not found the line; not stored */

@@ -87,6 +87,14 @@ static void print_result(const char *path, const struct error *failure)
         (void)printf("Gave the lines of %s back to cron.\n", path);
 }
 
+static void warn_of_cron(const char *root, bool is_stopped)
+{
+    struct cron_system system;
+    cron_system_read(root, &system);
+    if (is_stopped || !system.is_running)
+        (void)complain(0, "warning: cron is not running, so nothing runs these lines; install or start it");
+}
+
 static bool is_agent_running(const struct paths *paths)
 {
     struct error err;
@@ -122,6 +130,8 @@ int release_main(const struct paths *paths)
         const enum status status = release_lines(&release);
         if (!is_found)
             (void)puts("This host has no adopted lines.");
+        else if (status == STATUS_OK)
+            warn_of_cron(release.root, has_settings && settings.is_cron_stopped);
         if (status != STATUS_STALE)
             return status == STATUS_OK ? AGENT_EXIT_OK : AGENT_EXIT_FAILED;
         const int64_t now_ms = clock_wall_ms();

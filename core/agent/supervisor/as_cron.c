@@ -14,6 +14,7 @@
 #include "lib/base/json_get.h"
 #include "lib/base/logging.h"
 #include "lib/base/secret_reference.h"
+#include "lib/crontab/daemon.h"
 #include "lib/crontab/system.h"
 
 #define SENDMAIL "/usr/sbin/sendmail"
@@ -29,12 +30,19 @@ static struct {
     bool is_mailto_ignored; /* it is of the session */
 } mail;
 
+/* The first is_cronie reads it. */
+static struct {
+    struct cron_system system;
+    struct cron_daemon daemon;
+} cron;
+
 static bool is_cronie(void)
 {
-    static struct cron_system system;
-    if (system.root == NULL)
-        cron_system_read("", &system);
-    return system.flavour == CRON_FLAVOUR_CRONIE;
+    if (cron.system.root == NULL) {
+        cron_system_read("", &cron.system);
+        cron_daemon_read("", &cron.daemon);
+    }
+    return cron.system.flavour == CRON_FLAVOUR_CRONIE;
 }
 
 /* --- the session --- */
@@ -63,6 +71,8 @@ enum status as_cron_open_session(const struct supervisor_host *host, const struc
     for (char **entry = inherited; is_cronie() && *entry != NULL; entry++)
         if (strncmp(*entry, "LANG", strlen("LANG")) == 0 || strncmp(*entry, "LC_", strlen("LC_")) == 0)
             (void)putenv(*entry); /* without memory the variable is missing */
+    if (is_cronie() && cron_daemon_variable(&cron.daemon, "MAILFROM") != NULL)
+        (void)setenv("MAILFROM", cron_daemon_variable(&cron.daemon, "MAILFROM"), 1); /* likewise */
     mail.is_mailto_ignored = !is_cronie() && json_get(json_get(config, "env"), "MAILTO") == NULL;
     return STATUS_OK;
 }
@@ -133,14 +143,71 @@ static bool is_safe(const char *addresses)
            addresses[strspn(addresses, ADDRESS_CHARACTERS)] == '\0';
 }
 
-/* The first line of a text of the config, with stars for its references. */
+/* A text of the config, with stars for its references. */
+static void append_plain(const char *text, struct buffer *out)
+{
+    for (struct secret_piece piece; (piece = secret_next(&text)).kind != SECRET_END;)
+        buffer_append(out, piece.kind == SECRET_LITERAL ? piece.text : "***",
+                      piece.kind == SECRET_LITERAL ? piece.size : 3);
+}
+
+/* Cronie asks its own environment; its newest versions also that of the job. */
+static void append_value_of(const char *name, struct buffer *out)
+{
+    if (cron_daemon_variable(&cron.daemon, name) != NULL)
+        buffer_append_string(out, cron_daemon_variable(&cron.daemon, name));
+    else if (strcmp(name, "USER") == 0 || strcmp(name, "LOGNAME") == 0)
+        buffer_append_string(out, mail.account.name);
+    else if (variable(name) != NULL)
+        append_plain(variable(name), out);
+}
+
+/* The value of MAILTO or MAILFROM, in which newer versions of cronie expand $NAME and ${NAME}. NULL: it is not set. */
+static const char *read_addresses(const char *key, char out[ADDRESSES_SIZE + 1])
+{
+    struct buffer text, expanded;
+    char name[128];
+    if (variable(key) == NULL)
+        return NULL;
+    buffer_init(&text, RUN_ASSIGNMENT_MAX);
+    buffer_init(&expanded, RUN_ASSIGNMENT_MAX);
+    append_plain(variable(key), &text);
+    for (size_t at = 0; at < text.size;) {
+        int size = 0;
+        if (cron.system.expands_addresses && sscanf(text.data + at, "${%127[A-Za-z0-9_]}%n", name, &size) < 1)
+            (void)sscanf(text.data + at, "$%127[A-Za-z0-9_]%n", name, &size);
+        if (size > 0)
+            append_value_of(name, &expanded);
+        else
+            buffer_append_char(&expanded, text.data[at]);
+        at += size > 0 ? (size_t)size : 1;
+    }
+    (void)snprintf(out, ADDRESSES_SIZE + 1, "%s", expanded.size > 0 ? expanded.data : ""); /* a cut one is not safe */
+    buffer_deinit(&text);
+    buffer_deinit(&expanded);
+    return out;
+}
+
+/* That of cronie's -m. NULL: sendmail. */
+static const char *mail_command(void)
+{
+    const char *command = is_cronie() ? cron_daemon_option(&cron.daemon, 'm') : NULL;
+    return command != NULL && command[0] != '\0' ? command : NULL;
+}
+
+static bool cron_sends_mail(void)
+{
+    if (is_cronie() && cron_daemon_option(&cron.daemon, 's') != NULL)
+        return false;
+    return mail_command() != NULL ? strcmp(mail_command(), "off") != 0 : access(SENDMAIL, X_OK) == 0;
+}
+
+/* Only its first line. */
 static void write_text(FILE *out, const char *text)
 {
     struct buffer line;
     buffer_init(&line, RUN_ASSIGNMENT_MAX);
-    for (struct secret_piece piece; (piece = secret_next(&text)).kind != SECRET_END;)
-        buffer_append(&line, piece.kind == SECRET_LITERAL ? piece.text : "***",
-                      piece.kind == SECRET_LITERAL ? piece.size : 3);
+    append_plain(text, &line);
     if (line.size > 0)
         (void)fprintf(out, "%.*s", (int)utf8_cut(line.data, strcspn(line.data, "\r\n"), HEADER_TEXT_MAX), line.data);
     buffer_deinit(&line);
@@ -208,7 +275,9 @@ static _Noreturn void run_sendmail(int message, const char *from, const char *to
     if (dup2(message, STDIN_FILENO) < 0 || dup2(null, STDERR_FILENO) < 0 ||
         account_become(&mail.account, &ignored) != STATUS_OK)
         _exit(127);
-    if (is_cronie())
+    if (mail_command() != NULL) /* cronie only splits it into words */
+        (void)execl("/bin/sh", "sh", "-fc", "exec $0", mail_command(), (char *)NULL);
+    else if (is_cronie())
         (void)execl(SENDMAIL, SENDMAIL, "-FCronDaemon", "-i", "-odi", "-oem", "-oi", "-t", "-f",
                     from != NULL ? from : mail.account.name, (char *)NULL);
     else
@@ -218,7 +287,8 @@ static _Noreturn void run_sendmail(int message, const char *from, const char *to
 
 static bool send_message(const char *to, struct bytes output)
 {
-    const char *from = variable("MAILFROM") != NULL && is_safe(variable("MAILFROM")) ? variable("MAILFROM") : NULL;
+    char text[ADDRESSES_SIZE + 1];
+    const char *from = read_addresses("MAILFROM", text) != NULL && is_safe(text) ? text : NULL;
     FILE *message = write_message(from, to, output);
     int status = -1;
     if (message == NULL)
@@ -232,11 +302,12 @@ static bool send_message(const char *to, struct bytes output)
 
 void as_cron_mail(struct bytes output)
 {
-    if (mail.variables == NULL || output.size == 0 || access(SENDMAIL, X_OK) != 0)
+    char text[ADDRESSES_SIZE + 1];
+    if (mail.variables == NULL || output.size == 0 || !cron_sends_mail())
         return;
-    const char *to = variable("MAILTO") != NULL && !mail.is_mailto_ignored ? variable("MAILTO") : mail.account.name;
+    const char *to = !mail.is_mailto_ignored && read_addresses("MAILTO", text) != NULL ? text : mail.account.name;
     if (to[0] != '\0' && !is_safe(to))
         LOG_ERROR("output not mailed: MAILTO is not a list of addresses", LOG_STRING("job", mail.job_name));
     else if (to[0] != '\0' && !send_message(to, output))
-        LOG_ERROR("output not mailed: " SENDMAIL " has failed", LOG_STRING("job", mail.job_name));
+        LOG_ERROR("output not mailed: the mail program has failed", LOG_STRING("job", mail.job_name));
 }

@@ -13,7 +13,7 @@ must_use enum status as_cron_open_session(const struct supervisor_host *host, co
  * Call it once, before threads start. False: out of memory. */
 must_use bool as_cron_prepare(cJSON *config, const struct account *account, const struct run_assignment *assignment);
 /* Mails the output through the host's sendmail, as the job's user. No effect without as_cron_prepare, without output,
- * with MAILTO="", and on a host without sendmail. Waits for it, at most ten minutes. */
+ * with MAILTO="", on a host without sendmail, and with cronie's -m off or -s. Waits for it, at most ten minutes. */
 void as_cron_mail(struct bytes output);
 
 #endif

@@ -19,6 +19,7 @@ struct job {
     struct params *params;                  /* the declared ones; NULL: none */
     struct buffer outputs, skip_exit_codes; /* as in struct run_values */
     struct buffer expect;                   /* likewise */
+    bool is_guarded;                        /* likewise */
     bool has_references;                    /* to parameters or outputs, live or not */
     char executor[EXECUTOR_TEXT_SIZE];
     int64_t timeout_ms; /* 0: none */

@@ -46,15 +46,17 @@ void run_values_encode(const struct run_values *values, struct buffer *out)
             values_set_distinct(out, &value, false);
     }
     put_blob(out, values->used.data, values->used.size);
-    const bool has_optional = put_as_required(values->declared, out);
+    const bool has_more = put_as_required(values->declared, out) || values->is_guarded;
     put_blob(out, values->skip_exit_codes.data, values->skip_exit_codes.size);
     put_u8(out, values->are_references_live);
-    if (values->params_digest != 0 || values->expect.size > 0 || has_optional)
+    if (values->params_digest != 0 || values->expect.size > 0 || has_more)
         put_u64(out, values->params_digest);
-    if (values->expect.size > 0 || has_optional)
+    if (values->expect.size > 0 || has_more)
         put_blob(out, values->expect.data, values->expect.size);
-    if (has_optional)
+    if (has_more)
         put_blob(out, values->declared.data, values->declared.size);
+    if (values->is_guarded)
+        put_u8(out, 1);
 }
 
 static bool decode(struct bytes encoded, struct run_values *ret)
@@ -73,6 +75,7 @@ static bool decode(struct bytes encoded, struct run_values *ret)
         ret->expect = take_blob(&r);
     if (!reader_done(&r))
         ret->declared = take_blob(&r);
+    ret->is_guarded = !reader_done(&r) && take_u8(&r) != 0;
     return !r.failed;
 }
 

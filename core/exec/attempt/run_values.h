@@ -20,6 +20,7 @@ struct run_values {
     bool are_references_live;
     uint64_t params_digest; /* of a backfill, for the idempotency key; 0: none */
     struct bytes expect;    /* rules (expectation.h) */
+    bool is_guarded;        /* exit code 1 without output is one of skip_exit_codes */
 };
 
 void run_values_encode(const struct run_values *values, struct buffer *out); /* check out->failed */

@@ -45,14 +45,23 @@ static void say_lost(struct attempt *attempt)
              LOG_STRING("plugin", component->plugin_name), LOG_STRING("function", "complete"));
 }
 
+static bool has_output(const struct attempt *attempt)
+{
+    return attempt->has_dropped_output || attempt->report.is_output_lost || attempt->capture != NULL;
+}
+
 /* The process must have ended by itself. */
 static bool skips_rest(const struct attempt *attempt)
 {
     const struct chronos_result *result = &attempt->result;
-    const struct bytes codes = run_values_of(buffer_bytes(&attempt->values)).skip_exit_codes;
-    return codes.size > 0 && result->exit_code >= 0 && result->exit_code <= UINT8_MAX && result->term_signal == 0 &&
-           (result->outcome == CHRONOS_OUTCOME_SUCCESS || result->outcome == CHRONOS_OUTCOME_FAILED) &&
-           memchr(codes.data, result->exit_code, codes.size) != NULL;
+    if (attempt->values.size == 0 || result->exit_code < 0 || result->exit_code > UINT8_MAX ||
+        result->term_signal != 0 ||
+        (result->outcome != CHRONOS_OUTCOME_SUCCESS && result->outcome != CHRONOS_OUTCOME_FAILED))
+        return false;
+    const struct run_values values = run_values_of(buffer_bytes(&attempt->values));
+    const struct bytes codes = values.skip_exit_codes;
+    return (codes.size > 0 && memchr(codes.data, result->exit_code, codes.size) != NULL) ||
+           (values.is_guarded && result->exit_code == 1 && !has_output(attempt));
 }
 
 /* The timeout had passed when this node attached, but the work had failed by itself, or is missing. */

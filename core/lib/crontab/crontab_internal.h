@@ -7,6 +7,8 @@
 #include "lib/crontab/fields.h"
 #include "lib/crontab/scan.h"
 
+#define CRON_PID_FILE "/run/crond.pid" /* of Debian's cron and of cronie */
+
 /* A text with its NUL, so that a reader can point to it. */
 void cron_put_text(struct buffer *out, const char *text);
 /* "" and `failed` unless a UTF-8 text of at most `max` bytes follows. */
@@ -18,9 +20,18 @@ void cron_hash(struct bytes bytes, uint8_t out[16]);
 
 /* --- secrets.c --- */
 
-/* Sets marks[i] for each byte of the text that belongs to a secret. */
-void cron_secrets_find(const char *text, bool *marks);
+/* Sets marks[i] for each byte of the text that belongs to a secret. `is_old`: as in struct cron_masks. */
+void cron_secrets_find(const char *text, bool is_old, bool *marks);
 bool cron_name_is_secret(const char *name, size_t size);
+
+/* --- logins.c --- */
+
+/* What the present command of a script does with "-u A:B". Begin with zeros. */
+struct cron_login_state {
+    enum { CRON_LOGIN_BEFORE_PROGRAM, CRON_LOGIN_POSSIBLE, CRON_LOGIN_NONE, CRON_LOGIN_IN_DOCKER } now, outer;
+};
+/* Call it for each word in turn. `gap`: the text between `before` and `word`. False: the word is no login. */
+bool cron_login_follow(struct cron_login_state *state, struct bytes before, struct bytes gap, struct bytes word);
 
 /* --- syntax.c --- */
 
@@ -55,8 +66,13 @@ extern const char *const cron_spools[], *const cron_script_folders[]; /* each en
 bool cron_rooted(const char *root, const char *path, char out[FILE_PATH_SIZE]);
 bool cron_name_is_ignored(enum cron_flavour flavour, const char *name);
 
+/* As Debian's cron -l, which has other rules for the names in /etc/cron.d. */
+bool cron_name_is_lsb(const char *name);
+
 /* --- packages.c --- */
 
+/* Whether a package that owns this file has written the line. Administrators add their own to /etc/crontab. */
+bool cron_package_has_line(const char *path, const char *command);
 /* Appends each path below /etc/cron.d, and /etc/crontab, that a package owns, with a newline before and after it.
  * `paths` has those of interest, each with a NUL. Returns NULL, or the database that it cannot read. */
 const char *cron_packages_list(const char *root, struct bytes paths, struct buffer *out);
@@ -70,7 +86,8 @@ struct cron_scan {
     struct cron_system system;
     struct cron_inventory_writer writer;
     struct buffer packaged; /* cron_packages_list */
-    bool has_anacron, failed;
+    struct buffer twins;    /* struct id: what the lines with old masks would have as new ones */
+    bool has_anacron, has_crontab_entry, failed;
     struct {
         char schedule[64]; /* of the line that runs the folder; "": none */
         bool vixie;

@@ -47,9 +47,20 @@ bool cron_note_next(struct reader *notes, struct cron_note *ret)
     note.line = take_u32(notes);
     note.path = cron_take_text(notes, CRON_PATH_MAX);
     notes->failed |= note.kind >= CRON_NOTE_COUNT;
+    if (note.kind == CRON_NOTE_UNREADABLE && strcmp(note.path, CRON_PID_FILE) == 0)
+        note.kind = CRON_NOTE_STOPPED;
     if (!notes->failed)
         *ret = note;
     return !notes->failed;
+}
+
+bool cron_notes_say_stopped(struct bytes encoded)
+{
+    struct reader notes = reader_of(encoded.data, encoded.size);
+    for (struct cron_note note; cron_note_next(&notes, &note);)
+        if (note.kind == CRON_NOTE_STOPPED)
+            return true;
+    return false;
 }
 
 static bool are_valid_notes(struct bytes bytes)
@@ -102,7 +113,9 @@ void cron_inventory_add_note(struct cron_inventory_writer *writer, const struct 
     writer->has_last_note =
         writer->note_count + 1 >= CRON_NOTES_MAX || writer->notes.size + 2 * NOTE_SIZE_MAX > CRON_NOTES_SIZE_MAX;
     writer->note_count++;
-    put_u8(&writer->notes, (uint8_t)(writer->has_last_note ? CRON_NOTE_LIMIT : note->kind));
+    /* A node of 0.3.0 refuses the whole inventory for a kind that it does not know. */
+    const enum cron_note_kind kind = note->kind == CRON_NOTE_STOPPED ? CRON_NOTE_UNREADABLE : note->kind;
+    put_u8(&writer->notes, (uint8_t)(writer->has_last_note ? CRON_NOTE_LIMIT : kind));
     put_u32(&writer->notes, note->line);
     put_path(&writer->notes, note->path);
 }

@@ -37,6 +37,7 @@ struct cron_note {
 };
 /* `notes` is a reader_of the encoded notes. False at the end, or with notes->failed. */
 bool cron_note_next(struct reader *notes, struct cron_note *ret);
+bool cron_notes_say_stopped(struct bytes encoded); /* the host has lines in crontabs, and cron is not running */
 
 /* An id can occur several times on a host; the places that cron runs come first. */
 struct cron_item {

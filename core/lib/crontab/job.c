@@ -116,3 +116,13 @@ cJSON *cron_job_document(const struct cron_entry *entry, const struct id *id, co
     buffer_deinit(&out);
     return document;
 }
+
+/* As an agent does after a stop, it runs the due times of five minutes late, and counts older ones as missed. */
+bool cron_job_make_once(cJSON *document)
+{
+    cJSON_DeleteItemFromObjectCaseSensitive(document, "autonomous");
+    cJSON_DeleteItemFromObjectCaseSensitive(cJSON_GetObjectItemCaseSensitive(document, "placement"), "all");
+    cJSON_DeleteItemFromObjectCaseSensitive(document, "missed_run_policy");
+    return cJSON_AddStringToObject(document, "missed_run_policy", "execute_all") != NULL &&
+           cJSON_AddStringToObject(document, "catchup_window", "5m") != NULL;
+}

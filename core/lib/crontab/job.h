@@ -15,7 +15,11 @@ void cron_job_name(const struct cron_entry *entry, const struct id *id, char out
  * of the entry. It has `cwd` only if the file sets HOME: the host starts it in the user's home. NULL: out of memory, or
  * the entry is not of a crontab or has no schedule. Free it with cJSON_Delete. */
 cJSON *cron_job_document(const struct cron_entry *entry, const struct id *id, const char *name);
+/* Changes that document for `cron adopt --once`: the cluster runs it on one host. False: out of memory. */
+must_use bool cron_job_make_once(cJSON *document);
 
+/* True if the script begins with a test or `flock -n`, or ends with grep (guard.c). */
+bool cron_command_is_guarded(const char *script);
 /* True if `command` of a job gives this script to /bin/sh unchanged. Other scripts need `argv`. */
 bool cron_command_is_plain(const char *script);
 

@@ -10,7 +10,7 @@ enum { OPENING_SIZE = sizeof OPENING - 1, VALUES_MAX = 1 << 20 };
 
 void cron_masks_init(struct cron_masks *masks)
 {
-    masks->numbered = 0;
+    *masks = (struct cron_masks){.is_old = false};
     buffer_init(&masks->values, VALUES_MAX);
 }
 
@@ -58,8 +58,8 @@ static void add_mask(struct cron_masks *masks, const char *name, const char *val
     buffer_appendf(out, OPENING "%s}", name);
 }
 
-/* For each byte, whether it is to be hidden. NULL, and a failed `out`: no memory. */
-static bool *find_marks(const char *text, struct buffer *out)
+/* For each byte, whether it is to be hidden; the first `hidden` are. NULL, and a failed `out`: no memory. */
+static bool *find_marks(const struct cron_masks *masks, const char *text, size_t hidden, struct buffer *out)
 {
     const size_t size = strlen(text);
     bool *marks = calloc(size + 1, sizeof *marks);
@@ -67,7 +67,8 @@ static bool *find_marks(const char *text, struct buffer *out)
         out->failed = STATUS_NO_MEMORY;
         return NULL;
     }
-    cron_secrets_find(text, marks);
+    memset(marks, true, hidden);
+    cron_secrets_find(text, masks->is_old, marks);
     for (size_t i = 0; i < size; i++) /* the job needs another form for a command with a CR */
         marks[i] &= text[i] != '\r';
     for (const char *at = text; (at = strstr(at, OPENING)) != NULL; at++)
@@ -77,9 +78,9 @@ static bool *find_marks(const char *text, struct buffer *out)
     return marks;
 }
 
-void cron_mask_text(struct cron_masks *masks, const char *text, struct buffer *out)
+static void mask_text(struct cron_masks *masks, const char *text, size_t hidden, struct buffer *out)
 {
-    bool *marks = find_marks(text, out);
+    bool *marks = find_marks(masks, text, hidden, out);
     for (size_t at = 0, end; marks != NULL && text[at] != '\0'; at = end) {
         for (end = at; text[end] != '\0' && marks[end] == marks[at];)
             end++;
@@ -91,10 +92,33 @@ void cron_mask_text(struct cron_masks *masks, const char *text, struct buffer *o
     free(marks);
 }
 
+void cron_mask_text(struct cron_masks *masks, const char *text, struct buffer *out)
+{
+    mask_text(masks, text, 0, out);
+}
+
+void cron_mask_input(struct cron_masks *masks, const char *command, const char *input, struct buffer *out)
+{
+    const size_t begin = strlen(command) + 1;
+    size_t hidden = 0;
+    struct buffer line;
+    buffer_init(&line, begin + strlen(input) + 1);
+    if (!masks->is_old && *input != '\0')
+        buffer_appendf(&line, "%s%%%s", command, input);
+    bool *marks = line.size > 0 ? find_marks(masks, line.data, 0, out) : NULL;
+    while (marks != NULL && marks[begin + hidden])
+        hidden++;
+    if (line.failed != STATUS_OK)
+        out->failed = line.failed;
+    free(marks);
+    erase(&line);
+    mask_text(masks, input, hidden, out);
+}
+
 void cron_mask_variable(struct cron_masks *masks, const char *name, const char *value, struct buffer *out)
 {
     const size_t size = strlen(value);
-    bool *marks = find_marks(value, out);
+    bool *marks = find_marks(masks, value, 0, out);
     if (marks == NULL)
         return;
     if (size > 0 && (cron_name_is_secret(name, strlen(name)) || memchr(marks, true, size) != NULL))

@@ -13,6 +13,7 @@
 struct cron_masks {
     struct buffer values; /* name, NUL, value, NUL for each; check `failed` */
     uint32_t numbered;
+    bool is_old; /* set it for the masks of 0.3.0, which the jobs that it has adopted keep */
 };
 void cron_masks_init(struct cron_masks *masks);
 void cron_masks_clear(struct cron_masks *masks);
@@ -20,6 +21,8 @@ void cron_masks_deinit(struct cron_masks *masks); /* erases the values */
 
 /* Append the masked form to `out`, and keep the secrets. */
 void cron_mask_text(struct cron_masks *masks, const char *text, struct buffer *out);
+/* For the text after "%": a secret at the end of the command continues there. */
+void cron_mask_input(struct cron_masks *masks, const char *command, const char *input, struct buffer *out);
 void cron_mask_variable(struct cron_masks *masks, const char *name, const char *value, struct buffer *out);
 
 /* The size of the mask at the beginning of the text; 0: there is none. */

@@ -26,7 +26,8 @@
     X(DUPLICATE, "duplicate", "the host has another line that is equal, apart from secrets")                           \
     X(USER_NOT_ALLOWED, "user_not_allowed", "agent.yaml does not allow the user")                                      \
     X(HOST_NOT_ALLOWED, "host_not_allowed", "agent.yaml does not have allow_adopt: true")                              \
-    X(DIALECT, "inexact", "versions of cronie read this schedule differently")
+    X(DIALECT, "inexact", "versions of cronie read this schedule differently")                                         \
+    X(CLUSTERED, "inexact", "cronie has the option -c, so the host that runs this crontab can change")
 
 enum cron_obstacle {
 #define X(name, word, text) CRON_OBSTACLE_##name,
@@ -45,7 +46,8 @@ const char *cron_obstacle_text(enum cron_obstacle obstacle);
     X(LINK, "link", "it is a symbolic link, and was not read")                                                         \
     X(SPECIAL, "special", "it is not a regular file, and was not read")                                                \
     X(LINE, "line", "cron refuses this line")                                                                          \
-    X(LIMIT, "limit", "the inventory has no room for the entries or notes from here on")
+    X(LIMIT, "limit", "the inventory has no room for the entries or notes from here on")                               \
+    X(STOPPED, "cron_stopped", "cron is not running")
 
 enum cron_note_kind {
 #define X(name, word, text) CRON_NOTE_##name,

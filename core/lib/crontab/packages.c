@@ -91,6 +91,13 @@ static bool ask_rpm(const char *root, struct bytes paths, struct buffer *out)
     return is_read;
 }
 
+/* The lines of distributions there only run the folders of scripts. */
+bool cron_package_has_line(const char *path, const char *command)
+{
+    return strcmp(path, "/etc/crontab") != 0 || strstr(command, "/run-crons") != NULL ||
+           (strstr(command, "run-parts") != NULL && strstr(command, "/etc/cron.") != NULL);
+}
+
 const char *cron_packages_list(const char *root, struct bytes paths, struct buffer *out)
 {
     if (!ask_dpkg(root, out))

@@ -1,4 +1,5 @@
 /* Where cron has its files, and which names it ignores. Pure. */
+#include <regex.h>
 #include <stdio.h>
 
 #include "lib/crontab/crontab_internal.h"
@@ -46,6 +47,24 @@ bool cron_name_is_ignored(enum cron_flavour flavour, const char *name)
         if (size >= strlen(endings[i]) && strcmp(name + size - strlen(endings[i]), endings[i]) == 0)
             return true;
     return *name == '.' || *name == '#';
+}
+
+static bool matches(const char *pattern, const char *name)
+{
+    regex_t compiled;
+    if (regcomp(&compiled, pattern, REG_EXTENDED | REG_NOSUB) != 0)
+        return false;
+    const bool is_match = regexec(&compiled, name, 0, NULL, 0) == 0;
+    regfree(&compiled);
+    return is_match;
+}
+
+/* The patterns are those of run-parts(8). */
+bool cron_name_is_lsb(const char *name)
+{
+    if (matches("^_?([a-z0-9_.]+-)+[a-z0-9]+$", name))
+        return !matches("^[a-z0-9-].*dpkg-(old|dist)$", name);
+    return matches("^[a-z0-9][a-z0-9-]*$", name);
 }
 
 bool cron_path_is_passed_over(enum cron_flavour flavour, const char *path)

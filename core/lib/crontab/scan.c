@@ -101,7 +101,9 @@ static enum cron_obstacle judge(struct crontab *tab, const struct cron_line *lin
     (void)snprintf(tab->known, sizeof tab->known, "%s", user);
     if (line->obstacle != CRON_OBSTACLE_NONE)
         return line->obstacle;
-    if (tab->is_packaged)
+    if (tab->scan->system.is_clustered && cron_path_owner(tab->place.path) != NULL)
+        return CRON_OBSTACLE_CLUSTERED;
+    if (tab->is_packaged && cron_package_has_line(tab->place.path, line->entry.command))
         return CRON_OBSTACLE_PACKAGE;
     if (!options->allows_adoption)
         return CRON_OBSTACLE_HOST_NOT_ALLOWED;
@@ -126,6 +128,18 @@ static void note_run_parts(struct cron_scan *scan, const struct cron_entry *entr
         }
 }
 
+/* A job knows its line by the masks with which it was adopted. */
+static struct bytes entry_of_marked(struct cron_scan *scan, const struct cron_line *line)
+{
+    const struct cron_scan_options *options = scan->options;
+    if (options->has_old_masks == NULL || !options->has_old_masks(options->jobs, &line->job))
+        return line->encoded;
+    const struct cron_line old = cron_line_with_old_masks(line);
+    if (id_compare(&old.id, &line->id) != 0)
+        buffer_append(&scan->twins, &line->id, sizeof line->id);
+    return old.encoded;
+}
+
 static bool take_line(void *arg, const struct cron_line *line)
 {
     struct crontab *tab = arg;
@@ -146,7 +160,10 @@ static bool take_line(void *arg, const struct cron_line *line)
     tab->place.obstacle = is_adopted ? CRON_OBSTACLE_NONE : judge(tab, line);
     if (!is_ignored(tab->place.obstacle))
         note_run_parts(scan, &line->entry);
-    cron_inventory_add(&scan->writer, line->encoded, &tab->place);
+    if (!scan->system.is_running && !scan->has_crontab_entry)
+        cron_scan_note(scan, CRON_NOTE_STOPPED, CRON_PID_FILE, 0);
+    scan->has_crontab_entry = true;
+    cron_inventory_add(&scan->writer, is_adopted ? entry_of_marked(scan, line) : line->encoded, &tab->place);
     return !scan->writer.is_full;
 }
 
@@ -171,6 +188,8 @@ static void scan_crontab(struct cron_scan *scan, const char *path, size_t later)
         if (line != 0)
             cron_scan_note(scan, CRON_NOTE_LINE, path, line);
         cron_table_digest(buffer_bytes(&file.text), scan->options->key, tab.place.file_digest);
+        if (!scan->system.is_running)
+            cron_digest_toggle_stopped(tab.place.file_digest);
         scan->failed |= cron_table_read(&scan->system, path, buffer_bytes(&file.text), take_line, &tab) != STATUS_OK;
     }
     cron_file_deinit(&file);
@@ -227,12 +246,14 @@ static bool is_repeated(const struct id *ids, size_t count, struct bytes entry)
 
 /* Cron runs each of two equal lines, and one job would run only once. Writes the items again with that obstacle, and
  * those that cron ignores last. */
-static void mark_duplicates(struct cron_inventory_writer *writer, struct id *ids)
+static void mark_duplicates(struct cron_inventory_writer *writer, struct bytes twins, struct id *ids)
 {
     struct buffer old = writer->items;
     struct bytes entry;
     struct cron_place place;
-    size_t count = 0;
+    size_t count = twins.size / sizeof *ids;
+    if (count > 0)
+        memcpy(ids, twins.data, twins.size);
     for (struct reader items = reader_of(old.data, old.size); next_item(&items, &entry, &place);)
         if (!is_ignored(place.obstacle))
             ids[count++] = cron_entry_id(entry);
@@ -257,16 +278,19 @@ enum status cron_scan(const struct cron_scan_options *options, struct buffer *ou
     struct cron_scan scan = {.options = options};
     scan.has_anacron = cron_rooted(options->root, "/usr/sbin/anacron", path) && access(path, X_OK) == 0;
     cron_system_read(options->root, &scan.system);
+    scan.system.is_running &= !options->is_cron_stopped;
     cron_inventory_writer_init(&scan.writer);
+    buffer_init(&scan.twins, PATHS_SIZE_MAX);
     buffer_init(&scan.packaged, PATHS_SIZE_MAX);
     scan_system_crontabs(&scan);
     cron_scan_others(&scan);
     scan_crontabs_of_users(&scan); /* last, so that they take no room from what root has scheduled */
-    struct id *ids = calloc(scan.writer.count + 1, sizeof *ids);
-    scan.failed |= ids == NULL || scan.writer.items.failed != STATUS_OK;
+    struct id *ids = calloc(scan.writer.count + scan.twins.size / sizeof *ids + 1, sizeof *ids);
+    scan.failed |= ids == NULL || scan.writer.items.failed != STATUS_OK || scan.twins.failed != STATUS_OK;
     if (!scan.failed && scan.writer.count > 0)
-        mark_duplicates(&scan.writer, ids);
+        mark_duplicates(&scan.writer, buffer_bytes(&scan.twins), ids);
     free(ids);
+    buffer_deinit(&scan.twins);
     buffer_deinit(&scan.packaged);
     return cron_inventory_finish(&scan.writer, out) && !scan.failed ? STATUS_OK : STATUS_NO_MEMORY;
 }

@@ -9,6 +9,10 @@ struct cron_scan_options {
     const char *root;           /* as in struct cron_system */
     uint8_t key[CRON_KEY_SIZE]; /* a secret of the host, for cron_table_digest */
     bool allows_adoption;
+    bool is_cron_stopped; /* also if it seems to run */
+    /* Whether the marked line of this job keeps the masks of 0.3.0. NULL: none does. */
+    bool (*has_old_masks)(const void *jobs, const struct id *job);
+    const void *jobs;
     bool (*allows_user)(const void *arg, const char *user);
     const void *arg;
 };
@@ -17,7 +21,7 @@ struct cron_scan_options {
  * only with NO_MEMORY. */
 must_use enum status cron_scan(const struct cron_scan_options *options, struct buffer *out);
 
-/* A number that changes with the files that a scan reads. It reads only directories and inodes. */
+/* A number that changes with the files that a scan reads, and with the process of cron. It reads no crontab. */
 uint64_t cron_scan_stamp(const char *root);
 
 #endif

@@ -85,7 +85,7 @@ static void take_anacron_line(struct cron_scan *scan, const char *line, const st
     add(scan,
         (struct cron_entry){.kind = CRON_KIND_ANACRON,
                             .written = written,
-                            .zone = scan->system.zone,
+                            .zone = scan->system.machine_zone,
                             .user = "root",
                             .command = line + begin},
         place);
@@ -123,7 +123,7 @@ static bool take_timer(void *arg, const struct systemd_timer *timer)
     struct cron_entry entry = {.kind = CRON_KIND_TIMER,
                                .written = timer->when,
                                .schedule_count = times->lacks_times ? 0 : times->count,
-                               .zone = times->zone[0] != '\0' ? times->zone : scan->system.zone,
+                               .zone = times->zone[0] != '\0' ? times->zone : scan->system.machine_zone,
                                .user = timer->user,
                                .command = timer->command};
     for (uint32_t i = 0; i < entry.schedule_count; i++)

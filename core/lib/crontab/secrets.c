@@ -1,11 +1,13 @@
-/* Finds secrets in a shell command. A wrong find only hides a word, so the rules prefer to find too much. */
+/* Finds secrets in a shell command. A wrong find only hides a word, so the rules prefer to find too much. With `is_old`
+ * the result must never change: jobs of 0.3.0 refer to these secrets by their numbers. */
 #include <ctype.h>
 #include <strings.h>
 
 #include "lib/crontab/crontab_internal.h"
 #include "lib/options/secret_name.h"
 
-enum { DEPTH_MAX = 3, NAME_MAX_SIZE = 128, RANDOM_SIZE_MIN = 16, ORACLE = '/' /* in place of an option */ };
+enum { DEPTH_MAX = 3, NAME_MAX_SIZE = 128, RANDOM_SIZE_MIN = 16, JOINED_FLAGS_MAX = 12 };
+enum { ORACLE = '/', SENDEMAIL = '\1' }; /* in place of an option */
 
 #define LOWER "abcdefghijklmnopqrstuvwxyz"
 #define DIGITS "0123456789"
@@ -19,6 +21,7 @@ struct search {
     const char *text;
     bool *marks;
     char option; /* the letter of the password option of the last program that has one */
+    bool is_old, has_curl;
 };
 
 static size_t size_of(struct span span)
@@ -169,11 +172,18 @@ static void note_program(struct search *search, struct span word)
                                            "prar",    "aredis-",  "avalkey-", "wldap",      "Pipmitool", "Psqlcmd",
                                            "Pzip",    "Punzip",   "kopenssl", "Pmosquitto", "csnmp",     "/sqlplus",
                                            "/sqlldr", "/expdp",   "/impdp",   "/rman"};
+    static const char *const whole[] = {"pncftp",  "pncftpput",      "pncftpget",     "pncftpls",
+                                        "pcqlsh",  "prabbitmqadmin", "Pbcp",          "Ptsql",
+                                        "tinflux", "\1sendemail",    "\1sendemail.pl"};
     const char *slash = memrchr(word.begin, '/', size_of(word));
     word.begin = slash != NULL ? slash + 1 : word.begin;
     for (size_t i = 0; i < sizeof programs / sizeof *programs; i++)
         if (begins_with(word, programs[i] + 1))
             search->option = programs[i][0];
+    for (size_t i = 0; !search->is_old && search->option == '\0' && i < sizeof whole / sizeof *whole; i++)
+        if (equals(word, whole[i] + 1))
+            search->option = whole[i][0];
+    search->has_curl |= equals(word, "curl");
 }
 
 /* "-pSECRET". For an unknown program, not "-print", "-p22" or "-p/path". */
@@ -204,7 +214,25 @@ static void find_oracle_login(struct search *search, struct span word)
         mark_value(search, (struct span){slash + 1, find(slash, word.end, "@")});
 }
 
-static void find_after(struct search *search, struct span before, struct span word)
+/* The end of "-u" or "-U", also after other flags, as in "-fsSu". NULL: the word does not begin so. */
+static const char *login_flag_end(struct span word)
+{
+    const char *letter = find(word.begin, word.end, "uU");
+    const bool is_flag = begins_with(word, "-") && letter < word.end && letter - word.begin <= JOINED_FLAGS_MAX &&
+                         skip(word.begin + 1, letter, ALNUM "#") == letter;
+    return is_flag ? letter + 1 : NULL;
+}
+
+static bool has_login(const struct search *search, struct span before, struct span word)
+{
+    if (equals(before, "-u") || equals(before, "--user") || equals(before, "--proxy-user") ||
+        begins_with(word, "--user=") || (begins_with(word, "-u") && size_of(word) > 2))
+        return true;
+    return !search->is_old && (login_flag_end(before) == before.end || begins_with(word, "--proxy-user=") ||
+                               (search->has_curl && login_flag_end(word) != NULL));
+}
+
+static void find_after(struct search *search, struct span before, struct span word, bool may_be_login)
 {
     const struct span inner = unquoted(word);
     const bool is_option = begins_with(before, "-"), is_short = is_option && size_of(before) == 2;
@@ -212,11 +240,9 @@ static void find_after(struct search *search, struct span before, struct span wo
                            (is_option && before.begin[1] == search->option && !begins_with(before, "-pass"));
     if ((is_option && !has_value && *word.begin != '-' && names_secret(before, inner.begin)) ||
         (is_short && *word.begin != '-' && before.begin[1] == search->option) || equals(before, "bearer") ||
-        (equals(before, "by") && *word.begin == '\''))
+        (equals(before, "by") && *word.begin == '\'') || (search->option == SENDEMAIL && equals(before, "-xp")))
         mark_value(search, word);
-    else if (equals(before, "-u") || equals(before, "--user") || equals(before, "--proxy-user"))
-        find_login(search, inner);
-    else if (begins_with(inner, "--user=") || (begins_with(inner, "-u") && size_of(inner) > 2))
+    else if ((may_be_login || search->is_old) && has_login(search, before, inner))
         find_login(search, inner);
     else if (begins_with(inner, "pass:"))
         mark_value(search, (struct span){inner.begin + 5, inner.end});
@@ -264,9 +290,15 @@ static void find_in_comment(struct search *search, struct span comment)
     }
 }
 
+static struct bytes bytes_in(struct span span)
+{
+    return (struct bytes){span.begin, size_of(span)};
+}
+
 static void find_in_words(struct search *search, struct span text, int depth)
 {
     struct span before = {text.begin, text.begin}, comment = before;
+    struct cron_login_state login = {0};
     find_echoed(search, text);
     for (const char *at = text.begin; (at = skip(at, text.end, " \t\n;&|<>()")) < text.end;) {
         const struct span word = {at, word_end(at, text.end)}, inner = unquoted(word);
@@ -277,7 +309,9 @@ static void find_in_words(struct search *search, struct span text, int depth)
             comment = (struct span){at, find(at, text.end, "\n")};
             find_in_comment(search, comment);
         }
-        find_after(search, before, word);
+        find_after(
+            search, before, word,
+            cron_login_follow(&login, bytes_in(before), bytes_in((struct span){before.end, at}), bytes_in(inner)));
         if (is_script)
             find_in_words(search, inner, depth + 1);
         if (!is_script || !equals(before, "-c"))
@@ -369,9 +403,9 @@ static void find_random(struct search *search, struct span text)
     }
 }
 
-void cron_secrets_find(const char *text, bool *marks)
+void cron_secrets_find(const char *text, bool is_old, bool *marks)
 {
-    struct search search = {.text = text, .marks = marks};
+    struct search search = {.text = text, .marks = marks, .is_old = is_old};
     const struct span whole = {text, text + strlen(text)};
     find_in_words(&search, whole, 0);
     find_in_urls(&search, whole);

@@ -4,6 +4,7 @@
 #include <unistd.h>
 
 #include "lib/crontab/crontab_internal.h"
+#include "lib/crontab/daemon.h"
 #include "lib/crontab/systemd/unit.h"
 
 enum { NAMES_MAX = 50000 }; /* of one folder */
@@ -43,12 +44,12 @@ static uint64_t stamp_all(const char *root, const char *const *paths, int depth)
 
 uint64_t cron_scan_stamp(const char *root)
 {
-    static const char *const files[] = {"/etc/crontab",      "/etc/anacrontab",      "/etc/passwd",
-                                        "/etc/localtime",    "/etc/timezone",        "/etc/environment",
-                                        "/usr/sbin/cron",    "/usr/sbin/crond",      "/usr/bin/crond",
-                                        "/usr/sbin/anacron", "/var/lib/dpkg/status", NULL};
+    static const char *const files[] = {
+        "/etc/crontab",         "/etc/anacrontab",   "/etc/passwd",         "/etc/localtime",       "/etc/timezone",
+        "/etc/environment",     "/usr/sbin/cron",    "/usr/sbin/crond",     "/usr/bin/crond",       "/usr/sbin/anacron",
+        "/var/lib/dpkg/status", "/etc/default/cron", "/etc/default/cronie", "/etc/sysconfig/crond", NULL};
     /* Packages replace their units by rename, which changes the folder. People edit these in place. */
     static const char *const edited[] = {"/etc/systemd/system", "/run/systemd/system", "/etc/cron.d", NULL};
     return stamp_all(root, files, 0) + stamp_all(root, cron_spools, 1) + stamp_all(root, cron_script_folders, 1) +
-           stamp_all(root, unit_folders, 0) + stamp_all(root, edited, 2);
+           stamp_all(root, unit_folders, 0) + stamp_all(root, edited, 2) + (uint64_t)cron_daemon_pid(root);
 }

@@ -9,6 +9,7 @@
 #include "lib/base/fd.h"
 #include "lib/base/zoneinfo.h"
 #include "lib/crontab/crontab_internal.h"
+#include "lib/crontab/daemon.h"
 
 /* --- files --- */
 
@@ -127,6 +128,25 @@ static bool is_zone_of_cron(const char *root, const char *name)
     return is_right;
 }
 
+/* The forms of TZ are those of the C library. A rule such as "JST-9" has no name. */
+static void take_zone(const char *text, struct cron_system *system)
+{
+    struct buffer data;
+    struct error ignored;
+    text = text != NULL ? text + (*text == ':') : NULL;
+    if (text == NULL || strcmp(text, "/etc/localtime") == 0) {
+        strcpy(system->zone, system->machine_zone);
+        return;
+    }
+    const char *folder = strstr(text, "/zoneinfo/");
+    const char *name = *text == '\0' ? "UTC" : folder != NULL ? folder + strlen("/zoneinfo/") : text;
+    buffer_init(&data, CRON_FILE_SIZE_MAX);
+    if (strlen(name) <= CRON_ZONE_MAX && utf8_valid(name, strlen(name), NULL) &&
+        (strcmp(name, "UTC") == 0 || zoneinfo_load(NULL, name, &data, &ignored) == STATUS_OK))
+        strcpy(system->zone, name);
+    buffer_deinit(&data);
+}
+
 /* --- the program --- */
 
 /* The builds of cronie differ in spool and PATH, and no option prints them. */
@@ -138,33 +158,50 @@ static void take_cronie(const struct cron_file *program, struct cron_system *sys
         spool++;
     system->flavour = CRON_FLAVOUR_CRONIE;
     system->spool = *spool;
+    system->expands_addresses = has_text(program, "could not be expanded") || has_text(program, "expansion failed");
     if (has_text(program, longer))
         strcpy(system->default_path, longer);
 }
 
-static void find_program(struct cron_system *system)
+static void take_program(const struct cron_file *program, struct cron_system *system)
+{
+    if (has_text(program, "CRON_TZ"))
+        take_cronie(program, system);
+    system->is_installed =
+        system->flavour == CRON_FLAVOUR_CRONIE || has_text(program, "this crontab file will be ignored");
+}
+
+/* The running one counts: the machine may have both kinds, or a newer version on its disk. */
+static void find_program(pid_t pid, struct cron_system *system)
 {
     static const char *const programs[] = {"/usr/sbin/cron", "/usr/sbin/crond", "/usr/bin/crond"};
+    char running[32];
+    struct cron_file file = {.note = CRON_NOTE_UNREADABLE};
+    struct error ignored;
+    (void)snprintf(running, sizeof running, "/proc/%d/exe", (int)pid);
+    buffer_init(&file.text, CRON_FILE_SIZE_MAX);
+    if (pid != 0 && file_read(running, &file.text, &ignored) == STATUS_OK)
+        take_program(&file, system);
+    cron_file_deinit(&file);
     for (size_t i = 0; i < sizeof programs / sizeof *programs && !system->is_installed; i++) {
-        struct cron_file file;
-        struct error ignored;
-        if (cron_file_read(system->root, programs[i], &file, &ignored) == STATUS_OK) {
-            if (has_text(&file, "CRON_TZ"))
-                take_cronie(&file, system);
-            system->is_installed =
-                system->flavour == CRON_FLAVOUR_CRONIE || has_text(&file, "this crontab file will be ignored");
-        }
+        if (cron_file_read(system->root, programs[i], &file, &ignored) == STATUS_OK)
+            take_program(&file, system);
         cron_file_deinit(&file);
     }
     system->is_installed |= *system->root != '\0';
 }
 
-static void take_environment(struct cron_system *system)
+/* With -P, as on Ubuntu, cron sets no PATH. That of PAM counts under Debian's cron, and otherwise cron's own. */
+static void inherit_path(const char *own, struct cron_system *system)
 {
     struct cron_file file;
     struct error ignored;
     struct bytes line;
     strcpy(system->default_path, "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin"); /* of systemd */
+    if (own != NULL && strlen(own) < sizeof system->default_path)
+        strcpy(system->default_path, own);
+    if (system->flavour == CRON_FLAVOUR_CRONIE)
+        return;
     const bool is_read = cron_file_read(system->root, "/etc/environment", &file, &ignored) == STATUS_OK;
     for (size_t at = 0; is_read && cron_next_line(buffer_bytes(&file.text), &at, &line);) {
         struct cron_syntax syntax;
@@ -176,26 +213,33 @@ static void take_environment(struct cron_system *system)
     cron_file_deinit(&file);
 }
 
-/* Ubuntu starts cron with -P: it sets no PATH, so that of PAM or of systemd counts. */
-static void find_inherited_path(struct cron_system *system)
+static void take_options(const struct cron_daemon *daemon, struct cron_system *system)
 {
-    struct cron_file unit;
-    struct error ignored;
-    if (cron_file_read(system->root, "/lib/systemd/system/cron.service", &unit, &ignored) == STATUS_OK &&
-        has_text(&unit, "/cron -f -P"))
-        take_environment(system);
-    cron_file_deinit(&unit);
+    const bool is_cronie = system->flavour == CRON_FLAVOUR_CRONIE;
+    const char *delay = cron_daemon_variable(daemon, "RANDOM_DELAY");
+    if (cron_daemon_option(daemon, 'P') != NULL)
+        inherit_path(cron_daemon_variable(daemon, "PATH"), system);
+    system->has_lsb_names = !is_cronie && cron_daemon_option(daemon, 'l') != NULL;
+    system->permits_any_file = is_cronie && cron_daemon_option(daemon, 'p') != NULL;
+    system->is_clustered = is_cronie && cron_daemon_option(daemon, 'c') != NULL;
+    system->has_random_delay = is_cronie && delay != NULL && delay[strspn(delay, "0")] != '\0';
 }
 
 void cron_system_read(const char *root, struct cron_system *ret)
 {
+    struct cron_daemon daemon;
     *ret = (struct cron_system){
         .root = root, .flavour = CRON_FLAVOUR_DEBIAN, .spool = cron_spools[0], .default_path = "/usr/bin:/bin"};
-    if (!cron_machine_zone(root, ret->zone, sizeof ret->zone) || !utf8_valid(ret->zone, strlen(ret->zone), NULL) ||
-        !is_zone_of_cron(root, ret->zone))
-        ret->zone[0] = '\0';
-    find_program(ret);
-    find_inherited_path(ret);
+    char *zone = ret->machine_zone;
+    if (!cron_machine_zone(root, zone, sizeof ret->machine_zone) || !utf8_valid(zone, strlen(zone), NULL) ||
+        !is_zone_of_cron(root, zone))
+        zone[0] = '\0';
+    cron_daemon_read(root, &daemon);
+    ret->is_running = daemon.pid != 0 || *root != '\0';
+    find_program(daemon.pid, ret);
+    take_zone(cron_daemon_variable(&daemon, "TZ"), ret);
+    take_options(&daemon, ret);
+    cron_daemon_deinit(&daemon);
 }
 
 bool cron_system_has_user(const struct cron_system *system, const char *name, uid_t *ret_uid)

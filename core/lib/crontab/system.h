@@ -16,10 +16,17 @@ struct cron_system {
      * its files may belong to the caller in place of any user, and users are those of its etc/passwd, if it has one. */
     const char *root;
     bool is_installed;
+    bool is_running; /* true with a root */
     enum cron_flavour flavour;
-    const char *spool;            /* the folder of users' crontabs that this cron reads */
-    char zone[CRON_ZONE_MAX + 1]; /* "": no name is known to have the rules that cron uses */
+    const char *spool;                    /* the folder of users' crontabs that this cron reads */
+    char zone[CRON_ZONE_MAX + 1];         /* "": no name is known to have the rules that cron uses */
+    char machine_zone[CRON_ZONE_MAX + 1]; /* likewise of other programs, which lack cron's TZ */
     char default_path[CRON_DEFAULT_PATH_SIZE];
+    /* From its version, arguments and environment (lib/crontab/daemon.h): */
+    bool has_lsb_names;    /* Debian's -l */
+    bool permits_any_file; /* cronie's -p */
+    bool is_clustered;     /* cronie's -c */
+    bool has_random_delay, expands_addresses;
 };
 void cron_system_read(const char *root, struct cron_system *ret);
 

@@ -23,7 +23,7 @@ struct table {
     size_t variables_size; /* of names and values, as last settled */
     size_t spent;          /* its sum over the entries so far */
     /* What follows from the variables; made for the first entry after a change. */
-    bool is_settled;
+    bool is_settled, has_random_delay;
     struct buffer environment;
     const char *zone;
     enum cron_obstacle obstacle;
@@ -95,8 +95,8 @@ static enum cron_obstacle judge_variable(struct table *table, const struct varia
         return CRON_OBSTACLE_BYTES;
     if (is_reserved(name) || ((strcmp(name, "SHELL") == 0 || strcmp(name, "HOME") == 0) && *masked != '/'))
         return CRON_OBSTACLE_VARIABLE;
-    if (is_cronie && strcmp(name, "RANDOM_DELAY") == 0 && value[strspn(value, "0")] != '\0')
-        return CRON_OBSTACLE_RANDOM;
+    if (is_cronie && strcmp(name, "RANDOM_DELAY") == 0)
+        table->has_random_delay = value[strspn(value, "0")] != '\0';
     if (is_cronie && strcmp(name, "CRON_TZ") == 0 && *value != '\0')
         table->zone = is_known_zone(value) ? value : "";
     return CRON_OBSTACLE_NONE;
@@ -107,6 +107,7 @@ static void settle_variables(struct table *table)
     buffer_clear(&table->environment);
     cron_masks_clear(&table->masks);
     table->zone = table->system->zone;
+    table->has_random_delay = table->system->has_random_delay;
     table->obstacle = table->lacks_variables ? CRON_OBSTACLE_SIZE : CRON_OBSTACLE_NONE;
     table->variables_size = 0;
     for (uint32_t i = 0; i < table->count; i++) {
@@ -143,7 +144,10 @@ static const char *shown(const struct buffer *text, size_t max, struct buffer *o
 static const char *masked(struct table *table, const struct buffer *raw, struct buffer *out)
 {
     buffer_clear(&table->masked);
-    cron_mask_text(&table->masks, cron_text_of(raw), &table->masked);
+    if (raw == &table->raw_input)
+        cron_mask_input(&table->masks, cron_text_of(&table->raw_command), cron_text_of(raw), &table->masked);
+    else
+        cron_mask_text(&table->masks, cron_text_of(raw), &table->masked);
     table->failed |= table->masked.failed != STATUS_OK;
     return shown(&table->masked, TEXT_MAX, out);
 }
@@ -192,6 +196,8 @@ static enum cron_obstacle judge_entry(const struct table *table, const struct cr
         return CRON_OBSTACLE_BYTES;
     if (*syntax->command == '-')
         return CRON_OBSTACLE_OPTION;
+    if (table->has_random_delay)
+        return CRON_OBSTACLE_RANDOM;
     return *table->zone == '\0' ? CRON_OBSTACLE_ZONE : table->obstacle;
 }
 
@@ -228,13 +234,29 @@ static void fill_line(struct table *table, const struct cron_syntax *syntax, str
         table->failed |= used[i]->failed != STATUS_OK;
 }
 
+/* A second table gets the same variables, and masks only what a visitor asks for. */
+struct cron_old_reading {
+    struct table table;
+    const struct cron_syntax *syntax;
+};
+
+struct cron_line cron_line_with_old_masks(const struct cron_line *line)
+{
+    struct cron_line old = *line;
+    fill_line(&line->old->table, line->old->syntax, &old);
+    old.obstacle = line->obstacle;
+    return old;
+}
+
 /* True: the line is one for the visitor. */
 static bool take_line(struct table *table, const struct cron_syntax *syntax, bool has_newline, struct cron_line *line)
 {
     const bool is_marked = !id_is_zero(&line->job);
-    if (syntax->kind == CRON_SYNTAX_VARIABLE && !is_marked)
-        set_variable(table, cron_text_of(&syntax->name), cron_text_of(&syntax->value),
+    struct table *const both[] = {table, &line->old->table};
+    for (size_t i = 0; i < 2 && syntax->kind == CRON_SYNTAX_VARIABLE && !is_marked; i++)
+        set_variable(both[i], cron_text_of(&syntax->name), cron_text_of(&syntax->value),
                      syntax->obstacle != CRON_OBSTACLE_NONE);
+    line->old->syntax = syntax;
     line->is_refused = syntax->kind == CRON_SYNTAX_REFUSED && !is_marked;
     if (syntax->kind != CRON_SYNTAX_ENTRY)
         return line->is_refused;
@@ -244,14 +266,14 @@ static bool take_line(struct table *table, const struct cron_syntax *syntax, boo
     return !table->failed;
 }
 
-static void read_lines(struct table *table, const char *owner, struct bytes text,
+static void read_lines(struct table *table, struct cron_old_reading *old, const char *owner, struct bytes text,
                        bool (*visit)(void *arg, const struct cron_line *line), void *arg)
 {
     struct bytes bytes;
     bool goes_on = true;
     uint32_t number = 0;
     for (size_t at = 0; goes_on && !table->failed && cron_next_line(text, &at, &bytes);) {
-        struct cron_line line = {.number = ++number, .begin = at - 1 - bytes.size, .end = at - 1};
+        struct cron_line line = {.number = ++number, .begin = at - 1 - bytes.size, .end = at - 1, .old = old};
         struct cron_syntax syntax;
         if (cron_marker_parse(bytes, &line.job))
             bytes = (struct bytes){(const char *)bytes.data + CRON_MARKER_SIZE, bytes.size - CRON_MARKER_SIZE};
@@ -263,25 +285,45 @@ static void read_lines(struct table *table, const char *owner, struct bytes text
     }
 }
 
-enum status cron_table_read(const struct cron_system *system, const char *path, struct bytes text,
-                            bool (*visit)(void *arg, const struct cron_line *line), void *arg)
+#define TEXTS_OF(table)                                                                                                \
+    {                                                                                                                  \
+        &(table)->environment, &(table)->raw_command, &(table)->raw_input, &(table)->masked, &(table)->written,        \
+            &(table)->user, &(table)->command, &(table)->input, &(table)->encoded                                      \
+    }
+
+static void table_init(struct table *table, const struct cron_system *system)
 {
-    struct table table = {.system = system};
-    struct buffer *const texts[] = {&table.environment, &table.raw_command, &table.raw_input,
-                                    &table.masked,      &table.written,     &table.user,
-                                    &table.command,     &table.input,       &table.encoded};
+    *table = (struct table){.system = system};
+    struct buffer *const texts[] = TEXTS_OF(table);
     for (size_t i = 0; i < sizeof texts / sizeof *texts; i++)
         buffer_init(texts[i], TEXT_MAX);
-    cron_masks_init(&table.masks);
-    set_variable(&table, "PATH", system->default_path, false);
-    read_lines(&table, cron_path_owner(path), text, visit, arg);
-    for (uint32_t i = 0; i < table.count; i++)
-        free_variable(&table.variables[i]);
+    cron_masks_init(&table->masks);
+    set_variable(table, "PATH", system->default_path, false);
+}
+
+static void table_deinit(struct table *table)
+{
+    struct buffer *const texts[] = TEXTS_OF(table);
+    for (uint32_t i = 0; i < table->count; i++)
+        free_variable(&table->variables[i]);
     for (size_t i = 0; i < sizeof texts / sizeof *texts; i++) {
         if (texts[i]->data != NULL)
             explicit_bzero(texts[i]->data, texts[i]->capacity);
         buffer_deinit(texts[i]);
     }
-    cron_masks_deinit(&table.masks);
-    return table.failed ? STATUS_NO_MEMORY : STATUS_OK;
+    cron_masks_deinit(&table->masks);
+}
+
+enum status cron_table_read(const struct cron_system *system, const char *path, struct bytes text,
+                            bool (*visit)(void *arg, const struct cron_line *line), void *arg)
+{
+    struct table table;
+    struct cron_old_reading old;
+    table_init(&table, system);
+    table_init(&old.table, system);
+    old.table.masks.is_old = true;
+    read_lines(&table, &old, cron_path_owner(path), text, visit, arg);
+    table_deinit(&table);
+    table_deinit(&old.table);
+    return table.failed || old.table.failed ? STATUS_NO_MEMORY : STATUS_OK;
 }

@@ -17,6 +17,11 @@ void cron_marker_format(const struct id *job, char out[CRON_MARKER_SIZE + 1]);
 bool cron_marker_parse(struct bytes text, struct id *ret_job);
 /* An HMAC of the file without the markers at the beginning of its lines. */
 void cron_table_digest(struct bytes text, const uint8_t key[CRON_KEY_SIZE], uint8_t out[CRON_DIGEST_SIZE]);
+/* Changes the digest while cron is stopped, and back. So an order tells the host whether its preview knew that. */
+static inline void cron_digest_toggle_stopped(uint8_t digest[CRON_DIGEST_SIZE])
+{
+    digest[0] ^= 1;
+}
 
 /* A line that is neither empty, a comment nor a valid variable. Pointers are valid during the call of the visitor. */
 struct cron_line {
@@ -30,7 +35,10 @@ struct cron_line {
     struct bytes encoded;
     struct cron_entry entry;
     const struct cron_masks *masks;
+    struct cron_old_reading *old; /* private */
 };
+/* The same line with the masks of 0.3.0. Only during the call of the visitor, and not for a refused line. */
+struct cron_line cron_line_with_old_masks(const struct cron_line *line);
 
 /* Calls `visit` for each such line, until it returns false. `path` tells whether the lines name users. Fails only with
  * NO_MEMORY. */

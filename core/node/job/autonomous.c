@@ -5,6 +5,7 @@
 #include "lib/base/json_get.h"
 #include "node/job/hosts.h"
 #include "state/hosts/match.h"
+#include "state/level.h"
 #include "state/rows/members.h"
 
 #define USE_RELEASE "chronosctl cron release gives its line back to cron"
@@ -82,19 +83,29 @@ static void check_references(const struct fields *document, struct job_document 
         job_warnings_add(&job->warnings, "/config", "%s", text);
 }
 
-static void check_adopted(const struct fields *document, const char *entry, const struct job_spec *spec)
+/* Of `cron adopt --once`. An edit cannot change that. */
+static bool runs_once(const cJSON *stored, const struct job_rules *rules)
+{
+    if (json_get(stored, "name") != NULL)
+        return !json_has_true(stored, "autonomous");
+    return !rules->is_autonomous && !rules->on_all_hosts && texts_equal(rules->hosts, texts_one("*"));
+}
+
+static void check_adopted(const struct fields *document, const char *entry, bool is_once, const struct job_spec *spec)
 {
     const struct job_rules *rules = &spec->rules;
     struct id id;
     if (!id_parse("cron_", entry, strlen(entry), &id))
         field_refuse(document, "cron_entry", "must be an id from chronosctl cron list");
-    else if (!rules->is_autonomous)
-        field_refuse(document, "autonomous", "an adopted job is always autonomous; " USE_RELEASE);
-    else if (!texts_equal(rules->hosts, texts_one("*")) || !rules->on_all_hosts || spec->node_tag_count > 0 ||
-             rules->hosts_for.size > 0)
+    else if ((rules->is_autonomous != 0) == is_once)
+        field_refuse(document, "autonomous", "%s; " USE_RELEASE,
+                     is_once ? "a job of cron adopt --once needs the cluster" : "an adopted job is always autonomous");
+    else if (!texts_equal(rules->hosts, texts_one("*")) || (rules->on_all_hosts != 0) == is_once ||
+             spec->node_tag_count > 0 || rules->hosts_for.size > 0)
         field_refuse(document, "placement",
-                     "an adopted job has {\"hosts\": [\"*\"], \"all\": true}, and runs where its line was adopted; "
-                     "chronosctl cron adopt and cron release change its hosts");
+                     "an adopted job has {\"hosts\": [\"*\"]%s}, and runs where its line was adopted; "
+                     "chronosctl cron adopt and cron release change its hosts",
+                     is_once ? "" : ", \"all\": true");
 }
 
 /* False: the edit is refused. */
@@ -112,7 +123,7 @@ static bool keeps_entry(const struct fields *document, const char *entry, const 
 }
 
 void autonomous_read(const struct fields *document, const cJSON *stored, const struct schedule *schedule,
-                     struct job_document *job, struct json_writer *out)
+                     uint32_t level, struct job_document *job, struct json_writer *out)
 {
     struct job_rules *rules = &job->spec.rules;
     const char *entry = field_string(document, "cron_entry", NULL);
@@ -121,21 +132,25 @@ void autonomous_read(const struct fields *document, const cJSON *stored, const s
     if (!keeps_entry(document, entry, stored))
         return;
     if (entry != NULL)
-        check_adopted(document, entry, &job->spec);
+        check_adopted(document, entry, runs_once(stored, rules), &job->spec);
     else
         check_references(document, job);
     if (document->errors->count == errors && !rules->is_autonomous && schedule != NULL && schedule_has_reboot(schedule))
         field_refuse(document, "schedule", "@reboot needs a job on hosts with autonomous: true");
-    if (document->errors->count > errors || !rules->is_autonomous)
+    if (document->errors->count == errors && entry != NULL && !rules->is_autonomous && level < LEVEL_POLICY)
+        field_refuse(document, "autonomous", "an adopted job without it " JOB_NEEDS_LEVEL_4);
+    if (document->errors->count > errors || (!rules->is_autonomous && entry == NULL))
         return;
     if (field_get(document, "ping") != NULL) {
         field_refuse(document, "autonomous", "cannot be combined with \"ping\": the work runs elsewhere");
         return;
     }
-    check_placement(document, rules);
-    if (job_has_hosts(document->object))
-        check_needs_of_cluster(document, rules);
-    json_member_bool(out, "autonomous", true);
+    if (rules->is_autonomous) {
+        check_placement(document, rules);
+        if (job_has_hosts(document->object))
+            check_needs_of_cluster(document, rules);
+        json_member_bool(out, "autonomous", true);
+    }
     if (entry != NULL) {
         rules->cron_entry = texts_one(entry);
         json_member_string(out, "cron_entry", entry);

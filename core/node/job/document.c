@@ -671,7 +671,7 @@ static void parse(struct parsing *p)
     hosts_read_rollout(&p->fields, p->job, &p->out);
     rules_read(&p->fields, p->stored, p->defaults, p->job, &p->out);
     deadline_read(&p->fields, &p->job->spec.rules, &p->out);
-    autonomous_read(&p->fields, p->stored, p->schedule, p->job, &p->out);
+    autonomous_read(&p->fields, p->stored, p->schedule, p->defaults->feature_level, p->job, &p->out);
     read_every_run_counts(p);
     p->no_memory |= !pipeline_read(&p->fields, p->schedule, p->defaults->feature_level, p->job, &p->out);
     expect_read(&p->fields, &p->job->spec, &p->out);

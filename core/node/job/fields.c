@@ -193,6 +193,10 @@ const struct job_field job_fields[] = {
      FLAG("skip-exit-code", "N", "exit code that is a success, and skips the jobs after this one; repeatable"),
      .flag.is_repeatable = true,
      .help = "With one of these exit codes the run succeeds, and the jobs after it are skipped as planned."},
+    {.name = "guarded", OWN("true or false"), .level = 4, .standard = "false",
+     FLAG("guarded", NULL, "exit code 1 without output means that there was nothing to do; =false ends that"),
+     .help = "`true`: exit code 1 without any output counts as one of `skip_exit_codes`. It suits a command that begins "
+             "with a test or `flock -n`, or ends with `grep`."},
     {.name = "approval", OWN("`true` or map"), .level = 3,
      FLAG("approval", NULL, "each run waits until a person approves it; =false ends that"),
      .help = "Each run waits until a person [approves](approval.md) it."},

@@ -63,7 +63,7 @@ static void drop_replaced_executor(const struct plugin_registry *registry, const
 static void drop_other_kind(const struct plugin_registry *registry, cJSON *base, const cJSON *patch)
 {
     static const char *const of_executors[] = {"executor", "config",       "placement",       "rollout", "autonomous",
-                                               "locks",    "retry_policy", "skip_exit_codes", "expect"};
+                                               "locks",    "retry_policy", "skip_exit_codes", "expect",  "guarded"};
     const cJSON *member;
     bool names_executor = json_get_given(patch, "executor") != NULL;
     if (json_get_given(patch, "ping") != NULL)

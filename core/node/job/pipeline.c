@@ -224,12 +224,26 @@ static void check_combinations(const struct fields *document, struct job_documen
 }
 
 /* Third-party executors may have exit codes. */
-static void check_exit_codes(const struct fields *document, const struct job_document *job)
+static void need_exit_codes(const struct fields *document, const char *key, const struct job_document *job)
 {
     static const char *const without[] = {"http", "sql", "mqtt", "smtp"};
-    for (size_t i = 0; job->values.exit_codes.size > 0 && i < sizeof without / sizeof *without; i++)
+    for (size_t i = 0; i < sizeof without / sizeof *without; i++)
         if (strcmp(job->spec.executor, without[i]) == 0)
-            field_refuse(document, "skip_exit_codes", "the executor \"%s\" has no exit codes", without[i]);
+            field_refuse(document, key, "the executor \"%s\" has no exit codes", without[i]);
+}
+
+static void read_guarded(const struct fields *document, uint32_t level, const struct job_document *job,
+                         struct json_writer *out)
+{
+    if (!field_bool(document, "guarded", false))
+        return;
+    if (level < LEVEL_POLICY)
+        field_refuse(document, "guarded", JOB_NEEDS_LEVEL_4);
+    else if (job->spec.rules.ping_grace_ms > 0)
+        field_refuse(document, "guarded", "cannot be combined with \"ping\": the work runs elsewhere");
+    else
+        need_exit_codes(document, "guarded", job);
+    json_member_bool(out, "guarded", true);
 }
 
 static void check_changing(const struct fields *document)
@@ -249,7 +263,9 @@ bool pipeline_read(const struct fields *document, const struct schedule *schedul
     buffer_init(&job->values.exit_codes, EXIT_CODE_MAX);
     const bool done = read_params(document, schedule, level, job, out) && read_outputs(document, level, job, out);
     read_exit_codes(document, job, out);
-    check_exit_codes(document, job);
+    if (job->values.exit_codes.size > 0)
+        need_exit_codes(document, "skip_exit_codes", job);
+    read_guarded(document, level, job, out);
     read_approval(document, &job->spec, out);
     read_calls(document, level, &job->spec, out);
     rules->params = buffer_bytes(&job->values.defaults);

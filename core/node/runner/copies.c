@@ -109,6 +109,7 @@ static enum status parts_read(struct runner *runner, struct state_view *view, ui
         return status;
     /* A host with a spread, a slow clock or no link has the last due time still before it. */
     spec->enabled |= row.disabled_reason == DISABLED_ENDED;
+    spec->enabled &= !job_runs_once(&spec->rules); /* so no agent decides a due time, whatever its version */
     ret->copy.updated_ms = row.updated_ms;
     ret->copy.pauses = buffer_bytes(&ret->pauses);
     return runner_find_team(runner, ret->job, &ret->team, err);

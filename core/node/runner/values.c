@@ -38,6 +38,7 @@ enum status values_read_job(struct job *job, struct bytes document, struct error
         put_u8(&job->skip_exit_codes, (uint8_t)item->valueint);
     buffer_init(&job->expect, RUN_VALUES_MAX);
     expectation_encode(json_get(job->document, "expect"), &job->expect);
+    job->is_guarded = json_has_true(job->document, "guarded");
     job->has_references = value_reference_is_in(document);
     if (job->outputs.failed != STATUS_OK || job->skip_exit_codes.failed != STATUS_OK || job->expect.failed != STATUS_OK)
         return error_no_memory(err);
@@ -206,7 +207,7 @@ static enum status follow_references(const struct state *state, const struct job
 static enum status encode(const struct run_values *values, enum status used, struct buffer *out, struct error *err)
 {
     if (values->params.size + values->declared.size + values->skip_exit_codes.size + values->expect.size > 0 ||
-        values->are_references_live)
+        values->are_references_live || values->is_guarded)
         run_values_encode(values, out);
     if (used == STATUS_TOO_LARGE || out->failed == STATUS_TOO_LARGE)
         return error_set(err, STATUS_TOO_LARGE,
@@ -239,7 +240,8 @@ enum status values_take(const struct state *state, const struct job *job, const 
     struct run_values values = {.params = run->extras.params,
                                 .declared = buffer_bytes(&job->outputs),
                                 .skip_exit_codes = buffer_bytes(&job->skip_exit_codes),
-                                .expect = buffer_bytes(&job->expect)};
+                                .expect = buffer_bytes(&job->expect),
+                                .is_guarded = job->is_guarded};
     enum status status = run->trigger == TRIGGER_CALL ? check_declared(job->params, values.params, err) : STATUS_OK;
     buffer_init(out, RUN_VALUES_MAX);
     buffer_init(&t.used, RUN_VALUES_MAX);

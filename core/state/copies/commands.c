@@ -6,7 +6,7 @@
 /* Tags are in the log: append only. */
 static const struct member_field adoption_fields[] = {
     ID(1, copy_adoption, job),           INT(2, copy_adoption, host),        STRING(3, copy_adoption, source.path),
-    ID(4, copy_adoption, source.digest), INT(5, copy_adoption, source.line),
+    ID(4, copy_adoption, source.digest), INT(5, copy_adoption, source.line), INT(6, copy_adoption, is_last),
 };
 static const struct member_field drop_fields[] = {
     ID(1, copy_drop, job),
@@ -118,7 +118,9 @@ void job_delete_keep_lines(struct buffer *command)
 bool job_may_be_autonomous(const struct job_spec *spec)
 {
     const struct job_rules *rules = &spec->rules;
-    if (rules->cron_entry.size > 0 && (!rules->is_autonomous || !rules->on_all_hosts))
+    if (job_runs_once(rules))
+        return job_runs_on_hosts(rules) && !rules->on_all_hosts && job_named_host(rules) == NULL;
+    if (rules->cron_entry.size > 0 && !rules->on_all_hosts)
         return false;
     if (!rules->is_autonomous)
         return true;

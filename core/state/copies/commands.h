@@ -17,6 +17,7 @@ struct copy_adoption {
     struct id job;
     int64_t host;
     struct copy_source source;
+    int64_t is_last; /* level 4, of a job that runs once: 1: it becomes job_copies.last_host, if there is none */
 };
 void copy_adopt_encode(const struct copy_adoption *items, uint32_t count, struct buffer *out);
 

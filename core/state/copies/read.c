@@ -85,6 +85,13 @@ enum status state_has_tombstone(struct state_view *view, const uint8_t key[HOST_
 
 /* --- orders --- */
 
+static bool must_wait(const struct copy_row *copy, const struct job_copies *all, const struct job_spec *spec)
+{
+    if (all->handover_ms == 0)
+        return false;
+    return !job_runs_once(&spec->rules) || (copy->host == all->last_host && !all->is_last_ordered);
+}
+
 /* A step may not have reached the row yet: an agent never gets a version that is not meant for its host. */
 static enum status may_send(struct state_view *view, const struct copy_row *copy, const struct job_copies *all,
                             bool *ret, struct error *err)
@@ -93,13 +100,14 @@ static enum status may_send(struct state_view *view, const struct copy_row *copy
     struct job_spec spec;
     struct buffer kept;
     *ret = false;
-    if (all->serial == 0 || all->handover_ms != 0 || copy->epoch < all->dropped_epoch)
+    if (all->serial == 0 || copy->epoch < all->dropped_epoch)
         return STATUS_OK;
     buffer_init(&kept, ENTRY_SIZE_MAX);
     enum status status = row_load(view, KEY(&hosts_table, copy->host), &kept, &host, err);
     if (!status)
         status = state_get_spec(view, (uint64_t)all->serial, &spec, err);
-    *ret = !status && spec.rules.is_autonomous && host_matches(&host, &spec);
+    *ret = !status && (spec.rules.is_autonomous || job_runs_once(&spec.rules)) && host_matches(&host, &spec) &&
+           !must_wait(copy, all, &spec);
     buffer_deinit(&kept);
     return or_absent(status);
 }

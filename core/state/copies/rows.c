@@ -52,6 +52,8 @@ static const struct member_field job_fields[] = {
     INT(29, job_copies, keeps_line),
     INT(30, job_copies, is_forcing),
     INT(31, job_copies, is_released),
+    INT(40, job_copies, last_host),
+    INT(41, job_copies, is_last_ordered),
 };
 static const struct member_field census_fields[] = {
     COUNTS(copy_census),
@@ -115,6 +117,13 @@ bool copy_covers(const struct copy_row *copy, int64_t due_ms)
         return false;
     const bool has_ended = copy->stage == COPY_DROPPED || copy->stage == COPY_STOOD_DOWN || copy->is_forced;
     return !has_ended || due_ms <= copy->last_due_ms;
+}
+
+/* During a release, the line stays a comment until the agent may change the file. */
+bool copy_holds_line(const struct copy_row *copy)
+{
+    return copy->held.version != 0 &&
+           (copy->stage == COPY_ACTIVE || copy->stage == COPY_NEWER || copy->stage == COPY_DROPPING);
 }
 
 bool copy_takes_triggers(const struct copy_row *copy)

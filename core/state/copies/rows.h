@@ -63,6 +63,7 @@ struct copy_row {
 bool copy_is_live(const struct copy_row *copy);                /* the agent has it, or may have or get it */
 bool copy_covers(const struct copy_row *copy, int64_t due_ms); /* the agent decides that time, or may have */
 bool copy_may_report(const struct copy_row *copy);             /* false if only the agent says that it has the job */
+bool copy_holds_line(const struct copy_row *copy);             /* its host can take a run of a job that runs once */
 bool copy_takes_triggers(const struct copy_row *copy);         /* of an adopted job: the line is a comment there */
 
 /* The job of an UNKNOWN or NEWER copy, for its import. It is deleted when the copy changes. */
@@ -70,6 +71,12 @@ struct copy_document {
     int64_t anchor_ms, enabled;
     struct bytes document; /* as in struct job_row; borrowed. An agent wrote it, so check it as a user's */
 };
+
+/* A job of `cron adopt --once`. The cluster decides its due times, and its copies only hold the lines. */
+static inline bool job_runs_once(const struct job_rules *rules)
+{
+    return rules->cron_entry.size > 0 && !rules->is_autonomous;
+}
 
 /* What the copies of one job share. */
 struct job_copies {
@@ -85,6 +92,9 @@ struct job_copies {
     int64_t keeps_line;     /* how */
     int64_t is_forcing;     /* 1: the present walk sets is_forced */
     int64_t is_released;    /* 1: the job is deleted with its last copy */
+    /* Level 4, during the handover from cron to a job that runs once: */
+    int64_t last_host;       /* it keeps its line until all others are marked; 0: not named yet */
+    int64_t is_last_ordered; /* 1: they are */
 };
 
 /* Counts over all copies. */

@@ -54,6 +54,7 @@ enum rule {
     /* No problems: a job's newest result decides its health (state/health/apply/old_health.h). A run on all hosts or
      * nodes that some of them missed is a success in its round. */
     RULE_PROBLEMS = 4,
+    RULE_ADOPT_ONCE = 4,         /* each adopted job is autonomous */
     RULE_CLEANUPS = 4,           /* no `on: always`, so a second cancel of a round does nothing */
     RULE_OUTPUTS_OF_FAILURE = 4, /* only a success has outputs */
     /* `concurrency` also drops and replaces runs with other values, and a trigger beside a run on all hosts. */

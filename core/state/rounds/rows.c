@@ -186,7 +186,7 @@ const char *step_end_words(const struct step_end *end)
                                                        [RUN_LOST] = "was lost",
                                                        [RUN_SKIPPED] = "was skipped"};
     if (end->reason == REASON_SKIPS_REST)
-        return "ended with one of its skip_exit_codes";
+        return "had nothing to do (skip_exit_codes, guarded)";
     if (end->reason == REASON_ROUND_CANCELLED)
         return ends[RUN_CANCELLED];
     if (end->status == RUN_SKIPPED && end->reason == REASON_DISABLED)

@@ -97,7 +97,7 @@ enum {
     X(APPROVAL, "approval", "The run waits until a person approves or refuses it.")                                    \
     X(REFUSED, "refused", "A person refused the run.")                                                                 \
     X(APPROVAL_TIMEOUT, "approval_timeout", "Nobody approved the run within approval.timeout.")                        \
-    X(SKIPS_REST, "skips_rest", "The exit code is one of skip_exit_codes, so the jobs below get no run.")              \
+    X(SKIPS_REST, "skips_rest", "The run had nothing to do (skip_exit_codes, guarded), so the jobs below get no run.") \
     X(ROUND_CANCELLED, "round_cancelled", "A user cancelled the round.")                                               \
     X(MARKED_DONE, "marked_done", "A user marked the step as done.")                                                   \
     X(DETACHED, "detached", "The node of the run went away, and the attempt waits for a node to attach.")              \

@@ -116,7 +116,10 @@ static void find_obstacle(struct scheduler *s, struct job *job, bool is_held, ch
         return;
     }
     if (job->awaits_handover && (is_held || handover_is_late(s))) {
-        (void)snprintf(why, ERROR_TEXT_SIZE, "handover: the hosts that had the job still run it, or have not answered");
+        (void)snprintf(why, ERROR_TEXT_SIZE, "handover: %s",
+                       rules != NULL && rules->cron_entry.size > 0
+                           ? "not all hosts have marked the line; repeat chronosctl cron adopt, or release those hosts"
+                           : "the hosts that had the job still run it, or have not answered");
         return;
     }
     if (has_stuck_run(s, job, why))

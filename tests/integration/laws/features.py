@@ -90,6 +90,7 @@ def draw_parents(random, keys):
 @feature("outputs", 0)
 @feature("env", 0)
 @feature("skip_exit_codes", 0)
+@feature("guarded", 0)
 @feature("approval", 0)
 def judged_by_other_laws(world, job, value):
     return ()

@@ -90,8 +90,13 @@ static bool allows_user(const void *arg, const char *user)
 
 static void scan(void)
 {
-    const struct cron_scan_options options = {
-        .root = root, .allows_adoption = true, .allows_user = allows_user, .arg = &settings.users};
+    const struct cron_scan_options options = {.is_cron_stopped = settings.is_cron_stopped,
+                                              .has_old_masks = adoptions != NULL ? adoptions_has_old_masks : NULL,
+                                              .jobs = adoptions,
+                                              .root = root,
+                                              .allows_adoption = true,
+                                              .allows_user = allows_user,
+                                              .arg = &settings.users};
     buffer_clear(&inventory.bytes);
     assert_int_equal(cron_scan(&options, &inventory.bytes), STATUS_OK);
     inventory.is_known = true;
@@ -490,6 +495,91 @@ static void a_start_gets_the_secrets_of_its_line(void **state)
     assert_int_equal(prepare("{}", due_ms, &start), STATUS_FORBIDDEN);
 }
 
+#define RSYNC(path) "* * * * * root rsync -u h:" path " . && curl -su a:b h --token c\n"
+
+/* The record has the bytes of 0.3.0, which end before `has_old_masks`. */
+static void make_record_old(void)
+{
+    struct buffer file;
+    buffer_init(&file, 4096);
+    assert_int_equal(file_read(at("/adoptions"), &file, &err), STATUS_OK);
+    file.size--;
+    store_le32(file.data + 4, (uint32_t)file.size - 8);
+    store_le32(file.data, crc32c(0, file.data + 4, file.size - 4));
+    assert_int_equal(file_write_atomic(at("/adoptions"), file.data, file.size, 0600, &err), STATUS_OK);
+    buffer_deinit(&file);
+}
+
+static void expect_masks_of_0_3_0(void)
+{
+    static const char secrets[] = "_chronos_cron_0\0s/a\0_chronos_cron_1\0sc",
+                      masked[] = "h:${cron:1} . && curl -su a:b h";
+    struct adopted_start start;
+    assert_int_equal(prepare("{\"a\": \"${cron:2}\"}", INT64_MAX, &start), STATUS_OK);
+    assert_int_equal(start.assignment.variables.size, sizeof secrets);
+    assert_memory_equal(start.assignment.variables.data, secrets, sizeof secrets);
+    adopted_start_deinit(&start);
+    scan();
+    assert_non_null(memmem(inventory.bytes.data, inventory.bytes.size, masked, strlen(masked)));
+}
+
+static void a_line_of_0_3_0_keeps_its_masks(void **state)
+{
+    const struct cron_entry old = {.flavour = CRON_FLAVOUR_DEBIAN,
+                                   .written = "* * * * *",
+                                   .schedules = {"* * * * *"},
+                                   .schedule_count = 1,
+                                   .zone = "UTC",
+                                   .user = "root",
+                                   .command = "rsync -u h:${cron:1} . && curl -su a:b h --token ${cron:2}",
+                                   .input = "",
+                                   .environment = {"PATH=/usr/bin:/bin", sizeof "PATH=/usr/bin:/bin"}};
+    char text[ID_TEXT_SIZE];
+    struct buffer encoded;
+    (void)state;
+    buffer_init(&encoded, 4096);
+    cron_entry_encode(&old, &encoded);
+    const struct id entry = cron_entry_id(buffer_bytes(&encoded));
+    buffer_deinit(&encoded);
+    id_format(CRON_ENTRY_PREFIX, &entry, text);
+    put(TAB, MARK_1 RSYNC("/a"));
+    assert_int_equal(
+        adoptions_order(adoptions, &(struct adoption_order){job_1, {text, strlen(text)}, .path = TAB}, &err),
+        STATUS_OK);
+    expect_masks_of_0_3_0();
+    work_at(0, 20);
+    make_record_old();
+    restart();
+    expect_masks_of_0_3_0();
+    put(TAB, MARK_1 RSYNC("/a") RSYNC("/other"));
+    assert_int_equal(try_start(), STATUS_OK);
+    put(TAB, MARK_1 RSYNC("/a") RSYNC("/a"));
+    assert_int_equal(try_start(), STATUS_CONFLICT);
+}
+
+static void a_release_removes_a_marker_behind_a_comment_sign(void **state)
+{
+    (void)state;
+    adopt_first();
+    put(TAB, HEAD "#" MARK_1 FIRST " # off " MARK_1 FIRST SECOND);
+    adoptions_release(adoptions, &job_1, true);
+    work_at(1, 20);
+    expect_text(HEAD "#" FIRST " # off " FIRST SECOND);
+}
+
+static void a_stopped_cron_needs_a_preview_that_knew_it(void **state)
+{
+    (void)state;
+    settings.is_cron_stopped = true;
+    order(&job_1, 0);
+    work_at(0, 20);
+    expect_stage(&job_1, ADOPTION_FAILED, "cron has stopped");
+    scan();
+    order(&job_1, 0);
+    work_at(1, 20);
+    expect_stage(&job_1, ADOPTION_ACTIVE, "");
+}
+
 static enum status start_with(const char *text)
 {
     struct adopted_start start;
@@ -760,6 +850,9 @@ int main(void)
         CASE(the_file_decides_after_a_crash),
         CASE(the_host_has_the_last_word),
         CASE(no_link_is_followed),
+        CASE(a_line_of_0_3_0_keeps_its_masks),
+        CASE(a_release_removes_a_marker_behind_a_comment_sign),
+        CASE(a_stopped_cron_needs_a_preview_that_knew_it),
         CASE(an_edit_of_the_last_moment_stays),
         CASE(a_failed_write_leaves_the_line_where_it_is),
         CASE(the_records_have_a_limit),

@@ -147,6 +147,43 @@ static void ignored_files_have_their_reason(void **state)
     expect("/ann:1 NONE");
 }
 
+static void an_own_line_in_the_crontab_of_a_package_is_offered(void **state)
+{
+    (void)state;
+    put("/etc/crontab", 0644, "@daily root run-parts /etc/cron.daily\n@daily root own\n");
+    put("/etc/cron.d/a", 0644, "@daily root theirs\n");
+    put("/var/lib/dpkg/status", 0644, "Conffiles:\n /etc/crontab 1\n /etc/cron.d/a 2\n");
+    (void)scan();
+    expect("/etc/crontab:1 PACKAGE");
+    expect("/etc/crontab:2 NONE");
+    expect("/a:1 PACKAGE");
+}
+
+static void the_options_and_variables_of_cron_count(void **state)
+{
+    struct cron_system system;
+    (void)state;
+    put("/etc/cron.d/My_job", 0644, "@daily root a\n");
+    put("/etc/cron.d/example.org-job", 0644, "@daily root b\nRANDOM_DELAY=0\n@daily root c\n");
+    put("/etc/default/cron", 0644, "TZ=\":Asia/Tokyo\"\nEXTRA_OPTS='-L 5 -l'\n");
+    (void)scan();
+    expect("/My_job:1 FILE_NAME");
+    expect("-job:1 NONE");
+    cron_system_read(root, &system);
+    assert_string_equal(system.zone, "Asia/Tokyo");
+    assert_string_equal(system.machine_zone, "UTC");
+    put("/usr/sbin/crond", 0755, "CRON_TZ");
+    put("/etc/systemd/system/crond.service", 0644,
+        "[Service]\nEnvironment=RANDOM_DELAY=9\nExecStart=/usr/sbin/crond -m -p -nc\n");
+    put("/var/spool/cron/ann", 0600, "RANDOM_DELAY=0\n@daily d\n");
+    put("/etc/cron.d/open", 0666, "@daily root e\n");
+    (void)scan();
+    expect("-job:1 RANDOM");
+    expect("-job:3 NONE");
+    expect("/ann:2 CLUSTERED");
+    expect("/open:1 FILE_MODE");
+}
+
 static void odd_files_give_notes(void **state)
 {
     (void)state;
@@ -269,6 +306,8 @@ int main(void)
 #define TEST(name) cmocka_unit_test_setup_teardown(name, set_up, tear_down)
     const struct CMUnitTest tests[] = {TEST(all_sources_are_listed),
                                        TEST(ignored_files_have_their_reason),
+                                       TEST(an_own_line_in_the_crontab_of_a_package_is_offered),
+                                       TEST(the_options_and_variables_of_cron_count),
                                        TEST(odd_files_give_notes),
                                        TEST(a_host_has_at_most_10000_entries),
                                        TEST(no_user_crowds_out_the_others),

@@ -51,6 +51,13 @@ static void usual_secrets_are_masked(void **state)
         {"echo $PW | sudo -S x; echo a | mail b; cat f | gpg --passphrase-fd=0"},
         {"x # ann's password: a b", "x # ann's password: ${cron:1}"},
         {"x a#token b # 2, nightly"},
+        {"curl -fsSu a:b h; curl -sua:c h", "curl -fsSu a:${cron:1} h; curl -sua:${cron:2} h"},
+        {"smbclient -U a%b //h/s; ncftpput -p c h", "smbclient -U a%${cron:1} //h/s; ncftpput -p ${cron:2} h"},
+        {"sendEmail -xp a; influx -t b; tar -xp c", "sendEmail -xp ${cron:1}; influx -t ${cron:2}; tar -xp c"},
+        {"nice -n 5 rsync -avu h:/a b && x-$(date -u +%H:%M) `date -u +%H:%M`"},
+        {"docker run --rm -v $(pwd):/a -u 1:2 image; docker exec --user a:b c"},
+        {"docker run --rm image -u a:b", "docker run --rm image -u a:${cron:1}"},
+        {"date && x /srv/rsync $(date) -u a:b", "date && x /srv/rsync $(date) -u a:${cron:1}"},
         {"echo $${cron:1}", "echo ${cron:1}"},
         {"mkdir -p /x; find /x -print | sort --key=2; ssh -p22 h"},
         {"x --password=$PW --token \"$(cat f)\" --password-file=/f https://h:8080/a@b"},
@@ -180,6 +187,26 @@ static void the_job_does_what_cron_does(void **state)
     expect_job(CRON_FLAVOUR_DEBIAN, "@daily /opt/Back_up.sh\n", "\"name\":\"back-up-");
 }
 
+static void a_password_goes_on_behind_a_percent_sign(void **state)
+{
+    (void)state;
+    expect_job(CRON_FLAVOUR_DEBIAN, "@daily smbclient -U a%b //h/s\n", "\"stdin\":\"${cron:1} //h/s\\n\"");
+}
+
+static void guards_are_recognised(void **state)
+{
+    static const char *const guarded[] = {"[ -e a ] && b",          "test -x a && b",
+                                          "/usr/bin/flock -xn a b", "a 2>&1 | grep -v b >c 2>&1 # d | e",
+                                          "( [[ a ]] && b )",       "a | LC_ALL=C grep b;"};
+    static const char *const plain[] = {"",           "/opt/test",      "flock a b -n", "flock -n -E 0 a b",
+                                        "grep a | b", "a 'b | grep c'", "a # | grep b", "a & &> b"};
+    (void)state;
+    for (size_t i = 0; i < sizeof guarded / sizeof *guarded; i++)
+        assert_true(cron_command_is_guarded(guarded[i]));
+    for (size_t i = 0; i < sizeof plain / sizeof *plain; i++)
+        assert_false(cron_command_is_guarded(plain[i]));
+}
+
 static void other_secrets_give_the_same_job(void **state)
 {
     const struct last a = read_one(CRON_FLAVOUR_DEBIAN, "TOKEN=a\n0 1 * * * mysql -pa\n");
@@ -245,10 +272,15 @@ static void repeated_variables_have_a_limit(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(usual_secrets_are_masked),        cmocka_unit_test(names_have_no_echoed_word_or_comment),
-        cmocka_unit_test(random_files_keep_the_laws),      cmocka_unit_test(the_job_does_what_cron_does),
-        cmocka_unit_test(other_secrets_give_the_same_job), cmocka_unit_test(inexact_lines_have_a_reason),
+        cmocka_unit_test(usual_secrets_are_masked),
+        cmocka_unit_test(names_have_no_echoed_word_or_comment),
+        cmocka_unit_test(random_files_keep_the_laws),
+        cmocka_unit_test(the_job_does_what_cron_does),
+        cmocka_unit_test(other_secrets_give_the_same_job),
+        cmocka_unit_test(inexact_lines_have_a_reason),
         cmocka_unit_test(repeated_variables_have_a_limit),
+        cmocka_unit_test(guards_are_recognised),
+        cmocka_unit_test(a_password_goes_on_behind_a_percent_sign),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -60,7 +60,7 @@ static enum copy_order order(struct world *w, const struct job_spec *spec, uint3
 static enum status adopt(struct world *w, const struct job_spec *spec, uint32_t host)
 {
     struct buffer command = command_buffer();
-    copy_adopt_encode(&(struct copy_adoption){spec->id, host, {.path = "/etc/crontab", .digest = {9}}}, 1, &command);
+    copy_adopt_encode(&(struct copy_adoption){spec->id, host, {.path = "/etc/crontab", .digest = {9}}, 0}, 1, &command);
     return apply_and_pass(w, &command);
 }
 

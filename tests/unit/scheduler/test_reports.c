@@ -98,7 +98,8 @@ static void a_line_that_runs_nowhere_fails_and_one_that_cron_has_back_does_not(v
     struct scene s = scene_begin(*state, spec);
     for (uint32_t host = 1; host <= 2; host++) {
         struct buffer command = command_buffer();
-        copy_adopt_encode(&(struct copy_adoption){s.job, host, {.path = "/etc/crontab", .digest = {9}}}, 1, &command);
+        copy_adopt_encode(&(struct copy_adoption){s.job, host, {.path = "/etc/crontab", .digest = {9}}, 0}, 1,
+                          &command);
         assert_int_equal(world_apply(s.w, &command).status, STATUS_OK);
         set_line(&s, host, COPY_ACTIVE);
     }
@@ -135,7 +136,7 @@ static void a_due_time_during_the_adoption_is_not_missed(void **state)
     struct buffer command = command_buffer();
     spec.rules.cron_entry = TEXTS("entry");
     struct scene s = scene_begin(*state, spec);
-    copy_adopt_encode(&(struct copy_adoption){s.job, 1, {.path = "/etc/crontab", .digest = {9}}}, 1, &command);
+    copy_adopt_encode(&(struct copy_adoption){s.job, 1, {.path = "/etc/crontab", .digest = {9}}, 0}, 1, &command);
     assert_int_equal(world_apply(s.w, &command).status, STATUS_OK);
     pass_to(&s, 1);
     assert_int_equal(troubles_of(s.w, s.serial), 0);

@@ -158,14 +158,30 @@ static void show_left(struct invocation *invocation, const cJSON *plan, const cJ
     buffer_append_char(&invocation->out, '\n');
 }
 
+/* Each machine has such entries from its packages. */
+static bool always_stays(const cJSON *group)
+{
+    return json_has_string(group, "reason", "timer") || json_has_string(group, "reason", "anacron") ||
+           json_has_string(group, "reason", "script") || json_has_string(group, "reason", "package");
+}
+
 static void show_all_left(struct invocation *invocation, const cJSON *plan)
 {
+    const struct arguments *arguments = &invocation->arguments;
+    const bool shows_all =
+        arguments_has(arguments, "wide") || arguments_has(arguments, "search") || arguments->operand_count > 0;
     const char *shown[REASONS_MAX];
-    const cJSON *entry, *group;
+    const cJSON *entry, *group, *counted = NULL;
     size_t count = 0;
+    int64_t staying = 0;
     FOR_EACH_IN(entry, plan, "entries")
         FOR_EACH_IN(group, entry, "groups") {
             size_t i = 0;
+            if (!shows_all && always_stays(group)) {
+                staying += entry != counted;
+                counted = entry;
+                continue;
+            }
             while (i < count && !json_has_string(group, "detail", shown[i]))
                 i++;
             if (!is_left(group) || i < count || count == REASONS_MAX)
@@ -173,6 +189,49 @@ static void show_all_left(struct invocation *invocation, const cJSON *plan)
             shown[count++] = json_get_text(group, "detail");
             show_left(invocation, plan, group);
         }
+    if (staying > 0)
+        cron_say(invocation, CELL_FAINT,
+                 "%" PRId64 " %s: timers, anacron, scripts and lines of packages. --wide lists them.", staying,
+                 cron_plural(staying, "entry always stays", "entries always stay"));
+}
+
+/* Says the sentence after the names of the planned jobs that have this member. Returns their number. */
+static int64_t say_jobs_with(struct invocation *invocation, const cJSON *plan, const char *member, const char *sentence)
+{
+    const cJSON *entry;
+    struct buffer names;
+    int64_t count = 0;
+    buffer_init(&names, OUT_BYTES_MAX);
+    FOR_EACH_IN(entry, plan, "entries") {
+        const cJSON *job = json_get(entry, "job");
+        if (first_ordered(entry) != NULL && json_has_true(job, member) &&
+            (count++ < LEFT_SHOWN_MAX || arguments_has(&invocation->arguments, "wide")))
+            buffer_appendf(&names, "%s%s", names.size > 0 ? ", " : "", json_get_text(job, "name"));
+    }
+    if (count > LEFT_SHOWN_MAX && !arguments_has(&invocation->arguments, "wide"))
+        buffer_appendf(&names, " and %" PRId64 " more", count - LEFT_SHOWN_MAX);
+    if (names.size > 0)
+        cron_say(invocation, CELL_PLAIN, "%s: %s", names.data, sentence);
+    buffer_deinit(&names);
+    return count;
+}
+
+static void say_effects(struct invocation *invocation, const cJSON *plan, const struct tally *tally)
+{
+    const int64_t once = say_jobs_with(invocation, plan, "once",
+                                       "the job runs once, on any of these hosts, and needs the cluster. "
+                                       "It begins when all of them have marked the line.");
+    cron_say(invocation, CELL_PLAIN, "Each line becomes a comment%s. chronosctl cron release undoes it.",
+             once == tally->jobs ? ""
+             : once > 0          ? ", and the hosts run the other jobs, also without the cluster"
+                                 : ", and its host runs the job, also without the cluster");
+    cron_say(invocation, CELL_PLAIN, "systemctl stop cron will not stop these lines; chronosctl job disable does.");
+    (void)say_jobs_with(invocation, plan, "guarded",
+                        "exit code 1 without output is no failure, because the line begins with a test or flock -n, "
+                        "or ends with grep.");
+    cron_say(invocation, CELL_PLAIN,
+             "All who may read jobs will see these commands, with any password that is not masked.");
+    cron_say_hosts_with(invocation, json_get(plan, "entries"), "cron_stopped");
 }
 
 /* What will change comes last, next to the question. */
@@ -191,12 +250,7 @@ static void show_preview(struct invocation *invocation, const cJSON *plan, const
     if (json_has_true(plan, "more"))
         cron_say(invocation, CELL_BUSY, "There are more entries than one call takes; repeat the command afterwards.");
     if (tally->lines > 0)
-        cron_say(invocation, CELL_PLAIN,
-                 "Each line becomes a comment, and its host runs the job, also without the cluster. "
-                 "chronosctl cron release undoes it.");
-    if (tally->lines > 0)
-        cron_say(invocation, CELL_PLAIN,
-                 "All who may read jobs will see these commands, with any password that is not masked.");
+        say_effects(invocation, plan, tally);
     else if (tally->adopted + tally->adopting == 0)
         cron_say(invocation, CELL_PLAIN, "There is nothing to adopt.");
 }
@@ -294,14 +348,20 @@ static int follow_preview(struct invocation *invocation, cJSON *body, cJSON *pre
 
 static int run_cron_adopt(struct invocation *invocation)
 {
-    static const char *const filters[] = {"user", "search"};
+    static const char *const filters[] = {"user", "search"}, *const switches[] = {"force", "once"};
     cJSON *body = NULL, *preview = NULL;
+    if (arguments_switch(&invocation->arguments, "once", false) && invocation->arguments.operand_count == 0)
+        return complain_usage("--once needs an ENTRY, because most lines must run on each host");
     int code = cron_body(invocation, "entries", &body);
     for (size_t i = 0; i < sizeof filters / sizeof *filters && code == EXIT_CODE_OK; i++) {
         const char *text = arguments_text(&invocation->arguments, filters[i]);
         if (text != NULL && cJSON_AddStringToObject(body, filters[i], text) == NULL)
             code = complain_no_memory();
     }
+    for (size_t i = 0; i < sizeof switches / sizeof *switches && code == EXIT_CODE_OK; i++)
+        if (arguments_switch(&invocation->arguments, switches[i], false) &&
+            cJSON_AddTrueToObject(body, switches[i]) == NULL)
+            code = complain_no_memory();
     if (code == EXIT_CODE_OK)
         code = cron_post(invocation, "/api/v1/cron/adopt?dry_run=true", body, &preview);
     if (code == EXIT_CODE_OK)
@@ -314,6 +374,8 @@ static int run_cron_adopt(struct invocation *invocation)
 static const struct flag cron_adopt_flags[] = {
     {"all", 0, FLAG_SWITCH, NULL, "all entries that the other flags select"},
     CRON_FILTER_FLAGS,
+    {"once", 0, FLAG_SWITCH, NULL, "run each ENTRY once, on any of its hosts; this needs the cluster"},
+    {"force", 0, FLAG_SWITCH, NULL, "also adopt on hosts whose cron is not running"},
     CRON_CHANGE_FLAGS,
     END_OF_FLAGS,
 };
@@ -332,5 +394,6 @@ const struct command command_cron_adopt = {
         "\n"
         "Examples:\n"
         "  chronosctl cron adopt --all --dry-run\n"
-        "  chronosctl cron adopt 3f09c2a1 --hosts web-01\n",
+        "  chronosctl cron adopt 3f09c2a1 --hosts web-01\n"
+        "  chronosctl cron adopt 3f09c2a1 --once\n",
 };

@@ -52,6 +52,8 @@ void host_set_add_group(struct host_set *set, const cJSON *group);
 /* Appends "web-[01-20]", or "20 hosts" if the set has fewer than `count` names or they need more than `width` bytes
  * (0: no limit). Escapes nothing. */
 void host_set_append(const struct host_set *set, int64_t count, size_t width, struct buffer *out);
+/* Warns of the groups of these entries or jobs that have the reason and are not blocked. */
+void cron_say_hosts_with(struct invocation *invocation, const cJSON *owners, const char *reason);
 void cell_put_group(struct cell *cell, const cJSON *group); /* its hosts */
 /* The hosts of those groups of the row that `is_wanted` accepts (NULL: all). */
 void cell_put_hosts(struct cell *cell, bool (*is_wanted)(const cJSON *group));

@@ -31,6 +31,9 @@ static void warn_of(struct invocation *invocation, const cJSON *job)
                  "These jobs depend on %s and will stop: %s. It counts as missed until you take it out of their "
                  "depends_on and delete it.",
                  name, dependents);
+    if (json_has_true(job, "once") && !json_has_true(job, "deleted") && dependents == NULL)
+        cron_say(invocation, CELL_BUSY, "%s goes on running on its other hosts, so the command runs more than once.",
+                 name);
     if (cJSON_IsFalse(json_get(job, "enabled")))
         cron_say(invocation, CELL_BUSY, "%s is disabled, but cron will run its line again.", name);
 }
@@ -66,6 +69,7 @@ static void show_preview(struct invocation *invocation, const cJSON *plan)
     cron_say(invocation, CELL_PLAIN, "Cron runs each line as it was written, without later changes of the job.");
     FOR_EACH_IN(job, plan, "jobs")
         warn_of(invocation, job);
+    cron_say_hosts_with(invocation, json_get(plan, "jobs"), "cron_stopped");
 }
 
 static int order(struct invocation *invocation, const cJSON *body, const cJSON *preview)

@@ -126,6 +126,24 @@ void host_set_append(const struct host_set *set, int64_t count, size_t width, st
     buffer_deinit(&folded);
 }
 
+void cron_say_hosts_with(struct invocation *invocation, const cJSON *owners, const char *reason)
+{
+    const cJSON *owner, *group, *found = NULL;
+    struct host_set hosts;
+    struct buffer names;
+    host_set_init(&hosts);
+    buffer_init(&names, OUT_BYTES_MAX);
+    cJSON_ArrayForEach(owner, owners)
+        FOR_EACH_IN(group, owner, "groups")
+            if (json_has_string(group, "reason", reason) && !json_has_string(group, "status", "blocked"))
+                host_set_add_group(&hosts, found = group);
+    host_set_append(&hosts, hosts.known.count, 2 * HOSTS_WIDTH_MAX, &names);
+    if (found != NULL && names.size > 0)
+        cron_say(invocation, CELL_BAD, "Warning: %s: %s.", names.data, json_get_text(found, "detail"));
+    buffer_deinit(&names);
+    host_set_deinit(&hosts);
+}
+
 static void put_set(struct cell *cell, struct host_set *set, int64_t count)
 {
     host_set_append(set, count, cell->is_wide ? 0 : HOSTS_WIDTH_MAX, cell->text);

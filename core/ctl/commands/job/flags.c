@@ -248,6 +248,8 @@ enum status job_flags_document(const struct arguments *arguments, bool had_hosts
         status = put_enabled(arguments, job, err);
     if (status == STATUS_OK)
         status = job_flags_pipeline(arguments, job, err);
+    if (status == STATUS_OK && arguments_has(arguments, "guarded"))
+        status = put(job, "guarded", cJSON_CreateBool(arguments_switch(arguments, "guarded", true)), err);
     if (status == STATUS_OK && arguments_has(arguments, "every-run-counts"))
         status =
             put(job, "every_run_counts", cJSON_CreateBool(arguments_switch(arguments, "every-run-counts", true)), err);

@@ -9,6 +9,7 @@
 #include "exec/agent_protocol/keys.h"
 #include "lib/base/encoding.h"
 #include "lib/crontab/job.h"
+#include "state/level.h"
 #include "state/rows/members.h"
 
 struct plan {
@@ -46,10 +47,13 @@ static enum status judge_lines(struct cron_request *r, struct plan *plan, bool *
     buffer_init(&covered, CRON_WORK_BYTES_MAX);
     buffer_append(&covered, plan->digest, sizeof plan->digest);
     buffer_append(&covered, &r->entry_id, sizeof r->entry_id);
+    if (r->is_once)
+        put_u8(&covered, 1);
     const size_t front = covered.size;
     for (size_t i = 0; i < ITEM_COUNT(r->lines, struct line) && status == STATUS_OK; i++) {
         struct line *line = &ITEMS(r->lines, struct line)[i];
-        if (line->status == LINE_ADOPTABLE && line->reason == NULL) /* an unknown copy has its room */
+        const bool has_room = line->reason != NULL && strcmp(line->reason, "unknown") == 0;
+        if (line->status == LINE_ADOPTABLE && !has_room)
             status = check_room(r, line);
         *ret_has_work = *ret_has_work || line->status <= LINE_STOOD_DOWN;
         if (line->status > LINE_ADOPTED)
@@ -77,11 +81,17 @@ static enum status choose_name(struct cron_request *r, char out[JOB_NAME_TEXT_SI
     return or_none(status);
 }
 
+static bool is_guarded(const struct cron_request *r)
+{
+    return r->level >= LEVEL_POLICY && cron_command_is_guarded(r->entry.command);
+}
+
 static uint32_t keep_document(struct cron_request *r, const char *name)
 {
     cJSON *document = cron_job_document(&r->entry, &r->entry_id, name);
     const uint32_t offset = (uint32_t)r->order_texts.size;
-    if (document != NULL)
+    if (document != NULL && (!is_guarded(r) || cJSON_AddTrueToObject(document, "guarded") != NULL) &&
+        (!r->is_once || cron_job_make_once(document)))
         json_print(&r->order_texts, document);
     else
         r->order_texts.failed = STATUS_NO_MEMORY;
@@ -96,6 +106,10 @@ static void write_new_job(struct cron_request *r, const char *name)
     json_object_begin(&r->w);
     json_member_null(&r->w, "id");
     json_member_string(&r->w, "name", name);
+    if (is_guarded(r))
+        json_member_bool(&r->w, "guarded", true);
+    if (r->is_once)
+        json_member_bool(&r->w, "once", true);
     for (size_t i = 0; i < ITEM_COUNT(r->refused_jobs, struct refused_job); i++)
         if (id_compare(&ITEMS(r->refused_jobs, struct refused_job)[i].entry, &r->entry_id) == 0)
             json_member_string(&r->w, "error", ITEMS(r->refused_jobs, struct refused_job)[i].text);
@@ -112,7 +126,10 @@ static enum status plan_job(struct cron_request *r)
     if (orders_now(r)) {
         struct cron_order order = {.job = r->job, .entry = r->entry_id, .name = cron_keep_text(&r->order_texts, name)};
         order.document = is_new ? keep_document(r, name) : 0;
-        cron_add_orders(r, order, LINE_STOOD_DOWN);
+        if (cron_runs_once(r))
+            cron_add_orders_once(r, order);
+        else
+            cron_add_orders(r, order, LINE_STOOD_DOWN);
     }
     if (is_new)
         write_new_job(r, name);
@@ -125,6 +142,8 @@ static enum status plan_entry(struct cron_request *r, const struct id *id, struc
     enum status status = cron_load_entry(r, id);
     if (status == STATUS_OK)
         status = cron_lines_of_entry(r);
+    if (status == STATUS_OK)
+        status = cron_check_once(r);
     if (status != STATUS_OK || (r->lines.size == 0 && r->names.size == 0))
         return status;
     status = judge_lines(r, plan, &has_work);
@@ -196,6 +215,7 @@ static void encode(const struct cron_request *r, const struct cron_order *order,
         struct copy_source *source = &items[i].source;
         items[i].job = order->job;
         items[i].host = line->host;
+        items[i].is_last = order->has_last_host && i + 1 == order->count;
         source->line = line->number;
         memcpy(source->digest, line->digest, sizeof line->digest);
         (void)snprintf(source->path, sizeof source->path, "%s", cron_text_at(&r->order_texts, line->path)); /* fits */

@@ -29,6 +29,7 @@ struct cron_host {
     uint32_t name;  /* offset in `host_names` */
     int32_t copies; /* live and planned ones; -1: not counted yet */
     bool is_selected, is_away;
+    bool has_read_notes, is_cron_stopped;
 };
 
 /* An adoption orders the first three. */
@@ -61,6 +62,7 @@ struct cron_order {
     uint32_t name;         /* this and the next: offsets in `order_texts` */
     uint32_t document;     /* 0: none */
     uint32_t first, count; /* in `order_lines`; a release without lines is for all hosts */
+    bool has_last_host;    /* of a job that runs once: the last line waits for all others */
 };
 struct ordered_line {
     uint32_t host, name, path; /* the serial; offsets in `host_names` and `order_texts` */
@@ -76,11 +78,13 @@ struct cron_request {
     const struct cron_route *route;
     struct zone_loader loader;
     int64_t now_ms;
+    uint32_t level; /* the feature level */
     /* What the client asks for: */
     struct buffer patterns, names; /* texts: hosts; entries or jobs. Empty: all */
     char user[CRON_USER_MAX + 2], kind[16], search[CRON_SEARCH_SIZE], digest[2 * CRON_PLAN_DIGEST_SIZE + 2];
     char reasons[64]; /* with commas */
     bool has_adoptable, is_adoptable, is_dry;
+    bool is_forced, is_once;
     struct page page;
     /* While it reads: */
     struct state_view *view;
@@ -93,7 +97,7 @@ struct cron_request {
     struct id entry_id;
     struct id job, marked_job; /* that has its id; that a host has adopted it as. Zero: none */
     int64_t job_updated_ms;    /* of `job` */
-    bool is_job_disabled;
+    bool is_job_disabled, is_job_once;
     struct id compared_job; /* with the present entry; zero: none yet */
     uint32_t job_line;      /* offset in `line_texts`: what that job runs; 0: the same as the entry */
     struct buffer listed;   /* of the route */
@@ -139,6 +143,14 @@ static inline const char *cron_text_at(const struct buffer *texts, uint32_t offs
     return offset != 0 ? texts->data + offset : "";
 }
 
+static inline void cron_block_line(struct line *line, const char *reason, const char *detail, const char *remedy)
+{
+    line->status = LINE_BLOCKED;
+    line->reason = reason;
+    line->detail = detail;
+    line->remedy = remedy;
+}
+
 /* --- work.c --- */
 
 void cron_work_init(struct cron_request *r, struct api *api, const struct cron_route *route);
@@ -153,11 +165,27 @@ must_use enum status cron_lines_of_entry(struct cron_request *r); /* also sets t
 /* *ret_is_all: the job has no further copies. */
 must_use enum status cron_lines_of_job(struct cron_request *r, const struct id *job, char ret_name[JOB_NAME_TEXT_SIZE],
                                        bool *ret_is_all);
-void cron_block_line(struct line *line, const char *reason, const char *detail, const char *remedy);
 /* Sorts the lines, and writes "groups" with at most `names_max` hosts each. */
 void cron_write_groups(struct cron_request *r, size_t names_max);
 /* Adds orders for the present lines whose status is at most `last`. */
 void cron_add_orders(struct cron_request *r, struct cron_order order, enum line_status last);
+
+/* --- stopped.c --- */
+
+/* These block a line, or give it a warning, if cron is not running on its host. */
+must_use enum status cron_judge_stopped(struct cron_request *r, struct line *line);
+must_use enum status cron_warn_of_stopped(struct cron_request *r, struct line *line); /* for a release */
+
+/* --- once.c --- */
+
+/* Whether the job of the present entry, whose lines are loaded, runs once or is to. */
+static inline bool cron_runs_once(const struct cron_request *r)
+{
+    return id_is_zero(&r->job) ? r->is_once : r->is_job_once;
+}
+must_use enum status cron_check_once(struct cron_request *r); /* CONFLICT, with the reason */
+/* As cron_add_orders. One host comes last, and keeps its line until the others are marked. */
+void cron_add_orders_once(struct cron_request *r, struct cron_order order);
 
 /* --- edits.c --- */
 

@@ -165,6 +165,8 @@ enum status cron_write_job(struct cron_request *r)
     json_object_begin(&r->w);
     json_member_string(&r->w, "id", id);
     json_member_string(&r->w, "name", name);
+    if (r->is_job_once)
+        json_member_bool(&r->w, "once", true);
     json_object_end(&r->w);
     return STATUS_OK;
 }
@@ -226,7 +228,8 @@ static enum status add_notes(struct cron_request *r, struct note_page *page, uin
     if (head.left_out > 0)
         add_note(r, page, cron_note_word(CRON_NOTE_LIMIT), NULL, "the inventory is full, and lacks entries");
     for (struct reader notes = reader_of(bytes.data, bytes.size); cron_note_next(&notes, &note);)
-        add_note(r, page, cron_note_word(note.kind), &note, cron_note_text(note.kind));
+        add_note(r, page, cron_note_word(note.kind), note.kind != CRON_NOTE_STOPPED ? &note : NULL,
+                 cron_note_text(note.kind));
     return or_none(status);
 }
 

@@ -15,8 +15,11 @@ static const char *const status_words[] = {"adoptable", "failed",    "stood_down
 
 static void add_host(struct cron_request *r, const struct host_row *row)
 {
-    const struct cron_host host = {row->serial, cron_keep_text(&r->host_names, row->name), -1, r->patterns.size == 0,
-                                   !row->is_up || row->is_away};
+    const struct cron_host host = {.serial = row->serial,
+                                   .name = cron_keep_text(&r->host_names, row->name),
+                                   .copies = -1,
+                                   .is_selected = r->patterns.size == 0,
+                                   .is_away = !row->is_up || row->is_away};
     buffer_append(&r->hosts, &host, sizeof host);
 }
 
@@ -76,21 +79,17 @@ static void explain(struct line *line, const char *reason, const char *detail, c
     line->remedy = remedy;
 }
 
-void cron_block_line(struct line *line, const char *reason, const char *detail, const char *remedy)
-{
-    line->status = LINE_BLOCKED;
-    explain(line, reason, detail, remedy);
-}
-
 static const char *remedy_for(enum cron_obstacle obstacle)
 {
     switch (obstacle) {
     case CRON_OBSTACLE_TIMER:
         return "chronosctl migrate systemd turns a timer into a job";
     case CRON_OBSTACLE_ANACRON:
+        return "to adopt one, replace it by a line with a time and a user in a file of your own in /etc/cron.d";
     case CRON_OBSTACLE_SCRIPT:
+        return "to adopt one, move the script to /usr/local/sbin, and call it from a new line in /etc/cron.d";
     case CRON_OBSTACLE_PACKAGE:
-        return "to adopt one, move it to a file of your own in /etc/cron.d";
+        return "to adopt one, move the line and the variables above it to a file of your own in /etc/cron.d";
     case CRON_OBSTACLE_DUPLICATE:
         return "delete one of the lines, or make them differ";
     case CRON_OBSTACLE_USER_NOT_ALLOWED:
@@ -172,6 +171,20 @@ static void judge_disabled(const struct cron_request *r, struct line *line)
                         "chronosctl job enable, and then adopt the line");
 }
 
+/* Of a job that runs once. */
+static enum status explain_last_host(struct cron_request *r, const struct id *job, struct line *line)
+{
+    struct job_copies all;
+    if (line->status != LINE_ADOPTING || line->reason != NULL)
+        return STATUS_OK;
+    const enum status status = state_get_job_copies(r->view, job, &all, r->err);
+    if (status == STATUS_OK && all.last_host == line->host->serial && !all.is_last_ordered) {
+        line->reason = "last_host";
+        line->detail = "cron runs the line here until all other hosts have marked theirs";
+    }
+    return status;
+}
+
 static enum status add_line(struct cron_request *r, struct cron_host *host)
 {
     struct line line = {.host = host, .request = r};
@@ -205,6 +218,10 @@ static enum status add_line(struct cron_request *r, struct cron_host *host)
     }
     if (r->is_job_disabled)
         judge_disabled(r, &line);
+    if (or_none(status) == STATUS_OK)
+        status = cron_judge_stopped(r, &line);
+    if (status == STATUS_OK)
+        status = explain_last_host(r, job, &line);
     buffer_append(&r->lines, &line, sizeof line);
     return or_none(status);
 }
@@ -218,12 +235,16 @@ static enum status load_job(struct cron_request *r)
 {
     char id[ID_TEXT_SIZE];
     struct job_row row;
+    struct job_spec spec;
     id_format(CRON_ENTRY_PREFIX, &r->entry_id, id);
     enum status status = state_find_adopted_job(r->view, id, &r->job, r->err);
     if (status == STATUS_OK)
         status = state_get_job(r->view, &r->job, &row, r->err);
     r->is_job_disabled = status == STATUS_OK && !row.enabled;
     r->job_updated_ms = status == STATUS_OK ? row.updated_ms : 0;
+    if (status == STATUS_OK)
+        status = state_get_spec(r->view, row.serial, &spec, r->err);
+    r->is_job_once = status == STATUS_OK && job_runs_once(&spec.rules);
     return or_none(status);
 }
 
@@ -260,6 +281,9 @@ enum status cron_lines_of_job(struct cron_request *r, const struct id *job, char
             memcpy(ret_name, copy.name, sizeof copy.name);
         line.path = cron_keep_text(&r->line_texts, copy.source.path);
         take_copy(r, &copy, &line);
+        status = r->route == &cron_release ? cron_warn_of_stopped(r, &line) : explain_last_host(r, job, &line);
+        if (status != STATUS_OK)
+            return status;
         buffer_append(&r->lines, &line, sizeof line);
     }
     return or_none(status);

@@ -208,7 +208,7 @@ static enum status answer_plan(struct change *change, struct state_view *view, s
 static const struct change_type adoption = {
     ORDERING,
     .action = "cron.adopt",
-    .fields = CHANGE_NAMES("entries", "all", "hosts", "user", "search", "digest"),
+    .fields = CHANGE_NAMES("entries", "all", "hosts", "user", "search", "digest", "force", "once"),
     .data = &cron_adopt,
 };
 static const struct change_type release = {

@@ -46,9 +46,13 @@ static enum status add_named(struct cron_request *r, const char *name)
 static enum status write_afterwards(struct cron_request *r, const struct id *job, bool is_all)
 {
     struct job_row row = {.enabled = true};
+    struct job_spec spec;
     struct buffer names;
     buffer_init(&names, CRON_ENTRY_SIZE_MAX);
     enum status status = state_get_job(r->view, job, &row, r->err);
+    if (status == STATUS_OK && (status = state_get_spec(r->view, row.serial, &spec, r->err)) == STATUS_OK &&
+        job_runs_once(&spec.rules))
+        json_member_bool(&r->w, "once", true);
     if (status == STATUS_OK && is_all)
         status = depends_name_children(r->view, row.serial, &names, r->err);
     json_member_bool(&r->w, "deleted", status != STATUS_OK || (is_all && names.size == 0));

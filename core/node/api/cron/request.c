@@ -7,8 +7,10 @@
 #include "node/api/request/answer.h"
 #include "node/api/request/query.h"
 #include "node/api/request/route.h"
+#include "node/job/document.h"
 #include "node/job/read_member.h"
 #include "state/hosts/match.h"
+#include "state/level.h"
 #include "state/rows/members.h"
 
 enum { QUERY_HOSTS_SIZE = 4200 };
@@ -87,6 +89,12 @@ void cron_read_body(struct cron_request *r, const struct fields *body)
     read_text(body, "digest", r->digest, sizeof r->digest);
     if (field_bool(body, "all", false) == (field_get(body, r->route->list) != NULL))
         field_refuse(body, r->route->list, "give either this list or \"all\": true");
+    r->is_forced = field_bool(body, "force", false);
+    r->is_once = field_bool(body, "once", false);
+    if (r->is_once && field_get(body, r->route->list) == NULL)
+        field_refuse(body, "once", "needs named entries: most lines must run on each host");
+    else if (r->is_once && r->level < LEVEL_POLICY)
+        field_refuse(body, "once", JOB_NEEDS_LEVEL_4);
     if (r->route->adopts && !r->is_dry && r->digest[0] == '\0')
         field_refuse(body, "digest", "is required; the same request with ?dry_run=true gives it");
 }

@@ -122,19 +122,24 @@ void copies_append_counts(const struct api *api, const struct scope *scope, stru
         append_counts(&counts, true, out);
 }
 
-/* Apply marks them as dropping in steps. New copies stay pending during a handover. */
-static bool is_of_old_decider(const struct copy_entry *copy)
+/* Apply marks old copies as dropping in steps, and new ones stay pending. Cron is the old decider of a line. */
+static bool is_of_old_decider(const struct copy_entry *copy, bool is_from_cron)
 {
+    if (is_from_cron)
+        return copy->stage != COPY_ACTIVE && copy->stage != COPY_DROPPED;
     return copy->stage != COPY_PENDING && copy->stage != COPY_FAILED;
 }
 
 /* Names need no escapes. */
 static void append_handover(const struct api *api, const struct scope *scope, const struct copied_job *job,
-                            int64_t count, struct buffer *out)
+                            const struct job_copies *all, struct buffer *out)
 {
+    const bool is_from_cron = all->last_host != 0;
+    const int64_t count = all->awaited - (is_from_cron ? all->counts[COPY_ACTIVE] : 0);
     buffer_appendf(out, ",\"handover\":{\"count\":%lld,\"hosts\":[", (long long)count);
     for (uint32_t i = 0, shown = 0; job != NULL && i < job->count && shown < NAMES_MAX; i++) {
-        const struct host_entry *host = is_of_old_decider(&job->items[i]) ? copy_host(api, &job->items[i]) : NULL;
+        const struct host_entry *host =
+            is_of_old_decider(&job->items[i], is_from_cron) ? copy_host(api, &job->items[i]) : NULL;
         if (host != NULL && scope_sees_host(scope, host->scopes))
             buffer_appendf(out, "%s\"%s\"", shown++ > 0 ? "," : "", host->name);
     }
@@ -159,7 +164,7 @@ enum status copies_append_of_job(const struct api *api, struct state_view *view,
     take_stages(basis.all.counts, &counts);
     append_counts(&counts, false, out);
     if (basis.all.handover_ms != 0)
-        append_handover(api, scope, job, basis.all.awaited, out);
+        append_handover(api, scope, job, &basis.all, out);
     return STATUS_OK;
 }
 

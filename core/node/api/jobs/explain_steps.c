@@ -214,7 +214,7 @@ static void say_lead(const struct explain_context *e, const struct finding *f, s
                     "The run of its parent %s was a call, and calls start no dependents without calls.dependents.",
                     f->job);
     else if (f->reason == REASON_SKIPS_REST)
-        verdict_say(verdict, "Its parent %s ended with one of its skip_exit_codes, so nothing follows.", f->job);
+        verdict_say(verdict, "Its parent %s had nothing to do (skip_exit_codes, guarded), so nothing follows.", f->job);
     else if (f->status != RUN_PENDING)
         verdict_say(verdict, "Its parent %s %s.", f->job, step_end_words(&(struct step_end){.status = f->status}));
     else if (f->job[0] != '\0')

@@ -1876,6 +1876,8 @@ types:
     id: JobId or null - null until it is created
     name: text
     error?: text - why it was not created
+    guarded?: boolean - of a new job; exit code 1 without output is no failure
+    once?: boolean - it runs on one of its hosts, and needs the cluster
     deleted?: boolean - the release deletes it
     enabled?: boolean - in a release
     dependents?: text - jobs that keep it from being deleted, and will not run
@@ -1905,7 +1907,7 @@ types:
     next_cursor: text or null
   CronNote:
     host: text
-    kind: text - such as unreadable, huge, link or no_inventory
+    kind: text - such as unreadable, huge, link, cron_stopped or no_inventory
     path: text or null
     line: integer
     detail: text
@@ -1918,6 +1920,8 @@ types:
     hosts?: list of text - names or patterns; default all
     user?: text
     search?: text
+    force?: boolean - also on hosts whose cron is not running
+    once?: boolean - with entries; each job runs once, on any of its hosts
     digest?: text - of the dry run; required without dry_run
   AdoptionPlan:
     entries: list of CronEntry
@@ -2522,6 +2526,7 @@ job_fields:
   params?: map 0..JOB_PARAMS_MAX of Param
   outputs?: list 0..JOB_OUTPUTS_MAX of text or map of text
   skip_exit_codes?: list of integer 1..255
+  guarded?: boolean
   approval?: boolean or ApprovalRule
   calls?: CallLimits
   expect?: Expectations

@@ -86,6 +86,8 @@ static enum status adopt_one(struct apply *a)
     copy.is_adopted = 1;
     copy.source = item.source;
     p.j.all.is_released = 0;
+    if (item.is_last && job_runs_once(&p.j.spec.rules) && p.j.all.handover_ms != 0 && p.j.all.last_host == 0)
+        p.j.all.last_host = item.host;
     return status ? status : close_pair(&p, &copy);
 }
 
@@ -150,6 +152,7 @@ static enum status confirm_gone(struct pair *p, const struct copy_confirmation *
     if (copy.stage == COPY_UNKNOWN)
         return close_pair(p, NULL);
     p->j.all.is_released |= is_adopted(&p->j) && item->last_due_ms != 0;
+    p->j.has_restored_line = copy.stage == COPY_DROPPING && !copy.keeps_line;
     copy_end(&p->j, &copy,
              item->last_due_ms != 0 || copy.held.version == 0 ? credible(a, item->last_due_ms) : a->wall_ms);
     return close_pair(p, &copy);

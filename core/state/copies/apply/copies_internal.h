@@ -15,7 +15,8 @@ struct job_of_copies {
     bool exists;
     struct job_spec spec; /* zeros unless it exists; borrows from state->copied_row */
     int64_t created_ms, updated_ms;
-    int64_t changes; /* rows of copies that were written */
+    int64_t changes;        /* rows of copies that were written */
+    bool has_restored_line; /* a host has just confirmed a release */
 };
 
 static inline int64_t later_of(int64_t x, int64_t y)
@@ -59,6 +60,14 @@ must_use enum status copy_follow(struct job_of_copies *j, uint32_t serial, const
 
 /* As copies_close; also ends a handover, and deletes a released job. No marks, spec or rollout may be loaded. */
 must_use enum status copies_settle(struct job_of_copies *j);
+
+/* --- once.c: for a job that runs once --- */
+
+/* During its handover: orders the last host when the others have marked their lines. *ret_begins: the job begins after
+ * all.last_due_ms. */
+must_use enum status once_follow_marks(struct job_of_copies *j, bool *ret_begins);
+/* It is released as a whole, and cron runs the line again. */
+bool once_has_ended(const struct job_of_copies *j);
 
 /* --- tombstones.c --- */
 

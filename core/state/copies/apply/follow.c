@@ -179,7 +179,9 @@ enum status copy_find_decider(struct apply *a, const struct job_spec *plan, cons
 {
     struct job_of_copies j;
     struct copy_row copy;
-    *ret = plan->rules.cron_entry.size > 0 ? DECIDER_NONE : DECIDER_CLUSTER;
+    *ret = plan->rules.cron_entry.size > 0 && plan->rules.is_autonomous ? DECIDER_NONE : DECIDER_CLUSTER;
+    if (job_runs_once(&plan->rules))
+        return STATUS_OK;
     enum status status = state_get_copy(&a->view, &plan->id, host->serial, &copy, a->err);
     if (!status && copy_covers(&copy, due_ms))
         *ret = DECIDER_AGENT;

@@ -15,7 +15,7 @@ static enum status index_job(struct apply *a, const struct job_spec *spec, bool 
 {
     const char *group = group_of(spec);
     uint32_t count;
-    if (spec == NULL || !spec->rules.is_autonomous)
+    if (spec == NULL || (!spec->rules.is_autonomous && !job_runs_once(&spec->rules)))
         return STATUS_OK;
     struct row_key key = group != NULL ? copies_group_key(&placed_jobs_table, group)
                                        : copies_group_key(&adopted_jobs_table, spec->rules.cron_entry.data);
@@ -49,7 +49,9 @@ enum status copies_judge_edit(struct apply *a, const struct job_spec *before, co
     const char *group = group_of(after), *old_group = group_of(before);
     bool is_refused = false;
     if (!job_may_be_autonomous(after) || (after->rules.is_autonomous && !has_rule(a, RULE_HOSTS)) ||
-        (before != NULL && !texts_equal(before->rules.cron_entry, after->rules.cron_entry)))
+        (job_runs_once(&after->rules) && !has_rule(a, RULE_ADOPT_ONCE)) ||
+        (before != NULL && (!texts_equal(before->rules.cron_entry, after->rules.cron_entry) ||
+                            job_runs_once(&before->rules) != job_runs_once(&after->rules))))
         return apply_refuse(a, STATUS_INVALID);
     if (group == NULL || (old_group != NULL && strcmp(group, old_group) == 0))
         return STATUS_OK;
@@ -61,7 +63,8 @@ enum status copies_judge_edit(struct apply *a, const struct job_spec *before, co
 
 static void follow_flags(struct job_of_copies *j, struct job_marks *marks)
 {
-    const bool has_copies = j->spec.rules.is_autonomous || j->all.live > 0 || marks->mark_ms < j->all.last_due_ms;
+    const bool has_copies = !job_runs_once(&j->spec.rules) &&
+                            (j->spec.rules.is_autonomous || j->all.live > 0 || marks->mark_ms < j->all.last_due_ms);
     marks->flags =
         (uint16_t)((marks->flags & ~(MARKS_HAS_COPIES | MARKS_AWAITS_HANDOVER)) | (has_copies ? MARKS_HAS_COPIES : 0) |
                    (j->all.handover_ms != 0 ? MARKS_AWAITS_HANDOVER : 0));
@@ -94,6 +97,11 @@ static enum status stays_on_its_hosts(struct job_of_copies *j, bool *ret)
 static enum status follow_placement(struct job_of_copies *j, const struct job_spec *before, struct job_marks *marks)
 {
     bool stays = false;
+    if (job_runs_once(&j->spec.rules)) {
+        if (before == NULL && j->all.live == 0) /* with copies it is an import, whose lines are marked */
+            j->all.handover_ms = j->a->wall_ms;
+        return STATUS_OK;
+    }
     if (before == NULL || (texts_equal(before->rules.hosts, j->spec.rules.hosts) &&
                            before->rules.on_all_hosts == j->spec.rules.on_all_hosts))
         return STATUS_OK;
@@ -122,7 +130,7 @@ static enum status has_copies(struct apply *a, const struct job_spec *spec, bool
 {
     const struct row_key *key = KEY(&job_copies_table, &spec->id);
     enum status status = has_rule(a, RULE_HOSTS) ? apply_find(a, key) : STATUS_NOT_FOUND;
-    *ret = status == STATUS_OK || spec->rules.is_autonomous;
+    *ret = status == STATUS_OK || spec->rules.is_autonomous || job_runs_once(&spec->rules);
     return or_absent(status);
 }
 
@@ -179,13 +187,18 @@ enum status copies_settle(struct job_of_copies *j)
 {
     struct apply *a = j->a;
     struct job_marks marks;
-    if (!j->exists || (j->all.awaited > 0 && !j->all.is_forcing))
+    bool is_over = j->all.awaited == 0 || j->all.is_forcing;
+    const bool is_deleted = (j->all.is_released && j->all.live == 0) || once_has_ended(j);
+    enum status status =
+        job_runs_once(&j->spec.rules) && j->all.handover_ms != 0 ? once_follow_marks(j, &is_over) : STATUS_OK;
+    if (!status && (!j->exists || (!is_over && !is_deleted)))
         return copies_close(j);
-    enum status status = need_marks(a, j->spec.serial, &marks);
+    if (!status)
+        status = need_marks(a, j->spec.serial, &marks);
     if (status)
         return status;
     const uint16_t flags = marks.flags;
-    if (j->all.handover_ms != 0) {
+    if (j->all.handover_ms != 0 && is_over) {
         hand_over(j, &marks);
         status = walk_job_later(a, &j->id);
     }
@@ -194,7 +207,7 @@ enum status copies_settle(struct job_of_copies *j)
         status = save_marks(a, j->spec.serial, &marks);
     if (!status)
         status = copies_close(j);
-    return status || !j->all.is_released || j->all.live > 0 ? status : delete_released_job(a, &j->id);
+    return status || !is_deleted ? status : delete_released_job(a, &j->id);
 }
 
 enum status apply_handover(struct apply *a)

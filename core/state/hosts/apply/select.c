@@ -205,14 +205,27 @@ static enum status select_named(struct rollout *r, const char *name)
 /* --- the least loaded host. The search begins after the host that got the newest run, so that idle hosts take turns
  * --- */
 
+/* NOT_FOUND: the job is adopted, and this host has not marked its line. */
+static enum status find_line(struct rollout *r, uint32_t host)
+{
+    struct copy_row copy;
+    if (r->plan.rules.cron_entry.size == 0)
+        return STATUS_OK;
+    r->budget--;
+    const enum status status = state_get_copy(&r->a->view, &r->plan.id, host, &copy, r->a->err);
+    return status || copy_holds_line(&copy) ? status : STATUS_NOT_FOUND;
+}
+
 /* The host of the attempt before counts this run, so an equal one is preferred. */
 static enum status compare(struct rollout *r, uint32_t host)
 {
     struct rollout_row *row = &r->row;
     const int64_t most = row->best != 0 ? row->best_load : JOB_CONCURRENT_MAX;
     uint32_t load;
-    enum status status =
-        rows_count(&r->a->view, KEY(&lanes_table, host), most > 0 ? (uint32_t)most : 1, &load, r->a->err);
+    enum status status = find_line(r, host);
+    if (status)
+        return or_absent(status);
+    status = rows_count(&r->a->view, KEY(&lanes_table, host), most > 0 ? (uint32_t)most : 1, &load, r->a->err);
     r->budget -= 2 + load / 4;
     row->compared++;
     if (row->best == 0 || load < row->best_load) {

@@ -42,6 +42,7 @@ export function Release({which, onDone = (_isDeleted) => {}, children = "Release
   const many = count(lines(jobs, TO_RELEASE), "line");
   const deleted = jobs.filter((job) => job.deleted).map((job) => job.name);
   const hosts = [...new Set(jobs.flatMap((job) => job.groups).flatMap((group) => group.hosts))];
+  const stopped = [...new Set(jobs.flatMap((job) => job.groups).filter((group) => group.reason === "cron_stopped").flatMap((group) => group.hosts))];
   const release = () =>
     act("POST", "cron/release", asked.which, () => {
       onDone(deleted.length > 0);
@@ -53,6 +54,7 @@ export function Release({which, onDone = (_isDeleted) => {}, children = "Release
       h(Confirm, {title: `Give ${many} back to cron?`, action: `Release ${many}`, onConfirm: release, onClose: () => setAsked(null)},
         h("ul", null,
           hosts.length > 0 && h("li", null, `Cron runs the original lines again on ${named(hosts, hosts.length, 5)}. A host that is away follows when it is back.`),
+          stopped.length > 0 && h("li", null, `Cron is not running on ${named(stopped, stopped.length, 5)}, so nothing will run the lines there.`),
           deleted.length > 0 && h("li", null, `This deletes ${count(deleted.length, "job")}, with all edits: ${some(deleted)}.`),
           deleted.length < jobs.length && h("li", null, "Jobs with further hosts stay on those."),
         ),

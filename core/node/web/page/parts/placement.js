@@ -48,7 +48,7 @@ export function Placement({job, setJob, errorOf}) {
     const kept = Object.entries(job.rollout || {}).filter(([option]) => optionsOf(next.where).some(([one]) => one === option));
     setJob({...job, placement: writePlacement(next), autonomous: next.where.startsWith("host") ? job.autonomous : undefined, rollout: kept.length > 0 ? Object.fromEntries(kept) : undefined});
   };
-  if (job.cron_entry) return h("p", {className: "field quiet"}, "It runs on each host that has adopted its line. Adopt and release change these hosts.");
+  if (job.cron_entry) return h("p", {className: "field quiet"}, `It runs on ${job.autonomous ? "each" : "any"} host that has adopted its line. Adopt and release change these hosts.`);
   const labels = {toLines: labelLines, fromLines: readLabels};
   return h(Fragment, null,
     h(Choice, {legend: "Runs on", name: "where", options: WHERE, chosen: where, onChange: change("where")}),

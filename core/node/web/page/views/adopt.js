@@ -4,7 +4,7 @@ import {call, useAccess} from "../api.js";
 import {lines, TO_ADOPT} from "../cron.js";
 import {count, number} from "../words.js";
 import {Groups, onHosts, Schedule} from "../parts/cron.js";
-import {Action, Button, explain, JobLink, Title, Waiting} from "../parts/parts.js";
+import {Action, Button, Check, explain, JobLink, Title, Waiting} from "../parts/parts.js";
 
 const ROWS = 50; // entries before "Show more"
 const POLL_MS = 2000;
@@ -29,6 +29,8 @@ function Entries({entries, words, now}) {
             h("p", null, h("code", null, entry.command)),
             h(Schedule, {entry, now}),
             h("p", {className: "quiet"}, `as ${entry.user}`, entry.job && (entry.job.id ? h(Fragment, null, ", job ", h(JobLink, {name: entry.job.name})) : `, new job ${entry.job.name}`)),
+            entry.job?.once && h("p", {className: "quiet"}, "The job runs once, on any of its hosts, and needs the cluster."),
+            entry.job?.guarded && h("p", {className: "quiet"}, "Exit code 1 without output is no failure."),
             entry.job?.error && h("p", {className: "problem"}, entry.job.error),
           ),
           h("div", null, h(Groups, {groups: entry.groups, words})),
@@ -57,7 +59,7 @@ function Progress({ordered, hosts, onNext, now}) {
   }, [tries]);
   const done = lines(entries, ["adopted"]);
   const total = done + open + lines(entries, TO_ADOPT);
-  const lead = open > 0 ? "Each host follows within a minute, or when it is back. You can leave this page." : done < total ? "The other lines are not adopted. The list says why." : "The agents run them, also without the cluster.";
+  const lead = open > 0 ? "Each host follows within a minute, or when it is back. You can leave this page." : done < total ? "The other lines are not adopted. The list says why." : entries.some((entry) => entry.job?.once) ? "The jobs run them." : "The agents run them, also without the cluster.";
   return h(Fragment, null,
     h(Title, {lead, actions: h(Fragment, null, onNext && h(Button, {onClick: onNext}, "Preview the rest"), h("a", {className: "button primary", href: "#/cron"}, "Back to the list"))},
       h("span", {role: "status"}, `${number(done)} of ${count(total, "line")} adopted`),
@@ -67,22 +69,26 @@ function Progress({ordered, hosts, onNext, now}) {
   );
 }
 
-function Preview({plan, problem, onAdopt, now}) {
+function Preview({plan, request, problem, onChange, onAdopt, now}) {
   const work = plan.entries.filter(hasWork);
   const others = plan.entries.filter((entry) => !hasWork(entry));
   const many = count(lines(work, TO_ADOPT), "line");
-  const lead = work.length > 0 && `Nothing has changed yet. The result is ${count(work.length, "job")}. Each line becomes a comment in its crontab, and the host's agent runs it at the same times. A release restores the line.`;
+  const lead = work.length > 0 && `Nothing has changed yet. The result is ${count(work.length, "job")}. Each line becomes a comment in its crontab, and ${request.once ? "the job runs" : "the host's agent runs it"} at the same times. Stopping cron will not stop it. A release restores the line.`;
+  const hasStopped = plan.entries.some((entry) => entry.groups.some((group) => group.reason === "cron_stopped"));
+  const mayRunOnce = request.entries && work.length > 0 && work.every((entry) => entry.count > 1 && !entry.job?.id);
   return h(Fragment, null,
     h(Title, {lead, actions: work.length > 0 && h(Action, {primary: true, disabled: !onAdopt, onClick: onAdopt || undefined}, `Adopt ${many}`)}, work.length > 0 ? `Adopt ${many}?` : "There is nothing to adopt"),
     problem && h("p", {className: "notice", role: "alert"}, h("strong", null, "Not done: "), explain(problem)),
     plan.more && h("p", {className: "notice"}, "This is as much as one order takes. You can adopt the rest afterwards."),
+    mayRunOnce && h(Check, {text: "Run it once, on any of these hosts; this needs the cluster", checked: Boolean(request.once), onChange: (once) => onChange({once})}),
+    hasStopped && h(Check, {text: "Also adopt on hosts whose cron is not running", checked: Boolean(request.force), onChange: (force) => onChange({force})}),
     work.length > 0 && h(Entries, {entries: work, words: {adoptable: "will be adopted"}, now}),
     others.length > 0 && h("section", null, h("h2", null, `${count(others.length, "entry stays", "entries stay")} unchanged`), h(Entries, {entries: others, words: {}, now})),
   );
 }
 
 export function Adopt({query, now}) {
-  const [request] = useState(() => requestOf(query));
+  const [request, setRequest] = useState(() => requestOf(query));
   const [state, setState] = useState(/** @type {{plan?: any, problem?: any, isBusy?: boolean, ordered?: any[]}} */ ({}));
   const {plan, problem, isBusy, ordered} = state;
   const hasAccess = useAccess();
@@ -90,6 +96,10 @@ export function Adopt({query, now}) {
   useEffect(() => {
     if (hasAccess && !ordered) look();
   }, [hasAccess]);
+  const change = (more) => {
+    const next = {...request, ...more};
+    preview(next).then((plan) => (setRequest(next), setState({plan})), (problem) => setState({plan, problem}));
+  };
   const adopt = () => {
     const ids = new Set(plan.entries.filter(hasWork).map((entry) => entry.id));
     setState({plan, isBusy: true});
@@ -100,7 +110,7 @@ export function Adopt({query, now}) {
     ordered
       ? h(Progress, {ordered, hosts: request.hosts, onNext: plan.more && (() => look()), now})
       : plan
-        ? h(Preview, {plan, problem, onAdopt: !isBusy && adopt, now})
+        ? h(Preview, {plan, request, problem, onChange: change, onAdopt: !isBusy && adopt, now})
         : problem
           ? h(Title, {lead: explain(problem)}, "There is no preview")
           : h(Waiting, {what: "the preview", error: null}),

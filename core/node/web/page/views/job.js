@@ -237,7 +237,7 @@ function settings(job) {
     job.ping && ["A ping may be late by", job.ping.grace],
     job.deadline && ["Deadline", job.deadline.includes(":") ? `${job.deadline} ${zoneName(job.timezone)}` : `${job.deadline} after the due time`],
     ...expectations(job.expect),
-    job.placement && ["Runs on", job.cron_entry ? "each host that has adopted its line" : placement(job.placement)],
+    job.placement && ["Runs on", job.cron_entry ? `${job.autonomous ? "each" : "any"} host that has adopted its line` : placement(job.placement)],
     job.autonomous && ["Autonomous", "The host runs it, also without the cluster"],
     rollout(job.rollout) && ["Rollout", rollout(job.rollout)],
     job.timeout && ["Timeout", job.timeout],

@@ -1,0 +1,102 @@
+# ctest: once
+"""cron adopt --once, a stopped cron and guard lines, with real agents on a stepped clock. No cron runs."""
+import json
+import signal
+import unittest
+
+from agents import LISTENS, USER, Agent, token
+from clock import Clock
+from ctl import REFUSED, USAGE, CtlCase
+from harness import Node, wait_for
+
+
+class Host(Agent):
+    def __init__(self, name, clock, lines, settings=""):
+        super().__init__(name, clock=clock)
+        self.tab = self.work / "root/etc/cron.d/tab"
+        self.tab.parent.mkdir(parents=True)
+        self.tab.write_text('MAILTO=""\n' + "".join(f"0 * * * * {USER} {line}\n" for line in lines))
+        self.tab.chmod(0o644)
+        self.data_dir.mkdir(mode=0o700)
+        (self.data_dir / "agent.yaml").touch(0o600)
+        (self.data_dir / "agent.yaml").write_text(f"users: [{USER}]\ncron_root: {self.work}/root\nallow_adopt: true\n{settings}")
+
+    def markers(self):
+        return self.tab.read_text().count("#chronos:job_")
+
+
+class Adoption(CtlCase):
+    HOUR = 2051222400
+
+    def setUp(self):
+        self.clock = self.enterContext(Clock(self.HOUR + 12))
+        self.node = self.enterContext(Node(config=LISTENS, clock=self.clock))
+        self.server = f"127.0.0.1:{self.node.port}"
+
+    def add(self, name, lines, settings=""):
+        host = Host(name, self.clock, lines, settings)
+        self.addCleanup(host.close)
+        host.join(token(self.node)).spawn()
+        wait_for(lambda: len(self.entries(f"host={name}")) == len(lines), "the inventory")
+        return host
+
+    def entries(self, query):
+        return self.node.get(f"/api/v1/cron/entries?{query}").json["entries"]
+
+    def in_handover(self, condition, what):
+        """Keeps the clock between seconds 10 and 45, however slow the machine is."""
+        def looks():
+            if not 10 <= self.clock.now() % 60 < 40:
+                self.clock.set(self.clock.now() // 60 * 60 + 72)
+            return condition()
+        return wait_for(looks, what)
+
+    def statuses(self):
+        return {name: (group["status"], group["reason"]) for job in self.node.get("/api/v1/cron/jobs").json["jobs"]
+                for group in job["groups"] for name in group["hosts"]}
+
+    def test_once(self):
+        self.add("other", ["true"])
+        line = f"echo $CHRONOS_NODE_ID >>{self.node.data_dir}/../once"
+        hosts = [self.add(name, [line, "x --password=a"]) for name in ("a", "b")]
+        entry, secret = (self.entries(f"search={text}")[0]["id"] for text in ("once", "password"))
+        self.assertIn("masked secrets", self.ctl("cron", "adopt", secret, "--once", code=REFUSED)[1])
+        self.ctl("cron", "adopt", "--all", "--once", code=USAGE)
+        hosts[0].process.send_signal(signal.SIGSTOP)
+        self.assertIn("runs once, on any of these hosts, and needs the cluster", self.out("cron", "adopt", entry, "--once", "--yes", "--wait", "0s"))
+        self.assertEqual(self.statuses(), {"a": ("adopting", None), "b": ("adopting", "last_host")})
+        name = self.entries("search=once")[0]["job"]["name"]
+        job = self.node.get(f"/api/v1/jobs/{name}").json
+        self.assertEqual((job["on_node_loss"], job["handover"]["count"], hosts[1].markers()), ("fail", 2, 0))
+        hosts[0].process.send_signal(signal.SIGCONT)
+        self.in_handover(lambda: set(self.statuses().values()) == {("adopted", None)}, "the marks")
+        self.assertEqual(self.node.patch(f"/api/v1/jobs/{name}", {"autonomous": True, "placement": {"all": True}}).status, 422)
+        self.clock.set(self.HOUR + 3600)
+        wait_for(lambda: self.node.executions(status="success"), "the due time")
+        for _ in range(3):
+            self.assertEqual(self.node.ended(self.node.trigger(name)["id"])["status"], "success")
+        ran = (self.node.data_dir.parent / "once").read_text().split()
+        self.assertEqual((len(ran), set(ran)), (4, {"a", "b"}))
+        self.assertIn("runs more than once", self.out("cron", "release", name, "--hosts", "a", "--dry-run"))
+        hosts[0].process.send_signal(signal.SIGSTOP)
+        self.out("cron", "release", name, "--yes", "--wait", "0s")
+        self.in_handover(lambda: self.node.get(f"/api/v1/jobs/{name}").status == 404, "the job to end with the first line that cron has")
+        hosts[0].process.send_signal(signal.SIGCONT)
+        self.in_handover(lambda: not any(host.markers() for host in hosts), "the release")
+
+    def test_guards_on_a_host_whose_cron_is_stopped(self):
+        host = self.add("standby", ["[ -e /none ] && quiet", "[ -e / ] && echo loud && false"], "cron_running: false\n")
+        self.assertRegex(self.out("cron", "adopt", "--all", "--yes"), "(?s)Not adopted: cron is not running.*--force.*nothing to adopt")
+        self.assertRegex(self.out("cron", "adopt", "--all", "--force", "--yes", "--wait", "0s"),
+                         "(?s)systemctl stop cron will not.*exit code 1 without output.*Warning: standby: cron is not running")
+        self.in_handover(lambda: [group["status"] for entry in self.entries("") for group in entry["groups"]] == ["adopted"] * 2, "the marks")
+        for text, status in (("quiet", "success"), ("loud", "failed")):
+            run = self.node.ended(self.node.trigger(self.entries(f"search={text}")[0]["job"]["id"])["id"])
+            self.assertEqual(run["status"], status, json.dumps(run))
+        self.assertIn("Warning: standby: cron is not running", self.out("cron", "release", "--all", "--dry-run"))
+        self.clock.set(self.clock.now() // 60 * 60 + 70)
+        self.assertIn("cron is not running", host.call("release", "--all").stderr)
+
+
+if __name__ == "__main__":
+    unittest.main()
