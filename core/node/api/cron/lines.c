@@ -281,7 +281,7 @@ enum status cron_lines_of_job(struct cron_request *r, const struct id *job, char
             memcpy(ret_name, copy.name, sizeof copy.name);
         line.path = cron_keep_text(&r->line_texts, copy.source.path);
         take_copy(r, &copy, &line);
-        status = r->route == &cron_release ? cron_warn_of_stopped(r, &line) : explain_last_host(r, job, &line);
+        status = r->route->list != NULL ? cron_warn_of_stopped(r, &line) : explain_last_host(r, job, &line);
         if (status != STATUS_OK)
             return status;
         buffer_append(&r->lines, &line, sizeof line);
