@@ -122,7 +122,7 @@ static void take_refusal(struct keeper *keeper, const struct protocol_refusal *r
     note_trouble(connection, is_final || refusal->code == PROTOCOL_REFUSED_DUPLICATE ? TROUBLE_REFUSAL : TROUBLE_BUSY,
                  text);
     if (refusal->code == PROTOCOL_REFUSED_REMOVED)
-        autonomy_erase(keeper);
+        autonomy_erase(keeper, refusal->may_return);
     if (is_final) {
         wait_for(connection, redial_after_refusal(&connection->redial, refusal->code == PROTOCOL_REFUSED_REMOVED));
         return;

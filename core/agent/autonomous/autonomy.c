@@ -178,7 +178,8 @@ static void follow_lines(struct keeper *keeper)
 static bool forget(struct keeper *keeper, struct kept_copy *kept)
 {
     const struct id job = kept->id;
-    const bool is_forgotten = copy_forget(keeper->autonomy.copies, kept);
+    const bool is_forgotten =
+        (kept->is_adopted || !keeper->autonomy.keeps_records) && copy_forget(keeper->autonomy.copies, kept);
     if (is_forgotten)
         adoptions_forget(keeper->adoptions, &job);
     return is_forgotten;
@@ -219,9 +220,10 @@ void autonomy_take(struct keeper *keeper, const struct protocol_message *message
         adoptions_forget(keeper->adoptions, &message->order.job);
 }
 
-void autonomy_erase(struct keeper *keeper)
+void autonomy_erase(struct keeper *keeper, bool keeps_records)
 {
     struct autonomy *autonomy = &keeper->autonomy;
+    autonomy->keeps_records = keeps_records;
     autonomy->is_removed = true;
     for (uint32_t i = 0; i < copies_count(autonomy->copies); i++)
         if (copies_at(autonomy->copies, i)->order == KEPT_STAY)

@@ -7,6 +7,7 @@
 struct keeper;
 
 struct autonomy {
+    bool keeps_records; /* a replaced host keeps its last due times and results, so that nothing runs twice */
     struct copies *copies;
     uint64_t generation, changes; /* of the copies and of the adoptions, when they last agreed */
     bool is_linked;
@@ -20,6 +21,7 @@ int64_t autonomy_work(struct keeper *keeper); /* returns when to call it again *
 void autonomy_relink(struct autonomy *autonomy);
 void autonomy_take(struct keeper *keeper,
                    const struct protocol_message *message); /* any message of a link that is up */
-void autonomy_erase(struct keeper *keeper); /* the host was removed: releases all lines, and erases all copies */
+void autonomy_erase(struct keeper *keeper,
+                    bool keeps_records); /* the host was removed: releases all lines, and erases all copies */
 
 #endif

@@ -165,6 +165,8 @@ bool timetable_next(const struct copy *copy, int64_t from_ms, int64_t *ret_ms);
 void timetable_aim(struct copy *copy); /* sets `next_ms` */
 /* Why nothing of the copy may start at that time, apart from calendars. The answer holds until *ret_until_ms. */
 enum reason timetable_holds(const struct copies *copies, const struct copy *copy, int64_t at_ms, int64_t *ret_until_ms);
+/* Whether the host is drained, and such a due time waits for the end of the drain. */
+bool timetable_defers(const struct copy *copy, bool is_boot);
 void timetables_refresh(struct copies *copies); /* once a minute */
 
 /* --- decide.c --- */

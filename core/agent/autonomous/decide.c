@@ -72,6 +72,7 @@ struct part {
 struct deciding {
     struct copies *copies;
     struct copy *copy;
+    bool is_boot;
     struct part parts[DECISION_PARTS_MAX];
     uint32_t count;
 };
@@ -87,7 +88,9 @@ static uint8_t refuse_due_time(void *arg, int64_t due_time_ms, int64_t *ret_unti
     const struct deciding *deciding = arg;
     const struct timetable_of_copy *timetable = &deciding->copy->timetable;
     int64_t until_ms = INT64_MAX;
-    const enum reason held = timetable_holds(deciding->copies, deciding->copy, due_time_ms, ret_until_ms);
+    enum reason held = timetable_holds(deciding->copies, deciding->copy, due_time_ms, ret_until_ms);
+    if (held == REASON_HOST_DRAINING && timetable_defers(deciding->copy, deciding->is_boot))
+        held = REASON_NONE;
     if (held == REASON_PAUSED || timetable->rules.exclude_count + timetable->rules.only_count == 0)
         return (uint8_t)held;
     const int refusing =
@@ -195,6 +198,8 @@ static void walk(struct deciding *deciding)
     };
     if (copy->kept.is_adopted && spec->missed_policy == MISSED_POLICY_IGNORE)
         act_as_cron(deciding->copies, copy, &rules);
+    if (copy->job->is_draining)
+        rules.dropped_reason = rules.expired_reason = REASON_HOST_DRAINING;
     struct due_time_walk due_times = {.kept = NULL};
     uint32_t budget = UINT32_MAX; /* the walk limits itself: GAP_COUNT_MAX */
     if (due_time_walk_begin(&due_times, &rules, copy->mark_ms, deciding->copies->now_ms) &&
@@ -238,6 +243,7 @@ void decide_copy(struct copies *copies, struct copy *copy)
             take_part(copies, copy, &deciding.parts[i]);
     } else {
         copy->awaits_reboot_run = false;
+        deciding.is_boot = true;
         decide_reboot(&deciding);
     }
     timetable_aim(copy);

@@ -7,6 +7,7 @@
 #include "lib/base/array.h"
 #include "lib/base/invariant.h"
 #include "lib/base/logging.h"
+#include "state/jobs/missed.h"
 #include "state/policy/policy.h"
 #include "state/results/report.h"
 
@@ -334,6 +335,29 @@ static void wait_in_pause(const struct copies *copies, struct copy *copy)
             copy->runs[i].at_ms = copies->now_ms;
 }
 
+static bool is_boot(const struct due_run *run)
+{
+    return run->due_ms % 1000 != 0; /* see decide_reboot */
+}
+
+static bool waits_for_drain(const struct copy *copy, const struct due_run *run)
+{
+    return run->attempt == 0 && timetable_defers(copy, is_boot(run));
+}
+
+/* A drain keeps what `missed_run_policy` would catch up after an outage, and the newest boot. */
+static bool is_dropped_in_drain(const struct copies *copies, const struct copy *copy, const struct due_run *run)
+{
+    const struct job_spec *spec = &copy->job->spec;
+    uint32_t newer = 0;
+    for (const struct due_run *other = run + 1; other < copy->runs + copy->run_count; other++)
+        newer += is_boot(other) == is_boot(run);
+    if (is_boot(run))
+        return newer > 0;
+    return newer >= missed_policy_keeps(spec->missed_policy, spec->catchup_limit) ||
+           (spec->catchup_window_ms > 0 && copies->now_ms - run->due_ms > spec->catchup_window_ms);
+}
+
 /* Why a run that has not started never will. */
 static enum reason lapse_of(const struct copies *copies, const struct copy *copy, const struct due_run *run)
 {
@@ -349,10 +373,20 @@ static enum reason lapse_of(const struct copies *copies, const struct copy *copy
         return REASON_PAUSED; /* the pause has arrived after the decision */
     if (is_paused_at(copy, copies->now_ms))
         return REASON_NONE;
+    if (waits_for_drain(copy, run))
+        return is_dropped_in_drain(copies, copy, run) ? REASON_HOST_DRAINING : REASON_NONE;
     if (spec->catchup_window_ms > 0 && copies->now_ms - copies->waited_ms - run->at_ms >
                                            time_max(spec->catchup_window_ms, copy->job->misfire_threshold_ms))
         return REASON_CATCHUP_WINDOW;
     return timetable_holds(copies, copy, copies->now_ms, &ignored);
+}
+
+static void defer(struct copies *copies, struct copy *copy, struct due_run *run)
+{
+    if (!run->is_catchup)
+        copy_changed(copies, copy);
+    run->is_catchup = true;
+    run->at_ms = copies->now_ms;
 }
 
 /* Ends the runs that have lapsed, and admits those whose delay is over. Returns when the next one needs a look. */
@@ -361,12 +395,14 @@ static int64_t judge_runs(struct copies *copies, struct copy *copy)
     int64_t next_ms = INT64_MAX;
     for (uint32_t left = copy->run_count; left > 0; left--) { /* counted from the end, which stays */
         const uint32_t index = copy->run_count - left;
-        const struct due_run *run = &copy->runs[index];
+        struct due_run *run = &copy->runs[index];
         const enum reason lapse = lapse_of(copies, copy, run);
         if (lapse != REASON_NONE)
             give_up(copies, copy, index, lapse);
         else if (run->at_ms > copies->now_ms && (run->phase == DUE_DELAYED || run->phase == DUE_BACKOFF))
             next_ms = time_min(next_ms, run->at_ms);
+        else if (waits_for_drain(copy, run))
+            defer(copies, copy, run);
         else if (run->phase == DUE_DELAYED)
             admit(copies, copy, index);
     }
@@ -434,7 +470,8 @@ static struct due_run *next_to_start(const struct copies *copies, struct copy **
             struct due_run *run = &copy->runs[k];
             const bool is_ready =
                 run->phase == DUE_READY || (run->phase == DUE_BACKOFF && run->at_ms <= copies->now_ms);
-            if (is_ready && (best == NULL || run->at_ms < best->at_ms) && !is_paused_at(copy, copies->now_ms)) {
+            if (is_ready && (best == NULL || run->at_ms < best->at_ms) && !is_paused_at(copy, copies->now_ms) &&
+                !waits_for_drain(copy, run)) {
                 best = run;
                 *ret_copy = copy;
             }

@@ -103,6 +103,13 @@ enum reason timetable_holds(const struct copies *copies, const struct copy *copy
     return copy->job->is_draining ? REASON_HOST_DRAINING : REASON_NONE;
 }
 
+/* An adopted line has `ignore` because cron catches up nothing. But cron would run `@reboot` on a drained host. */
+bool timetable_defers(const struct copy *copy, bool is_boot)
+{
+    return copy->job->is_draining &&
+           (copy->job->spec.missed_policy != MISSED_POLICY_IGNORE || (is_boot && copy->kept.is_adopted));
+}
+
 static void take_zone(void *arg, const struct zone *before, const struct zone *after)
 {
     const struct copies *copies = arg;

@@ -147,6 +147,7 @@ static const struct field refusal_fields[] = {
     FIELD(NUMBER, protocol_refusal, code),
     FIELD(TEXT, protocol_refusal, text),
     FIELD(NUMBER, protocol_refusal, retry_after_ms),
+    FIELD(BOOL, protocol_refusal, may_return),
     {0},
 };
 static const struct field lease_fields[] = {

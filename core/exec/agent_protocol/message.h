@@ -227,6 +227,7 @@ struct protocol_refusal {
     uint32_t code;
     char text[PROTOCOL_TEXT_SIZE]; /* for people: what happened, and what to do */
     uint32_t retry_after_ms;       /* before the next call to this node */
+    bool may_return; /* REMOVED by `host replace`: this machine may join again, and report what it has run */
 };
 
 /* Answers each BEAT, and follows WELCOME. */

@@ -203,6 +203,7 @@ static void judge_hello(struct agent_server *server, struct agent *agent)
     if (status == STATUS_NOT_FOUND &&
         state_has_tombstone(&server->view, agent->identity.public_key, &is_removed, &err) != STATUS_OK)
         status = err.code;
+    agent->is_being_replaced = status == STATUS_OK && row.awaits_replacement;
     if (is_removed) /* the same key may have joined again */
         refuse_for_good(server, agent, PROTOCOL_REFUSED_REMOVED, "an administrator has removed or replaced this host");
     else if (status == STATUS_NOT_FOUND)

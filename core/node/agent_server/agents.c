@@ -125,6 +125,7 @@ void agent_refuse(struct agent_server *server, struct agent *agent, enum protoco
         LOG_WARN("agent refused; for 10s, further ones are only counted", LOG_STRING("name", agent->identity.name),
                  LOG_STRING("from", agent->channel->arrival.peer), LOG_STRING("reason", text));
     server->stats.refusals[code]++;
+    refusal.may_return = agent->is_being_replaced;
     (void)snprintf(refusal.text, sizeof refusal.text, "%s", text);
     agent_send(server, agent, PROTOCOL_REFUSAL, &refusal);
     channel_close(&server->channels, agent->channel);
@@ -245,6 +246,7 @@ void agent_follow_row(struct agent_server *server, struct agent *agent, const st
         agent->copies.is_drained = row->is_draining != 0;
         copies_mark_all(server, agent);
     }
+    agent->is_being_replaced = row != NULL && row->awaits_replacement;
     if (row == NULL)
         agent_refuse(server, agent, PROTOCOL_REFUSED_REMOVED, "an administrator has removed this host");
     else if (row->awaits_replacement || memcmp(row->public_key, agent->identity.public_key, HOST_KEY_SIZE) != 0)

@@ -58,6 +58,7 @@ struct agent_differences {
 
 /* One link of an agent. */
 struct agent {
+    bool is_being_replaced;         /* for its refusal */
     struct server_place all, place; /* `place`: in an outbox */
     struct server_place due;        /* agent_work has something to do */
     struct channel *channel;        /* NULL: GONE */

@@ -9,6 +9,10 @@
 must_use enum status call_end_run(struct apply *a, const struct open_run *run, struct job_marks *marks,
                                   const struct run_end *end);
 
+/* The lost run has turned out to be a success. *ret_has_ended: its call waited or had failed, and is gone. */
+must_use enum status call_take_late_success(struct apply *a, const struct open_run *run, const struct run_end *end,
+                                            bool *ret_has_ended);
+
 /* --- edit.c: edits of a job with calls --- */
 
 struct call_queue;

@@ -54,6 +54,8 @@ static const struct member_field job_fields[] = {
     INT(31, job_copies, is_released),
     INT(40, job_copies, last_host),
     INT(41, job_copies, is_last_ordered),
+    INT(50, job_copies, is_single),
+    INT(51, job_copies, rewound_ms),
 };
 static const struct member_field census_fields[] = {
     COUNTS(copy_census),

@@ -91,6 +91,8 @@ struct job_copies {
     int64_t dropped_epoch;  /* copies with an earlier epoch are to be dropped: the job is deleted or released */
     int64_t keeps_line;     /* how */
     int64_t is_forcing;     /* 1: the present walk sets is_forced */
+    int64_t is_single;      /* level 4: 1: one host has had the job, so the next decider begins where its copy ends */
+    int64_t rewound_ms;     /* level 4: the mark before the cluster took over such times; they may have runs */
     int64_t is_released;    /* 1: the job is deleted with its last copy */
     /* Level 4, during the handover from cron to a job that runs once: */
     int64_t last_host;       /* it keeps its line until all others are marked; 0: not named yet */

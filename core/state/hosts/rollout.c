@@ -73,6 +73,9 @@ static const struct member_field rollout_fields[] = {
     INT(66, rollout_row, has_overrides),
     INT(67, rollout_row, left_out),
     INT(68, rollout_row, step_key),
+    INT(80, rollout_row, is_outdated),
+    INT(81, rollout_row, catches_up),
+    INT(82, rollout_row, may_repeat),
 };
 static_assert(HOST_STATUS_COUNT == 9 && ROLLOUT_ROUNDS_KEPT == 3, "each has a tag");
 static const struct member_field job_fields[] = {

@@ -110,10 +110,11 @@ struct rollout_row {
     int64_t is_forced, keeps_turn;     /* how `concurrency` treats its host runs */
     int64_t absent_until_ms, knows_next_time;
     int64_t begun, suspects, skipped_for;
-    int64_t attempt, failures, takeovers; /* without `all`: of all its hosts */
-    int64_t retry_ms;                     /* without a host: when it looks for one again */
-    int64_t sweep;                        /* 1 + the host after which `stop` or `cancel` has not arrived; 0: done */
-    int64_t is_requeued;                  /* level 4: that sweep admits the waiting host runs anew */
+    int64_t attempt;             /* level 4: the highest number from before an edit moved the run */
+    int64_t failures, takeovers; /* without `all`: of all its hosts */
+    int64_t retry_ms;            /* without a host: when it looks for one again */
+    int64_t sweep;               /* 1 + the host after which `stop` or `cancel` has not arrived; 0: done */
+    int64_t is_requeued;         /* level 4: that sweep admits the waiting host runs anew */
     int64_t wants_place, started_ms;
     int64_t skips_rest;                     /* host runs that have succeeded with this reason */
     int64_t packing, kept_rows, kept_bytes; /* enum rollout_packing; what it has left so far */
@@ -132,6 +133,9 @@ struct rollout_row {
     int64_t completed_ms;                   /* of the last result that an agent has reported; 0: none */
     int64_t correct_ms;                     /* a stamp: when the ended run follows its host runs; 0: it does */
     int64_t left_out;                       /* level 4: hosts with an unknown result, which it does not repeat */
+    int64_t is_outdated;   /* level 4: it follows an edit of its job if it turns out not to have started */
+    int64_t catches_up;    /* level 4: by `execute_all`, it waits for an absent host beyond the next due time */
+    int64_t may_repeat;    /* level 4: a retry, or a call that was lost: a late success may make it needless */
     struct id failed_of;   /* it goes only to the hosts that failed in this run, or that its stop left out */
     struct id suspects_of; /* the hosts that failed in this run go first */
 };

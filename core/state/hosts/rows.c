@@ -33,6 +33,8 @@ static const struct member_field host_fields[] = {
     INT(26, host_row, is_away),
     INT(27, host_row, sent_until_ms),
     INT(28, host_row, grace_ms),
+    INT(40, host_row, cut_off_ms),
+    INT(41, host_row, cut_off_link),
 };
 static const struct member_field token_fields[] = {
     STRING(1, host_token, name),     ID(2, host_token, digest),        TEXTS(3, host_token, names),

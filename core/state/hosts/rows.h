@@ -34,6 +34,8 @@ struct host_row {
     char token[PRINCIPAL_TEXT_SIZE];   /* with which it joined; "": it joined locally */
     int64_t is_ephemeral, is_draining;
     int64_t awaits_replacement; /* 1: its key is not valid any more, and it gets no runs */
+    /* Level 4: when `host replace` cut the old key off, and its link then. 0 from the second link of the new key on. */
+    int64_t cut_off_ms, cut_off_link;
     /* Presence. A host that has joined and never had a link is lost. */
     int64_t is_up, since_ms;
     char node[NODE_TEXT_SIZE]; /* of the newest link, as the next four */

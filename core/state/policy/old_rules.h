@@ -54,9 +54,15 @@ enum rule {
     /* No problems: a job's newest result decides its health (state/health/apply/old_health.h). A run on all hosts or
      * nodes that some of them missed is a success in its round. */
     RULE_PROBLEMS = 4,
-    RULE_ADOPT_ONCE = 4,         /* each adopted job is autonomous */
-    RULE_CLEANUPS = 4,           /* no `on: always`, so a second cancel of a round does nothing */
-    RULE_OUTPUTS_OF_FAILURE = 4, /* only a success has outputs */
+    RULE_ADOPT_ONCE = 4,             /* each adopted job is autonomous */
+    RULE_WORK_FOLLOWS_JOB = 4,       /* a run keeps the version and the hosts that its job had when it was created */
+    RULE_ABSENT_HOST_CATCHES_UP = 4, /* `execute_all` does not make due times wait for an absent host */
+    RULE_DRAINED_HOSTS = 4, /* a run does not name its drained hosts, and waits for their reports as for any other */
+    RULE_LEFT_TIMES = 4,    /* a new decider begins at the mark, also if the old one has left earlier due times */
+    RULE_LATE_SUCCESS = 4,  /* it corrects only the run and the health, and only a run on a fixed host */
+    RULE_LOCKS_FOLLOW_TIMEOUT = 4, /* a lost host keeps its locks for two minutes beyond the timeout */
+    RULE_CLEANUPS = 4,             /* no `on: always`, so a second cancel of a round does nothing */
+    RULE_OUTPUTS_OF_FAILURE = 4,   /* only a success has outputs */
     /* `concurrency` also drops and replaces runs with other values, and a trigger beside a run on all hosts. */
     RULE_OTHER_WORK_WAITS = 4,
     /* Failures count with the other runs for the limit of a job, and retention notes nothing about what it deletes. */

@@ -4,13 +4,14 @@
 
 void run_move(struct open_run *run, enum run_phase phase, enum reason reason)
 {
-    /* A ping starts a run in any phase. A run on hosts is ASSIGNED between its attempts. */
+    /* A ping starts a run in any phase. A run on hosts is ASSIGNED between its attempts. One that an edit
+     * moves may have to wait for its turn. */
     static const uint32_t moves[] = {
         [0] = TO(PHASE_APPROVAL) | TO(PHASE_WAITING) | TO(PHASE_READY) | TO(PHASE_ASSIGNED) | TO(PHASE_RUNNING) |
               TO(PHASE_BACKOFF),
         [PHASE_APPROVAL] = TO(PHASE_WAITING) | TO(PHASE_READY) | TO(PHASE_RUNNING),
         [PHASE_WAITING] = TO(PHASE_READY) | TO(PHASE_ASSIGNED) | TO(PHASE_RUNNING),
-        [PHASE_READY] = TO(PHASE_ASSIGNED) | TO(PHASE_RUNNING),
+        [PHASE_READY] = TO(PHASE_WAITING) | TO(PHASE_ASSIGNED) | TO(PHASE_RUNNING),
         [PHASE_ASSIGNED] = TO(PHASE_RUNNING) | TO(PHASE_READY) | TO(PHASE_BACKOFF),
         [PHASE_RUNNING] = TO(PHASE_ASSIGNED) | TO(PHASE_READY) | TO(PHASE_BACKOFF),
         [PHASE_BACKOFF] = TO(PHASE_ASSIGNED) | TO(PHASE_RUNNING) | TO(PHASE_READY),

@@ -60,6 +60,7 @@ struct run_end {
     const char *error;    /* of a run without an attempt; NULL: none */
     bool names_round;     /* feature level 3 */
     struct bytes outputs; /* feature level 3, of a success: values (values.h) */
+    const char *warning;  /* feature level 4, of a run without an attempt; NULL: none */
     const char *unusual;  /* feature level 3, of a success: the note (state/unusual/); NULL: none */
 };
 const char *run_error(const struct open_run *run, const struct run_end *end); /* "": none */

@@ -196,6 +196,8 @@ void execution_json(const struct open_run *run, const struct run_end *end, struc
     write_result_code(&w, run);
     write_output(&w, end, scratch);
     member_text(&w, "error", run_error(run, end));
+    if (end->warning != NULL)
+        json_member_string(&w, "warning", end->warning);
     if (end->unusual != NULL)
         json_member_string(&w, "unusual", end->unusual);
     if (end->names_round)

@@ -188,6 +188,20 @@ enum status run_pin(struct scheduler *s, struct run *run, const char *node)
     return STATUS_OK;
 }
 
+enum status run_follow_edit(struct scheduler *s, struct run *run, const struct open_run *row)
+{
+    const bool is_on_hosts = row->extras.on_hosts != 0;
+    if (run->demand->head.is_on_hosts == is_on_hosts && strcmp(executor_of(run->demand), row->executor) == 0)
+        return STATUS_OK;
+    struct demand *demand = demand_of_run(s, run->job, row->executor, node_of(run->demand), is_on_hosts);
+    if (demand == NULL)
+        return STATUS_NO_MEMORY;
+    run_count(s, run, -1);
+    ask_for(s, run, demand);
+    run_count(s, run, +1);
+    return STATUS_OK;
+}
+
 /* Takes the reference to `demand`; NULL: there was no memory. */
 static enum status replace_demand(struct scheduler *s, struct job *job, struct demand *demand)
 {

@@ -13,6 +13,7 @@ struct due_rollout {
     struct heap_node due; /* key: a stamp; not in the heap while it is in flight */
     uint64_t serial;
     int64_t due_ms, begun_ms;
+    int64_t caught_up_ms;       /* its due time, if it has `catches_up`; otherwise 0 */
     uint64_t hosts_version;     /* with which it began to look for a host */
     bool seeks_host;            /* it has found none, and looks again when hosts change */
     bool is_held, must_be_held; /* in the state; by the pauses, when the leader last looked */
@@ -72,6 +73,7 @@ void rollout_put(struct fleet *fleet, const struct id *execution, const struct r
     rollout->serial = (uint64_t)row->serial;
     rollout->due_ms = row->due_ms;
     rollout->begun_ms = row->knows_next_time ? 0 : row->begun_ms;
+    rollout->caught_up_ms = row->catches_up ? row->scheduled_ms : 0;
     rollout->seeks_host = row->retry_ms != 0;
     requeue(fleet, rollout);
 }
@@ -116,14 +118,27 @@ int64_t rollouts_next_ms(const struct scheduler *s)
     return top == NULL || count_steps(s) >= STEPS_IN_FLIGHT_MAX ? INT64_MAX : top->key - s->now.stamp_ahead_ms;
 }
 
+/* With so many newer due times, `catchup_limit` drops this one. The runs that wait must leave space for new ones. */
+static bool find_catchup_end(const struct job *job, int64_t due_ms, int64_t *ret_ms)
+{
+    enum { ABSENT_TIMES_MAX = JOB_WAITING_MAX / 2 };
+    bool has_next = true;
+    *ret_ms = due_ms;
+    for (uint32_t i = 0; has_next && i < job->catchup_limit && i < ABSENT_TIMES_MAX; i++)
+        has_next = job_next_due_time(job, *ret_ms, ret_ms);
+    return has_next;
+}
+
 static int64_t next_time(const struct scheduler *s, const struct due_rollout *rollout)
 {
     const struct job *job = rollout->begun_ms != 0 ? scheduler_job(s, rollout->serial) : NULL;
     int64_t next_ms;
-    if (job == NULL || !job->enabled || job->schedule == NULL ||
-        !job_next_due_time(job, rollout->begun_ms - s->now.stamp_ahead_ms, &next_ms))
+    if (job == NULL || !job->enabled || job->schedule == NULL)
         return 0;
-    return next_ms + s->now.stamp_ahead_ms;
+    const bool has_next = rollout->caught_up_ms != 0
+                              ? find_catchup_end(job, rollout->caught_up_ms, &next_ms)
+                              : job_next_due_time(job, rollout->begun_ms - s->now.stamp_ahead_ms, &next_ms);
+    return has_next ? next_ms + s->now.stamp_ahead_ms : 0;
 }
 
 static int by_id(const void *a, const void *b)

@@ -146,7 +146,9 @@ static void set_mark(struct scheduler *s, struct job *job, const struct job_mark
     else if (awaits_handover && !job->awaits_handover)
         handover_begins(s);
     job->awaits_handover = awaits_handover;
-    if (s->leading && marks->mark_ms < job->mark_ms)
+    /* A handover moves the mark back to times that nobody has run. Apply knows which of them have a run. */
+    if (s->leading && marks->mark_ms < job->mark_ms &&
+        ((marks->flags & MARKS_HAS_COPIES) == 0 || (job->rules != NULL && job->rules->given.is_autonomous)))
         must_be(pass_note(s, job));
     job->mark_ms = marks->mark_ms;
     job->last_run_ms = marks->last_run_ms;
@@ -290,6 +292,8 @@ static enum status put_run(struct scheduler *s, const struct id *execution, stru
     if (run == NULL)
         return error_set(err, STATUS_NO_MEMORY, "out of memory for a run of job %s", open.job_name);
     node_vacate(s, run);
+    if (open.extras.round_flags != 0 && run_follow_edit(s, run, &open) != STATUS_OK)
+        return error_set(err, STATUS_NO_MEMORY, "out of memory for a run of job %s", open.job_name);
     bool was_assigned = run->phase == PHASE_ASSIGNED;
     if (!was_assigned || run->attempt != open.attempt || run->is_detached)
         run->assigned_ms = s->leading ? s->wall_ms : 0;

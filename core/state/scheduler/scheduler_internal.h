@@ -671,6 +671,8 @@ void demand_describe(const struct demand *demand, char *out,
                      size_t size); /* the executor "shell" and the tag gpu=yes */
 /* From now on the run only needs that node. */
 must_use enum status run_pin(struct scheduler *s, struct run *run, const char *node);
+/* An edit may have given the run another executor, or moved it between nodes and hosts. It has no place. */
+must_use enum status run_follow_edit(struct scheduler *s, struct run *run, const struct open_run *row);
 void demand_unref(struct scheduler *s, struct demand *demand); /* accepts NULL */
 /* Changes the demand of the job and of its waiting runs. */
 must_use enum status job_set_demand(struct scheduler *s, struct job *job, const struct job_spec *spec);

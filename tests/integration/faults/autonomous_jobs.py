@@ -3,14 +3,14 @@ import time
 
 from check_hosts import REPORT_S
 from harness import instant, wait_for
-from host_jobs import HostJobs, everywhere
+from host_jobs import ALL_KINDS, HostJobs, everywhere
 from nodes import JOBS, PATIENCE_S, certain
 
 # A clock that is 400 days ahead must not start 10,000 commands. No outage lasts as long as this window.
 OWN = {"autonomous": True, "catchup_window": "3m"}
 # As KINDS of host_jobs.py.
 KINDS = {
-    "own": (4, 0, 10, {**everywhere("*"), **OWN}),
+    "own": (4, 0, 10, {**everywhere(*ALL_KINDS), **OWN}),
     "own-long": (5, 3, 0, {**everywhere("web-*"), **OWN}),
     "switched": (3, 0.2, 0, {**everywhere("web-*"), **OWN}),
     "moving": (1, 0.2, 0, {"placement": {"hosts": ["db-01"]}, **OWN}),
@@ -23,7 +23,7 @@ def backlog(host):
 
 
 class AutonomousJobs(HostJobs):
-    kinds = KINDS
+    kinds, limits_wait = KINDS, False
 
     def __init__(self, cluster, rng):
         super().__init__(cluster)

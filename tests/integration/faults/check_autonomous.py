@@ -31,7 +31,7 @@ class AutonomousCheck(JobCheck):
 
     def check(self):
         for due in self.due_times():
-            if len(self.run_at[due]) > 1:
+            if sum(run["reason"] != "not_reported" for run in self.run_at[due]) > 1:  # the cluster makes up for a time that a host has left
                 self.wrong("due time", f"{len(self.run_at[due])} runs for {clock(due)}")
             for hosts in [[host] for host in self.hosts] if self.is_all else [self.hosts]:
                 self.check_due_time(due, hosts)

@@ -5,6 +5,7 @@ from network import HERE, run
 from nodes import JOBS, PATIENCE_S, certain
 
 NAMES = [f"{kind}-{number:02}" for kind, count in (("web", 10), ("db", 4), ("worker", 6)) for number in range(1, count + 1)]
+ALL_KINDS = ("web-*", "db-*", "worker-*")
 
 
 def everywhere(*patterns, **rollout):
@@ -15,14 +16,14 @@ RETRIED = {"retry_policy": {"max_attempts": 3, "initial_interval": "200ms", "jit
 ANY_WORKER = {"placement": {"hosts": ["worker-*"]}}
 # name: (period in seconds, duration of a run in seconds, percentage of attempts that fail, other fields of the document)
 KINDS = {
-    "everywhere": (5, 0, 0, everywhere("*")),
+    "everywhere": (5, 0, 0, everywhere(*ALL_KINDS)),
     "forbid": (5, 7, 0, {**everywhere("web-*"), "concurrency": "forbid"}),
     "retried": (10, 0.2, 50, {**everywhere("db-*", "worker-*"), **RETRIED}),
-    "in-steps": (6, 1, 0, everywhere("*", at_once="25%")),
+    "in-steps": (6, 1, 0, everywhere(*ALL_KINDS, at_once="25%")),
     "stopping": (6, 0.3, 40, everywhere("web-*", "worker-*", at_once=3, stop_after=2)),
     "one-by-one": (4, 0.2, 30, everywhere("db-*", at_once=1, stop_after=1)),
     "first": (5, 0.3, 15, everywhere("db-*", first=2)),
-    "spread": (10, 0, 0, everywhere("*", spread="6s")),
+    "spread": (10, 0, 0, everywhere(*ALL_KINDS, spread="6s")),
     "named": (2, 1, 30, {"placement": {"hosts": ["web-01"]}, **RETRIED}),
     "movable": (1, 0.5, 0, ANY_WORKER),
     "movable-forbid": (2, 3, 0, {**ANY_WORKER, "concurrency": "forbid"}),
@@ -33,6 +34,7 @@ KINDS = {
 
 class HostJobs:
     kinds = KINDS
+    limits_wait = True  # `execute_all` is for outages of the cluster here; an absent host misses its runs
 
     def __init__(self, cluster):
         self.node, self.folder = cluster.nodes[0], cluster.folder
@@ -45,6 +47,8 @@ class HostJobs:
             document = {"name": name, "schedule": f"*/{period_s} * * * * *" if period_s else "@manually",
                         "concurrency": "allow", **NO_SLOT_MISSED, "retry_policy": {"max_attempts": 1}, **more,
                         "command": f"exec {self.folder}/trace {self.folder} {seconds * 1000:.0f} {failing_percent}"}
+            if period_s and self.limits_wait:
+                document["rollout"] = {**more.get("rollout", {}), "wait_for_absent": f"{period_s}s"}
             answer = certain(lambda d=document: self.node.request("POST", JOBS, d))
             assert answer.status == 201, answer
             self.jobs[name] = {**document, "period_s": period_s, "created_at": answer.json["created_at"]}

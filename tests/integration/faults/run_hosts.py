@@ -28,6 +28,7 @@ from host_faults import HOST_FAULTS, NO_AGENTS
 from host_jobs import NAMES, HostJobs
 from host_machines import FIRST_NUMBER, Host
 from nodes import JOBS, PATIENCE_S, Cluster, certain
+from operated_jobs import OWN_HOST, OperatedJobs
 from run import run_one
 
 NODE_KINDS = ("kill", "pause", "partition", "clock", "disk")
@@ -74,6 +75,8 @@ class Test:
         self.hosts = [Host(self.cluster, FIRST_NUMBER + index, name) for index, name in enumerate(NAMES)]
         self.jobs = HostJobs(self.cluster)
         self.autonomous = AutonomousJobs(self.cluster, random.Random(chosen.seed))
+        self.spare = Host(self.cluster, FIRST_NUMBER + len(NAMES), OWN_HOST)
+        self.operated = OperatedJobs(self.cluster, random.Random(chosen.seed), self.spare)
 
     def read(self, path, member):
         return self.cluster.nodes[0].read_list(path, member)
@@ -144,17 +147,19 @@ class Test:
             self.cluster.settle()
 
     def with_status(self, status):
-        return {host["name"] for host in self.read("/api/v1/hosts", "hosts") if host["status"] == status}
+        return {host["name"] for host in self.read("/api/v1/hosts", "hosts") if host["status"] == status} - {OWN_HOST}
 
     def step(self, node_fault, hosts, names):
         with ExitStack() as stack:
             for host, name in zip(hosts, names):
                 stack.enter_context(self.host_fault(name, host))
             say(f"handover: {self.autonomous.hand_over(hosts)}")
+            say(f"operator: {self.operated.operate(hosts)}")
             stack.enter_context(self.node_fault(node_fault))
             run_for(self.rng.uniform(1.5, 6))
         say("over")
         self.cluster.settle()
+        self.operated.mend()
         self.follow_reboots()
 
     def play_round(self):
@@ -219,9 +224,9 @@ class Test:
     def join(self):
         node = self.cluster.nodes[0]
         wait_for(lambda: len(node.request("GET", "/api/v1/host-key").json["addresses"]) == 3, "the addresses of all nodes", PATIENCE_S)
-        answer = certain(lambda: node.request("POST", "/api/v1/host-tokens", {"name": "all", "uses": len(self.hosts)}))
+        answer = certain(lambda: node.request("POST", "/api/v1/host-tokens", {"name": "all", "uses": len(self.hosts) + 1}))
         assert answer.status == 201, answer
-        for host in self.hosts:
+        for host in (self.spare, *self.hosts):
             host.join(answer.json["token"])
             host.start()
         wait_for(lambda: self.with_status("up") == set(NAMES), "all hosts to be up", PATIENCE_S)
@@ -232,10 +237,13 @@ class Test:
         self.agents_level = self.read("/api/v1/hosts", "hosts")[0]["feature_level"]
         self.jobs.create()
         self.autonomous.create()
+        self.operated.create()
         say("all hosts have joined")
         run_for(3)
         for _ in range(self.chosen.rounds):
             self.play_round()
+        self.problems += self.operated.judge(self.faults)
+        self.operated.patch({"enabled": False})
         self.autonomous.finish()
         self.jobs.finish()
         self.judge_autonomous("autonomous.json", MUST_HAPPEN_AUTONOMOUS)

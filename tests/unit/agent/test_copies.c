@@ -103,6 +103,7 @@ static void test_pauses_calendars_and_drain_skip_with_their_reason(void **state)
     pass(MINUTE);
     machine.is_paused = false;
     copy.is_draining = true;
+    copy.spec.missed_policy = MISSED_POLICY_IGNORE;
     put(copy);
     pass(MINUTE);
     assert_int_equal(machine.started_count, 3);

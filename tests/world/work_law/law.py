@@ -2,7 +2,7 @@
 operation of the test explains it. Each problem about work has such a cause, each open alert has a problem, and no work is done twice."""
 from harness import instant, rfc3339
 
-from work_law import calls
+from work_law import calls, moves
 from work_law.ledger import MAYBE, NO, YES
 
 ABOUT_WORK = ("work", "times", "calls")
@@ -48,6 +48,7 @@ def violations(story, problems):
         yield from was_told(story, problem, own)
     yield from alerts_match(story, problems)
     yield from calls.violations(story)
+    yield from moves.violations(story)
     yield from (f"work was done twice: {describe(work)}" for work in story.ledger.doubled())
 
 

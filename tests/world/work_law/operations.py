@@ -3,7 +3,7 @@ import collections
 
 from harness import instant, rfc3339
 
-from work_law import calls
+from work_law import calls, moves
 from work_law.law import ABOUT_WORK, is_about
 from work_law.ledger import MAYBE, NO, YES
 from work_law.story import BEAT_S, EACH_HOST, HOSTS, OPERATE_AT_S
@@ -277,6 +277,8 @@ def play(story):
         count = story.numbers.choice((0, 1, 1, 2, 2))
         while count:
             count -= perform(story, *story.numbers.choices(list(WEIGHTS), WEIGHTS.values()))
+        for function in moves.draw(story):
+            perform(story, function)
         story.check()
         story.wait_until(OPERATE_AT_S)
     mend(story)

@@ -64,6 +64,7 @@ class Story(contextlib.ExitStack):
         self.numbers, self.kind = random.Random(seed), KINDS[seed % len(KINDS)]
         self.jobs = {job.key: job for job in draw_jobs(self.numbers, self.kind)}
         self.first = self.jobs["first"]
+        self.seed, self.move_numbers = seed, random.Random(f"moves {seed}")
         self.call_numbers = random.Random(f"calls {seed}")
         self.jobs.update({job.key: job for job in calls.draw_step(self.call_numbers, self.first)} if self.kind == "a call" else {})
         self.agents, self.pauses, self.problems, self.runs, self.in_progress, self.diary = {}, {}, [], [], set(), []

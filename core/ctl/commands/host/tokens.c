@@ -113,6 +113,10 @@ static int run_host_replace(struct invocation *invocation)
     int code = body != NULL && add_text(&invocation->arguments, "expires-in", body, "expires_in")
                    ? request_token(invocation, &path, body)
                    : complain_no_memory();
+    if (code == EXIT_CODE_OK && invocation->format == FORMAT_TABLE)
+        (void)fputs(
+            "The old key is cut off. Due times until a machine joins with this token follow missed_run_policy.\n",
+            stderr);
     buffer_deinit(&path);
     cJSON_Delete(body);
     return code;
@@ -323,7 +327,7 @@ const struct command command_host_replace = {
     .flags = replace_flags,
     .run = run_host_replace,
     .summary = "Print the command with which a reinstalled machine takes over a host",
-    .details = "The host keeps its name, tags and history.\n",
+    .details = "The host keeps its name, tags and history. Its old key is cut off at once.\n",
 };
 
 const struct command command_host_key_get = {

@@ -8,8 +8,10 @@
 #include "node/views/retry/plan_internal.h"
 #include "node/views/timetable.h"
 #include "state/calls/calls.h"
+#include "state/hosts/missing.h"
 #include "state/jobs/selection.h"
 #include "state/retention/history.h"
+#include "state/rounds/values.h"
 #include "state/rows/members.h"
 #include "state/tables.h"
 
@@ -276,6 +278,27 @@ static enum status plan_named_problem(struct retry_planner *p)
     return status ? status : plan_problem(p, &problem);
 }
 
+/* A host that the newest run has left out for its drain lacks that work, without a problem. NOT_FOUND: none does. */
+static enum status plan_after_drain(struct retry_planner *p, uint64_t serial)
+{
+    struct missing_hosts hosts;
+    struct execution_row run;
+    struct rollout_row rollout;
+    struct job_marks marks;
+    enum status status = state_get_marks(p->view, serial, &marks, p->err);
+    if (status || (status = state_get_rollout(p->view, &marks.newest, &rollout, p->err)) ||
+        (status = state_get_execution(p->view, &marks.newest, &run, p->err)))
+        return status;
+    const struct problem_part part = {.due_ms = run.scheduled_ms, .status = run.status, .execution = marks.newest};
+    const struct host_work work = {serial, values_key(run.params), part.due_ms, part.execution, run.overrides.size > 0};
+    if (!rollout.is_all || run.status != RUN_SUCCESS)
+        return STATUS_NOT_FOUND;
+    status = state_count_missing_hosts(p->view, &work, &hosts, p->err);
+    if (status || hosts.lacking.count == 0 || rollout.counts[RUN_SKIPPED] == 0)
+        return status ? status : STATUS_NOT_FOUND;
+    return plan_work(p, &(struct missing_work){.serial = serial, .values = work.values, .part = &part, .nodes = ""});
+}
+
 static enum status plan_job(struct retry_planner *p)
 {
     const char *name = p->plan->job_name;
@@ -286,7 +309,7 @@ static enum status plan_job(struct retry_planner *p)
     if (status || (status = state_get_job(p->view, &id, &job, p->err)) || (status = take_job(p, job.serial)))
         return status;
     status = find_problems(p, job.serial, &found);
-    if (!status && found.count == 0)
+    if (!status && found.count == 0 && (status = plan_after_drain(p, job.serial)) == STATUS_NOT_FOUND)
         status =
             error_set(p->err, STATUS_CONFLICT, "the job %s has no unfinished work; trigger it for a new run", name);
     if (!status && found.count > 1 && p->request->params != NULL)

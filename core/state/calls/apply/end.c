@@ -150,3 +150,38 @@ enum status call_end_run(struct apply *a, const struct open_run *run, struct job
         status = end_call(a, run, marks, end, &waits_again);
     return status || is_alone ? status : end_first_step(a, run, marks, end, waits_again);
 }
+
+/* --- a late success --- */
+
+static enum status remove_done(struct call_queue *q, const struct open_run *run, const struct job_marks *marks,
+                               bool *ret_is_removed)
+{
+    struct call call, stored;
+    call_of_run(run, &call);
+    const struct row_key waiting = call_key_by_key(q->serial, &call);
+    const int64_t unfinished = queue_count_unfinished(q);
+    enum status status = queue_remove(q, &waiting, &stored);
+    if (status == STATUS_NOT_FOUND)
+        status = failed_remove(q, KEY(&failed_calls_table, q->serial, call.key, &call.id), false, &stored);
+    *ret_is_removed = status == STATUS_OK;
+    if (status || (status = repeat_end(q, &call)) || (status = failed_cover(q, &call)) ||
+        unfinished == queue_count_unfinished(q))
+        return or_absent(status);
+    return health_count_calls(q->a, q->serial, marks, queue_count_unfinished(q), NULL);
+}
+
+enum status call_take_late_success(struct apply *a, const struct open_run *run, const struct run_end *end,
+                                   bool *ret_has_ended)
+{
+    struct call_queue q;
+    struct job_spec spec;
+    struct job_marks marks;
+    enum status status = load_marks(a, run->serial, &marks);
+    if (status || marks.deleted || (status = peek_spec(a, run->serial, &spec)))
+        return or_absent(status);
+    status = queue_open(a, &spec, &q);
+    status = queue_close(&q, status ? status : remove_done(&q, run, &marks, ret_has_ended));
+    if (!status)
+        status = count_for_job(a, &spec, run, &marks, end, q.counts.of[CALL_FAILED] > 0);
+    return status ? status : save_marks(a, run->serial, &marks);
+}

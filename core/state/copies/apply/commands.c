@@ -1,5 +1,6 @@
 /* COPY_ADOPT, COPY_DROP, COPY_CONFIRM, COPY_FETCH and COPY_DOCUMENT. */
 #include "state/copies/apply/copies_internal.h"
+#include "state/results/ledger.h"
 
 /* The job and the host that an item names. */
 struct pair {
@@ -144,7 +145,29 @@ static int64_t credible(const struct apply *a, int64_t ms)
     return ms < a->wall_ms + MARK_AHEAD_MENDED_MS ? ms : a->wall_ms + MARK_AHEAD_MENDED_MS;
 }
 
-/* An agent that has lost its record may have run all due times up to now. */
+/* An agent that has lost its record may have run all due times up to now, or until `host replace` cut it off. */
+static int64_t lost_record_ends(const struct pair *p)
+{
+    enum { REFUSAL_ARRIVES_MS = 500 };
+    const int64_t now_ms = p->j.a->wall_ms, cut_off_ms = p->host.cut_off_ms + REFUSAL_ARRIVES_MS;
+    const bool was_cut_off = p->host.cut_off_ms > p->stored.since_ms && !p->stored.is_adopted;
+    return was_cut_off && cut_off_ms < now_ms ? cut_off_ms : now_ms;
+}
+
+/* An old disk or a clock that was set back makes an agent forget due times that it has reported. */
+static enum status include_reported(struct pair *p, int64_t *last_due_ms)
+{
+    struct apply *a = p->j.a;
+    struct ledger ledger;
+    if (!has_rule(a, RULE_LEFT_TIMES) || !p->j.exists || p->stored.is_adopted)
+        return STATUS_OK;
+    const enum status status = state_get_ledger(&a->view, p->j.spec.serial, p->host.serial, &ledger, a->err);
+    if (!status)
+        *last_due_ms =
+            later_of(*last_due_ms, ledger_last_ms(&ledger) < a->wall_ms ? ledger_last_ms(&ledger) : a->wall_ms);
+    return status;
+}
+
 static enum status confirm_gone(struct pair *p, const struct copy_confirmation *item)
 {
     struct apply *a = p->j.a;
@@ -153,8 +176,12 @@ static enum status confirm_gone(struct pair *p, const struct copy_confirmation *
         return close_pair(p, NULL);
     p->j.all.is_released |= is_adopted(&p->j) && item->last_due_ms != 0;
     p->j.has_restored_line = copy.stage == COPY_DROPPING && !copy.keeps_line;
-    copy_end(&p->j, &copy,
-             item->last_due_ms != 0 || copy.held.version == 0 ? credible(a, item->last_due_ms) : a->wall_ms);
+    int64_t last_due_ms =
+        item->last_due_ms != 0 || copy.held.version == 0 ? credible(a, item->last_due_ms) : lost_record_ends(p);
+    const enum status status = include_reported(p, &last_due_ms);
+    if (status)
+        return status;
+    copy_end(&p->j, &copy, last_due_ms);
     return close_pair(p, &copy);
 }
 

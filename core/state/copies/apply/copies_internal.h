@@ -17,6 +17,7 @@ struct job_of_copies {
     int64_t created_ms, updated_ms;
     int64_t changes;        /* rows of copies that were written */
     bool has_restored_line; /* a host has just confirmed a release */
+    int64_t left_after_ms;  /* the only copy has just ended, and leaves the later due times; 0: it has not */
 };
 
 static inline int64_t later_of(int64_t x, int64_t y)
@@ -76,6 +77,7 @@ must_use enum status tombstones_follow_host(struct apply *a, const struct host_r
 
 /* --- walks.c --- */
 
+must_use enum status follow_named_host(struct job_of_copies *j); /* loads that host */
 must_use enum status walk_job_later(struct apply *a, const struct id *job);
 must_use enum status walk_host_later(struct apply *a, uint32_t host);
 /* When the host has changed, if its walk is not over; otherwise 0. */

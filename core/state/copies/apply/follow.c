@@ -33,11 +33,14 @@ struct copy_row copy_begin(struct job_of_copies *j, const struct copy_row *befor
 
 void copy_end(struct job_of_copies *j, struct copy_row *copy, int64_t last_due_ms)
 {
+    const bool is_only = j->all.is_single && j->all.awaited == 1 && copy_is_awaited(copy);
     copy_enter(j, copy, COPY_DROPPED);
     copy->is_refused = 0;
     copy->last_due_ms = later_of(last_due_ms, copy->start_after_ms);
     if (last_due_ms > copy->start_after_ms)
         j->all.last_due_ms = later_of(j->all.last_due_ms, last_due_ms);
+    if (is_only)
+        j->all.start_after_ms = j->left_after_ms = later_of(copy->last_due_ms, j->all.reset_ms);
 }
 
 /* A copy that no node can have sent needs no confirmation. */

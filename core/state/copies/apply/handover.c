@@ -1,5 +1,6 @@
 /* What an edit or the deletion of a job does with its copies, and when the next decider may begin. */
 #include "state/copies/apply/copies_internal.h"
+#include "state/runs/apply/unstarted.h"
 
 /* --- the indexes of jobs --- */
 
@@ -63,8 +64,9 @@ enum status copies_judge_edit(struct apply *a, const struct job_spec *before, co
 
 static void follow_flags(struct job_of_copies *j, struct job_marks *marks)
 {
-    const bool has_copies = !job_runs_once(&j->spec.rules) &&
-                            (j->spec.rules.is_autonomous || j->all.live > 0 || marks->mark_ms < j->all.last_due_ms);
+    const bool has_copies =
+        !job_runs_once(&j->spec.rules) && (j->spec.rules.is_autonomous || j->all.live > 0 ||
+                                           marks->mark_ms < later_of(j->all.last_due_ms, j->all.rewound_ms));
     marks->flags =
         (uint16_t)((marks->flags & ~(MARKS_HAS_COPIES | MARKS_AWAITS_HANDOVER)) | (has_copies ? MARKS_HAS_COPIES : 0) |
                    (j->all.handover_ms != 0 ? MARKS_AWAITS_HANDOVER : 0));
@@ -76,6 +78,28 @@ static void hand_over(struct job_of_copies *j, struct job_marks *marks)
     j->all.handover_ms = 0;
     marks->mark_ms = later_of(marks->mark_ms, j->all.last_due_ms);
     j->all.start_after_ms = marks->mark_ms;
+}
+
+/* The new decider gets the due times that the old one has left, and follows `missed_run_policy` for them. The new copy
+ * comes at once, before the cluster assigns the runs that were awaited. */
+static enum status pass_on_left_times(struct job_of_copies *j, struct job_marks *marks)
+{
+    j->all.start_after_ms = j->left_after_ms;
+    if (j->spec.rules.is_autonomous)
+        return follow_named_host(j);
+    if (marks->mark_ms > j->left_after_ms) {
+        j->all.rewound_ms = marks->mark_ms;
+        marks->mark_ms = j->left_after_ms;
+    }
+    return STATUS_OK;
+}
+
+static bool is_single(const struct job_of_copies *j, const struct job_spec *before)
+{
+    const char *group = group_of(before);
+    const bool had_one = group != NULL && group[0] != '\0' && j->all.live == 1 && j->all.handover_ms == 0;
+    return has_rule(j->a, RULE_LEFT_TIMES) && !j->spec.rules.on_all_hosts && !is_adopted(j) &&
+           (j->all.is_single || j->all.live == 0 || had_one);
 }
 
 /* On a host that keeps the job, its own copy says who decides, and no other host matters. */
@@ -149,6 +173,7 @@ enum status copies_follow_edit(struct apply *a, const struct job_spec *before, s
     j.all.serial = (int64_t)after->serial;
     j.all.start_after_ms = marks->mark_ms;
     j.all.is_forcing = 0;
+    j.all.is_single = is_single(&j, before);
     if (resets_mark)
         j.all.reset_ms = marks->mark_ms;
     status = index_job(a, before, false);
@@ -197,16 +222,21 @@ enum status copies_settle(struct job_of_copies *j)
         status = need_marks(a, j->spec.serial, &marks);
     if (status)
         return status;
-    const uint16_t flags = marks.flags;
-    if (j->all.handover_ms != 0 && is_over) {
+    const struct job_marks before = marks;
+    const bool ends_handover = j->all.handover_ms != 0 && is_over;
+    if (ends_handover) {
         hand_over(j, &marks);
         status = walk_job_later(a, &j->id);
     }
+    if (!status && j->left_after_ms != 0)
+        status = pass_on_left_times(j, &marks);
     follow_flags(j, &marks);
-    if (!status && marks.flags != flags)
+    if (!status && (marks.flags != before.flags || marks.mark_ms < before.mark_ms))
         status = save_marks(a, j->spec.serial, &marks);
     if (!status)
         status = copies_close(j);
+    if (!status && ends_handover)
+        status = runs_follow_job(a, j->spec.serial);
     return status || !is_deleted ? status : delete_released_job(a, &j->id);
 }
 

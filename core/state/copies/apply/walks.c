@@ -61,7 +61,7 @@ static enum status next_host(struct job_of_copies *j, uint32_t *at)
     return STATUS_OK;
 }
 
-static enum status follow_named_host(struct job_of_copies *j)
+enum status follow_named_host(struct job_of_copies *j)
 {
     const char *name = j->spec.rules.is_autonomous ? job_named_host(&j->spec.rules) : NULL;
     struct host_row host;

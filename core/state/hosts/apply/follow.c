@@ -9,8 +9,28 @@ static void set_phase(struct host_run *run, enum host_phase phase, enum reason r
     run->timer_ms = timer_ms;
 }
 
+bool rollout_frees_locks_early(const struct rollout *r)
+{
+    return r->plan.rules.locks.size > 0 && r->plan.timeout_ms > 0 && r->plan.timeout_ms < INT64_MAX / 2 &&
+           has_rule(r->a, RULE_LOCKS_FOLLOW_TIMEOUT);
+}
+
+/* The supervisor ends the command without a link, too. A command that is reported as running has started by now. */
+static int64_t killed_by(const struct rollout *r, const struct host_run *run, const struct host_row *host)
+{
+    enum { KILL_TAKES_MS = 5000 };
+    const int64_t grace_ms = host->grace_ms > 0 && host->grace_ms < INT32_MAX ? host->grace_ms : HOST_GRACE_MS;
+    const int64_t start_ms = run->phase == HOST_RUNNING ? r->a->now_ms : run->latest_start_ms;
+    const int64_t end_ms = start_ms + r->plan.timeout_ms + grace_ms + KILL_TAKES_MS;
+    if (run->is_overdue)
+        return host->is_up ? run->timer_ms : r->a->now_ms;
+    return run->timer_ms != 0 && run->timer_ms < end_ms ? run->timer_ms : end_ms;
+}
+
 int64_t host_run_deadline(const struct rollout *r, const struct host_run *run, const struct host_row *host)
 {
+    if (rollout_frees_locks_early(r))
+        return killed_by(r, run, host);
     const int64_t grace_ms =
         host->grace_ms > HOST_GRACE_MS && host->grace_ms < INT32_MAX ? host->grace_ms : HOST_GRACE_MS;
     if (r->plan.timeout_ms > 0 && r->plan.timeout_ms < INT64_MAX / 2) {
@@ -28,6 +48,7 @@ void host_run_assign(struct rollout *r, struct host_run *run, const struct host_
     run->has_begun = run->is_admitted = true;
     run->has_place = r->row.is_all;
     run->is_overdue = false;
+    run->is_unanswered &= !has_rule(r->a, RULE_LATE_SUCCESS);
     run->started_ms = run->completed_ms = 0;
     run->duration_ms = run->exit_code = run->status_code = -1;
     run->group = 0;
@@ -97,6 +118,7 @@ static enum status follow_movable(struct rollout *r, struct host_run *run, const
     if (host == NULL && run->timer_ms > r->a->now_ms)
         return STATUS_OK;
     name_silent_host(run);
+    run->is_unanswered |= has_rule(r->a, RULE_LATE_SUCCESS);
     return host_run_lose(r, run, host == NULL ? REASON_HOST_REMOVED : REASON_HOST_LOST);
 }
 
@@ -133,7 +155,8 @@ static enum status follow_sent(struct rollout *r, struct host_run *run, const st
 static bool is_held_by_host(struct rollout *r, struct host_run *run, const struct host_row *host)
 {
     const enum reason obstacle = host_obstacle(host);
-    const bool is_over = r->a->now_ms >= r->row.absent_until_ms;
+    const bool owes_nothing = r->row.catches_up && r->row.is_all && host->is_ephemeral && !host->is_up;
+    const bool is_over = owes_nothing || r->a->now_ms >= r->row.absent_until_ms;
     if (obstacle == REASON_NONE && !(run->phase == HOST_ABSENT && is_over))
         return false;
     if (is_over || (r->row.is_all && obstacle != REASON_HOST_ABSENT)) {
@@ -148,9 +171,10 @@ static bool is_held_by_host(struct rollout *r, struct host_run *run, const struc
 
 static void follow_lane(struct rollout *r, struct host_run *run, const struct lane_verdict *lane)
 {
+    const bool keeps_turn = r->row.catches_up && run->phase == HOST_ABSENT && lane->skipped_as != REASON_QUEUE_FULL;
     if (!lane->waits) {
         run->is_admitted = true;
-    } else if (lane->skipped_as != REASON_NONE && (run->phase != HOST_WAITING || r->row.is_requeued)) {
+    } else if (lane->skipped_as != REASON_NONE && !keeps_turn && (run->phase != HOST_WAITING || r->row.is_requeued)) {
         host_run_give_up(r, run, lane->skipped_as);
     } else {
         set_phase(run, HOST_WAITING, REASON_WAITING, 0);
@@ -174,12 +198,20 @@ static enum status follow_unsent(struct rollout *r, struct host_run *run, const 
         rollout_move(&r->row, ROLLOUT_SELECTING);
         return STATUS_OK;
     }
+    if (r->row.is_outdated && run->outcome == RUN_PENDING) { /* rollout_close or the end of the handover moves it */
+        set_phase(run, HOST_WAITING, REASON_HANDOVER, 0);
+        return STATUS_OK;
+    }
     if (host == NULL || !host_matches(host, &r->plan)) {
         host_run_give_up(r, run, host == NULL ? REASON_HOST_REMOVED : REASON_NO_HOST);
         return STATUS_OK;
     }
     if (is_held_by_host(r, run, host))
         return STATUS_OK;
+    if (rollout_awaits_reports_until(r, host) != 0) {
+        set_phase(run, HOST_DELAYED, REASON_WAITING, rollout_awaits_reports_until(r, host));
+        return STATUS_OK;
+    }
     enum status status = run->is_admitted ? STATUS_OK : lane_judge(r, run->host, &lane);
     if (!status && !run->is_admitted)
         follow_lane(r, run, &lane);

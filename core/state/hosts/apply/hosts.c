@@ -231,6 +231,8 @@ static void take_presence(const struct apply *a, const struct host_presence *ite
         host->facts = item->facts;
     if (item->kind != PRESENCE_UP)
         return;
+    if (host->link != host->cut_off_link)
+        host->cut_off_ms = host->cut_off_link = 0;
     host->is_away = 0;
     host->sent_until_ms = a->now_ms; /* by earlier links */
     host->link = item->link;

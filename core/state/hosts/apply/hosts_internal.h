@@ -100,7 +100,8 @@ void host_run_write_off(const struct rollout *r, struct host_run *run, enum reas
 void host_run_release(struct rollout *r, struct host_run *run); /* its attempt has not started and never will */
 /* The attempt has ended as lost: a movable run gets another one if the job allows it. */
 must_use enum status host_run_lose(struct rollout *r, struct host_run *run, enum reason reason);
-/* Of the attempt that is sent; it never becomes earlier. */
+bool rollout_frees_locks_early(const struct rollout *r); /* as soon as the timeout must have ended the command */
+/* Of the attempt that is sent. It becomes earlier only if that function says so. */
 int64_t host_run_deadline(const struct rollout *r, const struct host_run *run, const struct host_row *host);
 
 /* --- lane.c: the runs of one job on one host --- */
@@ -116,6 +117,32 @@ must_use enum status lane_supersede(struct rollout *r, uint32_t host, bool *ret)
 must_use enum status lane_judge(struct rollout *r, uint32_t host, struct lane_verdict *ret);
 must_use enum status lane_wake(struct rollout *r, uint32_t host);               /* if a run waits in it */
 must_use enum status lane_is_busy(struct rollout *r, uint32_t host, bool *ret); /* another run is admitted */
+
+/* --- runs.c --- */
+
+/* As rollout_create, for a run that an edit has moved. `before`: its discarded rollout. */
+must_use enum status rollout_create_again(struct apply *a, const struct job_spec *spec, struct open_run *run,
+                                          const struct rollout_row *before);
+must_use enum status rollout_put_plan(struct apply *a, const struct job_spec *spec, const struct open_run *run);
+
+/* --- unstarted.c --- */
+
+/* No link has sent it, no agent decides it, and no person has stopped it. */
+must_use enum status rollout_is_unstarted(struct rollout *r, bool *ret);
+/* Deletes such a rollout, and sets `attempt` of its row. Do not close it afterwards. */
+must_use enum status rollout_discard(struct rollout *r);
+void rollout_catch_up(struct rollout *r, const struct open_run *run); /* it begins: sets `catches_up` and its wait */
+/* With `execute_all`, a new due time is a catch-up while the runs before it wait for their host. */
+must_use enum status due_time_follow_absence(struct apply *a, const struct job_spec *spec, struct open_run *run);
+
+/* --- late.c --- */
+
+/* A stamp: until then a host that has just connected may report the work that this run repeats. 0: it may start. */
+int64_t rollout_awaits_reports_until(const struct rollout *r, const struct host_row *host);
+must_use enum status late_success_count(struct apply *a, const struct open_run *run, const struct run_end *end);
+/* The host has reported a late success of this run. No rollout may be open. */
+must_use enum status late_success_end_repeat(struct apply *a, const struct id *execution, uint32_t host,
+                                             struct bytes outputs);
 
 /* --- select.c --- */
 

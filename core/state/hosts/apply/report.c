@@ -105,7 +105,8 @@ void host_run_release(struct rollout *r, struct host_run *run)
 static enum status start(struct rollout *r, struct host_run *run, const struct run_report *report)
 {
     struct host_row host = {.is_up = 1};
-    enum status status = run->phase == HOST_UNKNOWN ? load_host(r->a, run->host, &host) : STATUS_OK;
+    const bool needs_host = run->phase == HOST_UNKNOWN || rollout_frees_locks_early(r);
+    enum status status = needs_host ? load_host(r->a, run->host, &host) : STATUS_OK;
     if (run->started_ms == 0)
         note_start(r, run, report_started_at(r->a, report));
     if (status || !host.is_up || r->row.has_ended)
@@ -122,6 +123,8 @@ static bool fits(const struct rollout *r, const struct host_run *run, const stru
         return false;
     if (report->kind == REPORT_STARTED)
         return host_run_is_sent(run);
+    if (run->is_unanswered && run->phase < HOST_ASSIGNED) /* it waits for another host, unless its work is done */
+        return report->kind == REPORT_FINISHED && report->outcome == RUN_SUCCESS;
     const bool is_awaited = host_run_is_sent(run) || (run->is_unanswered && r->row.packing <= PACKING_HOSTS);
     return is_awaited && (report->kind == REPORT_FINISHED || (report->kind == REPORT_RELEASED && run->started_ms == 0));
 }
@@ -130,12 +133,13 @@ static bool fits(const struct rollout *r, const struct host_run *run, const stru
 static int64_t bounded_start(const struct rollout *r, const struct host_run *run, int64_t started_ms)
 {
     /* A host run that has ended does not keep the time of its assignment. */
-    const int64_t stamp_ms = run->phase == HOST_ENDED ? r->row.begun_ms : run->latest_start_ms - HOST_START_WITHIN_MS;
+    const int64_t stamp_ms = !host_run_is_sent(run) ? r->row.begun_ms : run->latest_start_ms - HOST_START_WITHIN_MS;
     const int64_t earliest_ms = stamp_ms - (r->a->now_ms - r->a->wall_ms);
     return started_ms > 0 && started_ms < earliest_ms ? earliest_ms : started_ms;
 }
 
-static enum status report_one(struct rollout *r, const struct host_report *item, const char node[NODE_TEXT_SIZE])
+static enum status report_one(struct rollout *r, const struct host_report *item, const char node[NODE_TEXT_SIZE],
+                              bool *ret_is_late_success)
 {
     struct host_run before;
     enum status status = state_get_host_run(&r->a->view, &r->id, item->host, &before, r->a->err);
@@ -158,6 +162,11 @@ static enum status report_one(struct rollout *r, const struct host_report *item,
         status = finish(r, &run, &report);
     else
         host_run_release(r, &run);
+    *ret_is_late_success = r->row.has_ended && run.outcome == RUN_SUCCESS && has_rule(r->a, RULE_LATE_SUCCESS);
+    if (before.phase < HOST_ASSIGNED) { /* the search for another host ends */
+        rollout_move(&r->row, ROLLOUT_SELECTED);
+        r->row.retry_ms = r->row.cursor = 0;
+    }
     return status ? status : write_host_run(r, &before, &run);
 }
 
@@ -168,8 +177,22 @@ struct pending_reports {
     struct pending_report {
         struct id execution; /* zero: it is done */
         const uint8_t *at;
+        bool is_late_success;
     } items[HOST_BATCH_MAX];
 };
+
+static enum status end_repeats(struct apply *a, const struct pending_reports *p)
+{
+    enum status status = STATUS_OK;
+    for (uint32_t i = 0; i < p->count && !status; i++) {
+        struct host_report item;
+        if (!p->items[i].is_late_success)
+            continue;
+        take_host_report(&(struct reader){.at = p->items[i].at, .end = a->body.end}, &item);
+        status = late_success_end_repeat(a, &item.report.execution, item.host, item.report.outputs);
+    }
+    return status;
+}
 
 static enum status report_run(struct apply *a, struct pending_reports *p, uint32_t first)
 {
@@ -186,7 +209,7 @@ static enum status report_run(struct apply *a, struct pending_reports *p, uint32
         p->items[i].execution = (struct id){{0}};
         take_host_report(&body, &item);
         if (is_open)
-            status = report_one(&r, &item, p->node);
+            status = report_one(&r, &item, p->node, &p->items[i].is_late_success);
         else
             apply_void_item(a, STATUS_STALE);
     }
@@ -202,12 +225,14 @@ enum status apply_host_report(struct apply *a)
     a->item_count = take_u32(&a->body);
     for (uint32_t left = a->item_count; left > 0 && !status && !a->body.failed; left -= p.count) {
         for (p.count = 0; p.count < left && p.count < HOST_BATCH_MAX && !a->body.failed; p.count++) {
-            p.items[p.count].at = a->body.at;
+            p.items[p.count] = (struct pending_report){.at = a->body.at};
             take_host_report(&a->body, &item);
             p.items[p.count].execution = item.report.execution;
         }
         for (uint32_t i = 0; i < p.count && !status && !a->body.failed; i++)
             status = id_is_zero(&p.items[i].execution) ? STATUS_OK : report_run(a, &p, i);
+        if (!status && !a->body.failed)
+            status = end_repeats(a, &p);
     }
     return status || reader_done(&a->body) ? status : apply_malformed(a);
 }

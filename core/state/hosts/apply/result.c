@@ -4,6 +4,7 @@
 
 #include "state/problems/apply/problems_internal.h"
 #include "state/results/apply/results_internal.h"
+#include "state/runs/apply/unstarted.h"
 
 void host_names_add(struct host_names *names, const char *name)
 {
@@ -82,7 +83,7 @@ enum status rollout_keep_attempt(struct rollout *r, const struct host_run *one)
 struct ending {
     struct run_end end;
     struct shown_texts texts;
-    char error[ERROR_TEXT_SIZE];
+    char error[ERROR_TEXT_SIZE], warning[ERROR_TEXT_SIZE];
 };
 
 struct failures {
@@ -239,6 +240,25 @@ static enum status name_missed(struct rollout *r, struct ending *e)
     return status ? status : m.status;
 }
 
+static bool add_drained(void *names, const struct host_run *run)
+{
+    if (run->outcome == RUN_SKIPPED && run->reason == REASON_HOST_DRAINING && !run->is_packed)
+        host_names_add(names, run->name);
+    return !((struct host_names *)names)->is_full;
+}
+
+/* A drain is no problem, but the work is missing there. */
+static enum status name_drained(struct rollout *r, struct ending *e)
+{
+    struct host_names names = {.count = 0};
+    if (!r->row.is_all || r->row.counts[RUN_SKIPPED] == 0 || !has_rule(r->a, RULE_DRAINED_HOSTS))
+        return STATUS_OK;
+    const enum status status = state_walk_host_runs(&r->a->view, &r->id, 0, add_drained, &names, r->a->err);
+    (void)snprintf(e->warning, sizeof e->warning, "drained hosts were left out: %s", names.text);
+    e->end.warning = names.count > 0 ? e->warning : NULL;
+    return status;
+}
+
 /* Nobody knows whether the hosts that a retry has left out have done the work, so no dependent job may start. */
 static void end_with_unknown(const struct rollout_row *row, struct ending *e)
 {
@@ -255,10 +275,11 @@ static enum status end_of_round(struct rollout *r, const struct open_run *run, s
         e->end.completed_ms = r->row.completed_ms;
     if (run->started_ms != 0)
         e->end.duration_ms = e->end.completed_ms > run->started_ms ? e->end.completed_ms - run->started_ms : 0;
-    if (rollout_failed(&r->row) > 0)
-        return end_with_failure(r, e);
+    enum status status = name_drained(r, e);
+    if (status || rollout_failed(&r->row) > 0)
+        return status ? status : end_with_failure(r, e);
     end_without_failure(&r->row, &e->end);
-    const enum status status = name_missed(r, e);
+    status = name_missed(r, e);
     if (e->end.status == RUN_SUCCESS && r->row.left_out > 0)
         end_with_unknown(&r->row, e);
     return status;
@@ -281,6 +302,10 @@ static enum status take_output(struct rollout *r, uint32_t number, struct run_en
 static enum status end_of_one(struct rollout *r, struct open_run *run, struct ending *e)
 {
     const struct host_run *one = &e->texts.one;
+    const struct attempt_record *last = run->history_count > 0 ? &run->history[run->history_count - 1] : NULL;
+    if (last != NULL && last->attempt == one->attempt && last->outcome == RUN_LOST && one->outcome == RUN_SUCCESS &&
+        has_rule(r->a, RULE_LATE_SUCCESS))
+        run->history_count--;
     const bool is_new = run->history_count == 0 || run->history[run->history_count - 1].attempt < one->attempt;
     if (is_new && (one->group != 0 || one->error[0] != '\0'))
         add_attempt(r, run, one);
@@ -395,7 +420,12 @@ static enum status correct_run(struct rollout *r)
     }
     if (!status && has_rule(a, RULE_PROBLEMS) && !r->row.has_copies && e.end.status != RUN_SUCCESS)
         return problems_follow_report(a, run.serial, (uint64_t)r->row.values);
-    return status || !has_failed || e.end.status != RUN_SUCCESS ? or_absent(status) : heal(a, &run, &e.end);
+    if (status || !has_failed || e.end.status != RUN_SUCCESS)
+        return or_absent(status);
+    if (!has_rule(a, RULE_LATE_SUCCESS))
+        return heal(a, &run, &e.end);
+    status = late_success_count(a, &run, &e.end);
+    return status || run.trigger == TRIGGER_CALL ? status : heal(a, &run, &e.end);
 }
 
 /* Unknown host runs count as failed at once, but they keep the locks of the run, and a movable one may yet move. */
@@ -451,5 +481,8 @@ enum status rollout_close(struct rollout *r)
         return status || !is_corrected ? status : correct_run(r);
     }
     enum status status = need_open(r->a, &r->id, &run);
-    return status ? status : is_over(&r->row, &run) ? end_run(r, &run) : update_run(r, &run);
+    if (status || is_over(&r->row, &run))
+        return status ? status : end_run(r, &run);
+    status = update_run(r, &run);
+    return status || !r->row.is_outdated ? status : run_follow_job(r->a, &r->id);
 }

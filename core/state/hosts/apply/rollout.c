@@ -50,6 +50,10 @@ void rollout_judge_failures(struct rollout *r)
     struct rollout_row *row = &r->row;
     const int64_t failed = rollout_failed(row),
                   limit = share_of(r, r->plan.rules.stop_after, r->plan.rules.stop_after_percent);
+    if (row->catches_up && row->is_all && row->absent_until_ms > row->begun_ms + r->plan.rules.wait_for_absent_ms) {
+        row->absent_until_ms = row->begun_ms + r->plan.rules.wait_for_absent_ms; /* only its end reports the failure */
+        row->sweep = 1;
+    }
     const bool first_failed = failed > 0 && row->counts[RUN_SUCCESS] < r->plan.rules.first;
     if (!row->is_all || row->has_ended || row->assigns_none || row->stop == REASON_ROLLOUT_STOPPED ||
         !(first_failed || (limit > 0 && failed >= limit)))

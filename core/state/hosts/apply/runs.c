@@ -6,6 +6,7 @@
 #include "state/results/apply/results_internal.h"
 #include "state/rounds/apply/correction.h"
 #include "state/rounds/values.h"
+#include "state/runs/apply/unstarted.h"
 
 /* A replay may run an older version, and the agent gets the timeout of that. */
 static enum status take_timeout(struct apply *a, uint32_t version, struct job_spec *plan)
@@ -36,8 +37,16 @@ static enum status take_repeated(struct apply *a, const struct open_run *run, st
     return status;
 }
 
-/* The hosts and the placement are those of this moment, so that no later edit or host widens the run. */
-enum status rollout_create(struct apply *a, const struct job_spec *spec, struct open_run *run, bool force)
+enum status rollout_put_plan(struct apply *a, const struct job_spec *spec, const struct open_run *run)
+{
+    struct job_spec plan = *spec;
+    const enum status status = run->job_version != spec->version ? take_timeout(a, run->job_version, &plan) : STATUS_OK;
+    return status ? status : apply_put(a, KEY(&rollout_plans_table, &run->execution), &plan);
+}
+
+/* The hosts are those of this moment, so that no later host widens the run. */
+enum status rollout_create_again(struct apply *a, const struct job_spec *spec, struct open_run *run,
+                                 const struct rollout_row *before)
 {
     static const struct rollout_row none;
     const bool is_all = spec->rules.on_all_hosts != 0;
@@ -49,7 +58,10 @@ enum status rollout_create(struct apply *a, const struct job_spec *spec, struct 
         .is_all = is_all,
         .is_movable = !is_all && job_named_host(&spec->rules) == NULL,
         .last_host = census.newest,
-        .is_forced = force,
+        .is_forced = before->is_forced,
+        .attempt = before->attempt,
+        .failed_of = before->failed_of,
+        .may_repeat = (run->extras.call_losses > 0 || run_is_retry(run)) && has_rule(a, RULE_LATE_SUCCESS),
         .tracks_hosts = job_tracks_hosts(&spec->rules),
         .has_copies = id_compare(&run->execution, &shared) == 0,
         .skips_done = run->trigger == TRIGGER_BACKFILL && (run->extras.round_flags & STEP_REPEATS_DONE) == 0,
@@ -63,15 +75,17 @@ enum status rollout_create(struct apply *a, const struct job_spec *spec, struct 
     }
     row.is_autonomous = row.has_copies && spec->rules.is_autonomous;
     row.is_forced &= !row.has_copies; /* a host run that a handover gives to the cluster obeys the policy */
-    if (!status)
-        status = take_repeated(a, run, &row.failed_of);
     run->extras.on_hosts = is_all ? ON_ALL_HOSTS : ON_ONE_HOST;
-    struct job_spec plan = *spec;
-    if (!status && run->job_version != spec->version)
-        status = take_timeout(a, run->job_version, &plan);
     if (!status)
-        status = apply_put(a, KEY(&rollout_plans_table, &run->execution), &plan);
+        status = rollout_put_plan(a, spec, run);
     return status ? status : write_head(a, &run->execution, &none, &row);
+}
+
+enum status rollout_create(struct apply *a, const struct job_spec *spec, struct open_run *run, bool force)
+{
+    struct rollout_row first = {.is_forced = force};
+    const enum status status = take_repeated(a, run, &first.failed_of);
+    return status ? status : rollout_create_again(a, spec, run, &first);
 }
 
 /* A named host that can start the run gets it in this entry. All else needs a step, which may end the run. */
@@ -102,6 +116,7 @@ enum status rollout_begin(struct apply *a, struct open_run *run, bool is_new)
     r.row.scheduled_ms = run->scheduled_ms;
     r.row.round_flags = run->extras.round_flags | (run_is_old(run) ? ROUND_IS_OLD : 0);
     r.row.absent_until_ms = a->now_ms + (wait_ms < 0 ? 0 : wait_ms < wait_max_ms ? wait_ms : wait_max_ms);
+    rollout_catch_up(&r, run);
     if (r.row.is_all)
         r.row.suspects_of = r.job.stopped;
     run->attempt = 1;

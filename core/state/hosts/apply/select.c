@@ -7,6 +7,7 @@ static struct host_run new_host_run(const struct rollout *r, const struct host_r
     struct host_run run = {.execution = r->id,
                            .host = host->serial,
                            .phase = HOST_DELAYED,
+                           .attempt = (uint32_t)r->row.attempt,
                            .duration_ms = -1,
                            .exit_code = -1,
                            .status_code = -1,
@@ -285,8 +286,10 @@ static enum status end_search(struct rollout *r)
         return r->a->now_ms < row->absent_until_ms && row->skipped_for != REASON_NONE ? STATUS_OK : end_without_host(r);
     }
     enum status status = load_host(r->a, best, &host);
-    return status || !host_matches(&host, &r->plan) || !can_take_run(&host, &r->plan) ? or_absent(status)
-                                                                                      : move_to(r, &host);
+    if (status || !host_matches(&host, &r->plan) || !can_take_run(&host, &r->plan))
+        return or_absent(status);
+    row->retry_ms = rollout_awaits_reports_until(r, &host);
+    return row->retry_ms != 0 ? STATUS_OK : move_to(r, &host);
 }
 
 static bool has_found_best(const struct rollout_row *row)

@@ -48,6 +48,10 @@ static enum status await_replacement(struct apply *a, uint32_t serial)
     if (status)
         return status == STATUS_NOT_FOUND ? apply_refuse(a, status) : status;
     struct host_row host = before;
+    if (!host.awaits_replacement && has_rule(a, RULE_LEFT_TIMES)) {
+        host.cut_off_ms = a->wall_ms;
+        host.cut_off_link = host.link;
+    }
     host.awaits_replacement = 1;
     host.version++;
     return write_host(a, &before, &host);

@@ -8,6 +8,7 @@
 #include "state/rounds/apply/rounds_internal.h"
 #include "state/rows/members.h"
 #include "state/runs/apply/approval.h"
+#include "state/runs/apply/unstarted.h"
 #include "state/runs/recall.h"
 #include "state/trends/apply_internal.h"
 
@@ -409,6 +410,8 @@ static enum status edit_job(struct apply *a, struct job_put *put, struct decisio
         status = calls_follow_edit(a, &job->spec, &put->spec);
     if (!status)
         status = apply_policy(a, job, &put->spec);
+    if (!status && job->marks.active > 0)
+        status = runs_follow_job(a, put->spec.serial);
     return status || !brings_depends(a) ? status : set_depends(a, put->spec.serial);
 }
 

@@ -70,6 +70,16 @@ static enum status wait_for_report(struct rollout *r, struct host_run *run, cons
     return status;
 }
 
+/* The agent keeps the due times of a drain for its end, and a report of that run corrects this one. */
+static void follow_drain(struct rollout *r, struct host_run *run)
+{
+    enum { START_ARRIVES_MS = 3000 }; /* of a run that began just before the drain */
+    if (r->a->now_ms < r->row.begun_ms + START_ARRIVES_MS)
+        set_awaited(run, r->row.begun_ms + START_ARRIVES_MS);
+    else
+        end_unanswered(r, run, RUN_SKIPPED, REASON_HOST_DRAINING);
+}
+
 /* The round waits for it without a limit, as long as the agent that started it is there. */
 static bool follow_started(struct rollout *r, struct host_run *run, const struct host_row *host)
 {
@@ -124,6 +134,8 @@ static enum status follow_agent(struct rollout *r, struct host_run *run, const s
         end_unanswered(r, run, RUN_CANCELLED, cancel);
     else if (r->row.stop == REASON_JOB_DELETED && run->phase != HOST_RUNNING)
         end_unanswered(r, run, RUN_SKIPPED, REASON_JOB_DELETED);
+    else if (host->is_draining && run->attempt == 0 && has_rule(r->a, RULE_DRAINED_HOSTS))
+        follow_drain(r, run);
     else
         return has_started ? make_way(r, run) : wait_for_report(r, run, host);
     return STATUS_OK;
@@ -214,7 +226,7 @@ enum status host_run_await(struct rollout *r, struct host_run *run, const struct
     struct ledger ledger;
     enum decider decider;
     *ret = AWAITING_NOT;
-    if (!host_run_takes_report(run))
+    if (!host_run_takes_report(r->a, run))
         return STATUS_OK;
     r->budget -= 4;
     enum status status = state_get_ledger(&r->a->view, (uint64_t)r->row.serial, run->host, &ledger, r->a->err);
@@ -245,12 +257,14 @@ enum status host_run_await(struct rollout *r, struct host_run *run, const struct
 
 /* --- results --- */
 
-bool host_run_takes_report(const struct host_run *run)
+bool host_run_takes_report(const struct apply *a, const struct host_run *run)
 {
     if (run->phase != HOST_ENDED)
         return run->is_autonomous || run->attempt == 0;
     if (run->is_packed)
-        return run->outcome == RUN_SKIPPED && run->reason == REASON_NOT_REPORTED;
+        return run->outcome == RUN_SKIPPED &&
+               (run->reason == REASON_NOT_REPORTED ||
+                (run->reason == REASON_HOST_DRAINING && has_rule(a, RULE_DRAINED_HOSTS)));
     return run->is_autonomous ? run->is_unanswered : run->outcome == RUN_SKIPPED && run->attempt == 0;
 }
 

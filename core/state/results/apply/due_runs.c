@@ -75,6 +75,62 @@ static enum status insert_run(struct apply *a, const struct job_spec *spec, stru
     return relink_run(a, &place.next, &run->execution);
 }
 
+/* --- due times that an old decider has left --- */
+
+static bool was_not_run(const struct host_run *run)
+{
+    return run->attempt == 0 && run->is_autonomous &&
+           (run->phase == HOST_AWAITED || (run->is_unanswered && run->outcome == RUN_SKIPPED));
+}
+
+enum status due_run_is_left_to(struct rollout *r, uint32_t host, bool *ret)
+{
+    struct host_run old;
+    struct copy_row copy;
+    struct job_spec spec; /* a run that has ended has no plan */
+    *ret = false;
+    if (r->row.is_all || r->row.host == 0 || r->row.host == host || !has_rule(r->a, RULE_LEFT_TIMES))
+        return STATUS_OK;
+    enum status status = need_host_run(r, (uint32_t)r->row.host, &old);
+    if (!status && was_not_run(&old) && !(status = glance_spec(r->a, (uint64_t)r->row.serial, &spec)) &&
+        !(status = state_get_copy(&r->a->view, &spec.id, host, &copy, r->a->err)))
+        *ret = copy_covers(&copy, r->row.scheduled_ms);
+    return or_absent(status);
+}
+
+enum status due_run_take_over(struct rollout *r, uint32_t serial, struct host_run *ret)
+{
+    struct host_run old;
+    struct host_row host;
+    enum status status = load_host(r->a, serial, &host);
+    if (status || (status = need_host_run(r, (uint32_t)r->row.host, &old)))
+        return status;
+    *ret = (struct host_run){.execution = r->id,
+                             .host = serial,
+                             .phase = HOST_AWAITED,
+                             .duration_ms = -1,
+                             .exit_code = -1,
+                             .status_code = -1};
+    memcpy(ret->name, host.name, sizeof ret->name);
+    r->row.host = serial;
+    return write_host_run(r, &old, NULL);
+}
+
+enum status due_run_find(struct apply *a, const struct job_spec *spec, int64_t due_ms, enum due_run *ret)
+{
+    const struct id id = due_run_id(&spec->id, due_ms);
+    struct rollout_row row;
+    struct host_run run;
+    bool exists = false;
+    enum status status = run_exists(a, &id, &exists);
+    *ret = exists ? DUE_RUN_STANDS : DUE_RUN_NONE;
+    if (status || !exists || (status = state_get_rollout(&a->view, &id, &row, a->err)) || !row.has_ended ||
+        row.is_all || (status = state_get_host_run(&a->view, &id, (uint32_t)row.host, &run, a->err)))
+        return or_absent(status);
+    *ret = was_not_run(&run) ? DUE_RUN_WAS_NOT_RUN : DUE_RUN_STANDS;
+    return STATUS_OK;
+}
+
 /* --- by the leader --- */
 
 /* The policy of the job does not apply to a run that its agent decides. */

@@ -12,6 +12,24 @@ struct recheck {
     struct ledger ledger;
 };
 
+static enum status take_left_round(struct apply *a, struct recheck *c, const struct id *id,
+                                   const struct result_range *range)
+{
+    struct host_run run;
+    struct rollout r;
+    bool is_left = false;
+    enum status status = rollout_open(a, id, &r);
+    if (status || r.row.is_deleted || (status = due_run_is_left_to(&r, c->host, &is_left)) || !is_left)
+        return or_absent(status);
+    c->budget -= COST_ROUND;
+    rollout_note_report(&r, c->is_late, r.row.scheduled_ms);
+    c->is_live |= !r.row.has_ended && !r.row.is_late;
+    if ((status = due_run_take_over(&r, c->host, &run)) || (status = host_run_take_range(&r, &run, range)) ||
+        (status = write_reported_run(&r, NULL, &run)))
+        return or_absent(status);
+    return rollout_close(&r);
+}
+
 static enum status follow_round(struct apply *a, struct recheck *c, const struct id *id)
 {
     const struct result_range *range = ledger_find(&c->ledger, id_time_ms(id));
@@ -19,7 +37,9 @@ static enum status follow_round(struct apply *a, struct recheck *c, const struct
     struct rollout r;
     c->budget -= COST_CHANGE / 2;
     enum status status = range != NULL ? state_get_host_run(&a->view, id, c->host, &before, a->err) : STATUS_NOT_FOUND;
-    if (status || !host_run_takes_report(&before) ||
+    if (status == STATUS_NOT_FOUND && range != NULL)
+        return take_left_round(a, c, id, range);
+    if (status || !host_run_takes_report(a, &before) ||
         (before.phase == HOST_ENDED && result_range_outcome(range, id_time_ms(id)) == RUN_PENDING))
         return or_absent(status);
     c->budget -= COST_ROUND;

@@ -119,10 +119,13 @@ static enum status find_host_run(struct reporting *p, struct rollout *r, struct 
     enum status status = state_get_host_run(&r->a->view, &r->id, item->host, ret, p->a->err);
     *ret_exists = status == STATUS_OK;
     if (status != STATUS_NOT_FOUND)
-        return status || (host_run_takes_report(ret) && is_progress(item, ret) &&
+        return status || (host_run_takes_report(p->a, ret) && is_progress(item, ret) &&
                           (ret->phase != HOST_ENDED || item->kind == DUE_ENDED))
                    ? status
                    : STATUS_NOT_FOUND;
+    bool is_left = false;
+    if (p->is_new && ((status = due_run_is_left_to(r, item->host, &is_left)) || is_left))
+        return status ? status : due_run_take_over(r, item->host, ret);
     if (!p->is_new || (!r->row.is_all && r->row.host != 0))
         return STATUS_NOT_FOUND;
     *ret = (struct host_run){
@@ -181,6 +184,9 @@ static enum status find_job(struct reporting *p)
         return or_absent(status);
     p->job = job.serial;
     p->tracks_hosts = job_tracks_hosts(&spec.rules);
+    /* An agent cannot tell a move from a delete. */
+    if (p->item.report.reason == REASON_JOB_DELETED && !copy.is_adopted && has_rule(a, RULE_LEFT_TIMES))
+        p->item.report.reason = REASON_HANDOVER;
     return state_get_ledger(&a->view, p->job, p->item.host, &p->ledger, a->err);
 }
 

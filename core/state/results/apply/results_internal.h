@@ -22,7 +22,7 @@ enum awaiting {
 /* As host_run_follow, for a round with `has_copies`. */
 must_use enum status host_run_await(struct rollout *r, struct host_run *run, const struct host_row *host,
                                     enum awaiting *ret);
-bool host_run_takes_report(const struct host_run *run);
+bool host_run_takes_report(const struct apply *a, const struct host_run *run);
 must_use enum status host_run_take_range(struct rollout *r, struct host_run *run, const struct result_range *range);
 /* As write_host_run, also in a round that has ended or is packed. */
 must_use enum status write_reported_run(struct rollout *r, const struct host_run *before, struct host_run *after);
@@ -33,6 +33,10 @@ must_use enum status write_reported_run(struct rollout *r, const struct host_run
 must_use enum status due_run_create(struct apply *a, uint64_t job, const struct due_report *item);
 /* The first round of the job with a due time from `from_ms` on. NOT_FOUND. */
 must_use enum status due_run_next(struct apply *a, uint64_t job, int64_t from_ms, struct id *ret);
+/* Whether the run is for one other host, which has left the due time to this one. */
+must_use enum status due_run_is_left_to(struct rollout *r, uint32_t host, bool *ret);
+/* Makes such a run that of the host. The caller writes *ret, its new host run. */
+must_use enum status due_run_take_over(struct rollout *r, uint32_t host, struct host_run *ret);
 /* The dependents of an ended round that had been skipped get its corrected end. */
 must_use enum status due_run_repair(struct rollout *r, const struct job_result *result);
 must_use enum status due_run_note_delay(struct rollout *r); /* in the step of a round that has just ended */

@@ -8,6 +8,7 @@
 #include "state/rounds/apply/cleanups.h"
 #include "state/rounds/apply/pairs.h"
 #include "state/rounds/apply/waits.h"
+#include "state/runs/apply/unstarted.h"
 
 /* --- the first runs of a round --- */
 
@@ -307,6 +308,17 @@ static enum status note_run(struct apply *a, struct step *step, const struct ope
     return run->extras.params.size == 0 ? STATUS_OK
                                         : round_put_values(a, &round_params_table, &step->round, step->serial,
                                                            &(struct values_row){.list = run->extras.params});
+}
+
+enum status round_follow_run(struct apply *a, const struct open_run *run)
+{
+    struct step step;
+    if ((run->extras.round_flags & STEP_HAS_ROW) == 0)
+        return STATUS_OK;
+    enum status status = need_step(a, run_round(run), run->serial, &step);
+    if (status || id_compare(&step.row.newest_run, &run->execution) != 0 || (status = note_run(a, &step, run)))
+        return status;
+    return save_step(a, &step);
 }
 
 /* Pings and the reports of agents change a run while it is open, so these get their step when they end. */

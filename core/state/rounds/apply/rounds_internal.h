@@ -179,6 +179,10 @@ must_use enum status results_forget(struct apply *a, uint64_t job);
 /* results/due_runs.c: as begin_run, for a due time that agents may report. A report may have created the run. */
 must_use enum status due_run_begin(struct apply *a, const struct job_spec *spec, struct job_marks *marks,
                                    struct open_run *run, const struct placement_node *node, bool *ret_begun);
+/* The same file: the run of a due time that a handover gives to the cluster. One that was not run has stopped waiting
+ * for a report, so the time needs a new run. */
+enum due_run { DUE_RUN_NONE, DUE_RUN_STANDS, DUE_RUN_WAS_NOT_RUN };
+must_use enum status due_run_find(struct apply *a, const struct job_spec *spec, int64_t due_ms, enum due_run *ret);
 /* state/retention/apply.c: makes the run `next` name another one as its predecessor. */
 must_use enum status relink_run(struct apply *a, const struct id *next, const struct id *previous);
 must_use enum status host_health_sum(struct apply *a, uint64_t job, int64_t due_ms, struct host_troubles *ret);

@@ -5,6 +5,7 @@
 #include "state/calls/calls.h"
 #include "state/copies/apply/copies.h"
 #include "state/deadlines/apply_internal.h"
+#include "state/hosts/match.h"
 #include "state/rounds/apply/cleanups.h"
 #include "state/rounds/apply/correction.h"
 #include "state/rounds/apply/offers.h"
@@ -55,7 +56,14 @@ static enum status begin_due_time(struct apply *a, const struct job_spec *spec, 
     *ret_begun = is_done;
     if (status || is_done)
         return status;
-    if (has_rule(a, RULE_HOSTS) && !run.pinned && job_shares_run_ids(spec, marks))
+    enum due_run earlier = DUE_RUN_NONE;
+    if ((marks->flags & MARKS_HAS_COPIES) != 0 && !run.pinned && !job_tracks_hosts(&spec->rules) &&
+        has_rule(a, RULE_LEFT_TIMES))
+        status = due_run_find(a, spec, due_time->scheduled_ms, &earlier);
+    *ret_begun = earlier == DUE_RUN_STANDS;
+    if (status || *ret_begun)
+        return status;
+    if (has_rule(a, RULE_HOSTS) && !run.pinned && earlier == DUE_RUN_NONE && job_shares_run_ids(spec, marks))
         return due_run_begin(a, spec, marks, &run, due_time->node == NODE_NONE ? NULL : &nodes[due_time->node],
                              ret_begun);
     if (run.pinned && due_time->home != 0)

@@ -6,7 +6,7 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "state/hosts/match.h"
+#include "state/hosts/apply/hosts_internal.h"
 #include "state/rounds/apply/waits.h"
 #include "state/rounds/values.h"
 #include "state/runs/apply/approval.h"
@@ -564,8 +564,9 @@ enum status begin_run(struct apply *a, const struct job_spec *spec, struct job_m
     struct lane whole = whole_job(marks), *lane = &whole;
     struct admission admission = {.waits = false};
     describe_run(a, spec, marks, run);
-    enum status status = round_admit(a, spec, marks, run);
-    if (status)
+    enum status status =
+        marks->active > 0 && spec->rules.hosts.size > 0 ? due_time_follow_absence(a, spec, run) : STATUS_OK;
+    if (status || (status = round_admit(a, spec, marks, run)))
         return status;
     const bool is_on_hosts =
         has_rule(a, RULE_HOSTS) && spec->rules.hosts.size > 0 && !run->pinned && spec->rules.ping_grace_ms == 0;

@@ -6,6 +6,7 @@
 #include "state/rounds/apply/rounds_internal.h"
 #include "state/runs/apply/approval.h"
 #include "state/runs/apply/detach.h"
+#include "state/runs/apply/unstarted.h"
 #include "state/runs/recall.h"
 #include "state/trends/apply_internal.h"
 #include "state/unusual/apply_internal.h"
@@ -348,7 +349,9 @@ static enum status assign_one(struct apply *a, const struct assignment *item, co
     bool fits = !status && run.attempt == item->attempt && may_be_on(&run, node);
     if (fits && run_is_detached(&run))
         return attach_attempt(a, &run, node);
-    if (fits)
+    if (fits && (run.extras.round_flags & RUN_FOLLOWED_EDIT) != 0 && !run.extras.on_hosts)
+        status = run_fits_node(a, &run, node->name, &fits);
+    if (fits && !status)
         status = need_marks(a, run.serial, &marks);
     if (fits && !status)
         status = awaits_node(a, &run, &marks, &fits);

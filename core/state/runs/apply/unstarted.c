@@ -1,0 +1,237 @@
+#include "state/runs/apply/unstarted.h"
+
+#include "state/hosts/apply/hosts_internal.h"
+#include "state/rounds/apply/pipelines.h"
+
+enum { MOVED_HOST_RUNS_MAX = 8 * HOST_BATCH_MAX }; /* of one entry; further runs on all hosts count as begun */
+
+struct following {
+    struct apply *a;
+    struct job_spec spec;
+    struct open_run run;
+    bool keeps_version;
+    int64_t *host_runs_left;
+};
+
+bool run_is_retry(const struct open_run *run)
+{
+    return run->trigger == TRIGGER_REPLAY && (run->extras.round_flags & STEP_IS_RESUMED) != 0;
+}
+
+/* --- which runs follow --- */
+
+static enum status hash_user(struct apply *a, const struct row_key *key, uint64_t *ret)
+{
+    struct job_row job;
+    const enum status status = apply_need(a, key, &job);
+    if (status)
+        return status;
+    const struct bytes config = document_member(job.document, "config");
+    const struct bytes user = config.size > 0 ? document_member(config, "user") : NO_BYTES;
+    *ret = user.size > 0 ? hash64(0, user.data, user.size) : 0;
+    return STATUS_OK;
+}
+
+/* Only an administrator chooses where a `user` runs, and an editor can move a job that has none. */
+static enum status has_user_of_job(struct following *f, bool *ret)
+{
+    static const char member[] = "\"user\"";
+    const struct bytes overrides = f->run.overrides;
+    uint64_t kept = 0, present = 0;
+    enum status status = hash_user(f->a, KEY(&versions_table, f->run.serial, f->run.job_version), &kept);
+    if (!status)
+        status = hash_user(f->a, KEY(&jobs_table, &f->spec.id), &present);
+    *ret = kept == present && (overrides.size == 0 || !memmem(overrides.data, overrides.size, member, strlen(member)));
+    return status;
+}
+
+/* An approval is for one version and its placement, and an edit that adds `approval` has none. */
+static enum status may_follow(struct following *f, bool *ret)
+{
+    const struct open_run *run = &f->run;
+    const struct job_rules *rules = &f->spec.rules;
+    f->keeps_version = run->overrides.size > 0 || (run->trigger == TRIGGER_REPLAY && !run_is_retry(run));
+    *ret = run->job_version != f->spec.version && run->trigger != TRIGGER_NOTIFICATION && run->started_ms == 0 &&
+           run->history_count == 0 && run->cancel == REASON_NONE && run->extras.approval.state == APPROVAL_NONE &&
+           rules->approval_role == 0 && rules->ping_grace_ms == 0;
+    if (!*ret || !f->keeps_version)
+        return STATUS_OK;
+    *ret = run->extras.on_hosts && job_runs_on_hosts(rules);
+    return *ret ? has_user_of_job(f, ret) : STATUS_OK;
+}
+
+/* --- the change --- */
+
+static enum status take_version(struct following *f)
+{
+    struct open_run *run = &f->run;
+    run->extras.round_flags |= RUN_FOLLOWED_EDIT;
+    if (f->keeps_version)
+        return STATUS_OK;
+    run->job_version = f->spec.version;
+    memcpy(run->executor, f->spec.executor, sizeof run->executor);
+    memcpy(run->job_name, f->spec.name, sizeof run->job_name);
+    const enum status status = run_fill_params(f->a, &f->spec, NULL, run);
+    return status ? status : round_follow_run(f->a, run);
+}
+
+static void forget_place(struct open_run *run)
+{
+    if (run->extras.on_hosts != ON_ALL_HOSTS)
+        run->extras.round_flags &= ~(int64_t)(STEP_ONLY_MISSING | STEP_WITH_LOST);
+    run->extras.on_hosts = 0;
+    run->extras.host = run->extras.host_counts = NO_BYTES;
+    run->next_attempt_ms = 0;
+}
+
+static enum status follow_on_nodes(struct following *f)
+{
+    struct open_run *run = &f->run;
+    if ((run->phase != PHASE_WAITING && run->phase != PHASE_READY) ||
+        run->pinned != (f->spec.placement == PLACEMENT_ALL))
+        return STATUS_OK;
+    enum status status = take_version(f);
+    if (!status && job_runs_on_hosts(&f->spec.rules)) {
+        forget_place(run);
+        run->node[0] = '\0';
+        run->session = 0;
+        status = rollout_create_again(
+            f->a, &f->spec, run,
+            &(struct rollout_row){.attempt = run->attempt, .is_forced = run->trigger == TRIGGER_CALL});
+    }
+    return status ? status : save_open(f->a, run);
+}
+
+/* `concurrency` has not judged the run yet, because its hosts were to. */
+static enum status join_queue(struct apply *a, struct open_run *run)
+{
+    struct job_marks marks;
+    const enum status status = need_marks(a, run->serial, &marks);
+    run_move(run, PHASE_WAITING, REASON_WAITING);
+    marks.waiting++;
+    return status ? status : save_marks(a, run->serial, &marks);
+}
+
+/* The leader assigns the run anew. */
+static enum status move(struct following *f, struct rollout *r)
+{
+    struct open_run *run = &f->run;
+    const bool needs_turn = (r->row.tracks_hosts || r->row.has_copies) && !r->row.is_forced &&
+                            !job_tracks_hosts(&f->spec.rules) && run->phase != PHASE_WAITING;
+    enum status status = rollout_discard(r);
+    if (status || (status = free_locks(f->a, run)) || (status = take_version(f)))
+        return status;
+    if (rollout_has_begun(run))
+        run_move(run, PHASE_READY, REASON_NONE);
+    run->attempt = (uint32_t)r->row.attempt;
+    forget_place(run);
+    if (job_runs_on_hosts(&f->spec.rules))
+        status = rollout_create_again(f->a, &f->spec, run, &r->row);
+    if (!status && needs_turn)
+        status = join_queue(f->a, run);
+    return status ? status : save_open(f->a, run);
+}
+
+static bool has_same_place(const struct job_spec *x, const struct job_spec *y)
+{
+    if (!texts_equal(x->rules.hosts, y->rules.hosts) || !texts_equal(x->rules.hosts_for, y->rules.hosts_for) ||
+        x->rules.on_all_hosts != y->rules.on_all_hosts || x->rules.is_autonomous != y->rules.is_autonomous ||
+        !texts_equal(x->rules.locks, y->rules.locks) || x->node_tag_count != y->node_tag_count)
+        return false;
+    for (uint32_t i = 0; i < x->node_tag_count; i++)
+        if (strcmp(x->node_tags[i], y->node_tags[i]) != 0)
+            return false;
+    return true;
+}
+
+/* A step looks at the host runs that `is_outdated` has held. */
+static enum status set_outdated(struct rollout *r, bool is_outdated)
+{
+    if (r->row.is_outdated && !is_outdated)
+        r->row.sweep = 1;
+    r->row.is_outdated = is_outdated;
+    return rollout_flush(r);
+}
+
+static enum status stay(struct following *f, struct rollout *r)
+{
+    enum status status = take_version(f);
+    if (!status && !f->keeps_version)
+        status = rollout_put_plan(f->a, &f->spec, &f->run);
+    if (!status)
+        status = set_outdated(r, false);
+    return status ? status : save_open(f->a, &f->run);
+}
+
+static enum status follow_on_hosts(struct following *f, bool follows)
+{
+    struct job_marks marks;
+    struct rollout r;
+    bool is_unstarted = false;
+    enum status status = rollout_open(f->a, &f->run.execution, &r);
+    if (status || !follows)
+        return status || !r.row.is_outdated ? or_absent(status) : set_outdated(&r, false);
+    if ((status = rollout_is_unstarted(&r, &is_unstarted)) || (status = need_marks(f->a, f->run.serial, &marks)))
+        return status;
+    const bool is_on_one = !r.row.is_all && r.row.stage != ROLLOUT_PENDING;
+    if (!is_unstarted || (is_on_one && (marks.flags & MARKS_AWAITS_HANDOVER) != 0))
+        return is_on_one ? set_outdated(&r, true) : STATUS_OK;
+    if (has_same_place(&r.plan, &f->spec))
+        return stay(f, &r);
+    if (f->spec.placement == PLACEMENT_ALL) /* one run cannot become several; a retry goes to all nodes */
+        return rollout_halt(f->a, &f->run.execution, REASON_NO_HOST, false);
+    *f->host_runs_left -= rollout_total(&r.row);
+    return r.row.is_all && *f->host_runs_left < 0 ? STATUS_OK : move(f, &r);
+}
+
+static enum status follow(struct apply *a, const struct id *execution, int64_t *host_runs_left)
+{
+    struct following f = {.a = a, .host_runs_left = host_runs_left};
+    bool follows = false;
+    enum status status = need_open(a, execution, &f.run);
+    if (status || (status = load_spec(a, f.run.serial, &f.spec)) || (status = may_follow(&f, &follows)))
+        return or_absent(status);
+    if (f.run.extras.on_hosts)
+        return follow_on_hosts(&f, follows);
+    return follows ? follow_on_nodes(&f) : STATUS_OK;
+}
+
+enum status run_follow_job(struct apply *a, const struct id *execution)
+{
+    return follow(a, execution, &(int64_t){MOVED_HOST_RUNS_MAX});
+}
+
+enum status runs_follow_job(struct apply *a, uint64_t serial)
+{
+    int64_t host_runs_left = MOVED_HOST_RUNS_MAX;
+    uint32_t count = 0;
+    enum status status = has_rule(a, RULE_WORK_FOLLOWS_JOB) ? list_open_runs(a, serial, &count) : STATUS_OK;
+    for (uint32_t i = 0; i < count && !status; i++) {
+        const struct id execution = a->state->open_runs[i].execution;
+        status = follow(a, &execution, &host_runs_left);
+    }
+    return status;
+}
+
+/* --- an assignment that the leader has made before the edit --- */
+
+static bool has_text(const char *text, const void *texts, size_t text_size, uint32_t count)
+{
+    for (uint32_t i = 0; i < count; i++)
+        if (strcmp((const char *)texts + i * text_size, text) == 0)
+            return true;
+    return false;
+}
+
+enum status run_fits_node(struct apply *a, const struct open_run *run, const char *name, bool *ret)
+{
+    struct node_row node;
+    struct job_spec spec;
+    enum status status = apply_get(a, KEY(&nodes_table, name), &node);
+    *ret = !status && has_text(run->executor, node.executors, sizeof node.executors[0], node.executor_count);
+    if (!*ret || run->pinned || (status = glance_spec(a, run->serial, &spec)) || job_runs_on_hosts(&spec.rules))
+        return or_absent(status);
+    for (uint32_t i = 0; i < spec.node_tag_count && *ret; i++)
+        *ret = has_text(spec.node_tags[i], node.tags, sizeof node.tags[0], node.tag_count);
+    return STATUS_OK;
+}

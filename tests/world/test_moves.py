@@ -1,0 +1,200 @@
+"""An operator acts while a host is away: work that has not started belongs to the job, and no due time is lost or done twice."""
+import unittest
+
+from world import START, Fleet, Node, listens
+
+from harness import TestCase, instant, wait_for
+
+EACH_10_S = "*/10 * * * * *"
+
+
+class MovesCase(TestCase):
+    def setUp(self):
+        self.node = self.enterContext(Node(listens(), now=START + 1))
+        self.fleet = self.enterContext(Fleet(self.node))
+        self.fleet.add("db-1", "db-2", "db-3")
+        self.notes, self.step = self.fleet.folder / "notes", self.node.clock.step
+        self.notes.touch()
+
+    def command(self, word="old", rest="true"):
+        return f'echo "$CHRONOS_JOB_NAME {word} $CHRONOS_NODE_ID $CHRONOS_SCHEDULED_TIME" >>{self.notes}; {rest}'
+
+    def job(self, name, host="db-1", rest="true", all=False, **fields):
+        return self.fleet.job(name, hosts=host, all=all, command=self.command(rest=rest), **fields)
+
+    def api(self, method, path, body=None):
+        answer = self.node.request(method, "/api/v1" + path, body)
+        self.assertLess(answer.status, 300, answer)
+        return answer.json
+
+    def rows(self, job):
+        return [line.split()[1:] for line in self.notes.read_text().splitlines() if line.split()[0] == job]
+
+    def starts(self, job):
+        return [(word, machine) for word, machine, _ in self.rows(job)]
+
+    def times(self, job, host=None):
+        """The due times that ran, in seconds after the start."""
+        return sorted(round(instant(time) - START) for _, machine, time in self.rows(job) if host in (None, machine))
+
+    def stop(self, host, status="away"):
+        self.fleet.agents[host].stop()
+        self.fleet.await_status(host, status)
+
+    def step_to(self, second):
+        self.step(START + second - self.node.clock.now())
+
+    def problems(self):
+        return [problem["subject"] for problem in self.api("GET", "/problems")["problems"] if problem["job_id"]]
+
+
+class Unstarted(MovesCase):
+    def test_it_takes_the_present_placement_and_version(self):
+        targets = {"host": {"hosts": ["db-2"]}, "any": {"hosts": ["db-2*"]}, "all": {"hosts": ["db-2*"], "all": True}, "node": "any", "same": None}
+        self.stop("db-1")
+        for name, placement in targets.items():
+            self.job(name, concurrency="queue_all")
+            self.node.trigger(name)
+            self.node.trigger(name)
+            self.api("PATCH", f"/jobs/{name}", {"command": self.command("new"), **({"placement": placement} if placement else {})})
+        self.fleet.agents["db-1"].start()
+        self.step(10)
+        for name in targets:
+            self.assertEqual(self.starts(name), [("new", {"node": "node-1", "same": "db-1"}.get(name, "db-2"))] * 2, name)
+            self.assertEqual({(run["status"], run["job_version"]) for run in self.node.executions(name)}, {("success", 2)})
+
+    def test_a_run_that_no_link_has_sent_moves_when_that_is_known(self):
+        self.job("job")
+        self.fleet.agents["db-1"].stop()
+        self.step(0.5)
+        self.node.trigger("job")
+        self.api("PATCH", "/jobs/job", {"placement": {"hosts": ["db-2"]}})
+        self.step(10)
+        self.assertEqual(self.starts("job"), [("old", "db-2")])
+
+    def test_a_replay_and_an_approved_run_keep_their_version(self):
+        self.job("replayed")
+        self.job("approved", approval={})
+        first = self.fleet.run("replayed")
+        self.stop("db-1")
+        self.api("POST", f"/executions/{first['id']}/replay")
+        self.api("POST", f"/executions/{self.node.trigger('approved')['id']}/approve", {})
+        for name in "replayed", "approved":
+            self.api("PATCH", f"/jobs/{name}", {"command": self.command("new"), "placement": {"hosts": ["db-2"]}})
+        self.fleet.agents["db-1"].start()
+        self.step(10)
+        self.assertEqual((self.starts("replayed"), self.starts("approved")), ([("old", "db-1"), ("old", "db-2")], [("old", "db-1")]))
+
+    def test_execute_all_waits_for_an_absent_host(self):
+        jobs = {f"{concurrency}-{is_all}": {"concurrency": concurrency, "all": is_all} for concurrency in ("forbid", "queue") for is_all in (False, True)}
+        self.stop("db-1")
+        for name, fields in {**jobs, "limit": {"catchup_limit": 2}, "window": {"catchup_window": "20s"}}.items():
+            self.job(name, rest="sleep 1", schedule=EACH_10_S, missed_run_policy="execute_all", **fields)
+        self.step_to(42)
+        self.fleet.agents["db-1"].start()
+        self.step_to(55)
+        self.assertEqual({name: self.times(name) for name in jobs}, dict.fromkeys(jobs, [10, 20, 30, 40, 50]))
+        self.assertEqual((self.times("limit"), self.times("window")), ([30, 40, 50], [30, 40, 50]))
+
+
+class Drain(MovesCase):
+    def drain(self, is_drained):
+        self.api("PATCH", "/hosts/db-1", {"draining": is_drained})
+
+    def test_a_run_on_all_hosts_names_the_host_and_a_retry_runs_there(self):
+        self.job("job", "db-*", all=True)
+        self.drain(True)
+        run = self.fleet.run("job")
+        self.assertEqual((run["status"], run["warning"], self.problems()), ("success", "drained hosts were left out: db-1", []))
+        self.drain(False)
+        self.api("POST", "/jobs/job/retry", {})
+        self.step(10)
+        self.assertEqual(sorted(host for _, host in self.starts("job")), ["db-1", "db-2", "db-3"])
+
+    def test_autonomous_jobs_follow_their_policy(self):
+        policies = {"ignore": [40], "execute_one": [30, 40], "execute_all": [10, 20, 30, 40]}
+        for policy in policies:
+            self.job(policy, schedule=EACH_10_S, autonomous=True, missed_run_policy=policy)
+        self.drain(True)
+        self.step_to(35)
+        self.assertEqual((self.notes.read_text(), self.problems()), ("", []))
+        self.drain(False)
+        self.step_to(45)
+        for policy, times in policies.items():
+            self.assertEqual((self.times(policy), len(self.node.executions(policy, status="success"))), (times, len(times)), policy)
+
+
+class Handover(MovesCase):
+    def test_due_times_follow_the_policy_however_often_the_job_moves(self):
+        targets = {"agent": {"placement": {"hosts": ["db-3"]}}, "cluster": {"placement": {"hosts": ["db-3"]}, "autonomous": False},
+                   "node": {"placement": "any"}, "back": {"placement": {"hosts": ["db-1"]}}}
+        for name in targets:
+            self.job(name, schedule=EACH_10_S, autonomous=True, missed_run_policy="execute_all")
+        self.step_to(12)
+        self.stop("db-1", "lost")
+        self.step_to(72)
+        self.stop("db-2")
+        for name in targets:
+            self.api("PATCH", f"/jobs/{name}", {"placement": {"hosts": ["db-2"]}})
+        self.fleet.agents["db-1"].start()
+        self.step_to(92)
+        for name, fields in targets.items():
+            self.api("PATCH", f"/jobs/{name}", fields)
+        self.fleet.agents["db-2"].start()
+        self.step_to(115)
+        for name in targets:
+            self.assertEqual(self.times(name), list(range(10, 111, 10)), name)
+        self.assertEqual((self.times("agent", "db-1"), self.problems()), ([10], []))
+        self.assertEqual({run["status"] for run in self.node.executions("agent")}, {"success"})
+
+    def test_due_times_until_the_join_of_a_replaced_host(self):
+        self.job("job", schedule=EACH_10_S, autonomous=True, missed_run_policy="execute_all")
+        self.job("all", "db-*", all=True, schedule=EACH_10_S, autonomous=True, missed_run_policy="execute_all")
+        self.step_to(12)
+        tokens = {host: self.api("POST", f"/hosts/{host}/replace", {})["token"] for host in ("db-1", "db-2")}
+        self.step_to(32)
+        self.fleet.agents["db-1"].join(tokens["db-1"])
+        self.fleet.agents["db-2"].stop()
+        self.fleet.agents["db-2"].data_dir.rename(self.node.work / "old-disk")
+        self.fleet.new_agent("db-2").join(tokens["db-2"]).start()
+        self.step_to(55)
+        self.assertEqual([self.times("job"), self.times("all", "db-1"), self.times("all", "db-2")], [[10, 20, 30, 40, 50]] * 3)
+
+
+class LateSuccess(MovesCase):
+    def test_nothing_repeats_the_work(self):
+        self.job("charge", rest='sleep 3; echo batch=7 >>"$CHRONOS_OUTPUTS"', outputs=["batch"])
+        self.node.create(name="mail", depends_on=["charge"], env={"BATCH": "${output:charge.batch}"}, command=self.command("$BATCH"))
+        self.job("retried", rest="sleep 3")
+        self.job("movable", "db-1*", rest="sleep 3")
+        for name, fields in (("call", {}), ("failed-call", {"on_node_loss": "fail"})):
+            self.job(name, rest="sleep 3", calls={"dependents": True}, **fields)
+            self.node.create(name=f"after-{name}", depends_on=[name], command=self.command())
+            self.api("POST", f"/jobs/{name}/calls", {"key": "order-1"})
+        run, _, _ = (self.node.trigger(name) for name in ("charge", "retried", "movable"))
+        self.step(1)
+        self.stop("db-1", "lost")
+        self.step(2)
+        self.api("POST", "/jobs/retried/retry", {"include_lost": True})
+        self.fleet.agents["db-1"].start()
+        self.step(15)
+        self.api("POST", f"/rounds/{run['id']}/resume", {})
+        self.step(5)
+        for name in "charge", "retried", "movable", "call", "failed-call", "after-call", "after-failed-call":
+            self.assertEqual((len(self.starts(name)), self.node.executions(name)[0]["status"]), (1, "success"), name)
+        self.assertEqual((self.starts("mail"), self.problems()), ([("7", "node-1")], []))
+
+    def test_a_lost_host_keeps_no_lock_beyond_the_timeout(self):
+        self.job("holder", rest="sleep 60", timeout="5s", locks=["db"])
+        self.job("next", "db-2", locks=["db"])
+        self.node.trigger("holder")
+        wait_for(lambda: self.starts("holder"), "the start")
+        self.node.trigger("next")
+        self.step(1)
+        self.stop("db-1", "lost")
+        self.step(10)
+        self.assertEqual(self.starts("next"), [("old", "db-2")])
+
+
+if __name__ == "__main__":
+    unittest.main()
