@@ -534,6 +534,8 @@ void trigger_cause_encode(const struct trigger_cause *cause, struct buffer *comm
         store_le64(paused, (uint64_t)cause->paused_ms);
         command_add_field(command, COMMAND_FIELD_PAUSED, (struct bytes){paused, sizeof paused});
     }
+    if (cause->only_hosts.size > 0)
+        command_add_field(command, COMMAND_FIELD_ONLY_HOSTS, cause->only_hosts);
 }
 
 static void end_without_fields(struct buffer *out)

@@ -23,7 +23,8 @@ enum {
     COMMAND_TAGGED_HEADER_SIZE = 20,
     COMMAND_RAISE_SIZE = 12 /* bytes that format 2 adds, without an origin */
 };
-enum { COMMAND_IDEMPOTENT = 1 }; /* all flags */
+enum { COMMAND_IDEMPOTENT = 1 };                                                  /* all flags */
+enum { HOST_PATTERNS_BYTES_MAX = HOST_PATTERNS_MAX * (HOST_NAME_BYTES_MAX + 2) }; /* each with "!" and a NUL */
 
 /* Tags of the fields that any command may have. Fields of a single type start at COMMAND_FIELD_OWN. */
 enum {
@@ -60,6 +61,7 @@ enum {
     COMMAND_FIELD_DEFAULTS = COMMAND_FIELD_OWN + 9,
     COMMAND_FIELD_OUTPUTS = COMMAND_FIELD_OWN + 10,
     COMMAND_FIELD_PAUSED = COMMAND_FIELD_OWN + 12,
+    COMMAND_FIELD_ONLY_HOSTS = COMMAND_FIELD_OWN + 13,
 };
 /* Adds a field of the command's type; in ascending order. A command of format 1 becomes one of format 2. */
 void command_add_field(struct buffer *command, uint16_t tag, struct bytes value);
@@ -230,6 +232,7 @@ struct trigger_cause {
     struct id failed_hosts_of; /* level 3, a job with `all` hosts: those that this run failed on or stopped before */
     enum repeat repeat;        /* level 4, REPLAY: it chooses the hosts, and `failed_hosts_of` may be zero */
     int64_t paused_ms;         /* level 4, a step with REASON_PAUSED: when the pause began; 0: not given */
+    struct bytes only_hosts;   /* level 4: see struct run_extras; borrowed. STALE: the job does not run on hosts */
     /* DEPENDENCY: the START event that it answers. NOTIFICATION: those that the message reports (none: a sample, for a
      * test); `is_last`: no other notifier needs them. The command takes effect only while all of them are there. */
     uint32_t event_count;

@@ -412,6 +412,10 @@ bool take_trigger_cause(const struct command_own *own, struct trigger_cause *ret
     if (ret->params.size > RUN_PARAMS_BYTES_MAX || ret->defaults.size > RUN_PARAMS_BYTES_MAX ||
         ret->outputs.size > RUN_PARAMS_BYTES_MAX)
         return false;
+    ret->only_hosts = *own_value(own, COMMAND_FIELD_ONLY_HOSTS);
+    if (ret->only_hosts.size > 0 && (ret->only_hosts.size > HOST_PATTERNS_BYTES_MAX ||
+                                     ((const char *)ret->only_hosts.data)[ret->only_hosts.size - 1] != '\0'))
+        return false;
     ret->event_count = (uint32_t)(events->size / CAUSED_EVENT_SIZE);
     if (trigger->data != NULL && (trigger->size != 1 || *(const uint8_t *)trigger->data >= RUN_TRIGGER_COUNT))
         return false;

@@ -45,6 +45,10 @@ part_adoption() { # twenty hosts under Debian's cron and under cronie
     end cronie
 }
 
+part_reboots() { # a rolling reboot of four guests under systemd
+    check "a rolling reboot" full python3 -B tests/integration/reboots.py
+}
+
 part_mutants() { # the simulator or the work law finds each planted fault
     check "mutants" tests/sim/mutants.sh
 }

@@ -1,8 +1,11 @@
 /* An agent starts a network process and supervisors. Here their real code runs in threads. */
 #include <pthread.h>
 #include <semaphore.h>
+#include <stdio.h>
 #include <stdlib.h>
+#include <sys/stat.h>
 
+#include "agent/keeper.h"
 #include "agent/supervisor/setup.h"
 #include "agent/supervisor/supervise.h"
 #include "agent/uplink.h"
@@ -14,6 +17,30 @@ static void start_thread(void *(*run)(void *arg), void *arg)
     pthread_t thread;
     if (arg == NULL || pthread_create(&thread, NULL, run, arg) != 0 || pthread_detach(thread) != 0)
         abort();
+}
+
+/* --- boots: the file `boot` in the data directory changes the boot id of that agent --- */
+
+static _Thread_local const struct paths *keeper_paths;
+
+int __real_keeper_main(const struct paths *paths);
+int __wrap_keeper_main(const struct paths *paths);
+int __wrap_keeper_main(const struct paths *paths)
+{
+    keeper_paths = paths;
+    return __real_keeper_main(paths);
+}
+
+void __real_boot_id_read(uint8_t out[BOOT_ID_SIZE]);
+void __wrap_boot_id_read(uint8_t out[BOOT_ID_SIZE]);
+void __wrap_boot_id_read(uint8_t out[BOOT_ID_SIZE])
+{
+    char path[2 * FILE_PATH_SIZE];
+    struct stat about;
+    __real_boot_id_read(out);
+    (void)snprintf(path, sizeof path, "%s/boot", keeper_paths != NULL ? keeper_paths->data : "");
+    if (keeper_paths != NULL && stat(path, &about) == 0)
+        out[0] ^= (uint8_t)about.st_size;
 }
 
 /* --- links --- */

@@ -225,6 +225,8 @@ TABLE = {
     "rollout/at_once": of_rollout(Effect(1, starts, [60, 70, 80], command="sleep 10")),
     "rollout/first": of_rollout(Effect(1, starts, [60, 70, 70], command="sleep 10")),
     "rollout/stop_after": of_rollout(Effect(1, starts, [60], {"rollout": {"at_once": 1}}, "false")),
+    "rollout/wait_between": of_rollout(Effect("10s", starts, [60, 70, 80], {"rollout": {"at_once": 1}})),
+    "rollout/reboots": of_rollout(Effect(True, results, ["failed"], {"timeout": "10s"})),
     "rollout/spread": of_rollout(SPREAD, autonomous=SPREAD.but(beside=THREE)),
     "rollout/wait_for_absent": of_rollout(ABSENT, one_host=ABSENT.but(beside={"placement": ONE}), any_host=ABSENT.but(beside={"placement": ANY}),
                                           all_hosts=ABSENT.but(beside={"placement": EACH}), step=ABSENT.but(beside={"placement": ONE}),

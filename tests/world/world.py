@@ -217,6 +217,12 @@ class Agent:
         self.process.terminate()
         return self.process.wait()
 
+    def boot(self):
+        """Starts a stopped agent with a new boot id."""
+        with open(self.data_dir / "boot", "a") as file:
+            file.write("+")
+        return self.start()
+
     kill9 = stop  # a thread cannot be killed; the keeper saves nothing when it stops
 
     def __enter__(self):

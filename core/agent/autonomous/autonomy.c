@@ -2,6 +2,7 @@
 
 #include "agent/cron/adoptions.h"
 #include "agent/keeper.h"
+#include "lib/base/codec.h"
 #include "lib/base/system_clock.h"
 #include "lib/base/zoneinfo.h"
 
@@ -105,6 +106,7 @@ enum status autonomy_open(struct keeper *keeper, struct error *err)
                                .can_send = can_send,
                                .send = send_message};
     memcpy(host.boot_id, keeper->boot_id, sizeof host.boot_id);
+    host.jitter_seed = (uint32_t)hash64(0, keeper->identity.name, strlen(keeper->identity.name));
     if (copies_open(&host, &keeper->autonomy.copies, err) != STATUS_OK)
         return err->code;
     copies_await_orders(keeper->autonomy.copies);

@@ -2,6 +2,7 @@
 #include <stdlib.h>
 
 #include "agent/autonomous/copies_internal.h"
+#include "lib/base/codec.h"
 #include "lib/base/logging.h"
 #include "lib/schedule/walk.h"
 #include "state/jobs/missed.h"
@@ -117,7 +118,7 @@ static int by_time(const void *a, const void *b)
     return (x > y) - (x < y);
 }
 
-static int64_t start_of(const struct copy *copy, int64_t due_ms, bool is_missed)
+static int64_t start_of(const struct copies *copies, const struct copy *copy, int64_t due_ms, bool is_missed)
 {
     const struct job_copy *job = copy->job;
     int64_t next_ms;
@@ -125,8 +126,9 @@ static int64_t start_of(const struct copy *copy, int64_t due_ms, bool is_missed)
         return due_ms + job->spread_offset_ms;
     if (!timetable_next(copy, due_ms, &next_ms))
         next_ms = INT64_MAX;
-    return due_ms + job->spread_offset_ms +
-           due_time_jitter_ms(&job->spec.id, job->spec.rules.jitter_ms, due_ms, next_ms);
+    struct id seed = job->spec.id;
+    store_le32(seed.bytes, load_le32(seed.bytes) ^ copies->host.jitter_seed);
+    return due_ms + job->spread_offset_ms + due_time_jitter_ms(&seed, job->spec.rules.jitter_ms, due_ms, next_ms);
 }
 
 static void take_part(struct copies *copies, struct copy *copy, const struct part *part)
@@ -145,7 +147,7 @@ static void take_part(struct copies *copies, struct copy *copy, const struct par
                                         .reason = range->reason});
         return;
     }
-    const int64_t at_ms = start_of(copy, range->first_ms, part->is_missed);
+    const int64_t at_ms = start_of(copies, copy, range->first_ms, part->is_missed);
     copy->ran_ms = range->first_ms;
     runs_add(copies, copy,
              &(struct due_run){.due_ms = range->first_ms,

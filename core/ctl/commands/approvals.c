@@ -50,6 +50,12 @@ static void cell_params(struct cell *cell)
     if (json_has_true(cell->object, "has_own_config"))
         buffer_append_string(cell->text, params != NULL ? "(with --config) " : "(with --config)");
     step_values_append(params, cell->text);
+    const cJSON *hosts = json_get(cell->object, "only_hosts"), *pattern;
+    cJSON_ArrayForEach(pattern, hosts) {
+        const char *before = pattern != hosts->child ? "," : cell->text->size > 0 ? " (--hosts " : "(--hosts ";
+        buffer_appendf(cell->text, "%s%s%s", before, cJSON_IsString(pattern) ? pattern->valuestring : "",
+                       pattern->next == NULL ? ")" : "");
+    }
 }
 
 static int show_approvals(struct invocation *invocation, const cJSON *runs)

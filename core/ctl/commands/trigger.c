@@ -14,11 +14,24 @@
 #include "ctl/commands/job/flags.h"
 #include "ctl/commands/job/jobs.h"
 #include "ctl/commands/round/round.h"
+#include "ctl/terminal/name_ranges.h"
 #include "ctl/terminal/show.h"
 #include "ctl/client/newest_run.h"
 #include "ctl/terminal/output.h"
 
 enum { BODY_MAX = 1 << 20, WHERE_SIZE = 128 };
+
+static enum status add_hosts(const struct arguments *arguments, cJSON *trigger, struct error *err)
+{
+    cJSON *patterns = cJSON_AddArrayToObject(trigger, "hosts");
+    const char *text;
+    if (patterns == NULL)
+        return error_no_memory(err);
+    for (size_t cursor = 0; (text = arguments_next(arguments, "hosts", &cursor)) != NULL;)
+        if (name_ranges_expand(text, patterns, err) != STATUS_OK)
+            return error_wrap(err, "--hosts");
+    return STATUS_OK;
+}
 
 static enum status fill_trigger(const struct arguments *arguments, cJSON *trigger, struct error *err)
 {
@@ -26,6 +39,8 @@ static enum status fill_trigger(const struct arguments *arguments, cJSON *trigge
     enum status status = job_flags_pairs(arguments, "param", trigger, "params", err);
     if (status == STATUS_OK)
         status = job_flags_pairs(arguments, "with-output", trigger, "outputs", err);
+    if (status == STATUS_OK && arguments_has(arguments, "hosts"))
+        status = add_hosts(arguments, trigger, err);
     if (status == STATUS_OK)
         status = job_flags_config(arguments, &config, err);
     if (status != STATUS_OK)
@@ -383,6 +398,7 @@ static const struct flag trigger_flags[] = {
     PARAM_FLAG,
     {"with-output", 0, FLAG_LIST, "JOB.NAME=VALUE", "output of an earlier job, which does not run; repeatable"},
     {"config", 0, FLAG_TEXT, "JSON", "options that replace those of the job, for this run only"},
+    {"hosts", 0, FLAG_LIST, "HOSTS", "only these of the job's hosts; '!web-3' leaves one out; repeatable"},
     {"force", 0, FLAG_SWITCH, NULL, "run even if the job's concurrency forbids it"},
     NO_DEPENDENTS_FLAG,
     WAIT_FLAG,
@@ -406,6 +422,7 @@ const struct command command_job_trigger = {
         "Examples:\n"
         "  chronosctl job trigger nightly\n"
         "  chronosctl job trigger extract -p region=us\n"
+        "  chronosctl job trigger deploy --hosts 'web-*,!web-3'\n"
         "  chronosctl job trigger nightly --wait && echo done\n"
         "  chronosctl job trigger nightly --config '{\"command\": \"make report FORCE=1\"}'\n",
 };

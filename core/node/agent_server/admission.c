@@ -24,7 +24,7 @@ static void take_hello(struct agent *agent, const struct protocol_hello *hello)
     protocol_digest(hello->journal_id, sizeof hello->journal_id, digest);
     memcpy(&agent->incarnation, digest, sizeof agent->incarnation);
     protocol_digest(hello->boot_id, sizeof hello->boot_id, digest);
-    memcpy(&agent->incarnation, digest, SERVER_INCARNATION_BOOT_SIZE);
+    memcpy(&agent->incarnation, digest, INCARNATION_BOOT_SIZE);
     agent->level = hello->level;
     agent->facts = hello->facts;
     agent->beat.now_boot_ms = hello->now_boot_ms;
@@ -131,7 +131,7 @@ static bool is_duplicate(const struct agent_server *server, const struct agent *
                          const struct agent *old)
 {
     bool may_be_elsewhere = !row->is_away && strcmp(row->node, cluster_node_id(server->config.cluster)) != 0;
-    return row->is_up && memcmp(&row->incarnation, &agent->incarnation, SERVER_INCARNATION_BOOT_SIZE) != 0 &&
+    return row->is_up && memcmp(&row->incarnation, &agent->incarnation, INCARNATION_BOOT_SIZE) != 0 &&
            (may_be_elsewhere || (old != NULL && old->stage != AGENT_GONE));
 }
 

@@ -18,7 +18,6 @@ enum {
     /* Log entries that one host can cause by hellos and facts: a burst, then one in so many ms. */
     SERVER_CHANGES_BURST = 20,
     SERVER_CHANGE_EVERY_MS = 2000,
-    SERVER_INCARNATION_BOOT_SIZE = 8, /* an incarnation begins with a digest of the boot id alone */
 };
 
 enum agent_stage {

@@ -46,6 +46,8 @@ static void check_needs_of_cluster(const struct fields *document, const struct j
         {"/rollout/at_once", "use rollout.spread", rules->at_once + rules->at_once_percent != 0},
         {"/rollout/first", "use rollout.spread", rules->first != 0},
         {"/rollout/stop_after", "use a notifier", rules->stop_after + rules->stop_after_percent != 0},
+        {"/rollout/wait_between", "use rollout.spread", rules->wait_between_ms != 0},
+        {"/rollout/reboots", "use rollout.spread", rules->reboots != 0},
         {"/rollout/wait_for_absent", "use missed_run_policy", rules->wait_for_absent_ms != ROLLOUT_WAIT_FOR_ABSENT_MS},
     };
     for (size_t i = 0; i < sizeof fields / sizeof *fields; i++)

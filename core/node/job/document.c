@@ -668,7 +668,7 @@ static void parse(struct parsing *p)
     if (!is_elsewhere)
         read_placement(p);
     check_detaching(p);
-    hosts_read_rollout(&p->fields, p->job, &p->out);
+    hosts_read_rollout(&p->fields, p->defaults->feature_level, p->job, &p->out);
     rules_read(&p->fields, p->stored, p->defaults, p->job, &p->out);
     deadline_read(&p->fields, &p->job->spec.rules, &p->out);
     autonomous_read(&p->fields, p->stored, p->schedule, p->defaults->feature_level, p->job, &p->out);

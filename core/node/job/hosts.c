@@ -9,6 +9,7 @@
 #include "node/job/tags.h"
 #include "node/job/values.h"
 #include "state/hosts/match.h"
+#include "state/level.h"
 #include "state/rows/members.h"
 
 static const char *const nothing[] = {NULL};
@@ -30,7 +31,7 @@ static bool add_pattern(const cJSON *item, struct buffer *out)
     return true;
 }
 
-static void read_patterns(const struct fields *object, const char *key, struct buffer *out)
+void hosts_read_patterns(const struct fields *object, const char *key, struct buffer *out)
 {
     const cJSON *value = field_get(object, key), *item;
     const int count = cJSON_IsArray(value) ? cJSON_GetArraySize(value) : 0;
@@ -41,8 +42,16 @@ static void read_patterns(const struct fields *object, const char *key, struct b
         field_refuse(
             object, key,
             "must be a list of 1 to %d names or patterns, such as [\"db-1\", \"web-*\"], with letters, digits, "
-            "\".\", \"-\", \"_\", \"*\" and \"?\"",
+            "\".\", \"-\", \"_\", \"*\" and \"?\"; \"!web-3\" leaves hosts out",
             HOST_PATTERNS_MAX);
+}
+
+static bool has_exclusion(struct bytes patterns)
+{
+    const char *pattern = texts_next(patterns, NULL);
+    while (pattern != NULL && !host_pattern_excludes(pattern))
+        pattern = texts_next(patterns, pattern);
+    return pattern != NULL;
 }
 
 static void write_placement(const struct job_spec *spec, struct bytes tags, struct json_writer *out)
@@ -85,7 +94,9 @@ void hosts_read_placement(const struct fields *document, const struct job_defaul
         field_refuse(&placement, "hosts", JOB_NEEDS_LEVEL_3);
     fields_check_known(&placement, known, nothing);
     check_silencing_tag(document, spec);
-    read_patterns(&placement, "hosts", patterns);
+    hosts_read_patterns(&placement, "hosts", patterns);
+    if (defaults->feature_level < LEVEL_POLICY && has_exclusion(texts_of(patterns)))
+        field_refuse(&placement, "hosts", "a pattern with \"!\" " JOB_NEEDS_LEVEL_4);
     tag_texts_read(&placement, "tags", NODE_TAGS_MAX, tags);
     scope_texts_read(&placement, scope);
     if (scope->size == 0 && defaults->scope != NULL)
@@ -145,20 +156,46 @@ static bool has_values(const cJSON *object)
     return false;
 }
 
+static void read_reboots(const struct fields *rollout, uint32_t feature_level, struct job_spec *spec,
+                         struct json_writer *out)
+{
+    static const char *const keys[] = {"wait_between", "reboots"};
+    for (size_t i = 0; i < sizeof keys / sizeof *keys && feature_level < LEVEL_POLICY; i++)
+        if (field_get(rollout, keys[i]) != NULL)
+            field_refuse(rollout, keys[i], JOB_NEEDS_LEVEL_4);
+    read_simple(rollout, "wait_between", spec, out);
+    spec->rules.reboots = field_bool(rollout, "reboots", false);
+    if (field_get(rollout, "reboots") != NULL)
+        json_member_bool(out, "reboots", spec->rules.reboots != 0);
+}
+
+static void warn_without_turns(struct job_document *job)
+{
+    const struct job_rules *rules = &job->spec.rules;
+    if (rules->at_once + rules->at_once_percent > 0)
+        return;
+    if (rules->stop_after + rules->stop_after_percent > 0 && rules->spread_ms == 0)
+        job_warnings_add(&job->warnings, "/rollout/stop_after",
+                         "has little effect, because all hosts start together; set at_once or spread");
+    if (rules->wait_between_ms > 0 && rules->first + rules->spread_ms == 0)
+        job_warnings_add(&job->warnings, "/rollout/wait_between",
+                         "has no effect, because all hosts start together; set at_once");
+    if (rules->reboots && job_named_host(rules) == NULL)
+        job_warnings_add(&job->warnings, "/rollout/reboots", "all hosts may be down together; set at_once");
+}
+
 static void check_rollout(const struct fields *rollout, struct job_document *job)
 {
-    static const char *const of_rounds[] = {"at_once", "first", "stop_after", "spread"};
+    static const char *const of_rounds[] = {"at_once", "first", "stop_after", "spread", "wait_between", "reboots"};
     const struct job_rules *rules = &job->spec.rules;
     for (size_t i = 0; i < sizeof of_rounds / sizeof *of_rounds && !rules->on_all_hosts; i++)
         if (field_get(rollout, of_rounds[i]) != NULL)
             field_refuse(rollout, of_rounds[i], "needs \"all\": true in placement; without it one host runs the job");
-    if (rules->stop_after + rules->stop_after_percent > 0 &&
-        rules->at_once + rules->at_once_percent + rules->spread_ms == 0)
-        job_warnings_add(&job->warnings, "/rollout/stop_after",
-                         "has little effect, because all hosts start together; set at_once or spread");
+    warn_without_turns(job);
 }
 
-void hosts_read_rollout(const struct fields *document, struct job_document *job, struct json_writer *out)
+void hosts_read_rollout(const struct fields *document, uint32_t feature_level, struct job_document *job,
+                        struct json_writer *out)
 {
     const struct fields rollout = {field_get(document, "rollout"), "/rollout", document->errors};
     struct job_rules *rules = &job->spec.rules;
@@ -180,6 +217,7 @@ void hosts_read_rollout(const struct fields *document, struct job_document *job,
     read_share(&rollout, "stop_after", &rules->stop_after, &rules->stop_after_percent, out);
     read_simple(&rollout, "spread", &job->spec, out);
     read_simple(&rollout, "wait_for_absent", &job->spec, out);
+    read_reboots(&rollout, feature_level, &job->spec, out);
     json_object_end(out);
     check_rollout(&rollout, job);
 }

@@ -12,7 +12,10 @@ bool job_has_hosts(const cJSON *document); /* accepts NULL */
 void hosts_read_placement(const struct fields *document, const struct job_defaults *defaults, struct job_document *job,
                           struct json_writer *out);
 /* After the placement, for any job. */
-void hosts_read_rollout(const struct fields *document, struct job_document *job, struct json_writer *out);
+void hosts_read_rollout(const struct fields *document, uint32_t feature_level, struct job_document *job,
+                        struct json_writer *out);
+/* Adds the texts of a list of names and patterns to `out`, if the member is there. Reports errors. */
+void hosts_read_patterns(const struct fields *object, const char *key, struct buffer *out);
 
 /* Removes the options that a node would compare with its own users and limits. The agent checks them. */
 void hosts_drop_machine_options(const struct plugin_component *executor, struct plugin_params *params);

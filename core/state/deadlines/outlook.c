@@ -158,11 +158,12 @@ struct cover {
     bool is_overlap, needs_own_time;
 };
 
-/* A call, a run with a config of its own and a run that hosts missed cannot. */
+/* A call, a run with a config of its own and a run that lacks hosts cannot. */
 static bool can_stand_in(const struct cover *c, const struct execution_row *run)
 {
     if (run->status != RUN_SUCCESS || run->completed_ms <= c->after_ms || run->completed_ms > c->until_ms ||
-        run->trigger == TRIGGER_CALL || run->overrides.size > 0 || values_key(run->params) != c->values)
+        run->trigger == TRIGGER_CALL || run->overrides.size > 0 || run->is_narrowed ||
+        values_key(run->params) != c->values)
         return false;
     const enum reason reason = ended_reason(run);
     const bool is_in_time = c->needs_own_time ? run->scheduled_ms == c->due_ms : run->scheduled_ms >= c->due_ms;

@@ -18,6 +18,7 @@ struct host_visit {
 /* What the rounds of a job share. A job with nothing but zeros has no row. */
 struct fleet_job {
     int64_t places, open_runs;
+    int64_t rest_until_ms;                 /* level 4, a stamp: by `wait_between`, no host starts earlier */
     struct id stopped;                     /* the newest round that was stopped, until a later one gets through */
     struct id newest[ROLLOUT_ROUNDS_KEPT]; /* ended rounds that are not packed, the newest first */
 };
@@ -28,6 +29,7 @@ struct host_health {
     int64_t ran_ms;
     int64_t missed_ms; /* the newest run that the host missed; it counts while it is later than ran_ms */
     enum reason missed_for;
+    bool is_narrowed; /* level 4: `status` is from a run with STEP_IS_NARROWED */
 };
 
 /* Consecutive hosts with the same end. */

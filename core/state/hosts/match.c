@@ -8,13 +8,14 @@
 
 bool host_pattern_is_valid(const char *pattern)
 {
+    pattern += host_pattern_excludes(pattern);
     const size_t size = strspn(pattern, LETTERS_AND_DIGITS ".-_*?");
     return size > 0 && size <= HOST_NAME_BYTES_MAX && pattern[size] == '\0' && strchr(".-_", pattern[0]) == NULL;
 }
 
 static bool is_plain(const char *pattern)
 {
-    return strpbrk(pattern, "*?") == NULL;
+    return strpbrk(pattern, "*?!") == NULL;
 }
 
 bool host_name_is_valid(const char *name)
@@ -26,6 +27,7 @@ bool host_name_is_valid(const char *name)
 bool host_pattern_matches(const char *pattern, const char *name)
 {
     const char *after_star = NULL, *taken = NULL;
+    pattern += host_pattern_excludes(pattern);
     while (*name != '\0') {
         if (*pattern == '*') {
             after_star = ++pattern;
@@ -45,10 +47,16 @@ bool host_pattern_matches(const char *pattern, const char *name)
 
 bool host_patterns_match(struct bytes patterns, const char *name)
 {
-    for (const char *pattern = NULL; (pattern = texts_next(patterns, pattern)) != NULL;)
-        if (host_pattern_matches(pattern, name))
-            return true;
-    return false;
+    bool is_included = false, only_excludes = patterns.size > 0;
+    for (const char *pattern = NULL; (pattern = texts_next(patterns, pattern)) != NULL;) {
+        if (!host_pattern_excludes(pattern)) {
+            only_excludes = false;
+            is_included = is_included || host_pattern_matches(pattern, name);
+        } else if (host_pattern_matches(pattern, name)) {
+            return false;
+        }
+    }
+    return is_included || only_excludes;
 }
 
 static bool shares_value(struct bytes host_scopes, struct bytes scope_tags, const char *tag)

@@ -6,10 +6,16 @@
 
 /* 1 to HOST_NAME_BYTES_MAX letters, digits, ".", "-" and "_", beginning with a letter or a digit. */
 bool host_name_is_valid(const char *name);
-/* As a name, with "*" for any text and "?" for one character. Case counts. */
+/* As a name, with "*" for any text and "?" for one character. Case counts. With "!" in front it leaves hosts out; the
+ * state may have such a pattern only at feature level 4. */
 bool host_pattern_is_valid(const char *pattern);
-bool host_pattern_matches(const char *pattern, const char *name);
-bool host_patterns_match(struct bytes patterns, const char *name); /* texts; one is enough */
+static inline bool host_pattern_excludes(const char *pattern)
+{
+    return pattern[0] == '!';
+}
+bool host_pattern_matches(const char *pattern, const char *name); /* ignores the "!" */
+/* Texts, in any order. No pattern with "!" matches, and one of the others does, if there are any. */
+bool host_patterns_match(struct bytes patterns, const char *name);
 
 /* Whether a host with this `for` serves a scope with these tags (both texts, "key=value"): for each key that the host
  * names, the scope has one of the host's values. A host without `for` serves no scope. */

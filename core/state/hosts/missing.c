@@ -4,6 +4,7 @@
 
 #include "state/hosts/keys_internal.h"
 #include "state/hosts/match.h"
+#include "state/problems/problems.h"
 #include "state/rows/members.h"
 
 enum { REPEATS_READ_MAX = 64 };
@@ -41,14 +42,35 @@ static enum status ask_runs(struct state_view *view, struct id at, const struct 
     return STATUS_OK;
 }
 
+static enum status get_health(struct state_view *view, const struct host_work *work, uint32_t host,
+                              struct host_health *ret, struct error *err)
+{
+    return work->values == 0 ? row_get(view, KEY(&host_health_table, work->serial, host), ret, err)
+                             : row_get(view, KEY(&owing_hosts_table, work->serial, work->values, host), ret, err);
+}
+
+/* A later trigger for some hosts covers their work, unless each time needs a success of its own. */
+static enum status ask_narrowed_runs(struct state_view *view, const struct host_work *work, uint32_t host,
+                                     enum host_need *ret, struct error *err)
+{
+    struct host_health health;
+    struct problem_time time;
+    enum status status = get_health(view, work, host, &health, err);
+    if (status || !health.is_narrowed || health.status != RUN_SUCCESS || health.ran_ms < work->due_ms)
+        return status;
+    status =
+        row_get(view, KEY(&problem_times_table, work->serial, work->values, TIME_SINGLE, work->due_ms), &time, err);
+    if (status == STATUS_NOT_FOUND)
+        *ret = HOST_HAS_DONE;
+    return status;
+}
+
 /* The rows of problems know of earlier times, and of results of agents that have no run. */
 static enum status ask_problems(struct state_view *view, const struct host_work *work, uint32_t host,
                                 enum host_need *ret, struct error *err)
 {
     struct host_health health;
-    const enum status status =
-        work->values == 0 ? row_get(view, KEY(&host_health_table, work->serial, host), &health, err)
-                          : row_get(view, KEY(&owing_hosts_table, work->serial, work->values, host), &health, err);
+    const enum status status = get_health(view, work, host, &health, err);
     if (status || health.ran_ms > work->due_ms || health.missed_ms > work->due_ms)
         return status;
     if (health.missed_ms > health.ran_ms)
@@ -66,7 +88,11 @@ enum status state_find_host_need(struct state_view *view, const struct host_work
                                  bool is_named, enum host_need *ret, struct error *err)
 {
     *ret = HOST_OWES_NOTHING;
+    if (work->only_hosts.size > 0 && !host_patterns_match(work->only_hosts, host->name))
+        return STATUS_OK;
     enum status status = ask_runs(view, work->run, host, is_named, ret, err);
+    if (!or_absent(status) && *ret >= HOST_LACKS_WORK && !work->has_overrides)
+        status = ask_narrowed_runs(view, work, host->serial, ret, err);
     if (!or_absent(status) && *ret == HOST_OWES_NOTHING && !work->has_overrides && !host->is_draining)
         status = ask_problems(view, work, host->serial, ret, err);
     return or_absent(status);

@@ -10,6 +10,7 @@ struct host_work {
     int64_t due_ms;
     struct id run; /* the newest run that had hosts; zero: none */
     bool has_overrides;
+    struct bytes only_hosts; /* texts: other hosts owe nothing; empty: any may */
 };
 
 enum host_need {

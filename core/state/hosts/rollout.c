@@ -76,11 +76,14 @@ static const struct member_field rollout_fields[] = {
     INT(80, rollout_row, is_outdated),
     INT(81, rollout_row, catches_up),
     INT(82, rollout_row, may_repeat),
+    INT(85, rollout_row, has_only_hosts),
+    INT(86, rollout_row, jitter_ms),
 };
 static_assert(HOST_STATUS_COUNT == 9 && ROLLOUT_ROUNDS_KEPT == 3, "each has a tag");
 static const struct member_field job_fields[] = {
-    INT(1, fleet_job, places),   INT(2, fleet_job, open_runs), ID(3, fleet_job, stopped),
-    ID(4, fleet_job, newest[0]), ID(5, fleet_job, newest[1]),  ID(6, fleet_job, newest[2]),
+    INT(1, fleet_job, places),         INT(2, fleet_job, open_runs), ID(3, fleet_job, stopped),
+    ID(4, fleet_job, newest[0]),       ID(5, fleet_job, newest[1]),  ID(6, fleet_job, newest[2]),
+    INT(10, fleet_job, rest_until_ms),
 };
 static const struct member_field group_fields[] = {
     INT(1, output_group, status),       INT(2, output_group, exit_code),    INT(3, output_group, status_code),
@@ -104,7 +107,9 @@ unsigned host_run_status(const struct host_run *run)
 {
     if (run->phase == HOST_UNKNOWN || run->reason == REASON_RESTORED) /* the old cluster may have done its work */
         return HOST_STATUS_UNKNOWN;
-    return run->phase == HOST_ENDED ? run->outcome : run->phase == HOST_RUNNING ? RUN_RUNNING : RUN_PENDING;
+    if (run->phase == HOST_ENDED)
+        return run->outcome;
+    return run->phase == HOST_RUNNING || run->phase == HOST_REBOOTING ? RUN_RUNNING : RUN_PENDING;
 }
 
 bool host_run_is_sent(const struct host_run *run)
@@ -191,7 +196,7 @@ static enum status host_run_read(const struct row_key *key, struct bytes row, vo
     if (status)
         return status;
     struct host_run run = {.execution = key_id(key, 0), .host = (uint32_t)key_number(key, 1)};
-    run.phase = (enum host_phase)take_enum(&r, HOST_AWAITED + 1);
+    run.phase = (enum host_phase)take_enum(&r, HOST_REBOOTING + 1);
     run.outcome = (enum run_status)take_enum(&r, RUN_STATUS_COUNT);
     run.reason = (enum reason)take_enum(&r, REASON_COUNT);
     run.cancel = (enum reason)take_enum(&r, REASON_COUNT);
@@ -285,6 +290,8 @@ static void host_health_encode(const struct host_health *health, struct buffer *
     put_i64(out, health->ran_ms);
     put_u8(out, (uint8_t)health->missed_for);
     put_i64(out, health->missed_ms);
+    if (health->is_narrowed)
+        put_u8(out, 1);
 }
 
 static enum status host_health_decode(struct bytes row, struct host_health *ret, struct error *err)
@@ -295,6 +302,7 @@ static enum status host_health_decode(struct bytes row, struct host_health *ret,
     ret->ran_ms = take_i64(&r);
     ret->missed_for = (enum reason)take_enum(&r, REASON_COUNT);
     ret->missed_ms = take_i64(&r);
+    ret->is_narrowed = !r.failed && r.at < r.end && take_bool(&r);
     return status ? status : row_close(&r, "fleet", err);
 }
 

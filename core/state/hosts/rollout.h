@@ -21,7 +21,8 @@ enum host_phase {
     HOST_RUNNING,
     HOST_UNKNOWN, /* the host was lost with `attempt`; a report on it still counts */
     HOST_ENDED,
-    HOST_AWAITED, /* the agent decides it, and has not reported it */
+    HOST_AWAITED,   /* the agent decides it, and has not reported it */
+    HOST_REBOOTING, /* level 4: the attempt has ended, and the host is not back with a new boot id yet */
 };
 
 /* As in struct attempt_record; zeroed until a report ends the attempt. */
@@ -123,6 +124,8 @@ struct rollout_row {
     int64_t tracks_hosts;                   /* the job had `all` or was autonomous: its hosts have a health */
     int64_t values, has_overrides;          /* level 4: values_key of the run; 1: it has a config of its own */
     int64_t step_key;                       /* level 4: as in struct run_extras */
+    int64_t has_only_hosts;                 /* level 4: 1: the run has `only_hosts` */
+    int64_t jitter_ms;                      /* level 4: each host starts within this time after the due time */
     int64_t skips_done;                     /* a backfill that leaves out what a host has reported as a success */
     int64_t has_copies;                     /* agents may report it: its id is a due_run_id */
     int64_t is_autonomous;                  /* has_copies, and the job was autonomous */

@@ -11,6 +11,7 @@ enum {
     HOST_KEY_SIZE = 32,    /* an Ed25519 public key */
     HOST_DIGEST_SIZE = 32, /* SHA-256 */
     HOST_FACT_TEXT_SIZE = 64,
+    INCARNATION_BOOT_SIZE = 8, /* an incarnation begins with a digest of the boot id alone */
 };
 
 /* What a host reports about itself. It is shown, and grants nothing. */

@@ -75,6 +75,9 @@ enum rule {
     /* `forbid` skips a step behind a run of its job, and any pause skips it. An edit or a disable that leaves a round
      * incomplete, and a step that stays blocked after the problem of its parent, send no message. */
     RULE_STEPS_WAIT = 4,
+    RULE_UNKNOWN_HOLDS_ROLLOUT = 4, /* a host whose result is unknown stops a rollout at once, as a failed one does */
+    RULE_JITTER_OF_HOSTS = 4,       /* `jitter` delays a run on all hosts as a whole */
+    RULE_ONLY_HOSTS = 4,            /* a trigger cannot choose among the hosts of its job */
 };
 
 static inline bool level_has_rule(uint32_t level, enum rule rule)

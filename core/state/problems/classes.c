@@ -72,6 +72,7 @@ enum reason_class reason_class(enum reason reason)
     case REASON_PING:
     case REASON_CONNECTION:
     case REASON_SPREAD:
+    case REASON_REBOOTING:
     case REASON_APPROVAL:
     case REASON_DETACHED:
     case REASON_COUNT:

@@ -40,7 +40,7 @@ enum {
 
 /* Numbers are on disk: append only. The first four are unfinished work. */
 #define PROBLEM_KIND_TABLE(X)                                                                                          \
-    X(WORK, "work")   /* a later success covers it. `variant`: a hash of the overrides of its trigger, or 0 */         \
+    X(WORK, "work")   /* a later success covers it. `variant`: a hash of its trigger's overrides or hosts, or 0 */     \
     X(TIMES, "times") /* each time needs a success of its own: backfills, and `every_run_counts` */                    \
     X(CALLS, "calls") /* the rows of failed_calls_table */                                                             \
     X(REST, "rest")   /* beyond the limits; only a person closes it */                                                 \

@@ -70,14 +70,16 @@ enum status state_find_later_success(struct state_view *view, uint64_t serial, i
     struct execution_row run;
     struct job_marks marks;
     enum status status = state_get_marks(view, serial, &marks, err);
-    *ret_ms = !status && marks.last_status == RUN_SUCCESS && marks.last_run_ms > after_ms ? marks.last_run_ms : 0;
-    if (status || marks.success_ms <= after_ms)
+    *ret_ms = 0;
+    if (status || marks.success_ms <= after_ms) /* a narrowed run does not move it */
         return or_absent(status);
+    if (marks.last_status == RUN_SUCCESS && marks.last_run_ms > after_ms && marks.last_run_ms <= marks.success_ms)
+        *ret_ms = marks.last_run_ms;
     struct id at = marks.newest;
     for (int i = 0; i < RUNS_READ_MAX && *ret_ms == 0 && id_time_ms(&at) >= after_ms; i++, at = run.previous) {
         if ((status = history_read_run(view, &at, &run, err)))
             break;
-        if (run.status == RUN_SUCCESS && run.scheduled_ms > after_ms && run.trigger != TRIGGER_CALL)
+        if (run.status == RUN_SUCCESS && run.scheduled_ms > after_ms && run.trigger != TRIGGER_CALL && !run.is_narrowed)
             *ret_ms = run.scheduled_ms;
     }
     return or_absent(status);

@@ -45,6 +45,7 @@ enum {
     STEP_IS_CALL = 1 << 30,      /* the first step of a call's round; its result counts for the call, not for the job */
     RUN_CANCELS_ROUND = 1 << 26, /* its round was cancelled before it had rows */
     RUN_QUEUES = 1 << 28,        /* a step that waits for its turn; once it runs, it overlaps due times */
+    STEP_IS_NARROWED = 1 << 27,  /* its job has `all`, and it has `only_hosts`: it does only the work of these hosts */
     STEP_HAS_NEWER_RESULT = 1 << 29, /* its result is that of the step that has superseded it */
 };
 enum round_cancel { CANCEL_NONE, CANCEL_STEPS /* only cleanups still run */, CANCEL_CLEANUPS /* level 4 */ };

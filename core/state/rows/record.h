@@ -103,7 +103,8 @@ enum {
     X(DETACHED, "detached", "The node of the run went away, and the attempt waits for a node to attach.")              \
     X(NOT_ATTACHED, "not_attached",                                                                                    \
       "No node could attach to the attempt. Its result is unknown, and it may still run.")                             \
-    X(VALUES_DIFFER, "values_differ", "The parents of the join have run with different values of a parameter.")
+    X(VALUES_DIFFER, "values_differ", "The parents of the join have run with different values of a parameter.")        \
+    X(REBOOTING, "rebooting", "The rollout waits until the host is back with a new boot id.")
 #define CONCURRENCY_TABLE(X)                                                                                           \
     X(FORBID, "forbid") X(ALLOW, "allow") X(REPLACE, "replace") X(QUEUE, "queue") X(QUEUE_ALL, "queue_all")
 #define MISSED_POLICY_TABLE(X) X(EXECUTE_ONE, "execute_one") X(EXECUTE_ALL, "execute_all") X(IGNORE, "ignore")
@@ -344,6 +345,8 @@ struct execution_row {
     struct bytes overrides, link;
     struct id round;                   /* feature level 3; zero: the run may have begun its round */
     struct bytes params, triggered_by; /* feature level 3: as in struct run_extras; borrowed */
+    struct bytes only_hosts;           /* feature level 4, likewise */
+    bool is_narrowed;                  /* feature level 4: STEP_IS_NARROWED */
 };
 void execution_row_encode(const struct execution_row *row, struct buffer *out);
 must_use enum status execution_row_decode(struct bytes row, struct execution_row *ret, struct error *err);

@@ -62,6 +62,8 @@ static const struct member_field rule_fields[] = {
     TEXTS(59, job_rules, optional_uses),
     INT(60, job_rules, deadline),
     INT(61, job_rules, every_run_counts),
+    INT(70, job_rules, reboots),
+    INT(71, job_rules, wait_between_ms),
 };
 static const struct member_field extra_fields[] = {
     TEXTS(1, run_extras, locks),
@@ -83,6 +85,7 @@ static const struct member_field extra_fields[] = {
     INT(19, run_extras, on_hosts),
     TEXTS(20, run_extras, host),
     BYTES(21, run_extras, host_counts),
+    TEXTS(25, run_extras, only_hosts),
     INT(30, run_extras, step_key),
     BYTES(40, run_extras, call),
     ID(41, run_extras, call_id),

@@ -42,8 +42,9 @@ struct job_rules {
     int64_t at_once, at_once_percent; /* at most one of the two, as with stop_after; these count only with `all` */
     int64_t stop_after, stop_after_percent;
     int64_t first, spread_ms;
-    int64_t is_autonomous;   /* 1: the agents decide its due times (state/copies/rows.h) */
-    struct bytes cron_entry; /* one text: the id of the entry that it has adopted; empty: none */
+    int64_t reboots, wait_between_ms; /* level 4 */
+    int64_t is_autonomous;            /* 1: the agents decide its due times (state/copies/rows.h) */
+    struct bytes cron_entry;          /* one text: the id of the entry that it has adopted; empty: none */
     /* Level 3, of pipelines and calls. The declarations of parameters are in the document. */
     struct bytes params;        /* values (values.h): the defaults */
     struct bytes param_names;   /* texts: all parameters that it declares, also those without a default */
@@ -125,6 +126,7 @@ struct run_extras {
     int64_t on_hosts;          /* ON_...: it has a rollout (state/hosts/rollout.h), and never a node; 0: on a node */
     struct bytes host;         /* ON_ONE_HOST: one text: the host of its newest attempt, or the one that it waits for */
     struct bytes host_counts;  /* ON_ALL_HOSTS: a u32 for each status of a host run, then `paused` and `stopped` */
+    struct bytes only_hosts;   /* level 4, texts: patterns that its hosts must match besides; empty: none */
     struct bytes call;         /* of a call: two texts, its key and its group */
     struct id call_id;         /* the same for all runs of the call */
     int64_t call_losses;       /* earlier runs of the call that were lost */

@@ -149,6 +149,13 @@ static void write_cause(struct json_writer *w, const struct run_extras *extras)
     }
     call_write_of_run(w, extras);
     values_write(w, "params", extras->params);
+    if (extras->only_hosts.size > 0) {
+        json_key(w, "only_hosts");
+        json_array_begin(w);
+        for (const char *pattern = NULL; (pattern = texts_next(extras->only_hosts, pattern)) != NULL;)
+            json_string(w, pattern);
+        json_array_end(w);
+    }
     if (extras->context.size > 0) {
         json_key(w, "context");
         json_raw(w, extras->context.data, extras->context.size);

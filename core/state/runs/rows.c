@@ -260,14 +260,16 @@ enum {
     EXECUTION_FIELD_LINK = 2,
     EXECUTION_FIELD_ROUND = 3,
     EXECUTION_FIELD_PARAMS = 4,
-    EXECUTION_FIELD_TRIGGERED_BY = 5
+    EXECUTION_FIELD_TRIGGERED_BY = 5,
+    EXECUTION_FIELD_ONLY_HOSTS = 10,
+    EXECUTION_FIELD_IS_NARROWED = 11, /* empty */
 };
 
 void execution_row_encode(const struct execution_row *row, struct buffer *out)
 {
     bool has_round = !id_is_zero(&row->round);
     bool is_tagged = row->trigger > TRIGGER_REPLAY || row->overrides.size > 0 || row->link.size > 0 || has_round ||
-                     row->params.size > 0 || row->triggered_by.size > 0;
+                     row->params.size > 0 || row->triggered_by.size > 0 || row->only_hosts.size > 0;
     put_u8(out, is_tagged ? ROW_FORMAT_TAGGED : ROW_FORMAT);
     put_u8(out, (uint8_t)row->status);
     put_u8(out, (uint8_t)row->trigger);
@@ -289,7 +291,16 @@ void execution_row_encode(const struct execution_row *row, struct buffer *out)
         put_field(out, EXECUTION_FIELD_PARAMS, row->params);
     if (row->triggered_by.size > 0)
         put_field(out, EXECUTION_FIELD_TRIGGERED_BY, row->triggered_by);
+    if (row->only_hosts.size > 0)
+        put_field(out, EXECUTION_FIELD_ONLY_HOSTS, row->only_hosts);
+    if (row->is_narrowed)
+        put_field(out, EXECUTION_FIELD_IS_NARROWED, (struct bytes){"", 0});
     fields_end(out, begin);
+}
+
+static bool has_texts(struct bytes value)
+{
+    return value.size > 0 && ((const char *)value.data)[value.size - 1] == '\0';
 }
 
 enum status execution_row_decode(struct bytes bytes, struct execution_row *ret, struct error *err)
@@ -318,9 +329,12 @@ enum status execution_row_decode(struct bytes bytes, struct execution_row *ret, 
             memcpy(row.round.bytes, value.data, ID_SIZE);
         else if (tag == EXECUTION_FIELD_PARAMS)
             row.params = value;
-        else if (tag == EXECUTION_FIELD_TRIGGERED_BY && value.size > 0 &&
-                 ((const char *)value.data)[value.size - 1] == '\0')
+        else if (tag == EXECUTION_FIELD_TRIGGERED_BY && has_texts(value))
             row.triggered_by = value;
+        else if (tag == EXECUTION_FIELD_ONLY_HOSTS && has_texts(value))
+            row.only_hosts = value;
+        else if (tag == EXECUTION_FIELD_IS_NARROWED)
+            row.is_narrowed = true;
     r.failed |= fields.failed;
     status = row_close(&r, "executions", err);
     if (status)

@@ -174,11 +174,11 @@ static int place_for(struct scheduler *s, struct job *job, struct decided_due_ti
 }
 
 /* Its start is delayed, it has to get locks or an approval first, or no node runs it. */
-static bool starts_later(const struct job *job, struct decided_due_time *due_time)
+static bool starts_later(const struct scheduler *s, const struct job *job, struct decided_due_time *due_time)
 {
     if (job->rules == NULL)
         return false;
-    if (due_time->trigger == TRIGGER_SCHEDULE && job_delay_ms(job, due_time->scheduled_ms) > 0)
+    if (due_time->trigger == TRIGGER_SCHEDULE && job_delay_ms(s, job, due_time->scheduled_ms) > 0)
         due_time->reason = REASON_JITTER;
     return due_time->reason == REASON_JITTER || job->rules->given.locks.size > 0 ||
            job->rules->given.ping_grace_ms > 0 || job->rules->given.approval_role != 0;
@@ -197,7 +197,7 @@ static void place_due_times(struct scheduler *s, struct flight *flight, struct j
         bool catchup = due_times[i].trigger == TRIGGER_CATCHUP;
         if (job->concurrency != CONCURRENCY_ALLOW && (i >= first || is_taken(job, due_times[i].home)))
             continue;
-        if (starts_later(job, &due_times[i]))
+        if (starts_later(s, job, &due_times[i]))
             continue;
         int node = place_for(s, job, &due_times[i]);
         if (node < 0)
@@ -322,8 +322,8 @@ enum status due_times_due_now(struct scheduler *s, struct job *job, int64_t now_
     if (!complete || (job_next_due_time(job, ret->to_mark_ms, &next_ms) && next_ms <= now_ms))
         return STATUS_BUSY;
     for (uint32_t i = 0; complete && i < ret->due_time_count; i++)
-        (void)starts_later(job, &s->due_times[i]); /* notes the delay of its start */
-    ret->disable_after = false;                    /* the edit itself says whether the job is enabled */
+        (void)starts_later(s, job, &s->due_times[i]); /* notes the delay of its start */
+    ret->disable_after = false;                       /* the edit itself says whether the job is enabled */
     *ret_any =
         ret->due_time_count > 0 || ret->range_count > 0 || (is_autonomous(job) && ret->to_mark_ms > ret->from_mark_ms);
     if (!*ret_any)

@@ -2,6 +2,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "state/policy/old_rules.h"
 #include "state/scheduler/scheduler_internal.h"
 
 static struct bytes move_texts(char **at, struct bytes texts)
@@ -142,11 +143,13 @@ bool job_has_ended(const struct job *job)
     return job->rules != NULL && job->next_ms == INT64_MAX && job_has_end(job) && !schedule_is_manual(job->schedule);
 }
 
-int64_t job_delay_ms(const struct job *job, int64_t due_time_ms)
+int64_t job_delay_ms(const struct scheduler *s, const struct job *job, int64_t due_time_ms)
 {
     int64_t next_ms;
     if (job->rules == NULL || job->rules->given.jitter_ms == 0)
         return 0;
+    if (job->rules->given.on_all_hosts && level_has_rule(s->now.feature_level, RULE_JITTER_OF_HOSTS))
+        return 0; /* each host has its own */
     if (job->schedule == NULL || !job_next_due_time(job, due_time_ms, &next_ms))
         next_ms = INT64_MAX;
     return due_time_jitter_ms(&job->rules->id, job->rules->given.jitter_ms, due_time_ms, next_ms);
@@ -218,7 +221,7 @@ void ruled_clear(struct scheduler *s)
 int64_t run_start_ms(const struct scheduler *s, const struct run *run)
 {
     bool may_wait = run->job != NULL && run->trigger == TRIGGER_SCHEDULE && run->attempt == 0;
-    int64_t delay_ms = may_wait ? job_delay_ms(run->job, run->scheduled_ms) : 0;
+    int64_t delay_ms = may_wait ? job_delay_ms(s, run->job, run->scheduled_ms) : 0;
     if (delay_ms == 0)
         return INT64_MIN;
     int64_t by_due_time_ms = run->scheduled_ms + delay_ms + s->now.stamp_ahead_ms,

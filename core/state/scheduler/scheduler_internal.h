@@ -432,7 +432,7 @@ bool job_has_end(const struct job *job); /* a due time can be the last one */
 /* All due times are over, but the job is still enabled: an edit took the last one. */
 bool job_has_ended(const struct job *job);
 /* How long after its due time a scheduled run starts. */
-int64_t job_delay_ms(const struct job *job, int64_t due_time_ms);
+int64_t job_delay_ms(const struct scheduler *s, const struct job *job, int64_t due_time_ms);
 /* The stamp at which a scheduled run may start; INT64_MIN: at once. */
 int64_t run_start_ms(const struct scheduler *s, const struct run *run);
 struct ruled_run *ruled_of(const struct scheduler *s, const struct run *run); /* NULL: none */

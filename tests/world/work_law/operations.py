@@ -55,9 +55,11 @@ def plan(story):
 @operation(5)
 def trigger(story, values=None):
     values = values or some_values(story)
-    run = story.api("POST", f"/jobs/{story.first.id}/trigger", {"params": values} if values else None)
-    story.ask(story.first, "trigger", instant(run["scheduled_time"]), values.get("region", "eu"))
-    return str(values)
+    only = story.host_numbers.choice((None, *story.machines(story.first, story.now))) if story.kind == "all hosts" else None
+    body = {**({"params": values} if values else {}), **({"hosts": [only]} if only else {})}
+    run = story.api("POST", f"/jobs/{story.first.id}/trigger", body or None)
+    story.ask(story.first, "trigger", instant(run["scheduled_time"]), values.get("region", "eu"), only=only)
+    return str(values) + f" on {only}" * bool(only)
 
 
 @operation(2)

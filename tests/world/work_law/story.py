@@ -65,6 +65,7 @@ class Story(contextlib.ExitStack):
         self.jobs = {job.key: job for job in draw_jobs(self.numbers, self.kind)}
         self.first = self.jobs["first"]
         self.seed, self.move_numbers = seed, random.Random(f"moves {seed}")
+        self.host_numbers = random.Random(f"hosts {seed}")
         self.call_numbers = random.Random(f"calls {seed}")
         self.jobs.update({job.key: job for job in calls.draw_step(self.call_numbers, self.first)} if self.kind == "a call" else {})
         self.agents, self.pauses, self.problems, self.runs, self.in_progress, self.diary = {}, {}, [], [], set(), []
@@ -122,9 +123,9 @@ class Story(contextlib.ExitStack):
             return [host for host in HOSTS if not self.ledger.holds("gone", host, time)]
         return [self.node.name if placement == "all" else None]
 
-    def ask(self, job, origin, time, region, key=None, parents=()):
+    def ask(self, job, origin, time, region, key=None, parents=(), only=None):
         begin = time if origin == "schedule" else self.now
-        asked = [Work(job, origin, time, region, machine, Span(begin), key, list(parents)) for machine in self.machines(job, begin)]
+        asked = [Work(job, origin, time, region, machine, Span(begin), key, list(parents)) for machine in self.machines(job, begin) if only in (None, machine)]
         self.ledger.work += asked
         for step in self.jobs.values():
             if step.parent is job and (origin != "call" or "calls" in job.fields):

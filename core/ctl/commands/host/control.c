@@ -153,7 +153,7 @@ const struct command command_run_give_up = {
     .operands_min = 2,
     .operands_max = ARGUMENTS_MAX,
     .run = run_execution_give_up,
-    .summary = "Stop waiting for lost or absent hosts of a run",
+    .summary = "Stop waiting for lost, absent or rebooting hosts of a run",
     .details =
         "This frees their places in the rollout, and the locks. On a lost host the command may still be running.\n"
         "\n"

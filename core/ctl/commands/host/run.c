@@ -188,7 +188,8 @@ static int judge(const cJSON *job, const cJSON *run, const cJSON *groups)
     int code = EXIT_CODE_OK;
     struct buffer line;
     cJSON_ArrayForEach(pattern, json_get(placement, "hosts")) {
-        if ((has_tags && total > 0) || has_match(groups, pattern->valuestring))
+        if ((has_tags && total > 0) || has_match(groups, pattern->valuestring) ||
+            (total > 0 && host_pattern_excludes(pattern->valuestring)))
             continue;
         complain(NULL, "no host matches \"%s\"%s; chronosctl host list shows all", pattern->valuestring,
                  has_tags ? " and the tags" : "");
@@ -314,6 +315,8 @@ static const struct flag host_run_flags[] = {
     {"first", 0, FLAG_TEXT, "N", "so many hosts must succeed before the others start"},
     {"stop-after", 0, FLAG_TEXT, "N", "number or percentage of failed hosts after which no further one starts"},
     {"wait-for-absent", 0, FLAG_DURATION, "DURATION", "how long to wait for hosts that are lost (default 0s)"},
+    {"wait-between", 0, FLAG_DURATION, "DURATION", "after a host has finished, no further one starts for this long"},
+    {"reboots", 0, FLAG_SWITCH, NULL, "the command reboots its host, which succeeds when it is back"},
     END_OF_FLAGS,
 };
 

@@ -31,7 +31,7 @@ int host_patterns(const char *const *words, size_t count, cJSON **ret)
 
 bool host_is_pattern(const char *text)
 {
-    return strpbrk(text, "*?") != NULL;
+    return strpbrk(text, "*?!") != NULL;
 }
 
 void host_query_patterns(struct buffer *path, const cJSON *patterns)
@@ -48,13 +48,20 @@ void host_query_patterns(struct buffer *path, const cJSON *patterns)
     buffer_deinit(&text);
 }
 
-static bool matches_any(const cJSON *patterns, const char *name)
+/* As host_patterns_match. */
+static bool matches_list(const cJSON *patterns, const char *name)
 {
     const cJSON *pattern;
-    cJSON_ArrayForEach(pattern, patterns)
-        if (name != NULL && host_pattern_matches(pattern->valuestring, name))
-            return true;
-    return false;
+    bool is_included = false, only_excludes = true;
+    cJSON_ArrayForEach(pattern, patterns) {
+        const bool excludes = host_pattern_excludes(pattern->valuestring);
+        const bool matches = name != NULL && host_pattern_matches(pattern->valuestring, name);
+        if (excludes && matches)
+            return false;
+        is_included |= matches;
+        only_excludes &= excludes;
+    }
+    return is_included || only_excludes;
 }
 
 static void keep_matching(cJSON *rows, const cJSON *patterns, int64_t limit)
@@ -62,7 +69,7 @@ static void keep_matching(cJSON *rows, const cJSON *patterns, int64_t limit)
     int64_t kept = 0;
     for (cJSON *row = rows->child, *next; row != NULL; row = next) {
         next = row->next;
-        if ((limit == 0 || kept < limit) && matches_any(patterns, json_get_string(row, "name")))
+        if ((limit == 0 || kept < limit) && matches_list(patterns, json_get_string(row, "name")))
             kept++;
         else
             cJSON_Delete(cJSON_DetachItemViaPointer(rows, row));
@@ -114,7 +121,7 @@ static int check_each_matches(const cJSON *patterns, const cJSON *rows, bool has
         while (row != NULL && (json_get_string(row, "name") == NULL ||
                                !host_pattern_matches(pattern->valuestring, json_get_string(row, "name"))))
             row = row->next;
-        if (row == NULL && !has_filter) {
+        if (row == NULL && !has_filter && !(host_pattern_excludes(pattern->valuestring) && rows->child != NULL)) {
             complain(NULL, "no host matches \"%s\"; chronosctl host list shows all", pattern->valuestring);
             return EXIT_CODE_NOT_FOUND;
         }

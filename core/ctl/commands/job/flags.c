@@ -189,7 +189,8 @@ static enum status put_value(const struct arguments *arguments, const struct fla
     char field[JOB_FLAG_FIELD_SIZE];
     cJSON *object = job;
     job_flag_field(flag->name, field);
-    if (flag->kind == FLAG_LIST || flag->kind == FLAG_SWITCH || is_composed(field) ||
+    const bool is_of_rollout = strncmp(field, "/rollout/", strlen("/rollout/")) == 0;
+    if (flag->kind == FLAG_LIST || (flag->kind == FLAG_SWITCH && !is_of_rollout) || is_composed(field) ||
         !arguments_has(arguments, flag->name))
         return STATUS_OK;
     char *key = strrchr(field, '/');
@@ -199,6 +200,9 @@ static enum status put_value(const struct arguments *arguments, const struct fla
         if (object == NULL && (object = cJSON_AddObjectToObject(job, field + 1)) == NULL)
             return error_no_memory(err);
     }
+    if (flag->kind == FLAG_SWITCH)
+        return put(object, key, arguments_switch(arguments, flag->name, true) ? cJSON_CreateTrue() : cJSON_CreateNull(),
+                   err);
     if (flag->kind == FLAG_NUMBER)
         return put(object, key, cJSON_CreateNumber((double)arguments_number(arguments, flag->name, 0)), err);
     if (flag->kind == FLAG_DECIMAL)

@@ -120,13 +120,11 @@ static enum status check_patterns(const cJSON *list, const char *host, struct er
 {
     const cJSON *pattern;
     cJSON_ArrayForEach(pattern, list)
-        if (cJSON_IsString(pattern) && strchr(host, '*') == NULL && strcmp(pattern->valuestring, host) != 0 &&
-            host_pattern_matches(pattern->valuestring, host))
-            return error_set(
-                err, STATUS_INVALID,
-                "--remove-hosts: the pattern \"%s\" still matches %s; remove that first, or name the hosts "
-                "with --hosts",
-                pattern->valuestring, host);
+        if (cJSON_IsString(pattern) && strpbrk(host, "*!") == NULL && strcmp(pattern->valuestring, host) != 0 &&
+            !host_pattern_excludes(pattern->valuestring) && host_pattern_matches(pattern->valuestring, host))
+            return error_set(err, STATUS_INVALID,
+                             "--remove-hosts: the pattern \"%s\" still matches %s; leave it out with --add-hosts '!%s'",
+                             pattern->valuestring, host, host);
     return STATUS_OK;
 }
 

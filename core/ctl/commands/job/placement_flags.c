@@ -91,8 +91,8 @@ enum status job_flags_placement(const struct arguments *arguments, bool had_host
 {
     const char *hosts = arguments_text(arguments, "hosts");
     const char *word = arguments_text(arguments, "placement");
-    for (const char *const *flag = (const char *const[]){"at-once", "first", "stop-after", "spread", NULL}; *flag;
-         flag++)
+    static const char *const of_all[] = {"at-once", "first", "stop-after", "spread", "wait-between", "reboots", NULL};
+    for (const char *const *flag = of_all; *flag != NULL; flag++)
         if (!had_hosts && hosts != NULL && arguments_has(arguments, *flag) &&
             (word == NULL || strcmp(word, "all") != 0))
             return error_set(err, STATUS_INVALID, "--%s needs --placement all; without it, one host runs the job",

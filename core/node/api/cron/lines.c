@@ -18,7 +18,6 @@ static void add_host(struct cron_request *r, const struct host_row *row)
     const struct cron_host host = {.serial = row->serial,
                                    .name = cron_keep_text(&r->host_names, row->name),
                                    .copies = -1,
-                                   .is_selected = r->patterns.size == 0,
                                    .is_away = !row->is_up || row->is_away};
     buffer_append(&r->hosts, &host, sizeof host);
 }
@@ -47,12 +46,29 @@ static enum status select_hosts(struct cron_request *r, const char *pattern)
     }
     for (struct cron_host *host = hosts; host != end; host++)
         if (host_pattern_matches(pattern, cron_text_at(&r->host_names, host->name))) {
-            host->is_selected = true;
+            host->is_selected = !host_pattern_excludes(pattern);
             status = STATUS_OK;
         }
     if (status == STATUS_NOT_FOUND && r->route->list != NULL && !r->has_ordered)
         return error_set(r->err, status, "no host matches \"%s\"", pattern);
     return or_none(status);
+}
+
+/* As host_patterns_match, for a list that may name each host. */
+static enum status select_by_patterns(struct cron_request *r)
+{
+    const struct bytes patterns = texts_of(&r->patterns);
+    enum status status = STATUS_OK;
+    bool has_included = false;
+    for (const char *at = NULL; status == STATUS_OK && (at = texts_next(patterns, at)) != NULL;) {
+        has_included |= !host_pattern_excludes(at);
+        status = host_pattern_excludes(at) ? STATUS_OK : select_hosts(r, at);
+    }
+    for (size_t i = 0; !has_included && i < ITEM_COUNT(r->hosts, struct cron_host); i++)
+        ITEMS(r->hosts, struct cron_host)[i].is_selected = true;
+    for (const char *at = NULL; status == STATUS_OK && (at = texts_next(patterns, at)) != NULL;)
+        status = host_pattern_excludes(at) ? select_hosts(r, at) : STATUS_OK;
+    return status;
 }
 
 enum status cron_load_hosts(struct cron_request *r)
@@ -64,10 +80,8 @@ enum status cron_load_hosts(struct cron_request *r)
     struct rows rows = rows_of(r->view, KEY(&hosts_table), r->err);
     for (struct host_row host; rows_next(&rows, &host);)
         add_host(r, &host);
-    enum status status = rows_end(&rows, STATUS_OK);
-    for (const char *at = NULL; status == STATUS_OK && (at = texts_next(texts_of(&r->patterns), at)) != NULL;)
-        status = select_hosts(r, at);
-    return status;
+    const enum status status = rows_end(&rows, STATUS_OK);
+    return status ? status : select_by_patterns(r);
 }
 
 /* --- the status of a line --- */

@@ -20,6 +20,11 @@ must_use enum status hosts_append_paused(struct state_view *view, const struct s
 void hosts_warn(const struct api *api, const struct scope *scope, const struct job_document *job,
                 const struct team *team, struct job_warnings *warnings);
 
+/* Checks the `hosts` of a trigger. INVALID with a message: a pattern matches none of the job's hosts, or none is left.
+ * `spec` must not borrow from the view. */
+must_use enum status hosts_check_choice(struct state_view *view, const struct job_spec *spec, struct bytes patterns,
+                                        struct error *err);
+
 enum { HOST_KEY_TEXT_SIZE = sizeof "sha256:" + 2 * HOST_DIGEST_SIZE };
 /* Writes the digest of a public key, and returns `out`; NULL for a key of zeros. Any thread. */
 const char *host_key_text(const uint8_t key[HOST_KEY_SIZE], char out[HOST_KEY_TEXT_SIZE]);

@@ -271,7 +271,7 @@ static enum status build_token(struct change *change, struct state_view *view, s
     struct host_token token = {
         .names = texts_one(names), .uses = read_uses(body), .is_ephemeral = field_bool(body, "ephemeral", false)};
     struct buffer tags, scopes;
-    if (!host_pattern_is_valid(names))
+    if (!host_pattern_is_valid(names) || host_pattern_excludes(names))
         field_refuse(body, "names", "must be one name or pattern, such as \"web-*\"");
     buffer_init(&tags, TEXTS_MAX);
     buffer_init(&scopes, TEXTS_MAX);

@@ -7,6 +7,7 @@
 #include "node/job/dependencies.h"
 #include "node/job/masks.h"
 #include "state/rounds/values.h"
+#include "state/rows/members.h"
 
 /* Writes the id into `id`. */
 static struct audit_target target_of(const struct job_change *change, char id[ID_TEXT_SIZE])
@@ -176,6 +177,9 @@ static struct audit_side side_of_run(const struct api *api, const struct run_req
         id_format(EXECUTION_ID_PREFIX, request->replay_of, old_run);
         (void)cJSON_AddStringToObject(json, "replay_of", old_run); /* as below: missing only without memory */
     }
+    cJSON *hosts = request->only_hosts.size > 0 ? cJSON_AddArrayToObject(json, "hosts") : NULL;
+    for (const char *pattern = NULL; hosts != NULL && (pattern = texts_next(request->only_hosts, pattern)) != NULL;)
+        (void)cJSON_AddItemToArray(hosts, cJSON_CreateString(pattern)); /* see above */
     if (request->force)
         (void)cJSON_AddTrueToObject(json, "force"); /* see above */
     if (request->no_dependents)

@@ -32,6 +32,7 @@ struct run_request {
     const char *executor;
     struct bytes overrides;       /* size 0: none */
     struct bytes params, outputs; /* lists of values that it gives */
+    struct bytes only_hosts;      /* texts */
     const struct id *replay_of;   /* NULL: it is no replay */
     bool force, no_dependents;
 };

@@ -12,6 +12,7 @@ enum status edit_read(struct change *change, const struct http_request *request,
     edit->reference = (struct bytes){"", 0};
     edit->is_brief = subrequest_is_brief(&change->api->subrequests, request->token);
     buffer_init(&edit->overrides, JOB_DOCUMENT_MAX);
+    buffer_init(&edit->only_hosts, HOST_PATTERNS_BYTES_MAX);
     given_init(&edit->given);
     buffer_init(&edit->written.document, JOB_DOCUMENT_MAX);
     buffer_init(&edit->depends, DEPENDS_BYTES_MAX);
@@ -29,6 +30,7 @@ void edit_deinit(struct change *change)
     edit_queue_leave(change);
     team_census_unreserve(change->api->indexes.team_census, &edit->reservation);
     buffer_deinit(&edit->overrides);
+    buffer_deinit(&edit->only_hosts);
     given_deinit(&edit->given);
     buffer_deinit(&edit->written.document);
     buffer_deinit(&edit->depends);

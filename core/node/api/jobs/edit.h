@@ -53,6 +53,7 @@ struct edit {
     uint32_t old_version;      /* of a rollback */
     struct id old_run;         /* of a replay */
     struct buffer overrides;   /* of a trigger; empty if there are none */
+    struct buffer only_hosts;  /* of a trigger: texts; empty: all hosts of the job */
     struct given_values given; /* of a trigger */
     struct {
         bool agreed;   /* the executor has accepted the config */

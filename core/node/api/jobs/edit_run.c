@@ -24,6 +24,7 @@
 #include "state/level.h"
 #include "state/scheduler/calls.h"
 #include "state/rounds/conditions.h"
+#include "state/tables.h"
 
 /* --- what both share --- */
 
@@ -59,6 +60,7 @@ static struct audit_entry describe_run(const struct edit *edit, const char *job_
                                                .overrides = buffer_bytes(&edit->overrides),
                                                .params = buffer_bytes(&edit->given.params),
                                                .outputs = buffer_bytes(&edit->given.outputs),
+                                               .only_hosts = buffer_bytes(&edit->only_hosts),
                                                .replay_of = edit->kind == EDIT_REPLAY ? &edit->old_run : NULL,
                                                .force = edit->force,
                                                .no_dependents = edit->no_dependents});
@@ -155,6 +157,9 @@ static enum status read_trigger(struct change *change, const struct http_request
     struct edit *edit = edit_of(change);
     const cJSON *config = field_get(&change->body, "config");
     const enum status status = read_choices(change, request, err);
+    hosts_read_patterns(&change->body, "hosts", &edit->only_hosts);
+    if (edit->only_hosts.failed)
+        return error_no_memory(err);
     if (status || config == NULL)
         return status;
     if (!cJSON_IsObject(config))
@@ -291,7 +296,8 @@ static void encode_trigger(struct edit *edit, const struct job_current *present)
                  &(struct trigger_cause){.trigger = TRIGGER_MANUAL,
                                          .params = buffer_bytes(&edit->given.params),
                                          .defaults = buffer_bytes(&edit->given.defaults),
-                                         .outputs = buffer_bytes(&edit->given.outputs)},
+                                         .outputs = buffer_bytes(&edit->given.outputs),
+                                         .only_hosts = buffer_bytes(&edit->only_hosts)},
                  change->command);
     change->audit = describe_run(edit, present->spec.name, present->spec.executor);
 }
@@ -312,12 +318,49 @@ static enum status check_needs(struct edit *edit, const struct job_current *pres
     return status;
 }
 
+/* The run of some hosts out of all starts no dependent job, and so it repairs no round. */
+static enum status narrow_to_hosts(struct edit *edit, const struct job_spec *spec, struct state_view *view,
+                                   struct error *err)
+{
+    struct job_marks marks;
+    enum status status = hosts_check_choice(view, spec, buffer_bytes(&edit->only_hosts), err);
+    if (status || !spec->rules.on_all_hosts || edit->no_dependents ||
+        (status = state_get_marks(view, spec->serial, &marks, err)))
+        return status;
+    edit->no_dependents = true;
+    job_warnings_init(&edit->warnings);
+    if ((marks.flags & MARKS_HAS_DEPENDENTS) != 0)
+        job_warnings_add(&edit->warnings, "/hosts", "a run on some of the hosts starts no dependent job");
+    return STATUS_OK;
+}
+
+static enum status check_hosts(struct edit *edit, const struct job_current *present, struct error *err)
+{
+    struct state_view view;
+    struct job_spec spec;
+    struct buffer kept;
+    if (cluster_feature_level(edit->change.api->config.cluster) < LEVEL_POLICY)
+        return error_set_field(err, STATUS_INVALID, "/hosts", JOB_NEEDS_LEVEL_4);
+    enum status status = state_view_begin(edit_state(edit), &view, err);
+    if (status)
+        return status;
+    buffer_init(&kept, ENTRY_SIZE_MAX);
+    status = row_load(&view, KEY(&sched_table, present->row.serial), &kept, &spec, err);
+    if (status == STATUS_OK)
+        status = narrow_to_hosts(edit, &spec, &view, err);
+    buffer_deinit(&kept);
+    state_view_end(&view);
+    return status;
+}
+
 static enum status check_trigger(struct edit *edit, const struct job_current *present, struct error *err)
 {
     if (present->row.disabled_reason == DISABLED_QUARANTINED)
         return error_set(err, STATUS_CONFLICT,
                          "the job is quarantined, because its runs crashed their executor; enable it to try again");
-    enum status status = read_given(edit, present, err);
+    enum status status = edit->only_hosts.size > 0 ? check_hosts(edit, present, err) : STATUS_OK;
+    if (status == STATUS_OK)
+        status = read_given(edit, present, err);
     if (status == STATUS_OK && edit->overrides.size > 0)
         status = check_overrides(edit, present, err);
     return status || present->depends.size == 0 ? status : check_needs(edit, present, err);
@@ -485,7 +528,7 @@ static enum status build_replay(struct change *change, struct state_view *unused
 static const struct change_type triggering = {
     EDIT_TYPE(EDIT_TRIGGER),
     .action = "job.trigger",
-    .fields = CHANGE_NAMES("params", "outputs", "config", "force", "dependents"),
+    .fields = CHANGE_NAMES("params", "outputs", "config", "hosts", "force", "dependents"),
     .http_status = 202,
     .read = read_trigger,
     .build = build_trigger,

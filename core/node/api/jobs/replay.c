@@ -8,6 +8,7 @@
 #include "node/views/run_json.h"
 #include "node/job/hosts.h"
 #include "node/job/masks.h"
+#include "node/job/tags.h"
 #include "state/hosts/read.h"
 #include "state/rounds/read.h"
 #include "exec/attempt/params.h"
@@ -74,8 +75,12 @@ static enum status read_run(struct state_view *view, const struct id *run, struc
     buffer_init(&ret->params, ENTRY_SIZE_MAX);
     buffer_append(&ret->params, row.params.data, row.params.size);
     ret->cause.params = buffer_bytes(&ret->params);
-    return overrides->failed == STATUS_OK && ret->params.failed == STATUS_OK ? read_answer(view, &row, ret, err)
-                                                                             : error_no_memory(err);
+    buffer_init(&ret->only_hosts, ENTRY_SIZE_MAX);
+    buffer_append(&ret->only_hosts, row.only_hosts.data, row.only_hosts.size);
+    ret->cause.only_hosts = buffer_bytes(&ret->only_hosts);
+    if (overrides->failed || ret->params.failed || ret->only_hosts.failed)
+        return error_no_memory(err);
+    return read_answer(view, &row, ret, err);
 }
 
 static enum status read_job(struct state_view *view, struct job_replay *ret, struct error *err)
@@ -214,6 +219,7 @@ void job_replay_deinit(struct job_replay *replay)
     cJSON_Delete(replay->document);
     cJSON_Delete(replay->present);
     buffer_deinit(&replay->params);
+    buffer_deinit(&replay->only_hosts);
     replay->document = replay->present = NULL;
 }
 
@@ -236,6 +242,8 @@ void job_replay_preview(const struct job_replay *replay, struct bytes overrides,
     json_member_time(&w, "scheduled_time", replay->cause.scheduled_ms);
     json_member_string(&w, "executor", replay->cause.executor);
     values_write(&w, "params", replay->cause.params);
+    if (replay->cause.only_hosts.size > 0)
+        texts_write(&w, "only_hosts", replay->cause.only_hosts);
     json_key(&w, "config");
     json_tree(&w, merged != NULL ? merged : config);
     json_object_end(&w);

@@ -16,7 +16,8 @@ struct job_replay {
     cJSON *document, *present;             /* the job as it was, and as it is */
     uint32_t present_version, old_version; /* the second: of the run */
     bool has_succeeded;
-    struct buffer params; /* of the run; `cause` borrows them */
+    struct buffer params;     /* of the run; `cause` borrows them */
+    struct buffer only_hosts; /* likewise */
 };
 /* Writes the run's own config into `overrides`. `uses_present`: the job's present version replaces that of the run.
  * CONFLICT: it cannot be repeated; NOT_FOUND. Both have a message. */

@@ -1325,6 +1325,7 @@ types:
     params?: map of any - values of parameters; a text is read by the declared type
     outputs?: map of any - outputs of earlier jobs, by JOB.NAME
     config?: map of any - changes to the job's config for this run, as a merge patch
+    hosts?: text or list 1..HOST_PATTERNS_MAX of text - names and patterns; only these of the job's hosts get the run
     force?: boolean - true ignores concurrency
     dependents?: boolean - false starts no dependent jobs after this run
   Upcoming:
@@ -1517,6 +1518,7 @@ types:
     warning?: text - of a success, such as about a line of $CHRONOS_OUTPUTS
     unusual?: text - of a success that is far from the history of its job, such as "succeeded in 2 s, usually 50 min"
     round?: ExecutionId - the id of the run that began its round; runs that ended below feature level 3 have none
+    only_hosts?: list of text - the `hosts` of its trigger
     waits_for?: LockWait - while the run waits for a lock
     waits_behind?: ExecutionId - the earlier run of the job that it waits for
     parents?: list of ExecutionId - runs that started this one
@@ -1601,6 +1603,7 @@ types:
     dependents?: boolean - false starts no dependent jobs after this run
   ReplayPreview:
     warnings?: list of text
+    only_hosts?: list of text
     params?: map of any
     job_id: JobId
     job_name: text
@@ -2538,6 +2541,7 @@ job_fields:
   output_lacks?: text 1..EXPECT_TEXT_MAX or list 0..EXPECT_TEXTS_MAX of text 1..EXPECT_TEXT_MAX
   at_once?: integer 1.. or text
   stop_after?: integer 1.. or text
+  reboots?: boolean
 
 # Those that only answers have, or that have another form there.
 job_answers:

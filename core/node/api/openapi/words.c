@@ -91,6 +91,7 @@ static const struct {
               LIMIT(ATTEMPTS_KEPT),
               LIMIT(EXPECT_TEXT_MAX),
               LIMIT(EXPECT_TEXTS_MAX),
+              LIMIT(HOST_PATTERNS_MAX),
               LIMIT(BACKFILL_PARALLEL_MAX),
               LIMIT(CALL_GROUP_MAX),
               LIMIT(CALL_KEY_MAX),

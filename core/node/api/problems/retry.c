@@ -202,6 +202,7 @@ static void encode_run(struct retrying *r, const struct retry_action *action)
         r->runs[i] = trigger.homes[i].execution = scheduler_new_id(scheduler, change->now_ms);
     trigger.execution = r->runs[0];
     cause.params = buffer_bytes(&action->params);
+    cause.only_hosts = buffer_bytes(&action->only_hosts);
     trigger_run_encode(&trigger, change->command);
     trigger_cause_encode(&cause, change->command);
 }

@@ -220,6 +220,21 @@ static void warn_of_own_agents(struct check *c, const struct id *job, const cJSO
                          host);
 }
 
+static bool has_jitter_of_agents(const struct job_rules *rules)
+{
+    return rules->jitter_ms > 0 && rules->is_autonomous && rules->on_all_hosts && rules->spread_ms == 0;
+}
+
+static void warn_of_equal_jitter(struct check *c)
+{
+    char host[HOST_NAME_TEXT_SIZE];
+    if (has_jitter_of_agents(&c->job->spec.rules) && find_old_agent(c, &c->job->spec, host))
+        job_warnings_add(&c->job->warnings, "/jitter",
+                         "agents of 0.3, such as that of %s, all take the same delay; upgrade them, or use "
+                         "rollout.spread",
+                         host);
+}
+
 /* --- optional outputs --- */
 
 /* The first optional output of the job with this id that `user` refers to without a default. */
@@ -275,7 +290,8 @@ void conditions_warn(const struct job_defaults *defaults, const cJSON *input, st
 {
     const struct job_rules *rules = &job->spec.rules;
     warn_of_defaults(job);
-    if (job->depends.size + rules->skip_exit_codes.size + rules->outputs.size == 0 || defaults->state == NULL ||
+    const bool has_conditions = job->depends.size + rules->skip_exit_codes.size + rules->outputs.size > 0;
+    if (!(has_conditions || has_jitter_of_agents(rules)) || defaults->state == NULL ||
         defaults->feature_level < LEVEL_POLICY)
         return;
     struct check c = {.scope = defaults->scope, .job = job};
@@ -291,5 +307,6 @@ void conditions_warn(const struct job_defaults *defaults, const cJSON *input, st
         warn_of_users_below(&c, defaults->job, json_get(input, "outputs"));
     warn_of_old_sources(&c);
     warn_of_own_agents(&c, defaults->job, input);
+    warn_of_equal_jitter(&c);
     state_view_end(&c.view);
 }

@@ -290,7 +290,11 @@ static enum status plan_after_drain(struct retry_planner *p, uint64_t serial)
         (status = state_get_execution(p->view, &marks.newest, &run, p->err)))
         return status;
     const struct problem_part part = {.due_ms = run.scheduled_ms, .status = run.status, .execution = marks.newest};
-    const struct host_work work = {serial, values_key(run.params), part.due_ms, part.execution, run.overrides.size > 0};
+    const struct host_work work = {.serial = serial,
+                                   .values = values_key(run.params),
+                                   .due_ms = part.due_ms,
+                                   .run = part.execution,
+                                   .has_overrides = run.overrides.size > 0};
     if (!rollout.is_all || run.status != RUN_SUCCESS)
         return STATUS_NOT_FOUND;
     status = state_count_missing_hosts(p->view, &work, &hosts, p->err);
@@ -366,7 +370,8 @@ static enum status plan_named_round(struct retry_planner *p)
     if ((status = take_job(p, serial)) ||
         (status = or_absent(state_get_execution(p->view, &first.execution, &run, p->err))))
         return status;
-    if (!is_visible || id_is_zero(&p->plan->job) || run.overrides.size == 0 || step_status(&first) == RUN_SUCCESS)
+    const bool is_plain = run.overrides.size == 0 && run.only_hosts.size == 0;
+    if (!is_visible || id_is_zero(&p->plan->job) || is_plain || step_status(&first) == RUN_SUCCESS)
         return plan_round(p, &r);
     const struct problem_part part = {.due_ms = first.scheduled_ms,
                                       .status = first.end.status,
@@ -415,6 +420,7 @@ void retry_plan_deinit(struct retry_plan *plan)
         buffer_deinit(&action->command);
         buffer_deinit(&action->params);
         buffer_deinit(&action->overrides);
+        buffer_deinit(&action->only_hosts);
         cJSON_Delete(action->document);
     }
     free(plan->actions);

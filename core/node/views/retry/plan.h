@@ -35,8 +35,8 @@ struct retry_action {
     uint64_t serial;
     struct id job;
     uint32_t version;
-    struct trigger_cause cause; /* without `params` */
-    struct buffer params, overrides;
+    struct trigger_cause cause; /* without `params` and `only_hosts` */
+    struct buffer params, overrides, only_hosts;
     cJSON *document; /* with overrides: the job, for the check of the caller's rights */
     bool is_on_all_nodes;
     char nodes[NODE_LIST_SIZE]; /* "": all */

@@ -124,6 +124,9 @@ static void append_places(const struct job_spec *spec, const struct repeated_wor
     if (count > 0) {
         buffer_appendf(out, " on %u host%s: %s%s%s", count, count == 1 ? "" : "s", hosts->lacking.names,
                        has_lost && hosts->lacking.count > 0 ? ", " : "", has_lost ? hosts->lost.names : "");
+    } else if (work->has_only_hosts && spec->rules.hosts.size > 0) {
+        buffer_append_string(out,
+                             spec->rules.on_all_hosts ? " on the hosts of its trigger" : " on a host of its trigger");
     } else if (spec->rules.on_all_hosts) {
         buffer_append_string(out, " on all hosts");
     } else if (spec->placement == PLACEMENT_ALL && work->repeat != REPEAT_EVERYWHERE && work->nodes[0] != '\0') {

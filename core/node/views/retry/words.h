@@ -25,6 +25,7 @@ struct repeated_work {
     int64_t due_ms;
     struct bytes params;                /* not borrowed from the view */
     bool has_overrides, needs_approval; /* the second: also if its job does not */
+    bool has_only_hosts;
     enum repeat repeat;
     const struct missing_hosts *hosts; /* with `repeat` */
     const char *nodes;                 /* likewise; as in struct step_row */

@@ -17,6 +17,7 @@ struct retry_action *plan_add_action(struct retry_plan *plan)
     buffer_init(&action->command, ENTRY_SIZE_MAX);
     buffer_init(&action->params, ENTRY_SIZE_MAX);
     buffer_init(&action->overrides, ENTRY_SIZE_MAX);
+    buffer_init(&action->only_hosts, ENTRY_SIZE_MAX);
     return action;
 }
 
@@ -147,6 +148,22 @@ static enum status check_lost_nodes(struct round_reader *r, struct resume_step *
     return STATUS_OK;
 }
 
+/* A resume would run the step on hosts that its trigger has left out. */
+static enum status check_only_hosts(struct round_reader *r, uint64_t serial)
+{
+    struct execution_row run;
+    struct step_row step;
+    char id[ID_TEXT_SIZE];
+    uint64_t found;
+    enum status status = state_next_step(r->view, &r->round, serial - 1, &found, &step, r->err);
+    if (status || found != serial || (status = state_get_execution(r->view, &step.execution, &run, r->err)) ||
+        run.only_hosts.size == 0)
+        return or_absent(status);
+    id_format(EXECUTION_ID_PREFIX, &step.execution, id);
+    return error_set(r->err, STATUS_CONFLICT,
+                     "the run %s was only for some hosts; repeat it with chronosctl retry or run replay", id);
+}
+
 enum status retry_plan_resume(struct round_reader *r, const struct resume_request *request, bool is_preview,
                               struct graph *graph, struct resume_plan *ret)
 {
@@ -162,7 +179,8 @@ enum status retry_plan_resume(struct round_reader *r, const struct resume_reques
         status = round_check_scope(r, graph);
     for (struct resume_step *step = ret->steps; step < ret->steps + ret->count && !status; step++)
         if (step->action == RESUME_RUN && !(status = check_job(r->view, step->serial, r->err)) &&
-            !(status = check_step_params(r, step->serial)) && !(status = check_lost_nodes(r, step)) && !is_preview)
+            !(status = check_only_hosts(r, step->serial)) && !(status = check_step_params(r, step->serial)) &&
+            !(status = check_lost_nodes(r, step)) && !is_preview)
             status = check_outputs(r, request, ret, step->serial);
     return status;
 }
@@ -170,7 +188,7 @@ enum status retry_plan_resume(struct round_reader *r, const struct resume_reques
 /* --- what is known of the work --- */
 
 struct earlier {
-    struct buffer params, overrides;
+    struct buffer params, overrides, only_hosts;
     uint32_t version; /* 0: it had no run */
     struct round_reader reader;
     bool has_step; /* the next one, in the reader's round */
@@ -181,8 +199,12 @@ static enum status read_values(struct retry_planner *p, const struct missing_wor
 {
     struct execution_row run;
     enum status status = state_get_execution(p->view, &work->part->execution, &run, p->err);
-    if (!status)
+    if (!status) {
         e->version = ended_job_version(&run);
+        /* A problem of hosts may have more hosts than its newest run. Their retry is narrowed, too. */
+        const struct bytes only_hosts = run.is_narrowed && work->is_of_hosts ? texts_one("*") : run.only_hosts;
+        buffer_append(&e->only_hosts, only_hosts.data, only_hosts.size);
+    }
     if (status == STATUS_NOT_FOUND && !id_is_zero(&work->part->execution))
         status = state_get_execution(p->view, &work->first_execution, &run, p->err);
     if (status == STATUS_NOT_FOUND && work->values != 0)
@@ -192,7 +214,7 @@ static enum status read_values(struct retry_planner *p, const struct missing_wor
         return or_absent(status);
     buffer_append(&e->params, run.params.data, run.params.size);
     buffer_append(&e->overrides, run.overrides.data, run.overrides.size);
-    return e->params.failed || e->overrides.failed ? error_no_memory(p->err) : STATUS_OK;
+    return e->params.failed || e->overrides.failed || e->only_hosts.failed ? error_no_memory(p->err) : STATUS_OK;
 }
 
 static enum status read_step(struct retry_planner *p, const struct missing_work *work, struct earlier *e)
@@ -214,7 +236,8 @@ static enum status find_hosts(struct retry_planner *p, const struct missing_work
     struct host_work on_hosts = {.serial = work->serial,
                                  .values = values_key(buffer_bytes(&e->params)),
                                  .due_ms = work->part->due_ms,
-                                 .has_overrides = e->overrides.size > 0};
+                                 .has_overrides = e->overrides.size > 0,
+                                 .only_hosts = buffer_bytes(&e->only_hosts)};
     const struct step_row of_run = {.execution = work->part->execution, .repeats = e->step.repeats};
     enum status status = state_find_run_with_hosts(p->view, &of_run, &on_hosts.run, p->err);
     if (status || (id_is_zero(&on_hosts.run) && !work->is_of_hosts) ||
@@ -255,7 +278,9 @@ static enum status add_run(struct retry_planner *p, const struct job_spec *spec,
     (void)snprintf(action->nodes, sizeof action->nodes, "%s", nodes);
     buffer_append(&action->params, e->params.data, e->params.size);
     buffer_append(&action->overrides, e->overrides.data, e->overrides.size);
-    if (action->params.failed || action->overrides.failed)
+    if (job_runs_on_hosts(&spec->rules))
+        buffer_append(&action->only_hosts, e->only_hosts.data, e->only_hosts.size);
+    if (action->params.failed || action->overrides.failed || action->only_hosts.failed)
         return error_no_memory(p->err);
     if (e->overrides.size == 0)
         return STATUS_OK;
@@ -302,6 +327,7 @@ static enum status plan_run(struct retry_planner *p, const struct missing_work *
                                   .due_ms = work->part->due_ms,
                                   .params = buffer_bytes(&e->params),
                                   .has_overrides = e->overrides.size > 0,
+                                  .has_only_hosts = e->only_hosts.size > 0,
                                   .repeat = repeat_of(p),
                                   .hosts = &hosts,
                                   .nodes = work->nodes,
@@ -321,15 +347,15 @@ static enum status plan_run(struct retry_planner *p, const struct missing_work *
 
 /* --- the choice --- */
 
-/* A resume would drop the overrides, and leaves out a disabled job that was skipped. */
+/* A resume would drop overrides and `only_hosts`, and leaves out a disabled job that was skipped. */
 static enum status is_resumable(struct retry_planner *p, const struct missing_work *work, const struct earlier *e,
                                 bool *ret)
 {
     struct job_spec spec;
     const enum status status = state_get_spec(p->view, work->serial, &spec, p->err);
     const int ended = step_status(&e->step);
-    *ret = !status && e->has_step && e->overrides.size == 0 && !e->reader.round.row.lost_parts &&
-           ended != RUN_SUCCESS && ended != STEP_NOT_PLANNED &&
+    *ret = !status && e->has_step && e->overrides.size == 0 && e->only_hosts.size == 0 &&
+           !e->reader.round.row.lost_parts && ended != RUN_SUCCESS && ended != STEP_NOT_PLANNED &&
            (spec.enabled || e->step.end.status != RUN_SKIPPED || work->is_blocked);
     return status;
 }
@@ -362,7 +388,9 @@ enum status plan_work(struct retry_planner *p, const struct missing_work *work)
     struct earlier e = {.reader = {.view = p->view, .scope = p->request->reader->scope, .err = p->err}};
     buffer_init(&e.params, ENTRY_SIZE_MAX);
     buffer_init(&e.overrides, ENTRY_SIZE_MAX);
+    buffer_init(&e.only_hosts, ENTRY_SIZE_MAX);
     const enum status status = choose(p, work, &e);
+    buffer_deinit(&e.only_hosts);
     buffer_deinit(&e.params);
     buffer_deinit(&e.overrides);
     return status;

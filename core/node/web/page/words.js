@@ -178,12 +178,14 @@ function onHosts({hosts, tags, all, for: scope}) {
 }
 
 /** "1 first, 10% at once, stops after 2 failed"; empty if all hosts start together */
-export const rollout = ({first = 0, at_once: atOnce = null, stop_after: stop = null, spread = "0s", wait_for_absent: wait = null} = {}) =>
+export const rollout = ({first = 0, at_once: atOnce = null, stop_after: stop = null, spread = "0s", wait_for_absent: wait = null, wait_between: rest = "0s", reboots = false} = {}) =>
   [
     first && `${first} first`,
     atOnce && `${atOnce} at once`,
     stop && `stops after ${stop} failed`,
     spread !== "0s" && `spread over ${spread}`,
+    reboots && "waits for each reboot",
+    rest !== "0s" && `rests ${rest} between hosts`,
     wait && `waits ${wait} for an absent host`,
   ].filter(Boolean).join(", ");
 
@@ -270,6 +272,7 @@ const ON_HOSTS = {
   host_lost: "the host did not report its end",
   host_removed: "the host was removed",
   spread: "the host starts at its own offset",
+  rebooting: "the host is not back from its reboot yet",
   rollout: "it is not its turn in the rollout",
   rollout_stopped: "other hosts failed, so the rollout stopped",
 };
@@ -312,6 +315,7 @@ function onMany({status, hosts: {total, pending, running, success, failed, unkno
 /** What became of a run on one of its hosts, or on a group of them. */
 export function hostResult(one, now) {
   if (one.status === "unknown") return "unknown: the host was lost during the run";
+  if (one.status === "timeout" && one.error?.includes("reboot")) return `failed: ${one.error}`;
   if (one.status === "lost" && !("reason" in one && one.reason)) return `lost: ${one.error || "its agent does not know the result"}`;
   return result({...one, hosts: null, attempts: []}, now); // the names of a group are not the counts of a run
 }

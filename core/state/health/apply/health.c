@@ -61,7 +61,7 @@ enum status count_job_result(struct apply *a, uint64_t serial, struct job_marks 
     const bool counts = (is_last || marks->last_status == RUN_CANCELLED) && (result->flags & ROUND_IS_OLD) == 0;
     if (is_last && ended != RUN_SKIPPED)
         marks_set_last(marks, result);
-    if (ended == RUN_SUCCESS && result->completed_ms > marks->success_ms)
+    if (ended == RUN_SUCCESS && (result->flags & STEP_IS_NARROWED) == 0 && result->completed_ms > marks->success_ms)
         marks->success_ms = result->completed_ms;
     if (marks->deleted)
         return STATUS_OK;

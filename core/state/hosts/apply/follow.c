@@ -78,7 +78,7 @@ static void name_silent_host(struct host_run *run)
 void host_run_write_off(const struct rollout *r, struct host_run *run, enum reason reason)
 {
     name_silent_host(run);
-    run->is_unanswered = true;
+    run->is_unanswered = !r->plan.rules.reboots; /* an ended host run has no boot id to compare */
     host_run_end(r, run, RUN_LOST, reason);
 }
 
@@ -140,6 +140,8 @@ static enum status follow_sent(struct rollout *r, struct host_run *run, const st
         host_run_write_off(r, run, REASON_HOST_REMOVED);
         return STATUS_OK;
     }
+    if (reboot_may_have_begun(r, run, host))
+        return reboot_await(r, run, host);
     if (!host->is_up && run->phase != HOST_UNKNOWN) {
         host_run_move(run, HOST_UNKNOWN, REASON_HOST_LOST);
         run->timer_ms = host_run_deadline(r, run, host);
@@ -231,6 +233,8 @@ enum status host_run_follow(struct rollout *r, struct host_run *run, const struc
     const enum reason cancel = (enum reason)r->row.cancel;
     if (status || run->phase == HOST_ENDED)
         return status;
+    if (run->phase == HOST_REBOOTING)
+        return reboot_follow(r, run, host);
     if (host_run_is_sent(run)) {
         if (run->cancel == REASON_NONE)
             run->cancel = cancel == REASON_NONE && lane.is_replaced ? REASON_REPLACED : cancel;

@@ -51,6 +51,26 @@ enum status group_find(struct rollout *r, const struct host_run *run, const stru
     return add_group(r, &group, key, ret);
 }
 
+enum status group_restate(struct rollout *r, struct host_run *run)
+{
+    struct output_group group;
+    struct buffer kept;
+    if (run->group == 0)
+        return STATUS_OK;
+    buffer_init(&kept, r->a->state->host_row.limit);
+    enum status status = apply_load(r->a, KEY(&output_groups_table, &r->id, run->group), &kept, &group);
+    if (!status)
+        status = group_find(r, run,
+                            &(struct run_report){.outcome = run->outcome,
+                                                 .output_head = group.head,
+                                                 .output_tail = group.tail,
+                                                 .output_bytes = (uint64_t)group.output_bytes,
+                                                 .output_truncated = group.is_truncated != 0},
+                            &run->group);
+    buffer_deinit(&kept);
+    return or_absent(status);
+}
+
 enum status group_count(struct rollout *r, uint32_t group, int step)
 {
     const struct row_key *key = KEY(&output_counts_table, &r->id, group);

@@ -53,6 +53,7 @@ static void take_result(struct host_health *health, const struct host_result *re
     if (result->status != RUN_SKIPPED) {
         health->status = result->status;
         health->ran_ms = result->due_ms;
+        health->is_narrowed = result->is_narrowed;
         return;
     }
     if (health->status == HOST_STATUS_UNKNOWN && health->ran_ms == result->due_ms) { /* it never started */
@@ -110,7 +111,8 @@ bool host_run_is_missed(const struct apply *a, const struct host_run *run, const
 /* An old round, or a run of an old version, can only heal. At level 3 the second says nothing. */
 enum status host_health_follow(struct rollout *r, const struct host_run *run)
 {
-    const struct host_result result = {r->row.scheduled_ms, host_run_status(run), run->reason, (uint64_t)r->row.values};
+    const struct host_result result = {r->row.scheduled_ms, host_run_status(run), run->reason, (uint64_t)r->row.values,
+                                       (r->row.round_flags & STEP_IS_NARROWED) != 0};
     struct host_row host;
     if (!(r->row.is_all || r->row.tracks_hosts) || run->reason == REASON_RESTORED || r->row.has_overrides ||
         ((r->row.round_flags & STEP_IS_OLD_VERSION) != 0 && !has_rule(r->a, RULE_PROBLEMS)) ||
@@ -305,8 +307,12 @@ enum status owing_hosts_tidy(struct apply *a, uint64_t job)
         return status;
     struct rows rows = apply_rows(a, KEY(&owing_hosts_table, job));
     struct host_health health;
-    for (status = STATUS_OK; !status && rows_next(&rows, &health);)
-        if (!is_owing(&health) && health.ran_ms <= oldest.scheduled_ms)
+    for (status = STATUS_OK; !status && rows_next(&rows, &health);) {
+        bool is_needed = is_owing(&health) || health.ran_ms > oldest.scheduled_ms;
+        if (!is_needed && health.is_narrowed) /* a retry of the problem must leave the host out */
+            status = apply_exists(a, KEY(&host_problems_table, job, key_number(&rows.key, 1)), &is_needed);
+        if (!status && !is_needed)
             status = apply_delete(a, &rows.key);
+    }
     return rows_end(&rows, status);
 }

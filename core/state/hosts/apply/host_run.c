@@ -127,6 +127,14 @@ static void note_skip(struct rollout *r, const struct host_run *run)
         r->row.skipped_for = run->reason;
 }
 
+/* A host that had nothing to do needs no rest. */
+static void begin_rest(struct rollout *r, const struct host_run *before, const struct host_run *after)
+{
+    if (r->plan.rules.wait_between_ms > 0 && before != NULL && before->has_place && before->phase != HOST_ENDED &&
+        after->phase == HOST_ENDED && after->outcome != RUN_SKIPPED && after->reason != REASON_SKIPS_REST)
+        r->job.rest_until_ms = r->a->now_ms + r->plan.rules.wait_between_ms;
+}
+
 enum status write_host_run(struct rollout *r, const struct host_run *before, const struct host_run *after)
 {
     const uint32_t host = after != NULL ? after->host : before->host;
@@ -141,6 +149,7 @@ enum status write_host_run(struct rollout *r, const struct host_run *before, con
     if (status || after == NULL)
         return status ? status : apply_drop(r->a, KEY(&host_runs_table, &r->id, host));
     note_skip(r, after);
+    begin_rest(r, before, after);
     if (host_status_is_failure(host_run_status(after)))
         rollout_judge_failures(r);
     status = after->is_packed ? STATUS_OK : apply_put(r->a, KEY(&host_runs_table, &r->id, host), after);

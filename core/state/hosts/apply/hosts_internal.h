@@ -21,8 +21,9 @@ struct rollout {
     struct fleet_job job, stored_job;
     struct job_spec plan; /* borrows from state->plan_row */
     int64_t budget;
-    bool is_reported;     /* a report has changed a host run */
-    struct bytes outputs; /* of the attempt that this entry reports; borrowed from it */
+    bool is_reported;        /* a report has changed a host run */
+    struct bytes outputs;    /* of the attempt that this entry reports; borrowed from it */
+    struct bytes only_hosts; /* of the run, during rollout_select */
 };
 
 /* The first names of some hosts, for a message: "web-1, web-2, ...". */
@@ -70,8 +71,10 @@ must_use enum status write_head(struct apply *a, const struct id *execution, con
                                 const struct rollout_row *row);
 int64_t rollout_open_count(const struct rollout_row *row); /* with the unknown ones */
 bool rollout_is_gated(const struct rollout *r);            /* its hosts start from the queue, once all are known */
+int64_t rollout_due_stamp(const struct rollout *r);        /* its due time; never later than its begin */
 bool rollout_may_start(const struct rollout *r, enum ready_class class);
 void rollout_judge_failures(struct rollout *r); /* stops it if too many hosts have failed */
+void rollout_stop(struct rollout *r);           /* as if they had */
 /* Before a host run takes a result of its agent. `is_late`: it is a part of a backlog. */
 void rollout_note_report(struct rollout *r, bool is_late, int64_t completed_ms);
 must_use enum status rollout_may_select(struct rollout *r, bool *ret);
@@ -103,6 +106,18 @@ must_use enum status host_run_lose(struct rollout *r, struct host_run *run, enum
 bool rollout_frees_locks_early(const struct rollout *r); /* as soon as the timeout must have ended the command */
 /* Of the attempt that is sent. It becomes earlier only if that function says so. */
 int64_t host_run_deadline(const struct rollout *r, const struct host_run *run, const struct host_row *host);
+
+/* --- reboot.c: `rollout.reboots` --- */
+
+/* Makes a success of an attempt that a shutdown may have cut. True: the result holds only after a reboot. */
+bool reboot_confirms_report(const struct host_run *run, struct run_report *report);
+bool reboot_is_done(const struct host_run *run, const struct host_row *host);
+/* For a host run that is REBOOTING. `host` NULL: it is removed. */
+must_use enum status reboot_follow(struct rollout *r, struct host_run *run, const struct host_row *host);
+/* Whether the attempt is sent, and the link of its host has ended. Then reboot_await takes the place of UNKNOWN. */
+bool reboot_may_have_begun(const struct rollout *r, const struct host_run *run, const struct host_row *host);
+must_use enum status reboot_await(struct rollout *r, struct host_run *run, const struct host_row *host);
+must_use enum status reboot_give_up(struct rollout *r, struct host_run *run);
 
 /* --- lane.c: the runs of one job on one host --- */
 
@@ -156,6 +171,7 @@ struct host_result {
     unsigned status;
     enum reason reason;
     uint64_t values; /* values_key of the run */
+    bool is_narrowed;
 };
 /* The host had this result for this due time of the job. Results may come in any order. The job's health follows with
  * its next count_job_result. */
@@ -175,6 +191,8 @@ bool host_run_is_missed(const struct apply *a, const struct host_run *run, const
 
 must_use enum status group_find(struct rollout *r, const struct host_run *run, const struct run_report *report,
                                 uint32_t *ret); /* makes one; 0: there are too many */
+/* Moves an attempt to the group for the `outcome` and `error` that it has got after its report. */
+must_use enum status group_restate(struct rollout *r, struct host_run *run);
 must_use enum status group_count(struct rollout *r, uint32_t group, int step);
 
 /* --- result.c: the ordinary run --- */

@@ -24,7 +24,7 @@ enum status rollout_retire(struct rollout *r)
                              : STATUS_OK;
     if (status || !r->row.is_all)
         return status;
-    if (r->row.stop == REASON_NONE && r->row.counts[RUN_SUCCESS] > 0 &&
+    if (r->row.stop == REASON_NONE && r->row.counts[RUN_SUCCESS] > 0 && !r->row.has_only_hosts &&
         id_compare(&job->stopped, &r->row.suspects_of) == 0)
         job->stopped = (struct id){{0}};
     struct id oldest = r->id; /* reported rounds end in any order */

@@ -46,11 +46,32 @@ static bool was_replaced_by_agent(const struct rollout *r, const struct run_repo
            r->plan.concurrency == CONCURRENCY_REPLACE && has_rule(r->a, RULE_AGENT_REPLACES);
 }
 
+/* An attempt that has rebooted its host is not repeated, whatever its result is. */
+static enum status finish_reboot(struct rollout *r, struct host_run *run, bool needs_reboot, bool *ret_has_finished)
+{
+    struct host_row host;
+    const enum status status = load_host(r->a, run->host, &host);
+    if (or_absent(status))
+        return status;
+    *ret_has_finished = needs_reboot || (run_status_is_failure(run->outcome) && !status && reboot_is_done(run, &host));
+    if (needs_reboot) {
+        host_run_move(run, HOST_REBOOTING, REASON_REBOOTING);
+        run->completed_ms = 0;
+        run->duration_ms = -1;
+        return reboot_follow(r, run, status ? NULL : &host);
+    }
+    if (*ret_has_finished)
+        host_run_end(r, run, run->outcome, run->outcome == RUN_TIMEOUT ? REASON_TIMEOUT : REASON_NONE);
+    return STATUS_OK;
+}
+
 static enum status finish(struct rollout *r, struct host_run *run, struct run_report *report)
 {
     struct attempt_record record = {.started_ms = run->started_ms};
     const enum reason if_success = report_skips_rest(&r->plan.rules, report) ? REASON_SKIPS_REST : REASON_NONE;
+    const bool needs_reboot = r->plan.rules.reboots && reboot_confirms_report(run, report);
     const enum run_status before = run->outcome;
+    bool has_finished = false;
     describe_attempt(r->a, report, &record);
     note_start(r, run, record.started_ms);
     run->completed_ms = record.completed_ms;
@@ -63,7 +84,9 @@ static enum status finish(struct rollout *r, struct host_run *run, struct run_re
     memcpy(run->error, record.error, sizeof run->error);
     enum status status = group_find(r, run, report, &run->group);
     const enum reason reason = trusted_reason(report->reason);
-    if (status)
+    if (!status && r->plan.rules.reboots)
+        status = finish_reboot(r, run, needs_reboot, &has_finished);
+    if (status || has_finished)
         return status;
     r->outputs = report->outputs;
     if (run->cancel == REASON_NONE && was_replaced_by_agent(r, report))

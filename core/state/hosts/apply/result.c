@@ -26,8 +26,11 @@ static void show_counts(const struct rollout_row *row, struct open_run *run, str
     store_le32(at + 4, row->stop == REASON_ROLLOUT_STOPPED);
     run->extras.host_counts = (struct bytes){texts->counts, sizeof texts->counts};
     const bool only_awaits = row->is_autonomous && row->counts[RUN_RUNNING] == 0 && row->counts[RUN_PENDING] > 0;
+    const bool is_delayed = row->jitter_ms > 0 && row->begun == 0 && !row->is_paused && !row->is_held;
     run_move(run, row->started_ms != 0 && !only_awaits ? PHASE_RUNNING : PHASE_ASSIGNED,
-             only_awaits ? REASON_NOT_REPORTED : REASON_NONE);
+             only_awaits  ? REASON_NOT_REPORTED
+             : is_delayed ? REASON_JITTER
+                          : REASON_NONE);
 }
 
 enum status rollout_show(struct rollout *r, struct open_run *run, struct shown_texts *texts)
@@ -178,7 +181,7 @@ static enum status find_strangers(struct missing *m)
     struct host_row host;
     for (const char *name = NULL;
          m->stranger_count < HOST_PATTERNS_MAX && (name = texts_next(r->plan.rules.hosts, name)) != NULL;) {
-        if (!host_name_is_valid(name))
+        if (!host_name_is_valid(name) || r->row.has_only_hosts || !host_patterns_match(r->plan.rules.hosts, name))
             continue;
         const enum status status = state_find_host(&r->a->view, name, &host, r->a->err);
         if (or_absent(status))

@@ -6,6 +6,12 @@ int64_t rollout_open_count(const struct rollout_row *row)
     return row->counts[RUN_PENDING] + row->counts[RUN_RUNNING] + row->counts[HOST_STATUS_UNKNOWN];
 }
 
+int64_t rollout_due_stamp(const struct rollout *r)
+{
+    const int64_t due_ms = r->row.scheduled_ms + (r->a->now_ms - r->a->wall_ms);
+    return due_ms < r->row.begun_ms ? due_ms : r->row.begun_ms;
+}
+
 /* --- who may start --- */
 
 /* 0: no limit. */
@@ -22,6 +28,26 @@ bool rollout_is_gated(const struct rollout *r)
                              !id_is_zero(&r->row.suspects_of));
 }
 
+/* A host that needed no reboot proves nothing about the reboot, so it is none of the `first` ones. */
+static int64_t first_hosts(const struct rollout *r)
+{
+    const int64_t first = r->plan.rules.first;
+    return first > 0 && r->plan.rules.reboots ? first + r->row.skips_rest : first;
+}
+
+static bool are_too_many(const struct rollout *r, int64_t failed)
+{
+    const int64_t limit = share_of(r, r->plan.rules.stop_after, r->plan.rules.stop_after_percent);
+    return (failed > 0 && r->row.counts[RUN_SUCCESS] < first_hosts(r)) || (limit > 0 && failed >= limit);
+}
+
+/* Hosts whose result is unknown may have failed, so the others wait for their reports. */
+static bool awaits_unknown(const struct rollout *r)
+{
+    return has_rule(r->a, RULE_UNKNOWN_HOLDS_ROLLOUT) && r->row.counts[HOST_STATUS_UNKNOWN] > 0 &&
+           are_too_many(r, rollout_failed(&r->row));
+}
+
 static bool has_turn(const struct rollout *r, enum ready_class class)
 {
     const struct rollout_row *row = &r->row;
@@ -29,15 +55,20 @@ static bool has_turn(const struct rollout *r, enum ready_class class)
         return false;
     if (!rollout_is_gated(r) || class <= READY_BEGUN)
         return true;
-    if (row->stage != ROLLOUT_SELECTED || (class == READY_OTHER && row->suspects > 0))
+    if (row->stage != ROLLOUT_SELECTED || (class == READY_OTHER && row->suspects > 0) || awaits_unknown(r))
         return false;
-    return row->counts[RUN_SUCCESS] >= r->plan.rules.first || row->begun < r->plan.rules.first;
+    return row->counts[RUN_SUCCESS] >= first_hosts(r) || row->begun < first_hosts(r);
+}
+
+static bool is_resting(const struct rollout *r)
+{
+    return r->plan.rules.wait_between_ms > 0 && r->a->now_ms < r->job.rest_until_ms;
 }
 
 static bool finds_place(const struct rollout *r, enum ready_class class)
 {
     const int64_t limit = r->row.is_all ? share_of(r, r->plan.rules.at_once, r->plan.rules.at_once_percent) : 0;
-    return class == READY_WITH_PLACE || limit <= 0 || r->job.places < limit;
+    return class == READY_WITH_PLACE || (!is_resting(r) && (limit <= 0 || r->job.places < limit));
 }
 
 bool rollout_may_start(const struct rollout *r, enum ready_class class)
@@ -45,22 +76,26 @@ bool rollout_may_start(const struct rollout *r, enum ready_class class)
     return has_turn(r, class) && finds_place(r, class);
 }
 
-void rollout_judge_failures(struct rollout *r)
+void rollout_stop(struct rollout *r)
 {
     struct rollout_row *row = &r->row;
-    const int64_t failed = rollout_failed(row),
-                  limit = share_of(r, r->plan.rules.stop_after, r->plan.rules.stop_after_percent);
-    if (row->catches_up && row->is_all && row->absent_until_ms > row->begun_ms + r->plan.rules.wait_for_absent_ms) {
-        row->absent_until_ms = row->begun_ms + r->plan.rules.wait_for_absent_ms; /* only its end reports the failure */
-        row->sweep = 1;
-    }
-    const bool first_failed = failed > 0 && row->counts[RUN_SUCCESS] < r->plan.rules.first;
-    if (!row->is_all || row->has_ended || row->assigns_none || row->stop == REASON_ROLLOUT_STOPPED ||
-        !(first_failed || (limit > 0 && failed >= limit)))
+    if (!row->is_all || row->has_ended || row->assigns_none || row->stop == REASON_ROLLOUT_STOPPED)
         return;
     row->stop = REASON_ROLLOUT_STOPPED;
     row->sweep = 1;
     r->job.stopped = r->id;
+}
+
+void rollout_judge_failures(struct rollout *r)
+{
+    struct rollout_row *row = &r->row;
+    if (row->catches_up && row->is_all && row->absent_until_ms > row->begun_ms + r->plan.rules.wait_for_absent_ms) {
+        row->absent_until_ms = row->begun_ms + r->plan.rules.wait_for_absent_ms; /* only its end reports the failure */
+        row->sweep = 1;
+    }
+    const int64_t undecided = has_rule(r->a, RULE_UNKNOWN_HOLDS_ROLLOUT) ? r->row.counts[HOST_STATUS_UNKNOWN] : 0;
+    if (are_too_many(r, rollout_failed(&r->row) - undecided))
+        rollout_stop(r);
 }
 
 /* The rounds of a job get their hosts one after the other, so that each host sees them in order. */
@@ -123,6 +158,8 @@ static enum status set_due(struct rollout *r)
     status = apply_first_key(r->a, KEY(&host_timers_table, &r->id), &timer);
     if (!status)
         row->due_ms = (int64_t)key_number(&timer, 1);
+    if (row->wants_place && is_resting(r) && (status || r->job.rest_until_ms < row->due_ms))
+        row->due_ms = r->job.rest_until_ms;
     return or_absent(status);
 }
 
@@ -220,6 +257,8 @@ static enum status write_job(struct rollout *r)
 
 enum status rollout_flush(struct rollout *r)
 {
+    if (r->job.open_runs == 0)
+        r->job.rest_until_ms = 0;
     enum status status = set_due(r);
     if (!status && memcmp(&r->row, &r->stored, sizeof r->row) != 0)
         status = write_head(r->a, &r->id, &r->stored, &r->row);

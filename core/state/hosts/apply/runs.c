@@ -73,6 +73,9 @@ enum status rollout_create_again(struct apply *a, const struct job_spec *spec, s
         row.has_overrides = run->overrides.size > 0;
         row.step_key = run->extras.step_key;
     }
+    row.has_only_hosts = run->extras.only_hosts.size > 0;
+    if (is_all && run->trigger == TRIGGER_SCHEDULE && !spec->rules.is_autonomous && has_rule(a, RULE_JITTER_OF_HOSTS))
+        row.jitter_ms = spec->rules.jitter_ms;
     row.is_autonomous = row.has_copies && spec->rules.is_autonomous;
     row.is_forced &= !row.has_copies; /* a host run that a handover gives to the cluster obeys the policy */
     run->extras.on_hosts = is_all ? ON_ALL_HOSTS : ON_ONE_HOST;
@@ -91,7 +94,8 @@ enum status rollout_create(struct apply *a, const struct job_spec *spec, struct 
 /* A named host that can start the run gets it in this entry. All else needs a step, which may end the run. */
 static enum status start_at_once(struct rollout *r)
 {
-    const char *name = r->row.is_all || r->row.has_copies ? NULL : job_named_host(&r->plan.rules);
+    const char *name =
+        r->row.is_all || r->row.has_copies || r->row.has_only_hosts ? NULL : job_named_host(&r->plan.rules);
     struct host_row host;
     enum status status = name != NULL ? state_find_host(&r->a->view, name, &host, r->a->err) : STATUS_NOT_FOUND;
     if (status || !host_matches(&host, &r->plan) || host_obstacle(&host) != REASON_NONE)
@@ -116,6 +120,7 @@ enum status rollout_begin(struct apply *a, struct open_run *run, bool is_new)
     r.row.scheduled_ms = run->scheduled_ms;
     r.row.round_flags = run->extras.round_flags | (run_is_old(run) ? ROUND_IS_OLD : 0);
     r.row.absent_until_ms = a->now_ms + (wait_ms < 0 ? 0 : wait_ms < wait_max_ms ? wait_ms : wait_max_ms);
+    r.row.absent_until_ms += wait_ms > 0 ? r.row.jitter_ms : 0;
     rollout_catch_up(&r, run);
     if (r.row.is_all)
         r.row.suspects_of = r.job.stopped;

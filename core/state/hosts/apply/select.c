@@ -43,15 +43,32 @@ static enum status take_done(struct rollout *r, struct host_run *run)
     return status;
 }
 
+static int64_t offset_within(const struct rollout *r, uint64_t seed, int64_t most_ms)
+{
+    return most_ms > 0 ? (int64_t)(hash64(seed, r->plan.id.bytes, ID_SIZE) % (uint64_t)most_ms) : 0;
+}
+
+/* The offset of `spread` is the same for each run of the job. That of `jitter` changes with the due time. */
+static void delay_start(const struct rollout *r, struct host_run *run)
+{
+    const int64_t spread_ms = r->row.is_all ? r->plan.rules.spread_ms : 0;
+    if (spread_ms <= 0 && r->row.jitter_ms <= 0)
+        return;
+    const uint64_t seed = (uint64_t)r->row.scheduled_ms ^ (uint64_t)run->host << 32;
+    const int64_t start_ms = rollout_due_stamp(r) + offset_within(r, seed, r->row.jitter_ms);
+    run->reason = r->row.jitter_ms > 0 ? REASON_JITTER : REASON_SPREAD;
+    run->timer_ms = (start_ms > r->row.begun_ms ? start_ms : r->row.begun_ms) + offset_within(r, run->host, spread_ms);
+}
+
+static bool is_chosen(const struct rollout *r, const struct host_row *host)
+{
+    return !r->row.has_only_hosts || host_patterns_match(r->only_hosts, host->name);
+}
+
 static enum status add_host_run(struct rollout *r, const struct host_row *host)
 {
     struct host_run run = new_host_run(r, host);
-    const int64_t spread_ms = r->row.is_all ? r->plan.rules.spread_ms : 0;
-    if (spread_ms > 0) {
-        run.reason = REASON_SPREAD;
-        run.timer_ms =
-            r->row.begun_ms + (int64_t)(hash64(host->serial, r->plan.id.bytes, ID_SIZE) % (uint64_t)spread_ms);
-    }
+    delay_start(r, &run);
     enum status status = has_failed_in(r, &r->row.suspects_of, host->serial, false, &run.is_suspect);
     enum awaiting awaiting = AWAITING_NOT;
     if (!status && r->row.skips_done)
@@ -92,7 +109,7 @@ static bool collect(struct batch *b, const struct host_row *host)
     r->row.cursor = host->serial;
     r->budget--;
     b->budget--;
-    if (!host_matches(host, &r->plan))
+    if (!host_matches(host, &r->plan) || !is_chosen(r, host))
         return true;
     if (!r->row.is_all)
         r->row.skipped_for = REASON_HOST_ABSENT; /* if it finds no host */
@@ -144,12 +161,12 @@ static enum status next_adopters(struct rollout *r, struct batch *ret)
 
 static enum status select_if_missing(struct rollout *r, uint32_t serial)
 {
-    const struct host_work work = {(uint64_t)r->row.serial, (uint64_t)r->row.values, r->row.scheduled_ms,
-                                   r->row.failed_of, r->row.has_overrides != 0};
+    const struct host_work work = {(uint64_t)r->row.serial, (uint64_t)r->row.values,   r->row.scheduled_ms,
+                                   r->row.failed_of,        r->row.has_overrides != 0, NO_BYTES};
     enum host_need need = HOST_OWES_NOTHING;
     struct host_row host;
     enum status status = load_host(r->a, serial, &host);
-    if (!status)
+    if (!status && is_chosen(r, &host))
         status = state_find_host_need(&r->a->view, &work, &host, texts_have(r->plan.rules.hosts, host.name), &need,
                                       r->a->err);
     if (status)
@@ -175,7 +192,7 @@ static enum status select_host(struct rollout *r, uint32_t serial)
     if (status || !is_wanted)
         return status;
     status = load_host(r->a, serial, &host);
-    return status ? or_absent(status) : add_host_run(r, &host);
+    return status || !is_chosen(r, &host) ? or_absent(status) : add_host_run(r, &host);
 }
 
 static enum status select_all(struct rollout *r)
@@ -197,7 +214,7 @@ static enum status select_named(struct rollout *r, const char *name)
     enum status status = name != NULL ? state_find_host(&r->a->view, name, &host, r->a->err) : STATUS_NOT_FOUND;
     if (!status)
         status = load_host(r->a, host.serial, &host);
-    if (status || !host_matches(&host, &r->plan))
+    if (status || !host_matches(&host, &r->plan) || !is_chosen(r, &host))
         return or_absent(status);
     r->row.host = host.serial;
     return add_host_run(r, &host);
@@ -332,15 +349,34 @@ static bool is_called_off(const struct rollout_row *row)
     return row->cancel != REASON_NONE || row->stop != REASON_NONE;
 }
 
+static enum status select_hosts(struct rollout *r)
+{
+    if (r->row.is_all)
+        return select_all(r);
+    return r->row.is_movable ? select_least_loaded(r) : select_named(r, job_named_host(&r->plan.rules));
+}
+
+/* The patterns belong to the run and not to its plan, so that no edit of the job widens it. */
+static enum status select_chosen_hosts(struct rollout *r)
+{
+    struct open_run run;
+    struct buffer kept;
+    buffer_init(&kept, r->a->state->open_row.limit);
+    enum status status = apply_load(r->a, KEY(&open_table, &r->id), &kept, &run);
+    r->only_hosts = status ? NO_BYTES : run.extras.only_hosts;
+    status = or_absent(status) ? status : select_hosts(r);
+    r->only_hosts = NO_BYTES;
+    buffer_deinit(&kept);
+    return status;
+}
+
 enum status rollout_select(struct rollout *r)
 {
     bool may_select;
     enum status status = rollout_may_select(r, &may_select);
     if (r->row.stage == ROLLOUT_SELECTING && is_called_off(&r->row))
         end_selection(r);
-    else if (!status && may_select && r->row.is_all)
-        status = select_all(r);
     else if (!status && may_select)
-        status = r->row.is_movable ? select_least_loaded(r) : select_named(r, job_named_host(&r->plan.rules));
+        status = r->row.has_only_hosts ? select_chosen_hosts(r) : select_hosts(r);
     return status;
 }

@@ -43,6 +43,18 @@ static enum status work_off(struct rollout *r, const struct row_table *queue)
     return or_absent(status);
 }
 
+/* Neither an absent host nor `jitter` makes a host run wait beyond the next due time. With `catches_up` the leader
+ * names a time that is several due times ahead, and `jitter` ends after their mean distance. */
+static void take_next_time(struct rollout *r, int64_t next_time_ms)
+{
+    if (next_time_ms < r->row.absent_until_ms)
+        r->row.absent_until_ms = next_time_ms;
+    const int64_t limit = r->plan.catchup_limit < JOB_WAITING_MAX / 2 ? r->plan.catchup_limit : JOB_WAITING_MAX / 2;
+    const int64_t room_ms = (next_time_ms - rollout_due_stamp(r)) / (r->row.catches_up && limit > 0 ? limit : 1);
+    if (r->row.jitter_ms > 0 && room_ms < r->row.jitter_ms)
+        r->row.jitter_ms = room_ms > 0 ? room_ms : 0;
+}
+
 static enum status step_rollout(struct apply *a, const struct rollout_step *step, int64_t budget)
 {
     struct rollout r;
@@ -55,8 +67,8 @@ static enum status step_rollout(struct apply *a, const struct rollout_step *step
     r.row.is_held = step->is_held;
     if (r.row.is_deleted && rollout_open_count(&r.row) == 0)
         return rollout_delete(&r);
-    if (!r.row.knows_next_time && step->next_time_ms > 0 && step->next_time_ms < r.row.absent_until_ms)
-        r.row.absent_until_ms = step->next_time_ms;
+    if (!r.row.knows_next_time && step->next_time_ms > 0)
+        take_next_time(&r, step->next_time_ms);
     r.row.knows_next_time = 1;
     status = rollout_correct(&r);
     if (!status)
@@ -187,7 +199,9 @@ static enum status give_up(struct rollout *r, uint32_t host)
     if (run.is_autonomous && run.phase != HOST_ENDED) {
         run.is_unanswered = true;
         host_run_end(r, &run, RUN_SKIPPED, REASON_NOT_REPORTED);
-    } else if (run.phase == HOST_UNKNOWN)
+    } else if (run.reason == REASON_REBOOTING)
+        status = reboot_give_up(r, &run);
+    else if (run.phase == HOST_UNKNOWN)
         host_run_write_off(r, &run, REASON_HOST_LOST);
     else if (run.phase == HOST_ABSENT || (run.phase == HOST_DELAYED && run.reason == REASON_HOST_ABSENT))
         host_run_give_up(r, &run, run.reason);
@@ -195,7 +209,7 @@ static enum status give_up(struct rollout *r, uint32_t host)
         return apply_refuse(r->a, STATUS_CONFLICT);
     if (r->row.is_movable)
         r->row.retry_ms = 0; /* the next step ends its search */
-    return write_host_run(r, &before, &run);
+    return status ? status : write_host_run(r, &before, &run);
 }
 
 enum status apply_rollout_control(struct apply *a)

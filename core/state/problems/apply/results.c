@@ -68,7 +68,8 @@ static enum status count_gap(struct job_problems *p, const struct work *work, co
                              const struct job_result *result, const struct gap *gap, bool *ret_is_added)
 {
     bool covered = false;
-    /* The problem of the step that blocks it has this time of the backfill, or the call. After an edit, there is no such step. */
+    /* The problem of the step that blocks it has this time of the backfill, or the call. After an edit, there is no
+     * such step. */
     enum status status = gap->event == EVENT_BLOCKED && work->is_backfill && gap->part.culprit != 0
                              ? apply_exists(p->a, KEY(&steps_table, &work->round, gap->part.culprit), &covered)
                              : STATUS_OK;
@@ -208,7 +209,7 @@ enum status problems_count_result(struct apply *a, uint64_t serial, struct job_m
     }
     if (!status && has_healed)
         status = forget_failures(a, serial, marks);
-    const bool is_current = (result->flags & STEP_IS_OLD_VERSION) == 0;
+    const bool is_current = (result->flags & (STEP_IS_OLD_VERSION | STEP_IS_NARROWED)) == 0;
     const bool is_success = result->end.status == RUN_SUCCESS && (is_newest || (has_healed && marks->failures == 0));
     const bool has_failed = is_failure && is_added && (is_newest || (result->flags & ROUND_IS_OLD) == 0);
     return status || !is_current || !(is_success || has_failed) ? status : count_in_a_row(a, serial, marks, result);

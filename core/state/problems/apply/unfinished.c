@@ -1,6 +1,7 @@
 /* Work that is missing becomes a problem, and work that is done covers it. */
 #include <stdio.h>
 
+#include "state/hosts/read.h"
 #include "state/problems/apply/problems_internal.h"
 
 /* --- work is missing --- */
@@ -107,7 +108,7 @@ static enum status add_work(struct job_problems *p, struct problem *problem, con
     struct owing_hosts hosts = {.failed = 0};
     const enum status status = work->has_hosts ? take_hosts(p, problem, &hosts) : STATUS_OK;
     const bool is_in_rows = gap->is_of_hosts && (gap->event == EVENT_FAILED ? problem->host_count : hosts.missed) > 0;
-    if (!is_in_rows && gap->part.due_ms > problem->whole_ms)
+    if (!is_in_rows && !(work->only_hosts != 0 && work->has_hosts) && gap->part.due_ms > problem->whole_ms)
         problem->whole_ms = gap->part.due_ms;
     if (*growth == GROWTH_NONE && problem->host_count > hosts_before)
         *growth = GROWTH_MORE;
@@ -115,7 +116,7 @@ static enum status add_work(struct job_problems *p, struct problem *problem, con
     return status;
 }
 
-enum status problems_add(struct job_problems *p, const struct work *work, const struct gap *gap)
+static enum status add_gap(struct job_problems *p, const struct work *work, const struct gap *gap)
 {
     struct problem_key key;
     struct problem problem;
@@ -141,6 +142,37 @@ enum status problems_add(struct job_problems *p, const struct work *work, const 
     if (status || gap->event == EVENT_BLOCKED) /* the leader finds that event, unless a resume is quicker */
         return status;
     return problem_tell(p, &problem, gap->event, growth);
+}
+
+/* Whether the problem of the job's hosts can stand for the gap of a narrowed run. A retry of that problem repeats only
+ * what the rows of the hosts lack. */
+static enum status fits_problem_of_hosts(struct job_problems *p, const struct work *work, const struct gap *gap,
+                                         bool *ret)
+{
+    struct rollout_row rollout;
+    struct problem problem;
+    enum status status = problem_load(p, &(struct problem_key){p->serial, work->values, PROBLEM_WORK, 0}, &problem);
+    if (!status)
+        status = apply_get_or_zeros(p->a, KEY(&rollouts_table, &gap->part.execution), &rollout);
+    if (status)
+        return status;
+    const bool is_retry = work->trigger == TRIGGER_REPLAY && problem.host_count > 0 && gap->first_ms == problem.last_ms;
+    *ret = problem.whole_ms == 0 && (is_retry || (gap->is_of_hosts && rollout_total(&rollout) > 0));
+    return STATUS_OK;
+}
+
+/* Any other gap of a narrowed run is a problem of its own, as that of a run with overrides is. So no retry widens it.
+ */
+enum status problems_add(struct job_problems *p, const struct work *work, const struct gap *gap)
+{
+    bool fits = work->only_hosts == 0 || work->overrides != 0;
+    const enum status status = fits ? STATUS_OK : fits_problem_of_hosts(p, work, gap, &fits);
+    if (status || fits)
+        return status ? status : add_gap(p, work, gap);
+    struct work apart = *work;
+    apart.overrides = work->only_hosts;
+    apart.has_hosts = false;
+    return add_gap(p, &apart, gap);
 }
 
 /* --- hosts --- */
@@ -198,8 +230,10 @@ static bool is_later(const struct job_problems *p, const struct problem *problem
 static enum status cover_work(struct job_problems *p, struct problem *problem, const struct work *work,
                               const struct done *done)
 {
-    const bool is_same_work = problem->key.variant == work->overrides;
-    if (!is_same_work && (work->overrides != 0 || done->is_by_hand))
+    const uint64_t variant = work->overrides != 0 ? work->overrides : work->only_hosts;
+    if (work->only_hosts != 0 && work->overrides == 0 && problem->key.variant == 0) /* it covers only its hosts */
+        return problem->host_count > 0 ? problem_follow_hosts(p, problem, false) : STATUS_OK;
+    if (problem->key.variant != variant && (variant != 0 || done->is_by_hand))
         return STATUS_OK;
     const int64_t repeated = done->due_ms == problem->last_ms;
     if (!problem->is_triggered && !problem->is_inherited)
@@ -229,7 +263,8 @@ static enum status cover_inherited(struct job_problems *p, const struct work *wo
 {
     struct problem problem;
     enum status status = problem_load(p, &(struct problem_key){.serial = p->serial, .kind = PROBLEM_WORK}, &problem);
-    if (status || !problem.is_inherited || work->overrides != 0 || !is_later(p, &problem, done))
+    if (status || !problem.is_inherited || work->overrides != 0 || work->only_hosts != 0 ||
+        !is_later(p, &problem, done))
         return status;
     status = owing_hosts_release(p->a, p->serial, 0, done->due_ms);
     return status ? status : problem_close(p, &problem);

@@ -221,7 +221,7 @@ static enum status enter_result(struct reporting *p)
     return status || report->outcome == RUN_PENDING
                ? status
                : host_health_report(p->a, p->job, item->host,
-                                    &(struct host_result){item->last_ms, report->outcome, report->reason, 0});
+                                    &(struct host_result){item->last_ms, report->outcome, report->reason, 0, false});
 }
 
 static enum status add_to_backlog(struct reporting *p)

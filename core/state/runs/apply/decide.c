@@ -450,6 +450,21 @@ static enum status take_starts(struct apply *a, struct triggering *t)
     return status;
 }
 
+/* The jobs below would take the work of some hosts for that of all, so they do not start. */
+static enum status take_only_hosts(struct apply *a, struct triggering *t)
+{
+    if (!has_rule(a, RULE_ONLY_HOSTS))
+        return apply_malformed(a);
+    if (t->spec->rules.hosts.size == 0)
+        return apply_refuse(a, STATUS_STALE);
+    t->extras.only_hosts = t->cause.only_hosts;
+    if (t->spec->rules.on_all_hosts) {
+        t->extras.round_flags |= STEP_IS_NARROWED;
+        t->cause.no_dependents = true;
+    }
+    return STATUS_OK;
+}
+
 /* Refuses the entry where what it answers is gone. */
 static enum status take_cause(struct apply *a, struct triggering *t)
 {
@@ -459,7 +474,10 @@ static enum status take_cause(struct apply *a, struct triggering *t)
         return STATUS_OK;
     if (!take_trigger_cause(&a->own, &t->cause))
         return apply_malformed(a);
-    enum status status = version_is_kept(a, t->spec, t->cause.job_version, &is_kept);
+    enum status status = t->cause.only_hosts.size > 0 ? take_only_hosts(a, t) : STATUS_OK;
+    if (status || a->result->status)
+        return status;
+    status = version_is_kept(a, t->spec, t->cause.job_version, &is_kept);
     if (!status && !is_kept)
         return apply_refuse(a, STATUS_CONFLICT);
     if (!status)

@@ -464,7 +464,8 @@ static bool stands_in(const struct job_spec *spec, const struct open_run *run, c
     return run->trigger != TRIGGER_DEPENDENCY && (run->trigger != TRIGGER_MANUAL || other->trigger == TRIGGER_MANUAL);
 }
 
-/* A run replaces one with the same distinct values. It is dropped only beside one with equal parameters and config. */
+/* A run replaces one with the same distinct values. It is dropped only beside one with equal parameters, config and
+ * `only_hosts`. */
 static enum status compare_work(struct apply *a, const struct job_spec *spec, const struct open_run *run,
                                 struct neighbours *ret)
 {
@@ -481,6 +482,7 @@ static enum status compare_work(struct apply *a, const struct job_spec *spec, co
         const bool is_triggered = run->trigger == TRIGGER_MANUAL;
         const bool is_same = values_key(other.extras.params) == values &&
                              texts_equal(run->overrides, other.overrides) &&
+                             texts_equal(run->extras.only_hosts, other.extras.only_hosts) &&
                              (replaces || !is_triggered || values_include(other.extras.params, run->extras.params));
         ret->has_same |= is_same && (replaces || stands_in(spec, run, &other));
         ret->has_other |= !is_same;

@@ -102,6 +102,8 @@ static enum status put_execution(struct apply *a, const struct open_run *run, co
         .round = run->extras.round,
         .params = run->extras.params,
         .triggered_by = run->extras.triggered_by,
+        .only_hosts = run->extras.only_hosts,
+        .is_narrowed = (run->extras.round_flags & STEP_IS_NARROWED) != 0,
     };
     enum status status = apply_insert(a, KEY(&executions_table, &run->execution), &execution);
     state->work.executions_count++;

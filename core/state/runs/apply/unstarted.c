@@ -45,7 +45,8 @@ static enum status has_user_of_job(struct following *f, bool *ret)
     return status;
 }
 
-/* An approval is for one version and its placement, and an edit that adds `approval` has none. */
+/* An approval is for one version and its placement, and an edit that adds `approval` has none. A person has
+ * chosen `only_hosts` among the hosts of one placement. */
 static enum status may_follow(struct following *f, bool *ret)
 {
     const struct open_run *run = &f->run;
@@ -53,7 +54,7 @@ static enum status may_follow(struct following *f, bool *ret)
     f->keeps_version = run->overrides.size > 0 || (run->trigger == TRIGGER_REPLAY && !run_is_retry(run));
     *ret = run->job_version != f->spec.version && run->trigger != TRIGGER_NOTIFICATION && run->started_ms == 0 &&
            run->history_count == 0 && run->cancel == REASON_NONE && run->extras.approval.state == APPROVAL_NONE &&
-           rules->approval_role == 0 && rules->ping_grace_ms == 0;
+           rules->approval_role == 0 && rules->ping_grace_ms == 0 && run->extras.only_hosts.size == 0;
     if (!*ret || !f->keeps_version)
         return STATUS_OK;
     *ret = run->extras.on_hosts && job_runs_on_hosts(rules);

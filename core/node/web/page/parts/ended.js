@@ -46,7 +46,7 @@ function Main({run, cause, onResume}) {
   const {isRepaired, isResumed} = since(run, round);
   const isStep = round ? round.steps.length > 1 : !cause.path && run.round && run.parents?.length > 0;
   if (!isStep && !isRepaired && !isResumed)
-    return h(Action, {primary: primary && run.reason !== "parent", onClick: () => runNow(run.job_name, run.id)}, run.reason === "parent" ? "Run it anyway" : "Run again");
+    return h(Action, {primary: primary && run.reason !== "parent", onClick: () => runNow(run.job_name, run.id, Boolean(run.only_hosts))}, run.reason === "parent" ? "Run it anyway" : "Run again");
   if (round?.can_resume && mayChange(round) && !isRepaired && !isResumed) return h(Action, {primary, onClick: onResume}, "Resume the round");
   return h("a", {className: "button", href: `#/rounds/${run.round}?step=${run.job_id}`}, "See the round");
 }

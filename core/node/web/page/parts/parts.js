@@ -155,9 +155,9 @@ export const sayStarted = (run) =>
 export const noted = (answer) => (answer.warnings?.length ? ` Note: ${answer.warnings.join("; ")}.` : "");
 
 /** Triggers a job, or opens the form of its values if it takes any. `like`: the id of a run whose parameters the form begins with. */
-export async function runNow(name, like = "") {
+export async function runNow(name, like = "", needsForm = false) {
   const takes = await call("GET", `jobs/${name}/params`).catch(() => null); // the trigger says what is wrong
-  if (takes && Object.keys(takes.params).length + takes.outputs.length > 0) location.hash = `#/jobs/${name}/trigger${like && `?like=${like}`}`;
+  if (needsForm || (takes && Object.keys(takes.params).length + takes.outputs.length > 0)) location.hash = `#/jobs/${name}/trigger${like && `?like=${like}`}`;
   else await act("POST", `jobs/${name}/trigger`, undefined, sayStarted);
 }
 export const disable = (name) =>

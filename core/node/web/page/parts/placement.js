@@ -18,10 +18,19 @@ const ROLLOUT = [
   ["first", "Hosts that go first", "0", "The others start once these have succeeded."],
   ["stop_after", "Stop after failed hosts", "never", "Such as 2 or 5%."],
   ["spread", "Spread the starts over", "0s", "Each host has its own offset."],
+  ["wait_between", "Rest between hosts", "0s", "After a host has finished."],
   ["wait_for_absent", "Wait for an absent host", "1h", "Never beyond the next due time."],
 ];
 
 const optionsOf = (where) => ({hosts: ROLLOUT, host: ROLLOUT.slice(-1)})[where] || [];
+
+const isKept = (where, option) => (option === "reboots" ? where === "hosts" : optionsOf(where).some(([one]) => one === option));
+
+const Reboots = ({job, setJob, error}) =>
+  h("div", {className: "field"},
+    h(Check, {text: "The command reboots its host", checked: Boolean(job.rollout?.reboots), onChange: (isOn) => setJob({...job, rollout: withOption(job.rollout, "reboots", isOn || "")})}),
+    h("p", {className: error ? "problem" : "quiet"}, error || "A host keeps its place until it is back. It fails if it is not back within the timeout."),
+  );
 
 const Autonomous = ({job, setJob, error}) =>
   h("div", {className: "field"},
@@ -45,7 +54,7 @@ export function Placement({job, setJob, errorOf}) {
   const isOnHosts = where.startsWith("host");
   const change = (name) => (value) => {
     const next = {...chosen, [name]: value};
-    const kept = Object.entries(job.rollout || {}).filter(([option]) => optionsOf(next.where).some(([one]) => one === option));
+    const kept = Object.entries(job.rollout || {}).filter(([option]) => isKept(next.where, option));
     setJob({...job, placement: writePlacement(next), autonomous: next.where.startsWith("host") ? job.autonomous : undefined, rollout: kept.length > 0 ? Object.fromEntries(kept) : undefined});
   };
   if (job.cron_entry) return h("p", {className: "field quiet"}, `It runs on ${job.autonomous ? "each" : "any"} host that has adopted its line. Adopt and release change these hosts.`);
@@ -53,7 +62,7 @@ export function Placement({job, setJob, errorOf}) {
   return h(Fragment, null,
     h(Choice, {legend: "Runs on", name: "where", options: WHERE, chosen: where, onChange: change("where")}),
     isOnHosts &&
-      h(Names, {label: "Names of the hosts, one a line", placeholder: "web-*", help: `* stands for any text.${where === "host" ? " The least loaded host that matches gets the run." : ""}`, value: hosts, error: errorOf("placement"), onChange: change("hosts")}),
+      h(Names, {label: "Names of the hosts, one a line", placeholder: "web-*", help: `* stands for any text, and !web-3 leaves a host out.${where === "host" ? " The least loaded host that matches gets the run." : ""}`, value: hosts, error: errorOf("placement"), onChange: change("hosts")}),
     where !== "leader" &&
       h(Parsed, {...labels, label: `Only ${isOnHosts ? "hosts" : "nodes"} with these tags, one a line`, placeholder: "zone=b", value: tags, error: !isOnHosts && errorOf("placement"), onChange: change("tags")}),
     isOnHosts && may("editor", true) && // the API fills in the scope of other callers
@@ -62,5 +71,6 @@ export function Placement({job, setJob, errorOf}) {
       h(Field, {label: "User on the host", placeholder: "chronos-jobs", help: "The host must allow it.", value: job.config.user || "", onChange: ({target}) => setJob({...job, config: withUser(job.config, target.value)})}),
     (isOnHosts || job.autonomous) && h(Autonomous, {job, setJob, error: errorOf("autonomous")}),
     isOnHosts && h(Rollout, {where, isAutonomous: job.autonomous, rollout: job.rollout, errorOf, onChange: (rollout) => setJob({...job, rollout})}),
+    where === "hosts" && (!job.autonomous || job.rollout?.reboots) && h(Reboots, {job, setJob, error: errorOf("rollout/reboots")}),
   );
 }

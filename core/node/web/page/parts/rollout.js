@@ -75,7 +75,7 @@ function OneHost({run, host, visit, now}) {
   return h("section", {ref, className: "chosen"},
     h("div", {className: "title"},
       h("h2", null, h(Mark, {of: kind(one)}), h("a", {href: `#/hosts/${encodeURIComponent(host)}`}, host), ` ${hostResult(one, now)}`),
-      ((one.status === "unknown" && one.reason !== "restored") || (one.status === "pending" && one.reason?.startsWith("host_"))) && h(GiveUp, {id: run.id, host}),
+      ((one.status === "unknown" && one.reason !== "restored") || one.reason === "rebooting" || (one.status === "pending" && one.reason?.startsWith("host_"))) && h(GiveUp, {id: run.id, host}),
     ),
     one.reason === "not_reported"
       ? h("p", {className: "quiet"}, "The host decides by itself, so it may have run the job. It reports the result when it is connected.")

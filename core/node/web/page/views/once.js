@@ -2,7 +2,7 @@
 import {Fragment, h, useState} from "../h.js";
 import {call, may, useApi} from "../api.js";
 import {mergePatch} from "../document.js";
-import {errorAt, Field, Options} from "../parts/form.js";
+import {errorAt, Field, Names, Options} from "../parts/form.js";
 import {useValues} from "../parts/params.js";
 import {Action, Check, explain, sayStarted, Waiting} from "../parts/parts.js";
 
@@ -19,12 +19,13 @@ function Config({executor, config, onChange, error}) {
   );
 }
 
-/** `first`: the parameters that the form begins with. `isPlain`: only values can be given. */
-export function Once({name, first = undefined, isPlain = false}) {
+/** `first`, `firstHosts`: the parameters and hosts that the form begins with. `isPlain`: only values can be given. */
+export function Once({name, first = undefined, firstHosts = [], isPlain = false}) {
   const {data: job, error} = useApi(`jobs/${name}`, {topics: []});
   const [edit, setEdit] = useState(null); // {base, config}: as in the editor
   const [force, setForce] = useState(false);
   const [dependents, setDependents] = useState(true);
+  const [hosts, setHosts] = useState(firstHosts);
   const [problem, setProblem] = useState(null);
   const values = useValues(name, problem, {first});
   if (!job || !values.isReady) return h(Waiting, {what: `job ${name}`, error});
@@ -33,7 +34,7 @@ export function Once({name, first = undefined, isPlain = false}) {
     event.preventDefault();
     const changes = mergePatch(base, config);
     try {
-      const run = await call("POST", `jobs/${name}/trigger`, {...(Object.keys(changes).length > 0 && {config: changes}), ...values.body, force, dependents});
+      const run = await call("POST", `jobs/${name}/trigger`, {...(Object.keys(changes).length > 0 && {config: changes}), ...values.body, ...(hosts.length > 0 && {hosts}), force, dependents});
       location.hash = `#/runs/${run.id}`;
       sayStarted(run);
     } catch (reason) {
@@ -47,17 +48,18 @@ export function Once({name, first = undefined, isPlain = false}) {
     h("form", {className: "form", onSubmit: start},
       values.fields,
       !isPlain && may("editor") && h(Config, {executor: job.executor, config, error: errorAt(problem, "config"), onChange: (next) => setEdit({base, config: next})}),
+      job.placement?.hosts && h(Names, {label: "Only on these of its hosts, one a line", placeholder: "any", help: "* stands for any text, and !web-3 leaves a host out.", value: hosts, error: errorAt(problem, "hosts"), onChange: setHosts}),
       h(Check, {text: "Even if the previous run is still running", checked: force, onChange: setForce}),
-      h(Check, {text: "Start the jobs that depend on it, too", checked: dependents, onChange: setDependents}),
+      !(job.placement?.all && hosts.length > 0) && h(Check, {text: "Start the jobs that depend on it, too", checked: dependents, onChange: setDependents}),
       problem && h("p", {className: "field problem", role: "alert"}, `Not started. ${explain(problem)}`),
       h("div", {className: "actions"}, h(Action, {primary: true, type: "submit"}, "Run it now"), h("a", {className: "button", href: `#/jobs/${name}`}, "Cancel")),
     ),
   );
 }
 
-/** With `like`, the form begins with the parameters of that run. */
+/** With `like`, the form begins with the parameters and hosts of that run. */
 export function Trigger({name, query}) {
   const like = /^\w+$/.test(query.get("like") || "") && query.get("like");
   const {data: run, error} = useApi(like ? `executions/${like}` : null, {topics: []});
-  return like && !run && !error ? null : h(Once, {name, first: run?.params, isPlain: true});
+  return like && !run && !error ? null : h(Once, {name, first: run?.params, firstHosts: run?.only_hosts, isPlain: true});
 }

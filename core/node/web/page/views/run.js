@@ -49,6 +49,7 @@ function facts(run, job, good, now) {
     decision(run, now),
     run.call && ["Call", h("a", {href: `#/jobs/${run.job_name}/calls?key=${encodeURIComponent(run.call.key)}`}, run.call.key)],
     run.call?.group && ["Group", run.call.group],
+    run.only_hosts && ["Only on hosts", run.only_hosts.join(", ")],
     run.waits_behind && ["Waits for", h(RunLinks, {ids: [run.waits_behind]})],
     run.waits_for && ["Lock", h("a", {href: "#/settings/locks"}, run.waits_for.lock)],
     run.waits_for?.holders.length > 0 && ["Held by", joined(run.waits_for.holders.map((one) => h("a", {href: `#/runs/${one.execution}`}, one.job)))],

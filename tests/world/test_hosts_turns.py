@@ -1,0 +1,209 @@
+"""Which hosts of a rollout run, and when: reboots, rests, a silent canary, `jitter`, "!" in patterns, and a trigger for some hosts."""
+import unittest
+
+from world import Fleet, Node, listens
+
+from agents import token
+from harness import TestCase, instant, wait_for
+
+WEB = ["web-1", "web-2", "web-3"]
+
+
+class Case(TestCase):
+    def setUp(self):
+        self.node = self.enterContext(Node(listens()))
+        self.fleet = self.enterContext(Fleet(self.node))
+        self.fleet.add(*WEB)
+
+    def post(self, path, body=None, status=200):
+        answer = self.node.post("/api/v1/" + path, body)
+        self.assertEqual(answer.status, status, answer)
+        return answer.json
+
+    def problems(self, job):
+        return self.node.get(f"/api/v1/problems?job={job}").json["problems"]
+
+    def await_result(self, run, host, result):
+        wait_for(lambda: self.fleet.results(run).get(host) == result, f"{host} to have {result}")
+
+
+class Reboots(Case):
+    def begin(self, then="true", timeout="5m", **rollout):
+        self.fleet.job("reboot", command=f"cd {self.fleet.folder}; job=reboot; . ./script; {then}", timeout=timeout, skip_exit_codes=[3],
+                       retry_policy={"max_attempts": 2, "initial_interval": "1s"}, rollout={"at_once": 1, "reboots": True, **rollout})
+        return self.node.trigger("reboot")["id"]
+
+    def go_down(self, run, host):
+        self.await_result(run, host, ("running", "rebooting"))
+        self.fleet.agents[host].stop()
+
+    def test_a_host_keeps_its_place_until_it_has_a_new_boot_id(self):
+        self.fleet.fail("reboot", "web-2")  # with the exit code for "no reboot is needed"
+        run = self.begin(first=1, stop_after=1, wait_between="20s")
+        self.go_down(run, "web-1")
+        self.fleet.await_status("web-1", "lost")
+        self.fleet.agents["web-1"].start().stop()
+        self.node.clock.step(5)
+        self.assertEqual(self.fleet.results(run)["web-1"], ("running", "rebooting"))
+        self.fleet.agents["web-1"].boot()
+        self.await_result(run, "web-1", ("success", None))
+        self.node.clock.step(15)
+        self.assertEqual(self.fleet.started(run), ["web-1"])
+        self.node.clock.step(7)
+        self.assertEqual(self.fleet.started(run), WEB)
+        self.go_down(run, "web-3")
+        self.fleet.agents["web-3"].boot()
+        self.assertEqual((self.node.ended(run)["status"], self.problems("reboot")), ("success", []))
+
+    def test_an_attempt_that_the_shutdown_cuts_succeeds_and_is_not_repeated(self):
+        run = self.begin("kill -TERM $$")
+        for host in WEB:
+            self.go_down(run, host)
+            self.fleet.agents[host].boot()
+        self.assertEqual((self.node.ended(run)["status"], self.fleet.started(run)), ("success", WEB))
+
+    def test_a_host_that_stays_down_stops_the_rollout(self):
+        self.fleet.hold("reboot")
+        run = self.begin(timeout="50s")
+        self.await_result(run, "web-1", ("running", None))
+        self.fleet.agents["web-1"].stop()
+        ended = self.node.ended(run)
+        self.assertEqual((ended["status"], ended["reason"], self.fleet.started(run)), ("failed", "rollout_stopped", ["web-1"]))
+        self.assertIn("web-1: the host did not come back", ended["error"])
+
+    def test_a_command_that_does_not_reboot_fails(self):
+        run = self.begin(timeout="10s", stop_after=1)
+        self.assertIn("web-1: the host did not reboot", self.node.ended(run)["error"])
+        group = self.node.get(f"/api/v1/runs/{run}/outputs").json["outputs"][0]
+        self.assertEqual((self.fleet.started(run), group["status"], group["output"]), (["web-1"], "timeout", "began\n"))
+
+    def test_a_host_without_a_reboot_is_no_canary(self):
+        self.fleet.fail("reboot", "web-1")
+        run = self.begin(first=1, at_once=3)
+        self.await_result(run, "web-2", ("running", "rebooting"))
+        self.assertEqual(self.fleet.started(run), WEB[:2])
+        self.post(f"runs/{run}/hosts/web-2/give-up")
+        self.assertEqual((self.node.ended(run)["reason"], self.fleet.started(run)), ("rollout_stopped", WEB[:2]))
+
+    def test_a_host_that_is_down_keeps_its_place_after_a_cancel(self):
+        run = self.begin()
+        self.go_down(run, "web-1")
+        self.fleet.await_status("web-1", "away")
+        self.post(f"runs/{run}/cancel", status=202)
+        self.assertEqual(self.node.ended(run)["status"], "cancelled")
+        second = self.post("jobs/reboot/trigger", {"hosts": ["web-2"]}, 202)["id"]
+        self.node.clock.step(10)
+        self.assertEqual(self.fleet.started(second), [])
+        self.fleet.agents["web-1"].boot()
+        self.await_result(run, "web-1", ("success", None))
+        self.assertEqual(self.fleet.await_starts(second, 1), ["web-2"])
+
+
+class Turns(Case):
+    def test_the_others_wait_for_a_canary_that_is_out_of_reach(self):
+        self.fleet.job("deploy", rollout={"first": 1, "stop_after": 1})
+        self.fleet.hold("deploy")
+        run = self.node.trigger("deploy")["id"]
+        self.fleet.await_starts(run, 1)
+        self.fleet.agents["web-1"].stop()
+        self.await_result(run, "web-1", ("unknown", "host_lost"))
+        self.fleet.release("deploy")
+        self.node.clock.step(5)
+        self.assertEqual(self.fleet.started(run), ["web-1"])
+        self.fleet.agents["web-1"].start()
+        self.assertEqual((self.node.ended(run)["status"], sorted(self.fleet.started(run)), self.problems("deploy")), ("success", WEB, []))
+
+    def test_each_host_has_its_own_jitter_before_the_next_due_time(self):
+        for name in ("assigned", "autonomous"):
+            self.fleet.job(name, schedule="* * * * *", jitter="1h", autonomous=name == "autonomous")
+        for name in ("assigned", "autonomous"):
+            run = self.node.ended(wait_for(lambda name=name: self.node.executions(name), "a run")[-1]["id"])
+            rows = self.node.get(f"/api/v1/runs/{run['id']}/hosts").json["hosts"]
+            delays = {instant(row["started_at"]) - instant(run["scheduled_time"]) for row in rows}
+            self.assertEqual((len(delays), max(delays) < 60, max(delays) - min(delays) > 1), (3, True, True), delays)
+
+    def test_a_pattern_leaves_hosts_out(self):
+        for name, patterns in (("some", ["!web-2", "web-*", "web-2"]), ("others", ["!web-2"])):
+            self.fleet.job(name, placement={"hosts": patterns, "all": True})
+            run = self.fleet.run(name)
+            self.assertEqual((run["status"], run["error"], sorted(self.fleet.started(name))), ("success", None, ["web-1", "web-3"]))
+        self.assertEqual([host["name"] for host in self.node.get("/api/v1/hosts?name=!*-1,!*-3").json["hosts"]], ["web-2"])
+        self.post("host-tokens", {"names": "!db-*"}, 422)
+
+
+class SomeHosts(Case):
+    def run_on(self, *hosts, job="deploy"):
+        return self.node.ended(self.post(f"jobs/{job}/trigger", {"hosts": hosts}, 202)["id"])
+
+    def retry(self, job="deploy"):
+        self.post(f"jobs/{job}/retry")
+        return self.node.ended(self.node.executions(job)[0]["id"])
+
+    def test_the_run_and_its_replay_go_only_to_these_hosts_and_start_no_dependent(self):
+        self.fleet.job("deploy")
+        self.node.create(name="after", depends_on=["deploy"], command="true")
+        answer = self.post("jobs/deploy/trigger", {"hosts": ["web-*", "!web-2"]}, 202)
+        self.assertIn("starts no dependent job", answer["warnings"][0])
+        self.assertEqual(self.node.ended(answer["id"])["only_hosts"], ["web-*", "!web-2"])
+        self.node.ended(self.post(f"runs/{answer['id']}/replay", status=202)["id"])
+        self.assertEqual((sorted(self.fleet.started("deploy")), self.node.executions("after")), (["web-1", "web-1", "web-3", "web-3"], []))
+        self.fleet.job("any", all=False)
+        self.assertEqual([self.run_on("web-3", job="any")["host"] for _ in range(2)], ["web-3", "web-3"])
+
+    def test_it_cannot_widen_the_job(self):
+        self.fleet.job("deploy", "web-1")
+        self.node.create(name="local", schedule="@manually", command="true")
+        for job, hosts in (("deploy", ["web-2"]), ("deploy", ["*", "!web-11"]), ("deploy", ["!web-1"]), ("deploy", []), ("deploy", ["a b"]), ("local", ["*"])):
+            self.post(f"jobs/{job}/trigger", {"hosts": hosts}, 422)
+        self.assertEqual(self.run_on("*")["hosts"]["total"], 1)
+
+    def test_it_covers_only_its_hosts(self):
+        self.fleet.job("deploy")
+        self.fleet.fail("deploy", "web-2", "web-3")
+        self.fleet.run("deploy")
+        self.fleet.fail("deploy")
+        self.run_on("web-1", "web-2")
+        self.assertEqual([problem["hosts"] for problem in self.problems("deploy")], [["web-3"]])
+        self.assertEqual((self.fleet.started(self.retry()["id"]), self.problems("deploy")), (["web-3"], []))
+
+    def test_its_failure_joins_the_problem_of_the_hosts(self):
+        self.fleet.job("deploy")
+        self.fleet.fail("deploy", "web-2")
+        self.fleet.run("deploy")
+        self.fleet.fail("deploy", "web-3")
+        self.run_on("web-3")
+        self.assertEqual([problem["hosts"] for problem in self.problems("deploy")], [["web-2", "web-3"]])
+        self.fleet.fail("deploy")
+        self.assertEqual((sorted(self.fleet.started(self.retry()["id"])), self.problems("deploy")), (["web-2", "web-3"], []))
+
+    def test_an_approval_that_times_out_widens_nothing(self):
+        self.fleet.job("deploy", approval={"timeout": "5s"})
+        missed = self.run_on("web-2")
+        self.post(f"rounds/{missed['id']}/resume", status=409)
+        self.fleet.run("deploy")
+        self.assertEqual(len(self.problems("deploy")), 2)
+        own = next(problem for problem in self.problems("deploy") if problem["scheduled_time"] == missed["scheduled_time"])
+        self.post(f"problems/{own['id']}/retry")
+        run = self.node.executions("deploy")[0]["id"]
+        self.assertEqual(self.node.post(f"/api/v1/runs/{run}/approve").status // 100, 2)
+        self.node.ended(run)
+        self.assertEqual((self.fleet.started("deploy"), len(self.problems("deploy"))), (["web-2"], 1))
+
+
+class NewAddresses(TestCase):
+    def test_join_repairs_a_host_that_was_off(self):
+        with Node(listens()) as node, Fleet(node) as fleet:
+            fleet.add("web-1")
+            agent = fleet.agents["web-1"]
+            node.stop()
+            node.config = listens()
+            node.start()
+            node.clock.step(15)
+            self.assertEqual(agent.status()["state"], "connecting")
+            agent.join(token(node)).await_link()
+            fleet.job("again")
+            self.assertEqual((fleet.run("again")["status"], len(node.get("/api/v1/hosts").json["hosts"])), ("success", 1))
+
+
+if __name__ == "__main__":
+    unittest.main()
