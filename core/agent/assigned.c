@@ -7,6 +7,7 @@
 #include "agent/keeper.h"
 #include "agent/sockets.h"
 #include "agent/supervisor/supervisor.h"
+#include "agent/text.h"
 #include "lib/base/system_clock.h"
 
 /* A short run ends before the first look, and costs one report. A silent one is looked at less and less. */
@@ -241,6 +242,12 @@ void assigned_handle(struct keeper *keeper, const struct pollfd *fds, uint32_t c
 
 /* --- reports --- */
 
+static void send_report(struct keeper *keeper, const struct assigned *assigned, struct protocol_report *message)
+{
+    TEXT_COPY(message->job_name, assigned->record.job);
+    uplink_send(&keeper->connection.uplink, PROTOCOL_REPORT, message);
+}
+
 /* False: the supervisor has not ended after all. */
 static bool send_result(struct keeper *keeper, struct assigned *assigned)
 {
@@ -250,7 +257,7 @@ static bool send_result(struct keeper *keeper, struct assigned *assigned)
         return false;
     if (assigned->reported_ms == 0)
         assigned->reported_ms = clock_boot_ms();
-    uplink_send(&keeper->connection.uplink, PROTOCOL_REPORT,
+    send_report(keeper, assigned,
                 &(struct protocol_report){.report = state.report,
                                           .stream_bytes = state.needs_store ? state.output_size : 0,
                                           .waited_ms = clock_boot_ms() - assigned->reported_ms});
@@ -265,7 +272,7 @@ static void follow(struct keeper *keeper, struct assigned *assigned)
     look(&keeper->assigned, &assigned->record, &state);
     assigned->look_every_ms = assigned->look_every_ms < LOOK_MAX_MS / 2 ? assigned->look_every_ms * 2 : LOOK_MAX_MS;
     if (state.stage == SUPERVISOR_RUNNING && !assigned->is_start_sent) {
-        uplink_send(&keeper->connection.uplink, PROTOCOL_REPORT, &(struct protocol_report){.report = state.report});
+        send_report(keeper, assigned, &(struct protocol_report){.report = state.report});
         assigned->is_start_sent = true;
     }
     if (state.stage == SUPERVISOR_RUNNING && state.output_size > assigned->wanted_bytes) {

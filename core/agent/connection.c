@@ -251,7 +251,8 @@ static void beat(struct keeper *keeper)
 {
     struct connection *connection = &keeper->connection;
     double load = 0;
-    struct protocol_beat message = {.now_boot_ms = clock_boot_ms(), .running = keeper_running(keeper)};
+    struct protocol_beat message = {
+        .now_boot_ms = clock_boot_ms(), .running = keeper_running(keeper), .wall_ms = clock_wall_ms()};
     if (getloadavg(&load, 1) == 1)
         message.load_thousandths = (uint32_t)(load * 1000);
     uplink_send(&connection->uplink, PROTOCOL_BEAT, &message);

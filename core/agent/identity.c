@@ -1,5 +1,8 @@
 #include "agent/identity.h"
 
+#include <stdio.h>
+
+#include "agent/cron/ledger.h"
 #include "agent/machine.h"
 #include "agent/sockets.h"
 #include "agent/text.h"
@@ -70,6 +73,39 @@ enum status identity_read(const char *path, struct identity *ret, struct error *
     return status;
 }
 
+/* The ledger lies beside the identity. */
+static size_t count_adopted_lines(const char *identity_path)
+{
+    char folder[FILE_PATH_SIZE];
+    struct ledger ledger;
+    struct error ignored; /* none is known */
+    size_t count = 0;
+    const char *slash = strrchr(identity_path, '/');
+    (void)snprintf(folder, sizeof folder, "%.*s", slash != NULL ? (int)(slash - identity_path) : 0, identity_path);
+    const bool is_read = cron_ledger_load(&ledger, folder, &ignored) == STATUS_OK;
+    for (size_t i = 0; is_read && i < cron_ledger_count(&ledger); i++) {
+        const enum adoption_stage stage = cron_ledger_at(&ledger, i)->state.stage;
+        count += stage == ADOPTION_ACTIVE || stage == ADOPTION_RELEASING;
+    }
+    cron_ledger_deinit(&ledger);
+    return count;
+}
+
+/* An agent cannot tell a clone from a machine that has moved. */
+static enum status refuse_machine(const char *path, const char *name, const char *difference, struct error *err)
+{
+    const size_t count = count_adopted_lines(path);
+    char lines[160] = "";
+    if (count > 0)
+        (void)snprintf(lines, sizeof lines,
+                       ". %zu adopted %s stopped; `chronos agent release --all` gives %s back to cron", count,
+                       count == 1 ? "line has" : "lines have", count == 1 ? "it" : "them");
+    return error_set(err, STATUS_FORBIDDEN,
+                     "the key of %s belongs to another %s. If this is a clone, run `chronos agent join TOKEN`; if the "
+                     "machine has moved, join with a token of `chronosctl host replace`%s",
+                     name, difference, lines);
+}
+
 enum status identity_load(const char *path, struct identity *ret, struct error *err)
 {
     struct identity identity;
@@ -83,10 +119,7 @@ enum status identity_load(const char *path, struct identity *ret, struct error *
     machine_read(&machine);
     const char *difference = machine_difference(&identity.machine, &machine);
     if (difference != NULL)
-        status = error_set(err, STATUS_FORBIDDEN,
-                           "the key of %s belongs to a machine with another %s, so this is a clone; run `chronos agent "
-                           "join TOKEN` to give it its own",
-                           identity.name, difference);
+        status = refuse_machine(path, identity.name, difference, err);
     else
         *ret = identity;
     explicit_bzero(identity.seed, sizeof identity.seed);

@@ -96,6 +96,41 @@ static enum status forget_runs(const struct paths *paths, struct error *err)
     return status == STATUS_OK ? paths_make(paths, err) : status;
 }
 
+/* A clone has no name from its new key until its join. Meanwhile this file has the name of the original. */
+static void former_name_path(const struct paths *paths, char out[FILE_PATH_SIZE])
+{
+    (void)snprintf(out, FILE_PATH_SIZE, "%s/former-name", paths->data);
+}
+
+static enum status remove_copies(const struct paths *paths, struct error *err)
+{
+    static const char *const folders[] = {"copies/output", "copies"};
+    char path[FILE_PATH_SIZE];
+    for (size_t i = 0; i < sizeof folders / sizeof *folders; i++) {
+        (void)snprintf(path, sizeof path, "%s/%s", paths->data, folders[i]);
+        if (access(path, F_OK) == 0 && directory_remove(path, err) != STATUS_OK)
+            return err->code;
+    }
+    return STATUS_OK;
+}
+
+/* Copies of jobs and their secrets belong to the name that got them. A running keeper erases them when it reloads. */
+static enum status forget_former_host(const struct join *join, const char *before, struct error *err)
+{
+    char path[FILE_PATH_SIZE];
+    struct buffer name;
+    former_name_path(join->paths, path);
+    buffer_init(&name, PROTOCOL_NAME_SIZE);
+    if (before[0] == '\0' && file_read(path, &name, err) == STATUS_OK && name.size > 0)
+        before = name.data;
+    const bool is_other = strcmp(before, join->identity.name) != 0 && before[0] != '\0';
+    buffer_deinit(&name);
+    if (is_other && !join->is_running && remove_copies(join->paths, err) != STATUS_OK)
+        return err->code;
+    (void)unlink(path);
+    return STATUS_OK;
+}
+
 /* The key is on disk before the agent sends it, so a repeated join costs no second use of the token. */
 static enum status find_key(struct join *join, struct error *err)
 {
@@ -105,6 +140,11 @@ static enum status find_key(struct join *join, struct error *err)
     if (status == STATUS_OK && machine_difference(&join->identity.machine, &machine) == NULL)
         return STATUS_OK;
     if ((status != STATUS_OK && status != STATUS_NOT_FOUND) || forget_runs(join->paths, err) != STATUS_OK)
+        return err->code;
+    char path[FILE_PATH_SIZE];
+    const char *name = join->identity.name;
+    former_name_path(join->paths, path);
+    if (status == STATUS_OK && name[0] != '\0' && file_write_atomic(path, name, strlen(name), 0600, err) != STATUS_OK)
         return err->code;
     identity_generate(&join->identity);
     return identity_write(join->paths->identity, &join->identity, err);
@@ -168,7 +208,8 @@ static int call_cluster(struct join *join)
     }
     join->is_new = join->is_refused || strcmp(before.name, identity->name) != 0 ||
                    memcmp(before.pin, identity->pin, sizeof before.pin) != 0;
-    if (identity_write(join->paths->identity, identity, &err) != STATUS_OK)
+    if (forget_former_host(join, before.name, &err) != STATUS_OK ||
+        identity_write(join->paths->identity, identity, &err) != STATUS_OK)
         return complain(AGENT_EXIT_FAILED, "%s", err.message);
     return AGENT_EXIT_OK;
 }

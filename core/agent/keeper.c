@@ -25,6 +25,8 @@ uint32_t keeper_running(const struct keeper *keeper)
 void keeper_reload(struct keeper *keeper)
 {
     struct error err;
+    char name[PROTOCOL_NAME_SIZE];
+    TEXT_COPY(name, keeper->identity.name);
     keeper->reload_error[0] = '\0';
     if (settings_load(keeper->paths->settings, &keeper->settings, &err) != STATUS_OK ||
         identity_load(keeper->paths->identity, &keeper->identity, &err) != STATUS_OK) {
@@ -32,6 +34,8 @@ void keeper_reload(struct keeper *keeper)
         LOG_ERROR("cannot reload; the previous settings stay in use", LOG_ERROR_FIELD(&err));
         return;
     }
+    if (strcmp(name, keeper->identity.name) != 0) /* it has joined as another host */
+        autonomy_erase(keeper, false);
     log_set_lowest(keeper->settings.log_level);
     LOG_INFO("reloaded", LOG_STRING("file", keeper->paths->settings));
     inventory_refresh(&keeper->inventory);

@@ -186,18 +186,27 @@ static enum status add_copy(struct copies *copies, const struct id *job, struct 
     return STATUS_OK;
 }
 
+/* A copy that runs takes the job also if the disk is full: *ret_is_taken. The old file must not bring back a job that
+ * is disabled or paused. */
 static enum status store_job(struct copies *copies, struct copy *copy, const struct protocol_order *order,
-                             struct error *err)
+                             bool *ret_is_taken, struct error *err)
 {
     struct job_copy job;
+    struct error ignored; /* the caller reports the disk */
+    int64_t until_ms;
     if (job_copy_decode(order->copy, &job, err) != STATUS_OK)
         return err->code;
     if (id_compare(&job.spec.id, &order->job) != 0)
         return error_set(err, STATUS_INVALID, "the copy is of another job");
     if (copy_store_reserve(copies, copy, err) != STATUS_OK ||
-        copy_store_put_job(copies, copy, order->stamp, order->copy, err) != STATUS_OK)
-        return error_wrap(err, "cannot store the job");
-    return copy_set_job(copy, order->stamp, order->copy, err);
+        copy_store_put_job(copies, copy, order->stamp, order->copy, err) != STATUS_OK) {
+        if (copy->job != NULL && (!job.spec.enabled || job_copy_is_paused(job.pauses, copies->now_ms, &until_ms)))
+            copy_store_remove_job(copies, copy);
+        *ret_is_taken = copy->job != NULL && copy_set_job(copy, order->stamp, order->copy, &ignored) == STATUS_OK;
+        return error_wrap(err, PROTOCOL_CANNOT_STORE);
+    }
+    *ret_is_taken = copy_set_job(copy, order->stamp, order->copy, err) == STATUS_OK;
+    return *ret_is_taken ? STATUS_OK : err->code;
 }
 
 /* What is due belongs to the job as it was. */
@@ -215,7 +224,9 @@ enum status copies_put(struct copies *copies, const struct protocol_order *order
         return err->code;
     if (!is_new)
         catch_up(copies, copy);
-    if (store_job(copies, copy, order, err) != STATUS_OK) {
+    bool is_taken = false;
+    const enum status status = store_job(copies, copy, order, &is_taken, err);
+    if (!is_taken) {
         if (is_new)
             remove_copy(copies, copy);
         return err->code;
@@ -231,7 +242,7 @@ enum status copies_put(struct copies *copies, const struct protocol_order *order
     timetable_compile(copies, copy);
     runs_prepare_slots(copies);
     *ret = copy;
-    return STATUS_OK;
+    return status;
 }
 
 /* --- stages --- */

@@ -217,6 +217,7 @@ must_use enum status copy_store_put_job(struct copies *copies, struct copy *copy
                                         struct error *err);
 must_use bool copy_store_write(struct copies *copies, struct copy *copy); /* survives the keeper, but not the machine */
 must_use bool copy_store_sync(struct copies *copies);                     /* all records; logs a failure */
+void copy_store_remove_job(struct copies *copies, struct copy *copy);     /* its file; needs no free space */
 void copy_store_erase(struct copies *copies, const struct copy *copy);
 
 /* --- reports.c --- */

@@ -393,7 +393,7 @@ static struct kept_copy *take_job(struct copies *copies, const struct protocol_o
         LOG_INFO("autonomous job stored", LOG_STRING("job", copy->name), LOG_U64("version", copy->version));
         return &copy->kept;
     }
-    LOG_ERROR("cannot take an autonomous job; the next link tries again", LOG_ERROR_FIELD(&err));
+    LOG_ERROR("cannot take an autonomous job; the node sends it again", LOG_ERROR_FIELD(&err));
     if (copy != NULL) {
         copy->refused_stamp = order->stamp;
         TEXT_COPY(copy->problem, err.message);

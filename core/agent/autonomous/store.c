@@ -113,19 +113,23 @@ bool copy_store_write(struct copies *copies, struct copy *copy)
     return is_written;
 }
 
-static void note_sync(struct copies *copies, struct copy *copy, bool is_synced)
+void copy_store_remove_job(struct copies *copies, struct copy *copy)
 {
     char path[PATH_SIZE];
+    struct error ignored; /* the next start or order deletes the file again */
+    (void)unlink(job_path(copies, copy, path));
+    copy->has_file = directory_sync(copies->folder, &ignored) != STATUS_OK;
+}
+
+static void note_sync(struct copies *copies, struct copy *copy, bool is_synced)
+{
     copy->is_dirty |= copy->is_written && !is_synced; /* the kernel may have dropped the pages */
     if (!is_synced)
         return;
     copy->sequence += copy->is_written;
     copy->is_written = false;
-    if (copy->kept.stage == KEPT_DROPPED && copy->has_file) {
-        struct error ignored; /* the next start deletes the file again */
-        (void)unlink(job_path(copies, copy, path));
-        copy->has_file = directory_sync(copies->folder, &ignored) != STATUS_OK;
-    }
+    if (copy->kept.stage == KEPT_DROPPED && copy->has_file)
+        copy_store_remove_job(copies, copy);
 }
 
 bool copy_store_sync(struct copies *copies)

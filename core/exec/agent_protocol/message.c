@@ -50,6 +50,7 @@ static const struct field beat_fields[] = {
     FIELD(NUMBER, protocol_beat, now_boot_ms),
     FIELD(NUMBER, protocol_beat, load_thousandths),
     FIELD(NUMBER, protocol_beat, running),
+    FIELD(NUMBER, protocol_beat, wall_ms),
     {0},
 };
 static const struct field output_fields[] = {
@@ -92,6 +93,7 @@ static const struct field report_fields[] = {
     FIELD(BOOL, protocol_report, report.is_output_lost),
     FIELD(NUMBER, protocol_report, report.usage.cpu_ms),
     FIELD(NUMBER, protocol_report, report.usage.peak_memory_bytes),
+    FIELD(TEXT, protocol_report, job_name),
     {0},
 };
 static const struct field range_fields[] = {
@@ -358,7 +360,7 @@ static bool is_in_range(const struct protocol_message *m)
         return is_time(m->hello.now_boot_ms) && m->hello.open.size % PROTOCOL_OPEN_SIZE == 0 &&
                m->hello.open.size / PROTOCOL_OPEN_SIZE <= PROTOCOL_OPEN_MAX;
     case PROTOCOL_BEAT:
-        return is_time(m->beat.now_boot_ms);
+        return is_time(m->beat.now_boot_ms) && is_time(m->beat.wall_ms);
     case PROTOCOL_OUTPUT:
     case PROTOCOL_RESEND:
         return m->output.data.size <= PROTOCOL_OUTPUT_PIECE_MAX && m->output.offset <= INT32_MAX;

@@ -104,6 +104,7 @@ struct protocol_attempt protocol_open_at(struct bytes open,
 struct protocol_beat {
     int64_t now_boot_ms; /* read before sending */
     uint32_t load_thousandths, running;
+    int64_t wall_ms; /* the host's clock; 0: an agent of 0.3.0 */
 };
 
 /* The output stream of an attempt (exec/attempt/output_stream.h), in pieces in order. */
@@ -116,8 +117,9 @@ struct protocol_output {
 struct protocol_report {
     /* Kind STARTED, FINISHED or RELEASED. `session` is not sent. */
     struct run_report report;
-    uint64_t stream_bytes; /* FINISHED: size of the output stream, if a node must store it; else 0 */
-    int64_t waited_ms;     /* since the agent first sent this result, on any link */
+    uint64_t stream_bytes;             /* FINISHED: size of the output stream, if a node must store it; else 0 */
+    int64_t waited_ms;                 /* since the agent first sent this result, on any link */
+    char job_name[JOB_NAME_TEXT_SIZE]; /* of an assigned attempt, which a restored cluster may not know */
     /* Only for an attempt that the agent has decided. `report.execution` is then the id of the run of that due time. */
     struct id job;
     int64_t due_ms;
@@ -152,6 +154,8 @@ enum protocol_copy_stage {
     PROTOCOL_COPY_DROPPING = 5,   /* it still decides, until the line is restored */
     PROTOCOL_COPY_DROPPED = 6,    /* by DROP or by `chronos agent release`; listed until FORGET */
 };
+
+#define PROTOCOL_CANNOT_STORE "cannot store the job" /* begins the text of a FAILED copy on a full disk */
 
 /* The state of one copy on the host. */
 struct protocol_copy {

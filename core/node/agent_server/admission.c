@@ -169,6 +169,8 @@ static void announce(struct agent_server *server, struct agent *agent, const str
     if (old != NULL)
         agent->spent = old->spent;
     if (is_duplicate(server, agent, row, old)) {
+        if (old != NULL && old->stage == AGENT_SERVED)
+            differences_note_clone(server, old, agent->channel->arrival.peer);
         probe(server, old);
         agent_refuse(server, agent, PROTOCOL_REFUSED_DUPLICATE,
                      "the host is connected with another boot id: after a reboot, wait; a clone must join anew");

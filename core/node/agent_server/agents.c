@@ -87,6 +87,7 @@ static void detach(struct agent_server *server, struct agent *agent)
         assigned_free(server, OWNER_OF(agent->attempts.first, assigned, of_agent));
     copies_forget(server, agent);
     transfers_forget(server, agent);
+    clocks_forget(server, agent);
     server_queue_leave(&agent->differences.place);
     differences_deinit(&agent->differences.set);
     if (agent->serial == 0)
@@ -186,6 +187,7 @@ static void serve(struct agent_server *server, struct agent *agent, const struct
         agent->beat = message->beat;
         agent->heard_ms = server->now_ms;
         agent->probed_ms = 0;
+        clocks_take_beat(server, agent);
         send_lease(server, agent);
         attempts_probe(server, agent);
     } else if (message->type == PROTOCOL_REPORT) {

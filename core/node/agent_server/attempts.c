@@ -54,6 +54,7 @@ void assigned_free(struct agent_server *server, struct assigned *assigned)
     server_queue_leave(&assigned->of_agent);
     server_queue_leave(&assigned->place);
     free(assigned->texts);
+    free(assigned->stray_job);
     free(assigned);
 }
 
@@ -204,7 +205,7 @@ static bool compare(struct agent_server *server, struct assigned *assigned)
     assigned->is_stale = assigned->stage == ASSIGNED_OPEN && !assigned->is_known && !supply(server, assigned, &run);
     if (assigned->is_known && run.cancel != REASON_NONE)
         cancel(server, assigned, run.cancel);
-    else if (!is_sent && run.is_movable)
+    else if (!is_sent && run.is_movable && run.reason != REASON_RESTORED)
         cancel(server, assigned, REASON_NODE_LOSS);
     return true;
 }
@@ -268,7 +269,10 @@ void attempts_work(struct agent_server *server, struct agent *agent)
         if (assigned->is_stale && assigned->is_decided) {
             compare_decided(server, assigned);
         } else if (assigned->is_stale && !compare(server, assigned)) {
-            assigned->is_stale = assigned->is_granted = false;
+            assigned->is_stale = false;
+            assigned->is_granted = assigned->is_stray = assigned->is_stray || restore_spares(server, assigned);
+            if (assigned->is_stray && assigned->stage != ASSIGNED_DONE)
+                continue;
             cancel(server, assigned, REASON_NODE_LOSS);
             if (assigned->stage == ASSIGNED_OPEN ||
                 assigned->stage == ASSIGNED_DONE) { /* the others get their ACK first */

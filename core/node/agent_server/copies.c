@@ -10,6 +10,10 @@ enum {
     COPIES_AT_ONCE = 64,     /* of one agent, before the others have their turn */
     CONFIRMATIONS_MAX = 256, /* in one command */
     RECHECK_MS = 10 * 1000,  /* for a copy that could not be sent */
+    /* An order without a confirmation is repeated after these times, and in between the time doubles. */
+    REPEAT_FIRST_MS = 10 * 1000,
+    REPEAT_MAX_MS = 5 * 60 * 1000,
+    DIFFERS_MS = 60 * 1000, /* then it is a problem */
     /* Log entries for what an agent says without being asked: a burst, then one in so many ms. */
     CONFIRM_BURST = 2 * PROTOCOL_COPIES_MAX,
     CONFIRM_EVERY_MS = 500,
@@ -20,8 +24,8 @@ struct copied_job {
     struct id id;
     struct server_place stale;
     struct server_queue copies;
-    uint64_t serial, stamp; /* 0: it is deleted, or not known */
-    bool awaits_handover;
+    uint64_t serial, stamp;          /* 0: it is deleted, or not known */
+    bool awaits_handover, has_newer; /* has_newer: a host has a newer copy than the cluster */
 };
 
 /* What one link knows about one copy. It is in the agent's `stale`, in the outbox of copies, or up to date. */
@@ -47,6 +51,8 @@ struct known_copy {
     uint8_t order; /* the newest on this link: PROTOCOL_JOB, PROTOCOL_DROP; 0: none */
     int64_t order_epoch;
     uint64_t sent_stamp;
+    int64_t differs_ms; /* since when the agent has not confirmed what the state orders; 0: it has */
+    int64_t repeat_ms;  /* when the order is sent again */
 };
 
 /* --- the tables --- */
@@ -168,11 +174,13 @@ static bool refresh(struct agent_server *server, struct copied_job *job)
         server_queue_add(&server->stale_jobs, &job->stale);
         return false;
     }
-    if (stamp != job->stamp || job->awaits_handover != (all.handover_ms != 0))
+    const bool has_newer = all.counts[COPY_NEWER] > 0;
+    if (stamp != job->stamp || job->awaits_handover != (all.handover_ms != 0) || job->has_newer != has_newer)
         for (struct server_place *place = job->copies.first; place != NULL; place = place->next)
             mark(server, OWNER_OF(place, known_copy, of_job));
     job->serial = (uint64_t)all.serial;
     job->stamp = stamp;
+    job->has_newer = has_newer;
     job->awaits_handover = all.handover_ms != 0;
     return true;
 }
@@ -350,6 +358,85 @@ static void send_drop(struct agent_server *server, struct known_copy *copy, cons
     copy->is_answer = true;
 }
 
+/* --- orders that the agent does not confirm --- */
+
+static void end_difference(struct known_copy *copy)
+{
+    char id[ID_TEXT_SIZE];
+    struct differences *set = &copy->agent->differences.set;
+    if (copy->differs_ms == 0)
+        return;
+    copy->differs_ms = 0;
+    id_format(JOB_ID_PREFIX, &copy->job->id, id);
+    differences_end(set, DIFFERENCE_ORDER, &copy->job->id, NULL);
+    differences_end(set, DIFFERENCE_ORDER, NULL, id);
+}
+
+/* A deleted job can have no problem, so its id stands for it in one of the hosts. */
+static void put_difference(const struct known_copy *copy, const struct copy_row *row, enum copy_order order)
+{
+    static const char remedy[] = "chronosctl host jobs";
+    struct differences *set = &copy->agent->differences.set;
+    const char *why = row->text[0] != '\0' ? row->text : "the agent does not answer";
+    char id[ID_TEXT_SIZE];
+    id_format(JOB_ID_PREFIX, &row->job, id);
+    if (copy->job->serial == 0) {
+        differences_end(set, DIFFERENCE_ORDER, &row->job, NULL);
+        differences_put(set, DIFFERENCE_ORDER, NULL, id, remedy, "still has the deleted job %s: %s", row->name, why);
+        return;
+    }
+    differences_put(set, DIFFERENCE_ORDER, &row->job, NULL, remedy, "%s: %s",
+                    order == COPY_ORDER_DROP ? "has not given the job up" : "has not confirmed the present version",
+                    why);
+}
+
+/* The agent reports what is wrong with an adopted line by itself, and a repeated order would not help there. */
+static bool is_confirmed(const struct known_copy *copy, const struct copy_row *row, enum copy_order order,
+                         uint64_t stamp)
+{
+    if (order == COPY_ORDER_DROP)
+        return copy->stage == PROTOCOL_COPY_DROPPING || copy->stage == PROTOCOL_COPY_DROPPED;
+    if (order != COPY_ORDER_SEND && order != COPY_ORDER_UPDATE)
+        return true;
+    const bool has_failed =
+        copy->stage == PROTOCOL_COPY_FAILED &&
+        (!row->is_adopted || strncmp(row->text, PROTOCOL_CANNOT_STORE, strlen(PROTOCOL_CANNOT_STORE)) == 0);
+    return !copy->awaits_stamp && !has_failed && (uint64_t)copy->held.stamp == stamp;
+}
+
+/* Forgets that the order was sent, if its time is over. */
+static void insist(struct agent_server *server, struct known_copy *copy, const struct copy_row *row,
+                   enum copy_order order)
+{
+    if (copy->differs_ms == 0) {
+        copy->differs_ms = server->now_ms;
+        copy->repeat_ms = server->now_ms + REPEAT_FIRST_MS;
+    }
+    const int64_t age_ms = server->now_ms - copy->differs_ms;
+    if (server->now_ms >= copy->repeat_ms) {
+        copy->repeat_ms = server->now_ms + (age_ms < REPEAT_MAX_MS ? age_ms : REPEAT_MAX_MS);
+        copy->order = order == COPY_ORDER_DROP ? 0 : copy->order;
+        copy->sent_stamp = 0;
+        copy->awaits_stamp = false;
+    }
+    recheck_later(server, copy->agent, copy->repeat_ms - server->now_ms);
+    if (age_ms >= DIFFERS_MS)
+        put_difference(copy, row, order);
+    else
+        recheck_later(server, copy->agent, DIFFERS_MS - age_ms);
+}
+
+/* After a restore, another host may run the job by an edit that the snapshot lacks. */
+static bool must_wait(struct agent_server *server, const struct known_copy *copy, const struct copy_row *row)
+{
+    if (row->stage != COPY_PENDING || row->held.version != 0 || copy->sent_stamp != 0)
+        return false;
+    if (copy->job->has_newer || !restore_awaits_hosts(server))
+        return copy->job->has_newer;
+    recheck_later(server, copy->agent, 0);
+    return true;
+}
+
 /* False: the state cannot be read now. */
 static bool obey(struct agent_server *server, struct known_copy *copy, const struct copy_row *row)
 {
@@ -362,6 +449,12 @@ static bool obey(struct agent_server *server, struct known_copy *copy, const str
         return false;
     recipient.stamp = copy_stamp(copy->job->stamp, row->epoch, recipient.is_drained);
     copy->is_document_asked &= order == COPY_ORDER_FETCH;
+    if (order == COPY_ORDER_SEND && must_wait(server, copy, row))
+        order = COPY_ORDER_NONE;
+    if (is_confirmed(copy, row, order, recipient.stamp))
+        end_difference(copy);
+    else
+        insist(server, copy, row, order);
     if (order == COPY_ORDER_DROP)
         send_drop(server, copy, row);
     else if (order == COPY_ORDER_FETCH && !copy->is_document_asked)
@@ -376,6 +469,7 @@ static bool obey(struct agent_server *server, struct known_copy *copy, const str
 /* The state has no use for the copy. */
 static void let_go(struct agent_server *server, struct known_copy *copy)
 {
+    end_difference(copy);
     if (copy->stage != PROTOCOL_COPY_DROPPED || copy->has_results || copy->awaits_stamp)
         return;
     if (copy->is_listed)
@@ -445,9 +539,12 @@ static void tell_compared(struct agent_server *server, struct agent *agent)
     const struct known_copy *copy;
     if (copies->is_compared || copies->needs_walk)
         return;
-    for (uint32_t cursor = 0; (copy = map_next(&copies->by_job, &cursor)) != NULL;)
+    bool differs = false;
+    for (uint32_t cursor = 0; (copy = map_next(&copies->by_job, &cursor)) != NULL; differs |= copy->differs_ms != 0)
         if (copy->place.queue != NULL)
             return;
+    if (!differs) /* otherwise a problem from the link before stays */
+        differences_clear(&agent->differences.set, DIFFERENCE_ORDER);
     copies->is_compared = true;
     if (copies->by_job.count > 0)
         agent_send(server, agent, PROTOCOL_COMPARED, NULL);

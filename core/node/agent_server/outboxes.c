@@ -75,6 +75,7 @@ static void describe(const struct agent_server *server, struct agent *agent, str
     ret->kind = agent->stage == AGENT_SERVED ? PRESENCE_FACTS : PRESENCE_UP;
     ret->facts = (struct host_facts){.feature_level = agent->level,
                                      .is_paused = agent->facts.is_paused,
+                                     .skew_ms = agent->clock.skew_ms,
                                      .executors = texts_of_list(agent->facts.executors, lists[0]),
                                      .users = texts_of_list(agent->facts.users, lists[1])};
     memcpy(ret->facts.system, agent->facts.system, PROTOCOL_FACT_SIZE);
@@ -132,6 +133,7 @@ static const struct {
     [OUTBOX_DECIDED] = {PROPOSE_REPORT, decided_encode, decided_settle},
     [OUTBOX_BACKLOG] = {PROPOSE_DECISION, decided_encode, decided_settle},
     [OUTBOX_DIFFERENCES] = {PROPOSE_REPORT, differences_encode_batch, differences_settle},
+    [OUTBOX_STRAY] = {PROPOSE_REPORT, strays_encode, strays_settle},
 };
 
 static void on_outcome(void *arg, uint64_t kind, const struct outcome *outcome)

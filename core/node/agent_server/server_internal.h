@@ -55,6 +55,14 @@ struct agent_differences {
     int64_t served_ms;         /* since when the link is up */
 };
 
+enum { SKEW_SAMPLES = 3 };
+struct agent_clock {
+    int64_t samples_ms[SKEW_SAMPLES]; /* by how much the newest beats were ahead of this node's clock */
+    uint32_t sample_count;
+    bool is_measured;
+    int64_t skew_ms; /* for the state; it changes only in large steps */
+};
+
 /* One link of an agent. */
 struct agent {
     bool is_being_replaced;         /* for its refusal */
@@ -81,6 +89,8 @@ struct agent {
     struct agent_copies copies;
     struct agent_transfers transfers;
     struct agent_differences differences;
+    struct agent_clock clock;
+    int64_t clone_first_ms, clone_last_ms; /* calls with its key and another boot id; 0: none */
     struct buffer open; /* of its HELLO, until that is accepted: a stranger must not cost the work on them */
     uint32_t welcome_version;
     bool is_join, is_confirmed; /* of the JOIN or HELLO that is being judged */
@@ -126,6 +136,8 @@ struct assigned {
     bool is_granted; /* the state says that it is this host's */
     bool is_started; /* this link has reported it, so the state knows where its output is */
     bool is_cancelled;
+    bool is_stray;    /* the cluster before a restore has started it, and the state lacks it */
+    char *stray_job;  /* its name, once a report has it; owned */
     bool is_decided;  /* by the agent; only then `due` counts */
     bool is_deferred; /* its report waits, for the limit of reports, an earlier result, or the row of the copy */
     struct assigned_due due;
@@ -149,6 +161,7 @@ enum outbox_kind {
     OUTBOX_DECIDED,
     OUTBOX_BACKLOG,
     OUTBOX_DIFFERENCES,
+    OUTBOX_STRAY,
     OUTBOX_COUNT
 };
 struct outbox {
@@ -195,6 +208,13 @@ struct agent_server {
     /* copies.c */
     struct map copied_jobs;
     struct server_queue stale_jobs; /* their stamps must be computed again */
+
+    /* clocks.c: the links with a measured clock; of them, those that are behind and those that are ahead */
+    int64_t clocks, skewed[2], skews_s[2]; /* skews_s: their sum */
+
+    /* restore.c */
+    int64_t hosts_looked_ms;
+    bool awaits_hosts;
 
     /* transfers.c */
     struct server_queue transfers, document_wishes, inventory_wishes;
@@ -303,7 +323,18 @@ void transfers_look(struct agent_server *server,
 bool transfers_work(struct agent_server *server, struct turn_slice slice); /* true: call it again in the next turn */
 void transfers_forget(struct agent_server *server, struct agent *agent);
 
+/* clocks.c */
+void clocks_take_beat(struct agent_server *server, struct agent *agent);
+void clocks_forget(struct agent_server *server, struct agent *agent); /* its link has ended */
+
+/* restore.c */
+bool restore_awaits_hosts(struct agent_server *server); /* hosts of the snapshot may not have listed their copies */
+bool restore_spares(struct agent_server *server, const struct assigned *assigned); /* the old cluster has started it */
+void strays_encode(struct agent_server *server, struct outbox *outbox, struct buffer *out);
+void strays_settle(struct agent_server *server, struct server_place *place, bool has_failed);
+
 /* differences.c */
+void differences_note_clone(struct agent_server *server, struct agent *linked, const char *address);
 void differences_take(struct agent_server *server, struct agent *agent, const struct protocol_differences *message);
 void differences_tick(struct agent_server *server, struct agent *agent); /* proposes the lists that have changed */
 void differences_encode_batch(struct agent_server *server, struct outbox *outbox, struct buffer *out);

@@ -12,13 +12,15 @@ enum {
     HOST_DIGEST_SIZE = 32, /* SHA-256 */
     HOST_FACT_TEXT_SIZE = 64,
     INCARNATION_BOOT_SIZE = 8, /* an incarnation begins with a digest of the boot id alone */
+    HOST_SKEW_MAX_MS = 5000,   /* beyond it the clock of a host is wrong */
 };
 
 /* What a host reports about itself. It is shown, and grants nothing. */
 struct host_facts {
     char system[HOST_FACT_TEXT_SIZE], architecture[HOST_FACT_TEXT_SIZE], version[HOST_FACT_TEXT_SIZE];
     int64_t feature_level;
-    int64_t is_paused;             /* 1: `chronos agent pause`; the host gets no new runs */
+    int64_t is_paused; /* 1: `chronos agent pause`; the host gets no new runs */
+    int64_t skew_ms;   /* level 4: by how much its clock is ahead of its node's, in whole seconds; 0: under 2 s */
     struct bytes executors, users; /* texts, at most HOST_FACT_LIST_MAX bytes each */
 };
 

@@ -63,6 +63,9 @@ enum rule {
     RULE_LOCKS_FOLLOW_TIMEOUT = 4, /* a lost host keeps its locks for two minutes beyond the timeout */
     RULE_CLEANUPS = 4,             /* no `on: always`, so a second cancel of a round does nothing */
     RULE_OUTPUTS_OF_FAILURE = 4,   /* only a success has outputs */
+    /* A result that a host reports before its due time counts for that time, and a handover waits for such times. */
+    RULE_WRONG_CLOCKS = 4,
+    RULE_NEWER_COPY_HOLDS = 4, /* after a restore, a newer copy on a host that the job does not name is unknown */
     /* `concurrency` also drops and replaces runs with other values, and a trigger beside a run on all hosts. */
     RULE_OTHER_WORK_WAITS = 4,
     /* Failures count with the other runs for the limit of a job, and retention notes nothing about what it deletes. */

@@ -30,6 +30,7 @@ struct due_report {
     int64_t failed, skipped; /* RANGE with the outcome PENDING, which means mixed results: parts of `count` */
     bool is_catchup;         /* the missed-run policy started it */
     bool has_more;           /* ENDED, RANGE: the agent holds a further result of this job that it has not sent yet */
+    bool is_early;           /* only in apply: a wrong clock has caused it, and `due_ms` is its arrival */
     bool has_output;         /* the proposing node stores or streams the whole output */
     /* As for an assigned attempt, with attempts from 1; `execution`, `kind` and `session` are not used. A range has
      * only `outcome`, which may be SKIPPED, and `reason`. An attempt that a reboot has cut is LOST. */

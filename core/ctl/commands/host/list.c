@@ -23,6 +23,13 @@ static void cell_names(struct cell *cell)
                        cJSON_IsString(item) ? item->valuestring : "?");
 }
 
+static void cell_skew(struct cell *cell)
+{
+    const cJSON *skew = cell_value(cell);
+    if (cJSON_IsNumber(skew) && skew->valuedouble != 0)
+        buffer_appendf(cell->text, "%+.0fs", skew->valuedouble / 1000);
+}
+
 static int host_table(struct invocation *invocation, const cJSON *rows)
 {
     static const struct column columns[] = {
@@ -32,6 +39,7 @@ static int host_table(struct invocation *invocation, const cJSON *rows)
         {"TAGS", .member = "tags", .write = cell_tags},
         {"FOR", .member = "for", .write = cell_tags},
         {"VERSION", .member = "version"},
+        {"SKEW", .member = "clock_skew_ms", .write = cell_skew},
         {"NODE", .member = "node_id", .shown = SHOWN_IF_WIDE},
         {"TOKEN", .member = "token", .shown = SHOWN_IF_WIDE},
         {"USERS", .member = "users", .write = cell_names, .shown = SHOWN_IF_WIDE},

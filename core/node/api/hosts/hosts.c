@@ -56,6 +56,7 @@ static void write_members(const struct host_row *host, struct json_writer *w)
     json_member_bool(w, "awaits_replacement", host->awaits_replacement != 0);
     json_member_string(w, "token", host->token[0] != '\0' ? host->token : NULL);
     json_member_time(w, "joined_at", host->joined_ms);
+    json_member_int(w, "clock_skew_ms", host->facts.skew_ms);
     json_member_string(w, "system", host->facts.system);
     json_member_string(w, "architecture", host->facts.architecture);
     json_member_string(w, "version", host->facts.version);

@@ -1761,6 +1761,7 @@ types:
     awaits_replacement: boolean
     token: text or null - name of its host token
     joined_at: time or null
+    clock_skew_ms: integer - by how much its clock is ahead of the cluster's; 0 if under 2 s, or if its agent is 0.3.0
     system: text - this and the next five fields are what the agent reports
     architecture: text
     version: text

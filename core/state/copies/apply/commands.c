@@ -1,5 +1,6 @@
 /* COPY_ADOPT, COPY_DROP, COPY_CONFIRM, COPY_FETCH and COPY_DOCUMENT. */
 #include "state/copies/apply/copies_internal.h"
+#include "state/restore/rows.h"
 #include "state/results/ledger.h"
 
 /* The job and the host that an item names. */
@@ -145,6 +146,12 @@ static int64_t credible(const struct apply *a, int64_t ms)
     return ms < a->wall_ms + MARK_AHEAD_MENDED_MS ? ms : a->wall_ms + MARK_AHEAD_MENDED_MS;
 }
 
+/* A handover waits for no due time that a wrong clock has reached. */
+static int64_t credible_end(const struct apply *a, int64_t ms)
+{
+    return has_rule(a, RULE_WRONG_CLOCKS) && ms > a->wall_ms + HOST_SKEW_MAX_MS ? a->wall_ms : credible(a, ms);
+}
+
 /* An agent that has lost its record may have run all due times up to now, or until `host replace` cut it off. */
 static int64_t lost_record_ends(const struct pair *p)
 {
@@ -177,7 +184,7 @@ static enum status confirm_gone(struct pair *p, const struct copy_confirmation *
     p->j.all.is_released |= is_adopted(&p->j) && item->last_due_ms != 0;
     p->j.has_restored_line = copy.stage == COPY_DROPPING && !copy.keeps_line;
     int64_t last_due_ms =
-        item->last_due_ms != 0 || copy.held.version == 0 ? credible(a, item->last_due_ms) : lost_record_ends(p);
+        item->last_due_ms != 0 || copy.held.version == 0 ? credible_end(a, item->last_due_ms) : lost_record_ends(p);
     const enum status status = include_reported(p, &last_due_ms);
     if (status)
         return status;
@@ -193,13 +200,23 @@ static bool is_newer(const struct pair *p, const struct copy_row *copy, const st
     return held->updated_ms > later_of(p->j.updated_ms, copy->ordered_ms) && held->version >= p->j.spec.version;
 }
 
+/* Any agent can claim any job. Only an edit that a restore has undone can have moved it to another host. */
+static bool may_have_job(struct pair *p, const struct copy_held *held)
+{
+    struct restores restores;
+    struct error ignored; /* the copy is unknown */
+    return host_matches(&p->host, &p->j.spec) ||
+           (has_rule(p->j.a, RULE_NEWER_COPY_HOLDS) && !state_get_restores(&p->j.a->view, &restores, &ignored) &&
+            restores.count > 0 && held->updated_ms <= restores.items[restores.count - 1].restored_ms);
+}
+
 /* The agent has a job without an order. */
 static struct copy_row discover(struct pair *p, const struct copy_confirmation *item)
 {
     struct job_of_copies *j = &p->j;
     struct copy_row copy = copy_begin(j, p->before, &p->host, credible(j->a, item->start_after_ms));
     copy.is_adopted = item->is_adopted != 0;
-    if (j->exists && !is_adopted(j) && host_matches(&p->host, &j->spec) && is_newer(p, &copy, &item->held))
+    if (j->exists && !is_adopted(j) && is_newer(p, &copy, &item->held) && may_have_job(p, &item->held))
         copy.stage = COPY_NEWER;
     else if (!copy_is_placed(j, &p->host))
         copy.stage = COPY_UNKNOWN;

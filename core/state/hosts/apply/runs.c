@@ -279,8 +279,8 @@ static enum status restore_host_run(struct apply *a, const struct row_key *lane)
     struct host_run run = before;
     const int64_t stop = r.row.stop;
     r.row.stop = REASON_ROLLOUT_STOPPED; /* the hosts are not to blame, so the next round has no suspects */
-    const bool takes_reports = r.row.has_copies && has_rule(a, RULE_REPORT_AFTER_RESTORE);
-    run.is_unanswered |= takes_reports && run.is_autonomous;
+    const bool takes_reports = has_rule(a, RULE_REPORT_AFTER_RESTORE);
+    run.is_unanswered |= takes_reports && (run.is_autonomous || host_run_is_sent(&run));
     host_run_end(&r, &run, RUN_LOST, REASON_RESTORED);
     status = write_host_run(&r, &before, &run);
     r.row.stop = stop;

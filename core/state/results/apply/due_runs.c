@@ -75,6 +75,11 @@ static enum status insert_run(struct apply *a, const struct job_spec *spec, stru
     return relink_run(a, &place.next, &run->execution);
 }
 
+enum status due_run_insert(struct apply *a, const struct job_spec *plan, struct job_marks *marks, struct open_run *run)
+{
+    return insert_run(a, plan, marks, run, true, NULL);
+}
+
 /* --- due times that an old decider has left --- */
 
 static bool was_not_run(const struct host_run *run)
@@ -250,10 +255,10 @@ enum status due_run_create(struct apply *a, uint64_t job, const struct due_repor
                             (marks.flags & MARKS_AWAITS_HANDOVER) == 0; /* it may have other hosts to assign */
     if (is_leaders || item->due_ms <= backlog.expired_ms || marks.active >= JOB_CONCURRENT_MAX)
         return STATUS_OK;
-    const bool is_alone = !spec.rules.on_all_hosts || is_boot(&spec, item->due_ms) || is_stale;
+    const bool is_alone = !spec.rules.on_all_hosts || is_boot(&spec, item->due_ms) || is_stale || item->is_early;
     make_plan(&spec, &host);
     begin_runs_of_job(a);
-    status = insert_run(a, &spec, &marks, &run, true, NULL);
+    status = due_run_insert(a, &spec, &marks, &run);
     if (!status)
         status = save_marks(a, job, &marks);
     const bool is_live = is_undecided && spec.rules.is_autonomous && llabs(a->wall_ms - item->due_ms) <= LATE_MS;

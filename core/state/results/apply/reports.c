@@ -10,6 +10,7 @@ struct reporting {
     char node[NODE_TEXT_SIZE];
     uint64_t jobs[DUE_REPORTS_MAX]; /* whose backlog may be over */
     uint32_t job_count;
+    int64_t redated; /* see redate */
     /* Of the current item: */
     struct due_report item;
     uint64_t job;         /* 0: it is deleted, or the host has no copy; then only a round that waits takes it */
@@ -287,12 +288,39 @@ static enum status report_result(struct reporting *p)
     return was_behind ? backlog_set_behind(a, p->job, item->host, false) : STATUS_OK;
 }
 
+/* The clock of the host is ahead, and the due time may still get a result of its own. So this result gets a run at the
+ * time of its arrival, with milliseconds that no schedule has. False: nothing of the item is left. */
+static bool redate(struct reporting *p)
+{
+    struct due_report *item = &p->item;
+    const int64_t wall_ms = p->a->wall_ms;
+    if (item->kind == DUE_RANGE && item->due_ms <= wall_ms) {
+        const int64_t step_ms = (item->last_ms - item->due_ms) / item->count + 1;
+        item->count = (wall_ms - item->due_ms) / step_ms + 1;
+        item->failed = item->failed < item->count ? item->failed : item->count;
+        item->skipped = item->skipped < item->count - item->failed ? item->skipped : item->count - item->failed;
+        item->last_ms = wall_ms;
+        return true;
+    }
+    if (item->kind != DUE_ENDED)
+        return false;
+    do
+        item->due_ms = item->last_ms = wall_ms - DUE_REPORTS_MAX + p->redated++;
+    while (item->due_ms % 1000 == 0);
+    item->after_ms = 0;
+    item->report.started_ms = item->due_ms;
+    item->is_early = true;
+    item->has_output = false; /* the node has it under the id of the due time */
+    return true;
+}
+
 static enum status report_one(struct reporting *p)
 {
     const struct due_report *item = &p->item;
     const bool is_result = item->kind == DUE_ENDED || item->kind == DUE_RANGE;
     p->is_new = p->is_taken = p->is_live = p->is_late = false;
-    if (item->last_ms > p->a->wall_ms + REPORT_AHEAD_MAX_MS)
+    if (has_rule(p->a, RULE_WRONG_CLOCKS) ? item->last_ms > p->a->wall_ms + HOST_SKEW_MAX_MS && !redate(p)
+                                          : item->last_ms > p->a->wall_ms + REPORT_AHEAD_MAX_MS)
         return STATUS_OK;
     describe_item(p);
     enum status status = find_job(p);
@@ -317,6 +345,7 @@ enum status apply_due_report(struct apply *a)
         take_due_report(&a->body, &p.item);
         if (a->body.failed)
             break;
+        p.item.is_early = false;
         status = report_one(&p);
         if (!p.is_new && !p.is_taken)
             apply_void_item(a, STATUS_STALE);

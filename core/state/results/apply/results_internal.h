@@ -31,6 +31,9 @@ must_use enum status write_reported_run(struct rollout *r, const struct host_run
 
 /* Creates the round that a report is about, if it may have one. Changes nothing if the run exists. */
 must_use enum status due_run_create(struct apply *a, uint64_t job, const struct due_report *item);
+/* Begins a run that a host has already, at its place among the runs of the job. The caller saves the marks. */
+must_use enum status due_run_insert(struct apply *a, const struct job_spec *plan, struct job_marks *marks,
+                                    struct open_run *run);
 /* The first round of the job with a due time from `from_ms` on. NOT_FOUND. */
 must_use enum status due_run_next(struct apply *a, uint64_t job, int64_t from_ms, struct id *ret);
 /* Whether the run is for one other host, which has left the due time to this one. */

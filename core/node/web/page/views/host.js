@@ -31,6 +31,7 @@ const facts = (host, now) =>
     ["Executors", host.executors.join(", ")],
     ["System", [host.system, host.architecture].filter(Boolean).join(", ")],
     ["Agent", host.version],
+    ["Clock skew", host.clock_skew_ms ? `${Math.abs(host.clock_skew_ms) / 1000} s ${host.clock_skew_ms > 0 ? "ahead" : "behind"}` : "under 2 s"],
     ["Connected to", host.node_id],
     ["Joined", `${when(Date.parse(host.joined_at), now)}, ${host.token ? `with the token ${host.token}` : "locally"}`],
     ["Ephemeral", host.ephemeral && "removed an hour after it is lost"],

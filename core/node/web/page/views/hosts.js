@@ -50,7 +50,8 @@ const toRow = (now) => (host) => ({
   key: host.name,
   cells: [
     h("a", {href: `#/hosts/${host.name}`}, host.name),
-    h(Fragment, null, h(Mark, {of: hostMark(host)}), host.status, host.status === "lost" && ` since ${when(Date.parse(host.since), now)}`),
+    h(Fragment, null, h(Mark, {of: hostMark(host)}), host.status, host.status === "lost" && ` since ${when(Date.parse(host.since), now)}`,
+      Math.abs(host.clock_skew_ms) > 5000 && `, clock skew ${host.clock_skew_ms / 1000} s`),
     pairs(host.tags),
     host.system || "",
     host.version || "",
