@@ -9,6 +9,7 @@ const char agent_usage[] =
     "  join TOKEN    join a cluster; TOKEN is from `chronosctl host token create`, a file with it, or - for stdin\n"
     "    --name NAME             the name in the cluster; default: the host name up to the first dot\n"
     "    --allow-user USER       jobs may run as this user, too; repeatable\n"
+    "    --allow-crontab-users   jobs may run as each user who has a crontab, except root\n"
     "    --allow-executor NAME   jobs may use this executor besides shell; repeatable\n"
     "    --allow-adopt           the cluster may take over the crontab lines of the allowed users\n"
     "    --proxy URL             an HTTP proxy that allows CONNECT; default: $https_proxy\n"
@@ -18,12 +19,14 @@ const char agent_usage[] =
     "  run           run the agent in the foreground\n"
     "  status        say whether the host is connected, and list the newest runs\n"
     "    --json                  the same for programs\n"
+    "  reload        read agent.yaml and the crontabs again; fails if agent.yaml has a mistake\n"
     "  pause         start no new runs\n"
     "  resume        end the pause\n"
     "  release --all give all adopted crontab lines back to cron; needs no cluster\n\n"
     "With --data-dir, all files are in DIR, and the agent works as any user. See chronos-agent(8).\n";
 
-static const char *const commands[] = {"help", "version", "join", "run", "status", "pause", "resume", "release", NULL};
+static const char *const commands[] = {"help",  "version", "join",    "run",    "status",
+                                       "pause", "resume",  "release", "reload", NULL};
 
 /* Flags up to FLAG_SOCKET have a value. */
 enum flag {
@@ -37,11 +40,12 @@ enum flag {
     FLAG_NO_START,
     FLAG_ADOPT,
     FLAG_ALL,
-    FLAG_JSON
+    FLAG_JSON,
+    FLAG_CRONTAB_USERS
 };
-static const char *const flags[] = {"--data-dir",    "--name",   "--allow-user", "--allow-executor",
-                                    "--proxy",       "--socket", "--local",      "--no-start",
-                                    "--allow-adopt", "--all",    "--json",       NULL};
+static const char *const flags[] = {
+    "--data-dir",    "--name", "--allow-user", "--allow-executor",      "--proxy", "--socket", "--local", "--no-start",
+    "--allow-adopt", "--all",  "--json",       "--allow-crontab-users", NULL};
 
 enum { WORD_SHOWN_SIZE = 24 }; /* too short for the secret of a token */
 
@@ -94,6 +98,8 @@ static enum status take_flag(enum flag flag, char *value, struct agent_arguments
                    : err->code;
     if (flag <= FLAG_SOCKET)
         *(flag == FLAG_DATA_DIR ? &ret->data_dir : flag == FLAG_NAME ? &ret->name : &ret->socket) = value;
+    else if (flag == FLAG_CRONTAB_USERS)
+        ret->allow_crontab_users = true;
     else if (flag == FLAG_ADOPT || flag == FLAG_ALL)
         *(flag == FLAG_ALL ? &ret->is_all : &ret->allow_adopt) = true;
     else
@@ -149,13 +155,13 @@ enum status agent_arguments_parse(int argc, char **argv, struct agent_arguments 
     *ret = (struct agent_arguments){0};
     if (argc < 2)
         return error_set(err, STATUS_INVALID,
-                         "give a command: join, run, status, pause, resume or release; see --help");
+                         "give a command: join, run, status, reload, pause, resume or release; see --help");
     for (int i = 1; i < argc; i++)
         if (strcmp(argv[i], "--help") == 0 || strcmp(argv[i], "-h") == 0)
             return STATUS_OK;
     if (argv[1][0] == '-' && strcmp(argv[1], "--version") != 0)
         return error_set(err, STATUS_INVALID,
-                         "write the command before its flags: join, run, status, pause, resume or release");
+                         "write the command before its flags: join, run, status, reload, pause, resume or release");
     int command = find_word("command", argv[1] + strspn(argv[1], "-"), commands, err);
     if (command < 0)
         return err->code;

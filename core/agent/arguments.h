@@ -13,7 +13,8 @@ enum agent_command {
     AGENT_STATUS,
     AGENT_PAUSE,
     AGENT_RESUME,
-    AGENT_RELEASE
+    AGENT_RELEASE,
+    AGENT_RELOAD
 };
 
 struct agent_arguments {
@@ -21,7 +22,7 @@ struct agent_arguments {
     const char *data_dir, *name, *socket;                        /* borrowed; NULL: not given */
     char token[PROTOCOL_TOKEN_TEXT_SIZE], proxy[PROXY_URL_SIZE]; /* "": not given */
     struct allowed users, executors;
-    bool is_local, is_json, no_start, allow_adopt, is_all;
+    bool is_local, is_json, no_start, allow_adopt, allow_crontab_users, is_all;
 };
 
 extern const char agent_usage[];

@@ -64,7 +64,7 @@ enum status assigned_launch(struct keeper *keeper, struct supervisor_slot slot, 
     const struct settings *settings = &keeper->settings;
     struct supervisor_executor executors[ALLOWED_MAX];
     const char *users[ALLOWED_MAX];
-    if (keeper->settings.users.count == 0)
+    if (settings->users.count == 0 && !settings->allows_crontab_users)
         return error_set(err, STATUS_FORBIDDEN, "%s allows no user", keeper->paths->settings);
     cJSON *options = cJSON_Parse(settings->options), *plugins = cJSON_Parse(settings->plugins);
     for (uint32_t i = 0; i < settings->executors.count; i++)
@@ -77,9 +77,10 @@ enum status assigned_launch(struct keeper *keeper, struct supervisor_slot slot, 
         .plugin_directory = keeper->paths->plugins,
         .executors = executors,
         .executor_count = settings->executors.count,
-        .default_user = settings->users.names[0],
+        .default_user = settings->users.count > 0 ? settings->users.names[0] : "",
         .users = users,
         .user_count = settings->users.count,
+        .crontabs_root = settings->allows_crontab_users ? settings->cron_root : NULL,
         .uses_pam = keeper->paths->is_default,
         .cgroup = getenv("CHRONOS_RUNS_CGROUP"),
         .umask = keeper->umask,

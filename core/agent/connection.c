@@ -37,10 +37,12 @@ void connection_init(struct connection *connection)
     redial_init(&connection->redial, seed);
 }
 
-static void list_names(const struct allowed *allowed, char out[PROTOCOL_LIST_SIZE])
+static void list_names(const struct allowed *allowed, bool has_more, char out[PROTOCOL_LIST_SIZE])
 {
     for (uint32_t i = 0; i < allowed->count; i++)
-        (void)protocol_list_add(out, PROTOCOL_LIST_SIZE, allowed->names[i]);
+        has_more |= !protocol_list_add(out, PROTOCOL_LIST_SIZE - sizeof PROTOCOL_MORE_NAMES, allowed->names[i]);
+    if (has_more)
+        (void)protocol_list_add(out, PROTOCOL_LIST_SIZE, PROTOCOL_MORE_NAMES);
 }
 
 void facts_collect(const struct settings *settings, bool is_paused, struct protocol_facts *ret)
@@ -53,8 +55,8 @@ void facts_collect(const struct settings *settings, bool is_paused, struct proto
     TEXT_COPY(ret->system, utf8_valid(system, strlen(system), NULL) ? system : "Linux");
     if (uname(&names) == 0)
         TEXT_COPY(ret->architecture, names.machine);
-    list_names(&settings->executors, ret->executors);
-    list_names(&settings->users, ret->users);
+    list_names(&settings->executors, false, ret->executors);
+    list_names(&settings->users, settings->allows_crontab_users, ret->users);
 }
 
 /* --- the end of a link --- */

@@ -12,7 +12,7 @@
 #include "agent/sockets.h"
 #include "lib/base/system_clock.h"
 
-enum { REQUEST_MS = 5000, ANSWER_MS = 20 * 1000, ANSWER_MAX = 64 << 10, BACKLOG = 16, RUNS_SHOWN = 10 };
+enum { REQUEST_MS = 5000, ANSWER_MS = 20 * 1000, ANSWER_MAX = 192 << 10, BACKLOG = 16, RUNS_SHOWN = 10 };
 
 /* The path goes through a descriptor of the folder, because the path of a socket has at most 107 bytes. Returns that
  * descriptor, or -1. */
@@ -133,6 +133,7 @@ static void answer(const struct keeper *keeper, const char *error)
     json_member_int(&w, "running", keeper_running(keeper));
     write_names("users", &keeper->settings.users, &w);
     write_names("executors", &keeper->settings.executors, &w);
+    json_member_bool(&w, "allow_crontab_users", keeper->settings.allows_crontab_users);
     if (keeper->reload_error[0] != '\0')
         json_member_string(&w, "reload_error", keeper->reload_error);
     if (error != NULL)

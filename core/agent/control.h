@@ -1,4 +1,4 @@
-/* The socket in the data directory through which `status`, `pause`, `resume` and `join` reach the keeper. A request is
+/* The socket in the data directory through which the commands reach the keeper. A request is
  * one byte; each answer is the document of `status --json`. Only the keeper's user can connect. */
 #ifndef CHRONOS_AGENT_CONTROL_H
 #define CHRONOS_AGENT_CONTROL_H

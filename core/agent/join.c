@@ -68,6 +68,7 @@ static enum status take_arguments(struct join *join, struct error *err)
         if (allow_executor(join, arguments->executors.names[i], err) != STATUS_OK)
             return error_wrap(err, "--allow-executor");
     join->settings.allows_adopt |= arguments->allow_adopt;
+    join->settings.allows_crontab_users |= arguments->allow_crontab_users;
     if (arguments->proxy[0] != '\0')
         TEXT_COPY(join->settings.proxy, arguments->proxy);
     if (arguments->socket != NULL &&

@@ -22,13 +22,24 @@ uint32_t keeper_running(const struct keeper *keeper)
     return assigned_running(&keeper->assigned) + copies_running(keeper->autonomy.copies);
 }
 
+static enum status load_settings(struct keeper *keeper, struct error *err)
+{
+    const enum status status =
+        settings_load_and_keep(keeper->paths->settings, keeper->paths->good_settings, &keeper->settings, err);
+    differences_clear(&keeper->differences, DIFFERENCE_SETTINGS);
+    if (status != STATUS_OK)
+        differences_put(&keeper->differences, DIFFERENCE_SETTINGS, NULL, "agent.yaml", "systemctl reload chronos-agent",
+                        "the agent keeps its last good settings until you correct %s", err->message);
+    return status;
+}
+
 void keeper_reload(struct keeper *keeper)
 {
     struct error err;
     char name[PROTOCOL_NAME_SIZE];
     TEXT_COPY(name, keeper->identity.name);
     keeper->reload_error[0] = '\0';
-    if (settings_load(keeper->paths->settings, &keeper->settings, &err) != STATUS_OK ||
+    if (load_settings(keeper, &err) != STATUS_OK ||
         identity_load(keeper->paths->identity, &keeper->identity, &err) != STATUS_OK) {
         TEXT_COPY(keeper->reload_error, err.message);
         LOG_ERROR("cannot reload; the previous settings stay in use", LOG_ERROR_FIELD(&err));
@@ -39,6 +50,7 @@ void keeper_reload(struct keeper *keeper)
     log_set_lowest(keeper->settings.log_level);
     LOG_INFO("reloaded", LOG_STRING("file", keeper->paths->settings));
     inventory_refresh(&keeper->inventory);
+    adoptions_refresh(keeper->adoptions);
     connection_refresh(keeper);
 }
 
@@ -84,6 +96,7 @@ static int64_t work(struct keeper *keeper)
     next_ms = earlier(next_ms, assigned_work(keeper));
     next_ms = earlier(next_ms, autonomy_work(keeper));
     next_ms = earlier(next_ms, inventory_work(keeper));
+    next_ms = earlier(next_ms, cron_problems_work(keeper));
     connection_report(keeper);
     if (keeper->connection.stage == CONNECTION_WAITING)
         next_ms = earlier(next_ms, keeper->connection.deadline_ms);
@@ -125,13 +138,23 @@ static void loop(struct keeper *keeper)
     } while (wait_and_handle(keeper, earlier(work(keeper), feed_ms)));
 }
 
+static const struct job_copy *find_job(void *arg, const struct id *job)
+{
+    const struct copies *copies = ((const struct keeper *)arg)->autonomy.copies;
+    const struct kept_copy *kept = copies != NULL ? copies_find(copies, job) : NULL;
+    return kept != NULL ? kept->job : NULL;
+}
+
 static enum status open_adoptions(struct keeper *keeper, struct error *err)
 {
     struct adoptions_config config = {.data_dir = keeper->paths->data,
                                       .root = keeper->settings.cron_root,
                                       .settings = &keeper->settings,
                                       .inventory = &keeper->inventory,
-                                      .clock = &clock_system};
+                                      .clock = &clock_system,
+                                      .is_paused = &keeper->journal.is_paused,
+                                      .find_job = find_job,
+                                      .arg = keeper};
     inventory_key(keeper, config.key);
     return adoptions_open(&config, &keeper->adoptions, err);
 }
@@ -150,11 +173,23 @@ static enum status open_files(struct keeper *keeper, struct error *err)
     return control_open(&keeper->control, keeper->paths, err);
 }
 
+/* No adopted line runs while the agent is down, so a mistake must not stop it. */
+static enum status open_settings(struct keeper *keeper, struct error *err)
+{
+    if (load_settings(keeper, err) == STATUS_OK)
+        return STATUS_OK;
+    if (!settings_load_last_good(keeper->paths->good_settings, &keeper->settings))
+        return err->code;
+    TEXT_COPY(keeper->reload_error, err->message);
+    LOG_ERROR("cannot read the settings; the last good ones stay in use", LOG_ERROR_FIELD(err));
+    return STATUS_OK;
+}
+
 static int run(struct keeper *keeper)
 {
     struct error err;
     if (identity_load(keeper->paths->identity, &keeper->identity, &err) != STATUS_OK ||
-        settings_load(keeper->paths->settings, &keeper->settings, &err) != STATUS_OK)
+        open_settings(keeper, &err) != STATUS_OK)
         return complain(AGENT_EXIT_CONFIG, "%s", err.message);
     log_setup(keeper->settings.log_level, LOG_FORMAT_TEXT, STDERR_FILENO);
     if (open_files(keeper, &err) != STATUS_OK)

@@ -14,6 +14,7 @@
 #include "agent/control.h"
 #include "agent/cron/adoptions.h"
 #include "agent/cron/inventory.h"
+#include "agent/cron/problems.h"
 #include "agent/assigned.h"
 #include "agent/journal.h"
 #include "agent/machine.h"
@@ -24,13 +25,14 @@ struct keeper {
     const struct paths *paths;
     struct settings settings;
     struct identity identity;
-    char reload_error[ERROR_MESSAGE_SIZE]; /* of the last keeper_reload; "": none */
+    char reload_error[ERROR_MESSAGE_SIZE]; /* of the start, or the last keeper_reload; "": none */
     uint8_t boot_id[BOOT_ID_SIZE];
     uint32_t umask; /* at the start, for jobs */
     int lock, signals;
     struct journal journal;
     struct inventory inventory;
     struct adoptions *adoptions;
+    struct cron_problems cron_problems;
     struct connection connection;
     struct assigned_list assigned;
     struct autonomy autonomy;

@@ -30,6 +30,8 @@ static int run_command(const struct agent_arguments *arguments)
         return keeper_main(&paths);
     if (arguments->command == AGENT_STATUS)
         return status_main(&paths, arguments->is_json);
+    if (arguments->command == AGENT_RELOAD)
+        return reload_main(&paths);
     if (arguments->command == AGENT_RELEASE)
         return release_main(&paths);
     return pause_main(&paths, arguments->command == AGENT_PAUSE);

@@ -69,7 +69,8 @@ enum status paths_init(const char *data_dir, struct paths *ret, struct error *er
     if (!find_installation(ret) || !join(ret->data, here, data_dir + (data_dir[0] == '/')) ||
         (!ret->is_default && !join(ret->settings, ret->data, "agent.yaml")) ||
         !join(ret->identity, ret->data, "identity") || !join(ret->journal, ret->data, "journal") ||
-        !join(ret->runs, ret->data, "runs") || !join(ret->lock, ret->data, "lock"))
+        !join(ret->runs, ret->data, "runs") || !join(ret->lock, ret->data, "lock") ||
+        !join(ret->good_settings, ret->data, "settings.good"))
         return error_set(err, STATUS_TOO_LARGE, "a path is longer than %d bytes", AGENT_PATH_SIZE - 1);
     return check_owner(ret, err);
 }

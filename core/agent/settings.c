@@ -8,6 +8,8 @@
 #include "agent/user.h"
 #include "lib/base/file.h"
 #include "lib/base/nearest.h"
+#include "lib/base/scalar.h"
+#include "lib/crontab/system.h"
 #include "lib/yaml/read.h"
 
 #define NAME_CHARACTERS "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789_.-@$"
@@ -58,6 +60,12 @@ void settings_init(struct settings *settings)
     };
     if (geteuid() != 0)
         user_name_read(settings->users.names[0], ALLOWED_NAME_SIZE);
+}
+
+bool settings_allow_user(const struct settings *settings, const char *name)
+{
+    return allowed_has(&settings->users, name) || (settings->allows_crontab_users && strcmp(name, "root") != 0 &&
+                                                   cron_user_has_crontab(settings->cron_root, name));
 }
 
 /* --- reading --- */
@@ -121,8 +129,9 @@ static enum status read_no_proxy(const struct tree *value, struct settings *sett
 static enum status read_max_runs(const struct tree *value, struct settings *settings, struct error *err)
 {
     char *end;
-    long number = strtol(text_of(value), &end, 10);
-    if (*end != '\0' || number < 1 || number > AGENT_RUNS_MAX)
+    double number = (double)strtol(text_of(value), &end, 10);
+    if ((*end != '\0' && !scalar_read_number(text_of(value), &number)) || number < 1 || number > AGENT_RUNS_MAX ||
+        number != (uint32_t)number)
         return error_set(err, STATUS_INVALID, "use a number from 1 to %d", AGENT_RUNS_MAX);
     settings->max_runs = (uint32_t)number;
     return STATUS_OK;
@@ -137,11 +146,7 @@ static enum status read_log_level(const struct tree *value, struct settings *set
 
 static enum status read_switch(const struct tree *value, bool *ret, struct error *err)
 {
-    bool is_on = strcmp(text_of(value), "true") == 0;
-    if (!is_on && strcmp(text_of(value), "false") != 0)
-        return error_set(err, STATUS_INVALID, "use true or false");
-    *ret = is_on;
-    return STATUS_OK;
+    return scalar_read_bool(text_of(value), ret) ? STATUS_OK : error_set(err, STATUS_INVALID, "use true or false");
 }
 
 static enum status read_inventory(const struct tree *value, struct settings *settings, struct error *err)
@@ -152,6 +157,11 @@ static enum status read_inventory(const struct tree *value, struct settings *set
 static enum status read_allow_adopt(const struct tree *value, struct settings *settings, struct error *err)
 {
     return read_switch(value, &settings->allows_adopt, err);
+}
+
+static enum status read_allow_crontab_users(const struct tree *value, struct settings *settings, struct error *err)
+{
+    return read_switch(value, &settings->allows_crontab_users, err);
 }
 
 static enum status read_cron_root(const struct tree *value, struct settings *settings, struct error *err)
@@ -184,12 +194,19 @@ static const struct key {
     const char *name;
     enum status (*read)(const struct tree *value, struct settings *settings, struct error *err);
 } keys[] = {
-    {"users", read_users},         {"executors", read_executors},
-    {"proxy", read_proxy},         {"no_proxy", read_no_proxy},
-    {"max_runs", read_max_runs},   {"log_level", read_log_level},
-    {"options", read_options},     {"plugins", read_plugins},
-    {"inventory", read_inventory}, {"allow_adopt", read_allow_adopt},
-    {"cron_root", read_cron_root}, {"cron_running", read_cron_running},
+    {"users", read_users},
+    {"executors", read_executors},
+    {"proxy", read_proxy},
+    {"no_proxy", read_no_proxy},
+    {"max_runs", read_max_runs},
+    {"log_level", read_log_level},
+    {"options", read_options},
+    {"plugins", read_plugins},
+    {"inventory", read_inventory},
+    {"allow_adopt", read_allow_adopt},
+    {"cron_root", read_cron_root},
+    {"cron_running", read_cron_running},
+    {"allow_crontab_users", read_allow_crontab_users},
 };
 
 static enum status read_member(const struct tree *member, struct settings *settings, struct error *err)
@@ -206,7 +223,7 @@ static enum status read_member(const struct tree *member, struct settings *setti
         return error_set(err, STATUS_INVALID, "unknown key; did you mean \"%s\"?", near);
     return error_set(err, STATUS_INVALID,
                      "unknown key; use users, executors, options, plugins, proxy, no_proxy, max_runs, "
-                     "inventory, allow_adopt, cron_root, cron_running or log_level");
+                     "inventory, allow_adopt, allow_crontab_users, cron_root, cron_running or log_level");
 }
 
 struct reading {
@@ -269,15 +286,43 @@ static enum status load(const char *path, struct buffer *text, struct settings *
     return settings_parse(path, buffer_bytes(text), ret, err);
 }
 
-enum status settings_load(const char *path, struct settings *ret, struct error *err)
+/* An older copy could allow more than the owner does, so it goes if the disk is full. */
+static void keep_text(const char *path, const struct buffer *text)
+{
+    struct buffer kept;
+    struct error err;
+    buffer_init(&kept, SETTINGS_SIZE_MAX);
+    const bool is_same = file_read(path, &kept, &err) == STATUS_OK && kept.size == text->size &&
+                         (kept.size == 0 || memcmp(kept.data, text->data, kept.size) == 0);
+    buffer_deinit(&kept);
+    if (is_same || file_write_atomic(path, text->size > 0 ? text->data : "", text->size, 0600, &err) == STATUS_OK)
+        return;
+    (void)unlink(path);
+    LOG_WARN("cannot keep a copy of the settings; a mistake in them stops the next start", LOG_ERROR_FIELD(&err));
+}
+
+enum status settings_load_and_keep(const char *path, const char *last_good, struct settings *ret, struct error *err)
 {
     struct buffer text;
     struct settings settings;
     enum status status = load(path, &text, &settings, err);
-    buffer_deinit(&text);
     if (status == STATUS_OK)
         *ret = settings;
+    if (status == STATUS_OK && last_good != NULL)
+        keep_text(last_good, &text);
+    buffer_deinit(&text);
     return status;
+}
+
+enum status settings_load(const char *path, struct settings *ret, struct error *err)
+{
+    return settings_load_and_keep(path, NULL, ret, err);
+}
+
+bool settings_load_last_good(const char *last_good, struct settings *ret)
+{
+    struct error ignored; /* the caller has the mistake of agent.yaml */
+    return access(last_good, F_OK) == 0 && settings_load(last_good, ret, &ignored) == STATUS_OK;
 }
 
 /* --- writing --- */
@@ -347,6 +392,8 @@ static bool edit(struct buffer *text, const struct settings *stored, const struc
         {strcmp(stored->proxy, wanted->proxy) != 0, "proxy", NULL, wanted->proxy},
         {strcmp(stored->no_proxy, wanted->no_proxy) != 0, "no_proxy", NULL, wanted->no_proxy},
         {stored->allows_adopt != wanted->allows_adopt, "allow_adopt", NULL, wanted->allows_adopt ? "true" : "false"},
+        {stored->allows_crontab_users != wanted->allows_crontab_users, "allow_crontab_users", NULL,
+         wanted->allows_crontab_users ? "true" : "false"},
     };
     bool is_changed = false;
     if (is_new)

@@ -7,10 +7,10 @@
 #include "lib/base/logging.h"
 
 enum {
-    ALLOWED_MAX = 32, /* users, and executors */
+    ALLOWED_MAX = 1000, /* users, and executors */
     ALLOWED_NAME_SIZE = 65,
     CRON_ROOT_SIZE = 512,
-    SETTINGS_SIZE_MAX = 64 << 10,
+    SETTINGS_SIZE_MAX = 256 << 10,
     AGENT_RUNS_DEFAULT = 256,
     AGENT_RUNS_MAX = 512,
 };
@@ -32,8 +32,9 @@ struct settings {
     bool is_cron_stopped;                                                  /* `cron_running: false` */
     uint32_t max_runs;
     enum log_level log_level;
-    bool has_inventory; /* `inventory` */
-    bool allows_adopt;  /* `allow_adopt` */
+    bool has_inventory;        /* `inventory` */
+    bool allows_adopt;         /* `allow_adopt` */
+    bool allows_crontab_users; /* `allow_crontab_users` */
 };
 
 void settings_init(struct settings *settings); /* the defaults for the effective user */
@@ -41,6 +42,14 @@ void settings_init(struct settings *settings); /* the defaults for the effective
 must_use enum status settings_parse(const char *path, struct bytes text, struct settings *settings, struct error *err);
 /* The defaults and the file, which may be missing. As root, refuses a file that others can write. */
 must_use enum status settings_load(const char *path, struct settings *ret, struct error *err);
+/* As settings_load; it also copies a valid file to `last_good`. */
+must_use enum status settings_load_and_keep(const char *path, const char *last_good, struct settings *ret,
+                                            struct error *err);
+/* False: there is no valid copy. */
+bool settings_load_last_good(const char *last_good, struct settings *ret);
+/* Whether `users` has the name, or `allow_crontab_users` covers it. Asks no user database, so the caller must still
+ * refuse a user of the second sort who has root's number. */
+bool settings_allow_user(const struct settings *settings, const char *name);
 /* Makes the file say what `wanted` says of users, executors, proxy and adoption. Keeps its other lines. */
 must_use enum status settings_store(const char *path, const struct settings *wanted, bool *ret_changed,
                                     struct error *err);

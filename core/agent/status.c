@@ -107,10 +107,12 @@ static void print_answer(const cJSON *answer)
     if (json_has_true(answer, "paused"))
         (void)puts("The host is paused, so no run starts. `chronos agent resume` ends that.");
     if (json_get(answer, "reload_error") != NULL)
-        (void)printf("The last reload failed, so the previous settings apply.\n  %s\n",
+        (void)printf("The last reload failed, so the previous settings apply, also after a restart.\n  %s\n",
                      json_get_text(answer, "reload_error"));
     print_names("Users", json_get(answer, "users"));
     print_names("Executors", json_get(answer, "executors"));
+    if (json_has_true(answer, "allow_crontab_users"))
+        (void)puts("Jobs may also run as each user who has a crontab, except root.");
     if (json_get(answer, "autonomous") != NULL)
         print_copies(json_get(answer, "autonomous"));
     else if (cJSON_GetArraySize(runs) == 0)
@@ -136,7 +138,8 @@ static int find_why_stopped(const struct paths *paths, struct error *err)
     struct identity identity;
     struct settings settings;
     if (identity_load(paths->identity, &identity, err) != STATUS_OK ||
-        settings_load(paths->settings, &settings, err) != STATUS_OK)
+        (settings_load(paths->settings, &settings, err) != STATUS_OK &&
+         !settings_load_last_good(paths->good_settings, &settings)))
         return AGENT_EXIT_CONFIG;
     (void)error_set(err, STATUS_NOT_FOUND, "the agent of %s is not running; start it with `%s%s`", identity.name,
                     paths->is_default ? "systemctl start chronos-agent" : "chronos agent run --data-dir ",
@@ -174,6 +177,22 @@ int status_main(const struct paths *paths, bool as_json)
     int code = strcmp(state, "connected") == 0 ? AGENT_EXIT_OK
                : strcmp(state, "refused") == 0 ? AGENT_EXIT_REFUSED
                                                : AGENT_EXIT_UNREACHABLE;
+    cJSON_Delete(answer);
+    return code;
+}
+
+int reload_main(const struct paths *paths)
+{
+    struct error err;
+    cJSON *answer;
+    const enum status status = control_ask(paths, CONTROL_RELOAD, &answer, &err);
+    if (status == STATUS_NOT_FOUND)
+        return print_stopped(paths, false);
+    if (status != STATUS_OK)
+        return complain(AGENT_EXIT_FAILED, "%s", err.message);
+    const char *mistake = json_get_string(answer, "reload_error");
+    const int code =
+        mistake != NULL ? complain(AGENT_EXIT_CONFIG, "%s; the previous settings stay in use", mistake) : AGENT_EXIT_OK;
     cJSON_Delete(answer);
     return code;
 }

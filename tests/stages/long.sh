@@ -37,12 +37,14 @@ part_faults() { # partitions, crashes and disasters of real nodes and agents
     done
 }
 
-part_adoption() { # twenty hosts under Debian's cron and under cronie
+part_adoption() { # twenty hosts under Debian's cron and under cronie; each change of an adopted crontab
     for cron in debian cronie; do
         begin $cron check "adoption on twenty hosts, $cron" full CHRONOS_TEST_CRON=$cron python3 -B tests/integration/test_adoption.py
     done
     end debian
     end cronie
+    check "Ansible" sh packaging/install-dependencies.sh ansible-test &&
+        check "changes of adopted crontabs" python3 -B tests/integration/adoption_changes.py
 }
 
 part_reboots() { # a rolling reboot of four guests under systemd

@@ -135,6 +135,8 @@ static void order_adoption(struct keeper *keeper, struct kept_copy *kept)
 
 static void take_stage(struct copies *copies, struct kept_copy *kept, const struct adoption_state *line)
 {
+    copy_set_left(kept, line->stage == ADOPTION_LOST);
+    copy_set_zone(copies, kept, line->zone, line->zone_ms);
     if (line->stage == ADOPTION_PENDING || line->stage == ADOPTION_FAILED || line->stage == ADOPTION_LOST) {
         copy_set_stage(copies, kept, line->stage == ADOPTION_PENDING ? KEPT_TO_ADOPT : KEPT_FAILED, line->text);
         return;

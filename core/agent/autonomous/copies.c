@@ -265,6 +265,24 @@ void copy_start_after(struct copies *copies, struct kept_copy *kept, int64_t aft
     copy_set_stage(copies, kept, KEPT_ACTIVE, "");
 }
 
+void copy_set_left(struct kept_copy *kept, bool has_left)
+{
+    ((struct copy *)kept)->is_told &= kept->has_left == has_left;
+    kept->has_left = has_left;
+}
+
+void copy_set_zone(struct copies *copies, struct kept_copy *kept, const char *zone, int64_t since_ms)
+{
+    struct copy *copy = (struct copy *)kept;
+    if (strcmp(kept->zone, zone) == 0)
+        return;
+    TEXT_COPY(kept->zone, zone);
+    if (copy->next_ms > since_ms) /* otherwise the agent was stopped, and has times to decide */
+        copy->mark_ms = time_max(copy->mark_ms, since_ms);
+    timetable_compile(copies, copy);
+    copy_changed(copies, copy);
+}
+
 void copy_order(struct copies *copies, struct kept_copy *kept, enum kept_order order)
 {
     if (kept->stage == KEPT_DROPPED)

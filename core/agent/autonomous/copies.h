@@ -70,7 +70,10 @@ struct kept_copy {
     enum kept_stage stage;
     enum kept_order order;         /* an adopted copy with an order continues until copy_drop */
     char text[PROTOCOL_TEXT_SIZE]; /* about the stage, for people */
-    const struct job_copy *job;    /* NULL: DROPPED, or its file is damaged */
+    /* Of an adopted copy; not stored: */
+    bool has_left;              /* FAILED: its line is deleted, which is no failure */
+    char zone[ZONE_TEXT_SIZE];  /* replaces that of the job; "": none */
+    const struct job_copy *job; /* NULL: DROPPED, or its file is damaged */
 };
 
 struct copies;
@@ -107,6 +110,9 @@ uint64_t copies_generation(const struct copies *copies); /* grows when a copy ar
 /* Makes an adopted copy ACTIVE. The due times after `after_ms` that it has not decided are its own. */
 void copy_start_after(struct copies *copies, struct kept_copy *kept, int64_t after_ms);
 void copy_set_stage(struct copies *copies, struct kept_copy *kept, enum kept_stage stage, const char *text);
+void copy_set_left(struct kept_copy *kept, bool has_left);
+/* The due times after `since_ms` follow that zone. */
+void copy_set_zone(struct copies *copies, struct kept_copy *kept, const char *zone, int64_t since_ms);
 void copy_order(struct copies *copies, struct kept_copy *kept, enum kept_order order); /* as DROP does */
 /* Running commands continue; unless the job allows overlaps, the agent confirms the drop when they have ended. The
  * newest due times that have not started are left to the next decider. */

@@ -88,7 +88,7 @@ enum protocol_copy_stage reports_stage(const struct copy *copy, const char **ret
     if (is_dropped ? copy->awaits_runs : copy->kept.order != KEPT_STAY)
         return PROTOCOL_COPY_DROPPING;
     if (copy->refused_stamp == 0 && (is_dropped || copy->timetable.schedule != NULL))
-        return stages[copy->kept.stage];
+        return copy->kept.has_left && !is_dropped ? PROTOCOL_COPY_STOOD_DOWN : stages[copy->kept.stage];
     *ret_text = copy->problem;
     return PROTOCOL_COPY_FAILED;
 }
@@ -110,6 +110,8 @@ static void tell_copy(const struct copies *copies, struct copy *copy)
                                     .has_results = copy->kept.stage == KEPT_DROPPED && has_results(copy),
                                     .is_adopted = copy->kept.is_adopted,
                                     .start_after_ms = copy->start_after_ms};
+    message.has_left = copy->kept.has_left;
+    TEXT_COPY(message.zone, copy->kept.zone);
     TEXT_COPY(message.name, copy->name);
     TEXT_COPY(message.text, utf8_valid(text, strlen(text), NULL) ? text : "see `chronos agent status`");
     text_make_printable(message.text);

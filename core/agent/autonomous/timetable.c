@@ -31,8 +31,8 @@ static enum status compile_calendar(struct zone_table *zones, struct bytes text,
     return status;
 }
 
-static enum status compile(struct copies *copies, const struct job_copy *job, struct timetable_of_copy *ret,
-                           struct error *err)
+static enum status compile(struct copies *copies, const struct job_copy *job, const char *own_zone,
+                           struct timetable_of_copy *ret, struct error *err)
 {
     const struct job_spec *spec = &job->spec;
     const struct schedule_options options = {.dst_gap = spec->dst_gap,
@@ -45,7 +45,7 @@ static enum status compile(struct copies *copies, const struct job_copy *job, st
     struct bytes calendars = job->calendars, document;
     bool is_only;
     if ((copies->zones == NULL && zone_table_new(copies->host.zones, &copies->zones, err) != STATUS_OK) ||
-        zone_table_get(copies->zones, spec->timezone, &zone, err) != STATUS_OK)
+        zone_table_get(copies->zones, own_zone[0] != '\0' ? own_zone : spec->timezone, &zone, err) != STATUS_OK)
         return err->code;
     ret->rules.exclude = (const struct calendar *const *)ret->calendars[0];
     ret->rules.only = (const struct calendar *const *)ret->calendars[1];
@@ -64,7 +64,7 @@ void timetable_compile(struct copies *copies, struct copy *copy)
     if (copy->job == NULL)
         return;
     timetable_clear(&copy->timetable);
-    if (compile(copies, copy->job, &copy->timetable, &err) == STATUS_OK) {
+    if (compile(copies, copy->job, copy->kept.zone, &copy->timetable, &err) == STATUS_OK) {
         copy->problem[0] = '\0';
         copy->is_told = false;
     } else if (strncmp(copy->problem, err.message, sizeof copy->problem - 1) != 0) {

@@ -16,6 +16,7 @@ enum {
     EDITS_MAX_MS = 200, /* in one turn of the loop */
     RETRY_MS = 250,
     SEARCH_FOR_MS = 24 * 3600 * 1000, /* after a release */
+    LAST_LOOK_MS = 57 * 1000,         /* of a minute: an edited line is then with cron for the next one */
 };
 
 int64_t adoptions_now_ms(const struct adoptions *adoptions)
@@ -39,7 +40,8 @@ static void log_trouble(const struct adoption *adoption)
     id_format(JOB_ID_PREFIX, &adoption->job, job);
     LOG_WARN(stage == ADOPTION_FAILED      ? "line not adopted"
              : stage == ADOPTION_RELEASING ? "line not released; trying again each minute"
-             : stage == ADOPTION_LOST      ? "adopted line runs nowhere"
+             : stage == ADOPTION_LOST      ? "adopted line is deleted; this host leaves its job"
+             : stage == ADOPTION_ACTIVE    ? "adopted line differs from its job"
                                            : "adopted job stands down",
              LOG_STRING("job", job), LOG_STRING("reason", adoption->state.text));
 }
@@ -48,6 +50,9 @@ void adoption_move(struct adoptions *adoptions, struct adoption *adoption, enum 
 {
     if (stage == adoption->state.stage && strncmp(text, adoption->state.text, ADOPTION_TEXT_SIZE - 1) == 0)
         return;
+    if (stage != adoption->state.stage)
+        adoption->lost_ms = 0;
+    adoption->is_to_give_back &= stage == ADOPTION_STOOD_DOWN;
     adoption->state.stage = stage;
     TEXT_COPY(adoption->state.text, text);
     adoption->intent_ms = 0;
@@ -80,6 +85,12 @@ bool adoptions_has_old_masks(const void *adoptions, const struct id *job)
     return adoption != NULL && adoption->has_old_masks;
 }
 
+const char *adoptions_path(const struct adoptions *adoptions, const struct id *job)
+{
+    const struct adoption *adoption = cron_ledger_find(&adoptions->ledger, job);
+    return adoption != NULL ? adoption->path : NULL;
+}
+
 /* False: it is not valid. */
 static bool take_order(struct adoption *adoption, const struct adoption_order *order)
 {
@@ -107,8 +118,10 @@ enum status adoptions_order(struct adoptions *adoptions, const struct adoption_o
     struct adoption *adoption = cron_ledger_find(&adoptions->ledger, &order->job);
     if (adoption == NULL && (adoption = cron_ledger_add(&adoptions->ledger, &order->job)) == NULL)
         return error_set(err, STATUS_TOO_MANY, "a host holds at most %d adopted lines", LEDGER_RECORDS_MAX);
-    if (!has_effect(adoption, order))
+    if (!has_effect(adoption, order)) {
+        work_soon(adoptions); /* the job decides what happens to an edited line */
         return STATUS_OK;
+    }
     adoption->is_forgotten = false;
     if (adoption->state.stage == ADOPTION_RELEASING) {
         adoption_move(adoptions, adoption, ADOPTION_ACTIVE, "");
@@ -192,7 +205,32 @@ static void search_strays(struct adoptions *adoptions, int64_t now_ms)
 
 /* --- work --- */
 
-/* Returns whether a line was restored lately. */
+/* The line of a deleted user stays a comment: Debian's cron would ignore the whole file because of it. */
+static void release_if_long_lost(struct adoptions *adoptions, struct adoption *adoption, int64_t now_ms)
+{
+    if (adoption->state.stage != ADOPTION_LOST)
+        return;
+    if (adoption->lost_ms == 0) {
+        adoption->lost_ms = now_ms;
+        adoptions->ledger.is_dirty = true;
+    }
+    if (now_ms - adoption->lost_ms > INT64_C(86400000) * ADOPTION_LOST_DAYS)
+        release(adoptions, adoption, !follow_has_marker(adoptions, adoption));
+}
+
+/* The lines of a loaded crontab depend on the time zone and on the host's cron, too. */
+static void follow_machine(struct adoptions *adoptions)
+{
+    char zone[CRON_ZONE_MAX + 1];
+    (void)cron_machine_zone(adoptions->config.root, zone, sizeof zone); /* an unknown one is "UTC" */
+    const uint64_t machine = hash64(adoptions->config.inventory->stamp, zone, strlen(zone));
+    const uint64_t both = hash64(machine, adoptions->config.inventory->digest, PROTOCOL_DIGEST_SIZE);
+    if (both != adoptions->machine)
+        follow_unload(adoptions, false);
+    adoptions->machine = both;
+}
+
+/* Returns whether a line was restored lately. A comment that stays on purpose keeps its record, and is no problem. */
 static bool follow_files(struct adoptions *adoptions, int64_t now_ms)
 {
     struct ledger *ledger = &adoptions->ledger;
@@ -202,9 +240,11 @@ static bool follow_files(struct adoptions *adoptions, int64_t now_ms)
     for (size_t i = cron_ledger_count(ledger); i-- > 0;) {
         struct adoption *adoption = cron_ledger_at(ledger, i);
         follow_file(adoptions, adoption);
+        release_if_long_lost(adoptions, adoption, now_ms);
         if (adoption->restored_ms != 0 && now_ms < adoption->restored_ms + SEARCH_FOR_MS)
             has_restored = true;
-        else if (adoption->is_forgotten && adoption->state.stage == ADOPTION_RELEASED)
+        else if (adoption->is_forgotten && adoption->state.stage == ADOPTION_RELEASED &&
+                 (adoption->restored_ms != 0 || !follow_has_marker(adoptions, adoption)))
             cron_ledger_remove(ledger, adoption);
     }
     follow_unload(adoptions, cron_ledger_count(ledger) > 0);
@@ -232,8 +272,12 @@ static bool edit_files(struct adoptions *adoptions, int64_t now_ms)
 static int64_t work(struct adoptions *adoptions, int64_t now_ms)
 {
     struct error ignored; /* an edit reports it; all else follows from the crontabs again */
+    const int64_t last_look_ms = now_ms - now_ms % HANDOVER_MINUTE_MS + LAST_LOOK_MS;
+    if (cron_ledger_count(&adoptions->ledger) > 0)
+        follow_machine(adoptions);
     const bool has_restored = follow_files(adoptions, now_ms);
-    const bool is_done = !handover_is_open(now_ms) || edit_files(adoptions, adoptions_now_ms(adoptions));
+    bool is_done = changes_give_back(adoptions);
+    is_done &= !handover_is_open(now_ms) || edit_files(adoptions, adoptions_now_ms(adoptions));
     if (has_restored && handover_is_open(now_ms))
         search_strays(adoptions, now_ms);
     if (cron_ledger_sync(&adoptions->ledger, &ignored) != STATUS_OK)
@@ -243,7 +287,15 @@ static int64_t work(struct adoptions *adoptions, int64_t now_ms)
     adoptions->is_inventory_old = false;
     if (!is_done)
         return adoptions_now_ms(adoptions) + RETRY_MS;
-    return cron_ledger_count(&adoptions->ledger) > 0 ? handover_next_ms(now_ms) : INT64_MAX;
+    if (cron_ledger_count(&adoptions->ledger) == 0)
+        return INT64_MAX;
+    return now_ms < last_look_ms && last_look_ms < handover_next_ms(now_ms) ? last_look_ms : handover_next_ms(now_ms);
+}
+
+void adoptions_refresh(struct adoptions *adoptions)
+{
+    adoptions->machine = 0;
+    adoptions->next_ms = 0;
 }
 
 int64_t adoptions_work(struct adoptions *adoptions)
@@ -263,7 +315,9 @@ static void recover(struct adoptions *adoptions)
 {
     for (size_t i = 0; i < cron_ledger_count(&adoptions->ledger); i++) {
         struct adoption *adoption = cron_ledger_at(&adoptions->ledger, i);
-        if (adoption->intent_ms != 0 || adoption->state.stage == ADOPTION_RELEASING)
+        adoption->started_ms = adoptions_now_ms(adoptions);
+        if (adoption->intent_ms != 0 || adoption->state.stage == ADOPTION_STOOD_DOWN ||
+            adoption->state.stage == ADOPTION_RELEASING)
             crontab_remove_draft(adoptions->config.root, adoption->path);
         follow_file(adoptions, adoption);
     }

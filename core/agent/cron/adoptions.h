@@ -8,27 +8,29 @@
 
 #include "agent/cron/inventory.h"
 #include "agent/settings.h"
-#include "exec/attempt/assignment.h"
+#include "exec/attempt/job_copy.h"
 #include "lib/base/clock.h"
 
-enum { ADOPTION_TEXT_SIZE = 256 };
+enum { ADOPTION_TEXT_SIZE = 256, ADOPTION_LOST_DAYS = 30 /* then a LOST job is released */ };
 
 /* The values are stored. */
 enum adoption_stage {
     ADOPTION_NONE,
     ADOPTION_PENDING,    /* cron still runs the line */
-    ADOPTION_ACTIVE,     /* the agent runs the due times after `since_ms` */
-    ADOPTION_STOOD_DOWN, /* the line came back; ACTIVE again if the comment returns alone */
+    ADOPTION_ACTIVE,     /* the agent runs the due times after `since_ms`; a text says how the line differs */
+    ADOPTION_STOOD_DOWN, /* the line came back, or was edited; ACTIVE again if the comment returns alone */
     ADOPTION_FAILED,     /* the line stays with cron */
     ADOPTION_RELEASING,  /* as ACTIVE, until the line is restored; a text says why that has failed so far */
     ADOPTION_RELEASED,   /* the agent starts nothing more */
-    ADOPTION_LOST,       /* the marked line is gone, and cron has no equal one; ACTIVE again if it returns */
+    ADOPTION_LOST,       /* the marked line or its user is deleted; ACTIVE again if it returns */
 };
 
 struct adoption_state {
     enum adoption_stage stage;
     int64_t since_ms;              /* of the handover from cron; 0: there was none */
     char text[ADOPTION_TEXT_SIZE]; /* why; "": nothing to say */
+    char zone[CRON_ZONE_MAX + 1];  /* the host's new one, which replaces that of the job; "": none */
+    int64_t zone_ms;               /* when that last changed */
 };
 
 /* All is borrowed until adoptions_close. The settings may change meanwhile. */
@@ -39,6 +41,10 @@ struct adoptions_config {
     struct inventory *inventory; /* the cluster can adopt only what this offers */
     uint8_t key[CRON_KEY_SIZE];  /* of its digests */
     const struct clock *clock;
+    const bool *is_paused; /* the host */
+    /* NULL, or its result: the job is not known, so nothing judges edits of its line. */
+    const struct job_copy *(*find_job)(void *arg, const struct id *job);
+    void *arg;
 };
 
 struct adoptions;
@@ -49,10 +55,13 @@ void adoptions_close(struct adoptions *adoptions); /* accepts NULL */
 
 /* Call it in each turn of the loop, after the runs that are due have started. Returns when to call it again. */
 int64_t adoptions_work(struct adoptions *adoptions);
+void adoptions_refresh(struct adoptions *adoptions); /* the next work reads all files again */
 /* Grows with each change of a state. */
 uint64_t adoptions_changes(const struct adoptions *adoptions);
 struct adoption_state adoptions_look(const struct adoptions *adoptions, const struct id *job);
 bool adoptions_has_old_masks(const void *adoptions, const struct id *job); /* for struct cron_scan_options */
+/* The file of the job's line, or NULL. Also for a released job whose marker was there; valid until the next change. */
+const char *adoptions_path(const struct adoptions *adoptions, const struct id *job);
 /* When the file of the job's line last changed; now, if that is unknown. Changes no state. */
 int64_t adoptions_changed_ms(struct adoptions *adoptions, const struct id *job);
 
@@ -64,7 +73,8 @@ struct adoption_order {
 };
 /* Call it for each copy of an adopted job that arrives, and for each stored one whose stage is NONE. RELEASING becomes
  * ACTIVE. Otherwise it has no effect while ACTIVE, nor on a known job if the order has no digest; the stage becomes
- * PENDING or FAILED. A line that has the job's marker is taken over as it is. TOO_MANY: the stage stays NONE. */
+ * PENDING or FAILED. A line that has the job's marker is taken over as it is; without a digest, no other is. TOO_MANY:
+ * the stage stays NONE. */
 must_use enum status adoptions_order(struct adoptions *adoptions, const struct adoption_order *order,
                                      struct error *err);
 /* Leads to RELEASED, at once if no line has to be restored; NONE stays. Keep the copy running until then. */

@@ -8,6 +8,8 @@
 #include "agent/text.h"
 #include "lib/base/file.h"
 #include "lib/base/system_clock.h"
+#include "lib/crontab/job.h"
+#include "lib/crontab/work.h"
 
 enum {
     LINES_MAX = 2 * CRON_INVENTORY_ENTRIES_MAX,
@@ -55,6 +57,9 @@ static struct id shape_of(const struct cron_entry *entry)
 static struct crontab_masking keep_masking(struct crontab *crontab, const struct cron_line *read)
 {
     struct crontab_masking masking = {.entry = read->id, .shape = shape_of(&read->entry)};
+    cJSON *document = id_is_zero(&read->job) ? NULL : cron_job_document(&read->entry, &read->id, "");
+    masking.work = cron_job_work(document);
+    cJSON_Delete(document);
     keep_secrets(crontab, &read->masks->values, &masking);
     return masking;
 }
@@ -62,9 +67,11 @@ static struct crontab_masking keep_masking(struct crontab *crontab, const struct
 static void swap_masking(struct crontab_line *line)
 {
     const struct crontab_masking next = line->other;
-    line->other = (struct crontab_masking){line->entry, line->shape, line->secrets_begin, line->secrets_size};
+    line->other =
+        (struct crontab_masking){line->entry, line->shape, line->work, line->secrets_begin, line->secrets_size};
     line->entry = next.entry;
     line->shape = next.shape;
+    line->work = next.work;
     line->secrets_begin = next.secrets_begin;
     line->secrets_size = next.secrets_size;
 }
@@ -83,6 +90,8 @@ static bool keep_line(void *arg, const struct cron_line *read)
         return true;
     struct crontab_line line = {.begin = read->begin, .number = read->number, .job = read->job};
     const struct cron_line old = cron_line_with_old_masks(read);
+    line.wording = cron_entry_wording(&read->entry, crontab->system.default_path);
+    TEXT_COPY(line.zone, read->entry.zone);
     TEXT_COPY(line.user, read->entry.user);
     line.other = keep_masking(crontab, read);
     swap_masking(&line);
@@ -221,6 +230,36 @@ bool crontab_text_has_marker(struct bytes text, crontab_restores *restores, void
     return false;
 }
 
+static bool is_any_job(void *arg, const struct id *job)
+{
+    (void)arg;
+    (void)job;
+    return true;
+}
+
+bool crontab_text_has_needless_notice(struct bytes text)
+{
+    for (size_t begin = 0; begin < text.size; begin += line_at(text, begin).size)
+        if (cron_line_is_notice(line_at(text, begin)))
+            return !crontab_text_has_marker(text, is_any_job, NULL);
+    return false;
+}
+
+/* A last line without a newline stays the last: a newline would make cron run it. */
+static void add_notice(struct buffer *text)
+{
+    static const char notice[] = CRON_NOTICE "\n";
+    const size_t size = text->size;
+    size_t at = size;
+    while (at > 0 && text->data[at - 1] != '\n')
+        at--;
+    buffer_append_string(text, notice);
+    if (text->failed != STATUS_OK)
+        return;
+    memmove(text->data + at + strlen(notice), text->data + at, size - at);
+    memcpy(text->data + at, notice, sizeof notice - 1);
+}
+
 /* Lines that differ in a secret have the same entry, but may do other work. */
 static bool has_come_back(const struct crontab *crontab, const struct crontab_line *marked)
 {
@@ -244,6 +283,8 @@ static void rewrite(const struct crontab *crontab, crontab_restores *restores, v
         buffer_append(out, line.data, cut);
         if (lost != NULL)
             cut = cut == 0 && known != NULL && has_come_back(crontab, known) ? line.size : cut + CRON_MARKER_SIZE;
+        else if (cron_line_is_notice(line))
+            cut = line.size;
         if (known != NULL && !id_is_zero(&known->new_job)) {
             cron_marker_format(&known->new_job, marker);
             buffer_append_string(out, marker);
@@ -251,13 +292,15 @@ static void rewrite(const struct crontab *crontab, crontab_restores *restores, v
         buffer_append(out, (const char *)line.data + cut, line.size - cut);
         begin += line.size;
     }
+    if (crontab_text_has_marker(buffer_bytes(out), is_any_job, NULL))
+        add_notice(out);
 }
 
 enum status crontab_store(const struct crontab *crontab, crontab_restores *restores, void *arg,
                           const struct clock *clock, int64_t latest_ms, int64_t *ret_ms, struct error *err)
 {
     struct buffer text;
-    buffer_init(&text, CRON_FILE_SIZE_MAX + crontab->count * CRON_MARKER_SIZE);
+    buffer_init(&text, CRON_FILE_SIZE_MAX + crontab->count * CRON_MARKER_SIZE + sizeof CRON_NOTICE);
     rewrite(crontab, restores, arg, &text);
     const struct replacement replacement = {crontab->system.root, crontab->path, &crontab->file,
                                             buffer_bytes(&text),  clock,         latest_ms};

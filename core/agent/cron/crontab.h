@@ -9,16 +9,18 @@ struct crontab_line {
     size_t begin; /* offset in the text */
     uint32_t number;
     struct id entry;
-    struct id shape;   /* a digest of the texts with numbered masks; while it stays, each number keeps its meaning */
+    struct id shape; /* a digest of the texts with numbered masks; while it stays, each number keeps its meaning */
+    struct id wording, work; /* lib/crontab/work.h; `work` only with a marker */
+    char zone[CRON_ZONE_MAX + 1];
     struct id job;     /* of its marker; zero: cron runs the line */
     struct id new_job; /* for crontab_store; zero: no new marker */
     bool is_offered;   /* for the caller */
     char user[CRON_USER_MAX + 1];
     size_t secrets_begin, secrets_size; /* in `secrets`, as the values of struct cron_masks */
-    /* `entry`, `shape` and the secrets follow from the present masks, or from those of 0.3.0. */
+    /* `entry`, `shape`, `work` and the secrets follow from the present masks, or from those of 0.3.0. */
     bool has_old_masks;
     struct crontab_masking {
-        struct id entry, shape;
+        struct id entry, shape, work;
         size_t secrets_begin, secrets_size;
     } other;
 };
@@ -54,8 +56,10 @@ struct crontab_line *crontab_find_unmarked_old(const struct crontab *crontab, co
 typedef bool crontab_restores(void *arg, const struct id *job);
 /* Whether the text has such a marker, also behind a "#" or on a line that is not valid. */
 bool crontab_text_has_marker(struct bytes text, crontab_restores *restores, void *arg);
-/* Replaces the file by its text with the new markers, and without those that go. If such a line has come back already,
- * its comment goes as a whole: cron would run the command twice. The rest is as for crontab_replace. */
+bool crontab_text_has_needless_notice(struct bytes text); /* CRON_NOTICE, and no marker */
+/* Replaces the file by its text with the new markers, without those that go, and with CRON_NOTICE if any stay. If such
+ * a line has come back already, its comment goes as a whole: cron would run the command twice. The rest is as for
+ * crontab_replace. */
 must_use enum status crontab_store(const struct crontab *crontab, crontab_restores *restores, void *arg,
                                    const struct clock *clock, int64_t latest_ms, int64_t *ret_ms, struct error *err);
 

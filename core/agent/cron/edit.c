@@ -47,7 +47,7 @@ static bool is_of_same_text(const uint8_t given[CRON_DIGEST_SIZE], const uint8_t
     return memcmp(given, digest, CRON_DIGEST_SIZE) == 0 || is_of_stopped_cron(given, digest);
 }
 
-/* The digest covers each byte but the markers, so the numbers of the lines are those of the inventory. */
+/* The digest covers each byte but markers and notice, so the lines have the order of the inventory. */
 static void note_offers(const struct edit *edit, const uint8_t digest[CRON_DIGEST_SIZE])
 {
     struct cron_inventory_reader reader =
@@ -55,12 +55,13 @@ static void note_offers(const struct edit *edit, const uint8_t digest[CRON_DIGES
     const struct crontab *crontab = edit->crontab;
     size_t index = 0;
     for (struct cron_item item; cron_inventory_next(&reader, &item);) {
-        if (item.place.obstacle != CRON_OBSTACLE_NONE || strcmp(item.place.path, edit->path) != 0 ||
-            !is_of_same_text(item.place.file_digest, digest))
+        if (item.place.obstacle != CRON_OBSTACLE_NONE || !id_is_zero(&item.place.job) ||
+            strcmp(item.place.path, edit->path) != 0 || !is_of_same_text(item.place.file_digest, digest))
             continue;
-        while (index < crontab->count && crontab->lines[index].number < item.place.line)
+        const struct id entry = cron_entry_id(item.entry_bytes);
+        while (index < crontab->count && id_compare(&crontab->lines[index].entry, &entry) != 0)
             index++;
-        if (index < crontab->count && crontab->lines[index].number == item.place.line)
+        if (index < crontab->count)
             crontab->lines[index].is_offered = true;
     }
 }
@@ -75,7 +76,7 @@ static const char *refusal(const struct settings *settings, const struct adoptio
         return "the file has changed since the preview; adopt the line again";
     if (line == NULL || !id_is_zero(&line->new_job))
         return "the file does not have the line, or another job has adopted it";
-    if (!allowed_has(&settings->users, line->user))
+    if (!settings_allow_user(settings, line->user))
         return cron_obstacle_text(CRON_OBSTACLE_USER_NOT_ALLOWED);
     if (!allowed_has(&settings->executors, "shell"))
         return "agent.yaml does not allow the executor shell";
@@ -98,6 +99,7 @@ static void plan_adoption(struct edit *edit, struct adoption *adoption, const ui
     line->new_job = adoption->job;
     adoption->shape = line->shape;
     adoption->has_old_masks = false;
+    adoption->wording = line->wording;
     adoption->intent_ms = edit->now_ms;
     edit->adoptions->ledger.is_dirty = true;
     edit->adopted++;

@@ -1,4 +1,4 @@
-/* What the crontab says about a job: after a crash, once a minute, and before each start. */
+/* What the crontab says about a job: after a crash, twice a minute, and before each start. */
 #include "agent/cron/adoptions_internal.h"
 
 #include <dirent.h>
@@ -61,6 +61,9 @@ static const struct crontab_line *find_unmarked(const struct crontab *crontab, c
     if (marked == NULL || id_compare(&marked->entry, &adoption->entry) != 0) /* an edit of a variable changes the ids */
         found = is_old ? crontab_find_unmarked_old(crontab, &adoption->entry, NULL)
                        : crontab_find_unmarked(crontab, &adoption->entry);
+    for (size_t i = 0; found == NULL && i < crontab->count; i++) /* a new time zone changes the ids, too */
+        if (id_is_zero(&crontab->lines[i].job) && id_compare(&crontab->lines[i].wording, &adoption->wording) == 0)
+            found = &crontab->lines[i];
     if (found != NULL || marked == NULL)
         return found;
     return is_old ? crontab_find_unmarked_old(crontab, &marked->entry, &marked->other.entry)
@@ -127,7 +130,8 @@ static void search_file(struct adoptions *adoptions, const char *path)
         LOG_INFO("adopted line has moved", LOG_STRING("from", adoption->path), LOG_STRING("to", path));
         TEXT_COPY(adoption->path, path);
         adoption->is_missing = false;
-        adoptions->ledger.is_dirty = true;
+        adoptions->ledger.is_dirty = adoptions->is_inventory_old = true;
+        adoptions->changes++;
     }
 }
 
@@ -171,15 +175,6 @@ static enum status find_place(struct adoptions *adoptions, struct adoption *adop
 
 /* --- stages --- */
 
-static void describe_loss(const struct adoption *adoption, const struct place *place, char out[ADOPTION_TEXT_SIZE])
-{
-    (void)snprintf(out, ADOPTION_TEXT_SIZE,
-                   place->unmarked != NULL ? "the line is back in %.150s, and cron runs it"
-                                           : "the marked line is gone from %.140s, so the job does not run there; "
-                                             "see chronosctl cron list and cron release",
-                   adoption->path);
-}
-
 static bool is_job(void *arg, const struct id *job)
 {
     return id_compare(arg, job) == 0;
@@ -192,27 +187,84 @@ static bool has_marker(struct adoption *adoption, const struct place *place)
             crontab_text_has_marker(buffer_bytes(&place->crontab->file.text), is_job, &adoption->job));
 }
 
-/* With an intent, a crash has cut the adoption after its rename. Without one, the marker is older than the record. */
-static void follow(struct adoptions *adoptions, struct adoption *adoption, const struct place *place)
+bool follow_has_marker(struct adoptions *adoptions, struct adoption *adoption)
+{
+    struct place place;
+    struct error ignored; /* the next look tries again */
+    return look_in_file(adoptions, adoption, &place, &ignored) != STATUS_OK || has_marker(adoption, &place);
+}
+
+/* A line that cron has back may be edited further. It counts as deleted only if the file has fewer lines, too. */
+static bool is_still_with_cron(struct adoption *adoption, const struct crontab *crontab)
+{
+    if (adoption->state.stage != ADOPTION_STOOD_DOWN || adoption->back_count == 0 || crontab == NULL)
+        return false;
+    const uint32_t count = changes_count_unmarked(crontab);
+    bool is_there = count >= adoption->back_count;
+    for (size_t i = 0; i < crontab->count && !is_there; i++)
+        is_there =
+            id_is_zero(&crontab->lines[i].job) && id_compare(&crontab->lines[i].wording, &adoption->back_wording) == 0;
+    adoption->back_count = count;
+    return is_there;
+}
+
+/* A marker behind a "#" counts as deleted. */
+static bool begins_a_line(const struct id *job, const struct buffer *text)
+{
+    char marker[1 + CRON_MARKER_SIZE + 1] = "\n";
+    cron_marker_format(job, marker + 1);
+    return text->size >= CRON_MARKER_SIZE && (memcmp(text->data, marker + 1, CRON_MARKER_SIZE) == 0 ||
+                                              memmem(text->data, text->size, marker, 1 + CRON_MARKER_SIZE) != NULL);
+}
+
+static void follow_loss(struct adoptions *adoptions, struct adoption *adoption, const struct place *place)
 {
     char text[ADOPTION_TEXT_SIZE];
-    const enum adoption_stage stage = adoption->state.stage;
+    enum adoption_stage stage = ADOPTION_STOOD_DOWN;
+    const bool is_known = adoption->state.stage == stage && adoption->back_count > 0 && !adoption->is_to_give_back;
+    adoption->is_to_give_back = false;
+    if (place->unmarked != NULL) {
+        (void)snprintf(text, sizeof text, "the line is back in %.150s, and cron runs it", adoption->path);
+        adoption->back_wording = place->unmarked->wording;
+        adoption->back_count = changes_count_unmarked(place->crontab);
+        if (is_known && strstr(adoption->state.text, adoption->path) != NULL) /* the text says how cron got it */
+            return;
+    } else if (place->crontab != NULL && begins_a_line(&adoption->job, &place->crontab->file.text)) {
+        (void)snprintf(text, sizeof text, "the marked line in %.150s is not valid, so nothing runs it", adoption->path);
+        adoption->back_count = 0;
+    } else if (is_still_with_cron(adoption, place->crontab)) {
+        return;
+    } else {
+        (void)snprintf(text, sizeof text, "the marked line is gone from %.140s, so the job does not run there",
+                       adoption->path);
+        adoption->state.since_ms = 0;
+        stage = ADOPTION_LOST;
+    }
+    adoption_move(adoptions, adoption, stage, text);
+}
+
+/* An order without a digest, as for a rebuilt host, only continues a job. */
+static bool waits_for_marker(const struct adoption *adoption)
+{
+    return adoption->state.stage == ADOPTION_PENDING &&
+           memcmp(adoption->digest, (const uint8_t[CRON_DIGEST_SIZE]){0}, CRON_DIGEST_SIZE) != 0;
+}
+
+static void follow(struct adoptions *adoptions, struct adoption *adoption, const struct place *place)
+{
     if (place->marked != NULL && id_is_zero(&adoption->shape) &&
         id_compare(&place->marked->entry, &adoption->entry) == 0) {
         adoption->shape = place->marked->shape;
         adoptions->ledger.is_dirty = true;
     }
-    if (stage == ADOPTION_RELEASING) {
-        if (!has_marker(adoption, place))
+    if (adoption->state.stage == ADOPTION_RELEASING) {
+        if (!has_marker(adoption, place) &&
+            (place->crontab == NULL || !crontab_text_has_needless_notice(buffer_bytes(&place->crontab->file.text))))
             adoption_move(adoptions, adoption, ADOPTION_RELEASED, "");
-    } else if (stage != ADOPTION_ACTIVE && is_ours(place)) {
-        adoption->state.since_ms = adoption->intent_ms != 0 ? adoption->intent_ms : adoptions_now_ms(adoptions);
-        adoption_move(adoptions, adoption, ADOPTION_ACTIVE, "");
-    } else if (!is_ours(place) && (stage != ADOPTION_PENDING || place->marked != NULL)) {
-        describe_loss(adoption, place, text);
-        if (place->unmarked == NULL)
-            adoption->state.since_ms = 0;
-        adoption_move(adoptions, adoption, place->unmarked != NULL ? ADOPTION_STOOD_DOWN : ADOPTION_LOST, text);
+    } else if (is_ours(place)) {
+        changes_follow(adoptions, adoption, place->crontab, place->marked);
+    } else if (!waits_for_marker(adoption) || place->marked != NULL) {
+        follow_loss(adoptions, adoption, place);
     }
 }
 
@@ -239,16 +291,15 @@ int64_t adoptions_changed_ms(struct adoptions *adoptions, const struct id *job)
 
 static enum status check(struct adoptions *adoptions, struct adoption *adoption, struct place *ret, struct error *err)
 {
-    char text[ADOPTION_TEXT_SIZE];
     if (!is_followed(adoption) || adoption->state.stage == ADOPTION_PENDING)
         return error_set(err, STATUS_CONFLICT, "the line of this job is not adopted on this host");
     if (find_place(adoptions, adoption, ret, err) != STATUS_OK)
         return err->code;
     follow(adoptions, adoption, ret);
-    if (is_ours(ret))
+    const struct adoption_state *state = &adoption->state;
+    if (is_ours(ret) && (state->stage == ADOPTION_ACTIVE || state->stage == ADOPTION_RELEASING))
         return STATUS_OK;
-    describe_loss(adoption, ret, text);
-    return error_set(err, STATUS_CONFLICT, "%s", text);
+    return error_set(err, STATUS_CONFLICT, "%s", state->text[0] != '\0' ? state->text : "the line is released");
 }
 
 /* A user can write any text in the place of a secret, so it must not reach the command of another user. */
@@ -280,8 +331,9 @@ static enum status prepare(struct adoptions *adoptions, struct adoption *adoptio
         adoption->state.since_ms <= adoptions_now_ms(adoptions)) /* otherwise the clock was set back */
         return error_set(err, STATUS_CONFLICT, "cron had the line at that time");
     const struct crontab_line *line = place.marked;
-    if (!allowed_has(&adoptions->config.settings->users, line->user))
+    if (!settings_allow_user(adoptions->config.settings, line->user))
         return error_set(err, STATUS_FORBIDDEN, "agent.yaml does not allow %s, the user of the line", line->user);
+    adoption->started_ms = adoptions_now_ms(adoptions);
     start->is_system_line = cron_path_owner(adoption->path) == NULL;
     return fill_secrets(adoption, place.crontab, line, start, err);
 }

@@ -73,9 +73,13 @@ void inventory_key(const struct keeper *keeper, uint8_t out[CRON_KEY_SIZE])
 
 /* --- the child --- */
 
-static bool allows_user(const void *users, const char *user)
+static bool allows_user(const void *arg, const char *user)
 {
-    return allowed_has(users, user);
+    const struct settings *settings = arg;
+    uid_t uid = 0;
+    return allowed_has(&settings->users, user) ||
+           (settings_allow_user(settings, user) &&
+            cron_system_has_user(&(struct cron_system){.root = settings->cron_root}, user, &uid) && uid != 0);
 }
 
 /* The child must not keep the keeper's lock, link or pipes open. */
@@ -103,7 +107,7 @@ static bool look(const struct keeper *keeper, bool must_read)
                                         .has_old_masks = adoptions_has_old_masks,
                                         .jobs = keeper->adoptions,
                                         .allows_user = allows_user,
-                                        .arg = &settings->users};
+                                        .arg = settings};
     struct answer answer = {.stamp = cron_scan_stamp(options.root)};
     struct buffer bytes;
     buffer_init(&bytes, CRON_INVENTORY_SIZE_MAX);

@@ -58,6 +58,14 @@ static void encode(const struct adoption *adoption, struct buffer *out)
     put_u8(out, adoption->is_forgotten);
     buffer_append(out, adoption->shape.bytes, sizeof adoption->shape.bytes);
     put_u8(out, adoption->has_old_masks);
+    buffer_append(out, &adoption->wording, sizeof adoption->wording);
+    buffer_append(out, &adoption->work, sizeof adoption->work);
+    buffer_append(out, &adoption->back_wording, sizeof adoption->back_wording);
+    put_u32(out, adoption->back_count);
+    put_i64(out, adoption->lost_ms);
+    put_string(out, adoption->agreed_zone);
+    put_string(out, adoption->state.zone);
+    put_i64(out, adoption->state.zone_ms);
     if (out->failed == STATUS_OK)
         store_le32(out->data + begin, (uint32_t)(out->size - begin - sizeof(uint32_t)));
 }
@@ -77,6 +85,16 @@ static bool decode(struct bytes bytes, struct adoption *ret)
     ret->is_forgotten = take_u8(&reader) != 0;
     take_raw(&reader, ret->shape.bytes, sizeof ret->shape.bytes);
     ret->has_old_masks = reader_done(&reader) || take_u8(&reader) != 0;
+    if (!reader.failed && !reader_done(&reader)) { /* 0.3.0 has no more */
+        take_raw(&reader, &ret->wording, sizeof ret->wording);
+        take_raw(&reader, &ret->work, sizeof ret->work);
+        take_raw(&reader, &ret->back_wording, sizeof ret->back_wording);
+        ret->back_count = take_u32(&reader);
+        ret->lost_ms = take_i64(&reader);
+        take_string(&reader, ret->agreed_zone, sizeof ret->agreed_zone);
+        take_string(&reader, ret->state.zone, sizeof ret->state.zone);
+        ret->state.zone_ms = take_i64(&reader);
+    }
     return !reader.failed && ret->state.stage != ADOPTION_NONE && ret->state.stage <= ADOPTION_LOST;
 }
 

@@ -15,13 +15,22 @@ struct adoption {
     uint8_t digest[CRON_DIGEST_SIZE];
     char path[CRON_PATH_MAX + 1];
     struct adoption_state state;
-    int64_t intent_ms;   /* PENDING: a rename may have happened in the minute of this time; 0: none has */
-    int64_t restored_ms; /* RELEASED: when cron got the line back; 0: its comment stays */
-    struct id shape;     /* of the line as it was adopted; zero: not known */
-    bool has_old_masks;  /* 0.3.0 has adopted it, so the job has the masks of that version */
-    bool is_forgotten;   /* the copy is erased */
-    int64_t failed_ms;   /* of the last try to release it; not stored */
-    bool is_missing;     /* the last search of all files has not found the line; not stored */
+    int64_t intent_ms;       /* PENDING: a rename may have happened in the minute of this time; 0: none has */
+    int64_t restored_ms;     /* RELEASED: when cron got the line back; 0: its comment stays */
+    struct id shape;         /* of the line as it was adopted; zero: not known */
+    struct id wording, work; /* of the line when it was last that of its job (lib/crontab/work.h); zero: not known */
+    char agreed_zone[CRON_ZONE_MAX + 1]; /* that line and job last had in common; "": not known */
+    struct id back_wording;              /* STOOD_DOWN: of the line that cron has, */
+    uint32_t back_count;                 /* and the number of cron's lines in its file; 0: cron has none */
+    int64_t lost_ms;                     /* LOST: since when */
+    bool is_to_give_back;                /* STOOD_DOWN: the edited line still has its marker; not stored */
+    int64_t started_ms;                  /* of its newest attempt, or of the agent; not stored */
+    uint64_t users_stamp;                /* when its user was last looked up; not stored */
+    bool lacks_user;                     /* not stored */
+    bool is_forgotten;                   /* the copy is erased */
+    int64_t failed_ms;                   /* of the last try to release it; not stored */
+    bool is_missing;                     /* the last search of all files has not found the line; not stored */
+    bool has_old_masks;                  /* 0.3.0 has adopted it, so the job has the masks of that version */
 };
 
 struct ledger {

@@ -19,7 +19,8 @@ static bool has_marker(const struct release *release, const char *path)
     struct cron_file file;
     struct error ignored; /* the agent adopts from no file that it cannot read */
     const bool is_found = cron_file_read(release->root, path, &file, &ignored) == STATUS_OK &&
-                          crontab_text_has_marker(buffer_bytes(&file.text), release->restores, release->arg);
+                          (crontab_text_has_marker(buffer_bytes(&file.text), release->restores, release->arg) ||
+                           crontab_text_has_needless_notice(buffer_bytes(&file.text)));
     cron_file_deinit(&file);
     return is_found;
 }
@@ -119,7 +120,8 @@ int release_main(const struct paths *paths)
     bool is_found = false;
     struct settings settings;
     struct error ignored; /* a broken agent.yaml must not keep the lines from cron */
-    const bool has_settings = settings_load(paths->settings, &settings, &ignored) == STATUS_OK;
+    const bool has_settings = settings_load(paths->settings, &settings, &ignored) == STATUS_OK ||
+                              settings_load_last_good(paths->good_settings, &settings);
     struct release release = {.root = has_settings ? settings.cron_root : "",
                               .restores = restores_all,
                               .arg = &is_found,

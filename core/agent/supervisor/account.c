@@ -7,6 +7,7 @@
 #include <sys/prctl.h>
 #include <unistd.h>
 
+#include "lib/crontab/system.h"
 #include "lib/options/reference_guard.h"
 #include "lib/options/schema.h"
 
@@ -62,6 +63,12 @@ static const char *find_listed(const struct supervisor_host *host, const char *d
     return NULL;
 }
 
+static bool owns_crontab(const struct supervisor_host *host, const char *wanted, struct account *ret)
+{
+    return host->crontabs_root != NULL && look_up(wanted, ret) && ret->uid != 0 &&
+           cron_user_has_crontab(host->crontabs_root, ret->name);
+}
+
 enum status account_choose(const struct supervisor_host *host, const char *wanted, struct account *ret,
                            struct error *err)
 {
@@ -69,6 +76,11 @@ enum status account_choose(const struct supervisor_host *host, const char *wante
         return choose_own(wanted, ret, err);
     const char *default_user = host->default_user != NULL ? host->default_user : "chronos-jobs";
     const char *name = wanted != NULL ? find_listed(host, default_user, wanted) : default_user;
+    if (name == NULL && owns_crontab(host, wanted, ret))
+        return STATUS_OK;
+    if (name != NULL && name[0] == '\0')
+        return error_set(err, STATUS_FORBIDDEN, "user: the job names none, and users in %.200s is empty",
+                         host->config_path);
     if (name == NULL)
         return error_set(err, STATUS_FORBIDDEN,
                          "user: this host does not allow \"%.64s\"; add it to users in %.200s on the host, and "

@@ -1,6 +1,5 @@
 #include "agent/supervisor/as_cron.h"
 
-#include <errno.h>
 #include <fcntl.h>
 #include <pwd.h>
 #include <signal.h>
@@ -110,18 +109,29 @@ static bool wrap_command(cJSON *config)
            (variable("USER") != NULL || is_cronie() || prepend(argv, "-uUSER")) && prepend(argv, "/usr/bin/env");
 }
 
-/* Without the home, Debian's cron runs the command in its own folder. Cronie does not run it. */
-static bool replace_missing_home(cJSON *config, const struct account *account)
+/* Only a process of the user can tell: root enters more folders, and on NFS fewer. True if that is unknown. */
+static bool can_enter(const struct account *account, const char *folder)
+{
+    struct error ignored; /* the start of the command reports it */
+    int status = 0;
+    const pid_t pid = fork();
+    if (pid == 0)
+        _exit(account_become(account, &ignored) == STATUS_OK && chdir(folder) != 0);
+    return pid < 0 || waitpid(pid, &status, 0) != pid || status == 0;
+}
+
+/* If the user cannot enter the home, Debian's cron runs the command in its own folder. Cronie does not run it. */
+static bool replace_closed_home(cJSON *config, const struct account *account)
 {
     static const char spool[] = "/var/spool/cron";
     const char *folder = json_get_string(config, "cwd");
     const struct passwd *user = folder == NULL ? getpwnam(account->name) : NULL;
     const char *home = folder != NULL ? variable("HOME") : user != NULL ? user->pw_dir : NULL;
     if (is_cronie() || home == NULL || home[0] != '/' || (folder != NULL && strcmp(folder, home) != 0) ||
-        strstr(home, "${") != NULL || access(home, F_OK) == 0 || errno != ENOENT)
+        strstr(home, "${") != NULL || can_enter(account, home))
         return true;
     cJSON_DeleteItemFromObjectCaseSensitive(config, "cwd");
-    return cJSON_AddStringToObject(config, "cwd", access(spool, X_OK) == 0 ? spool : "/") != NULL;
+    return cJSON_AddStringToObject(config, "cwd", can_enter(account, spool) ? spool : "/") != NULL;
 }
 
 bool as_cron_prepare(cJSON *config, const struct account *account, const struct run_assignment *assignment)
@@ -132,7 +142,7 @@ bool as_cron_prepare(cJSON *config, const struct account *account, const struct 
     mail.account = *account;
     mail.job_name = assignment->job_name;
     mail.variables = variables != NULL ? variables : cJSON_AddObjectToObject(config, "env");
-    return mail.variables != NULL && replace_missing_home(config, account) && wrap_command(config);
+    return mail.variables != NULL && replace_closed_home(config, account) && wrap_command(config);
 }
 
 /* --- the mail --- */

@@ -56,6 +56,9 @@ struct supervisor_host {
     const char *default_user;
     const char *const *users;
     uint32_t user_count;
+    /* Not NULL: commands may also run as a user who has a crontab below this folder, unless the user's number is 0.
+     * `default_user` may then be "": there is none. */
+    const char *crontabs_root;
     bool uses_pam; /* commands get a session of the PAM service "chronos". Only for root; skipped without libpam. */
     /* An existing cgroup (v2) outside that of the service, below which supervisors start: an absolute folder, or a path
      * relative to the keeper's cgroup, as in CHRONOS_RUNS_CGROUP. NULL, or not usable: they stay in the keeper's. */

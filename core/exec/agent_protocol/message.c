@@ -123,6 +123,8 @@ static const struct field copy_fields[] = {
     FIELD(TEXT, protocol_copy, text),
     FIELD(BOOL, protocol_copy, is_adopted),
     FIELD(NUMBER, protocol_copy, start_after_ms),
+    FIELD(BOOL, protocol_copy, has_left),
+    FIELD(TEXT, protocol_copy, zone),
     {0},
 };
 static const struct field order_fields[] = {

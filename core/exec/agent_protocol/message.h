@@ -79,6 +79,8 @@ struct protocol_attempt {
     uint32_t number;
 };
 
+#define PROTOCOL_MORE_NAMES "..." /* ends a list of facts that lacks some names */
+
 /* Shown to users; grants nothing. */
 struct protocol_facts {
     char system[PROTOCOL_FACT_SIZE], architecture[PROTOCOL_FACT_SIZE], version[PROTOCOL_FACT_SIZE];
@@ -170,6 +172,8 @@ struct protocol_copy {
     int64_t start_after_ms; /* since when the agent decides; after an adoption, the time of that */
     char name[JOB_NAME_TEXT_SIZE];
     char text[PROTOCOL_TEXT_SIZE];
+    bool has_left;             /* STOOD_DOWN: the line or its user is deleted */
+    char zone[ZONE_TEXT_SIZE]; /* of the host, if an adopted copy follows it and not that of the job */
 };
 
 struct protocol_order {

@@ -23,6 +23,12 @@ bool cron_marker_parse(struct bytes text, struct id *ret_job)
            memcmp(at + CRON_MARKER_SIZE - 2, ": ", 2) == 0 && id_parse("job_", at + OPENING_SIZE, JOB_SIZE, ret_job);
 }
 
+bool cron_line_is_notice(struct bytes line)
+{
+    return line.size >= strlen(CRON_NOTICE) && line.size <= sizeof CRON_NOTICE &&
+           memcmp(line.data, CRON_NOTICE "\n", line.size) == 0;
+}
+
 /* Begins the inner or the outer hash of RFC 2104. */
 static bool begin(EVP_MD_CTX *hash, const uint8_t key[CRON_KEY_SIZE], uint8_t pad)
 {
@@ -40,6 +46,8 @@ void cron_table_digest(struct bytes text, const uint8_t key[CRON_KEY_SIZE], uint
     EVP_MD_CTX *hash = EVP_MD_CTX_new();
     bool is_done = hash != NULL && begin(hash, key, 0x36);
     for (size_t at = 0; is_done && cron_next_line(text, &at, &line);) {
+        if (cron_line_is_notice(line))
+            continue;
         const size_t skipped = cron_marker_parse(line, &job) ? CRON_MARKER_SIZE : 0;
         is_done =
             EVP_DigestUpdate(hash, (const char *)line.data + skipped, line.size - skipped + (at <= text.size)) == 1;

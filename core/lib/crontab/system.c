@@ -242,6 +242,17 @@ void cron_system_read(const char *root, struct cron_system *ret)
     cron_daemon_deinit(&daemon);
 }
 
+bool cron_user_has_crontab(const char *root, const char *name)
+{
+    char path[FILE_PATH_SIZE];
+    struct stat file;
+    for (const char *const *spool = cron_spools; *spool != NULL && strchr(name, '/') == NULL; spool++)
+        if (snprintf(path, sizeof path, "%s%s/%s", root, *spool, name) < (int)sizeof path && lstat(path, &file) == 0 &&
+            S_ISREG(file.st_mode))
+            return true;
+    return false;
+}
+
 bool cron_system_has_user(const struct cron_system *system, const char *name, uid_t *ret_uid)
 {
     char path[FILE_PATH_SIZE], memory[16 << 10];

@@ -55,6 +55,8 @@ void cron_file_deinit(struct cron_file *file); /* erases the text */
  * or 0. */
 enum cron_obstacle cron_file_obstacle(const struct cron_system *system, const char *path, const struct cron_file *file,
                                       uint32_t *ret_line);
+/* Whether a spool has a regular file of this name. */
+bool cron_user_has_crontab(const char *root, const char *name);
 /* False also if the lookup fails. `ret_uid` may be NULL. */
 bool cron_system_has_user(const struct cron_system *system, const char *name, uid_t *ret_uid);
 

@@ -12,10 +12,16 @@
 
 enum { CRON_MARKER_SIZE = 41 /* without a NUL */, CRON_KEY_SIZE = 32 };
 
+/* The last line of a file with markers. Its bytes must stay: a release finds it by them. */
+#define CRON_NOTICE                                                                                                    \
+    "# Chronos runs the marked lines of this file as jobs, and only the job counts: "                                  \
+    "change it with chronosctl, because an edit here can give the line back to cron."
+bool cron_line_is_notice(struct bytes line); /* with or without its newline */
+
 void cron_marker_format(const struct id *job, char out[CRON_MARKER_SIZE + 1]);
 /* True if the text begins with a marker. */
 bool cron_marker_parse(struct bytes text, struct id *ret_job);
-/* An HMAC of the file without the markers at the beginning of its lines. */
+/* An HMAC of the file without the markers at the beginning of its lines, and without the notice. */
 void cron_table_digest(struct bytes text, const uint8_t key[CRON_KEY_SIZE], uint8_t out[CRON_DIGEST_SIZE]);
 /* Changes the digest while cron is stopped, and back. So an order tells the host whether its preview knew that. */
 static inline void cron_digest_toggle_stopped(uint8_t digest[CRON_DIGEST_SIZE])

@@ -2,9 +2,11 @@
 #include <stdio.h>
 #include <stdlib.h>
 
+#include "lib/base/zoneinfo.h"
 #include "node/agent_server/server_internal.h"
 #include "node/runner/copies.h"
 #include "state/copies/read.h"
+#include "state/level.h"
 
 enum {
     COPIES_AT_ONCE = 64,     /* of one agent, before the others have their turn */
@@ -35,11 +37,11 @@ struct known_copy {
     struct copied_job *job;
     /* From the newest COPY; without one, DROPPED and zeros. */
     uint8_t stage; /* enum protocol_copy_stage */
-    bool is_adopted, has_results;
+    bool is_adopted, has_results, has_left;
     bool is_listed; /* the agent has a record of it */
     struct copy_held held;
     int64_t start_after_ms, last_due_ms;
-    char *texts; /* name and text, until they are confirmed; NULL: both are empty */
+    char *texts; /* name, text and zone, until they are confirmed; NULL: all are empty */
 
     bool is_unconfirmed; /* the state may lack these values */
     bool is_proposed;    /* they are in the batch that is on its way */
@@ -194,18 +196,30 @@ void copies_refresh_jobs(struct agent_server *server, struct turn_slice slice)
 
 /* --- what the agent says --- */
 
-static void set_texts(struct agent_server *server, struct known_copy *copy, const char *name, const char *text)
+static void set_texts(struct agent_server *server, struct known_copy *copy, const char *name, const char *text,
+                      const char *zone)
 {
     const size_t name_size = strlen(name) + 1, text_size = strlen(text) + 1;
     free(copy->texts);
     copy->is_unconfirmed = true;
     copy->is_proposed = false;
-    if ((copy->texts = malloc(name_size + text_size)) == NULL) {
+    if ((copy->texts = malloc(name_size + text_size + strlen(zone) + 1)) == NULL) {
         channel_close(&server->channels, copy->agent->channel); /* the next link repeats them */
         return;
     }
     memcpy(copy->texts, name, name_size);
     memcpy(copy->texts + name_size, text, text_size);
+    memcpy(copy->texts + name_size + text_size, zone, strlen(zone) + 1);
+}
+
+static bool is_zone(const char *name)
+{
+    struct buffer data;
+    struct error ignored; /* the cluster then waits for the times of the job's zone, and reports them as missed */
+    buffer_init(&data, ZONE_FILE_MAX);
+    const bool is_known = zoneinfo_load(NULL, name, &data, &ignored) == STATUS_OK;
+    buffer_deinit(&data);
+    return is_known;
 }
 
 void copies_take(struct agent_server *server, struct agent *agent, const struct protocol_copy *said)
@@ -227,7 +241,11 @@ void copies_take(struct agent_server *server, struct agent *agent, const struct 
     copy->held = (struct copy_held){said->version, said->changed_ms, (int64_t)said->stamp};
     copy->start_after_ms = said->start_after_ms;
     copy->last_due_ms = said->last_due_ms;
-    set_texts(server, copy, said->name, said->text);
+    const bool is_new_level = cluster_feature_level(server->config.cluster) >= LEVEL_POLICY;
+    copy->has_left = is_new_level && said->has_left;
+    /* The job may get this zone, so the node must have it. */
+    const bool has_zone = is_new_level && said->zone[0] != '\0' && is_zone(said->zone);
+    set_texts(server, copy, said->name, said->text, has_zone ? said->zone : "");
 }
 
 bool copies_is_unconfirmed(const struct agent *agent, const struct id *job)
@@ -260,10 +278,14 @@ static bool describe(const struct known_copy *copy, const struct copy_row *row, 
                                       .start_after_ms = copy->start_after_ms,
                                       .last_due_ms = copy->last_due_ms,
                                       .is_adopted = copy->is_adopted};
+    ret->has_left = copy->has_left && ret->stage == COPY_STOOD_DOWN;
     if (copy->texts != NULL) {
+        const char *text = copy->texts + strlen(copy->texts) + 1;
+        if (ret->stage == COPY_ACTIVE && copy->is_adopted)
+            (void)snprintf(ret->zone, sizeof ret->zone, "%s", text + strlen(text) + 1);
         (void)snprintf(ret->name, sizeof ret->name, "%s", copy->texts);
         if (ret->stage == COPY_FAILED || ret->stage == COPY_STOOD_DOWN)
-            (void)snprintf(ret->text, sizeof ret->text, "%s", copy->texts + strlen(copy->texts) + 1);
+            (void)snprintf(ret->text, sizeof ret->text, "%s", text);
     }
     return copy->stage != PROTOCOL_COPY_ADOPTING && copy->stage != PROTOCOL_COPY_DROPPING;
 }
@@ -319,7 +341,7 @@ static void fail(struct agent_server *server, struct known_copy *copy, const str
     if (copy->stage == PROTOCOL_COPY_FAILED)
         return;
     copy->stage = PROTOCOL_COPY_FAILED;
-    set_texts(server, copy, row->name, text);
+    set_texts(server, copy, row->name, text, "");
     mark(server, copy);
 }
 

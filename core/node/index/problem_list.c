@@ -5,6 +5,7 @@
 
 #include "lib/base/array.h"
 #include "node/job/scope.h"
+#include "state/differences/rows.h"
 #include "state/tables.h"
 
 static struct id inverse_of(struct id id)
@@ -40,12 +41,27 @@ struct adding {
     struct error *err;
 };
 
+/* The adopted lines of one crontab are one problem, for a token that sees the problem of the file. */
+static bool is_part_of_file(struct adding *a, const struct problem *problem)
+{
+    struct difference file = {.kind = DIFFERENCE_CRON_LINES};
+    bool exists = false;
+    if (problem->key.kind != PROBLEM_CRON_LINES || !scope_is_all(a->reader->scope))
+        return false;
+    memcpy(file.file, problem->values, sizeof file.file);
+    a->status = row_exists(a->view, KEY(&problems_table, HOSTS_SERIAL, 0, PROBLEM_CRON_LINES, difference_hash(&file)),
+                           &exists, a->err);
+    return exists;
+}
+
 static bool add_problem(void *arg, const struct problem *problem)
 {
     struct adding *a = arg;
     struct problem_list *list = a->list;
     bool is_effect = false;
-    if (!a->has_effects)
+    if (!a->has_effects && is_part_of_file(a, problem))
+        return true;
+    if (!a->has_effects && a->status == STATUS_OK)
         a->status = state_problem_is_effect(a->view, problem, &is_effect, a->err);
     if (a->status != STATUS_OK)
         return false;

@@ -225,7 +225,8 @@ static void address_copy(struct job_copy *copy, const struct copy_recipient *rec
     if (rules->cron_entry.size == 0)
         return;
     copy->cron_entry = (struct bytes){rules->cron_entry.data, rules->cron_entry.size - 1};
-    if (row->stage == COPY_PENDING) /* the digest is the order to adopt */
+    const bool has_digest = memcmp(row->source.digest, (const uint8_t[HOST_DIGEST_SIZE]){0}, HOST_DIGEST_SIZE) != 0;
+    if (row->stage == COPY_PENDING && has_digest) /* the digest is the order to adopt */
         copy->cron_digest = (struct bytes){row->source.digest, sizeof row->source.digest};
     memcpy(copy->cron_path, row->source.path, sizeof copy->cron_path);
 }

@@ -27,6 +27,8 @@ static const struct member_field confirmation_fields[] = {
     INT(11, copy_confirmation, is_adopted),
     STRING(12, copy_confirmation, name),
     STRING(13, copy_confirmation, text),
+    INT(50, copy_confirmation, has_left),
+    STRING(51, copy_confirmation, zone),
 };
 
 void copy_adopt_encode(const struct copy_adoption *items, uint32_t count, struct buffer *out)

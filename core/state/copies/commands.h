@@ -45,6 +45,8 @@ struct copy_confirmation {
     int64_t last_due_ms;    /* DROPPED, STOOD_DOWN: the agent decides nothing after it; 0: it has no record */
     int64_t is_adopted;
     char name[JOB_NAME_TEXT_SIZE], text[COPY_TEXT_SIZE];
+    int64_t has_left; /* level 4; both as in struct copy_row */
+    char zone[ZONE_TEXT_SIZE];
 };
 void copy_confirm_encode(const struct copy_confirmation *items, uint32_t count, struct buffer *out);
 

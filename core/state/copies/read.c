@@ -151,6 +151,6 @@ bool copy_confirmation_is_news(const struct copy_row *copy, const struct copy_co
     const bool is_other = memcmp(&copy->held, &item->held, sizeof copy->held) != 0;
     if (copy->stage == COPY_UNKNOWN || copy->stage == COPY_NEWER || copy->stage == COPY_DROPPING)
         return is_other;
-    return copy->stage != item->stage || strcmp(copy->text, item->text) != 0 ||
-           (is_other && item->stage != COPY_FAILED);
+    return copy->stage != item->stage || strcmp(copy->text, item->text) != 0 || copy->has_left != item->has_left ||
+           strcmp(copy->zone, item->zone) != 0 || (is_other && item->stage != COPY_FAILED);
 }

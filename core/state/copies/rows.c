@@ -33,6 +33,8 @@ static const struct member_field copy_fields[] = {
     INT(22, copy_row, unsent_link),
     INT(23, copy_row, wants_document),
     INT(24, copy_row, was_unknown),
+    INT(50, copy_row, has_left),
+    STRING(51, copy_row, zone),
 };
 #define COUNTS(type)                                                                                                   \
     INT(1, type, counts[0]), INT(2, type, counts[1]), INT(3, type, counts[2]), INT(4, type, counts[3]),                \
@@ -56,6 +58,7 @@ static const struct member_field job_fields[] = {
     INT(41, job_copies, is_last_ordered),
     INT(50, job_copies, is_single),
     INT(51, job_copies, rewound_ms),
+    INT(60, job_copies, in_own_zone),
 };
 static const struct member_field census_fields[] = {
     COUNTS(copy_census),
@@ -104,6 +107,11 @@ static bool is_not_yet_adopted(const struct copy_row *copy)
 bool copy_is_live(const struct copy_row *copy)
 {
     return copy->stage != COPY_DROPPED && !copy->is_refused;
+}
+
+bool copy_is_in_other_zone(const struct copy_row *copy, const char *zone_of_job)
+{
+    return copy->zone[0] != '\0' && strcmp(copy->zone, zone_of_job) != 0;
 }
 
 bool copy_may_report(const struct copy_row *copy)

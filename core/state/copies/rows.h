@@ -54,6 +54,9 @@ struct copy_row {
     int64_t is_forced;         /* DROPPING: 1: no other decider waits for it */
     int64_t is_refused;        /* FAILED: 1: the host has HOST_COPIES_MAX copies; the cluster decides for it */
     int64_t wants_document;    /* UNKNOWN, NEWER: 1: the agent is to send the document of the job */
+    /* Level 4, of an adopted job: */
+    int64_t has_left;          /* STOOD_DOWN: 1: the line or its user is deleted, so runs leave the host out */
+    char zone[ZONE_TEXT_SIZE]; /* ACTIVE: the host's new time zone, which its due times follow; "": the job's */
     /* For apply: */
     int64_t earlier_after_ms, earlier_last_ms; /* the due times of earlier copies on this host lie in between */
     int64_t was_unknown;                       /* 1: it was UNKNOWN, and no import has followed */
@@ -65,6 +68,7 @@ bool copy_covers(const struct copy_row *copy, int64_t due_ms); /* the agent deci
 bool copy_may_report(const struct copy_row *copy);             /* false if only the agent says that it has the job */
 bool copy_holds_line(const struct copy_row *copy);             /* its host can take a run of a job that runs once */
 bool copy_takes_triggers(const struct copy_row *copy);         /* of an adopted job: the line is a comment there */
+bool copy_is_in_other_zone(const struct copy_row *copy, const char *zone_of_job);
 
 /* The job of an UNKNOWN or NEWER copy, for its import. It is deleted when the copy changes. */
 struct copy_document {
@@ -88,6 +92,7 @@ struct job_copies {
     int64_t start_after_ms; /* of a new copy: the cluster may have assigned due times up to it */
     int64_t reset_ms;       /* the schedule has changed or the job was enabled: earlier times are not due */
     int64_t last_due_ms;    /* the newest of the dropped copies */
+    int64_t in_own_zone;    /* copies with a `zone` */
     int64_t dropped_epoch;  /* copies with an earlier epoch are to be dropped: the job is deleted or released */
     int64_t keeps_line;     /* how */
     int64_t is_forcing;     /* 1: the present walk sets is_forced */

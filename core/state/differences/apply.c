@@ -16,14 +16,9 @@ static uint64_t shared_variant(const struct difference *item)
     return item->kind;
 }
 
-static uint64_t hash_of(const struct difference *item)
-{
-    return hash64(hash64(item->kind, &item->job, sizeof item->job), item->file, strlen(item->file)) | UINT64_C(1) << 63;
-}
-
 static struct row_key member_of(const struct problem_key *key, uint32_t host, const struct difference *item)
 {
-    return *KEY(&differing_hosts_table, key->serial, key->variant, host, hash_of(item));
+    return *KEY(&differing_hosts_table, key->serial, key->variant, host, difference_hash(item));
 }
 
 /* --- problems --- */
@@ -101,7 +96,8 @@ static enum status find_owner(struct apply *a, uint32_t host, const struct diffe
 
 static enum status begin_difference(struct apply *a, uint32_t host, const struct difference *item)
 {
-    struct problem_key key = {.kind = (enum problem_kind)(PROBLEM_ORDER + item->kind), .variant = hash_of(item)};
+    struct problem_key key = {.kind = (enum problem_kind)(PROBLEM_ORDER + item->kind),
+                              .variant = difference_hash(item)};
     struct job_problems p;
     struct problem problem;
     enum status status = find_owner(a, host, item, true, &key.serial);
@@ -124,7 +120,7 @@ static enum status begin_difference(struct apply *a, uint32_t host, const struct
 static enum status find_problem(struct apply *a, uint32_t host, const struct difference *item, struct problem_key *ret)
 {
     uint64_t owners[2] = {0, HOSTS_SERIAL};
-    const uint64_t variants[2] = {hash_of(item), shared_variant(item)};
+    const uint64_t variants[2] = {difference_hash(item), shared_variant(item)};
     enum status status = find_owner(a, host, item, false, &owners[0]);
     if (status)
         return status;

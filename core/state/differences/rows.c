@@ -32,6 +32,11 @@ enum status state_get_differences(struct state_view *view, uint32_t host, enum d
     return row_get_or_zeros(view, KEY(&differences_table, host, kind), ret, err);
 }
 
+uint64_t difference_hash(const struct difference *item)
+{
+    return hash64(hash64(item->kind, &item->job, sizeof item->job), item->file, strlen(item->file)) | UINT64_C(1) << 63;
+}
+
 void host_differences_begin(struct buffer *out)
 {
     put_tagged_header(out, COMMAND_HOST_DIFFERENCES);

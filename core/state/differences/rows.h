@@ -17,6 +17,8 @@ struct differing_host {
 must_use enum status state_get_differences(struct state_view *view, uint32_t host, enum difference_kind kind,
                                            struct bytes *ret, struct error *err);
 
+uint64_t difference_hash(const struct difference *item); /* the variant of its problem */
+
 /* --- apply.c --- */
 
 struct apply;

@@ -81,6 +81,8 @@ enum rule {
     RULE_UNKNOWN_HOLDS_ROLLOUT = 4, /* a host whose result is unknown stops a rollout at once, as a failed one does */
     RULE_JITTER_OF_HOSTS = 4,       /* `jitter` delays a run on all hosts as a whole */
     RULE_ONLY_HOSTS = 4,            /* a trigger cannot choose among the hosts of its job */
+    /* A rebuilt host loses its adopted jobs. They follow neither a deleted line nor the host's time zone. */
+    RULE_LINES_FOLLOW = 4,
 };
 
 static inline bool level_has_rule(uint32_t level, enum rule rule)

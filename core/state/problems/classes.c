@@ -28,6 +28,7 @@ enum reason_class reason_class(enum reason reason)
     case REASON_DISABLED:
     case REASON_HOST_DRAINING:
     case REASON_STOOD_DOWN:
+    case REASON_NO_LINE:
         return CLASS_NOT_WANTED;
 
     /* The work began and failed, or its result is unknown. */

@@ -92,7 +92,7 @@ enum {
     X(ROLLOUT_STOPPED, "rollout_stopped", "The rollout stopped, because other hosts failed (stop_after, first).")      \
     X(NOT_REPORTED, "not_reported", "The host is away or has not reported yet; it may have run the job.")              \
     X(HANDOVER, "handover", "The job waits until the hosts that had it have confirmed their last due time.")           \
-    X(STOOD_DOWN, "stood_down", "The line is back in the crontab, so cron runs it.")                                   \
+    X(STOOD_DOWN, "stood_down", "The line is back with cron, or its owner has just changed it.")                       \
     X(HOST_RESTART, "host_restart", "The host restarted before the run ended.")                                        \
     X(APPROVAL, "approval", "The run waits until a person approves or refuses it.")                                    \
     X(REFUSED, "refused", "A person refused the run.")                                                                 \
@@ -104,7 +104,9 @@ enum {
     X(NOT_ATTACHED, "not_attached",                                                                                    \
       "No node could attach to the attempt. Its result is unknown, and it may still run.")                             \
     X(VALUES_DIFFER, "values_differ", "The parents of the join have run with different values of a parameter.")        \
-    X(REBOOTING, "rebooting", "The rollout waits until the host is back with a new boot id.")
+    X(REBOOTING, "rebooting", "The rollout waits until the host is back with a new boot id.")                          \
+    X(NO_LINE, "no_line",                                                                                              \
+      "No host has the adopted line for this time: it is deleted, or its hosts have other time zones.")
 #define CONCURRENCY_TABLE(X)                                                                                           \
     X(FORBID, "forbid") X(ALLOW, "allow") X(REPLACE, "replace") X(QUEUE, "queue") X(QUEUE_ALL, "queue_all")
 #define MISSED_POLICY_TABLE(X) X(EXECUTE_ONE, "execute_one") X(EXECUTE_ALL, "execute_all") X(IGNORE, "ignore")

@@ -71,7 +71,9 @@ static void expect_text(const char *text)
     struct buffer found;
     buffer_init(&found, 4096);
     assert_int_equal(file_read(at(TAB), &found, &err), STATUS_OK);
-    assert_string_equal(found.data, text);
+    char expected[4096];
+    (void)snprintf(expected, sizeof expected, "%s%s", text, strstr(text, "#chronos:") != NULL ? CRON_NOTICE "\n" : "");
+    assert_string_equal(found.data, expected);
     assert_int_equal(access(at("/etc/cron.d/.chronos-draft"), F_OK), -1);
     buffer_deinit(&found);
 }
@@ -503,7 +505,14 @@ static void make_record_old(void)
     struct buffer file;
     buffer_init(&file, 4096);
     assert_int_equal(file_read(at("/adoptions"), &file, &err), STATUS_OK);
-    file.size--;
+    struct reader record = reader_of(file.data + 8, file.size - 8);
+    char skipped[CRON_PATH_MAX + 1];
+    take_raw(&record, skipped, 2 * sizeof(struct id) + CRON_DIGEST_SIZE);
+    take_string(&record, skipped, sizeof skipped);
+    take_raw(&record, skipped, 1 + 8);
+    take_string(&record, skipped, sizeof skipped);
+    take_raw(&record, skipped, 8 + 8 + 1 + sizeof(struct id));
+    file.size -= (size_t)(record.end - record.at);
     store_le32(file.data + 4, (uint32_t)file.size - 8);
     store_le32(file.data, crc32c(0, file.data + 4, file.size - 4));
     assert_int_equal(file_write_atomic(at("/adoptions"), file.data, file.size, 0600, &err), STATUS_OK);
@@ -747,6 +756,44 @@ static void a_release_keeps_a_line_that_has_another_secret(void **state)
     expect_text(HEAD FIRST "* * * * * root first --password=other\n");
 }
 
+static void a_host_can_allow_each_user_with_a_crontab_but_root(void **state)
+{
+    (void)state;
+    put_of_ann("@daily x\n");
+    put("/var/spool/cron/crontabs/root", "@daily x\n");
+    settings.users.count = 0;
+    strcpy(settings.cron_root, root);
+    assert_false(settings_allow_user(&settings, "ann"));
+    settings.allows_crontab_users = true;
+    assert_true(settings_allow_user(&settings, "ann"));
+    const char *const others[] = {"root", "bob", "", "crontabs", "crontabs/root"};
+    for (size_t i = 0; i < sizeof others / sizeof *others; i++)
+        assert_false(settings_allow_user(&settings, others[i]));
+}
+
+static void the_notice_leaves_a_last_line_without_newline_as_it_is(void **state)
+{
+    (void)state;
+    put(TAB, TEXT "# end");
+    scan();
+    order(&job_1, 0);
+    work_at(0, 20);
+    expect_stage(&job_1, ADOPTION_ACTIVE, "");
+    adoptions_release(adoptions, &job_1, true);
+    work_at(1, 20);
+    expect_text(TEXT "# end");
+}
+
+static void a_release_removes_the_notice_of_a_deleted_line(void **state)
+{
+    (void)state;
+    adopt_first();
+    put(TAB, HEAD CRON_NOTICE "\n" SECOND);
+    adoptions_release(adoptions, &job_1, true);
+    work_at(1, 20);
+    expect_text(HEAD SECOND);
+}
+
 #define CASE(name) cmocka_unit_test_setup_teardown(name, set_up, tear_down)
 
 /* --- random histories, and damage --- */
@@ -873,6 +920,9 @@ int main(void)
         CASE(a_copied_marker_makes_the_agent_write_no_other_crontab),
         CASE(the_secrets_of_a_user_reach_no_other),
         CASE(a_release_keeps_a_line_that_has_another_secret),
+        CASE(a_host_can_allow_each_user_with_a_crontab_but_root),
+        CASE(the_notice_leaves_a_last_line_without_newline_as_it_is),
+        CASE(a_release_removes_the_notice_of_a_deleted_line),
         CASE(the_agent_starts_a_line_only_if_cron_does_not),
         CASE(after_a_cut_record_the_next_order_finds_the_marker),
     };

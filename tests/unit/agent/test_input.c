@@ -46,6 +46,9 @@ static void settings_are_read_in_each_usual_form(void **state)
         assert_int_equal(settings.users.count, 2);
         assert_string_equal(settings.users.names[1], "root");
     }
+    assert_int_equal(parse("allow_adopt: yes\ninventory: Off\nallow_crontab_users: True\nmax_runs: 0x10"), STATUS_OK);
+    assert_true(settings.allows_adopt && !settings.has_inventory && settings.allows_crontab_users);
+    assert_int_equal(settings.max_runs, 16);
     assert_int_equal(parse("# nothing\n"), STATUS_OK);
     assert_true(allowed_has(&settings.executors, "shell"));
     assert_int_equal(parse("users:\n#  - root\nexecutors: http\nno_proxy: [a, b]\nproxy:\n"), STATUS_OK);
@@ -70,6 +73,8 @@ static void mistakes_in_settings_get_line_and_advice(void **state)
         {"users: [a", "agent.yaml:"},
         {"- root", "write keys and values"},
         {"max_runs: 513", "from 1 to 512"},
+        {"max_runs: 1.5", "from 1 to 512"},
+        {"allow_adopt: maybe", "use true or false"},
         {"log_level: loud", "use debug"},
         {"proxy: socks5://me:hunter2@p:1080", "must begin with http://"},
         {"options: {shell: 5}", "its keys below it"},
@@ -80,9 +85,20 @@ static void mistakes_in_settings_get_line_and_advice(void **state)
         assert_has(err.message, cases[i][1]);
         assert_null(strstr(err.message, "hunter2"));
     }
-    for (char name[] = "a"; settings.users.count < ALLOWED_MAX; name[0] = name[0] == 'z' ? 'A' : name[0] + 1)
-        assert_int_equal(allowed_add(&settings.users, name, &err), STATUS_OK);
+}
+
+static void users_takes_1000_long_names(void **state)
+{
+    struct buffer text;
+    (void)state;
+    buffer_init(&text, SETTINGS_SIZE_MAX);
+    buffer_append_string(&text, "users:\n");
+    for (int i = 0; i < 1000; i++)
+        buffer_appendf(&text, "  - u%063d\n", i);
+    assert_int_equal(parse(text.data), STATUS_OK);
+    assert_int_equal(settings.users.count, 1000);
     assert_int_equal(allowed_add(&settings.users, "more", &err), STATUS_TOO_MANY);
+    buffer_deinit(&text);
 }
 
 static void join_keeps_the_other_lines_of_the_file(void **state)
@@ -187,6 +203,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(settings_are_read_in_each_usual_form),
         cmocka_unit_test(mistakes_in_settings_get_line_and_advice),
+        cmocka_unit_test(users_takes_1000_long_names),
         cmocka_unit_test(join_keeps_the_other_lines_of_the_file),
         cmocka_unit_test(a_token_is_found_however_it_was_pasted),
         cmocka_unit_test(proxies_are_read_as_curl_reads_them),

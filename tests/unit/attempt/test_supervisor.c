@@ -331,6 +331,15 @@ static void commands_run_as_under_cron(void **state)
     host.user_count = 0;
     run_until(RUN_FAILED);
     assert_error_has("does not allow \"0\"");
+    assert_int_equal(directory_make(path_of("var/spool/cron"), 0755, &err), STATUS_OK);
+    put_file("var/spool/cron/root", 0600, "");
+    put_file("var/spool/cron/worker", 0600, "");
+    host.crontabs_root = directory;
+    host.default_user = "";
+    run_until(RUN_FAILED);
+    assert_error_has("does not allow \"0\"");
+    configure("{\"user\":\"worker\",\"command\":\"test $(id -u) = 4100\"}");
+    run_until(RUN_SUCCESS);
 }
 
 static void references_do_not_read_as_root(void **state)

@@ -107,7 +107,7 @@ static const char *remedy_for(enum cron_obstacle obstacle)
     case CRON_OBSTACLE_DUPLICATE:
         return "delete one of the lines, or make them differ";
     case CRON_OBSTACLE_USER_NOT_ALLOWED:
-        return "add the user to \"users\" in the host's agent.yaml, and restart the agent";
+        return "add the user to \"users\" in the host's agent.yaml, or set allow_crontab_users: true; then restart the agent";
     case CRON_OBSTACLE_HOST_NOT_ALLOWED:
         return "add that line to the host's agent.yaml, and restart the agent";
     case CRON_OBSTACLE_NO_CRON:
@@ -122,7 +122,10 @@ static void take_copy(struct cron_request *r, const struct copy_row *copy, struc
     if (copy->stage == COPY_FAILED || copy->stage == COPY_STOOD_DOWN) {
         line->status = copy->stage == COPY_FAILED ? LINE_FAILED : LINE_STOOD_DOWN;
         line->text = cron_keep_text(&r->line_texts, copy->text);
-        line->remedy = "chronosctl cron adopt tries again, and cron release leaves it to cron";
+        line->remedy =
+            copy->has_left
+                ? "the job continues if the marked line returns within 30 days; chronosctl cron release ends it now"
+                : "chronosctl cron adopt tries again, and cron release leaves it to cron";
     } else if (copy->stage == COPY_PENDING || copy->stage == COPY_DROPPING) {
         line->status = copy->stage == COPY_PENDING ? LINE_ADOPTING : LINE_RELEASING;
         if (line->host->is_away)
@@ -219,7 +222,7 @@ static enum status add_line(struct cron_request *r, struct cron_host *host)
         line.is_stopped = copy.stage == COPY_ACTIVE && r->is_job_disabled && id_compare(job, &r->job) == 0;
         if (copy.stage == COPY_UNKNOWN)
             take_unknown(r, &copy, is_marked, &line);
-        if (is_marked && copy.stage == COPY_ACTIVE)
+        if (is_marked && copy.stage == COPY_ACTIVE && copy.zone[0] == '\0')
             status = cron_judge_edits(r, job, &line);
     } else if (is_marked) {
         cron_block_line(&line, "comment", "the line is a comment, and no job runs in its place",

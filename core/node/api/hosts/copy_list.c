@@ -89,6 +89,8 @@ static enum status write_copy(struct listing *listing, const struct id *job, con
     json_member_bool(w, "adopted", row.is_adopted != 0);
     json_member_time(w, "last_reported", ledger_last_ms(&ledger));
     json_member_string(w, "detail", row.text[0] != '\0' ? row.text : NULL);
+    if (row.zone[0] != '\0')
+        json_member_string(w, "timezone", row.zone);
     if (has_ranges)
         write_ranges(&ledger, w);
     json_object_end(w);

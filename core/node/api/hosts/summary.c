@@ -5,6 +5,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "exec/agent_protocol/message.h"
 #include "lib/base/json_get.h"
 #include "state/hosts/match.h"
 #include "state/jobs/selection.h"
@@ -170,7 +171,8 @@ static enum fit fit_of(const struct host_entry *host, const struct job_spec *spe
         return FIT_NONE;
     if (host->executors.size > 0 && !texts_have(host->executors, spec->executor))
         return FIT_PLACEMENT;
-    return user == NULL || host->users.size == 0 || texts_have(host->users, user) ? FIT_ALL : FIT_EXECUTOR;
+    const bool lists_all = host->users.size > 0 && !texts_have(host->users, PROTOCOL_MORE_NAMES);
+    return user == NULL || !lists_all || texts_have(host->users, user) ? FIT_ALL : FIT_EXECUTOR;
 }
 
 static enum fit best_fit(const struct host_table *table, const struct job_spec *spec, const char *user)

@@ -1809,6 +1809,7 @@ types:
     adopted: boolean
     last_reported: time or null - the newest due time with a result
     detail: text or null - why it has failed or stood down
+    timezone?: text - the new zone of the host, which an adopted job follows there
     ranges?: list of ReportedRange - newest first; not in lists
   ReportedRange:
     first: time

@@ -20,12 +20,33 @@ static enum status open_pair(struct apply *a, const struct id *job, int64_t host
     return status ? status : load_copy(&ret->j, (uint32_t)host, &ret->stored, &ret->before);
 }
 
+/* An adopted job takes the new time zone of its hosts once all of them have it. */
+static enum status follow_zone(const struct job_of_copies *j)
+{
+    char zone[ZONE_TEXT_SIZE] = "";
+    struct copy_row copy = {.host = 0};
+    enum status status;
+    if (j->all.in_own_zone == 0 || j->all.in_own_zone != j->all.counts[COPY_ACTIVE] || j->all.counts[COPY_PENDING] > 0)
+        return STATUS_OK;
+    while (!(status = state_next_copy_of_job(&j->a->view, &j->id, copy.host, &copy, j->a->err))) {
+        if (copy.stage != COPY_ACTIVE)
+            continue;
+        if (!copy_is_in_other_zone(&copy, j->spec.timezone) || (zone[0] != '\0' && strcmp(zone, copy.zone) != 0) ||
+            copy.held.version != j->spec.version) /* the host may not know of a person's edit yet */
+            return STATUS_OK;
+        memcpy(zone, copy.zone, sizeof zone);
+    }
+    return or_absent(status) || zone[0] == '\0' ? or_absent(status) : move_job_to_zone(j->a, &j->id, zone);
+}
+
 static enum status close_pair(struct pair *p, const struct copy_row *copy)
 {
     enum status status = write_copy(&p->j, p->before, copy);
     if (!status)
         status = copy_follow(&p->j, p->host.serial, &p->host);
-    return status ? status : copies_settle(&p->j);
+    if (!status)
+        status = copies_settle(&p->j);
+    return status ? status : follow_zone(&p->j);
 }
 
 static enum status void_item(struct apply *a, enum status why)
@@ -175,6 +196,16 @@ static enum status include_reported(struct pair *p, int64_t *last_due_ms)
     return status;
 }
 
+/* The host was rebuilt, and its crontab may still have the marker. Without a digest the order takes no other line. */
+static enum status send_again(struct pair *p, const struct copy_row *ended)
+{
+    struct copy_row copy = copy_begin(&p->j, ended, &p->host, p->j.a->wall_ms);
+    copy.is_adopted = 1;
+    copy.source = p->stored.source;
+    memset(copy.source.digest, 0, sizeof copy.source.digest);
+    return close_pair(p, &copy);
+}
+
 static enum status confirm_gone(struct pair *p, const struct copy_confirmation *item)
 {
     struct apply *a = p->j.a;
@@ -189,6 +220,10 @@ static enum status confirm_gone(struct pair *p, const struct copy_confirmation *
     if (status)
         return status;
     copy_end(&p->j, &copy, last_due_ms);
+    const bool is_wanted = is_adopted(&p->j) && p->stored.is_adopted && p->stored.stage != COPY_DROPPING &&
+                           p->stored.epoch >= p->j.all.dropped_epoch;
+    if (is_wanted && item->last_due_ms == 0 && has_rule(a, RULE_LINES_FOLLOW))
+        return send_again(p, &copy);
     return close_pair(p, &copy);
 }
 
@@ -243,6 +278,8 @@ static void confirm_held(struct pair *p, struct copy_row *copy, const struct cop
     copy->stage = item->stage;
     copy->last_due_ms = item->stage == COPY_STOOD_DOWN ? credible(p->j.a, item->last_due_ms) : 0;
     memcpy(copy->text, item->text, sizeof copy->text);
+    copy->has_left = item->has_left;
+    memcpy(copy->zone, item->zone, sizeof copy->zone);
 }
 
 /* An item from before the newest order says nothing about it. What the agent has of the job is news all the same. */
@@ -261,6 +298,10 @@ static enum status confirm_one(struct apply *a)
     enum status status = a->body.failed ? STATUS_NOT_FOUND : open_pair(a, &item.job, item.host, &p);
     if (status || p.host.link != item.link || is_outdated(&p, &item))
         return status ? status : void_item(a, STATUS_STALE);
+    if (!has_rule(a, RULE_LINES_FOLLOW) || !is_adopted(&p.j)) {
+        item.has_left = 0;
+        item.zone[0] = '\0';
+    }
     if (!copy_confirmation_is_news(p.before, &item))
         return STATUS_OK;
     if (item.stage == COPY_DROPPED)

@@ -35,6 +35,8 @@ must_use enum status copies_follow_host(struct apply *a, const struct host_row *
 /* A part of the step of the census. It loads hosts, and may delete a job with its runs. */
 must_use enum status copies_step(struct apply *a, int64_t budget);
 
+/* jobs.c: as a JOB_PUT that changes only the time zone. */
+must_use enum status move_job_to_zone(struct apply *a, const struct id *id, const char *zone);
 /* jobs.c: as JOB_DELETE. A job on which others depend stays. */
 must_use enum status delete_released_job(struct apply *a, const struct id *id);
 

@@ -8,7 +8,8 @@ void copy_enter(struct job_of_copies *j, struct copy_row *copy, enum copy_stage 
     copy->since_ms = j->a->wall_ms;
     copy->epoch = ++j->census.epoch;
     copy->is_forced = copy->is_unsent = copy->wants_document = 0;
-    copy->text[0] = '\0';
+    copy->has_left = 0;
+    copy->text[0] = copy->zone[0] = '\0';
 }
 
 struct copy_row copy_begin(struct job_of_copies *j, const struct copy_row *before, const struct host_row *host,
@@ -186,7 +187,7 @@ enum status copy_find_decider(struct apply *a, const struct job_spec *plan, cons
     if (job_runs_once(&plan->rules))
         return STATUS_OK;
     enum status status = state_get_copy(&a->view, &plan->id, host->serial, &copy, a->err);
-    if (!status && copy_covers(&copy, due_ms))
+    if (!status && copy_covers(&copy, due_ms) && !copy_is_in_other_zone(&copy, plan->timezone))
         *ret = DECIDER_AGENT;
     if (or_absent(status) || *ret != DECIDER_CLUSTER)
         return or_absent(status);

@@ -93,6 +93,7 @@ static int count_copy(struct job_of_copies *j, const struct copy_row *copy, int 
         return 0;
     j->all.counts[copy->stage] += step;
     j->census.counts[copy->stage] += step;
+    j->all.in_own_zone += copy->zone[0] != '\0' ? step : 0;
     j->all.awaited += copy_is_awaited(copy) ? step : 0;
     j->all.live += copy_is_live(copy) ? step : 0;
     return copy_is_live(copy) ? step : 0;
@@ -133,7 +134,8 @@ enum status write_copy(struct job_of_copies *j, const struct copy_row *before, c
     status = keep_indexes(j, host, before, after);
     if (!status && after == NULL && j->exists)
         status = apply_drop(a, KEY(&ledgers_table, j->spec.serial, host));
-    const bool is_same = before == NULL || (after != NULL && before->stage == after->stage &&
-                                            before->epoch == after->epoch && before->is_forced == after->is_forced);
+    const bool is_same =
+        before == NULL || (after != NULL && before->stage == after->stage && before->epoch == after->epoch &&
+                           strcmp(before->zone, after->zone) == 0 && before->is_forced == after->is_forced);
     return status || is_same || !j->exists ? status : ask_for_visit(a, host, j->spec.serial);
 }

@@ -123,7 +123,7 @@ static enum status publish(struct rollout *r, const struct host_run *before, con
 static void note_skip(struct rollout *r, const struct host_run *run)
 {
     if (run->phase == HOST_ENDED && run->outcome == RUN_SKIPPED &&
-        (r->row.skipped_for == REASON_NONE || reason_loses_time(run->reason)))
+        (r->row.skipped_for == REASON_NONE || r->row.skipped_for == REASON_NO_LINE || reason_loses_time(run->reason)))
         r->row.skipped_for = run->reason;
 }
 

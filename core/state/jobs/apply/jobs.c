@@ -1,5 +1,6 @@
 /* JOB_PUT, JOB_DELETE, JOB_ENABLE. Each first checks everything, so that a refused command changes nothing. Then it
  * decides the due times of the old version (`due`), so that an edit loses none. */
+#include <stdio.h>
 #include <string.h>
 
 #include "state/calls/apply_internal.h"
@@ -439,6 +440,48 @@ static enum status replace_job(struct apply *a, struct job_put *put, struct deci
     if (!status && !a->result->status)
         status = judge_names(a, put, &job.spec);
     return status || a->result->status ? status : edit_job(a, put, due, &job);
+}
+
+/* The zone stands before each member whose keys users choose. False: the document has none. */
+static bool write_with_zone(struct bytes document, const char *before, const char *after, struct buffer *out)
+{
+    char member[ZONE_TEXT_SIZE + 16];
+    const size_t size = (size_t)snprintf(member, sizeof member, "\"timezone\":\"%s\"", before);
+    const char *text = document.data, *at = memmem(text, document.size, member, size);
+    if (at == NULL || strpbrk(after, "\"\\") != NULL)
+        return false;
+    buffer_append(out, text, (size_t)(at - text));
+    buffer_appendf(out, "\"timezone\":\"%s\"", after);
+    buffer_append(out, at + size, document.size - (size_t)(at - text) - size);
+    return true;
+}
+
+enum status move_job_to_zone(struct apply *a, const struct id *id, const char *zone)
+{
+    const struct apply_result result = *a->result;
+    struct buffer document, spec;
+    struct job_row row;
+    struct job job;
+    enum status status = load_job(a, id, &job);
+    if (status || (status = get_job_row(a, id, &row)))
+        return or_absent(status);
+    struct job_put put = {.id = *id, .resets_mark = true};
+    buffer_init(&document, JOB_DOCUMENT_MAX + ZONE_TEXT_SIZE);
+    buffer_init(&spec, ENTRY_SIZE_MAX);
+    const bool has_zone = write_with_zone(row.document, job.spec.timezone, zone, &document);
+    job_spec_encode(&job.spec, &spec); /* the edit loads specs again */
+    if (document.failed || spec.failed)
+        status = apply_buffer_failed(a, document.failed ? &document : &spec, "a job");
+    if (!status)
+        status = job_spec_decode(row.serial, buffer_bytes(&spec), &put.spec, a->err);
+    (void)snprintf(put.spec.timezone, sizeof put.spec.timezone, "%s", zone);
+    put.document = buffer_bytes(&document);
+    if (!status && has_zone && document.size <= JOB_DOCUMENT_MAX)
+        status = edit_job(a, &put, NULL, &job);
+    *a->result = result;
+    buffer_deinit(&document);
+    buffer_deinit(&spec);
+    return status;
 }
 
 enum status apply_job_put(struct apply *a)

@@ -198,7 +198,16 @@ static enum status note_adoption(struct rollout *r, const struct host_run *run)
 static enum status leave_out(struct rollout *r, struct host_run *run, enum awaiting *ret)
 {
     struct copy_row copy;
-    const enum status status = find_line(r, run, COPY_STOOD_DOWN, &copy);
+    enum status status = state_get_copy(&r->a->view, &r->plan.id, run->host, &copy, r->a->err);
+    if (or_absent(status))
+        return status;
+    if (!status && (copy.has_left || copy_is_in_other_zone(&copy, r->plan.timezone))) { /* it joins if it reports */
+        *ret = AWAITING_NEEDLESS;
+        end_unanswered(r, run, RUN_SKIPPED, REASON_NO_LINE);
+        r->row.skipped_for = r->row.skipped_for != REASON_NONE ? r->row.skipped_for : REASON_NO_LINE;
+        return STATUS_OK;
+    }
+    status = find_line(r, run, COPY_STOOD_DOWN, &copy);
     *ret = status ? AWAITING_NEEDLESS : AWAITING_FOLLOWED;
     if (status)
         host_run_end(r, run, RUN_SKIPPED, REASON_HANDOVER);

@@ -2,6 +2,7 @@
 #include <stdlib.h>
 #include <strings.h>
 
+#include "state/copies/read.h"
 #include "state/results/apply/results_internal.h"
 #include "state/retention/history.h"
 
@@ -255,7 +256,12 @@ enum status due_run_create(struct apply *a, uint64_t job, const struct due_repor
                             (marks.flags & MARKS_AWAITS_HANDOVER) == 0; /* it may have other hosts to assign */
     if (is_leaders || item->due_ms <= backlog.expired_ms || marks.active >= JOB_CONCURRENT_MAX)
         return STATUS_OK;
-    const bool is_alone = !spec.rules.on_all_hosts || is_boot(&spec, item->due_ms) || is_stale || item->is_early;
+    struct copy_row copy = {.has_left = 0};
+    if (spec.rules.cron_entry.size > 0 &&
+        (status = or_absent(state_get_copy(&a->view, &item->job, item->host, &copy, a->err))))
+        return status;
+    const bool is_alone = !spec.rules.on_all_hosts || copy_is_in_other_zone(&copy, spec.timezone) ||
+                          is_boot(&spec, item->due_ms) || is_stale || item->is_early;
     make_plan(&spec, &host);
     begin_runs_of_job(a);
     status = due_run_insert(a, &spec, &marks, &run);
