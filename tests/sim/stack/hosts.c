@@ -95,9 +95,9 @@ static void follow_host_run(struct sim *sim, struct host_round *round, const str
     if (change->host_phase == HOST_ASSIGNED && change->is_new_status)
         check_assignment(sim, round, change);
     round->sent &= has_ended ? ~bit : ~0U;
-    round->failed &= ~bit; /* a report on an unknown host run lets the rollout go on */
-    round->failed |= is_unknown || (has_ended && run_status_is_failure(change->status)) ? bit : 0;
-    round->is_stopped =
+    /* An unknown host run only holds the rollout, and no change says when its host reports that it still runs. */
+    round->failed |= has_ended && run_status_is_failure(change->status) ? bit : 0;
+    round->is_stopped |=
         round->job->rules.stop_after > 0 && __builtin_popcount(round->failed) >= round->job->rules.stop_after;
     round->settled |= has_ended || is_unknown ? bit : 0;
     round->reasoned |= has_ended && change->reason != REASON_NONE ? bit : 0;
