@@ -182,7 +182,7 @@ class Copies(TestCase):
     def test_a_backlog_is_acknowledged_and_merged(self):
         with self.swarm("back", hosts=3) as swarm:
             self.job("back")
-            swarm.order(f"backlog 900 100 10 {int(time.time() * 1000) + 10000}")
+            swarm.order(f"backlog 900 100 10 {int(time.time() * 1000)}")
             swarm.reach(results=3 * 101)
             ranges = self.node.get("/api/v1/jobs/back/hosts/back-2").json["ranges"]
             self.assertEqual([(found["count"], found["status"]) for found in ranges], [(1000, "success")])
