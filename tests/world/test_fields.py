@@ -209,6 +209,8 @@ TABLE = {
     "params/p": row(Effect({"default": "", "distinct": False}, problems, (2, 0), {"params": {"p": ""}, "concurrency": "queue_all"},
                            "test $CHRONOS_PARAM_P = new", by="values"),
                     call=Told("call warned", {"default": "", "distinct": False}, field="params")),
+    "each": row(Effect([{"p": "bad"}, {"p": "good"}], problems, (2, 1), {"params": {"p": "bad"}}, "test $CHRONOS_PARAM_P = good"),
+                autonomous="refused", call="call warned", step="refused"),
     "outputs": row(Effect(["o"], lambda job: [run.get("outputs") for run in job.runs()], [{"o": "1"}], command='echo o=1 >"${CHRONOS_OUTPUTS:-/dev/null}"'),
                    all_nodes="refused", all_hosts="refused", autonomous="refused"),
     "skip_exit_codes": row(Effect([3], results, ["success"], command="exit 3")),

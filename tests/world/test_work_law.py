@@ -12,6 +12,7 @@ from work_law.story import Story
 
 SEEDS = 80
 KEPT_SEEDS = (1487, 500046, 500095, 500291, 500316, 500619, 500912, 501211, 501564, 501986, 502815, 502833, 502928, 710999)  # each has failed once; 54 is among the others
+SEEDS_WITH_SETS = range(800000, 800008)
 
 
 def failure_of(seed):
@@ -27,7 +28,7 @@ class WorkLaw(unittest.TestCase):
     def test_missing_work_is_a_problem_and_nothing_else_is(self):
         first = os.environ.get("CHRONOS_TEST_SEED")
         seeds = range(int(first or 1), int(first or 1) + int(os.environ.get("CHRONOS_TEST_SEEDS", SEEDS)))
-        for seed in (*seeds, *(() if first else KEPT_SEEDS)):
+        for seed in (*seeds, *(() if first else (*KEPT_SEEDS, *SEEDS_WITH_SETS))):
             if failure := failure_of(seed):
                 self.fail(failure)
         print(f"seeds {seeds.start} to {seeds.stop - 1}: {dict(operations.performed.most_common())}")

@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "lib/base/json.h"
+#include "ctl/commands/round/steps.h"
 #include "lib/base/json_get.h"
 #include "lib/base/limits.h"
 #include "ctl/client/resolve.h"
@@ -18,7 +19,7 @@
 #include "ctl/client/newest_run.h"
 #include "ctl/terminal/output.h"
 
-enum { BODY_MAX = 1 << 20, WHERE_SIZE = 128 };
+enum { BODY_MAX = 1 << 20 };
 
 static enum status fill_trigger(const struct arguments *arguments, cJSON *trigger, struct error *err)
 {
@@ -83,7 +84,8 @@ static int add_run(cJSON *runs, cJSON *execution)
     return complain_no_memory();
 }
 
-/* A job that runs on all nodes has one run on each. The answer describes the first and names all; `runs` gets them. */
+/* A job has one run for each set, and under `placement: all` on each node. The answer describes the first and names
+ * all; `runs` gets them. */
 static int gather(struct invocation *invocation, const cJSON *answer, cJSON *runs)
 {
     const cJSON *ids = json_get(answer, "executions"), *id;
@@ -91,6 +93,7 @@ static int gather(struct invocation *invocation, const cJSON *answer, cJSON *run
     if (first == NULL)
         return complain_no_memory();
     cJSON_DeleteItemFromObjectCaseSensitive(first, "executions");
+    cJSON_DeleteItemFromObjectCaseSensitive(first, "sets");
     int code = add_run(runs, first);
     for (id = ids != NULL && ids->child != NULL ? ids->child->next : NULL; id != NULL && code == EXIT_CODE_OK;
          id = id->next) {
@@ -216,17 +219,44 @@ static void show_output(struct invocation *invocation, const cJSON *run)
     }
 }
 
+/* What tells the run from the others: its values and its node. */
+static void tell_apart(const cJSON *run, bool with_values, const char *what, struct buffer *out)
+{
+    const char *node = json_get_string(run, "node_id");
+    buffer_clear(out);
+    if (with_values) {
+        buffer_append_string(out, "for ");
+        step_values_append(json_get(run, "params"), out);
+        buffer_append_char(out, ' ');
+    }
+    if (!with_values || node != NULL)
+        buffer_appendf(out, "on %s ", node != NULL ? node : "no node");
+    buffer_append_string(out, what);
+}
+
+static bool have_sets(const cJSON *runs)
+{
+    const cJSON *run;
+    cJSON_ArrayForEach(run, runs)
+        if (json_get(run, "params") != NULL &&
+            !cJSON_Compare(json_get(run, "params"), json_get(runs->child, "params"), true))
+            return true;
+    return false;
+}
+
 static int show_runs(struct invocation *invocation, const cJSON *runs, const char *what, bool with_output)
 {
     const cJSON *run;
     int code = EXIT_CODE_OK, count = cJSON_GetArraySize(runs);
-    char where[WHERE_SIZE];
+    const bool with_values = have_sets(runs);
+    struct buffer where;
     if (is_document(invocation) && count > 1)
         return invocation_show(invocation, runs);
+    buffer_init(&where, BODY_MAX);
     cJSON_ArrayForEach(run, runs) {
-        const char *node = json_get_string(run, "node_id");
-        (void)snprintf(where, sizeof where, "on %s %s", node != NULL ? node : "no node", what);
-        code = code == EXIT_CODE_OK ? show_execution_done(invocation, run, count > 1 ? where : what) : code;
+        tell_apart(run, with_values, what, &where);
+        if (code == EXIT_CODE_OK)
+            code = show_execution_done(invocation, run, count > 1 && !where.failed ? where.data : what);
         if (!with_output || invocation->format != FORMAT_TABLE)
             continue;
         if (rollout_counts(run) == NULL)
@@ -234,6 +264,7 @@ static int show_runs(struct invocation *invocation, const cJSON *runs, const cha
         else if (code == EXIT_CODE_OK)
             code = outputs_show(invocation, run, OUTPUTS_WHOLE);
     }
+    buffer_deinit(&where);
     return code;
 }
 
@@ -402,6 +433,7 @@ const struct command command_job_trigger = {
     .details =
         "--wait prints the result, then the output; of more than 64 KiB, its beginning and end. With -o, it prints only\n"
         "the run or its id. For a run on all hosts, it prints equal outputs together.\n"
+        "A job with each runs all its sets, unless -p picks some. --wait then waits for all, and -o prints a list.\n"
         "\n"
         "Examples:\n"
         "  chronosctl job trigger nightly\n"

@@ -16,7 +16,7 @@ static const char *const runtime_members[] = {
     NULL};
 
 /* Free text, where stars are normal text. */
-static const char *const text_members[] = {"name", "description", "tags", "held", "params", NULL};
+static const char *const text_members[] = {"name", "description", "tags", "held", "params", "each", NULL};
 
 static bool is_one_of(const char *name, const char *const *names)
 {

@@ -13,6 +13,7 @@
 #include "node/job/bounds.h"
 #include "node/job/command_text.h"
 #include "node/job/config_warnings.h"
+#include "node/job/each/sets.h"
 #include "node/job/effects/conditions.h"
 #include "node/job/effects/unused.h"
 #include "node/job/expect.h"
@@ -647,6 +648,7 @@ static void parse(struct parsing *p)
     if (!adapt_texts(p->input) || !bounds_normalise(p->input, p->defaults, &after_last_day_ms) ||
         !job_short_expand(p->input, p->defaults->registry, job_field_names(JOB_NAMES_ALL), p->fields.errors,
                           &p->form) ||
+        !sets_prepare(p->input, p->stored, &p->job->warnings) ||
         !ping_set_schedule(p->input, &p->fields, &p->job->warnings)) {
         p->no_memory = true;
         return;
@@ -774,6 +776,8 @@ void job_document_deinit(struct job_document *document)
     buffer_deinit(&document->values.uses);
     buffer_deinit(&document->values.optional_uses);
     buffer_deinit(&document->values.exit_codes);
+    buffer_deinit(&document->values.sets);
+    buffer_deinit(&document->values.set_names);
     free(document->node_tags);
     document->node_tags = NULL;
 }

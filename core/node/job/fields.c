@@ -77,8 +77,9 @@ const struct job_field job_fields[] = {
              "`replace` cancels the old run, `queue` lets one run wait and skips further ones, `queue_all` lets 1,000 "
              "wait."},
     {.name = "max_concurrent", NUMBER(1, JOB_CONCURRENT_MAX), AT(max_concurrent), .standard = "1000",
-     FLAG("max-concurrent", "N", "limit of concurrent runs, with --concurrency allow"),
-     .help = "Limit of concurrent runs under `concurrency: allow`."},
+     FLAG("max-concurrent", "N", "limit of concurrent runs, with --concurrency allow or --each"),
+     .help = "Limit of concurrent runs under `concurrency: allow`. With `each` it counts the runs of all sets, "
+             "and the default is 10."},
     {.name = "missed_run_policy", CHOICE(missed_words), AT(missed_policy), .standard = "scheduler.missed_run_policy",
      FLAG("missed-run-policy", "POLICY", "runs missed in an outage: execute_one, execute_all or ignore"),
      .label = "Runs that were missed in an outage",
@@ -185,6 +186,10 @@ const struct job_field job_fields[] = {
      FLAG("param", "NAME[=DEFAULT]", "declare a parameter of type text; NAME- removes it; repeatable"),
      .flag.is_repeatable = true,
      .help = "[Parameters](parameters.md) that a trigger or call can set: at most 64."},
+    {.name = "each", OWN("list of maps"), .level = 4,
+     FLAG("each", "NAME=VALUE,...", "run once for this set of values at each due time; repeatable; '': no sets"),
+     .flag.is_repeatable = true,
+     .help = "[Sets of values](sets.md) for the parameters: at most 1,000. Each due time starts one round for each set."},
     {.name = "outputs", OWN("list of names, or map"), .level = 3,
      FLAG("outputs", "NAME[=POINTER]", "declare an output for the jobs after this one; NAME? is optional; repeatable"),
      .flag.is_repeatable = true,

@@ -3,6 +3,7 @@
 #include <stdio.h>
 
 #include "lib/base/value_reference.h"
+#include "node/job/each/sets.h"
 #include "node/job/lineage.h"
 #include "node/job/read_member.h"
 #include "node/job/scope.h"
@@ -10,6 +11,7 @@
 #include "state/level.h"
 #include "state/rounds/read.h"
 #include "state/rows/members.h"
+#include "state/sets/sets.h"
 #include "state/values/outputs.h"
 #include "state/values/params.h"
 #include "state/tables.h"
@@ -34,9 +36,11 @@ void given_deinit(struct given_values *given)
 /* --- the declarations --- */
 
 struct taken {
+    uint64_t serial;
     struct lineage above;
     cJSON *declarations; /* the job's own come first */
     int count, own_count;
+    struct buffer set_names;       /* texts: the parameters that tell the sets of a job above it apart */
     const struct scope *names_for; /* not NULL: an inherited one gets "job", which is null outside of this scope */
 };
 
@@ -52,6 +56,8 @@ static enum status take_from(struct taken *t, const struct job_spec *spec, bool 
     struct job_row row;
     if (spec->rules.param_names.size == 0)
         return STATUS_OK;
+    if (!is_own)
+        buffer_append(&t->set_names, spec->rules.set_names.data, spec->rules.set_names.size);
     const enum status status = state_get_job(t->above.view, &spec->id, &row, err);
     if (status != STATUS_OK)
         return status;
@@ -75,7 +81,8 @@ static enum status taken_init(struct taken *t, struct state_view *view, uint64_t
                               struct error *err)
 {
     struct job_spec spec;
-    *t = (struct taken){.declarations = cJSON_CreateObject(), .names_for = names_for};
+    *t = (struct taken){.serial = serial, .declarations = cJSON_CreateObject(), .names_for = names_for};
+    buffer_init(&t->set_names, JOB_DOCUMENT_MAX);
     lineage_init(&t->above, view, &parents_table);
     enum status status = t->declarations != NULL ? state_get_spec(view, serial, &spec, err) : error_no_memory(err);
     if (status == STATUS_OK)
@@ -94,9 +101,53 @@ static void taken_deinit(struct taken *t)
 {
     lineage_deinit(&t->above);
     cJSON_Delete(t->declarations);
+    buffer_deinit(&t->set_names);
 }
 
 /* --- a request --- */
+
+/* Counts the sets that the values pick. Each of those needs the parameters that have no default. */
+static enum status pick_sets(const struct job_rules *rules, const struct params *params, struct given_values *given,
+                             struct error *err)
+{
+    const char *missing = NULL;
+    struct buffer values;
+    buffer_init(&values, 2 * RUN_PARAMS_BYTES_MAX);
+    given->set_count = 0;
+    for (struct value_set set = {.key = 0}; missing == NULL && sets_next(rules->sets, &set);) {
+        if (!set_is_picked(rules, &set, buffer_bytes(&given->params), &values))
+            continue;
+        given->set_count++;
+        if (values.failed || values.size + rules->params.size > RUN_PARAMS_BYTES_MAX) {
+            buffer_deinit(&values);
+            return error_set_field(err, STATUS_INVALID, "/params", "are larger than %d KiB, together with a set",
+                                   RUN_PARAMS_BYTES_MAX / 1024);
+        }
+        missing = params_missing(params, buffer_bytes(&values));
+    }
+    buffer_deinit(&values);
+    if (given->set_count == 0)
+        missing = params_missing(params, buffer_bytes(&given->params));
+    if (missing == NULL)
+        return STATUS_OK;
+    char field[ERROR_FIELD_SIZE] = "/params";
+    pointer_append(field, sizeof field, missing);
+    return error_set_field(err, STATUS_INVALID, field, "is required, because it has no default%s",
+                           given->set_count == 0 ? ", and no set in \"each\" has the other values" : "");
+}
+
+static enum status read_sets(const struct taken *t, const struct params *params, struct given_values *given,
+                             bool *ret_has_sets, struct error *err)
+{
+    struct job_spec spec;
+    const struct bytes names = t->set_names.failed ? (struct bytes){NULL, 0} : texts_of(&t->set_names);
+    for (struct value value = {.name = NULL}; values_next(buffer_bytes(&given->params), &value);)
+        if (value_names_have(names, value.name))
+            values_set_distinct(&given->params, &value, true); /* as in the rounds of that set */
+    const enum status status = state_get_spec(t->above.view, t->serial, &spec, err);
+    *ret_has_sets = status == STATUS_OK && spec.rules.set_count > 0;
+    return *ret_has_sets ? pick_sets(&spec.rules, params, given, err) : status;
+}
 
 static enum status read_params(const struct taken *t, const cJSON *given, bool may_lack, struct given_values *ret,
                                struct error *err)
@@ -111,6 +162,9 @@ static enum status read_params(const struct taken *t, const cJSON *given, bool m
         status = state_get_feature_level(t->above.view, &level, err);
     if (status == STATUS_OK && level >= LEVEL_POLICY)
         params_mark_distinct(params, &ret->params);
+    bool has_sets = false;
+    if (status == STATUS_OK && t->count > 0)
+        status = read_sets(t, params, ret, &has_sets, err);
     buffer_clear(&ret->defaults);
     for (int i = 0; status == STATUS_OK && i < t->count; i++) {
         const char *name = params_name(params, (uint32_t)i);
@@ -121,7 +175,7 @@ static enum status read_params(const struct taken *t, const cJSON *given, bool m
         pointer_append(field, sizeof field, name);
         if (has_default && i >= t->own_count)
             values_add(&ret->defaults, name, value.kind, value.text);
-        else if (!has_default && i < t->own_count && !may_lack)
+        else if (!has_default && i < t->own_count && !may_lack && !has_sets)
             status = error_set_field(err, STATUS_INVALID, field, "is required, because it has no default");
     }
     params_free(params);
@@ -257,6 +311,8 @@ enum status given_describe(struct state_view *view, uint64_t serial, const struc
     if (status == STATUS_OK) {
         buffer_append(&uses, spec.rules.value_uses.data, spec.rules.value_uses.size);
         json_object_begin(&w);
+        if (spec.rules.set_count > 0)
+            sets_write(spec.rules.sets, &w);
         json_key(&w, "params");
         json_tree(&w, taken.declarations);
         write_outputs(&taken, texts_of(&uses), &w);

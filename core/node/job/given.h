@@ -10,7 +10,8 @@
 /* Lists of values, as in struct trigger_cause. */
 struct given_values {
     struct buffer params, defaults, outputs;
-    bool may_inherit; /* the run gets the other parameters of a round that it repairs */
+    uint32_t set_count; /* the sets of the job that these values pick */
+    bool may_inherit;   /* the run gets the other parameters of a round that it repairs */
 };
 void given_init(struct given_values *given);
 void given_deinit(struct given_values *given); /* accepts a zeroed one */
@@ -26,7 +27,7 @@ must_use enum status given_read(struct state_view *view, uint64_t serial, const 
 must_use enum status given_read_taken(struct state_view *view, uint64_t serial, const cJSON *params, struct buffer *ret,
                                       struct error *err);
 
-/* Writes {"params": the declarations that the job takes, "outputs": those that its config refers to}. */
+/* Writes {"params": the declarations that the job takes, "outputs": those that its config refers to}, and "each". */
 must_use enum status given_describe(struct state_view *view, uint64_t serial, const struct scope *scope,
                                     struct buffer *out, struct error *err);
 

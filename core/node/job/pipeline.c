@@ -5,6 +5,7 @@
 
 #include "lib/base/clock.h"
 #include "lib/base/scalar.h"
+#include "node/job/each/sets.h"
 #include "node/job/fields.h"
 #include "node/job/values.h"
 #include "state/level.h"
@@ -38,8 +39,9 @@ static bool read_params(const struct fields *document, const struct schedule *sc
         cJSON_GetArraySize(declarations) > JOB_PARAMS_MAX
             ? error_set_field(&err, STATUS_INVALID, "/params", "a job can have %d", JOB_PARAMS_MAX)
             : params_compile(declarations, &params, &err);
+    const bool has_schedule = schedule != NULL && (!schedule_is_manual(schedule) || schedule_has_reboot(schedule));
     if (params == NULL)
-        return report(document, status, &err);
+        return status ? report(document, status, &err) : sets_read(document, NULL, false, job, out);
     if (params_use_distinct(params) && level < LEVEL_POLICY)
         field_refuse(document, "params", "\"distinct\" " JOB_NEEDS_LEVEL_4);
     json_key(out, "params");
@@ -48,11 +50,12 @@ static bool read_params(const struct fields *document, const struct schedule *sc
     for (uint32_t i = 0; (name = params_name(params, i)) != NULL; i++)
         texts_add(&job->values.param_names, name);
     name = params_missing(params, (struct bytes){NULL, 0});
-    if (name != NULL && schedule != NULL && (!schedule_is_manual(schedule) || schedule_has_reboot(schedule)))
+    if (name != NULL && has_schedule && field_get(document, "each") == NULL)
         field_refuse(&(struct fields){declarations, "/params", document->errors}, name,
                      "needs a default, because the job has a schedule");
+    const bool has_memory = sets_read(document, params, has_schedule, job, out);
     params_free(params);
-    return job->values.defaults.failed == STATUS_OK && job->values.param_names.failed == STATUS_OK;
+    return has_memory && job->values.defaults.failed == STATUS_OK && job->values.param_names.failed == STATUS_OK;
 }
 
 static bool read_outputs(const struct fields *document, uint32_t level, struct job_document *job,
@@ -203,7 +206,8 @@ static void check_combinations(const struct fields *document, struct job_documen
     const struct {
         const char *key;
         bool is_used, needs_cluster;
-    } fields[] = {{"params", rules->param_names.size > 0, false},
+    } fields[] = {{"each", rules->set_count > 0, true},
+                  {"params", rules->param_names.size > 0 && rules->set_count == 0, false},
                   {"outputs", has_outputs, true},
                   {"skip_exit_codes", rules->skip_exit_codes.size > 0, false},
                   {"approval", rules->approval_role != 0, true},

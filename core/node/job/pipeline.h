@@ -1,4 +1,4 @@
-/* The fields of a job for pipelines and calls: params, outputs, skip_exit_codes, approval and calls. */
+/* The fields of a job for pipelines and calls: params, each, outputs, skip_exit_codes, approval and calls. */
 #ifndef CHRONOS_NODE_JOB_PIPELINE_H
 #define CHRONOS_NODE_JOB_PIPELINE_H
 

@@ -10,6 +10,7 @@
 #include "state/rounds/resume.h"
 #include "state/rounds/values.h"
 #include "state/runs/ended.h"
+#include "state/sets/sets.h"
 #include "state/tables.h"
 
 enum { BLOCKS_SHOWN_MAX = 100, GROUPS_READ_MAX = 100, TEXT_MAX = 8192 };
@@ -179,13 +180,24 @@ static void write_params(struct json_writer *w, struct bytes params)
     json_object_end(w);
 }
 
-/* For a problem whose newest time had no run of its own, or one with corrected values. */
-static void write_first_params(const struct writing *p)
+/* For a problem whose newest time has no ended run of its own, or one with corrected values. Empty if they are gone:
+ * the subject has the values, too. */
+static struct bytes find_first_params(const struct writing *p)
 {
+    const struct problem_key *key = &p->problem->key;
     struct execution_row run;
-    struct error ignored; /* the subject has the values, too */
-    const bool is_kept = state_get_execution(p->view, &p->problem->first_execution, &run, &ignored) == STATUS_OK;
-    write_params(p->w, is_kept ? run.params : (struct bytes){NULL, 0});
+    struct error ignored;
+    if (state_get_execution(p->view, &p->problem->first_execution, &run, &ignored) == STATUS_OK)
+        return run.params;
+    struct value_set set;
+    struct job_spec spec;
+    if (!state_get_spec(p->view, key->serial, &spec, &ignored) && sets_find(spec.rules.sets, key->values, &set))
+        return set.values;
+    struct round round;
+    struct bytes params;
+    const bool has_round = !state_find_round(p->view, &p->part->round, &round, &ignored) &&
+                           !state_get_step_params(p->view, &round, (uint64_t)round.row.first, &params, &ignored);
+    return has_round && values_key(params) == key->values ? params : (struct bytes){NULL, 0};
 }
 
 /* A call outlives its run, and the limit in bytes deletes any run. */
@@ -195,7 +207,8 @@ static enum status write_run(const struct writing *p)
     char *output = NULL;
     bool is_there = true;
     enum status status = state_get_execution(p->view, &p->part->execution, &run, p->err);
-    const bool has_others = p->problem->key.kind <= PROBLEM_TIMES && values_key(run.params) != p->problem->key.values;
+    const bool has_others = (p->problem->key.kind <= PROBLEM_TIMES || status == STATUS_NOT_FOUND) &&
+                            values_key(run.params) != p->problem->key.values;
     if (!has_others)
         write_params(p->w, run.params);
     if (status == STATUS_OK)
@@ -203,7 +216,7 @@ static enum status write_run(const struct writing *p)
     else if (status == STATUS_NOT_FOUND)
         status = row_exists(p->view, KEY(&open_table, &p->part->execution), &is_there, p->err);
     if (has_others)
-        write_first_params(p);
+        write_params(p->w, find_first_params(p));
     if (status == STATUS_OK && output != NULL && output[0] == '\0') {
         free(output);
         output = NULL;

@@ -1,6 +1,6 @@
 /* The rows of a job that most commands need: its spec, its marks and its open runs. */
 #include "lib/base/array.h"
-#include "state/rounds/apply/rounds_internal.h"
+#include "state/sets/apply/sets_internal.h"
 
 /* --- load --- */
 
@@ -146,10 +146,16 @@ enum status save_open(struct apply *a, const struct open_run *run)
 
 /* --- the open runs of one job --- */
 
+static enum status index_in_set(struct apply *a, const struct open_run *run, bool adds)
+{
+    const struct row_key *key = KEY(&set_runs_table, run->serial, values_key(run->extras.params), &run->execution);
+    return adds ? apply_put_key(a, key) : apply_delete(a, key);
+}
+
 enum status insert_open(struct apply *a, const struct open_run *run)
 {
-    enum status status = apply_insert(a, KEY(&open_table, &run->execution), run);
-    if (status)
+    enum status status = run_is_of_set(run) ? index_in_set(a, run, true) : STATUS_OK;
+    if (status || (status = apply_insert(a, KEY(&open_table, &run->execution), run)))
         return status;
     status = publish_open(a, run, (enum run_phase)0);
     if (status)
@@ -159,8 +165,8 @@ enum status insert_open(struct apply *a, const struct open_run *run)
 
 enum status delete_open(struct apply *a, const struct open_run *run)
 {
-    enum status status = apply_delete(a, KEY(&open_table, &run->execution));
-    if (status)
+    enum status status = run_is_of_set(run) ? index_in_set(a, run, false) : STATUS_OK;
+    if (status || (status = apply_delete(a, KEY(&open_table, &run->execution))))
         return status;
     return apply_delete(a, KEY(&open_by_job_table, run->serial, &run->execution));
 }

@@ -4,6 +4,7 @@
 #include "state/deadlines/outlook.h"
 #include "state/problems/classes.h"
 #include "state/rounds/apply/pipelines.h"
+#include "state/sets/sets.h"
 
 /* --- rows --- */
 
@@ -53,6 +54,10 @@ static enum status open_deadline(struct apply *a, const struct open_run *run, ui
     if (status != STATUS_NOT_FOUND)
         return status;
     row = (struct deadline_row){.due_ms = run->scheduled_ms, .at_ms = deadline > 0 ? run->scheduled_ms + deadline : 0};
+    if ((run->extras.round_flags & RUN_IS_SET) != 0) {
+        row.set_of = (int64_t)run->serial;
+        row.set = (int64_t)values_key(run->extras.params);
+    }
     status = save(a, &deadlines_table, &key, &row);
     return status ? status : publish(a, &key, DEADLINE_OPENED);
 }
@@ -109,30 +114,38 @@ static bool is_owed(const struct apply *a, const struct decided_range *range)
            range->reason != REASON_RESTORED;
 }
 
-/* The last time stands for the range. The leader computes `at_ms`. */
-enum status deadlines_miss(struct apply *a, uint64_t serial, const struct decided_range *range)
+/* The leader computes `at_ms`. */
+static enum status open_missed(struct apply *a, uint64_t serial, const struct deadline_row *row)
 {
-    const struct deadline_key key = deadline_key_of_time(serial, range->last_ms);
-    struct deadline_row row;
-    struct job_spec spec;
-    if (!is_owed(a, range))
-        return STATUS_OK;
-    enum status status = glance_spec(a, serial, &spec);
-    if (status || spec.rules.deadline == 0)
-        return or_absent(status);
-    status = load(a, &deadlines_table, &key, &row);
+    const struct deadline_key key = deadline_key_of_time(serial, row->due_ms, (uint64_t)row->set);
+    struct deadline_row known;
+    enum status status = load(a, &deadlines_table, &key, &known);
     if (status != STATUS_NOT_FOUND)
         return status;
-    row = (struct deadline_row){.due_ms = range->last_ms, .missed_for = range->reason};
-    status = save(a, &deadlines_table, &key, &row);
+    status = save(a, &deadlines_table, &key, row);
     return status ? status : publish(a, &key, DEADLINE_OPENED);
 }
 
-enum status deadlines_miss_below(struct apply *a, const struct id *round, uint64_t serial,
-                                 const struct decided_range *range)
+/* The last time stands for the range. */
+enum status deadlines_miss(struct apply *a, const struct job_spec *spec, const struct decided_range *range)
 {
-    const struct open_run first = {.execution = *round, .serial = serial, .scheduled_ms = range->last_ms};
-    return is_owed(a, range) ? open_below(a, &first) : STATUS_OK;
+    struct deadline_row row = {.due_ms = range->last_ms, .missed_for = range->reason};
+    enum status status = STATUS_OK;
+    if (!is_owed(a, range) || spec->rules.deadline == 0)
+        return STATUS_OK;
+    if (spec->rules.set_count == 0)
+        return open_missed(a, spec->serial, &row);
+    row.set_of = (int64_t)spec->serial;
+    for (struct value_set set = {.key = 0}; !status && sets_next(spec->rules.sets, &set);) {
+        row.set = (int64_t)set.key;
+        status = open_missed(a, spec->serial, &row);
+    }
+    return status;
+}
+
+enum status deadlines_miss_below(struct apply *a, const struct open_run *first, const struct decided_range *range)
+{
+    return is_owed(a, range) ? open_below(a, first) : STATUS_OK;
 }
 
 /* --- edits and retention --- */

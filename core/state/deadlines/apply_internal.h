@@ -10,9 +10,9 @@
 must_use enum status deadlines_begin(struct apply *a, const struct job_spec *spec, const struct open_run *run,
                                      bool has_steps);
 /* Level 4: a due time has no run. The first opens the job's deadline; the second those of the jobs below it, in the
- * round that blocks them. */
-must_use enum status deadlines_miss(struct apply *a, uint64_t serial, const struct decided_range *range);
-must_use enum status deadlines_miss_below(struct apply *a, const struct id *round, uint64_t serial,
+ * round that blocks them; `first` stands for the run that it lacks. */
+must_use enum status deadlines_miss(struct apply *a, const struct job_spec *spec, const struct decided_range *range);
+must_use enum status deadlines_miss_below(struct apply *a, const struct open_run *first,
                                           const struct decided_range *range);
 /* A job that has or had a deadline is edited. `rules` NULL: it is deleted. */
 must_use enum status deadlines_follow_edit(struct apply *a, uint64_t serial, const struct job_rules *rules);

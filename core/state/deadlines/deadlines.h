@@ -33,8 +33,9 @@ struct deadline_row {
     struct id round;                    /* only in an alarm, as the next two */
     int64_t risk_told_ms, miss_told_ms; /* `at_ms` of the newest event that was no repeat; a miss counts for both */
     /* Feature level 4: */
-    int64_t is_owed;    /* 1: it is MISSED, and its problem stays until the leader sees that the work is done */
-    int64_t missed_for; /* enum reason: why its due time has no run, and so no round; NONE: it has one */
+    int64_t is_owed;     /* 1: it is MISSED, and its problem stays until the leader sees that the work is done */
+    int64_t missed_for;  /* enum reason: why its due time has no run, and so no round; NONE: it has one */
+    int64_t set_of, set; /* the round is for a set of this job, with this values_key; 0: it is not */
 };
 /* The leader judges these rows. */
 static inline bool deadline_is_watched(const struct deadline_row *row)
@@ -53,7 +54,7 @@ struct deadline_key {
 };
 
 /* The key for a due time without a run. */
-struct deadline_key deadline_key_of_time(uint64_t serial, int64_t due_ms);
+struct deadline_key deadline_key_of_time(uint64_t serial, int64_t due_ms, uint64_t set);
 
 /* `table` is one of the three. Only the keys of deadlines_table have a round. */
 struct row_table;

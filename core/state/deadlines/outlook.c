@@ -9,6 +9,7 @@
 #include "state/rounds/read.h"
 #include "state/runs/ended.h"
 #include "state/runs/typical.h"
+#include "state/sets/sets.h"
 #include "state/trends/trends.h"
 #include "state/tables.h"
 
@@ -156,13 +157,15 @@ struct cover {
     int64_t due_ms, after_ms; /* the success has ended after `after_ms` */
     int64_t until_ms;         /* the job's newest success; a later run is only a part of one */
     bool is_overlap, needs_own_time;
+    bool takes_any_values; /* the work had the defaults, and now the job has sets in their place */
 };
 
 /* A call, a run with a config of its own and a run that hosts missed cannot. */
 static bool can_stand_in(const struct cover *c, const struct execution_row *run)
 {
     if (run->status != RUN_SUCCESS || run->completed_ms <= c->after_ms || run->completed_ms > c->until_ms ||
-        run->trigger == TRIGGER_CALL || run->overrides.size > 0 || values_key(run->params) != c->values)
+        run->trigger == TRIGGER_CALL || run->overrides.size > 0 ||
+        (values_key(run->params) != c->values && !c->takes_any_values))
         return false;
     const enum reason reason = ended_reason(run);
     const bool is_in_time = c->needs_own_time ? run->scheduled_ms == c->due_ms : run->scheduled_ms >= c->due_ms;
@@ -202,12 +205,17 @@ static enum status find_cover(struct survey *s, const struct step_row *row, uint
         return status;
     cover.until_ms = marks.success_ms;
     cover.needs_own_time = spec.rules.every_run_counts != 0;
+    const bool has_sets = spec.rules.set_count > 0, has_defaults = sets_find(spec.rules.sets, 0, NULL);
     status = or_absent(state_get_step_params(r->view, &s->round, serial, &params, r->err));
-    cover.values = values_key(params);
+    cover.values = s->round.is_single ? s->values : values_key(params);
+    cover.takes_any_values = has_sets && cover.values == 0 && !has_defaults;
+    struct set_result of_set = {.due_ms = 0}; /* the runs of other sets may hide its newest one from the search */
+    if (!status && has_sets)
+        status = row_get_or_zeros(r->view, KEY(&set_results_table, serial, cover.values), &of_set, r->err);
     if (!status) /* under `placement: all` one run says nothing about the other nodes */
         status = row_get_or_zeros(r->view, KEY(&problems_table, serial, cover.values, PROBLEM_WORK, 0), &work, r->err);
     if (!status && (work.troubles == 0 || work.since_ms > cover.due_ms))
-        *ret_ms = find_stand_in(r, &cover, marks.newest);
+        *ret_ms = find_stand_in(r, &cover, id_is_zero(&of_set.execution) ? marks.newest : of_set.execution);
     return status;
 }
 
@@ -388,6 +396,7 @@ static enum status find_round(struct survey *s, const struct deadline_key *key)
     }
     if (status != STATUS_NOT_FOUND || (status = state_get_deadline(r->view, &deadlines_table, key, &row, r->err)))
         return status;
+    s->values = (uint64_t)row.set;
     s->round = (struct round){
         .id = key->round,
         .row = {.first = (int64_t)key->serial, .trigger = TRIGGER_SCHEDULE, .scheduled_ms = row.due_ms},

@@ -4,6 +4,7 @@
 #include "state/deadlines/apply_internal.h"
 #include "state/problems/apply/problems_internal.h"
 #include "state/rounds/correction.h"
+#include "state/sets/sets.h"
 
 /* What the round says about the problem. */
 struct subject {
@@ -12,12 +13,26 @@ struct subject {
     struct id round; /* zero: the due time had no run */
 };
 
+/* For a due time without a run. The edit that removes the set leaves only the key. */
+static enum status read_set(struct apply *a, const struct deadline_row *row, struct subject *ret)
+{
+    struct value_set set;
+    struct job_spec spec;
+    const enum status status = glance_spec(a, (uint64_t)row->set_of, &spec);
+    ret->key.values = (uint64_t)row->set;
+    if (!status && sets_find(spec.rules.sets, ret->key.values, &set))
+        values_describe(set.values, true, ret->values, sizeof ret->values);
+    return or_absent(status);
+}
+
 static enum status read_subject(struct apply *a, const struct deadline_key *key, const struct deadline_row *row,
                                 struct subject *ret)
 {
     struct round round;
     struct bytes params;
     *ret = (struct subject){.key = {.serial = key->serial, .kind = PROBLEM_DEADLINE}};
+    if (row->missed_for != REASON_NONE && row->set_of != 0)
+        return read_set(a, row, ret);
     enum status status =
         row->missed_for == REASON_NONE ? state_find_round(&a->view, &key->round, &round, a->err) : STATUS_NOT_FOUND;
     if (!status)

@@ -9,6 +9,7 @@ static const struct member_field row_fields[] = {
     INT(1, deadline_row, due_ms),       INT(2, deadline_row, at_ms),   INT(3, deadline_row, state),
     INT(4, deadline_row, done_ms),      ID(5, deadline_row, round),    INT(6, deadline_row, risk_told_ms),
     INT(7, deadline_row, miss_told_ms), INT(8, deadline_row, is_owed), INT(9, deadline_row, missed_for),
+    INT(10, deadline_row, set_of),      INT(11, deadline_row, set),
 };
 
 static bool is_possible(const void *decoded)
@@ -19,10 +20,11 @@ static bool is_possible(const void *decoded)
 }
 
 /* It has a time in front like the id of a round, so that SWEEP passes it. */
-struct deadline_key deadline_key_of_time(uint64_t serial, int64_t due_ms)
+struct deadline_key deadline_key_of_time(uint64_t serial, int64_t due_ms, uint64_t set)
 {
     struct deadline_key key = {.serial = serial};
     store_be64(key.round.bytes, (uint64_t)due_ms << 16);
+    store_be64(key.round.bytes + 8, set);
     return key;
 }
 

@@ -6,7 +6,7 @@
  *   owing_hosts_table     job, values, host: hosts that lack the work; for the values 0, host_health_table has them
  *   host_problems_table   job, values: its problem of the kind WORK has hosts
  *   blocked_jobs_table    job that blocks, values, blocked job
- *   problem_rounds_table  round: how many problems need it, so that retention spares it
+ *   problem_rounds_table  round: how many problems and sets need it, so that retention spares it
  *
  * `values` is values_key of the parameters of the work. The job 0 has the problems that belong to no job. */
 #ifndef CHRONOS_STATE_PROBLEMS_PROBLEMS_H

@@ -160,7 +160,7 @@ const struct row_table problems_table = {
     .store = STATE_COPIES,
     .key = {KEY_KIND(128), KEY_U64, KEY_U64, KEY_RANGE(1, 0, PROBLEM_KIND_COUNT - 1), KEY_U64},
     ROW_FIELDS(problem, problem_fields),
-    .limit = {LIMIT_OWNER | LIMIT_COUNT, "its job, which has at most 1,000 of unfinished work"},
+    .limit = {LIMIT_OWNER | LIMIT_COUNT, "its job, which has at most 1,000 of unfinished work, or 5,000 with sets"},
     .take_key = take_problem_key,
     .is_possible = problem_is_possible,
 };
@@ -198,5 +198,5 @@ const struct row_table problem_rounds_table = {
     .store = STATE_COPIES,
     .key = {KEY_KIND(133), KEY_ID},
     ROW_NUMBER,
-    .limit = {LIMIT_OWNER, "the problems that name it"},
+    .limit = {LIMIT_OWNER, "the problems and sets that name it"},
 };

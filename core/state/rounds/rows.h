@@ -10,11 +10,12 @@
 
 /* Of a run and of its step. Steps inherit ROUND_* from their parents. */
 enum {
-    ROUND_IS_OLD = 1,    /* a backfill, a call, or a replay of an older time */
-    ROUND_WAITS = 2,     /* its runs wait for others of their job, and are never skipped as an overlap */
-    ROUND_IS_REPAIR = 4, /* the step had a result in this round before */
-    ROUND_IS_MANUAL = 8, /* a person began it */
-    ROUND_INHERITED = 15,
+    ROUND_IS_OLD = 1,       /* a backfill, a call, or a replay of an older time */
+    ROUND_WAITS = 2,        /* its runs wait for others of their job, and are never skipped as an overlap */
+    ROUND_IS_REPAIR = 4,    /* the step had a result in this round before */
+    ROUND_IS_MANUAL = 8,    /* a person began it */
+    ROUND_OF_SET = 1 << 21, /* level 4: its first job has `each` (state/sets/sets.h) */
+    ROUND_INHERITED = 15 | ROUND_OF_SET,
     STEP_HAS_ROW = 16,
     STEP_IS_OLD_VERSION = 32,    /* a replay of a version that differs from the job's present one */
     STEP_IS_TRIGGERED = 64,      /* the scheduled time is that of a person's trigger */
@@ -40,8 +41,10 @@ enum {
 enum { STEP_WAITING = RUN_STATUS_COUNT /* for parents */, STEP_NOT_PLANNED, STEP_STATUS_COUNT };
 /* Further flags, of level 4. */
 enum {
-    STEP_AWAITS_ABOVE = 1 << 24,  /* a cleanup that waits for a step above its parents */
-    STEP_KEEPS_OUTPUTS = 1 << 25, /* an attempt of its open run has written outputs, and has not succeeded */
+    RUN_IS_SET = 1 << 22,          /* its values are those of a set of its job */
+    RUN_FILLS_SET_QUEUE = 1 << 23, /* with it, STEPS_WAITING_MAX runs of its set wait */
+    STEP_AWAITS_ABOVE = 1 << 24,   /* a cleanup that waits for a step above its parents */
+    STEP_KEEPS_OUTPUTS = 1 << 25,  /* an attempt of its open run has written outputs, and has not succeeded */
     STEP_IS_CALL = 1 << 30,      /* the first step of a call's round; its result counts for the call, not for the job */
     RUN_CANCELS_ROUND = 1 << 26, /* its round was cancelled before it had rows */
     RUN_QUEUES = 1 << 28,        /* a step that waits for its turn; once it runs, it overlaps due times */

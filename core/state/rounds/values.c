@@ -179,6 +179,11 @@ void values_write(struct json_writer *w, const char *key, struct bytes list)
     if (list.size == 0)
         return;
     json_key(w, key);
+    values_write_object(w, list);
+}
+
+void values_write_object(struct json_writer *w, struct bytes list)
+{
     json_object_begin(w);
     for (struct value value = {.name = NULL}; values_next(list, &value);) {
         json_key(w, value.name);

@@ -35,6 +35,7 @@ uint64_t values_key(struct bytes list);
 void values_describe(struct bytes list, bool only_distinct, char *ret, size_t size);
 /* Writes a member with an object; nothing for an empty list. */
 void values_write(struct json_writer *w, const char *key, struct bytes list);
+void values_write_object(struct json_writer *w, struct bytes list); /* only the object, also an empty one */
 
 /* Case does not count in names, in all functions here: commands get `region` and `REGION` as the same variable. */
 int value_names_compare(const char *a, const char *b);

@@ -62,6 +62,9 @@ static const struct member_field rule_fields[] = {
     TEXTS(59, job_rules, optional_uses),
     INT(60, job_rules, deadline),
     INT(61, job_rules, every_run_counts),
+    INT(90, job_rules, set_count),
+    BYTES(91, job_rules, sets),
+    TEXTS(92, job_rules, set_names),
 };
 static const struct member_field extra_fields[] = {
     TEXTS(1, run_extras, locks),
@@ -128,6 +131,7 @@ static const struct member_field tally_fields[] = {
     INT(22, job_tally, blocked_ms),
     INT(23, job_tally, newest_round_ms),
     ID(24, job_tally, broken_round),
+    INT(90, job_tally, judged_due_ms),
 };
 static const struct member_field resource_fields[] = {
     INT(1, resource_row, version),      INT(2, resource_row, created_ms), INT(3, resource_row, updated_ms),
@@ -166,7 +170,8 @@ static const struct member_field backfill_fields[] = {
     INT(10, backfill_row, ended),         INT(11, backfill_row, failed),      BYTES(12, backfill_row, left_out),
     INT(13, backfill_row, no_dependents), INT(14, backfill_row, most_active), INT(15, backfill_row, stopped_ms),
     INT(16, backfill_row, resume_ms),     INT(17, backfill_row, with_done),   BYTES(18, backfill_row, params),
-    TEXTS(30, backfill_row, asked_by),    BYTES(50, backfill_row, joined),
+    TEXTS(30, backfill_row, asked_by),    BYTES(50, backfill_row, joined),    INT(90, backfill_row, set_runs),
+    BYTES(91, backfill_row, done_sets),
 };
 static const struct member_field strike_fields[] = {
     INT(1, strike_row, at_ms),      INT(2, strike_row, stamp_ms),  INT(3, strike_row, ends_node),

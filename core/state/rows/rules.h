@@ -59,6 +59,10 @@ struct job_rules {
     int64_t calls_dependents; /* level 4: 1: the run of a call starts the jobs below */
     int64_t deadline; /* above 0: ms after the due time; below 0: a time of day, see state/deadlines/deadlines.h */
     int64_t every_run_counts; /* level 4: 1: no due time is covered by another */
+    /* Level 4, `each` (state/sets/sets.h). The plan of a rollout has only the count. */
+    int64_t set_count;
+    struct bytes sets;
+    struct bytes set_names; /* texts: the parameters that tell the sets apart */
     /* Of a notifier: */
     int64_t tells;         /* a bit for each enum job_event */
     int64_t tells_repeats; /* 1: of each failure, not only of the first in a row */
@@ -165,6 +169,7 @@ struct job_tally {
     /* ... and of a job with dependents: the time of its newest round, and that round if it has no success in it */
     int64_t newest_round_ms;
     struct id broken_round;
+    int64_t judged_due_ms; /* level 4: the newest due time of sets that has counted for `failures` */
 };
 void tally_empty_collection(struct job_tally *tally);
 
@@ -295,11 +300,13 @@ struct backfill_row {
         left_out; /* a bit for each due time of the schedule, from the lowest bit of the first byte: it gets no run */
     /* Feature level 3: a restore has ended it at this time; 0: it is running. */
     int64_t stopped_ms;
-    int64_t resume_ms;     /* then: the runs of all earlier due times had ended in the snapshot */
-    int64_t with_done;     /* level 3: 1: it repeats what a host has reported as a success */
-    struct bytes params;   /* level 3: values (values.h) that each of its runs is given */
-    struct bytes asked_by; /* level 3: one text: who began it; empty: not known */
-    struct bytes joined;   /* level 4, of a join: its `total` runs (state/rounds/joined.h); empty: it has a schedule */
+    int64_t resume_ms;      /* then: the runs of all earlier due times had ended in the snapshot */
+    int64_t with_done;      /* level 3: 1: it repeats what a host has reported as a success */
+    struct bytes params;    /* level 3: values (values.h) that each of its runs is given */
+    struct bytes asked_by;  /* level 3: one text: who began it; empty: not known */
+    int64_t set_runs;       /* level 4, of a job with sets: the runs of all its due times */
+    struct bytes done_sets; /* level 4: see sets_done_have */
+    struct bytes joined;    /* level 4, of a join: its `total` runs (state/rounds/joined.h); empty: it has a schedule */
 };
 
 /* job_strikes_table and plugin_strikes_table: crashes of executors, and the quarantined jobs and plugins. */

@@ -57,7 +57,7 @@ bool run_is_old(const struct open_run *run)
 
 bool run_keeps_turn(const struct open_run *run)
 {
-    return (run->extras.round_flags & RUN_QUEUES) != 0 || run_delays_due_times(run);
+    return (run->extras.round_flags & (RUN_QUEUES | ROUND_OF_SET)) != 0 || run_delays_due_times(run);
 }
 
 bool run_delays_due_times(const struct open_run *run)

@@ -96,6 +96,8 @@ static int64_t room_for(const struct job *job, const struct backfill_run *backfi
     if (backfill->in_flight || row->stopped_ms != 0 || job == NULL ||
         (job->schedule == NULL && row->joined.size == 0) || job->in_flight)
         return 0;
+    if (job_has_sets(job)) /* one entry creates the runs of one due time */
+        return row->active <= (row->parallel - 1) * job->rules->given.set_count && job->waiting == 0 ? 1 : 0;
     if (job->concurrency != CONCURRENCY_ALLOW)
         return job->active == 0 && row->active == 0 ? 1 : 0; /* `active` also counts rounds with steps left */
     if (demand_is_for_all(job->demand))

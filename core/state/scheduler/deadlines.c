@@ -11,6 +11,7 @@
 #include "state/problems/problems.h"
 #include "state/restore/rows.h"
 #include "state/scheduler/scheduler_internal.h"
+#include "state/sets/sets.h"
 #include "state/tables.h"
 
 enum {
@@ -27,6 +28,7 @@ struct open_deadline {
     struct heap_node look;   /* first, so that it has the address of the struct */
     struct deadline_key key; /* without a round: the due times of a job that has disabled itself */
     uint32_t version;        /* of the job at the last look */
+    bool is_of_set;          /* an edit of another job may void it */
     bool is_alarmed;         /* at the last look it was at risk or missed */
     int64_t passed_ms;       /* without a round: the due times up to this one need no note */
 };
@@ -156,7 +158,7 @@ static void renew_looks(struct scheduler *s, bool is_all)
     struct open_deadline *open;
     for (uint32_t cursor = 0; (open = map_next(&s->deadlines->open, &cursor)) != NULL;) {
         const struct job *job = scheduler_job(s, open->key.serial);
-        if (is_all || job == NULL || job->version != open->version)
+        if (is_all || job == NULL || job->version != open->version || (open->is_alarmed && open->is_of_set))
             must_be(heap_set(&s->deadlines->looks, &open->look, 0));
     }
 }
@@ -245,6 +247,13 @@ static uint64_t culprit_of(const struct outlook *outlook)
     return outlook->end.reason == REASON_PARENT ? (uint64_t)outlook->end.culprit : outlook->culprit;
 }
 
+static bool is_of_removed_set(struct outlook_reader *r, const struct deadline_row *row)
+{
+    struct job_spec spec;
+    return row->set_of != 0 && state_get_spec(r->view, (uint64_t)row->set_of, &spec, r->err) == STATUS_OK &&
+           !sets_find(spec.rules.sets, (uint64_t)row->set, NULL);
+}
+
 /* The present `deadline` of the job counts, unless it is missed already. A job that has disabled itself still owes its
  * last round. */
 static enum status judge(struct scheduler *s, struct open_deadline *open, struct look *look, struct deadline_note *ret)
@@ -257,6 +266,9 @@ static enum status judge(struct scheduler *s, struct open_deadline *open, struct
     if (status || job == NULL || !(job->enabled || job->disabled_itself))
         return status;
     open->version = job->version;
+    open->is_of_set = look->row.set_of != 0;
+    if (is_of_removed_set(r, &look->row))
+        return STATUS_OK;
     if ((status = state_get_spec(r->view, job->serial, &spec, r->err)) || spec.rules.deadline == 0)
         return status;
     if ((status = scheduler_zone(s, spec.timezone, &look->zone, r->err)) ||
@@ -353,7 +365,7 @@ static bool look_at_stopped(struct scheduler *s, struct open_deadline *open, str
     *note = (struct deadline_note){.state = DEADLINE_MISSED};
     due_ms = open->passed_ms = later(later(due_ms, job->last_run_ms), open->passed_ms);
     for (int i = 0; !status && i < STOPPED_TIMES_MAX && job_next_due_time(job, due_ms, &due_ms); i++, r->work++) {
-        const struct deadline_note missed = {.key = deadline_key_of_time(job->serial, due_ms),
+        const struct deadline_note missed = {.key = deadline_key_of_time(job->serial, due_ms, 0),
                                              .state = DEADLINE_MISSED,
                                              .at_ms = deadline_time(job->rules->given.deadline, look->zone, due_ms),
                                              .stopped_due_ms = due_ms};

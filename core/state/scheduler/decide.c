@@ -97,6 +97,11 @@ static uint32_t homes_of(struct scheduler *s, struct job *job)
     return demand_is_for_all(job->demand) ? nodes_of_all(s, job) : 0;
 }
 
+static uint32_t sets_of(const struct job *job)
+{
+    return job_has_sets(job) ? (uint32_t)job->rules->given.set_count : 1;
+}
+
 static uint32_t runs_per_due_time(uint32_t homes)
 {
     uint32_t count = 0;
@@ -146,9 +151,9 @@ static void decide(struct scheduler *s, struct walk *walk, struct decision *ret)
                              .from_mark_ms = walk->from_ms,
                              .due_times = s->due_times,
                              .ranges = s->ranges};
-    ret->to_mark_ms =
-        due_time_walk_end(&walk->due_times, DECISION_DUE_TIMES_MAX / runs_per_due_time(taking.homes),
-                          is_oldest_first(s, job), &(struct due_time_sink){take_run, take_range, &taking});
+    const uint32_t most = DECISION_DUE_TIMES_MAX / runs_per_due_time(taking.homes) / sets_of(job);
+    ret->to_mark_ms = due_time_walk_end(&walk->due_times, most > 0 ? most : 1, is_oldest_first(s, job),
+                                        &(struct due_time_sink){take_run, take_range, &taking});
     ret->disable_after =
         job->schedule != NULL && job_has_end(job) && !job_next_due_time(job, ret->to_mark_ms, &ignored);
 }
@@ -173,7 +178,8 @@ static int place_for(struct scheduler *s, struct job *job, struct decided_due_ti
     return node_takes(s, job, due_time->home - 1, catchup, &due_time->reason) ? due_time->home - 1 : -1;
 }
 
-/* Its start is delayed, it has to get locks or an approval first, or no node runs it. */
+/* Its start is delayed, it has to get locks or an approval first, no node runs it, or apply creates
+ * a run for each set. */
 static bool starts_later(const struct job *job, struct decided_due_time *due_time)
 {
     if (job->rules == NULL)
@@ -181,7 +187,7 @@ static bool starts_later(const struct job *job, struct decided_due_time *due_tim
     if (due_time->trigger == TRIGGER_SCHEDULE && job_delay_ms(job, due_time->scheduled_ms) > 0)
         due_time->reason = REASON_JITTER;
     return due_time->reason == REASON_JITTER || job->rules->given.locks.size > 0 ||
-           job->rules->given.ping_grace_ms > 0 || job->rules->given.approval_role != 0;
+           job->rules->given.ping_grace_ms > 0 || job->rules->given.approval_role != 0 || job_has_sets(job);
 }
 
 /* A run that will wait for other runs of its job needs no node yet. */
@@ -253,7 +259,7 @@ static bool propose_decision(struct scheduler *s, struct deciding *deciding, str
     job->in_flight = true;
     scheduler_dequeue_job(s, job);
     s->stats.decided_due_times += decision.due_time_count;
-    deciding->due_times += decision.due_time_count;
+    deciding->due_times += decision.due_time_count * sets_of(job) + decision.range_count * (sets_of(job) - 1);
     if (deciding->flight->count >= DECISIONS_PER_ENTRY_MAX || deciding->due_times >= DECISIONS_PER_ENTRY_MAX ||
         s->arena.size - deciding->begun_at > DECISION_ENTRY_BYTES_MAX)
         flush_decisions(s, deciding);

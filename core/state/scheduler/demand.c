@@ -288,6 +288,8 @@ bool demand_has_node(const struct scheduler *s, struct demand *demand)
 
 void run_enqueue(struct scheduler *s, struct run *run)
 {
+    if (run->is_of_set && run->phase == PHASE_WAITING && run->turn_ms == 0)
+        run->turn_ms = s->wall_ms;
     if (gate_holds(s, run)) {
         gate_push(s, run);
     } else {

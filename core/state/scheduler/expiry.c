@@ -10,7 +10,8 @@ enum { EXPIRY_RECHECK_MS = 10 * 1000 };
 
 static int64_t waits_since(const struct run *run)
 {
-    return run_waits_since((enum run_trigger)run->trigger, run->scheduled_ms, &run->execution);
+    return run->turn_ms != 0 ? run->turn_ms
+                             : run_waits_since((enum run_trigger)run->trigger, run->scheduled_ms, &run->execution);
 }
 
 void expiry_watch(struct scheduler *s, struct run *run)
@@ -56,8 +57,7 @@ static enum expiry judge(struct scheduler *s, const struct run *run)
 {
     if (run_is_paused(s, run))
         return EXPIRY_NEVER; /* runs_follow_pauses begins anew */
-    bool is_queued = run->phase == PHASE_WAITING && run->job != NULL && run->job->concurrency > CONCURRENCY_REPLACE;
-    if (is_queued || run->list == &s->gated)
+    if (run_is_queued(run) || run->list == &s->gated)
         return EXPIRED; /* it waited for other runs, or for a lock */
     if (run->phase == PHASE_WAITING && run_is_blocked(s, run))
         return EXPIRY_NEVER; /* it waits for other runs of its job again */

@@ -61,12 +61,14 @@ static bool has_stuck_run(const struct scheduler *s, const struct job *job, char
 /* --- steps that queue up --- */
 
 /* Whether so many steps wait for the job, or for one of its nodes. Only apply knows where runs on all hosts wait, so
- * each of those counts but one. */
+ * each of those counts but one. Apply counts the steps of a set, because those of other sets are no problem. */
 static bool has_queue(const struct job *job, int length)
 {
     int waiting[COMMAND_NODES_MAX + 1] = {0}, on_hosts = 0;
     const bool is_on_all_hosts = job->rules != NULL && job->rules->given.on_all_hosts;
     for (const struct run *run = job->runs; run != NULL; run = run->job_next) {
+        if (run->is_queued_step && run->is_of_set && run->phase == PHASE_WAITING)
+            return true;
         int *count = &waiting[run->pinned ? run->node + 1 : 0];
         *count += run->is_queued_step && run->phase == PHASE_WAITING;
         on_hosts += is_on_all_hosts && run->is_queued_step;

@@ -125,14 +125,16 @@ void runs_follow_start(struct scheduler *s, struct job *job)
             run_classify(s, run);
 }
 
-/* `queue`, `queue_all`: a run that waits for others of its job does so for no longer than the catch-up window. */
+/* `queue`, `queue_all`: a run that waits for others of its job does so for no longer than the catch-up window.
+ * A run of a set may wait for a thousand others. */
 bool run_is_queued(const struct run *run)
 {
-    return run->phase == PHASE_WAITING && run->job != NULL && run->job->concurrency > CONCURRENCY_REPLACE;
+    return run->phase == PHASE_WAITING && run->job != NULL && run->job->concurrency > CONCURRENCY_REPLACE &&
+           !run->is_of_set;
 }
 
 /* `jitter`: a run that does not start with its due time. Retries are due by stamps, so this one is, too. */
-static bool is_delayed(struct scheduler *s, struct run *run)
+bool run_is_delayed(struct scheduler *s, struct run *run)
 {
     int64_t start_ms = run_start_ms(s, run);
     return start_ms > s->wall_ms + s->now.stamp_ahead_ms && heap_set(&s->retries, &run->retry, start_ms) == STATUS_OK;
@@ -153,7 +155,7 @@ void run_classify(struct scheduler *s, struct run *run)
         run_list_push(&s->orphans, run);
     else if (pause_recalls(s, run))
         run_list_push(&s->recalls, run);
-    else if (run->phase == PHASE_READY && !is_delayed(s, run))
+    else if (run->phase == PHASE_READY && !run_is_delayed(s, run))
         run_enqueue(s, run);
     else if ((run->phase == PHASE_BACKOFF || awaits_report(run) || approval_can_time_out(run)) &&
              heap_set(&s->retries, &run->retry, run->retry.key) != STATUS_OK)
@@ -336,7 +338,7 @@ static void enqueue_retries(struct scheduler *s, struct assigning *assigning, in
             s->again = true;
             continue;
         }
-        if (run->attempt == 0 && is_delayed(s, run))
+        if (run->attempt == 0 && run_is_delayed(s, run))
             continue;                      /* a follower knew the stamps only roughly */
         if (run->phase == PHASE_WAITING) { /* attend_jobs looks at it */
             heap_remove(&s->retries, &run->retry);
@@ -419,7 +421,7 @@ static void advance_waiting(struct scheduler *s, struct job *job, int at)
         run = asked_for;
     if (run == NULL || run->list != NULL) /* it waits for locks or a node */
         return;
-    if (!run_is_paused(s, run) && !is_delayed(s, run)) {
+    if (!run_is_paused(s, run) && !run_is_delayed(s, run)) {
         enqueue_waiting(s, run, at);
         return;
     }
@@ -492,7 +494,11 @@ static void attend_jobs(struct scheduler *s)
         next = job->attention_next;
         job->in_attention = false;
         job->attention_next = NULL;
-        if (job->waiting > 0 && !job->in_flight)
+        if (job->waiting == 0 || job->in_flight)
+            continue;
+        if (job_has_sets(job))
+            sets_attend(s, job);
+        else
             attend_each_node(s, job);
     }
 }

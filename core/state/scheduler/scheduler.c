@@ -9,6 +9,7 @@
 #include "state/policy/policy.h"
 #include "state/restore/rows.h"
 #include "state/rounds/rows.h"
+#include "state/rounds/values.h"
 #include "state/scheduler/deadlines.h"
 #include "state/scheduler/offers_internal.h"
 #include "state/tables.h"
@@ -193,7 +194,7 @@ static enum status put_job(struct scheduler *s, uint64_t serial, struct bytes ro
     job->enabled = spec.enabled;
     job->fails_with_node = spec.on_node_loss == NODE_LOSS_FAIL;
     job->concurrency = spec.concurrency;
-    job->places = policy_places(spec.concurrency, spec.max_concurrent);
+    job->places = policy_places(spec.rules.set_count > 0 ? CONCURRENCY_ALLOW : spec.concurrency, spec.max_concurrent);
     job->missed_policy = (uint8_t)spec.missed_policy;
     job->catchup_window_ms = spec.catchup_window_ms;
     expiries_of_job_changed(s, job);
@@ -259,6 +260,10 @@ static struct run *add_run(struct scheduler *s, const struct open_run *row)
     run->has_approval = row->extras.approval.state != APPROVAL_NONE;
     run->keeps_turn = policy_keeps_turn(CONCURRENCY_REPLACE, row->trigger) || run_keeps_turn(row);
     run->is_queued_step = (row->extras.round_flags & (RUN_QUEUES | ROUND_IS_OLD | ROUND_IS_REPAIR)) == RUN_QUEUES;
+    run->values = values_key(row->extras.params);
+    run->is_of_set = (row->extras.round_flags & ROUND_OF_SET) != 0;
+    run->fills_set_queue = (row->extras.round_flags & RUN_FILLS_SET_QUEUE) != 0;
+    run->is_queued_step &= !run->is_of_set || run->fills_set_queue;
     run->demand = demand_of_run(s, run->job, row->executor, run->pinned ? row->node : "", row->extras.on_hosts != 0);
     if (run->demand == NULL ||
         map_put(&s->runs, run->execution.bytes, sizeof run->execution.bytes, run, NULL) != STATUS_OK) {

@@ -186,6 +186,8 @@ struct run {
     int64_t assigned_ms; /* ASSIGNED: wall clock since when its node is to start it; 0: since another leader */
     int64_t created_ms, started_ms; /* as in open_run */
     uint64_t serial, session;
+    uint64_t values; /* values_key */
+    int64_t turn_ms; /* wall clock: when a run of a set that had waited got its turn; 0: it did not */
     uint32_t attempt;
     uint8_t phase, cancel, trigger;
     int8_t node;    /* index; -1: none */
@@ -193,13 +195,15 @@ struct run {
     bool home_gone; /* `pinned`, but the node is unknown */
     bool in_flight;
     uint8_t reason;
-    bool is_warned;          /* as in open_run */
-    bool keeps_turn;         /* a backfill, or run_keeps_turn: it replaces no run, and none replaces it */
-    bool is_in_turn;         /* `list` is that of a run_queue */
-    bool has_approval : 1;   /* it waits for one or has got it, so catchup_window does not end it */
-    bool is_queued_step : 1; /* it counts for the job's limit of waiting steps (holds.c) */
-    bool is_ruled : 1;       /* has a struct ruled_run */
-    bool lacks_place : 1;    /* in the last pass of the gate its locks were free, but no place was */
+    bool is_warned;           /* as in open_run */
+    bool keeps_turn;          /* a backfill, or run_keeps_turn: it replaces no run, and none replaces it */
+    bool is_in_turn;          /* `list` is that of a run_queue */
+    bool has_approval : 1;    /* it waits for one or has got it, so catchup_window does not end it */
+    bool is_of_set : 1;       /* ROUND_OF_SET */
+    bool fills_set_queue : 1; /* RUN_FILLS_SET_QUEUE */
+    bool is_queued_step : 1;  /* it counts for the job's limit of waiting steps (holds.c) */
+    bool is_ruled : 1;        /* has a struct ruled_run */
+    bool lacks_place : 1;     /* in the last pass of the gate its locks were free, but no place was */
     /* detached.c */
     bool is_detached : 1; /* no node has it; `node` is -1 unless it is pinned */
     bool has_handle : 1;
@@ -637,8 +641,13 @@ bool run_is_blocked(const struct scheduler *s,
 bool run_shares_turn(const struct run *run, int node);
 void run_classify(struct scheduler *s, struct run *run);
 bool run_is_queued(const struct run *run);
+bool run_is_delayed(struct scheduler *s, struct run *run); /* by `jitter`; then it waits in `retries` */
 void run_unlink(struct scheduler *s, struct run *run);
 void runs_propose(struct scheduler *s, int64_t now_ms);
+
+/* sets.c */
+bool job_has_sets(const struct job *job); /* accepts NULL */
+void sets_attend(struct scheduler *s, struct job *job);
 
 /* detached.c */
 void detached_follow(struct scheduler *s, struct run *run, const struct open_run *row);

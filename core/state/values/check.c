@@ -243,6 +243,12 @@ void params_mark_distinct(const struct params *params, struct buffer *values)
     }
 }
 
+void params_mark_set(const struct params *params, struct buffer *values)
+{
+    for (struct value value = {.name = NULL}; values_next(buffer_bytes(values), &value);)
+        values_set_distinct(values, &value, !find(params, value.name)->is_indistinct);
+}
+
 enum status params_accept(const struct params *params, struct bytes values, struct buffer *out, struct error *err)
 {
     struct value value = {.name = NULL}, ignored;

@@ -30,7 +30,8 @@ must_use enum status params_read(const struct params *params, const cJSON *given
                                  struct error *err);
 /* Feature level 4: marks those values of params_read that tell work apart (struct value). */
 void params_mark_distinct(const struct params *params, struct buffer *values);
-bool params_use_distinct(const struct params *params); /* a declaration has that member */
+void params_mark_set(const struct params *params, struct buffer *values); /* also those that equal their defaults */
+bool params_use_distinct(const struct params *params);                    /* a declaration has that member */
 /* For the start of a run, whose values may come from other jobs or an older version: replaces `out` by `values`, in
  * which each declared one is checked and has the form of its type, and defaults fill the gaps. Undeclared ones stay.
  * INVALID: `parameter "region": must be one of eu, us`, or `parameter "user" has no value`. */

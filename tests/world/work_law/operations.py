@@ -32,6 +32,12 @@ def some_values(story, may_have_version=True):
     return values
 
 
+def some_sets(story, values):
+    """Without a region, a job with `each` runs all sets."""
+    runs_all = "each" in story.first.fields and story.numbers.random() < 0.5
+    return {name: value for name, value in values.items() if name != "region" or not runs_all}
+
+
 def toggle(story, what, whom):
     """Returns whether it holds from now on."""
     begins = not story.is_now(what, whom)
@@ -54,24 +60,29 @@ def plan(story):
 
 @operation(5)
 def trigger(story, values=None):
-    values = values or some_values(story)
+    values = values or some_sets(story, some_values(story))
     run = story.api("POST", f"/jobs/{story.first.id}/trigger", {"params": values} if values else None)
-    story.ask(story.first, "trigger", instant(run["scheduled_time"]), values.get("region", "eu"))
+    for region in story.regions(values):
+        story.ask(story.first, "trigger", instant(run["scheduled_time"]), region)
     return str(values)
 
 
 @operation(2)
 def backfill(story):
     """Of two due times: recent ones, or those of the day before."""
-    values = some_values(story, may_have_version=False)
+    values = some_sets(story, some_values(story, may_have_version=False))
     last = (story.now // BEAT_S - story.numbers.choice((0, 1, 2, 4320))) * BEAT_S
     body = {"from": rfc3339(last - BEAT_S), "to": rfc3339(last), **({"params": values} if values else {})}
     path = f"/jobs/{story.first.id}/backfill"
-    times = "schedule" in story.first.fields and (story.api("POST", path + "?dry_run=true", body, may_refuse=(409,)) or {}).get("slots")
+
+    def preview(region):
+        asked = {**body, "params": {"region": region}} if "each" in story.first.fields else body
+        return (story.api("POST", path + "?dry_run=true", asked, may_refuse=(409,)) or {}).get("slots", ())
+    times = [(time, region) for region in story.regions(values) if "schedule" in story.first.fields for time in preview(region)]
     if not times or not story.api("POST", path, body, may_refuse=(409,)):
         return None
-    for time in times:
-        story.ask(story.first, "backfill", instant(time), values.get("region", "eu"))
+    for time, region in times:
+        story.ask(story.first, "backfill", instant(time), region)
     return f"{times} {values}"
 
 

@@ -30,6 +30,8 @@ FEATURES = {  # name: (chance, values)
     "on_node_loss": (0.2, ["fail"]),
 }
 ROLLOUTS = ({"at_once": 1}, {"first": 1}, {"at_once": 1, "stop_after": 1}, {"wait_for_absent": "0s"})
+SETS = ("eu", "us")
+SETS_FROM_SEED = 800000  # every other story from here on has `each`, so that the kept seeds below keep their stories
 EVENTS = ["failed", "missed", "held", "recovered"]
 
 
@@ -58,6 +60,11 @@ def draw_jobs(numbers, kind):
     return [first, step]
 
 
+def add_sets(numbers, job):
+    job.fields.setdefault("params", REGION)
+    job.fields.update(each=[{"region": region} for region in SETS], max_concurrent=numbers.choice((1, 10, 10)))
+
+
 class Story(contextlib.ExitStack):
     def __init__(self, seed):
         super().__init__()
@@ -66,6 +73,8 @@ class Story(contextlib.ExitStack):
         self.first = self.jobs["first"]
         self.call_numbers = random.Random(f"calls {seed}")
         self.jobs.update({job.key: job for job in calls.draw_step(self.call_numbers, self.first)} if self.kind == "a call" else {})
+        if seed >= SETS_FROM_SEED and seed // len(KINDS) % 2 == 0 and "autonomous" not in self.first.fields:
+            add_sets(self.numbers, self.first)
         self.agents, self.pauses, self.problems, self.runs, self.in_progress, self.diary = {}, {}, [], [], set(), []
 
     def start(self):
@@ -121,6 +130,10 @@ class Story(contextlib.ExitStack):
             return [host for host in HOSTS if not self.ledger.holds("gone", host, time)]
         return [self.node.name if placement == "all" else None]
 
+    def regions(self, values):
+        """Of a due time, trigger or backfill with these values."""
+        return [values["region"]] if "region" in values else SETS if "each" in self.first.fields else ["eu"]
+
     def ask(self, job, origin, time, region, key=None, parents=()):
         begin = time if origin == "schedule" else self.now
         asked = [Work(job, origin, time, region, machine, Span(begin), key, list(parents)) for machine in self.machines(job, begin)]
@@ -135,7 +148,8 @@ class Story(contextlib.ExitStack):
         self.journal.read(self.now)
         calls.follow_rounds(self, self.journal.attempts[known:])
         while "schedule" in self.first.fields and (time := (self.asked_until // BEAT_S + 1) * BEAT_S) <= self.now:
-            self.ask(self.first, "schedule", time, "eu")
+            for region in self.regions({}):
+                self.ask(self.first, "schedule", time, region)
             self.asked_until = time
 
     def wait(self, seconds):

@@ -138,6 +138,8 @@ static cJSON *make_dependency(const char *text)
 
 cJSON *job_flag_item(const char *flag, const char *text)
 {
+    if (strcmp(flag, "each") == 0)
+        return job_flag_set(text);
     return strcmp(flag, "depends-on") == 0 ? make_dependency(text) : cJSON_CreateString(text);
 }
 

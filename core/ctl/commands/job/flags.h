@@ -31,6 +31,8 @@ must_use enum status job_flags_executor(const struct arguments *arguments, struc
                                         struct error *err);
 void executor_flags_deinit(struct executor_flags *flags);
 
+/* pipeline_flags.c: the value of --each, "region=eu,tier=gold" or a JSON object. NULL: out of memory. */
+cJSON *job_flag_set(const char *text);
 /* One value of a list flag, as an item of its field. NULL: out of memory. */
 cJSON *job_flag_item(const char *flag, const char *text);
 /* --add-FLAG and --remove-FLAG. job_flags_items changes the lists of `job`, as the server has it, in the order of the

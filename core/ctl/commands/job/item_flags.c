@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "ctl/commands/job/flags.h"
+#include "ctl/commands/round/steps.h"
 #include "ctl/terminal/name_ranges.h"
 #include "ctl/terminal/problem.h"
 #include "lib/base/json.h"
@@ -83,6 +84,26 @@ static bool is_same_item(const struct item_change *change, const char *one, cons
     return strcspn(one, end) == strcspn(other, end) && strncmp(one, other, strcspn(one, end)) == 0;
 }
 
+/* A flag has only texts, and the job has numbers, too. */
+static bool is_same_set(const cJSON *set, const cJSON *given)
+{
+    const cJSON *value;
+    struct buffer texts[2];
+    bool is_same = cJSON_IsObject(given) && cJSON_GetArraySize(set) == cJSON_GetArraySize(given);
+    buffer_init(&texts[0], RUN_PARAMS_BYTES_MAX);
+    buffer_init(&texts[1], RUN_PARAMS_BYTES_MAX);
+    for (value = is_same ? given->child : NULL; value != NULL && is_same; value = value->next) {
+        const cJSON *own = json_get(set, value->string);
+        step_value_append(value, &texts[0]);
+        if (own != NULL)
+            step_value_append(own, &texts[1]);
+        is_same = texts[0].size == texts[1].size && memcmp(texts[0].data, texts[1].data, texts[0].size) == 0;
+    }
+    buffer_deinit(&texts[0]);
+    buffer_deinit(&texts[1]);
+    return is_same;
+}
+
 /* The list in the patch, which begins as a copy of the job's. NULL: out of memory. */
 static cJSON *open_list(const struct item_change *change)
 {
@@ -97,12 +118,13 @@ static cJSON *open_list(const struct item_change *change)
 }
 
 /* False: out of memory. */
-static bool change_item(const struct item_change *change, cJSON *list, const cJSON *item)
+static bool change_item(const struct item_change *change, cJSON *list, const cJSON *item, const char *text)
 {
     char number[DECIMAL_TEXT_SIZE], other[DECIMAL_TEXT_SIZE];
-    const char *identity = identity_of(item, number);
+    const bool is_set = strcmp(change->list_flag, "each") == 0;
+    const char *identity = is_set ? text : identity_of(item, number);
     cJSON *old = list->child;
-    while (old != NULL && !is_same_item(change, identity_of(old, other), identity))
+    while (old != NULL && !(is_set ? is_same_set(old, item) : is_same_item(change, identity_of(old, other), identity)))
         old = old->next;
     if (change->adds && old != NULL)
         return cJSON_ReplaceItemViaPointer(list, old, cJSON_Duplicate(item, true));
@@ -145,7 +167,7 @@ static enum status change_list(const struct item_change *change, const char *tex
     cJSON_ArrayForEach(item, items) {
         if (status == STATUS_OK && is_of_hosts && !change->adds)
             status = check_patterns(list, item->valuestring, err);
-        if (status == STATUS_OK && !change_item(change, list, item))
+        if (status == STATUS_OK && !change_item(change, list, item, text))
             status = error_no_memory(err);
     }
     if (!change->adds && !is_given && cJSON_GetArraySize(list) == size)

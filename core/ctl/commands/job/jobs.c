@@ -461,6 +461,26 @@ static void append_params(struct invocation *invocation, const cJSON *params)
     buffer_deinit(&line);
 }
 
+static void append_sets(struct invocation *invocation, const cJSON *sets)
+{
+    enum { SETS_SHOWN = 20 };
+    const int count = cJSON_GetArraySize(sets);
+    const cJSON *set = sets->child;
+    struct buffer line;
+    buffer_init(&line, OUT_BYTES_MAX);
+    buffer_appendf(&invocation->out, "%-*s %d set%s\n", KEY_WIDTH, "each:", count, count == 1 ? "" : "s");
+    for (int i = 0; i < SETS_SHOWN && set != NULL; i++, set = set->next) {
+        buffer_clear(&line);
+        buffer_append_string(&line, set->child != NULL ? "  " : "  the defaults");
+        step_values_append(set, &line);
+        text_append_safe(&invocation->out, line.data, line.size, TEXT_ONE_LINE);
+        buffer_append_char(&invocation->out, '\n');
+    }
+    if (count > SETS_SHOWN)
+        buffer_appendf(&invocation->out, "  ... and %d more; -o yaml shows all\n", count - SETS_SHOWN);
+    buffer_deinit(&line);
+}
+
 static int describe_job(struct invocation *invocation, const cJSON *job, const char *reference)
 {
     cJSON *answer;
@@ -469,6 +489,8 @@ static int describe_job(struct invocation *invocation, const cJSON *job, const c
     cJSON_ArrayForEach(member, job)
         if (strcmp(member->string, "params") == 0 && cJSON_IsObject(member))
             append_params(invocation, member);
+        else if (strcmp(member->string, "each") == 0 && cJSON_IsArray(member))
+            append_sets(invocation, member);
         else if (!has_waiting || strcmp(member->string, "running") != 0)
             append_member(invocation, member);
     if (!json_has_true(job, "enabled"))

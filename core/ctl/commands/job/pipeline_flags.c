@@ -1,9 +1,11 @@
-/* The flags for params, outputs, skip_exit_codes, approval and expect that are no single value. */
+/* The flags for params, each, outputs, skip_exit_codes, approval and expect that are no single value. */
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 
 #include "ctl/commands/job/flags.h"
 #include "lib/base/buffer.h"
+#include "lib/base/json.h"
 #include "lib/base/json_get.h"
 
 enum { NAME_SIZE = 128 };
@@ -70,6 +72,54 @@ static enum status put_list(const struct arguments *arguments, const char *flag,
     return STATUS_OK;
 }
 
+/* A comma ends a value only if a name and "=" follow. */
+static size_t size_of_pair(const char *text)
+{
+    static const char name_chars[] = "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789_";
+    const char *end = text + strcspn(text, ",");
+    while (*end != '\0' && end[1 + strspn(end + 1, name_chars)] != '=')
+        end += 1 + strcspn(end + 1, ",");
+    return (size_t)(end - text);
+}
+
+/* Text of another form stays text, which the server refuses with its position. */
+cJSON *job_flag_set(const char *text)
+{
+    struct error ignored;
+    cJSON *set = NULL;
+    if (text[0] == '{' || strchr(text, '=') == NULL)
+        return json_parse(text, strlen(text), &set, &ignored) == STATUS_OK ? set : cJSON_CreateString(text);
+    set = cJSON_CreateObject();
+    for (size_t size; set != NULL && *text != '\0'; text += size + (text[size] == ',')) {
+        char name[NAME_SIZE], *pair = strndup(text, size = size_of_pair(text));
+        const char *value = pair != NULL ? split(pair, name) : NULL;
+        if (pair == NULL || cJSON_AddStringToObject(set, name, value != NULL ? value : "") == NULL) {
+            cJSON_Delete(set);
+            set = NULL;
+        }
+        free(pair);
+    }
+    return set;
+}
+
+static enum status put_sets(const struct arguments *arguments, cJSON *job, struct error *err)
+{
+    size_t cursor = 0;
+    const char *text = arguments_next(arguments, "each", &cursor);
+    if (text == NULL)
+        return STATUS_OK;
+    cJSON *sets = text[0] == '\0' ? cJSON_AddNullToObject(job, "each") : cJSON_AddArrayToObject(job, "each");
+    for (; text != NULL; text = arguments_next(arguments, "each", &cursor)) {
+        if (!utf8_valid(text, strlen(text), NULL))
+            return error_set(err, STATUS_INVALID, "--each is not UTF-8");
+        if (sets != NULL && (text[0] == '\0') != cJSON_IsNull(sets))
+            return error_set(err, STATUS_INVALID, "--each '' removes all sets, so it excludes another --each");
+        if (sets == NULL || (text[0] != '\0' && !cJSON_AddItemToArray(sets, job_flag_set(text))))
+            return error_no_memory(err);
+    }
+    return STATUS_OK;
+}
+
 /* job_flags_values has written role and timeout. */
 static enum status put_approval(const struct arguments *arguments, cJSON *job, struct error *err)
 {
@@ -106,6 +156,8 @@ enum status job_flags_pipeline(const struct arguments *arguments, cJSON *job, st
     enum status status = put_approval(arguments, job, err);
     if (status == STATUS_OK)
         status = put_call_dependents(arguments, job, err);
+    if (status == STATUS_OK)
+        status = put_sets(arguments, job, err);
     for (size_t i = 0; i < sizeof lists / sizeof *lists && status == STATUS_OK; i++)
         status = put_list(arguments, lists[i], job, err);
     return status;

@@ -178,14 +178,32 @@ int round_follow(struct invocation *invocation, const char *id)
     return code;
 }
 
+/* The answer names the runs set by set; those of one set share a round. */
+static int follow_sets(struct invocation *invocation, const cJSON *answer, int sets)
+{
+    const cJSON *id, *ids = json_get(answer, "executions");
+    const int runs_of_set = cJSON_GetArraySize(ids) > sets ? cJSON_GetArraySize(ids) / sets : 1;
+    int worst = EXIT_CODE_OK, index = 0;
+    cJSON_ArrayForEach(id, ids) {
+        if (index++ % runs_of_set != 0 || !cJSON_IsString(id))
+            continue;
+        const int code = round_follow(invocation, id->valuestring);
+        if (code != EXIT_CODE_OK && code != EXIT_CODE_RUN_FAILED)
+            return code;
+        worst = code != EXIT_CODE_OK ? code : worst;
+    }
+    return worst;
+}
+
 int round_follow_runs(struct invocation *invocation, cJSON *answer, const char *what)
 {
     const char *id = json_get_string(answer, "id");
     if (!arguments_switch(&invocation->arguments, "round", false) || id == NULL)
         return follow_runs(invocation, answer, what);
+    const int sets = (int)json_get_int(answer, "sets", 1);
     int code = invocation->format == FORMAT_TABLE ? show_execution_done(invocation, answer, what) : EXIT_CODE_OK;
     if (code == EXIT_CODE_OK)
-        code = round_follow(invocation, id);
+        code = sets > 1 ? follow_sets(invocation, answer, sets) : round_follow(invocation, id);
     cJSON_Delete(answer);
     return code;
 }

@@ -9,6 +9,7 @@
 #include "lib/base/json_get.h"
 #include "lib/base/scalar.h"
 #include "node/api/hosts/copies.h"
+#include "node/api/jobs/backfill_sets.h"
 #include "node/api/jobs/jobs.h"
 #include "node/api/request/answer.h"
 #include "node/api/request/change.h"
@@ -43,6 +44,7 @@ struct filling {
     /* written on the thread pool: */
     bool has_looked;
     struct given_values given;
+    struct backfill_sets sets;
     struct buffer defaults, wanted; /* parameters: of the job, and of the new runs */
     bool has_other_params;          /* than the defaults */
     struct failed_round {
@@ -63,6 +65,7 @@ static void filling_deinit(struct change *change)
     struct filling *filling = (struct filling *)change;
     cJSON_Delete(filling->body);
     given_deinit(&filling->given);
+    backfill_sets_deinit(&filling->sets);
     buffer_deinit(&filling->defaults);
     buffer_deinit(&filling->wanted);
     buffer_deinit(&filling->left_out);
@@ -162,6 +165,8 @@ static enum status find_wanted(struct filling *filling, const struct timetable *
     const enum status status = state_get_spec(timetable->view, timetable->spec.serial, &spec, err);
     if (status != STATUS_OK)
         return status;
+    if (backfill_sets_pick(&spec.rules, buffer_bytes(&filling->given.params), &filling->sets, err) != STATUS_OK)
+        return err->code;
     buffer_init(&filling->defaults, ENTRY_SIZE_MAX);
     buffer_init(&filling->wanted, ENTRY_SIZE_MAX);
     buffer_append(&filling->defaults, spec.rules.params.data, spec.rules.params.size);
@@ -175,6 +180,8 @@ static enum status find_wanted(struct filling *filling, const struct timetable *
 static bool has_wanted(const struct filling *filling, struct bytes params)
 {
     struct value had;
+    if (filling->sets.count > 0)
+        return backfill_sets_have(&filling->sets, values_key(params));
     for (struct value at = {.name = NULL}; values_next(buffer_bytes(&filling->wanted), &at);)
         if (!(values_find(params, at.name, &had) || values_find(buffer_bytes(&filling->defaults), at.name, &had)) ||
             strcmp(had.text, at.text) != 0)
@@ -208,7 +215,7 @@ static enum status settle_failed(struct filling *filling, struct done_due_times 
     uint32_t kept = 0;
     sort_done(done);
     for (uint32_t i = 0; i < filling->failed_count; i++)
-        if (!done_due_times_have(done, filling->failed[i].due_time_ms))
+        if (filling->sets.count > 1 || !done_due_times_have(done, filling->failed[i].due_time_ms))
             filling->failed[kept++] = filling->failed[i];
     filling->failed_count = kept;
     for (uint32_t i = 0; i < kept && status == STATUS_OK; i++)
@@ -244,6 +251,35 @@ static enum status add_if_reopened(struct state_view *view, uint64_t serial, str
                                                                  : or_absent(status);
 }
 
+static enum status add_done_set(struct filling *filling, struct done_set set, struct error *err)
+{
+    return filling->sets.count > 0 ? backfill_sets_add_done(&filling->sets, set, err) : STATUS_OK;
+}
+
+static enum status add_open(struct filling *filling, const struct open_run *run, struct done_due_times *done,
+                            struct error *err)
+{
+    if (!has_wanted(filling, run->extras.params))
+        return STATUS_OK;
+    const struct done_set set = {run->scheduled_ms, values_key(run->extras.params)};
+    const enum status status = add_done(done, set.due_ms, err);
+    return status ? status : add_done_set(filling, set, err);
+}
+
+static enum status add_ended(struct filling *filling, const struct timetable *timetable, const struct id *id,
+                             const struct execution_row *ended, struct done_due_times *done, struct error *err)
+{
+    const struct failed_round run = {id_is_zero(&ended->round) ? *id : ended->round, ended->scheduled_ms};
+    const struct done_set set = {ended->scheduled_ms, values_key(ended->params)};
+    const bool is_success = ended->status == RUN_SUCCESS;
+    const uint32_t count = done->count;
+    if (!has_wanted(filling, ended->params))
+        return STATUS_OK;
+    const enum status status = is_success ? add_success(filling, timetable->view, run, done, err)
+                                          : add_if_reopened(timetable->view, timetable->spec.serial, run, done, err);
+    return status || !(is_success || done->count > count) ? status : add_done_set(filling, set, err);
+}
+
 /* Due times with a run that has the wanted parameters, and has succeeded or not ended. */
 static enum status find_done(struct filling *filling, const struct timetable *timetable, struct done_due_times *done,
                              struct error *err)
@@ -255,18 +291,14 @@ static enum status find_done(struct filling *filling, const struct timetable *ti
     while (status == STATUS_OK && !id_is_zero(&at)) {
         status = state_get_open(timetable->view, &at, &open, err);
         if (status == STATUS_OK) {
-            status = has_wanted(filling, open.extras.params) ? add_done(done, open.scheduled_ms, err) : STATUS_OK;
+            status = add_open(filling, &open, done, err);
             at = open.previous;
         } else if (status == STATUS_NOT_FOUND) {
             status = state_get_execution(timetable->view, &at, &ended, err);
             if (status != STATUS_OK)
                 break;
-            const struct failed_round run = {id_is_zero(&ended.round) ? at : ended.round, ended.scheduled_ms};
+            status = add_ended(filling, timetable, &at, &ended, done, err);
             at = ended.previous;
-            if (ended.status == RUN_SUCCESS && has_wanted(filling, ended.params))
-                status = add_success(filling, timetable->view, run, done, err);
-            else if (has_wanted(filling, ended.params))
-                status = add_if_reopened(timetable->view, timetable->spec.serial, run, done, err);
         }
     }
     /* NOT_FOUND: retention has deleted the rest */
@@ -315,8 +347,9 @@ static enum status walk_due_times(struct filling *filling, const struct era *era
         int64_t position = filling->total++;
         if (position >= BACKFILL_DUE_TIMES_MAX)
             continue;
-        bool is_done = !filling->with_done && done_due_times_have(done, at_ms);
-        if (is_done || era_calendars_refuse(calendars, at_ms) != NULL) {
+        if (era_calendars_refuse(calendars, at_ms) != NULL ||
+            (filling->sets.count > 0 ? !backfill_sets_take_time(&filling->sets, at_ms)
+                                     : !filling->with_done && done_due_times_have(done, at_ms))) {
             bits[position / 8] |= (uint8_t)(1U << position % 8);
             continue;
         }
@@ -331,7 +364,11 @@ static enum status walk_due_times(struct filling *filling, const struct era *era
     free(bits);
     if (filling->total > BACKFILL_DUE_TIMES_MAX)
         return set_too_many_due_times(filling, err);
-    return filling->left_out.failed == STATUS_OK ? STATUS_OK : error_no_memory(err);
+    if (filling->sets.partial.failed == STATUS_TOO_LARGE)
+        return error_set_field(err, STATUS_INVALID, "/to",
+                               "too many times in this range are done for only some sets; choose a shorter one");
+    return filling->left_out.failed == STATUS_OK && filling->sets.partial.failed == STATUS_OK ? STATUS_OK
+                                                                                              : error_no_memory(err);
 }
 
 static enum status find_own_times(struct filling *filling, const struct timetable *timetable, const struct era *era,
@@ -422,7 +459,7 @@ static enum status list_due_times(struct filling *filling, struct state_view *vi
     json_array_begin(&w);
     enum status status = find_due_times(filling, view, &w, err);
     json_array_end(&w);
-    json_member_int(&w, "total", filling->left);
+    json_member_int(&w, "total", filling->sets.count > 0 ? filling->sets.runs : filling->left);
     json_member_int(&w, "left_out", filling->total - filling->left);
     write_failed(&w, filling);
     json_object_end(&w);
@@ -466,6 +503,11 @@ static int64_t count_left_out(struct bytes bits)
     return count;
 }
 
+static int64_t count_runs(const struct backfill_row *row)
+{
+    return row->set_runs > 0 ? row->set_runs : row->total - count_left_out(row->left_out);
+}
+
 static void write_stop(struct json_writer *w, const struct backfill_row *row)
 {
     json_key(w, "stopped");
@@ -489,7 +531,7 @@ static void write_backfill(struct json_writer *w, const struct id *id, const str
     json_member_time(w, "to", row->to_ms);
     json_member_int(w, "parallel", row->parallel);
     json_member_time(w, "created_at", row->created_ms);
-    json_member_int(w, "total", row->total - count_left_out(row->left_out));
+    json_member_int(w, "total", count_runs(row));
     json_member_int(w, "active", row->active);
     json_member_int(w, "ended", row->ended);
     json_member_int(w, "failed", row->failed);
@@ -511,6 +553,8 @@ static struct backfill_row row_of(const struct filling *filling)
                                  .with_done = (filling->with_done || filling->has_other_params) && filling->is_on_hosts,
                                  .most_active = filling->most_active,
                                  .params = buffer_bytes(&filling->given.params),
+                                 .set_runs = filling->sets.runs,
+                                 .done_sets = buffer_bytes(&filling->sets.partial),
                                  .left_out = buffer_bytes(&filling->left_out),
                                  .joined = buffer_bytes(&filling->joined)};
 }
@@ -534,7 +578,7 @@ static void describe(struct change *change, const struct backfill *command, cons
     json_member_time(&w, "from", row->from_ms);
     json_member_time(&w, "to", row->to_ms);
     json_member_int(&w, "parallel", row->parallel);
-    json_member_int(&w, "total", row->total - count_left_out(row->left_out));
+    json_member_int(&w, "total", count_runs(row));
     values_write(&w, "params", row->params);
     json_object_end(&w);
     change_audit_texts(change, &target, NULL, &after);

@@ -24,6 +24,8 @@
 #include "state/level.h"
 #include "state/scheduler/calls.h"
 #include "state/rounds/conditions.h"
+#include "state/sets/sets.h"
+#include "state/tables.h"
 
 /* --- what both share --- */
 
@@ -64,16 +66,34 @@ static struct audit_entry describe_run(const struct edit *edit, const char *job_
                                                .no_dependents = edit->no_dependents});
 }
 
-/* Adds the runs on all nodes after the fields of the first one. */
-static void append_executions(const struct edit *edit, struct buffer *body)
+/* Only apply knows how many sets the job had. */
+static enum status count_sets(const struct edit *edit, struct state_view *view, uint32_t *ret, struct error *err)
 {
-    char id[ID_TEXT_SIZE];
-    if (edit->execution_count == 0 || body->failed != STATUS_OK)
+    const bool may_have_sets = edit->kind == EDIT_TRIGGER && (edit->given.set_count > 0 || edit->change.is_replay);
+    enum status status = STATUS_OK;
+    for (*ret = 1; may_have_sets && !status && *ret < JOB_SETS_MAX; *ret += !status) {
+        const struct id id = set_run_id(&edit->execution, *ret);
+        status = row_find(view, KEY(&open_table, &id), err);
+        if (status == STATUS_NOT_FOUND)
+            status = row_find(view, KEY(&executions_table, &id), err);
+    }
+    return or_absent(status);
+}
+
+/* Adds the runs of all sets on all nodes after the fields of the first one. */
+static void append_executions(const struct edit *edit, uint32_t set_count, struct buffer *body)
+{
+    const uint32_t homes = edit->execution_count > 0 ? edit->execution_count : 1;
+    char text[ID_TEXT_SIZE];
+    if ((edit->execution_count == 0 && set_count == 1) || body->failed != STATUS_OK)
         return;
     body->size--; /* removes the closing brace */
-    for (uint32_t i = 0; i < edit->execution_count; i++) {
-        id_format(EXECUTION_ID_PREFIX, &edit->executions[i], id);
-        buffer_appendf(body, "%s\"%s\"", i == 0 ? ",\"executions\":[" : ",", id);
+    if (set_count > 1)
+        buffer_appendf(body, ",\"sets\":%u", set_count);
+    for (uint32_t i = 0; i < set_count * homes; i++) {
+        const struct id id = set_run_id(i % homes == 0 ? &edit->execution : &edit->executions[i % homes], i / homes);
+        id_format(EXECUTION_ID_PREFIX, &id, text);
+        buffer_appendf(body, "%s\"%s\"", i == 0 ? ",\"executions\":[" : ",", text);
     }
     buffer_append(body, "]}", 2);
 }
@@ -136,10 +156,13 @@ static enum status answer_run(struct change *change, struct state_view *unused, 
         status = warn_of_repair(edit, &view, err);
     if (status == STATUS_OK)
         status = warn_of_cleanup(edit, &view, err);
+    uint32_t set_count = 1;
+    if (status == STATUS_OK)
+        status = count_sets(edit, &view, &set_count, err);
     state_view_end(&view);
     if (status)
         return status;
-    append_executions(edit, change->out);
+    append_executions(edit, set_count, change->out);
     if (!job_warnings_empty(&edit->warnings))
         job_warnings_append(&edit->warnings, change->out);
     id_format(EXECUTION_ID_PREFIX, &edit->execution, id);
@@ -318,6 +341,12 @@ static enum status check_trigger(struct edit *edit, const struct job_current *pr
         return error_set(err, STATUS_CONFLICT,
                          "the job is quarantined, because its runs crashed their executor; enable it to try again");
     enum status status = read_given(edit, present, err);
+    if (status == STATUS_OK && present->spec.rules.set_count > 0 && edit->given.set_count == 0) {
+        job_warnings_deinit(&edit->warnings);
+        job_warnings_init(&edit->warnings);
+        job_warnings_add(&edit->warnings, "/params",
+                         "no set in \"each\" has these values, so the job runs once with them");
+    }
     if (status == STATUS_OK && edit->overrides.size > 0)
         status = check_overrides(edit, present, err);
     return status || present->depends.size == 0 ? status : check_needs(edit, present, err);

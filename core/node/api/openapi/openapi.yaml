@@ -1310,6 +1310,7 @@ types:
     like: Param
     job?: text or null - the job that it is inherited from
   TakenValues:
+    each?: list of map of any - the sets of the job
     params: map of TakenParam
     outputs: list of text - JOB.NAME of each output that the config refers to
   Parent: text or ParentRule
@@ -1322,7 +1323,7 @@ types:
     tags?: list 0..1000 of text - those of all jobs, as KEY=VALUE
     next_cursor: text or null
   Trigger:
-    params?: map of any - values of parameters; a text is read by the declared type
+    params?: map of any - values of parameters; a text is read by the declared type. They pick among the sets of each
     outputs?: map of any - outputs of earlier jobs, by JOB.NAME
     config?: map of any - changes to the job's config for this run, as a merge patch
     force?: boolean - true ignores concurrency
@@ -1411,7 +1412,7 @@ types:
   # --- backfills ---
   BackfillId: text matching ^backfill_[0-9a-z]{26}$
   NewBackfill:
-    params?: map of any - values of parameters for each run
+    params?: map of any - values of parameters for each run. They pick among the sets of each
     from: time
     to: time - the range includes both ends
     parallel?: integer 1..BACKFILL_PARALLEL_MAX - runs at the same time; default 1
@@ -1552,7 +1553,8 @@ types:
     peak_memory_bytes?: integer
   StartedExecution:
     like: Execution
-    executions?: list of ExecutionId - with placement all, the runs on all nodes
+    sets?: integer - how many sets of each it has started, if there are several
+    executions?: list of ExecutionId - the runs of all sets, set by set; with placement all, those on all nodes
     warnings?: list of text - for people
   RunApproval:
     state: waiting|approved|refused|timed_out|withdrawn - withdrawn if the run ended without a decision
@@ -2520,6 +2522,7 @@ job_fields:
   cron_entry?: text 1..
   deadline?: text 1..
   params?: map 0..JOB_PARAMS_MAX of Param
+  each?: list 1..1000 of map of any
   outputs?: list 0..JOB_OUTPUTS_MAX of text or map of text
   skip_exit_codes?: list of integer 1..255
   approval?: boolean or ApprovalRule

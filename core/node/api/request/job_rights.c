@@ -54,6 +54,9 @@ static enum status check_unchanged(const char *option, const cJSON *document, co
     if (!is_same(document, stored, "params"))
         return error_set_field(err, STATUS_FORBIDDEN, "/params",
                                "only an administrator may change the parameters of a job that has \"%s\"", option);
+    if (!is_same(document, stored, "each"))
+        return error_set_field(err, STATUS_FORBIDDEN, "/each",
+                               "only an administrator may change the sets of a job that has \"%s\"", option);
     return STATUS_OK;
 }
 

@@ -62,10 +62,43 @@ static bool has_item(const cJSON *list, const cJSON *item)
     return cJSON_Compare(list, item, true);
 }
 
+/* An edit keeps the order of most sets, so each search begins behind the previous match. */
+static void compare_sets(struct comparing *c, const cJSON *before, const cJSON *after)
+{
+    const cJSON *set, *next = after != NULL ? after->child : NULL;
+    struct removed removed;
+    struct buffer text;
+    removed_init(&removed);
+    buffer_init(&text, JOB_DOCUMENT_MAX);
+    cJSON_ArrayForEach(set, before) {
+        const cJSON *match = next;
+        while (match != NULL && !cJSON_Compare(match, set, true))
+            match = match->next;
+        next = match != NULL ? match->next : next;
+        if (match != NULL || has_item(after, set))
+            continue;
+        buffer_clear(&text);
+        for (const cJSON *value = set->child; value != NULL; value = value->next) {
+            buffer_appendf(&text, "%s%s=", text.size > 0 ? "," : "", value->string);
+            if (cJSON_IsString(value))
+                buffer_append_string(&text, value->valuestring);
+            else
+                json_print(&text, value);
+        }
+        removed_add(&removed, text.size > 0 ? text.data : "", 0);
+    }
+    buffer_deinit(&text);
+    removed_warn(&removed, c->pointer, c->warnings);
+}
+
 static void compare_lists(struct comparing *c, const cJSON *before, const cJSON *after)
 {
     const bool is_list = cJSON_IsArray(before);
     struct removed removed;
+    if (strcmp(c->pointer, "/each") == 0) {
+        compare_sets(c, before, after);
+        return;
+    }
     removed_init(&removed);
     for (const cJSON *item = is_list ? before->child : before; item != NULL; item = is_list ? item->next : NULL)
         if (!has_item(after, item))

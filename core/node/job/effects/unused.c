@@ -63,7 +63,7 @@ static void warn_of_partners(const cJSON *input, const struct config *config, bo
     const struct job_spec *spec = &job->spec;
     const struct job_rules *rules = &spec->rules;
     if (spec->max_concurrent != JOB_CONCURRENT_MAX && spec->concurrency != CONCURRENCY_ALLOW &&
-        rules->ping_grace_ms == 0 && (has_schedule || rules->depends_count > 0))
+        rules->ping_grace_ms == 0 && rules->set_count == 0 && (has_schedule || rules->depends_count > 0))
         job_warnings_add(&job->warnings, "/max_concurrent", "limits only calls, unless concurrency is \"allow\"");
     if (spec->catchup_limit != config->scheduler.catchup_limit && spec->missed_policy != MISSED_POLICY_EXECUTE_ALL &&
         has_schedule && spec->missed_policy != MISSED_POLICY_IGNORE) /* `ignore` says itself that none are wanted */
@@ -109,7 +109,7 @@ void unused_warn_of_calls(const struct config *config, const struct job_spec *sp
                      {"/disable_on_failure", rules->disable_on_failure != 0}, {"/jitter", rules->jitter_ms != 0},
                      {"/exclude", rules->exclude.size > 0}, {"/only", rules->only.size > 0},
                      {"/depends_on", rules->depends_count > 0}, {"/depends_match", rules->depends_any != 0},
-                     {"/every_run_counts", rules->every_run_counts != 0}),
+                     {"/every_run_counts", rules->every_run_counts != 0}, {"/each", rules->set_count > 0}),
             "does not apply to calls", warnings);
     if (uses_outputs(rules))
         job_warnings_add(warnings, "/config", "uses outputs of other jobs, and a call has none, so it will fail");

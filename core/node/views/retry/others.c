@@ -5,6 +5,7 @@
 #include "state/rounds/joined.h"
 #include "state/rows/members.h"
 #include "state/runs/ended.h"
+#include "state/sets/sets.h"
 
 enum { RUNS_READ_MAX = 10000 };
 
@@ -98,6 +99,14 @@ static enum status check_backfill(struct retry_planner *p, uint64_t serial, cons
     return refuse_for_backfill(p);
 }
 
+/* A backfill of sets without values of its own runs each set that has not done the time. */
+static bool has_values(const struct backfill_row *row, const struct work_key *work)
+{
+    if (row->set_runs > 0 && row->params.size == 0)
+        return work->values != 0 && !sets_done_have(row->done_sets, work->due_ms, work->values);
+    return values_key(row->params) == work->values;
+}
+
 enum status check_backfills(struct retry_planner *p, const struct work_key *work, uint64_t of_job)
 {
     struct rows rows = rows_of(p->view, KEY(&backfills_table, of_job), p->err);
@@ -109,7 +118,7 @@ enum status check_backfills(struct retry_planner *p, const struct work_key *work
             continue;
         if (row.joined.size > 0)
             status = check_joined_runs(p, work, &row);
-        else if (work->due_ms <= row.to_ms && values_key(row.params) == work->values)
+        else if (work->due_ms <= row.to_ms && has_values(&row, work))
             status = check_backfill(p, of_job, &id, work->due_ms, &row);
     }
     return rows_end(&rows, status);

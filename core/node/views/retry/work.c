@@ -7,6 +7,7 @@
 #include "state/hosts/match.h"
 #include "state/rows/members.h"
 #include "state/runs/ended.h"
+#include "state/sets/sets.h"
 
 struct retry_action *plan_add_action(struct retry_plan *plan)
 {
@@ -177,6 +178,21 @@ struct earlier {
     struct step_row step;
 };
 
+/* A due time without a run has the values of its set. */
+static enum status read_set(struct retry_planner *p, const struct missing_work *work, struct earlier *e)
+{
+    struct value_set set;
+    struct job_spec spec;
+    const enum status status = state_get_spec(p->view, work->serial, &spec, p->err);
+    if (status)
+        return status;
+    if (!sets_find(spec.rules.sets, work->values, &set))
+        return error_set(p->err, STATUS_CONFLICT,
+                         "retention has deleted the run that had the values of this work; trigger the job with them");
+    buffer_append(&e->params, set.values.data, set.values.size);
+    return e->params.failed ? error_no_memory(p->err) : STATUS_OK;
+}
+
 static enum status read_values(struct retry_planner *p, const struct missing_work *work, struct earlier *e)
 {
     struct execution_row run;
@@ -186,8 +202,7 @@ static enum status read_values(struct retry_planner *p, const struct missing_wor
     if (status == STATUS_NOT_FOUND && !id_is_zero(&work->part->execution))
         status = state_get_execution(p->view, &work->first_execution, &run, p->err);
     if (status == STATUS_NOT_FOUND && work->values != 0)
-        return error_set(p->err, STATUS_CONFLICT,
-                         "retention has deleted the run that had the values of this work; trigger the job with them");
+        return read_set(p, work, e);
     if (status)
         return or_absent(status);
     buffer_append(&e->params, run.params.data, run.params.size);

@@ -51,3 +51,15 @@ export function readOutputs(lines) {
   if (pairs.length === 0) return undefined;
   return pairs.some(([, pointer]) => pointer) ? Object.fromEntries(pairs) : pairs.map(([name]) => name);
 }
+
+function readSet(line) {
+  if (line.startsWith("{")) return JSON.parse(line);
+  const pairs = line.split(/\s*,\s*(?=\w+=)/).map((pair) => /^(\w+)=(.*)$/.exec(pair));
+  if (pairs.includes(null)) throw new Error("Write each set as name=value, name=value");
+  return Object.fromEntries(pairs.map(([, name, value]) => [name, value]));
+}
+
+export function readSets(lines) {
+  const sets = lines.map((line) => line.trim()).filter(Boolean).map(readSet);
+  return sets.length > 0 ? sets : undefined;
+}

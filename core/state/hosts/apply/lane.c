@@ -27,21 +27,37 @@ static void count_entry(struct lane_count *c, struct id run, uint32_t lane)
     c->has_newer_waiting |= order > 0 && entry == LANE_WAITING;
 }
 
-static enum status count_lane(struct rollout *r, uint32_t host, struct lane_count *c)
+/* In a job with sets, `concurrency` compares only the runs of one set. */
+static enum status is_of_other_set(struct rollout *r, const struct id *run, bool *ret)
+{
+    struct rollout_row other;
+    r->budget--;
+    const enum status status = state_get_rollout(&r->a->view, run, &other, r->a->err);
+    *ret = !status && other.values != r->row.values;
+    return or_absent(status);
+}
+
+static enum status count_lane(struct rollout *r, uint32_t host, bool only_its_set, struct lane_count *c)
 {
     struct rows rows = apply_rows(r->a, KEY(&lanes_table, host, r->row.serial));
     uint32_t lane;
     *c = (struct lane_count){.r = r};
-    while (rows_next(&rows, &lane))
-        count_entry(c, key_id(&rows.key, 2), lane);
+    enum status status = STATUS_OK;
+    while (!status && rows_next(&rows, &lane)) {
+        const struct id run = key_id(&rows.key, 2);
+        bool is_apart = false;
+        status = only_its_set ? is_of_other_set(r, &run, &is_apart) : STATUS_OK;
+        if (!is_apart)
+            count_entry(c, run, lane);
+    }
     r->budget -= c->reads / 4;
-    return rows_end(&rows, STATUS_OK);
+    return rows_end(&rows, status);
 }
 
 enum status lane_wake(struct rollout *r, uint32_t host)
 {
     struct lane_count c;
-    enum status status = count_lane(r, host, &c);
+    enum status status = count_lane(r, host, false, &c);
     const bool has_waiting = c.entries[LANE_WAITING] > 0 || c.has_newer_waiting;
     return status || !has_waiting ? status : ask_for_visit(r->a, host, (uint64_t)r->row.serial);
 }
@@ -49,7 +65,7 @@ enum status lane_wake(struct rollout *r, uint32_t host)
 enum status lane_is_busy(struct rollout *r, uint32_t host, bool *ret)
 {
     struct lane_count c;
-    enum status status = count_lane(r, host, &c);
+    enum status status = count_lane(r, host, r->plan.rules.set_count > 0, &c);
     *ret = c.entries[LANE_ADMITTED] > 0;
     return status;
 }
@@ -137,7 +153,7 @@ enum status lane_supersede(struct rollout *r, uint32_t host, bool *ret)
 {
     struct open_run older, newer;
     struct lane_count c;
-    enum status status = count_lane(r, host, &c);
+    enum status status = count_lane(r, host, r->plan.rules.set_count > 0, &c);
     *ret = false;
     if (status || !c.has_newer_waiting)
         return status;
@@ -151,7 +167,7 @@ enum status lane_supersede(struct rollout *r, uint32_t host, bool *ret)
 enum status lane_judge(struct rollout *r, uint32_t host, struct lane_verdict *ret)
 {
     struct lane_count c;
-    enum status status = count_lane(r, host, &c);
+    enum status status = count_lane(r, host, r->plan.rules.set_count > 0, &c);
     const bool is_blocked = is_in_the_way(r, &c);
     *ret = (struct lane_verdict){
         .skipped_as = is_blocked ? skipped_as(r, &c) : REASON_NONE,

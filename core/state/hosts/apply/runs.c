@@ -53,7 +53,8 @@ enum status rollout_create(struct apply *a, const struct job_spec *spec, struct 
         .tracks_hosts = job_tracks_hosts(&spec->rules),
         .has_copies = id_compare(&run->execution, &shared) == 0,
         .skips_done = run->trigger == TRIGGER_BACKFILL && (run->extras.round_flags & STEP_REPEATS_DONE) == 0,
-        .keeps_turn = level_keeps_turn_on_hosts(a->level, spec->concurrency, run->trigger) || run_keeps_turn(run)};
+        .keeps_turn = level_keeps_turn_on_hosts(a->level, spec->concurrency, run->trigger) ||
+                      (spec->rules.set_count > 0 ? run_delays_due_times(run) : run_keeps_turn(run))};
     if (!status && has_rule(a, RULE_PROBLEMS)) {
         uint64_t values;
         status = run_work_values(a, run, &values);
@@ -67,6 +68,7 @@ enum status rollout_create(struct apply *a, const struct job_spec *spec, struct 
         status = take_repeated(a, run, &row.failed_of);
     run->extras.on_hosts = is_all ? ON_ALL_HOSTS : ON_ONE_HOST;
     struct job_spec plan = *spec;
+    plan.rules.sets = plan.rules.set_names = NO_BYTES;
     if (!status && run->job_version != spec->version)
         status = take_timeout(a, run->job_version, &plan);
     if (!status)

@@ -9,16 +9,17 @@ static bool has_succeeded(const struct job_marks *marks, enum disabled_reason re
 }
 
 /* A job stays, so that somebody can trigger it, if a restore has dropped its last time, or if it waits for a success
- * that some of its hosts lack. */
+ * that some of its hosts or sets lack. */
 static enum status has_work_left(struct apply *a, const struct job_spec *spec, const struct job_marks *marks, bool *ret)
 {
     struct health_row health;
     enum status status = load_health(a, spec->serial, &health);
-    const bool lacks_hosts = spec->rules.on_all_hosts && (health.troubles & (TROUBLE_MISSED | TROUBLE_FAILED)) != 0;
+    const bool lacks_part = (spec->rules.on_all_hosts || spec->rules.set_count > 0) &&
+                            (health.troubles & (TROUBLE_MISSED | TROUBLE_FAILED)) != 0;
     const bool is_dropped = health.summary.problems > 0
                                 ? (health.summary.untold & TROUBLE_MISSED) != 0 && marks->active == 0
                                 : health.missed.reason == REASON_RESTORED && !health.missed.is_followed;
-    *ret = is_dropped || (lacks_hosts && spec->rules.deletes_after_last == AFTER_LAST_DELETE_ON_SUCCESS);
+    *ret = is_dropped || (lacks_part && spec->rules.deletes_after_last == AFTER_LAST_DELETE_ON_SUCCESS);
     return status;
 }
 

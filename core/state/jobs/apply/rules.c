@@ -7,6 +7,7 @@
 #include "state/rounds/apply/pipelines.h"
 #include "state/rows/members.h"
 #include "state/runs/recall.h"
+#include "state/sets/apply/sets_internal.h"
 #include "state/unusual/apply_internal.h"
 
 /* --- tallies --- */
@@ -336,6 +337,8 @@ enum status settle_counts(struct apply *a, const struct job_spec *before, const 
     if (status || !have_rules(a, before, after))
         return status;
     status = restart_counts(a, before, after);
+    if (!status && before != NULL)
+        status = sets_follow_edit(a, before, after);
     if (!status && has_rule(a, RULE_HOSTS) && before != NULL && job_tracks_hosts(&before->rules) &&
         !job_tracks_hosts(&after->rules))
         status = host_health_forget(a, after->serial);
@@ -351,6 +354,8 @@ enum status forget_rules(struct apply *a, const struct job_spec *spec)
     if (!has_rule(a, RULE_JOB_RULES))
         return STATUS_OK;
     enum status status = forget_strikes(a, spec->serial);
+    if (!status)
+        status = sets_follow_edit(a, spec, NULL);
     if (!status && has_rule(a, RULE_HEALTH))
         status = forget_health(a, spec->serial);
     if (!status && spec->rules.deadline != 0)

@@ -81,6 +81,7 @@ struct work {
     bool is_corrected;   /* state/rounds/correction.h: `values` are its first ones */
     uint64_t run_values; /* those that the run had */
     bool has_hosts;      /* each of its hosts has a row that says whether it lacks the work */
+    bool is_of_set;      /* ROUND_OF_SET */
 };
 must_use enum status work_of(struct apply *a, uint64_t serial, const struct id *execution, struct work *ret);
 /* Whether a success with these values for this time or a later one came before this result. */

@@ -4,6 +4,7 @@
 #include "state/calls/apply_internal.h"
 #include "state/health/apply/old_health.h"
 #include "state/problems/apply/problems_internal.h"
+#include "state/sets/apply/sets_internal.h"
 
 enum { REPLACED_IN_A_ROW_MAX = 3 };
 
@@ -88,8 +89,11 @@ static enum status count_replaced(struct job_problems *p, const struct work *wor
 {
     uint32_t count = 0;
     bool is_added = false;
-    const enum status status = work_count_replaced(p->a, work, &result->execution, REPLACED_IN_A_ROW_MAX, &count);
-    if (status || count < REPLACED_IN_A_ROW_MAX)
+    struct set_result of_set = {.replaced = 0}; /* among many sets, the search finds no earlier run */
+    enum status status = work_count_replaced(p->a, work, &result->execution, REPLACED_IN_A_ROW_MAX, &count);
+    if (!status && work->is_of_set)
+        status = apply_get_or_zeros(p->a, KEY(&set_results_table, p->serial, work->values), &of_set);
+    if (status || (count < REPLACED_IN_A_ROW_MAX && of_set.replaced < REPLACED_IN_A_ROW_MAX))
         return status;
     struct gap gap = gap_of(EVENT_FAILED, work, result);
     (void)snprintf(gap.part.error, sizeof gap.part.error,
@@ -167,6 +171,7 @@ static enum status count_end(struct job_problems *p, const struct job_marks *mar
 {
     struct work work;
     enum status status = work_of(p->a, p->serial, &result->execution, &work);
+    work.is_of_set = (result->flags & ROUND_OF_SET) != 0;
     work.backfill = result->backfill;
     work.backfill_total = result->backfill_total;
     if (end == WORK_NOT_WANTED && result->end.reason == REASON_DISABLED && work.trigger == TRIGGER_DEPENDENCY)
@@ -188,7 +193,10 @@ static enum status count_in_a_row(struct apply *a, uint64_t serial, struct job_m
         marks->failures++;
     if (result->end.reason == REASON_RESTORED)
         return STATUS_OK; /* it may have succeeded */
-    return count_result(a, serial, marks, ended, result->scheduled_ms, &result->execution);
+    bool counts = true;
+    const bool asks_sets = (result->flags & ROUND_OF_SET) != 0 && (marks->flags & MARKS_HAS_RULES) != 0;
+    const enum status status = asks_sets ? set_counts_result(a, serial, result, &counts) : STATUS_OK;
+    return status || !counts ? status : count_result(a, serial, marks, ended, result->scheduled_ms, &result->execution);
 }
 
 enum status problems_count_result(struct apply *a, uint64_t serial, struct job_marks *marks,
@@ -231,15 +239,20 @@ enum status health_mark_done(struct apply *a, uint64_t serial, struct job_marks 
 
 /* --- due times without a run --- */
 
+static struct gap gap_of_range(const struct decided_range *range)
+{
+    return (struct gap){.event = EVENT_MISSED,
+                        .first_ms = range->first_ms,
+                        .part = {.count = range->count < INT32_MAX ? (int64_t)range->count : INT32_MAX,
+                                 .due_ms = range->last_ms,
+                                 .status = RUN_SKIPPED,
+                                 .reason = range->reason},
+                        .nodes = ""};
+}
+
 enum status health_miss(struct apply *a, uint64_t serial, const struct decided_range *range, bool is_followed)
 {
-    const struct gap gap = {.event = EVENT_MISSED,
-                            .first_ms = range->first_ms,
-                            .part = {.count = range->count < INT32_MAX ? (int64_t)range->count : INT32_MAX,
-                                     .due_ms = range->last_ms,
-                                     .status = RUN_SKIPPED,
-                                     .reason = range->reason},
-                            .nodes = ""};
+    const struct gap gap = gap_of_range(range);
     struct job_problems p;
     struct work work;
     if (!has_rule(a, RULE_PROBLEMS))
@@ -250,6 +263,25 @@ enum status health_miss(struct apply *a, uint64_t serial, const struct decided_r
     if (!status)
         status = work_of(a, serial, &gap.part.execution, &work);
     return job_problems_close(&p, status ? status : problems_add(&p, &work, &gap));
+}
+
+enum status problems_miss_sets(struct apply *a, const struct job_spec *spec, const struct decided_range *range)
+{
+    const struct gap gap = gap_of_range(range);
+    struct job_problems p;
+    struct work work;
+    if (reason_class(range->reason) != CLASS_PROBLEM)
+        return STATUS_OK;
+    enum status status = job_problems_open(a, spec->serial, &p);
+    if (!status)
+        status = work_of(a, spec->serial, &gap.part.execution, &work);
+    work.is_of_set = true;
+    for (struct value_set set = {.key = 0}; !status && sets_next(spec->rules.sets, &set);) {
+        work.values = set.key;
+        values_describe(set.values, true, work.text, sizeof work.text);
+        status = problems_add(&p, &work, &gap);
+    }
+    return job_problems_close(&p, status);
 }
 
 enum status health_unblock(struct apply *a, uint64_t serial, int64_t scheduled_ms)

@@ -2,6 +2,7 @@
 #include <stdio.h>
 
 #include "state/problems/apply/problems_internal.h"
+#include "state/sets/sets.h"
 
 /* --- work is missing --- */
 
@@ -126,7 +127,9 @@ enum status problems_add(struct job_problems *p, const struct work *work, const 
         return status;
     /* Nobody may have heard of a problem that was only blocked. */
     enum growth growth = (problem.troubles & ~TROUBLE_BLOCKED) == 0 ? GROWTH_NEW : GROWTH_NONE;
-    if (problem_is_new(&problem) && p->health.summary.problems >= JOB_PROBLEMS_MAX)
+    /* Each set may have work, times and two deadlines. */
+    const int64_t most = JOB_PROBLEMS_MAX + (work->is_of_set ? 4 * JOB_SETS_MAX : 0);
+    if (problem_is_new(&problem) && p->health.summary.problems >= most)
         status = STATUS_TOO_MANY;
     else if (key.kind == PROBLEM_TIMES)
         status = add_time(p, &problem, work, gap);

@@ -8,6 +8,7 @@
 #include "state/rounds/apply/cleanups.h"
 #include "state/rounds/apply/pairs.h"
 #include "state/rounds/apply/waits.h"
+#include "state/sets/apply/sets_internal.h"
 
 /* --- the first runs of a round --- */
 
@@ -215,12 +216,15 @@ static enum status begin_asked(struct apply *a, const struct job_spec *spec, con
     struct step step;
     bool repairs = false, takes_values = false;
     (void)take_trigger_cause(&a->own, &cause); /* the caller has checked it */
+    const bool is_set = spec->rules.set_count > 0 && first->trigger == TRIGGER_MANUAL;
+    if (is_set)
+        cause.params = first->extras.params;
     const int64_t repeat = has_rule(a, RULE_RETRY) ? step_flags_of_repeat(cause.repeat) : 0;
     const bool is_retry = first->trigger == TRIGGER_REPLAY && (cause.job_version == 0 || repeat != 0);
     first->extras.round_flags |= repeat | (is_retry && has_rule(a, RULE_RETRY) ? STEP_IS_RESUMED : 0);
     first->extras.params = cause.params;
     first->extras.triggered_by = texts_one(a->origin.principal);
-    if (starts_dependents(marks, first) && !values_include(spec->rules.params, cause.params))
+    if (starts_dependents(marks, first) && !is_set && !values_include(spec->rules.params, cause.params))
         first->extras.round_flags |= ROUND_WAITS; /* no other round does its work */
     enum status status = first->trigger == TRIGGER_REPLAY ? flag_replay(a, spec, marks, first, replayed)
                                                           : find_broken(a, spec, first, &cause, &step, &repairs);
@@ -302,7 +306,7 @@ enum status round_begin_joined(struct apply *a, uint64_t serial, const struct jo
 static enum status note_run(struct apply *a, struct step *step, const struct open_run *run)
 {
     step->row.newest_run = run->execution;
-    step->row.flags |= run->extras.round_flags & ROUND_WAITS;
+    step->row.flags |= run->extras.round_flags & (ROUND_WAITS | ROUND_OF_SET);
     step->row.job_version = run->overrides.size > 0 ? 0 : run->job_version;
     return run->extras.params.size == 0 ? STATUS_OK
                                         : round_put_values(a, &round_params_table, &step->round, step->serial,
@@ -328,6 +332,8 @@ enum status round_admit(struct apply *a, const struct job_spec *spec, const stru
                                     : STATUS_OK;
     if (!status)
         status = run_fill_params(a, spec, has_step ? &step : NULL, run);
+    if (spec->rules.set_count > 0)
+        set_flag_run(spec, run);
     if (!status && spec->rules.approval_role != 0)
         status = run_fill_askers(a, run);
     if (!status && (spec->rules.deadline != 0 || (starts && run->trigger != TRIGGER_DEPENDENCY)))
@@ -589,7 +595,9 @@ enum status round_begin_empty(struct apply *a, uint64_t serial, int64_t schedule
                         serial);
 }
 
-enum status round_drop(struct apply *a, uint64_t serial, struct job_marks *marks, const struct decided_range *range)
+/* `set` NULL: the round has no values. */
+static enum status drop_round(struct apply *a, uint64_t serial, struct job_marks *marks,
+                              const struct decided_range *range, const struct value_set *set)
 {
     struct step step = {.round = id_of_entry(a),
                         .serial = serial,
@@ -597,9 +605,28 @@ enum status round_drop(struct apply *a, uint64_t serial, struct job_marks *marks
                                 .origin = (int64_t)serial,
                                 .source = (int64_t)serial,
                                 .end = step_end_of(serial, RUN_SKIPPED, range->reason)}};
-    const struct open_run due = {.trigger = TRIGGER_SCHEDULE, .scheduled_ms = range->last_ms};
+    struct open_run due = {
+        .execution = step.round, .serial = serial, .trigger = TRIGGER_SCHEDULE, .scheduled_ms = range->last_ms};
     enum status status = create_round(a, &step.round, &due, serial);
+    if (!status && set != NULL) {
+        step.row.flags = ROUND_OF_SET;
+        due.extras = (struct run_extras){.round_flags = RUN_IS_SET, .params = set->values};
+        status =
+            round_put_values(a, &round_params_table, &step.round, serial, &(struct values_row){.list = set->values});
+    }
     if (!status)
-        status = deadlines_miss_below(a, &step.round, serial, range);
+        status = deadlines_miss_below(a, &due, range);
     return status ? status : step_settle(a, &step, marks);
+}
+
+/* Work that nobody wanted has one round for all sets. */
+enum status round_drop(struct apply *a, const struct job_spec *spec, struct job_marks *marks,
+                       const struct decided_range *range)
+{
+    enum status status = STATUS_OK;
+    if (spec->rules.set_count == 0 || reason_class(range->reason) != CLASS_PROBLEM)
+        return drop_round(a, spec->serial, marks, range, NULL);
+    for (struct value_set set = {.key = 0}; !status && sets_next(spec->rules.sets, &set);)
+        status = drop_round(a, spec->serial, marks, range, &set);
+    return status;
 }

@@ -76,7 +76,7 @@ must_use enum status round_pass_over(struct apply *a, const struct event_row *st
 must_use enum status round_end_run(struct apply *a, const struct open_run *run, struct job_marks *marks,
                                    const struct run_end *end);
 /* Due times of a job with dependents got no run. */
-must_use enum status round_drop(struct apply *a, uint64_t serial, struct job_marks *marks,
+must_use enum status round_drop(struct apply *a, const struct job_spec *spec, struct job_marks *marks,
                                 const struct decided_range *range);
 
 /* --- joins.c: what the result of a step means for the steps below it --- */

@@ -200,6 +200,9 @@ static enum status note_newest(struct apply *a, const struct step *step)
     enum status status = load_tally(a, step->serial, &tally);
     if (status || row->scheduled_ms < tally.newest_round_ms)
         return status;
+    if ((row->flags & ROUND_OF_SET) != 0 && row->end.status == RUN_SUCCESS &&
+        row->scheduled_ms == tally.newest_round_ms && id_compare(&tally.broken_round, &step->round) != 0)
+        return STATUS_OK; /* another set may have failed */
     tally.newest_round_ms = row->scheduled_ms;
     tally.broken_round = row->end.status == RUN_SUCCESS ? (struct id){{0}} : step->round;
     return save_tally(a, step->serial, &tally);

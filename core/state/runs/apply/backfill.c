@@ -4,6 +4,7 @@
 
 #include "state/problems/classes.h"
 #include "state/rounds/apply/pairs.h"
+#include "state/sets/apply/sets_internal.h"
 
 static enum status load(struct apply *a, const struct row_key *key, struct backfill_row *ret)
 {
@@ -37,6 +38,23 @@ static uint32_t count_siblings(struct reader due_times, uint32_t left, uint32_t 
     return count;
 }
 
+/* `joined` is NULL, except for the first run of an item in the backfill of a join. */
+static enum status begin_one(struct apply *a, const struct job_spec *spec, struct job_marks *marks,
+                             struct set_time *time, const struct joined_run *joined)
+{
+    struct open_run run = *time->model;
+    enum status status = STATUS_OK;
+    if (run.pinned && has_rule(a, RULE_ROUNDS))
+        status = round_join(a, spec, marks, &run, time->siblings, time->following);
+    if (!status && joined != NULL)
+        status = round_begin_joined(a, spec->serial, joined, &run);
+    if (!status)
+        status = begin_run(a, spec, marks, &run, false, NULL);
+    time->begun = run.phase != 0;
+    time->skipped = run.phase == 0;
+    return status;
+}
+
 static enum status begin_runs(struct apply *a, const struct backfill *command, struct reader *due_times,
                               struct job_spec *spec, struct backfill_row *backfill)
 {
@@ -65,17 +83,16 @@ static enum status begin_runs(struct apply *a, const struct backfill *command, s
         run.pinned = due_time.home != 0;
         if (run.pinned)
             memcpy(run.node, command->nodes[due_time.home - 1].name, sizeof run.node);
-        if (run.pinned && has_rule(a, RULE_ROUNDS))
-            status = round_join(a, spec, &marks, &run, &siblings,
-                                count_siblings(*due_times, command->due_time_count - i - 1, command->node_count,
-                                               due_time.scheduled_ms));
-        if (!status && is_joined && i == 0)
-            status = round_begin_joined(a, spec->serial, &joined, &run);
-        if (!status)
-            status = begin_run(a, spec, &marks, &run, false, NULL);
-        backfill->active += run.phase != 0;
-        backfill->ended += run.phase == 0; /* skipped at once; end_backfill_run has changed the row that is replaced */
-        backfill->failed += run.phase == 0;
+        struct set_time time = {.model = &run, .done_sets = backfill->done_sets, .siblings = &siblings};
+        if (run.pinned)
+            time.following =
+                count_siblings(*due_times, command->due_time_count - i - 1, command->node_count, due_time.scheduled_ms);
+        status = spec->rules.set_count > 0 && !is_joined
+                     ? sets_begin_runs(a, spec, &marks, &time)
+                     : begin_one(a, spec, &marks, &time, is_joined && i == 0 ? &joined : NULL);
+        backfill->active += time.begun;
+        backfill->ended += time.skipped; /* at once; end_backfill_run has changed the row that is replaced */
+        backfill->failed += time.skipped;
     }
     return status ? status : save_marks(a, spec->serial, &marks);
 }

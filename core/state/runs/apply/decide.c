@@ -10,6 +10,7 @@
 #include "state/rounds/apply/offers.h"
 #include "state/rounds/apply/waits.h"
 #include "state/rounds/values.h"
+#include "state/sets/apply/sets_internal.h"
 
 bool decision_fits(const struct decision *decision, const struct job_spec *spec, const struct job_marks *marks)
 {
@@ -55,11 +56,18 @@ static enum status begin_due_time(struct apply *a, const struct job_spec *spec, 
     *ret_begun = is_done;
     if (status || is_done)
         return status;
-    if (has_rule(a, RULE_HOSTS) && !run.pinned && job_shares_run_ids(spec, marks))
+    if (has_rule(a, RULE_HOSTS) && !run.pinned && job_shares_run_ids(spec, marks) && spec->rules.set_count == 0)
         return due_run_begin(a, spec, marks, &run, due_time->node == NODE_NONE ? NULL : &nodes[due_time->node],
                              ret_begun);
     if (run.pinned && due_time->home != 0)
         memcpy(run.node, nodes[due_time->home - 1].name, sizeof run.node);
+    if (spec->rules.set_count > 0) {
+        struct set_time time = {
+            .model = &run, .siblings = &b->siblings, .following = count_siblings(b, due_time->scheduled_ms)};
+        status = sets_begin_runs(a, spec, marks, &time);
+        *ret_begun = time.begun > 0;
+        return status;
+    }
     if (run.pinned && has_rule(a, RULE_ROUNDS))
         status = round_join(a, spec, marks, &run, &b->siblings, count_siblings(b, due_time->scheduled_ms));
     if (!status)
@@ -112,13 +120,15 @@ static enum status publish_dropped(struct apply *a, uint64_t serial, const struc
 }
 
 /* Level 3: due times without a run count for health, and are ends for the jobs below. */
-static enum status follow_dropped(struct apply *a, uint64_t serial, struct job_marks *marks,
+static enum status follow_dropped(struct apply *a, const struct job_spec *spec, struct job_marks *marks,
                                   const struct decision *decision, const struct decided_range *dropped)
 {
-    enum status status = health_miss(a, serial, dropped, decision->due_time_count > 0);
+    enum status status = spec->rules.set_count > 0
+                             ? problems_miss_sets(a, spec, dropped)
+                             : health_miss(a, spec->serial, dropped, decision->due_time_count > 0);
     if (!status)
-        status = deadlines_miss(a, serial, dropped);
-    return status || (marks->flags & MARKS_HAS_DEPENDENTS) == 0 ? status : round_drop(a, serial, marks, dropped);
+        status = deadlines_miss(a, spec, dropped);
+    return status || (marks->flags & MARKS_HAS_DEPENDENTS) == 0 ? status : round_drop(a, spec, marks, dropped);
 }
 
 static enum status drop_range(struct apply *a, const struct job_spec *spec, struct job_marks *marks,
@@ -128,7 +138,7 @@ static enum status drop_range(struct apply *a, const struct job_spec *spec, stru
     bool is_alone = decision->range_count == 1 && decision->due_time_count == 0, joined = false;
     enum status status = note_missed(a, spec, dropped);
     if (!status && has_rule(a, RULE_ROUNDS))
-        status = follow_dropped(a, serial, marks, decision, dropped);
+        status = follow_dropped(a, spec, marks, decision, dropped);
     if (!status && is_alone && is_continued(dropped->reason))
         status = continue_range(a, serial, decision, dropped, &joined);
     if (status || joined)
@@ -555,6 +565,25 @@ static enum status create_corrected_runs(struct apply *a, const struct triggerin
     return status ? status : create_runs(a, &corrected);
 }
 
+/* Each set gets the runs of a trigger with its values. */
+static enum status trigger_sets(struct apply *a, const struct triggering *t)
+{
+    struct set_walk walk = {.spec = t->spec, .given = t->cause.params};
+    enum status status = STATUS_OK;
+    for (uint32_t index = 0; !status && set_walk_next(&walk); index++) {
+        struct trigger_run command = *t->command;
+        struct triggering of_set = *t;
+        command.execution = set_run_id(&command.execution, index);
+        for (uint32_t i = 0; i < command.home_count; i++)
+            command.homes[i].execution = set_run_id(&command.homes[i].execution, index);
+        of_set.command = &command;
+        of_set.extras.params = buffer_bytes(&walk.params);
+        status = command.home_count > 0 ? trigger_on_all(a, &of_set) : trigger_on_any(a, &of_set);
+    }
+    status = set_walk_end(a, &walk, status);
+    return status ? status : save_marks(a, t->spec->serial, t->marks);
+}
+
 static enum status trigger(struct apply *a, struct triggering *t)
 {
     const struct trigger_run *command = t->command;
@@ -569,6 +598,8 @@ static enum status trigger(struct apply *a, struct triggering *t)
         status = refuse_second_retry(a, t);
     if (status || a->result->status)
         return status;
+    if (t->spec->rules.set_count > 0 && t->cause.trigger == TRIGGER_MANUAL)
+        return trigger_sets(a, t);
     return t->is_corrected && t->cause.trigger == TRIGGER_REPLAY ? create_corrected_runs(a, t) : create_runs(a, t);
 }
 

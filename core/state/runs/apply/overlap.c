@@ -11,6 +11,7 @@
 #include "state/rounds/values.h"
 #include "state/runs/apply/approval.h"
 #include "state/runs/recall.h"
+#include "state/sets/apply/sets_internal.h"
 
 /* --- the other runs to consider --- */
 
@@ -25,7 +26,7 @@ static bool waits_for_pause(const struct open_run *run)
     return run->trigger == TRIGGER_DEPENDENCY && run->reason == REASON_PAUSED;
 }
 
-static enum reason held_by(const struct open_run *run)
+enum reason run_held_by(const struct open_run *run)
 {
     bool has_no_node = run->reason == REASON_CAPACITY || run->reason == REASON_NO_NODE ||
                        run->reason == REASON_EXECUTOR_FAILED || reason_is_team(run->reason);
@@ -49,7 +50,7 @@ static void look_in_front(struct run_in_front *front, const struct open_run *run
                                    .started_ms = run->started_ms,
                                    .is_backfill = run->trigger == TRIGGER_BACKFILL || run_delays_due_times(run),
                                    .has_waited = run->phase == PHASE_ASSIGNED && run->reason == REASON_WAITING,
-                                   .held_by = held_by(run)};
+                                   .held_by = run_held_by(run)};
 }
 
 static enum status count_lane(struct apply *a, uint64_t serial, struct lane *lane)
@@ -120,12 +121,15 @@ enum status lane_is_free(struct apply *a, const struct open_run *run, const stru
 {
     struct job_spec spec;
     struct lane lane;
+    *ret = run->pinned && run_is_of_set(run); /* the leader has counted; no new run of a set passes one that waits */
+    if (*ret)
+        return STATUS_OK;
     enum status status = count_lane_of(a, run, marks, &lane);
     *ret = lane.active == lane.waiting;
     if (status || *ret || marks->deleted || !has_rule(a, RULE_CATCHUP_WAITS))
         return status;
     status = glance_spec(a, run->serial, &spec);
-    *ret = !status && lane.active - lane.waiting < places_of(&spec);
+    *ret = !status && lane.active - lane.waiting < (spec.rules.set_count > 0 ? spec.max_concurrent : places_of(&spec));
     return status;
 }
 
@@ -391,7 +395,7 @@ static enum status begin_asking(struct apply *a, const struct job_spec *spec, st
 {
     bool is_sibling = false;
     enum status status = approval_is_asked(a, run, &is_sibling);
-    if (status || (!is_sibling && marks->waiting >= JOB_WAITING_MAX))
+    if (status || (!is_sibling && marks->waiting >= (run_is_of_set(run) ? SET_RUNS_MAX : JOB_WAITING_MAX)))
         return status ? status : begin_skipped(a, marks, run, REASON_QUEUE_FULL, NULL);
     run->extras.approval.state = APPROVAL_WAITING;
     run->extras.approval.is_forced = force;
@@ -406,11 +410,12 @@ static enum status begin_asking(struct apply *a, const struct job_spec *spec, st
 
 enum status admit_approved(struct apply *a, const struct job_spec *spec, struct job_marks *marks, struct open_run *run)
 {
-    struct lane lane;
-    const enum status status = count_lane_of(a, run, marks, &lane);
+    struct lane lane = whole_job(marks);
+    const enum status status = run_is_of_set(run) ? STATUS_OK : count_lane_of(a, run, marks, &lane);
     if (status)
         return status;
-    if (run->extras.approval.is_forced || run->extras.on_hosts == ON_ALL_HOSTS || lane.active < places_of(spec)) {
+    const bool has_turn = run->extras.on_hosts == ON_ALL_HOSTS || lane.active < places_of(spec);
+    if (run->extras.approval.is_forced || (has_turn && spec->rules.set_count == 0)) {
         run_move(run, PHASE_READY, spec->rules.locks.size > 0 ? REASON_LOCK : REASON_NONE);
         marks->waiting--;
     } else {
@@ -455,7 +460,7 @@ struct neighbours {
 
 /* Whether `run` may be dropped beside this equal one. A run that only waits will do the work of a due time, or of a
  * trigger that was sent twice. It may be cancelled or stay in a pause, so nothing else relies on it. */
-static bool stands_in(const struct job_spec *spec, const struct open_run *run, const struct open_run *other)
+bool run_stands_in(const struct job_spec *spec, const struct open_run *run, const struct open_run *other)
 {
     if (other->started_ms != 0 || spec->rules.every_run_counts)
         return other->started_ms != 0;
@@ -482,7 +487,7 @@ static enum status compare_work(struct apply *a, const struct job_spec *spec, co
         const bool is_same = values_key(other.extras.params) == values &&
                              texts_equal(run->overrides, other.overrides) &&
                              (replaces || !is_triggered || values_include(other.extras.params, run->extras.params));
-        ret->has_same |= is_same && (replaces || stands_in(spec, run, &other));
+        ret->has_same |= is_same && (replaces || run_stands_in(spec, run, &other));
         ret->has_other |= !is_same;
         ret->has_any = true;
     }
@@ -540,7 +545,7 @@ static enum status supersede_step(struct apply *a, struct job_marks *marks, stru
     struct open_run older;
     uint32_t count = 0;
     bool is_superseded = false;
-    enum status status = list_open_runs(a, run->serial, &count);
+    enum status status = run_is_of_set(run) ? list_runs_of_set(a, run, &count) : list_open_runs(a, run->serial, &count);
     while (!status && !is_superseded && count > 0) {
         status = peek_open(a, &a->state->open_runs[--count].execution, &older);
         if (!status && waits_beside(run, &older))
@@ -573,11 +578,13 @@ enum status begin_run(struct apply *a, const struct job_spec *spec, struct job_m
         return begin_asking(a, spec, marks, run, force, is_on_hosts);
     if (has_rule(a, RULE_STEPS_WAIT) && run->trigger == TRIGGER_DEPENDENCY)
         status = queue_step(a, spec, marks, run);
-    if (!status && has_rule(a, RULE_OTHER_WORK_WAITS) && !force)
+    if (!status && has_rule(a, RULE_OTHER_WORK_WAITS) && !force && !run_is_of_set(run))
         status = judge_work(a, spec, marks, run, &admission.skipped_as);
     if (status || admission.skipped_as != REASON_NONE)
         return status ? status : begin_skipped(a, marks, run, admission.skipped_as, NULL);
-    if (is_on_hosts && (spec->rules.on_all_hosts || spec->rules.is_autonomous))
+    if (run_is_of_set(run) && spec->rules.ping_grace_ms == 0)
+        status = force ? STATUS_OK : set_admit(a, spec, marks, run, &admission.waits, &admission.skipped_as);
+    else if (is_on_hosts && (spec->rules.on_all_hosts || spec->rules.is_autonomous))
         status = judge_round(a, spec, marks, run, force, &admission.skipped_as);
     else if (!force)
         status = judge_run(a, spec, marks, run, &lane, &admission);

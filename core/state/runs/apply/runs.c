@@ -7,6 +7,7 @@
 #include "state/runs/apply/approval.h"
 #include "state/runs/apply/detach.h"
 #include "state/runs/recall.h"
+#include "state/sets/apply/sets_internal.h"
 #include "state/trends/apply_internal.h"
 #include "state/unusual/apply_internal.h"
 
@@ -185,6 +186,8 @@ enum status finish_run(struct apply *a, const struct open_run *run, bool was_ope
         status = put_failed(a, run, end->status);
     if (!status && !marks->deleted)
         status = trends_count_run(a, run, end);
+    if (!status && !marks->deleted && (run->extras.round_flags & RUN_IS_SET) != 0)
+        status = set_note_end(a, run, end);
     if (status)
         return status;
     marks->executions++;

@@ -1,10 +1,11 @@
 // The editor's fields for pipelines: parameters, outputs, approval and calls.
 import {Fragment, h, useState} from "../h.js";
-import {outputLines, readDeclarations, readOutputs, writeDeclarations} from "../declarations.js";
+import {outputLines, readDeclarations, readOutputs, readSets, writeDeclarations} from "../declarations.js";
 import {Choice, Field, Lines, Parsed, useWritten} from "./form.js";
 import {Button, Check} from "./parts.js";
+import {setLine} from "./values.js";
 
-export const PIPELINE_FIELDS = ["params", "outputs", "skip_exit_codes", "approval", "calls"];
+export const PIPELINE_FIELDS = ["params", "each", "outputs", "skip_exit_codes", "approval", "calls"];
 const TYPES = ["text", "number", "boolean", "date", "json"];
 const ROLES = ["operator", "editor", "administrator"].map((role) => [role, role]);
 
@@ -96,6 +97,7 @@ export function PipelineFields({job, set, errorOf}) {
   return h("details", {className: "field", open: isUsed || Boolean(errorOf(...PIPELINE_FIELDS)) || undefined},
     h("summary", null, "Parameters, outputs, approval, calls"),
     h(Declarations, {params: job.params, errorOf, onChange: (next) => set("params", next)}),
+    h(Parsed, {label: "Sets of values, one a line", help: "Such as region=eu. Each due time starts one round for each set.", value: job.each, toLines: (sets) => (Array.isArray(sets) ? sets.map((one) => setLine(one ?? {})) : []), fromLines: readSets, ...own("each")}),
     h(Parsed, {label: "Outputs, one a line", help: `${help} Write name? for an optional one. Jobs below use \${output:${job.name || "job"}.name}, or .name:-default.`, value: job.outputs, toLines: outputLines, fromLines: readOutputs, ...own("outputs")}),
     (["shell", "kubernetes"].includes(job.executor) || job.skip_exit_codes) &&
       h(Parsed, {label: "Exit codes that skip the steps below", help: "The run counts as a success.", value: job.skip_exit_codes, toLines: (codes) => [[].concat(codes || []).join(", ")], fromLines: readCodes, ...own("skip_exit_codes")}),

@@ -20,7 +20,7 @@ const EVERY_MS = 5000; // no event tells of a new call
 function Add({job, now, onClose}) {
   const [draft, setDraft] = useState({key: "", when: "", group: ""});
   const [problem, setProblem] = useState(null);
-  const values = useValues(job.id, problem, {isWhole: false});
+  const values = useValues(job.id, problem, {isWhole: false, hasSets: false});
   const field = (name, label, help) => h(Field, {label, help, value: draft[name], error: errorAt(problem, name), onChange: (event) => setDraft({...draft, [name]: event.target.value})});
   const send = async () => {
     const at = readTime(draft.when, now, true);

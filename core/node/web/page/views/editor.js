@@ -79,7 +79,7 @@ function Known({executor}) {
 /** The job with another executor, or with pings in place of one. */
 function withWork({executor, config, ping, ...job}, next) {
   if (next !== PING) return {...job, schedule: job.schedule ?? PRESET, retry_policy: job.retry_policy || RETRY, executor: next, config: {shell: {command: ""}, http: {url: ""}}[next] || {}};
-  const {retry_policy, placement, autonomous, rollout, locks, params, outputs, skip_exit_codes, approval, calls, expect, ...rest} = job;
+  const {retry_policy, placement, autonomous, rollout, locks, params, each, outputs, skip_exit_codes, approval, calls, expect, ...rest} = job;
   return {...rest, ping: {grace: "5m"}};
 }
 

@@ -16,7 +16,7 @@ import {PauseDialog, pauseTerms, Resume, usePauses} from "../parts/pauses.js";
 import {Pings} from "../parts/ping.js";
 import {problemMark, ProblemRow, useProblems} from "../parts/problems.js";
 import {Join} from "../parts/round.js";
-import {valueText} from "../parts/values.js";
+import {setLine, valueText} from "../parts/values.js";
 
 const JobCopies = later("JobCopies");
 
@@ -190,11 +190,14 @@ const SHARED = {
 };
 const links = (list, all) => joined(all.map((one) => h("a", {href: `#/settings/${list}/${encodeURIComponent(one)}`}, one)));
 
-function pipelineSettings({params, outputs, skip_exit_codes: codes, approval, calls}) {
+const SETS_SHOWN = 20;
+
+function pipelineSettings({params, each, outputs, skip_exit_codes: codes, approval, calls}) {
   const param = ([name, one]) => h("div", {key: name}, h("code", null, name + (one.default === undefined ? "" : `=${valueText(one.default)}`)), h("span", {className: "quiet"}, ` ${one.description || one.type}`));
   const list = (...parts) => parts.filter(Boolean).join(", ");
   return [
     params && ["Parameters", Object.entries(params).map(param)],
+    each && ["Sets of values", [...each.slice(0, SETS_SHOWN).map((set, i) => h("div", {key: i}, h("code", null, setLine(set)))), each.length > SETS_SHOWN && `and ${each.length - SETS_SHOWN} more`]],
     outputs && ["Outputs", list(...(Array.isArray(outputs) ? outputs : Object.keys(outputs)))],
     codes && ["Exit codes that skip the steps below", list(...codes)],
     approval && ["Approval", list(`By the role ${approval.role}`, approval.others_only && "not by who started the round", approval.timeout && `refused after ${approval.timeout}`)],

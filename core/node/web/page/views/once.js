@@ -34,7 +34,7 @@ export function Once({name, first = undefined, isPlain = false}) {
     const changes = mergePatch(base, config);
     try {
       const run = await call("POST", `jobs/${name}/trigger`, {...(Object.keys(changes).length > 0 && {config: changes}), ...values.body, force, dependents});
-      location.hash = `#/runs/${run.id}`;
+      location.hash = run.sets ? `#/jobs/${name}` : `#/runs/${run.id}`;
       sayStarted(run);
     } catch (reason) {
       setProblem(reason);

@@ -1,0 +1,241 @@
+"""`each`: one job for several sets of values. Each set is its own work, and none is lost because of another."""
+import json
+import os
+import pathlib
+import time
+import unittest
+
+from world import START, Fleet, Node, listens
+
+from harness import rfc3339, wait_for
+from test_retry import ALL_HOSTS, HOUR, REGION, RetryCase
+
+SETS = [{"region": "eu"}, {"region": "us"}]
+WORD = "$CHRONOS_PARAM_REGION"
+NEXT_HOUR = HOUR - START % HOUR
+
+
+def many(count):
+    return [{"region": f"r{number}"} for number in range(count)]
+
+
+class SetsCase(RetryCase):
+    def job(self, name="job", before="true", **fields):
+        return self.node.create(**{"name": name, "schedule": "@hourly", "params": REGION, "each": SETS, "command": f"{before}; {self.command(WORD)}", **fields})
+
+    def step(self, name, parent, before="true", **fields):
+        self.node.create(name=name, depends_on=[parent], command=f"{before}; {self.command(f'{name}-{WORD}')}", **fields)
+
+    def subjects(self):
+        return sorted((one["kind"], one["job_name"], one["params"].get("region")) for one in self.problems())
+
+    def runs(self, job="job"):
+        return sorted((run["params"]["region"], run["status"], run["reason"] or "") for run in self.node.executions(job))
+
+    def next_hour(self, then=5):
+        self.node.clock.set((self.node.clock.now() // HOUR + 1) * HOUR - 1)
+        self.node.clock.step(1 + then)
+
+    def restart_after(self, seconds):
+        self.node.stop()
+        self.node.clock.set(self.node.clock.now() + seconds)
+        self.node.start()
+        self.node.clock.step(5)
+
+
+class Saving(SetsCase):
+    def refusal(self, **fields):
+        answer = self.node.post("/api/v1/jobs", {"name": "job", "schedule": "@hourly", "command": "true", **fields})
+        self.assertEqual(answer.status, 422, answer)
+        return [(one["field"], one["message"]) for one in answer.json["errors"]][0]
+
+    def test_a_set_that_cannot_run_is_refused_with_its_position(self):
+        choices = {"region": {"choices": ["eu", "us"]}}
+        for field, words, fields in (
+                ("/each/2/region", "set 3: must be one of", {"params": choices, "each": [*SETS, {"region": "asia"}]}),
+                ("/each/1/region", "set 2: is required", {"params": choices, "each": [SETS[0], {}]}),
+                ("/each/0/zone", "unknown parameter", {"params": REGION, "each": [{"zone": "a"}]}),
+                ("/each/2", "same values as set 1", {"params": REGION, "each": [*SETS, {}]}),
+                ("/each/0", "must be a map", {"each": ["eu"]}),
+                ("/each", "never run", {"each": []}),
+                ("/each", "1001 sets", {"each": many(1001)})):
+            with self.subTest(words):
+                found = self.refusal(**fields)
+                self.assertEqual((found[0], words in found[1]), (field, True), found)
+
+    def test_flags_and_files(self):
+        self.say("job", "create", "-n", "job", "--schedule", "@hourly", "--command", "true", "--each", "region=eu,list=a,b", "--each", '{"region": "us", "list": ""}')
+        self.assertRegex(self.say("job", "get", "job"), r"(?s)max_concurrent: +10\n.*each: +2 sets\n  list=a,b, region=eu\n")
+        self.assertIn('removed "list=,region=us"', self.say("job", "update", "job", "--each", "region=eu,list=a,b"))
+        self.say("job", "update", "job", "--add-each", "region=asia,list=c", "--remove-each", "region=eu,list=a,b")
+        self.assertEqual(self.node.get("/api/v1/jobs/job").json["each"], [{"list": "c", "region": "asia"}])
+        (self.folder / "jobs.yaml").write_text(self.out("job", "export"))
+        self.assertIn("unchanged", self.say("job", "apply", "-f", str(self.folder / "jobs.yaml")))
+        self.node.create(name="plain", schedule="@hourly", params=REGION, command="true")
+        self.assertEqual(self.node.patch("/api/v1/jobs/plain", {"each": SETS}).json["max_concurrent"], 10)
+        self.say("job", "update", "plain", "--each", "")
+        self.assertNotIn("each", self.node.get("/api/v1/jobs/plain").json)
+
+
+class Asking(SetsCase):
+    def test_a_trigger_runs_all_sets_or_those_that_it_picks(self):
+        self.job(params={"region": None, "bucket": None, "day": "today"}, each=[{**one, "bucket": one["region"] * 2} for one in SETS])
+        self.step("load", "job")
+        self.fail_for("us")
+        self.assertRegex(self.say("job", "trigger", "job", "--wait", code=4), r"(?s)region=eu .*ended: success.*region=us .*ended: failed")
+        self.assertEqual((self.did(), self.subjects()), (["eu", "load-eu", "us"], [("work", "job", "us")]))
+        self.fail_for()
+        self.assertEqual(json.loads(self.out("job", "trigger", "job", "-p", "region=us", "--wait", "-o", "json"))["params"]["bucket"], "usus")
+        self.assertEqual((self.did(), self.subjects()), (["load-us", "us"], []))
+        self.fail_for("load-us")
+        self.say("job", "trigger", "job", "-p", "day=monday", "--round", code=4)
+        self.assertEqual(self.did(), ["eu", "load-eu", "load-us", "us"])
+        self.assertIn("no set", self.say("job", "trigger", "job", "-p", "region=asia", code=1))
+        self.assertIn("no set", self.say("job", "trigger", "job", "-p", "region=asia", "-p", "bucket=b", "--wait"))
+        self.assertEqual(self.did(), ["asia", "load-asia"])
+
+    def test_a_backfill_runs_what_each_set_lacks(self):
+        self.job()
+        self.fail_for("us")
+        self.next_hour()
+        self.fail_for()
+        self.did()
+        times = {"from": rfc3339(START + NEXT_HOUR - HOUR), "to": rfc3339(START + NEXT_HOUR)}
+        self.assertEqual(self.node.post("/api/v1/jobs/job/backfill", times).json["total"], 3)
+        self.node.clock.step(5)
+        self.assertEqual((self.did(), self.subjects()), (["eu", "us", "us"], []))
+        self.node.post("/api/v1/jobs/job/backfill", {**times, "include_done": True, "params": SETS[0]})
+        self.node.clock.step(5)
+        self.assertEqual((self.did(), self.node.get("/api/v1/jobs/job/backfills").json["backfills"]), (["eu", "eu"], []))
+
+    def test_each_set_has_its_own_missed_time_and_deadline(self):
+        self.job(missed_run_policy="ignore", deadline="10m")
+        self.step("load", "job")
+        self.restart_after(HOUR)
+        self.assertEqual(self.subjects(), [(kind, "job", region) for kind in ("deadline", "work") for region in ("eu", "us")])
+        self.say("retry", next(one["id"] for one in self.problems() if one["kind"] == "work" and one["params"] == SETS[1]), "--wait")
+        self.node.clock.step(40)
+        self.assertEqual((self.did(), self.subjects()), (["load-us", "us"], [("deadline", "job", "eu"), ("work", "job", "eu")]))
+        self.next_hour(40)
+        self.assertEqual(self.subjects(), [])
+
+    def test_catch_up_and_max_runs_count_due_times(self):
+        self.job(missed_run_policy="execute_all", max_runs=2, each=many(3), max_concurrent=2)
+        self.restart_after(3 * HOUR)
+        self.assertEqual((self.did(), self.node.get("/api/v1/jobs/job").json["disabled_reason"]), (["r0", "r0", "r1", "r1", "r2", "r2"], "max_runs"))
+
+    def test_each_set_asks_for_approval(self):
+        self.job(approval=True)
+        self.next_hour()
+        self.node.post(f"/api/v1/executions/{self.node.executions('job')[0]['id']}/approve", {})
+        self.node.clock.step(1)
+        self.assertEqual(self.runs(), [("eu", "pending", "approval"), ("us", "success", "")])
+
+
+class Waiting(SetsCase):
+    def test_concurrency_applies_within_one_set(self):
+        slow = f"[ {WORD} = us ] || sleep 4000"
+        for policy in ("forbid", "replace", "queue"):
+            self.job(policy, slow, concurrency=policy, timeout="2h")
+        with Fleet(self.node) as fleet:
+            fleet.add("web-1")
+            self.job("hosts", slow, placement=ALL_HOSTS, timeout="2h")
+            self.job("nodes", slow, placement="all", timeout="2h")
+            self.next_hour()
+            self.next_hour()
+            us, running = [("us", "success", "")] * 2, ("eu", "running", "")
+            for job in ("forbid", "hosts", "nodes"):
+                self.assertEqual(self.runs(job), [running, ("eu", "skipped", "overlap"), *us], job)
+            self.assertEqual(self.runs("replace"), [("eu", "cancelled", "replaced"), running, *us])
+            self.assertEqual((self.runs("queue"), self.subjects()), ([("eu", "pending", "waiting"), running, *us], []))
+
+    def test_waiting_for_other_sets_is_no_problem_and_survives_a_pause_and_a_restart(self):
+        self.job(before="sleep 10", each=many(14), max_concurrent=4, concurrency="queue", catchup_window="15s")
+        self.step("load", "job", "sleep 20", locks=["table"], catchup_window="15s")
+        self.next_hour()
+        self.assertEqual([run[1] for run in self.runs()].count("running"), 4)
+        pause = self.node.post("/api/v1/pauses", {"jobs": ["job"]}).json["id"]
+        self.node.clock.step(20)
+        self.restart_after(1)
+        self.assertEqual([run[1] for run in self.runs()].count("pending"), 10)
+        self.node.delete(f"/api/v1/pauses/{pause}")
+        self.node.clock.step(35)
+        self.assertEqual(([run[1] for run in self.runs("load")].count("pending") >= 10, self.subjects()), (True, []))
+        self.node.clock.step(260)
+        self.assertEqual(([run[1] for run in self.runs("load")], self.subjects()), (["success"] * 14, []))
+
+    def test_no_set_starves_if_all_take_longer_than_the_period(self):
+        self.job(before="sleep 25", schedule="* * * * *", each=many(5), max_concurrent=1)
+        self.node.clock.step(60 + 10 * 25 + 5)
+        self.assertEqual((sorted(set(self.did())), self.subjects()), ([one["region"] for one in many(5)], []))
+        self.assertLessEqual([run[1] for run in self.runs()].count("pending"), 5)
+
+    def test_many_sets_run_whole(self):
+        count = int(os.environ.get("CHRONOS_TEST_SETS", 1000 if os.environ.get("CHRONOS_TEST_SCALE") == "full" else 30))
+        self.job(each=many(count), deadline="50m")
+        self.step("load", "job", "sleep 1")
+        self.step("report", "load")
+        began = time.monotonic()
+        self.next_hour()
+        self.node.clock.step(count)
+        print(f"{count} sets: {time.monotonic() - began:.1f} s")
+        self.assertEqual((self.did(), self.subjects()), (sorted(step + one["region"] for one in many(count) for step in ("", "load-", "report-")), []))
+
+
+class Results(SetsCase):
+    def test_a_removed_set_leaves_its_problems_and_deadlines(self):
+        self.job(each=many(3))
+        self.step("load", "job", deadline="10m")
+        self.fail_for("r0", "load-r1", "load-r2")
+        self.next_hour()
+        self.node.patch("/api/v1/jobs/job", {"each": many(4)[2:]})
+        self.node.clock.step(11 * 60)
+        self.assertEqual(self.subjects(), [("deadline", "load", "r2"), ("work", "load", "r2")])
+
+    def test_any_set_covers_the_work_from_before_the_sets(self):
+        self.job(each=None)
+        self.fail_for("eu")
+        self.next_hour()
+        self.node.patch("/api/v1/jobs/job", {"each": many(2)})
+        self.assertEqual(len(self.subjects()), 1)
+        self.next_hour()
+        self.assertEqual(self.subjects(), [])
+
+    def test_only_due_times_that_fail_for_all_sets_disable_the_job(self):
+        self.job(disable_on_failure=1, max_concurrent=1)
+        for failing, is_enabled in ((["eu"], True), (["us"], True), (["eu", "us"], False)):
+            self.fail_for(*failing)
+            self.next_hour()
+            self.assertEqual((self.did(), self.node.get("/api/v1/jobs/job").json["enabled"]), (["eu", "us"], is_enabled))
+
+    def test_a_restore_leaves_a_problem_for_each_open_set(self):
+        self.job(before="sleep 60", max_concurrent=1)
+        self.next_hour()
+        snapshot = self.folder / "snapshot"
+        snapshot.write_bytes(pathlib.Path(self.node.post("/api/v1/cluster/snapshots").json["file"]).read_bytes())
+        self.node.stop()
+        self.node.arguments = ["--restore-snapshot", str(snapshot)]
+        self.node.start()
+        self.assertEqual(self.subjects(), [("work", "job", "eu"), ("work", "job", "us")])
+
+
+class Retention(SetsCase):
+    def new_node(self):
+        return Node(listens() + "storage: {executions_per_job: 2}\n")
+
+    def test_the_newest_round_of_each_set_is_kept(self):
+        self.job(each=many(4))
+        self.step("load", "job")
+        for params in ({}, {}, *[many(1)[0]] * 6):
+            self.trigger("job", params=params)
+        wait_for(lambda: len(self.runs()) <= 6, "retention")
+        for job in ("job", "load"):
+            self.assertEqual({run[0] for run in self.runs(job)}, {"r0", "r1", "r2", "r3"})
+        self.node.patch("/api/v1/jobs/job", {"each": many(1)})
+        for _ in range(3):
+            self.trigger("job")
+        wait_for(lambda: {run[0] for run in self.runs()} == {"r0"}, "the end of the runs of removed sets")
+
+
+if __name__ == "__main__":
+    unittest.main()
