@@ -219,6 +219,52 @@ class Results(SetsCase):
         self.assertEqual(self.subjects(), [("work", "job", "eu"), ("work", "job", "us")])
 
 
+class InPipelines(SetsCase):
+    def test_a_failed_set_stands_for_its_time_and_has_its_own_cleanup_and_correction(self):
+        self.job(before="test $CHRONOS_PARAM_BUCKET != bad || exit 1", params={"region": None, "bucket": None},
+                 each=[{"region": "eu", "bucket": "a"}, {"region": "us", "bucket": "bad"}])
+        self.step("load", "job")
+        self.node.create(name="clean", depends_on=[{"job": "load", "on": "always"}], command=self.command(f"clean-{WORD}"))
+        self.next_hour()
+        self.assertEqual(self.did(), ["clean-eu", "clean-us", "eu", "load-eu"])
+        self.assertRegex(self.say("pipeline", "get", "job"), "1 failed, 1 success .*region=us")
+        self.assertIn("and failed", self.say("job", "explain", "job"))
+        self.say("retry", "job", "-p", "bucket=b", "--comment", "a typo", "--wait")
+        self.assertEqual((self.did(), self.subjects()), (["clean-us", "load-us", "us"], []))
+
+    def test_a_call_runs_the_pipeline_once_and_covers_no_set(self):
+        self.job(calls={"dependents": True})
+        self.step("load", "job")
+        self.fail_for("us")
+        self.next_hour()
+        self.fail_for()
+        self.did()
+        self.say("call", "add", "job", "-p", "region=us")
+        self.node.clock.step(3)
+        self.assertEqual((self.did(), self.subjects()), (["load-us", "us"], [("work", "job", "us")]))
+
+    def test_a_join_waits_for_a_set_that_is_between_two_steps(self):
+        self.job("a", each=many(3))
+        self.job("b", each=many(2))
+        self.step("slow", "b", "sleep 10")
+        self.step("last", "slow")
+        self.node.create(name="join", depends_on=["a", "last"], command=self.command(f"join-{WORD}"))
+        self.next_hour(15)
+        self.assertEqual(self.subjects(), [("work", "join", "r2")])
+        self.node.clock.step(10)
+        self.assertEqual([word for word in self.did() if "join" in word], ["join-r0", "join-r1"])
+
+    def test_a_join_runs_once_for_each_set_beside_a_parent_without_values(self):
+        self.job("a", each=many(14))
+        self.node.create(name="b", schedule="@hourly", command="sleep 2")
+        self.node.create(name="join", depends_on=["a", "b"], command=f"sleep 5; {self.command(f'join-{WORD}')}")
+        for _ in range(2):
+            self.next_hour()
+            self.assertEqual(self.subjects(), [])
+            self.node.clock.step(14 * 5)
+            self.assertEqual([word for word in self.did() if "join" in word], sorted(f"join-r{number}" for number in range(14)))
+
+
 class Retention(SetsCase):
     def new_node(self):
         return Node(listens() + "storage: {executions_per_job: 2}\n")

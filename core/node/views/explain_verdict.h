@@ -22,6 +22,7 @@ struct found_run {
     enum run_status status;
     enum run_trigger trigger;
     int64_t scheduled_ms;
+    uint64_t values; /* values_key */
 };
 
 /* Those whose scheduled time is in [from_ms, until_ms). Free `items`. */

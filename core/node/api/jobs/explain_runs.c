@@ -4,6 +4,7 @@
 #include "lib/base/array.h"
 #include "node/views/explain_verdict.h"
 #include "state/retention/history.h"
+#include "state/rounds/values.h"
 #include "state/tables.h"
 
 enum status found_runs_add(struct found_runs *runs, const struct found_run *run, struct error *err)
@@ -34,6 +35,7 @@ enum status found_runs_read(struct explain_context *e, struct found_runs *runs)
             run.trigger = open.trigger;
             run.scheduled_ms = open.scheduled_ms;
             run.round = *run_round(&open);
+            run.values = values_key(open.extras.params);
             at = open.previous;
         } else if (status == STATUS_NOT_FOUND) {
             status = state_get_execution(view, &at, &ended, e->err);
@@ -45,6 +47,7 @@ enum status found_runs_read(struct explain_context *e, struct found_runs *runs)
             run.trigger = ended.trigger;
             run.scheduled_ms = ended.scheduled_ms;
             run.round = id_is_zero(&ended.round) ? at : ended.round;
+            run.values = values_key(ended.params);
             at = ended.previous;
         }
         runs->has_calls = runs->has_calls || run.trigger == TRIGGER_CALL;
@@ -75,19 +78,37 @@ static bool has_failed_sibling(const struct found_runs *runs, const struct found
     return false;
 }
 
-const struct found_run *found_runs_best(const struct found_runs *runs, int64_t due_time_ms, uint32_t *ret_count)
+/* Among the runs with the time and the values of `like`. */
+static const struct found_run *best_of_work(const struct found_runs *runs, const struct found_run *like)
 {
     const struct found_run *best = NULL;
-    *ret_count = 0;
-    for (uint32_t i = 0; i < runs->count; i++) {
-        const struct found_run *run = &runs->items[i];
-        if (run->scheduled_ms != due_time_ms)
-            continue;
-        (*ret_count)++;
-        if (run->status == RUN_SUCCESS && has_failed_sibling(runs, run))
+    for (const struct found_run *run = runs->items; run < runs->items + runs->count; run++) {
+        if (run->scheduled_ms != like->scheduled_ms || run->values != like->values ||
+            (run->status == RUN_SUCCESS && has_failed_sibling(runs, run)))
             continue;
         if (best == NULL || weight_of(run->status) > weight_of(best->status))
             best = run;
     }
     return best;
+}
+
+static bool is_worse(enum run_status status, enum run_status other)
+{
+    return !run_status_is_failure(other) && (run_status_is_failure(status) || weight_of(status) < weight_of(other));
+}
+
+/* Each set of values is its own work, so the worst one stands for the time. */
+const struct found_run *found_runs_best(const struct found_runs *runs, int64_t due_time_ms, uint32_t *ret_count)
+{
+    const struct found_run *worst = NULL;
+    *ret_count = 0;
+    for (const struct found_run *run = runs->items; run < runs->items + runs->count; run++) {
+        if (run->scheduled_ms != due_time_ms)
+            continue;
+        (*ret_count)++;
+        const struct found_run *best = worst != NULL && worst->values == run->values ? NULL : best_of_work(runs, run);
+        if (best != NULL && (worst == NULL || is_worse(best->status, worst->status)))
+            worst = best;
+    }
+    return worst;
 }

@@ -3,6 +3,7 @@
 
 #include "lib/base/array.h"
 #include "state/rounds/apply/collect.h"
+#include "state/sets/sets.h"
 
 enum status unpaired_skip(struct pairing *p, const struct joined_end *end, struct survey *survey)
 {
@@ -55,14 +56,31 @@ enum status unpaired_skip_if_stopped(struct pairing *p)
 
 /* --- different values --- */
 
-/* Sets *ret if the job runs with this value by itself, and with none that differs from `params`. */
+static bool set_agrees(struct bytes set, struct bytes defaults, struct bytes params)
+{
+    struct value own;
+    for (struct value value = {.name = NULL}; values_next(params, &value);)
+        if ((values_find(set, value.name, &own) || values_find(defaults, value.name, &own)) &&
+            strcmp(own.text, value.text) != 0)
+            return false;
+    return true;
+}
+
+/* Sets *ret if the job runs with this value by itself, and with none that differs from `params`. Sets stand in for the
+ * defaults. */
 static enum status has_as_default(struct apply *a, uint64_t serial, const char *name, struct bytes params, bool *ret)
 {
     struct job_spec spec;
     struct value value;
     const enum status status = glance_spec(a, serial, &spec);
-    *ret |= !status && values_find(spec.rules.params, name, &value) && values_agree(spec.rules.params, params);
-    return or_absent(status);
+    if (status)
+        return or_absent(status);
+    const bool has_default = values_find(spec.rules.params, name, &value);
+    *ret |= spec.rules.set_count == 0 && has_default && values_agree(spec.rules.params, params);
+    for (struct value_set set = {.key = 0}; !*ret && sets_next(spec.rules.sets, &set);)
+        *ret =
+            (has_default || values_find(set.values, name, &value)) && set_agrees(set.values, spec.rules.params, params);
+    return STATUS_OK;
 }
 
 static enum status has_open_run(struct apply *a, uint64_t serial, struct bytes params, bool *ret)
