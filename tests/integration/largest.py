@@ -306,6 +306,17 @@ def rounds(c, admin):
     wait_for(ended, "the cancelled round", DEADLINE_S)
 
 
+def problems(c, admin):
+    name, body = f"broken-of-{c.name}", {"comment": "x" * 400}
+    admin.ask("POST", "jobs", job(name, executor="shell", config={"command": "seq 100000; false"}))
+    run = c.node.ended(c.ask("POST", f"jobs/{name}/trigger").json["id"])["id"]
+    path = "problems/" + c.ask("GET", f"problems?job={name}").json["problems"][0]["id"]
+    c.get("problems?limit=1000", path)
+    for work in (path, f"jobs/{name}", f"rounds/{run}"):
+        c.ask("POST", f"{work}/retry?dry_run=true", body)
+    c.ask("POST", f"{path}/dismiss", body)
+
+
 def inventory(c, admin, swarm, patterns):
     swarm.stdin.write(b"inventory 30 good\n")
     swarm.stdin.flush()
@@ -438,7 +449,7 @@ def bad_input(c, admin):
                 c.send(method, path, body)
 
 
-CASES = (the_node, events, lists_of_jobs, reads_of_jobs, changes_of_jobs, imports, runs, rounds, hosts, backfills, calls, pings, resources, pauses,
+CASES = (the_node, events, lists_of_jobs, reads_of_jobs, changes_of_jobs, imports, runs, rounds, problems, hosts, backfills, calls, pings, resources, pauses,
          tokens_and_sessions, snapshots, bad_input)
 
 

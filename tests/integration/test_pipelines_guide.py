@@ -87,25 +87,30 @@ class NightlyReport(CtlCase):
         self.assertEqual((self.folder / "us.txt").read_text(), "2 customers paid 100\n")
 
         self.assertEqual(graph(self.type(GUIDE["Break a step"]["akw"], RUN_FAILED)), graph(PICTURES[1]))
-        page = GUIDE["Fix it and resume"]
-        self.assertEqual(self.type(page["--dry-run"]), PICTURES[2])
+        self.assertRegex(self.type(GUIDE["Break a step"]["pipeline get"]), r"(?s)1 problem.*\ncustomers \(.*region=us\).*akw")
         self.database.ask("DELETE FROM orders")  # the round has its file
-        self.type(page["Fixed a typo"])
+        self.type(GUIDE["Fix it and try again"]["retry"])
         self.assertEqual(self.approve(), message)
         self.assertEqual((self.runs("dump"), self.runs("revenue"), self.round()["resumes"]), (2, 2, 1))
 
+        page = GUIDE["Operate it"]
         self.type(page["--from revenue"])
         self.await_question()
         self.assertEqual((self.runs("revenue"), self.runs("customers")), (3, 3))
         self.type(page["round cancel"])
         self.assertIn(": cancelled\n", self.out("round", "get", "dump", "--wait", code=RUN_FAILED))
 
-        self.assertIn("5 not_planned", self.type(GUIDE["Run it"]["--wait --round"]))  # no orders
+        self.assertIn("5 not_planned", self.type(GUIDE["Run it"]["run dump --wait"]))  # no orders
         self.database.ask("INSERT INTO orders VALUES ('us', 'eve', 100)")
         self.type(GUIDE["Break a step"]["akw"], RUN_FAILED)
         self.type(page["--mark-done"])
         self.assertEqual(self.approve(), message)
         self.assertEqual(re.findall(r"manual +(\w+)", self.type(page["round list"])), ["success", "success", "cancelled", "success"])
+        self.type(page["pipeline pause"])
+        self.assertRegex(self.type(page["pipeline list"]), r"\ndump +6 +paused ")
+        self.type(page["pipeline unpause"])
+        self.assertRegex(self.type(page["backfill"]), r"^0 runs|began")  # it is due only on 29 February
+        GUIDE["Go further"].says("`on: always`")
         self.assertEqual((self.chat.messages, GUIDE.untested()), ([], []))
 
 

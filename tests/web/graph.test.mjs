@@ -5,7 +5,7 @@ import {test} from "node:test";
 import {outputLines, readDeclarations, readOutputs, writeDeclarations} from "../../core/node/web/page/declarations.js";
 import {BOXES_MAX, commonName, fold, SPANS_MAX} from "../../core/node/web/page/graph/fold.js";
 import {stack} from "../../core/node/web/page/graph/stack.js";
-import {brief, dueWords, keyIn, outcome, outputsAbove, roundWords, tally, tallyWords, valueWords} from "../../core/node/web/page/graph/steps.js";
+import {brief, collectingJoins, dueWords, keyIn, outcome, outputsAbove, roundWords, tally, tallyWords, valueWords} from "../../core/node/web/page/graph/steps.js";
 
 const range = (n, from = 0) => Array.from({length: n}, (_, i) => from + i);
 const stepsOf = (parents) => parents.map((one) => ({parents: one}));
@@ -83,6 +83,11 @@ test("steps and rounds in words", () => {
   assert.deepEqual([["load-010", "load-011"], ["a", "b"]].map(commonName), ["load-*", ""]);
   assert.deepEqual([{failed: 1}, {failed: 1, success: 999}].map((counts) => dueWords({counts, round: {status: "failed"}})), ["failed", "1 failed, 999 succeeded"]);
   assert.equal(valueWords({params: {a: "x\ny", b: 2, c: "z".repeat(99), d: true, e: 5}}), `a=x y, b=2, c=${"z".repeat(31)}…, d=true, …`);
+});
+
+test("only a join of several first jobs collects", () => {
+  const steps = [[], [], [0], [0], [2, 3], [1, 4], [5]].map((parents, i) => ({job_name: `s${i}`, parents}));
+  assert.deepEqual(collectingJoins(steps), ["s5"]);
 });
 
 test("a stacked graph fits into a phone", () => {

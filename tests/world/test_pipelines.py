@@ -76,6 +76,15 @@ class Pipelines(CtlCase):
         self.assertEqual([due["round"]["status"] for due in self.get("pipelines/dump")["recent"]], ["success"] * 10)
         self.assertRegex(self.out("pipeline", "list", "--step", "report"), r"\ndump +3 +\d problems? ")
 
+    def test_the_backfill_of_a_join(self):
+        self.job("orders", schedule="0 2 * * *")
+        self.job("rates", schedule="0 3 * * *")
+        self.job("report", "orders", "rates")
+        for job in ("orders", "rates", "report"):
+            self.ctl("pipeline", "backfill", job, "--from", "2034-12-30 00:00", "--to", "2034-12-30 23:00")
+            self.node.clock.step(5)
+        self.assertEqual([run["status"] for run in self.node.executions("report")], ["success"])
+
     def test_pause(self):
         self.job("dump", schedule="0 2 * * *")
         self.job("load", "dump")

@@ -88,8 +88,11 @@ static int trigger(struct invocation *invocation, const cJSON *pipeline)
     return run_on_first_job(invocation, pipeline, &command_job_trigger);
 }
 
+/* A join of several first jobs has a backfill of its own. */
 static int backfill(struct invocation *invocation, const cJSON *pipeline)
 {
+    if (cJSON_GetArraySize(json_get(pipeline, "first_jobs")) > 1 && choose_first_job(invocation, pipeline) == NULL)
+        return run_as(invocation, &command_job_backfill, invocation->arguments.operands, 1);
     return run_on_first_job(invocation, pipeline, &command_job_backfill);
 }
 
@@ -223,7 +226,7 @@ const struct command command_pipeline_backfill = {
     .flags = backfill_flags,
     .run = run_pipeline_backfill,
     .summary = "Run a pipeline for past due times, or show its backfills",
-    .details = "This is job backfill for the first job. If the pipeline has several, name one.\n"
+    .details = "This is job backfill for the first job. With several first jobs, backfill each, and then their join.\n"
                "\n"
                "Example:\n"
                "  chronosctl pipeline backfill extract --from \"monday 00:00\"\n",

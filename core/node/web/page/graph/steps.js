@@ -48,6 +48,13 @@ export function outputsAbove(steps, job) {
   return [...above].flatMap((i) => Object.entries(steps[i].outputs || {}).map(([name, one]) => /** @type {[string, any]} */ ([`${steps[i].job_name}.${name}`, one])));
 }
 
+/** The names of the joins whose parents have different first jobs, and so end in different rounds. */
+export function collectingJoins(steps) {
+  const firsts = [];
+  for (const {parents} of steps) firsts.push(parents.length === 0 ? [firsts.length] : [...new Set(parents.flatMap((i) => firsts[i]))]);
+  return steps.filter(({job_name: name, parents}, i) => name && parents.some((parent) => firsts[parent].length < firsts[i].length)).map(nameOf);
+}
+
 /** The name of a box with these steps. */
 export const labelOf = (steps) => (steps.length === 1 ? nameOf(steps[0]) : commonName(steps.map(nameOf)) || "several jobs");
 

@@ -58,7 +58,7 @@ export function PauseDialog({which, label = pausedJobs(which), onBegin = () => {
   };
   return h(Confirm, {title: `Pause ${label}?`, action: which.jobs?.length === 1 ? "Pause it" : "Pause them", otherwise: "Not now", onConfirm: begin, onClose},
     h("p", null, "During a pause, schedules start no run, and due times in the pause are not run later. Active runs finish. You can still trigger jobs."),
-    h("p", null, "In a running round, paused steps that have not begun are skipped. To run them later, open the round and press \"Resume\"."),
+    h("p", null, "In a round that has begun, a paused step waits for the end of the pause. In a later round it is skipped."),
     h("fieldset", {className: "field options"},
       h("legend", null, "For how long"),
       LENGTHS.map(([value, text]) =>

@@ -2,7 +2,7 @@
 import {Fragment, h, useState} from "../h.js";
 import {call} from "../api.js";
 import {count, number, some} from "../words.js";
-import {dueWords, roundMark, roundName} from "../graph/steps.js";
+import {collectingJoins, dueWords, roundMark, roundName} from "../graph/steps.js";
 import {act, Action, Button, Confirm, explain, Mark, runNow, say} from "./parts.js";
 import {PauseDialog} from "./pauses.js";
 import {problemMark} from "./problems.js";
@@ -47,14 +47,14 @@ async function unpause(pipeline) {
 const backfill = (job) => (location.hash = `#/jobs/${job}/backfill`);
 
 /** One shared step, such as a cleanup, connects work that is otherwise unrelated. So an action starts one first job. */
-function ChooseFirst({jobs, verb, start, onClose}) {
+function ChooseFirst({firsts, joins = [], verb, start, onClose}) {
   const choose = (job) => {
     onClose();
     start(job);
   };
-  return h(Confirm, {title: `${verb} which first job?`, action: null, onConfirm: null, onClose},
-    h("p", null, `The pipeline begins with ${some(jobs)}. A step that joins them waits for each.`),
-    h("div", {className: "actions firsts"}, jobs.map((job) => h(Button, {key: job, onClick: () => choose(job)}, job))),
+  return h(Confirm, {title: `${verb} which job?`, action: null, onConfirm: null, onClose},
+    h("p", null, `The pipeline begins with ${some(firsts)}. `, joins.length > 0 ? `Backfill each of them, and then ${some(joins)}.` : "A step that joins them waits for each."),
+    h("div", {className: "actions firsts"}, [...firsts, ...joins].map((job) => h(Button, {key: job, onClick: () => choose(job)}, job))),
   );
 }
 
@@ -64,14 +64,14 @@ export function PipelineActions({pipeline, isMain = false}) {
   const close = () => setAsked(null);
   const refuse = (problem) => say(`Not done: ${explain(problem)}`);
   const action = (text, onClick, primary = false) => h(Action, {onClick, primary, "aria-label": `${text}: ${name}`}, text);
-  const onFirst = (verb, start) => () => (firsts.length === 1 ? start(firsts[0]) : setAsked({verb, start}));
+  const onFirst = (verb, start, findJoins = (_steps) => []) => () => (firsts.length === 1 ? start(firsts[0]) : setAsked({verb, start, joins: findJoins(pipeline.steps)}));
   const label = hidden > 0 ? `your ${number(all - hidden)} of the ${all} steps of ${name}` : `all ${number(all)} steps of ${name}`;
   return h(Fragment, null,
     firsts.length > 0 && action("Run now", onFirst("Run", runNow), isMain),
     paused + disabled < all - hidden && action("Pause", () => namesOf(pipeline).then((jobs) => setAsked({jobs}), refuse)),
     paused > 0 && action("End the pause", () => unpause(pipeline).catch(refuse)),
-    firsts.length > 0 && (pipeline.next_run || paused + disabled > 0) && action("Backfill", onFirst("Backfill", backfill)),
-    asked?.start && h(ChooseFirst, {jobs: firsts, ...asked, onClose: close}),
+    firsts.length > 0 && (pipeline.next_run || paused + disabled > 0) && action("Backfill", onFirst("Backfill", backfill, collectingJoins)),
+    asked?.start && h(ChooseFirst, {firsts, ...asked, onClose: close}),
     asked?.jobs && h(PauseDialog, {which: {jobs: asked.jobs}, label, onClose: close}),
   );
 }
