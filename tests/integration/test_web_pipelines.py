@@ -83,7 +83,7 @@ class Pipelines(PageCase):
         page.sees(r"(?s)Approve publish\?.*publish is paused.*changed since. This run keeps version 1.*region\s+us.*dump.file\s+<img")
         page.write("Comment", MARKUP)
         page.press("Approve it")
-        page.sees("publish is approved")
+        page.sees("publish is approved. Note: .*changed")
         page.press("See the run", ".said a")
         held = "publish is paused until somebody resumes: audit. An approved run starts when"
         page.sees(f"(?s)Approved.*{held}")
@@ -134,6 +134,15 @@ class Pipelines(PageCase):
         page.press("Backfill: ledger")
         page.sees("Backfill past times")
         self.visit("jobs?q=e").sees(r"(?s)Pipeline ledger\s*4 of 5 steps\s+ledger\s.*\scredits\s.*\sfees\s")
+
+    def test_trigger_that_repairs(self):
+        self.node.create(name="source", schedule="@manually", command="true", params={"region": {"default": "eu"}})
+        self.node.create(name="sink", depends_on=["source"], command="false")
+        first = self.node.post("/api/v1/jobs/source/trigger", {"params": {"region": "us"}}).json["id"]
+        wait_for(lambda: self.node.get(f"/api/v1/rounds/{first}").json["status"] == "failed", "the failed round")
+        page = self.visit("jobs/sink/trigger")
+        page.press("Run it now")
+        page.sees("sink was started. Note: the run repairs the round .*region=us")
 
     def test_mark_and_cancel(self):
         node = self.node
@@ -213,11 +222,12 @@ class Pipelines(PageCase):
         page.press("Add it")
         page.sees(r"trial-4711\s+acme\s.*\swaiting\s+user=9007199254740993")
         self.audit_page()
+        node.create(name="follow-up", depends_on=["remind"], command="true")
         page.press("Add a call")
         for label, text in (("Its key", "trial-4711"), ("When", "96h"), ("user", "2")):
             page.write(label, text)
         page.press("Add it")
-        page.sees("saved in the group acme, in the place of")
+        page.sees("saved in the group acme, in the place of.*Note: .*dependents")
         self.assertEqual(node.get("/api/v1/jobs/remind/calls/trial-4711").json["group"], "acme")
         page.press("Delete trial-4711")
         page.press("Remove it")
@@ -290,8 +300,10 @@ class Pipelines(PageCase):
         page.press("Edit")
         page.press("Each run waits for approval")
         page.write("Rate of calls", "10/s")
+        page.press("A call also runs the jobs that depend on this one")
         page.press("Save")
         page.sees(r"Calls of each group\s+10/s")
+        page.sees(r"A call runs\s+the whole pipeline")
         self.assertNotIn("approval", self.node.get("/api/v1/jobs/edited").json)
 
     def audit_page(self):

@@ -3,7 +3,7 @@ import {h, useState} from "../h.js";
 import {call, useApi} from "../api.js";
 import {capital, when} from "../words.js";
 import {outputsAbove} from "../graph/steps.js";
-import {Ask, say} from "./parts.js";
+import {Ask, noted, say} from "./parts.js";
 import {pauseTerms, usePauses} from "./pauses.js";
 import {Values} from "./values.js";
 
@@ -23,8 +23,8 @@ export function Decide({run, verb, now, onClose}) {
   const outputs = round ? outputsAbove(round.steps, run.job_id) : [];
   const isYes = verb === "approve";
   const send = async () => {
-    await call("POST", `executions/${run.id}/${verb}`, comment ? {comment} : {});
-    say(`${run.job_name} is ${verb}d.`, {href: `#/runs/${run.id}`, text: "See the run"});
+    const answer = await call("POST", `executions/${run.id}/${verb}`, comment ? {comment} : {});
+    say(`${run.job_name} is ${verb}d.${isYes ? noted(answer) : ""}`, {href: `#/runs/${run.id}`, text: "See the run"});
   };
   return h(Ask, {title: `${capital(verb)} ${run.job_name}?`, action: `${capital(verb)} it`, onConfirm: send, onClose},
     h("p", null, `The run of ${when(Date.parse(run.scheduled_time), now)} ${isYes ? "may start" : "is cancelled, and the steps below it are blocked"}. The audit log records your decision.`),

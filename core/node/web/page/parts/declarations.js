@@ -81,6 +81,7 @@ function CallFields({calls, errorOf, onChange}) {
   return h(Fragment, null,
     h(Field, {label: "Rate of calls in each group", help: "Such as 10/s. Empty: no limit.", value: calls?.group_rate || "", error: errorOf("calls"), onChange: (event) => set("group_rate", event.target.value)}),
     h(Field, {label: "Calls of one group at once", type: "number", min: 1, value: calls?.group_max_concurrent || "", onChange: (event) => set("group_max_concurrent", Number(event.target.value))}),
+    h(Check, {text: "A call also runs the jobs that depend on this one", checked: Boolean(calls?.dependents), onChange: (isOn) => set("dependents", isOn)}),
   );
 }
 

@@ -149,7 +149,7 @@ export async function act(method, path, body, done) {
 
 /** Says what became of a run that was asked for. */
 export const sayStarted = (run) =>
-  run.sets ? say(`${run.job_name} was started for ${run.sets} sets.`) : say(run.status === "skipped" ? `${run.job_name} was not started: ${result(run, now())}.` : `${run.job_name} was started.`, {href: `#/runs/${run.id}`, text: "See the run"});
+  run.sets ? say(`${run.job_name} was started for ${run.sets} sets.`) : say(run.status === "skipped" ? `${run.job_name} was not started: ${result(run, now())}.` : `${run.job_name} was started.${noted(run)}`, {href: `#/runs/${run.id}`, text: "See the run"});
 
 /** The warnings of an answer, to follow a sentence. */
 export const noted = (answer) => (answer.warnings?.length ? ` Note: ${answer.warnings.join("; ")}.` : "");

@@ -5,7 +5,7 @@ import {count, exactly, number, readTime, zoneName} from "../words.js";
 import {errorAt, Field} from "../parts/form.js";
 import {Filters, useFilter, usePages} from "../parts/pages.js";
 import {useValues} from "../parts/params.js";
-import {act, Action, Ask, Confirm, JobLink, Mark, say, Title, useRested, Waiting} from "../parts/parts.js";
+import {act, Action, Ask, Confirm, JobLink, Mark, noted, say, Title, useRested, Waiting} from "../parts/parts.js";
 import {Table} from "../parts/table.js";
 import {valueText} from "../parts/values.js";
 
@@ -27,11 +27,11 @@ function Add({job, now, onClose}) {
     const time = at ? {at: new Date(at).toISOString()} : {delay: draft.when.trim() || "0s"};
     const old = draft.key && !draft.group ? await call("GET", `jobs/${job.id}/calls/${encodeURIComponent(draft.key)}`).catch(() => null) : null; // the POST says what is wrong
     const group = draft.group || (old?.status === "waiting" && old.group);
-    const {keys, replaced} = await call("POST", `jobs/${job.id}/calls`, {...(draft.key && {key: draft.key}), ...time, ...(group && {group}), ...values.body}).catch((error) => {
+    const answer = await call("POST", `jobs/${job.id}/calls`, {...(draft.key && {key: draft.key}), ...time, ...(group && {group}), ...values.body}).catch((error) => {
       setProblem(error);
       throw error;
     });
-    say(`The call ${keys[0]} is saved${group ? ` in the group ${group}` : ""}${replaced ? ", in the place of the one with this key" : ""}.`);
+    say(`The call ${answer.keys[0]} is saved${group ? ` in the group ${group}` : ""}${answer.replaced ? ", in the place of the one with this key" : ""}.${noted(answer)}`);
   };
   return h(Ask, {title: `Call ${job.name}`, action: "Add it", isReady: values.isReady, onConfirm: send, onClose},
     field("key", "Its key", "The key of a waiting call changes that call. Empty: it gets a new one."),
