@@ -69,7 +69,8 @@ static enum status count_gap(struct job_problems *p, const struct work *work, co
                              const struct job_result *result, const struct gap *gap, bool *ret_is_added)
 {
     bool covered = false;
-    /* The problem of the step that blocks it has this time of the backfill, or the call. After an edit, there is no such step. */
+    /* The problem of the step that blocks it has this time of the backfill, or the call. After an edit, there is no
+     * such step. */
     enum status status = gap->event == EVENT_BLOCKED && work->is_backfill && gap->part.culprit != 0
                              ? apply_exists(p->a, KEY(&steps_table, &work->round, gap->part.culprit), &covered)
                              : STATUS_OK;
