@@ -11,7 +11,8 @@ from work_law import operations
 from work_law.story import Story
 
 SEEDS = 80
-KEPT_SEEDS = (1487, 500046, 500095, 500291, 500316, 500619, 500912, 501211, 501564, 501986, 502815, 502833, 502928, 710999)  # each has failed once; 54 is among the others
+KEPT_SEEDS = (1487, 500046, 500095, 500291, 500316, 500619, 500912, 501211, 501564, 501986, 502815, 502833, 502928, 710999,
+              800126)  # each has failed once; 54 is among the others
 SEEDS_WITH_SETS = range(800000, 800008)
 
 

@@ -269,6 +269,30 @@ static bool lacks_room_for_ids(const struct invocation *invocation)
     return columns < COLUMNS_WITH_IDS;
 }
 
+static bool differ_in_values(const cJSON *runs)
+{
+    const cJSON *run, *first = NULL;
+    cJSON_ArrayForEach(run, runs) {
+        const cJSON *params = json_get(run, "params");
+        if (first != NULL && params != NULL && !cJSON_Compare(first, params, true))
+            return true;
+        first = first != NULL ? first : params;
+    }
+    return false;
+}
+
+/* In the last column, so that the others keep their places. */
+static void cell_result_and_values(struct cell *cell)
+{
+    const bool *shows_values = cell->arg;
+    if (*shows_values && json_get(cell->object, "params") != NULL) {
+        buffer_append_char(cell->text, '(');
+        step_values_append(json_get(cell->object, "params"), cell->text);
+        buffer_append_string(cell->text, ") ");
+    }
+    cell_result(cell);
+}
+
 int show_executions(struct invocation *invocation, const cJSON *rows)
 {
     static const struct column columns[] = {
@@ -282,11 +306,13 @@ int show_executions(struct invocation *invocation, const cJSON *rows)
         {"NODE", .write = cell_machine, .shown = SHOWN_IF_WIDE},
         {"STARTED", .member = "started_at", .write = cell_time, .shown = SHOWN_IF_WIDE},
         {"COMPLETED", .member = "completed_at", .write = cell_time, .shown = SHOWN_IF_WIDE},
-        {"RESULT", .write = cell_result},
+        {"RESULT", .write = cell_result_and_values},
         END_OF_COLUMNS,
     };
     const bool has_ids = arguments_has(&invocation->arguments, "wide") || !lacks_room_for_ids(invocation);
-    const struct layout layout = {.columns = columns, .cell_width_max = CELL_WIDTH_MAX, .wants_optional = has_ids};
+    const bool shows_values = differ_in_values(rows);
+    const struct layout layout = {
+        .columns = columns, .cell_width_max = CELL_WIDTH_MAX, .wants_optional = has_ids, .arg = &shows_values};
     return listing_show(invocation, layout, rows);
 }
 
@@ -410,7 +436,7 @@ static void append_attempts(struct invocation *invocation, const cJSON *attempts
         {"STARTED", .member = "started_at"},
         {"COMPLETED", .member = "completed_at"},
         {"OUTCOME", .member = "outcome", .write = cell_status},
-        {"RESULT", .write = cell_result},
+        {"RESULT", .write = cell_result_and_values},
         END_OF_COLUMNS,
     };
     (void)listing_show(invocation, (struct layout){.columns = columns}, attempts); /* a lack of memory shows in `out` */

@@ -16,7 +16,8 @@ def draw_step(numbers, first):
 
 def time_of_round(story, run):
     """The steps of a repeated call have its new time, too."""
-    first = (one.time for one in story.journal.attempts if "calls" in story.first.fields and one.execution == run.get("round"))
+    repeated = story.journal.repeated_calls.values() if "calls" in story.first.fields else ()
+    first = (one.time for one in story.journal.attempts if one.time in repeated and one.execution == run.get("round"))
     return next(first, instant(run["scheduled_time"]))
 
 

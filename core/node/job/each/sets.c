@@ -74,7 +74,7 @@ struct reading {
 static void refuse_set(const struct reading *r, uint32_t index, const char *member, const char *message)
 {
     char pointer[ERROR_FIELD_SIZE + sizeof "/each/1000"];
-    (void)snprintf(pointer, sizeof pointer, "/each/%u%s", index, member);
+    (void)snprintf(pointer, sizeof pointer, "/each/%u%.100s", index, member);
     field_errors_add(r->document->errors, pointer, "set %u: %s", index + 1, message);
 }
 
