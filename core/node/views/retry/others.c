@@ -98,6 +98,12 @@ enum status check_backfills(struct retry_planner *p, const struct work_key *work
 
 /* --- ended runs --- */
 
+/* Ends a walk back through the runs. The id alone does not: a trigger gets it before the leader gives it its time. */
+static bool is_before(const struct id *id, const struct execution_row *run, int64_t due_ms)
+{
+    return id_time_ms(id) < due_ms && run->scheduled_ms < due_ms;
+}
+
 enum status find_covering_round(struct retry_planner *p, const struct work_key *work, struct id *ret)
 {
     struct execution_row run;
@@ -113,8 +119,8 @@ enum status find_covering_round(struct retry_planner *p, const struct work_key *
         (status = state_get_marks(p->view, work->serial, &marks, p->err)))
         return or_absent(status);
     struct id at = marks.newest;
-    for (int i = 0; i < RUNS_READ_MAX && id_time_ms(&at) >= work->due_ms; i++, at = run.previous) {
-        if ((status = history_read_run(p->view, &at, &run, p->err)))
+    for (int i = 0; i < RUNS_READ_MAX && !id_is_zero(&at); i++, at = run.previous) {
+        if ((status = history_read_run(p->view, &at, &run, p->err)) || is_before(&at, &run, work->due_ms))
             break;
         if (run.status != RUN_SUCCESS || run.scheduled_ms < work->due_ms || run.trigger == TRIGGER_CALL ||
             run.overrides.size > 0 || values_key(run.params) != work->values)
@@ -141,8 +147,8 @@ enum status find_lost_node(struct state_view *view, uint64_t serial, const struc
         return or_absent(status);
     const struct work_key work = {serial, values_key(run.params), run.scheduled_ms};
     struct id at = marks.newest;
-    for (int i = 0; i < RUNS_READ_MAX && left > 0 && id_time_ms(&at) >= work.due_ms; i++, at = run.previous) {
-        if ((status = history_read_run(view, &at, &run, err)))
+    for (int i = 0; i < RUNS_READ_MAX && left > 0 && !id_is_zero(&at); i++, at = run.previous) {
+        if ((status = history_read_run(view, &at, &run, err)) || is_before(&at, &run, work.due_ms))
             break;
         if (run.status == RUN_PENDING || run.status == RUN_SUCCESS || run.scheduled_ms != work.due_ms ||
             values_key(run.params) != work.values)
