@@ -66,7 +66,7 @@ static void warn_of_partners(const cJSON *input, const struct config *config, bo
         rules->ping_grace_ms == 0 && (has_schedule || rules->depends_count > 0))
         job_warnings_add(&job->warnings, "/max_concurrent", "limits only calls, unless concurrency is \"allow\"");
     if (spec->catchup_limit != config->scheduler.catchup_limit && spec->missed_policy != MISSED_POLICY_EXECUTE_ALL &&
-        has_schedule)
+        has_schedule && spec->missed_policy != MISSED_POLICY_IGNORE) /* `ignore` says itself that none are wanted */
         job_warnings_add(&job->warnings, "/catchup_limit",
                          "has no effect, unless missed_run_policy is \"execute_all\"");
     if (rules->depends_count == 0 && json_has_string(input, "depends_match", "any") &&
