@@ -1,8 +1,8 @@
 # Tests of the real daemon from a client's view; the environment selects the storage backend.
 
 # chronos_integration_test(<name> [ONCE] [RELEASE] [SANITIZED] [BUILDS] [LONG] [TIMEOUT s]). ONCE: the test does not depend on the storage
-# backend. RELEASE: it is not for sanitized builds. BUILDS: it compiles on all processors. LONG: only "long" runs it. Tests that may take
-# longest start first.
+# backend. RELEASE: it is not for sanitized builds. BUILDS: it compiles on all processors. LONG: only "long" runs it. TIMEOUT: tests that may
+# take longest start first; none counts as hanging before CHRONOS_HANGS_AFTER.
 #
 # The gate runs a test that depends on the backend on SQLite in the release build, and on LMDB with sanitizers. It runs the others in the
 # release build, or with SANITIZED in the sanitized one.
@@ -10,6 +10,10 @@ function(chronos_integration_test name)
   cmake_parse_arguments(arg "ONCE;RELEASE;SANITIZED;BUILDS;LONG" "TIMEOUT" "" ${ARGN})
   if(NOT arg_TIMEOUT)
     set(arg_TIMEOUT 300)
+  endif()
+  set(hangs_after ${CHRONOS_HANGS_AFTER})
+  if(arg_TIMEOUT GREATER hangs_after)
+    set(hangs_after ${arg_TIMEOUT})
   endif()
   set(backends lmdb sqlite)
   if(arg_ONCE OR CHRONOS_SANITIZE) # sanitized builds test the other backend with unit.state_* and conformance.*
@@ -36,7 +40,7 @@ function(chronos_integration_test name)
     if(CHRONOS_SANITIZE) # several times slower
       set(deadline_s 90)
     endif()
-    set_tests_properties(integration.${name}.${backend} PROPERTIES LABELS "${labels}" TIMEOUT ${arg_TIMEOUT} COST ${arg_TIMEOUT}
+    set_tests_properties(integration.${name}.${backend} PROPERTIES LABELS "${labels}" TIMEOUT ${hangs_after} COST ${arg_TIMEOUT}
       ENVIRONMENT "CHRONOS_BUILD=${PROJECT_BINARY_DIR};CHRONOS_TEST_BACKEND=${backend};CHRONOS_TEST_DEADLINE=${deadline_s};PYTHONPATH=${CMAKE_CURRENT_SOURCE_DIR}")
     if(arg_BUILDS)
       set_tests_properties(integration.${name}.${backend} PROPERTIES PROCESSORS 8)

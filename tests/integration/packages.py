@@ -17,6 +17,6 @@ def need(*requirements):
         fcntl.flock(lock, fcntl.LOCK_EX)  # tests run at the same time
         if not (place / "complete").exists():
             venv.create(place, clear=True, with_pip=True)
-            subprocess.run([place / "bin" / "pip", "install", "--quiet", "--disable-pip-version-check", *requirements], check=True, timeout=240)
+            subprocess.run([place / "bin" / "pip", "install", "--quiet", "--disable-pip-version-check", *requirements], check=True)
             (place / "complete").touch()
     sys.path.insert(0, str(next(place.glob("lib/python*/site-packages"))))

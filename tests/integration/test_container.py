@@ -155,7 +155,7 @@ class InMachine(EngineCases, TestCase):
 class Container(TestCase):
     @unittest.skipUnless(uml.is_available(), "user-mode-linux is for PCs only")
     def test_with_podman(self):
-        code, said = uml.run([sys.executable, "-B", __file__, "InMachine", "-v"], deadline_s=280, environment={
+        code, said = uml.run([sys.executable, "-B", __file__, "InMachine", "-v"], environment={
             "IN_MACHINE": "1", "CHRONOS_BUILD": str(BUILD), "CHRONOS_TEST_DEADLINE": "90", "PYTHONPATH": str(Path(__file__).parent)})
         print(said, file=sys.stderr)
         self.assertEqual(code, 0)

@@ -23,7 +23,7 @@ FOUND_BY_A_LIMIT = ("SLOW_START", "IGNORES_CANCEL", "OUTPUT_AT_THE_END")
 
 def check(plugin, *arguments, patience=PATIENCE):
     """The exit code and {case: (result, message)}."""
-    done = subprocess.run([CHECK, "--json", "--seed", "1", "--timeout-factor", str(patience), *arguments, plugin], capture_output=True, text=True, timeout=200)
+    done = subprocess.run([CHECK, "--json", "--seed", "1", "--timeout-factor", str(patience), *arguments, plugin], capture_output=True, text=True)
     assert done.stdout, done.stderr
     return done.returncode, {case["name"]: (case["result"], case["message"]) for case in json.loads(done.stdout)["cases"]}
 

@@ -131,7 +131,7 @@ class TemplateTest(TestCase):
 
     def test_what_is_no_plugin_is_said_once(self):
         done = subprocess.run([self.prefix / "bin" / "chronos-plugin-check", self.prefix / "bin" / "chronosctl"],
-                              capture_output=True, text=True, timeout=60)
+                              capture_output=True, text=True)
         self.assertEqual(done.returncode, 1, done)
         self.assertIn("0 passed", done.stdout)
         self.assertLess(len(done.stdout.splitlines()), 12, done.stdout)
@@ -139,7 +139,7 @@ class TemplateTest(TestCase):
     def test_make_without_the_sdk(self):
         folder = self.copy("without_sdk")
         environment = {"PATH": os.environ["PATH"], "PKG_CONFIG_LIBDIR": str(folder)}
-        done = subprocess.run(["make"], cwd=folder, env=environment, capture_output=True, text=True, timeout=60)
+        done = subprocess.run(["make"], cwd=folder, env=environment, capture_output=True, text=True)
         self.assertNotEqual(done.returncode, 0)
         self.assertIn("PKG_CONFIG_PATH=<prefix>/share/pkgconfig make", done.stderr)
         subprocess.run(["make", "clean"], cwd=folder, env=environment, capture_output=True, timeout=60, check=True)

@@ -24,7 +24,7 @@ GUIDE_METRICS = ["chronos_raft_is_leader", "chronos_raft_peers", "chronos_raft_c
 
 
 def promtool(*words, stdin=None):
-    done = subprocess.run(["promtool", *map(str, words)], input=stdin, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, timeout=120)
+    done = subprocess.run(["promtool", *map(str, words)], input=stdin, stdout=subprocess.PIPE, stderr=subprocess.STDOUT)
     return done.returncode, done.stdout.decode()
 
 

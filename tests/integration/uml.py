@@ -16,6 +16,8 @@ poweroff -f
 """
 # libuv 1.45 and later map the rings of io_uring. User-mode-linux 6.12 frees their pages too often after a fork, and then panics.
 NO_IO_URING = "sysctl.kernel.io_uring_disabled=2"
+# Each system call of the machine waits twice for a processor, so a busy host slows it tenfold. This ends before ctest ends the test.
+HANGS_AFTER_S = 840
 
 
 def is_available():
@@ -23,7 +25,7 @@ def is_available():
     return os.uname().machine == "x86_64"
 
 
-def run(command, environment=None, memory="1G", deadline_s=240):
+def run(command, environment=None, memory="1G", deadline_s=HANGS_AFTER_S):
     """Runs `command` as root; returns the exit code and the output."""
     program = shutil.which("linux.uml")
     if program is None:
@@ -39,6 +41,9 @@ def run(command, environment=None, memory="1G", deadline_s=240):
                                        stderr=console, start_new_session=True)
             try:
                 machine.wait(deadline_s)
+            except subprocess.TimeoutExpired:
+                written = [path.read_text(errors="replace")[-3000:] for path in (Path(folder) / "said", Path(folder) / "console") if path.exists()]
+                raise AssertionError("the machine hangs:\n" + "\n".join(written)) from None
             finally:
                 if machine.poll() is None:
                     os.killpg(machine.pid, 9)  # its threads are processes of the same group

@@ -6,7 +6,7 @@ endif()
 set(faults_environment "CHRONOS_BUILD=${PROJECT_BINARY_DIR};PYTHONPATH=${CMAKE_CURRENT_SOURCE_DIR}/..")
 foreach(name check_acknowledged check_autonomous check_hosts check_pipelines check_registers check_slots work_folder)
   add_test(NAME faults.${name} COMMAND ${Python3_EXECUTABLE} -B ${CMAKE_CURRENT_SOURCE_DIR}/test_${name}.py)
-  set_tests_properties(faults.${name} PROPERTIES LABELS integration TIMEOUT 120 ENVIRONMENT "${faults_environment}")
+  set_tests_properties(faults.${name} PROPERTIES LABELS integration TIMEOUT ${CHRONOS_HANGS_AFTER} ENVIRONMENT "${faults_environment}")
 endforeach()
 
 # These bound how late a run may start, so their verdict needs a machine that keeps up: they have the label `long`, and run one at a time.
