@@ -2,6 +2,7 @@
 import json
 import os
 import pathlib
+import re
 import time
 import unittest
 
@@ -76,6 +77,12 @@ class Saving(SetsCase):
         self.say("job", "update", "plain", "--each", "")
         self.assertNotIn("each", self.node.get("/api/v1/jobs/plain").json)
 
+    def test_a_comma_in_the_value_of_a_flag_gets_a_warning(self):
+        self.job()
+        for flag in ("--each", "--add-each"):
+            self.assertIn('one value "eu,us"', self.say("job", "update", "job", flag, "region=eu,us"))
+        self.assertNotIn("one value", self.say("job", "update", "job", "--add-each", '{"region": "a,b"}', "--remove-each", "region=eu,us"))
+
 
 class Asking(SetsCase):
     def test_a_trigger_runs_all_sets_or_those_that_it_picks(self):
@@ -107,6 +114,12 @@ class Asking(SetsCase):
         self.node.post("/api/v1/jobs/job/backfill", {**times, "include_done": True, "params": SETS[0]})
         self.node.clock.step(5)
         self.assertEqual((self.did(), self.node.get("/api/v1/jobs/job/backfills").json["backfills"]), (["eu", "eu"], []))
+
+    def test_a_backfill_warns_of_values_that_no_set_has(self):
+        self.job()
+        for region, flags in ("ue", ["--dry-run"]), ("ue", []), ("eu", []):
+            said = self.say("job", "backfill", "job", "--from", rfc3339(START - HOUR), "-p", f"region={region}", *flags)
+            self.assertEqual("no set" in said, region == "ue", said)
 
     def test_each_set_has_its_own_missed_time_and_deadline(self):
         self.job(missed_run_policy="ignore", deadline="10m")
@@ -164,6 +177,15 @@ class Waiting(SetsCase):
         self.node.clock.step(260)
         self.assertEqual(([run[1] for run in self.runs("load")], self.subjects()), (["success"] * 14, []))
 
+    def test_a_repeated_trigger_leaves_its_deadline_to_the_run_that_waits(self):
+        self.job(before=f"sleep 1; [ {WORD} != r2 ] || exit 3", each=many(3), max_concurrent=1, deadline="6s", skip_exit_codes=[3])
+        self.step("load", "job", deadline="6s")
+        self.step("report", "load")
+        for params in ({}, *many(3)[1:]):
+            self.node.trigger("job", params=params)
+        self.node.clock.step(60)
+        self.assertEqual(([run[2] for run in self.runs()].count("overlap"), self.subjects()), (2, []))
+
     def test_no_set_starves_if_all_take_longer_than_the_period(self):
         self.job(before="sleep 25", schedule="* * * * *", each=many(5), max_concurrent=1)
         self.node.clock.step(60 + 10 * 25 + 5)
@@ -192,6 +214,20 @@ class Results(SetsCase):
         self.node.clock.step(11 * 60)
         self.assertEqual(self.subjects(), [("deadline", "load", "r2"), ("work", "load", "r2")])
 
+    def test_each_kind_of_edit_names_the_problems_that_it_closes(self):
+        self.job(each=many(4))
+        self.step("load", "job")
+        self.fail_for("r0", "load-r1", "r2")
+        self.next_hour()
+        closed = r"closes the problem prob_\w+ of (\w+ \(.*?\))"
+        self.assertEqual(re.findall(closed, str(self.node.patch("/api/v1/jobs/job", {"each": many(3)[1:]}).json["warnings"])), ["job (region=r0)"])
+        job = {"name": "job", "schedule": "@hourly", "command": "true"}
+        self.assertEqual(re.findall(closed, str(self.node.request("PUT", "/api/v1/jobs/job", {**job, "each": many(3)[2:]}).json["warnings"])), ["load (region=r1)"])
+        (self.folder / "job.json").write_text(json.dumps({**job, "each": [{"region": "r2", "tier": "gold"}]}))
+        for flags in (["--dry-run"], []):
+            self.assertEqual(re.findall(closed, self.say("job", "apply", "-f", str(self.folder / "job.json"), *flags)), ["job (region=r2)"])
+        self.assertEqual(self.subjects(), [])
+
     def test_any_set_covers_the_work_from_before_the_sets(self):
         self.job(each=None)
         self.fail_for("eu")
@@ -217,6 +253,58 @@ class Results(SetsCase):
         self.node.arguments = ["--restore-snapshot", str(snapshot)]
         self.node.start()
         self.assertEqual(self.subjects(), [("work", "job", "eu"), ("work", "job", "us")])
+
+
+class Retries(SetsCase):
+    def test_a_correction_to_the_values_of_another_set_needs_force(self):
+        self.job(before=f"[ {WORD} != asia ] || sleep 60", each=[*SETS, {"region": "asia"}])
+        self.fail_for("us")
+        self.next_hour()
+        self.did()
+        correct = ("retry", "job", "--comment", "x", "-p")
+        self.assertIn("job (region=eu) has already succeeded for this time", self.say(*correct, "region=eu", code=1))
+        self.assertIn("job (region=asia) already has an open run for this time", self.say(*correct, "region=asia", code=1))
+        self.trigger("job", params={"region": "usa"})
+        self.assertIn("job (region=usa) has already succeeded for a later time", self.say(*correct, "region=usa", code=1))
+        self.assertEqual((self.did(), self.subjects()), (["usa"], [("work", "job", "us")]))
+        self.assertIn("already succeeded", self.say(*correct, "region=eu", "--force", "--wait"))
+        self.assertEqual((self.did(), self.subjects()), (["eu"], []))
+
+    def test_only_a_later_success_of_the_same_set_needs_force(self):
+        self.job(every_run_counts=True)
+        self.step("load", "job", every_run_counts=True)
+        for job, word in ("job", "us"), ("load", "load-us"):
+            self.fail_for(word)
+            self.next_hour()
+            self.fail_for()
+            self.trigger("job", params=SETS[0])
+            self.assertNotIn("later time", self.say("retry", job, "--dry-run"))
+            self.trigger("job", params=SETS[1])
+            self.assertEqual(self.needs(f"jobs/{job}"), "force")
+            self.say("retry", job, "--force", "--wait")
+
+    def test_only_a_later_success_of_the_same_call_needs_force(self):
+        self.job(each=None, schedule="@manually", calls={"dependents": True})
+        self.step("load", "job")
+
+        def call(key):
+            self.say("call", "add", "job", "--key", key)
+            self.node.clock.step(3)
+
+        self.fail_for("load-eu")
+        call("a")
+        self.fail_for()
+        call("b")
+        self.assertNotIn("later time", self.say("retry", "load", "--dry-run"))
+        failed = self.node.executions("load", status="failed")[0]["round"]
+        call("a")
+        self.assertEqual(self.needs(f"rounds/{failed}"), "force")
+
+    def test_a_deadline_is_no_work_to_retry(self):
+        self.job(before="sleep 60", deadline="1s")
+        self.next_hour()
+        problem = self.problems()[0]["id"]
+        self.assertIn(f"chronosctl problem get {problem}", self.say("retry", problem, "--dry-run", code=1))
 
 
 class InPipelines(SetsCase):
@@ -253,6 +341,18 @@ class InPipelines(SetsCase):
         self.assertEqual(self.subjects(), [("work", "join", "r2")])
         self.node.clock.step(10)
         self.assertEqual([word for word in self.did() if "join" in word], ["join-r0", "join-r1"])
+
+    def test_a_join_forgets_a_removed_set_unless_a_parent_still_runs_it(self):
+        self.job("a", each=many(3))
+        self.job("b", f"[ {WORD} != r1 ] || sleep 20", each=many(2))
+        self.node.create(name="join", depends_on=["a", "b"], command=self.command(f"join-{WORD}"))
+        self.next_hour()
+        for job in "ab":
+            self.node.patch(f"/api/v1/jobs/{job}", {"each": many(1)})
+        self.assertEqual([one["params"] for one in self.node.get("/api/v1/jobs/join").json["join"]], [{"region": "r1"}])
+        self.node.clock.step(20)
+        self.assertNotIn("waits for", self.say("job", "get", "join"))
+        self.assertEqual(([word for word in self.did() if "join" in word], self.subjects()), (["join-r0", "join-r1"], []))
 
     def test_a_join_runs_once_for_each_set_beside_a_parent_without_values(self):
         self.job("a", each=many(14))

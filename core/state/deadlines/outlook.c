@@ -172,8 +172,13 @@ static bool can_stand_in(const struct cover *c, const struct execution_row *run)
     return (c->is_overlap || is_in_time) && (reason == REASON_NONE || reason == REASON_SKIPS_REST);
 }
 
-/* The end of the newest such run; 0: there is none. */
-static int64_t find_stand_in(struct outlook_reader *r, const struct cover *c, struct id at)
+struct stand_in {
+    int64_t end_ms; /* 0: there is none */
+    struct id round;
+};
+
+/* The newest such run. */
+static struct stand_in find_stand_in(struct outlook_reader *r, const struct cover *c, struct id at)
 {
     struct error ignored; /* lists of the runs report it */
     for (int i = 0; i < COVER_READ_MAX && !id_is_zero(&at); i++, r->work++) {
@@ -182,16 +187,16 @@ static int64_t find_stand_in(struct outlook_reader *r, const struct cover *c, st
         if (state_get_execution(r->view, &at, &ended, &ignored) != STATUS_OK)
             at = state_get_open(r->view, &at, &open, &ignored) == STATUS_OK ? open.previous : (struct id){{0}};
         else if (can_stand_in(c, &ended))
-            return ended.completed_ms;
+            return (struct stand_in){ended.completed_ms, id_is_zero(&ended.round) ? at : ended.round};
         else
             at = ended.previous;
     }
-    return 0;
+    return (struct stand_in){.end_ms = 0};
 }
 
-/* *ret_ms: when a later success with the same values has done the work of the step; 0: none has. */
+/* Sets *ret if a later success with the same values has done the work of the step. */
 static enum status find_cover(struct survey *s, const struct step_row *row, uint64_t serial, bool is_overlap,
-                              int64_t *ret_ms)
+                              struct stand_in *ret)
 {
     struct outlook_reader *r = s->r;
     struct cover cover = {
@@ -215,17 +220,33 @@ static enum status find_cover(struct survey *s, const struct step_row *row, uint
     if (!status) /* under `placement: all` one run says nothing about the other nodes */
         status = row_get_or_zeros(r->view, KEY(&problems_table, serial, cover.values, PROBLEM_WORK, 0), &work, r->err);
     if (!status && (work.troubles == 0 || work.since_ms > cover.due_ms))
-        *ret_ms = find_stand_in(r, &cover, id_is_zero(&of_set.execution) ? marks.newest : of_set.execution);
+        *ret = find_stand_in(r, &cover, id_is_zero(&of_set.execution) ? marks.newest : of_set.execution);
     return status;
 }
 
 /* --- one step --- */
 
+/* The overlap of a job above has blocked the step. Sets *ret if the round that was in the way leaves it out by plan. */
+static enum status find_left_out_instead(struct survey *s, uint64_t above, uint64_t serial, bool *ret)
+{
+    struct outlook_reader *r = s->r;
+    struct stand_in other = {.end_ms = 0};
+    struct step_row row;
+    enum status status = state_get_step(r->view, &s->round.id, above, &row, r->err);
+    if (status || (status = find_cover(s, &row, above, true, &other)) || other.end_ms == 0 ||
+        (status = state_get_step(r->view, &other.round, serial, &row, r->err)))
+        return status;
+    *ret = step_has_result(&row) && is_left_out(s, serial, &row.end);
+    return STATUS_OK;
+}
+
 /* After an overlap, the run that was in the way does the work. */
 static enum status take_result(struct survey *s, const struct step_row *row, struct step_outlook *step)
 {
     const bool is_overlap = row->end.status == RUN_SKIPPED && reason_is_overlap((enum reason)row->end.cause);
-    int64_t covered_ms = 0;
+    const uint64_t culprit = (uint64_t)row->end.culprit;
+    struct stand_in cover = {.end_ms = 0};
+    bool is_unwanted = false;
     step->outlook = (struct outlook){.kind = OUTLOOK_DONE, .end_ms = row->completed_ms};
     if (is_done(&row->end))
         return STATUS_OK;
@@ -233,9 +254,13 @@ static enum status take_result(struct survey *s, const struct step_row *row, str
     if (is_left_out(s, step->serial, &row->end))
         return STATUS_OK;
     const bool accepts_later = s->accepts_later && s->round.row.trigger != TRIGGER_CALL;
-    const enum status status = accepts_later ? find_cover(s, row, step->serial, is_overlap, &covered_ms) : STATUS_OK;
-    if (covered_ms != 0)
-        step->outlook = (struct outlook){.kind = OUTLOOK_DONE, .end_ms = covered_ms};
+    enum status status = accepts_later ? find_cover(s, row, step->serial, is_overlap, &cover) : STATUS_OK;
+    if (!status && accepts_later && is_overlap && cover.end_ms == 0 && culprit != step->serial)
+        status = find_left_out_instead(s, culprit, step->serial, &is_unwanted);
+    if (is_unwanted)
+        return STATUS_OK;
+    if (cover.end_ms != 0)
+        step->outlook = (struct outlook){.kind = OUTLOOK_DONE, .end_ms = cover.end_ms};
     else if (is_overlap)
         step->outlook = (struct outlook){.kind = OUTLOOK_OPEN, .end_ms = s->r->now_ms, .is_guess = true};
     else

@@ -465,10 +465,15 @@ static enum status find_later_successes(const struct planner *p)
 {
     enum status status = STATUS_OK;
     for (struct node *node = p->first; node != NULL && !status; node = node->next) {
-        int64_t later_ms = 0;
-        if (node->has_step)
-            status = state_find_later_success(p->view, node->planned.serial, node->due_ms, &later_ms, p->err);
-        node->planned.is_overtaken = later_ms != 0;
+        struct bytes params;
+        if (!node->has_step ||
+            (status = state_get_step_params(p->view, p->round, node->planned.serial, &params, p->err)))
+            continue;
+        if (params.size == 0 && /* a step without a run has the values of its round */
+            (status = state_get_step_params(p->view, p->round, (uint64_t)p->round->row.first, &params, p->err)))
+            continue;
+        const struct older_work work = {node->planned.serial, values_key(params), node->due_ms, p->round->id};
+        status = state_find_later_success(p->view, &work, &node->planned.is_overtaken, p->err);
     }
     return status;
 }

@@ -1,11 +1,14 @@
 /* What a resume, a retry and a replay need to know about the work that they repeat (state/rounds/resume.h). */
+#include <stdio.h>
+
+#include "state/calls/calls.h"
 #include "state/jobs/selection.h"
 #include "state/retention/history.h"
 #include "state/rounds/correction.h"
 #include "state/rounds/resume.h"
 #include "state/rows/members.h"
 
-enum { RUNS_READ_MAX = 1000 };
+enum { RUNS_READ_MAX = 10000 };
 
 const char lost_work_refusal[] =
     "the result of this work is lost or unknown, so it may have been done; check that, then "
@@ -63,22 +66,85 @@ enum status state_job_has_changed(struct state_view *view, uint64_t serial, uint
     return status;
 }
 
-/* A run is created at its due time or later, so older ones need no look. Results of agents may have no run. */
-enum status state_find_later_success(struct state_view *view, uint64_t serial, int64_t after_ms, int64_t *ret_ms,
+/* --- later successes --- */
+
+/* Which successes the work may overwrite. */
+struct rivals {
+    bool need_values;
+    char call[CALL_KEY_MAX + 1]; /* not "": only steps of a call with this key */
+};
+
+/* "": the round is not that of a call, or retention has deleted that. */
+static enum status read_call_key(struct state_view *view, const struct id *round, char ret[CALL_KEY_MAX + 1],
+                                 struct error *err)
+{
+    struct execution_row run;
+    ret[0] = '\0';
+    const enum status status = state_get_execution(view, round, &run, err);
+    const struct bytes call = status ? (struct bytes){NULL, 0} : document_member(run.json, "call");
+    if (call.size == 0)
+        return or_absent(status);
+    const struct bytes key = document_member_text(call, "key");
+    (void)snprintf(ret, CALL_KEY_MAX + 1, "%.*s", (int)key.size, (const char *)key.data);
+    return STATUS_OK;
+}
+
+static enum status find_rivals(struct state_view *view, const struct older_work *work, struct rivals *ret,
+                               struct error *err)
+{
+    struct job_spec spec;
+    struct step_row step;
+    struct round round;
+    enum status status = state_get_spec(view, work->serial, &spec, err);
+    *ret = (struct rivals){.need_values = !status && spec.rules.set_count > 0};
+    if (status || (status = state_find_round(view, &work->round, &round, err)))
+        return or_absent(status);
+    if (round.row.trigger == TRIGGER_CALL && (uint64_t)round.row.first != work->serial)
+        return read_call_key(view, &round.id, ret->call, err);
+    if (!(status = state_get_step(view, &round.id, work->serial, &step, err)))
+        ret->need_values |= (step.flags & ROUND_OF_SET) != 0;
+    return or_absent(status);
+}
+
+static enum status is_rival(struct state_view *view, const struct older_work *work, const struct rivals *rivals,
+                            const struct execution_row *run, bool *ret, struct error *err)
+{
+    char key[CALL_KEY_MAX + 1];
+    if (rivals->call[0] == '\0') {
+        *ret = !rivals->need_values || values_key(run->params) == work->values;
+        return STATUS_OK;
+    }
+    const enum status status = read_call_key(view, &run->round, key, err);
+    *ret = strcmp(key, rivals->call) == 0;
+    return status;
+}
+
+/* A run is created at its due time or later, so older ones need no look. Results of agents may have no run. Beyond the
+ * limit of the search, any later success counts. */
+enum status state_find_later_success(struct state_view *view, const struct older_work *work, bool *ret,
                                      struct error *err)
 {
     struct execution_row run;
     struct job_marks marks;
-    enum status status = state_get_marks(view, serial, &marks, err);
-    *ret_ms = !status && marks.last_status == RUN_SUCCESS && marks.last_run_ms > after_ms ? marks.last_run_ms : 0;
-    if (status || marks.success_ms <= after_ms)
+    struct rivals rivals;
+    *ret = false;
+    enum status status = state_get_marks(view, work->serial, &marks, err);
+    if (status || (status = find_rivals(view, work, &rivals, err)))
         return or_absent(status);
-    struct id at = marks.newest;
-    for (int i = 0; i < RUNS_READ_MAX && *ret_ms == 0 && id_time_ms(&at) >= after_ms; i++, at = run.previous) {
+    bool has_any = marks.last_status == RUN_SUCCESS && marks.last_run_ms > work->due_ms;
+    *ret = has_any && !rivals.need_values && rivals.call[0] == '\0';
+    if (marks.success_ms <= work->due_ms)
+        return STATUS_OK;
+    int left = RUNS_READ_MAX;
+    for (struct id at = marks.newest; left > 0 && !*ret && id_time_ms(&at) >= work->due_ms; left--, at = run.previous) {
         if ((status = history_read_run(view, &at, &run, err)))
             break;
-        if (run.status == RUN_SUCCESS && run.scheduled_ms > after_ms && run.trigger != TRIGGER_CALL)
-            *ret_ms = run.scheduled_ms;
+        if (run.status != RUN_SUCCESS || run.scheduled_ms <= work->due_ms || run.trigger == TRIGGER_CALL)
+            continue;
+        has_any = true;
+        if ((status = is_rival(view, work, &rivals, &run, ret, err)))
+            break;
     }
+    *ret |= left == 0 && has_any;
     return or_absent(status);
 }

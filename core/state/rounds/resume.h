@@ -77,10 +77,15 @@ must_use enum status state_count_hosts_of_step(struct state_view *view, const st
 /* Whether the job does something else than this version did. A rename, and disabling and enabling, change nothing. */
 must_use enum status state_job_has_changed(struct state_view *view, uint64_t serial, uint32_t version, bool *ret,
                                            struct error *err);
-/* A due time after `after_ms` for which one of the job's newest runs has succeeded, with any values. *ret_ms 0: none.
- */
-must_use enum status state_find_later_success(struct state_view *view, uint64_t serial, int64_t after_ms,
-                                              int64_t *ret_ms, struct error *err);
+struct older_work {
+    uint64_t serial, values; /* values_key */
+    int64_t due_ms;
+    struct id round; /* or one of its runs; zero: it has none */
+};
+/* Whether one of the job's newest runs has succeeded for a later time, so that the work may overwrite its result. For a
+ * set, only runs with its values count; for a step of a call, those of a call with its key; otherwise all. */
+must_use enum status state_find_later_success(struct state_view *view, const struct older_work *work, bool *ret,
+                                              struct error *err);
 /* Whether work that has ended so may have been done. */
 bool work_may_be_done(int64_t status, int64_t reason);
 extern const char lost_work_refusal[];

@@ -33,6 +33,8 @@ void executor_flags_deinit(struct executor_flags *flags);
 
 /* pipeline_flags.c: the value of --each, "region=eu,tier=gold" or a JSON object. NULL: out of memory. */
 cJSON *job_flag_set(const char *text);
+/* For a set that the job gets from this text: "region=eu,us" may be meant as two. */
+void job_flag_warn_of_commas(const char *flag, const char *text);
 /* One value of a list flag, as an item of its field. NULL: out of memory. */
 cJSON *job_flag_item(const char *flag, const char *text);
 /* --add-FLAG and --remove-FLAG. job_flags_items changes the lists of `job`, as the server has it, in the order of the

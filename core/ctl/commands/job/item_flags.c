@@ -170,6 +170,8 @@ static enum status change_list(const struct item_change *change, const char *tex
         if (status == STATUS_OK && !change_item(change, list, item, text))
             status = error_no_memory(err);
     }
+    if (change->adds && strcmp(change->list_flag, "each") == 0)
+        job_flag_warn_of_commas("add-each", text);
     if (!change->adds && !is_given && cJSON_GetArraySize(list) == size)
         cJSON_DeleteItemFromObjectCaseSensitive(change->parent, change->key);
     cJSON_Delete(items);

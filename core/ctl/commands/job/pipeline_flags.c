@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "ctl/commands/job/flags.h"
+#include "ctl/terminal/problem.h"
 #include "lib/base/buffer.h"
 #include "lib/base/json.h"
 #include "lib/base/json_get.h"
@@ -102,6 +103,17 @@ cJSON *job_flag_set(const char *text)
     return set;
 }
 
+void job_flag_warn_of_commas(const char *flag, const char *text)
+{
+    cJSON *set = text[0] != '{' && strchr(text, '=') != NULL ? job_flag_set(text) : NULL;
+    const cJSON *value;
+    cJSON_ArrayForEach(value, set)
+        if (strchr(value->valuestring, ',') != NULL)
+            complain(NULL, "warning: --%s gives %s the one value \"%s\"; for several sets, repeat --%s", flag,
+                     value->string, value->valuestring, flag);
+    cJSON_Delete(set);
+}
+
 static enum status put_sets(const struct arguments *arguments, cJSON *job, struct error *err)
 {
     size_t cursor = 0;
@@ -116,6 +128,7 @@ static enum status put_sets(const struct arguments *arguments, cJSON *job, struc
             return error_set(err, STATUS_INVALID, "--each '' removes all sets, so it excludes another --each");
         if (sets == NULL || (text[0] != '\0' && !cJSON_AddItemToArray(sets, job_flag_set(text))))
             return error_no_memory(err);
+        job_flag_warn_of_commas("each", text);
     }
     return STATUS_OK;
 }

@@ -443,6 +443,9 @@ static enum status find_due_times(struct filling *filling, struct state_view *vi
     if (status == STATUS_OK)
         status = filling->is_join ? find_joined_times(filling, &timetable, &calendars, list, err)
                                   : find_own_times(filling, &timetable, newest, &calendars, list, err);
+    if (status == STATUS_OK && filling->left > 0 && timetable.spec.rules.set_count > 0 && filling->sets.count == 0)
+        job_warnings_add(&filling->warnings, "/params",
+                         "no set in \"each\" has these values, so each due time runs once with them");
     if (status == STATUS_OK && filling->left > 0 && !filling->no_dependents)
         status = warn_of_left_out_joins(&filling->warnings, view, timetable.spec.serial, &filling->change.caller->scope,
                                         err);

@@ -479,6 +479,9 @@ static enum status replace(struct edit *edit, const struct job_current *present,
                           edit->change.json, &job, &edit->warnings, err);
     else if (field_get(&(struct fields){.object = input}, "enabled") == NULL)
         job_finished_keep(present, moves_due_times(&present->spec, &job.spec), &job, &edit->warnings);
+    if (status == STATUS_OK && present->spec.rules.set_count > 0)
+        status = removals_warn_of_problems(edit_state(edit), present->row.serial, &edit->change.caller->scope, &job,
+                                           &edit->warnings, err);
     if (status == STATUS_OK)
         status = check_rights(edit, &job, present->document, err);
     if (status == STATUS_OK)

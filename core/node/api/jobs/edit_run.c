@@ -434,16 +434,17 @@ static enum status check_repair(struct edit *edit, struct state_view *view, cons
 static enum status plan_missing_hosts(struct edit *edit, struct state_view *view, struct job_replay *old,
                                       struct error *err)
 {
-    bool has_changed = false;
-    int64_t later_ms = 0;
+    const struct older_work work = {old->serial, values_key(buffer_bytes(&old->params)), old->cause.scheduled_ms,
+                                    old->round};
+    bool has_changed = false, is_overtaken = false;
     old->cause.repeat = REPEAT_MISSING_AND_LOST;
     enum status status = state_job_has_changed(view, old->serial, old->old_version, &has_changed, err);
     if (status == STATUS_OK)
-        status = state_find_later_success(view, old->serial, old->cause.scheduled_ms, &later_ms, err);
+        status = state_find_later_success(view, &work, &is_overtaken, err);
     if (has_changed)
         job_warnings_add(&edit->warnings, "", "%s has changed since its run; the present version %u runs",
                          old->job_name, old->present_version);
-    if (later_ms != 0)
+    if (is_overtaken)
         warn_of_later_success(&edit->warnings, old->job_name);
     return status;
 }

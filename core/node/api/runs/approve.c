@@ -85,17 +85,18 @@ static enum status judge_decision(struct change *change, struct state_view *view
 }
 
 /* Whether a run for a later time has its turn, so that this older work comes after it. */
-static enum status find_later_run(struct state_view *view, uint64_t serial, int64_t after_ms, bool *ret,
-                                  struct error *err)
+static enum status find_later_run(struct state_view *view, const struct older_work *work, bool *ret, struct error *err)
 {
     static struct open_run other; /* large; only the loop comes here */
-    struct rows rows = rows_of(view, KEY(&open_by_job_table, serial), err);
+    struct rows rows = rows_of(view, KEY(&open_by_job_table, work->serial), err);
     enum status status = STATUS_OK;
     while (!status && !*ret && rows_next_key(&rows)) {
         const struct id execution = key_id(&rows.key, 1);
         status = state_get_open(view, &execution, &other, err);
-        *ret =
-            !status && other.scheduled_ms > after_ms && other.phase != PHASE_APPROVAL && other.phase != PHASE_WAITING;
+        if (status ||
+            ((other.extras.round_flags & ROUND_OF_SET) != 0 && values_key(other.extras.params) != work->values))
+            continue;
+        *ret = other.scheduled_ms > work->due_ms && other.phase != PHASE_APPROVAL && other.phase != PHASE_WAITING;
     }
     return rows_end(&rows, status);
 }
@@ -106,19 +107,22 @@ static enum status warn_of_age(struct state_view *view, const struct id *executi
     static struct open_run run; /* large; only the loop comes here */
     struct execution_row ended;
     struct job_spec spec;
-    int64_t later_ms = 0;
-    bool has_later_run = false;
+    bool is_overtaken = false, has_later_run = false;
     enum status status = state_get_open(view, execution, &run, err);
     if (status == STATUS_NOT_FOUND && (status = state_get_execution(view, execution, &ended, err)) == STATUS_OK) {
         run.serial = ended.serial;
         run.scheduled_ms = ended.scheduled_ms;
         run.job_version = ended_job_version(&ended);
+        run.extras.params = ended.params;
     }
-    if (status || (status = state_find_later_success(view, run.serial, run.scheduled_ms, &later_ms, err)) ||
-        (status = find_later_run(view, run.serial, run.scheduled_ms, &has_later_run, err)) ||
+    if (status)
+        return or_absent(status);
+    const struct older_work work = {run.serial, values_key(run.extras.params), run.scheduled_ms, *execution};
+    if ((status = state_find_later_success(view, &work, &is_overtaken, err)) ||
+        (status = find_later_run(view, &work, &has_later_run, err)) ||
         (status = state_get_spec(view, run.serial, &spec, err)))
         return or_absent(status);
-    if (later_ms != 0)
+    if (is_overtaken)
         warn_of_later_success(warnings, spec.name);
     else if (has_later_run)
         job_warnings_add(warnings, "",

@@ -5,6 +5,11 @@
 
 #include "lib/base/json_get.h"
 #include "node/job/dependencies.h"
+#include "node/job/lineage.h"
+#include "node/job/scope.h"
+#include "state/problems/problems.h"
+#include "state/rows/members.h"
+#include "state/sets/sets.h"
 
 enum { NAMED_MAX = 10, NAME_BYTES_MAX = 300, NAMES_BYTES_MAX = 64 * 1024 };
 
@@ -208,4 +213,83 @@ enum status removals_warn(const struct state *state, const struct job_before *be
 {
     const enum status status = compare_documents(before->document, patch, after, warnings, err);
     return status ? status : compare_parents(state, before->depends, buffer_bytes(&after->depends), warnings, err);
+}
+
+/* --- the problems of removed sets (state/problems/apply/sets.c closes them) --- */
+
+struct closing {
+    struct state_view *view;
+    const struct scope *scope;
+    struct bytes before, after; /* the sets */
+    struct job_warnings *warnings;
+    uint32_t named, others;
+};
+
+static bool is_closed(const struct closing *c, const struct problem *problem)
+{
+    const struct problem_key *key = &problem->key;
+    struct error ignored; /* then the problem is named */
+    bool is_effect = false;
+    if ((key->kind > PROBLEM_TIMES && key->kind != PROBLEM_DEADLINE) || problem->is_dismissed ||
+        !sets_find(c->before, key->values, NULL) || sets_find(c->after, key->values, NULL) ||
+        (c->after.size == 0 && key->values == 0))
+        return false;
+    return state_problem_is_effect(c->view, problem, &is_effect, &ignored) != STATUS_OK || !is_effect;
+}
+
+static bool name_if_closed(void *arg, const struct problem *problem)
+{
+    struct closing *c = arg;
+    char id[ID_TEXT_SIZE];
+    struct job_spec spec;
+    struct error ignored; /* then the problem is counted */
+    if (!is_closed(c, problem))
+        return true;
+    if (c->named == NAMED_MAX || !scope_has_job(c->view, problem->key.serial, c->scope) ||
+        state_get_spec(c->view, problem->key.serial, &spec, &ignored) != STATUS_OK) {
+        c->others++;
+        return true;
+    }
+    c->named++;
+    id_format(PROBLEM_ID_PREFIX, &problem->id, id);
+    job_warnings_add(c->warnings, "/each",
+                     "closes the problem %s of %s (%s), because no set has exactly these values%s", id, spec.name,
+                     problem->values,
+                     problem->key.kind == PROBLEM_DEADLINE ? "" : "; if you need that work, trigger or backfill it");
+    return true;
+}
+
+static enum status name_closed(struct closing *c, uint64_t serial, struct error *err)
+{
+    struct lineage below;
+    lineage_init(&below, c->view, &children_table);
+    lineage_add_links(&below, serial);
+    enum status status = state_walk_problems(c->view, serial, name_if_closed, c, err);
+    for (const struct relative *at = NULL; !status && (at = lineage_next(&below, at)) != NULL;)
+        status = state_walk_problems(c->view, at->serial, name_if_closed, c, err);
+    lineage_deinit(&below);
+    if (c->others > 0)
+        job_warnings_add(c->warnings, "/each", "closes %u %sproblem%s of removed sets", c->others,
+                         c->named > 0 ? "more " : "", c->others == 1 ? "" : "s");
+    return status;
+}
+
+enum status removals_warn_of_problems(const struct state *state, uint64_t serial, const struct scope *scope,
+                                      const struct job_document *after, struct job_warnings *warnings,
+                                      struct error *err)
+{
+    struct state_view view;
+    struct job_spec spec;
+    struct buffer kept;
+    enum status status = state_view_begin(state, &view, err);
+    if (status)
+        return status;
+    struct closing c = {.view = &view, .scope = scope, .after = after->spec.rules.sets, .warnings = warnings};
+    buffer_init(&kept, ENTRY_SIZE_MAX);
+    status = row_load(&view, KEY(&sched_table, serial), &kept, &spec, err);
+    if (!status && !texts_equal(c.before = spec.rules.sets, c.after))
+        status = name_closed(&c, serial, err);
+    buffer_deinit(&kept);
+    state_view_end(&view);
+    return or_absent(status);
 }

@@ -134,6 +134,26 @@ static enum status read_values(struct retry_planner *p, struct round_reader *r, 
     return STATUS_OK;
 }
 
+/* --- work that has the new values already --- */
+
+static enum status check_new_work(struct retry_planner *p, struct round_reader *r, uint64_t serial, struct bytes after)
+{
+    struct step_row step;
+    struct buffer params;
+    struct bytes old;
+    enum status status = state_next_step(r->view, &r->round, serial - 1, &serial, &step, r->err);
+    if (status || (status = state_get_step_params(r->view, &r->round, serial, &old, r->err)))
+        return status;
+    buffer_init(&params, ENTRY_SIZE_MAX);
+    values_merge(after, old, &params);
+    if (params.failed)
+        status = error_no_memory(p->err);
+    else if (!is_same_work(buffer_bytes(&params), old))
+        status = check_corrected_work(p, &r->round, serial, step.scheduled_ms, buffer_bytes(&params));
+    buffer_deinit(&params);
+    return status;
+}
+
 /* --- approval --- */
 
 /* A job above keeps its result, so the repeated steps ask in its place. */
@@ -203,6 +223,9 @@ enum status plan_correction(struct retry_planner *p, struct round_reader *r, con
     buffer_init(&ret->before, RUN_PARAMS_BYTES_MAX);
     buffer_init(&ret->after, RUN_PARAMS_BYTES_MAX);
     enum status status = read_values(p, r, plan, ret);
+    for (const struct resume_step *step = plan->steps; step < plan->steps + plan->count && !status; step++)
+        if (step->action == RESUME_RUN)
+            status = check_new_work(p, r, step->serial, buffer_bytes(&ret->after));
     if (status || (status = find_approval(p, plan, &ret->row)))
         return status;
     ret->row.before = buffer_bytes(&ret->before);

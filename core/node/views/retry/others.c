@@ -159,6 +159,69 @@ enum status find_covering_round(struct retry_planner *p, const struct work_key *
     return or_absent(status);
 }
 
+/* --- the new values of a correction --- */
+
+static bool has_distinct_of(struct bytes params, struct bytes other)
+{
+    struct value own;
+    for (struct value value = {.name = NULL}; values_next(other, &value);)
+        if (value.is_distinct && (!values_find(params, value.name, &own) || strcmp(own.text, value.text) != 0))
+            return false;
+    return true;
+}
+
+/* values_key would differ, because a value that equals its default is distinct only in a set. */
+bool is_same_work(struct bytes params, struct bytes other)
+{
+    return has_distinct_of(params, other) && has_distinct_of(other, params);
+}
+
+static enum status refuse_double(struct retry_planner *p, uint64_t serial, struct bytes params, const char *what)
+{
+    char values[PROBLEM_VALUES_SIZE];
+    struct job_label label;
+    values_describe(params, false, values, sizeof values);
+    state_get_label(p->view, serial, &label);
+    job_label_deinit(&label);
+    if (!p->request->force)
+        return error_set_field(p->err, STATUS_CONFLICT, "/force",
+                               "%s (%s) %s; check the value, or run it again with force (--force)", label.name, values,
+                               what);
+    job_warnings_add(&p->plan->words.warnings, "", "%s (%s) %s, and runs again", label.name, values, what);
+    return STATUS_OK;
+}
+
+enum status check_corrected_work(struct retry_planner *p, const struct round *round, uint64_t serial, int64_t due_ms,
+                                 struct bytes params)
+{
+    static _Thread_local struct open_run open;
+    struct execution_row run;
+    struct job_marks marks;
+    enum status status = state_get_marks(p->view, serial, &marks, p->err);
+    if (status)
+        return or_absent(status);
+    struct id at = marks.newest;
+    for (int i = 0; i < RUNS_READ_MAX && !id_is_zero(&at); i++, at = run.previous) {
+        if ((status = history_read_run(p->view, &at, &run, p->err)) || is_before(&at, &run, due_ms))
+            break;
+        if (run.scheduled_ms < due_ms || run.trigger == TRIGGER_CALL || id_compare(&at, &round->id) == 0)
+            continue;
+        if (run.status == RUN_SUCCESS && id_compare(&run.round, &round->id) != 0 && is_same_work(params, run.params))
+            return refuse_double(p, serial, params,
+                                 run.scheduled_ms == due_ms ? "has already succeeded for this time"
+                                                            : "has already succeeded for a later time");
+        if (run.status != RUN_PENDING || run.scheduled_ms != due_ms)
+            continue;
+        if ((status = state_get_open(p->view, &at, &open, p->err)))
+            break;
+        if (is_same_work(params, open.extras.params))
+            return refuse_double(p, serial, params, "already has an open run for this time");
+    }
+    return or_absent(status);
+}
+
+/* --- nodes --- */
+
 /* Each of the nodes has one of the newest runs for this time that did not succeed. */
 enum status find_lost_node(struct state_view *view, uint64_t serial, const struct id *execution, const char *nodes,
                            bool *ret, struct error *err)

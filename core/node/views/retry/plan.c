@@ -263,15 +263,18 @@ static enum status take_job(struct retry_planner *p, uint64_t serial)
 
 static enum status plan_named_problem(struct retry_planner *p)
 {
+    char id[ID_TEXT_SIZE];
     struct problem_owner owner;
     struct problem problem;
     enum status status = problem_find(p->request->reader, p->view, &p->request->id, &owner, &problem, p->err);
     if (status)
         return status;
+    id_format(PROBLEM_ID_PREFIX, &problem.id, id);
     if (owner.is_notifier || problem.key.kind > PROBLEM_CALLS)
         return error_set(p->err, STATUS_CONFLICT,
-                         "this problem has no work that a retry could repeat; its member \"command\" says what helps "
-                         "(chronosctl problem get)");
+                         "this problem has no work that a retry could repeat; to see what helps: chronosctl problem "
+                         "get %s",
+                         id);
     status = take_job(p, problem.key.serial);
     return status ? status : plan_problem(p, &problem);
 }

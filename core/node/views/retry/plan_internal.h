@@ -70,6 +70,11 @@ must_use enum status check_open_runs(struct retry_planner *p, const struct work_
 must_use enum status check_backfills(struct retry_planner *p, const struct work_key *work, uint64_t of_job);
 /* The round of the newest success that covers the work. *ret zero: none does. */
 must_use enum status find_covering_round(struct retry_planner *p, const struct work_key *work, struct id *ret);
+bool is_same_work(struct bytes params, struct bytes other); /* they agree in each value that is distinct in one */
+/* A correction gives these values to a step of the round. CONFLICT unless force is given: a run of another round has
+ * them for this due time, or has succeeded with them for a later one. */
+must_use enum status check_corrected_work(struct retry_planner *p, const struct round *round, uint64_t serial,
+                                          int64_t due_ms, struct bytes params);
 /* Under `placement: all`, sets *ret if one of the `nodes` that lack the work of this run may have done it. */
 must_use enum status find_lost_node(struct state_view *view, uint64_t serial, const struct id *execution,
                                     const char *nodes, bool *ret, struct error *err);

@@ -280,9 +280,8 @@ static enum status add_run(struct retry_planner *p, const struct job_spec *spec,
 
 static enum status compare_with_present(struct retry_planner *p, uint32_t version, struct repeated_work *work)
 {
-    int64_t later_ms = 0;
-    enum status status = state_find_later_success(p->view, work->serial, work->due_ms, &later_ms, p->err);
-    work->is_overtaken = later_ms != 0;
+    const struct older_work older = {work->serial, values_key(work->params), work->due_ms, work->execution};
+    enum status status = state_find_later_success(p->view, &older, &work->is_overtaken, p->err);
     if (work->is_overtaken)
         p->overtaken = work->serial;
     if (!status && version != 0)

@@ -1,5 +1,6 @@
 /* An edit changes the sets of a job. No later run would cover the work of a set that is gone. */
 #include "state/problems/apply/problems_internal.h"
+#include "state/rounds/apply/pairs.h"
 #include "state/sets/apply/sets_internal.h"
 
 enum { JOBS_BELOW_MAX = 1000 }; /* the problems of further ones stay until somebody dismisses them */
@@ -47,11 +48,13 @@ struct jobs_below {
     uint32_t count;
 };
 
-static enum status add_children(struct apply *a, uint64_t serial, struct jobs_below *jobs)
+static enum status follow_links(struct apply *a, uint64_t serial, struct bytes before, struct bytes after,
+                                struct jobs_below *jobs)
 {
     enum status status = STATUS_OK;
     uint64_t child = 0;
-    while (jobs->count < JOBS_BELOW_MAX && !(status = next_link(a, &children_table, serial, child, &child))) {
+    while (jobs->count < JOBS_BELOW_MAX && !(status = next_link(a, &children_table, serial, child, &child)) &&
+           !(status = ends_follow_sets(a, child, serial, before, after))) {
         uint32_t i = 0;
         while (i < jobs->count && jobs->serials[i] != child)
             i++;
@@ -67,6 +70,6 @@ enum status problems_follow_sets(struct apply *a, const struct job_spec *before,
     enum status status = STATUS_OK;
     for (uint32_t i = 0; i < jobs.count && !status; i++)
         if (!(status = follow_job(a, jobs.serials[i], before->rules.sets, after->rules.sets)))
-            status = add_children(a, jobs.serials[i], &jobs);
+            status = follow_links(a, jobs.serials[i], before->rules.sets, after->rules.sets, &jobs);
     return status;
 }

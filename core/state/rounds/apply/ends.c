@@ -3,6 +3,7 @@
 
 #include "lib/base/array.h"
 #include "state/rounds/apply/collect.h"
+#include "state/sets/sets.h"
 
 enum { ENDS_OF_PARENT_MAX = 2000, ENDS_BYTES_MAX = 8 << 20, END_BYTES = 256 /* without its parameters */ };
 
@@ -112,4 +113,27 @@ enum status ends_take_collection(struct apply *a, uint64_t serial)
         status = take_link(a, serial, parent, &tally);
     tally_empty_collection(&tally);
     return status == STATUS_NOT_FOUND ? save_tally(a, serial, &tally) : status;
+}
+
+static enum status has_running_parent(struct apply *a, uint64_t serial, uint64_t values, bool *ret)
+{
+    enum status status = STATUS_OK;
+    for (uint64_t parent = 0; !status && !*ret && !(status = next_link(a, &parents_table, serial, parent, &parent));)
+        status = rows_exist(&a->view, KEY(&set_runs_table, parent, values), ret, a->err);
+    return or_absent(status);
+}
+
+enum status ends_follow_sets(struct apply *a, uint64_t serial, uint64_t parent, struct bytes before, struct bytes after)
+{
+    struct rows rows = apply_rows(a, KEY(&joined_ends_table, serial, parent));
+    struct joined_end end;
+    enum status status = STATUS_OK;
+    while (!status && rows_next(&rows, &end)) {
+        bool is_awaited = false;
+        if (!joined_end_is_fresh(&end) || !sets_find(before, end.values, NULL) || sets_find(after, end.values, NULL))
+            continue;
+        if (!(status = has_running_parent(a, serial, end.values, &is_awaited)) && !is_awaited)
+            status = apply_delete(a, &rows.key);
+    }
+    return rows_end(&rows, status);
 }

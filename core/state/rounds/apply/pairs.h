@@ -12,6 +12,10 @@ must_use enum status pairs_collect(struct apply *a, const struct arrival *arriva
 must_use enum status pairs_collect_again(struct apply *a, const struct step *arrived, uint64_t serial);
 /* The end of a parent in another round with which this step of the join was decided. NOT_FOUND. */
 must_use enum status pairs_find_used(struct apply *a, const struct step *step, uint64_t parent, struct joined_end *ret);
+/* ends.c: an edit has changed the sets of this parent, or of a job above it. The join forgets the unused ends of the
+ * removed sets, unless one of its parents still runs that set. */
+must_use enum status ends_follow_sets(struct apply *a, uint64_t serial, uint64_t parent, struct bytes before,
+                                      struct bytes after);
 
 /* rounds.c: a round without runs, whose first step the caller saves. Its id is unique once the entry adds an event. */
 must_use enum status round_begin_empty(struct apply *a, uint64_t serial, int64_t scheduled_ms, struct id *ret);
