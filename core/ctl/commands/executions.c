@@ -436,7 +436,7 @@ static void append_attempts(struct invocation *invocation, const cJSON *attempts
         {"STARTED", .member = "started_at"},
         {"COMPLETED", .member = "completed_at"},
         {"OUTCOME", .member = "outcome", .write = cell_status},
-        {"RESULT", .write = cell_result_and_values},
+        {"RESULT", .write = cell_result},
         END_OF_COLUMNS,
     };
     (void)listing_show(invocation, (struct layout){.columns = columns}, attempts); /* a lack of memory shows in `out` */
