@@ -285,7 +285,9 @@ class ByKey(TestCase):
     def test_a_call_for_later_leaves_the_retries(self):
         self.start()
         self.call(code=1)
-        self.assertEqual(self.call(delay="200s")["replaced"], 0)
+        answer = self.call(delay="200s")
+        self.assertEqual(answer["replaced"], 0)
+        self.assertIn("an older call with this key is still being tried", answer["warnings"][-1])
         self.ends_with(1, 1, 1, 0)
 
     def test_a_call_that_waits_for_its_host_is_moved(self):

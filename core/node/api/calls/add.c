@@ -24,6 +24,7 @@ struct adding {
     struct job_warnings warnings;
     uint32_t count, past_count;
     int64_t earliest_ms; /* of the given times; a call without one counts as now */
+    bool has_older;      /* the only call is for later, and a call with its key has a run */
     char first_key[CALL_KEY_MAX + 1];
 };
 
@@ -161,6 +162,22 @@ static enum status warn_of_dependents(struct adding *adding, struct state_view *
     return status;
 }
 
+static bool note_older(void *arg, const struct call *call)
+{
+    (void)call;
+    ((struct adding *)arg)->has_older = true;
+    return false;
+}
+
+/* Only the start of a call ends the retries of an older one. */
+static enum status find_older(struct adding *adding, struct state_view *view, uint64_t serial, struct error *err)
+{
+    struct call_query query = {.serial = serial, .status = CALL_RUNNING, .key = adding->first_key};
+    if (adding->count != 1 || adding->earliest_ms <= adding->change.now_ms)
+        return STATUS_OK;
+    return state_list_calls(view, &query, note_older, adding, err);
+}
+
 static enum status read_job(struct adding *adding, struct state_view *view, struct called *ret, struct error *err)
 {
     struct job_spec spec;
@@ -210,7 +227,7 @@ static enum status build_calls(struct change *change, struct state_view *view, s
         return status;
     calls_begin(change->command, CALLS_PUT, job.serial);
     status = add_calls(adding, err);
-    if (status)
+    if (status || (status = find_older(adding, view, job.serial, err)))
         return status;
     calls_end(change->command);
     warn_of_past(adding);
@@ -234,7 +251,7 @@ static enum status judge_calls(struct change *change, struct state_view *view, s
 
 static enum status answer_keys(struct change *change, struct state_view *view, struct error *err)
 {
-    const struct adding *adding = (struct adding *)change;
+    struct adding *adding = (struct adding *)change;
     const cJSON *list = json_get_given(adding->body, "calls");
     const cJSON *item = list != NULL ? list->child : adding->body; /* NULL: one call, without a body */
     struct json_writer w = json_writer_on(change->out);
@@ -256,6 +273,10 @@ static enum status answer_keys(struct change *change, struct state_view *view, s
         json_member_time(&w, "due_at", adding->earliest_ms > change->now_ms ? adding->earliest_ms : change->now_ms);
     }
     json_object_end(&w);
+    if (adding->has_older && !change->is_replay && change->result.sweep_deleted == 0)
+        job_warnings_add(&adding->warnings, "/key",
+                         "an older call with this key is still being tried, with its own values; to end its retries, "
+                         "delete the key (chronosctl call delete), and add this call again");
     if (!job_warnings_empty(&adding->warnings))
         job_warnings_append(&adding->warnings, change->out);
     return STATUS_OK;
