@@ -171,6 +171,17 @@ static bool is_quoted(struct span span)
     return span.size >= 2 && (span.text[0] == '"' || span.text[0] == '\'') && span.text[span.size - 1] == span.text[0];
 }
 
+/* Removes one pair of quotes. Several pairs, as in "a" "b", stay. */
+static struct span unquoted(struct span value)
+{
+    const struct span inner = trim(value);
+
+    if (!is_quoted(inner) || memchr(inner.text + 1, inner.text[0], inner.size - 2) != NULL) {
+        return value;
+    }
+    return (struct span){inner.text + 1, inner.size - 2};
+}
+
 /* The host masks a secret that is cut before "...", but not one with changed bytes. So this only cuts. */
 static const char *quote(struct span span, char out[QUOTED_MAX + 8])
 {
@@ -296,6 +307,9 @@ static const char *read_entry(struct reading *r, struct entry *ret)
         return "sets no output of the job, and looks like the rest of a value; write name=value, or " SEVERAL_LINES;
     }
     ret->value = is_spaced ? trim_front(behind(rest, 1)) : behind(rest, 1);
+    if (ret->is_loose) { /* version 0.3.0 ignores such a line, so no job relies on its quotes */
+        ret->value = unquoted(ret->value);
+    }
     return NULL;
 }
 

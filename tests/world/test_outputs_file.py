@@ -19,7 +19,7 @@ class File(CtlCase):
     def test_forms_that_are_read_as_meant(self):
         write = writer(self.node)
         for text in ("# note\nfile=/a", "export file=/a", "\t file=/a", "file = /a", "  \nfile=/a\n \n", "file<<'END'\n/a\nEND", "file << END\n/a\n  END ",
-                     "file<<'END'\n/a\n'END'", "  export  FILE=/a\r\nfile=/a"):
+                     "file<<'END'\n/a\n'END'", "  export  FILE=/a\r\nfile=/a", 'export file="/a"', "  file='/a' ", 'file = "/a"'):
             run = write(text)
             self.assertEqual((run.get("outputs"), run["error"], run.get("warning"), run.get("cause")), ({"file": "/a"}, None, None, None), text)
 
@@ -32,6 +32,8 @@ class File(CtlCase):
             self.assertEqual((run["status"], run["outputs"], run["error"], run["attempts"][0]["error"]), ("success", {"file": value}, None, None), text)
             self.assertRegex(run["warning"], words)
         self.assertRegex(self.out("run", "get", run["id"]), "warning: +line 2 of")
+        self.node.create(name="next", depends_on=["step"], command="true")
+        self.assertIn("warning: line 2 of", self.out("round", "get", write("file=/a\nnotes=x")["id"]))
 
     def test_the_rest_of_a_value_fails_and_is_quoted(self):
         write = writer(self.node)

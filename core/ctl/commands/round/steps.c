@@ -129,6 +129,8 @@ void step_details_append(const cJSON *step, struct buffer *out)
     if (cJSON_HasObjectItem(step, "superseded_by"))
         buffer_appendf(out, "%ssuperseded by round %s", out->size > begin ? "; " : "",
                        json_get_text(step, "superseded_by"));
+    if (cJSON_HasObjectItem(step, "warning"))
+        buffer_appendf(out, "%swarning: %s", out->size > begin ? "; " : "", json_get_text(step, "warning"));
     if (attempts > 1)
         buffer_appendf(out, "%s%" PRId64 " attempts", out->size > begin ? "; " : "", attempts);
     if (on != NULL)

@@ -1670,6 +1670,7 @@ types:
     attempts?: integer
     outputs?: map of any
     error?: text
+    warning?: text - of its successful run
     earlier_execution_id?: ExecutionId - its run before a resume that has left it out
     superseded_by?: ExecutionId - the newer round whose result the step waits for, or has taken
     marked_done?: boolean

@@ -137,6 +137,19 @@ static enum status write_outputs_of_run(struct round_reader *r, struct json_writ
     return status;
 }
 
+static void write_warning(struct round_reader *r, const struct step_row *row, struct json_writer *w)
+{
+    struct execution_row run;
+    struct error ignored; /* retention may have deleted the run, and reads of it report damage */
+    if (row->end.status != RUN_SUCCESS || id_is_zero(&row->execution) || w->out->size >= ROUND_OUTPUTS_SHOWN ||
+        state_get_execution(r->view, &row->execution, &run, &ignored) != STATUS_OK)
+        return;
+    cJSON *warning = document_member_parse(run.json, "warning");
+    if (cJSON_IsString(warning))
+        json_member_string(w, "warning", warning->valuestring);
+    cJSON_Delete(warning);
+}
+
 static enum status write_result(struct round_reader *r, struct graph *graph, uint64_t serial,
                                 const struct step_row *row, struct json_writer *w)
 {
@@ -151,6 +164,7 @@ static enum status write_result(struct round_reader *r, struct graph *graph, uin
         round_write_id(w, "earlier_execution_id", EXECUTION_ID_PREFIX, &row->newest_run);
     if (row->end.status == RUN_PENDING || row->end.status == RUN_SKIPPED)
         return STATUS_OK;
+    write_warning(r, row, w);
     if (r->round.is_single)
         return write_outputs_of_run(r, w);
     const enum status status = state_get_outputs(r->view, &r->round.id, serial, &outputs, r->err);
