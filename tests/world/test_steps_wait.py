@@ -126,6 +126,16 @@ class EarlierRun(Steps):
         self.wait(15)
         self.assertEqual((self.problems(), self.inbox.events("chat")), ([], [("load", "failed"), ("load", "recovered")]))
 
+    def test_a_cancel_names_the_rounds_that_wait_for_its_step(self):
+        self.create("tick")
+        self.create("load", "tick", command="sleep 10")
+        _, older, newest = self.trigger("tick", 3)
+        [warning] = self.node.post(f"/api/v1/rounds/{newest}/cancel").json["warnings"]
+        self.assertIn(f"chronosctl round resume {older}", warning)
+        self.node.post(f"/api/v1/rounds/{older}/resume", {})
+        self.wait(25)
+        self.assertEqual(self.statuses([older, newest]), ["success", "cancelled"])
+
     def test_a_step_that_only_a_slow_host_left_out_takes_the_newer_result(self):
         self.hosts()
         fault = self.node.work / "fault"
@@ -207,6 +217,23 @@ class Pauses(Steps):
         self.node.delete(extension)
         self.wait(1)
         self.assertEqual((self.statuses([before, during]), self.problems()), (["success", "skipped"], []))
+
+    def test_a_step_that_no_later_run_covers_waits_for_an_earlier_pause(self):
+        self.create("remind", calls={"dependents": True})
+        self.create("send", "remind")
+        self.create("extract", schedule="0 5 * * *")
+        self.create("load", "extract")
+        self.create("archive", "extract", every_run_counts=True)
+        pauses = [self.pause(job) for job in ("send", "load", "archive")]
+        self.node.post("/api/v1/jobs/remind/calls", {})
+        self.trigger("extract")
+        self.node.post("/api/v1/jobs/extract/backfill", {"from": rfc3339(START - 86400), "to": rfc3339(START)})
+        self.wait(5)
+        self.assertEqual(self.ends("send"), ["paused"])
+        for pause in pauses:
+            self.node.delete(pause)
+        self.wait(5)
+        self.assertEqual([self.ends(job) for job in ("send", "load", "archive")], [["success"], ["paused", "success"], ["success"] * 2])
 
     def test_a_trigger_starts_in_the_pause_and_the_steps_follow_under_each_policy(self):
         policies = ("forbid", "queue", "queue_all", "allow")

@@ -129,7 +129,9 @@ class Ledger:
         if work.origin == "schedule" and not job.parent and is_off:
             return YES
         if job.parent:
-            return MAYBE if any(self.met(what, job.key, span) for what in ("paused", "disabled") for span in self.beginnings(work)) else NO
+            waits_in_pause = work.origin in ("backfill", "call") or job.fields.get("every_run_counts")
+            switches = ("disabled",) if waits_in_pause else ("paused", "disabled")
+            return MAYBE if any(self.met(what, job.key, span) for what in switches for span in self.beginnings(work)) else NO
         return MAYBE if self.met("disabled", job.key, work.open) and work.origin != "call" else NO
 
     def beginnings(self, step):

@@ -47,6 +47,8 @@ static void deinit(struct change *base)
 
 /* --- on the pool --- */
 
+enum { ROUNDS_NAMED_MAX = 5 }; /* in the warnings about one step */
+
 /* A mark lets the steps below run, as an approval does. A later resume or repair makes the command stale, so the people
  * of the round cannot change after this check. */
 static enum status check_marks(const struct round_change *change, struct round_reader *r)
@@ -103,6 +105,31 @@ static enum status prepare_resume(struct round_change *change, struct round_read
     return status;
 }
 
+/* The rounds whose step this one has superseded take its result, also a cancel. */
+static enum status warn_of_superseded(struct round_change *change, struct round_reader *r, uint64_t serial)
+{
+    char id[ID_TEXT_SIZE];
+    struct step_row step;
+    struct job_spec spec;
+    enum status status = state_get_step(r->view, &r->round.id, serial, &step, r->err);
+    if (status || id_is_zero(&step.group) || !id_is_zero(&step.superseded_by) ||
+        (status = state_get_spec(r->view, serial, &spec, r->err)) || spec.rules.is_cleanup)
+        return or_absent(status);
+    struct rows rows = rows_of(r->view, KEY(&superseded_steps_table, serial, &step.group), r->err);
+    for (int i = 0; i <= ROUNDS_NAMED_MAX && rows_next_key(&rows); i++) {
+        const struct id older = key_id(&rows.key, 2);
+        id_format(EXECUTION_ID_PREFIX, &older, id);
+        if (i == ROUNDS_NAMED_MAX)
+            job_warnings_add(&change->words.warnings, "", "further rounds wait for this run of %s", spec.name);
+        else
+            job_warnings_add(&change->words.warnings, "",
+                             "round %s waits for this run of %s, so that step is cancelled too; to run it: chronosctl "
+                             "round resume %s",
+                             id, spec.name, id);
+    }
+    return rows_end(&rows, STATUS_OK);
+}
+
 static enum status prepare_cancel(struct round_change *change, struct round_reader *r, const struct graph *graph)
 {
     enum status status = STATUS_OK;
@@ -116,7 +143,7 @@ static enum status prepare_cancel(struct round_change *change, struct round_read
         if (!status && spec.rules.is_cleanup)
             job_warnings_add(&change->words.warnings, "",
                              "%s has on: always, so this cancel spares it; a second cancel stops it", spec.name);
-        status = or_absent(status);
+        status = status ? or_absent(status) : warn_of_superseded(change, r, node->serial);
     }
     return status;
 }

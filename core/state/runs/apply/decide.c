@@ -324,7 +324,7 @@ struct triggering {
     struct event_row start; /* without its texts */
     enum reason skipped_as; /* NONE: it runs */
     int64_t asked_ms;       /* round_asked_ms */
-    bool waits_for_pause;   /* that has begun since */
+    bool waits_for_pause;   /* that has begun since; any pause, if no later run covers the step */
     bool is_corrected;      /* its round */
     char error[ERROR_TEXT_SIZE];
 };
@@ -413,7 +413,9 @@ static enum status take_step(struct apply *a, struct triggering *t, const struct
     (void)snprintf(t->error, sizeof t->error, "%s", start->error.size > 0 ? (const char *)start->error.data : "");
     enum status status = load_round(a, &start->round, &round);
     t->asked_ms = round_asked_ms(&start->round, &round);
-    t->waits_for_pause = has_rule(a, RULE_STEPS_WAIT) && t->cause.paused_ms > t->asked_ms;
+    const bool needs_own_run =
+        round.trigger == TRIGGER_CALL || round.trigger == TRIGGER_BACKFILL || t->spec->rules.every_run_counts;
+    t->waits_for_pause = has_rule(a, RULE_STEPS_WAIT) && t->cause.paused_ms > (needs_own_run ? 0 : t->asked_ms);
     t->is_corrected = round.is_corrected != 0;
     if (round.is_restored && t->skipped_as == REASON_NONE)
         t->skipped_as = REASON_RESTORED;

@@ -13,7 +13,7 @@ import {Paused} from "../parts/decide.js";
 import {Choice} from "../parts/form.js";
 import {DeadlineNotice, deadlineFacts, deadlineWords} from "../parts/notes.js";
 import {useTitle} from "../parts/tab.js";
-import {act, Action, Confirm, Facts, JobLink, joined, Mark, say, Title, Waiting} from "../parts/parts.js";
+import {act, Action, Confirm, Facts, JobLink, joined, Mark, noted, say, Title, Waiting} from "../parts/parts.js";
 import {Values} from "../parts/values.js";
 
 const NOTICES = 3; // steps that wait for approval
@@ -101,7 +101,7 @@ function useSpan(steps, now) {
 }
 
 function Cancel({round, onClose}) {
-  const cancel = () => act("POST", `rounds/${round.id}/cancel`, undefined, () => say("The round is cancelled. Steps that run were asked to end."));
+  const cancel = () => act("POST", `rounds/${round.id}/cancel`, undefined, (answer) => say(`The round is cancelled. Steps that run were asked to end.${noted(answer)}`));
   return h(Confirm, {title: "Cancel this round?", action: "Cancel it", otherwise: "Let it run", onConfirm: cancel, onClose},
     h("p", null, "Steps that run or wait are cancelled, and no further step starts. Steps with \"always\" still run, until you cancel a second time. You can resume the round later."),
   );
