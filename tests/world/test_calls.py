@@ -290,6 +290,12 @@ class ByKey(TestCase):
         self.assertIn("an older call with this key is still being tried", answer["warnings"][-1])
         self.ends_with(1, 1, 1, 0)
 
+    def test_a_retry_warns_of_a_newer_call(self):
+        self.start(retry_policy={"max_attempts": 1})
+        self.call(code=1)
+        self.call(delay="200s")
+        self.assertRegex(self.node.post("/api/v1/jobs/remind/retry").json["warnings"][0], "a newer call with the key .* waits")
+
     def test_a_call_that_waits_for_its_host_is_moved(self):
         for seconds in 1, 25:  # its run waits; its run was skipped
             with self.subTest(seconds):
