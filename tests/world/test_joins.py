@@ -139,6 +139,44 @@ class Values(JoinCase):
         self.assertEqual((len(self.problems()), len(self.node.get("/api/v1/jobs/report").json["join"])), (1, 1))
 
 
+class Batches(JoinCase):
+    """A person triggers the parents one by one."""
+
+    def play(self, words, **fields):
+        """`a1` triggers a for batch 1, and `a1!` fails; `a` retries it. Returns the batches of each run of the join."""
+        names = sorted({word[0] for word in words.split()})
+        for name in names:
+            self.node.create(name=name, schedule="@manually", outputs=["n"], **fields, command=f'echo "n=$(cat {self.folder}/n)" >>$CHRONOS_OUTPUTS; '
+                             f'test "$CHRONOS_PARAM_REGION" = eu -o ! -e {self.folder}/bad-now')
+        self.node.create(name="report", depends_on=names, env={"N": "".join(f"${{output:{name}.n}}" for name in names)},
+                         command=self.command("$CHRONOS_PARAM_REGION$N"))
+        for word in words.split():
+            self.fail_for(*["now"] * word.endswith("!"))
+            if word in names:
+                self.retry(word)
+                continue
+            (self.folder / "n").write_text(word[1])
+            self.trigger(word[0])
+        self.assertEqual(self.problems(), [])
+        self.node.delete("/api/v1/jobs/report")
+        for name in names:
+            self.node.delete(f"/api/v1/jobs/{name}")
+        return " ".join(self.did())
+
+    def test_a_failure_leaves_no_parent_one_batch_behind(self):
+        for words, joined in (("a0! b0 a1 b1 a2 b2", "10 11 22"), ("a0! b0 a1 a2 b2", "10 22"), ("b0 a0! a1 b2 a2", "10 22"),
+                              ("a0! b0 a b1 a1", "00 11"), ("a0! b0 a1! b1 a2 b2 a3 b3", "21 22 33"), ("a0! b0 a1! a2 b2 a3 b3", "20 22 33"),
+                              ("a0! b0 a1! a a2 b2", "10 22"), ("a0 b0! c0 a1 b1 c1 a2 b2 c2", "111 222"),
+                              ("a0! b0! c0 a1 b1 c1 a2 b2 c2", "110 111 222")):
+            with self.subTest(words):
+                self.assertEqual(self.play(words), joined)
+            with self.subTest(words, region="us"):
+                self.assertEqual(self.play(words, params={"region": {"default": "us"}}).replace("us", ""), joined)
+
+    def test_nor_one_set(self):
+        self.assertEqual(self.play("a0! b0 a1 b1 a2 b2", each=[{"region": "eu"}, {"region": "us"}]), "eu00 eu11 eu22 us10 us11 us22")
+
+
 class Backfills(JoinCase):
     def backfill(self, job, first, last, *flags):
         """Of days in December, the month before the start."""
@@ -165,6 +203,21 @@ class Backfills(JoinCase):
         self.assertIn("0 runs", self.backfill("report", 21, 23))
         self.backfill("report", 23, 23, "--include-done")
         self.assertEqual((self.did(), self.problems()), (["eu:a23eu+b23eu"], []))
+
+    def test_it_names_a_source_that_has_failed_and_the_retry_of_that_names_the_join(self):
+        for name, schedule in ("a", "0 2 * * *"), ("b", "30 2 * * *"):
+            self.source(name, schedule, each=[{"region": "eu"}, {"region": "us"}])
+        self.join()
+        self.fail_for("a-us")
+        self.backfill("a", 21, 22)
+        self.backfill("b", 21, 22)
+        self.assertRegex(self.backfill("report", 21, 22), r"left out for region=us, because a failed for 2034-12-21T02:00\S*; retry that")
+        self.assertIn("left out for region=us, because a failed", self.backfill("report", 21, 22, "-p", "region=us"))
+        self.assertEqual(self.did(), ["eu:a21eu+b21eu", "eu:a22eu+b22eu"])
+        self.fail_for()
+        self.assertEqual(self.retry("a", "--force").count("backfill report"), 1)
+        self.backfill("report", 21, 22)
+        self.assertEqual((self.did(), self.problems()), (["us:a21us+b21us", "us:a22us+b22us"], []))
 
     def test_a_range_with_too_many_values_is_refused(self):
         self.source("a", "0 2 * * *", params={"text": {"default": ""}})

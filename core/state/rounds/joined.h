@@ -9,6 +9,7 @@ enum {
     END_HAS_WAITED = 2,  /* for a nearer run of another parent */
     END_IS_PASSED = 4,   /* no run of the join takes it any more */
     END_IS_REPORTED = 8, /* the join was skipped, because another parent lacks its values */
+    END_IS_KEPT = 16,    /* it is used, but may begin the next batch: see collect_may_follow */
 };
 /* The row of joined_ends_table: the newest end of a parent with some values. */
 struct joined_end {

@@ -203,8 +203,42 @@ static enum status plan_pair(struct planning *p, const struct pair *pair, int64_
 
 /* --- a time --- */
 
+static int64_t slot_of(const struct planning *p, const struct past_parent *parent, int64_t at_ms)
+{
+    return parent == p->slowest ? at_ms : past_parent_slot(parent, at_ms);
+}
+
+static uint32_t first_of_slot(const struct past_parent *parent, int64_t slot_ms)
+{
+    uint32_t at;
+    BINARY_SEARCH(at, 0, parent->count, parent->results[at].slot_ms >= slot_ms);
+    return at;
+}
+
+/* Says so if a parent has run for this time with these values, and has not succeeded. */
+static bool name_failure(struct planning *p, int64_t at_ms, const char *time, struct bytes params)
+{
+    char slot[TIME_TEXT_SIZE], values[ERROR_TEXT_SIZE / 2];
+    for (const struct past_parent *parent = p->parents; parent < p->parents + p->parent_count; parent++) {
+        const int64_t slot_ms = slot_of(p, parent, at_ms);
+        for (uint32_t i = first_of_slot(parent, slot_ms); i < parent->count && parent->results[i].slot_ms == slot_ms;
+             i++) {
+            const struct past_result *result = &parent->results[i];
+            if (result->failure == NULL || !values_agree(buffer_bytes(&result->params), params))
+                continue;
+            time_format(slot_ms, slot);
+            values_describe(params, false, values, sizeof values);
+            job_warnings_add(p->plan->warnings, "",
+                             "%s is left out%s%s, because %s %s for %s; retry that, and then backfill this join again",
+                             time, values[0] != '\0' ? " for " : "", values, parent->name, result->failure, slot);
+            return true;
+        }
+    }
+    return false;
+}
+
 /* `params` empty: the parent has no result. */
-static void leave_out(struct planning *p, int64_t due_ms, const struct past_parent *parent, int64_t slot_ms,
+static void leave_out(struct planning *p, int64_t due_ms, const struct past_parent *parent, int64_t at_ms,
                       struct bytes params)
 {
     char time[TIME_TEXT_SIZE], slot[TIME_TEXT_SIZE], values[ERROR_TEXT_SIZE / 2];
@@ -212,7 +246,9 @@ static void leave_out(struct planning *p, int64_t due_ms, const struct past_pare
     if (p->lacking++ >= LEFT_OUT_NAMED_MAX)
         return;
     time_format(due_ms, time);
-    time_format(slot_ms, slot);
+    if (name_failure(p, at_ms, time, params.size > 0 ? params : p->plan->params))
+        return;
+    time_format(slot_of(p, parent, at_ms), slot);
     values_describe(params.size > 0 ? params : p->plan->params, false, values, sizeof values);
     if (params.size > 0)
         job_warnings_add(p->plan->warnings, "", "%s is left out for %s, because only %s has run with these values",
@@ -224,28 +260,26 @@ static void leave_out(struct planning *p, int64_t due_ms, const struct past_pare
                          parent->on == LINK_ON_SUCCESS ? "has succeeded" : "has ended as the join asks");
 }
 
-static int64_t slot_of(const struct planning *p, const struct past_parent *parent, int64_t at_ms)
-{
-    return parent == p->slowest ? at_ms : past_parent_slot(parent, at_ms);
-}
-
 /* *ret_lacking: the first parent without a result; NULL: none. */
 static enum status find_items(struct planning *p, int64_t at_ms, const struct past_parent **ret_lacking)
 {
     p->item_count = 0;
     for (const struct past_parent *parent = p->parents; parent < p->parents + p->parent_count; parent++) {
         const int64_t slot_ms = slot_of(p, parent, at_ms);
-        uint32_t at;
-        BINARY_SEARCH(at, 0, parent->count, parent->results[at].slot_ms >= slot_ms);
-        *ret_lacking = at == parent->count || parent->results[at].slot_ms != slot_ms ? parent : NULL;
-        if (*ret_lacking != NULL)
-            return STATUS_OK;
-        for (; at < parent->count && parent->results[at].slot_ms == slot_ms; at++) {
+        const uint32_t before = p->item_count;
+        for (uint32_t at = first_of_slot(parent, slot_ms); at < parent->count && parent->results[at].slot_ms == slot_ms;
+             at++) {
             struct past_result *result = &parent->results[at];
+            if (result->failure != NULL)
+                continue;
             if (!ARRAY_RESERVE(&p->items, &p->item_capacity, p->item_count + 1))
                 return error_no_memory(p->err);
             result->is_paired = false;
             p->items[p->item_count++] = (struct pair_item){parent->serial, buffer_bytes(&result->params), result};
+        }
+        if (p->item_count == before) {
+            *ret_lacking = parent;
+            break;
         }
     }
     return STATUS_OK;
@@ -259,7 +293,7 @@ static bool has_twin_before(const struct pair_list *list, uint32_t index)
     return false;
 }
 
-static void leave_out_unpaired(struct planning *p, int64_t due_ms)
+static void leave_out_unpaired(struct planning *p, int64_t due_ms, int64_t at_ms)
 {
     const struct past_parent *parent = p->parents;
     for (const struct pair_item *item = p->items; item < p->items + p->item_count; item++) {
@@ -267,7 +301,7 @@ static void leave_out_unpaired(struct planning *p, int64_t due_ms)
         while (parent->serial != item->parent)
             parent++;
         if (!result->is_paired && item->params.size > 0)
-            leave_out(p, due_ms, parent, result->slot_ms, item->params);
+            leave_out(p, due_ms, parent, at_ms, item->params);
     }
 }
 
@@ -284,7 +318,7 @@ static enum status plan_time(struct planning *p, int64_t at_ms)
         return STATUS_OK;
     enum status status = find_items(p, at_ms, &lacking);
     if (!status && lacking != NULL)
-        leave_out(p, due_ms, lacking, slot_of(p, lacking, at_ms), (struct bytes){NULL, 0});
+        leave_out(p, due_ms, lacking, at_ms, (struct bytes){NULL, 0});
     if (status || lacking != NULL)
         return status;
     status = pair_list_init(&list, p->items, p->item_count, p->parent_count, p->err);
@@ -292,7 +326,7 @@ static enum status plan_time(struct planning *p, int64_t at_ms)
         if (!has_twin_before(&list, i))
             status = plan_pair(p, &list.pairs[i], due_ms);
     if (!status)
-        leave_out_unpaired(p, due_ms);
+        leave_out_unpaired(p, due_ms, at_ms);
     pair_list_deinit(&list);
     return status;
 }

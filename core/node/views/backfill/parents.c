@@ -88,7 +88,7 @@ int64_t past_parent_slot(const struct past_parent *parent, int64_t at_ms)
 
 /* --- its results --- */
 
-/* *ret_counts false: the run is not for a due time, or its step has not ended as asked. */
+/* *ret_counts false: the run is not for a due time, or its step has neither ended as asked nor blocks the join. */
 static enum status read_result(const struct past_parent *parent, struct state_view *view, struct past_result *result,
                                bool *ret_counts, struct error *err)
 {
@@ -99,9 +99,10 @@ static enum status read_result(const struct past_parent *parent, struct state_vi
     if (status || (status = state_next_step(view, &round, parent->serial - 1, &serial, &step, err)))
         return or_absent(status);
     const bool is_of_person = round.row.trigger == TRIGGER_MANUAL && (step.flags & STEP_IS_COLLECTED) == 0;
-    *ret_counts = serial == parent->serial && step_has_result(&step) &&
-                  step_verdict(parent->on, &step.end) == VERDICT_RUNS && round.row.trigger != TRIGGER_CALL &&
-                  !(is_of_person && parent->era != NULL);
+    const enum step_verdict verdict = step_verdict(parent->on, &step.end);
+    result->failure = verdict == VERDICT_BLOCKED ? step_end_words(&step.end) : NULL;
+    *ret_counts = serial == parent->serial && step_has_result(&step) && verdict != VERDICT_NOT_PLANNED &&
+                  round.row.trigger != TRIGGER_CALL && !(is_of_person && parent->era != NULL);
     if ((step.flags & STEP_IS_TRIGGERED) != 0 ||
         round.row.restarts > 0) /* a trigger that repairs it gives a new time */
         result->due_ms = (step.flags & STEP_IS_COLLECTED) == 0 ? round.row.scheduled_ms : result->due_ms;
@@ -118,6 +119,8 @@ static int compare_results(const void *a, const void *b)
         return x->slot_ms < y->slot_ms ? -1 : 1;
     if (x_values != y_values)
         return x_values < y_values ? -1 : 1;
+    if ((x->failure == NULL) != (y->failure == NULL))
+        return x->failure == NULL ? -1 : 1;
     return id_compare(&y->execution, &x->execution);
 }
 

@@ -10,6 +10,7 @@ struct past_result {
     struct id execution;
     struct id round;      /* zero: it has no rows, so only the run has its outputs */
     struct buffer params; /* state_get_paired_params */
+    const char *failure;  /* not NULL: the join cannot take it; step_end_words */
     bool is_paired;
 };
 
@@ -21,7 +22,7 @@ struct past_parent {
     struct timetable timetable;
     const struct era *era; /* NULL: it has none */
     int64_t period_ms;
-    struct past_result *results; /* by `slot_ms`; for each time and values, the newest one that is as the join asks */
+    struct past_result *results; /* by `slot_ms`; for each time and values, the newest one; failures come last */
     uint32_t count, capacity;
 };
 

@@ -1,5 +1,6 @@
 #include "node/views/retry/words.h"
 
+#include "node/views/backfill/joins.h"
 #include "state/problems/problems.h"
 #include "state/restore/rows.h"
 #include "state/rounds/conditions.h"
@@ -12,6 +13,7 @@ void plan_words_init(struct plan_words *words)
     job_warnings_init(&words->warnings);
     words->line_count = 0;
     words->reader = NULL;
+    words->backfilled = 0;
 }
 
 void plan_words_deinit(struct plan_words *words)
@@ -78,6 +80,15 @@ static enum status warn_of_own_disabling(struct job_warnings *warnings, struct s
         job_warnings_add(warnings, "", "%s has disabled itself, and stays disabled; job enable changes that",
                          spec->name);
     return status;
+}
+
+enum status plan_words_add_joins(struct plan_words *words, struct round_reader *r)
+{
+    const uint64_t first = (uint64_t)r->round.row.first;
+    if (r->round.row.trigger != TRIGGER_BACKFILL || words->backfilled == first)
+        return STATUS_OK;
+    words->backfilled = first;
+    return warn_of_left_out_joins(&words->warnings, r->view, first, r->scope, r->err);
 }
 
 void warn_of_later_success(struct job_warnings *warnings, const char *job)
@@ -288,5 +299,5 @@ enum status plan_words_add_resume(struct plan_words *words, struct round_reader 
         if (step->action == RESUME_FOLLOW)
             status = warn_of_cleanup(words, r, plan, step->serial);
     buffer_deinit(&kept);
-    return status;
+    return status ? status : plan_words_add_joins(words, r);
 }

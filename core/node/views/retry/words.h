@@ -11,6 +11,7 @@ enum { PLAN_LINES_MAX = 100 }; /* further ones are counted */
 
 struct plan_words {
     struct job_warnings lines, warnings;
+    uint64_t backfilled; /* serial of the job whose joins the warnings name; 0: none */
     uint32_t line_count;
     const struct health_reader *reader; /* knows the pauses; NULL: they are not named */
 };
@@ -49,5 +50,7 @@ void warn_of_later_success(struct job_warnings *warnings, const char *job);
 /* Warns if the job has changed since this version, which runs. `advice` says how to get the present one. */
 must_use enum status warn_of_old_version(struct job_warnings *warnings, struct state_view *view, uint64_t serial,
                                          uint32_t version, const char *advice, struct error *err);
+/* Work of a backfill reaches no join across rounds, so this warns of those. plan_words_add_resume includes it. */
+must_use enum status plan_words_add_joins(struct plan_words *words, struct round_reader *r);
 
 #endif

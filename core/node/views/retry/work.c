@@ -368,7 +368,8 @@ static enum status choose(struct retry_planner *p, const struct missing_work *wo
                          "a retry cannot correct this work, because %s; trigger or backfill the job with the right "
                          "values, and dismiss the problem",
                          e->overrides.size > 0 ? "its trigger had a config of its own" : "it has no run to resume");
-    return plan_run(p, work, e);
+    status = plan_run(p, work, e);
+    return status || !e->has_step ? status : plan_words_add_joins(&p->plan->words, &e->reader);
 }
 
 enum status plan_work(struct retry_planner *p, const struct missing_work *work)

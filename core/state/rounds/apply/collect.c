@@ -156,6 +156,18 @@ enum status collect_find_pair(struct collection *c, uint64_t parent, struct link
     return status == STATUS_NOT_FOUND ? STATUS_OK : status;
 }
 
+void collect_report_limit(const struct collection *c, struct survey *survey)
+{
+    if (survey->is_complete || c->reads <= PAIRING_READS_MAX || !has_rule(c->a, RULE_JOIN_PAIRS_VALUES))
+        return;
+    *survey =
+        (struct survey){.is_complete = true,
+                        .is_obstructed = true,
+                        .verdict = VERDICT_BLOCKED,
+                        .end.reason = REASON_QUEUE_FULL,
+                        .why = "a parent is too many runs ahead to find its run for this time; backfill the join"};
+}
+
 /* Carries the ends that are ahead from the collection of this number into the new one. */
 static enum status keep_ahead(struct collection *c, int64_t number)
 {
@@ -212,8 +224,9 @@ static enum status survey_links(struct collection *c, int64_t number, struct sur
         if (ret->is_complete && collect_is_ahead(c, &link)) {
             status = collect_find_pair(c, parent, &link, &paired);
             ret->is_complete = !status && !id_is_zero(&paired);
+            collect_report_limit(c, ret);
         }
-        if (ret->is_complete)
+        if (ret->is_complete && ret->why == NULL)
             collect_take_link(c, ret, parent, &link);
     }
     return status == STATUS_NOT_FOUND ? STATUS_OK : status;
@@ -269,15 +282,82 @@ static enum status complete(struct collection *c)
     return status ? status : collect_decide(c, &survey, scheduled_ms);
 }
 
-/* The end replaces one with which the join was skipped. *ret false: another parent has ended again since. */
-static enum status repair(struct collection *c, int64_t on, bool *ret)
+/* --- a repair --- */
+
+enum status collect_may_follow(struct collection *c, uint64_t parent, const struct link_row *link, int64_t failed_ms,
+                               bool *ret)
 {
-    const int64_t own_ms = c->arrival->step.row.scheduled_ms, blocked_ms = c->tally.blocked_ms;
+    *ret |= link->scheduled_ms > failed_ms;
+    return *ret ? STATUS_OK : has_open_run(c, parent, link, ret);
+}
+
+/* *ret: when a person began the round; 0: nobody did. */
+static enum status find_trigger_time(struct collection *c, const struct id *round, int64_t *ret)
+{
+    struct round_row row;
+    const enum status status = state_get_round(&c->a->view, round, &row, c->a->err);
+    *ret = !status && row.trigger == TRIGGER_MANUAL ? row.scheduled_ms : 0;
+    return or_absent(status);
+}
+
+static enum status may_begin_batch(struct collection *c, int64_t failed_ms, bool *ret)
+{
+    uint64_t parent = 0;
+    enum status status = STATUS_OK;
+    while (!status && !(status = next_link(c->a, &parents_table, c->serial, parent, &parent))) {
+        struct link_row link;
+        int64_t triggered_ms = 0;
+        if ((status = need_parent_link(c->a, c->serial, parent, &link)) ||
+            (status = find_trigger_time(c, &link.of_round, &triggered_ms)) || triggered_ms == 0) {
+            *ret = false;
+            return status;
+        }
+        if (link.scheduled_ms <= c->tally.blocked_ms && parent != c->arrival->step.serial)
+            status = collect_may_follow(c, parent, &link, failed_ms, ret);
+    }
+    return or_absent(status);
+}
+
+/* Carries the ends of the triggers since the skip into the new collection. */
+static enum status keep_triggered(struct collection *c, int64_t failed_ms)
+{
+    uint64_t parent = 0;
+    bool keeps = false;
+    enum status status = may_begin_batch(c, failed_ms, &keeps);
+    while (!status && keeps && !(status = next_link(c->a, &parents_table, c->serial, parent, &parent))) {
+        struct link_row link;
+        status = need_parent_link(c->a, c->serial, parent, &link);
+        if (status || link.scheduled_ms <= c->tally.blocked_ms)
+            continue;
+        link.round = c->tally.round;
+        c->tally.collected++;
+        status = apply_put(c->a, KEY(&parents_table, c->serial, parent), &link);
+    }
+    return or_absent(status) ? status : save_tally(c->a, c->serial, &c->tally);
+}
+
+/* The end replaces one with which the join was skipped. *ret false: another parent has ended again since. */
+static enum status repair(struct collection *c, struct link_row *link, bool *ret)
+{
+    const struct step *arrived = &c->arrival->step;
+    const int64_t own_ms = arrived->row.scheduled_ms, blocked_ms = c->tally.blocked_ms;
     struct survey survey = {.is_complete = false};
-    enum status status = put_end(c, on, c->tally.blocked_round);
+    int64_t failed_ms = 0;
+    enum status status =
+        has_rule(c->a, RULE_JOIN_PAIRS_VALUES) ? find_trigger_time(c, &arrived->round, &failed_ms) : STATUS_OK;
+    const bool was_kept = link->round == c->tally.round && failed_ms != 0 && failed_ms <= blocked_ms;
+    if (status || (link->round != c->tally.blocked_round && !was_kept))
+        return status;
+    c->tally.collected -= was_kept;
+    link->round = c->tally.blocked_round;
+    status = put_end(c, link->on, link->round);
     if (!status)
         status = survey_links(c, c->tally.blocked_round, &survey);
     *ret = survey.is_complete;
+    const bool only_others_block =
+        survey.verdict != VERDICT_RUNS && step_verdict((enum link_on)link->on, &arrived->row.end) == VERDICT_RUNS;
+    if (!status && survey.is_complete && failed_ms != 0)
+        status = only_others_block ? save_tally(c->a, c->serial, &c->tally) : keep_triggered(c, failed_ms);
     if (status || !survey.is_complete || survey.verdict != VERDICT_RUNS)
         return status;
     c->tally.blocked_round = c->tally.blocked_ms = 0;
@@ -342,8 +422,8 @@ static enum status collect(struct collection *c, uint32_t parent_count)
         status = need_parent_link(a, serial, arrived->serial, &link);
     if (status || link.scheduled_ms > arrived->row.scheduled_ms)
         return status; /* a newer end of the parent has overtaken this one */
-    if (link.round != 0 && link.round == c->tally.blocked_round && id_compare(&link.of_round, &arrived->round) == 0)
-        status = repair(c, link.on, &is_repaired);
+    if (c->tally.blocked_round != 0 && id_compare(&link.of_round, &arrived->round) == 0)
+        status = repair(c, &link, &is_repaired);
     if (status || is_repaired)
         return status;
     c->tally.round += c->tally.round == 0;

@@ -29,12 +29,19 @@ struct survey {
 /* Whether the parent is about to end for a time that is nearer to that of the arrived end. */
 must_use enum status collect_is_worth_waiting(struct collection *c, uint64_t parent, const struct link_row *link,
                                               bool *ret);
+/* A trigger that repairs the join may also be the first of a person's next batch. Its end then counts once more, or the
+ * join would stay one batch behind. Sets *ret if the parent of `link` is likely to follow it: the person triggered that
+ * parent after the failed run, which was due at `failed_ms`, or it is running. */
+must_use enum status collect_may_follow(struct collection *c, uint64_t parent, const struct link_row *link,
+                                        int64_t failed_ms, bool *ret);
 /* The collected end belongs to a later due time of the parent that is catching up. */
 bool collect_is_ahead(const struct collection *c, const struct link_row *link);
 /* Replaces the end in `link` by the parent's run that was due nearest to the arrived one, within half a period.
  * *ret_execution zero: it has none. */
 must_use enum status collect_find_pair(struct collection *c, uint64_t parent, struct link_row *link,
                                        struct id *ret_execution);
+/* For a survey that collect_find_pair has left incomplete: if it has stopped at its limit, the join is skipped. */
+void collect_report_limit(const struct collection *c, struct survey *survey);
 void collect_take_link(struct collection *c, struct survey *survey, uint64_t parent, const struct link_row *link);
 /* The join becomes a step of the round of the arrival, and the origin of the steps below it. */
 must_use enum status collect_decide(struct collection *c, const struct survey *survey, int64_t scheduled_ms);

@@ -26,7 +26,32 @@ static bool is_manual(const struct joined_end *end)
     return (end->flags & END_IS_MANUAL) != 0;
 }
 
+static bool has_other_fresh_end(const struct pairing *p, const struct pair *pair)
+{
+    for (uint32_t i = 0; i < p->parent_count; i++)
+        if (end_of(pair, i) != p->own && end_of(pair, i)->used_ms == 0)
+            return true;
+    return false;
+}
+
 /* --- which pairs are new --- */
+
+/* A retry keeps the due time. */
+static bool is_triggered_again(const struct joined_end *end)
+{
+    return is_manual(end) && end->link.scheduled_ms > end->pair_ms;
+}
+
+/* Whether a person's arrival may take this used end. A later trigger of its parent has begun another batch. */
+static bool is_kept(const struct pairing *p, const struct joined_end *end)
+{
+    if ((end->flags & END_IS_KEPT) == 0 || !is_manual(p->own))
+        return false;
+    for (const struct joined_end *other = p->ends; other < p->ends + p->count; other++)
+        if (other->parent == end->parent && other->link.scheduled_ms > end->link.scheduled_ms)
+            return false;
+    return true;
+}
 
 static int64_t sum_times(const struct pairing *p, const struct pair *pair)
 {
@@ -41,6 +66,7 @@ static int64_t sum_times(const struct pairing *p, const struct pair *pair)
 static bool is_new_pair(const struct taking *t, const struct pair *pair)
 {
     const int64_t sum = sum_times(&t->p, pair);
+    const bool is_in_next_batch = is_triggered_again(t->p.own) && has_other_fresh_end(&t->p, pair);
     int64_t decided = INT64_MAX;
     for (uint32_t i = 0; i < t->p.parent_count; i++) {
         const struct joined_end *end = end_of(pair, i);
@@ -49,9 +75,10 @@ static bool is_new_pair(const struct taking *t, const struct pair *pair)
     }
     for (uint32_t i = 0; i < t->p.parent_count; i++) {
         const struct joined_end *end = end_of(pair, i);
-        const bool is_of_same_times = !t->is_repeated && (end->used_sum == sum || end->used_sum == t->repaired_sum);
+        const bool is_repaired = end->used_sum == t->repaired_sum && !(is_in_next_batch && is_manual(end));
+        const bool is_of_same_times = !t->is_repeated && (end->used_sum == sum || is_repaired);
         const bool is_unseen = end->number > decided && (end->values == 0 || !is_manual(end));
-        if (end != t->p.own && end->used_ms != 0 && !is_of_same_times && !is_unseen)
+        if (end != t->p.own && end->used_ms != 0 && !is_of_same_times && !is_unseen && !is_kept(&t->p, end))
             return false;
     }
     return true;
@@ -192,7 +219,7 @@ static enum status survey_pair(struct pairing *p, const struct pair *pair, struc
     enum status status = STATUS_OK;
     *ret = (struct survey){.is_complete = true, .verdict = VERDICT_RUNS};
     parent_runs_add(&ret->runs, &p->own->execution);
-    for (uint32_t i = 0; i < p->parent_count && !status && ret->is_complete; i++) {
+    for (uint32_t i = 0; i < p->parent_count && !status && ret->is_complete && ret->why == NULL; i++) {
         const struct joined_end *end = c.other = end_of(pair, i);
         struct link_row link = end->link, stored = {.on = 0};
         struct id paired;
@@ -202,8 +229,9 @@ static enum status survey_pair(struct pairing *p, const struct pair *pair, struc
         if (!status && collect_is_ahead(&c, &link)) {
             status = collect_find_pair(&c, end->parent, &link, &paired);
             ret->is_complete = !status && !id_is_zero(&paired);
+            collect_report_limit(&c, ret);
         }
-        if (!status && ret->is_complete)
+        if (!status && ret->is_complete && ret->why == NULL)
             collect_take_link(into, ret, end->parent, &link);
     }
     return status;
@@ -241,14 +269,6 @@ static enum status decide_in(struct taking *t, const struct pair *pair, const st
     return status;
 }
 
-static bool has_other_fresh_end(const struct pairing *p, const struct pair *pair)
-{
-    for (uint32_t i = 0; i < p->parent_count; i++)
-        if (end_of(pair, i) != p->own && end_of(pair, i)->used_ms == 0)
-            return true;
-    return false;
-}
-
 /* *ret_is_used false: the pair waits for another end. */
 static enum status take_pair(struct taking *t, const struct pair *pair, bool is_only_pair, bool *ret_is_used)
 {
@@ -277,18 +297,37 @@ static enum status take_pair(struct taking *t, const struct pair *pair, bool is_
     return decide_in(t, pair, place);
 }
 
+static enum status may_begin_batch(struct taking *t, const struct pair *pair, bool *ret)
+{
+    struct collection c = collection_of(&t->p);
+    enum status status = STATUS_OK;
+    if (t->repaired_sum == 0 || !is_triggered_again(t->p.own) || has_other_fresh_end(&t->p, pair))
+        return STATUS_OK;
+    for (uint32_t i = 0; i < t->p.parent_count; i++)
+        if (!is_manual(end_of(pair, i)))
+            return STATUS_OK;
+    for (uint32_t i = 0; i < t->p.parent_count && !status; i++) {
+        const struct joined_end *end = c.other = end_of(pair, i);
+        if (!is_triggered_again(end))
+            status = collect_may_follow(&c, end->parent, &end->link, t->p.own->pair_ms, ret);
+    }
+    return status;
+}
+
 /* An end that is ahead still waits for its own time. */
 static enum status mark_used(struct taking *t, const struct pair *pair)
 {
     const struct collection c = collection_of(&t->p);
     const int64_t newest_ms = newest_time(&t->p, pair), sum = sum_times(&t->p, pair);
-    enum status status = STATUS_OK;
+    bool keeps = false;
+    enum status status = may_begin_batch(t, pair, &keeps);
     for (uint32_t i = 0; i < t->p.parent_count && !status; i++) {
         struct joined_end *end = end_of(pair, i);
         if (collect_is_ahead(&c, &end->link) && end->used_ms == 0)
             continue;
         end->used_ms = newest_ms;
         end->used_sum = sum;
+        end->flags = keeps && is_triggered_again(end) ? end->flags | END_IS_KEPT : end->flags & ~(int64_t)END_IS_KEPT;
         if (end->values == pair->values)
             end->decided = t->newest;
         status = ends_save(&t->p, end);
@@ -323,7 +362,7 @@ static bool is_candidate(const struct taking *t, const struct joined_end *end)
     if ((end->flags & END_IS_PASSED) != 0 || (t->is_resumed && end->used_ms == 0))
         return false;
     const bool is_spent = end->used_ms != 0 && end->used_ms < own->pair_ms && end->values != 0 && is_manual(end);
-    return !is_spent && values_agree(end->params, own->params);
+    return values_agree(end->params, own->params) && (!is_spent || is_kept(&t->p, end));
 }
 
 static enum status skip_for_limit(struct pairing *p, const char *why)
