@@ -87,6 +87,16 @@ class Corrections(RetryCase):
         self.correct("extract", "us")
         self.assertEqual([(one["job_name"], one["params"]) for one in self.problems()], [("load", {"region": "us"})])
 
+    def test_explain_and_the_round_show_the_correction_of_a_later_step(self):
+        self.first("extract")
+        self.step("load", "extract")
+        self.fail_for("load-uss")
+        run = self.trigger("extract", params={"region": "uss"})
+        self.correct("load", "us")
+        self.assertRegex(self.say("job", "explain", "load"), r"(?s)and succeeded.*has corrected region=uss to region=us: a typo")
+        self.assertRegex(self.say("round", "get", run), r"parameters: region=uss\ncorrected to region=us\b.*: a typo")
+        self.assertEqual(self.node.get(f"/api/v1/rounds/{run}").json["correction"]["before"], {"region": "uss"})
+
     def test_the_success_closes_a_missed_deadline(self):
         self.first("export", deadline="5s")
         self.fail_for("uss")

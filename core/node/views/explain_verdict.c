@@ -13,6 +13,7 @@
 #include "node/views/run_in_front.h"
 #include "node/views/run_json.h"
 #include "state/resources/team.h"
+#include "state/rounds/correction.h"
 #include "state/tables.h"
 
 enum { VERDICT_TEXT_MAX = 64 << 20 };
@@ -191,6 +192,19 @@ static enum status explain_host(struct explain_context *e, const struct found_ru
     return STATUS_OK;
 }
 
+static enum status say_correction(struct explain_context *e, const struct id *round, struct verdict *verdict)
+{
+    char values[ERROR_TEXT_SIZE];
+    struct correction correction;
+    const enum status status = row_get(e->timetable.view, KEY(&corrections_table, round), &correction, e->err);
+    if (status != STATUS_OK)
+        return or_absent(status);
+    correction_describe(&correction, values);
+    verdict_say(verdict, "%s has corrected %s: %s.", correction.by[0] != '\0' ? correction.by : "Somebody", values,
+                correction.comment);
+    return STATUS_OK;
+}
+
 /* The result of the step, where it is not that of the run. */
 static enum status say_step(struct explain_context *e, const struct found_run *run, struct verdict *verdict)
 {
@@ -207,7 +221,7 @@ static enum status say_step(struct explain_context *e, const struct found_run *r
                     step_end_words(&step.end));
     else if (!id_is_zero(&step.superseded_by))
         verdict_say(verdict, "Its round waits for the result of the step in round %s.", round);
-    return STATUS_OK;
+    return step.correction != CORRECTION_NONE ? say_correction(e, &run->round, verdict) : STATUS_OK;
 }
 
 static enum status say_pause(struct explain_context *e, struct verdict *verdict);

@@ -123,6 +123,18 @@ static void draw_outlook(struct canvas *c, const cJSON *round)
     put_rest(c, CELL_PLAIN, SIZE_MAX);
 }
 
+static void draw_correction(struct canvas *c, const cJSON *correction)
+{
+    const char *by = json_get_string(correction, "by");
+    if (correction == NULL)
+        return;
+    buffer_append_string(&c->text, "corrected to ");
+    step_values_append(json_get(correction, "after"), &c->text);
+    buffer_appendf(&c->text, "%s%s: %s", by != NULL ? " by " : "", by != NULL ? by : "",
+                   text_of(correction, "comment"));
+    put_rest(c, CELL_PLAIN, c->how->is_whole ? SIZE_MAX : 4 * DETAILS_WIDTH_PIPED);
+}
+
 static void draw_heading(struct canvas *c, const cJSON *round)
 {
     const cJSON *params = json_get(round, "params");
@@ -142,6 +154,7 @@ static void draw_heading(struct canvas *c, const cJSON *round)
         step_values_append(params, &c->text);
         put_rest(c, CELL_PLAIN, c->how->is_whole ? SIZE_MAX : 4 * DETAILS_WIDTH_PIPED);
     }
+    draw_correction(c, json_get(round, "correction"));
     end_line(c);
 }
 

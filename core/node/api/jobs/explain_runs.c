@@ -4,6 +4,8 @@
 #include "lib/base/array.h"
 #include "node/views/explain_verdict.h"
 #include "state/retention/history.h"
+#include "state/rounds/correction.h"
+#include "state/rounds/read.h"
 #include "state/rounds/values.h"
 #include "state/tables.h"
 
@@ -15,6 +17,18 @@ enum status found_runs_add(struct found_runs *runs, const struct found_run *run,
         return error_no_memory(err);
     runs->items[runs->count++] = *run;
     return STATUS_OK;
+}
+
+/* The runs of a corrected step are one piece of work, whatever their values are. */
+static enum status add_run(struct explain_context *e, struct found_runs *runs, struct found_run *run)
+{
+    struct step_row step;
+    if (run->scheduled_ms < runs->from_ms || run->scheduled_ms >= runs->until_ms)
+        return STATUS_OK;
+    const enum status status = state_get_step(e->timetable.view, &run->round, e->timetable.job.serial, &step, e->err);
+    if (status == STATUS_OK && step.correction != CORRECTION_NONE)
+        run->values = (uint64_t)step.first_values;
+    return or_absent(status) ? status : found_runs_add(runs, run, e->err);
 }
 
 /* Follows the chain of the job's runs, newest first, as far as retention has kept it. */
@@ -52,7 +66,7 @@ enum status found_runs_read(struct explain_context *e, struct found_runs *runs)
         }
         runs->has_calls = runs->has_calls || run.trigger == TRIGGER_CALL;
         if (status == STATUS_OK)
-            status = found_runs_add(runs, &run, e->err);
+            status = add_run(e, runs, &run);
     }
     return status;
 }

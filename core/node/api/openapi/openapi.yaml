@@ -1627,6 +1627,7 @@ types:
     completed_at: time or null
     duration_ms: integer or null
     params?: map of any
+    correction?: Correction - a retry has given other values to some steps
     counts: StepCounts
     resumes: integer
     lost_parts: boolean - retention has deleted some of it
@@ -1635,6 +1636,11 @@ types:
     can_resume?: boolean - a resume without a body would repeat steps; not in lists
     steps?: list of Step - parents come first
     is_truncated?: boolean - steps, edges or outputs are left out
+  Correction:
+    before?: map of any
+    after: map of any
+    by: text or null
+    comment: text
   Deadline:
     at: time
     state: on_time|at_risk|missed|met

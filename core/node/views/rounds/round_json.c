@@ -8,6 +8,7 @@
 #include "node/job/json_slice.h"
 #include "node/job/scope.h"
 #include "state/jobs/selection.h"
+#include "state/rounds/correction.h"
 #include "state/rows/members.h"
 
 void round_write_id(struct json_writer *w, const char *key, const char *prefix, const struct id *id)
@@ -75,6 +76,28 @@ static void end_steps(struct json_writer *w, bool is_truncated)
 
 /* --- the round --- */
 
+/* Only a caller who sees a corrected step gets its values. */
+static enum status write_correction(struct round_reader *r, struct json_writer *w)
+{
+    struct correction correction;
+    struct step_row step;
+    uint64_t serial = 0;
+    enum status status;
+    do
+        status = state_next_step(r->view, &r->round, serial, &serial, &step, r->err);
+    while (!status && (step.correction == CORRECTION_NONE || !scope_has_job(r->view, serial, r->scope)));
+    if (status || (status = row_get(r->view, KEY(&corrections_table, &r->round.id), &correction, r->err)))
+        return or_absent(status);
+    json_key(w, "correction");
+    json_object_begin(w);
+    values_write(w, "before", correction.before);
+    values_write(w, "after", correction.after);
+    json_member_string(w, "by", correction.by[0] != '\0' ? correction.by : NULL);
+    json_member_string(w, "comment", correction.comment);
+    json_object_end(w);
+    return STATUS_OK;
+}
+
 static enum status begin_round(struct round_reader *r, struct json_writer *w)
 {
     const struct round_row *row = &r->round.row;
@@ -102,9 +125,11 @@ static enum status begin_round(struct round_reader *r, struct json_writer *w)
     json_object_end(w);
     json_member_int(w, "resumes", row->resumes);
     json_member_bool(w, "lost_parts", row->lost_parts != 0);
-    const enum status status =
+    enum status status =
         is_visible ? state_get_step_params(r->view, &r->round, (uint64_t)row->first, &params, r->err) : STATUS_OK;
     values_write(w, "params", params);
+    if (status == STATUS_OK && row->is_corrected)
+        status = write_correction(r, w);
     if (r->deadlines.scope == NULL)
         deadline_reader_init(&r->deadlines, r->view, r->scope, r->now_ms != 0 ? r->now_ms : r->view->stamp_ms, r->err);
     return status != STATUS_OK ? status : deadline_write_of_round(&r->deadlines, &r->round.id, row->active > 0, w);

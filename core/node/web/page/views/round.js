@@ -14,7 +14,7 @@ import {Choice} from "../parts/form.js";
 import {DeadlineNotice, deadlineFacts, deadlineWords} from "../parts/notes.js";
 import {useTitle} from "../parts/tab.js";
 import {act, Action, Confirm, Facts, JobLink, joined, Mark, say, Title, Waiting} from "../parts/parts.js";
-import {Values} from "../parts/values.js";
+import {setLine, Values} from "../parts/values.js";
 
 const NOTICES = 3; // steps that wait for approval
 const UNUSUAL = 50; // steps that are marked so
@@ -29,6 +29,7 @@ function facts(round, now) {
     ms !== null && [isOpen(round) ? "Running for" : "Took", duration(ms)],
     ...deadlineFacts(round, now),
     round.resumes > 0 && ["Resumed", count(round.resumes, "time")],
+    round.correction && ["Corrected to", `${setLine(round.correction.after)} (${round.correction.comment})`],
   ];
 }
 
