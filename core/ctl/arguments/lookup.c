@@ -113,6 +113,11 @@ static const struct command *find_meant(const struct command_set *set, const str
     return command;
 }
 
+static bool acts_on_jobs(const struct group *group)
+{
+    return strcmp(group->name, "host") == 0 || strcmp(group->name, "pipeline") == 0;
+}
+
 /* "edit job" means job edit, and "diff" alone job diff, since no other group has it. */
 static const struct command *find_in_groups(const struct command_set *set, const char *word, const char *next)
 {
@@ -122,7 +127,7 @@ static const struct command *find_in_groups(const struct command_set *set, const
         return find_meant(set, group, word);
     for (size_t i = 0; i < set->group_count; i++) {
         const struct command *command = find_meant(set, &set->groups[i], word);
-        if (found != NULL && strcmp(set->groups[i].name, "host") == 0)
+        if (found != NULL && acts_on_jobs(&set->groups[i]))
             continue; /* "run" and "edit" alone are about jobs */
         if (command != NULL && found != NULL)
             return NULL;
@@ -146,10 +151,9 @@ static const char *find_hint(const char *group, const char *word)
         {"job", "history", "\"run list JOB\" (its runs) or \"job versions\" (its changes)"},
         {"job", "runs", "\"run list JOB\""},
         {"job", "cancel", "\"run cancel JOB\""},
-        {"job", "retry", "\"run replay JOB\""},
+        {"job", "retry", "\"retry JOB\" (what failed) or \"run replay JOB\""},
         {"job", "replay", "\"run replay JOB\""},
-        {"job", "pipeline", "\"round get JOB\""},
-        {"", "pipeline", "\"round get JOB\""},
+        {"job", "pipeline", "\"pipeline get JOB\" or \"round get JOB\""},
         {"pause", "all", "\"pause set --all\" or \"pause set --for 1h\""},
     };
     for (size_t i = 0; i < sizeof hints / sizeof *hints; i++)

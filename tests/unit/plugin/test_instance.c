@@ -372,7 +372,8 @@ static void test_complete(void **state)
     assert_int_equal(record->result.status_code, 500);
     assert_int_equal(record->result.retry, CHRONOS_RETRY_YES);
     assert_int_equal(record->result.retry_after_ms, 1500);
-    assert_int_equal(record->result.n_attributes, 1);
+    assert_null(record->result.attributes);
+    assert_int_equal(record->result.n_attributes, 0);
     assert_string_equal(record->message, "it broke \xef\xbf\xbd");
     assert_string_equal(log_caught(&bench->log), "");
 }

@@ -116,7 +116,8 @@ const struct found_run *found_runs_best(const struct found_runs *runs, int64_t d
 {
     const struct found_run *worst = NULL;
     *ret_count = 0;
-    for (const struct found_run *run = runs->items; run < runs->items + runs->count; run++) {
+    for (size_t i = 0; i < runs->count; i++) {
+        const struct found_run *run = &runs->items[i];
         if (run->scheduled_ms != due_time_ms)
             continue;
         (*ret_count)++;
