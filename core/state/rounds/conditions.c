@@ -60,6 +60,11 @@ enum status link_walk_end(struct link_walk *walk, enum status status)
 /* --- questions --- */
 
 /* The start of a lost run may be unknown. */
+bool step_needs_own_run(enum trigger round_trigger, const struct job_rules *rules)
+{
+    return round_trigger == TRIGGER_CALL || round_trigger == TRIGGER_BACKFILL || rules->every_run_counts;
+}
+
 bool step_has_started(const struct step_row *step)
 {
     return step->started_ms != 0 || step->end.status == RUN_SUCCESS ||

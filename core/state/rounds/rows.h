@@ -10,11 +10,12 @@
 
 /* Of a run and of its step. Steps inherit ROUND_* from their parents. */
 enum {
-    ROUND_IS_OLD = 1,    /* a backfill, a call, or a replay of an older time */
-    ROUND_WAITS = 2,     /* its runs wait for others of their job, and are never skipped as an overlap */
-    ROUND_IS_REPAIR = 4, /* the step had a result in this round before */
-    ROUND_IS_MANUAL = 8, /* a person began it */
-    ROUND_INHERITED = 15,
+    ROUND_IS_OLD = 1,       /* a backfill, a call, or a replay of an older time */
+    ROUND_WAITS = 2,        /* its runs wait for others of their job, and are never skipped as an overlap */
+    ROUND_IS_REPAIR = 4,    /* the step had a result in this round before */
+    ROUND_IS_MANUAL = 8,    /* a person began it */
+    ROUND_OF_SET = 1 << 21, /* level 4: its first job has `each` (state/sets/sets.h) */
+    ROUND_INHERITED = 15 | ROUND_OF_SET,
     STEP_HAS_ROW = 16,
     STEP_IS_OLD_VERSION = 32,    /* a replay of a version that differs from the job's present one */
     STEP_IS_TRIGGERED = 64,      /* the scheduled time is that of a person's trigger */
@@ -34,20 +35,24 @@ enum {
     STEP_WITH_LOST = 524288, /* ... and to hosts whose result is unknown */
     STEP_IS_COMPLETING = 1048576, /* level 4: its dependents have had its partial success, and ignore further results */
 };
+/* Further flags, of level 4. All flags share one number: take the next free bit. */
+enum {
+    RUN_IS_SET = 1 << 22,          /* its values are those of a set of its job */
+    RUN_FILLS_SET_QUEUE = 1 << 23, /* with it, STEPS_WAITING_MAX runs of its set wait */
+    STEP_AWAITS_ABOVE = 1 << 24,   /* a cleanup that waits for a step above its parents */
+    STEP_KEEPS_OUTPUTS = 1 << 25,  /* an attempt of its open run has written outputs, and has not succeeded */
+    RUN_CANCELS_ROUND = 1 << 26,   /* its round was cancelled before it had rows */
+    STEP_IS_NARROWED = 1 << 27, /* its job has `all`, and it has `only_hosts`: it does only the work of these hosts */
+    RUN_QUEUES = 1 << 28,       /* a step that waits for its turn; once it runs, it overlaps due times */
+    STEP_HAS_NEWER_RESULT = 1 << 29, /* its result is that of the step that has superseded it */
+    STEP_IS_CALL = 1 << 30, /* the first step of a call's round; its result counts for the call, not for the job */
+};
+/* An edit has changed the run, so the leader may have chosen a node too early. */
+#define RUN_FOLLOWED_EDIT (INT64_C(1) << 32)
 
 /* How a step counts in its round: an enum run_status, or one of these. RUN_PENDING: it has an open run, or is about to
  * get one. RUN_RUNNING is not used: only the run says that. */
 enum { STEP_WAITING = RUN_STATUS_COUNT /* for parents */, STEP_NOT_PLANNED, STEP_STATUS_COUNT };
-/* Further flags, of level 4. */
-enum {
-    STEP_AWAITS_ABOVE = 1 << 24,  /* a cleanup that waits for a step above its parents */
-    STEP_KEEPS_OUTPUTS = 1 << 25, /* an attempt of its open run has written outputs, and has not succeeded */
-    STEP_IS_CALL = 1 << 30,      /* the first step of a call's round; its result counts for the call, not for the job */
-    RUN_CANCELS_ROUND = 1 << 26, /* its round was cancelled before it had rows */
-    RUN_QUEUES = 1 << 28,        /* a step that waits for its turn; once it runs, it overlaps due times */
-    STEP_IS_NARROWED = 1 << 27,  /* its job has `all`, and it has `only_hosts`: it does only the work of these hosts */
-    STEP_HAS_NEWER_RESULT = 1 << 29, /* its result is that of the step that has superseded it */
-};
 enum round_cancel { CANCEL_NONE, CANCEL_STEPS /* only cleanups still run */, CANCEL_CLEANUPS /* level 4 */ };
 enum round_work { ROUND_WORK_NONE, ROUND_WORK_VOID, ROUND_WORK_DECIDE /* the two passes of a resume */ };
 

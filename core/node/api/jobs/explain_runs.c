@@ -4,6 +4,9 @@
 #include "lib/base/array.h"
 #include "node/views/explain_verdict.h"
 #include "state/retention/history.h"
+#include "state/rounds/correction.h"
+#include "state/rounds/read.h"
+#include "state/rounds/values.h"
 #include "state/tables.h"
 
 enum status found_runs_add(struct found_runs *runs, const struct found_run *run, struct error *err)
@@ -14,6 +17,18 @@ enum status found_runs_add(struct found_runs *runs, const struct found_run *run,
         return error_no_memory(err);
     runs->items[runs->count++] = *run;
     return STATUS_OK;
+}
+
+/* The runs of a corrected step are one piece of work, whatever their values are. */
+static enum status add_run(struct explain_context *e, struct found_runs *runs, struct found_run *run)
+{
+    struct step_row step;
+    if (run->scheduled_ms < runs->from_ms || run->scheduled_ms >= runs->until_ms)
+        return STATUS_OK;
+    const enum status status = state_get_step(e->timetable.view, &run->round, e->timetable.job.serial, &step, e->err);
+    if (status == STATUS_OK && step.correction != CORRECTION_NONE)
+        run->values = (uint64_t)step.first_values;
+    return or_absent(status) ? status : found_runs_add(runs, run, e->err);
 }
 
 /* Follows the chain of the job's runs, newest first, as far as retention has kept it. */
@@ -34,6 +49,7 @@ enum status found_runs_read(struct explain_context *e, struct found_runs *runs)
             run.trigger = open.trigger;
             run.scheduled_ms = open.scheduled_ms;
             run.round = *run_round(&open);
+            run.values = values_key(open.extras.params);
             at = open.previous;
         } else if (status == STATUS_NOT_FOUND) {
             status = state_get_execution(view, &at, &ended, e->err);
@@ -45,11 +61,12 @@ enum status found_runs_read(struct explain_context *e, struct found_runs *runs)
             run.trigger = ended.trigger;
             run.scheduled_ms = ended.scheduled_ms;
             run.round = id_is_zero(&ended.round) ? at : ended.round;
+            run.values = values_key(ended.params);
             at = ended.previous;
         }
         runs->has_calls = runs->has_calls || run.trigger == TRIGGER_CALL;
         if (status == STATUS_OK)
-            status = found_runs_add(runs, &run, e->err);
+            status = add_run(e, runs, &run);
     }
     return status;
 }
@@ -75,19 +92,38 @@ static bool has_failed_sibling(const struct found_runs *runs, const struct found
     return false;
 }
 
-const struct found_run *found_runs_best(const struct found_runs *runs, int64_t due_time_ms, uint32_t *ret_count)
+/* Among the runs with the time and the values of `like`. */
+static const struct found_run *best_of_work(const struct found_runs *runs, const struct found_run *like)
 {
     const struct found_run *best = NULL;
-    *ret_count = 0;
-    for (uint32_t i = 0; i < runs->count; i++) {
-        const struct found_run *run = &runs->items[i];
-        if (run->scheduled_ms != due_time_ms)
-            continue;
-        (*ret_count)++;
-        if (run->status == RUN_SUCCESS && has_failed_sibling(runs, run))
+    for (const struct found_run *run = runs->items; run < runs->items + runs->count; run++) {
+        if (run->scheduled_ms != like->scheduled_ms || run->values != like->values ||
+            (run->status == RUN_SUCCESS && has_failed_sibling(runs, run)))
             continue;
         if (best == NULL || weight_of(run->status) > weight_of(best->status))
             best = run;
     }
     return best;
+}
+
+static bool is_worse(enum run_status status, enum run_status other)
+{
+    return !run_status_is_failure(other) && (run_status_is_failure(status) || weight_of(status) < weight_of(other));
+}
+
+/* Each set of values is its own work, so the worst one stands for the time. */
+const struct found_run *found_runs_best(const struct found_runs *runs, int64_t due_time_ms, uint32_t *ret_count)
+{
+    const struct found_run *worst = NULL;
+    *ret_count = 0;
+    for (size_t i = 0; i < runs->count; i++) {
+        const struct found_run *run = &runs->items[i];
+        if (run->scheduled_ms != due_time_ms)
+            continue;
+        (*ret_count)++;
+        const struct found_run *best = worst != NULL && worst->values == run->values ? NULL : best_of_work(runs, run);
+        if (best != NULL && (worst == NULL || is_worse(best->status, worst->status)))
+            worst = best;
+    }
+    return worst;
 }

@@ -1310,6 +1310,7 @@ types:
     like: Param
     job?: text or null - the job that it is inherited from
   TakenValues:
+    each?: list of map of any - the sets of the job
     params: map of TakenParam
     outputs: list of text - JOB.NAME of each output that the config refers to
   Parent: text or ParentRule
@@ -1322,7 +1323,7 @@ types:
     tags?: list 0..1000 of text - those of all jobs, as KEY=VALUE
     next_cursor: text or null
   Trigger:
-    params?: map of any - values of parameters; a text is read by the declared type
+    params?: map of any - values of parameters; a text is read by the declared type. They pick among the sets of each
     outputs?: map of any - outputs of earlier jobs, by JOB.NAME
     config?: map of any - changes to the job's config for this run, as a merge patch
     hosts?: text or list 1..HOST_PATTERNS_MAX of text - names and patterns; only these of the job's hosts get the run
@@ -1412,7 +1413,7 @@ types:
   # --- backfills ---
   BackfillId: text matching ^backfill_[0-9a-z]{26}$
   NewBackfill:
-    params?: map of any - values of parameters for each run
+    params?: map of any - values of parameters for each run. They pick among the sets of each
     from: time
     to: time - the range includes both ends
     parallel?: integer 1..BACKFILL_PARALLEL_MAX - runs at the same time; default 1
@@ -1554,7 +1555,8 @@ types:
     peak_memory_bytes?: integer
   StartedExecution:
     like: Execution
-    executions?: list of ExecutionId - with placement all, the runs on all nodes
+    sets?: integer - how many sets of each it has started, if there are several
+    executions?: list of ExecutionId - the runs of all sets, set by set; with placement all, those on all nodes
     warnings?: list of text - for people
   RunApproval:
     state: waiting|approved|refused|timed_out|withdrawn - withdrawn if the run ended without a decision
@@ -1628,6 +1630,7 @@ types:
     completed_at: time or null
     duration_ms: integer or null
     params?: map of any
+    correction?: Correction - a retry has given other values to some steps
     counts: StepCounts
     resumes: integer
     lost_parts: boolean - retention has deleted some of it
@@ -1636,6 +1639,11 @@ types:
     can_resume?: boolean - a resume without a body would repeat steps; not in lists
     steps?: list of Step - parents come first
     is_truncated?: boolean - steps, edges or outputs are left out
+  Correction:
+    before?: map of any
+    after: map of any
+    by: text or null
+    comment: text
   Deadline:
     at: time
     state: on_time|at_risk|missed|met
@@ -1671,6 +1679,7 @@ types:
     attempts?: integer
     outputs?: map of any
     error?: text
+    warning?: text - of its successful run
     earlier_execution_id?: ExecutionId - its run before a resume that has left it out
     superseded_by?: ExecutionId - the newer round whose result the step waits for, or has taken
     marked_done?: boolean
@@ -2529,6 +2538,7 @@ job_fields:
   cron_entry?: text 1..
   deadline?: text 1..
   params?: map 0..JOB_PARAMS_MAX of Param
+  each?: list 1..1000 of map of any
   outputs?: list 0..JOB_OUTPUTS_MAX of text or map of text
   skip_exit_codes?: list of integer 1..255
   guarded?: boolean

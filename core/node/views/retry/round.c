@@ -139,10 +139,10 @@ static enum status check_running_step(struct survey *s, uint64_t serial)
     return first != serial ? check_backfills(s->p, &key, first) : STATUS_OK;
 }
 
-static enum status check_following_target(struct retry_planner *p)
+static enum status check_following_target(struct retry_planner *p, struct round_reader *r)
 {
     const char *state;
-    const enum status status = find_skipping_state(p->request->reader, p->view, p->serial, &state, p->err);
+    const enum status status = find_skipping_state(p->request->reader, r, p->serial, &state);
     if (status || state == NULL)
         return status;
     return error_set(p->err, STATUS_CONFLICT,
@@ -159,7 +159,7 @@ static enum status check_steps(struct survey *s, const struct resume_plan *plan)
         if (step->action == RESUME_RUN)
             status = check_running_step(s, step->serial);
         else if (step->action == RESUME_FOLLOW && step->serial == s->p->serial)
-            status = check_following_target(s->p);
+            status = check_following_target(s->p, s->r);
     }
     if (status || s->drained.code == STATUS_OK)
         return status;

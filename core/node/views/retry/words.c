@@ -1,5 +1,6 @@
 #include "node/views/retry/words.h"
 
+#include "node/views/backfill/joins.h"
 #include "state/problems/problems.h"
 #include "state/restore/rows.h"
 #include "state/rounds/conditions.h"
@@ -12,6 +13,7 @@ void plan_words_init(struct plan_words *words)
     job_warnings_init(&words->warnings);
     words->line_count = 0;
     words->reader = NULL;
+    words->backfilled = 0;
 }
 
 void plan_words_deinit(struct plan_words *words)
@@ -41,18 +43,19 @@ static void add_line(struct plan_words *words, const char *subject, const char *
 
 /* --- warnings --- */
 
-enum status find_skipping_state(const struct health_reader *reader, struct state_view *view, uint64_t serial,
-                                const char **ret, struct error *err)
+enum status find_skipping_state(const struct health_reader *reader, struct round_reader *r, uint64_t serial,
+                                const char **ret)
 {
     struct job_spec spec;
     struct job_row job;
     *ret = NULL;
-    enum status status = state_get_spec(view, serial, &spec, err);
-    if (status || (status = state_get_job(view, &spec.id, &job, err)))
+    enum status status = state_get_spec(r->view, serial, &spec, r->err);
+    if (status || (status = state_get_job(r->view, &spec.id, &job, r->err)))
         return or_absent(status);
+    const bool waits = step_needs_own_run((enum trigger)r->round.row.trigger, &spec.rules);
     if (!spec.enabled)
         *ret = "disabled";
-    else if (reader != NULL && health_is_paused(reader, job.document, NULL))
+    else if (!waits && reader != NULL && health_is_paused(reader, job.document, NULL))
         *ret = "paused";
     return STATUS_OK;
 }
@@ -78,6 +81,15 @@ static enum status warn_of_own_disabling(struct job_warnings *warnings, struct s
         job_warnings_add(warnings, "", "%s has disabled itself, and stays disabled; job enable changes that",
                          spec->name);
     return status;
+}
+
+enum status plan_words_add_joins(struct plan_words *words, struct round_reader *r)
+{
+    const uint64_t first = (uint64_t)r->round.row.first;
+    if (r->round.row.trigger != TRIGGER_BACKFILL || words->backfilled == first)
+        return STATUS_OK;
+    words->backfilled = first;
+    return warn_of_left_out_joins(&words->warnings, r->view, first, r->scope, r->err);
 }
 
 void warn_of_later_success(struct job_warnings *warnings, const char *job)
@@ -226,7 +238,7 @@ static enum status add_other_step(struct plan_words *words, struct round_reader 
     struct job_spec spec;
     const char *state;
     enum status status = state_get_spec(r->view, step->serial, &spec, r->err);
-    if (status || (status = find_skipping_state(words->reader, r->view, step->serial, &state, r->err)))
+    if (status || (status = find_skipping_state(words->reader, r, step->serial, &state)))
         return or_absent(status);
     if (step->action == RESUME_FOLLOW && state != NULL) {
         job_warnings_add(&words->warnings, "", "%s is %s, so its step is skipped", spec.name, state);
@@ -291,5 +303,5 @@ enum status plan_words_add_resume(struct plan_words *words, struct round_reader 
         if (step->action == RESUME_FOLLOW)
             status = warn_of_cleanup(words, r, plan, step->serial);
     buffer_deinit(&kept);
-    return status;
+    return status ? status : plan_words_add_joins(words, r);
 }

@@ -11,6 +11,7 @@ enum { PLAN_LINES_MAX = 100 }; /* further ones are counted */
 
 struct plan_words {
     struct job_warnings lines, warnings;
+    uint64_t backfilled; /* serial of the job whose joins the warnings name; 0: none */
     uint32_t line_count;
     const struct health_reader *reader; /* knows the pauses; NULL: they are not named */
 };
@@ -40,8 +41,8 @@ must_use enum status plan_words_add_resume(struct plan_words *words, struct roun
 
 /* Why a step that follows its parents would be skipped: "disabled" or "paused"; NULL: it is not. `reader` may be NULL.
  */
-must_use enum status find_skipping_state(const struct health_reader *reader, struct state_view *view, uint64_t serial,
-                                         const char **ret, struct error *err);
+must_use enum status find_skipping_state(const struct health_reader *reader, struct round_reader *r, uint64_t serial,
+                                         const char **ret);
 
 /* Warns if the cluster was restored since this work was found to be missing. */
 must_use enum status warn_of_restore(struct job_warnings *warnings, struct state_view *view, const char *job,
@@ -50,5 +51,7 @@ void warn_of_later_success(struct job_warnings *warnings, const char *job);
 /* Warns if the job has changed since this version, which runs. `advice` says how to get the present one. */
 must_use enum status warn_of_old_version(struct job_warnings *warnings, struct state_view *view, uint64_t serial,
                                          uint32_t version, const char *advice, struct error *err);
+/* Work of a backfill reaches no join across rounds, so this warns of those. plan_words_add_resume includes it. */
+must_use enum status plan_words_add_joins(struct plan_words *words, struct round_reader *r);
 
 #endif

@@ -7,6 +7,7 @@
 #include "state/hosts/match.h"
 #include "state/rows/members.h"
 #include "state/runs/ended.h"
+#include "state/sets/sets.h"
 
 struct retry_action *plan_add_action(struct retry_plan *plan)
 {
@@ -195,6 +196,21 @@ struct earlier {
     struct step_row step;
 };
 
+/* A due time without a run has the values of its set. */
+static enum status read_set(struct retry_planner *p, const struct missing_work *work, struct earlier *e)
+{
+    struct value_set set;
+    struct job_spec spec;
+    const enum status status = state_get_spec(p->view, work->serial, &spec, p->err);
+    if (status)
+        return status;
+    if (!sets_find(spec.rules.sets, work->values, &set))
+        return error_set(p->err, STATUS_CONFLICT,
+                         "retention has deleted the run that had the values of this work; trigger the job with them");
+    buffer_append(&e->params, set.values.data, set.values.size);
+    return e->params.failed ? error_no_memory(p->err) : STATUS_OK;
+}
+
 static enum status read_values(struct retry_planner *p, const struct missing_work *work, struct earlier *e)
 {
     struct execution_row run;
@@ -208,8 +224,7 @@ static enum status read_values(struct retry_planner *p, const struct missing_wor
     if (status == STATUS_NOT_FOUND && !id_is_zero(&work->part->execution))
         status = state_get_execution(p->view, &work->first_execution, &run, p->err);
     if (status == STATUS_NOT_FOUND && work->values != 0)
-        return error_set(p->err, STATUS_CONFLICT,
-                         "retention has deleted the run that had the values of this work; trigger the job with them");
+        return read_set(p, work, e);
     if (status)
         return or_absent(status);
     buffer_append(&e->params, run.params.data, run.params.size);
@@ -290,9 +305,8 @@ static enum status add_run(struct retry_planner *p, const struct job_spec *spec,
 
 static enum status compare_with_present(struct retry_planner *p, uint32_t version, struct repeated_work *work)
 {
-    int64_t later_ms = 0;
-    enum status status = state_find_later_success(p->view, work->serial, work->due_ms, &later_ms, p->err);
-    work->is_overtaken = later_ms != 0;
+    const struct older_work older = {work->serial, values_key(work->params), work->due_ms, work->execution};
+    enum status status = state_find_later_success(p->view, &older, &work->is_overtaken, p->err);
     if (work->is_overtaken)
         p->overtaken = work->serial;
     if (!status && version != 0)
@@ -380,7 +394,8 @@ static enum status choose(struct retry_planner *p, const struct missing_work *wo
                          "a retry cannot correct this work, because %s; trigger or backfill the job with the right "
                          "values, and dismiss the problem",
                          e->overrides.size > 0 ? "its trigger had a config of its own" : "it has no run to resume");
-    return plan_run(p, work, e);
+    status = plan_run(p, work, e);
+    return status || !e->has_step ? status : plan_words_add_joins(&p->plan->words, &e->reader);
 }
 
 enum status plan_work(struct retry_planner *p, const struct missing_work *work)

@@ -40,6 +40,7 @@ static enum status take_repeated(struct apply *a, const struct open_run *run, st
 enum status rollout_put_plan(struct apply *a, const struct job_spec *spec, const struct open_run *run)
 {
     struct job_spec plan = *spec;
+    plan.rules.sets = plan.rules.set_names = NO_BYTES;
     const enum status status = run->job_version != spec->version ? take_timeout(a, run->job_version, &plan) : STATUS_OK;
     return status ? status : apply_put(a, KEY(&rollout_plans_table, &run->execution), &plan);
 }
@@ -65,7 +66,8 @@ enum status rollout_create_again(struct apply *a, const struct job_spec *spec, s
         .tracks_hosts = job_tracks_hosts(&spec->rules),
         .has_copies = id_compare(&run->execution, &shared) == 0,
         .skips_done = run->trigger == TRIGGER_BACKFILL && (run->extras.round_flags & STEP_REPEATS_DONE) == 0,
-        .keeps_turn = level_keeps_turn_on_hosts(a->level, spec->concurrency, run->trigger) || run_keeps_turn(run)};
+        .keeps_turn = level_keeps_turn_on_hosts(a->level, spec->concurrency, run->trigger) ||
+                      (spec->rules.set_count > 0 ? run_delays_due_times(run) : run_keeps_turn(run))};
     if (!status && has_rule(a, RULE_PROBLEMS)) {
         uint64_t values;
         status = run_work_values(a, run, &values);

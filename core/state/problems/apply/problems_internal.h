@@ -82,6 +82,7 @@ struct work {
     uint64_t run_values; /* those that the run had */
     bool has_hosts;      /* each of its hosts has a row that says whether it lacks the work */
     uint64_t only_hosts; /* of a run with STEP_IS_NARROWED: a hash of its patterns; otherwise 0 */
+    bool is_of_set;      /* ROUND_OF_SET */
 };
 must_use enum status work_of(struct apply *a, uint64_t serial, const struct id *execution, struct work *ret);
 /* Whether a success with these values for this time or a later one came before this result. */

@@ -3,6 +3,7 @@
 
 #include "state/hosts/read.h"
 #include "state/problems/apply/problems_internal.h"
+#include "state/sets/sets.h"
 
 /* --- work is missing --- */
 
@@ -127,7 +128,9 @@ static enum status add_gap(struct job_problems *p, const struct work *work, cons
         return status;
     /* Nobody may have heard of a problem that was only blocked. */
     enum growth growth = (problem.troubles & ~TROUBLE_BLOCKED) == 0 ? GROWTH_NEW : GROWTH_NONE;
-    if (problem_is_new(&problem) && p->health.summary.problems >= JOB_PROBLEMS_MAX)
+    /* Each set may have work, times and two deadlines. */
+    const int64_t most = JOB_PROBLEMS_MAX + (work->is_of_set ? 4 * JOB_SETS_MAX : 0);
+    if (problem_is_new(&problem) && p->health.summary.problems >= most)
         status = STATUS_TOO_MANY;
     else if (key.kind == PROBLEM_TIMES)
         status = add_time(p, &problem, work, gap);

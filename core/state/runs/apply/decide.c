@@ -6,11 +6,13 @@
 #include "state/copies/apply/copies.h"
 #include "state/deadlines/apply_internal.h"
 #include "state/hosts/match.h"
+#include "state/rounds/conditions.h"
 #include "state/rounds/apply/cleanups.h"
 #include "state/rounds/apply/correction.h"
 #include "state/rounds/apply/offers.h"
 #include "state/rounds/apply/waits.h"
 #include "state/rounds/values.h"
+#include "state/sets/apply/sets_internal.h"
 
 bool decision_fits(const struct decision *decision, const struct job_spec *spec, const struct job_marks *marks)
 {
@@ -63,11 +65,19 @@ static enum status begin_due_time(struct apply *a, const struct job_spec *spec, 
     *ret_begun = earlier == DUE_RUN_STANDS;
     if (status || *ret_begun)
         return status;
-    if (has_rule(a, RULE_HOSTS) && !run.pinned && earlier == DUE_RUN_NONE && job_shares_run_ids(spec, marks))
+    if (has_rule(a, RULE_HOSTS) && !run.pinned && earlier == DUE_RUN_NONE && job_shares_run_ids(spec, marks) &&
+        spec->rules.set_count == 0)
         return due_run_begin(a, spec, marks, &run, due_time->node == NODE_NONE ? NULL : &nodes[due_time->node],
                              ret_begun);
     if (run.pinned && due_time->home != 0)
         memcpy(run.node, nodes[due_time->home - 1].name, sizeof run.node);
+    if (spec->rules.set_count > 0) {
+        struct set_time time = {
+            .model = &run, .siblings = &b->siblings, .following = count_siblings(b, due_time->scheduled_ms)};
+        status = sets_begin_runs(a, spec, marks, &time);
+        *ret_begun = time.begun > 0;
+        return status;
+    }
     if (run.pinned && has_rule(a, RULE_ROUNDS))
         status = round_join(a, spec, marks, &run, &b->siblings, count_siblings(b, due_time->scheduled_ms));
     if (!status)
@@ -120,13 +130,15 @@ static enum status publish_dropped(struct apply *a, uint64_t serial, const struc
 }
 
 /* Level 3: due times without a run count for health, and are ends for the jobs below. */
-static enum status follow_dropped(struct apply *a, uint64_t serial, struct job_marks *marks,
+static enum status follow_dropped(struct apply *a, const struct job_spec *spec, struct job_marks *marks,
                                   const struct decision *decision, const struct decided_range *dropped)
 {
-    enum status status = health_miss(a, serial, dropped, decision->due_time_count > 0);
+    enum status status = spec->rules.set_count > 0
+                             ? problems_miss_sets(a, spec, dropped)
+                             : health_miss(a, spec->serial, dropped, decision->due_time_count > 0);
     if (!status)
-        status = deadlines_miss(a, serial, dropped);
-    return status || (marks->flags & MARKS_HAS_DEPENDENTS) == 0 ? status : round_drop(a, serial, marks, dropped);
+        status = deadlines_miss(a, spec, dropped);
+    return status || (marks->flags & MARKS_HAS_DEPENDENTS) == 0 ? status : round_drop(a, spec, marks, dropped);
 }
 
 static enum status drop_range(struct apply *a, const struct job_spec *spec, struct job_marks *marks,
@@ -136,7 +148,7 @@ static enum status drop_range(struct apply *a, const struct job_spec *spec, stru
     bool is_alone = decision->range_count == 1 && decision->due_time_count == 0, joined = false;
     enum status status = note_missed(a, spec, dropped);
     if (!status && has_rule(a, RULE_ROUNDS))
-        status = follow_dropped(a, serial, marks, decision, dropped);
+        status = follow_dropped(a, spec, marks, decision, dropped);
     if (!status && is_alone && is_continued(dropped->reason))
         status = continue_range(a, serial, decision, dropped, &joined);
     if (status || joined)
@@ -322,7 +334,7 @@ struct triggering {
     struct event_row start; /* without its texts */
     enum reason skipped_as; /* NONE: it runs */
     int64_t asked_ms;       /* round_asked_ms */
-    bool waits_for_pause;   /* that has begun since */
+    bool waits_for_pause;   /* that has begun since; any pause, if no later run covers the step */
     bool is_corrected;      /* its round */
     char error[ERROR_TEXT_SIZE];
 };
@@ -411,7 +423,8 @@ static enum status take_step(struct apply *a, struct triggering *t, const struct
     (void)snprintf(t->error, sizeof t->error, "%s", start->error.size > 0 ? (const char *)start->error.data : "");
     enum status status = load_round(a, &start->round, &round);
     t->asked_ms = round_asked_ms(&start->round, &round);
-    t->waits_for_pause = has_rule(a, RULE_STEPS_WAIT) && t->cause.paused_ms > t->asked_ms;
+    const bool needs_own_run = step_needs_own_run((enum trigger)round.trigger, &t->spec->rules);
+    t->waits_for_pause = has_rule(a, RULE_STEPS_WAIT) && t->cause.paused_ms > (needs_own_run ? 0 : t->asked_ms);
     t->is_corrected = round.is_corrected != 0;
     if (round.is_restored && t->skipped_as == REASON_NONE)
         t->skipped_as = REASON_RESTORED;
@@ -581,6 +594,25 @@ static enum status create_corrected_runs(struct apply *a, const struct triggerin
     return status ? status : create_runs(a, &corrected);
 }
 
+/* Each set gets the runs of a trigger with its values. */
+static enum status trigger_sets(struct apply *a, const struct triggering *t)
+{
+    struct set_walk walk = {.spec = t->spec, .given = t->cause.params};
+    enum status status = STATUS_OK;
+    for (uint32_t index = 0; !status && set_walk_next(&walk); index++) {
+        struct trigger_run command = *t->command;
+        struct triggering of_set = *t;
+        command.execution = set_run_id(&command.execution, index);
+        for (uint32_t i = 0; i < command.home_count; i++)
+            command.homes[i].execution = set_run_id(&command.homes[i].execution, index);
+        of_set.command = &command;
+        of_set.extras.params = buffer_bytes(&walk.params);
+        status = command.home_count > 0 ? trigger_on_all(a, &of_set) : trigger_on_any(a, &of_set);
+    }
+    status = set_walk_end(a, &walk, status);
+    return status ? status : save_marks(a, t->spec->serial, t->marks);
+}
+
 static enum status trigger(struct apply *a, struct triggering *t)
 {
     const struct trigger_run *command = t->command;
@@ -595,6 +627,8 @@ static enum status trigger(struct apply *a, struct triggering *t)
         status = refuse_second_retry(a, t);
     if (status || a->result->status)
         return status;
+    if (t->spec->rules.set_count > 0 && t->cause.trigger == TRIGGER_MANUAL)
+        return trigger_sets(a, t);
     return t->is_corrected && t->cause.trigger == TRIGGER_REPLAY ? create_corrected_runs(a, t) : create_runs(a, t);
 }
 

@@ -4,9 +4,6 @@
 
 #include "state/apply/apply_internal.h"
 
-/* A flag of the run (state/rounds/rows.h): an edit has changed it, so the leader may have chosen a node too early. */
-enum { RUN_FOLLOWED_EDIT = 1 << 27 };
-
 /* The open runs that have not started take the present version and placement of their job. No marks, spec, run or
  * rollout may be loaded. */
 must_use enum status runs_follow_job(struct apply *a, uint64_t serial);
