@@ -60,7 +60,7 @@ enum status link_walk_end(struct link_walk *walk, enum status status)
 /* --- questions --- */
 
 /* The start of a lost run may be unknown. */
-bool step_needs_own_run(enum trigger round_trigger, const struct job_rules *rules)
+bool step_needs_own_run(int64_t round_trigger, const struct job_rules *rules)
 {
     return round_trigger == TRIGGER_CALL || round_trigger == TRIGGER_BACKFILL || rules->every_run_counts;
 }

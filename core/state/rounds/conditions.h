@@ -33,7 +33,7 @@ must_use enum status link_walk_end(struct link_walk *walk, enum status status);
 bool step_has_started(const struct step_row *step);
 
 /* Whether no later run covers a step in a round with this trigger. Such a step waits for the end of any pause. */
-bool step_needs_own_run(enum trigger round_trigger, const struct job_rules *rules);
+bool step_needs_own_run(int64_t round_trigger, const struct job_rules *rules);
 
 /* Whether a cleanup is below the job. With `round`, only one counts that has had a run there. */
 must_use enum status state_has_cleanup_below(struct state_view *view, const struct id *round, uint64_t serial,

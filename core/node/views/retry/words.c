@@ -52,7 +52,7 @@ enum status find_skipping_state(const struct health_reader *reader, struct round
     enum status status = state_get_spec(r->view, serial, &spec, r->err);
     if (status || (status = state_get_job(r->view, &spec.id, &job, r->err)))
         return or_absent(status);
-    const bool waits = step_needs_own_run((enum trigger)r->round.row.trigger, &spec.rules);
+    const bool waits = step_needs_own_run(r->round.row.trigger, &spec.rules);
     if (!spec.enabled)
         *ret = "disabled";
     else if (!waits && reader != NULL && health_is_paused(reader, job.document, NULL))

@@ -423,7 +423,7 @@ static enum status take_step(struct apply *a, struct triggering *t, const struct
     (void)snprintf(t->error, sizeof t->error, "%s", start->error.size > 0 ? (const char *)start->error.data : "");
     enum status status = load_round(a, &start->round, &round);
     t->asked_ms = round_asked_ms(&start->round, &round);
-    const bool needs_own_run = step_needs_own_run((enum trigger)round.trigger, &t->spec->rules);
+    const bool needs_own_run = step_needs_own_run(round.trigger, &t->spec->rules);
     t->waits_for_pause = has_rule(a, RULE_STEPS_WAIT) && t->cause.paused_ms > (needs_own_run ? 0 : t->asked_ms);
     t->is_corrected = round.is_corrected != 0;
     if (round.is_restored && t->skipped_as == REASON_NONE)
