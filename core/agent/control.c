@@ -169,6 +169,8 @@ void control_handle(struct keeper *keeper)
     if (recv(control->client, &request, 1, 0) == 1) {
         if (request == CONTROL_RELOAD)
             keeper_reload(keeper);
+        if (request == CONTROL_RELINK)
+            connection_restart(keeper);
         bool has_failed = (request == CONTROL_PAUSE || request == CONTROL_RESUME) &&
                           set_paused(keeper, request == CONTROL_PAUSE, &err) != STATUS_OK;
         answer(keeper, has_failed ? err.message : NULL);

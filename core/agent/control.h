@@ -10,7 +10,13 @@
 
 struct keeper;
 
-enum control_request { CONTROL_STATUS = 's', CONTROL_PAUSE = 'p', CONTROL_RESUME = 'r', CONTROL_RELOAD = 'l' };
+enum control_request {
+    CONTROL_STATUS = 's',
+    CONTROL_PAUSE = 'p',
+    CONTROL_RESUME = 'r',
+    CONTROL_RELOAD = 'l',
+    CONTROL_RELINK = 'k'
+};
 
 struct control {
     int listener, client; /* it serves one client at a time; -1: none */

@@ -28,6 +28,7 @@ struct join {
     struct settings settings;
     struct identity identity;
     bool is_running, is_connected, is_refused; /* of the keeper */
+    bool has_dead_link;                        /* the keeper takes it for connected */
     bool is_new, is_updated;
 };
 
@@ -207,7 +208,7 @@ static int call_cluster(struct join *join)
         TEXT_COPY(join->settings.proxy, settings_proxy(&join->settings));
         TEXT_COPY(join->settings.no_proxy, settings_no_proxy(&join->settings));
     }
-    join->is_new = join->is_refused || strcmp(before.name, identity->name) != 0 ||
+    join->is_new = join->is_refused || join->has_dead_link || strcmp(before.name, identity->name) != 0 ||
                    memcmp(before.pin, identity->pin, sizeof before.pin) != 0;
     if (forget_former_host(join, before.name, &err) != STATUS_OK ||
         identity_write(join->paths->identity, identity, &err) != STATUS_OK)
@@ -228,6 +229,16 @@ static int check_connected(const struct join *join)
                         "this host has joined as %s; to rename it, run `chronosctl host remove %s` and join again",
                         join->identity.name, join->identity.name);
     return AGENT_EXIT_OK;
+}
+
+/* The keeper may not know yet that the cluster has replaced or removed its host. */
+static int join_connected(struct join *join)
+{
+    const int code = check_connected(join);
+    if (code != AGENT_EXIT_OK || join_call_is_member(&join->identity, &join->settings))
+        return code;
+    join->has_dead_link = true;
+    return call_cluster(join);
 }
 
 /* While the disk has space. A running keeper has made its journal. */
@@ -255,14 +266,21 @@ static bool enable_service(void)
            waitpid(pid, &status, 0) == pid && status == 0;
 }
 
+static enum status tell_keeper(const struct paths *paths, enum control_request request, struct error *err)
+{
+    cJSON *answer = NULL;
+    const enum status status = control_ask(paths, request, &answer, err);
+    cJSON_Delete(answer);
+    return status;
+}
+
 static int start_agent(const struct join *join)
 {
     const struct paths *paths = join->paths;
     struct error err;
-    cJSON *answer = NULL;
-    if (join->is_running && control_ask(paths, CONTROL_RELOAD, &answer, &err) != STATUS_OK)
+    if ((join->has_dead_link && tell_keeper(paths, CONTROL_RELINK, &err) != STATUS_OK) ||
+        (join->is_running && tell_keeper(paths, CONTROL_RELOAD, &err) != STATUS_OK))
         return complain(AGENT_EXIT_FAILED, "the running agent has not read the change: %s", err.message);
-    cJSON_Delete(answer);
     if (paths->is_default && !join->arguments->no_start && access("/run/systemd/system", F_OK) == 0) {
         if (!enable_service())
             return complain(AGENT_EXIT_FAILED, "cannot start chronos-agent.service; install the package chronos-agent, "
@@ -304,7 +322,7 @@ static int run(struct join *join)
     if (paths_make(join->paths, &err) != STATUS_OK || find_key(join, &err) != STATUS_OK)
         return complain(AGENT_EXIT_FAILED, "%s", err.message);
     ask_keeper(join);
-    int code = join->is_connected ? check_connected(join) : call_cluster(join);
+    int code = join->is_connected ? join_connected(join) : call_cluster(join);
     if (code != AGENT_EXIT_OK)
         return code;
     if (settings_store(join->paths->settings, &join->settings, &join->is_updated, &err) != STATUS_OK ||

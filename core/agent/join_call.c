@@ -109,28 +109,51 @@ static int conclude(const struct call *call, enum status status, const struct er
     return code;
 }
 
+static void call_init(struct call *call, struct identity *identity, const struct settings *settings)
+{
+    uint64_t seed;
+    *call = (struct call){.identity = identity, .settings = settings, .hello.level = PROTOCOL_LEVEL};
+    random_bytes_secure(&seed, sizeof seed);
+    redial_init(&call->redial, seed);
+    uplink_init(&call->uplink);
+    buffer_init(&call->failures, SETTINGS_SIZE_MAX);
+    TEXT_COPY(call->hello.name, identity->name);
+    memcpy(call->hello.machine, identity->machine_digest, sizeof call->hello.machine);
+    facts_collect(settings, false, &call->hello.facts);
+}
+
+static void call_deinit(struct call *call)
+{
+    uplink_deinit(&call->uplink);
+    buffer_deinit(&call->failures);
+    explicit_bzero(call->hello.secret, sizeof call->hello.secret);
+}
+
+bool join_call_is_member(const struct identity *identity, const struct settings *settings)
+{
+    struct identity copy = *identity;
+    struct call call;
+    struct error err;
+    call_init(&call, &copy, settings);
+    const bool is_member = try_all(&call, &err) == STATUS_OK;
+    call_deinit(&call);
+    explicit_bzero(copy.seed, sizeof copy.seed);
+    return is_member;
+}
+
 int join_call(struct identity *identity, const struct settings *settings, const uint8_t secret[PROTOCOL_SECRET_SIZE],
               bool *ret_proxied)
 {
-    struct call call = {.identity = identity, .settings = settings, .hello.level = PROTOCOL_LEVEL};
+    struct call call;
     struct error err;
-    uint64_t seed;
-    random_bytes_secure(&seed, sizeof seed);
-    redial_init(&call.redial, seed);
-    uplink_init(&call.uplink);
-    buffer_init(&call.failures, SETTINGS_SIZE_MAX);
-    TEXT_COPY(call.hello.name, identity->name);
+    call_init(&call, identity, settings);
     memcpy(call.hello.secret, secret, PROTOCOL_SECRET_SIZE);
-    memcpy(call.hello.machine, identity->machine_digest, sizeof call.hello.machine);
-    facts_collect(settings, false, &call.hello.facts);
     int64_t deadline_ms = clock_boot_ms() + JOIN_PATIENCE_MS;
     enum status status;
     while ((status = try_all(&call, &err)) == STATUS_BUSY && clock_boot_ms() < deadline_ms)
         (void)clock_poll(NULL, 0, redial_after_failure(&call.redial, URGENCY_OPEN));
     *ret_proxied = settings_proxy_for(settings, call.redial.target)[0] != '\0';
     int code = conclude(&call, status, &err);
-    uplink_deinit(&call.uplink);
-    buffer_deinit(&call.failures);
-    explicit_bzero(call.hello.secret, sizeof call.hello.secret);
+    call_deinit(&call);
     return code;
 }

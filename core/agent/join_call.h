@@ -12,5 +12,7 @@ enum { JOIN_PATIENCE_MS = 30 * 1000 }; /* while nodes answer, but are busy or ha
  * proxy. */
 int join_call(struct identity *identity, const struct settings *settings, const uint8_t secret[PROTOCOL_SECRET_SIZE],
               bool *ret_proxied);
+/* Asks without a token, and prints nothing. False: the cluster does not accept the key, or no node has answered. */
+bool join_call_is_member(const struct identity *identity, const struct settings *settings);
 
 #endif

@@ -1,5 +1,6 @@
 # ctest: once
 """Real agents with real nodes: joining, runs, and what breaks between them."""
+import contextlib
 import itertools
 import os
 import re
@@ -237,6 +238,16 @@ class WithOneNode(AgentCase):
         self.ends(agent.call("join", word, "--allow-executor", "http"), 0, "Updated")
         wait_for(lambda: self.host("again")["executors"] == ["shell", "http"], "the new facts")
         self.ends(agent.call("join", word, "--name", "other"), 1, "has joined as again")
+
+    def test_join_replaces_a_host_whose_agent_has_not_heard_of_it(self):
+        agent = self.agent("unaware").start()
+        network = agent.network_pid()
+        os.kill(network, signal.SIGSTOP)
+        word = self.node.post("/api/v1/hosts/unaware/replace", {}).json["token"]
+        self.ends(agent.call("join", word), 0, "unaware")
+        with contextlib.suppress(ProcessLookupError):  # the keeper may have replaced it
+            os.kill(network, signal.SIGCONT)
+        self.finish(self.begin("unaware", "true"), "success")
 
     def test_mistakes_at_join_get_words(self):
         agent, word = Agent("mistaken"), token(self.node, names="shared")
