@@ -190,7 +190,10 @@ int reload_main(const struct paths *paths)
         return print_stopped(paths, false);
     if (status != STATUS_OK)
         return complain(AGENT_EXIT_FAILED, "%s", err.message);
+    struct settings settings;
     const char *mistake = json_get_string(answer, "reload_error");
+    if (mistake == NULL && settings_load(paths->settings, &settings, &err) != STATUS_OK)
+        mistake = err.message; /* a keeper of 0.3.0 only logs it */
     const int code =
         mistake != NULL ? complain(AGENT_EXIT_CONFIG, "%s; the previous settings stay in use", mistake) : AGENT_EXIT_OK;
     cJSON_Delete(answer);

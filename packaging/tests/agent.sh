@@ -16,6 +16,7 @@ try_agent() {
     mark_line
     check "agent: upgrade during a run" outlives web-1 apt_get install --reinstall chronos-agent chronos-common
     check "agent: an upgrade keeps adopted lines" is_marked
+    check "agent: a mistake in agent.yaml, with reload and upgrade" mistaken_settings
     check "agent: remove, install again" agent_removed
     check "agent: remove restores adopted lines" is_restored
     check "agent: purge beside a node" agent_purged
@@ -125,6 +126,20 @@ outlives() {
 mark_line() { inside sh -c 'mkdir -p /etc/cron.d && echo "#chronos:job_01jq8z00000000000000000001: 0 0 1 1 * root true" >/etc/cron.d/adopted'; }
 is_marked() { inside grep -q '^#chronos:' /etc/cron.d/adopted; }
 is_restored() { [ "$(inside cat /etc/cron.d/adopted)" = "0 0 1 1 * root true" ] && inside rm /etc/cron.d/adopted; }
+
+has_no_problem_of_settings() { ctl problem list >"$work/said" && ! grep -q agent.yaml "$work/said"; }
+
+# The agent keeps its good settings. Without a copy of them, as after version 0.3.0, the upgrade lets the old agent run.
+mistaken_settings() {
+    inside sh -c 'cp -p /etc/chronos/agent.yaml /root/ && echo "users: [" >>/etc/chronos/agent.yaml' &&
+        ! inside systemctl reload chronos-agent 2>/dev/null && until_true 30 says agent.yaml ctl problem list &&
+        outlives web-1 dpkg_ --install '/packages/chronos-agent_*.deb' && says agent.yaml cat "$work/apt.log" &&
+        on_host web-1 kept true --user anna >/dev/null && says agent.yaml ctl problem list || return 1
+    before=$(main_pid chronos-agent)
+    inside rm /var/lib/chronos-agent/settings.good && dpkg_ --install '/packages/chronos-agent_*.deb' &&
+        says "systemctl restart chronos-agent" cat "$work/apt.log" && [ "$(main_pid chronos-agent)" = "$before" ] &&
+        inside cp -p /root/agent.yaml /etc/chronos/ && inside systemctl reload chronos-agent && until_true 30 has_no_problem_of_settings
+}
 
 agent_is_gone() { ! inside systemctl is-active -q chronos-agent chronos-agent-runs && ! inside test -e /usr/lib/chronos/chronos-agent; }
 
