@@ -1,121 +1,174 @@
-"""Each change of an adopted crontab under Debian's cron, in real minutes, judged by what ran in each minute. Needs root and Ansible.
+"""Each change of an adopted crontab, on guests with systemd, Debian's cron and Ansible: `sh tests/run.sh long adoption`, as root.
 
-Cron runs a minute, the agents run one, each host gets its change at second 20, and two more minutes pass."""
-import os
-import shutil
-import subprocess
+The test takes real minutes, and judges by what ran in each. Cron runs the first minute and the agents the second, in which the changes happen.
+Some of them are undone in the third."""
+import json
 import time
-import unittest
+from concurrent.futures import ThreadPoolExecutor
 
-from agents import LISTENS, token
-from cron_hosts import SPOOL, CronHost
-from harness import DEADLINE_S, Node, TestCase, wait_for
+from guests import GuestCase, main
+from harness import wait_for
 
-TAB = "/etc/cron.d/tick"
-LINE = "* * * * * root /run/probe $WORD $$\n"
-TEXT = f'MAILTO=""\nWORD=old\n#Ansible: tick\n{LINE}'
-# For each host and word, who runs it in the four minutes: cron, the agent or nobody.
+PROBE = '#!/bin/sh\n[ "$CHRONOS_JOB_ID" ] && by=a || by=c\necho "$1 $(($(date +%s) / 60)) $by" >>/srv/ran\n'
+# For each word of a line, who runs it in the four minutes: cron, an agent or nobody.
 EXPECTED = {
-    "edited": {"old": "ca--", "new": "--cc"},
-    "variable": {"old": "ca--", "new": "--cc"},
-    "copied": {"old": "cacc", "new": "--cc"},
-    "written": {"old": "cacc"},
-    "absent": {"old": "ca--"},
-    "returns": {"old": "ca-a"},
-    "user": {"old": "ca--"},
-    "rebuilt": {"old": "caaa"},
-    "zone": {"old": "ca--", "tokyo": "--aa"},
-    "mistake": {"old": "caaa"},
+    # The owner edits a marked line, or a variable above it.
+    "edited": "c a - -", "edited-new": "- - c c",
+    "copied": "c a c c", "copied-new": "- - c c",
+    "variable": "c a - -", "variable-new": "- - c c", "variable-too": "c a c c",
+    "secret": "c a - -", "secret-new": "- - a a",
+    # The edited line stays a comment. The pause ends in the third minute.
+    "disabled": "c a - -",
+    "paused": "c a - -", "paused-new": "- - - c",
+    "changed": "c a - -", "changed-in-cluster": "- - a a",
+    "once": "cc a a a",
+    # Ansible runs again.
+    "written": "c a c c",
+    "absent": "c a - -",
+    # The line or its user is deleted.
+    "watched": "c a - -",
+    "returns": "c a - a",
+    "user": "c a - -",
+    # The host changes.
+    "rebuilt": "c a a a",
+    "utc": "c a - -", "tokyo": "- - a a",
+    "mistake": "c a a a",
+    "stopped": "c a a a",
 }
+# For each problem at the end, its host and a part of its cause.
+PROBLEMS = [("files", "crontabs/ann"), ("files", "cron.d/copied"), ("files", "cron.d/variable"), ("files", "cron.d/disabled"), ("files", "cron.d/paused"),
+            ("files", "cron.d/changed"), ("files", "cron.d/once"), ("files", "the line is back"), ("files", "the marked line is gone"),
+            ("rebuilt", "cron.d/stray"), ("mistake", "keeps its last good settings")]
 
 
-def minute_now():
-    return int(time.time()) // 60
+def line(word, hours="*"):
+    return f"* {hours} * * * root /srv/probe {word}\n"
+
+
+def hours_in(offset_h):
+    """The test may cross the end of an hour."""
+    return ",".join(str((time.gmtime().tm_hour + offset_h + later) % 24) for later in (0, 1))
+
+
+def crontabs():
+    """For each host, its files in /etc/cron.d."""
+    return {
+        "files": {**{word: line(word) for word in ("copied", "disabled", "paused", "changed", "once", "watched", "returns")},
+                  "variable": "WORD=variable\n" + line("$WORD") + line("variable-too"),
+                  "secret": "DB_PASSWORD=secret\n" + line("$DB_PASSWORD")},
+        "rebuilt": {"rebuilt": line("rebuilt")},
+        "zone": {"zone": line("utc", hours_in(0)) + line("tokyo", hours_in(9))},
+        "mistake": {"mistake": line("mistake")},
+        "stopped": {"stopped": line("stopped"), "once": line("once")},
+    }
+
+
+def play(guest, state):
+    tasks = [{"cron": {"name": "written", "job": "/srv/probe written"}},
+             {"cron": {"name": "absent", "job": "/srv/probe absent", "cron_file": "absent", "user": "root", "state": state}}]
+    guest.path("/root/site.yml").write_text(json.dumps([{"hosts": "localhost", "gather_facts": False, "tasks": tasks}]))
+    assert "changed=2" in guest.shell("ansible-playbook site.yml")
 
 
 def sleep_until(minute, second):
     """The events follow the wall clock, as cron does."""
+    assert time.time() < minute * 60 + second + 5, "this machine is too slow for the test"
     time.sleep(max(0, minute * 60 + second - time.time()))
 
 
-def replace(host, before, after):
-    host.write(TAB, host.path(TAB).read_text().replace(before, after).encode())
-
-
-def ansible(host, state):
-    arguments = f"name=tick cron_file={host.path(TAB)} user=root job='/run/probe $WORD $$' state={state}"
-    return subprocess.Popen(["ansible", "localhost", "-c", "local", "-m", "cron", "-a", arguments], stdin=subprocess.DEVNULL,
-                            stdout=subprocess.PIPE, stderr=subprocess.STDOUT, env={**os.environ, "LC_ALL": "C.UTF-8"})
-
-
-class Changes(TestCase):
+class Changes(GuestCase):
     maxDiff = None
 
-    def add_host(self, name):
-        host = CronHost(name, ["ann"])
-        self.addCleanup(host.close)
-        host.path("/etc/localtime").unlink(missing_ok=True)
-        host.path("/etc/localtime").symlink_to("/usr/share/zoneinfo/Etc/UTC")
-        if name == "user":
-            host.write(f"{SPOOL}/ann", TEXT.replace(" root", "").encode())
-        elif name == "zone":
-            hours = [f"{(time.gmtime().tm_hour + ahead) % 24},{(time.gmtime().tm_hour + ahead + 1) % 24}" for ahead in (0, 9)]
-            host.write(TAB, f'MAILTO=""\n* {hours[0]} * * * root /run/probe old $$\n* {hours[1]} * * * root /run/probe tokyo $$\n'.encode())
-        else:
-            host.write(TAB, TEXT.encode())
-        host.start(token(self.node))
-        return host
+    def api(self, method, path, body=None):
+        answer = self.node.request(method, f"/api/v1/{path}", body)
+        self.assertLess(answer.status, 300, answer)
+        return answer.json if answer.body else None
 
-    def adopt(self):
-        digest = self.node.post("/api/v1/cron/adopt?dry_run=true", {"all": True}).json["digest"]
-        self.assertEqual(self.node.post("/api/v1/cron/adopt", {"all": True, "digest": digest}).status, 200)
-        wait_for(lambda: all(host.markers() for host in self.hosts.values()), "the markers", DEADLINE_S)
+    def add_host(self, name, files):
+        guest = self.add_guest(name, "--allow-adopt", "--allow-user", "ann,bob", services=["cron.service"])
+        for path in (*guest.path("/etc/cron.d").iterdir(), *guest.path("/var/spool/cron/crontabs").iterdir(), guest.path("/etc/localtime")):
+            path.unlink()
+        guest.path("/etc/localtime").symlink_to("/usr/share/zoneinfo/Etc/UTC")
+        for path, text, mode in (("/etc/crontab", "", 0o644), ("/srv/probe", PROBE, 0o755), ("/srv/ran", "", 0o666),
+                                 *((f"/etc/cron.d/{file}", text, 0o644) for file, text in files.items())):
+            guest.path(path).write_text(text)
+            guest.path(path).chmod(mode)
+        return guest
 
-    def change(self):
-        hosts = self.hosts
-        tools = [ansible(hosts["written"], "present"), ansible(hosts["absent"], "absent")]
-        replace(hosts["edited"], "$WORD", "new")
-        replace(hosts["variable"], "WORD=old", "WORD=new")
-        marked, = (line for line in hosts["copied"].path(TAB).read_text().splitlines(True) if line.startswith("#chronos:"))
-        replace(hosts["copied"], marked, marked + marked.replace("$WORD", "new"))
-        hosts["returns"].path(TAB).unlink()
-        hosts["user"].put("/etc/passwd", "".join(line for line in hosts["user"].path("/etc/passwd").read_text().splitlines(True) if not line.startswith("ann:")))
-        hosts["zone"].path("/etc/localtime").unlink()
-        hosts["zone"].path("/etc/localtime").symlink_to("/usr/share/zoneinfo/Asia/Tokyo")
-        rebuilt, mistaken = hosts["rebuilt"].agent, hosts["mistake"].agent
-        rebuilt.stop()
-        shutil.rmtree(rebuilt.data_dir)
-        rebuilt.join(self.node.post("/api/v1/hosts/rebuilt/replace", {}).json["token"], "--allow-adopt").start()
-        (mistaken.data_dir / "agent.yaml").write_text("users: [")
-        mistaken.stop()
-        mistaken.start()
-        for tool in tools:
-            self.assertIn(b"CHANGED", tool.communicate()[0])
+    def adopt(self, **which):
+        self.api("POST", "cron/adopt", {**which, "digest": self.api("POST", "cron/adopt?dry_run=true", which)["digest"]})
+
+    def adopt_all(self):
+        entries = {entry["command"].split()[-1]: entry["id"] for entry in self.api("GET", "cron/entries")["entries"]}
+        self.adopt(entries=[entries.pop("once")], once=True)
+        self.adopt(entries=list(entries.values()))
+        wait_for(lambda: {group["status"] for job in self.api("GET", "cron/jobs")["jobs"] for group in job["groups"]} == {"adopted"}, "the adoptions")
+        self.jobs = {job["config"]["command"].split()[-1]: job["id"] for job in self.api("GET", "jobs")["jobs"]}
+
+    def change_jobs(self):
+        self.api("PATCH", f"jobs/{self.jobs['disabled']}", {"enabled": False})
+        self.api("PATCH", f"jobs/{self.jobs['changed']}", {"command": "/srv/probe changed-in-cluster"})
+        self.api("PATCH", f"jobs/{self.jobs['watched']}", {"max_silence": "1d"})
+        self.pause = self.api("POST", "pauses", {"jobs": [self.api("GET", f"jobs/{self.jobs['paused']}")["name"]]})["id"]
+        wait_for(lambda: not any(copy["lags"] for copy in self.api("GET", "host-jobs")["copies"]), "the hosts to have the changes")
+
+    def change_hosts(self):
+        token = self.api("POST", "hosts/rebuilt/replace", {})["token"]
+        scripts = {
+            "files": """runuser -u ann -- env EDITOR='sleep 1; sed -i s/edited$/edited-new/' crontab -e  # it compares times in seconds
+                        crontab -u ann -l | grep edited-new
+                        userdel bob
+                        cd /etc/cron.d
+                        sed -i '/^#chronos:/{p;s/$/-new/}' copied
+                        sed -i '1s/$/-new/' variable secret
+                        sed -i '/^#chronos:/s/$/-new/' disabled paused changed once
+                        mv watched returns /root""",
+            "rebuilt": f"""systemctl stop chronos-agent
+                           rm -r /var/lib/chronos-agent/*
+                           echo '#chronos:job_{1:026}: {line("stray").strip()}' >/etc/cron.d/stray
+                           chronos agent join {token} --name rebuilt""",
+            "zone": "ln -sf /usr/share/zoneinfo/Asia/Tokyo /etc/localtime",
+            "mistake": """echo 'users: [' >>/etc/chronos/agent.yaml
+                          if systemctl reload chronos-agent; then exit 1; fi
+                          systemctl restart chronos-agent""",
+            "stopped": "systemctl stop cron",
+        }
+        with ThreadPoolExecutor(len(scripts)) as pool:
+            list(pool.map(lambda name: self.hosts[name].shell(scripts[name]), scripts))
+
+    def ran(self, minutes):
+        starts = [row.split() for guest in self.hosts.values() for row in guest.path("/srv/ran").read_text().splitlines()]
+        return {word: " ".join("".join(by for *start, by in starts if start == [word, str(minute)]) or "-" for minute in minutes)
+                for word, *_ in starts}
 
     def test_each_change(self):
-        self.node = Node(config=LISTENS).start()
-        self.addCleanup(self.node.close)
-        self.hosts = {name: self.add_host(name) for name in EXPECTED}
-        first = minute_now() + 1
-        sleep_until(first, 12)
-        self.adopt()
-        sleep_until(first + 1, 20)
-        backup = self.hosts["returns"].path(TAB).read_bytes()
-        self.change()
-        sleep_until(first + 2, 20)
-        self.hosts["returns"].write(TAB, backup)
+        self.hosts = {name: self.add_host(name, files) for name, files in crontabs().items()}
+        self.boot(self.hosts.values())
+        files = self.hosts["files"]
+        files.shell("""useradd -m ann; echo '* * * * * /srv/probe edited' | crontab -u ann -
+                       useradd -m bob; echo '* * * * * /srv/probe user' | crontab -u bob -""")
+        play(files, "present")
+        files.shell("systemctl reload chronos-agent")
+        first = int(time.time() + 2) // 60 + 1
+        sleep_until(first, 10)
+        self.adopt_all()
+        sleep_until(first + 1, 5)
+        with ThreadPoolExecutor() as pool:
+            ansible = pool.submit(play, files, "absent")
+            self.change_jobs()
+            self.change_hosts()
+            ansible.result()
+        sleep_until(first + 1, 50)
+        sleep_until(first + 2, 5)
+        files.shell("mv /root/returns /etc/cron.d")
+        self.api("DELETE", f"pauses/{self.pause}")
         sleep_until(first + 3, 15)
-        problems = self.node.get("/api/v1/problems").json["problems"]
-        for name, runs in EXPECTED.items():
-            with self.subTest(name):
-                seen = {word: "".join("".join("a" if s.is_by_agent() else "c" for s in starts if s.minute == minute) or "-" for minute in range(first, first + 4))
-                        for word, starts in self.hosts[name].starts().items()}
-                self.assertEqual(seen, runs, self.hosts[name].agent.log())
-        # Hosts with the same job and file share a problem.
-        self.assertEqual({name for name in EXPECTED if any(name in str(problem["hosts"]) for problem in problems)},
-                         {"edited", "variable", "copied", "written", "mistake"}, problems)
-        self.assertEqual(sorted(problem["kind"] for problem in problems), ["agent_settings", "cron_lines"], problems)
+
+        with self.subTest("what ran"):
+            self.assertEqual(self.ran(range(first, first + 4)), EXPECTED, files.shell("journalctl -u chronos-agent"))
+        problems = [(" ".join(problem["hosts"]), problem["cause"]) for problem in self.api("GET", "problems")["problems"]]
+        self.assertCountEqual([next(((host, part) for host, part in PROBLEMS if host == hosts and part in cause), (hosts, cause)) for hosts, cause in problems], PROBLEMS)
 
 
 if __name__ == "__main__":
-    unittest.main()
+    main()

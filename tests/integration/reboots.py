@@ -1,85 +1,13 @@
-"""A rolling reboot of four guests: `sh tests/run.sh long reboots`, as root.
-
-Each guest is an overlay of this system under systemd-nspawn, with the agent's real units and a new boot id at each boot. The node and the guests share a
-network namespace that has only its loopback."""
-import os
-import subprocess
-import sys
-import tempfile
-import threading
-import time
-import unittest
-from pathlib import Path
-
-from agents import token
-from harness import ROOT, Node, TestCase, instant, wait_for
-from hosts import install, own_cgroups
-
-NAMES = ["web-1", "web-2", "web-3", "web-4"]
-REBOOTS = 133  # the exit code of systemd-nspawn
-AGENT = "/usr/lib/chronos/chronos-agent"
+"""A rolling reboot of four guests under systemd: `sh tests/run.sh long reboots`, as root."""
+from guests import GuestCase, main
+from harness import instant, wait_for
 
 
-def install_agent(usr):
-    install(usr)
-    for source in (ROOT / "packaging/systemd").glob("chronos-agent*.service.in"):
-        text = source.read_text().replace("@CMAKE_INSTALL_PREFIX@", "/usr")
-        (usr / "lib/systemd/system" / source.stem).write_text(text)
-
-
-class Guest(threading.Thread):
-    """It boots again after each reboot, while `returns` is true. `downs` has the end of each boot."""
-
-    def __init__(self, name, work):
-        super().__init__(name=name, daemon=True)
-        self.folder, self.returns, self.downs, self.process = work / name, True, [], None
-        self.root = self.folder / "root"
-        self.cgroups = [parent / f"{work.name}-{name}" for parent in own_cgroups()]
-        for part in ("root", "upper", "work"):
-            (self.folder / part).mkdir(parents=True)
-        subprocess.run(["mount", "-t", "overlay", "-o", f"lowerdir={work}/layer:/,upperdir={self.folder}/upper,workdir={self.folder}/work", name, self.root], check=True)
-        (self.root / "etc/machine-id").write_text(os.urandom(16).hex() + "\n")
-        for cgroup in self.cgroups:
-            cgroup.mkdir()
-
-    def nspawn(self, *words):
-        enter = "".join(f"echo 0 >{cgroup}/cgroup.procs; " for cgroup in self.cgroups)
-        return subprocess.Popen(["sh", "-c", enter + 'exec "$@"', "sh", "systemd-nspawn", "--quiet", "--directory", self.root, "--machine", self.name, "--register=no",
-                                 "--keep-unit", "--link-journal=no", "--console=pipe", *words], stdin=subprocess.DEVNULL, stdout=subprocess.DEVNULL)
-
-    def run(self):
-        while self.returns or not self.downs:
-            self.process = self.nspawn("--boot", "--", "--unit=chronos-agent.service")
-            code = self.process.wait()
-            self.downs.append(time.time())
-            if code != REBOOTS:
-                return
-            time.sleep(2)  # its firmware
-
-    def close(self):
-        self.returns = False
-        while self.is_alive():
-            self.process.terminate()
-            self.join(1)
-        for cgroup in self.cgroups:
-            subprocess.run(["find", cgroup, "-depth", "-type", "d", "-delete"], check=False)
-        subprocess.run(["umount", "--lazy", self.root], check=True)
-
-
-class RollingReboot(TestCase):
+class RollingReboot(GuestCase):
     def setUp(self):
-        work = Path(self.enterContext(tempfile.TemporaryDirectory(prefix="chronos-reboots-")))
-        subprocess.run(["mount", "-t", "tmpfs", "-o", "mode=755", "reboots", work], check=True)
-        self.addCleanup(subprocess.run, ["umount", "--lazy", work], check=True)
-        install_agent(work / "layer/usr")
-        self.node = self.enterContext(Node('agents: {address: "127.0.0.1:22200"}\n'))
-        wait_for(lambda: self.node.get("/api/v1/host-key").json["digest"], "the key of the cluster")
-        self.guests = [Guest(name, work) for name in NAMES]
-        for guest in self.guests:
-            self.addCleanup(guest.close)
-            self.assertEqual(guest.nspawn(AGENT, "join", token(self.node), "--name", guest.name, "--allow-user", "root", "--no-start").wait(), 0)
-            guest.start()
-        wait_for(lambda: len(self.node.get("/api/v1/hosts?status=up").json["hosts"]) == 4, "four hosts")
+        super().setUp()
+        self.guests = [self.add_guest(f"web-{number}") for number in range(1, 5)]
+        self.boot(self.guests)
 
     def create(self, name, command, **fields):
         self.node.create(name=name, command=command, user="root", placement={"hosts": ["web-*"], "all": True}, **{"schedule": "@manually", **fields})
@@ -110,6 +38,4 @@ class RollingReboot(TestCase):
 
 
 if __name__ == "__main__":
-    if sys.argv[1:] != ["inside"]:
-        os.execvp("unshare", ["unshare", "--net", "--mount", "sh", "-c", 'ip link set lo up && exec "$@"', "sh", sys.executable, "-B", __file__, "inside"])
-    unittest.main(argv=sys.argv[:1])
+    main()

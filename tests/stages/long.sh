@@ -44,7 +44,7 @@ part_adoption() { # twenty hosts under Debian's cron and under cronie; each chan
     end debian
     end cronie
     check "Ansible" sh packaging/install-dependencies.sh ansible-test &&
-        check "changes of adopted crontabs" python3 -B tests/integration/adoption_changes.py
+        check "changes of adopted crontabs, under systemd" full python3 -B tests/integration/adoption_changes.py
 }
 
 part_reboots() { # a rolling reboot of four guests under systemd

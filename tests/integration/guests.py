@@ -1,0 +1,107 @@
+"""Guests that boot systemd and run the agent with its real units. Needs root.
+
+Each guest is an overlay of this system under systemd-nspawn, and has a new boot id at each boot. The node and the guests share a network
+namespace that has only its loopback."""
+import os
+import subprocess
+import sys
+import tempfile
+import threading
+import time
+import unittest
+from pathlib import Path
+
+from agents import token
+from harness import DEADLINE_S, ROOT, Node, TestCase, wait_for
+from hosts import install, own_cgroups
+
+REBOOTS = 133  # the exit code of systemd-nspawn
+AGENT = "/usr/lib/chronos/chronos-agent"
+
+
+def install_agent(usr):
+    install(usr)
+    for source in (ROOT / "packaging/systemd").glob("chronos-agent*.service.in"):
+        text = source.read_text().replace("@CMAKE_INSTALL_PREFIX@", "/usr")
+        (usr / "lib/systemd/system" / source.stem).write_text(text)
+
+
+class Guest(threading.Thread):
+    """start() boots it with these services. It boots again after each reboot, while `returns` is true. `downs` has the end of each boot."""
+
+    def __init__(self, name, work, services):
+        super().__init__(name=name, daemon=True)
+        self.folder, self.returns, self.downs, self.process = work / name, True, [], None
+        self.root = self.folder / "root"
+        self.cgroups = [parent / f"{work.name}-{name}" for parent in own_cgroups()]
+        for part in ("root", "upper", "work"):
+            (self.folder / part).mkdir(parents=True)
+        subprocess.run(["mount", "-t", "overlay", "-o", f"lowerdir={work}/layer:/,upperdir={self.folder}/upper,workdir={self.folder}/work", name, self.root], check=True)
+        self.path("/etc/machine-id").write_text(os.urandom(16).hex() + "\n")
+        self.path("/etc/systemd/system/guest.target").write_text(f"[Unit]\nWants={' '.join(services)}\n")
+        for cgroup in self.cgroups:
+            cgroup.mkdir()
+
+    def path(self, of_guest):
+        return self.root / of_guest.lstrip("/")
+
+    def nspawn(self, *words):
+        enter = "".join(f"echo 0 >{cgroup}/cgroup.procs; " for cgroup in self.cgroups)
+        return subprocess.Popen(["sh", "-c", enter + 'exec "$@"', "sh", "systemd-nspawn", "--quiet", "--directory", self.root, "--machine", self.name, "--register=no",
+                                 "--keep-unit", "--link-journal=no", "--timezone=off", "--console=pipe", *words], stdin=subprocess.DEVNULL, stdout=subprocess.DEVNULL)
+
+    def run(self):
+        while self.returns or not self.downs:
+            self.process = self.nspawn("--boot", "--", "--unit=guest.target")
+            code = self.process.wait()
+            self.downs.append(time.time())
+            if code != REBOOTS:
+                return
+            time.sleep(2)  # its firmware
+
+    def shell(self, script):
+        """Runs it as root in the booted guest, without the rights to change the clock or the kernel of this machine. Returns its output."""
+        init, = Path(f"/proc/{self.process.pid}/task/{self.process.pid}/children").read_text().split()
+        done = subprocess.run(["setpriv", "--bounding-set=-sys_time,-sys_module,-sys_boot,-sys_rawio", "nsenter", "--target", init, "--mount", "--uts", "--ipc",
+                               "--pid", "--root", "env", "-i", "-C", "/root", "PATH=/usr/sbin:/usr/bin", "LC_ALL=C.UTF-8", "HOME=/root", "sh", "-ec", script],
+                              stdin=subprocess.DEVNULL, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True, timeout=3 * DEADLINE_S)
+        assert done.returncode == 0, f"{self.name}: exit code {done.returncode}:\n{script}\n{done.stdout}"
+        return done.stdout
+
+    def close(self):
+        self.returns = False
+        while self.is_alive():
+            self.process.terminate()
+            self.join(1)
+        for cgroup in self.cgroups:
+            subprocess.run(["find", cgroup, "-depth", "-type", "d", "-delete"], check=False)
+        subprocess.run(["umount", "--lazy", self.root], check=True)
+
+
+class GuestCase(TestCase):
+    def setUp(self):
+        self.work = Path(self.enterContext(tempfile.TemporaryDirectory(prefix="chronos-guests-")))
+        subprocess.run(["mount", "-t", "tmpfs", "-o", "mode=755", "guests", self.work], check=True)
+        self.addCleanup(subprocess.run, ["umount", "--lazy", self.work], check=True)
+        install_agent(self.work / "layer/usr")
+        self.node = self.enterContext(Node('agents: {address: "127.0.0.1:22200"}\n'))
+        wait_for(lambda: self.node.get("/api/v1/host-key").json["digest"], "the key of the cluster")
+
+    def add_guest(self, name, *flags, services=()):
+        """It has joined with these flags, and has not booted yet."""
+        guest = Guest(name, self.work, ("chronos-agent.service", *services))
+        self.addCleanup(guest.close)
+        self.assertEqual(guest.nspawn(AGENT, "join", token(self.node), "--name", name, "--allow-user", "root", "--no-start", *flags).wait(), 0)
+        return guest
+
+    def boot(self, guests):
+        for guest in guests:
+            guest.start()
+        wait_for(lambda: len(self.node.get("/api/v1/hosts?status=up").json["hosts"]) == len(guests), "the hosts")
+
+
+def main():
+    """Runs the tests of the calling program in namespaces of their own."""
+    if sys.argv[1:] != ["inside"]:
+        os.execvp("unshare", ["unshare", "--net", "--mount", "sh", "-c", 'ip link set lo up && exec "$@"', "sh", sys.executable, "-B", sys.argv[0], "inside"])
+    unittest.main(argv=sys.argv[:1])
