@@ -3,7 +3,7 @@
     python3 -B tests/integration/faults/run_hosts.py [--backend NAME] [--seed N] [--rounds N]
 
 The exit code is 0 if every rule of docs/internals/faults.md holds. A round has each fault of hosts, and takes about 90 s.
-With more than one round, the test ends with a restore.
+The test ends with restores.
 """
 import argparse
 import json
@@ -28,7 +28,7 @@ from host_faults import HOST_FAULTS, NO_AGENTS
 from host_jobs import NAMES, HostJobs
 from host_machines import FIRST_NUMBER, Host
 from nodes import JOBS, PATIENCE_S, Cluster, certain
-from operated_jobs import OWN_HOST, OperatedJobs
+from operated_jobs import OPERATIONS, OWN_HOST, OperatedJobs
 from run import run_one
 
 NODE_KINDS = ("kill", "pause", "partition", "clock", "disk")
@@ -37,6 +37,7 @@ SILENT_OUTAGES = ("cut", "deaf", "kill_keeper", "pause_keeper")  # the keeper re
 REBOOTS = ("reboot", "old_journal")
 OTHER_OUTAGES = (*REBOOTS, "pause_machine")
 HOST_FAULTS_AT_ONCE = 4
+OWN_HOST_FAULTS = ("wrong_host_clock", "wrong_host_clock", "cut", "full_host_disk", "kill_keeper", "pause_machine")  # one for each of OPERATIONS
 MUST_HAPPEN = ("success", "moved", "at the limit of at_once", "past its first hosts", "skipped (rollout_stopped)", "skipped (host_absent)")
 MUST_HAPPEN_AUTONOMOUS = ("decided by the agent", "decided by the cluster", "run without a link")
 SLOW_SYNC_S = 0.2
@@ -76,7 +77,9 @@ class Test:
         self.jobs = HostJobs(self.cluster)
         self.autonomous = AutonomousJobs(self.cluster, random.Random(chosen.seed))
         self.spare = Host(self.cluster, FIRST_NUMBER + len(NAMES), OWN_HOST)
-        self.operated = OperatedJobs(self.cluster, random.Random(chosen.seed), self.spare)
+        self.operated = OperatedJobs(self.cluster, random.Random(chosen.seed), self.spare, self.faults)
+        self.operations = shuffled_again_and_again(self.rng, OPERATIONS)
+        self.own_deck = shuffled_again_and_again(self.rng, OWN_HOST_FAULTS)
 
     def read(self, path, member):
         return self.cluster.nodes[0].read_list(path, member)
@@ -149,18 +152,27 @@ class Test:
     def with_status(self, status):
         return {host["name"] for host in self.read("/api/v1/hosts", "hosts") if host["status"] == status} - {OWN_HOST}
 
-    def step(self, node_fault, hosts, names):
+    @contextmanager
+    def host_faults(self, hosts, names):
+        """The operator's own host has one, too. The operator mends the operation after them."""
         with ExitStack() as stack:
-            for host, name in zip(hosts, names):
+            for host, name in (*zip(hosts, names), (self.spare, next(self.own_deck))):
                 stack.enter_context(self.host_fault(name, host))
-            say(f"handover: {self.autonomous.hand_over(hosts)}")
-            say(f"operator: {self.operated.operate(hosts)}")
-            stack.enter_context(self.node_fault(node_fault))
-            run_for(self.rng.uniform(1.5, 6))
+            yield
         say("over")
         self.cluster.settle()
         self.operated.mend()
         self.follow_reboots()
+
+    def operate(self, operation, hosts):
+        say(f"operator: {self.operated.operate(operation, hosts)}")
+
+    def step(self, node_fault, hosts, names):
+        with self.host_faults(hosts, names):
+            say(f"handover: {self.autonomous.hand_over(hosts)}")
+            self.operate(next(self.operations), hosts)
+            with self.node_fault(node_fault):
+                run_for(self.rng.uniform(1.5, 6))
 
     def play_round(self):
         node_faults = [NO_AGENTS, *(FAULTS[self.rng.choice(KINDS[kind])] for kind in NODE_KINDS)]
@@ -219,6 +231,25 @@ class Test:
         verdict = check_hosts.judge_restore(self.save_history(runs, "history-restored.json"))
         self.conclude(verdict, runs, ("lost in the restore",))
 
+    def restore_during_faults(self):
+        """One restore for each operation, while hosts have faults. A restore forgets the operation if it follows the snapshot."""
+        self.operated.mend()
+        for _ in OPERATIONS:
+            operation, hosts = next(self.operations), self.rng.sample(self.hosts, 2)
+            is_forgotten = operation != "replace" and self.rng.random() < 0.7  # a forgotten token joins no host
+            with self.host_faults(hosts, ("wrong_host_clock", next(self.deck))):
+                if not is_forgotten:
+                    self.operate(operation, hosts)
+                with self.node_fault(FAULTS["restore"]):
+                    if is_forgotten:
+                        self.operate(operation, hosts)
+                    run_for(self.rng.uniform(1.5, 6))
+                say("restored")
+                run_for(self.rng.uniform(0, 4))
+            self.judge_operated(is_after_restore=True)
+            if self.problems:
+                return
+
     # --- the complete test ---
 
     def join(self):
@@ -242,15 +273,20 @@ class Test:
         run_for(3)
         for _ in range(self.chosen.rounds):
             self.play_round()
-        self.problems += self.operated.judge(self.faults)
-        self.operated.patch({"enabled": False})
+        self.judge_operated()
+        self.operated.operate("disable", [])
         self.autonomous.finish()
         self.jobs.finish()
         self.judge_autonomous("autonomous.json", MUST_HAPPEN_AUTONOMOUS)
         runs = self.await_end(lambda run: run["status"] in OPEN or run.get("hosts", {}).get("unknown"))
         self.conclude(check_hosts.judge(self.save_history(runs, "history.json")), runs, MUST_HAPPEN)
-        if self.chosen.rounds > 1 and not self.problems:
-            self.restore()
+        for part in (self.restore, self.restore_during_faults):
+            if not self.problems:
+                part()
+
+    def judge_operated(self, is_after_restore=False):
+        self.problems += self.operated.judge(is_after_restore)
+        say(self.operated.summary())
 
     def judge_autonomous(self, file_name, must_happen):
         jobs = self.autonomous.jobs
