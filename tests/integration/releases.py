@@ -10,6 +10,7 @@ from harness import BUILD, ROOT, TestCase, wait_for
 from members import Cluster
 
 NEW = BUILD / "bin" / "chronos"
+NEWEST_RELEASE = "5c9da8ce68977fd74752d2e7d3204939deec2947"
 PLUGINS = ("storage_lmdb", "executor_shell", "executor_http", "executor_smtp")  # those that a node loads by default
 TABLE_META, TABLE_AUDIT = 10, 21
 MEND = "run the test in a clone with its history: git fetch --unshallow"

@@ -10,9 +10,8 @@ from fleet import Fleet
 from harness import instant, wait_for
 from laws.inbox import Inbox
 from members import QUIET, free_port, write
-from releases import NEW, UpgradeCase, build, take_snapshot
+from releases import NEW, NEWEST_RELEASE, UpgradeCase, build, take_snapshot
 
-RELEASE = "5c9da8ce68977fd74752d2e7d3204939deec2947"
 WRITE_PAUSE_S = 0.05  # without a pause, the speed of the machine decides how many jobs the test must read back
 
 
@@ -62,7 +61,7 @@ class Writer:
 
 def setUpModule():
     global OLD, OLD_AGENT
-    made = build(RELEASE, "chronos-agent")
+    made = build(NEWEST_RELEASE, "chronos-agent")
     OLD, OLD_AGENT = made / "bin/chronos", made / "lib/chronos/chronos-agent"
 
 
