@@ -214,6 +214,7 @@ class Proxy:
     def cut(self, refusal="503 Service Unavailable"):
         """Closes the tunnels, and refuses new ones until mend()."""
         self.refusal = refusal
+        self.silent = self.silent + self.clients  # a tunnel may still read bytes from before
         while self.clients:
             try:
                 self.clients.pop().shutdown(socket.SHUT_RDWR)
