@@ -14,6 +14,7 @@ enum { STEPPED_LOOK_MS = 10 }; /* a thread that waits notices a step after this 
 struct stepped_offsets {
     _Atomic int64_t passed_ms; /* added to all clocks; only grows */
     _Atomic int64_t set_ms;    /* added to the wall clock alone */
+    _Atomic int64_t frozen_ms; /* not 0: the wall clock stands still at this time */
 };
 
 int64_t stepped_clock_passed_ms(void);

@@ -58,6 +58,8 @@ static uint64_t machine_ns(clockid_t clock)
 
 int64_t clock_wall_ms(void)
 {
+    if (offsets->frozen_ms != 0)
+        return offsets->frozen_ms;
     return (int64_t)(machine_ns(CLOCK_REALTIME) / NS_PER_MS) + stepped_clock_passed_ms() + offsets->set_ms;
 }
 

@@ -18,7 +18,7 @@ from harness import BUILD, wait_for
 
 class Offsets(ctypes.Structure):
     """struct stepped_offsets"""
-    _fields_ = (("passed_ms", ctypes.c_int64), ("set_ms", ctypes.c_int64))
+    _fields_ = (("passed_ms", ctypes.c_int64), ("set_ms", ctypes.c_int64), ("frozen_ms", ctypes.c_int64))
 
 
 class Clock:

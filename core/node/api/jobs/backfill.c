@@ -30,6 +30,7 @@ enum {
     COUNTED_MAX = 1000000,                              /* due times that a refusal counts */
     BACKFILL_ROW_MAX = 1024 + 6 * RUN_PARAMS_BYTES_MAX, /* as JSON, with escapes */
     FAILED_ROUNDS_SHOWN = 50,
+    CLIENT_AHEAD_MAX_MS = 5000, /* a `to` within it is the "now" of a client whose clock is ahead */
 };
 
 static const char no_backfill[] = "the job has no such backfill; a backfill is deleted when its last run has ended";
@@ -119,7 +120,10 @@ static enum status read_range(struct change *change, const struct http_request *
     filling->no_dependents = !field_bool(&fields, "dependents", true);
     if (fields.errors->count > 0)
         return STATUS_INVALID;
-    if (filling->to_ms > cluster_wall_ms(change->api->config.cluster))
+    const int64_t now_ms = cluster_wall_ms(change->api->config.cluster);
+    if (filling->to_ms > now_ms && filling->to_ms <= now_ms + CLIENT_AHEAD_MAX_MS)
+        filling->to_ms = now_ms;
+    if (filling->to_ms > now_ms)
         field_refuse(&fields, "to", "is in the future");
     else if (filling->from_ms > filling->to_ms)
         field_refuse(&fields, "from", "is after to");
