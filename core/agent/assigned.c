@@ -245,6 +245,7 @@ void assigned_handle(struct keeper *keeper, const struct pollfd *fds, uint32_t c
 static void send_report(struct keeper *keeper, const struct assigned *assigned, struct protocol_report *message)
 {
     TEXT_COPY(message->job_name, assigned->record.job);
+    message->work = assigned->record.work;
     uplink_send(&keeper->connection.uplink, PROTOCOL_REPORT, message);
 }
 

@@ -11,6 +11,7 @@
 #include "exec/attempt/run_values.h"
 #include "lib/base/json_get.h"
 #include "lib/base/system_clock.h"
+#include "state/restore/strays.h"
 
 /* Slots are made ahead of need, so that so many runs start on a full disk. */
 enum { SPARE_SLOTS = 8, SLOTS_MAX = 2 * PROTOCOL_OPEN_MAX };
@@ -131,6 +132,7 @@ static enum status start(struct keeper *keeper, struct assigned *assigned, const
     if (run_assignment_decode(assign->assignment, &assignment, err) != STATUS_OK)
         return err->code;
     TEXT_COPY(assigned->record.job, assignment.job_name);
+    assigned->record.work = stray_work_digest(run_values_of(assignment.values).params, assignment.overrides);
     assigned->is_plain = assignment.trigger != TRIGGER_BACKFILL && assignment.overrides.size == 0 &&
                          run_values_of(assignment.values).params.size == 0;
     const char *cause = give_back_cause(keeper, assign);

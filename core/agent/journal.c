@@ -124,6 +124,7 @@ static enum status record_write(struct journal *journal, int index, uint64_t seq
     put_u32(&content, (uint32_t)record->exit_code);
     put_string(&content, record->job);
     put_string(&content, record->refusal);
+    put_u64(&content, record->work);
     if (block_write(journal, index, &content, err) != STATUS_OK)
         return err->code;
     journal->entries[index] = (struct journal_entry){sequence, record->execution, record->attempt, record->is_open};
@@ -151,6 +152,7 @@ static enum block record_read(const struct journal *journal, int index, uint64_t
     ret->exit_code = (int32_t)take_u32(&reader);
     take_string(&reader, ret->job, sizeof ret->job);
     take_string(&reader, ret->refusal, sizeof ret->refusal);
+    ret->work = take_u64(&reader);
     return reader.failed ? BLOCK_DAMAGED : BLOCK_VALID;
 }
 

@@ -30,6 +30,7 @@ struct journal_record {
     int32_t exit_code;
     char job[JOURNAL_JOB_SIZE];
     char refusal[JOURNAL_REFUSAL_SIZE]; /* why the attempt did not start; "": it did */
+    uint64_t work;                      /* stray_work_digest; 0: an agent of 0.3.0 has written the record */
 };
 
 struct journal_entry {

@@ -2,12 +2,13 @@
 """What happens to adopted lines when people change the host. Each agent scans a folder of its own, and the test sets the wall clock. No cron
 runs; adoption_changes.py has one."""
 import datetime
+import json
 import shutil
 import unittest
 
 from agents import LISTENS, USER, Agent, token
 from clock import Clock
-from harness import Node, TestCase, wait_for
+from harness import Node, Receiver, TestCase, wait_for
 
 DAY_S = 86400
 START = datetime.datetime(2035, 1, 1, 0, 0, 12, tzinfo=datetime.timezone.utc).timestamp()
@@ -134,10 +135,15 @@ class Lines(TestCase):
         marked = self.read(host, "tab")
         self.write(host, "tab", line)
         self.problems("the line is back")
+        hook = self.enterContext(Receiver())
+        self.node.put("/api/v1/notifiers/ops", {"webhook": hook.url, "on": ["unusual"], "group_wait": "0s"})
         self.write(host, "tab", "")
         wait_for(lambda: "is gone" in str(self.copies(job)[0]["detail"]), "the host to leave")
         self.problems()
         self.assertEqual(self.run_at(job, 0, 4), ("skipped", "no_line", []))
+        (event,), = (json.loads(body)["events"] for *_, body in wait_for(lambda: hook.received, "the event"))
+        self.assertRegex(event["summary"], "has lost its crontab line on h: the marked line is gone")
+        self.assertEqual((self.copies(job)[0]["stage"], self.node.get(f"/api/v1/jobs/{job}").json["copies"]["stages"]["stood_down"]), ("dropped", 0))
         self.node.patch(f"/api/v1/jobs/{job}", {"max_silence": "300d"})
         self.problems("the marked line is gone")
         self.write(host, "tab", marked)

@@ -1,13 +1,15 @@
 # ctest: once
 """cron adopt --once, a stopped cron and guard lines, with real agents on a stepped clock. No cron runs."""
 import json
+import shutil
 import signal
 import unittest
 
-from agents import LISTENS, USER, Agent, token
+from agents import USER, Agent, token
 from clock import Clock
 from ctl import REFUSED, USAGE, CtlCase
-from harness import Node, wait_for
+from harness import Node, instant, wait_for
+from members import free_port
 
 
 class Host(Agent):
@@ -30,7 +32,7 @@ class Adoption(CtlCase):
 
     def setUp(self):
         self.clock = self.enterContext(Clock(self.HOUR + 12))
-        self.node = self.enterContext(Node(config=LISTENS, clock=self.clock))
+        self.node = self.enterContext(Node(config=f'agents: {{address: "127.0.0.1:{free_port("127.0.0.1")}"}}\n', clock=self.clock))
         self.server = f"127.0.0.1:{self.node.port}"
 
     def add(self, name, lines, settings=""):
@@ -83,6 +85,44 @@ class Adoption(CtlCase):
         self.in_handover(lambda: self.node.get(f"/api/v1/jobs/{name}").status == 404, "the job to end with the first line that cron has")
         hosts[0].process.send_signal(signal.SIGCONT)
         self.in_handover(lambda: not any(host.markers() for host in hosts), "the release")
+
+    def snapshot(self, name):
+        return shutil.copy(self.node.post("/api/v1/cluster/snapshots").json["file"], self.node.work / name)
+
+    def restart(self, *arguments):
+        """A new leader knows only what the log or the snapshot has."""
+        self.node.kill9()
+        self.node.arguments = list(arguments)
+        self.node.start()
+        self.server = f"127.0.0.1:{self.node.port}"
+
+    def run_hour(self, hour):
+        self.in_handover(lambda: set(self.statuses().values()) == {("adopted", None)}, "the marks")
+        self.clock.set(self.HOUR + hour * 3600)
+        wait_for(lambda: any(instant(run["scheduled_time"]) == self.HOUR + hour * 3600 for run in self.node.executions(status="success")), "the due time")
+
+    def test_once_under_a_new_leader_and_restores(self):
+        notes = self.node.work / "once"
+        hosts = [self.add(name, [f"echo $CHRONOS_SCHEDULED_TIME >>{notes}"]) for name in ("a", "b")]
+        before = self.snapshot("before")
+        hosts[0].stop()
+        self.out("cron", "adopt", self.entries("")[0]["id"], "--once", "--yes", "--wait", "0s")
+        during = self.snapshot("during")
+        self.restart()
+        hosts[0].spawn()
+        self.run_hour(1)
+        self.clock.set(self.HOUR + 3612)
+        self.restart("--restore-snapshot", during)
+        self.run_hour(2)
+        self.assertEqual([instant(time) - self.HOUR for time in notes.read_text().split()], [3600, 7200])
+
+        def causes():
+            return [(one["host_count"], one["cause"]) for one in self.node.get("/api/v1/problems").json["problems"] if one["kind"] == "order"]
+        self.restart("--restore-snapshot", before)
+        self.clock.step_until(lambda: [count for count, _ in causes()] == [2], "the problem of the lines")
+        self.assertIn("nothing runs the line", causes()[0][1])
+        self.out("host", "drop", "--all")
+        self.in_handover(lambda: not any(host.markers() for host in hosts) and not causes(), "cron to have the lines")
 
     def test_guards_on_a_host_whose_cron_is_stopped(self):
         host = self.add("standby", ["[ -e /none ] && quiet", "[ -e / ] && echo loud && false"], "cron_running: false\n")

@@ -1,8 +1,10 @@
 /* An agent starts a network process and supervisors. Here their real code runs in threads. */
+#include <fcntl.h>
 #include <pthread.h>
 #include <semaphore.h>
 #include <stdio.h>
 #include <stdlib.h>
+#include <sys/mman.h>
 #include <sys/stat.h>
 
 #include "agent/keeper.h"
@@ -19,6 +21,31 @@ static void start_thread(void *(*run)(void *arg), void *arg)
         abort();
 }
 
+/* --- clocks: the file `skew` in the data directory has the milliseconds by which that agent is ahead --- */
+
+static _Thread_local const volatile int64_t *skew_ms;
+
+static void map_skew(const struct paths *paths)
+{
+    char path[2 * FILE_PATH_SIZE];
+    (void)snprintf(path, sizeof path, "%s/skew", paths->data);
+    const int fd = open(path, O_RDONLY | O_CLOEXEC);
+    if (fd < 0)
+        return;
+    void *mapped = mmap(NULL, sizeof *skew_ms, PROT_READ, MAP_SHARED, fd, 0);
+    if (mapped == MAP_FAILED)
+        abort();
+    skew_ms = mapped;
+    (void)close(fd);
+}
+
+int64_t __real_clock_wall_ms(void);
+int64_t __wrap_clock_wall_ms(void);
+int64_t __wrap_clock_wall_ms(void)
+{
+    return __real_clock_wall_ms() + (skew_ms != NULL ? *skew_ms : 0);
+}
+
 /* --- boots: the file `boot` in the data directory changes the boot id of that agent --- */
 
 static _Thread_local const struct paths *keeper_paths;
@@ -28,6 +55,7 @@ int __wrap_keeper_main(const struct paths *paths);
 int __wrap_keeper_main(const struct paths *paths)
 {
     keeper_paths = paths;
+    map_skew(paths);
     return __real_keeper_main(paths);
 }
 
@@ -92,6 +120,7 @@ struct supervisor_thread {
     struct buffer encoded;
     char name[256];
     sem_t has_read_host;
+    const volatile int64_t *skew_ms;
 };
 static _Thread_local struct supervisor_thread *own;
 
@@ -113,6 +142,7 @@ enum status __wrap_setup_make(const struct supervisor_host *host, const struct r
 static void *run_supervisor(void *arg)
 {
     own = arg;
+    skew_ms = own->skew_ms;
     supervise(&own->supervision);
     (void)sem_post(&own->has_read_host); /* it may have ended before setup_make */
     buffer_deinit(&own->encoded);
@@ -136,6 +166,7 @@ enum status __wrap_supervisor_start(struct supervisor_slot slot, const struct su
     run_assignment_encode(assignment, &thread->encoded);
     if (run_assignment_decode(buffer_bytes(&thread->encoded), &thread->assignment, err) != STATUS_OK)
         abort();
+    thread->skew_ms = skew_ms;
     thread->host = *host;
     TEXT_COPY(thread->name, host->name);
     thread->host.name = thread->name;

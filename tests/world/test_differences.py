@@ -1,12 +1,12 @@
-"""Hosts that differ from the cluster: orders that an agent cannot store, and what hosts still do after a restore."""
+"""Hosts that differ from the cluster: orders that an agent cannot store, wrong clocks, clones, and what hosts still do after a restore."""
 import shutil
 import unittest
 from pathlib import Path
 
-from world import Fleet
+from world import START, Fleet
 
-from harness import wait_for
-from test_problems import MINUTE_S, Case
+from harness import instant, wait_for
+from test_problems import DAY_S, MINUTE_S, Case
 
 
 class Hosts(Case):
@@ -80,6 +80,75 @@ class Orders(Hosts):
         self.assertEqual(self.problems(), [])
 
 
+class Clocks(Hosts):
+    def skew(self, seconds):
+        for agent in self.fleet.agents.values():
+            agent.skew(seconds)
+
+    def test_a_skew_is_a_problem_of_the_host_or_of_the_node(self):
+        self.fleet.add("web-3")
+        self.fleet.agents["web-1"].skew(-20)
+        problem, = wait_for(self.problems, "the problem")
+        self.assertEqual((problem["kind"], problem["hosts"], self.api("GET", "/hosts/web-1")["clock_skew_ms"]), ("clock", ["web-1"], -20000))
+        self.skew(40)
+        self.node.clock.step(MINUTE_S)
+        problem, = self.problems()
+        self.assertEqual((len(problem["hosts"]), "check NTP on that node" in problem["cause"]), (3, True))
+        self.skew(0)
+        self.node.clock.step(MINUTE_S)
+        self.assertEqual(self.problems(), [])
+
+    def test_a_time_that_a_host_has_run_early_is_not_missed(self):
+        self.noting("one", schedule="36 0 * * *", autonomous=True, deadline="1m")
+        self.noting("all", hosts=("web-*",), is_all=True, schedule="* * * * *", autonomous=True)
+        self.fleet.agents["web-1"].skew(20)
+        self.node.clock.step(5 * MINUTE_S + 15)
+        self.assertEqual(self.problems("kind"), [("clock",)])
+        self.assertEqual([(run["status"], run["reason"]) for run in self.node.executions("one")], [("skipped", "clock_ahead"), ("success", None)])
+        self.assertEqual({run["status"] for run in self.node.executions("all")}, {"success"})
+
+    def test_the_own_result_of_a_time_counts_after_an_early_one(self):
+        self.noting("job", f"test ! -e {self.folder}/broken", schedule="* * * * *", autonomous=True)
+        self.fleet.agents["web-1"].skew(50)
+        wait_for(self.starts, "the early run")
+        self.fleet.agents["web-1"].skew(0)
+        (self.folder / "broken").touch()
+        self.node.clock.step(75)
+        self.assertEqual([run["status"] for run in self.node.executions("job")], ["failed", "success"])
+
+    def test_a_node_that_was_a_day_ahead_leaves_nothing_missed(self):
+        jobs = {"daily": {"schedule": "0 2 * * *"}, "often": {"schedule": "*/5 * * * *"},
+                "each": {"schedule": "@hourly", "deadline": "10m"}}
+        for name, fields in jobs.items():
+            self.noting(name, autonomous=True, **fields)
+            self.noting(f"all-{name}", hosts=("web-*",), is_all=True, autonomous=True, missed_run_policy="ignore", **fields)
+            self.job(f"node-{name}", missed_run_policy="ignore", every_run_counts=name == "each", **fields)
+        self.job("below", depends_on=["daily"])
+        self.node.clock.step(5)
+        for seconds in (DAY_S, -DAY_S):
+            self.skew(-max(seconds, 0))
+            self.node.clock.set(self.node.clock.now() + seconds)
+            self.node.clock.step(9)
+        self.assertEqual(self.problems("subject", "cause"), [])
+        self.node.clock.set(START + 24 * MINUTE_S)
+        self.node.clock.step(62 * MINUTE_S)
+        self.assertEqual(self.problems("subject", "cause"), [])
+        self.assertEqual([instant(time) - START for name, _, time in self.starts() if name == "each"], [25 * MINUTE_S, 85 * MINUTE_S])
+
+
+class Clones(Hosts):
+    def test_two_machines_with_one_key_are_a_problem_until_one_stops(self):
+        clone = self.fleet.new_agent("clone")
+        shutil.copytree(self.fleet.agents["web-1"].data_dir, clone.data_dir, dirs_exist_ok=True, ignore=shutil.ignore_patterns("*.sock", "runs"))
+        (clone.data_dir / "boot").write_text("+")
+        clone.spawn()
+        problem, = wait_for(self.problems, "the problem")
+        self.assertEqual((problem["kind"], problem["hosts"]), ("clone", ["web-1"]))
+        self.assertRegex(problem["cause"], r"two machines have its key, at 127\S+ and 127")
+        clone.stop()
+        wait_for(lambda: not self.problems(), "its end")
+
+
 class Restore(Hosts):
     def test_a_command_finishes_and_keeps_its_lock(self):
         self.noting("long", "sleep 120", hosts=("web-1", "web-2"), is_all=True, locks=["db"])
@@ -107,6 +176,52 @@ class Restore(Hosts):
         self.restore(self.snapshot())
         self.node.clock.step(2 * MINUTE_S)
         self.assertEqual((self.node.execution(run)["status"], self.problems()), ("success", []))
+
+    def test_a_run_of_the_snapshot_keeps_its_lock_and_its_turn_and_is_not_retried(self):
+        self.noting("long", "sleep 120; false", hosts=("web-*",), is_all=True, locks=["db"], retry_policy={"max_attempts": 3})
+        self.noting("other", locks=["db"])
+        self.noting("often", "sleep 120", schedule="*/30 * * * * *", concurrency="forbid")
+        wait_for(self.starts, "a run")
+        run = self.trigger("long")
+        self.restore(self.snapshot())
+        other = self.trigger("other")
+        self.node.clock.step(80)
+        self.assertEqual(([self.node.execution(one)["status"] for one in (run, other)], len(self.starts())), (["running", "pending"], 3))
+        self.node.clock.step(2 * MINUTE_S)
+        self.assertEqual([self.node.execution(one)["status"] for one in (run, other)], ["failed", "success"])
+        self.assertEqual([name for name, _, _ in self.starts()].count("long"), 2)
+
+    def test_a_run_of_the_snapshot_without_a_report_is_lost(self):
+        places = {"one": {}, "any": {"hosts": ("web-*",)}, "all": {"hosts": ("web-*",), "is_all": True}, "away": {"hosts": ("web-2",)},
+                  "turns": {"hosts": ("web-*",), "is_all": True, "rollout": {"at_once": 1}}}
+        for name, fields in places.items():
+            self.noting(name, "sleep 10", **fields)
+        runs = [self.trigger(name) for name in places]
+        file = self.snapshot()
+        self.node.clock.step(30)
+        self.fleet.agents["web-2"].stop()
+        self.restore(file)
+        self.node.clock.step(3 * MINUTE_S)
+        self.assertEqual([(run["status"], run["reason"]) for run in map(self.node.execution, runs)], [("lost", "restored")] * len(runs))
+        self.assertEqual((len(self.starts()), self.node.execution(runs[2])["hosts"]["unknown"]), (7, 2))
+
+    def test_a_later_run_covers_only_work_with_its_values(self):
+        self.noting("sets", "sleep 60", each=[{"who": "eu"}, {"who": "us"}])
+        self.noting("job", f"test ! -e {self.folder}/broken && sleep 60", params={"who": "eu"}, concurrency="allow")
+        self.job("below", depends_on=["job"])
+        (self.folder / "broken").touch()
+        self.trigger("job")
+        (self.folder / "broken").unlink()
+        file = self.snapshot()
+        runs = [self.trigger("sets", who="us"), self.trigger("job", who="us")]
+        self.restore(file)
+        self.node.clock.step(2 * MINUTE_S)
+        self.assertEqual([(run["status"], run.get("params")) for run in map(self.node.execution, runs)], [("success", {"who": "us"}), ("success", None)])
+        self.assertEqual((self.problems("job_name"), self.node.executions("below", status="success")), ([("job",)], []))
+        run = self.trigger("job")
+        self.restore(file)
+        self.node.clock.step(2 * MINUTE_S)
+        self.assertEqual((self.node.execution(run)["params"], self.problems()), ({"who": "eu"}, []))
 
     def test_a_job_that_was_moved_runs_on_one_host(self):
         self.noting("job", schedule="*/5 * * * * *", autonomous=True)

@@ -98,6 +98,26 @@ class Reboots(Case):
         self.await_result(run, "web-1", ("success", None))
         self.assertEqual(self.fleet.await_starts(second, 1), ["web-2"])
 
+    def begin_sets(self, **rollout):
+        self.fleet.job("reboot", timeout="50s", each=[{"part": "a"}, {"part": "b"}, {"part": "c"}], max_concurrent=2, rollout={"reboots": True, **rollout})
+        return self.post("jobs/reboot/trigger", {"hosts": WEB[:2]}, 202)["executions"]
+
+    def test_sets_reboot_a_host_one_after_the_other(self):
+        runs = self.begin_sets(at_once=4)
+        for count in (2, 4, 6):
+            self.node.clock.step(5)
+            self.assertEqual(len(self.fleet.started("reboot")), count)
+            for host in WEB[:2]:
+                self.fleet.agents[host].stop()
+                self.fleet.agents[host].boot()
+        self.assertEqual([self.node.ended(run)["status"] for run in runs], ["success"] * 3)
+
+    def test_a_host_that_stays_down_stops_all_sets(self):
+        runs = self.begin_sets(at_once=1)
+        self.go_down(runs[0], "web-1")
+        self.assertEqual(([self.node.ended(run)["reason"] for run in runs], self.fleet.started("reboot")), (["rollout_stopped"] * 3, ["web-1"]))
+        self.assertEqual(len(self.problems("reboot")), 3)
+
 
 class Turns(Case):
     def test_the_others_wait_for_a_canary_that_is_out_of_reach(self):
@@ -176,6 +196,40 @@ class SomeHosts(Case):
         self.fleet.fail("deploy")
         self.assertEqual((sorted(self.fleet.started(self.retry()["id"])), self.problems("deploy")), (["web-2", "web-3"], []))
 
+    def test_with_sets_it_covers_only_its_hosts_and_sets(self):
+        self.fleet.job("deploy", each=[{"part": "a"}, {"part": "b"}])
+        self.fleet.fail("deploy", "web-2", "web-3")
+        self.post("jobs/deploy/trigger", status=202)
+        self.node.clock.step(2)
+        self.fleet.fail("deploy")
+        for body, lacking in (({"hosts": ["web-2"]}, [("a", ["web-3"]), ("b", ["web-3"])]),
+                              ({"hosts": ["web-3"], "params": {"part": "a"}}, [("b", ["web-3"])])):
+            self.post("jobs/deploy/trigger", body, 202)
+            self.node.clock.step(2)
+            self.assertEqual(sorted((problem["params"]["part"], problem["hosts"]) for problem in self.problems("deploy")), lacking)
+        self.assertEqual((self.fleet.started(self.retry()["id"]), self.problems("deploy"), len(self.fleet.started("deploy"))), (["web-3"], [], 10))
+
+    def test_it_meets_a_deadline_once_all_hosts_have_the_work(self):
+        self.fleet.job("deploy", deadline="5s")
+        self.fleet.fail("deploy", "web-2", "web-3")
+        self.fleet.run("deploy")
+        self.node.clock.step(10)
+        self.fleet.fail("deploy")
+        for host, kinds in ("web-2", ["deadline", "work"]), ("web-3", []):
+            self.run_on(host)
+            self.node.clock.step(31)
+            self.assertEqual(sorted(problem["kind"] for problem in self.problems("deploy")), kinds)
+
+    def test_a_scoped_token_learns_nothing_about_other_hosts(self):
+        self.fleet.add("a-1", "a-2", **{"for": {"team": "a"}})
+        secret = self.post("tokens", {"name": "a", "role": "editor", "tags": {"team": "a"}}, 201)["token"]
+        self.fleet.job("theirs")
+        self.node.headers = {"Authorization": f"Bearer {secret}"}
+        self.fleet.job("deploy", "*", tags={"team": "a"})
+        self.post("jobs/theirs/trigger", {"hosts": ["web-1"]}, 404)
+        known, unknown = (self.post("jobs/deploy/trigger", {"hosts": [name]}, 422)["errors"][0]["message"] for name in ("web-1", "web-9"))
+        self.assertEqual((known.replace("web-1", "web-9"), self.fleet.started(self.run_on("*-1")["id"])), (unknown, ["a-1"]))
+
     def test_an_approval_that_times_out_widens_nothing(self):
         self.fleet.job("deploy", approval={"timeout": "5s"})
         missed = self.run_on("web-2")
@@ -188,6 +242,36 @@ class SomeHosts(Case):
         self.assertEqual(self.node.post(f"/api/v1/runs/{run}/approve").status // 100, 2)
         self.node.ended(run)
         self.assertEqual((self.fleet.started("deploy"), len(self.problems("deploy"))), (["web-2"], 1))
+
+
+class FormerHosts(Case):
+    def test_they_leave_the_times_that_they_lack(self):
+        self.fleet.job("deploy", every_run_counts=True)
+        for hosts in ["web-2"], ["web-2", "web-3"], ["web-1"]:
+            self.fleet.fail("deploy", *hosts)
+            self.fleet.run("deploy")
+            self.node.clock.step(1)
+        self.node.delete("/api/v1/hosts/web-2")
+        self.assertEqual([problem["count"] for problem in self.problems("deploy")], [2])
+        self.node.patch("/api/v1/jobs/deploy", {"placement": {"hosts": ["web-1"], "all": True}})
+        self.assertEqual([problem["count"] for problem in self.problems("deploy")], [1])
+        self.node.delete("/api/v1/hosts/web-1")
+        self.assertEqual([problem for problem in self.problems("deploy") if problem["kind"] == "times"], [])
+
+
+class BelowLevel4(TestCase):
+    def test_the_new_fields_and_actions_are_refused(self):
+        with Node(listens(), {"CHRONOS_TEST_FEATURE_LEVEL": "3"}) as node, Fleet(node) as fleet:
+            fleet.add("web-1")
+            job = {"name": "job", "schedule": "@manually", "command": "true", "placement": {"hosts": ["web-*"], "all": True}}
+            node.create(**job)
+            fields = {"guarded": True}, {"rollout": {"reboots": True}}, {"rollout": {"wait_between": "1s"}}, {"placement": {"hosts": ["*", "!web-2"]}}
+            answers = [node.post("/api/v1/jobs", {**job, "name": "new", **more}) for more in fields]
+            answers += [node.patch("/api/v1/jobs/job", more) for more in fields]
+            answers += [node.post("/api/v1/jobs/job/trigger", {"hosts": ["web-1"]}),
+                        node.post("/api/v1/cron/adopt?dry_run=true", {"entries": ["0" * 26], "once": True})]
+            for answer in answers:
+                self.assertEqual((answer.status // 100, b"feature level 4" in answer.body), (4, True), answer)
 
 
 class NewAddresses(TestCase):

@@ -63,6 +63,45 @@ class Unstarted(MovesCase):
             self.assertEqual(self.starts(name), [("new", {"node": "node-1", "same": "db-1"}.get(name, "db-2"))] * 2, name)
             self.assertEqual({(run["status"], run["job_version"]) for run in self.node.executions(name)}, {("success", 2)})
 
+    def test_a_run_for_some_hosts_follows_and_never_widens(self):
+        some, all = {"hosts": ["db-1", "db-2"]}, {"hosts": ["db-1", "db-2"], "all": True}
+        cases = {"same": (all, all, ["db-1"]), "wider": (all, {"hosts": ["db-*"], "all": True}, ["db-1", "db-3"]), "one": (all, {"hosts": ["db-3"]}, ["db-3"]),
+                 "any": (some, {"hosts": ["db-2", "db-3"]}, ["db-3"]), "off": (all, {"hosts": ["db-2"], "all": True}, []),
+                 "node": (some, "any", []), "all": (some, all, [])}
+        self.stop("db-1")
+        for name, (before, after, _) in cases.items():
+            self.job(name, placement=before, concurrency="queue_all")
+            for _ in range(2):
+                self.api("POST", f"/jobs/{name}/trigger", {"hosts": ["!db-2"]})
+            self.api("PATCH", f"/jobs/{name}", {"command": self.command("new"), "placement": {"all": False, **after} if after != "any" else after})
+        self.fleet.agents["db-1"].start()
+        self.step(10)
+        for name, (_, _, hosts) in cases.items():
+            self.assertEqual(sorted(self.starts(name)), sorted([("new", host) for host in hosts] * 2), name)
+            self.assertEqual([run["reason"] for run in self.node.executions(name)], [None if hosts else "no_host"] * 2, name)
+        self.assertEqual({subject.split()[0] for subject in self.problems()}, {"off", "node", "all"})
+
+    def test_sets_and_their_waiting_steps_follow(self):
+        places = {"host": {"hosts": ["db-2"], "all": False}, "all": {"hosts": ["db-2*"], "all": True}, "node": "any"}
+        moves = {f"{'all' if is_all else 'host'}-to-{name}": (is_all, place) for is_all in (False, True) for name, place in places.items()}
+        self.stop("db-1")
+        for name, (is_all, _) in moves.items():
+            self.job(name, all=is_all, each=[{"part": part} for part in "abc"], max_concurrent=2, concurrency="queue_all")
+            self.job(f"step-{name}", all=is_all, schedule=None, depends_on=[name])
+            self.node.trigger(name)
+            self.node.trigger(name)
+        for prefix in "", "step-":
+            for name, (_, place) in moves.items():
+                self.api("PATCH", f"/jobs/{prefix}{name}", {"command": self.command("$CHRONOS_PARAM_PART", "sleep 1"), "placement": place})
+            self.step(10)
+        for name, (_, place) in moves.items():
+            host = "node-1" if place == "any" else "db-2"
+            self.assertEqual(sorted(self.starts(name)), [(part, host) for part in "aabbcc"], name)
+            self.assertEqual(set(self.starts(f"step-{name}")), {(part, host) for part in "abc"}, name)
+            rounds = [self.api("GET", f"/rounds/{run['id']}")["status"] for run in self.node.executions(name)]
+            self.assertEqual(rounds, ["success"] * 6, name)
+        self.assertEqual(self.problems(), [])
+
     def test_a_run_that_no_link_has_sent_moves_when_that_is_known(self):
         self.job("job")
         self.fleet.agents["db-1"].stop()

@@ -195,6 +195,12 @@ class OnNodes(RetryCase):
         self.node.clock.step(60)
         self.assertEqual((self.did(), self.problems()), (["00", "22", "23"], []))
 
+    def test_a_backfill_until_now_takes_a_client_whose_clock_is_ahead(self):
+        self.node.create(name="bf", schedule="@hourly", command="true")
+        for ahead_s, status in (2, 2), (10, 4):
+            body = {"from": rfc3339(START - HOUR), "to": rfc3339(self.node.clock.now() + ahead_s)}
+            self.assertEqual(self.node.post("/api/v1/jobs/bf/backfill?dry_run=true", body).status // 100, status)
+
     def test_an_open_run_that_will_cover_the_work_needs_force(self):
         self.node.create(name="rr", schedule="@manually", concurrency="queue", command="sleep 5; false")
         self.trigger("rr")
@@ -375,7 +381,8 @@ class OnHosts(RetryCase):
         self.say("host", "drain", "web-2", "web-3")
         self.assertIn("is drained, such as web-2", self.say("retry", "migrate", code=1))
         self.say("job", "update", "migrate", "--hosts", "web-1")
-        self.assertIn("migrate is marked as done", self.say("retry", "migrate", "--wait"))
+        self.assertEqual([problem["job_name"] for problem in self.problems()], ["announce"])
+        self.assertIn("migrate is marked as done", self.say("retry", "announce", "--wait"))
         self.assertEqual((self.did(), self.problems()), (["announce"], []))
 
     def test_a_time_that_only_a_former_host_missed_is_done_and_nothing_runs_again(self):
@@ -387,7 +394,6 @@ class OnHosts(RetryCase):
         for name in ("deploy", "alone"):
             self.trigger(name)
             self.say("job", "update", name, "--hosts", "web-1")
-            self.assertIn("is marked as done", self.retry(name))
         self.assertEqual((self.did(), self.problems()), (["announce"], []))
 
     def test_an_autonomous_job(self):

@@ -2,6 +2,7 @@
 import hashlib
 import http.server
 import json
+import struct
 import sys
 import tempfile
 import threading
@@ -57,8 +58,8 @@ class Clock:
 
     @property
     def environment(self):
-        """For the stepped chronosctl, which is a process of its own."""
-        self.for_programs.set(self.now())
+        """For the stepped chronosctl, which is a process of its own. Its wall clock stands still, however slowly it starts."""
+        self.for_programs.offsets.frozen_ms = (self.process or self).wall_ns // 10**6
         return self.for_programs.environment
 
 
@@ -184,6 +185,12 @@ class Agent:
         self.data_dir.mkdir(mode=0o700)
         (self.data_dir / "agent.yaml").touch(0o600)
         (self.data_dir / "agent.yaml").write_text(f"users: [{agents.USER}]\ninventory: false\n")
+        (self.data_dir / "skew").write_bytes(bytes(8))
+
+    def skew(self, seconds):
+        """From now on its wall clock is so far ahead of the node's."""
+        with open(self.data_dir / "skew", "r+b") as file:
+            file.write(struct.pack("q", round(seconds * 1000)))
 
     def program(self, *words):
         return self.node.run("agent", *words, "--data-dir", self.data_dir)

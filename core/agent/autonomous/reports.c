@@ -111,6 +111,7 @@ static void tell_copy(const struct copies *copies, struct copy *copy)
                                     .is_adopted = copy->kept.is_adopted,
                                     .start_after_ms = copy->start_after_ms};
     message.has_left = copy->kept.has_left;
+    message.runs_once = copy->kept.is_adopted && copy->kept.job != NULL && !copy->kept.job->spec.rules.is_autonomous;
     TEXT_COPY(message.zone, copy->kept.zone);
     TEXT_COPY(message.name, copy->name);
     TEXT_COPY(message.text, utf8_valid(text, strlen(text), NULL) ? text : "see `chronos agent status`");

@@ -94,6 +94,7 @@ static const struct field report_fields[] = {
     FIELD(NUMBER, protocol_report, report.usage.cpu_ms),
     FIELD(NUMBER, protocol_report, report.usage.peak_memory_bytes),
     FIELD(TEXT, protocol_report, job_name),
+    FIELD(NUMBER, protocol_report, work),
     {0},
 };
 static const struct field range_fields[] = {
@@ -125,6 +126,7 @@ static const struct field copy_fields[] = {
     FIELD(NUMBER, protocol_copy, start_after_ms),
     FIELD(BOOL, protocol_copy, has_left),
     FIELD(TEXT, protocol_copy, zone),
+    FIELD(BOOL, protocol_copy, runs_once),
     {0},
 };
 static const struct field order_fields[] = {

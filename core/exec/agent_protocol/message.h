@@ -122,6 +122,7 @@ struct protocol_report {
     uint64_t stream_bytes;             /* FINISHED: size of the output stream, if a node must store it; else 0 */
     int64_t waited_ms;                 /* since the agent first sent this result, on any link */
     char job_name[JOB_NAME_TEXT_SIZE]; /* of an assigned attempt, which a restored cluster may not know */
+    uint64_t work;                     /* likewise: stray_work_digest */
     /* Only for an attempt that the agent has decided. `report.execution` is then the id of the run of that due time. */
     struct id job;
     int64_t due_ms;
@@ -174,6 +175,7 @@ struct protocol_copy {
     char text[PROTOCOL_TEXT_SIZE];
     bool has_left;             /* STOOD_DOWN: the line or its user is deleted */
     char zone[ZONE_TEXT_SIZE]; /* of the host, if an adopted copy follows it and not that of the job */
+    bool runs_once;            /* it only holds the line, and the cluster decides the due times */
 };
 
 struct protocol_order {

@@ -172,7 +172,8 @@ static void append_sentence(struct buffer *out, const cJSON *event)
     } else if (strcmp(kind, "approval") == 0) {
         buffer_append_string(out, " waits for approval");
     } else if (strcmp(kind, "unusual") == 0) {
-        buffer_append_string(out, " had an unusual run");
+        const bool has_left = strcmp(json_get_text(event, "reason"), reason_name(REASON_NO_LINE)) == 0;
+        buffer_append_string(out, has_left ? " has lost its crontab line" : " had an unusual run");
         append_places(out, event);
     } else if (is_about_deadline(event)) {
         buffer_appendf(out, " %s its deadline", strcmp(kind, "deadline_missed") == 0 ? "missed" : "may miss");

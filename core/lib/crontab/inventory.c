@@ -14,12 +14,17 @@ static void put_path(struct buffer *out, const char *path)
     buffer_append_char(out, '\0');
 }
 
+/* A node of 0.3.0 refuses the whole inventory for an obstacle that it does not know. So CLUSTERED is DIALECT without
+ * the digest, which only an adoption needs. */
+static const uint8_t no_digest[CRON_DIGEST_SIZE];
+
 void cron_place_encode(const struct cron_place *place, struct buffer *out)
 {
+    const bool is_clustered = place->obstacle == CRON_OBSTACLE_CLUSTERED;
     put_path(out, place->path);
     put_u32(out, place->line);
-    put_u8(out, (uint8_t)place->obstacle);
-    buffer_append(out, place->file_digest, CRON_DIGEST_SIZE);
+    put_u8(out, (uint8_t)(is_clustered ? CRON_OBSTACLE_DIALECT : place->obstacle));
+    buffer_append(out, is_clustered ? no_digest : place->file_digest, CRON_DIGEST_SIZE);
     if (!id_is_zero(&place->job))
         buffer_append(out, &place->job, sizeof place->job);
 }
@@ -35,6 +40,8 @@ bool cron_place_decode(struct bytes bytes, struct cron_place *ret)
         take_raw(&reader, &place.job, sizeof place.job);
     if (!reader_done(&reader) || place.obstacle >= CRON_OBSTACLE_COUNT)
         return false;
+    if (place.obstacle == CRON_OBSTACLE_DIALECT && memcmp(place.file_digest, no_digest, sizeof no_digest) == 0)
+        place.obstacle = CRON_OBSTACLE_CLUSTERED;
     *ret = place;
     return true;
 }

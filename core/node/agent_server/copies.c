@@ -37,7 +37,7 @@ struct known_copy {
     struct copied_job *job;
     /* From the newest COPY; without one, DROPPED and zeros. */
     uint8_t stage; /* enum protocol_copy_stage */
-    bool is_adopted, has_results, has_left;
+    bool is_adopted, has_results, has_left, runs_once;
     bool is_listed; /* the agent has a record of it */
     struct copy_held held;
     int64_t start_after_ms, last_due_ms;
@@ -238,6 +238,7 @@ void copies_take(struct agent_server *server, struct agent *agent, const struct 
     copy->stage = (uint8_t)said->stage;
     copy->is_adopted = said->is_adopted;
     copy->has_results = said->has_results;
+    copy->runs_once = said->runs_once;
     copy->held = (struct copy_held){said->version, said->changed_ms, (int64_t)said->stamp};
     copy->start_after_ms = said->start_after_ms;
     copy->last_due_ms = said->last_due_ms;
@@ -394,6 +395,13 @@ static void end_difference(struct known_copy *copy)
     differences_end(set, DIFFERENCE_ORDER, NULL, id);
 }
 
+/* Other copies that the cluster does not know run by themselves. */
+static bool holds_line_for_nobody(const struct known_copy *copy, const struct copy_row *row)
+{
+    return row->stage == COPY_UNKNOWN && copy->runs_once && copy->stage == PROTOCOL_COPY_ACTIVE &&
+           copy->job->serial == 0;
+}
+
 /* A deleted job can have no problem, so its id stands for it in one of the hosts. */
 static void put_difference(const struct known_copy *copy, const struct copy_row *row, enum copy_order order)
 {
@@ -402,6 +410,14 @@ static void put_difference(const struct known_copy *copy, const struct copy_row 
     const char *why = row->text[0] != '\0' ? row->text : "the agent does not answer";
     char id[ID_TEXT_SIZE];
     id_format(JOB_ID_PREFIX, &row->job, id);
+    if (holds_line_for_nobody(copy, row)) {
+        differences_put(
+            set, DIFFERENCE_ORDER, NULL, id, "chronosctl host jobs --unknown",
+            "nothing runs the line of %.100s, because a restore has lost that job; host drop gives the line "
+            "back to cron",
+            row->name);
+        return;
+    }
     if (copy->job->serial == 0) {
         differences_end(set, DIFFERENCE_ORDER, &row->job, NULL);
         differences_put(set, DIFFERENCE_ORDER, NULL, id, remedy, "still has the deleted job %s: %s", row->name, why);
@@ -419,7 +435,7 @@ static bool is_confirmed(const struct known_copy *copy, const struct copy_row *r
     if (order == COPY_ORDER_DROP)
         return copy->stage == PROTOCOL_COPY_DROPPING || copy->stage == PROTOCOL_COPY_DROPPED;
     if (order != COPY_ORDER_SEND && order != COPY_ORDER_UPDATE)
-        return true;
+        return !holds_line_for_nobody(copy, row);
     const bool has_failed =
         copy->stage == PROTOCOL_COPY_FAILED &&
         (!row->is_adopted || strncmp(row->text, PROTOCOL_CANNOT_STORE, strlen(PROTOCOL_CANNOT_STORE)) == 0);

@@ -225,8 +225,10 @@ void reports_take(struct agent_server *server, struct agent *agent, const struct
     const struct run_report *report = &message->report;
     struct protocol_attempt id = {report->execution, report->attempt};
     struct assigned *assigned = assigned_find(agent, &id);
-    if (assigned != NULL && assigned->is_stray && assigned->stray_job == NULL && message->job_name[0] != '\0')
+    if (assigned != NULL && assigned->is_stray && assigned->stray_job == NULL && message->job_name[0] != '\0') {
         assigned->stray_job = strdup(message->job_name); /* without memory it gets no run */
+        assigned->stray_work = message->work;
+    }
     if (assigned == NULL || !assigned->is_known || assigned->stage == ASSIGNED_DONE) {
         server->stats.foreign_reports++;
         if (report->kind != REPORT_STARTED)

@@ -64,7 +64,8 @@ void strays_encode(struct agent_server *server, struct outbox *outbox, struct bu
     const struct assigned *assigned = OWNER_OF(outbox_take(outbox), assigned, place);
     outbox->is_needless = cluster_feature_level(server->config.cluster) < LEVEL_POLICY;
     if (!outbox->is_needless)
-        stray_encode(assigned->agent->serial, &assigned->id.run, assigned->id.number, assigned->stray_job, out);
+        stray_encode(assigned->agent->serial, &assigned->id.run, assigned->id.number, assigned->stray_job,
+                     assigned->stray_work, out);
 }
 
 void strays_settle(struct agent_server *server, struct server_place *place, bool has_failed)

@@ -136,8 +136,9 @@ struct assigned {
     bool is_granted; /* the state says that it is this host's */
     bool is_started; /* this link has reported it, so the state knows where its output is */
     bool is_cancelled;
-    bool is_stray;    /* the cluster before a restore has started it, and the state lacks it */
-    char *stray_job;  /* its name, once a report has it; owned */
+    bool is_stray;   /* the cluster before a restore has started it, and the state lacks it */
+    char *stray_job; /* its name, once a report has it; owned */
+    uint64_t stray_work;
     bool is_decided;  /* by the agent; only then `due` counts */
     bool is_deferred; /* its report waits, for the limit of reports, an earlier result, or the row of the copy */
     struct assigned_due due;

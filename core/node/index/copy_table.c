@@ -8,6 +8,12 @@
 #include "node/index/indexes.h"
 #include "state/tables.h"
 
+struct copy_entry copy_entry_of(const struct copy_row *copy)
+{
+    const bool has_left = copy->stage == COPY_STOOD_DOWN && copy->has_left;
+    return (struct copy_entry){copy->host, (uint8_t)copy->stage, has_left, copy->epoch, (uint64_t)copy->held.stamp};
+}
+
 uint32_t copy_table_seek(const struct copy_table *table, const struct id *job)
 {
     uint32_t at;
@@ -69,8 +75,7 @@ static bool put_entry(struct copied_job *job, const struct copy_row *copy)
             return false;
         memmove(job->items + at + 1, job->items + at, (job->count++ - at) * sizeof *job->items);
     }
-    job->items[at] =
-        (struct copy_entry){copy->host, (enum copy_stage)copy->stage, copy->epoch, (uint64_t)copy->held.stamp};
+    job->items[at] = copy_entry_of(copy);
     job->counted_in = 0;
     return true;
 }

@@ -7,10 +7,12 @@
 
 struct copy_entry {
     uint32_t host;
-    enum copy_stage stage; /* never COPY_DROPPED */
+    uint8_t stage; /* enum copy_stage; never COPY_DROPPED */
+    bool has_left;
     int64_t epoch;
     uint64_t stamp; /* as confirmed */
 };
+struct copy_entry copy_entry_of(const struct copy_row *copy);
 
 struct copied_job {
     struct id id;

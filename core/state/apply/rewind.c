@@ -2,7 +2,7 @@
  * stamps. */
 #include <string.h>
 
-#include "state/apply/apply_internal.h"
+#include "state/problems/apply/problems_internal.h"
 
 /* --- the clock --- */
 
@@ -96,7 +96,8 @@ static enum status rewind_one(struct apply *a, const struct rewind *item)
         apply_void_item(a, STATUS_STALE);
         return STATUS_OK;
     }
-    return set_back(a, item, &spec, &marks);
+    status = set_back(a, item, &spec, &marks);
+    return status || !has_rule(a, RULE_WRONG_CLOCKS) ? status : problems_rewind(a, item->serial, item->to_mark_ms);
 }
 
 enum status apply_rewind(struct apply *a)

@@ -59,6 +59,7 @@ static const struct member_field job_fields[] = {
     INT(50, job_copies, is_single),
     INT(51, job_copies, rewound_ms),
     INT(60, job_copies, in_own_zone),
+    INT(61, job_copies, left),
 };
 static const struct member_field census_fields[] = {
     COUNTS(copy_census),
@@ -66,6 +67,7 @@ static const struct member_field census_fields[] = {
     INT(21, copy_census, tombstones),
     INT(22, copy_census, newest_tombstone),
     INT(23, copy_census, epoch),
+    INT(24, copy_census, left),
 };
 static const struct member_field document_fields[] = {
     INT(1, copy_document, anchor_ms),

@@ -93,6 +93,7 @@ struct job_copies {
     int64_t reset_ms;       /* the schedule has changed or the job was enabled: earlier times are not due */
     int64_t last_due_ms;    /* the newest of the dropped copies */
     int64_t in_own_zone;    /* copies with a `zone` */
+    int64_t left;           /* copies with `has_left` */
     int64_t dropped_epoch;  /* copies with an earlier epoch are to be dropped: the job is deleted or released */
     int64_t keeps_line;     /* how */
     int64_t is_forcing;     /* 1: the present walk sets is_forced */
@@ -107,7 +108,7 @@ struct job_copies {
 /* Counts over all copies. */
 struct copy_census {
     int64_t counts[COPY_STAGE_COUNT];
-    int64_t handovers;
+    int64_t handovers, left;
     int64_t tombstones, newest_tombstone;
     int64_t epoch; /* the newest */
 };

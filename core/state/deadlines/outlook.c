@@ -5,6 +5,7 @@
 
 #include "lib/base/codec.h"
 #include "lib/base/map.h"
+#include "state/hosts/rollout.h"
 #include "state/problems/problems.h"
 #include "state/rounds/read.h"
 #include "state/runs/ended.h"
@@ -158,14 +159,16 @@ struct cover {
     int64_t until_ms;         /* the job's newest success; a later run is only a part of one */
     bool is_overlap, needs_own_time;
     bool takes_any_values; /* the work had the defaults, and now the job has sets in their place */
+    bool takes_narrowed;   /* only some hosts lacked the work */
 };
 
-/* A call, a run with a config of its own and a run that lacks hosts cannot. */
+/* A call, a run with a config of its own and a run that lacks hosts cannot. A narrowed run can if it has left no
+ * problem. */
 static bool can_stand_in(const struct cover *c, const struct execution_row *run)
 {
-    if (run->status != RUN_SUCCESS || run->completed_ms <= c->after_ms || run->completed_ms > c->until_ms ||
-        run->trigger == TRIGGER_CALL || run->overrides.size > 0 || run->is_narrowed ||
-        (values_key(run->params) != c->values && !c->takes_any_values))
+    const bool is_whole = run->is_narrowed ? c->takes_narrowed : run->completed_ms <= c->until_ms;
+    if (run->status != RUN_SUCCESS || run->completed_ms <= c->after_ms || !is_whole || run->trigger == TRIGGER_CALL ||
+        run->overrides.size > 0 || (values_key(run->params) != c->values && !c->takes_any_values))
         return false;
     const enum reason reason = ended_reason(run);
     const bool is_in_time = c->needs_own_time ? run->scheduled_ms == c->due_ms : run->scheduled_ms >= c->due_ms;
@@ -205,8 +208,12 @@ static enum status find_cover(struct survey *s, const struct step_row *row, uint
     struct job_marks marks;
     struct job_spec spec;
     struct problem work;
-    enum status status = state_get_marks(r->view, serial, &marks, r->err);
-    if (status || marks.success_ms <= cover.after_ms || (status = state_get_spec(r->view, serial, &spec, r->err)))
+    struct rollout_row rollout;
+    enum status status = row_get_or_zeros(r->view, KEY(&rollouts_table, &row->execution), &rollout, r->err);
+    cover.takes_narrowed = !status && rollout.is_all && rollout_total(&rollout) > 0 && !is_overlap;
+    if (status || (status = state_get_marks(r->view, serial, &marks, r->err)) ||
+        (marks.success_ms <= cover.after_ms && !cover.takes_narrowed) ||
+        (status = state_get_spec(r->view, serial, &spec, r->err)))
         return status;
     cover.until_ms = marks.success_ms;
     cover.needs_own_time = spec.rules.every_run_counts != 0;

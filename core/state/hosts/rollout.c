@@ -78,6 +78,7 @@ static const struct member_field rollout_fields[] = {
     INT(82, rollout_row, may_repeat),
     INT(85, rollout_row, has_only_hosts),
     INT(86, rollout_row, jitter_ms),
+    INT(90, rollout_row, is_restored),
 };
 static_assert(HOST_STATUS_COUNT == 9 && ROLLOUT_ROUNDS_KEPT == 3, "each has a tag");
 static const struct member_field job_fields[] = {
@@ -290,8 +291,12 @@ static void host_health_encode(const struct host_health *health, struct buffer *
     put_i64(out, health->ran_ms);
     put_u8(out, (uint8_t)health->missed_for);
     put_i64(out, health->missed_ms);
-    if (health->is_narrowed)
-        put_u8(out, 1);
+    if (health->is_narrowed || health->early_last_ms != 0)
+        put_u8(out, health->is_narrowed);
+    if (health->early_last_ms == 0)
+        return;
+    put_i64(out, health->early_after_ms);
+    put_i64(out, health->early_last_ms);
 }
 
 static enum status host_health_decode(struct bytes row, struct host_health *ret, struct error *err)
@@ -303,6 +308,9 @@ static enum status host_health_decode(struct bytes row, struct host_health *ret,
     ret->missed_for = (enum reason)take_enum(&r, REASON_COUNT);
     ret->missed_ms = take_i64(&r);
     ret->is_narrowed = !r.failed && r.at < r.end && take_bool(&r);
+    const bool was_early = !r.failed && r.at < r.end;
+    ret->early_after_ms = was_early ? take_i64(&r) : 0;
+    ret->early_last_ms = was_early ? take_i64(&r) : 0;
     return status ? status : row_close(&r, "fleet", err);
 }
 

@@ -139,6 +139,7 @@ struct rollout_row {
     int64_t is_outdated;   /* level 4: it follows an edit of its job if it turns out not to have started */
     int64_t catches_up;    /* level 4: by `execute_all`, it waits for an absent host beyond the next due time */
     int64_t may_repeat;    /* level 4: a retry, or a call that was lost: a late success may make it needless */
+    int64_t is_restored;   /* level 4: a restore has kept its running attempts, and nothing else starts */
     struct id failed_of;   /* it goes only to the hosts that failed in this run, or that its stop left out */
     struct id suspects_of; /* the hosts that failed in this run go first */
 };

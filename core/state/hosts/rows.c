@@ -76,6 +76,11 @@ static bool host_is_possible(const void *row)
     return ((const struct host_row *)row)->name[0] != '\0';
 }
 
+bool host_has_old_agent(const struct host_row *host)
+{
+    return strncmp(host->facts.version, "0.3.", strlen("0.3.")) == 0;
+}
+
 enum reason host_obstacle(const struct host_row *host)
 {
     if (host->is_draining)

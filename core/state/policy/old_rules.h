@@ -50,7 +50,8 @@ enum rule {
     RULE_WARNINGS = 4,          /* the warning of a success is its `error` */
     /* A call that has a run is not deleted, moved or replaced by its key. `forbid` does not hold calls. */
     RULE_CALLS_FOLLOW_KEY = 4,
-    RULE_REPORT_AFTER_RESTORE = 4, /* a run that a restore has ended ignores the result that its agent reports */
+    RULE_REPORT_AFTER_RESTORE = 4,    /* a run that a restore has ended ignores the result that its agent reports */
+    RULE_RESTORE_KEEPS_HOST_RUNS = 4, /* a restore also ends the runs that hosts have started, and frees their locks */
     /* No problems: a job's newest result decides its health (state/health/apply/old_health.h). A run on all hosts or
      * nodes that some of them missed is a success in its round. */
     RULE_PROBLEMS = 4,
@@ -63,7 +64,8 @@ enum rule {
     RULE_LOCKS_FOLLOW_TIMEOUT = 4, /* a lost host keeps its locks for two minutes beyond the timeout */
     RULE_CLEANUPS = 4,             /* no `on: always`, so a second cancel of a round does nothing */
     RULE_OUTPUTS_OF_FAILURE = 4,   /* only a success has outputs */
-    /* A result that a host reports before its due time counts for that time, and a handover waits for such times. */
+    /* A result that a host reports before its due time counts for that time, and a handover waits for such times.
+     * Times that were missed while the leader's clock was ahead stay missed. */
     RULE_WRONG_CLOCKS = 4,
     RULE_NEWER_COPY_HOLDS = 4, /* after a restore, a newer copy on a host that the job does not name is unknown */
     /* `concurrency` also drops and replaces runs with other values, and a trigger beside a run on all hosts. */

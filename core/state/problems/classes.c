@@ -29,6 +29,8 @@ enum reason_class reason_class(enum reason reason)
     case REASON_HOST_DRAINING:
     case REASON_STOOD_DOWN:
     case REASON_NO_LINE:
+    /* The early result has a run of its own, or the time is still to come. */
+    case REASON_CLOCK_AHEAD:
         return CLASS_NOT_WANTED;
 
     /* The work began and failed, or its result is unknown. */

@@ -1,6 +1,8 @@
-/* RESTORE: ends everything that was running in the old cluster, so that the new one does not continue it. */
+/* RESTORE: ends what was running in the old cluster, so that the new one does not continue it. Only commands on hosts
+ * go on. */
 #include <string.h>
 
+#include "state/hosts/read.h"
 #include "state/level.h"
 #include "state/rounds/apply/rounds_internal.h"
 
@@ -12,9 +14,11 @@ static enum status end_run(struct apply *a, const struct row_key *key)
     enum status status = load_open(a, &execution, &run);
     if (status == STATUS_NOT_FOUND)
         return STATUS_OK; /* the failure of an earlier run has disabled its job */
-    if (!status)
-        status = need_marks(a, run.serial, &marks);
-    if (status)
+    struct rollout_row rollout = {.is_restored = 0};
+    if (!status && run.extras.on_hosts)
+        status = or_absent(state_get_rollout(&a->view, &execution, &rollout, a->err));
+    const bool goes_on = rollout.is_restored && rollout.counts[RUN_RUNNING] + rollout.counts[HOST_STATUS_UNKNOWN] > 0;
+    if (status || goes_on || (status = need_marks(a, run.serial, &marks)))
         return status;
     struct run_end end = plain_end(a, RUN_LOST, REASON_RESTORED);
     status = finish_run(a, &run, true, &marks, &end);
@@ -55,7 +59,8 @@ static enum status forget_event(struct apply *a, const struct row_key *key)
 /* Deletes the state that belonged to the runs that have just ended. */
 static enum status forget_open_work(struct apply *a)
 {
-    enum status status = apply_delete_all(a, KEY(&holders_table));
+    enum status status =
+        has_rule(a, RULE_RESTORE_KEEPS_HOST_RUNS) ? STATUS_OK : apply_delete_all(a, KEY(&holders_table));
     if (!status && !has_rule(a, RULE_RESTORE_REASON))
         status = apply_delete_all(a, KEY(&backfills_table));
     if (!status)

@@ -4,20 +4,24 @@
 #include "state/results/apply/results_internal.h"
 #include "state/retention/history.h"
 #include "state/rows/fields.h"
+#include "state/sets/sets.h"
 
 struct stray {
     uint32_t host, attempt;
     struct id execution;
     char job[JOB_NAME_TEXT_SIZE];
+    uint64_t work;
 };
 
-void stray_encode(uint32_t host, const struct id *execution, uint32_t attempt, const char *job, struct buffer *out)
+void stray_encode(uint32_t host, const struct id *execution, uint32_t attempt, const char *job, uint64_t work,
+                  struct buffer *out)
 {
     put_tagged_header(out, COMMAND_HOST_STRAY);
     put_u32(out, host);
     put_id(out, execution);
     put_u32(out, attempt);
     put_string(out, job);
+    put_u64(out, work);
     end_command(out);
 }
 
@@ -54,6 +58,30 @@ static enum status find_plan(struct apply *a, const struct stray *stray, const s
     return STATUS_OK;
 }
 
+/* The values come from the job and never from the agent, because the jobs below get them. */
+static enum status find_values(struct apply *a, const struct stray *stray, struct job_spec *plan, struct open_run *run)
+{
+    struct value_set set = {.key = 0};
+    struct buffer params;
+    bool is_found = false;
+    buffer_init(&params, 2 * RUN_PARAMS_BYTES_MAX);
+    while (!is_found && sets_next(plan->rules.sets, &set)) {
+        buffer_clear(&params);
+        values_merge(set.values, plan->rules.params, &params);
+        is_found = !params.failed && stray_work_digest(buffer_bytes(&params), NO_BYTES) == stray->work;
+    }
+    const enum status status = params.failed ? apply_buffer_failed(a, &params, "the parameters of a set") : STATUS_OK;
+    buffer_deinit(&params);
+    if (is_found) {
+        run->extras.params = set.values;
+    } else if (stray_work_digest(plan->rules.params, NO_BYTES) != stray->work) {
+        plan->rules.params = NO_BYTES;
+        run->overrides = (struct bytes){"{}", 2};
+        run->extras.no_dependents = true;
+    }
+    return status;
+}
+
 /* It runs already, so a lock that is taken does not hold it. */
 static enum status create_run(struct apply *a, const struct stray *stray, struct job_spec *plan)
 {
@@ -66,7 +94,9 @@ static enum status create_run(struct apply *a, const struct stray *stray, struct
     enum status status = need_marks(a, plan->serial, &marks);
     if (status || marks.active >= JOB_CONCURRENT_MAX)
         return status ? status : STATUS_NOT_FOUND;
-    status = take_locks(a, plan, &run, &has_locks);
+    status = find_values(a, stray, plan, &run);
+    if (!status)
+        status = take_locks(a, plan, &run, &has_locks);
     plan->rules.locks.size = 0;
     begin_runs_of_job(a);
     if (!status)
@@ -110,6 +140,7 @@ enum status apply_host_stray(struct apply *a)
     stray.execution = take_id(&a->body);
     stray.attempt = take_u32(&a->body);
     take_string(&a->body, stray.job, sizeof stray.job);
+    stray.work = take_u64(&a->body);
     if (!reader_done(&a->body))
         return apply_malformed(a);
     enum status status = check_time(a, &stray);

@@ -138,11 +138,12 @@ struct step_end step_end_of(uint64_t serial, enum run_status status, enum reason
 {
     if (status == RUN_SUCCESS)
         return (struct step_end){.status = status, .reason = reason};
-    return (struct step_end){.status = status,
-                             .reason = reason,
-                             .is_planned = reason == REASON_CALENDAR || reason == REASON_MAX_RUNS,
-                             .culprit = (int64_t)serial,
-                             .cause = reason};
+    return (struct step_end){
+        .status = status,
+        .reason = reason,
+        .is_planned = reason == REASON_CALENDAR || reason == REASON_MAX_RUNS || reason == REASON_CLOCK_AHEAD,
+        .culprit = (int64_t)serial,
+        .cause = reason};
 }
 
 bool run_status_terminal(enum run_status status)

@@ -8,6 +8,7 @@
 
 #include "lib/base/clock.h"
 #include "state/deadlines/outlook.h"
+#include "state/hosts/rows.h"
 #include "state/problems/problems.h"
 #include "state/restore/rows.h"
 #include "state/scheduler/scheduler_internal.h"
@@ -267,7 +268,8 @@ static enum status judge(struct scheduler *s, struct open_deadline *open, struct
         return status;
     open->version = job->version;
     open->is_of_set = look->row.set_of != 0;
-    if (is_of_removed_set(r, &look->row))
+    const bool is_to_come = look->row.due_ms > r->now_ms + HOST_SKEW_MAX_MS && s->now.feature_level >= LEVEL_POLICY;
+    if (is_to_come || is_of_removed_set(r, &look->row)) /* the first: the clock was ahead */
         return STATUS_OK;
     if ((status = state_get_spec(r->view, job->serial, &spec, r->err)) || spec.rules.deadline == 0)
         return status;

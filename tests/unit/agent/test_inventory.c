@@ -182,6 +182,11 @@ static void the_options_and_variables_of_cron_count(void **state)
     expect("-job:3 NONE");
     expect("/ann:2 CLUSTERED");
     expect("/open:1 FILE_MODE");
+    struct buffer place; /* nodes of 0.3.0 know no later obstacle */
+    buffer_init(&place, 100);
+    cron_place_encode(&(struct cron_place){.path = "", .obstacle = CRON_OBSTACLE_CLUSTERED}, &place);
+    assert_int_equal(place.data[sizeof "" + sizeof(uint32_t)], CRON_OBSTACLE_DIALECT);
+    buffer_deinit(&place);
 }
 
 static void odd_files_give_notes(void **state)

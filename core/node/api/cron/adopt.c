@@ -9,6 +9,7 @@
 #include "exec/agent_protocol/keys.h"
 #include "lib/base/encoding.h"
 #include "lib/crontab/job.h"
+#include "state/hosts/read.h"
 #include "state/level.h"
 #include "state/rows/members.h"
 
@@ -39,6 +40,23 @@ static enum status check_room(struct cron_request *r, struct line *line)
     return status;
 }
 
+static bool is_guarded(const struct cron_request *r)
+{
+    return r->level >= LEVEL_POLICY && cron_command_is_guarded(r->entry.command);
+}
+
+static enum status warn_of_old_agent(struct cron_request *r, struct line *line)
+{
+    struct host_row host;
+    const enum status status = state_get_host(r->view, line->host->serial, &host, r->err);
+    if (status != STATUS_OK || !host_has_old_agent(&host))
+        return or_none(status);
+    line->reason = "old_agent";
+    line->detail = "the agent is of 0.3, so exit code 1 of such a line is a failure there";
+    line->remedy = "upgrade that agent";
+    return STATUS_OK;
+}
+
 /* *ret_has_work: a host is to adopt the entry. */
 static enum status judge_lines(struct cron_request *r, struct plan *plan, bool *ret_has_work)
 {
@@ -50,11 +68,14 @@ static enum status judge_lines(struct cron_request *r, struct plan *plan, bool *
     if (r->is_once)
         put_u8(&covered, 1);
     const size_t front = covered.size;
+    const bool needs_new_agents = is_guarded(r);
     for (size_t i = 0; i < ITEM_COUNT(r->lines, struct line) && status == STATUS_OK; i++) {
         struct line *line = &ITEMS(r->lines, struct line)[i];
         const bool has_room = line->reason != NULL && strcmp(line->reason, "unknown") == 0;
         if (line->status == LINE_ADOPTABLE && !has_room)
             status = check_room(r, line);
+        if (status == STATUS_OK && needs_new_agents && line->status == LINE_ADOPTABLE && line->reason == NULL)
+            status = warn_of_old_agent(r, line);
         *ret_has_work = *ret_has_work || line->status <= LINE_STOOD_DOWN;
         if (line->status > LINE_ADOPTED)
             continue;
@@ -79,11 +100,6 @@ static enum status choose_name(struct cron_request *r, char out[JOB_NAME_TEXT_SI
     if (status == STATUS_OK)
         id_format("cron-", &r->entry_id, out);
     return or_none(status);
-}
-
-static bool is_guarded(const struct cron_request *r)
-{
-    return r->level >= LEVEL_POLICY && cron_command_is_guarded(r->entry.command);
 }
 
 static uint32_t keep_document(struct cron_request *r, const char *name)

@@ -30,7 +30,9 @@ const struct host_entry *copy_host(const struct api *api, const struct copy_entr
 
 enum copy_stage copy_shown_stage(const struct copy_basis *basis, const struct copy_entry *copy)
 {
-    return copy->stage != COPY_DROPPED && copy->epoch < basis->all.dropped_epoch ? COPY_DROPPING : copy->stage;
+    if (copy->stage != COPY_DROPPED && copy->epoch < basis->all.dropped_epoch)
+        return COPY_DROPPING;
+    return copy->has_left ? COPY_DROPPED : (enum copy_stage)copy->stage;
 }
 
 bool copy_lags(const struct copy_basis *basis, const struct copy_entry *copy, const struct host_entry *host)
@@ -51,11 +53,12 @@ static void count_lagging(const struct api *api, const struct copy_basis *basis,
     job->counted_in = api->indexes.copies.generation;
 }
 
-static void take_stages(const int64_t stages[COPY_STAGE_COUNT], struct copy_counts *counts)
+static void take_stages(const int64_t stages[COPY_STAGE_COUNT], int64_t left, struct copy_counts *counts)
 {
     memcpy(counts->stages, stages, sizeof counts->stages);
+    counts->stages[COPY_STOOD_DOWN] -= left;
     for (int stage = 0; stage < COPY_STAGE_COUNT; stage++)
-        counts->all += stage != COPY_DROPPED ? stages[stage] : 0;
+        counts->all += stage != COPY_DROPPED ? counts->stages[stage] : 0;
 }
 
 static enum status count_all(const struct api *api, struct state_view *view, struct copy_counts *ret, struct error *err)
@@ -68,7 +71,7 @@ static enum status count_all(const struct api *api, struct state_view *view, str
     enum status status = state_get_copy_census(view, &census, err);
     if (status != STATUS_OK)
         return status;
-    take_stages(census.counts, ret);
+    take_stages(census.counts, census.left, ret);
     ret->handovers = census.handovers;
     for (uint32_t i = 0; i < table->count; i++) {
         struct copied_job *job = table->jobs[i];
@@ -161,7 +164,7 @@ enum status copies_append_of_job(const struct api *api, struct state_view *view,
         count_lagging(api, &basis, job);
         counts.lagging = job->lagging;
     }
-    take_stages(basis.all.counts, &counts);
+    take_stages(basis.all.counts, basis.all.left, &counts);
     append_counts(&counts, false, out);
     if (basis.all.handover_ms != 0)
         append_handover(api, scope, job, &basis.all, out);

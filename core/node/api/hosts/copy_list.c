@@ -73,7 +73,7 @@ static enum status write_copy(struct listing *listing, const struct id *job, con
     const enum status status = read_row(listing, job, host->serial, (uint64_t)basis->all.serial, &row, &ledger, err);
     if (status != STATUS_OK)
         return status;
-    const struct copy_entry entry = {row.host, (enum copy_stage)row.stage, row.epoch, (uint64_t)row.held.stamp};
+    const struct copy_entry entry = copy_entry_of(&row);
     if (entry.stage == COPY_DROPPED && !has_ranges)
         return STATUS_NOT_FOUND;
     id_format(JOB_ID_PREFIX, job, id);

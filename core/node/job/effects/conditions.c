@@ -8,6 +8,7 @@
 #include "lib/base/value_reference.h"
 #include "node/job/dependencies.h"
 #include "node/job/scope.h"
+#include "state/copies/read.h"
 #include "state/hosts/match.h"
 #include "state/level.h"
 #include "state/rounds/conditions.h"
@@ -18,8 +19,9 @@ struct check {
     struct state_view view;
     const struct scope *scope; /* NULL: all jobs */
     struct job_document *job;
-    uint64_t serial;  /* 0: the job is new */
-    struct error err; /* after an error there is no warning */
+    const struct id *id; /* of that job; may be NULL for a new one */
+    uint64_t serial;     /* 0: the job is new */
+    struct error err;    /* after an error there is no warning */
 };
 
 static bool is_in_scope(struct check *c, uint64_t serial)
@@ -123,6 +125,15 @@ static void warn_of_any_below(struct check *c)
 
 /* --- agents of 0.3.0 --- */
 
+/* An adopted job matches each host, but only those with a copy have it. */
+static bool has_line(struct check *c, const struct job_spec *spec, uint32_t host)
+{
+    struct copy_row copy;
+    const struct id *job = spec == &c->job->spec ? c->id : &spec->id;
+    return spec->rules.cron_entry.size == 0 ||
+           (job != NULL && state_get_copy(&c->view, job, host, &copy, &c->err) == STATUS_OK && copy_is_live(&copy));
+}
+
 /* Whether one of the job's hosts has such an agent. */
 static bool find_old_agent(struct check *c, const struct job_spec *spec, char ret[HOST_NAME_TEXT_SIZE])
 {
@@ -132,7 +143,7 @@ static bool find_old_agent(struct check *c, const struct job_spec *spec, char re
         return false;
     struct rows rows = rows_of(&c->view, KEY(&hosts_table), &c->err);
     while (!is_found && rows_next(&rows, &host))
-        is_found = strncmp(host.facts.version, "0.3.", 4) == 0 && host_matches(&host, spec);
+        is_found = host_has_old_agent(&host) && host_matches(&host, spec) && has_line(c, spec, host.serial);
     if (is_found)
         memcpy(ret, host.name, HOST_NAME_TEXT_SIZE);
     return rows_end(&rows, STATUS_OK) == STATUS_OK && is_found;
@@ -235,6 +246,14 @@ static void warn_of_equal_jitter(struct check *c)
                          host);
 }
 
+static void warn_of_guard(struct check *c)
+{
+    char host[HOST_NAME_TEXT_SIZE];
+    if (find_old_agent(c, &c->job->spec, host))
+        job_warnings_add(&c->job->warnings, "/guarded",
+                         "the agent of %s ignores it, so exit code 1 is a failure there; upgrade that agent", host);
+}
+
 /* --- optional outputs --- */
 
 /* The first optional output of the job with this id that `user` refers to without a default. */
@@ -291,10 +310,11 @@ void conditions_warn(const struct job_defaults *defaults, const cJSON *input, st
     const struct job_rules *rules = &job->spec.rules;
     warn_of_defaults(job);
     const bool has_conditions = job->depends.size + rules->skip_exit_codes.size + rules->outputs.size > 0;
-    if (!(has_conditions || has_jitter_of_agents(rules)) || defaults->state == NULL ||
+    const bool is_guarded = json_has_true(input, "guarded");
+    if (!(has_conditions || is_guarded || has_jitter_of_agents(rules)) || defaults->state == NULL ||
         defaults->feature_level < LEVEL_POLICY)
         return;
-    struct check c = {.scope = defaults->scope, .job = job};
+    struct check c = {.scope = defaults->scope, .job = job, .id = defaults->job};
     struct job_row stored;
     if (state_view_begin(defaults->state, &c.view, &c.err) != STATUS_OK)
         return;
@@ -308,5 +328,7 @@ void conditions_warn(const struct job_defaults *defaults, const cJSON *input, st
     warn_of_old_sources(&c);
     warn_of_own_agents(&c, defaults->job, input);
     warn_of_equal_jitter(&c);
+    if (is_guarded)
+        warn_of_guard(&c);
     state_view_end(&c.view);
 }

@@ -1,4 +1,6 @@
 /* COPY_ADOPT, COPY_DROP, COPY_CONFIRM, COPY_FETCH and COPY_DOCUMENT. */
+#include <stdio.h>
+
 #include "state/copies/apply/copies_internal.h"
 #include "state/restore/rows.h"
 #include "state/results/ledger.h"
@@ -290,6 +292,25 @@ static bool is_outdated(const struct pair *p, const struct copy_confirmation *it
     return item->stage == COPY_DROPPED || !has_live_copy(p) || (p->stored.stage == COPY_PENDING && item->epoch != 0);
 }
 
+/* The owner of the line may have meant it, so the event opens no alert. */
+static enum status tell_of_leaving(struct pair *p, const struct copy_row *copy)
+{
+    struct apply *a = p->j.a;
+    char host[NODE_LIST_SIZE];
+    if (!copy->has_left || p->before == NULL || p->before->has_left || a->state->work.notifier_count == 0)
+        return STATUS_OK;
+    (void)snprintf(host, sizeof host, "%s ", p->host.name);
+    return add_event(a, &(struct event_row){.kind = EVENT_UNUSUAL,
+                                            .serial = (int64_t)p->j.spec.serial,
+                                            .at_ms = a->wall_ms,
+                                            .status = RUN_SKIPPED,
+                                            .reason = REASON_NO_LINE,
+                                            .scheduled_ms = a->wall_ms,
+                                            .count = 1,
+                                            .error = texts_one(copy->text),
+                                            .nodes = texts_one(host)});
+}
+
 static enum status confirm_one(struct apply *a)
 {
     struct copy_confirmation item;
@@ -311,7 +332,8 @@ static enum status confirm_one(struct apply *a)
         return status;
     struct copy_row copy = has_live_copy(&p) ? p.stored : discover(&p, &item);
     confirm_held(&p, &copy, &item);
-    return close_pair(&p, &copy);
+    status = tell_of_leaving(&p, &copy);
+    return status ? status : close_pair(&p, &copy);
 }
 
 enum status apply_copy_confirm(struct apply *a)

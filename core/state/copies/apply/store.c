@@ -94,6 +94,9 @@ static int count_copy(struct job_of_copies *j, const struct copy_row *copy, int 
     j->all.counts[copy->stage] += step;
     j->census.counts[copy->stage] += step;
     j->all.in_own_zone += copy->zone[0] != '\0' ? step : 0;
+    const int left = copy->stage == COPY_STOOD_DOWN && copy->has_left ? step : 0;
+    j->all.left += left;
+    j->census.left += left;
     j->all.awaited += copy_is_awaited(copy) ? step : 0;
     j->all.live += copy_is_live(copy) ? step : 0;
     return copy_is_live(copy) ? step : 0;

@@ -95,6 +95,30 @@ enum status host_health_report(struct apply *a, uint64_t job, uint32_t host, con
     return host_health_note(a, job, host, &noted);
 }
 
+/* While the clock stays ahead, each report continues the times before it. */
+enum status host_health_note_early(struct apply *a, uint64_t job, uint32_t host, const struct host_result *result)
+{
+    const struct row_key *key = KEY(&host_health_table, job, host);
+    struct host_health health;
+    if (result->status == RUN_PENDING || (result->status == RUN_SKIPPED && agent_has_missed(a, result->reason)))
+        return STATUS_OK;
+    const enum status status = load_or_begin(a, job, key, &health);
+    if (status)
+        return or_absent(status);
+    if (health.early_last_ms < a->wall_ms - REPORT_WAIT_MS || health.early_last_ms > result->due_ms)
+        health.early_after_ms = a->wall_ms;
+    health.early_last_ms = result->due_ms;
+    return apply_put(a, key, &health);
+}
+
+enum status host_health_was_early(struct rollout *r, uint32_t host, bool *ret)
+{
+    struct host_health health;
+    const enum status status = apply_get(r->a, KEY(&host_health_table, r->row.serial, host), &health);
+    *ret = !status && health.early_after_ms < r->row.scheduled_ms && r->row.scheduled_ms <= health.early_last_ms;
+    return or_absent(status);
+}
+
 bool host_run_is_missed(const struct apply *a, const struct host_run *run, const struct host_row *host)
 {
     if (run->outcome == RUN_SKIPPED && run->reason == REASON_NOT_REPORTED)
@@ -193,8 +217,7 @@ enum status host_health_find_returned(struct apply *a, uint64_t job, int64_t sin
     return status;
 }
 
-/* NOT_FOUND: the host is removed, or has the job no longer. */
-static enum status find_member(struct apply *a, const struct job_spec *spec, uint32_t serial)
+enum status job_find_host(struct apply *a, const struct job_spec *spec, uint32_t serial)
 {
     struct host_row host;
     struct copy_row copy;
@@ -217,7 +240,7 @@ enum status host_health_prune(struct apply *a, uint64_t job, int64_t due_ms)
         status = scan_from(a, job, last + 1, &s);
         for (uint32_t i = 0; i < s.doubtful_count && !status; i++) {
             last = s.doubtful[i];
-            status = find_member(a, &spec, last);
+            status = job_find_host(a, &spec, last);
             if (status == STATUS_NOT_FOUND)
                 status = apply_drop(a, KEY(&host_health_table, job, last));
         }
@@ -268,6 +291,21 @@ enum status owing_hosts_release(struct apply *a, uint64_t job, uint64_t values, 
     return rows_end(&rows, status);
 }
 
+enum status owing_hosts_rewind(struct apply *a, uint64_t job, uint64_t values, int64_t mark_ms)
+{
+    const struct row_key prefix = hosts_of(job, values);
+    struct rows rows = apply_rows(a, &prefix);
+    struct host_health health;
+    enum status status = STATUS_OK;
+    while (!status && rows_next(&rows, &health)) {
+        if (health.missed_ms <= mark_ms)
+            continue;
+        health.missed_ms = 0;
+        status = apply_put(a, &rows.key, &health);
+    }
+    return rows_end(&rows, status);
+}
+
 /* Its own buffer, because the callers hold a spec. */
 enum status owing_hosts_prune(struct apply *a, uint64_t job, uint64_t values, uint32_t host, bool *ret)
 {
@@ -281,7 +319,7 @@ enum status owing_hosts_prune(struct apply *a, uint64_t job, uint64_t values, ui
     while (!status && rows_next(&rows, &health)) {
         if (!is_owing(&health) || (kept.size == 0 && (status = apply_load(a, KEY(&sched_table, job), &kept, &spec))))
             continue;
-        status = job_tracks_hosts(&spec.rules) ? find_member(a, &spec, host_in(&rows.key)) : STATUS_NOT_FOUND;
+        status = job_tracks_hosts(&spec.rules) ? job_find_host(a, &spec, host_in(&rows.key)) : STATUS_NOT_FOUND;
         *ret |= status == STATUS_NOT_FOUND;
         if (status == STATUS_NOT_FOUND)
             status = apply_delete(a, &rows.key);

@@ -11,6 +11,10 @@ enum ready_class ready_class_of(const struct host_run *run)
 
 void host_run_end(const struct rollout *r, struct host_run *run, enum run_status status, enum reason reason)
 {
+    if (r->row.is_restored && status == RUN_LOST) { /* the old cluster may have taken its result */
+        reason = REASON_RESTORED;
+        run->error[0] = '\0';
+    }
     host_run_move(run, HOST_ENDED, reason);
     run->outcome = status;
     if (run->completed_ms == 0)
@@ -123,7 +127,8 @@ static enum status publish(struct rollout *r, const struct host_run *before, con
 static void note_skip(struct rollout *r, const struct host_run *run)
 {
     if (run->phase == HOST_ENDED && run->outcome == RUN_SKIPPED &&
-        (r->row.skipped_for == REASON_NONE || r->row.skipped_for == REASON_NO_LINE || reason_loses_time(run->reason)))
+        (r->row.skipped_for == REASON_NONE || r->row.skipped_for == REASON_NO_LINE ||
+         r->row.skipped_for == REASON_CLOCK_AHEAD || reason_loses_time(run->reason)))
         r->row.skipped_for = run->reason;
 }
 

@@ -178,7 +178,11 @@ struct host_result {
 must_use enum status host_health_note(struct apply *a, uint64_t job, uint32_t host, const struct host_result *result);
 /* The same for what an agent reports: also a due time that it has left out by plan. */
 must_use enum status host_health_report(struct apply *a, uint64_t job, uint32_t host, const struct host_result *result);
-must_use enum status host_health_follow(struct rollout *r, const struct host_run *run); /* notes its result, if any */
+/* An agent whose clock is ahead has reported this due time before it has come. A time that it has missed is ignored. */
+must_use enum status host_health_note_early(struct apply *a, uint64_t job, uint32_t host,
+                                            const struct host_result *result);
+must_use enum status host_health_was_early(struct rollout *r, uint32_t host, bool *ret); /* the round's due time */
+must_use enum status host_health_follow(struct rollout *r, const struct host_run *run);  /* notes its result, if any */
 /* Forgets the hosts that are removed or no longer match. Those with a success since `due_ms` are not looked at. */
 must_use enum status host_health_prune(struct apply *a, uint64_t job, int64_t due_ms);
 must_use enum status owing_hosts_tidy(struct apply *a, uint64_t job); /* after a run; level 3 has no such rows */

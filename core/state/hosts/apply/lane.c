@@ -164,6 +164,15 @@ enum status lane_supersede(struct rollout *r, uint32_t host, bool *ret)
     return newer.cancel == REASON_NONE ? step_supersede(r->a, &older, &newer, ret) : STATUS_OK;
 }
 
+/* A reboot would cut the other run, which would then count as a success. */
+static enum status wait_for_other_reboot(struct rollout *r, uint32_t host, bool *ret)
+{
+    struct lane_count c;
+    const enum status status = count_lane(r, host, false, &c);
+    *ret = c.entries[LANE_ADMITTED] + c.entries[LANE_UNKNOWN] > 0;
+    return status;
+}
+
 enum status lane_judge(struct rollout *r, uint32_t host, struct lane_verdict *ret)
 {
     struct lane_count c;
@@ -174,6 +183,8 @@ enum status lane_judge(struct rollout *r, uint32_t host, struct lane_verdict *re
         .waits = is_blocked,
         .waits_for_newer = c.has_newer_admitted,
         .is_replaced = c.has_newer_waiting && policy_replaces(r->plan.concurrency, r->row.keeps_turn)};
+    if (!status && !is_blocked && r->plan.rules.reboots)
+        status = wait_for_other_reboot(r, host, &ret->waits);
     if (!status && ret->is_replaced && has_rule(r->a, RULE_OTHER_WORK_WAITS))
         status = check_replacement(r, &c.newest_waiting, &ret->is_replaced);
     const bool is_overlap = ret->skipped_as == REASON_OVERLAP || ret->skipped_as == REASON_MAX_CONCURRENT;

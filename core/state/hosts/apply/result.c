@@ -17,11 +17,20 @@ void host_names_add(struct host_names *names, const char *name)
                    names->is_full ? "..." : name);
 }
 
+static int64_t count_unanswered(const struct rollout_row *row)
+{
+    return row->counts[RUN_LOST] + row->counts[HOST_STATUS_UNKNOWN];
+}
+
 static void show_counts(const struct rollout_row *row, struct open_run *run, struct shown_texts *texts)
 {
     uint8_t *at = texts->counts;
     for (unsigned status = 0; status < HOST_STATUS_COUNT; status++, at += 4)
         store_le32(at, (uint32_t)row->counts[status]);
+    if (row->is_restored) { /* as host_run_status shows them */
+        store_le32(texts->counts + 4 * RUN_LOST, 0);
+        store_le32(texts->counts + 4 * HOST_STATUS_UNKNOWN, (uint32_t)count_unanswered(row));
+    }
     store_le32(at, (row->is_paused || row->is_held) && !row->has_ended);
     store_le32(at + 4, row->stop == REASON_ROLLOUT_STOPPED);
     run->extras.host_counts = (struct bytes){texts->counts, sizeof texts->counts};
@@ -327,7 +336,12 @@ static enum status find_end(struct rollout *r, struct open_run *run, struct endi
 {
     e->end = plain_end(r->a, RUN_SKIPPED, REASON_NONE);
     enum status status = rollout_show(r, run, &e->texts);
-    return status ? status : e->texts.one.host != 0 ? end_of_one(r, run, e) : end_of_round(r, run, e);
+    if (!status)
+        status = e->texts.one.host != 0 ? end_of_one(r, run, e) : end_of_round(r, run, e);
+    if (r->row.is_restored && run_status_is_failure(e->end.status) &&
+        rollout_failed(&r->row) == count_unanswered(&r->row))
+        e->end = plain_end(r->a, RUN_LOST, REASON_RESTORED);
+    return status;
 }
 
 static struct job_result result_of(const struct open_run *run, const struct run_end *end)

@@ -79,7 +79,7 @@ bool rollout_may_start(const struct rollout *r, enum ready_class class)
 void rollout_stop(struct rollout *r)
 {
     struct rollout_row *row = &r->row;
-    if (!row->is_all || row->has_ended || row->assigns_none || row->stop == REASON_ROLLOUT_STOPPED)
+    if (!row->is_all || row->has_ended || row->assigns_none || row->is_restored || row->stop == REASON_ROLLOUT_STOPPED)
         return;
     row->stop = REASON_ROLLOUT_STOPPED;
     row->sweep = 1;
@@ -255,6 +255,19 @@ static enum status write_job(struct rollout *r)
     return status ? status : save_census(r->a, &census);
 }
 
+/* The job's other runs, such as those of its other sets, would reboot further hosts. */
+static enum status stop_other_reboots(struct rollout *r)
+{
+    struct rows rows = apply_rows(r->a, KEY(&open_by_job_table, r->row.serial));
+    enum status status = STATUS_OK;
+    while (!status && rows_next_key(&rows)) {
+        const struct id execution = key_id(&rows.key, 1);
+        if (id_compare(&execution, &r->id) != 0)
+            status = rollout_halt(r->a, &execution, REASON_ROLLOUT_STOPPED, false);
+    }
+    return rows_end(&rows, status);
+}
+
 enum status rollout_flush(struct rollout *r)
 {
     if (r->job.open_runs == 0)
@@ -269,6 +282,8 @@ enum status rollout_flush(struct rollout *r)
     if (!status && ((is_selecting(&r->stored) && !is_selecting(&r->row)) ||
                     (r->stored_job.open_runs >= JOB_HOST_RUNS_MAX && r->job.open_runs < JOB_HOST_RUNS_MAX)))
         status = wake_first(r, &selecting_rollouts_table);
+    if (!status && r->plan.rules.reboots && r->row.stop == REASON_ROLLOUT_STOPPED && r->stored.stop != r->row.stop)
+        status = stop_other_reboots(r);
     r->stored = r->row;
     r->stored_job = r->job;
     return status;

@@ -145,7 +145,8 @@ static enum status halt(struct apply *a, const struct id *execution, const struc
     if (memcmp(stored, row, sizeof *row) == 0)
         return STATUS_OK;
     row->sweep = 1;
-    row->due_ms = a->now_ms;
+    if (row->stage != ROLLOUT_PENDING || !has_rule(a, RULE_WORK_FOLLOWS_JOB)) /* a pending one has no steps yet */
+        row->due_ms = a->now_ms;
     return write_head(a, execution, stored, row);
 }
 
@@ -265,6 +266,24 @@ static bool show_restored(void *arg, const struct host_run *run)
     return true;
 }
 
+/* The command may still run. If some hosts are not selected yet, the results of the others would pass for all. */
+static bool outlives_restore(const struct rollout *r, const struct host_run *run)
+{
+    return has_rule(r->a, RULE_RESTORE_KEEPS_HOST_RUNS) && host_run_is_sent(run) && run->started_ms != 0 &&
+           (run->timer_ms == 0 || run->timer_ms > r->a->now_ms) && r->row.stage == ROLLOUT_SELECTED &&
+           !r->row.has_ended;
+}
+
+/* The old cluster may have made further attempts, so this one makes none. A step shows the new counts. */
+static enum status keep_running(struct rollout *r)
+{
+    r->row.is_restored = r->row.sweep = 1;
+    r->plan.retry.max_attempts = 1;
+    r->plan.on_node_loss = NODE_LOSS_FAIL;
+    const enum status status = apply_put(r->a, KEY(&rollout_plans_table, &r->id), &r->plan);
+    return status ? status : rollout_flush(r);
+}
+
 static enum status restore_host_run(struct apply *a, const struct row_key *lane)
 {
     const struct id execution = key_id(lane, 2);
@@ -276,8 +295,8 @@ static enum status restore_host_run(struct apply *a, const struct row_key *lane)
     if (status)
         return status == STATUS_NOT_FOUND ? apply_missing(a, KEY(&rollouts_table, &execution)) : status;
     status = need_host_run(&r, (uint32_t)key_number(lane, 0), &before);
-    if (status)
-        return status;
+    if (status || outlives_restore(&r, &before))
+        return status ? status : keep_running(&r);
     struct host_run run = before;
     const int64_t stop = r.row.stop;
     r.row.stop = REASON_ROLLOUT_STOPPED; /* the hosts are not to blame, so the next round has no suspects */
@@ -302,12 +321,6 @@ static enum status restore_host_run(struct apply *a, const struct row_key *lane)
 
 enum status hosts_restore(struct apply *a)
 {
-    struct row_key lane;
-    enum status status = apply_delete_all(a, KEY(&node_addresses_table));
-    while (!status) {
-        status = apply_first_key(a, KEY(&lanes_table), &lane);
-        if (!status)
-            status = restore_host_run(a, &lane);
-    }
-    return or_absent(status);
+    const enum status status = apply_delete_all(a, KEY(&node_addresses_table));
+    return status ? status : apply_each_key(a, &lanes_table, restore_host_run);
 }

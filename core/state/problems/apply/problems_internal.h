@@ -129,6 +129,20 @@ must_use enum status times_add(struct job_problems *p, struct problem *problem, 
 must_use enum status times_remove(struct job_problems *p, struct problem *problem, int64_t due_ms);
 /* The same for the time that had its result in this round. */
 must_use enum status times_remove_round(struct job_problems *p, struct problem *problem, const struct id *round);
+/* Removes the missed times after this one. */
+must_use enum status times_cut(struct job_problems *p, struct problem *problem, int64_t mark_ms);
+
+/* --- rewind.c --- */
+
+/* The job's mark has moved back to this time. No marks may be loaded. */
+must_use enum status problems_rewind(struct apply *a, uint64_t serial, int64_t mark_ms);
+
+/* --- former_hosts.c --- */
+
+#define HOSTS_HAVE_LEFT "the hosts that lacked the work are removed, or the job does not run on them any more"
+/* Removes the single times that only hosts lack which have left the job. `host` 0: any of them; `serial` 0: all jobs.
+ */
+must_use enum status times_follow_hosts(struct apply *a, uint64_t serial, uint32_t host);
 
 /* --- stranded.c --- */
 
@@ -176,6 +190,10 @@ struct owing_hosts {
 must_use enum status owing_hosts_sum(struct apply *a, uint64_t job, uint64_t values, struct owing_hosts *ret);
 /* They owe nothing up to this time. */
 must_use enum status owing_hosts_release(struct apply *a, uint64_t job, uint64_t values, int64_t until_ms);
+/* They have missed no time after this one. */
+must_use enum status owing_hosts_rewind(struct apply *a, uint64_t job, uint64_t values, int64_t mark_ms);
+/* NOT_FOUND: the host is removed, or has the job no longer. */
+must_use enum status job_find_host(struct apply *a, const struct job_spec *spec, uint32_t host);
 /* Forgets the host, or with 0 each host, if it is removed or does not match the job. *ret: one is forgotten. */
 must_use enum status owing_hosts_prune(struct apply *a, uint64_t job, uint64_t values, uint32_t host, bool *ret);
 

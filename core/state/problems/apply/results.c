@@ -420,8 +420,7 @@ static enum status prune_hosts(struct apply *a, uint64_t serial, uint64_t values
     if (status || !has_left)
         return status;
     status = job_problems_open(a, serial, &p);
-    p.recovery.error =
-        texts_one("the hosts that lacked the work are removed, or the job does not run on them any more");
+    p.recovery.error = texts_one(HOSTS_HAVE_LEFT);
     return job_problems_close(&p, status ? status : follow_hosts(&p, values, false));
 }
 
@@ -437,10 +436,12 @@ static enum status prune_problems(struct apply *a, const struct row_key *prefix,
 
 enum status problems_follow_host(struct apply *a, uint32_t host)
 {
-    return prune_problems(a, KEY(&host_problems_table), host);
+    const enum status status = prune_problems(a, KEY(&host_problems_table), host);
+    return status ? status : times_follow_hosts(a, 0, host);
 }
 
 enum status problems_follow_placement(struct apply *a, uint64_t serial)
 {
-    return prune_problems(a, KEY(&host_problems_table, serial), 0);
+    const enum status status = prune_problems(a, KEY(&host_problems_table, serial), 0);
+    return status ? status : times_follow_hosts(a, serial, 0);
 }

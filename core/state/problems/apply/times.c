@@ -124,3 +124,34 @@ enum status times_add(struct job_problems *p, struct problem *problem, const str
     part->count = count;
     return apply_put(p->a, key, &time);
 }
+
+/* The times of a range count as evenly spaced. */
+static enum status cut_time(struct job_problems *p, struct problem *problem, const struct row_key *key,
+                            struct problem_time *time, int64_t mark_ms)
+{
+    const int64_t first_ms = (int64_t)key_number(key, 3), count = time->part.count;
+    const int64_t step_ms = count > 1 ? (time->part.due_ms - first_ms) / (count - 1) : 0;
+    const int64_t kept = first_ms > mark_ms ? 0 : step_ms > 0 ? (mark_ms - first_ms) / step_ms + 1 : 1;
+    problem->count -= count - kept;
+    problem->missed.count -= count - kept;
+    problem->rows -= kept == 0;
+    time->part.count = kept;
+    time->part.due_ms = mark_ms;
+    return kept > 0 ? apply_put(p->a, key, time) : apply_delete(p->a, key);
+}
+
+enum status times_cut(struct job_problems *p, struct problem *problem, int64_t mark_ms)
+{
+    struct rows rows = apply_rows(p->a, KEY(&problem_times_table, p->serial, problem->key.values));
+    struct problem_time time;
+    enum status status = STATUS_OK;
+    while (!status && rows_next(&rows, &time))
+        if (time.event == EVENT_MISSED && time.part.due_ms > mark_ms)
+            status = cut_time(p, problem, &rows.key, &time, mark_ms);
+    status = rows_end(&rows, status);
+    if (!status)
+        status = show_newest(p, problem, EVENT_MISSED);
+    problem->last_ms =
+        problem->failed.due_ms > problem->missed.due_ms ? problem->failed.due_ms : problem->missed.due_ms;
+    return status;
+}

@@ -65,8 +65,25 @@ static enum status wait_for_report(struct rollout *r, struct host_run *run, cons
         run->is_overdue = true;
         set_awaited(run, now_ms + later(host->is_up ? patience_ms(&r->row) : 0, REPORT_RETURN_MS));
     } else {
-        end_unanswered(r, run, RUN_SKIPPED, REASON_NOT_REPORTED);
+        const bool is_to_come = r->row.scheduled_ms > r->a->wall_ms + HOST_SKEW_MAX_MS && run->attempt == 0 &&
+                                has_rule(r->a, RULE_WRONG_CLOCKS); /* the leader's clock was ahead */
+        end_unanswered(r, run, RUN_SKIPPED, is_to_come ? REASON_CLOCK_AHEAD : REASON_NOT_REPORTED);
     }
+    return status;
+}
+
+/* The host has run this due time too early. If its clock was set back since, it may run it again. */
+static enum status limit_wait_after_early(struct rollout *r, struct host_run *run, const struct host_row *host)
+{
+    const int64_t until_ms = r->row.begun_ms + r->plan.rules.spread_ms + r->plan.rules.jitter_ms + LATE_MS;
+    bool was_early = false;
+    if (run->phase != HOST_AWAITED || run->attempt > 0 || !host->is_up || !has_rule(r->a, RULE_WRONG_CLOCKS))
+        return STATUS_OK;
+    const enum status status = host_health_was_early(r, run->host, &was_early);
+    if (was_early && r->a->now_ms >= until_ms)
+        end_unanswered(r, run, RUN_SKIPPED, REASON_CLOCK_AHEAD);
+    else if (was_early && until_ms < run->timer_ms)
+        run->timer_ms = until_ms;
     return status;
 }
 
@@ -253,6 +270,8 @@ enum status host_run_await(struct rollout *r, struct host_run *run, const struct
         if (!status)
             status = limit_wait(r, run, host);
         if (!status)
+            status = limit_wait_after_early(r, run, host);
+        if (!status)
             status = end_if_forgotten(r, run, host);
     } else if (decider == DECIDER_NONE) {
         status = leave_out(r, run, ret);
@@ -272,7 +291,7 @@ bool host_run_takes_report(const struct apply *a, const struct host_run *run)
         return run->is_autonomous || run->attempt == 0;
     if (run->is_packed)
         return run->outcome == RUN_SKIPPED &&
-               (run->reason == REASON_NOT_REPORTED ||
+               (run->reason == REASON_NOT_REPORTED || run->reason == REASON_CLOCK_AHEAD ||
                 (run->reason == REASON_HOST_DRAINING && has_rule(a, RULE_DRAINED_HOSTS)));
     return run->is_autonomous ? run->is_unanswered : run->outcome == RUN_SKIPPED && run->attempt == 0;
 }

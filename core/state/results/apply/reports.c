@@ -314,16 +314,29 @@ static bool redate(struct reporting *p)
     return true;
 }
 
+/* The agent may never decide this time again, so its round must not count it as missed. */
+static enum status note_early(struct reporting *p)
+{
+    const struct due_report *item = &p->item;
+    const struct host_result result = {.due_ms = item->last_ms,
+                                       .status = item->report.outcome,
+                                       .reason = trusted_reason(item->report.outcome, item->report.reason)};
+    const enum status status = find_job(p);
+    return status || p->job == 0 ? status : host_health_note_early(p->a, p->job, item->host, &result);
+}
+
 static enum status report_one(struct reporting *p)
 {
     const struct due_report *item = &p->item;
     const bool is_result = item->kind == DUE_ENDED || item->kind == DUE_RANGE;
     p->is_new = p->is_taken = p->is_live = p->is_late = false;
-    if (has_rule(p->a, RULE_WRONG_CLOCKS) ? item->last_ms > p->a->wall_ms + HOST_SKEW_MAX_MS && !redate(p)
-                                          : item->last_ms > p->a->wall_ms + REPORT_AHEAD_MAX_MS)
-        return STATUS_OK;
+    const bool knows_clocks = has_rule(p->a, RULE_WRONG_CLOCKS);
+    const bool is_early = item->last_ms > p->a->wall_ms + (knows_clocks ? HOST_SKEW_MAX_MS : REPORT_AHEAD_MAX_MS);
+    enum status status = is_early && knows_clocks && is_result ? note_early(p) : STATUS_OK;
+    if (status || (is_early && !(knows_clocks && redate(p))))
+        return status;
     describe_item(p);
-    enum status status = find_job(p);
+    status = find_job(p);
     if (status || (p->job != 0 && is_result))
         return status ? status : report_result(p);
     p->is_new = p->job != 0 && result_range_outcome(ledger_find(&p->ledger, item->due_ms), item->due_ms) == RUN_PENDING;

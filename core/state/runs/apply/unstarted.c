@@ -45,8 +45,7 @@ static enum status has_user_of_job(struct following *f, bool *ret)
     return status;
 }
 
-/* An approval is for one version and its placement, and an edit that adds `approval` has none. A person has
- * chosen `only_hosts` among the hosts of one placement. */
+/* An approval is for one version and its placement, and an edit that adds `approval` has none. */
 static enum status may_follow(struct following *f, bool *ret)
 {
     const struct open_run *run = &f->run;
@@ -54,7 +53,7 @@ static enum status may_follow(struct following *f, bool *ret)
     f->keeps_version = run->overrides.size > 0 || (run->trigger == TRIGGER_REPLAY && !run_is_retry(run));
     *ret = run->job_version != f->spec.version && run->trigger != TRIGGER_NOTIFICATION && run->started_ms == 0 &&
            run->history_count == 0 && run->cancel == REASON_NONE && run->extras.approval.state == APPROVAL_NONE &&
-           rules->approval_role == 0 && rules->ping_grace_ms == 0 && run->extras.only_hosts.size == 0;
+           rules->approval_role == 0 && rules->ping_grace_ms == 0;
     if (!*ret || !f->keeps_version)
         return STATUS_OK;
     *ret = run->extras.on_hosts && job_runs_on_hosts(rules);
@@ -164,6 +163,17 @@ static enum status stay(struct following *f, struct rollout *r)
     return status ? status : save_open(f->a, &f->run);
 }
 
+/* One run cannot become several; a retry goes to all nodes. A person has chosen `only_hosts` among hosts, and without
+ * `all` as the whole work, which must not turn into a part. */
+static bool can_move(const struct following *f)
+{
+    const struct run_extras *extras = &f->run.extras;
+    if (extras->only_hosts.size == 0)
+        return f->spec.placement != PLACEMENT_ALL;
+    return job_runs_on_hosts(&f->spec.rules) &&
+           (!f->spec.rules.on_all_hosts || (extras->round_flags & STEP_IS_NARROWED) != 0);
+}
+
 static enum status follow_on_hosts(struct following *f, bool follows)
 {
     struct job_marks marks;
@@ -179,7 +189,7 @@ static enum status follow_on_hosts(struct following *f, bool follows)
         return is_on_one ? set_outdated(&r, true) : STATUS_OK;
     if (has_same_place(&r.plan, &f->spec))
         return stay(f, &r);
-    if (f->spec.placement == PLACEMENT_ALL) /* one run cannot become several; a retry goes to all nodes */
+    if (!can_move(f))
         return rollout_halt(f->a, &f->run.execution, REASON_NO_HOST, false);
     *f->host_runs_left -= rollout_total(&r.row);
     return r.row.is_all && *f->host_runs_left < 0 ? STATUS_OK : move(f, &r);
