@@ -276,7 +276,7 @@ class AutonomousTest(CtlCase):
         self.assertIn("goes back to cron", self.out("host", "drop", back["name"]))
         self.ctl("job", "delete", kept["name"], "--keep-cron-line")
         wait_for(lambda: not self.stages(), "the host to drop both", EDIT_S)
-        self.assertEqual([line[0] for line in host.files()["tasks"].splitlines()[1:]], ["#", "0"])
+        self.assertEqual([line[0] for line in host.files()["tasks"].splitlines()[1:]], ["#", "0", "#"])  # the last line explains the marker
 
     def test_hosts_that_adopted_after_the_backup_join_their_job(self):
         word = token(self.node)

@@ -104,7 +104,7 @@ static void open_channel(void)
 {
     struct arrival arrival;
     shake_hands();
-    client_send(PROTOCOL_BEAT, &(struct protocol_beat){1, 0, 0}, SIZE_MAX);
+    client_send(PROTOCOL_BEAT, &(struct protocol_beat){1, 0, 0, 0}, SIZE_MAX);
     while (!acceptor_take(t.acceptor, &arrival))
         (void)sem_wait(&t.woken);
     assert_true(arrival.is_privileged);
@@ -167,10 +167,10 @@ static void a_flood_is_paused_and_resumes(void **state)
     unsigned sent = 1;
     for (; t.channels.paused.count == 0; sent++) {
         assert_true(sent <= CHANNEL_RATE / CHANNEL_MESSAGE_COST);
-        client_send(PROTOCOL_BEAT, &(struct protocol_beat){1, 0, 0}, SIZE_MAX);
+        client_send(PROTOCOL_BEAT, &(struct protocol_beat){1, 0, 0, 0}, SIZE_MAX);
         serve(0);
     }
-    client_send(PROTOCOL_BEAT, &(struct protocol_beat){1, 0, 0}, SIZE_MAX);
+    client_send(PROTOCOL_BEAT, &(struct protocol_beat){1, 0, 0, 0}, SIZE_MAX);
     serve(0);
     assert_int_equal(t.beats, sent);
     serve(1000);

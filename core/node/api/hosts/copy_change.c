@@ -295,7 +295,8 @@ static void attach(struct import *import, const struct copy_row *copy, const str
     operation->origin.audit = audit_describe_new(operation->api, "cron.adopt",
                                                  &(struct audit_target){.type = "job", .id = id, .name = copy->name},
                                                  (struct bytes){after, strlen(after)});
-    copy_adopt_encode(&(struct copy_adoption){.job = copy->job, .host = copy->host, .source = copy->source}, 1, command);
+    copy_adopt_encode(&(struct copy_adoption){.job = copy->job, .host = copy->host, .source = copy->source}, 1,
+                      command);
     if (command->failed != STATUS_OK)
         operation_refuse_as(operation, STATUS_NO_MEMORY, "out of memory");
     else if (operation_propose(operation, PROPOSE_CLIENT, buffer_bytes(command), &err) != STATUS_OK)
