@@ -234,6 +234,36 @@ class Restore(Hosts):
         times = [time for _, _, time in self.starts()]
         self.assertEqual((len(times), self.starts()[-1][1], self.health("job")), (len(set(times)), "web-2", "held"))
 
+    def test_an_edit_replaces_a_newer_copy_whenever_its_host_returns(self):
+        """Each job was moved after the snapshot. The edit repeats the move, or leaves the job where the snapshot has it."""
+        moves, stays = {"placement": {"hosts": ["web-2"]}}, {"description": "edited"}
+        edits = {"early-moves": moves, "early-stays": stays, "late-moves": moves, "late-stays": stays, "dropped-stays": None,
+                 "early-assigned": stays}
+        for name in edits:
+            self.noting(name, schedule="*/5 * * * * *", autonomous="assigned" not in name, missed_run_policy="execute_all", concurrency="allow")
+        wait_for(self.starts, "a run")
+        file = self.snapshot()
+        for name in edits:
+            self.api("PATCH", f"/jobs/{name}", {**moves, "autonomous": True})
+        self.node.clock.step(20)
+        self.fleet.agents["web-2"].stop()
+        self.restore(file)
+        for when in ("early", "late"):
+            for name in (name for name in edits if name.startswith(when)):
+                self.api("PATCH", f"/jobs/{name}", edits[name])
+            if when == "early":
+                self.node.clock.step(10)
+                self.fleet.agents["web-2"].start()
+                self.node.clock.step(30)
+        self.api("POST", "/host-jobs/drop", {"job": self.api("GET", "/jobs/dropped-stays")["id"], "host": "web-2"})
+        self.node.clock.step(30)
+        for name in edits:
+            with self.subTest(name):
+                starts = [(time, host) for job, host, time in self.starts() if job == name]
+                host = "web-2" if name.endswith("moves") else "web-1"
+                self.assertEqual((len(dict(starts)), starts[-1][1]), (len(starts), host), starts)
+                self.assertEqual([(copy["host"], copy["stage"]) for copy in self.api("GET", f"/jobs/{name}/hosts")["copies"]], [] if "assigned" in name else [(host, "active")])
+
 
 if __name__ == "__main__":
     unittest.main()

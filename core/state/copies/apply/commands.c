@@ -247,6 +247,20 @@ static bool may_have_job(struct pair *p, const struct copy_held *held)
             restores.count > 0 && held->updated_ms <= restores.items[restores.count - 1].restored_ms);
 }
 
+/* The copy is of an edit that a restore has undone, even if the job was edited again since. A host can claim that once.
+ */
+static bool is_of_undone_edit(struct pair *p, const struct copy_held *held)
+{
+    struct restores restores;
+    struct error ignored; /* the copy is unknown */
+    if (!has_rule(p->j.a, RULE_NEWER_COPY_HOLDS) || state_get_restores(&p->j.a->view, &restores, &ignored))
+        return false;
+    for (const struct past_restore *one = restores.items; one < restores.items + restores.count; one++)
+        if (held->updated_ms >= one->snapshot_ms && held->updated_ms <= one->restored_ms)
+            return p->before == NULL || p->before->since_ms <= one->restored_ms;
+    return false;
+}
+
 /* The agent has a job without an order. */
 static struct copy_row discover(struct pair *p, const struct copy_confirmation *item)
 {
@@ -256,7 +270,7 @@ static struct copy_row discover(struct pair *p, const struct copy_confirmation *
     if (j->exists && !is_adopted(j) && is_newer(p, &copy, &item->held) && may_have_job(p, &item->held))
         copy.stage = COPY_NEWER;
     else if (!copy_is_placed(j, &p->host))
-        copy.stage = COPY_UNKNOWN;
+        copy.stage = j->exists && !is_adopted(j) && is_of_undone_edit(p, &item->held) ? COPY_NEWER : COPY_UNKNOWN;
     return copy;
 }
 

@@ -44,6 +44,13 @@ void copy_end(struct job_of_copies *j, struct copy_row *copy, int64_t last_due_m
         j->all.start_after_ms = j->left_after_ms = later_of(copy->last_due_ms, j->all.reset_ms);
 }
 
+/* An edit that a restore has undone has moved the job to this host. */
+static bool was_moved_here(const struct job_of_copies *j, const struct copy_row *copy, const struct host_row *host)
+{
+    return copy->stage == COPY_NEWER && j->exists && has_rule(j->a, RULE_NEWER_COPY_HOLDS) && !is_adopted(j) &&
+           !j->spec.rules.on_all_hosts && !host_matches(host, &j->spec);
+}
+
 /* A copy that no node can have sent needs no confirmation. */
 void copy_order_drop(struct job_of_copies *j, struct copy_row *copy, const struct host_row *host, bool keeps_line)
 {
@@ -51,6 +58,10 @@ void copy_order_drop(struct job_of_copies *j, struct copy_row *copy, const struc
         (copy->is_unsent && !host->is_up && host->link == copy->unsent_link && host->since_ms <= copy->since_ms)) {
         copy_end(j, copy, 0);
         return;
+    }
+    if (was_moved_here(j, copy, host)) { /* the next decider must begin after this copy, whichever ends last */
+        j->all.handover_ms = j->all.handover_ms != 0 ? j->all.handover_ms : j->a->wall_ms;
+        j->all.is_single = 0;
     }
     copy_enter(j, copy, COPY_DROPPING);
     copy->keeps_line = keeps_line;
@@ -97,6 +108,8 @@ static enum status follow_live(struct job_of_copies *j, struct copy_row *copy, c
         status = is_imported(j, copy, &is_ours);
     if (copy->stage != COPY_DROPPING && copy->epoch < j->all.dropped_epoch)
         copy_order_drop(j, copy, host, j->all.keeps_line != 0);
+    else if (is_ours && was_moved_here(j, copy, host))
+        copy_order_drop(j, copy, host, false);
     else if (is_ours)
         take_over(j, copy);
     if (copy->stage != COPY_DROPPING && copy_is_awaited(copy) && !is_wanted(j, copy, host))

@@ -216,7 +216,8 @@ enum status copies_settle(struct job_of_copies *j)
     const bool is_deleted = (j->all.is_released && j->all.live == 0) || once_has_ended(j);
     enum status status =
         job_runs_once(&j->spec.rules) && j->all.handover_ms != 0 ? once_follow_marks(j, &is_over) : STATUS_OK;
-    if (!status && (!j->exists || (!is_over && !is_deleted)))
+    const bool begins_handover = j->all.handover_ms != 0 && j->stored.handover_ms == 0;
+    if (!status && (!j->exists || (!is_over && !is_deleted && !begins_handover)))
         return copies_close(j);
     if (!status)
         status = need_marks(a, j->spec.serial, &marks);
@@ -224,10 +225,10 @@ enum status copies_settle(struct job_of_copies *j)
         return status;
     const struct job_marks before = marks;
     const bool ends_handover = j->all.handover_ms != 0 && is_over;
-    if (ends_handover) {
+    if (ends_handover)
         hand_over(j, &marks);
+    if (ends_handover || begins_handover)
         status = walk_job_later(a, &j->id);
-    }
     if (!status && j->left_after_ms != 0)
         status = pass_on_left_times(j, &marks);
     follow_flags(j, &marks);
