@@ -292,7 +292,7 @@ class WithAgents(UpgradeCase):
             self.works(4, "old agents")
             is_old = third.get("/api/v1/hosts/web-2?consistent=true").json["version"].startswith("0.3.")
             answer = third.patch("/api/v1/jobs/everywhere?dry_run=true", {"guarded": True}).json
-            self.assertEqual([one["field"] for one in answer.get("warnings", [])], ["/guarded"] * is_old)
+            self.assertEqual(["upgrade that agent" in one for one in answer.get("warnings", [])], [True] * is_old)
             for agent in self.fleet.agents.values():
                 self.assertEqual(agent.stop(), 0)
                 agent.program = PROGRAM
