@@ -107,6 +107,53 @@ class Mixed(TestCase):
         self.until(110)
         self.assertEqual(self.due_runs("job"), ["success"])
 
+    def outage(self, from_s, until_s):
+        self.until(from_s)
+        self.node.stop()
+        self.until(until_s)
+        self.node.start()
+
+    def test_a_step_that_counts_each_time_lacks_all_times_that_its_parent_missed(self):
+        self.node.create(name="first", schedule=EACH_MINUTE, command="true")
+        self.node.create(name="step", depends_on=["first"], command="true", every_run_counts=True)
+        self.outage(5, 290)
+        self.until(305)
+        [problem] = self.problems()
+        self.assertEqual((problem["job_name"], problem["count"], instant(problem["since"])), ("step", 3, START + 60))
+        answer = self.node.post(f"/api/v1/problems/{problem['id']}/retry", {"force": True})
+        self.assertIn("backfill its first job", " ".join(answer.json["warnings"]))
+        self.until(310)
+        self.assertEqual([problem["count"] for problem in self.problems()], [2])
+        self.node.post("/api/v1/jobs/first/backfill", {"from": rfc3339(START + 60), "to": rfc3339(START + 180)})
+        self.until(315)
+        self.assertEqual(self.problems(), [])
+
+    def test_the_dismissal_of_missed_times_includes_the_step_that_counts_each(self):
+        self.node.create(name="first", schedule=EACH_MINUTE, command="true", missed_run_policy="ignore")
+        self.node.create(name="step", depends_on=["first"], command="true", every_run_counts=True)
+        self.outage(5, 230)
+        self.until(235)
+        self.dismiss(*self.problems())
+        self.assertEqual(self.problems(), [])
+
+    def test_a_step_that_counts_each_time_follows_the_whole_backlog_of_an_autonomous_job(self):
+        self.hosts("web-1").job("first", schedule=EACH_MINUTE, autonomous=True)
+        self.node.create(name="middle", depends_on=["first"], command="true", concurrency="queue_all")
+        self.node.create(name="step", depends_on=["middle"], command="true", every_run_counts=True)
+        self.outage(5, 60 * 60 + 30)
+        self.until(62 * 60 + 5)
+        self.assertEqual(sorted(instant(run["scheduled_time"]) - START for run in self.node.executions("step", status="success")), list(range(60, 63 * 60, 60)))
+        self.assertEqual(self.problems(), [])
+
+    def test_a_due_time_is_not_dropped_beside_a_trigger_of_its_set_for_other_hosts(self):
+        self.hosts("web-1", "web-2").job("job", schedule=EACH_MINUTE, command='[ "$CHRONOS_PARAM_REGION" = eu ] || sleep 70', concurrency="replace",
+                                         each=[{"region": "eu"}], max_concurrent=1)
+        self.node.trigger("job", params={"region": "us"})
+        self.until(5)
+        self.node.trigger("job", hosts=["web-1"])
+        self.until(80)
+        self.assertEqual(self.due_runs("job"), ["success"])
+
 
 if __name__ == "__main__":
     unittest.main()

@@ -73,7 +73,8 @@ enum status alert_changed(struct scheduler *s, struct bytes change)
 
 /* --- what is owed --- */
 
-/* A job that a person has disabled opens no alert. An open one stays while the notifier reports a problem. */
+/* A job that a person has disabled opens an alert only for unfinished work in the list of problems, whose message a
+ * pause may have dropped. An open alert stays while the notifier reports a problem. */
 static int64_t owed_troubles(const struct scheduler *s, const struct rules *notifier, const struct watched *watched,
                              const struct job *job, const struct alert *alert)
 {
@@ -81,7 +82,8 @@ static int64_t owed_troubles(const struct scheduler *s, const struct rules *noti
     /* A risk is untold if a failure causes it (problem_is_echo), which only a notifier of failures knows. */
     const int64_t untold = watched->untold & ((events & TROUBLE_FAILED) != 0 ? ~INT64_C(0) : ~TROUBLE_AT_RISK);
     const int64_t reported = watched->troubles & ~untold & events;
-    if (reported == 0 || (alert == NULL && job != NULL && !job->enabled && !job->disabled_itself))
+    const bool lacks_work = watched->has_problems && (reported & (TROUBLE_FAILED | TROUBLE_MISSED)) != 0;
+    if (reported == 0 || (alert == NULL && job != NULL && !job->enabled && !job->disabled_itself && !lacks_work))
         return 0;
     int64_t owed = reported & ~(alert != NULL ? alert->delivered.troubles : 0);
     if ((reported & TROUBLE_LATE) != 0)

@@ -6,6 +6,7 @@
 #include "lib/base/array.h"
 #include "state/jobs/missed.h"
 #include "state/scheduler/scheduler_internal.h"
+#include "state/tables.h"
 
 /* --- the walk --- */
 
@@ -45,6 +46,33 @@ static bool is_autonomous(const struct job *job)
     return job->rules != NULL && job->rules->given.is_autonomous;
 }
 
+static bool counts_each_time_below(struct scheduler *s, struct state_view *view, uint64_t serial, uint32_t *budget)
+{
+    struct error ignored; /* other reads report a damaged row */
+    struct rows rows = rows_of(view, KEY(&children_table, serial), &ignored);
+    bool is_found = false;
+    while (!is_found && *budget > 0 && rows_next_key(&rows)) {
+        const struct job *step = scheduler_job(s, key_number(&rows.key, 1));
+        --*budget;
+        is_found = step != NULL && ((step->rules != NULL && step->rules->given.every_run_counts) ||
+                                    (step->has_dependents && counts_each_time_below(s, view, step->serial, budget)));
+    }
+    return rows_end(&rows, STATUS_OK) == STATUS_OK && is_found;
+}
+
+/* The due times of an outage that get a round. A range that an agent reports creates none, and so starts no step. */
+static uint32_t awaited_times(struct scheduler *s, const struct job *job)
+{
+    enum { LINKS_READ_MAX = 256, AWAITED_TIMES_MAX = JOB_CONCURRENT_MAX / 2 };
+    uint32_t budget = LINKS_READ_MAX;
+    struct state_view view;
+    if (!job->has_dependents || s->config.begin_view == NULL || !s->config.begin_view(s->config.arg, &view))
+        return 1;
+    const bool needs_each = counts_each_time_below(s, &view, job->serial, &budget);
+    state_view_end(&view);
+    return needs_each ? AWAITED_TIMES_MAX : 1;
+}
+
 static bool walk_begin(struct scheduler *s, struct walk *walk, struct job *job, int64_t now_ms)
 {
     const struct due_time_rules rules = {
@@ -52,7 +80,8 @@ static bool walk_begin(struct scheduler *s, struct walk *walk, struct job *job, 
         .refuse = refuse_due_time,
         .arg = walk,
         .parts = parts_of(job),
-        .keep = is_autonomous(job) ? 1 : missed_policy_keeps(job->missed_policy, job->catchup_limit),
+        .keep =
+            is_autonomous(job) ? awaited_times(s, job) : missed_policy_keeps(job->missed_policy, job->catchup_limit),
         .misfire_threshold_ms = s->config.misfire_threshold_ms,
         .window_ms = is_autonomous(job) ? 0 : job->catchup_window_ms,
         .restored_ms = s->restored_ms,

@@ -11,7 +11,7 @@ def hears_of(notifier, job):
 
 
 def allowed_counts(notifier, job, problems):
-    """A paused job sends nothing, a disabled one opens no alert, and neither do the times that a restore has dropped."""
+    """A paused job sends nothing, a disabled one need not open an alert, and the times that a restore has dropped open none."""
     if job.is_paused:
         return 0, 1
     if not problems:

@@ -4,6 +4,7 @@
 #include <stdlib.h>
 
 #include "lib/base/array.h"
+#include "lib/base/clock.h"
 #include "node/job/scope.h"
 #include "node/views/retry/plan_internal.h"
 #include "node/views/timetable.h"
@@ -77,6 +78,17 @@ static enum status plan_time(struct retry_planner *p, const struct problem *prob
     return time->event != EVENT_NONE ? plan_if_space(p, &work) : STATUS_OK;
 }
 
+static enum status refuse_blocked_range(struct retry_planner *p, int64_t first_ms, const struct problem_part *range)
+{
+    char first[TIME_TEXT_SIZE], last[TIME_TEXT_SIZE];
+    time_format(first_ms, first);
+    time_format(range->due_ms, last);
+    return error_set(p->err, STATUS_CONFLICT,
+                     "the pipeline has no round to resume for due times from %s to %s; backfill its first job (job "
+                     "backfill)",
+                     first, last);
+}
+
 /* A time of the range that has had a result since has a row of its own. */
 static enum status plan_range(struct retry_planner *p, const struct problem *problem, int64_t due_ms,
                               struct problem_time time)
@@ -85,6 +97,8 @@ static enum status plan_range(struct retry_planner *p, const struct problem *pro
     const int64_t last_ms = time.part.due_ms;
     struct timetable timetable;
     struct job_spec spec;
+    if (time.event == EVENT_BLOCKED)
+        return or_left_out(p, refuse_blocked_range(p, due_ms, &time.part));
     enum status status = state_get_spec(p->view, key->serial, &spec, p->err);
     if (status || (status = timetable_open(&timetable, p->view, (struct bytes){spec.name, strlen(spec.name)},
                                            p->request->zones, p->err)))

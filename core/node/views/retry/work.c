@@ -5,6 +5,7 @@
 #include "node/job/scope.h"
 #include "node/views/retry/plan_internal.h"
 #include "state/hosts/match.h"
+#include "state/retention/history.h"
 #include "state/rows/members.h"
 #include "state/runs/ended.h"
 #include "state/sets/sets.h"
@@ -245,6 +246,32 @@ static enum status read_step(struct retry_planner *p, const struct missing_work 
 
 /* --- a new run --- */
 
+/* A retry that has succeeded on all hosts that took it leaves the problem with the run before it. */
+static enum status follow_retries(struct retry_planner *p, struct host_work *work)
+{
+    enum { RUNS_READ_MAX = 10000 };
+    struct rollout_row rollout;
+    struct execution_row run;
+    struct job_marks marks;
+    enum status status = state_get_marks(p->view, work->serial, &marks, p->err);
+    if (status || id_is_zero(&work->run))
+        return or_absent(status);
+    struct id at = marks.newest;
+    for (int i = 0; i < RUNS_READ_MAX && id_compare(&at, &work->run) > 0; i++, at = run.previous) {
+        if ((status = history_read_run(p->view, &at, &run, p->err)))
+            break;
+        if (run.trigger != TRIGGER_REPLAY || run.scheduled_ms != work->due_ms || values_key(run.params) != work->values)
+            continue;
+        if (or_absent(status = state_get_rollout(p->view, &at, &rollout, p->err)))
+            break;
+        if (!status && !id_is_zero(&rollout.failed_of)) {
+            work->run = at;
+            break;
+        }
+    }
+    return or_absent(status);
+}
+
 static enum status find_hosts(struct retry_planner *p, const struct missing_work *work, const struct earlier *e,
                               struct trigger_cause *cause, struct missing_hosts *ret)
 {
@@ -255,7 +282,7 @@ static enum status find_hosts(struct retry_planner *p, const struct missing_work
                                  .only_hosts = buffer_bytes(&e->only_hosts)};
     const struct step_row of_run = {.execution = work->part->execution, .repeats = e->step.repeats};
     enum status status = state_find_run_with_hosts(p->view, &of_run, &on_hosts.run, p->err);
-    if (status || (id_is_zero(&on_hosts.run) && !work->is_of_hosts) ||
+    if (status || (id_is_zero(&on_hosts.run) && !work->is_of_hosts) || (status = follow_retries(p, &on_hosts)) ||
         (status = state_count_missing_hosts(p->view, &on_hosts, ret, p->err)))
         return status;
     if ((status = check_drained(p, &on_hosts, ret)) || ret->lacking.count + ret->lost.count == 0)

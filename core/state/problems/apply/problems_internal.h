@@ -129,6 +129,9 @@ must_use enum status times_add(struct job_problems *p, struct problem *problem, 
 must_use enum status times_remove(struct job_problems *p, struct problem *problem, int64_t due_ms);
 /* The same for the time that had its result in this round. */
 must_use enum status times_remove_round(struct job_problems *p, struct problem *problem, const struct id *round);
+/* Removes the blocked ranges that lie within these times. */
+must_use enum status times_unblock_ranges(struct job_problems *p, struct problem *problem, int64_t from_ms,
+                                          int64_t until_ms);
 /* Removes the missed times after this one. */
 must_use enum status times_cut(struct job_problems *p, struct problem *problem, int64_t mark_ms);
 

@@ -65,6 +65,25 @@ static enum status is_covered(struct job_problems *p, const struct work *work, c
     return status;
 }
 
+/* Due times that got no run have one round, which has the last of them. A step that counts each time lacks all. */
+static enum status add_blocked_range(struct job_problems *p, const struct work *work, struct gap gap)
+{
+    struct dropped_range range;
+    struct round_row round;
+    enum status status = load_round(p->a, &work->round, &round);
+    if (status || round.restarts > 0 || round.trigger != TRIGGER_SCHEDULE)
+        return or_absent(status);
+    struct rows rows = rows_backward(&p->a->view, KEY(&ranges_table, (uint64_t)round.first),
+                                     KEY(&ranges_table, (uint64_t)round.first, gap.part.due_ms), p->a->err);
+    status = rows_first(&rows, &range);
+    if (status || range.count < 2 || range.last_ms != gap.part.due_ms || range.reason != gap.part.reason)
+        return or_absent(status);
+    gap.first_ms = range.first_ms;
+    gap.part.count = range.count < INT32_MAX ? (int64_t)range.count : INT32_MAX;
+    gap.part.execution = gap.part.round = (struct id){{0}};
+    return problems_add(p, work, &gap);
+}
+
 static enum status count_gap(struct job_problems *p, const struct work *work, const struct job_marks *marks,
                              const struct job_result *result, const struct gap *gap, bool *ret_is_added)
 {
@@ -80,7 +99,9 @@ static enum status count_gap(struct job_problems *p, const struct work *work, co
         return status;
     status = is_covered(p, work, marks, result, gap, &covered);
     *ret_is_added = !status && !covered;
-    if (*ret_is_added)
+    if (*ret_is_added && gap->event == EVENT_BLOCKED && work->counts_each_time)
+        status = add_blocked_range(p, work, *gap);
+    if (!status && *ret_is_added)
         status = problems_add(p, work, gap);
     return status || !work->has_hosts ? status : follow_hosts(p, work->values, false);
 }

@@ -100,6 +100,25 @@ enum status times_remove_round(struct job_problems *p, struct problem *problem, 
     return status || !is_found ? status : times_remove(p, problem, time.part.due_ms);
 }
 
+enum status times_unblock_ranges(struct job_problems *p, struct problem *problem, int64_t from_ms, int64_t until_ms)
+{
+    struct rows rows = rows_from(&p->a->view, KEY(&problem_times_table, p->serial, problem->key.values, TIME_RANGE),
+                                 TIME_KEY(problem, TIME_RANGE, from_ms), p->a->err);
+    const int64_t blocked = problem->blocked.count;
+    struct problem_time range;
+    enum status status = STATUS_OK;
+    while (!status && rows_next(&rows, &range) && range.part.due_ms <= until_ms) {
+        if (range.event != EVENT_BLOCKED)
+            continue;
+        problem->rows--;
+        problem->count -= range.part.count;
+        problem->blocked.count -= range.part.count;
+        status = apply_delete(p->a, &rows.key);
+    }
+    status = rows_end(&rows, status);
+    return status || problem->blocked.count == blocked ? status : show_newest(p, problem, EVENT_BLOCKED);
+}
+
 enum status times_add(struct job_problems *p, struct problem *problem, const struct gap *gap)
 {
     const enum time_form form = gap->first_ms < gap->part.due_ms ? TIME_RANGE : TIME_SINGLE;

@@ -126,8 +126,8 @@ static enum status add_gap(struct job_problems *p, const struct work *work, cons
         status = problem_load(p, &key, &problem);
     if (status)
         return status;
-    /* Nobody may have heard of a problem that was only blocked. */
-    enum growth growth = (problem.troubles & ~TROUBLE_BLOCKED) == 0 ? GROWTH_NEW : GROWTH_NONE;
+    /* Nobody may have heard of a problem that was only blocked, also if it is stranded. */
+    enum growth growth = problem.failed.count + problem.missed.count == 0 ? GROWTH_NEW : GROWTH_NONE;
     /* Each set may have work, times and two deadlines. */
     const int64_t most = JOB_PROBLEMS_MAX + (work->is_of_set ? 4 * JOB_SETS_MAX : 0);
     if (problem_is_new(&problem) && p->health.summary.problems >= most)
@@ -197,7 +197,8 @@ enum status problem_follow_hosts(struct job_problems *p, struct problem *problem
         return problem_close(p, &before);
     const bool lacks_miss =
         problem->missed.count == 0 && (adds_misses || problem->failed.count > 0) && hosts.failed == 0;
-    if (hosts.missed > 0 && lacks_miss) {
+    const bool has_newer_miss = adds_misses && problem->missed.count > 0 && hosts.missed_ms > problem->last_ms;
+    if (hosts.missed > 0 && (lacks_miss || has_newer_miss)) {
         const struct gap gap = {
             .event = EVENT_MISSED,
             .first_ms = hosts.missed_ms,
@@ -301,7 +302,8 @@ static enum status unblock_times(struct job_problems *p, struct problem *problem
     while (!status && rows_next(&rows, &time) && time.part.due_ms <= until_ms)
         if (time.event == EVENT_BLOCKED)
             status = times_remove(p, problem, time.part.due_ms);
-    return rows_end(&rows, status);
+    status = rows_end(&rows, status);
+    return status ? status : times_unblock_ranges(p, problem, from_ms, until_ms);
 }
 
 enum status problem_unblock(struct job_problems *p, struct problem *problem, int64_t from_ms, int64_t until_ms)

@@ -100,6 +100,21 @@ static bool covers(const struct work *work, const struct job_result *result, con
     return work_end_of(&(struct step_end){.status = RUN_SUCCESS, .reason = ended_reason(run)}, true) == WORK_DONE;
 }
 
+/* Under `placement: all` one run is only a part of the work. A round whose runs have all succeeded may have no rows. */
+static enum status has_whole_work(struct apply *a, const struct work *work, const struct id *id,
+                                  const struct execution_row *run, bool *ret)
+{
+    const struct id round = id_is_zero(&run->round) ? *id : run->round;
+    struct step step;
+    bool is_called = false;
+    enum status status = is_of_call(a, &run->round, &is_called);
+    *ret = !status && !is_called;
+    if (!*ret || !work->is_on_all_nodes || (status = load_step(a, &round, work->serial, &step)))
+        return or_absent(status);
+    *ret = step_status(&step.row) == RUN_SUCCESS;
+    return STATUS_OK;
+}
+
 enum status work_is_covered(struct apply *a, const struct work *work, const struct job_marks *marks,
                             const struct job_result *result, bool *ret)
 {
@@ -108,21 +123,13 @@ enum status work_is_covered(struct apply *a, const struct work *work, const stru
     *ret = false;
     if (marks->last_run_ms > a->wall_ms) /* a clock was ahead */
         return STATUS_OK;
-    if (work->is_on_all_nodes) { /* one run is only a part of the work */
-        *ret = work->values == 0 && marks->last_status == RUN_SUCCESS && marks->last_run_ms > result->scheduled_ms &&
-               (marks->flags & MARKS_LAST_IS_TRIGGERED) == 0;
-        return STATUS_OK;
-    }
     for (uint32_t i = 0; i < RUNS_READ_MAX && !status && !*ret && id_time_ms(&at) >= result->scheduled_ms; i++) {
         const struct id id = at;
         struct execution_row run;
         bool has_ended = false;
         status = read_and_go_back(a, &at, &run, &has_ended);
-        if (status || !has_ended || !covers(work, result, &id, &run))
-            continue;
-        bool is_called = false;
-        status = is_of_call(a, &run.round, &is_called);
-        *ret = !status && !is_called;
+        if (!status && has_ended && covers(work, result, &id, &run))
+            status = has_whole_work(a, work, &id, &run, ret);
     }
     return or_absent(status);
 }

@@ -462,8 +462,10 @@ struct neighbours {
  * trigger that was sent twice. It may be cancelled or stay in a pause, so nothing else relies on it. */
 bool run_stands_in(const struct job_spec *spec, const struct open_run *run, const struct open_run *other)
 {
-    if (other->started_ms != 0 || spec->rules.every_run_counts)
-        return other->started_ms != 0;
+    if (spec->rules.every_run_counts) /* not between its attempts */
+        return other->phase == PHASE_RUNNING;
+    if (other->started_ms != 0)
+        return true;
     if (other->phase == PHASE_ASSIGNED && (other->reason == REASON_NONE || other->reason == REASON_WAITING))
         return true; /* it is about to start */
     return run->trigger != TRIGGER_DEPENDENCY && (run->trigger != TRIGGER_MANUAL || other->trigger == TRIGGER_MANUAL);

@@ -40,12 +40,18 @@ static bool shares_lane(const struct open_run *run, const struct open_run *other
     return other->phase != PHASE_APPROVAL && !is_elsewhere;
 }
 
+static bool has_same_trigger_options(const struct open_run *run, const struct open_run *other)
+{
+    return texts_equal(run->overrides, other->overrides) &&
+           texts_equal(run->extras.only_hosts, other->extras.only_hosts);
+}
+
 /* A due time that was decided late waits for the runs that came after it was due. */
 static bool does_its_work(const struct apply *a, const struct job_spec *spec, const struct open_run *run,
                           const struct open_run *other)
 {
     const int64_t late_ms = a->wall_ms > run->scheduled_ms ? a->wall_ms - run->scheduled_ms : 0;
-    if (needs_own_turn(spec, other) || !texts_equal(run->overrides, other->overrides) ||
+    if (needs_own_turn(spec, other) || !has_same_trigger_options(run, other) ||
         (run->trigger == TRIGGER_SCHEDULE && a->now_ms - other->created_ms <= late_ms) ||
         (run->trigger == TRIGGER_MANUAL && !values_include(other->extras.params, run->extras.params)))
         return false;
@@ -123,8 +129,7 @@ static enum status replace_peers(struct apply *a, const struct job_spec *spec, s
         struct open_run other;
         status = need_open(a, &execution, &other);
         if (!status && shares_lane(run, &other) && !needs_own_turn(spec, &other) &&
-            texts_equal(run->overrides, other.overrides) &&
-            !(spec->rules.every_run_counts && other.phase == PHASE_WAITING))
+            has_same_trigger_options(run, &other) && !(spec->rules.every_run_counts && other.phase == PHASE_WAITING))
             status = replace_one(a, marks, &other);
     }
     return rows_end(&rows, status);
