@@ -39,10 +39,10 @@ explore_parsers() {
     build fuzz && check "fuzzing" sh tests/fuzz/explore.sh build-fuzz $(($1 / 3))
 }
 
-# The work law runs on a fixed number of seeds, also if that takes longer than the time.
+# The work law runs on a fixed number of seeds, also if that takes longer than the time. Seeds below 3,000,000 lack some operations.
 explore_laws() {
     laws_until_s=$(($(date +%s) + $1))
-    check "work law" env CHRONOS_TEST_SEED="$first_seed" CHRONOS_TEST_SEEDS=10000 python3 -B tests/world/test_work_law.py
+    check "work law" env CHRONOS_TEST_SEED=$((3000000 + first_seed)) CHRONOS_TEST_SEEDS=10000 python3 -B tests/world/test_work_law.py
     check "laws" rounds $((laws_until_s - $(date +%s))) 3 laws
 }
 

@@ -1,5 +1,7 @@
 """The law. Work that was asked for and not done is an open problem with a delivered message, unless it was dismissed, later work covers it, or an
 operation of the test explains it. Each problem about work has such a cause, each open alert has a problem, and no work is done twice."""
+from dataclasses import replace
+
 from harness import instant, rfc3339
 
 from work_law import calls, moves
@@ -7,6 +9,8 @@ from work_law.ledger import MAYBE, NO, YES
 
 ABOUT_WORK = ("work", "times", "calls")
 TOLD_AT_ONCE = 10  # problems of a job
+MOMENT_S = 0.1  # the test does not know the order of what happens within it
+ID_DIGITS = "0123456789abcdefghjkmnpqrstvwxyz"
 
 
 def describe(work):
@@ -42,7 +46,7 @@ def violations(story, problems):
     owed = [work for work, answer in missing.items() if answer == YES and work not in story.in_progress and not is_being_repaired(story, work)]
     yield from (f"no problem shows missing work: {describe(work)}" for work in owed if not any(is_about(problem, work) for problem in problems))
     for problem in (problem for problem in problems if problem["kind"] in ABOUT_WORK):
-        yield from has_causes(problem, [work for work, answer in missing.items() if answer >= MAYBE])
+        yield from has_causes(story, problem, [work for work, answer in missing.items() if answer >= MAYBE])
         own = [work for work in owed if work.job.id == problem["job_id"] and [one for one in problems if is_about(one, work)] == [problem]]
         yield from counts_all(problem, own)
         yield from was_told(story, problem, own)
@@ -52,8 +56,10 @@ def violations(story, problems):
     yield from (f"work was done twice: {describe(work)}" for work in story.ledger.doubled())
 
 
-def has_causes(problem, missing):
-    if not any(is_about(problem, work) for work in missing):
+def has_causes(story, problem, missing):
+    """A host that has failed in a run that is still open keeps the problem open. That has the time of the run once it ends."""
+    has_failed = [work for work in missing if work in story.in_progress and work.machine in problem["hosts"] and story.ledger.attempts(work)]
+    if not any(is_about(problem, work) for work in missing) and not any(is_about(problem, replace(work, time=instant(problem["since"]))) for work in has_failed):
         yield f"a problem without missing work: {problem['subject']}"
     region = problem["params"].get("region", "eu")
     if others := set(problem["hosts"]) - {work.machine for work in missing if (work.job.id, work.region) == (problem["job_id"], region)}:
@@ -71,7 +77,7 @@ def was_told(story, problem, own):
         return
     told = [event for event in story.events(job) if event["event"] != "recovered"]
     was_paused = bool(story.ledger.spans["paused", job.key])  # one message then lists what the pause has held back
-    named = [event for event in told if event.get("problem") == problem["id"] or (was_paused and lists(event, own))]
+    named = [event for event in told if event.get("problem") == problem["id"] or (was_paused and lists(event, problem))]
     ids = [event.get("problem") for event in told]
     if not named and len(set(ids)) < TOLD_AT_ONCE:
         yield f"no message names a problem: {problem['subject']}"
@@ -80,17 +86,19 @@ def was_told(story, problem, own):
         yield f"no message says that a problem grew after a success: {problem['subject']}"
 
 
-def lists(event, own):
-    return "problem_list" in event and (not own or any(work.open.begin <= instant(event["at"]) for work in own))
+def lists(event, problem):
+    """An id begins with the time at which its problem was opened."""
+    opened_ms = sum(ID_DIGITS.index(digit) * 32**place for place, digit in enumerate(reversed(problem["id"].removeprefix("prob_")[:10])))
+    return "problem_list" in event and opened_ms / 1000 <= instant(event["at"]) + MOMENT_S
 
 
 def has_grown(ledger, job, own, told_at):
     """Whether the job succeeded as a whole after the message, and then missed more work."""
     runs = {}
     for work in ledger.work:
-        if work.job is job and work.open.begin > told_at and work.origin != "backfill":
+        if work.job is job and work.open.begin > told_at + MOMENT_S and work.origin != "backfill":
             runs.setdefault((work.time, work.region), []).append(work)
-    ends = [max(one.latest_end for work in run for one in ledger.attempts(work)) for run in runs.values() if all(ledger.is_done(work) == YES for work in run)]
+    ends = [max(ledger.reported_at(one) for work in run for one in ledger.attempts(work)) for run in runs.values() if all(ledger.is_done(work) == YES for work in run)]
     return any(work.open.begin > end for work in own for end in ends)
 
 
@@ -101,8 +109,8 @@ def alerts_match(story, problems):
         events = story.events(job)
         is_open = {event["event"] != "recovered" for event in events if event["at"] == events[-1]["at"]}  # events of one moment have no order
         own = [problem for problem in problems if problem["job_id"] == job.id]
-        # The list shows a block only if no other problem explains it. Then it is `missed` too, unless a run may cover it or the job is disabled.
-        tells_blocked = "blocked" in story.reported or not (story.runs or story.is_now("disabled", job.key))
+        # The list shows a block only if no other problem explains it. Then it is `missed` too, unless a run may cover it.
+        tells_blocked = "blocked" in story.reported or not story.runs
         is_reported = any(problem["kind"] in ABOUT_WORK and (problem["health"] != "blocked" or tells_blocked) for problem in own)
         if is_reported and True not in is_open:
             yield f"a job with a problem has no open alert: {job.key}"

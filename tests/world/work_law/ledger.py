@@ -84,8 +84,10 @@ class Ledger:
         return [one for one in self.attempts_in_line(work) if one.time == work.time]
 
     def is_done(self, work):
-        """MAYBE: its host could not report it yet, or its run goes on on other hosts."""
+        """MAYBE: its host could not report it yet, its run goes on on other hosts, or a backfill has asked for it again."""
         def is_reported(attempt):
+            if work.origin == "backfill" and attempt.ended.end <= work.open.begin:
+                return False
             absences = self.spans["absent", attempt.machine] + self.spans["gone", attempt.machine]
             may_move = work.machine is None and "*" in str(work.job.fields.get("placement"))  # the cluster gives up such a run on an absent host
             return work.open.end < math.inf and not any((span.end == math.inf or may_move) and span.begin <= attempt.ended.end <= span.end for span in absences)
@@ -100,7 +102,9 @@ class Ledger:
             return max((self.is_done(other) for other in later if other.key == work.key), default=NO)
         if work.origin in ("backfill", "call"):
             return NO
-        later = [other for other in later if other.origin != "call" and other.line == work.line]
+        # The retry of a problem has its newest time on each of its hosts, also if that time was a trigger for other hosts.
+        later = [replace(other, machine=work.machine) for other in later
+                 if other.origin != "call" and other.region == work.region and (other.machine == work.machine or other.origin == "trigger")]
         if work.job.fields.get("every_run_counts"):
             return MAYBE if any(self.may_repair(other) and self.is_done(other) for other in later) else NO
         return max(map(self.is_done, later), default=NO)
@@ -115,11 +119,11 @@ class Ledger:
         if work.machine and self.met("gone", work.machine, Span(work.open.begin)):
             is_single_time = work.origin == "backfill" or work.job.fields.get("every_run_counts")  # its problem knows no hosts
             return MAYBE if is_single_time or self.met("gone", work.machine, work.open) else YES
-        may_be_unheard = work.withdrawn and self.met("absent", work.machine, work.open)
+        may_be_unheard = work.withdrawn and any(self.met("absent", one.machine, work.open) for one in self.attempts(work))
         if self.failures(work) >= work.job.attempts and not work.key and not may_be_unheard:
             return NO
-        return max(work.withdrawn, self.is_switched_off(work), self.is_left_out_by_host(work), self.is_dropped(work), self.is_replaced(work),
-                   self.follows_unwanted(work))
+        return max(work.withdrawn, self.is_switched_off(work), self.is_left_out_by_host(work), self.is_dropped(work), self.is_queued_already(work),
+                   self.is_replaced(work), self.follows_unwanted(work))
 
     def is_switched_off(self, work):
         job = work.job
@@ -172,6 +176,14 @@ class Ledger:
             return YES
         return MAYBE if any(Span(one.started.begin, self.known_end(one) + RETRY_WAIT_S).meets(moment) for one in others) else answer
 
+    def is_queued_already(self, work):
+        """With `each`, a due time is dropped while earlier work of its set waits for a place."""
+        fields = work.job.fields
+        if "each" not in fields or work.origin != "schedule" or fields.get("every_run_counts") or work.job.concurrency == "queue_all" or self.attempts(work):
+            return NO
+        earlier = [other for other in self.others_in_line(work) if other.origin in ("schedule", "trigger") and other.open.has(work.time)]
+        return MAYBE if any(all(one.started.end >= work.time for one in self.attempts(other)) for other in earlier) else NO
+
     def is_superseded(self, step):
         """Under `forbid` a step waits. Only a later one that waited beside it stands for it, and the law judges that one."""
         has_later = any(other.time > step.time and other.open.meets(step.open) for other in self.others_in_line(step))
@@ -188,6 +200,13 @@ class Ledger:
     def known_end(self, attempt):
         absences = [span for span in self.spans["absent", attempt.machine] if span.meets(Span(attempt.started.begin, attempt.latest_end))]
         return max([attempt.latest_end, *(min(span.end, self.noticed_at(span)) for span in absences)])
+
+    def reported_at(self, attempt):
+        """The cluster learns of its end only when both the host and the node are back."""
+        end = attempt.latest_end
+        for span in sorted(self.spans["absent", attempt.machine] + self.spans["outage", None], key=lambda span: span.begin):
+            end = span.end if span.has(end) else end
+        return end
 
     def noticed_at(self, absence):
         """A node that starts waits for its hosts anew."""

@@ -9,6 +9,7 @@ from work_law.ledger import MAYBE, NO, YES
 from work_law.story import BEAT_S, EACH_HOST, HOSTS, OPERATE_AT_S
 
 BEATS, ENDS_WITHIN_BEATS = 7, 60
+LONG_OUTAGES_FROM_SEED = 3_000_000  # they drop several due times as one range
 WEIGHTS = {}
 performed = collections.Counter()
 
@@ -131,7 +132,9 @@ def a_problem(story):
 def dismiss(story):
     if not (problem := a_problem(story)):
         return None
-    story.api("POST", f"/problems/{problem['id']}/dismiss", {"comment": "not needed"})
+    if story.api("POST", f"/problems/{problem['id']}/dismiss", {"comment": "not needed"}, may_refuse=(404,)) is None:  # it has ended since the list
+        assert problem["id"] not in (other["id"] for other in story.read_problems()), "a listed problem cannot be dismissed"
+        return None
     for work in (work for work in story.ledger.work if is_about(problem, work)):
         is_in_others = work in story.in_progress or sum(is_about(other, work) for other in story.problems) > 1
         work.dismissed = max(work.dismissed, MAYBE if is_in_others else YES)
@@ -197,7 +200,7 @@ def outage(story):
     story.node.kill9() if is_crash else story.node.stop()
     for name in running * is_crash:
         toggle(story, "absent", name)
-    story.wait(story.numbers.choice((1, 30, 50)))
+    story.wait(story.numbers.choice((1, 30, 50) if story.seed < LONG_OUTAGES_FROM_SEED else (1, 30, 50, 90)))
     story.node.start()
     for name in running * is_crash:
         story.agents[name].spawn().await_link()

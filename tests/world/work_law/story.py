@@ -211,7 +211,8 @@ class Story(contextlib.ExitStack):
             lines.append((one.started.end, f"  {one.job} for {rfc3339(one.time)[14:23]} with {one.region} on {one.machine}: {one.result}"))
         for notice in self.inbox.accepted:
             lines.append((instant(notice.details["at"]), f"  message: {notice.job} {notice.event} {(notice.details.get('problem') or '')[-6:]}"))
-        runs = [f"run of {job.key} for {run['scheduled_time'][14:23]}: {run['trigger']} {run['status']} {run['reason'] or ''} {run['error'] or ''}"
+        runs = [f"run of {job.key} for {run['scheduled_time'][14:23]} with {run.get('params', {}).get('region', 'eu')}: "
+                f"{run['trigger']} {run['status']} {run['reason'] or ''} {run['error'] or ''}"
                 for job in self.jobs.values() for run in reversed(self.node.executions(job.id))]
         problems = [f"problem {one['id'][-6:]} {one['kind']}: {one['subject']}: {one['cause']}; count {one['count']} since {one['since']}, blocks {one['blocks']}"
                     for one in self.problems]
