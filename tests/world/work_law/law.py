@@ -41,9 +41,17 @@ def is_being_repaired(story, work):
         other.line == work.line and other.time > work.time and story.ledger.may_repair(other) for other in story.in_progress)
 
 
+def awaits_backlog(story, work):
+    """The late results of an autonomous job count together, once the runs of that outage or absence have ended."""
+    away = story.ledger.spans["outage", None] + story.ledger.spans["absent", work.machine]
+    return work.job.fields.get("autonomous") and work.origin == "schedule" and any(
+        span.meets(work.open) and span.meets(other.open) and other.job is work.job for span in away for other in story.in_progress)
+
+
 def violations(story, problems):
     missing = {work: story.ledger.is_missing(work) for work in story.ledger.work}
-    owed = [work for work, answer in missing.items() if answer == YES and work not in story.in_progress and not is_being_repaired(story, work)]
+    owed = [work for work, answer in missing.items()
+            if answer == YES and work not in story.in_progress and not is_being_repaired(story, work) and not awaits_backlog(story, work)]
     yield from (f"no problem shows missing work: {describe(work)}" for work in owed if not any(is_about(problem, work) for problem in problems))
     for problem in (problem for problem in problems if problem["kind"] in ABOUT_WORK):
         yield from has_causes(story, problem, [work for work, answer in missing.items() if answer >= MAYBE])
@@ -114,5 +122,6 @@ def alerts_match(story, problems):
         is_reported = any(problem["kind"] in ABOUT_WORK and (problem["health"] != "blocked" or tells_blocked) for problem in own)
         if is_reported and True not in is_open:
             yield f"a job with a problem has no open alert: {job.key}"
-        if is_open == {True} and not own and not any(job.name in problem["blocks"] for problem in problems):
+        stays_held = story.is_now("disabled", job.key) and any(event["event"] == "held" for event in events[-1:])  # the list hides that condition
+        if is_open == {True} and not own and not stays_held and not any(job.name in problem["blocks"] for problem in problems):
             yield f"a job without a problem has an open alert: {job.key}"

@@ -102,9 +102,7 @@ class Ledger:
             return max((self.is_done(other) for other in later if other.key == work.key), default=NO)
         if work.origin in ("backfill", "call"):
             return NO
-        # The retry of a problem has its newest time on each of its hosts, also if that time was a trigger for other hosts.
-        later = [replace(other, machine=work.machine) for other in later
-                 if other.origin != "call" and other.region == work.region and (other.machine == work.machine or other.origin == "trigger")]
+        later = [other for other in later if other.origin != "call" and other.line == work.line]
         if work.job.fields.get("every_run_counts"):
             return MAYBE if any(self.may_repair(other) and self.is_done(other) for other in later) else NO
         return max(map(self.is_done, later), default=NO)

@@ -4,8 +4,9 @@ import collections
 from harness import instant, rfc3339
 
 from work_law import calls, moves
+from work_law.journal import Span
 from work_law.law import ABOUT_WORK, is_about
-from work_law.ledger import MAYBE, NO, YES
+from work_law.ledger import MAYBE, NO, YES, Work
 from work_law.story import BEAT_S, EACH_HOST, HOSTS, OPERATE_AT_S
 
 BEATS, ENDS_WITHIN_BEATS = 7, 60
@@ -141,9 +142,17 @@ def dismiss(story):
     return problem["subject"]
 
 
+def widen_trigger(story, problem):
+    """A retry has the newest time of the problem on each of its hosts, also if that was a trigger for others. It may leave some of them out."""
+    time, region = instant(problem["scheduled_time"]), problem["params"].get("region", "eu")
+    asked = {work.machine for work in story.ledger.work if (work.job.id, work.origin, work.time, work.region) == (problem["job_id"], "trigger", time, region)}
+    for host in sorted(set(problem["hosts"]) - asked) if asked and story.kind == "all hosts" else ():
+        story.ledger.work.append(Work(story.first, "trigger", time, region, host, Span(story.now), withdrawn=MAYBE))
+
+
 @operation(3)
 def retry(story, includes_lost=None):
-    """It asks for no new work, so it may not repeat a success."""
+    """It asks for no new work on a host that has done it, so it may not repeat a success."""
     if not (problem := a_problem(story)):
         return None
     failed = story.api("GET", f"/jobs/{story.first.id}/calls?status=failed")["calls"] if problem["kind"] == "calls" else ()
@@ -152,8 +161,11 @@ def retry(story, includes_lost=None):
     calls.note_repeat(story, failed)
     body = {"force": True, "include_lost": includes_lost or story.numbers.random() < 0.5}
     answer = story.api("POST", f"/problems/{problem['id']}/retry", body, may_refuse=(409,))
-    story.ledger.retries += [story.now] * bool(answer)
-    return answer and f"{problem['subject']}: {answer['plan']} {answer['warnings']}"
+    if not answer:
+        return None
+    story.ledger.retries.append(story.now)
+    widen_trigger(story, problem)
+    return f"{problem['subject']}: {answer['plan']} {answer['warnings']}"
 
 
 @operation(1.5)

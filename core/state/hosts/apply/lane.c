@@ -102,6 +102,8 @@ static bool overlaps(const struct rollout *r, const struct rollout_row *holder, 
     const int64_t late_ms = r->a->wall_ms > r->row.scheduled_ms ? r->a->wall_ms - r->row.scheduled_ms : 0;
     const bool is_first_attempt = host_run_is_sent(run) && run->failures == 0;
     const int64_t began_ms = is_first_attempt ? run->latest_start_ms - HOST_START_WITHIN_MS : holder->begun_ms;
+    if (r->plan.rules.every_run_counts && holder->started_ms == 0) /* it waits for the rollout of another set */
+        return false;
     if (r->plan.concurrency == CONCURRENCY_ALLOW)
         return true;
     if (r->plan.concurrency == CONCURRENCY_QUEUE && has_rule(r->a, RULE_QUEUE_HAS_ONE_PLACE))

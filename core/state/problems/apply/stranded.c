@@ -34,7 +34,22 @@ static enum status is_explained(struct apply *a, const struct problem *problem, 
     return status;
 }
 
-/* A resume may be about to run the step, and any open run of the job may cover work that is not of single times. */
+/* Beyond the limit, the job counts as having one. */
+static enum status has_open_run(struct apply *a, const struct problem_key *key, bool *ret)
+{
+    enum { RUNS_READ_MAX = 100 };
+    struct rows rows = apply_rows(a, KEY(&open_by_job_table, key->serial));
+    enum status status = STATUS_OK;
+    for (uint32_t i = 0; !status && !*ret && rows_next_key(&rows); i++) {
+        const struct id execution = key_id(&rows.key, 1);
+        struct open_run run;
+        status = apply_need(a, KEY(&open_table, &execution), &run);
+        *ret = !status && (i == RUNS_READ_MAX || values_key(run.extras.params) == key->values);
+    }
+    return rows_end(&rows, status);
+}
+
+/* A resume may be about to run the step, and an open run with its values may cover work that is not of single times. */
 static enum status is_on_its_way(struct apply *a, const struct problem *problem, bool *ret)
 {
     struct step step;
@@ -42,7 +57,7 @@ static enum status is_on_its_way(struct apply *a, const struct problem *problem,
     *ret = !status && !step_has_result(&step.row);
     if (or_absent(status) || *ret || problem->key.kind != PROBLEM_WORK)
         return or_absent(status);
-    return rows_exist(&a->view, KEY(&open_by_job_table, problem->key.serial), ret, a->err);
+    return has_open_run(a, &problem->key, ret);
 }
 
 static enum status judge_problem(struct job_problems *p, struct problem *problem)
