@@ -301,11 +301,24 @@ static void keep_text(const char *path, const struct buffer *text)
     LOG_WARN("cannot keep a copy of the settings; a mistake in them stops the next start", LOG_ERROR_FIELD(&err));
 }
 
+/* No adopted line runs below a mistyped root. A root that is in use may be missing for a while, as a mount may. */
+static enum status check_new_root(const char *path, const char *root, const char *last_good, struct error *err)
+{
+    struct stat folder;
+    struct settings before;
+    if (root[0] == '\0' || (stat(root, &folder) == 0 && S_ISDIR(folder.st_mode)) ||
+        !settings_load_last_good(last_good, &before) || strcmp(before.cron_root, root) == 0)
+        return STATUS_OK;
+    return error_set(err, STATUS_INVALID, "%s: cron_root: %.100s is not a folder", path, root);
+}
+
 enum status settings_load_and_keep(const char *path, const char *last_good, struct settings *ret, struct error *err)
 {
     struct buffer text;
     struct settings settings;
     enum status status = load(path, &text, &settings, err);
+    if (status == STATUS_OK && last_good != NULL)
+        status = check_new_root(path, settings.cron_root, last_good, err);
     if (status == STATUS_OK)
         *ret = settings;
     if (status == STATUS_OK && last_good != NULL)

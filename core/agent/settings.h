@@ -42,7 +42,7 @@ void settings_init(struct settings *settings); /* the defaults for the effective
 must_use enum status settings_parse(const char *path, struct bytes text, struct settings *settings, struct error *err);
 /* The defaults and the file, which may be missing. As root, refuses a file that others can write. */
 must_use enum status settings_load(const char *path, struct settings *ret, struct error *err);
-/* As settings_load; it also copies a valid file to `last_good`. */
+/* As settings_load; it also copies a valid file to `last_good`. A `cron_root` other than the one there must exist. */
 must_use enum status settings_load_and_keep(const char *path, const char *last_good, struct settings *ret,
                                             struct error *err);
 /* False: there is no valid copy. */

@@ -156,6 +156,41 @@ class Lines(TestCase):
         self.clock.set(self.clock.now() + 31 * DAY_S)
         self.wait(lambda: self.node.get(f"/api/v1/jobs/{job}").status == 404, "the release")
 
+    def test_cron_has_the_due_times_before_each_mark(self):
+        line = f"0 4 * * * {USER} echo a\n"
+        host = self.host("h", tab=line)
+        for day in (0, 1):
+            wait_for(lambda: self.node.get("/api/v1/cron/entries?adoptable=true").json["entries"], "the line")
+            host.stop()
+            digest = self.node.post("/api/v1/cron/adopt?dry_run=true", {"all": True}).json["digest"]
+            job = self.node.post("/api/v1/cron/adopt", {"all": True, "digest": digest}).json["entries"][0]["job"]["id"]
+            self.assertEqual(self.run_at(job, day, 4), ("skipped", "with_cron", []))
+            host.start()
+            self.wait(lambda: self.statuses() == ["adopted"], "the mark")
+            self.problems()
+            self.write(host, "tab", line)
+            self.problems("the line is back")
+
+    def test_steps_below_a_deleted_or_edited_line_are_a_problem(self):
+        host = self.host("h", a=f"0 4 * * * {USER} echo a\n", b=f"0 4 * * * {USER} echo b\n")
+        jobs = self.adopt(2)
+        marked = self.read(host, "a")
+        for word, job in jobs.items():
+            self.node.create(name=f"after-{word}", command="true", depends_on=[self.job(job)["name"]])
+        self.write(host, "a", "")
+        self.write(host, "b", "TO=new\n" + self.read(host, "b"))
+        wait_for(lambda: all(self.copies(job)[0]["detail"] for job in jobs.values()), "both jobs to stop")
+
+        def states():
+            return [self.job(f"after-{word}")["health"]["state"] for word in "ab"]
+        self.run_at(jobs["a"], 0, 4)
+        self.problems("was edited", self.job(jobs["a"])["name"], self.job(jobs["b"])["name"])
+        self.assertEqual(states(), ["blocked", "blocked"])
+        self.write(host, "a", marked)
+        self.wait(lambda: self.copies(jobs["a"])[0]["stage"] == "active", "the return")
+        self.run_at(jobs["a"], 1, 4)
+        wait_for(lambda: states() == ["ok", "blocked"], "the step to run again")
+
     def test_a_rebuilt_host_runs_its_lines_again(self):
         host = self.host("h", tab=f"0 4 * * * {USER} echo a\n")
         job = self.adopt(1)["a"]
@@ -199,8 +234,22 @@ class Lines(TestCase):
         host.start()
         self.assertEqual(self.run_at(job, 0, 4), ("success", None, ["h"]))
         self.problems("keeps its last good settings")
+        settings.write_text(good.replace("/root\n", "/typo\n"))
+        self.assertEqual(host.call("reload").returncode, 78)
+        self.problems("typo is not a folder")
         settings.write_text(good)
         self.assertEqual(host.call("reload").returncode, 0)
+        self.problems()
+
+    def test_a_crontab_that_cannot_be_read_is_not_deleted(self):
+        host = self.host("h", tab=f"0 4 * * * {USER} echo a\n")
+        job = self.adopt(1)["a"]
+        (host.etc / "cron.d").rename(host.etc / "away")
+        host.call("reload")
+        self.problems("cron.d is missing")
+        self.assertEqual(self.run_at(job, 0, 4), ("failed", None, ["h"]))
+        (host.etc / "away").rename(host.etc / "cron.d")
+        self.assertEqual(self.run_at(job, 1, 4), ("success", None, ["h"]))
         self.problems()
 
 

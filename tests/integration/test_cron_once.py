@@ -86,6 +86,44 @@ class Adoption(CtlCase):
         hosts[0].process.send_signal(signal.SIGCONT)
         self.in_handover(lambda: not any(host.markers() for host in hosts), "the release")
 
+    def causes(self, kind):
+        return [one for one in self.node.get("/api/v1/problems").json["problems"] if one["kind"] == kind]
+
+    def test_a_slow_handover_and_a_line_that_comes_back(self):
+        hosts = [self.add(name, ["true"]) for name in ("a", "b")]
+        line = hosts[1].tab.read_text()
+        hosts[0].stop()
+        self.out("cron", "adopt", self.entries("")[0]["id"], "--once", "--yes", "--wait", "0s")
+        begun = self.clock.now()
+        self.clock.step_until(lambda: self.node.get("/api/v1/jobs").json["jobs"][0]["health"]["state"] == "held", "the hold", step_s=10)
+        self.assertGreater(self.clock.now() - begun, 90)
+        hosts[0].spawn()
+        self.in_handover(lambda: set(self.statuses().values()) == {("adopted", None)}, "the marks")
+        hosts[1].tab.write_text(line)
+        hosts[1].call("reload")
+        problem, = wait_for(lambda: self.causes("cron_lines"), "the problem")
+        self.assertRegex(problem["cause"], "the work is done twice.*delete the line or adopt it again")
+        wait_for(lambda: self.entries("adoptable=true") and "stood_down" in str(self.entries("")), "the entry")
+        self.out(*problem["command"].split()[1:], "--yes", "--wait", "0s")
+        self.in_handover(lambda: hosts[1].markers() == 1 and not self.causes("cron_lines"), "the new mark")
+
+    def test_a_host_that_is_cut_off_gives_only_plain_lines_back(self):
+        hosts = [self.add(name, ["echo once", "echo off", "echo plain"]) for name in ("a", "b")]
+        self.out("cron", "adopt", self.entries("search=once")[0]["id"], "--once", "--yes", "--wait", "0s")
+        self.out("cron", "adopt", "--all", "--yes", "--wait", "0s")
+        self.in_handover(lambda: [group["status"] for entry in self.entries("") for group in entry["groups"]] == ["adopted"] * 3, "the marks")
+        self.out("job", "disable", self.entries("search=off")[0]["job"]["name"])
+        wait_for(lambda: all(any(job["version"] == 2 for job in host.status()["autonomous"]["jobs"]) for host in hosts), "the edit")
+        for command in (("replace", "a"), ("remove", "b", "--yes")):
+            self.assertRegex(self.ctl("host", *command)[1], "3 adopted lines.*back to cron.*stays a comment")
+        self.in_handover(lambda: all(f"\n0 * * * * {USER} echo plain" in host.tab.read_text() for host in hosts), "the release")
+        self.assertEqual([host.markers() for host in hosts], [2, 2])
+        self.assertRegex(self.out("cron", "list"), "(?s)adopting.*waits for a machine to join")
+        hosts[0].stop()
+        hosts[0].join(self.node.post("/api/v1/hosts/a/replace", {}).json["token"]).spawn()
+        self.in_handover(lambda: sorted(job["stage"] for job in self.node.get("/api/v1/host-jobs").json["copies"]) == ["active", "active", "stood_down"],
+                         "the comments to run again")
+
     def snapshot(self, name):
         return shutil.copy(self.node.post("/api/v1/cluster/snapshots").json["file"], self.node.work / name)
 
@@ -125,12 +163,12 @@ class Adoption(CtlCase):
         self.in_handover(lambda: not any(host.markers() for host in hosts) and not causes(), "cron to have the lines")
 
     def test_guards_on_a_host_whose_cron_is_stopped(self):
-        host = self.add("standby", ["[ -e /none ] && quiet", "[ -e / ] && echo loud && false"], "cron_running: false\n")
+        host = self.add("standby", ["[ -e /none ] && quiet", "[ -e / ] && echo loud && false", "[ -e / ] && false hidden 2>/dev/null"], "cron_running: false\n")
         self.assertRegex(self.out("cron", "adopt", "--all", "--yes"), "(?s)Not adopted: cron is not running.*--force.*nothing to adopt")
         self.assertRegex(self.out("cron", "adopt", "--all", "--force", "--yes", "--wait", "0s"),
-                         "(?s)systemctl stop cron will not.*exit code 1 without output.*Warning: standby: cron is not running")
-        self.in_handover(lambda: [group["status"] for entry in self.entries("") for group in entry["groups"]] == ["adopted"] * 2, "the marks")
-        for text, status in (("quiet", "success"), ("loud", "failed")):
+                         "(?s)systemctl stop cron will not.*redirects its errors.*exit code 1 without output.*Warning: standby: cron is not running")
+        self.in_handover(lambda: [group["status"] for entry in self.entries("") for group in entry["groups"]] == ["adopted"] * 3, "the marks")
+        for text, status in (("quiet", "success"), ("loud", "failed"), ("hidden", "failed")):
             run = self.node.ended(self.node.trigger(self.entries(f"search={text}")[0]["job"]["id"])["id"])
             self.assertEqual(run["status"], status, json.dumps(run))
         self.assertIn("Warning: standby: cron is not running", self.out("cron", "release", "--all", "--dry-run"))

@@ -224,12 +224,25 @@ void autonomy_take(struct keeper *keeper, const struct protocol_message *message
         adoptions_forget(keeper->adoptions, &message->order.job);
 }
 
+static enum kept_order order_without_cluster(const struct keeper *keeper, const struct kept_copy *kept)
+{
+    const char *reason =
+        kept->is_adopted && kept->job != NULL ? adoptions_reason_to_keep(keeper->adoptions, kept->job) : NULL;
+    if (reason == NULL)
+        return KEPT_DROP_RESTORE_LINE;
+    LOG_WARN("cron does not get an adopted line back; `chronos agent release --all` restores it",
+             LOG_STRING("job", kept->job->spec.name), LOG_STRING("reason", reason));
+    return KEPT_DROP_KEEP_COMMENT;
+}
+
 void autonomy_erase(struct keeper *keeper, bool keeps_records)
 {
     struct autonomy *autonomy = &keeper->autonomy;
     autonomy->keeps_records = keeps_records;
     autonomy->is_removed = true;
-    for (uint32_t i = 0; i < copies_count(autonomy->copies); i++)
-        if (copies_at(autonomy->copies, i)->order == KEPT_STAY)
-            copy_order(autonomy->copies, copies_at(autonomy->copies, i), KEPT_DROP_RESTORE_LINE);
+    for (uint32_t i = 0; i < copies_count(autonomy->copies); i++) {
+        struct kept_copy *kept = copies_at(autonomy->copies, i);
+        if (kept->order == KEPT_STAY)
+            copy_order(autonomy->copies, kept, order_without_cluster(keeper, kept));
+    }
 }

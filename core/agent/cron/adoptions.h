@@ -31,6 +31,7 @@ struct adoption_state {
     char text[ADOPTION_TEXT_SIZE]; /* why; "": nothing to say */
     char zone[CRON_ZONE_MAX + 1];  /* the host's new one, which replaces that of the job; "": none */
     int64_t zone_ms;               /* when that last changed */
+    bool can_adopt_again;          /* STOOD_DOWN: the file has the line as it was adopted, and no marker; not stored */
 };
 
 /* All is borrowed until adoptions_close. The settings may change meanwhile. */
@@ -79,6 +80,8 @@ must_use enum status adoptions_order(struct adoptions *adoptions, const struct a
                                      struct error *err);
 /* Leads to RELEASED, at once if no line has to be restored; NONE stays. Keep the copy running until then. */
 void adoptions_release(struct adoptions *adoptions, const struct id *job, bool restores_line);
+/* Why only a person may give the line of this job back to cron: a static text; NULL: no reason. */
+const char *adoptions_reason_to_keep(const struct adoptions *adoptions, const struct job_copy *job);
 /* When the copy is erased. The stage becomes NONE; a release that is under way continues. */
 void adoptions_forget(struct adoptions *adoptions, const struct id *job);
 

@@ -115,9 +115,9 @@ static bool has_manners_of_cron(const struct job_spec *spec)
            (rules->start_ms | rules->end_ms | rules->jitter_ms | rules->spread_ms) == 0;
 }
 
-/* Why cron must not get the line; NULL: it may. */
-static const char *reason_to_keep(const struct adoptions *adoptions, const struct adoption *adoption,
-                                  const struct job_copy *job)
+/* Why cron would not do what the job does; NULL: it would, as far as the agent knows. */
+static const char *reason_of_job(const struct adoptions *adoptions, const struct adoption *adoption,
+                                 const struct job_copy *job)
 {
     int64_t until_ms;
     const struct id work = work_of(job);
@@ -127,14 +127,28 @@ static const char *reason_to_keep(const struct adoptions *adoptions, const struc
         return "its job is disabled";
     if (job_copy_is_paused(job->pauses, adoptions_now_ms(adoptions), &until_ms))
         return "its job is paused";
-    if (job->is_draining || *adoptions->config.is_paused)
-        return "the host is drained or paused";
-    if (id_is_zero(&adoption->work))
-        return "the agent does not know which of line and job has changed";
-    if (id_compare(&work, &adoption->work) != 0 || !has_manners_of_cron(&job->spec) ||
+    if ((!id_is_zero(&adoption->work) && id_compare(&work, &adoption->work) != 0) || !has_manners_of_cron(&job->spec) ||
         (adoption->agreed_zone[0] != '\0' && strcmp(adoption->agreed_zone, job->spec.timezone) != 0))
         return "its job was edited in the cluster";
     return NULL;
+}
+
+const char *adoptions_reason_to_keep(const struct adoptions *adoptions, const struct job_copy *job)
+{
+    const struct adoption *adoption = cron_ledger_find(&adoptions->ledger, &job->spec.id);
+    return adoption != NULL ? reason_of_job(adoptions, adoption, job) : NULL;
+}
+
+/* Why cron must not get the edited line; NULL: it may. */
+static const char *reason_to_keep(const struct adoptions *adoptions, const struct adoption *adoption,
+                                  const struct job_copy *job)
+{
+    const char *reason = reason_of_job(adoptions, adoption, job);
+    if (reason != NULL)
+        return reason;
+    if (job->is_draining || *adoptions->config.is_paused)
+        return "the host is drained or paused";
+    return id_is_zero(&adoption->work) ? "the agent does not know which of line and job has changed" : NULL;
 }
 
 static void activate(struct adoptions *adoptions, struct adoption *adoption, const char *text)

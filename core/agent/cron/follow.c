@@ -161,8 +161,8 @@ static void search_files(struct adoptions *adoptions)
 }
 
 /* May change the path of any job. */
-static enum status find_place(struct adoptions *adoptions, struct adoption *adoption, struct place *ret,
-                              struct error *err)
+static enum status search_place(struct adoptions *adoptions, struct adoption *adoption, struct place *ret,
+                                struct error *err)
 {
     const enum status status = look_in_file(adoptions, adoption, ret, err);
     const bool is_missing = status == STATUS_OK && may_have_moved(adoption, ret);
@@ -171,6 +171,38 @@ static enum status find_place(struct adoptions *adoptions, struct adoption *adop
         return status;
     search_files(adoptions);
     return look_in_file(adoptions, adoption, ret, err);
+}
+
+/* A file counts as deleted only if its folder is there and does not have it. */
+static enum status check_deleted(const char *root, const char *path, struct error *err)
+{
+    char full[FILE_PATH_SIZE];
+    struct stat file;
+    (void)snprintf(full, sizeof full, "%s%s", root, path);
+    if (lstat(full, &file) == 0)
+        return error_set(err, STATUS_IO, "%.200s is not a regular file", full);
+    char *slash = strrchr(full, '/');
+    if (slash != NULL)
+        *slash = '\0';
+    return stat(full, &file) == 0 ? STATUS_OK : error_set(err, STATUS_IO, "the folder %.200s is missing", full);
+}
+
+/* As search_place. A job whose crontab cannot be read stays ACTIVE and says so, and each of its starts fails. */
+static enum status find_place(struct adoptions *adoptions, struct adoption *adoption, struct place *ret,
+                              struct error *err)
+{
+    char text[ADOPTION_TEXT_SIZE];
+    enum status status = search_place(adoptions, adoption, ret, err);
+    if (adoption->state.stage != ADOPTION_ACTIVE)
+        return status;
+    if (status == STATUS_OK && ret->crontab == NULL)
+        status = check_deleted(adoptions->config.root, adoption->path, err);
+    if (status == STATUS_OK)
+        return STATUS_OK;
+    (void)snprintf(text, sizeof text, "the job cannot start, because the agent cannot read its crontab: %.180s",
+                   err->message);
+    adoption_move(adoptions, adoption, ADOPTION_ACTIVE, text);
+    return status;
 }
 
 /* --- stages --- */
@@ -217,18 +249,34 @@ static bool begins_a_line(const struct id *job, const struct buffer *text)
                                               memmem(text->data, text->size, marker, 1 + CRON_MARKER_SIZE) != NULL);
 }
 
+static bool runs_once(const struct adoptions *adoptions, const struct adoption *adoption)
+{
+    const struct adoptions_config *config = &adoptions->config;
+    const struct job_copy *job = config->find_job != NULL ? config->find_job(config->arg, &adoption->job) : NULL;
+    return job != NULL && !job->spec.rules.is_autonomous;
+}
+
 static void follow_loss(struct adoptions *adoptions, struct adoption *adoption, const struct place *place)
 {
     char text[ADOPTION_TEXT_SIZE];
     enum adoption_stage stage = ADOPTION_STOOD_DOWN;
     const bool is_known = adoption->state.stage == stage && adoption->back_count > 0 && !adoption->is_to_give_back;
     adoption->is_to_give_back = false;
+    adoption->state.can_adopt_again =
+        place->unmarked != NULL && place->marked == NULL && id_compare(&place->unmarked->entry, &adoption->entry) == 0;
     if (place->unmarked != NULL) {
-        (void)snprintf(text, sizeof text, "the line is back in %.150s, and cron runs it", adoption->path);
         adoption->back_wording = place->unmarked->wording;
         adoption->back_count = changes_count_unmarked(place->crontab);
-        if (is_known && strstr(adoption->state.text, adoption->path) != NULL) /* the text says how cron got it */
+        if (runs_once(adoptions, adoption))
+            (void)snprintf(text, sizeof text,
+                           "the line is back in %.100s, so the work is done twice: by cron here, and by the job on its "
+                           "other hosts; delete the line %s",
+                           adoption->path,
+                           adoption->state.can_adopt_again ? "or adopt it again" : "that has no marker");
+        else if (is_known && strstr(adoption->state.text, adoption->path) != NULL) /* it says how cron got the line */
             return;
+        else
+            (void)snprintf(text, sizeof text, "the line is back in %.150s, and cron runs it", adoption->path);
     } else if (place->crontab != NULL && begins_a_line(&adoption->job, &place->crontab->file.text)) {
         (void)snprintf(text, sizeof text, "the marked line in %.150s is not valid, so nothing runs it", adoption->path);
         adoption->back_count = 0;

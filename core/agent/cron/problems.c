@@ -54,18 +54,32 @@ static bool shares_file(const struct keeper *keeper, const struct kept_copy *kep
     return false;
 }
 
+/* A release would make cron run the line of a job that runs once beside that job, for good. */
+static void write_remedy(const struct keeper *keeper, const struct kept_copy *kept, char out[DIFFERENCE_TEXT_SIZE])
+{
+    char job[ID_TEXT_SIZE];
+    const char *host = keeper->identity.name;
+    const struct bytes entry = kept->job->cron_entry;
+    id_format(JOB_ID_PREFIX, &kept->id, job);
+    if (kept->job->spec.rules.is_autonomous || kept->has_left)
+        (void)snprintf(out, DIFFERENCE_TEXT_SIZE, "chronosctl cron release %s --hosts %.160s", job, host);
+    else if (kept->stage == KEPT_STOOD_DOWN && adoptions_look(keeper->adoptions, &kept->id).can_adopt_again)
+        (void)snprintf(out, DIFFERENCE_TEXT_SIZE, "chronosctl cron adopt %.*s --hosts %.160s", (int)entry.size,
+                       (const char *)entry.data, host);
+    else
+        (void)snprintf(out, DIFFERENCE_TEXT_SIZE, LIST_LINES, host);
+}
+
 /* Each job gets its own, for its health and its notifiers. The list of problems shows that of the file in their place.
  */
 static void put_problem(struct keeper *keeper, const struct kept_copy *kept, const char *path)
 {
-    char remedy[DIFFERENCE_TEXT_SIZE], job[ID_TEXT_SIZE];
-    const char *host = keeper->identity.name;
-    id_format(JOB_ID_PREFIX, &kept->id, job);
-    (void)snprintf(remedy, sizeof remedy, "chronosctl cron release %s --hosts %.160s", job, host);
+    char remedy[DIFFERENCE_TEXT_SIZE];
+    write_remedy(keeper, kept, remedy);
     differences_put(&keeper->differences, DIFFERENCE_CRON_LINES, &kept->id, path, remedy, "%s", kept->text);
     if (!shares_file(keeper, kept, path))
         return;
-    (void)snprintf(remedy, sizeof remedy, LIST_LINES, host);
+    (void)snprintf(remedy, sizeof remedy, LIST_LINES, keeper->identity.name);
     differences_put(&keeper->differences, DIFFERENCE_CRON_LINES, NULL, path, remedy,
                     "several adopted lines differ from their jobs; one of them: %s", kept->text);
 }

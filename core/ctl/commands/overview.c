@@ -247,8 +247,6 @@ static void append_copies(const struct invocation *invocation, const cJSON *atte
     copies_append_counts(counts, &text);
     if (copies_need_attention(counts) || json_get_int(stages, "stood_down", 0) > 0)
         buffer_append_string(&text, "; see chronosctl host jobs");
-    if (json_get_int(stages, "stood_down", 0) > 0)
-        buffer_append_string(&text, ". Cron runs the lines that stood down");
     if (json_get_int(stages, "unknown", 0) > 0)
         buffer_append_string(&text, ". Their hosts continue to run unknown jobs");
     append_line(invocation, out, "Copies:", copies_need_attention(counts) ? CELL_BAD : CELL_PLAIN, &text);

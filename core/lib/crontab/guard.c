@@ -68,12 +68,85 @@ static const char *last_command(const char *script)
     return last;
 }
 
-bool cron_command_is_guarded(const char *script)
+/* --- redirections --- */
+
+struct redirections {
+    bool has_output, has_errors; /* they go elsewhere */
+    bool are_joined;             /* 2>&1 */
+};
+
+/* `sign` is a ">", and not the first byte of the script. */
+static void note_redirection(const char *sign, struct redirections *seen)
+{
+    if (sign[-1] == '>')
+        return;
+    if (sign[-1] == '2' && strncmp(sign, ">&1", 3) == 0)
+        seen->are_joined = true;
+    else if (sign[-1] == '2' || sign[-1] == '&' || (sign[1] == '&' && (sign[2] < '0' || sign[2] > '9')))
+        seen->has_errors = true;
+    else if (sign[1] != '&')
+        seen->has_output = true;
+}
+
+/* It ignores quotes, because they may hold a script. A command before a pipe does not decide the exit code. */
+static bool redirects_errors(const char *begin, const char *end)
+{
+    struct redirections seen = {0}, before_command = {0};
+    for (const char *at = begin; ++at < end;) {
+        if (*at == '>')
+            note_redirection(at, &seen);
+        else if (strchr(";#", *at) != NULL || strncmp(at, "&&", 2) == 0 || strncmp(at, "||", 2) == 0)
+            before_command = seen;
+        else if (*at == '|' && at[-1] != '>')
+            seen = before_command;
+    }
+    return seen.has_errors || (seen.are_joined && seen.has_output);
+}
+
+/* --- guards --- */
+
+static bool is_test(const char *program)
+{
+    if (is_program(program, "test"))
+        return *program == 't' || strncmp(program, "/usr/bin/test", 13) == 0 || strncmp(program, "/bin/test", 9) == 0;
+    return is_program(program, "[") || is_program(program, "[[");
+}
+
+static bool is_grep(const char *program)
+{
+    return is_program(program, "grep") || is_program(program, "egrep") || is_program(program, "fgrep") ||
+           is_program(program, "zgrep");
+}
+
+static const char *command_end(const char *at)
+{
+    while (*at != '\0' && strchr(";&|", *at) == NULL)
+        at = next_word(at);
+    return at;
+}
+
+enum guard { GUARD_NONE, GUARD_PLAIN, GUARD_HIDDEN };
+
+/* Only an error message tells the failure of a command from the exit of its guard. */
+static enum guard find_guard(const char *script)
 {
     const char *first = program_of(script), *last = program_of(last_command(script));
-    const bool is_test = is_program(first, "test") && (*first == 't' || strncmp(first, "/usr/bin/test", 13) == 0 ||
-                                                       strncmp(first, "/bin/test", 9) == 0);
-    return is_test || is_program(first, "[") || is_program(first, "[[") ||
-           (is_program(first, "flock") && gives_up_at_once(next_word(first))) || is_program(last, "grep") ||
-           is_program(last, "egrep") || is_program(last, "fgrep") || is_program(last, "zgrep");
+    const char *end = is_grep(last) ? last : script + strlen(script);
+    if (is_test(first))
+        return redirects_errors(command_end(first), end) ? GUARD_HIDDEN : GUARD_PLAIN;
+    if (is_program(first, "flock") && gives_up_at_once(next_word(first)))
+        return redirects_errors(first, end) ? GUARD_HIDDEN : GUARD_PLAIN;
+    if (!is_grep(last))
+        return GUARD_NONE;
+    return strstr(script, "&&") != NULL && redirects_errors(script, end) ? GUARD_HIDDEN : GUARD_PLAIN;
+}
+
+bool cron_command_is_guarded(const char *script)
+{
+    return find_guard(script) == GUARD_PLAIN;
+}
+
+bool cron_command_hides_errors(const char *script)
+{
+    return find_guard(script) == GUARD_HIDDEN;
 }

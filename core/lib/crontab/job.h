@@ -18,8 +18,10 @@ cJSON *cron_job_document(const struct cron_entry *entry, const struct id *id, co
 /* Changes that document for `cron adopt --once`: the cluster runs it on one host. False: out of memory. */
 must_use bool cron_job_make_once(cJSON *document);
 
-/* True if the script begins with a test or `flock -n`, or ends with grep (guard.c). */
+/* True if the script begins with a test or `flock -n`, or ends with grep (guard.c). If such a script redirects
+ * the standard error of its command, a failure has no output either; then only the second is true. */
 bool cron_command_is_guarded(const char *script);
+bool cron_command_hides_errors(const char *script);
 /* True if `command` of a job gives this script to /bin/sh unchanged. Other scripts need `argv`. */
 bool cron_command_is_plain(const char *script);
 

@@ -7,7 +7,7 @@
 #include "lib/options/secret_name.h"
 
 enum { DEPTH_MAX = 3, NAME_MAX_SIZE = 128, RANDOM_SIZE_MIN = 16, JOINED_FLAGS_MAX = 12 };
-enum { ORACLE = '/', SENDEMAIL = '\1' }; /* in place of an option */
+enum { ORACLE = '/', SENDEMAIL = '\1', HTTPIE = '\2' }; /* in place of an option */
 
 #define LOWER "abcdefghijklmnopqrstuvwxyz"
 #define DIGITS "0123456789"
@@ -172,9 +172,9 @@ static void note_program(struct search *search, struct span word)
                                            "prar",    "aredis-",  "avalkey-", "wldap",      "Pipmitool", "Psqlcmd",
                                            "Pzip",    "Punzip",   "kopenssl", "Pmosquitto", "csnmp",     "/sqlplus",
                                            "/sqlldr", "/expdp",   "/impdp",   "/rman"};
-    static const char *const whole[] = {"pncftp",  "pncftpput",      "pncftpget",     "pncftpls",
-                                        "pcqlsh",  "prabbitmqadmin", "Pbcp",          "Ptsql",
-                                        "tinflux", "\1sendemail",    "\1sendemail.pl"};
+    static const char *const whole[] = {"pncftp",         "pncftpput", "pncftpget", "pncftpls", "pcqlsh",
+                                        "prabbitmqadmin", "Pbcp",      "Ptsql",     "tinflux",  "\1sendemail",
+                                        "\1sendemail.pl", "\2http",    "\2https",   "\2xh",     "\2xhs"};
     const char *slash = memrchr(word.begin, '/', size_of(word));
     word.begin = slash != NULL ? slash + 1 : word.begin;
     for (size_t i = 0; i < sizeof programs / sizeof *programs; i++)
@@ -230,6 +230,19 @@ static bool has_login(const struct search *search, struct span before, struct sp
         return true;
     return !search->is_old && (login_flag_end(before) == before.end || begins_with(word, "--proxy-user=") ||
                                (search->has_curl && login_flag_end(word) != NULL));
+}
+
+/* The -a of HTTPie takes "user:password", or a token alone. Its --auth is the name of a secret. */
+static void find_httpie_login(struct search *search, struct span before, struct span word)
+{
+    if (search->option != HTTPIE)
+        return;
+    if (size_of(word) > 2 && strncmp(word.begin, "-a", 2) == 0)
+        word = unquoted((struct span){word.begin + 2, word.end});
+    else if (!begins_with(before, "-") || before.begin[1] == '-' || before.end[-1] != 'a')
+        return;
+    const char *colon = find(word.begin, word.end, ":");
+    mark_value(search, (struct span){colon < word.end ? colon + 1 : word.begin, word.end});
 }
 
 static void find_after(struct search *search, struct span before, struct span word, bool may_be_login)
@@ -318,6 +331,7 @@ static void find_in_words(struct search *search, struct span text, int depth)
             find_named(search, inner);
         find_attached(search, inner);
         find_oracle_login(search, inner);
+        find_httpie_login(search, before, inner);
         note_program(search, inner);
         before = inner;
         at = word.end;

@@ -524,6 +524,13 @@ static bool may_confirm(const struct agent_server *server, const struct known_co
            agent_server_may_spend(server, &copy->agent->spent.confirmations_ms, CONFIRM_BURST, CONFIRM_EVERY_MS);
 }
 
+/* The line was adopted again while the host was away. The agent's old stage would replace that order. */
+static bool precedes_adoption(const struct known_copy *copy, const struct copy_row *row)
+{
+    return row != NULL && row->stage == COPY_PENDING && row->is_adopted && copy->order == 0 &&
+           copy->stage == PROTOCOL_COPY_STOOD_DOWN && copy->held.updated_ms == row->held.updated_ms;
+}
+
 /* False: not now. */
 static bool compare(struct agent_server *server, struct known_copy *copy)
 {
@@ -536,7 +543,8 @@ static bool compare(struct agent_server *server, struct known_copy *copy)
     if (status != STATUS_OK && status != STATUS_NOT_FOUND)
         return false;
     copy->is_unknown = row != NULL && row->stage == COPY_UNKNOWN;
-    if (copy->is_unconfirmed && describe(copy, row, &item) && copy_confirmation_is_news(row, &item)) {
+    if (copy->is_unconfirmed && !precedes_adoption(copy, row) && describe(copy, row, &item) &&
+        copy_confirmation_is_news(row, &item)) {
         if (!may_confirm(server, copy))
             return false;
         outbox_add(server, OUTBOX_COPY, &copy->place);

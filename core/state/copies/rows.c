@@ -131,6 +131,16 @@ bool copy_covers(const struct copy_row *copy, int64_t due_ms)
     return !has_ended || due_ms <= copy->last_due_ms;
 }
 
+/* An order without a digest only continues a job, whose line is a comment already. */
+bool copy_left_time_to_cron(const struct copy_row *copy, int64_t due_ms)
+{
+    if (!copy->is_adopted || memcmp(copy->source.digest, (const uint8_t[HOST_DIGEST_SIZE]){0}, HOST_DIGEST_SIZE) == 0)
+        return false;
+    if (copy->stage == COPY_PENDING)
+        return is_not_yet_adopted(copy) || due_ms > copy->since_ms;
+    return copy->stage == COPY_ACTIVE && due_ms <= copy->start_after_ms && due_ms > copy->earlier_last_ms;
+}
+
 /* During a release, the line stays a comment until the agent may change the file. */
 bool copy_holds_line(const struct copy_row *copy)
 {

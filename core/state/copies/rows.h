@@ -68,6 +68,7 @@ bool copy_covers(const struct copy_row *copy, int64_t due_ms); /* the agent deci
 bool copy_may_report(const struct copy_row *copy);             /* false if only the agent says that it has the job */
 bool copy_holds_line(const struct copy_row *copy);             /* its host can take a run of a job that runs once */
 bool copy_takes_triggers(const struct copy_row *copy);         /* of an adopted job: the line is a comment there */
+bool copy_left_time_to_cron(const struct copy_row *copy, int64_t due_ms); /* the line was not marked yet */
 bool copy_is_in_other_zone(const struct copy_row *copy, const char *zone_of_job);
 
 /* The job of an UNKNOWN or NEWER copy, for its import. It is deleted when the copy changes. */

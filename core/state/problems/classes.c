@@ -29,6 +29,7 @@ enum reason_class reason_class(enum reason reason)
     case REASON_HOST_DRAINING:
     case REASON_STOOD_DOWN:
     case REASON_NO_LINE:
+    case REASON_WITH_CRON:
     /* The early result has a run of its own, or the time is still to come. */
     case REASON_CLOCK_AHEAD:
         return CLASS_NOT_WANTED;
@@ -90,6 +91,12 @@ const char *reason_class_name(enum reason_class class)
     return names[class];
 }
 
+/* The owner of a crontab line has not stopped the steps below its job, and cron does not start them. */
+static bool stops_steps_too(enum reason cause)
+{
+    return reason_class(cause) == CLASS_NOT_WANTED && cause != REASON_STOOD_DOWN && cause != REASON_NO_LINE;
+}
+
 enum work_end work_end_of(const struct step_end *end, bool has_started)
 {
     const enum reason_class class = reason_class((enum reason)end->reason);
@@ -98,7 +105,7 @@ enum work_end work_end_of(const struct step_end *end, bool has_started)
     if (end->status == RUN_SUCCESS)
         return end->reason != REASON_NONE && class == CLASS_PROBLEM ? WORK_MISSED : WORK_DONE;
     if (class == CLASS_OF_CAUSE) {
-        const bool is_wanted = !end->is_planned && reason_class((enum reason)end->cause) != CLASS_NOT_WANTED;
+        const bool is_wanted = !end->is_planned && !stops_steps_too((enum reason)end->cause);
         return is_wanted ? WORK_BLOCKED : WORK_NOT_WANTED;
     }
     if (class != CLASS_PROBLEM)

@@ -108,7 +108,8 @@ enum {
     X(NO_LINE, "no_line",                                                                                              \
       "No host has the adopted line for this time: it is deleted, or its hosts have other time zones.")                \
     X(CLOCK_AHEAD, "clock_ahead",                                                                                      \
-      "A clock was ahead, so this due time was decided too early. A later result of the host replaces this one.")
+      "A clock was ahead, so this due time was decided too early. A later result of the host replaces this one.")      \
+    X(WITH_CRON, "with_cron", "Cron had this due time, because the host had not marked the line yet.")
 #define CONCURRENCY_TABLE(X)                                                                                           \
     X(FORBID, "forbid") X(ALLOW, "allow") X(REPLACE, "replace") X(QUEUE, "queue") X(QUEUE_ALL, "queue_all")
 #define MISSED_POLICY_TABLE(X) X(EXECUTE_ONE, "execute_one") X(EXECUTE_ALL, "execute_all") X(IGNORE, "ignore")

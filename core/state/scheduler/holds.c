@@ -117,9 +117,10 @@ static void find_obstacle(struct scheduler *s, struct job *job, bool is_held, ch
         (void)snprintf(why, ERROR_TEXT_SIZE, "%s", scheduler_job_held(s, job->serial));
         return;
     }
-    if (job->awaits_handover && (is_held || handover_is_late(s))) {
+    const bool is_adopted = rules != NULL && rules->cron_entry.size > 0;
+    if (job->awaits_handover && (is_held || handover_is_late(s, is_adopted))) {
         (void)snprintf(why, ERROR_TEXT_SIZE, "handover: %s",
-                       rules != NULL && rules->cron_entry.size > 0
+                       is_adopted
                            ? "not all hosts have marked the line; repeat chronosctl cron adopt, or release those hosts"
                            : "the hosts that had the job still run it, or have not answered");
         return;

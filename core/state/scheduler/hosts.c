@@ -211,13 +211,16 @@ void handover_begins(struct scheduler *s)
     s->fleet->version++;
 }
 
-bool handover_is_late(struct scheduler *s)
+bool handover_is_late(struct scheduler *s, bool is_from_cron)
 {
+    enum { MARKS_WAIT_MS = 90 * 1000 }; /* agents mark lines only in a part of each minute, and one after all others */
     struct fleet *fleet = s->fleet;
+    const bool waits_longer = is_from_cron && fleet->handover_late_ms != INT64_MAX;
+    const int64_t late_ms = fleet->handover_late_ms + (waits_longer ? MARKS_WAIT_MS : 0);
     fleet->has_jobs = true;
-    if (fleet->handover_late_ms <= s->wall_ms)
+    if (late_ms <= s->wall_ms)
         return true;
-    fleet->holds_ms = fleet->handover_late_ms < fleet->holds_ms ? fleet->handover_late_ms : fleet->holds_ms;
+    fleet->holds_ms = late_ms < fleet->holds_ms ? late_ms : fleet->holds_ms;
     return false;
 }
 

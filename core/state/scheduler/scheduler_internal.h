@@ -587,7 +587,7 @@ void fleet_propose(struct scheduler *s, int64_t now_ms);
 int64_t fleet_next_ms(const struct scheduler *s);
 void hosts_find_hold(struct scheduler *s, struct rules *rules, bool is_held, char why[ERROR_TEXT_SIZE]); /* or none */
 void handover_begins(struct scheduler *s);
-bool handover_is_late(struct scheduler *s); /* otherwise holds are looked at again in time */
+bool handover_is_late(struct scheduler *s, bool is_from_cron); /* otherwise holds are looked at again in time */
 void losses_clear_in_flight(struct scheduler *s);
 void rollout_clear_in_flight(struct scheduler *s, const struct id *execution);
 void rollout_follow_pause(struct scheduler *s, const struct run *run); /* any run */

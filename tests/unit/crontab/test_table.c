@@ -54,6 +54,9 @@ static void usual_secrets_are_masked(void **state)
         {"curl -fsSu a:b h; curl -sua:c h", "curl -fsSu a:${cron:1} h; curl -sua:${cron:2} h"},
         {"smbclient -U a%b //h/s; ncftpput -p c h", "smbclient -U a%${cron:1} //h/s; ncftpput -p ${cron:2} h"},
         {"sendEmail -xp a; influx -t b; tar -xp c", "sendEmail -xp ${cron:1}; influx -t ${cron:2}; tar -xp c"},
+        {"http -a u:p h; /bin/https --auth 'u:p q' h", "http -a u:${cron:1} h; /bin/https --auth '${cron:2}' h"},
+        {"xh -a t h; http -au:p; ls -a b:c", "xh -a ${cron:1} h; http -au:${cron:2}; ls -a b:c"},
+        {"http -fa u:p h; http --auth=u:p", "http -fa u:${cron:1} h; http --auth=${cron:2}"},
         {"nice -n 5 rsync -avu h:/a b && x-$(date -u +%H:%M) `date -u +%H:%M`"},
         {"docker run --rm -v $(pwd):/a -u 1:2 image; docker exec --user a:b c"},
         {"docker run --rm image -u a:b", "docker run --rm image -u a:${cron:1}"},
@@ -207,6 +210,23 @@ static void guards_are_recognised(void **state)
         assert_false(cron_command_is_guarded(plain[i]));
 }
 
+static void a_line_that_redirects_its_errors_has_no_guard(void **state)
+{
+    static const char *const hidden[] = {"flock -n l a >>log 2>&1",      "[ -x a ] && a 2>/dev/null",
+                                         "test -x a && a &>b # c | d",   "flock -n l -c 'a 2>&1' >b",
+                                         "[ a ] && { b; c; } >& d",      "a 2>b && grep c d",
+                                         "[ a ] && b 2>>c || d | logger"};
+    static const char *const guarded[] = {"flock -n l a >/dev/null", "flock -n l a 2>&1 | logger",
+                                          "[ a ] 2>/dev/null && b",  "[ a ] && b 2>&1",
+                                          "a >log 2>&1; grep b log", "[ a ] && echo b2 >&2"};
+    (void)state;
+    for (size_t i = 0; i < sizeof hidden / sizeof *hidden; i++)
+        assert_true(cron_command_hides_errors(hidden[i]) && !cron_command_is_guarded(hidden[i]));
+    for (size_t i = 0; i < sizeof guarded / sizeof *guarded; i++)
+        assert_true(cron_command_is_guarded(guarded[i]) && !cron_command_hides_errors(guarded[i]));
+    assert_false(cron_command_hides_errors("a 2>b"));
+}
+
 static void other_secrets_give_the_same_job(void **state)
 {
     const struct last a = read_one(CRON_FLAVOUR_DEBIAN, "TOKEN=a\n0 1 * * * mysql -pa\n");
@@ -280,6 +300,7 @@ int main(void)
         cmocka_unit_test(inexact_lines_have_a_reason),
         cmocka_unit_test(repeated_variables_have_a_limit),
         cmocka_unit_test(guards_are_recognised),
+        cmocka_unit_test(a_line_that_redirects_its_errors_has_no_guard),
         cmocka_unit_test(a_password_goes_on_behind_a_percent_sign),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -226,6 +226,10 @@ static void say_effects(struct invocation *invocation, const cJSON *plan, const 
              : once > 0          ? ", and the hosts run the other jobs, also without the cluster"
                                  : ", and its host runs the job, also without the cluster");
     cron_say(invocation, CELL_PLAIN, "systemctl stop cron will not stop these lines; chronosctl job disable does.");
+    (void)say_jobs_with(
+        invocation, plan, "hides_errors",
+        "exit code 1 is a failure also if the line's test, flock -n or grep causes it, because the line "
+        "redirects its errors. To tell them apart, write flock -n -E 0 or if TEST; then COMMAND; fi.");
     (void)say_jobs_with(invocation, plan, "guarded",
                         "exit code 1 without output is no failure, because the line begins with a test or flock -n, "
                         "or ends with grep.");

@@ -79,6 +79,7 @@ bool cron_group_is_edited(const cJSON *group); /* its line or its job */
 /* These append lines to standard output: what the jobs of edited entries run; lines that run beside an adopted one. */
 void cron_say_edits(struct invocation *invocation, const cJSON *entries);
 void cron_say_unknown(struct invocation *invocation, const cJSON *entries);
+void cron_say_replaced(struct invocation *invocation, const cJSON *entries);
 void cron_say_doubles(struct invocation *invocation, const cJSON *entries);
 
 /* --- notes.c --- */

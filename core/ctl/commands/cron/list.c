@@ -130,6 +130,7 @@ static int entry_table(struct invocation *invocation, const cJSON *entries)
     say_twins(invocation, entries);
     cron_say_edits(invocation, entries);
     cron_say_unknown(invocation, entries);
+    cron_say_replaced(invocation, entries);
     cron_say_doubles(invocation, entries);
     if (code == EXIT_CODE_OK)
         code = invocation_print(invocation);

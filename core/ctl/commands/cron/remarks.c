@@ -61,6 +61,16 @@ void cron_say_unknown(struct invocation *invocation, const cJSON *entries)
         cron_say(invocation, CELL_PLAIN, "chronosctl host jobs --unknown lists these jobs.");
 }
 
+void cron_say_replaced(struct invocation *invocation, const cJSON *entries)
+{
+    const cJSON *entry, *group;
+    int count = 0;
+    cJSON_ArrayForEach(entry, entries)
+        FOR_EACH_IN(group, entry, "groups")
+            if (json_has_string(group, "reason", "host_replaced") && count++ < EDITS_SHOWN_MAX)
+                say_group(invocation, entry, group);
+}
+
 /* --- lines that run twice --- */
 
 static bool have_same(const cJSON *a, const cJSON *b, const char *name)

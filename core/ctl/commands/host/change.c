@@ -1,5 +1,6 @@
 /* host edit, drain and remove. */
 #include <inttypes.h>
+#include <stdio.h>
 #include <string.h>
 #include <unistd.h>
 
@@ -211,12 +212,34 @@ static int confirm_removal(const cJSON *names)
     return code;
 }
 
+int host_tell_of_lines(struct invocation *invocation, const char *name)
+{
+    char query[512];
+    cJSON *answer = NULL;
+    const cJSON *copy;
+    int count = 0;
+    (void)snprintf(query, sizeof query, "?host=%.400s&limit=%d", name, HOST_COPIES_MAX); /* a name needs no escapes */
+    const int code = host_call(invocation, "GET", "host-jobs", NULL, query, NULL, &answer);
+    cJSON_ArrayForEach(copy, json_get(answer, "copies"))
+        count += json_has_true(copy, "adopted");
+    cJSON_Delete(answer);
+    if (count > 0)
+        complain(
+            name,
+            "warning: the host has %d adopted %s. If its agent still runs, it gives each line back to cron. A line "
+            "stays a comment if its job is disabled, paused, edited or runs once; chronos agent release --all on "
+            "the machine restores it",
+            count, count == 1 ? "line" : "lines");
+    return code;
+}
+
 static int warn_of_open_runs(struct invocation *invocation, const char *name, bool *is_busy)
 {
     cJSON *host = NULL;
     const int code = host_call(invocation, "GET", "hosts", name, NULL, NULL, &host);
     const int64_t running = json_get_int(host, "running", 0);
-    if (json_get_int(host, "autonomous_jobs", 0) > 0 && json_get_string(host, "node_id") == NULL)
+    const bool has_copies = json_get_int(host, "autonomous_jobs", 0) > 0;
+    if (has_copies && json_get_string(host, "node_id") == NULL)
         complain(name, "warning: the host goes on running its autonomous jobs until its agent calls a node");
     cJSON_Delete(host);
     if (running > 0)
@@ -225,7 +248,7 @@ static int warn_of_open_runs(struct invocation *invocation, const char *name, bo
                  " open %s will get no result, and a command may go on; host drain --wait waits for runs",
                  running, running == 1 ? "run" : "runs");
     *is_busy = *is_busy || running > 0;
-    return code;
+    return has_copies ? host_tell_of_lines(invocation, name) : code;
 }
 
 static int run_host_remove(struct invocation *invocation)

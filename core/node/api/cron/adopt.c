@@ -124,6 +124,8 @@ static void write_new_job(struct cron_request *r, const char *name)
     json_member_string(&r->w, "name", name);
     if (is_guarded(r))
         json_member_bool(&r->w, "guarded", true);
+    if (r->level >= LEVEL_POLICY && cron_command_hides_errors(r->entry.command))
+        json_member_bool(&r->w, "hides_errors", true);
     if (r->is_once)
         json_member_bool(&r->w, "once", true);
     for (size_t i = 0; i < ITEM_COUNT(r->refused_jobs, struct refused_job); i++)

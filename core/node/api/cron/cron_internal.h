@@ -28,7 +28,7 @@ struct cron_host {
     uint32_t serial;
     uint32_t name;  /* offset in `host_names` */
     int32_t copies; /* live and planned ones; -1: not counted yet */
-    bool is_selected, is_away;
+    bool is_selected, is_away, awaits_replacement;
     bool has_read_notes, is_cron_stopped;
 };
 

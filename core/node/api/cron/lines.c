@@ -18,7 +18,8 @@ static void add_host(struct cron_request *r, const struct host_row *row)
     const struct cron_host host = {.serial = row->serial,
                                    .name = cron_keep_text(&r->host_names, row->name),
                                    .copies = -1,
-                                   .is_away = !row->is_up || row->is_away};
+                                   .is_away = !row->is_up || row->is_away,
+                                   .awaits_replacement = row->awaits_replacement != 0};
     buffer_append(&r->hosts, &host, sizeof host);
 }
 
@@ -125,7 +126,14 @@ static void take_copy(struct cron_request *r, const struct copy_row *copy, struc
         line->remedy =
             copy->has_left
                 ? "the job continues if the marked line returns within 30 days; chronosctl cron release ends it now"
+            : copy->stage == COPY_STOOD_DOWN && r->is_job_once
+                ? "delete the line that has no marker, or adopt it again with chronosctl cron adopt"
                 : "chronosctl cron adopt tries again, and cron release leaves it to cron";
+    } else if (copy->stage == COPY_ACTIVE && line->host->awaits_replacement) {
+        line->status = LINE_ADOPTING;
+        explain(line, "host_replaced",
+                "the job waits for a machine to join as this host; the old one may have given the line back to cron",
+                "join with the token of chronosctl host replace");
     } else if (copy->stage == COPY_PENDING || copy->stage == COPY_DROPPING) {
         line->status = copy->stage == COPY_PENDING ? LINE_ADOPTING : LINE_RELEASING;
         if (line->host->is_away)

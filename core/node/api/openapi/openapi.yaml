@@ -1891,6 +1891,7 @@ types:
     name: text
     error?: text - why it was not created
     guarded?: boolean - of a new job; exit code 1 without output is no failure
+    hides_errors?: boolean - of a new job; it is not `guarded`, because its line redirects standard error
     once?: boolean - it runs on one of its hosts, and needs the cluster
     deleted?: boolean - the release deletes it
     enabled?: boolean - in a release

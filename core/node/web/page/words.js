@@ -239,6 +239,7 @@ const ENDS = {
   disabled: "skipped: the job was disabled",
   parent: "skipped: because of a job before it",
   no_line: "skipped: no host has the line",
+  with_cron: "skipped: cron had this time",
   clock_ahead: "skipped: a clock was ahead",
   values_differ: "skipped: its parents have different values",
   failures: "skipped: the job was disabled after its failures",

@@ -200,7 +200,8 @@ enum status copy_find_decider(struct apply *a, const struct job_spec *plan, cons
     if (job_runs_once(&plan->rules))
         return STATUS_OK;
     enum status status = state_get_copy(&a->view, &plan->id, host->serial, &copy, a->err);
-    if (!status && copy_covers(&copy, due_ms) && !copy_is_in_other_zone(&copy, plan->timezone))
+    if (!status && copy_covers(&copy, due_ms) && !copy_is_in_other_zone(&copy, plan->timezone) &&
+        !(copy.stage == COPY_PENDING && has_rule(a, RULE_LINES_FOLLOW) && copy_left_time_to_cron(&copy, due_ms)))
         *ret = DECIDER_AGENT;
     if (or_absent(status) || *ret != DECIDER_CLUSTER)
         return or_absent(status);

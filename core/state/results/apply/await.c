@@ -199,16 +199,26 @@ static enum status limit_wait(struct rollout *r, struct host_run *run, const str
     return STATUS_OK;
 }
 
-/* Cron runs a line until its host has adopted it, so a round that finds no other host is not missed. */
+/* A round that finds no other host says that this one is still to get the job. */
 static enum status note_adoption(struct rollout *r, const struct host_run *run)
 {
     struct copy_row copy;
-    if (r->plan.rules.cron_entry.size == 0 || r->row.skipped_for != REASON_NONE)
+    if (r->plan.rules.cron_entry.size == 0 ||
+        (r->row.skipped_for != REASON_NONE && r->row.skipped_for != REASON_WITH_CRON))
         return STATUS_OK;
     const enum status status = state_get_copy(&r->a->view, &r->plan.id, run->host, &copy, r->a->err);
     if (!status && copy.stage == COPY_PENDING)
         r->row.skipped_for = REASON_HANDOVER;
     return or_absent(status);
+}
+
+/* Why the host owes nothing for this time; NONE: it may. */
+static enum reason reason_to_leave_out(const struct rollout *r, const struct copy_row *copy)
+{
+    if (copy->has_left || copy_is_in_other_zone(copy, r->plan.timezone))
+        return REASON_NO_LINE;
+    const bool is_with_cron = has_rule(r->a, RULE_LINES_FOLLOW) && copy_left_time_to_cron(copy, r->row.scheduled_ms);
+    return is_with_cron ? REASON_WITH_CRON : REASON_NONE;
 }
 
 /* A host whose cron has the line back stays in the round, which then says why the agent has not run it. */
@@ -218,10 +228,11 @@ static enum status leave_out(struct rollout *r, struct host_run *run, enum await
     enum status status = state_get_copy(&r->a->view, &r->plan.id, run->host, &copy, r->a->err);
     if (or_absent(status))
         return status;
-    if (!status && (copy.has_left || copy_is_in_other_zone(&copy, r->plan.timezone))) { /* it joins if it reports */
+    const enum reason reason = status ? REASON_NONE : reason_to_leave_out(r, &copy);
+    if (reason != REASON_NONE) { /* it joins if it reports */
         *ret = AWAITING_NEEDLESS;
-        end_unanswered(r, run, RUN_SKIPPED, REASON_NO_LINE);
-        r->row.skipped_for = r->row.skipped_for != REASON_NONE ? r->row.skipped_for : REASON_NO_LINE;
+        end_unanswered(r, run, RUN_SKIPPED, reason);
+        r->row.skipped_for = r->row.skipped_for != REASON_NONE ? r->row.skipped_for : reason;
         return STATUS_OK;
     }
     status = find_line(r, run, COPY_STOOD_DOWN, &copy);
