@@ -246,6 +246,7 @@ static void send_report(struct keeper *keeper, const struct assigned *assigned, 
 {
     TEXT_COPY(message->job_name, assigned->record.job);
     message->work = assigned->record.work;
+    message->assigned_due_ms = assigned->record.due_ms;
     uplink_send(&keeper->connection.uplink, PROTOCOL_REPORT, message);
 }
 

@@ -133,6 +133,8 @@ static enum status start(struct keeper *keeper, struct assigned *assigned, const
         return err->code;
     TEXT_COPY(assigned->record.job, assignment.job_name);
     assigned->record.work = stray_work_digest(run_values_of(assignment.values).params, assignment.overrides);
+    if (assignment.trigger == TRIGGER_SCHEDULE || assignment.trigger == TRIGGER_CATCHUP)
+        assigned->record.due_ms = assignment.scheduled_ms;
     assigned->is_plain = assignment.trigger != TRIGGER_BACKFILL && assignment.overrides.size == 0 &&
                          run_values_of(assignment.values).params.size == 0;
     const char *cause = give_back_cause(keeper, assign);

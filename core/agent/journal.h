@@ -31,6 +31,7 @@ struct journal_record {
     char job[JOURNAL_JOB_SIZE];
     char refusal[JOURNAL_REFUSAL_SIZE]; /* why the attempt did not start; "": it did */
     uint64_t work;                      /* stray_work_digest; 0: an agent of 0.3.0 has written the record */
+    int64_t due_ms;                     /* 0: likewise, or no schedule has caused the run */
 };
 
 struct journal_entry {

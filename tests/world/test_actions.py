@@ -116,7 +116,7 @@ PLACES = {"node": {}, "all-nodes": {"placement": "all"}, "one-host": {"placement
 # The words, and the starts and ends of commands that agree with them.
 CONTINUES, STOPS, HELD, GOES_ON, CANCELLED = ("has started continues", 1, 1), ("rollout stops", 1, 1), ("pause holds", 1, 1), ("goes on", 3, 3), ("cancelled", 1, 0)
 ACTIONS = {
-    "job disable": (CONTINUES, {"due-rollout": STOPS, "step-rollout": STOPS, "asked-rollout": GOES_ON, "last-rollout": GOES_ON}),
+    "job disable": (CONTINUES, {"due-rollout": STOPS, "step-rollout": STOPS, "asked-rollout": GOES_ON, "last-rollout": STOPS}),
     "pause set": (CONTINUES, {"due-rollout": HELD, "step-rollout": HELD, "asked-rollout": GOES_ON, "last-rollout": HELD}),
     "job delete": (CONTINUES, {place: STOPS for place in PLACES if place.endswith("rollout")}),
     "run cancel": (CANCELLED, {}),

@@ -29,9 +29,9 @@ class Hosts(Case):
         file.write_bytes(Path(self.api("POST", "/cluster/snapshots")["file"]).read_bytes())
         return file
 
-    def restore(self, file):
+    def restore(self, file, *flags):
         self.node.stop()
-        self.node.arguments = ["--restore-snapshot", str(file)]
+        self.node.arguments = ["--restore-snapshot", str(file), *flags]
         self.node.start()
 
 
@@ -222,6 +222,68 @@ class Restore(Hosts):
         self.restore(file)
         self.node.clock.step(2 * MINUTE_S)
         self.assertEqual((self.node.execution(run)["params"], self.problems()), ({"who": "eu"}, []))
+
+    def test_a_rollout_that_a_restore_has_cut_is_no_success(self):
+        self.noting("job", "sleep 20", hosts=("web-*",), is_all=True, schedule="36 0 * * *", rollout={"at_once": 1})
+        self.job("below", depends_on=["job"])
+        file = self.snapshot()
+        wait_for(self.starts, "a run")
+        self.restore(file)
+        self.node.clock.step(MINUTE_S)
+        run, = self.node.executions("job")
+        self.assertEqual((run["status"], run["trigger"], self.fleet.results(run["id"])),
+                         ("lost", "schedule", {"web-1": ("success", None), "web-2": ("unknown", "restored")}))
+        self.assertEqual((self.problems("job_name"), self.node.executions("below", status="success")), ([("job",)], []))
+        self.api("POST", "/jobs/job/retry", {"include_lost": True})
+        self.node.clock.step(MINUTE_S)
+        self.assertEqual(([host for _, host, _ in self.starts()], self.problems()), (["web-1", "web-2"], []))
+        self.assertEqual(len(self.node.executions("below", status="success")), 1)
+
+    def test_nothing_repeats_a_run_whose_values_are_unknown(self):
+        self.noting("job", "sleep 20; false", params={"who": "eu"})
+        file = self.snapshot()
+        run = self.trigger("job", who="us")
+        self.restore(file)
+        self.node.clock.step(MINUTE_S)
+        for path in "/jobs/job/retry", f"/runs/{run}/replay", f"/rounds/{run}/resume":
+            self.assertIn("a restore has lost the values", str(self.api("POST", path, {}, 409)))
+        self.assertEqual((len(self.starts()), self.problems("job_name")), (1, [("job",)]))
+
+    def test_locks_and_due_times_wait_for_the_report_of_a_host(self):
+        self.noting("long", "sleep 300", locks=["db"])
+        self.noting("often", "sleep 300", schedule="*/10 * * * * *")
+        self.job("other", locks=["db"])
+        self.job("free", locks=["own"])
+        file = self.snapshot()
+        self.trigger("long")
+        wait_for(lambda: len(self.starts()) == 2, "both runs")
+        self.fleet.agents["web-1"].stop()
+        self.restore(file)
+        runs = [self.trigger(name) for name in ("other", "free")]
+        self.node.clock.step(12)
+        self.fleet.agents["web-1"].start()
+        self.node.clock.step(MINUTE_S)
+        self.assertEqual(([self.node.execution(run)["status"] for run in runs], len(self.starts())), (["pending", "success"], 2))
+
+    def test_a_catch_up_leaves_out_what_hosts_have_run(self):
+        jobs = {"runs": ("sleep 200", {}), "ends": ("sleep 20", {}), "sets": ("sleep 20", {"each": [{"who": "eu"}, {"who": "us"}], "max_concurrent": 1})}
+        for name, (rest, fields) in jobs.items():
+            self.noting(name, rest, schedule="36 0 * * *", **fields)
+        self.noting("missed", schedule="30 36 0 * * *")
+        self.noting("dead", hosts=("web-2",), schedule="30 36 0 * * *")
+        file = self.snapshot()
+        wait_for(lambda: len(self.starts()) == 3, "the runs")
+        self.node.stop()
+        self.fleet.agents["web-2"].stop()
+        self.node.clock.step(MINUTE_S)
+        self.restore(file, "--restore-catch-up")
+        self.node.clock.step(MINUTE_S)
+        self.assertEqual((len(self.node.executions("missed")), self.node.executions("dead")), (1, []))
+        self.node.clock.step(2 * MINUTE_S)
+        self.assertEqual(sorted(name for name, _, _ in self.starts()), ["ends", "missed", "runs", "sets", "sets"])
+        self.assertEqual([(run["status"], run["trigger"]) for run in self.node.executions("runs")], [("success", "schedule")])
+        self.assertEqual(sorted(run["params"]["who"] for run in self.node.executions("sets")), ["eu", "us"])
+        self.assertEqual(len(self.node.executions("dead")), 1)
 
     def test_a_job_that_was_moved_runs_on_one_host(self):
         self.noting("job", schedule="*/5 * * * * *", autonomous=True)

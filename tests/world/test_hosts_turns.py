@@ -1,7 +1,7 @@
 """Which hosts of a rollout run, and when: reboots, rests, a silent canary, `jitter`, "!" in patterns, and a trigger for some hosts."""
 import unittest
 
-from world import Fleet, Node, listens
+from world import CtlCase, Fleet, Node, listens
 
 from agents import token
 from harness import TestCase, instant, wait_for
@@ -71,6 +71,49 @@ class Reboots(Case):
         self.assertEqual((ended["status"], ended["reason"], self.fleet.started(run)), ("failed", "rollout_stopped", ["web-1"]))
         self.assertIn("web-1: the host did not come back", ended["error"])
 
+    def stay_down(self, **fields):
+        run = self.begin(timeout="20s", **fields)
+        self.go_down(run, "web-1")
+        self.assertEqual(self.node.ended(run)["reason"], "rollout_stopped")
+        return run
+
+    def test_a_host_that_stays_down_keeps_its_place_and_its_return_is_its_success(self):
+        run = self.stay_down(stop_after=3)
+        self.assertIn("may wait for web-1", " ".join(self.post("jobs/reboot/retry")["warnings"]))
+        retry = self.node.executions("reboot")[0]["id"]
+        self.node.clock.step(300)
+        self.assertEqual(self.fleet.started("reboot"), ["web-1"])
+        self.fleet.agents["web-1"].boot()
+        self.await_result(run, "web-1", ("success", None))
+        for host in WEB[1:]:
+            self.go_down(retry, host)
+            self.fleet.agents[host].boot()
+        self.assertEqual((self.node.ended(retry)["status"], self.fleet.started("reboot"), self.problems("reboot")), ("success", WEB, []))
+
+    def test_a_retry_leaves_out_a_host_that_came_back_late(self):
+        run = self.stay_down()
+        self.fleet.agents["web-1"].boot()
+        self.await_result(run, "web-1", ("success", None))
+        self.assertEqual([problem["hosts"] for problem in self.problems("reboot")], [WEB[1:]])
+        self.post("jobs/reboot/retry")
+        self.assertEqual(sorted(self.fleet.results(self.node.executions("reboot")[0]["id"])), WEB[1:])
+
+    def test_the_place_is_free_when_the_host_is_given_up_removed_or_back_without_a_reboot(self):
+        self.fleet.add("web-4")
+        self.fleet.job("reboot", timeout="20s", locks=["db"], rollout={"at_once": 1, "reboots": True})
+        frees = {"web-1": lambda run: self.post(f"runs/{run}/hosts/web-1/give-up"), "web-2": lambda _: self.node.delete("/api/v1/hosts/web-2"),
+                 "web-3": lambda _: self.fleet.agents["web-3"].start()}
+        run = self.post("jobs/reboot/trigger", {"hosts": ["web-1"]}, 202)["id"]
+        for number, (host, free) in enumerate(frees.items(), 2):
+            self.go_down(run, host)
+            self.node.ended(run)
+            earlier, run = run, self.post("jobs/reboot/trigger", {"hosts": [f"web-{number}"]}, 202)["id"]
+            self.node.clock.step(10)
+            self.assertEqual(self.fleet.started(run), [])
+            free(earlier)
+            self.fleet.await_starts(run, 1)
+            self.assertEqual(self.node.execution(earlier)["status"], "failed")
+
     def test_a_command_that_does_not_reboot_fails(self):
         run = self.begin(timeout="10s", stop_after=1)
         self.assertIn("web-1: the host did not reboot", self.node.ended(run)["error"])
@@ -92,7 +135,7 @@ class Reboots(Case):
         self.post(f"runs/{run}/cancel", status=202)
         self.assertEqual(self.node.ended(run)["status"], "cancelled")
         second = self.post("jobs/reboot/trigger", {"hosts": ["web-2"]}, 202)["id"]
-        self.node.clock.step(10)
+        self.node.clock.step(600)
         self.assertEqual(self.fleet.started(second), [])
         self.fleet.agents["web-1"].boot()
         self.await_result(run, "web-1", ("success", None))
@@ -170,6 +213,27 @@ class SomeHosts(Case):
         self.fleet.job("any", all=False)
         self.assertEqual([self.run_on("web-3", job="any")["host"] for _ in range(2)], ["web-3", "web-3"])
 
+    def test_a_correction_runs_only_on_these_hosts(self):
+        for job, is_all in ("all", True), ("any", False):
+            self.fleet.job(job, all=is_all, params={"r": "eu"}, retry_policy={"max_attempts": 1})
+            self.node.create(name=f"after-{job}", depends_on=[job], command="true")
+            self.fleet.fail(job, "web-2")
+            self.node.ended(self.post(f"jobs/{job}/trigger", {"hosts": ["web-2"], "params": {"r": "uss"}}, 202)["id"])
+            self.post(f"jobs/{job}/retry", {"params": {"r": "us"}, "comment": "typo"})
+            self.node.clock.step(5)
+            self.fleet.fail(job)
+            run = self.retry(job)
+            self.node.clock.step(1)
+            self.assertEqual((run["status"], run["params"], run["only_hosts"]), ("success", {"r": "us"}, ["web-2"]))
+            self.assertEqual((self.fleet.started(job), self.problems(job)), (["web-2"] * 3, []))
+            self.assertEqual(len(self.node.executions(f"after-{job}", status="success")), 0 if is_all else 1)
+
+    def test_explain_says_that_the_trigger_left_a_host_out(self):
+        self.fleet.job("deploy")
+        time = self.run_on("web-1")["scheduled_time"]
+        answer, = self.node.get(f"/api/v1/jobs/deploy/explain?host=web-2&at={time}").json["answers"]
+        self.assertIn("its trigger chose other hosts", answer["detail"])
+
     def test_it_cannot_widen_the_job(self):
         self.fleet.job("deploy", "web-1")
         self.node.create(name="local", schedule="@manually", command="true")
@@ -233,7 +297,8 @@ class SomeHosts(Case):
     def test_an_approval_that_times_out_widens_nothing(self):
         self.fleet.job("deploy", approval={"timeout": "5s"})
         missed = self.run_on("web-2")
-        self.post(f"rounds/{missed['id']}/resume", status=409)
+        self.post(f"rounds/{missed['id']}/resume", status=202)
+        self.assertEqual(self.node.ended(wait_for(lambda: self.node.executions("deploy", status="pending"), "its run")[0]["id"])["only_hosts"], ["web-2"])
         self.fleet.run("deploy")
         self.assertEqual(len(self.problems("deploy")), 2)
         own = next(problem for problem in self.problems("deploy") if problem["scheduled_time"] == missed["scheduled_time"])
@@ -242,6 +307,18 @@ class SomeHosts(Case):
         self.assertEqual(self.node.post(f"/api/v1/runs/{run}/approve").status // 100, 2)
         self.node.ended(run)
         self.assertEqual((self.fleet.started("deploy"), len(self.problems("deploy"))), (["web-2"], 1))
+
+
+class Exclusions(CtlCase):
+    def new_node(self):
+        return Node(listens())
+
+    def test_one_that_matches_no_host_is_refused(self):
+        self.enterContext(Fleet(self.node)).add(*WEB)
+        for words in ["drain"], ["edit", "--tag", "x=y"], ["remove", "--yes"], ["remove", "--yes", "--status", "up"]:
+            self.assertIn('no host matches "!web3"', self.err("host", *words, "web-*,!web3", code=5))
+        self.ctl("host", "remove", "--yes", "web-*,!web-3")
+        self.assertEqual([(host["name"], host["draining"], host["tags"]) for host in self.node.get("/api/v1/hosts").json["hosts"]], [("web-3", False, {})])
 
 
 class FormerHosts(Case):

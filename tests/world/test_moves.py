@@ -3,7 +3,7 @@ import unittest
 
 from world import START, Fleet, Node, listens
 
-from harness import TestCase, instant, wait_for
+from harness import TestCase, instant, rfc3339, wait_for
 
 EACH_10_S = "*/10 * * * * *"
 
@@ -123,6 +123,50 @@ class Unstarted(MovesCase):
         self.fleet.agents["db-1"].start()
         self.step(10)
         self.assertEqual((self.starts("replayed"), self.starts("approved")), ([("old", "db-1"), ("old", "db-2")], [("old", "db-1")]))
+
+    def test_a_run_that_waits_for_approval_moves_and_keeps_its_version_and_its_timeout(self):
+        self.stop("db-1")
+        runs = {}
+        for name, is_all, to_all in ("one", False, False), ("all", True, True), ("narrow", True, False), ("late", False, False):
+            self.job(name, all=is_all, approval={"timeout": "20s"})
+            runs[name] = self.node.trigger(name)["id"]
+            self.api("PATCH", f"/jobs/{name}", {"command": self.command("new"), "placement": {"hosts": ["db-2"], "all": to_all}})
+        self.step(5)
+        self.assertEqual(self.notes.read_text(), "")
+        late = runs.pop("late")
+        for name, run in runs.items():
+            self.api("POST", f"/executions/{run}/approve", {})
+            self.assertEqual((self.node.ended(run)["status"], self.starts(name)), ("success", [("old", "db-2")]), name)
+        self.assertEqual(self.node.ended(late)["reason"], "approval_timeout")
+
+    def test_a_host_that_the_job_no_longer_names_leaves_the_rollout(self):
+        self.stop("db-1")
+        self.job("job", "db-*", all=True)
+        self.node.create(name="below", depends_on=["job"], command=self.command())
+        run = self.node.trigger("job")["id"]
+        self.step(5)
+        answer, = self.api("GET", f"/jobs/below/explain?at={rfc3339(int(self.node.clock.now()))}")["answers"]
+        self.assertEqual((answer["result"], "runs after job, whose run" in answer["detail"]), ("waiting", True))
+        self.api("PATCH", "/jobs/job", {"placement": {"hosts": ["db-*", "!db-1"], "all": True}})
+        self.step(1)
+        self.assertEqual((self.node.execution(run)["status"], len(self.starts("below")), self.problems()), ("success", 1, []))
+        self.fleet.agents["db-1"].start()
+        self.step(10)
+        self.assertEqual(sorted(host for _, host in self.starts("job")), ["db-2", "db-3"])
+
+    def test_a_disable_stops_the_last_run_of_a_job_that_has_ended_and_an_edit_does_not(self):
+        self.stop("db-1")
+        ends = {"at": {"schedule": f"@at {rfc3339(START + 10)}"}, "counted": {"schedule": "10 * * * * *", "max_runs": 1}}
+        for name, fields in {**ends, "edited": ends["at"]}.items():
+            self.job(name, **fields)
+        self.step_to(15)
+        for name in ends:
+            self.api("POST", f"/jobs/{name}/disable")
+        self.api("PATCH", "/jobs/edited", {"command": self.command("new")})
+        self.fleet.agents["db-1"].start()
+        self.step(10)
+        self.assertEqual([self.node.executions(name)[0]["reason"] for name in ends], ["disabled"] * 2)
+        self.assertEqual(([self.starts(name) for name in (*ends, "edited")], self.problems()), ([[], [], [("new", "db-1")]], []))
 
     def test_execute_all_waits_for_an_absent_host(self):
         jobs = {f"{concurrency}-{is_all}": {"concurrency": concurrency, "all": is_all} for concurrency in ("forbid", "queue") for is_all in (False, True)}

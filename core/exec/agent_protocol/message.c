@@ -95,6 +95,7 @@ static const struct field report_fields[] = {
     FIELD(NUMBER, protocol_report, report.usage.peak_memory_bytes),
     FIELD(TEXT, protocol_report, job_name),
     FIELD(NUMBER, protocol_report, work),
+    FIELD(NUMBER, protocol_report, assigned_due_ms),
     {0},
 };
 static const struct field range_fields[] = {

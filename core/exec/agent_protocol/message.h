@@ -123,6 +123,7 @@ struct protocol_report {
     int64_t waited_ms;                 /* since the agent first sent this result, on any link */
     char job_name[JOB_NAME_TEXT_SIZE]; /* of an assigned attempt, which a restored cluster may not know */
     uint64_t work;                     /* likewise: stray_work_digest */
+    int64_t assigned_due_ms;           /* likewise: its due time; 0: no schedule has caused it */
     /* Only for an attempt that the agent has decided. `report.execution` is then the id of the run of that due time. */
     struct id job;
     int64_t due_ms;

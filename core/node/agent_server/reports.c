@@ -228,6 +228,7 @@ void reports_take(struct agent_server *server, struct agent *agent, const struct
     if (assigned != NULL && assigned->is_stray && assigned->stray_job == NULL && message->job_name[0] != '\0') {
         assigned->stray_job = strdup(message->job_name); /* without memory it gets no run */
         assigned->stray_work = message->work;
+        assigned->stray_due_ms = message->assigned_due_ms;
     }
     if (assigned == NULL || !assigned->is_known || assigned->stage == ASSIGNED_DONE) {
         server->stats.foreign_reports++;

@@ -7,22 +7,16 @@
 #include "state/restore/rows.h"
 #include "state/tables.h"
 
-enum {
-    AWAIT_MAX_MS = 2 * 60 * 1000,
-    LISTING_MS = 2000, /* from the start of a link until the state has the agent's list */
-    LOOK_EVERY_MS = 1000,
-};
+enum { LOOK_EVERY_MS = 1000 };
 
 /* 0: there was none. */
 static int64_t restored_ms(struct agent_server *server)
 {
     struct restores restores;
     struct error ignored; /* as without a restore */
-    const bool has_any = state_get_restores(&server->view, &restores, &ignored) == STATUS_OK && restores.count > 0;
-    return has_any ? restores.items[restores.count - 1].restored_ms : 0;
+    return state_get_restores(&server->view, &restores, &ignored) == STATUS_OK ? restores_newest_ms(&restores) : 0;
 }
 
-/* `sent_until_ms` of a host is the stamp of its newest link. */
 static bool find_unlisted_host(struct agent_server *server, int64_t since_ms)
 {
     struct error ignored; /* the jobs go on */
@@ -32,8 +26,8 @@ static bool find_unlisted_host(struct agent_server *server, int64_t since_ms)
     const int64_t restored_stamp_ms = since_ms + stamp_ms - cluster_wall_ms(server->config.cluster);
     bool is_found = false;
     while (!is_found && rows_next(&rows, &host))
-        is_found = host.joined_ms < since_ms && host.link != 0 && !host.awaits_replacement &&
-                   (host.sent_until_ms < restored_stamp_ms || stamp_ms - host.sent_until_ms < LISTING_MS);
+        is_found =
+            host.joined_ms < since_ms && stamp_ms < restore_awaits_until(restored_stamp_ms, restore_link_of(&host));
     return rows_end(&rows, STATUS_OK) == STATUS_OK && is_found;
 }
 
@@ -43,7 +37,7 @@ bool restore_awaits_hosts(struct agent_server *server)
         return server->awaits_hosts;
     const int64_t since_ms = restored_ms(server), age_ms = cluster_wall_ms(server->config.cluster) - since_ms;
     server->hosts_looked_ms = server->now_ms;
-    return server->awaits_hosts = age_ms >= 0 && age_ms < AWAIT_MAX_MS && find_unlisted_host(server, since_ms);
+    return server->awaits_hosts = age_ms >= 0 && age_ms < RESTORE_AWAIT_MAX_MS && find_unlisted_host(server, since_ms);
 }
 
 bool restore_spares(struct agent_server *server, const struct assigned *assigned)
@@ -54,7 +48,7 @@ bool restore_spares(struct agent_server *server, const struct assigned *assigned
         return false;
     const enum status status =
         state_get_host_run(&server->view, &assigned->id.run, assigned->agent->serial, &run, &ignored);
-    return status == STATUS_NOT_FOUND || (status == STATUS_OK && run.reason == REASON_RESTORED);
+    return status == STATUS_NOT_FOUND || (status == STATUS_OK && (run.reason == REASON_RESTORED || run.attempt == 0));
 }
 
 /* --- a stray gets its run before its report --- */
@@ -65,7 +59,7 @@ void strays_encode(struct agent_server *server, struct outbox *outbox, struct bu
     outbox->is_needless = cluster_feature_level(server->config.cluster) < LEVEL_POLICY;
     if (!outbox->is_needless)
         stray_encode(assigned->agent->serial, &assigned->id.run, assigned->id.number, assigned->stray_job,
-                     assigned->stray_work, out);
+                     assigned->stray_work, assigned->stray_due_ms, out);
 }
 
 void strays_settle(struct agent_server *server, struct server_place *place, bool has_failed)

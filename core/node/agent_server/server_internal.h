@@ -139,6 +139,7 @@ struct assigned {
     bool is_stray;   /* the cluster before a restore has started it, and the state lacks it */
     char *stray_job; /* its name, once a report has it; owned */
     uint64_t stray_work;
+    int64_t stray_due_ms;
     bool is_decided;  /* by the agent; only then `due` counts */
     bool is_deferred; /* its report waits, for the limit of reports, an earlier result, or the row of the copy */
     struct assigned_due due;

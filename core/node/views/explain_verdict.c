@@ -156,6 +156,15 @@ static void say_hosts(struct verdict *verdict, const cJSON *hosts)
         buffer_append_char(&verdict->detail, '.');
 }
 
+static const char *why_left_out(const struct rollout_row *rollout)
+{
+    if (rollout->has_only_hosts)
+        return "its trigger chose other hosts (only_hosts)";
+    if (!id_is_zero(&rollout->failed_of) || (rollout->round_flags & STEP_ONLY_MISSING) != 0)
+        return "it repeated the work only on the hosts that lacked it";
+    return "no such host matched the job at that time";
+}
+
 /* NOT_FOUND: the run has no hosts, so its own status says why. */
 static enum status explain_host(struct explain_context *e, const struct found_run *run, struct verdict *verdict)
 {
@@ -167,10 +176,10 @@ static enum status explain_host(struct explain_context *e, const struct found_ru
     status = host_run_find(e->timetable.view, &run->execution, e->host, &own, e->err);
     if (status == STATUS_NOT_FOUND) {
         verdict_judge(verdict, EXPLAIN_SKIPPED, reason_name(REASON_NO_HOST));
-        verdict_say(verdict,
-                    rollout.is_all ? "The run was not for %s: no such host matched the job at that time."
-                                   : "The run went to another host than %s.",
-                    e->host);
+        if (rollout.is_all)
+            verdict_say(verdict, "The run was not for %s: %s.", e->host, why_left_out(&rollout));
+        else
+            verdict_say(verdict, "The run went to another host than %s.", e->host);
         return STATUS_OK;
     }
     if (status != STATUS_OK)

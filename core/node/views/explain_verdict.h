@@ -74,6 +74,8 @@ must_use enum status explain_report(struct explain_context *e, uint32_t host, in
 must_use enum status explain_unreported(struct explain_context *e, const struct found_run *run,
                                         struct verdict *verdict);
 void explain_no_due_time(struct explain_context *e, int64_t at_ms, struct verdict *verdict);
+/* Corrects the verdict "not due" if a job above has an earlier run that is still open. */
+must_use enum status explain_open_above(struct explain_context *e, int64_t at_ms, struct verdict *verdict);
 /* Corrects the verdict "not due" for the times of `runs`, which has no run, by the job's calls. */
 must_use enum status explain_calls(struct explain_context *e, const struct found_runs *runs, struct verdict *verdict);
 /* A local time that the clock skipped: it jumped forward at gap_end_ms. */

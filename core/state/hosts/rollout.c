@@ -79,6 +79,7 @@ static const struct member_field rollout_fields[] = {
     INT(85, rollout_row, has_only_hosts),
     INT(86, rollout_row, jitter_ms),
     INT(90, rollout_row, is_restored),
+    INT(95, rollout_row, has_former_hosts),
 };
 static_assert(HOST_STATUS_COUNT == 9 && ROLLOUT_ROUNDS_KEPT == 3, "each has a tag");
 static const struct member_field job_fields[] = {

@@ -136,12 +136,13 @@ struct rollout_row {
     int64_t completed_ms;                   /* of the last result that an agent has reported; 0: none */
     int64_t correct_ms;                     /* a stamp: when the ended run follows its host runs; 0: it does */
     int64_t left_out;                       /* level 4: hosts with an unknown result, which it does not repeat */
-    int64_t is_outdated;   /* level 4: it follows an edit of its job if it turns out not to have started */
-    int64_t catches_up;    /* level 4: by `execute_all`, it waits for an absent host beyond the next due time */
-    int64_t may_repeat;    /* level 4: a retry, or a call that was lost: a late success may make it needless */
-    int64_t is_restored;   /* level 4: a restore has kept its running attempts, and nothing else starts */
-    struct id failed_of;   /* it goes only to the hosts that failed in this run, or that its stop left out */
-    struct id suspects_of; /* the hosts that failed in this run go first */
+    int64_t is_outdated;      /* level 4: it follows an edit of its job if it turns out not to have started */
+    int64_t catches_up;       /* level 4: by `execute_all`, it waits for an absent host beyond the next due time */
+    int64_t may_repeat;       /* level 4: a retry, or a call that was lost: a late success may make it needless */
+    int64_t is_restored;      /* level 4: a restore has kept its running attempts, and nothing else starts */
+    int64_t has_former_hosts; /* level 4: an edit has changed the placement, and its plan has the old one */
+    struct id failed_of;      /* it goes only to the hosts that failed in this run, or that its stop left out */
+    struct id suspects_of;    /* the hosts that failed in this run go first */
 };
 enum rollout_packing { PACKING_NONE, PACKING_HOSTS, PACKING_GROUPS, PACKING_DONE };
 int64_t rollout_total(const struct rollout_row *row);

@@ -3,9 +3,10 @@
 #ifndef CHRONOS_STATE_RESTORE_ROWS_H
 #define CHRONOS_STATE_RESTORE_ROWS_H
 
+#include "state/hosts/rows.h"
 #include "state/state.h"
 
-enum { RESTORES_KEPT = 16, RESTORES_SIZE = RESTORES_KEPT * 3 * 8 };
+enum { RESTORES_KEPT = 16, RESTORES_SIZE = RESTORES_KEPT * 3 * 8, RESTORE_AWAIT_MAX_MS = 2 * 60 * 1000 };
 
 /* Wall-clock times. */
 struct past_restore {
@@ -21,11 +22,17 @@ struct restores {
 /* Beyond it the oldest one is deleted, and the next inherits the times that it drops. */
 void restores_add(struct restores *restores, struct past_restore restore);
 int64_t restores_dropped_ms(const struct restores *restores); /* the latest of all; 0: none */
+int64_t restores_newest_ms(const struct restores *restores);  /* its restored_ms; 0: none */
 /* The restore that dropped this due time, by a decision at `decided_ms`. NULL: it is not kept. */
 const struct past_restore *restores_find_dropping(const struct restores *restores, int64_t due_time_ms,
                                                   int64_t decided_ms);
 /* The newest restore up to this time. NULL: none is kept. */
 const struct past_restore *restores_find_before(const struct restores *restores, int64_t at_ms);
+
+/* A host may have copies and attempts from the old cluster, which it lists on its first link. All times are stamps. */
+int64_t restore_link_of(const struct host_row *host); /* of its newest link; 0: it can have nothing */
+/* Until then the list is still to come; at most RESTORE_AWAIT_MAX_MS after the restore. */
+int64_t restore_awaits_until(int64_t restored_ms, int64_t link_ms);
 
 void restores_encode(const struct restores *restores, uint8_t out[RESTORES_SIZE]);
 /* An empty row gives no restores. CORRUPT: it has another size. */

@@ -11,10 +11,13 @@ struct stray {
     struct id execution;
     char job[JOB_NAME_TEXT_SIZE];
     uint64_t work;
+    int64_t due_ms;
 };
 
+static const struct bytes unknown_config = {"{}", 2};
+
 void stray_encode(uint32_t host, const struct id *execution, uint32_t attempt, const char *job, uint64_t work,
-                  struct buffer *out)
+                  int64_t due_ms, struct buffer *out)
 {
     put_tagged_header(out, COMMAND_HOST_STRAY);
     put_u32(out, host);
@@ -22,6 +25,7 @@ void stray_encode(uint32_t host, const struct id *execution, uint32_t attempt, c
     put_u32(out, attempt);
     put_string(out, job);
     put_u64(out, work);
+    put_i64(out, due_ms);
     end_command(out);
 }
 
@@ -76,7 +80,7 @@ static enum status find_values(struct apply *a, const struct stray *stray, struc
         run->extras.params = set.values;
     } else if (stray_work_digest(plan->rules.params, NO_BYTES) != stray->work) {
         plan->rules.params = NO_BYTES;
-        run->overrides = (struct bytes){"{}", 2};
+        run->overrides = unknown_config;
         run->extras.no_dependents = true;
     }
     return status;
@@ -90,7 +94,12 @@ static enum status create_run(struct apply *a, const struct stray *stray, struct
     const struct id shared = due_run_id(&plan->id, run.scheduled_ms);
     struct job_marks marks;
     bool has_locks;
-    run.scheduled_ms += id_compare(&shared, &run.execution) == 0; /* no copy decides it */
+    if (id_compare(&shared, &run.execution) == 0) {
+        run.scheduled_ms++; /* no copy decides it */
+    } else if (stray->due_ms > 0 && stray->due_ms <= run.scheduled_ms) {
+        run.trigger = TRIGGER_SCHEDULE;
+        run.scheduled_ms = stray->due_ms;
+    }
     enum status status = need_marks(a, plan->serial, &marks);
     if (status || marks.active >= JOB_CONCURRENT_MAX)
         return status ? status : STATUS_NOT_FOUND;
@@ -116,11 +125,13 @@ static enum status attach(struct apply *a, const struct stray *stray, uint64_t j
         return status ? status : STATUS_NOT_FOUND;
     status = state_get_host_run(&a->view, &r.id, stray->host, &before, a->err);
     const bool exists = status == STATUS_OK;
-    if (or_absent(status) || (exists && !is_new))
+    const bool is_awaited = exists && r.row.is_restored && before.attempt == 0;
+    if (or_absent(status) || (exists && !is_new && !is_awaited))
         return status ? status : STATUS_NOT_FOUND;
     struct host_run run = {.execution = r.id, .host = stray->host, .phase = HOST_DELAYED};
     memcpy(run.name, host.name, sizeof run.name);
-    if (r.row.stage != ROLLOUT_SELECTED)
+    r.row.is_restored |= r.row.is_all;
+    if (!r.row.is_all && r.row.stage != ROLLOUT_SELECTED)
         rollout_move(&r.row, ROLLOUT_SELECTED);
     r.row.host = r.row.is_all ? 0 : stray->host;
     host_run_assign(&r, &run, &host);
@@ -141,6 +152,7 @@ enum status apply_host_stray(struct apply *a)
     stray.attempt = take_u32(&a->body);
     take_string(&a->body, stray.job, sizeof stray.job);
     stray.work = take_u64(&a->body);
+    stray.due_ms = take_i64(&a->body);
     if (!reader_done(&a->body))
         return apply_malformed(a);
     enum status status = check_time(a, &stray);
@@ -154,4 +166,71 @@ enum status apply_host_stray(struct apply *a)
     if (!status)
         status = attach(a, &stray, plan.serial, is_new);
     return status == STATUS_NOT_FOUND && !is_created ? apply_refuse(a, STATUS_STALE) : or_absent(status);
+}
+
+/* --- unknown values --- */
+
+bool stray_lacks_values(struct bytes overrides)
+{
+    return texts_equal(overrides, unknown_config);
+}
+
+enum status stray_check_values(struct bytes overrides, struct error *err)
+{
+    if (!stray_lacks_values(overrides))
+        return STATUS_OK;
+    return error_set(err, STATUS_CONFLICT,
+                     "a restore has lost the values of this run, which began after the snapshot; trigger the job with "
+                     "the right values, and dismiss the problem");
+}
+
+/* --- the catch-up after a restore --- */
+
+enum { RUNS_READ_MAX = 4 * JOB_WAITING_MAX };
+
+static enum status begin_search(struct apply *a, const struct id *newest_run, struct stray_search *search,
+                                int64_t due_ms)
+{
+    struct restores restores;
+    struct execution_row run;
+    enum status status = state_get_restores(&a->view, &restores, a->err);
+    if (status || due_ms > restores_newest_ms(&restores))
+        return status;
+    *search = (struct stray_search){.has_begun = true, .newest = *newest_run};
+    for (int i = 0; i < RUNS_READ_MAX && id_time_ms(&search->newest) > restores_newest_ms(&restores); i++) {
+        if ((status = history_read_run(&a->view, &search->newest, &run, a->err)))
+            return or_absent(status);
+        search->newest = run.previous;
+    }
+    return STATUS_OK;
+}
+
+static enum status read_values_key(struct apply *a, const struct id *id, const struct execution_row *run, uint64_t *ret)
+{
+    struct open_run open;
+    const bool is_open = !run_status_terminal(run->status);
+    const enum status status = is_open ? apply_need(a, KEY(&open_table, id), &open) : STATUS_OK;
+    *ret = status ? 0 : values_key(is_open ? open.extras.params : run->params);
+    return status;
+}
+
+enum status strays_find_done(struct apply *a, const struct id *job, const struct id *newest_run,
+                             struct stray_search *search, int64_t due_ms, struct buffer *done)
+{
+    const struct id of_agents = due_run_id(job, due_ms); /* it may only have waited for a report */
+    uint64_t keys[JOB_CONCURRENT_MAX];
+    struct execution_row run;
+    uint32_t count = 0;
+    enum status status = search->has_begun ? STATUS_OK : begin_search(a, newest_run, search, due_ms);
+    struct id at = search->newest;
+    for (int i = 0; i < JOB_CONCURRENT_MAX && !status && id_time_ms(&at) >= due_ms; i++, at = run.previous) {
+        if ((status = history_read_run(&a->view, &at, &run, a->err)))
+            break;
+        if (run.scheduled_ms == due_ms && id_compare(&at, &of_agents) != 0 &&
+            (run.trigger == TRIGGER_SCHEDULE || run.trigger == TRIGGER_CATCHUP))
+            status = read_values_key(a, &at, &run, &keys[count++]);
+    }
+    if (count > 0)
+        sets_done_add(done, due_ms, false, keys, count);
+    return done->failed ? apply_buffer_failed(a, done, "a list of sets") : or_absent(status);
 }

@@ -29,6 +29,17 @@ enum status state_find_run_with_hosts(struct state_view *view, const struct step
     return or_absent(status);
 }
 
+enum status state_keep_only_hosts(struct state_view *view, const struct id *round, uint64_t serial, struct buffer *ret,
+                                  struct error *err)
+{
+    struct execution_row run;
+    const enum status status = state_get_execution(view, round, &run, err);
+    if (status || run.serial != serial || run.only_hosts.size == 0)
+        return or_absent(status);
+    buffer_append(ret, run.only_hosts.data, run.only_hosts.size);
+    return ret->failed ? error_no_memory(err) : STATUS_OK;
+}
+
 enum status state_count_hosts_of_step(struct state_view *view, const struct round *round, uint64_t serial,
                                       const struct step_row *step, struct missing_hosts *ret, struct error *err)
 {
@@ -43,7 +54,14 @@ enum status state_count_hosts_of_step(struct state_view *view, const struct roun
     if (status || id_is_zero(&work.run) || (status = state_get_step_params(view, round, serial, &params, err)))
         return status;
     work.values = step_work_values(step, params);
-    return state_count_missing_hosts(view, &work, ret, err);
+    struct buffer only_hosts;
+    buffer_init(&only_hosts, ENTRY_SIZE_MAX);
+    status = state_keep_only_hosts(view, &round->id, serial, &only_hosts, err);
+    work.only_hosts = buffer_bytes(&only_hosts);
+    if (!status)
+        status = state_count_missing_hosts(view, &work, ret, err);
+    buffer_deinit(&only_hosts);
+    return status;
 }
 
 enum status state_job_has_changed(struct state_view *view, uint64_t serial, uint32_t version, bool *ret,

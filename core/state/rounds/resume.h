@@ -70,6 +70,9 @@ struct resume_step resume_item_at(struct bytes items, size_t index); /* of the c
 /* The newest run of the step that had hosts. *ret zero: none. */
 must_use enum status state_find_run_with_hosts(struct state_view *view, const struct step_row *step, struct id *ret,
                                                struct error *err);
+/* Appends the `only_hosts` of the round's trigger, if that was for this job. Apply may call it, too. */
+must_use enum status state_keep_only_hosts(struct state_view *view, const struct id *round, uint64_t serial,
+                                           struct buffer *ret, struct error *err);
 /* *ret is empty if the step has no run on all hosts, or its job has another placement now. */
 must_use enum status state_count_hosts_of_step(struct state_view *view, const struct round *round, uint64_t serial,
                                                const struct step_row *step, struct missing_hosts *ret,

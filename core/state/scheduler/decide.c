@@ -297,10 +297,15 @@ static bool propose_decision(struct scheduler *s, struct deciding *deciding, str
 
 static struct job *next_due(struct scheduler *s, int64_t now_ms)
 {
-    struct heap_node *top = heap_peek(&s->due);
-    if (top == NULL || top->key > now_ms)
-        return NULL;
-    return (struct job *)((char *)top - offsetof(struct job, due));
+    for (struct heap_node *top; (top = heap_peek(&s->due)) != NULL && top->key <= now_ms;) {
+        struct job *job = (struct job *)((char *)top - offsetof(struct job, due));
+        const int64_t again_ms = job->rules != NULL ? fleet_holds_due_time(s, job, now_ms) : 0;
+        if (again_ms == 0)
+            return job;
+        scheduler_dequeue_job(s, job);
+        must_be(heap_set(&s->due, &job->due, again_ms));
+    }
+    return NULL;
 }
 
 void due_times_propose(struct scheduler *s, int64_t now_ms)

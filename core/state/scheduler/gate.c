@@ -80,7 +80,8 @@ static bool are_free(struct scheduler *s, const struct run *run)
 {
     for (const char *name = NULL; (name = texts_next(needed_by(run), name)) != NULL;) {
         const struct lock *lock = lock_find(s, name);
-        if (lock == NULL || lock->users >= lock->capacity || lock->claimed == s->gate_passes)
+        if (lock == NULL || lock->users >= lock->capacity || lock->claimed == s->gate_passes ||
+            lock->awaited_until_ms > s->wall_ms)
             return false;
     }
     return true;

@@ -18,6 +18,9 @@ struct fleet {
     bool has_jobs;                  /* the leader has looked at a job with hosts */
     bool is_losing;                 /* a command about lost hosts is in flight */
     int64_t handover_late_ms;       /* from then on, jobs that wait for a handover are held */
+    int64_t restored_ms;            /* wall clock of a restore whose hosts are awaited; 0: none */
+    int64_t restore_look_ms;        /* when those hosts are looked at again */
+    bool awaits_up_host;            /* one of them is not lost */
 };
 
 /* notify.c; `kind` is HOSTS_LOST or HOSTS_BACK. */

@@ -471,7 +471,8 @@ bool job_next_running(struct scheduler *s, struct job *job, int64_t due_time_ms,
 struct lock *lock_find(struct scheduler *s, const char *name); /* NULL: no memory */
 struct lock {
     uint32_t capacity, users;
-    uint64_t claimed; /* pass of the gate in which an older run waited for it */
+    uint64_t claimed;         /* pass of the gate in which an older run waited for it */
+    int64_t awaited_until_ms; /* after a restore: a host that has not reported yet may hold it */
     char name[];
 };
 
@@ -584,6 +585,10 @@ void fleet_deinit(struct scheduler *s);
 must_use enum status fleet_load(struct scheduler *s, struct state_view *view, struct error *err);
 void fleet_change(struct scheduler *s, const struct state_change *change); /* HOST, CENSUS or ROLLOUT */
 void fleet_propose(struct scheduler *s, int64_t now_ms);
+/* After a restore, hosts may run what the state lacks. Locks and due times wait until these hosts have reported. */
+void fleet_follow_restore(struct scheduler *s, int64_t now_ms);
+/* When to ask again; 0: the job's next due time need not wait. */
+int64_t fleet_holds_due_time(const struct scheduler *s, const struct job *job, int64_t now_ms);
 int64_t fleet_next_ms(const struct scheduler *s);
 void hosts_find_hold(struct scheduler *s, struct rules *rules, bool is_held, char why[ERROR_TEXT_SIZE]); /* or none */
 void handover_begins(struct scheduler *s);

@@ -109,6 +109,27 @@ int host_list(struct invocation *invocation, bool is_filtered, int64_t limit, cJ
     return code;
 }
 
+static int complain_of_pattern(const char *pattern)
+{
+    complain(NULL, "no host matches \"%s\"; chronosctl host list shows all", pattern);
+    return EXIT_CODE_NOT_FOUND;
+}
+
+/* A mistyped exclusion would leave out nothing. */
+static int check_exclusion(struct invocation *invocation, const char *pattern)
+{
+    struct buffer path;
+    cJSON *answer = NULL;
+    api_path(&path, "hosts", NULL, NULL);
+    query_append(&path, "name", pattern + 1);
+    int code = path.failed != STATUS_OK ? complain_no_memory() : rest_list(invocation, path.data, "hosts", 1, &answer);
+    if (code == EXIT_CODE_OK && cJSON_GetArraySize(json_get(answer, "hosts")) == 0)
+        code = complain_of_pattern(pattern);
+    cJSON_Delete(answer);
+    buffer_deinit(&path);
+    return code;
+}
+
 static int check_each_matches(const cJSON *patterns, const cJSON *rows, bool has_filter)
 {
     const cJSON *pattern;
@@ -121,10 +142,8 @@ static int check_each_matches(const cJSON *patterns, const cJSON *rows, bool has
         while (row != NULL && (json_get_string(row, "name") == NULL ||
                                !host_pattern_matches(pattern->valuestring, json_get_string(row, "name"))))
             row = row->next;
-        if (row == NULL && !has_filter && !(host_pattern_excludes(pattern->valuestring) && rows->child != NULL)) {
-            complain(NULL, "no host matches \"%s\"; chronosctl host list shows all", pattern->valuestring);
-            return EXIT_CODE_NOT_FOUND;
-        }
+        if (row == NULL && !has_filter && !(host_pattern_excludes(pattern->valuestring) && rows->child != NULL))
+            return complain_of_pattern(pattern->valuestring);
     }
     return EXIT_CODE_OK;
 }
@@ -157,6 +176,9 @@ int host_select(struct invocation *invocation, bool is_filtered, cJSON **ret, bo
     const cJSON *rows = json_get(answer, "hosts");
     if (code == EXIT_CODE_OK)
         code = check_each_matches(patterns, rows, has_filter);
+    cJSON_ArrayForEach(pattern, patterns)
+        if (code == EXIT_CODE_OK && host_pattern_excludes(pattern->valuestring))
+            code = check_exclusion(invocation, pattern->valuestring);
     if (code == EXIT_CODE_OK)
         code = take_names(rows, ret);
     cJSON_ArrayForEach(pattern, patterns)

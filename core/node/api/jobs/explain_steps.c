@@ -241,3 +241,55 @@ enum status explain_step(struct explain_context *e, int64_t at_ms, struct verdic
     buffer_deinit(&finding.verdict.detail);
     return status;
 }
+
+/* --- a time at which nothing was due --- */
+
+static enum status find_open_run(struct explain_context *e, int64_t at_ms, struct found_run *ret)
+{
+    static _Thread_local struct open_run run;
+    struct rows rows = rows_of(e->timetable.view, KEY(&open_by_job_table, e->timetable.job.serial), e->err);
+    enum status status = STATUS_OK;
+    while (status == STATUS_OK && id_is_zero(&ret->execution) && rows_next_key(&rows)) {
+        const struct id execution = key_id(&rows.key, 1);
+        status = state_get_open(e->timetable.view, &execution, &run, e->err);
+        if (status == STATUS_OK && !run.extras.no_dependents && id_time_ms(&execution) <= at_ms)
+            *ret = (struct found_run){.execution = execution, .scheduled_ms = run.scheduled_ms};
+    }
+    return rows_end(&rows, status);
+}
+
+static enum status find_open_above(struct explain_context *e, int64_t at_ms, struct found_run *ret,
+                                   char ret_job[JOB_NAME_TEXT_SIZE])
+{
+    struct link_list parents;
+    enum status status = list_parents(e, &parents);
+    for (uint32_t i = 0; i < parents.count && status == STATUS_OK && id_is_zero(&ret->execution); i++) {
+        struct explain_context parent;
+        status = open_parent(e, parents.items[i].serial, &parent);
+        if (status == STATUS_OK)
+            status = find_open_run(&parent, at_ms, ret);
+        memcpy(ret_job, parent.timetable.spec.name, JOB_NAME_TEXT_SIZE);
+        if (status == STATUS_OK && id_is_zero(&ret->execution))
+            status = find_open_above(&parent, at_ms, ret, ret_job);
+        timetable_close(&parent.timetable);
+    }
+    free(parents.items);
+    return status == STATUS_NOT_FOUND ? STATUS_OK : status;
+}
+
+enum status explain_open_above(struct explain_context *e, int64_t at_ms, struct verdict *verdict)
+{
+    char job[JOB_NAME_TEXT_SIZE], due[VERDICT_WHEN_SIZE];
+    struct found_run run = {.scheduled_ms = 0};
+    if (at_ms > e->now_ms || verdict->reason == NULL || strcmp(verdict->reason, not_due_name(NOT_DUE_SCHEDULE)) != 0)
+        return STATUS_OK;
+    *e->budget = EXPLAIN_JOBS_MAX;
+    const enum status status = find_open_above(e, at_ms, &run, job);
+    if (status != STATUS_OK || id_is_zero(&run.execution))
+        return status;
+    buffer_clear(&verdict->detail);
+    verdict_judge(verdict, EXPLAIN_WAITING, reason_name(REASON_PARENT));
+    verdict_say(verdict, "The job runs after %s, whose run for %s has not ended.", job,
+                verdict_when(e, run.scheduled_ms, due));
+    return STATUS_OK;
+}

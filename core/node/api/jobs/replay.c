@@ -9,6 +9,7 @@
 #include "node/job/hosts.h"
 #include "node/job/masks.h"
 #include "node/job/tags.h"
+#include "state/restore/strays.h"
 #include "state/hosts/read.h"
 #include "state/rounds/read.h"
 #include "exec/attempt/params.h"
@@ -66,6 +67,8 @@ static enum status read_run(struct state_view *view, const struct id *run, struc
         return status;
     if (row.trigger == TRIGGER_NOTIFICATION)
         return error_set(err, STATUS_CONFLICT, "a notification cannot be replayed");
+    if (stray_check_values(row.overrides, err) != STATUS_OK)
+        return err->code;
     ret->serial = row.serial;
     ret->has_succeeded = row.status == RUN_SUCCESS;
     ret->cause.scheduled_ms = row.scheduled_ms;

@@ -180,6 +180,11 @@ enum status plan_words_add_run(struct plan_words *words, struct state_view *view
     if (work->is_changed && words->line_count <= PLAN_LINES_MAX)
         add_change(words, &spec);
     warn_of_run(&words->warnings, spec.name, work);
+    if (spec.rules.reboots && work->hosts->lost.count > 0)
+        job_warnings_add(&words->warnings, "",
+                         "a host that is not back from its reboot keeps its place in at_once, so this run of %s may "
+                         "wait for %s; run give-up or host remove ends that",
+                         spec.name, work->hosts->lost.names);
     const int64_t found_ms = id_is_zero(&work->execution) ? work->due_ms : id_time_ms(&work->execution);
     if (!status && !(status = warn_of_own_disabling(&words->warnings, view, &spec, err)))
         status = warn_of_restore(&words->warnings, view, spec.name, found_ms, err);

@@ -6,6 +6,7 @@
 #include "node/views/retry/plan_internal.h"
 #include "state/hosts/match.h"
 #include "state/retention/history.h"
+#include "state/restore/strays.h"
 #include "state/rows/members.h"
 #include "state/runs/ended.h"
 #include "state/sets/sets.h"
@@ -150,18 +151,19 @@ static enum status check_lost_nodes(struct round_reader *r, struct resume_step *
     return STATUS_OK;
 }
 
-/* A resume would run the step on hosts that its trigger has left out. */
-static enum status check_only_hosts(struct round_reader *r, uint64_t serial)
+/* A resume keeps `only_hosts`. Without `all` they were for the whole work, which must not turn into a part. */
+static enum status check_earlier_run(struct round_reader *r, uint64_t serial)
 {
     struct execution_row run;
-    struct step_row step;
+    struct job_spec spec;
     char id[ID_TEXT_SIZE];
-    uint64_t found;
-    enum status status = state_next_step(r->view, &r->round, serial - 1, &found, &step, r->err);
-    if (status || found != serial || (status = state_get_execution(r->view, &step.execution, &run, r->err)) ||
-        run.only_hosts.size == 0)
+    enum status status = serial == (uint64_t)r->round.row.first
+                             ? state_get_execution(r->view, &r->round.id, &run, r->err)
+                             : STATUS_NOT_FOUND;
+    if (status || (status = stray_check_values(run.overrides, r->err)) || run.only_hosts.size == 0 || run.is_narrowed ||
+        (status = state_get_spec(r->view, serial, &spec, r->err)) || !spec.rules.on_all_hosts)
         return or_absent(status);
-    id_format(EXECUTION_ID_PREFIX, &step.execution, id);
+    id_format(EXECUTION_ID_PREFIX, &r->round.id, id);
     return error_set(r->err, STATUS_CONFLICT,
                      "the run %s was only for some hosts; repeat it with chronosctl retry or run replay", id);
 }
@@ -181,7 +183,7 @@ enum status retry_plan_resume(struct round_reader *r, const struct resume_reques
         status = round_check_scope(r, graph);
     for (struct resume_step *step = ret->steps; step < ret->steps + ret->count && !status; step++)
         if (step->action == RESUME_RUN && !(status = check_job(r->view, step->serial, r->err)) &&
-            !(status = check_only_hosts(r, step->serial)) && !(status = check_step_params(r, step->serial)) &&
+            !(status = check_earlier_run(r, step->serial)) && !(status = check_step_params(r, step->serial)) &&
             !(status = check_lost_nodes(r, step)) && !is_preview)
             status = check_outputs(r, request, ret, step->serial);
     return status;
@@ -388,14 +390,16 @@ static enum status plan_run(struct retry_planner *p, const struct missing_work *
 
 /* --- the choice --- */
 
-/* A resume would drop overrides and `only_hosts`, and leaves out a disabled job that was skipped. */
+/* A resume would drop overrides, and leaves out a disabled job that was skipped. After `only_hosts` it could not reach
+ * the other hosts of the problem, so only a correction takes it. */
 static enum status is_resumable(struct retry_planner *p, const struct missing_work *work, const struct earlier *e,
                                 bool *ret)
 {
     struct job_spec spec;
     const enum status status = state_get_spec(p->view, work->serial, &spec, p->err);
     const int ended = step_status(&e->step);
-    *ret = !status && e->has_step && e->overrides.size == 0 && e->only_hosts.size == 0 &&
+    const bool is_correction = p->request->params != NULL || e->reader.round.row.is_corrected;
+    *ret = !status && e->has_step && e->overrides.size == 0 && (e->only_hosts.size == 0 || is_correction) &&
            !e->reader.round.row.lost_parts && ended != RUN_SUCCESS && ended != STEP_NOT_PLANNED &&
            (spec.enabled || e->step.end.status != RUN_SKIPPED || work->is_blocked);
     return status;
@@ -405,7 +409,8 @@ static enum status choose(struct retry_planner *p, const struct missing_work *wo
 {
     bool resumes = false;
     enum status status = check_job(p->view, work->serial, p->err);
-    if (status || (status = read_values(p, work, e)))
+    if (status || (status = read_values(p, work, e)) ||
+        (status = stray_check_values(buffer_bytes(&e->overrides), p->err)))
         return status;
     const struct work_key key = {work->serial, values_key(buffer_bytes(&e->params)), work->part->due_ms};
     if ((status = check_open_runs(p, &key, false)) || (status = read_step(p, work, e)) ||

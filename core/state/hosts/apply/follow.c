@@ -1,6 +1,7 @@
 /* What becomes of a host run, by the present state of its host, its rollout and its timer. */
 #include <stdio.h>
 
+#include "state/restore/rows.h"
 #include "state/results/apply/results_internal.h"
 
 static void set_phase(struct host_run *run, enum host_phase phase, enum reason reason, int64_t timer_ms)
@@ -147,7 +148,10 @@ static enum status follow_sent(struct rollout *r, struct host_run *run, const st
         run->timer_ms = host_run_deadline(r, run, host);
         name_silent_host(run);
     }
-    follow_timer(r, run, host);
+    if (r->plan.rules.reboots && run->phase == HOST_UNKNOWN)
+        reboot_keep_place(r, run);
+    else
+        follow_timer(r, run, host);
     return STATUS_OK;
 }
 
@@ -190,11 +194,44 @@ static bool is_stopped(const struct rollout *r, const struct host_run *run)
     return r->row.stop != REASON_NONE && !(allows_retries && run_status_is_failure(run->outcome));
 }
 
+static enum status leave_if_former(struct rollout *r, struct host_run *run, const struct host_row *host)
+{
+    struct job_spec spec;
+    const enum status status = glance_spec(r->a, (uint64_t)r->row.serial, &spec);
+    if (status || host_matches(host, &spec))
+        return or_absent(status);
+    (void)snprintf(run->error, sizeof run->error, "an edit has removed the host from the job");
+    host_run_end(r, run, RUN_SKIPPED, REASON_HOST_REMOVED);
+    return STATUS_OK;
+}
+
+/* The old cluster may have started the host. Its result is unknown unless it reports an attempt. */
+static enum status await_stray(struct rollout *r, struct host_run *run, const struct host_row *host)
+{
+    struct restores restores;
+    const enum status status = state_get_restores(&r->a->view, &restores, r->a->err);
+    if (status)
+        return status;
+    const int64_t restored_ms = restores_newest_ms(&restores) + (r->a->now_ms - r->a->wall_ms);
+    const int64_t until_ms = restore_awaits_until(restored_ms, restore_link_of(host));
+    if (host->is_draining || (host->is_ephemeral && !host->is_up))
+        host_run_give_up(r, run, host_obstacle(host));
+    else if (until_ms > r->a->now_ms)
+        set_phase(run, HOST_DELAYED, REASON_NOT_REPORTED, until_ms);
+    else
+        host_run_end(r, run, RUN_LOST, REASON_RESTORED);
+    return STATUS_OK;
+}
+
 static enum status follow_unsent(struct rollout *r, struct host_run *run, const struct host_row *host, bool is_its_turn)
 {
     struct lane_verdict lane;
-    if (run->phase == HOST_DELAYED && run->timer_ms > r->a->now_ms)
-        return STATUS_OK;
+    if (r->row.is_restored && host != NULL)
+        return await_stray(r, run, host);
+    const bool may_leave = r->row.has_former_hosts && host != NULL && run->outcome == RUN_PENDING;
+    enum status status = may_leave ? leave_if_former(r, run, host) : STATUS_OK;
+    if (status || run->phase == HOST_ENDED || (run->phase == HOST_DELAYED && run->timer_ms > r->a->now_ms))
+        return status;
     if (run->is_movable) { /* each attempt goes to the host that is best then */
         set_phase(run, HOST_ABSENT, REASON_HOST_ABSENT, 0);
         rollout_move(&r->row, ROLLOUT_SELECTING);
@@ -214,7 +251,7 @@ static enum status follow_unsent(struct rollout *r, struct host_run *run, const 
         set_phase(run, HOST_DELAYED, REASON_WAITING, rollout_awaits_reports_until(r, host));
         return STATUS_OK;
     }
-    enum status status = run->is_admitted ? STATUS_OK : lane_judge(r, run->host, &lane);
+    status = run->is_admitted ? STATUS_OK : lane_judge(r, run->host, &lane);
     if (!status && !run->is_admitted)
         follow_lane(r, run, &lane);
     if (status || !run->is_admitted)

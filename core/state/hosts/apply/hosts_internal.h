@@ -75,6 +75,8 @@ int64_t rollout_due_stamp(const struct rollout *r);        /* its due time; neve
 bool rollout_may_start(const struct rollout *r, enum ready_class class);
 void rollout_judge_failures(struct rollout *r); /* stops it if too many hosts have failed */
 void rollout_stop(struct rollout *r);           /* as if they had */
+/* Whether `stop_after` lets it go on beside one more host that stays down, and `at_once` leaves a place for that. */
+bool rollout_outlasts_down_host(const struct rollout *r);
 /* Before a host run takes a result of its agent. `is_late`: it is a part of a backlog. */
 void rollout_note_report(struct rollout *r, bool is_late, int64_t completed_ms);
 must_use enum status rollout_may_select(struct rollout *r, bool *ret);
@@ -117,6 +119,7 @@ must_use enum status reboot_follow(struct rollout *r, struct host_run *run, cons
 /* Whether the attempt is sent, and the link of its host has ended. Then reboot_await takes the place of UNKNOWN. */
 bool reboot_may_have_begun(const struct rollout *r, const struct host_run *run, const struct host_row *host);
 must_use enum status reboot_await(struct rollout *r, struct host_run *run, const struct host_row *host);
+void reboot_keep_place(const struct rollout *r, struct host_run *run); /* for one that is UNKNOWN */
 must_use enum status reboot_give_up(struct rollout *r, struct host_run *run);
 
 /* --- lane.c: the runs of one job on one host --- */

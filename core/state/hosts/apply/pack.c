@@ -222,6 +222,8 @@ enum status rollout_expire(struct apply *a, const struct id *execution)
         return or_absent(status);
     r.row.is_deleted = 1;
     r.row.correct_ms = 0;
+    if (r.plan.rules.reboots && rollout_open_count(&r.row) > 0)
+        r.row.sweep = 1; /* no timer ends the wait for a host that stays down */
     r.budget = STEP_BUDGET;
     if (r.row.has_copies && (status = backlog_note_expiry(a, (uint64_t)r.row.serial, r.row.scheduled_ms)) != STATUS_OK)
         return status;

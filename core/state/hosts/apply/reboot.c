@@ -64,17 +64,22 @@ enum status reboot_give_up(struct rollout *r, struct host_run *run)
     return end_without_reboot(r, run, RUN_LOST, REASON_HOST_LOST, "a person has given up the wait for the reboot");
 }
 
-/* If the next host started beside one that stays down, more would be down than `at_once` allows. */
+/* A host that stays down keeps its place, as each unknown one does, or more would be down than `at_once` allows. */
 static enum status time_out(struct rollout *r, struct host_run *run, const struct host_row *host)
 {
     if (!is_down(host))
         return end_without_reboot(r, run, RUN_TIMEOUT, REASON_TIMEOUT,
                                   "the host did not reboot within the timeout; if it needs no reboot, end the command "
                                   "with one of skip_exit_codes");
-    if (r->plan.rules.stop_after + r->plan.rules.stop_after_percent == 0)
+    if (!rollout_outlasts_down_host(r))
         rollout_stop(r);
-    return end_without_reboot(r, run, RUN_TIMEOUT, REASON_TIMEOUT,
-                              "the host did not come back from its reboot within the timeout");
+    host_run_move(run, HOST_UNKNOWN, REASON_TIMEOUT);
+    run->timer_ms = 0;
+    run->is_overdue = true;
+    (void)snprintf(run->error, sizeof run->error,
+                   "the host did not come back from its reboot within the timeout; it keeps its place in at_once until "
+                   "it is back, removed or given up (run give-up)");
+    return STATUS_OK;
 }
 
 static int64_t deadline_of(const struct rollout *r, const struct host_run *run)
@@ -101,7 +106,18 @@ enum status reboot_await(struct rollout *r, struct host_run *run, const struct h
 
 bool reboot_may_have_begun(const struct rollout *r, const struct host_run *run, const struct host_row *host)
 {
-    return r->plan.rules.reboots && run->cancel == REASON_NONE && is_down(host);
+    return r->plan.rules.reboots && run->cancel == REASON_NONE && run->phase != HOST_UNKNOWN && is_down(host);
+}
+
+/* The timer only ends the hold on the locks of the run. */
+void reboot_keep_place(const struct rollout *r, struct host_run *run)
+{
+    if (r->row.is_deleted) {
+        host_run_write_off(r, run, REASON_HOST_LOST);
+    } else if (run->timer_ms <= r->a->now_ms) {
+        run->timer_ms = 0;
+        run->is_overdue = true;
+    }
 }
 
 /* A cancel ends the run, but a host that is down keeps its place, as each unknown one does. */

@@ -65,6 +65,15 @@ static enum status finish_reboot(struct rollout *r, struct host_run *run, bool n
     return STATUS_OK;
 }
 
+/* The attempt has succeeded before, and its host stayed down. The state has its result, and the agent has dropped it.
+ */
+static enum status finish_late_reboot(struct rollout *r, struct host_run *run)
+{
+    bool has_finished;
+    run->error[0] = run->facts.cause[0] = '\0';
+    return finish_reboot(r, run, true, &has_finished);
+}
+
 static enum status finish(struct rollout *r, struct host_run *run, struct run_report *report)
 {
     struct attempt_record record = {.started_ms = run->started_ms};
@@ -181,11 +190,14 @@ static enum status report_one(struct rollout *r, const struct host_report *item,
         run.node[0] = '\0';
     if (item->report.kind == REPORT_STARTED)
         status = start(r, &run, &report);
+    else if (r->plan.rules.reboots && run.phase == HOST_UNKNOWN && run.outcome == RUN_SUCCESS)
+        status = finish_late_reboot(r, &run);
     else if (item->report.kind == REPORT_FINISHED)
         status = finish(r, &run, &report);
     else
         host_run_release(r, &run);
-    *ret_is_late_success = r->row.has_ended && run.outcome == RUN_SUCCESS && has_rule(r->a, RULE_LATE_SUCCESS);
+    *ret_is_late_success =
+        r->row.has_ended && run.phase == HOST_ENDED && run.outcome == RUN_SUCCESS && has_rule(r->a, RULE_LATE_SUCCESS);
     if (before.phase < HOST_ASSIGNED) { /* the search for another host ends */
         rollout_move(&r->row, ROLLOUT_SELECTED);
         r->row.retry_ms = r->row.cursor = 0;

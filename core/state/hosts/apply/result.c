@@ -2,7 +2,9 @@
 #include <inttypes.h>
 #include <stdio.h>
 
+#include "state/hosts/missing.h"
 #include "state/problems/apply/problems_internal.h"
+#include "state/restore/strays.h"
 #include "state/results/apply/results_internal.h"
 #include "state/runs/apply/unstarted.h"
 
@@ -115,7 +117,8 @@ static bool add_failed(void *arg, const struct host_run *run)
     else if (strcmp(f->cause, run->error) != 0)
         f->cause[0] = '\0';
     f->has_any = true;
-    f->has_answer |= run->phase != HOST_UNKNOWN && (!run->is_unanswered || run->outcome == RUN_FAILED);
+    f->has_answer |=
+        run->phase == HOST_UNKNOWN ? run->reason == REASON_TIMEOUT : !run->is_unanswered || run->outcome == RUN_FAILED;
     return !f->names.is_full || f->cause[0] != '\0' || !f->has_answer;
 }
 
@@ -218,7 +221,7 @@ static bool add_missed(void *arg, const struct host_run *run)
     }
     const enum status status = state_get_host(&m->r->a->view, run->host, &host, m->r->a->err);
     m->status = or_absent(status);
-    if (!status && (is_replay || host_run_is_missed(m->r->a, run, &host))) {
+    if (!status && ((is_replay && run->reason != REASON_HOST_REMOVED) || host_run_is_missed(m->r->a, run, &host))) {
         m->count++;
         m->reason = run->reason;
         host_names_add(&m->names, host.name);
@@ -271,14 +274,23 @@ static enum status name_drained(struct rollout *r, struct ending *e)
     return status;
 }
 
-/* Nobody knows whether the hosts that a retry has left out have done the work, so no dependent job may start. */
-static void end_with_unknown(const struct rollout_row *row, struct ending *e)
+/* Nobody knows whether the hosts that a retry has left out have done the work, so no dependent job may start. But they
+ * may have reported their success since. */
+static enum status end_with_unknown(struct rollout *r, const struct open_run *run, struct ending *e)
 {
+    const struct rollout_row *row = &r->row;
+    const struct host_work work = {(uint64_t)row->serial,   (uint64_t)row->values, row->scheduled_ms, r->id,
+                                   row->has_overrides != 0, run->extras.only_hosts};
+    struct missing_hosts missing;
+    const enum status status = state_count_missing_hosts(&r->a->view, &work, &missing, r->a->err);
+    if (or_absent(status) || (!status && missing.lost.count + missing.lacking.count == 0))
+        return status;
     (void)snprintf(e->error, sizeof e->error, "the retry has left out %" PRId64 " host%s whose result is unknown",
                    row->left_out, row->left_out == 1 ? "" : "s");
     e->end.error = e->error;
     e->end.status = RUN_FAILED;
     e->end.reason = REASON_HOST_LOST;
+    return STATUS_OK;
 }
 
 static enum status end_of_round(struct rollout *r, const struct open_run *run, struct ending *e)
@@ -292,9 +304,7 @@ static enum status end_of_round(struct rollout *r, const struct open_run *run, s
         return status ? status : end_with_failure(r, e);
     end_without_failure(&r->row, &e->end);
     status = name_missed(r, e);
-    if (e->end.status == RUN_SUCCESS && r->row.left_out > 0)
-        end_with_unknown(&r->row, e);
-    return status;
+    return !status && e->end.status == RUN_SUCCESS && r->row.left_out > 0 ? end_with_unknown(r, run, e) : status;
 }
 
 static enum status take_output(struct rollout *r, uint32_t number, struct run_end *end)
@@ -341,6 +351,8 @@ static enum status find_end(struct rollout *r, struct open_run *run, struct endi
     if (r->row.is_restored && run_status_is_failure(e->end.status) &&
         rollout_failed(&r->row) == count_unanswered(&r->row))
         e->end = plain_end(r->a, RUN_LOST, REASON_RESTORED);
+    if (e->end.status == RUN_SUCCESS && stray_lacks_values(run->overrides))
+        e->end.warning = "a restore has lost the values of this run, so it has started no dependent job";
     return status;
 }
 
@@ -445,11 +457,20 @@ static enum status correct_run(struct rollout *r)
     return status || run.trigger == TRIGGER_CALL ? status : heal(a, &run, &e.end);
 }
 
-/* Unknown host runs count as failed at once, but they keep the locks of the run, and a movable one may yet move. */
-static bool is_over(const struct rollout_row *row, const struct open_run *run)
+/* Unknown host runs count as failed at once, but they keep the locks of the run, and a movable one may yet move. A host
+ * that stays down after a reboot keeps them only while it has a timer. */
+static enum status find_if_over(struct rollout *r, const struct open_run *run, bool *ret)
 {
+    const struct rollout_row *row = &r->row;
+    struct row_key timer;
     const bool holds = row->counts[HOST_STATUS_UNKNOWN] > 0 && (run->extras.locks.size > 0 || row->is_movable);
-    return row->stage == ROLLOUT_SELECTED && row->counts[RUN_PENDING] + row->counts[RUN_RUNNING] == 0 && !holds;
+    *ret = row->stage == ROLLOUT_SELECTED && row->counts[RUN_PENDING] + row->counts[RUN_RUNNING] == 0;
+    if (!*ret || !holds)
+        return STATUS_OK;
+    const enum status status =
+        r->plan.rules.reboots ? apply_first_key(r->a, KEY(&host_timers_table, &r->id), &timer) : STATUS_OK;
+    *ret = status == STATUS_NOT_FOUND;
+    return or_absent(status);
 }
 
 static enum status update_run(struct rollout *r, struct open_run *run)
@@ -497,8 +518,9 @@ enum status rollout_close(struct rollout *r)
         enum status status = rollout_flush(r);
         return status || !is_corrected ? status : correct_run(r);
     }
+    bool is_over = false;
     enum status status = need_open(r->a, &r->id, &run);
-    if (status || is_over(&r->row, &run))
+    if (status || (status = find_if_over(r, &run, &is_over)) || is_over)
         return status ? status : end_run(r, &run);
     status = update_run(r, &run);
     return status || !r->row.is_outdated ? status : run_follow_job(r->a, &r->id);

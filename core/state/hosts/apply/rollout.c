@@ -86,6 +86,14 @@ void rollout_stop(struct rollout *r)
     r->job.stopped = r->id;
 }
 
+bool rollout_outlasts_down_host(const struct rollout *r)
+{
+    const struct job_rules *rules = &r->plan.rules;
+    const int64_t places = share_of(r, rules->at_once, rules->at_once_percent);
+    return rules->stop_after + rules->stop_after_percent > 0 &&
+           (places <= 0 || r->row.counts[HOST_STATUS_UNKNOWN] + 1 < places);
+}
+
 void rollout_judge_failures(struct rollout *r)
 {
     struct rollout_row *row = &r->row;
@@ -93,7 +101,9 @@ void rollout_judge_failures(struct rollout *r)
         row->absent_until_ms = row->begun_ms + r->plan.rules.wait_for_absent_ms; /* only its end reports the failure */
         row->sweep = 1;
     }
-    const int64_t undecided = has_rule(r->a, RULE_UNKNOWN_HOLDS_ROLLOUT) ? r->row.counts[HOST_STATUS_UNKNOWN] : 0;
+    const bool have_timed_out = r->plan.rules.reboots && row->cancel == REASON_NONE;
+    const int64_t undecided =
+        has_rule(r->a, RULE_UNKNOWN_HOLDS_ROLLOUT) && !have_timed_out ? r->row.counts[HOST_STATUS_UNKNOWN] : 0;
     if (are_too_many(r, rollout_failed(&r->row) - undecided))
         rollout_stop(r);
 }

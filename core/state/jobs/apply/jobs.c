@@ -625,12 +625,21 @@ enum status apply_job_delete(struct apply *a)
 
 /* --- JOB_ENABLE --- */
 
+/* A job that has disabled itself after its last due time may still have the run of that time. */
+static enum status stop_job(struct apply *a, const struct decision *due, struct decision_reader *due_times,
+                            struct job *job)
+{
+    if (job->spec.enabled || !has_rule(a, RULE_WORK_FOLLOWS_JOB))
+        return run_due_and_stop(a, due, due_times, job);
+    return skip_waiting_runs(a, job->row.serial, &job->marks, REASON_DISABLED, false);
+}
+
 static enum status switch_job(struct apply *a, const struct job_enable *command, struct decision_reader *due,
                               struct job *job)
 {
     struct job_spec spec;
     struct job_row row;
-    enum status status = command->enabled ? STATUS_OK : run_due_and_stop(a, command->due, due, job);
+    enum status status = command->enabled ? STATUS_OK : stop_job(a, command->due, due, job);
     if (!status)
         status = keep_version(a, job);
     if (!status)

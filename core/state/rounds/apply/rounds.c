@@ -364,14 +364,15 @@ enum status round_continue(struct apply *a, const struct event_row *start, uint3
     if (status)
         return status;
     extras->round = step.round;
-    extras->round_flags = (step.row.flags & ROUND_INHERITED) | STEP_HAS_ROW |
+    const int64_t narrowed = extras->round_flags & STEP_IS_NARROWED;
+    extras->round_flags = (step.row.flags & ROUND_INHERITED) | STEP_HAS_ROW | narrowed |
                           ((step.row.flags & STEP_IS_FORCED) != 0 ? STEP_IS_RESUMED : 0);
-    extras->no_dependents = (step.row.flags & STEP_IS_ALONE) != 0;
+    extras->no_dependents = (step.row.flags & STEP_IS_ALONE) != 0 || narrowed != 0;
     const int64_t repeat = step.row.flags & (STEP_ONLY_MISSING | STEP_WITH_LOST);
-    if (count == 1 && repeat == 0 && id_is_zero(&step.row.repeats))
+    if (count == 1 && (repeat | narrowed) == 0 && id_is_zero(&step.row.repeats))
         return STATUS_OK;
     extras->round_flags |= repeat;
-    step.row.flags &= ~repeat;
+    step.row.flags = (step.row.flags & ~repeat) | (narrowed != 0 ? STEP_IS_NARROWED | STEP_IS_ALONE : 0);
     if (repeat == 0)
         step.row.repeats = (struct id){{0}};
     step.row.open += count - 1; /* the start counts as the first */

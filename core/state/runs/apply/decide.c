@@ -6,11 +6,13 @@
 #include "state/copies/apply/copies.h"
 #include "state/deadlines/apply_internal.h"
 #include "state/hosts/match.h"
+#include "state/restore/strays.h"
 #include "state/rounds/conditions.h"
 #include "state/rounds/apply/cleanups.h"
 #include "state/rounds/apply/correction.h"
 #include "state/rounds/apply/offers.h"
 #include "state/rounds/apply/waits.h"
+#include "state/rounds/resume.h"
 #include "state/rounds/values.h"
 #include "state/sets/apply/sets_internal.h"
 
@@ -28,6 +30,8 @@ struct beginning {
     const struct placement_node *nodes;
     uint32_t node_count;
     struct siblings siblings;
+    struct stray_search strays;
+    struct bytes done_sets; /* by strays, for the current due time */
 };
 
 /* How many of the due times that follow have this time: the runs on the other nodes. */
@@ -72,8 +76,10 @@ static enum status begin_due_time(struct apply *a, const struct job_spec *spec, 
     if (run.pinned && due_time->home != 0)
         memcpy(run.node, nodes[due_time->home - 1].name, sizeof run.node);
     if (spec->rules.set_count > 0) {
-        struct set_time time = {
-            .model = &run, .siblings = &b->siblings, .following = count_siblings(b, due_time->scheduled_ms)};
+        struct set_time time = {.model = &run,
+                                .done_sets = b->done_sets,
+                                .siblings = &b->siblings,
+                                .following = count_siblings(b, due_time->scheduled_ms)};
         status = sets_begin_runs(a, spec, marks, &time);
         *ret_begun = time.begun > 0;
         return status;
@@ -83,6 +89,25 @@ static enum status begin_due_time(struct apply *a, const struct job_spec *spec, 
     if (!status)
         status = begin_run(a, spec, marks, &run, false, due_time->node == NODE_NONE ? NULL : &nodes[due_time->node]);
     *ret_begun = run.phase != 0;
+    return status;
+}
+
+/* The catch-up after a restore leaves out what hosts have run for the old cluster. */
+static enum status begin_unless_done(struct apply *a, const struct job_spec *spec, struct job_marks *marks,
+                                     const struct decided_due_time *due_time, struct beginning *b, bool *ret_begun)
+{
+    if (!job_runs_on_hosts(&spec->rules) || id_time_ms(&marks->newest) < due_time->scheduled_ms ||
+        !has_rule(a, RULE_RESTORE_KEEPS_HOST_RUNS))
+        return begin_due_time(a, spec, marks, due_time, b, ret_begun);
+    struct buffer done;
+    buffer_init(&done, ENTRY_SIZE_MAX);
+    enum status status = strays_find_done(a, &spec->id, &marks->newest, &b->strays, due_time->scheduled_ms, &done);
+    b->done_sets = buffer_bytes(&done);
+    if (!status && (done.size == 0 || spec->rules.set_count > 0))
+        status = begin_due_time(a, spec, marks, due_time, b, ret_begun);
+    *ret_begun |= done.size > 0;
+    b->done_sets = NO_BYTES;
+    buffer_deinit(&done);
     return status;
 }
 
@@ -216,7 +241,7 @@ static enum status begin_or_leave_out(struct left_out *left, const struct decide
     enum status status = may_begin(left->a, left->spec, due_time, &takes);
     if (status || !takes)
         return status ? status : leave_out(left, due_time->scheduled_ms);
-    status = begin_due_time(left->a, left->spec, left->marks, due_time, b, &begun);
+    status = begin_unless_done(left->a, left->spec, left->marks, due_time, b, &begun);
     return status || !begun ? status : count_due_time(left->a, left->spec, due_time);
 }
 
@@ -594,6 +619,26 @@ static enum status create_corrected_runs(struct apply *a, const struct triggerin
     return status ? status : create_runs(a, &corrected);
 }
 
+/* A resumed step goes to no other hosts than its trigger chose. */
+static enum status create_repeated_runs(struct apply *a, struct triggering *t)
+{
+    const bool may_be_narrowed =
+        !id_is_zero(&t->start.round) && job_runs_on_hosts(&t->spec->rules) && has_rule(a, RULE_ONLY_HOSTS);
+    struct buffer only_hosts;
+    buffer_init(&only_hosts, ENTRY_SIZE_MAX);
+    enum status status = may_be_narrowed
+                             ? state_keep_only_hosts(&a->view, &t->start.round, t->spec->serial, &only_hosts, a->err)
+                             : STATUS_OK;
+    if (!status && only_hosts.size > 0) {
+        t->cause.only_hosts = buffer_bytes(&only_hosts);
+        status = take_only_hosts(a, t);
+    }
+    if (!status)
+        status = t->is_corrected ? create_corrected_runs(a, t) : create_runs(a, t);
+    buffer_deinit(&only_hosts);
+    return status;
+}
+
 /* Each set gets the runs of a trigger with its values. */
 static enum status trigger_sets(struct apply *a, const struct triggering *t)
 {
@@ -629,7 +674,7 @@ static enum status trigger(struct apply *a, struct triggering *t)
         return status;
     if (t->spec->rules.set_count > 0 && t->cause.trigger == TRIGGER_MANUAL)
         return trigger_sets(a, t);
-    return t->is_corrected && t->cause.trigger == TRIGGER_REPLAY ? create_corrected_runs(a, t) : create_runs(a, t);
+    return t->cause.trigger == TRIGGER_REPLAY ? create_repeated_runs(a, t) : create_runs(a, t);
 }
 
 enum status apply_trigger(struct apply *a)

@@ -45,15 +45,18 @@ static enum status has_user_of_job(struct following *f, bool *ret)
     return status;
 }
 
-/* An approval is for one version and its placement, and an edit that adds `approval` has none. */
+/* A run that waits for approval keeps the version that its approvers may have read, and an approved one also its hosts.
+ * An edit that adds `approval` has none. */
 static enum status may_follow(struct following *f, bool *ret)
 {
     const struct open_run *run = &f->run;
     const struct job_rules *rules = &f->spec.rules;
-    f->keeps_version = run->overrides.size > 0 || (run->trigger == TRIGGER_REPLAY && !run_is_retry(run));
+    const bool asks = run->phase == PHASE_APPROVAL;
+    f->keeps_version = asks || run->overrides.size > 0 || (run->trigger == TRIGGER_REPLAY && !run_is_retry(run));
     *ret = run->job_version != f->spec.version && run->trigger != TRIGGER_NOTIFICATION && run->started_ms == 0 &&
-           run->history_count == 0 && run->cancel == REASON_NONE && run->extras.approval.state == APPROVAL_NONE &&
-           rules->approval_role == 0 && rules->ping_grace_ms == 0;
+           run->history_count == 0 && run->cancel == REASON_NONE &&
+           (asks || (run->extras.approval.state == APPROVAL_NONE && rules->approval_role == 0)) &&
+           rules->ping_grace_ms == 0;
     if (!*ret || !f->keeps_version)
         return STATUS_OK;
     *ret = run->extras.on_hosts && job_runs_on_hosts(rules);
@@ -81,7 +84,8 @@ static void forget_place(struct open_run *run)
         run->extras.round_flags &= ~(int64_t)(STEP_ONLY_MISSING | STEP_WITH_LOST);
     run->extras.on_hosts = 0;
     run->extras.host = run->extras.host_counts = NO_BYTES;
-    run->next_attempt_ms = 0;
+    if (run->phase != PHASE_APPROVAL)
+        run->next_attempt_ms = 0;
 }
 
 static enum status follow_on_nodes(struct following *f)
@@ -117,7 +121,8 @@ static enum status move(struct following *f, struct rollout *r)
 {
     struct open_run *run = &f->run;
     const bool needs_turn = (r->row.tracks_hosts || r->row.has_copies) && !r->row.is_forced &&
-                            !job_tracks_hosts(&f->spec.rules) && run->phase != PHASE_WAITING;
+                            !job_tracks_hosts(&f->spec.rules) && run->phase != PHASE_WAITING &&
+                            run->phase != PHASE_APPROVAL;
     enum status status = rollout_discard(r);
     if (status || (status = free_locks(f->a, run)) || (status = take_version(f)))
         return status;
@@ -174,6 +179,16 @@ static bool can_move(const struct following *f)
            (!f->spec.rules.on_all_hosts || (extras->round_flags & STEP_IS_NARROWED) != 0);
 }
 
+/* The run stays as it is, but a step takes out the hosts that the job has lost. */
+static enum status keep_run(const struct following *f, struct rollout *r)
+{
+    if (!r->row.is_all || has_same_place(&r->plan, &f->spec))
+        return r->row.is_outdated ? set_outdated(r, false) : STATUS_OK;
+    r->row.has_former_hosts = 1;
+    r->row.sweep = r->row.stage != ROLLOUT_PENDING ? 1 : r->row.sweep;
+    return rollout_flush(r);
+}
+
 static enum status follow_on_hosts(struct following *f, bool follows)
 {
     struct job_marks marks;
@@ -181,18 +196,18 @@ static enum status follow_on_hosts(struct following *f, bool follows)
     bool is_unstarted = false;
     enum status status = rollout_open(f->a, &f->run.execution, &r);
     if (status || !follows)
-        return status || !r.row.is_outdated ? or_absent(status) : set_outdated(&r, false);
+        return status ? or_absent(status) : keep_run(f, &r);
     if ((status = rollout_is_unstarted(&r, &is_unstarted)) || (status = need_marks(f->a, f->run.serial, &marks)))
         return status;
     const bool is_on_one = !r.row.is_all && r.row.stage != ROLLOUT_PENDING;
     if (!is_unstarted || (is_on_one && (marks.flags & MARKS_AWAITS_HANDOVER) != 0))
-        return is_on_one ? set_outdated(&r, true) : STATUS_OK;
+        return is_on_one ? set_outdated(&r, true) : keep_run(f, &r);
     if (has_same_place(&r.plan, &f->spec))
         return stay(f, &r);
     if (!can_move(f))
         return rollout_halt(f->a, &f->run.execution, REASON_NO_HOST, false);
     *f->host_runs_left -= rollout_total(&r.row);
-    return r.row.is_all && *f->host_runs_left < 0 ? STATUS_OK : move(f, &r);
+    return r.row.is_all && *f->host_runs_left < 0 ? keep_run(f, &r) : move(f, &r);
 }
 
 static enum status follow(struct apply *a, const struct id *execution, int64_t *host_runs_left)
