@@ -13,7 +13,7 @@ from work_law.story import Story
 SEEDS = 80
 KEPT_SEEDS = (1487, 500046, 500095, 500291, 500316, 500619, 500912, 501211, 501564, 501986, 502815, 502833, 502928, 710999,
               800126, 7021, 91157, 91172, 502095, 2100022, 2100204, 2100424, 2100471, 2100923, 2101047, 2101281, 2101429, 2101829, 2102179,
-              2102300, 3000516, 3000591, 3000773, 3000906, 3001076)  # each has failed once; 54 is among the others
+              2102300, 3000516, 3000591, 3000773, 3000906, 3001076, 3010022, 3010901, 3011109)  # each has failed once; 54 is among the others
 SEEDS_WITH_SETS = range(800000, 800008)
 MOVES_SEEDS = range(2_000_002, 2_000_050, 8)  # one host, with the operations of work_law/moves.py
 

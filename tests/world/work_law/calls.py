@@ -72,6 +72,6 @@ def violations(story):
         if any(start > newer for start in starts) and not ledger.retries:
             yield f"a call had an attempt after a newer one with its key: {work.key}"
         others = [one for other in ledger.work if other.job is work.job and not other.key for one in ledger.attempts(other) if one.ended]
-        if work.job.concurrency == "forbid" and any(one.started.end < own.started.begin and own.started.end < one.ended.begin
-                                                    for one in others for own in ledger.attempts(work)):
+        held = ledger.attempts(work)[:1] if "each" in work.job.fields else ledger.attempts(work)  # a set may start between its attempts
+        if work.job.concurrency == "forbid" and any(one.started.end < own.started.begin and own.started.end < one.ended.begin for one in others for own in held):
             yield f"under forbid, a call started beside another run: {work.key}"

@@ -117,7 +117,7 @@ class Ledger:
         if work.machine and self.met("gone", work.machine, Span(work.open.begin)):
             is_single_time = work.origin == "backfill" or work.job.fields.get("every_run_counts")  # its problem knows no hosts
             return MAYBE if is_single_time or self.met("gone", work.machine, work.open) else YES
-        may_be_unheard = work.withdrawn and any(self.met("absent", one.machine, work.open) for one in self.attempts(work))
+        may_be_unheard = any(self.reported_at(one) == math.inf or (work.withdrawn and self.met("absent", one.machine, work.open)) for one in self.attempts(work))
         if self.failures(work) >= work.job.attempts and not work.key and not may_be_unheard:
             return NO
         return max(work.withdrawn, self.is_switched_off(work), self.is_left_out_by_host(work), self.is_dropped(work), self.is_queued_already(work),

@@ -58,6 +58,21 @@ enum status alerts_keep_name(struct apply *a, uint64_t serial, const char *name)
     return status == STATUS_NOT_FOUND ? STATUS_OK : status;
 }
 
+/* The leader would not find what is owed if the notifier has delivered the trouble that the problem has by then. */
+static enum status note_dropped(struct apply *a, uint64_t notifier, const struct event_row *event,
+                                struct alert_row *alert)
+{
+    struct job_spec spec;
+    const enum status status = glance_spec(a, notifier, &spec);
+    if (status)
+        return or_absent(status);
+    const int64_t reported = notifier_events(&spec.rules) & (TROUBLE_FAILED | TROUBLE_MISSED);
+    if (alert->given_up.event != EVENT_NONE || ((alert->delivered.troubles | reported) >> event->kind & 1) == 0)
+        return STATUS_OK;
+    alert->given_up.event = event->kind;
+    return save_alert(a, notifier, (uint64_t)event->serial, alert);
+}
+
 enum status alerts_drop_event(struct apply *a, const struct event_row *event)
 {
     struct alert_row alert;
@@ -66,10 +81,8 @@ enum status alerts_drop_event(struct apply *a, const struct event_row *event)
     if (id_is_zero(&event->problem) || serial == 0 || event->is_repeat || event->notifier != 0 || event->told.size > 0)
         return STATUS_OK;
     for (; !status && !(status = seek_alert(a, &notifier, &found, &alert)); found = serial) {
-        if (found == serial && alert.given_up.event == EVENT_NONE && (alert.delivered.troubles >> event->kind & 1)) {
-            alert.given_up.event = event->kind;
-            status = save_alert(a, notifier, serial, &alert);
-        }
+        if (found == serial)
+            status = note_dropped(a, notifier, event, &alert);
         notifier += found >= serial;
     }
     return or_absent(status);
