@@ -65,8 +65,8 @@ class OperatedJobs(HostJobs):
         self.patch({"timeout": f"{60 + self.edits}m"})
         return undo
 
-    def excuse(self, path, begin, end):
-        span = [time.time() - REPORT_S, math.inf]
+    def excuse(self, path, begin, end, since=math.inf):
+        span = [min(since, time.time() - REPORT_S), math.inf]
         self.excused.append(span)
         for one in path:
             self.ask("PATCH", one, begin)
@@ -81,7 +81,9 @@ class OperatedJobs(HostJobs):
         return self.excuse([f"/api/v1/hosts/{OWN_HOST}"], {"draining": True}, {"draining": False})
 
     def disable(self, _):
-        return self.excuse([f"{JOBS}/{name}" for name in self.jobs], {"enabled": False}, {"enabled": True})
+        """It also ends the work that waits, which is the work since the last success."""
+        last_done = max((instant(t["slot"]) for t in self.successes("operated")), default=0)
+        return self.excuse([f"{JOBS}/{name}" for name in self.jobs], {"enabled": False}, {"enabled": True}, last_done)
 
     def replace(self, _):
         token = self.ask("POST", f"/api/v1/hosts/{OWN_HOST}/replace", {})["token"]
