@@ -36,9 +36,18 @@ def is_about(problem, work):
 
 
 def is_being_repaired(story, work):
-    """A trigger repairs the round in which this step was blocked. The step is judged when that has ended."""
+    """A trigger repairs the round in which this step was blocked, or a retry resumes a later one. The step is judged when that has ended."""
     return work.job.parent and not story.ledger.attempts(work) and any(
-        other.line == work.line and other.time > work.time and story.ledger.may_repair(other) for other in story.in_progress)
+        other.line == work.line and other.time > work.time and (story.ledger.may_repair(other) or is_resumed(story, other)) for other in story.in_progress)
+
+
+def is_resumed(story, step):
+    """It has begun after a retry, at which a parent had not done its work."""
+    ledger = story.ledger
+
+    def was_blocked(time):
+        return any(not any(one.result == "success" and one.ended.end <= time for one in ledger.attempts(parent)) for parent in step.parents)
+    return any(step.open.begin <= time <= one.started.end and was_blocked(time) for one in ledger.attempts(step) for time in ledger.retries)
 
 
 def awaits_backlog(story, work):
@@ -123,5 +132,6 @@ def alerts_match(story, problems):
         if is_reported and True not in is_open:
             yield f"a job with a problem has no open alert: {job.key}"
         stays_held = story.is_now("disabled", job.key) and any(event["event"] == "held" for event in events[-1:])  # the list hides that condition
-        if is_open == {True} and not own and not stays_held and not any(job.name in problem["blocks"] for problem in problems):
+        is_on_its_way = any(work.job is job and is_resumed(story, work) for work in story.in_progress)
+        if is_open == {True} and not own and not stays_held and not is_on_its_way and not any(job.name in problem["blocks"] for problem in problems):
             yield f"a job without a problem has an open alert: {job.key}"

@@ -236,6 +236,8 @@ class Ledger:
         was_dismissed = any(other.dismissed for other in self.others_in_line(work))
         if self.may_repair(work) and (work.job.fields.get("every_run_counts") or was_dismissed):  # a repair that fails skips no step again
             return MAYBE
+        if any(parent.job.concurrency == "replace" and self.was_killed(parent) for parent in undone):  # only the parent counts them in a row
+            return MAYBE
         answers = [max(self.is_unwanted(parent), min(parent.dismissed, MAYBE)) for parent in undone]
         return YES if len(undone) == len(work.parents) and min(answers) == YES else min(max(answers), MAYBE)
 

@@ -279,6 +279,34 @@ enum status owing_hosts_sum(struct apply *a, uint64_t job, uint64_t values, stru
     return rows_end(&rows, status);
 }
 
+struct later_runs {
+    struct apply *a;
+    struct row_key hosts;
+    int64_t due_ms;
+    bool has_all;
+    enum status status;
+};
+
+static bool find_later_run(void *arg, const struct host_run *run)
+{
+    struct later_runs *later = arg;
+    struct row_key key = later->hosts;
+    struct host_health health;
+    if (host_run_status(run) == RUN_SUCCESS)
+        return true;
+    later->status = apply_get_or_zeros(later->a, key_add(&key, run->host), &health);
+    later->has_all = !later->status && health.ran_ms > later->due_ms && health.ran_ms <= later->a->wall_ms;
+    return later->has_all;
+}
+
+enum status owing_hosts_ran_later(struct apply *a, const struct work *work, const struct job_result *result, bool *ret)
+{
+    struct later_runs later = {.a = a, .hosts = hosts_of(work->serial, work->values), .due_ms = result->scheduled_ms};
+    const enum status status = state_walk_host_runs(&a->view, &result->execution, 0, find_later_run, &later, a->err);
+    *ret = later.has_all;
+    return status ? or_absent(status) : later.status;
+}
+
 enum status owing_hosts_release(struct apply *a, uint64_t job, uint64_t values, int64_t until_ms)
 {
     const struct row_key prefix = hosts_of(job, values);

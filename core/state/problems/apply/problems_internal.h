@@ -191,6 +191,9 @@ struct owing_hosts {
     char names[ERROR_TEXT_SIZE];
 };
 must_use enum status owing_hosts_sum(struct apply *a, uint64_t job, uint64_t values, struct owing_hosts *ret);
+/* Whether each host of the result's run, unless it succeeded there, has run a later time of the work. */
+must_use enum status owing_hosts_ran_later(struct apply *a, const struct work *work, const struct job_result *result,
+                                           bool *ret);
 /* They owe nothing up to this time. */
 must_use enum status owing_hosts_release(struct apply *a, uint64_t job, uint64_t values, int64_t until_ms);
 /* They have missed no time after this one. */

@@ -60,6 +60,8 @@ static enum status is_covered(struct job_problems *p, const struct work *work, c
         return status;
     if (!work->has_hosts || !gap->is_of_hosts || (result->flags & (ROUND_IS_OLD | STEP_IS_OLD_VERSION)) != 0)
         return work_is_covered(p->a, work, marks, result, ret);
+    if (work->only_hosts != 0) /* what other hosts lack does not matter */
+        return owing_hosts_ran_later(p->a, work, result, ret);
     status = owing_hosts_sum(p->a, p->serial, work->values, &hosts);
     *ret = hosts.count == 0 && hosts.ran_ms > result->scheduled_ms && hosts.ran_ms <= p->a->wall_ms;
     return status;

@@ -8,7 +8,7 @@
 
 struct search {
     uint64_t values;
-    bool is_found;
+    bool is_of_call, is_found;
 };
 
 /* These problems do not list the jobs that they block. */
@@ -16,7 +16,7 @@ static bool find_unlisted_cause(void *arg, const struct problem *problem)
 {
     struct search *search = arg;
     const struct problem_key *key = &problem->key;
-    search->is_found = key->kind == PROBLEM_CALLS || key->kind == PROBLEM_REST ||
+    search->is_found = (key->kind == PROBLEM_CALLS && search->is_of_call) || key->kind == PROBLEM_REST ||
                        (key->kind == PROBLEM_WORK && key->variant != 0 && key->values == search->values);
     return !search->is_found;
 }
@@ -29,6 +29,10 @@ static enum status is_explained(struct apply *a, const struct problem *problem, 
     enum status status = state_problem_is_effect(&a->view, &blocked, ret, a->err);
     if (status || *ret || problem->blocked.culprit == 0)
         return status;
+    struct round_row round;
+    if (or_absent(status = load_round(a, &problem->blocked.round, &round)))
+        return status;
+    search.is_of_call = round.trigger == TRIGGER_CALL;
     status = state_walk_problems(&a->view, (uint64_t)problem->blocked.culprit, find_unlisted_cause, &search, a->err);
     *ret = search.is_found;
     return status;
