@@ -132,16 +132,32 @@ bool host_run_is_missed(const struct apply *a, const struct host_run *run, const
             run->reason == REASON_HOST_LOST || run->reason == REASON_ROLLOUT);
 }
 
-/* An old round, or a run of an old version, can only heal. At level 3 the second says nothing. */
+/* The retry of a problem of hosts may reach further ones, such as those that were drained. */
+static enum status is_retry_of_problem(struct rollout *r, bool *ret)
+{
+    struct problem problem = {.host_count = 0};
+    const struct row_key *key = KEY(&problems_table, (uint64_t)r->row.serial, (uint64_t)r->row.values, PROBLEM_WORK, 0);
+    const enum status status =
+        (r->row.round_flags & STEP_ONLY_MISSING) != 0 ? apply_get_or_zeros(r->a, key, &problem) : STATUS_OK;
+    *ret = problem.host_count > 0 && problem.last_ms == r->row.scheduled_ms;
+    return status;
+}
+
+/* Any other old round, or a run of an old version, can only heal. At level 3 the second says nothing. */
 enum status host_health_follow(struct rollout *r, const struct host_run *run)
 {
     const struct host_result result = {r->row.scheduled_ms, host_run_status(run), run->reason, (uint64_t)r->row.values,
                                        (r->row.round_flags & STEP_IS_NARROWED) != 0};
     struct host_row host;
     if (!(r->row.is_all || r->row.tracks_hosts) || run->reason == REASON_RESTORED || r->row.has_overrides ||
-        ((r->row.round_flags & STEP_IS_OLD_VERSION) != 0 && !has_rule(r->a, RULE_PROBLEMS)) ||
-        ((r->row.round_flags & (ROUND_IS_OLD | STEP_IS_OLD_VERSION)) != 0 && result.status != RUN_SUCCESS))
+        ((r->row.round_flags & STEP_IS_OLD_VERSION) != 0 && !has_rule(r->a, RULE_PROBLEMS)))
         return STATUS_OK;
+    if ((r->row.round_flags & (ROUND_IS_OLD | STEP_IS_OLD_VERSION)) != 0 && result.status != RUN_SUCCESS) {
+        bool counts = false;
+        const enum status status = host_status_is_failure(result.status) ? is_retry_of_problem(r, &counts) : STATUS_OK;
+        if (status || !counts)
+            return status;
+    }
     if (result.status == RUN_SKIPPED) {
         const enum status status = state_get_host(&r->a->view, run->host, &host, r->a->err);
         if (status || !host_run_is_missed(r->a, run, &host))
