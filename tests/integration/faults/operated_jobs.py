@@ -93,7 +93,8 @@ class OperatedJobs(HostJobs):
         """What the manual asks for after a restore. The list of problems must name the job."""
         for copy in self.node.read_list("/api/v1/host-jobs", "copies"):
             if copy["job_name"] in self.jobs and copy["stage"] in ("newer", "unknown") and any(one["kind"] == "held" for one in self.problems(copy["job_name"])):
-                self.ask("POST", "/api/v1/host-jobs/drop", {"job": copy["job_id"], "host": copy["host"]})
+                answer = certain(lambda c=copy: self.node.request("POST", "/api/v1/host-jobs/drop", {"job": c["job_id"], "host": c["host"]}))
+                assert answer.status in (200, 409), answer  # 409: the operator's edit has replaced the copy meanwhile
 
     # --- the law ---
 
