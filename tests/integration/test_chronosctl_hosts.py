@@ -197,7 +197,7 @@ class HostsTest(CtlCase):
         first = wait_for(lambda: self.out("run", "hosts", run, "--status", "running", "-o", "name").strip(), "the first host")
         file = self.file("steps.yaml", self.out("job", "get", "steps", "-o", "yaml"))
         for change in ("pause set steps", "job disable steps", "job update steps --command true", f"job apply -f {file}"):
-            self.assertIn(f"2 more hosts can start; to stop that: chronosctl run pause {run}", self.ctl(*change.split())[1])
+            self.assertIn(f"2 more hosts can start, unless the job no longer names them; to stop that: chronosctl run pause {run}", self.ctl(*change.split())[1])
         self.out("pause", "delete", "--all")
         self.assertIn("; paused", self.out(*from_guide("run pause", RUN=run)))
         with subprocess.Popen([str(CTL), "-s", self.server, "run", "output", run, "--host", first, "-f"], stdout=subprocess.PIPE) as follower:
