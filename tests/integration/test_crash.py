@@ -118,8 +118,8 @@ class CrashTest(TestCase):
     def check_slots(self, node, created):
         for name in created:
             node.end_schedule(name)
-        wait_for(lambda: not node.executions(status="running") and not node.executions(status="pending"),
-                 "every run to end", 90)
+        # A list for each status would miss a run that changes its status between the two requests.
+        wait_for(lambda: all(run["status"] in ENDED for name in created for run in node.executions(name)), "every run to end", 90)
         for name, job in created.items():
             period = 2 if name == "slow" else 1
             runs = node.executions(name)
