@@ -49,26 +49,27 @@ void cron_say_edits(struct invocation *invocation, const cJSON *entries)
         }
 }
 
-void cron_say_unknown(struct invocation *invocation, const cJSON *entries)
+/* Returns the number of groups with this reason, also of those that it leaves out. */
+static int say_groups_with(struct invocation *invocation, const cJSON *entries, const char *reason)
 {
     const cJSON *entry, *group;
     int count = 0;
     cJSON_ArrayForEach(entry, entries)
         FOR_EACH_IN(group, entry, "groups")
-            if (json_has_string(group, "reason", "unknown") && count++ < EDITS_SHOWN_MAX)
+            if (json_has_string(group, "reason", reason) && count++ < EDITS_SHOWN_MAX)
                 say_group(invocation, entry, group);
-    if (count > 0)
+    return count;
+}
+
+void cron_say_unknown(struct invocation *invocation, const cJSON *entries)
+{
+    if (say_groups_with(invocation, entries, "unknown") > 0)
         cron_say(invocation, CELL_PLAIN, "chronosctl host jobs --unknown lists these jobs.");
 }
 
 void cron_say_replaced(struct invocation *invocation, const cJSON *entries)
 {
-    const cJSON *entry, *group;
-    int count = 0;
-    cJSON_ArrayForEach(entry, entries)
-        FOR_EACH_IN(group, entry, "groups")
-            if (json_has_string(group, "reason", "host_replaced") && count++ < EDITS_SHOWN_MAX)
-                say_group(invocation, entry, group);
+    (void)say_groups_with(invocation, entries, "host_replaced");
 }
 
 /* --- lines that run twice --- */
