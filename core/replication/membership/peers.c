@@ -262,7 +262,7 @@ void peers_note_origin(struct membership *membership)
     if (state_get_restored(&view, &membership->self.restored_from, digest, &err) != STATUS_OK)
         membership->self.restored_from = (struct id){{0}};
     if (state_get_restores(&view, &restores, &err) == STATUS_OK && restores.count > 0)
-        membership->self.restored_ms = restores.items[restores.count - 1].restored_ms;
+        membership->self.restored_ms = restores_newest_ms(&restores);
     state_view_end(&view);
 }
 

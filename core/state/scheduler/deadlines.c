@@ -220,8 +220,7 @@ static bool is_before_restore(struct outlook_reader *r, int64_t at_ms)
 {
     struct restores restores;
     return state_get_restores(r->view, &restores, r->err) == STATUS_OK && restores.count > 0 &&
-           at_ms <= restores.items[restores.count - 1].restored_ms &&
-           restores.items[restores.count - 1].restored_ms <= r->now_ms;
+           at_ms <= restores_newest_ms(&restores) && restores_newest_ms(&restores) <= r->now_ms;
 }
 
 /* A pause keeps it quiet, and voids it when it passes. A restore voids those that the old cluster may have met or

@@ -512,8 +512,7 @@ static void read_id_suffix(struct events *events)
         return;
     suffix[0] = '\0';
     if (state_get_restores(&view, &restores, &ignored) == STATUS_OK && restores.count > 0)
-        (void)snprintf(suffix, sizeof events->ring.id_suffix, "@%" PRId64,
-                       restores.items[restores.count - 1].restored_ms);
+        (void)snprintf(suffix, sizeof events->ring.id_suffix, "@%" PRId64, restores_newest_ms(&restores));
     state_view_end(&view);
 }
 

@@ -65,7 +65,7 @@ enum status warn_of_restore(struct job_warnings *warnings, struct state_view *vi
 {
     struct restores restores;
     const enum status status = state_get_restores(view, &restores, err);
-    if (!status && restores.count > 0 && found_ms < restores.items[restores.count - 1].restored_ms)
+    if (!status && restores.count > 0 && found_ms < restores_newest_ms(&restores))
         job_warnings_add(
             warnings, "",
             "the cluster was restored from a snapshot since; the old cluster may have done this work of %s", job);

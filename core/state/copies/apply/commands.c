@@ -244,7 +244,7 @@ static bool may_have_job(struct pair *p, const struct copy_held *held)
     struct error ignored; /* the copy is unknown */
     return host_matches(&p->host, &p->j.spec) ||
            (has_rule(p->j.a, RULE_NEWER_COPY_HOLDS) && !state_get_restores(&p->j.a->view, &restores, &ignored) &&
-            restores.count > 0 && held->updated_ms <= restores.items[restores.count - 1].restored_ms);
+            restores.count > 0 && held->updated_ms <= restores_newest_ms(&restores));
 }
 
 /* The copy is of an edit that a restore has undone, even if the job was edited again since. A host can claim that once.
