@@ -11,7 +11,9 @@ foreach(name table server limits file stream compress)
 endforeach()
 chronos_unit_test(http_secure SOURCES test_secure.c harness.c ../tls/certificates.c USES chronos_http)
 target_compile_definitions(test_http_secure PRIVATE HARNESS_TLS=true)
-foreach(test http_limits https_limits http_stream https_stream http_secure)
+# No deadline of the server passes because the machine is slow.
+foreach(test http_table https_table http_server https_server http_limits https_limits http_file https_file http_stream https_stream
+             http_compress https_compress http_secure)
   target_sources(test_${test} PRIVATE still_clock.c)
   target_link_libraries(test_${test} PRIVATE chronos_stepped_clock)
   target_link_options(test_${test} PRIVATE -Wl,--wrap=timer_now_ms,--wrap=clock_monotonic_ns)

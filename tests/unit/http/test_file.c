@@ -247,9 +247,12 @@ static void test_a_client_takes_nothing(void **state)
     struct http_limits limits = harness_limits();
     struct client c;
     (void)state;
-    limits.write_timeout_ms = 300;
     start(&h, &limits, LARGE);
     ask_and_stop(&h, &c);
+    assert_int_equal(harness_stats(&h).timeouts, 0);
+    /* The kernel may still take some bytes, which counts as progress. */
+    for (int i = 0; i < 10 && harness_stats(&h).timeouts == 0; i++)
+        harness_pass(&h, (int64_t)limits.write_timeout_ms);
     await_closed(&h, served.fd);
     assert_int_equal(harness_stats(&h).timeouts, 1);
     await_no_connections(&h);
@@ -285,7 +288,7 @@ static void test_too_many(void **state)
     int first = -1;
     size_t at = 0;
     (void)state;
-    start(&h, &limits, LARGE);
+    start(&h, &limits, SOCKETS);
     for (int i = 0; i < HTTP_FILES_MAX; i++) {
         ask(&h, &clients[i]);
         first = i == 0 ? served.fd : first;
