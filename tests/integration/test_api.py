@@ -7,7 +7,7 @@ import threading
 import time
 import unittest
 
-from harness import BACKEND, Node, Receiver, TestCase, instant, wait_for
+from harness import BACKEND, DEADLINE_S, Node, Receiver, TestCase, instant, wait_for
 
 JOBS = "/api/v1/jobs"
 RUNS = "/api/v1/executions"
@@ -793,7 +793,7 @@ class PageTest(ApiCase):
                     self.assertEqual(head.headers[name], get.headers[name])
 
     def test_keep_alive_and_pipelining(self):
-        connection = http.client.HTTPConnection("127.0.0.1", self.node.port, timeout=10)
+        connection = http.client.HTTPConnection("127.0.0.1", self.node.port, timeout=DEADLINE_S)
         self.addCleanup(connection.close)
         sockets = set()
         for _ in range(20):

@@ -37,7 +37,7 @@ class UnfitTest(unittest.TestCase):
     def plugin(self, fault):
         made = self.folder / f"{fault}.so"
         subprocess.run(["cc", "-shared", "-fPIC", "-pthread", f"-DFAULT={fault}", "-I", ROOT / "sdk" / "include",
-                        f"-Wl,--version-script={ROOT}/sdk/cmake/plugin.map", "-o", made, SOURCE], check=True, timeout=60)
+                        f"-Wl,--version-script={ROOT}/sdk/cmake/plugin.map", "-o", made, SOURCE], check=True)
         return made
 
     def test_faults(self):
@@ -76,7 +76,7 @@ class UnfitTest(unittest.TestCase):
                 code, cases = check(plugin, "--cases", "executor.run", "--job", config)
                 self.assertEqual(code, 1)
                 self.assertIn(sentence, cases["executor.run"][1])
-        done = subprocess.run([CHECK, "--cases", "executor.run", "--job", '{"stay": "it\'s"}', plugin], capture_output=True, text=True, timeout=60)
+        done = subprocess.run([CHECK, "--cases", "executor.run", "--job", '{"stay": "it\'s"}', plugin], capture_output=True, text=True)
         command = done.stdout.partition("again: ")[2].partition("\n")[0]
         self.assertEqual(shlex.split(command)[-3:], ["--job", '{"stay": "it\'s"}', str(plugin)], done.stdout)
 

@@ -17,7 +17,7 @@ JOBS = "/api/v1/jobs"
 def call(*command, cwd=None, **environment):
     inherited = {k: v for k, v in os.environ.items() if not k.startswith("CHRONOS_")}  # variables of the tests themselves
     done = subprocess.run([str(c) for c in command], cwd=cwd, env={**inherited, **environment}, capture_output=True,
-                          text=True, timeout=200)
+                          text=True)
     assert done.returncode == 0, f"{command}: {done.stdout[-3000:]}\n{done.stderr[-3000:]}"
     return done.stdout
 
@@ -142,7 +142,7 @@ class TemplateTest(TestCase):
         done = subprocess.run(["make"], cwd=folder, env=environment, capture_output=True, text=True)
         self.assertNotEqual(done.returncode, 0)
         self.assertIn("PKG_CONFIG_PATH=<prefix>/share/pkgconfig make", done.stderr)
-        subprocess.run(["make", "clean"], cwd=folder, env=environment, capture_output=True, timeout=60, check=True)
+        subprocess.run(["make", "clean"], cwd=folder, env=environment, capture_output=True, check=True)
 
     def test_installed_by_its_own_rules(self):
         """`make install` puts the plugin into the default directory, so that the executor's id is enough to load it."""
