@@ -254,6 +254,13 @@ class Hosts(Case):
         self.node.delete("/api/v1/hosts/web-2")
         self.assertEqual(([kind for kind, in self.problems("kind") if kind != "held"], self.told()[:2]), ([], ["failed who=us", "recovered who=us"]))
 
+    def test_a_host_that_has_joined_writes_no_further_entry(self):
+        self.fleet.add("web-3")
+        self.node.clock.step(5)
+        index = self.node.metric("chronos_raft_commit_index")
+        self.node.clock.step(5 * MINUTE_S)
+        self.assertEqual(self.node.metric("chronos_raft_commit_index"), index)
+
     def test_lost_hosts_are_one_problem(self):
         for agent in self.fleet.agents.values():
             agent.stop()

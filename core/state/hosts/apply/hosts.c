@@ -45,6 +45,12 @@ enum status survey_by(struct apply *a, int64_t stamp_ms)
     return status ? status : save_census(a, &census);
 }
 
+/* Of a host that is not up. One that has never had a link is not lost. */
+static bool may_be_in_problem(const struct apply *a, const struct host_row *host)
+{
+    return has_rule(a, RULE_PROBLEMS) && host->link != 0;
+}
+
 static enum status recount(struct apply *a, const struct host_row *before, const struct host_row *after)
 {
     struct host_census census;
@@ -53,7 +59,7 @@ static enum status recount(struct apply *a, const struct host_row *before, const
     const bool is_lost = after != NULL && !after->is_up;
     count_host(&census, before, -1);
     count_host(&census, after, 1);
-    if (before != NULL ? (before->is_up ? is_lost : census.told_ms != 0 || has_rule(a, RULE_PROBLEMS))
+    if (before != NULL ? (before->is_up ? is_lost : census.told_ms != 0 || may_be_in_problem(a, before))
                        : after->is_ephemeral != 0)
         set_survey(&census, a->now_ms + HOSTS_LOST_TOGETHER_MS);
     return status || memcmp(&stored, &census, sizeof census) == 0 ? status : save_census(a, &census);
