@@ -177,9 +177,8 @@ tests:
       - {series: 'up{job="chronos",instance="n2"}', values: '1x10 0x20 1x30'}
       - {series: 'chronos_raft_is_leader{job="chronos",instance="n1"}', values: '1x10 stale _x19 1x30'}
       - {series: 'chronos_raft_is_leader{job="chronos",instance="n2"}', values: '0x10 stale _x19 0x30'}
-      - {series: 'chronos_missed_runs_total{job="chronos",instance="n1",reason="missed"}', values: '9x10 stale _x19 0 5x29'}
-      - {series: 'chronos_missed_runs_total{job="chronos",instance="n2",reason="missed"}', values: '9x10 stale _x19 0 5x29'}
-      - {series: 'chronos_runs_total{job="chronos",instance="n1",status="lost"}', values: '0x10 stale _x19 0 2x29'}
+      - {series: 'chronos_job_problems{job="chronos",instance="n1",job_name="nightly",kind="work"}', values: '_x31 1x19 stale'}
+      - {series: 'chronos_job_problems{job="chronos",instance="n2",job_name="nightly",kind="work"}', values: '_x31 1x19 stale'}
     promql_expr_test:
       - expr: 'count by (alertname) (max_over_time(ALERTS{alertstate="firing"}[1h]))'
         eval_time: 14m
@@ -187,24 +186,18 @@ tests:
           - {labels: '{alertname="ChronosGone"}', value: 1} # and ChronosNoLeader, as the page has it, does not
           - {labels: '{alertname="ChronosNodeDown"}', value: 2}
       - expr: 'count by (alertname) (max_over_time(ALERTS{alertstate="firing"}[1h]))'
-        eval_time: 20m
+        eval_time: 23m
         exp_samples:
           - {labels: '{alertname="ChronosGone"}', value: 1}
           - {labels: '{alertname="ChronosNodeDown"}', value: 2}
-          - {labels: '{alertname="ChronosMissedRuns"}', value: 1}
-          - {labels: '{alertname="ChronosRunsLost"}', value: 1}
-      - {expr: 'ALERTS{alertstate="firing"}', eval_time: 28m, exp_samples: []} # it ends by itself
+          - {labels: '{alertname="ChronosJobFails"}', value: 1}
+      - {expr: 'ALERTS{alertstate="firing"}', eval_time: 28m, exp_samples: []} # the problem is solved
     alert_rule_test:
       - alertname: ChronosGone
         eval_time: 10m
         exp_alerts:
           - exp_labels: {severity: critical}
             exp_annotations: {summary: "No Chronos node can be scraped"}
-      - alertname: ChronosMissedRuns
-        eval_time: 17m
-        exp_alerts:
-          - exp_labels: {severity: warning, job: chronos, reason: missed}
-            exp_annotations: {summary: "Chronos did not start runs that were due (missed)"}
 
   - name: nothing was ever scraped, a wrong target say
     interval: 30s
@@ -543,26 +536,6 @@ tests:
         exp_alerts:
           - exp_labels: {severity: critical, job: chronos}
             exp_annotations: {summary: "40 Chronos hosts are lost, more than a third of all"}
-
-  - name: a crontab line comes back, and later a handover waits
-    interval: 30s
-    input_series:
-      - {series: 'chronos_raft_is_leader{job="chronos",instance="n1"}', values: '1x120'}
-      - {series: 'chronos_host_copies{job="chronos",instance="n1",stage="active"}', values: '50x120'}
-      - {series: 'chronos_host_copies{job="chronos",instance="n1",stage="stood_down"}', values: '0x39 2x80'}
-      - {series: 'chronos_pending_handovers{job="chronos",instance="n1"}', values: '0x99 1x20'}
-    promql_expr_test:
-      - expr: 'count by (alertname) (max_over_time(ALERTS{alertstate="firing"}[1h]))'
-        eval_time: 1h
-        exp_samples:
-          - {labels: '{alertname="ChronosCopiesNeedAttention"}', value: 1}
-    alert_rule_test:
-      - {alertname: ChronosCopiesNeedAttention, eval_time: 34m, exp_alerts: []}
-      - alertname: ChronosCopiesNeedAttention
-        eval_time: 55m
-        exp_alerts:
-          - exp_labels: {severity: warning, job: chronos}
-            exp_annotations: {summary: "3 copies or handovers of autonomous Chronos jobs need attention"}
 
   - name: a node is nearly full of agents, and one agent keeps trying a wrong token
     interval: 30s

@@ -164,20 +164,6 @@ groups:
   # Every node counts the runs of the whole cluster since its own start, so the largest count is the most complete.
   - name: chronos-runs
     rules:
-      - alert: ChronosMissedRuns
-        expr: max by (job, reason) (increase(chronos_missed_runs_total{reason!~"ignore_missed|paused|calendar|max_runs"}[10m])) > 0
-        labels:
-          severity: warning
-        annotations:
-          summary: "Chronos did not start runs that were due ({{ $labels.reason }})"
-
-      - alert: ChronosRunsLost
-        expr: max by (job) (increase(chronos_runs_total{status="lost"}[10m])) > 0
-        labels:
-          severity: warning
-        annotations:
-          summary: "Chronos lost runs with their nodes"
-
       - alert: ChronosRunsWait
         expr: max by (job) (chronos_runs_ready) > 0
         for: 10m
@@ -304,16 +290,6 @@ groups:
           severity: critical
         annotations:
           summary: "{{ $value }} Chronos hosts are lost, more than a third of all"
-
-      - alert: ChronosCopiesNeedAttention
-        expr: >-
-          min by (job) (sum by (job, instance) (chronos_host_copies{stage=~"failed|stood_down|unknown|newer"}))
-          + min by (job) (chronos_pending_handovers) > 0
-        for: 15m
-        labels:
-          severity: warning
-        annotations:
-          summary: "{{ $value }} copies or handovers of autonomous Chronos jobs need attention"
 
       - alert: ChronosAgentLinksNearLimit
         expr: chronos_agent_links / (chronos_agent_links_max > 0) > 0.9
