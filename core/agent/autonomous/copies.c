@@ -317,9 +317,7 @@ void copy_drop(struct copies *copies, struct kept_copy *kept)
     copies_read_clocks(copies);
     if (!leave_newest_runs(copy) && copy->timetable.schedule != NULL)
         copy->mark_ms = time_max(copy->mark_ms, time_min(copies->now_ms, copy->next_ms - 1));
-    for (uint32_t i = copy->run_count; i-- > 0;)
-        if (copy->runs[i].phase != DUE_RUNNING)
-            runs_cancel(copies, copy, i, REASON_JOB_DELETED);
+    runs_drop_waiting(copies, copy);
     const bool may_overlap =
         kept->is_adopted || (copy->job != NULL && copy->job->spec.concurrency == CONCURRENCY_ALLOW);
     copy->awaits_runs = !may_overlap && runs_are_open(copies, copy);

@@ -180,6 +180,7 @@ void runs_resume(struct copies *copies, struct copy *copy, bool is_new_boot);   
 int64_t runs_advance(struct copies *copies, struct copy *copy);                     /* returns when more will be due */
 uint32_t runs_choose(struct copies *copies); /* makes some STARTING; returns how many */
 void runs_launch(struct copies *copies, bool is_synced);
+void runs_drop_waiting(struct copies *copies, struct copy *copy); /* the copy is dropped */
 void runs_cancel(struct copies *copies, struct copy *copy, uint32_t index, enum reason reason);
 bool runs_are_open(const struct copies *copies, const struct copy *copy); /* also assigned ones */
 void runs_remove(struct copy *copy, uint32_t index);

@@ -345,6 +345,16 @@ static bool waits_for_drain(const struct copy *copy, const struct due_run *run)
     return run->attempt == 0 && timetable_defers(copy, is_boot(run));
 }
 
+/* The host owes nothing for a due time that only waits for the end of its drain. */
+void runs_drop_waiting(struct copies *copies, struct copy *copy)
+{
+    for (uint32_t i = copy->run_count; i-- > 0;) {
+        const bool is_drained = copy->job != NULL && waits_for_drain(copy, &copy->runs[i]);
+        if (copy->runs[i].phase != DUE_RUNNING)
+            runs_cancel(copies, copy, i, is_drained ? REASON_HOST_DRAINING : REASON_JOB_DELETED);
+    }
+}
+
 /* A drain keeps what `missed_run_policy` would catch up after an outage, and the newest boot. */
 static bool is_dropped_in_drain(const struct copies *copies, const struct copy *copy, const struct due_run *run)
 {
