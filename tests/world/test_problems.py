@@ -272,6 +272,57 @@ class Hosts(Case):
         self.assertEqual([told for told in self.told() if told.startswith("hosts")], ["hosts_lost", "hosts_back"])
 
 
+class Lasting(Case):
+    def test_a_disable_ends_the_alert_of_a_held_or_silent_job(self):
+        self.notifier("all", on=["held", "silent", "recovered"])
+        self.job("held", placement={"hosts": ["web-1"]})
+        self.job("silent", max_silence="1m")
+        self.node.clock.step(5 * MINUTE_S)
+        for job in ("held", "silent"):
+            self.api("POST", f"/jobs/{job}/disable")
+        self.node.clock.step(5 * MINUTE_S)
+        self.assertEqual((self.told("all"), self.problems()), (["held", "silent", "recovered", "recovered"], []))
+        self.assertIn("a person has disabled the job", self.events("all")[-1]["summary"])
+        self.api("POST", "/jobs/held/enable")
+        self.assertEqual(self.told("all")[4:], ["held"])
+
+    def slow_runs(self, count, seconds=20):
+        for _ in range(count):
+            self.trigger("a", seconds=str(seconds))
+            self.node.clock.step(seconds + 1)
+
+    def make_always_slow(self):
+        self.job("a", before="sleep $CHRONOS_PARAM_SECONDS;", params={"seconds": {"default": "0", "distinct": False}}, warn_after="10s")
+        self.slow_runs(6)
+        self.assertEqual([event["event"] for event in self.events()], ["running_too_long", "recovered"] * 2 + ["running_too_long"])
+        self.assertEqual((self.problems("kind", "cause"), self.health("a")), ([("slow", "its last 3 successes took longer than warn_after")], "ok"))
+
+    def test_a_job_that_is_always_slow_keeps_its_alert_until_a_run_is_in_time(self):
+        self.make_always_slow()
+        self.api("PATCH", "/jobs/a", {"warn_after": "15s"})
+        self.assertEqual(self.problems("kind"), [("slow",)])
+        self.slow_runs(1, seconds=1)
+        self.assertEqual((self.told()[5:], self.problems()), (["recovered"], []))
+
+    def test_calls_that_are_always_slow(self):
+        self.job("a", before="sleep $CHRONOS_PARAM_SECONDS;", params={"seconds": "0"}, warn_after="10s")
+        for seconds, problems in ((20, 0), (20, 0), (20, 1), (20, 1), (1, 0)):
+            self.api("POST", "/jobs/a/calls", {"params": {"seconds": str(seconds)}})
+            self.node.clock.step(30)
+            self.assertEqual(len(self.problems()), problems)
+
+    def test_a_higher_warn_after_ends_that_alert(self):
+        self.make_always_slow()
+        self.api("PATCH", "/jobs/a", {"warn_after": "30s"})
+        self.assertEqual((self.told()[5:], self.problems()), (["recovered"], []))
+
+    def test_its_dismissal_holds_for_further_slow_runs(self):
+        self.make_always_slow()
+        self.dismiss(*self.problems())
+        self.slow_runs(2)
+        self.assertEqual((self.told()[5:], self.problems()), (["recovered"], []))
+
+
 class Dismissal(Case):
     def test_it_closes_the_blocked_steps_and_new_work_opens_a_new_problem(self):
         self.job("a")
@@ -339,6 +390,24 @@ class Scopes(unittest.TestCase):
                      ("operator", "POST", f"/problems/{effect['id']}/dismiss", body)]
             self.assertEqual([ask(*one).status for one in tries], [404, 404, 404, 403, 200])
             self.assertEqual([(one["id"], one["blocks"]) for one in node.get("/api/v1/problems").json["problems"]], [(cause["id"], [])])
+
+    def test_a_team_sees_its_own_lost_hosts(self):
+        with Node(listens()).require_token("root-" + "x" * 32) as node, Fleet(node) as fleet:
+            def ask(team, method, path, body=None):
+                return node.request(method, "/api/v1" + path, body, headers={"Authorization": f"Bearer {tokens[team]}"})
+            tokens = {team: node.post("/api/v1/tokens", {"name": team, "role": "operator", "tags": {"team": team}}).json["token"] for team in "ab"}
+            fleet.add("a-1", "a-2", **{"for": {"team": "a"}})
+            fleet.add("b-1", **{"for": {"team": "b"}})
+            fleet.add("other")
+            for name in ("a-1", "other"):
+                fleet.agents[name].stop()
+            lost, = wait_for(lambda: node.get("/api/v1/problems").json["problems"], "the loss")
+            own, = ask("a", "GET", "/problems").json["problems"]
+            self.assertEqual([(one["id"], one["subject"], one["cause"], one["hosts"]) for one in (lost, own)],
+                             [(lost["id"], "a-1, other", "2 hosts are lost", ["a-1", "other"]), (lost["id"], "a-1", "1 host is lost", ["a-1"])])
+            self.assertEqual([ask(team, "GET", "/attention").json["counts"]["problems"] for team in "ab"], [1, 0])
+            self.assertEqual([ask(team, "GET", f"/problems/{lost['id']}").status for team in "ab"], [200, 404])
+            self.assertEqual(ask("a", "POST", f"/problems/{lost['id']}/dismiss", {"comment": "known"}).status, 403)
 
 
 if __name__ == "__main__":

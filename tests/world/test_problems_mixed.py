@@ -123,7 +123,7 @@ class Mixed(TestCase):
         answer = self.node.post(f"/api/v1/problems/{problem['id']}/retry", {"force": True})
         self.assertIn("backfill its first job", " ".join(answer.json["warnings"]))
         self.until(310)
-        self.assertEqual([problem["count"] for problem in self.problems()], [2])
+        self.assertEqual([(problem["count"], problem["can_retry"]) for problem in self.problems()], [(2, False)])
         self.node.post("/api/v1/jobs/first/backfill", {"from": rfc3339(START + 60), "to": rfc3339(START + 180)})
         self.until(315)
         self.assertEqual(self.problems(), [])
@@ -144,6 +144,46 @@ class Mixed(TestCase):
         self.until(62 * 60 + 5)
         self.assertEqual(sorted(instant(run["scheduled_time"]) - START for run in self.node.executions("step", status="success")), list(range(60, 63 * 60, 60)))
         self.assertEqual(self.problems(), [])
+
+    def test_that_step_lacks_the_times_beyond_the_newest_500(self):
+        fleet = self.hosts("web-1")
+        fleet.job("first", schedule=EACH_MINUTE, autonomous=True)
+        self.node.create(name="step", depends_on=["first"], command="true", every_run_counts=True)
+        self.until(5)
+        fleet.agents["web-1"].stop()
+        self.node.stop()
+        self.node.clock.set(START + 504 * 60 + 30)
+        self.node.start()
+        self.node.clock.step(1)
+        [problem] = self.node.get("/api/v1/problems?job=step").json["problems"]
+        self.assertEqual((problem["count"], instant(problem["since"]), problem["can_retry"]), (4, START + 60, False))
+        self.assertEqual(problem["command"], f"chronosctl job backfill first --from {problem['since']} --to {problem['scheduled_time']} --include-done")
+
+    def test_a_drained_host_that_is_replaced_has_missed_nothing(self):
+        fleet = self.hosts("web-1", "web-2")
+        fleet.job("job", schedule=EACH_MINUTE, autonomous=True)
+        self.node.patch("/api/v1/hosts/web-2", {"draining": True})
+        self.until(70)
+        self.node.post("/api/v1/pauses", {"jobs": ["job"]})
+        self.until(130)
+        word = self.node.post("/api/v1/hosts/web-2/replace", {}).json["token"]
+        self.until(131)
+        fleet.agents["web-2"].join(word).await_link()
+        self.until(150)
+        self.assertEqual(self.problems(), [])
+
+    def test_a_backlog_counts_each_time_since_the_newest_success(self):
+        fleet = self.hosts("web-1", "web-2")
+        fleet.job("job", schedule=EACH_MINUTE, autonomous=True)
+        self.until(5)
+        self.node.stop()
+        self.until(2 * 60 + 5)
+        fleet.fail("job", "web-1", "web-2")
+        self.until(7 * 60 + 5)
+        self.node.start()
+        self.until(7 * 60 + 55)
+        self.assertEqual([(problem["count"], instant(problem["since"])) for problem in self.problems()], [(5, START + 3 * 60)])
+        self.assertIn("5 times in a row", self.problems()[0]["cause"])
 
     def test_a_due_time_is_not_dropped_beside_a_trigger_of_its_set_for_other_hosts(self):
         self.hosts("web-1", "web-2").job("job", schedule=EACH_MINUTE, command='[ "$CHRONOS_PARAM_REGION" = eu ] || sleep 70', concurrency="replace",

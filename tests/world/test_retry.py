@@ -126,6 +126,21 @@ class OnNodes(RetryCase):
         self.assertEqual((self.did(), self.problems()), (["21", "21", "22", "23"], []))
         self.assertIn("T23:00", self.say("run", "get", "load", "-o", "json"))  # the newest due time, not the newest run
 
+    def test_a_new_round_warns_of_disabled_steps(self):
+        self.node.create(name="mail", schedule="@hourly", missed_run_policy="ignore", command="false", retry_policy={"max_attempts": 1}, calls={"dependents": True})
+        self.node.create(name="middle", depends_on=["mail"], command="true")
+        self.node.create(name="last", depends_on=["middle"], command="true", enabled=False)
+        self.node.post("/api/v1/jobs/mail/calls", {"key": "al"})
+        self.node.clock.step(1)
+        self.node.stop()
+        self.node.clock.step(HOUR)
+        self.node.start()
+        self.node.clock.step(1)
+        self.node.post("/api/v1/jobs/mail/disable")
+        warnings = {one["kind"]: self.node.post(f"/api/v1/problems/{one['id']}/retry?dry_run=true").json["warnings"] for one in self.problems()}
+        skipped = "last is disabled, so its step is skipped"
+        self.assertEqual(warnings, {"calls": ["mail is disabled, so its calls wait", skipped], "work": [skipped]})
+
     def test_failed_calls(self):
         self.node.create(name="mail", schedule="@manually", params={"to": {}}, command=self.command("$CHRONOS_PARAM_TO"))
         self.fail_for("ana", "bo")

@@ -54,11 +54,21 @@ static bool is_part_of_file(struct adding *a, const struct problem *problem)
     return exists;
 }
 
+static bool is_of_other_scopes(struct adding *a, const struct problem *lost_hosts)
+{
+    struct problem seen = *lost_hosts;
+    const enum status status = problem_fit_scope(a->view, a->reader->scope, &seen, a->err);
+    a->status = or_absent(status);
+    return status == STATUS_NOT_FOUND;
+}
+
 static bool add_problem(void *arg, const struct problem *problem)
 {
     struct adding *a = arg;
     struct problem_list *list = a->list;
     bool is_effect = false;
+    if (problem->key.kind == PROBLEM_HOSTS_LOST && is_of_other_scopes(a, problem))
+        return true;
     if (!a->has_effects && is_part_of_file(a, problem))
         return true;
     if (!a->has_effects && a->status == STATUS_OK)
@@ -106,8 +116,7 @@ enum status problem_list_add_others(struct problem_list *list, const struct heal
     struct rows notifiers = rows_of(view, KEY(&names_table, NOTIFIER_PREFIX), err);
     struct job_row row;
     struct id id;
-    enum status status =
-        scope_is_all(reader->scope) ? problem_list_add_job(list, reader, view, 0, true, err) : STATUS_OK;
+    enum status status = problem_list_add_job(list, reader, view, 0, true, err);
     if (status == STATUS_OK && scope_is_all(reader->scope))
         status = problem_list_add_job(list, reader, view, HOSTS_SERIAL, true, err);
     while (status == STATUS_OK && rows_next(&notifiers, &id)) {

@@ -3,6 +3,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "lib/base/clock.h"
 #include "node/job/scope.h"
 #include "node/views/problems.h"
 #include "state/deadlines/outlook.h"
@@ -241,15 +242,49 @@ static bool has_hidden_cause(const struct writing *p)
            !scope_has_job(p->view, culprit, p->reader->scope);
 }
 
+/* False: a retry finds work to repeat. Otherwise `ret` has the command for the oldest times, or "" if the reader may
+ * not see the job to backfill. */
+static bool find_backfill(const struct writing *p, char ret[PROBLEM_REMEDY_SIZE])
+{
+    const struct problem_key *key = &p->problem->key;
+    char from[TIME_TEXT_SIZE] = "", to[TIME_TEXT_SIZE];
+    struct problem_time time;
+    struct job_spec first;
+    struct error ignored; /* a retry reports a damaged row */
+    uint64_t serial = 0;
+    bool has_work = key->kind != PROBLEM_TIMES;
+    if (has_work || state_problem_is_effect(p->view, p->problem, &has_work, &ignored) || has_work)
+        return false;
+    struct rows rows = rows_of(p->view, KEY(&problem_times_table, key->serial, key->values), &ignored);
+    while (!has_work && rows_next(&rows, &time)) {
+        const bool is_range = key_number(&rows.key, 2) == TIME_RANGE;
+        has_work = is_range ? !range_needs_backfill(&time) : time.event != EVENT_NONE;
+        if (!is_range || from[0] != '\0')
+            continue;
+        serial = (uint64_t)time.part.culprit;
+        time_format((int64_t)key_number(&rows.key, 3), from);
+        time_format(time.part.due_ms, to);
+    }
+    if (rows_end(&rows, STATUS_OK) || has_work)
+        return false;
+    if (scope_has_job(p->view, serial, p->reader->scope) && !state_get_spec(p->view, serial, &first, &ignored))
+        (void)snprintf(ret, PROBLEM_REMEDY_SIZE, "chronosctl job backfill %s --from %s --to %s%s", first.name, from, to,
+                       first.rules.is_autonomous ? " --include-done" : "");
+    return true;
+}
+
 static void write_help(const struct writing *p)
 {
+    char remedy[PROBLEM_REMEDY_SIZE];
+    memcpy(remedy, p->problem->remedy, sizeof remedy);
+    const bool needs_backfill = find_backfill(p, remedy);
     const enum problem_kind kind = p->problem->key.kind;
     struct job_spec spec = {.serial = 0};
     struct error ignored; /* problem_owner_read has read this row */
     const bool is_job = !p->owner->is_notifier && !state_get_spec(p->view, p->owner->serial, &spec, &ignored);
     const bool is_hidden = has_hidden_cause(p), is_unpaired = p->part->reason == REASON_VALUES_DIFFER;
-    const bool can_retry =
-        is_job && kind <= PROBLEM_CALLS && spec.rules.ping_grace_ms <= 0 && !is_hidden && !is_unpaired;
+    const bool can_retry = is_job && kind <= PROBLEM_CALLS && spec.rules.ping_grace_ms <= 0 && !is_hidden &&
+                           !is_unpaired && !needs_backfill;
     const bool is_lost = can_retry && work_may_be_done(p->part->status, p->part->reason);
     const char *words = "job get", *operand = p->owner->name;
     char text[ID_TEXT_SIZE + JOB_NAME_TEXT_SIZE + HOST_NAME_TEXT_SIZE], round[ID_TEXT_SIZE], host[HOST_NAME_TEXT_SIZE];
@@ -287,7 +322,7 @@ static void write_help(const struct writing *p)
         operand = p->run;
     }
     (void)snprintf(text, sizeof text, "chronosctl %s %s%s", words, operand, is_lost ? " --include-lost" : "");
-    json_member_string(p->w, "command", p->problem->remedy[0] != '\0' ? p->problem->remedy : text);
+    json_member_string(p->w, "command", remedy[0] != '\0' ? remedy : text);
     json_member_bool(p->w, "can_retry", can_retry);
     (void)snprintf(text, sizeof text, "#/problems/%s", p->id);
     json_member_string(p->w, "link", text);

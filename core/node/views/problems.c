@@ -192,18 +192,26 @@ enum status problem_find(const struct health_reader *reader, struct state_view *
     const uint64_t serial = problem_id_serial(id);
     struct search search = {.id = id, .ret = ret};
     char text[ID_TEXT_SIZE];
-    enum status status = scope_has_job(view, serial, reader->scope)
+    enum status status = serial == 0 || scope_has_job(view, serial, reader->scope)
                              ? problem_owner_read(reader, view, serial, ret_owner, err)
                              : STATUS_NOT_FOUND;
     if (status == STATUS_OK)
         status = problems_walk(reader, view, ret_owner, find_id, &search, err);
-    if (search.is_found || (status != STATUS_OK && status != STATUS_NOT_FOUND))
+    if (status == STATUS_OK)
+        status = search.is_found ? problem_fit_scope(view, reader->scope, ret, err) : STATUS_NOT_FOUND;
+    if (status != STATUS_NOT_FOUND)
         return status;
     id_format(PROBLEM_ID_PREFIX, id, text);
     return error_set(err, STATUS_NOT_FOUND, "there is no open problem %s; it may have been solved or dismissed", text);
 }
 
 /* --- health --- */
+
+/* The job is always slow, and has no slow run at present. */
+static bool is_between_slow_runs(const struct problem *problem)
+{
+    return problem->key.kind == PROBLEM_SLOW && problem->failed.count == 0;
+}
 
 enum health_state problem_health(const struct problem *problem)
 {
@@ -215,7 +223,7 @@ enum health_state problem_health(const struct problem *problem)
     if (problem_is_difference(problem->key.kind))
         return problem->key.serial != HOSTS_SERIAL ? HEALTH_HELD : HEALTH_OK;
     if (!problem_is_work(problem->key.kind))
-        return of_kind[problem->key.kind];
+        return is_between_slow_runs(problem) ? HEALTH_OK : of_kind[problem->key.kind];
     (void)problem_shown_part(problem, &event);
     return event == EVENT_BLOCKED ? HEALTH_BLOCKED : event == EVENT_MISSED ? HEALTH_MISSED : HEALTH_FAILING;
 }
@@ -359,7 +367,10 @@ void problem_cause(struct state_view *view, const struct problem_owner *owner, c
             error[0] != '\0' ? ". The newest: " : "", error);
         break;
     case PROBLEM_SLOW:
-        say(ret, "%s", error[0] != '\0' ? error : "a run takes longer than warn_after");
+        if (is_between_slow_runs(problem))
+            say(ret, "its last %" PRId64 " successes took longer than warn_after", problem->count);
+        else
+            say(ret, "%s", error[0] != '\0' ? error : "a run takes longer than warn_after");
         break;
     case PROBLEM_SILENT:
         say(ret, "no run has succeeded within max_silence");

@@ -32,6 +32,15 @@ bool problem_is_derived(const struct problem *problem); /* no row has it */
 must_use enum status job_health_walk(const struct health_reader *reader, struct state_view *view,
                                      struct problem_owner *owner, problem_visit visit, void *arg,
                                      struct job_health *ret, struct error *err);
+/* lost_hosts.c: leaves only the lost hosts that the scope sees in the problem. NOT_FOUND: it sees none. */
+must_use enum status problem_fit_scope(struct state_view *view, const struct scope *scope, struct problem *problem,
+                                       struct error *err);
+
+/* Due times that a step lacks, and for which its first job, the culprit, has no round that a retry could resume. */
+static inline bool range_needs_backfill(const struct problem_time *range)
+{
+    return range->event == EVENT_BLOCKED || range->part.culprit != 0;
+}
 
 /* OK: it changes no health. */
 enum health_state problem_health(const struct problem *problem);

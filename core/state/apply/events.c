@@ -177,8 +177,10 @@ static enum status note_running(struct apply *a, const struct note *note)
                               .job_name = texts_one(run.job_name),
                               .executions = {run.execution.bytes, sizeof run.execution.bytes}};
     status = save_open(a, &run);
+    bool is_known = false;
     if (!status && run.extras.is_warned == WARNED_AS_SLOW)
-        status = health_set_slow(a, &run, true);
+        status = health_begin_slow(a, &run, &is_known);
+    event.is_repeat = is_known;
     return status || a->state->work.notifier_count == 0 ? status : add_event(a, &event);
 }
 

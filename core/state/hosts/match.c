@@ -1,5 +1,6 @@
 #include "state/hosts/match.h"
 
+#include <stdio.h>
 #include <string.h>
 
 #include "state/rows/members.h"
@@ -89,4 +90,15 @@ const char *job_named_host(const struct job_rules *rules)
 {
     const char *first = texts_next(rules->hosts, NULL);
     return first != NULL && texts_next(rules->hosts, first) == NULL && is_plain(first) ? first : NULL;
+}
+
+void host_names_add(struct host_names *names, const char *name)
+{
+    enum { NAMES_SHOWN = 10 };
+    const size_t size = strlen(names->text);
+    if (names->is_full)
+        return;
+    names->is_full = names->count++ == NAMES_SHOWN || size + strlen(name) + sizeof ", , ..." > sizeof names->text;
+    (void)snprintf(names->text + size, sizeof names->text - size, "%s%s", size > 0 ? ", " : "",
+                   names->is_full ? "..." : name);
 }

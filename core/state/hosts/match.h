@@ -17,6 +17,20 @@ bool host_pattern_matches(const char *pattern, const char *name); /* ignores the
 /* Texts, in any order. No pattern with "!" matches, and one of the others does, if there are any. */
 bool host_patterns_match(struct bytes patterns, const char *name);
 
+/* The first names of some hosts, for a message: "web-1, web-2, ...". Start with zeros. */
+struct host_names {
+    char text[RUN_ERROR_MAX - 100];
+    uint32_t count;
+    bool is_full;
+};
+void host_names_add(struct host_names *names, const char *name);
+
+/* It is lost, and nobody has planned that. */
+static inline bool host_is_missed(const struct host_row *host)
+{
+    return !host->is_up && host->link != 0 && !host->is_ephemeral && !host->is_draining;
+}
+
 /* Whether a host with this `for` serves a scope with these tags (both texts, "key=value"): for each key that the host
  * names, the scope has one of the host's values. A host without `for` serves no scope. */
 bool host_serves_scope(struct bytes host_scopes, struct bytes scope_tags);

@@ -116,6 +116,7 @@ static inline bool problem_is_echo(const struct problem *problem)
 {
     return problem->key.kind == PROBLEM_DEADLINE && problem->failed.culprit != 0;
 }
+void problem_set_lost_hosts(struct problem *problem, int64_t count, const char *names);
 /* Its time is `since_ms`. `nonce` keeps apart the problems that one key has over time. */
 struct id problem_make_id(const struct problem_key *key, int64_t since_ms, uint64_t nonce);
 uint64_t problem_id_serial(const struct id *id);

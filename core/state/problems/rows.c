@@ -1,4 +1,5 @@
 /* The tables of problems.h, ids and words. */
+#include <inttypes.h>
 #include <stdio.h>
 
 #include "lib/base/clock.h"
@@ -25,6 +26,14 @@ const struct problem_part *problem_shown_part(const struct problem *problem, enu
     }
     *ret_event = missed->count > 0 && failed->count == 0 ? EVENT_MISSED : EVENT_FAILED;
     return *ret_event == EVENT_MISSED ? missed : failed;
+}
+
+void problem_set_lost_hosts(struct problem *problem, int64_t count, const char *names)
+{
+    problem->count = problem->host_count = problem->failed.count = count;
+    (void)snprintf(problem->hosts, sizeof problem->hosts, "%s", names);
+    (void)snprintf(problem->failed.error, sizeof problem->failed.error, "%" PRId64 " %s lost", count,
+                   count == 1 ? "host is" : "hosts are");
 }
 
 /* --- ids: 6 bytes of time, 5 of the job's serial, 5 of a hash --- */

@@ -2,6 +2,7 @@
 
 #include <string.h>
 
+#include "state/problems/classes.h"
 #include "state/results/rows_internal.h"
 #include "state/tables.h"
 
@@ -100,6 +101,22 @@ static struct result_range part_of(const struct result_range *whole, int64_t aft
     part.failed = whole->failed < part.count ? whole->failed : part.count;
     part.skipped = whole->skipped < part.count - part.failed ? whole->skipped : part.count - part.failed;
     return part;
+}
+
+struct undone_times ledger_undone(const struct ledger *ledger, int64_t from_ms)
+{
+    struct undone_times undone = {.first_ms = 0};
+    for (uint32_t i = ledger->count; i > 0 && ledger->ranges[i - 1].last_ms >= from_ms; i--) {
+        const struct result_range *whole = &ledger->ranges[i - 1];
+        const struct result_range range = part_of(whole, from_ms - 1, whole->last_ms);
+        if (range.outcome == RUN_SUCCESS || range.outcome == RUN_PENDING)
+            break;
+        const bool is_missed = range.outcome == RUN_SKIPPED && reason_class(range.reason) == CLASS_PROBLEM;
+        undone.failed = sum(undone.failed, range.failed);
+        undone.missed = sum(undone.missed, is_missed ? range.count : 0);
+        undone.first_ms = is_missed || range.failed > 0 ? range.first_ms : undone.first_ms;
+    }
+    return undone;
 }
 
 /* Fills the newest gap that the range reaches. False: there is none. */

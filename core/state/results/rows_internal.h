@@ -17,6 +17,7 @@ struct backlog {
         int64_t behind_ms; /* a stamp: when a host last announced further results */
         int64_t has_success;
         int64_t failures, streak; /* of all hosts; the most in a row that end the backlog of one host */
+        int64_t first_ms;         /* level 4: its oldest due time; 0: unknown */
         /* The newest failure; due_ms 0: none. */
         int64_t due_ms, status, reason, attempts;
         struct id execution; /* zero: it has no run */

@@ -156,7 +156,8 @@ static void take_run(void *arg, int64_t due_time_ms, bool is_missed)
 static void take_range(void *arg, const struct due_time_range *range)
 {
     const struct taking *taking = arg;
-    if (is_autonomous(taking->walk->job) && range->reason != REASON_PAUSED && range->reason != REASON_CALENDAR)
+    if (is_autonomous(taking->walk->job) && range->reason != REASON_PAUSED && range->reason != REASON_CALENDAR &&
+        taking->walk->due_times.rules.keep == 1) /* otherwise a step lacks these times */
         return;
     taking->walk->s->ranges[taking->decision->range_count++] =
         (struct decided_range){range->first_ms, range->last_ms, range->count, range->at_least, range->reason};

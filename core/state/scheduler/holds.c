@@ -164,7 +164,9 @@ bool hold_look(struct scheduler *s, struct watched *watched, struct holding *hol
     struct hold *hold = &holding->items[holding->count];
     if (job == NULL || (!job->enabled && watched->hold == 0))
         return false;
-    find_hold(s, job, watched->hold != 0, hold->why);
+    hold->why[0] = '\0';
+    if (job->enabled || job->disabled_itself || s->now.feature_level < LEVEL_POLICY)
+        find_hold(s, job, watched->hold != 0, hold->why);
     if (hold_hash(hold->why) == watched->hold)
         return false;
     hold->serial = job->serial;

@@ -30,9 +30,7 @@ def is_about(problem, work):
     machines = problem["hosts"] + problem["nodes"]
     if is_own and work.machine and machines and work.machine not in machines:
         return False
-    is_of_backlog = problem["kind"] == "work" and (work.job.parent or work.job).fields.get("autonomous")  # it names only its newest failure
-    since = 0 if is_of_backlog and work.dismissed == NO else instant(problem["since"])
-    return problem["params"].get("region", "eu") == work.region and since <= work.time <= instant(problem["scheduled_time"])
+    return problem["params"].get("region", "eu") == work.region and instant(problem["since"]) <= work.time <= instant(problem["scheduled_time"])
 
 
 def is_being_repaired(story, work):
@@ -131,7 +129,6 @@ def alerts_match(story, problems):
         is_reported = any(problem["kind"] in ABOUT_WORK and (problem["health"] != "blocked" or tells_blocked) for problem in own)
         if is_reported and True not in is_open:
             yield f"a job with a problem has no open alert: {job.key}"
-        stays_held = story.is_now("disabled", job.key) and any(event["event"] == "held" for event in events[-1:])  # the list hides that condition
         is_on_its_way = any(work.job is job and is_resumed(story, work) for work in story.in_progress)
-        if is_open == {True} and not own and not stays_held and not is_on_its_way and not any(job.name in problem["blocks"] for problem in problems):
+        if is_open == {True} and not own and not is_on_its_way and not any(job.name in problem["blocks"] for problem in problems):
             yield f"a job without a problem has an open alert: {job.key}"

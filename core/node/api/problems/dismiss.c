@@ -56,6 +56,17 @@ static enum status begin_reading(const struct change *change, struct health_read
     return is_good ? STATUS_OK : error_no_memory(err);
 }
 
+/* Other scopes may use the same hosts. */
+static enum status check_scope(const struct change *change, struct error *err)
+{
+    const struct bytes text = change->match.params[0];
+    struct id id;
+    if (scope_is_all(&change->caller->scope) || !id_parse(PROBLEM_ID_PREFIX, text.data, text.size, &id) ||
+        problem_id_serial(&id) != 0)
+        return STATUS_OK;
+    return error_set(err, STATUS_FORBIDDEN, "only an operator without a scope can dismiss lost hosts");
+}
+
 static enum status build_dismissal(struct change *change, struct state_view *view, struct error *err)
 {
     struct dismissal command = {.comment = read_comment(change)};
@@ -64,9 +75,10 @@ static enum status build_dismissal(struct change *change, struct state_view *vie
     struct problem problem;
     if (change->body.errors->count > 0)
         return STATUS_INVALID;
-    enum status status = begin_reading(change, &reader, err);
-    if (status == STATUS_OK)
-        status = problem_of_path(&reader, view, change->match.params[0], &owner, &problem, err);
+    enum status status = check_scope(change, err);
+    if (status || (status = begin_reading(change, &reader, err)))
+        return status;
+    status = problem_of_path(&reader, view, change->match.params[0], &owner, &problem, err);
     health_reader_deinit(&reader);
     if (status)
         return status;

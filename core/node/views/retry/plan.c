@@ -78,7 +78,7 @@ static enum status plan_time(struct retry_planner *p, const struct problem *prob
     return time->event != EVENT_NONE ? plan_if_space(p, &work) : STATUS_OK;
 }
 
-static enum status refuse_blocked_range(struct retry_planner *p, int64_t first_ms, const struct problem_part *range)
+static enum status refuse_range_of_step(struct retry_planner *p, int64_t first_ms, const struct problem_part *range)
 {
     char first[TIME_TEXT_SIZE], last[TIME_TEXT_SIZE];
     time_format(first_ms, first);
@@ -97,8 +97,8 @@ static enum status plan_range(struct retry_planner *p, const struct problem *pro
     const int64_t last_ms = time.part.due_ms;
     struct timetable timetable;
     struct job_spec spec;
-    if (time.event == EVENT_BLOCKED)
-        return or_left_out(p, refuse_blocked_range(p, due_ms, &time.part));
+    if (range_needs_backfill(&time))
+        return or_left_out(p, refuse_range_of_step(p, due_ms, &time.part));
     enum status status = state_get_spec(p->view, key->serial, &spec, p->err);
     if (status || (status = timetable_open(&timetable, p->view, (struct bytes){spec.name, strlen(spec.name)},
                                            p->request->zones, p->err)))
@@ -191,6 +191,20 @@ static enum status warn_of_newer_calls(struct retry_planner *p, uint64_t serial)
     return status;
 }
 
+static enum status warn_of_switches(struct retry_planner *p, uint64_t serial)
+{
+    struct problem_owner owner;
+    struct job_spec spec;
+    enum status status = problem_owner_read(p->request->reader, p->view, serial, &owner, p->err);
+    if (status || (status = state_get_spec(p->view, serial, &spec, p->err)))
+        return status;
+    if (!spec.enabled || owner.switched.state == HEALTH_PAUSED)
+        job_warnings_add(&p->plan->words.warnings, "", "%s is %s, so its calls wait", spec.name,
+                         spec.enabled ? "paused" : "disabled");
+    return spec.rules.calls_dependents ? plan_words_add_disabled_steps(&p->plan->words, p->view, serial, p->err)
+                                       : STATUS_OK;
+}
+
 static enum status plan_calls(struct retry_planner *p, const struct problem *problem, const char *job)
 {
     struct listed_calls calls = {.planner = p, .serial = problem->key.serial};
@@ -214,6 +228,8 @@ static enum status plan_calls(struct retry_planner *p, const struct problem *pro
     if (query.cursor_size > 0)
         job_warnings_add(&p->plan->words.warnings, "", "%s has more failed calls; retry again, or use call repeat",
                          job);
+    if (calls.count > 0 && (status = warn_of_switches(p, calls.serial)))
+        return status;
     if ((status = warn_of_newer_calls(p, calls.serial)) || calls.lost == 0)
         return status;
     return or_left_out(p, error_set_field(p->err, STATUS_CONFLICT, "/include_lost", "%u call%s: %s", calls.lost,

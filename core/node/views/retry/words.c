@@ -1,5 +1,7 @@
 #include "node/views/retry/words.h"
 
+#include "node/job/lineage.h"
+#include "node/job/scope.h"
 #include "node/views/backfill/joins.h"
 #include "state/problems/problems.h"
 #include "state/restore/rows.h"
@@ -58,6 +60,32 @@ enum status find_skipping_state(const struct health_reader *reader, struct round
     else if (!waits && reader != NULL && health_is_paused(reader, job.document, NULL))
         *ret = "paused";
     return STATUS_OK;
+}
+
+enum status plan_words_add_disabled_steps(struct plan_words *words, struct state_view *view, uint64_t serial,
+                                          struct error *err)
+{
+    enum { NAMED_MAX = 10 };
+    struct lineage below;
+    struct job_spec spec;
+    uint32_t named = 0;
+    if (words->followed == serial)
+        return STATUS_OK;
+    words->followed = serial;
+    lineage_init(&below, view, &children_table);
+    lineage_add_links(&below, serial);
+    for (const struct relative *at = NULL; named < NAMED_MAX && (at = lineage_next(&below, at)) != NULL;) {
+        if (!lineage_read(&below, at->serial, &spec) || spec.enabled)
+            continue;
+        named++;
+        job_warnings_add(
+            &words->warnings, "", "%s is disabled, so its step is skipped",
+            scope_has_job(view, at->serial, words->reader->scope) ? spec.name : "a job outside of your scope");
+    }
+    const bool has_failed = below.status != STATUS_OK && below.status != STATUS_TOO_MANY; /* the nearest ones count */
+    const enum status status = has_failed ? lineage_error(&below, err) : STATUS_OK;
+    lineage_deinit(&below);
+    return status;
 }
 
 enum status warn_of_restore(struct job_warnings *warnings, struct state_view *view, const char *job, int64_t found_ms,

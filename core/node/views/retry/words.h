@@ -12,6 +12,7 @@ enum { PLAN_LINES_MAX = 100 }; /* further ones are counted */
 struct plan_words {
     struct job_warnings lines, warnings;
     uint64_t backfilled; /* serial of the job whose joins the warnings name; 0: none */
+    uint64_t followed;   /* likewise, whose disabled steps they name */
     uint32_t line_count;
     const struct health_reader *reader; /* knows the pauses; NULL: they are not named */
 };
@@ -44,6 +45,9 @@ must_use enum status plan_words_add_resume(struct plan_words *words, struct roun
 must_use enum status find_skipping_state(const struct health_reader *reader, struct round_reader *r, uint64_t serial,
                                          const char **ret);
 
+/* For a new round of the job; plan_words_add_resume has its own warnings. Needs `reader`. */
+must_use enum status plan_words_add_disabled_steps(struct plan_words *words, struct state_view *view, uint64_t serial,
+                                                   struct error *err);
 /* Warns if the cluster was restored since this work was found to be missing. */
 must_use enum status warn_of_restore(struct job_warnings *warnings, struct state_view *view, const char *job,
                                      int64_t found_ms, struct error *err);

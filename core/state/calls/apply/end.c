@@ -88,7 +88,8 @@ static enum status count_for_job(struct apply *a, const struct job_spec *spec, c
     if (end->completed_ms > marks->success_ms)
         marks->success_ms = end->completed_ms;
     const bool counts = spec->rules.max_silence_ms > 0;
-    const enum status status = has_rule(a, RULE_PROBLEMS) ? problems_note_success(a, run->serial) : STATUS_OK;
+    const enum status status =
+        has_rule(a, RULE_PROBLEMS) ? problems_note_success(a, run->serial, &run->execution) : STATUS_OK;
     if (status || !counts)
         return status;
     return count_result(a, run->serial, marks, RUN_SUCCESS, result.scheduled_ms, &result.execution);
@@ -97,7 +98,7 @@ static enum status count_for_job(struct apply *a, const struct job_spec *spec, c
 static enum status release_call(struct apply *a, const struct open_run *run, const struct run_end *end)
 {
     const enum status status = release_holdings(a, run, end);
-    return status || run->extras.is_warned != WARNED_AS_SLOW ? status : health_set_slow(a, run, false);
+    return status || run->extras.is_warned != WARNED_AS_SLOW ? status : health_end_slow(a, run, end);
 }
 
 /* With `calls.dependents`. A call that waits again gets a new round, so nothing follows in this one. */

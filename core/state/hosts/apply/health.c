@@ -295,6 +295,31 @@ enum status owing_hosts_sum(struct apply *a, uint64_t job, uint64_t values, stru
     return rows_end(&rows, status);
 }
 
+enum status owing_hosts_undone(struct apply *a, uint64_t job, int64_t from_ms, struct undone_times *ret)
+{
+    enum { LEDGERS_READ_MAX = 64 };
+    struct rows rows = apply_rows(a, KEY(&host_health_table, job));
+    struct host_health health;
+    struct ledger ledger;
+    enum status status = STATUS_OK;
+    *ret = (struct undone_times){.first_ms = 0};
+    for (uint32_t read = 0; read < LEDGERS_READ_MAX && rows_next(&rows, &health);) {
+        if (!is_owing(&health))
+            continue;
+        read++;
+        if ((status = state_get_ledger(&a->view, job, host_in(&rows.key), &ledger, a->err)))
+            break;
+        const struct undone_times own = ledger_undone(&ledger, from_ms);
+        if (own.failed + own.missed > ret->failed + ret->missed) {
+            ret->failed = own.failed;
+            ret->missed = own.missed;
+        }
+        if (own.first_ms != 0 && (ret->first_ms == 0 || own.first_ms < ret->first_ms))
+            ret->first_ms = own.first_ms;
+    }
+    return rows_end(&rows, status);
+}
+
 struct later_runs {
     struct apply *a;
     struct row_key hosts;

@@ -26,14 +26,6 @@ struct rollout {
     struct bytes only_hosts; /* of the run, during rollout_select */
 };
 
-/* The first names of some hosts, for a message: "web-1, web-2, ...". */
-struct host_names {
-    char text[RUN_ERROR_MAX - 100];
-    uint32_t count;
-    bool is_full;
-};
-void host_names_add(struct host_names *names, const char *name);
-
 /* --- tables.c --- */
 
 /* The prefix in lanes_table. `job` 0: of all jobs. */

@@ -8,17 +8,6 @@
 #include "state/results/apply/results_internal.h"
 #include "state/runs/apply/unstarted.h"
 
-void host_names_add(struct host_names *names, const char *name)
-{
-    enum { NAMES_SHOWN = 10 };
-    const size_t size = strlen(names->text);
-    if (names->is_full)
-        return;
-    names->is_full = names->count++ == NAMES_SHOWN || size + strlen(name) + sizeof ", , ..." > sizeof names->text;
-    (void)snprintf(names->text + size, sizeof names->text - size, "%s%s", size > 0 ? ", " : "",
-                   names->is_full ? "..." : name);
-}
-
 static int64_t count_unanswered(const struct rollout_row *row)
 {
     return row->counts[RUN_LOST] + row->counts[HOST_STATUS_UNKNOWN];
@@ -391,7 +380,7 @@ static enum status end_run(struct rollout *r, struct open_run *run)
     if (!status && r->row.is_late) {
         struct job_result result = result_of(run, &e.end);
         result.error = run_error(run, &e.end);
-        status = backlog_add(a, run->serial, &result, 0, 0);
+        status = backlog_add(a, run->serial, &result, run->scheduled_ms, 0, 0);
     }
     if (!status)
         status = rollout_retire(r);

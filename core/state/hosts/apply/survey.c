@@ -72,11 +72,8 @@ static enum status save_loss(struct job_problems *p, const struct loss *loss, st
         return status;
     problem.since_ms = loss->first_ms;
     problem.last_ms = loss->last_ms;
-    problem.count = problem.host_count = problem.failed.count = loss->count;
     problem.is_dismissed = loss->is_dismissed;
-    memcpy(problem.hosts, loss->names.text, sizeof loss->names.text);
-    (void)snprintf(problem.failed.error, sizeof problem.failed.error, "%" PRId64 " %s lost", loss->count,
-                   loss->count == 1 ? "host is" : "hosts are");
+    problem_set_lost_hosts(&problem, loss->count, loss->names.text);
     status = problem_save(p, &problem);
     *ret_id = problem.id;
     return status;
@@ -128,7 +125,7 @@ static void look_at_host(struct survey *s, const struct host_row *host)
     if (is_revoked || has_expired(s, host)) {
         if (s->leaving_count < HOST_BATCH_MAX)
             s->leaving[s->leaving_count++] = host->serial;
-    } else if (!host->is_up && host->link != 0 && !host->is_ephemeral && !host->is_draining) {
+    } else if (host_is_missed(host)) {
         if (count_in_loss(s, host)->is_dismissed) {
             s->dismissed++;
             return;

@@ -1,4 +1,4 @@
-/* Conditions of a job that last: held, slow, silent, and disabled by itself. */
+/* Conditions of a job that last: held, silent, and disabled by itself. */
 #include <stdio.h>
 
 #include "state/health/apply/old_health.h"
@@ -43,27 +43,6 @@ enum status health_set_silent(struct apply *a, uint64_t serial, int64_t since_ms
     return set_of_job(a, serial, PROBLEM_SILENT, TROUBLE_SILENT, since_ms, since_ms != 0 ? &details : NULL);
 }
 
-enum status health_set_slow(struct apply *a, const struct open_run *run, bool is_slow)
-{
-    const struct problem_key key = {.serial = run->serial, .kind = PROBLEM_SLOW};
-    struct job_problems p;
-    struct problem problem;
-    if (!has_rule(a, RULE_PROBLEMS))
-        return old_health_set_slow(a, run, is_slow);
-    enum status status = job_problems_open(a, run->serial, &p);
-    if (!status)
-        status = problem_load(&p, &key, &problem);
-    if (status)
-        return status;
-    struct problem_part details = problem.failed;
-    details.count += is_slow ? 1 : -1;
-    if (is_slow)
-        details.execution = run->execution;
-    if (details.count <= 0)
-        return job_problems_close(&p, problem_delete(&p, &key));
-    return job_problems_close(&p, condition_set(&p, &key, TROUBLE_SLOW, run->started_ms, &details, NULL));
-}
-
 /* --- a job that has disabled itself --- */
 
 enum status problems_set_stopped(struct apply *a, uint64_t serial, enum reason reason, const char *why)
@@ -80,19 +59,34 @@ enum status health_quarantine(struct apply *a, uint64_t serial, const char *why)
     return problems_set_stopped(a, serial, REASON_QUARANTINED, why);
 }
 
+/* --- edits --- */
+
+/* Nobody expects a job to run that a person has disabled. */
+static enum status end_conditions(struct job_problems *p, const struct job_row *job)
+{
+    const bool is_switched_off = !job->enabled && job->disabled_reason <= DISABLED_USER;
+    enum status status = slow_review(p, NULL);
+    if (!status && (job->enabled || is_switched_off))
+        status = problem_delete(p, &(struct problem_key){.serial = p->serial, .kind = PROBLEM_STOPPED});
+    if (status || !is_switched_off)
+        return status;
+    p->recovery.closes |= TROUBLE_HELD | TROUBLE_SILENT;
+    p->recovery.error = texts_one("a person has disabled the job");
+    status = problem_delete(p, &(struct problem_key){.serial = p->serial, .kind = PROBLEM_HELD});
+    return status ? status : problem_delete(p, &(struct problem_key){.serial = p->serial, .kind = PROBLEM_SILENT});
+}
+
 enum status problems_follow_edit(struct apply *a, const struct job_spec *after)
 {
     const uint64_t serial = after->serial;
+    struct job_problems p;
     struct job_row job;
-    bool has_problems = false, was_stopped = false;
+    bool has_problems = false;
     enum status status = job_has_problems(a, serial, &has_problems);
-    if (status || !has_problems)
+    if (status || !has_problems || (status = apply_need(a, KEY(&jobs_table, &after->id), &job)))
         return status;
-    status = apply_exists(a, KEY(&problems_table, serial, 0, PROBLEM_STOPPED, 0), &was_stopped);
-    if (!status)
-        status = apply_need(a, KEY(&jobs_table, &after->id), &job);
-    if (!status && was_stopped && (job.enabled || job.disabled_reason <= DISABLED_USER))
-        status = set_of_job(a, serial, PROBLEM_STOPPED, TROUBLE_FAILED, 0, NULL);
+    status = job_problems_open(a, serial, &p);
+    status = job_problems_close(&p, status ? status : end_conditions(&p, &job));
     return status ? status : problems_follow_placement(a, serial);
 }
 

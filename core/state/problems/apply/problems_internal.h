@@ -7,6 +7,7 @@
 
 #include "state/problems/classes.h"
 #include "state/problems/problems.h"
+#include "state/results/ledger.h"
 #include "state/rounds/apply/pipelines.h"
 
 /* --- store.c --- */
@@ -91,6 +92,9 @@ must_use enum status work_is_covered(struct apply *a, const struct work *work, c
 /* How many runs of this work in a row, up to `max`, were replaced; the newest is `execution`. */
 must_use enum status work_count_replaced(struct apply *a, const struct work *work, const struct id *execution,
                                          uint32_t max, uint32_t *ret);
+/* Whether `count` successes in a row, from this run back, took longer than the limit. */
+must_use enum status work_was_slow(struct apply *a, const struct id *execution, uint32_t count, int64_t limit_ms,
+                                   bool *ret);
 
 /* --- unfinished.c --- */
 
@@ -99,6 +103,7 @@ struct gap {
     enum job_event event; /* FAILED, MISSED or BLOCKED */
     int64_t first_ms;     /* of a range; `part.due_ms` is its last time */
     struct problem_part part;
+    int64_t in_a_row; /* of a backlog: at least so many times have ended like this */
     const char *nodes;
     bool is_triggered;
     bool is_of_hosts; /* the rows of the hosts say what is missing */
@@ -156,6 +161,7 @@ must_use enum status problems_follow_close(struct job_problems *p);
 
 /* --- results.c --- */
 
+struct gap gap_of_range(const struct decided_range *range);
 must_use enum status problems_follow_placement(struct apply *a, uint64_t serial);
 /* A host has reported late, and its run has still failed. */
 must_use enum status problems_follow_report(struct apply *a, uint64_t serial, uint64_t values);
@@ -180,6 +186,12 @@ must_use enum status problem_unblock_below(struct apply *a, const struct problem
 must_use enum status condition_set(struct job_problems *p, const struct problem_key *key, int64_t troubles,
                                    int64_t since_ms, const struct problem_part *details, struct problem *ret);
 
+/* --- slow.c --- */
+
+/* Ends the condition of a job that was always slow, if this success was in time. NULL: the newest slow one, after an
+ * edit. */
+must_use enum status slow_review(struct job_problems *p, const struct id *success);
+
 /* --- state/hosts/apply/health.c --- */
 
 /* The hosts that lack work of the job with these values. */
@@ -191,6 +203,8 @@ struct owing_hosts {
     char names[ERROR_TEXT_SIZE];
 };
 must_use enum status owing_hosts_sum(struct apply *a, uint64_t job, uint64_t values, struct owing_hosts *ret);
+/* For an autonomous job: the counts of the host that lacks most, and the first time of any. */
+must_use enum status owing_hosts_undone(struct apply *a, uint64_t job, int64_t from_ms, struct undone_times *ret);
 /* Whether each host of the result's run, unless it succeeded there, has run a later time of the work. */
 must_use enum status owing_hosts_ran_later(struct apply *a, const struct work *work, const struct job_result *result,
                                            bool *ret);

@@ -202,6 +202,8 @@ static enum status count_end(struct job_problems *p, const struct job_marks *mar
         end = WORK_MISSED;
     if (!status)
         status = count_work(p, &work, marks, result, end, ret_is_added);
+    if (!status && result->end.status == RUN_SUCCESS)
+        status = slow_review(p, &result->execution);
     const bool may_be_blocked = end == WORK_BLOCKED || (p->health.troubles & TROUBLE_BLOCKED) != 0;
     return status || !may_be_blocked ? status : problems_find_stranded(p, work.values);
 }
@@ -263,7 +265,7 @@ enum status health_mark_done(struct apply *a, uint64_t serial, struct job_marks 
 
 /* --- due times without a run --- */
 
-static struct gap gap_of_range(const struct decided_range *range)
+struct gap gap_of_range(const struct decided_range *range)
 {
     return (struct gap){.event = EVENT_MISSED,
                         .first_ms = range->first_ms,
@@ -323,18 +325,40 @@ enum status health_unblock(struct apply *a, uint64_t serial, int64_t scheduled_m
 
 /* --- a backlog: one `failed` and one `recovered` at most --- */
 
+/* The problem may have some of these times already, from another host or as not reported. */
+static enum status count_undone(struct job_problems *p, struct problem *problem, const struct undone_times *undone)
+{
+    if (undone->first_ms == 0)
+        return STATUS_OK;
+    if (undone->first_ms < problem->since_ms)
+        problem->since_ms = undone->first_ms;
+    if (undone->failed + undone->missed > problem->count)
+        problem->count = undone->failed + undone->missed;
+    if (problem->missed.count > 0 && undone->missed > problem->missed.count)
+        problem->missed.count = undone->missed;
+    return problem_save(p, problem);
+}
+
 static enum status take_backlog(struct job_problems *p, const struct backlog_result *result)
 {
     const struct host_troubles *hosts = &result->hosts;
+    const struct problem_key key = {.serial = p->serial, .kind = PROBLEM_WORK};
+    struct undone_times undone = {.first_ms = 0};
     struct work work;
     struct problem problem;
-    enum status status = work_of(p->a, p->serial, &result->failure.execution, &work);
+    enum status status = problem_load(p, &key, &problem);
+    const bool is_older = !problem_is_new(&problem) && problem.since_ms < result->first_ms;
+    if (!status && result->first_ms != 0) /* times before both are dismissed */
+        status = owing_hosts_undone(p->a, p->serial, is_older ? problem.since_ms : result->first_ms, &undone);
+    if (!status)
+        status = work_of(p->a, p->serial, &result->failure.execution, &work);
     if (!status && result->failure.scheduled_ms != 0) {
-        const struct gap gap = gap_of(EVENT_FAILED, &work, &result->failure);
+        struct gap gap = gap_of(EVENT_FAILED, &work, &result->failure);
+        gap.in_a_row = undone.failed;
         status = problems_add(p, &work, &gap);
     }
     if (!status)
-        status = problem_load(p, &(struct problem_key){.serial = p->serial, .kind = PROBLEM_WORK}, &problem);
+        status = problem_load(p, &key, &problem);
     if (status)
         return status;
     if (problem.whole_ms != 0 && (hosts->ran_ms >= problem.whole_ms || problem.missed.reason == REASON_NOT_REPORTED)) {
@@ -345,6 +369,10 @@ static enum status take_backlog(struct job_problems *p, const struct backlog_res
     const bool is_new = problem_is_new(&problem);
     if (!status)
         status = problem_follow_hosts(p, &problem, true);
+    if (!status)
+        status = problem_load(p, &key, &problem);
+    if (!status && !problem_is_new(&problem))
+        status = count_undone(p, &problem, &undone);
     return status || !is_new ? status : problem_tell(p, &problem, EVENT_MISSED, GROWTH_NEW);
 }
 
@@ -408,7 +436,7 @@ enum status health_count_calls(struct apply *a, uint64_t serial, const struct jo
     return job_problems_close(&p, status ? status : take_calls(&p, failed, failure));
 }
 
-enum status problems_note_success(struct apply *a, uint64_t serial)
+enum status problems_note_success(struct apply *a, uint64_t serial, const struct id *execution)
 {
     struct job_problems p;
     bool has_problems = false;
@@ -418,7 +446,7 @@ enum status problems_note_success(struct apply *a, uint64_t serial)
     status = job_problems_open(a, serial, &p);
     p.is_changed |= !p.health.summary.has_succeeded;
     p.health.summary.has_succeeded = 1;
-    return job_problems_close(&p, status);
+    return job_problems_close(&p, status ? status : slow_review(&p, execution));
 }
 
 /* --- hosts that leave --- */

@@ -35,7 +35,7 @@ void problem_take_gap(struct problem *problem, const struct work *work, const st
                                  part->due_ms > id_time_ms(&gap->part.execution);
     if (gap->part.due_ms >= part->due_ms || problem->key.kind != PROBLEM_WORK || is_of_old_clock)
         *part = gap->part;
-    part->count = count;
+    part->count = count > gap->in_a_row ? count : gap->in_a_row;
     problem->count += is_repeat ? 0 : gap->part.count;
     if (gap->event != EVENT_BLOCKED && problem->key.kind == PROBLEM_WORK && gap->part.due_ms >= problem->blocked.due_ms)
         problem->blocked.count = 0;

@@ -169,3 +169,22 @@ enum status work_count_replaced(struct apply *a, const struct work *work, const 
     }
     return or_absent(status);
 }
+
+enum status work_was_slow(struct apply *a, const struct id *execution, uint32_t count, int64_t limit_ms, bool *ret)
+{
+    struct id at = *execution;
+    enum status status = STATUS_OK;
+    for (uint32_t i = 0; i < RUNS_READ_MAX && count > 0; i++) {
+        struct execution_row run;
+        bool has_ended = false;
+        if ((status = read_and_go_back(a, &at, &run, &has_ended)))
+            break;
+        if (!has_ended || run.status != RUN_SUCCESS)
+            continue;
+        if (ended_duration_ms(&run) <= limit_ms)
+            break;
+        count--;
+    }
+    *ret = count == 0;
+    return or_absent(status);
+}

@@ -55,8 +55,8 @@ enum status backlog_set_behind(struct apply *a, uint64_t job, uint32_t host, boo
     return is_behind ? apply_put_key(a, key) : apply_drop(a, key);
 }
 
-enum status backlog_add(struct apply *a, uint64_t job, const struct job_result *result, int64_t failures,
-                        int64_t streak)
+enum status backlog_add(struct apply *a, uint64_t job, const struct job_result *result, int64_t first_ms,
+                        int64_t failures, int64_t streak)
 {
     struct backlog backlog;
     struct backlog_pending *pending = &backlog.pending;
@@ -68,6 +68,8 @@ enum status backlog_add(struct apply *a, uint64_t job, const struct job_result *
     pending->has_success |= result->end.status == RUN_SUCCESS;
     pending->failures = pending->failures + failures < INT32_MAX ? pending->failures + failures : INT32_MAX;
     pending->streak = streak > pending->streak ? streak : pending->streak;
+    if (has_rule(a, RULE_PROBLEMS) && first_ms != 0 && (pending->first_ms == 0 || first_ms < pending->first_ms))
+        pending->first_ms = first_ms;
     /* One with a run says more. */
     const int order = !id_is_zero(&result->execution) - !id_is_zero(&pending->execution);
     if (run_status_is_failure((enum run_status)result->end.status) &&
@@ -109,6 +111,7 @@ static enum status count_pending(struct apply *a, uint64_t job, struct backlog *
                     .nodes = ""},
         .failures = pending->failures,
         .streak = pending->streak,
+        .first_ms = pending->first_ms,
         .has_success = pending->has_success != 0};
     struct job_marks marks;
     enum status status = host_health_prune(a, job, 0);

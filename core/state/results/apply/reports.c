@@ -245,9 +245,9 @@ static enum status add_to_backlog(struct reporting *p)
         .error = error};
     if (p->is_taken)
         result.execution = due_run_id(&item->job, item->due_ms);
-    return or_absent(status)
-               ? status
-               : backlog_add(p->a, p->job, &result, failures, item->has_more ? 0 : ledger_failures_in_row(&p->ledger));
+    return or_absent(status) ? status
+                             : backlog_add(p->a, p->job, &result, item->due_ms, failures,
+                                           item->has_more ? 0 : ledger_failures_in_row(&p->ledger));
 }
 
 static void settle_later(struct reporting *p)
@@ -270,7 +270,7 @@ static enum status report_result(struct reporting *p)
     if (!status)
         status = enter_result(p);
     if (!status && p->is_late && p->is_new)
-        status = backlog_add(a, p->job, &(struct job_result){.error = ""}, 0, 0);
+        status = backlog_add(a, p->job, &(struct job_result){.error = ""}, 0, 0, 0);
     if (!status && p->is_late && p->is_new && !was_behind)
         status = backlog_set_behind(a, p->job, item->host, was_behind = true);
     if (!status && item->kind == DUE_ENDED && p->is_new)

@@ -56,9 +56,9 @@ must_use enum status recheck_rounds(struct apply *a, int64_t budget, bool *ret_i
 
 must_use enum status load_backlog(struct apply *a, uint64_t job, struct backlog *ret); /* zeros if there is none */
 must_use enum status backlog_is_behind(struct apply *a, uint64_t job, uint32_t host, bool *ret);
-/* A result that no round counts for the job's health. `streak`: see struct backlog. */
-must_use enum status backlog_add(struct apply *a, uint64_t job, const struct job_result *result, int64_t failures,
-                                 int64_t streak);
+/* A result that no round counts for the job's health. `first_ms` and `streak`: see struct backlog. */
+must_use enum status backlog_add(struct apply *a, uint64_t job, const struct job_result *result, int64_t first_ms,
+                                 int64_t failures, int64_t streak);
 must_use enum status backlog_set_behind(struct apply *a, uint64_t job, uint32_t host, bool is_behind);
 /* Counts what is pending, unless more is to come. No rollout of the job may have unwritten changes. */
 must_use enum status backlog_settle(struct apply *a, uint64_t job);

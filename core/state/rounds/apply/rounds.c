@@ -509,7 +509,7 @@ static enum status release_run(struct apply *a, const struct open_run *run, cons
 {
     enum status status = release_holdings(a, run, end);
     if (!status && run->extras.is_warned == WARNED_AS_SLOW)
-        status = health_set_slow(a, run, false);
+        status = health_end_slow(a, run, end);
     return status || run->trigger != TRIGGER_NOTIFICATION ? status : alerts_end_message(a, run, end);
 }
 

@@ -166,6 +166,7 @@ struct host_troubles {
 struct backlog_result {
     struct job_result failure; /* the newest one; scheduled_ms 0: none */
     int64_t failures, streak;  /* see struct backlog */
+    int64_t first_ms;          /* likewise */
     bool has_success;
     struct host_troubles hosts;
 };
@@ -201,8 +202,9 @@ must_use enum status health_miss(struct apply *a, uint64_t serial, const struct 
 /* The job is not needed in the round of this time, so an earlier round blocks it no longer. */
 must_use enum status health_unblock(struct apply *a, uint64_t serial, int64_t scheduled_ms);
 must_use enum status health_quarantine(struct apply *a, uint64_t serial, const char *why);
-/* A run has passed warn_after, or such a run has ended. */
-must_use enum status health_set_slow(struct apply *a, const struct open_run *run, bool is_slow);
+/* A run has passed warn_after. *ret_is_known: that is no news. */
+must_use enum status health_begin_slow(struct apply *a, const struct open_run *run, bool *ret_is_known);
+must_use enum status health_end_slow(struct apply *a, const struct open_run *run, const struct run_end *end);
 /* `since_ms` 0: the job is not silent. */
 must_use enum status health_set_silent(struct apply *a, uint64_t serial, int64_t since_ms);
 must_use enum status forget_health(struct apply *a, uint64_t serial);
@@ -210,7 +212,10 @@ must_use enum status forget_health(struct apply *a, uint64_t serial);
 /* These need feature level 4. `is_newest`: the result is the job's last status. */
 must_use enum status problems_count_result(struct apply *a, uint64_t serial, struct job_marks *marks,
                                            const struct job_result *result, bool is_newest);
-must_use enum status problems_note_success(struct apply *a, uint64_t serial); /* of a call, which covers nothing */
+/* Due times of an autonomous job that get no round. */
+must_use enum status problems_miss_below(struct apply *a, uint64_t serial, const struct decided_range *range);
+/* Of a call, which covers no work. */
+must_use enum status problems_note_success(struct apply *a, uint64_t serial, const struct id *execution);
 must_use enum status problems_set_stopped(struct apply *a, uint64_t serial, enum reason reason, const char *why);
 must_use enum status problems_follow_edit(struct apply *a, const struct job_spec *after); /* it is stored */
 must_use enum status problems_follow_host(struct apply *a, uint32_t host);                /* removed or edited */

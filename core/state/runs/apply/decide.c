@@ -6,6 +6,7 @@
 #include "state/copies/apply/copies.h"
 #include "state/deadlines/apply_internal.h"
 #include "state/hosts/match.h"
+#include "state/problems/classes.h"
 #include "state/restore/strays.h"
 #include "state/rounds/conditions.h"
 #include "state/rounds/apply/cleanups.h"
@@ -171,6 +172,8 @@ static enum status drop_range(struct apply *a, const struct job_spec *spec, stru
 {
     uint64_t serial = spec->serial;
     bool is_alone = decision->range_count == 1 && decision->due_time_count == 0, joined = false;
+    if (spec->rules.is_autonomous && reason_class(dropped->reason) == CLASS_PROBLEM && has_rule(a, RULE_PROBLEMS))
+        return problems_miss_below(a, serial, dropped);
     enum status status = note_missed(a, spec, dropped);
     if (!status && has_rule(a, RULE_ROUNDS))
         status = follow_dropped(a, spec, marks, decision, dropped);
