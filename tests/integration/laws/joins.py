@@ -34,15 +34,21 @@ def starts_after_its_parents(world, job):
 def follows_each_round(world, job):
     """Judges the rounds of this step in which all parents that matter have a result."""
     fresh = {key: world.fresh(key) for key in job.parents}
-    for time in {round_time(world, run) for runs in fresh.values() for run in runs}:
-        ends = {key: at_time for key, runs in fresh.items() if (at_time := [run for run in runs if round_time(world, run) == time])}
+
+    def place(run):
+        """A job with a schedule and a parent has two rounds for one time. A join across rounds has a round of its own."""
+        return round_time(world, run), None if job.is_join else run["round"]
+    for time, round_id in {place(run) for runs in fresh.values() for run in runs}:
+        ends = {key: in_round for key, runs in fresh.items() if (in_round := [run for run in runs if place(run) == (time, round_id)])}
         if job.left_out_by(time) or (job.is_join and not is_one_round(world, job, ends)):
             continue
         met = [key for key, runs in ends.items() if meets(job.parents[key], result_of(runs))]
-        own = [run for run in world.fresh(job.key) if round_time(world, run) == time and run["trigger"] == "dependency"]
+        own = [run for run in world.fresh(job.key) if place(run) == (time, round_id) and run["trigger"] == "dependency"]
         is_wanted = len(met) == len(ends) if job.is_join else bool(met)
         is_stopped = len(ends) == len(job.parents) and all(job.parents[key] == "success" and result_of(runs) == "failed" for key, runs in ends.items() if key not in met)
-        if is_wanted and not ran_after(world, job, own, [run for key in met for run in ends[key]]):
+        if all(completes_success(world, run) for runs in ends.values() for run in runs):
+            yield from (f"{job.name} ran again for {rfc3339(time)}, after a replay for the hosts that its parent had missed" for run in own if has_attempts(run))
+        elif is_wanted and not ran_after(world, job, own, [run for key in met for run in ends[key]]):
             yield f"{job.name} did not run after {met} for {rfc3339(time)}"
         elif not is_wanted and any(has_attempts(run) for run in own):
             yield f"{job.name} ran for {rfc3339(time)}, although its parents did not end as it asks"
@@ -53,6 +59,11 @@ def follows_each_round(world, job):
 def round_time(world, run):
     """A trigger that repairs a round has a later time than that round."""
     return world.runs.get(run["round"], run)["time"]
+
+
+def completes_success(world, run):
+    """The steps below have followed a success that some hosts had missed."""
+    return run["id"] in world.replays_of_failed_hosts and (original := world.replays[run["id"]][0])["status"] == "success" and bool(original["reason"])
 
 
 def is_repetition(world, ends):

@@ -210,6 +210,8 @@ class World(Stage):
             return self.send_ping(job, run)
         if run["status"] == "pending" and run["reason"] in ("paused", "waiting") and job.is_paused:
             return True
+        if run["status"] == "pending" and "hosts" in run and self.commands.waiting() and self.waits_on_each_host(run):
+            return True
         if (self.absent or self.holds_rollouts) and self.is_held_up(run):
             return True
         if "hosts" in run and any(result["reason"] == "spread" for result in self.host_runs(run).values() if result["status"] == "pending"):
@@ -226,6 +228,10 @@ class World(Stage):
     def due_calls(self):
         called = {call.job for call in self.pipeline.calls} & {job.id for job in self.jobs.values()} if self.pipeline else ()
         return [f"{call['key']} is due" for job in called for call in self.get(f"/jobs/{job}/calls?limit=1000")["calls"] if instant(call["at"]) <= self.clock.now()]
+
+    def waits_on_each_host(self, run):
+        """For the job's earlier run there."""
+        return {result["reason"] for result in self.host_runs(run).values() if result["status"] == "pending"} == {"waiting"}
 
     def is_held_up(self, run):
         """By an absent host or a paused rollout, or by a run that waits for one of these."""

@@ -30,7 +30,8 @@ def is_about(problem, work):
     machines = problem["hosts"] + problem["nodes"]
     if is_own and work.machine and machines and work.machine not in machines:
         return False
-    return problem["params"].get("region", "eu") == work.region and instant(problem["since"]) <= work.time <= instant(problem["scheduled_time"])
+    times = (work.time, *(work.repairs if is_own and problem["health"] == "blocked" else ()))  # a repair that fails skips no step again
+    return problem["params"].get("region", "eu") == work.region and any(instant(problem["since"]) <= time <= instant(problem["scheduled_time"]) for time in times)
 
 
 def is_being_repaired(story, work):

@@ -48,6 +48,7 @@ class Work:
     open: Span  # from the request until the test saw no run for it
     key: str = None  # of a call
     parents: list = field(default_factory=list)
+    repairs: tuple = ()  # of a step below a trigger: the times of the round that the trigger may repair
     withdrawn: Answer = NO  # by a cancel, or by a newer call with its key
     dismissed: Answer = NO
     deleted_at: float = math.inf  # of a call

@@ -1,5 +1,6 @@
 """What people and machines do in a story. An operation returns a text for the diary, or None if it had nothing to do."""
 import collections
+import itertools
 
 from harness import instant, rfc3339
 
@@ -83,10 +84,13 @@ def backfill(story):
         asked = {**body, "params": {"region": region}} if "each" in story.first.fields else body
         return (story.api("POST", path + "?dry_run=true", asked, may_refuse=(409,)) or {}).get("slots", ())
     times = [(time, region) for region in story.regions(values) if "schedule" in story.first.fields for time in preview(region)]
-    if not times or not story.api("POST", path, body, may_refuse=(409,)):
+    if not times or not (answer := story.api("POST", path, body, may_refuse=(409,))):
         return None
-    for time, region in times:
+    known, is_as_previewed = len(story.ledger.work), answer["total"] == len(times)  # a run of these times may have ended in between
+    for time, region in times if is_as_previewed else itertools.product((body["from"], body["to"]), story.regions(values)):
         story.ask(story.first, "backfill", instant(time), region)
+    for work in story.ledger.work[known:]:
+        work.withdrawn = NO if is_as_previewed else MAYBE
     return f"{times} {values}"
 
 

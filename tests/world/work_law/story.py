@@ -139,6 +139,9 @@ class Story(contextlib.ExitStack):
     def ask(self, job, origin, time, region, key=None, parents=(), only=None):
         begin = time if origin == "schedule" else self.now
         asked = [Work(job, origin, time, region, machine, Span(begin), key, list(parents)) for machine in self.machines(job, begin) if only in (None, machine)]
+        for work in asked if job.parent and origin == "trigger" else ():
+            earlier = [other for other in self.ledger.work if other.line == work.line and other.origin in ("schedule", "trigger")]
+            work.repairs = (earlier[-1].time, *earlier[-1].repairs) if earlier else ()
         self.ledger.work += asked
         for step in self.jobs.values():
             if step.parent is job and (origin != "call" or "calls" in job.fields):
