@@ -34,7 +34,6 @@ enum difference_kind {
     DIFFERENCE_CLONE, /* two machines have the host's key */
     /* The agent reports these: */
     DIFFERENCE_CRON_LINES, /* adopted lines, and their files */
-    DIFFERENCE_CRON,       /* the cron daemon */
     DIFFERENCE_SETTINGS,   /* agent.yaml */
     DIFFERENCE_KIND_COUNT,
     DIFFERENCE_FIRST_OF_AGENT = DIFFERENCE_CRON_LINES,

@@ -55,7 +55,6 @@ enum {
     X(CLOCK, "clock")                                                                                                  \
     X(CLONE, "clone")                                                                                                  \
     X(CRON_LINES, "cron_lines")                                                                                        \
-    X(CRON, "cron")                                                                                                    \
     X(SETTINGS, "agent_settings")
 #define X(symbol, text) PROBLEM_##symbol,
 enum problem_kind { PROBLEM_KIND_TABLE(X) PROBLEM_KIND_COUNT };
