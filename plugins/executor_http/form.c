@@ -410,12 +410,16 @@ static void write_pagerduty(FILE *out, const struct notification *notification)
         if (is_outdated(run, &event)) {
             continue;
         }
-        if (closes_alert(&event)) {
-            write_resolve(out, run, routing_key, alert_key(&event));
-        } else {
+        /* Notifiers get this event without asking for it, and no later one would resolve its alert. */
+        const bool is_lost_line = is_kind(&event, "unusual") && strcmp(value_of(&event, "reason"), "no_line") == 0;
+
+        if (!closes_alert(&event)) {
             write_head(out, run, routing_key, "trigger", alert_key(&event));
             write_alert(out, &event);
             (void)fputc('\0', out);
+        }
+        if (closes_alert(&event) || is_lost_line) {
+            write_resolve(out, run, routing_key, alert_key(&event));
         }
     }
     write_rest(out, run, routing_key);

@@ -135,14 +135,10 @@ class Lines(TestCase):
         marked = self.read(host, "tab")
         self.write(host, "tab", line)
         self.problems("the line is back")
-        hook = self.enterContext(Receiver())
-        self.node.put("/api/v1/notifiers/ops", {"webhook": hook.url, "on": ["unusual"], "group_wait": "0s"})
         self.write(host, "tab", "")
         wait_for(lambda: "is gone" in str(self.copies(job)[0]["detail"]), "the host to leave")
         self.problems()
         self.assertEqual(self.run_at(job, 0, 4), ("skipped", "no_line", []))
-        (event,), = (json.loads(body)["events"] for *_, body in wait_for(lambda: hook.received, "the event"))
-        self.assertRegex(event["summary"], "has lost its crontab line on h: the marked line is gone")
         self.assertEqual((self.copies(job)[0]["stage"], self.node.get(f"/api/v1/jobs/{job}").json["copies"]["stages"]["stood_down"]), ("dropped", 0))
         self.node.patch(f"/api/v1/jobs/{job}", {"max_silence": "300d"})
         self.problems("the marked line is gone")
@@ -155,6 +151,23 @@ class Lines(TestCase):
         self.problems(f"the user {USER}")
         self.clock.set(self.clock.now() + 31 * DAY_S)
         self.wait(lambda: self.node.get(f"/api/v1/jobs/{job}").status == 404, "the release")
+
+    def test_a_default_notifier_hears_of_deleted_lines_once(self):
+        host = self.host("h", tab=f"0 4 * * * {USER} echo a\n0 4 * * * {USER} echo b\n")
+        jobs = self.adopt(2)
+        hook = self.enterContext(Receiver())
+        self.node.put("/api/v1/notifiers/ops", {"webhook": hook.url})
+        self.assertEqual(self.node.post("/api/v1/pauses", {"jobs": [self.job(jobs["b"])["name"]]}).status, 201)
+        self.write(host, "tab", "")
+        wait_for(lambda: all(self.copies(job)[0]["stage"] == "dropped" for job in jobs.values()), "the host to leave")
+        self.assertEqual(self.run_at(jobs["a"], 0, 4), ("skipped", "no_line", []))
+        message, = (json.loads(body) for *_, body in wait_for(lambda: hook.received, "the message"))
+        self.assertEqual(message["subject"], "2 crontab lines are gone")
+        self.assertCountEqual([event["alert_key"] for event in message["events"]], jobs.values())
+        self.assertRegex(message["events"][0]["summary"], "has lost its crontab line on h: the marked line is gone")
+        self.problems()
+        self.run_at(jobs["a"], 1, 4)
+        self.assertEqual(len(self.node.get("/api/v1/notifiers/ops/executions").json["executions"]), 1)
 
     def test_cron_has_the_due_times_before_each_mark(self):
         line = f"0 4 * * * {USER} echo a\n"

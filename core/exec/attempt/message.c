@@ -22,6 +22,8 @@ enum {
     WHOLE_ITEMS = 5,       /* subject, text, total, json, notifier */
 };
 
+#define LOST_LINE "no_line" /* the event `unusual` with this reason has a heading of its own */
+
 /* In the order in which a message lists them. */
 static const struct {
     const char *name;
@@ -35,6 +37,7 @@ static const struct {
     {"missed", "job missed runs", "jobs missed runs"},
     {"silent", "job had no success for too long", "jobs had no success for too long"},
     {"running_too_long", "run takes too long", "runs take too long"},
+    {LOST_LINE, "crontab line is gone", "crontab lines are gone"},
     {"approval", "run waits for approval", "runs wait for approval"},
     {"unusual", "run was unusual", "runs were unusual"},
     {"recovered", "job recovered", "jobs recovered"},
@@ -46,6 +49,11 @@ static int number_of(const cJSON *object, const char *name)
 {
     const cJSON *number = json_get(object, name);
     return cJSON_IsNumber(number) ? number->valueint : 0;
+}
+
+static bool is_lost_line(const cJSON *event)
+{
+    return json_has_string(event, "event", "unusual") && json_has_string(event, "reason", LOST_LINE);
 }
 
 /* --- words --- */
@@ -172,8 +180,7 @@ static void append_sentence(struct buffer *out, const cJSON *event)
     } else if (strcmp(kind, "approval") == 0) {
         buffer_append_string(out, " waits for approval");
     } else if (strcmp(kind, "unusual") == 0) {
-        const bool has_left = strcmp(json_get_text(event, "reason"), reason_name(REASON_NO_LINE)) == 0;
-        buffer_append_string(out, has_left ? " has lost its crontab line" : " had an unusual run");
+        buffer_append_string(out, is_lost_line(event) ? " has lost its crontab line" : " had an unusual run");
         append_places(out, event);
     } else if (is_about_deadline(event)) {
         buffer_appendf(out, " %s its deadline", strcmp(kind, "deadline_missed") == 0 ? "missed" : "may miss");
@@ -346,8 +353,9 @@ static void write_single(struct run_message *message, const cJSON *event)
 
 static int kind_of(const cJSON *event)
 {
+    const char *name = is_lost_line(event) ? LOST_LINE : json_get_text(event, "event");
     int kind = 0;
-    while (kind < KIND_COUNT && strcmp(kinds[kind].name, json_get_text(event, "event")) != 0)
+    while (kind < KIND_COUNT && strcmp(kinds[kind].name, name) != 0)
         kind++;
     return kind;
 }
@@ -382,9 +390,15 @@ static void write_group(struct run_message *message, const cJSON *events, int ki
 /* `counts` has all events, `events` only the listed ones. */
 static void write_several(struct run_message *message, const cJSON *events, const cJSON *counts, int total)
 {
-    int listed = cJSON_GetArraySize(events);
+    const cJSON *event;
+    int listed = cJSON_GetArraySize(events), lost_lines = 0;
+    cJSON_ArrayForEach(event, events)
+        lost_lines += is_lost_line(event);
     for (int kind = 0; kind < KIND_COUNT; kind++) {
-        int count = number_of(counts, kinds[kind].name);
+        const char *name = kinds[kind].name;
+        int count = strcmp(name, LOST_LINE) == 0 ? lost_lines : number_of(counts, name);
+        if (strcmp(name, "unusual") == 0)
+            count -= lost_lines;
         if (count > 0)
             write_group(message, events, kind, count);
     }

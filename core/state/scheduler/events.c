@@ -78,6 +78,7 @@ static enum status keep(struct scheduler *s, struct bytes key, const struct even
                                     .job = row->job,
                                     .is_of_round = !id_is_zero(&row->round),
                                     .names_problem = !id_is_zero(&row->problem),
+                                    .is_of_lost_line = row->kind == EVENT_UNUSUAL && row->reason == REASON_NO_LINE,
                                     .closes = row->closes,
                                     .remains = row->remains,
                                     .in_flight = in_flight,

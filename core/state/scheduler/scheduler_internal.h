@@ -502,6 +502,7 @@ struct pending_event {
     uint64_t source, notifier; /* as in event_row */
     struct id job;             /* likewise */
     bool in_flight, is_refused, is_repeat, is_of_round, names_problem;
+    bool is_of_lost_line;                  /* a host has left an adopted job */
     int64_t closes, remains;               /* as in event_row */
     struct pending_event *earlier, *later; /* a message is in the list of its job */
     struct bytes told;                     /* behind the struct */

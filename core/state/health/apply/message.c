@@ -120,7 +120,10 @@ static enum status write_alert(struct apply *a, struct json_writer *w, const str
         struct id execution = {{0}};
         if (event->executions.size == ID_SIZE)
             memcpy(execution.bytes, event->executions.data, ID_SIZE);
-        id_format(EXECUTION_ID_PREFIX, &execution, key);
+        if (event->reason == REASON_NO_LINE) /* it has no run */
+            id_format(JOB_ID_PREFIX, &event->job, key);
+        else
+            id_format(EXECUTION_ID_PREFIX, &execution, key);
         json_member_string(w, "alert_key", key);
         return STATUS_OK;
     }
