@@ -24,8 +24,7 @@ uint32_t keeper_running(const struct keeper *keeper)
 
 static enum status load_settings(struct keeper *keeper, struct error *err)
 {
-    const enum status status =
-        settings_load_and_keep(keeper->paths->settings, keeper->paths->good_settings, &keeper->settings, err);
+    const enum status status = settings_load_and_keep(keeper->paths, &keeper->settings, err);
     differences_clear(&keeper->differences, DIFFERENCE_SETTINGS);
     if (status != STATUS_OK)
         differences_put(&keeper->differences, DIFFERENCE_SETTINGS, NULL, "agent.yaml", "systemctl reload chronos-agent",

@@ -4,6 +4,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "agent/cron/ledger.h"
 #include "agent/text.h"
 #include "agent/user.h"
 #include "lib/base/file.h"
@@ -301,35 +302,44 @@ static void keep_text(const char *path, const struct buffer *text)
     LOG_WARN("cannot keep a copy of the settings; a mistake in them stops the next start", LOG_ERROR_FIELD(&err));
 }
 
-/* No adopted line runs below a mistyped root. A root that is in use may be missing for a while, as a mount may. */
-static enum status check_new_root(const char *path, const char *root, const char *last_good, struct error *err)
+enum status settings_check_root(const struct paths *paths, const char *root, struct error *err)
 {
     struct stat folder;
     struct settings before;
-    if (root[0] == '\0' || (stat(root, &folder) == 0 && S_ISDIR(folder.st_mode)) ||
-        !settings_load_last_good(last_good, &before) || strcmp(before.cron_root, root) == 0)
+    /* A root that is in use may be missing for a while, as a mount may. */
+    if (!settings_load_last_good(paths->good_settings, &before) || strcmp(before.cron_root, root) == 0)
         return STATUS_OK;
-    return error_set(err, STATUS_INVALID, "%s: cron_root: %.100s is not a folder", path, root);
+    if (root[0] != '\0' && (stat(root, &folder) != 0 || !S_ISDIR(folder.st_mode)))
+        return error_set(err, STATUS_INVALID, "%s: cron_root: %.100s is not a folder", paths->settings, root);
+    if (cron_ledger_check_markers(paths->data, root, err) != STATUS_OK)
+        return error_wrap(err, "%s: cron_root", paths->settings);
+    return STATUS_OK;
 }
 
-enum status settings_load_and_keep(const char *path, const char *last_good, struct settings *ret, struct error *err)
+enum status settings_load_and_keep(const struct paths *paths, struct settings *ret, struct error *err)
 {
     struct buffer text;
     struct settings settings;
-    enum status status = load(path, &text, &settings, err);
-    if (status == STATUS_OK && last_good != NULL)
-        status = check_new_root(path, settings.cron_root, last_good, err);
+    enum status status = load(paths->settings, &text, &settings, err);
     if (status == STATUS_OK)
+        status = settings_check_root(paths, settings.cron_root, err);
+    if (status == STATUS_OK) {
         *ret = settings;
-    if (status == STATUS_OK && last_good != NULL)
-        keep_text(last_good, &text);
+        keep_text(paths->good_settings, &text);
+    }
     buffer_deinit(&text);
     return status;
 }
 
 enum status settings_load(const char *path, struct settings *ret, struct error *err)
 {
-    return settings_load_and_keep(path, NULL, ret, err);
+    struct buffer text;
+    struct settings settings;
+    const enum status status = load(path, &text, &settings, err);
+    if (status == STATUS_OK)
+        *ret = settings;
+    buffer_deinit(&text);
+    return status;
 }
 
 bool settings_load_last_good(const char *last_good, struct settings *ret)

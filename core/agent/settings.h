@@ -3,6 +3,7 @@
 #define CHRONOS_AGENT_SETTINGS_H
 
 #include "agent/executor_settings.h"
+#include "agent/paths.h"
 #include "agent/proxy.h"
 #include "lib/base/logging.h"
 
@@ -42,9 +43,11 @@ void settings_init(struct settings *settings); /* the defaults for the effective
 must_use enum status settings_parse(const char *path, struct bytes text, struct settings *settings, struct error *err);
 /* The defaults and the file, which may be missing. As root, refuses a file that others can write. */
 must_use enum status settings_load(const char *path, struct settings *ret, struct error *err);
-/* As settings_load; it also copies a valid file to `last_good`. A `cron_root` other than the one there must exist. */
-must_use enum status settings_load_and_keep(const char *path, const char *last_good, struct settings *ret,
-                                            struct error *err);
+/* A `cron_root` other than that of the last good settings must exist and have the adopted lines. Otherwise they would
+ * all count as deleted. */
+must_use enum status settings_check_root(const struct paths *paths, const char *root, struct error *err);
+/* Both of these; it also copies a valid file to `good_settings`. */
+must_use enum status settings_load_and_keep(const struct paths *paths, struct settings *ret, struct error *err);
 /* False: there is no valid copy. */
 bool settings_load_last_good(const char *last_good, struct settings *ret);
 /* Whether `users` has the name, or `allow_crontab_users` covers it. Asks no user database, so the caller must still

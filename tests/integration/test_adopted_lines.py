@@ -254,6 +254,28 @@ class Lines(TestCase):
         self.assertEqual(host.call("reload").returncode, 0)
         self.problems()
 
+    def test_another_root_must_have_the_adopted_lines(self):
+        host = self.host("h", tab=f"0 4 * * * {USER} echo a\n")
+        job = self.adopt(1)["a"]
+        settings, other = host.data_dir / "agent.yaml", host.work / "other"
+        (other / "etc/cron.d").mkdir(parents=True)
+        settings.write_text(settings.read_text().replace(str(host.etc.parent), str(other)))
+        self.assertEqual(host.call("reload").returncode, 78)
+        host.stop()
+        host.start()
+        self.problems("an adopted line is missing in")
+        self.assertEqual(self.run_at(job, 0, 4), ("success", None, ["h"]))
+        shutil.copytree(host.etc, other / "etc", symlinks=True, dirs_exist_ok=True)
+        self.assertEqual(host.call("reload").returncode, 0)
+        self.problems()
+        self.assertEqual(self.run_at(job, 1, 4), ("success", None, ["h"]))
+
+        (other / "wrong/etc/cron.d").mkdir(parents=True)
+        settings.write_text(settings.read_text().replace(str(other), f"{other}/wrong"))
+        self.clock.set(self.clock.now() + (12 - self.clock.now()) % 60)
+        self.assertEqual(host.call("release", "--all").returncode, 0)
+        self.assertEqual((other / "etc/cron.d/tab").read_text(), f"0 4 * * * {USER} echo a\n")
+
     def test_a_crontab_that_cannot_be_read_is_not_deleted(self):
         host = self.host("h", tab=f"0 4 * * * {USER} echo a\n")
         job = self.adopt(1)["a"]

@@ -1,5 +1,6 @@
 #include "agent/cron/ledger.h"
 
+#include "agent/cron/crontab.h"
 #include "lib/base/logging.h"
 
 enum { FILE_SIZE_MAX = LEDGER_RECORDS_MAX * 2048, CHECKSUM_SIZE = 4 };
@@ -154,5 +155,37 @@ enum status cron_ledger_sync(struct ledger *ledger, struct error *err)
                                    : file_write_atomic(ledger->path, file.data, file.size, 0600, err);
     buffer_deinit(&file);
     ledger->is_dirty = status != STATUS_OK;
+    return status;
+}
+
+/* --- the check of another root --- */
+
+static bool is_job(void *arg, const struct id *job)
+{
+    return id_compare(arg, job) == 0;
+}
+
+static bool has_marker(const char *root, struct adoption *adoption)
+{
+    struct cron_file file;
+    struct error ignored; /* the caller names the file */
+    const bool is_found = cron_file_read(root, adoption->path, &file, &ignored) == STATUS_OK &&
+                          crontab_text_has_marker(buffer_bytes(&file.text), is_job, &adoption->job);
+    cron_file_deinit(&file);
+    return is_found;
+}
+
+enum status cron_ledger_check_markers(const char *data_dir, const char *root, struct error *err)
+{
+    struct ledger ledger;
+    enum status status = cron_ledger_load(&ledger, data_dir, err);
+    for (size_t i = 0; status == STATUS_OK && i < cron_ledger_count(&ledger); i++) {
+        struct adoption *adoption = cron_ledger_at(&ledger, i);
+        const enum adoption_stage stage = adoption->state.stage;
+        if ((stage == ADOPTION_ACTIVE || stage == ADOPTION_RELEASING) && !has_marker(root, adoption))
+            status = error_set(err, STATUS_INVALID, "an adopted line is missing in %.100s%.100s; release it first",
+                               root, adoption->path);
+    }
+    cron_ledger_deinit(&ledger);
     return status;
 }

@@ -44,6 +44,8 @@ must_use enum status cron_ledger_load(struct ledger *ledger, const char *data_di
 void cron_ledger_deinit(struct ledger *ledger);
 /* Makes the records durable, if they have changed. */
 must_use enum status cron_ledger_sync(struct ledger *ledger, struct error *err);
+/* INVALID: below `root`, a line that the agent runs has no marker. */
+must_use enum status cron_ledger_check_markers(const char *data_dir, const char *root, struct error *err);
 
 /* Adding and removing move the records. */
 size_t cron_ledger_count(const struct ledger *ledger);

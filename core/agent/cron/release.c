@@ -120,7 +120,8 @@ int release_main(const struct paths *paths)
     bool is_found = false;
     struct settings settings;
     struct error ignored; /* a broken agent.yaml must not keep the lines from cron */
-    const bool has_settings = settings_load(paths->settings, &settings, &ignored) == STATUS_OK ||
+    const bool has_settings = (settings_load(paths->settings, &settings, &ignored) == STATUS_OK &&
+                               settings_check_root(paths, settings.cron_root, &ignored) == STATUS_OK) ||
                               settings_load_last_good(paths->good_settings, &settings);
     struct release release = {.root = has_settings ? settings.cron_root : "",
                               .restores = restores_all,
