@@ -114,7 +114,7 @@ class Adoption(CtlCase):
         self.in_handover(lambda: [group["status"] for entry in self.entries("") for group in entry["groups"]] == ["adopted"] * 3, "the marks")
         self.out("job", "disable", self.entries("search=off")[0]["job"]["name"])
         wait_for(lambda: all(any(job["version"] == 2 for job in host.status()["autonomous"]["jobs"]) for host in hosts), "the edit")
-        for command in (("replace", "a"), ("remove", "b", "--yes")):
+        for command in (("replace", "a", "-o", "json"), ("remove", "b", "--yes")):
             self.assertRegex(self.ctl("host", *command)[1], "3 adopted lines.*back to cron.*stays a comment")
         self.in_handover(lambda: all(f"\n0 * * * * {USER} echo plain" in host.tab.read_text() for host in hosts), "the release")
         self.assertEqual([host.markers() for host in hosts], [2, 2])

@@ -1,5 +1,6 @@
 #include "state/hosts/rows.h"
 
+#include "state/hosts/old_agent.h"
 #include "state/rows/record_internal.h"
 #include "state/tables.h"
 
@@ -78,7 +79,7 @@ static bool host_is_possible(const void *row)
 
 bool host_has_old_agent(const struct host_row *host)
 {
-    return strncmp(host->facts.version, "0.3.", strlen("0.3.")) == 0;
+    return agent_version_is_old(host->facts.version);
 }
 
 enum reason host_obstacle(const struct host_row *host)

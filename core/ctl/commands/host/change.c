@@ -14,6 +14,7 @@
 #include "ctl/terminal/terminal.h"
 #include "ctl/terminal/text.h"
 #include "lib/base/json_get.h"
+#include "state/hosts/old_agent.h"
 
 /* `host "web-1"`, or "20 hosts (web-[01-20])" */
 static void append_subject(const cJSON *names, struct buffer *out)
@@ -212,9 +213,9 @@ static int confirm_removal(const cJSON *names)
     return code;
 }
 
-int host_tell_of_lines(struct invocation *invocation, const char *name)
+static int warn_of_lines(struct invocation *invocation, const char *name, const char *version)
 {
-    char query[512];
+    char query[512], warning[LINES_WARNING_SIZE];
     cJSON *answer = NULL;
     const cJSON *copy;
     int count = 0;
@@ -223,32 +224,30 @@ int host_tell_of_lines(struct invocation *invocation, const char *name)
     cJSON_ArrayForEach(copy, json_get(answer, "copies"))
         count += json_has_true(copy, "adopted");
     cJSON_Delete(answer);
+    agent_warn_of_lines(version, count, warning);
     if (count > 0)
-        complain(
-            name,
-            "warning: the host has %d adopted %s. If its agent still runs, it gives each line back to cron. A line "
-            "stays a comment if its job is disabled, paused, edited or runs once; chronos agent release --all on "
-            "the machine restores it",
-            count, count == 1 ? "line" : "lines");
+        complain(name, "warning: %s", warning);
     return code;
 }
 
 static int warn_of_open_runs(struct invocation *invocation, const char *name, bool *is_busy)
 {
     cJSON *host = NULL;
-    const int code = host_call(invocation, "GET", "hosts", name, NULL, NULL, &host);
+    int code = host_call(invocation, "GET", "hosts", name, NULL, NULL, &host);
     const int64_t running = json_get_int(host, "running", 0);
     const bool has_copies = json_get_int(host, "autonomous_jobs", 0) > 0;
     if (has_copies && json_get_string(host, "node_id") == NULL)
         complain(name, "warning: the host goes on running its autonomous jobs until its agent calls a node");
-    cJSON_Delete(host);
     if (running > 0)
         complain(name,
                  "warning: %" PRId64
                  " open %s will get no result, and a command may go on; host drain --wait waits for runs",
                  running, running == 1 ? "run" : "runs");
     *is_busy = *is_busy || running > 0;
-    return has_copies ? host_tell_of_lines(invocation, name) : code;
+    if (has_copies)
+        code = warn_of_lines(invocation, name, json_get_text(host, "version"));
+    cJSON_Delete(host);
+    return code;
 }
 
 static int run_host_remove(struct invocation *invocation)

@@ -34,11 +34,6 @@ int host_call(struct invocation *invocation, const char *method, const char *col
 /* Appends the member `name` of each row, one on a line. */
 void host_append_names(struct invocation *invocation, const cJSON *rows, const char *name);
 
-/* --- change.c --- */
-
-/* Says what happens to the adopted lines of a host whose key is cut off, if it has any. */
-int host_tell_of_lines(struct invocation *invocation, const char *name);
-
 /* --- list.c --- */
 
 /* A table of host runs: those of one host, or (`by_host`) those of one run. In other formats it prints `answer`. */

@@ -113,12 +113,10 @@ static int run_host_replace(struct invocation *invocation)
     int code = body != NULL && add_text(&invocation->arguments, "expires-in", body, "expires_in")
                    ? request_token(invocation, &path, body)
                    : complain_no_memory();
-    if (code == EXIT_CODE_OK && invocation->format == FORMAT_TABLE) {
+    if (code == EXIT_CODE_OK && invocation->format == FORMAT_TABLE)
         (void)fputs(
             "The old key is cut off. Due times until a machine joins with this token follow missed_run_policy.\n",
             stderr);
-        (void)host_tell_of_lines(invocation, invocation->arguments.operands[0]); /* the token must be printed anyway */
-    }
     buffer_deinit(&path);
     cJSON_Delete(body);
     return code;

@@ -13,6 +13,9 @@
 #include "lib/base/clock.h"
 #include "state/hosts/match.h"
 #include "node/job/tags.h"
+#include "node/job/warnings.h"
+#include "state/copies/read.h"
+#include "state/hosts/old_agent.h"
 #include "state/hosts/read.h"
 #include "state/level.h"
 #include "state/rows/members.h"
@@ -296,6 +299,27 @@ static void name_replacement(struct change *change, const struct state_view *vie
                    (const char *)change->match.params[0].data, (unsigned long long)number);
 }
 
+/* Adds it to the answer, which is complete. */
+static enum status warn_of_lines(struct change *change, struct state_view *view, const struct host_row *host,
+                                 struct error *err)
+{
+    char warning[LINES_WARNING_SIZE];
+    struct job_warnings warnings;
+    struct copy_row copy;
+    int count = 0;
+    enum status status = state_next_copy_of_host(view, host->serial, NULL, &copy, err);
+    for (; status == STATUS_OK; status = state_next_copy_of_host(view, host->serial, &copy.job, &copy, err))
+        count += copy.is_adopted && copy_is_live(&copy);
+    if (status != STATUS_NOT_FOUND || count == 0)
+        return status == STATUS_NOT_FOUND ? STATUS_OK : status;
+    agent_warn_of_lines(host->facts.version, count, warning);
+    job_warnings_init(&warnings);
+    job_warnings_add(&warnings, "", "%s", warning);
+    job_warnings_append(&warnings, change->out);
+    job_warnings_deinit(&warnings);
+    return STATUS_OK;
+}
+
 static enum status build_replacement(struct change *change, struct state_view *view, struct error *err)
 {
     char name[HOST_NAME_TEXT_SIZE];
@@ -331,9 +355,18 @@ static enum status answer_token(struct change *change, struct state_view *view, 
 
 static enum status answer_replacement(struct change *change, struct state_view *view, struct error *err)
 {
+    char name[HOST_NAME_TEXT_SIZE];
+    struct host_row host;
     if (change->is_replay)
         name_replacement(change, view);
-    return answer_token(change, view, err);
+    enum status status = answer_token(change, view, err);
+    if (status)
+        return status;
+    host_name_copy(change->match.params[0], name);
+    status = host_find(view, name, &change->caller->scope, &host, err);
+    if (status == STATUS_NOT_FOUND) /* removed meanwhile */
+        return STATUS_OK;
+    return status ? status : warn_of_lines(change, view, &host, err);
 }
 
 /* --- revoking --- */

@@ -1874,6 +1874,7 @@ types:
     hosts: integer - that joined with it
     token?: text - the secret, only in the answer that creates it
     command?: text - likewise
+    warnings?: list of text - of a replacement, about the adopted lines of the host
   HostTokenPage:
     host_tokens: list of HostToken
     next_cursor: text or null

@@ -58,7 +58,7 @@ function Runs({name, now}) {
   );
 }
 
-function Actions({host: {name, draining, running, autonomous_jobs: copies}, onReplaced}) {
+function Actions({host: {name, version, draining, running, autonomous_jobs: copies}, onReplaced}) {
   const [asked, setAsked] = useState("");
   const path = pathOf(name);
   const drain = () => act("PATCH", path, {draining: !draining}, () => say(draining ? `${name} gets runs again.` : `${name} gets no new runs. Those that have started will finish.`));
@@ -67,14 +67,16 @@ function Actions({host: {name, draining, running, autonomous_jobs: copies}, onRe
       location.hash = "#/hosts";
       say(`${name} is removed.`);
     });
+  const which = version?.startsWith("0.3.") ? "also those of jobs that are" : "unless their jobs are";
+  const ofCopies = copies > 0 ? [`When its agent next calls, it erases its autonomous jobs and gives adopted lines back to cron, ${which} disabled, paused, edited or run once.`] : [];
   const ask = (verb, onConfirm, ...lines) =>
     asked === verb && h(Confirm, {title: `${verb} ${name}?`, action: `${verb} ${name}`, onConfirm, onClose: () => setAsked("")}, h("ul", null, lines.map((line) => h("li", {key: line}, line))));
   return h(Fragment, null,
     h(Action, {everywhere: true, onClick: drain}, draining ? "Stop draining" : "Drain"),
     h(Action, {needs: "administrator", onClick: () => (location.hash = `#/hosts/${name}/edit`)}, "Edit"),
     ["Replace", "Remove"].map((verb) => h(Action, {key: verb, needs: "administrator", onClick: () => setAsked(verb)}, verb)),
-    ask("Replace", () => act("POST", `${path}/replace`, {}, onReplaced), "You get a token with which one new or reinstalled machine joins under this name.", "The host keeps its tags, its scope and its history."),
-    ask("Remove", remove, ...(running > 0 ? [`It has ${count(running, "open run")}. The cluster will get no result, and a command may go on.`] : []), ...(copies > 0 ? ["When its agent next calls, it erases its autonomous jobs and gives adopted lines back to cron."] : []), "Its agent is refused from now on, and it gets no further run.", "To come back, the machine must join with a new token."),
+    ask("Replace", () => act("POST", `${path}/replace`, {}, onReplaced), "You get a token with which one new or reinstalled machine joins under this name.", "The host keeps its tags, its scope and its history.", ...ofCopies),
+    ask("Remove", remove, ...(running > 0 ? [`It has ${count(running, "open run")}. The cluster will get no result, and a command may go on.`] : []), ...ofCopies, "Its agent is refused from now on, and it gets no further run.", "To come back, the machine must join with a new token."),
   );
 }
 
