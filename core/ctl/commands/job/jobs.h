@@ -33,7 +33,12 @@ int job_list_path(struct invocation *invocation, struct buffer *path);
 
 /* Appends "2027-01-01T00:00:00.000Z (in 3m)"; "-" for NULL. */
 void append_exact_time(struct invocation *invocation, const char *text, struct buffer *out);
+/* Joins a list of schedules with "; "; `out` must be empty. */
+void append_schedule(const cJSON *schedule, struct buffer *out);
+/* The next five due times of a job, and those that are left out; returns an exit code. */
+int append_upcoming(struct invocation *invocation, const char *reference);
 /* One line, "name:  value", of a job or a run: strings as they are, other values as JSON. */
+enum { MEMBER_NAME_WIDTH = 18 };
 void append_member(struct invocation *invocation, const cJSON *member);
 /* `open_runs` of a job or of all: "4 running, 186 waiting (180 for capacity)". */
 void append_open_runs(const cJSON *counts, struct buffer *out);

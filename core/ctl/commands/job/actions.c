@@ -1,0 +1,214 @@
+/* `job delete`, `enable`, `disable` and `renew-ping-url`: one request for each job. */
+#include <inttypes.h>
+#include <string.h>
+
+#include "ctl/client/resolve.h"
+#include "ctl/client/rest.h"
+#include "ctl/commands/commands.h"
+#include "ctl/commands/host/copies.h"
+#include "ctl/commands/job/jobs.h"
+#include "ctl/commands/job/open_runs.h"
+#include "ctl/commands/selection.h"
+#include "ctl/terminal/show.h"
+#include "lib/base/json_get.h"
+
+/* Calls `one` for each operand, also after a failure; returns the exit code of the first failure. */
+static int for_each_job(struct invocation *invocation, int (*one)(struct invocation *invocation, const char *text))
+{
+    int code = EXIT_CODE_OK;
+    for (size_t i = 0; i < invocation->arguments.operand_count; i++) {
+        int one_code = one(invocation, invocation->arguments.operands[i]);
+        code = code == EXIT_CODE_OK ? one_code : code;
+    }
+    return code;
+}
+
+static int delete_job(struct invocation *invocation, const char *text)
+{
+    char reference[REFERENCE_SIZE];
+    struct buffer path;
+    struct response response;
+    int code = resolve_job(invocation, text, reference);
+    if (code != EXIT_CODE_OK)
+        return code;
+    api_path(&path, "jobs", reference, NULL);
+    const bool cancels = arguments_switch(&invocation->arguments, "cancel", false);
+    if (cancels)
+        query_append(&path, "cancel", "true");
+    const bool keeps_line = arguments_switch(&invocation->arguments, "keep-cron-line", false);
+    if (keeps_line)
+        query_append(&path, "keep_cron_line", "true");
+    cJSON *job = copies_peek_at_job(invocation, reference), *runs = cancels ? NULL : open_runs_read(invocation, job);
+    const cJSON *calls = json_get(job, "call_counts");
+    const int64_t waiting = json_get_int(calls, "waiting", 0), failed = json_get_int(calls, "failed", 0);
+    code = rest_call(invocation, NULL, &(struct request){.method = "DELETE", .path = path.data}, &response);
+    buffer_deinit(&path);
+    if (code == EXIT_CODE_OK && !keeps_line)
+        copies_warn_of_lines(job, true);
+    if (code == EXIT_CODE_OK && waiting + failed > 0)
+        complain(NULL, "the calls of job \"%s\" are deleted with it: %" PRId64 " waiting, %" PRId64 " failed",
+                 reference, waiting, failed);
+    if (code == EXIT_CODE_OK)
+        open_runs_tell_of_deletion(invocation, job, runs);
+    cJSON_Delete(runs);
+    cJSON_Delete(job);
+    if (code != EXIT_CODE_OK)
+        return code;
+    response_deinit(&response);
+    if (invocation->format == FORMAT_NAME)
+        buffer_appendf(&invocation->out, "%s\n", reference);
+    else if (invocation->format == FORMAT_TABLE)
+        buffer_appendf(&invocation->out, "job \"%s\" deleted\n", reference);
+    return EXIT_CODE_OK;
+}
+
+static int delete_jobs(struct invocation *invocation)
+{
+    const struct arguments *arguments = &invocation->arguments;
+    const int code = for_each_job(invocation, delete_job);
+    cJSON *jobs = cJSON_CreateStringArray(arguments->operands, (int)arguments->operand_count);
+    if (code != EXIT_CODE_UNREACHABLE)
+        copies_warn_of_deleted(invocation, jobs);
+    cJSON_Delete(jobs);
+    return code;
+}
+
+static int run_job_delete(struct invocation *invocation)
+{
+    return selection_run(invocation, SELECT_JOBS_TO_DELETE, delete_jobs);
+}
+
+static int post_to_job(struct invocation *invocation, const char *text, const char *action, const char *done)
+{
+    char reference[REFERENCE_SIZE];
+    struct buffer path;
+    cJSON *job;
+    int code = resolve_job(invocation, text, reference);
+    if (code != EXIT_CODE_OK)
+        return code;
+    api_path(&path, "jobs", reference, action);
+    code =
+        rest_json(invocation, NULL, &(struct request){.method = "POST", .path = path.data, .once = true}, &job, NULL);
+    buffer_deinit(&path);
+    if (code != EXIT_CODE_OK)
+        return code;
+    code = show_job_done(invocation, job, done);
+    show_warnings(json_get_string(job, "name"), json_get(job, "warnings"));
+    if (strcmp(action, "/disable") == 0)
+        open_runs_tell_of_change(invocation, job);
+    if (strcmp(action, "/enable") == 0 && show_health(job) != NULL && strcmp(show_health(job), "paused") == 0)
+        complain(NULL, "job \"%s\" stays paused: see `chronosctl pause list`", json_get_string(job, "name"));
+    cJSON_Delete(job);
+    return code;
+}
+
+static int enable_job(struct invocation *invocation, const char *text)
+{
+    return post_to_job(invocation, text, "/enable", "enabled");
+}
+
+static int disable_job(struct invocation *invocation, const char *text)
+{
+    return post_to_job(invocation, text, "/disable", "disabled");
+}
+
+static int enable_jobs(struct invocation *invocation)
+{
+    return for_each_job(invocation, enable_job);
+}
+
+static int run_job_enable(struct invocation *invocation)
+{
+    return selection_run(invocation, SELECT_JOBS, enable_jobs);
+}
+
+static int disable_jobs(struct invocation *invocation)
+{
+    return for_each_job(invocation, disable_job);
+}
+
+static int run_job_disable(struct invocation *invocation)
+{
+    return selection_run(invocation, SELECT_JOBS, disable_jobs);
+}
+
+static int renew_ping_url(struct invocation *invocation, const char *text)
+{
+    return post_to_job(invocation, text, "/renew-ping-url", "has a new ping URL");
+}
+
+static int renew_ping_urls(struct invocation *invocation)
+{
+    return for_each_job(invocation, renew_ping_url);
+}
+
+static int run_job_renew_ping_url(struct invocation *invocation)
+{
+    return selection_run(invocation, SELECT_PING_JOBS, renew_ping_urls);
+}
+
+/* --- flags and help --- */
+
+static const struct flag tag_flags[] = {TAG_INSTEAD_FLAG, END_OF_FLAGS};
+static const struct flag delete_flags[] = {
+    TAG_INSTEAD_FLAG,
+    {"yes", 'y', FLAG_SWITCH, NULL, "with --tag: delete without asking"},
+    {"cancel", 0, FLAG_SWITCH, NULL, "also cancel active runs"},
+    {"keep-cron-line", 0, FLAG_SWITCH, NULL, "leave the line of an adopted job a comment, so that nothing runs it"},
+    END_OF_FLAGS,
+};
+
+const struct command command_job_delete = {
+    .group = "job",
+    .name = "delete",
+    .operands = "JOB...",
+    .operands_max = ARGUMENTS_MAX,
+    .flags = delete_flags,
+    .run = run_job_delete,
+    .summary = "Delete jobs; asks only with --tag",
+    .details =
+        "Active runs continue, unless you add --cancel. Waiting runs are cancelled, and a rollout starts no further host.\n"
+        "An adopted job gives its line back to cron.\n"
+        "\n"
+        "Example:\n"
+        "  chronosctl job delete nightly ping\n",
+};
+
+const struct command command_job_enable = {
+    .group = "job",
+    .name = "enable",
+    .operands = "JOB...",
+    .operands_max = ARGUMENTS_MAX,
+    .flags = tag_flags,
+    .run = run_job_enable,
+    .summary = "Enable jobs, so that their schedules run them",
+    .details = "Due times that passed while a job was disabled do not count as missed.\n",
+};
+
+const struct command command_job_disable = {
+    .group = "job",
+    .name = "disable",
+    .operands = "JOB...",
+    .operands_max = ARGUMENTS_MAX,
+    .flags = tag_flags,
+    .run = run_job_disable,
+    .summary = "Disable jobs, so that their schedules do not run them",
+    .details =
+        "Runs that have started continue. Queued runs and the further hosts of a rollout are skipped, unless a user\n"
+        "requested them. "
+        "You can still trigger the jobs.\n"
+        "\n"
+        "Example:\n"
+        "  chronosctl job disable --tag team=backend\n",
+};
+
+const struct command command_job_renew_ping_url = {
+    .group = "job",
+    .name = "renew-ping-url",
+    .operands = "JOB...",
+    .operands_max = ARGUMENTS_MAX,
+    .flags = tag_flags,
+    .run = run_job_renew_ping_url,
+    .summary = "Give jobs a new ping URL",
+    .details = "The old URL stops working at once.\n",
+};

@@ -1,0 +1,141 @@
+/* `job list`, and the filters that other commands share with it. */
+#include <stdio.h>
+#include <string.h>
+
+#include "ctl/client/rest.h"
+#include "ctl/commands/commands.h"
+#include "ctl/commands/job/jobs.h"
+#include "ctl/commands/selection.h"
+#include "ctl/terminal/text.h"
+#include "lib/base/json_get.h"
+
+enum { LONG_LIST = 10000 };
+
+int append_tag_filters(struct invocation *invocation, struct buffer *path)
+{
+    size_t cursor = 0;
+    const char *tag;
+    while ((tag = arguments_next(&invocation->arguments, "tag", &cursor)) != NULL) {
+        char name[256];
+        const char *equals = strchr(tag, '=');
+        int size = equals != NULL ? snprintf(name, sizeof name, "tag.%.*s", (int)(equals - tag), tag) : -1;
+        if (equals == NULL || equals == tag || size < 0 || (size_t)size >= sizeof name)
+            return complain_usage("--tag %s: write --tag key=value", tag);
+        query_append(path, name, equals + 1);
+    }
+    return EXIT_CODE_OK;
+}
+
+int job_list_path(struct invocation *invocation, struct buffer *path)
+{
+    const struct arguments *arguments = &invocation->arguments;
+    api_path(path, "jobs", NULL, NULL);
+    int code = append_tag_filters(invocation, path);
+    if (arguments_has(arguments, "enabled") && arguments_has(arguments, "disabled"))
+        code = complain_usage("--enabled and --disabled exclude each other");
+    if (arguments_has(arguments, "enabled"))
+        query_append(path, "enabled", arguments_switch(arguments, "enabled", true) ? "true" : "false");
+    if (arguments_has(arguments, "disabled"))
+        query_append(path, "enabled", arguments_switch(arguments, "disabled", true) ? "false" : "true");
+    if (arguments_has(arguments, "name"))
+        query_append(path, "name", arguments_text(arguments, "name"));
+    if (arguments_has(arguments, "executor"))
+        query_append(path, "executor", arguments_text(arguments, "executor"));
+    return code;
+}
+
+static void append_names(struct invocation *invocation, const cJSON *rows)
+{
+    const cJSON *row;
+    cJSON_ArrayForEach(row, rows) {
+        const char *name = json_get_string(row, "name");
+        if (name == NULL)
+            continue;
+        text_append_safe(&invocation->out, name, strlen(name), TEXT_ONE_LINE);
+        buffer_append_char(&invocation->out, '\n');
+    }
+}
+
+static void cell_enabled(struct cell *cell)
+{
+    cell_yes_no(cell);
+    if (!json_has_true(cell->object, cell->member))
+        cell->style = CELL_FAINT;
+}
+
+static int job_table(struct invocation *invocation, const cJSON *rows)
+{
+    static const struct column columns[] = {
+        {"NAME", .member = "name"},
+        {"SCHEDULE", .write = cell_causes},
+        {"ENABLED", .member = "enabled", .write = cell_enabled},
+        {"EXECUTOR", .member = "executor"},
+        {"NEXT RUN", .member = "next_run", .write = cell_time},
+        {"LAST RUN", .member = "last_run", .write = cell_time},
+        {"LAST STATUS", .member = "last_status", .write = cell_status},
+        {"TIMEZONE", .member = "timezone", .shown = SHOWN_IF_WIDE},
+        {"CONCURRENCY", .member = "concurrency", .shown = SHOWN_IF_WIDE},
+        {"TAGS", .member = "tags", .write = cell_tags, .shown = SHOWN_IF_WIDE},
+        {"VERSION", .member = "version", .write = cell_count, .shown = SHOWN_IF_WIDE},
+        {"ID", .member = "id", .shown = SHOWN_IF_WIDE},
+        {"HEALTH", .within = "health", .member = "state", .write = cell_status},
+        END_OF_COLUMNS,
+    };
+    return listing_show(invocation, (struct layout){.columns = columns, .cell_width_max = 60}, rows);
+}
+
+static int run_job_list(struct invocation *invocation)
+{
+    struct buffer path;
+    cJSON *answer = NULL;
+    int64_t limit = arguments_number(&invocation->arguments, "limit", 0);
+    static const char *const same[] = {"node", "sort"};
+    int code = job_list_path(invocation, &path);
+    selection_query(&invocation->arguments, "health", "health", &path);
+    selection_query(&invocation->arguments, "last-status", "last_status", &path);
+    for (size_t i = 0; i < sizeof same / sizeof *same; i++)
+        if (arguments_has(&invocation->arguments, same[i]))
+            query_append(&path, same[i], arguments_text(&invocation->arguments, same[i]));
+    if (code == EXIT_CODE_OK)
+        code = rest_list(invocation, path.data, "jobs", limit, &answer);
+    buffer_deinit(&path);
+    if (code != EXIT_CODE_OK)
+        return code;
+    const cJSON *rows = json_get(answer, "jobs");
+    if (invocation->format == FORMAT_NAME)
+        append_names(invocation, rows);
+    else if (invocation->format == FORMAT_TABLE)
+        code = job_table(invocation, rows);
+    else
+        code = invocation_show(invocation, answer);
+    if (limit == 0 && invocation->format == FORMAT_TABLE && cJSON_GetArraySize(rows) > LONG_LIST)
+        complain(NULL, "these are %d jobs; --limit, --name or --tag shortens the list", cJSON_GetArraySize(rows));
+    cJSON_Delete(answer);
+    return code;
+}
+
+const struct flag job_list_flags[] = {
+    JOB_FILTER_FLAGS,
+    {"health", 0, FLAG_LIST, "STATES",
+     "only jobs with this health, or one of several: failing,blocked,held,missed,..."},
+    {"last-status", 0, FLAG_LIST, "STATUSES",
+     "only jobs whose last run has one of these: failed,timeout,...; also --status"},
+    {"node", 0, FLAG_TEXT, "NODE", "only jobs whose last run was on this node"},
+    {"sort", 0, FLAG_TEXT, "FIELD", "name (default), created_at, last_run (the newest first) or next_run"},
+    {"limit", 0, FLAG_NUMBER, "N", "show at most N jobs (default: all)"},
+    WIDE_FLAG,
+    END_OF_FLAGS,
+};
+
+const struct command command_job_list = {
+    .group = "job",
+    .name = "list",
+    .operands = "",
+    .flags = job_list_flags,
+    .run = run_job_list,
+    .summary = "List jobs",
+    .details = "Examples:\n"
+               "  chronosctl job list\n"
+               "  chronosctl job list --tag team=backend --disabled\n"
+               "  chronosctl job list -o yaml > jobs.yaml\n",
+};
