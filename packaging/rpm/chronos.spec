@@ -4,6 +4,7 @@
 # No debug symbols. To get them, build the commit again without this line and without --strip below.
 %define debug_package %{nil}
 %define state_dir /var/lib/chronos
+%define agent_drop_ins /run/systemd/system/chronos-agent.service.d
 # Plugins are not libraries for other packages.
 %define __provides_exclude_from ^/usr/lib/chronos/plugins/.*$
 
@@ -171,6 +172,14 @@ exit 0
 %post agent
 [ -e %{state_dir}-jobs ] || install -d -m 0750 -o chronos-jobs -g chronos-jobs %{state_dir}-jobs
 [ "$1" -ne 1 ] || systemctl --no-reload preset chronos-agent.service || :
+# rpm shows a mistake in agent.yaml. Version 0.3.0 has kept no good settings: the new agent would not start, and no adopted line would run.
+# The restart is in a scriptlet of the old package, so systemd must refuse it until the end of the transaction.
+if [ "$1" -ne 1 ] && [ -d /run/systemd/system ] && [ -e %{state_dir}-agent/identity ]; then
+  /usr/lib/chronos/chronos-agent reload >&2 || code=$?
+  if [ "${code:-}" = 78 ] && [ ! -e %{state_dir}-agent/settings.good ]; then
+    mkdir -p %{agent_drop_ins} && printf '[Unit]\nRefuseManualStop=yes\n' >%{agent_drop_ins}/keep-old-agent.conf
+  fi
+fi
 [ ! -d /run/systemd/system ] || systemctl daemon-reload || :
 
 %preun agent
@@ -191,6 +200,13 @@ if [ -d /run/systemd/system ]; then
     # If a job removes the package, it would kill rpm.
     systemctl stop chronos-agent-runs.service 2>/dev/null || :
   fi
+fi
+
+%posttrans agent
+if [ -e %{agent_drop_ins}/keep-old-agent.conf ]; then
+  rm %{agent_drop_ins}/keep-old-agent.conf
+  systemctl daemon-reload || :
+  echo "chronos-agent: the new version cannot start; correct agent.yaml, then: systemctl restart chronos-agent" >&2
 fi
 
 %files

@@ -16,7 +16,7 @@ try_agent() {
     mark_line
     check "agent: upgrade during a run" outlives web-1 apt_get install --reinstall chronos-agent chronos-common
     check "agent: an upgrade keeps adopted lines" is_marked
-    check "agent: a mistake in agent.yaml, with reload and upgrade" mistaken_settings
+    check "agent: a mistake in agent.yaml, with reload and upgrade" mistaken_settings web-1 anna dpkg_ --install '/packages/chronos-agent_*.deb'
     check "agent: remove, install again" agent_removed
     check "agent: remove restores adopted lines" is_restored
     check "agent: purge beside a node" agent_purged
@@ -129,14 +129,17 @@ is_restored() { [ "$(inside cat /etc/cron.d/adopted)" = "0 0 1 1 * root true" ] 
 
 has_no_problem_of_settings() { ctl problem list >"$work/said" && ! grep -q agent.yaml "$work/said"; }
 
-# The agent keeps its good settings. Without a copy of them, as after version 0.3.0, the upgrade lets the old agent run.
+# mistaken_settings HOST USER UPGRADE...: the agent keeps its good settings. Without a copy of them, as after version 0.3.0, the upgrade lets the old
+# agent run. The command prints into $work/apt.log.
 mistaken_settings() {
+    mistaken_host=$1 allowed_user=$2
+    shift 2
     inside sh -c 'cp -p /etc/chronos/agent.yaml /root/ && echo "users: [" >>/etc/chronos/agent.yaml' &&
         ! inside systemctl reload chronos-agent 2>/dev/null && until_true 30 says agent.yaml ctl problem list &&
-        outlives web-1 dpkg_ --install '/packages/chronos-agent_*.deb' && says agent.yaml cat "$work/apt.log" &&
-        on_host web-1 kept true --user anna >/dev/null && says agent.yaml ctl problem list || return 1
+        outlives "$mistaken_host" "$@" && says agent.yaml cat "$work/apt.log" &&
+        on_host "$mistaken_host" kept true --user "$allowed_user" >/dev/null && says agent.yaml ctl problem list || return 1
     before=$(main_pid chronos-agent)
-    inside rm /var/lib/chronos-agent/settings.good && dpkg_ --install '/packages/chronos-agent_*.deb' &&
+    inside rm /var/lib/chronos-agent/settings.good && "$@" &&
         says "systemctl restart chronos-agent" cat "$work/apt.log" && [ "$(main_pid chronos-agent)" = "$before" ] &&
         inside cp -p /root/agent.yaml /etc/chronos/ && inside systemctl reload chronos-agent && until_true 30 has_no_problem_of_settings
 }

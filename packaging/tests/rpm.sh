@@ -44,11 +44,12 @@ install_and_run() {
         inside systemctl start chronos && [ "$(inside systemctl is-enabled chronos)" = enabled ] &&
         ctl job create --name first --schedule '@every 1s' --command true >/dev/null && until_true 30 succeeded first
 }
+upgrade_agent() { inside sh -c 'rpm -U --force --excludedocs /packages/chronos-agent-*.rpm' >"$work/apt.log" 2>&1; }
 # Debian's PAM lacks the files that the one of the rpm includes.
 an_agent() {
     inside sh -c 'rpm -i --excludedocs /packages/chronos-agent-*.rpm && cat >/etc/pam.d/chronos' <packaging/pam/debian/chronos &&
         inside chronos agent join --local --name here >/dev/null && says "I am chronos-jobs" on_host here who 'echo "I am $(id -un)"' &&
-        mark_line && outlives here inside sh -c 'rpm -U --force --excludedocs /packages/chronos-agent-*.rpm' &&
+        mark_line && outlives here upgrade_agent && mistaken_settings here chronos-jobs upgrade_agent &&
         is_marked && inside rpm -e chronos-agent >/dev/null 2>&1 && agent_is_gone && is_restored
 }
 replace_and_remove() {
