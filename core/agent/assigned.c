@@ -18,9 +18,25 @@ static struct supervisor_slot slot_of(const struct assigned_list *list, const st
     return (struct supervisor_slot){list->folder, record->slot};
 }
 
+static bool has_slot(const struct journal_record *record)
+{
+    return record->is_open && record->refusal[0] == '\0';
+}
+
+static void describe_closed(const struct journal_record *record, struct run_report *report)
+{
+    static const char text[] = "a restore has lost the error and the output of this attempt";
+    report->outcome = record->outcome;
+    report->exit_code = record->exit_code;
+    report->duration_ms = record->duration_ms;
+    report->is_output_lost = true;
+    if (record->outcome != RUN_SUCCESS)
+        report->error = (struct bytes){text, sizeof text - 1};
+}
+
 static void look(const struct assigned_list *list, const struct journal_record *record, struct supervisor_state *ret)
 {
-    if (record->refusal[0] == '\0') {
+    if (has_slot(record)) {
         supervisor_look(slot_of(list, record), &record->execution, record->attempt, ret);
         return;
     }
@@ -37,6 +53,8 @@ static void look(const struct assigned_list *list, const struct journal_record *
         .exit_code = -1,
         .error = {record->refusal, strlen(record->refusal)},
     };
+    if (record->refusal[0] == '\0')
+        describe_closed(record, &ret->report);
 }
 
 static bool has_ended(const struct supervisor_state *state)
@@ -47,11 +65,13 @@ static bool has_ended(const struct supervisor_state *state)
 void assigned_describe(const struct assigned_list *list, struct journal_record *record)
 {
     struct supervisor_state state;
-    if (record->refusal[0] != '\0')
+    if (!has_slot(record))
         return;
     look(list, record, &state);
     record->outcome = has_ended(&state) ? state.report.outcome : RUN_RUNNING;
     record->exit_code = has_ended(&state) ? state.report.exit_code : -1;
+    record->reason = has_ended(&state) ? state.report.reason : REASON_NONE;
+    record->duration_ms = has_ended(&state) ? state.report.duration_ms : 0;
 }
 
 /* --- the list --- */
@@ -200,10 +220,12 @@ void assigned_acknowledge(struct keeper *keeper, const struct protocol_attempt *
     if (assigned == NULL || assigned->watch >= 0)
         return;
     assigned_describe(&keeper->assigned, &assigned->record);
+    const bool had_slot = has_slot(&assigned->record);
     assigned->record.is_open = false;
+    assigned->record.closed_ms = clock_wall_ms() - keeper->connection.clock_ahead_ms;
     if (assigned->index >= 0 && journal_update(&keeper->journal, assigned->index, &assigned->record, &err) != STATUS_OK)
         LOG_WARN("cannot close an attempt; the next start reports it again", LOG_ERROR_FIELD(&err));
-    if (assigned->record.refusal[0] == '\0')
+    if (had_slot)
         supervisor_slot_clear(slot_of(&keeper->assigned, &assigned->record));
     drop(&keeper->assigned, assigned);
 }
@@ -247,6 +269,7 @@ static void send_report(struct keeper *keeper, const struct assigned *assigned, 
     TEXT_COPY(message->job_name, assigned->record.job);
     message->work = assigned->record.work;
     message->assigned_due_ms = assigned->record.due_ms;
+    message->is_recalled = !assigned->record.is_open;
     uplink_send(&keeper->connection.uplink, PROTOCOL_REPORT, message);
 }
 

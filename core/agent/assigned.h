@@ -1,5 +1,6 @@
 /* The attempts that the journal has open: from their assignment until a node has stored their result. assigned_start.c
- * decides whether one starts; assigned.c follows its supervisor and reports. */
+ * decides whether one starts; assigned.c follows its supervisor and reports; assigned_recall.c adds closed ones after a
+ * restore. */
 #ifndef CHRONOS_AGENT_ASSIGNED_H
 #define CHRONOS_AGENT_ASSIGNED_H
 
@@ -14,7 +15,7 @@ struct keeper;
 struct assigned {
     struct assigned *next;
     struct journal_record record;
-    int index;           /* in the journal; -1: it could not be written, and the attempt did not start */
+    int index;           /* in the journal; -1: it is recalled, or could not be written and did not start */
     int watch;           /* of the supervisor; -1: it has ended */
     int64_t reported_ms; /* when its result was first sent; 0: not yet */
     bool is_plain;       /* it does the same work as a due time of its job; unknown after a restart */
@@ -42,6 +43,7 @@ void assigned_list_open(const struct assigned_list *list, struct buffer *open); 
 void assigned_relink(struct assigned_list *list); /* a new link: report everything again */
 
 /* The messages of a node. */
+void assigned_recall(struct keeper *keeper, const struct protocol_welcome *welcome);
 void assigned_assign(struct keeper *keeper, const struct protocol_assign *assign);
 void assigned_extend(const struct assigned_list *list, int64_t until_ms);
 void assigned_cancel(const struct assigned_list *list, const struct protocol_cancel *cancel);
@@ -64,7 +66,7 @@ must_use enum status assigned_launch(struct keeper *keeper, struct supervisor_sl
                                      const struct run_assignment *assignment, int64_t lease_ms, int *ret_watch,
                                      struct error *err);
 
-/* For assigned_start.c. */
+/* For the other files. */
 struct assigned *assigned_find(const struct assigned_list *list, const struct protocol_attempt *attempt);
 struct assigned *assigned_append(struct assigned_list *list); /* NULL: the list is full, or no memory */
 void assigned_prepare_slots(struct assigned_list *list);

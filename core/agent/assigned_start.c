@@ -27,7 +27,10 @@ static bool is_slot_assigned(const struct assigned_list *list, uint32_t number)
 void assigned_prepare_slots(struct assigned_list *list)
 {
     struct error err;
-    for (; list->prepared < list->count + SPARE_SLOTS; list->prepared++)
+    uint32_t wanted = SPARE_SLOTS;
+    for (const struct assigned *assigned = list->first; assigned != NULL; assigned = assigned->next)
+        wanted += assigned->record.is_open;
+    for (; list->prepared < wanted; list->prepared++)
         if (supervisor_slot_prepare((struct supervisor_slot){list->folder, list->prepared}, &err) != STATUS_OK)
             return;
 }

@@ -228,6 +228,7 @@ static void take_welcome(struct keeper *keeper, const struct protocol_welcome *w
     inventory_relink(&keeper->inventory);
     TEXT_COPY(connection->node, welcome->node);
     assigned_relink(&keeper->assigned);
+    assigned_recall(keeper, welcome);
     autonomy_relink(&keeper->autonomy);
     LOG_INFO("connected", LOG_STRING("node", welcome->node), LOG_STRING("address", connection->redial.target));
     tell_service("connected to", welcome->node);

@@ -126,6 +126,8 @@ static enum status record_write(struct journal *journal, int index, uint64_t seq
     put_string(&content, record->refusal);
     put_u64(&content, record->work);
     put_i64(&content, record->due_ms);
+    put_i64(&content, record->closed_ms);
+    put_i64(&content, record->duration_ms);
     if (block_write(journal, index, &content, err) != STATUS_OK)
         return err->code;
     journal->entries[index] = (struct journal_entry){sequence, record->execution, record->attempt, record->is_open};
@@ -155,6 +157,8 @@ static enum block record_read(const struct journal *journal, int index, uint64_t
     take_string(&reader, ret->refusal, sizeof ret->refusal);
     ret->work = take_u64(&reader);
     ret->due_ms = take_i64(&reader);
+    ret->closed_ms = take_i64(&reader);
+    ret->duration_ms = take_i64(&reader);
     return reader.failed ? BLOCK_DAMAGED : BLOCK_VALID;
 }
 

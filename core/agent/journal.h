@@ -32,6 +32,7 @@ struct journal_record {
     char refusal[JOURNAL_REFUSAL_SIZE]; /* why the attempt did not start; "": it did */
     uint64_t work;                      /* stray_work_digest; 0: an agent of 0.3.0 has written the record */
     int64_t due_ms;                     /* 0: likewise, or no schedule has caused the run */
+    int64_t closed_ms, duration_ms;     /* the first by the cluster's clock; 0: likewise, or it is open */
 };
 
 struct journal_entry {

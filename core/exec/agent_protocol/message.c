@@ -96,6 +96,7 @@ static const struct field report_fields[] = {
     FIELD(TEXT, protocol_report, job_name),
     FIELD(NUMBER, protocol_report, work),
     FIELD(NUMBER, protocol_report, assigned_due_ms),
+    FIELD(BOOL, protocol_report, is_recalled),
     {0},
 };
 static const struct field range_fields[] = {
@@ -145,11 +146,18 @@ static const struct field differences_fields[] = {
     FIELD(NUMBER, protocol_differences, kind), FIELD(BYTES, protocol_differences, list), {0}};
 static const struct field no_fields[] = {{0}};
 static const struct field welcome_fields[] = {
-    FIELD(NUMBER, protocol_welcome, level),   FIELD(TEXT, protocol_welcome, node),
-    FIELD(TEXT, protocol_welcome, host),      FIELD(RAW, protocol_welcome, pin),
-    FIELD(TEXT, protocol_welcome, addresses), FIELD(TEXT, protocol_welcome, removed),
-    FIELD(NUMBER, protocol_welcome, wall_ms), {0},
+    FIELD(NUMBER, protocol_welcome, level),
+    FIELD(TEXT, protocol_welcome, node),
+    FIELD(TEXT, protocol_welcome, host),
+    FIELD(RAW, protocol_welcome, pin),
+    FIELD(TEXT, protocol_welcome, addresses),
+    FIELD(TEXT, protocol_welcome, removed),
+    FIELD(NUMBER, protocol_welcome, wall_ms),
+    FIELD(NUMBER, protocol_welcome, recall_acked_after_ms),
+    FIELD(NUMBER, protocol_welcome, recall_runs_until_ms),
+    {0},
 };
+static const struct field recalled_fields[] = {FIELD(BYTES, protocol_recalled, open), {0}};
 static const struct field refusal_fields[] = {
     FIELD(NUMBER, protocol_refusal, code),
     FIELD(TEXT, protocol_refusal, text),
@@ -228,6 +236,8 @@ static struct form form_of(unsigned type)
         return FORM(piece);
     case PROTOCOL_DIFFERENCES:
         return FORM(differences);
+    case PROTOCOL_RECALLED:
+        return FORM(recalled);
     default:
         return (struct form){0};
     }
@@ -357,13 +367,19 @@ static bool is_range(const struct protocol_range *range)
            range->count <= (uint64_t)(range->last_ms - range->first_ms) + 1;
 }
 
+static bool is_open_list(struct bytes open)
+{
+    return open.size % PROTOCOL_OPEN_SIZE == 0 && open.size / PROTOCOL_OPEN_SIZE <= PROTOCOL_OPEN_MAX;
+}
+
 static bool is_in_range(const struct protocol_message *m)
 {
     switch (m->type) {
     case PROTOCOL_JOIN:
     case PROTOCOL_HELLO:
-        return is_time(m->hello.now_boot_ms) && m->hello.open.size % PROTOCOL_OPEN_SIZE == 0 &&
-               m->hello.open.size / PROTOCOL_OPEN_SIZE <= PROTOCOL_OPEN_MAX;
+        return is_time(m->hello.now_boot_ms) && is_open_list(m->hello.open);
+    case PROTOCOL_RECALLED:
+        return is_open_list(m->recalled.open);
     case PROTOCOL_BEAT:
         return is_time(m->beat.now_boot_ms) && is_time(m->beat.wall_ms);
     case PROTOCOL_OUTPUT:

@@ -55,6 +55,7 @@ enum protocol_type {
     PROTOCOL_INVENTORY = 10,   /* piece, with only `digest` and `size` */
     PROTOCOL_PIECE = 11,       /* piece */
     PROTOCOL_DIFFERENCES = 12, /* differences */
+    PROTOCOL_RECALLED = 13,    /* recalled */
     /* from the node: */
     PROTOCOL_JOINED = 64,   /* welcome */
     PROTOCOL_WELCOME = 65,  /* welcome */
@@ -124,6 +125,7 @@ struct protocol_report {
     char job_name[JOB_NAME_TEXT_SIZE]; /* of an assigned attempt, which a restored cluster may not know */
     uint64_t work;                     /* likewise: stray_work_digest */
     int64_t assigned_due_ms;           /* likewise: its due time; 0: no schedule has caused it */
+    bool is_recalled;                  /* a node had this result before, and the agent has only its journal */
     /* Only for an attempt that the agent has decided. `report.execution` is then the id of the run of that due time. */
     struct id job;
     int64_t due_ms;
@@ -208,6 +210,14 @@ struct protocol_welcome {
     char addresses[PROTOCOL_ADDRESSES_SIZE]; /* of all nodes; "": keep the known ones */
     char removed[PROTOCOL_REMOVED_SIZE];     /* names of removed nodes: close a link whose WELCOME has such a `node` */
     int64_t wall_ms;                         /* of the cluster; only for `chronos agent status` */
+    /* WELCOME after a restore: the agent reports again the results that got their ACK after the first time, of runs
+     * whose ids are not later than the second. 0: none. */
+    int64_t recall_acked_after_ms, recall_runs_until_ms;
+};
+
+/* Comes before LISTED, and adds the attempts that the welcome recalls to the list of HELLO. */
+struct protocol_recalled {
+    struct bytes open;
 };
 
 /*      symbol         code name           for good: only a person can fix it */
@@ -278,6 +288,7 @@ struct protocol_message {
         struct protocol_order order;
         struct protocol_piece piece;
         struct protocol_differences differences;
+        struct protocol_recalled recalled;
         struct protocol_attempt ack;
         struct protocol_attempt probe; /* number 0: asks for a BEAT. Otherwise an agent that lacks it reports it lost */
     };

@@ -40,17 +40,9 @@ static bool keep_open(struct agent *agent, struct bytes open)
 
 static bool take_open(struct agent_server *server, struct agent *agent)
 {
-    const struct bytes open = buffer_bytes(&agent->open);
-    for (uint32_t i = 0; i < open.size / PROTOCOL_OPEN_SIZE; i++) {
-        struct protocol_attempt id = protocol_open_at(open, i);
-        struct assigned *assigned = assigned_add(agent, &id);
-        if (assigned == NULL)
-            return false;
-        server->stats.attempts += !assigned->is_known;
-        assigned->is_known = true;
-    }
+    const bool fits = attempts_take_list(server, agent, buffer_bytes(&agent->open));
     buffer_deinit(&agent->open);
-    return true;
+    return fits;
 }
 
 void admission_begin(struct agent_server *server, struct agent *agent, const struct protocol_message *message)
@@ -187,6 +179,7 @@ static void announce(struct agent_server *server, struct agent *agent, const str
     if (old != NULL)
         agent_refuse(server, old, PROTOCOL_REFUSED_SUPERSEDED, "the host has a newer link");
     inherit(server, agent, row, old);
+    restore_begin_link(server, agent, row);
     agent->serial = row->serial;
     agent_set_stage(server, agent, AGENT_ANNOUNCING);
     if (map_put(&server->by_serial, &agent->serial, sizeof agent->serial, agent, NULL) == STATUS_OK &&

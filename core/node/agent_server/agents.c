@@ -171,6 +171,8 @@ void agent_send_welcome(struct agent_server *server, struct agent *agent, enum p
 {
     memcpy(server->welcome.host, agent->identity.name, sizeof server->welcome.host);
     server->welcome.wall_ms = cluster_wall_ms(server->config.cluster);
+    server->welcome.recall_acked_after_ms = agent->restore.recall_acked_after_ms;
+    server->welcome.recall_runs_until_ms = agent->restore.recall_runs_until_ms;
     agent->welcome_version = server->welcome_version;
     agent_send(server, agent, type, &server->welcome);
 }
@@ -196,6 +198,8 @@ static void serve(struct agent_server *server, struct agent *agent, const struct
         decided_take_range(server, agent, &message->range);
     } else if (message->type == PROTOCOL_COPY) {
         copies_take(server, agent, &message->copy);
+    } else if (message->type == PROTOCOL_RECALLED && !agent->copies.is_listed) {
+        (void)attempts_take_list(server, agent, message->recalled.open); /* the others get only an ACK */
     } else if (message->type == PROTOCOL_LISTED && !agent->copies.is_listed) {
         agent->copies.is_listed = agent->copies.needs_walk = true;
         agent_wake(server, agent);
@@ -331,6 +335,8 @@ void agent_work(struct agent_server *server, struct agent *agent)
         attempts_work(server, agent);
         copies_work(server, agent);
         transfers_look(server, agent);
+        restore_work(server, agent);
+        propose_facts(server, agent);
     } else if (agent->stage == AGENT_GONE) {
         give_up(server, agent);
     }

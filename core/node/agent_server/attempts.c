@@ -46,6 +46,19 @@ struct assigned *assigned_add(struct agent *agent, const struct protocol_attempt
     return assigned == NULL && has_room(agent) ? assigned_new(agent, id) : assigned;
 }
 
+bool attempts_take_list(struct agent_server *server, struct agent *agent, struct bytes open)
+{
+    for (uint32_t i = 0; i < open.size / PROTOCOL_OPEN_SIZE; i++) {
+        struct protocol_attempt id = protocol_open_at(open, i);
+        struct assigned *assigned = assigned_add(agent, &id);
+        if (assigned == NULL)
+            return false;
+        server->stats.attempts += !assigned->is_known;
+        assigned->is_known = true;
+    }
+    return true;
+}
+
 void assigned_free(struct agent_server *server, struct assigned *assigned)
 {
     reports_drop_output(server, assigned);
@@ -54,7 +67,7 @@ void assigned_free(struct agent_server *server, struct assigned *assigned)
     server_queue_leave(&assigned->of_agent);
     server_queue_leave(&assigned->place);
     free(assigned->texts);
-    free(assigned->stray_job);
+    free(assigned->stray);
     free(assigned);
 }
 
@@ -155,6 +168,8 @@ static bool supply(struct agent_server *server, struct assigned *assigned, const
     int64_t start_within_ms = run->latest_start_ms - cluster_now_ms(server->config.cluster);
     bool has_started = run->phase == HOST_RUNNING || (run->phase == HOST_UNKNOWN && run->started_ms != 0);
     bool is_same_journal = id_compare(&run->incarnation, &agent->incarnation) == 0;
+    if (restore_awaits_report(assigned))
+        return false;
     if (has_started || (!is_same_journal && assigned->assigned_stamp_ms <= agent->unsent_after_ms)) {
         if (run->is_movable && server->now_ms < agent->old_leases_ms)
             return false; /* its supervisor, or a clone, may live until the lease ends */
@@ -200,7 +215,7 @@ static bool compare(struct agent_server *server, struct assigned *assigned)
         !(is_sent || (run.is_unanswered && assigned->is_known)))
         return false;
     assigned->is_granted = true;
-    if (is_sent)
+    if (is_sent && !assigned->is_stray)
         assigned->assigned_stamp_ms = run.latest_start_ms - HOST_START_WITHIN_MS;
     assigned->is_stale = assigned->stage == ASSIGNED_OPEN && !assigned->is_known && !supply(server, assigned, &run);
     if (assigned->is_known && run.cancel != REASON_NONE)

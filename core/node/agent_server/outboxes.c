@@ -76,6 +76,7 @@ static void describe(const struct agent_server *server, struct agent *agent, str
     ret->facts = (struct host_facts){.feature_level = agent->level,
                                      .is_paused = agent->facts.is_paused,
                                      .skew_ms = agent->clock.skew_ms,
+                                     .restore_ms = agent->restore.reported_ms,
                                      .executors = texts_of_list(agent->facts.executors, lists[0]),
                                      .users = texts_of_list(agent->facts.users, lists[1])};
     memcpy(ret->facts.system, agent->facts.system, PROTOCOL_FACT_SIZE);

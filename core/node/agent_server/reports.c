@@ -64,7 +64,7 @@ static void queue_report(struct agent_server *server, struct assigned *assigned)
     if (assigned->is_decided)
         decided_propose(server, assigned);
     else
-        outbox_add(server, assigned->stray_job != NULL ? OUTBOX_STRAY : OUTBOX_REPORT, &assigned->place);
+        outbox_add(server, assigned->stray != NULL ? OUTBOX_STRAY : OUTBOX_REPORT, &assigned->place);
 }
 
 static void propose(struct agent_server *server, struct assigned *assigned, bool is_stored)
@@ -225,11 +225,8 @@ void reports_take(struct agent_server *server, struct agent *agent, const struct
     const struct run_report *report = &message->report;
     struct protocol_attempt id = {report->execution, report->attempt};
     struct assigned *assigned = assigned_find(agent, &id);
-    if (assigned != NULL && assigned->is_stray && assigned->stray_job == NULL && message->job_name[0] != '\0') {
-        assigned->stray_job = strdup(message->job_name); /* without memory it gets no run */
-        assigned->stray_work = message->work;
-        assigned->stray_due_ms = message->assigned_due_ms;
-    }
+    if (assigned != NULL)
+        strays_take(assigned, message);
     if (assigned == NULL || !assigned->is_known || assigned->stage == ASSIGNED_DONE) {
         server->stats.foreign_reports++;
         if (report->kind != REPORT_STARTED)

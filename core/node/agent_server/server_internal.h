@@ -7,6 +7,7 @@
 #include "node/agent_server/node.h"
 #include "state/differences/differences.h"
 #include "state/hosts/read.h"
+#include "state/restore/strays.h"
 
 enum {
     SERVER_TICK_MS = 250,
@@ -63,6 +64,12 @@ struct agent_clock {
     int64_t skew_ms; /* for the state; it changes only in large steps */
 };
 
+struct agent_restore {
+    int64_t owed_ms;     /* the time of a restore of which the state lacks the host's report; 0: none */
+    int64_t reported_ms; /* `restore_ms` of its facts */
+    int64_t recall_acked_after_ms, recall_runs_until_ms; /* as in protocol_welcome */
+};
+
 /* One link of an agent. */
 struct agent {
     bool is_being_replaced;         /* for its refusal */
@@ -90,6 +97,7 @@ struct agent {
     struct agent_transfers transfers;
     struct agent_differences differences;
     struct agent_clock clock;
+    struct agent_restore restore;
     int64_t clone_first_ms, clone_last_ms; /* calls with its key and another boot id; 0: none */
     struct buffer open; /* of its HELLO, until that is accepted: a stranger must not cost the work on them */
     uint32_t welcome_version;
@@ -136,12 +144,10 @@ struct assigned {
     bool is_granted; /* the state says that it is this host's */
     bool is_started; /* this link has reported it, so the state knows where its output is */
     bool is_cancelled;
-    bool is_stray;   /* the cluster before a restore has started it, and the state lacks it */
-    char *stray_job; /* its name, once a report has it; owned */
-    uint64_t stray_work;
-    int64_t stray_due_ms;
-    bool is_decided;  /* by the agent; only then `due` counts */
-    bool is_deferred; /* its report waits, for the limit of reports, an earlier result, or the row of the copy */
+    bool is_stray;       /* the cluster before a restore has started it, and the state lacks it */
+    struct stray *stray; /* from its first report until the state has it; owned */
+    bool is_decided;     /* by the agent; only then `due` counts */
+    bool is_deferred;    /* its report waits, for the limit of reports, an earlier result, or the row of the copy */
     struct assigned_due due;
     bool has_output, is_output_broken; /* has_output: open in the runner, or stored */
     bool is_overdue;                   /* its result has waited too long for a node that stores the output */
@@ -277,7 +283,8 @@ void admission_judge(struct agent_server *server, struct agent *agent);
 struct assigned *assigned_find(const struct agent *agent, const struct protocol_attempt *id);
 struct assigned *assigned_add(struct agent *agent,
                               const struct protocol_attempt *id); /* finds it, too; NULL: too many */
-struct assigned *assigned_new(struct agent *agent, const struct protocol_attempt *id); /* NULL: out of memory */
+struct assigned *assigned_new(struct agent *agent, const struct protocol_attempt *id);        /* NULL: out of memory */
+bool attempts_take_list(struct agent_server *server, struct agent *agent, struct bytes open); /* false: too many */
 void assigned_free(struct agent_server *server, struct assigned *assigned);
 void attempts_changed(struct agent_server *server, const struct state_change *change);
 void attempts_work(struct agent_server *server, struct agent *agent);
@@ -330,8 +337,13 @@ void clocks_take_beat(struct agent_server *server, struct agent *agent);
 void clocks_forget(struct agent_server *server, struct agent *agent); /* its link has ended */
 
 /* restore.c */
-bool restore_awaits_hosts(struct agent_server *server); /* hosts of the snapshot may not have listed their copies */
+bool restore_awaits_hosts(struct agent_server *server); /* hosts of the snapshot have not reported, and jobs wait */
 bool restore_spares(struct agent_server *server, const struct assigned *assigned); /* the old cluster has started it */
+void restore_begin_link(struct agent_server *server, struct agent *agent, const struct host_row *row);
+/* The attempt is from before the restore, and the agent may yet report it or a later one. */
+bool restore_awaits_report(const struct assigned *assigned);
+void restore_work(struct agent_server *server, struct agent *agent); /* notes in its facts that it has reported */
+void strays_take(struct assigned *assigned, const struct protocol_report *message);
 void strays_encode(struct agent_server *server, struct outbox *outbox, struct buffer *out);
 void strays_settle(struct agent_server *server, struct server_place *place, bool has_failed);
 

@@ -412,6 +412,18 @@ static enum status say_filter(struct explain_context *e, struct era *era, int64_
     return STATUS_OK;
 }
 
+static enum status judge_undecided(const struct explain_context *e, struct verdict *verdict)
+{
+    struct restores restores;
+    const enum status status = state_get_restores(e->timetable.view, &restores, e->err);
+    verdict_judge(verdict, EXPLAIN_WAITING, NULL);
+    verdict_say(verdict, "The job was due, but the leader has not decided about it yet.");
+    if (!status && e->timetable.spec.rules.hosts.size > 0 &&
+        restore_is_recent(restores_newest_ms(&restores), e->now_ms))
+        verdict_say(verdict, "After a restore it waits until the hosts have reported, for at most two minutes.");
+    return status;
+}
+
 static enum status say_restore_of_due_time(const struct explain_context *e, int64_t due_time_ms,
                                            const struct dropped_range *range, struct verdict *verdict)
 {
@@ -574,14 +586,11 @@ enum status explain_due_time(struct explain_context *e, int64_t due_time_ms, str
         return judge_dropped(e, era, due_time_ms, &range, verdict);
     if (due_time_ms > e->now_ms)
         return judge_future(e, era, due_time_ms, verdict);
-    if (due_time_ms > e->timetable.marks.mark_ms) {
-        verdict_judge(verdict, EXPLAIN_WAITING, NULL);
-        verdict_say(verdict, "The job was due, but the leader has not decided about it yet.");
-    } else {
-        verdict_judge(verdict, EXPLAIN_UNKNOWN, NULL);
-        verdict_say(verdict, "The job was due, but retention has deleted its run (storage.execution_retention and "
-                             "storage.executions_per_job).");
-    }
+    if (due_time_ms > e->timetable.marks.mark_ms)
+        return judge_undecided(e, verdict);
+    verdict_judge(verdict, EXPLAIN_UNKNOWN, NULL);
+    verdict_say(verdict, "The job was due, but retention has deleted its run (storage.execution_retention and "
+                         "storage.executions_per_job).");
     return STATUS_OK;
 }
 

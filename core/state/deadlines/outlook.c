@@ -168,7 +168,7 @@ static bool can_stand_in(const struct cover *c, const struct execution_row *run)
 {
     const bool is_whole = run->is_narrowed ? c->takes_narrowed : run->completed_ms <= c->until_ms;
     if (run->status != RUN_SUCCESS || run->completed_ms <= c->after_ms || !is_whole || run->trigger == TRIGGER_CALL ||
-        run->overrides.size > 0 || (values_key(run->params) != c->values && !c->takes_any_values))
+        execution_has_own_work(run) || (values_key(run->params) != c->values && !c->takes_any_values))
         return false;
     const enum reason reason = ended_reason(run);
     const bool is_in_time = c->needs_own_time ? run->scheduled_ms == c->due_ms : run->scheduled_ms >= c->due_ms;

@@ -26,6 +26,7 @@ static const struct member_field presence_fields[] = {
     INT(16, host_presence, sent_until_ms),
     INT(17, host_presence, grace_ms),
     INT(40, host_presence, facts.skew_ms),
+    INT(45, host_presence, facts.restore_ms),
 };
 static const struct member_field edit_fields[] = {
     INT(1, host_edit, host),   INT(2, host_edit, expected_version), INT(3, host_edit, changes),

@@ -122,7 +122,7 @@ struct rollout_row {
     int64_t is_deleted, has_failed;         /* has_failed: the ordinary run ended without a success */
     int64_t scheduled_ms, round_flags;      /* of the ordinary run, once it has begun */
     int64_t tracks_hosts;                   /* the job had `all` or was autonomous: its hosts have a health */
-    int64_t values, has_overrides;          /* level 4: values_key of the run; 1: it has a config of its own */
+    int64_t values, has_overrides;          /* level 4: values_key of the run; run_has_own_work */
     int64_t step_key;                       /* level 4: as in struct run_extras */
     int64_t has_only_hosts;                 /* level 4: 1: the run has `only_hosts` */
     int64_t jitter_ms;                      /* level 4: each host starts within this time after the due time */
@@ -139,7 +139,7 @@ struct rollout_row {
     int64_t is_outdated;      /* level 4: it follows an edit of its job if it turns out not to have started */
     int64_t catches_up;       /* level 4: by `execute_all`, it waits for an absent host beyond the next due time */
     int64_t may_repeat;       /* level 4: a retry, or a call that was lost: a late success may make it needless */
-    int64_t is_restored;      /* level 4: a restore has kept its running attempts, and nothing else starts */
+    int64_t is_restored;      /* level 4: it only takes the attempts of the cluster before a restore */
     int64_t has_former_hosts; /* level 4: an edit has changed the placement, and its plan has the old one */
     struct id failed_of;      /* it goes only to the hosts that failed in this run, or that its stop left out */
     struct id suspects_of;    /* the hosts that failed in this run go first */

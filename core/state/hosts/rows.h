@@ -19,8 +19,9 @@ enum {
 struct host_facts {
     char system[HOST_FACT_TEXT_SIZE], architecture[HOST_FACT_TEXT_SIZE], version[HOST_FACT_TEXT_SIZE];
     int64_t feature_level;
-    int64_t is_paused; /* 1: `chronos agent pause`; the host gets no new runs */
-    int64_t skew_ms;   /* level 4: by how much its clock is ahead of its node's, in whole seconds; 0: under 2 s */
+    int64_t is_paused;  /* 1: `chronos agent pause`; the host gets no new runs */
+    int64_t skew_ms;    /* level 4: by how much its clock is ahead of its node's, in whole seconds; 0: under 2 s */
+    int64_t restore_ms; /* level 4: the time of the restore since which the state has all that the host has reported */
     struct bytes executors, users; /* texts, at most HOST_FACT_LIST_MAX bytes each */
 };
 

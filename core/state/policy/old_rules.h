@@ -51,7 +51,7 @@ enum rule {
     /* A call that has a run is not deleted, moved or replaced by its key. `forbid` does not hold calls. */
     RULE_CALLS_FOLLOW_KEY = 4,
     RULE_REPORT_AFTER_RESTORE = 4,    /* a run that a restore has ended ignores the result that its agent reports */
-    RULE_RESTORE_KEEPS_HOST_RUNS = 4, /* a restore also ends the runs that hosts have started, and frees their locks */
+    RULE_RESTORE_KEEPS_HOST_RUNS = 4, /* a restore also ends the runs that have their hosts, and frees their locks */
     /* No problems: a job's newest result decides its health (state/health/apply/old_health.h). A run on all hosts or
      * nodes that some of them missed is a success in its round. */
     RULE_PROBLEMS = 4,

@@ -62,6 +62,11 @@ uint64_t problem_id_serial(const struct id *id)
     return load_be64(wide);
 }
 
+uint64_t problem_variant_of_lost_values(const struct id *run)
+{
+    return hash64(0, run->bytes, ID_SIZE) << 2 | 2;
+}
+
 /* --- words --- */
 
 void problem_about(const struct problem *problem, int64_t due_ms, bool has_time, char ret[PROBLEM_ABOUT_SIZE])
@@ -69,6 +74,7 @@ void problem_about(const struct problem *problem, int64_t due_ms, bool has_time,
     const enum problem_kind kind = problem->key.kind;
     const bool has_values = problem->values[0] != '\0';
     const char *config = kind != PROBLEM_WORK || problem->key.variant == 0 ? ""
+                         : problem->key.variant % 2 == 0                   ? "unknown values"
                          : has_values                                      ? ", changed config"
                                                                            : "changed config";
     char time[TIME_TEXT_SIZE];

@@ -1,5 +1,5 @@
-/* RESTORE: ends what was running in the old cluster, so that the new one does not continue it. Only commands on hosts
- * go on. */
+/* RESTORE: ends what was running in the old cluster, so that the new one does not continue it. Only runs that have
+ * their hosts stay open, for the reports of these. */
 #include <string.h>
 
 #include "state/hosts/read.h"
@@ -17,8 +17,7 @@ static enum status end_run(struct apply *a, const struct row_key *key)
     struct rollout_row rollout = {.is_restored = 0};
     if (!status && run.extras.on_hosts)
         status = or_absent(state_get_rollout(&a->view, &execution, &rollout, a->err));
-    const bool goes_on = rollout.is_restored && rollout.counts[RUN_RUNNING] + rollout.counts[HOST_STATUS_UNKNOWN] > 0;
-    if (status || goes_on || (status = need_marks(a, run.serial, &marks)))
+    if (status || rollout.is_restored || (status = need_marks(a, run.serial, &marks)))
         return status;
     struct run_end end = plain_end(a, RUN_LOST, REASON_RESTORED);
     status = finish_run(a, &run, true, &marks, &end);

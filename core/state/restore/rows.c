@@ -31,18 +31,10 @@ int64_t restores_newest_ms(const struct restores *restores)
     return restores->count > 0 ? restores->items[restores->count - 1].restored_ms : 0;
 }
 
-int64_t restore_link_of(const struct host_row *host)
+bool restore_lacks_report(int64_t restored_ms, const struct host_row *host)
 {
-    return host->link != 0 && !host->awaits_replacement ? host->sent_until_ms : 0;
-}
-
-int64_t restore_awaits_until(int64_t restored_ms, int64_t link_ms)
-{
-    enum { LISTING_MS = 2000 }; /* from the start of a link until the state has the list */
-    if (link_ms == 0)
-        return 0;
-    const bool is_listed_in_time = link_ms >= restored_ms && link_ms + LISTING_MS < restored_ms + RESTORE_AWAIT_MAX_MS;
-    return is_listed_in_time ? link_ms + LISTING_MS : restored_ms + RESTORE_AWAIT_MAX_MS;
+    return restored_ms != 0 && host->link != 0 && !host->awaits_replacement && host->joined_ms <= restored_ms &&
+           host->facts.restore_ms != restored_ms;
 }
 
 const struct past_restore *restores_find_dropping(const struct restores *restores, int64_t due_time_ms,

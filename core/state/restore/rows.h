@@ -29,10 +29,13 @@ const struct past_restore *restores_find_dropping(const struct restores *restore
 /* The newest restore up to this time. NULL: none is kept. */
 const struct past_restore *restores_find_before(const struct restores *restores, int64_t at_ms);
 
-/* A host may have copies and attempts from the old cluster, which it lists on its first link. All times are stamps. */
-int64_t restore_link_of(const struct host_row *host); /* of its newest link; 0: it can have nothing */
-/* Until then the list is still to come; at most RESTORE_AWAIT_MAX_MS after the restore. */
-int64_t restore_awaits_until(int64_t restored_ms, int64_t link_ms);
+/* A host may have copies, attempts and results from the old cluster, which it reports on its first link. */
+bool restore_lacks_report(int64_t restored_ms, const struct host_row *host);
+/* Only so long do jobs wait for such hosts. */
+static inline bool restore_is_recent(int64_t restored_ms, int64_t now_ms)
+{
+    return restored_ms != 0 && restored_ms <= now_ms && now_ms < restored_ms + RESTORE_AWAIT_MAX_MS;
+}
 
 void restores_encode(const struct restores *restores, uint8_t out[RESTORES_SIZE]);
 /* An empty row gives no restores. CORRUPT: it has another size. */

@@ -6,27 +6,31 @@
 #include "state/rows/fields.h"
 #include "state/sets/sets.h"
 
-struct stray {
-    uint32_t host, attempt;
-    struct id execution;
-    char job[JOB_NAME_TEXT_SIZE];
-    uint64_t work;
-    int64_t due_ms;
-};
-
-static const struct bytes unknown_config = {"{}", 2};
-
-void stray_encode(uint32_t host, const struct id *execution, uint32_t attempt, const char *job, uint64_t work,
-                  int64_t due_ms, struct buffer *out)
+void strays_command_encode(const struct stray *items, uint32_t count, struct buffer *out)
 {
     put_tagged_header(out, COMMAND_HOST_STRAY);
-    put_u32(out, host);
-    put_id(out, execution);
-    put_u32(out, attempt);
-    put_string(out, job);
-    put_u64(out, work);
-    put_i64(out, due_ms);
+    put_u32(out, count);
+    for (const struct stray *stray = items; stray < items + count; stray++) {
+        put_u32(out, stray->host);
+        put_id(out, &stray->execution);
+        put_u32(out, stray->attempt);
+        put_string(out, stray->job);
+        put_u64(out, stray->work);
+        put_i64(out, stray->due_ms);
+        put_u8(out, stray->is_recalled);
+    }
     end_command(out);
+}
+
+static void take_stray(struct reader *r, struct stray *ret)
+{
+    ret->host = take_u32(r);
+    ret->execution = take_id(r);
+    ret->attempt = take_u32(r);
+    take_string(r, ret->job, sizeof ret->job);
+    ret->work = take_u64(r);
+    ret->due_ms = take_i64(r);
+    ret->is_recalled = take_bool(r);
 }
 
 /* Any agent can name any run. The id of a run has its due time, which may be long before its start. */
@@ -42,9 +46,15 @@ static enum status check_time(struct apply *a, const struct stray *stray)
     return at_ms > last->snapshot_ms - LATE_START_MS && at_ms <= last->restored_ms ? STATUS_OK : STATUS_NOT_FOUND;
 }
 
-/* NOT_FOUND: no such job, or it may not use the host. */
-static enum status find_plan(struct apply *a, const struct stray *stray, const struct host_row *host,
-                             struct job_spec *ret)
+/* An edit that the snapshot lacks may have moved the job to any host that serves its scope. */
+static bool may_have_moved(const struct job_spec *spec, const struct host_row *host)
+{
+    return !spec->rules.on_all_hosts && spec->rules.cron_entry.size == 0 &&
+           (spec->rules.hosts_for.size == 0 || host_serves_scope(host->scopes, spec->rules.hosts_for));
+}
+
+/* NOT_FOUND: no such job, or it may not use the host. On another host than the job's, the work becomes unknown. */
+static enum status find_plan(struct apply *a, struct stray *stray, const struct host_row *host, struct job_spec *ret)
 {
     struct job_row job;
     struct id id;
@@ -53,8 +63,12 @@ static enum status find_plan(struct apply *a, const struct stray *stray, const s
         status = apply_get(a, KEY(&jobs_table, &id), &job);
     if (!status)
         status = load_spec(a, job.serial, ret);
-    if (status || !job_runs_on_hosts(&ret->rules) || !host_matches(host, ret))
+    if (status || !job_runs_on_hosts(&ret->rules) || !(host_matches(host, ret) || may_have_moved(ret, host)))
         return status ? status : STATUS_NOT_FOUND;
+    if (!host_matches(host, ret))
+        stray->work = 0;
+    if (stray->is_recalled)
+        ret->rules.reboots = 0; /* nobody knows the boot id before it */
     if (!ret->rules.on_all_hosts)
         ret->rules.hosts = texts_one(host->name);
     ret->rules.approval_role = ret->rules.ping_grace_ms = ret->rules.ping_every_ms = 0;
@@ -80,10 +94,38 @@ static enum status find_values(struct apply *a, const struct stray *stray, struc
         run->extras.params = set.values;
     } else if (stray_work_digest(plan->rules.params, NO_BYTES) != stray->work) {
         plan->rules.params = NO_BYTES;
-        run->overrides = unknown_config;
-        run->extras.no_dependents = true;
+        run->extras.lacks_values = run->extras.no_dependents = true;
     }
     return status;
+}
+
+/* These runs have got their turn while the state lacked the stray. On all hosts, each host gives the turns. */
+static enum status take_turns_back(struct apply *a, const struct job_spec *plan, struct job_marks *marks)
+{
+    uint32_t count = 0;
+    enum status status = job_tracks_hosts(&plan->rules) ? STATUS_OK : list_open_runs(a, plan->serial, &count);
+    for (uint32_t i = 0; i < count && !status; i++) {
+        struct rollout_row rollout;
+        struct open_run run;
+        status = need_open(a, &a->state->open_runs[i].execution, &run);
+        if (status || run.phase != PHASE_READY || !run.extras.on_hosts ||
+            (status = state_get_rollout(&a->view, &run.execution, &rollout, a->err)) ||
+            (rollout.is_forced && run.trigger != TRIGGER_CALL))
+            continue;
+        run_move(&run, PHASE_WAITING, REASON_WAITING);
+        marks->waiting++;
+        status = save_open(a, &run);
+    }
+    return status;
+}
+
+/* The steps below are skipped, as in a round that was open in the snapshot. */
+static enum status mark_round(struct apply *a, const struct id *round)
+{
+    struct round_row row;
+    const enum status status = load_round(a, round, &row);
+    row.is_restored = 1;
+    return status ? or_absent(status) : save_round(a, round, &row);
 }
 
 /* It runs already, so a lock that is taken does not hold it. */
@@ -103,34 +145,39 @@ static enum status create_run(struct apply *a, const struct stray *stray, struct
     enum status status = need_marks(a, plan->serial, &marks);
     if (status || marks.active >= JOB_CONCURRENT_MAX)
         return status ? status : STATUS_NOT_FOUND;
-    status = find_values(a, stray, plan, &run);
+    run.extras.no_dependents = stray->is_recalled && (marks.flags & MARKS_HAS_COPIES) != 0; /* it gets no round yet */
+    status = take_turns_back(a, plan, &marks);
+    if (!status)
+        status = find_values(a, stray, plan, &run);
     if (!status)
         status = take_locks(a, plan, &run, &has_locks);
     plan->rules.locks.size = 0;
     begin_runs_of_job(a);
     if (!status)
         status = due_run_insert(a, plan, &marks, &run);
+    if (!status && stray->is_recalled)
+        status = mark_round(a, &stray->execution);
     return status ? status : save_marks(a, plan->serial, &marks);
 }
 
-/* Further hosts of a run on all hosts join it while it is open. NOT_FOUND: it does not take the host. */
+/* Further hosts and later attempts join a run while it is open. NOT_FOUND: it does not take the attempt. */
 static enum status attach(struct apply *a, const struct stray *stray, uint64_t job, bool is_new)
 {
     struct rollout r;
     struct host_row host;
     struct host_run before;
     enum status status = rollout_open(a, &stray->execution, &r);
-    if (status || r.row.has_ended || (uint64_t)r.row.serial != job || !(is_new || r.row.is_all) ||
-        (status = load_host(a, stray->host, &host)))
+    if (status || r.row.has_ended || (uint64_t)r.row.serial != job ||
+        !(is_new || r.row.is_all || r.row.host == stray->host) || (status = load_host(a, stray->host, &host)))
         return status ? status : STATUS_NOT_FOUND;
     status = state_get_host_run(&a->view, &r.id, stray->host, &before, a->err);
     const bool exists = status == STATUS_OK;
-    const bool is_awaited = exists && r.row.is_restored && before.attempt == 0;
+    const bool is_awaited = exists && r.row.is_restored && before.attempt < stray->attempt;
     if (or_absent(status) || (exists && !is_new && !is_awaited))
         return status ? status : STATUS_NOT_FOUND;
     struct host_run run = {.execution = r.id, .host = stray->host, .phase = HOST_DELAYED};
     memcpy(run.name, host.name, sizeof run.name);
-    r.row.is_restored |= r.row.is_all;
+    r.row.is_restored |= r.row.is_all || stray->is_recalled;
     if (!r.row.is_all && r.row.stage != ROLLOUT_SELECTED)
         rollout_move(&r.row, ROLLOUT_SELECTED);
     r.row.host = r.row.is_all ? 0 : stray->host;
@@ -142,42 +189,44 @@ static enum status attach(struct apply *a, const struct stray *stray, uint64_t j
     return status ? status : rollout_close(&r);
 }
 
-enum status apply_host_stray(struct apply *a)
+static enum status take_one(struct apply *a, struct stray *stray)
 {
-    struct stray stray = {.host = take_u32(&a->body)};
     struct execution_row known;
     struct host_row host;
     struct job_spec plan;
-    stray.execution = take_id(&a->body);
-    stray.attempt = take_u32(&a->body);
-    take_string(&a->body, stray.job, sizeof stray.job);
-    stray.work = take_u64(&a->body);
-    stray.due_ms = take_i64(&a->body);
-    if (!reader_done(&a->body))
-        return apply_malformed(a);
-    enum status status = check_time(a, &stray);
-    if (status || (status = load_host(a, stray.host, &host)) || (status = find_plan(a, &stray, &host, &plan)))
-        return status == STATUS_NOT_FOUND ? apply_refuse(a, STATUS_STALE) : status;
-    status = history_read_run(&a->view, &stray.execution, &known, a->err);
+    enum status status = check_time(a, stray);
+    if (status || (status = load_host(a, stray->host, &host)) || (status = find_plan(a, stray, &host, &plan)))
+        return status;
+    status = history_read_run(&a->view, &stray->execution, &known, a->err);
     const bool is_new = status == STATUS_NOT_FOUND;
     if (is_new)
-        status = create_run(a, &stray, &plan);
-    const bool is_created = is_new && !status;
-    if (!status)
-        status = attach(a, &stray, plan.serial, is_new);
-    return status == STATUS_NOT_FOUND && !is_created ? apply_refuse(a, STATUS_STALE) : or_absent(status);
+        status = create_run(a, stray, &plan);
+    if (status)
+        return status;
+    status = attach(a, stray, plan.serial, is_new);
+    return is_new ? or_absent(status) : status;
+}
+
+enum status apply_host_stray(struct apply *a)
+{
+    enum status status = STATUS_OK;
+    a->item_count = take_u32(&a->body);
+    for (uint32_t i = 0; i < a->item_count && !status && !a->body.failed; i++) {
+        struct stray stray;
+        take_stray(&a->body, &stray);
+        status = a->body.failed ? STATUS_OK : take_one(a, &stray);
+        if (status == STATUS_NOT_FOUND)
+            apply_void_item(a, STATUS_STALE);
+        status = or_absent(status);
+    }
+    return status || reader_done(&a->body) ? status : apply_malformed(a);
 }
 
 /* --- unknown values --- */
 
-bool stray_lacks_values(struct bytes overrides)
+enum status stray_check_values(const struct execution_row *run, struct error *err)
 {
-    return texts_equal(overrides, unknown_config);
-}
-
-enum status stray_check_values(struct bytes overrides, struct error *err)
-{
-    if (!stray_lacks_values(overrides))
+    if (!run->lacks_values)
         return STATUS_OK;
     return error_set(err, STATUS_CONFLICT,
                      "a restore has lost the values of this run, which began after the snapshot; trigger the job with "
@@ -214,10 +263,32 @@ static enum status read_values_key(struct apply *a, const struct id *id, const s
     return status;
 }
 
+/* A run that agents may report is none, because it may only have waited for them. */
+static bool is_of_due_time(const struct id *job, const struct id *id, const struct execution_row *run)
+{
+    const struct id of_agents = due_run_id(job, run->scheduled_ms);
+    return id_compare(id, &of_agents) != 0 && (run->trigger == TRIGGER_SCHEDULE || run->trigger == TRIGGER_CATCHUP);
+}
+
+enum status strays_find_later(struct apply *a, const struct id *job, const struct id *newest_run, int64_t due_ms,
+                              bool *ret)
+{
+    struct stray_search search = {.has_begun = false};
+    struct execution_row run;
+    enum status status = begin_search(a, newest_run, &search, due_ms);
+    struct id at = search.newest;
+    *ret = false;
+    for (int i = 0; i < JOB_CONCURRENT_MAX && !status && !*ret && id_time_ms(&at) >= due_ms; i++, at = run.previous) {
+        if ((status = history_read_run(&a->view, &at, &run, a->err)))
+            break;
+        *ret = run.scheduled_ms >= due_ms && is_of_due_time(job, &at, &run);
+    }
+    return or_absent(status);
+}
+
 enum status strays_find_done(struct apply *a, const struct id *job, const struct id *newest_run,
                              struct stray_search *search, int64_t due_ms, struct buffer *done)
 {
-    const struct id of_agents = due_run_id(job, due_ms); /* it may only have waited for a report */
     uint64_t keys[JOB_CONCURRENT_MAX];
     struct execution_row run;
     uint32_t count = 0;
@@ -226,8 +297,7 @@ enum status strays_find_done(struct apply *a, const struct id *job, const struct
     for (int i = 0; i < JOB_CONCURRENT_MAX && !status && id_time_ms(&at) >= due_ms; i++, at = run.previous) {
         if ((status = history_read_run(&a->view, &at, &run, a->err)))
             break;
-        if (run.scheduled_ms == due_ms && id_compare(&at, &of_agents) != 0 &&
-            (run.trigger == TRIGGER_SCHEDULE || run.trigger == TRIGGER_CATCHUP))
+        if (run.scheduled_ms == due_ms && is_of_due_time(job, &at, &run))
             status = read_values_key(a, &at, &run, &keys[count++]);
     }
     if (count > 0)

@@ -30,7 +30,7 @@ static void take_ended(const struct execution_row *run, struct round *round)
     step->results = round->row.runs = 1;
     step->followed = INT64_MAX;
     step->attempts = ended_attempts(run);
-    step->job_version = run->overrides.size == 0 ? ended_job_version(run) : 0;
+    step->job_version = execution_has_own_work(run) ? 0 : ended_job_version(run);
     step->started_ms = ended_started_ms(run);
     round->row.completed_ms = step->completed_ms = run->completed_ms;
 }

@@ -352,7 +352,17 @@ struct execution_row {
     struct bytes params, triggered_by; /* feature level 3: as in struct run_extras; borrowed */
     struct bytes only_hosts;           /* feature level 4, likewise */
     bool is_narrowed;                  /* feature level 4: STEP_IS_NARROWED */
+    bool lacks_values;                 /* feature level 4: as in struct run_extras */
 };
+/* The run had a config of its own, or may have had one. So it stands for no other run of its job. */
+static inline bool execution_has_own_work(const struct execution_row *run)
+{
+    return run->overrides.size > 0 || run->lacks_values;
+}
+static inline bool run_has_own_work(const struct open_run *run)
+{
+    return run->overrides.size > 0 || run->extras.lacks_values;
+}
 void execution_row_encode(const struct execution_row *row, struct buffer *out);
 must_use enum status execution_row_decode(struct bytes row, struct execution_row *ret, struct error *err);
 /* Writes an open run as JSON, with the same fields as an ended one. clock_behind_ms: see state_get_clock_behind. */

@@ -89,6 +89,7 @@ static const struct member_field extra_fields[] = {
     TEXTS(20, run_extras, host),
     BYTES(21, run_extras, host_counts),
     TEXTS(25, run_extras, only_hosts),
+    INT(28, run_extras, lacks_values),
     INT(30, run_extras, step_key),
     BYTES(40, run_extras, call),
     ID(41, run_extras, call_id),

@@ -131,6 +131,7 @@ struct run_extras {
     struct bytes host;         /* ON_ONE_HOST: one text: the host of its newest attempt, or the one that it waits for */
     struct bytes host_counts;  /* ON_ALL_HOSTS: a u32 for each status of a host run, then `paused` and `stopped` */
     struct bytes only_hosts;   /* level 4, texts: patterns that its hosts must match besides; empty: none */
+    int64_t lacks_values;      /* level 4: 1: a restore has lost its parameters and config (state/restore/strays.h) */
     struct bytes call;         /* of a call: two texts, its key and its group */
     struct id call_id;         /* the same for all runs of the call */
     int64_t call_losses;       /* earlier runs of the call that were lost */

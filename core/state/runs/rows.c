@@ -262,14 +262,16 @@ enum {
     EXECUTION_FIELD_PARAMS = 4,
     EXECUTION_FIELD_TRIGGERED_BY = 5,
     EXECUTION_FIELD_ONLY_HOSTS = 10,
-    EXECUTION_FIELD_IS_NARROWED = 11, /* empty */
+    EXECUTION_FIELD_IS_NARROWED = 11,  /* empty */
+    EXECUTION_FIELD_LACKS_VALUES = 15, /* empty */
 };
 
 void execution_row_encode(const struct execution_row *row, struct buffer *out)
 {
     bool has_round = !id_is_zero(&row->round);
     bool is_tagged = row->trigger > TRIGGER_REPLAY || row->overrides.size > 0 || row->link.size > 0 || has_round ||
-                     row->params.size > 0 || row->triggered_by.size > 0 || row->only_hosts.size > 0;
+                     row->params.size > 0 || row->triggered_by.size > 0 || row->only_hosts.size > 0 ||
+                     row->lacks_values;
     put_u8(out, is_tagged ? ROW_FORMAT_TAGGED : ROW_FORMAT);
     put_u8(out, (uint8_t)row->status);
     put_u8(out, (uint8_t)row->trigger);
@@ -295,6 +297,8 @@ void execution_row_encode(const struct execution_row *row, struct buffer *out)
         put_field(out, EXECUTION_FIELD_ONLY_HOSTS, row->only_hosts);
     if (row->is_narrowed)
         put_field(out, EXECUTION_FIELD_IS_NARROWED, (struct bytes){"", 0});
+    if (row->lacks_values)
+        put_field(out, EXECUTION_FIELD_LACKS_VALUES, (struct bytes){"", 0});
     fields_end(out, begin);
 }
 
@@ -335,6 +339,8 @@ enum status execution_row_decode(struct bytes bytes, struct execution_row *ret, 
             row.only_hosts = value;
         else if (tag == EXECUTION_FIELD_IS_NARROWED)
             row.is_narrowed = true;
+        else if (tag == EXECUTION_FIELD_LACKS_VALUES)
+            row.lacks_values = true;
     r.failed |= fields.failed;
     status = row_close(&r, "executions", err);
     if (status)

@@ -84,7 +84,7 @@ static bool walk_begin(struct scheduler *s, struct walk *walk, struct job *job, 
             is_autonomous(job) ? awaited_times(s, job) : missed_policy_keeps(job->missed_policy, job->catchup_limit),
         .misfire_threshold_ms = s->config.misfire_threshold_ms,
         .window_ms = is_autonomous(job) ? 0 : job->catchup_window_ms,
-        .restored_ms = s->restored_ms,
+        .restored_ms = restore_holds_due_times(s, job, now_ms) ? now_ms : s->restored_ms, /* an edit cannot wait */
         .restored_count_max = restored_count_max(s),
         .dropped_reason = (uint8_t)missed_policy_reason(job->missed_policy),
         .expired_reason = REASON_CATCHUP_WINDOW,
@@ -300,11 +300,10 @@ static struct job *next_due(struct scheduler *s, int64_t now_ms)
 {
     for (struct heap_node *top; (top = heap_peek(&s->due)) != NULL && top->key <= now_ms;) {
         struct job *job = (struct job *)((char *)top - offsetof(struct job, due));
-        const int64_t again_ms = job->rules != NULL ? fleet_holds_due_time(s, job, now_ms) : 0;
-        if (again_ms == 0)
+        if (!restore_holds_due_times(s, job, now_ms))
             return job;
         scheduler_dequeue_job(s, job);
-        must_be(heap_set(&s->due, &job->due, again_ms));
+        must_be(heap_set(&s->due, &job->due, now_ms + RESTORE_LOOK_EVERY_MS));
     }
     return NULL;
 }

@@ -21,7 +21,7 @@ struct known_host {
     uint32_t serial;
     struct node_session *through; /* NULL: it is lost */
     int64_t link, since_ms;
-    int64_t link_ms;           /* restore_link_of */
+    bool lacks_report;         /* restore_lacks_report */
     struct bytes tags, scopes; /* behind the name */
     char name[];
 };
@@ -78,6 +78,7 @@ static void forget_host(struct fleet *fleet, uint32_t serial)
     fleet->version++;
     if (host == NULL)
         return;
+    fleet->unreported -= host->lacks_report;
     if (host->through != NULL && --host->through->hosts == 0)
         free(map_remove(&fleet->sessions, host->through, offsetof(struct node_session, hosts)));
     free(map_remove(&fleet->names, host->name, strlen(host->name)));
@@ -99,7 +100,8 @@ static void keep_host(struct fleet *fleet, const struct host_row *row)
     host->serial = row->serial;
     host->through = row->is_up ? session_ref(fleet, row) : NULL;
     host->link = row->link;
-    host->link_ms = restore_link_of(row);
+    host->lacks_report = restore_lacks_report(fleet->restored_ms, row);
+    fleet->unreported += host->lacks_report;
     host->since_ms = row->since_ms;
     host->tags = append(&at, row->tags);
     host->scopes = append(&at, row->scopes);
@@ -162,6 +164,12 @@ enum status fleet_load(struct scheduler *s, struct state_view *view, struct erro
     while (!status && (status = state_next_due_rollout(view, &execution, &rollout, err)) == STATUS_OK)
         rollout_put(s->fleet, &execution, &rollout);
     return status == STATUS_NOT_FOUND ? STATUS_OK : status;
+}
+
+uint32_t fleet_find_host(const struct fleet *fleet, const char *name)
+{
+    const struct known_host *host = name != NULL ? map_get(&fleet->names, name, strlen(name)) : NULL;
+    return host != NULL ? host->serial : 0;
 }
 
 /* --- jobs without a host --- */
@@ -253,73 +261,6 @@ static void follow_hosts(struct scheduler *s, int64_t now_ms)
         s->holds.nodes_version = 0; /* as if the nodes had changed */
 }
 
-/* --- hosts after a restore --- */
-
-enum { RESTORE_LOOK_EVERY_MS = 500 };
-
-static bool is_awaited(const struct scheduler *s, const struct known_host *host, int64_t now_ms)
-{
-    const int64_t ahead_ms = s->now.stamp_ahead_ms;
-    return now_ms + ahead_ms < restore_awaits_until(s->fleet->restored_ms + ahead_ms, host->link_ms);
-}
-
-/* A job with patterns waits for all hosts, which needs no comparison of each job with each host. */
-static bool awaits_host(const struct scheduler *s, const struct job_rules *rules, bool ignores_lost, int64_t now_ms)
-{
-    if (!job_runs_on_hosts(rules) || rules->is_autonomous)
-        return false;
-    const char *name = job_named_host(rules);
-    if (name == NULL)
-        return !ignores_lost || s->fleet->awaits_up_host;
-    const struct known_host *host = map_get(&s->fleet->names, name, strlen(name));
-    return host != NULL && is_awaited(s, host, now_ms);
-}
-
-static void hold_locks(struct scheduler *s, int64_t now_ms)
-{
-    struct job *job;
-    for (uint32_t cursor = 0; (job = job_table_next(&s->jobs, &cursor)) != NULL;) {
-        if (!job_needs_locks(job) || !awaits_host(s, &job->rules->given, false, now_ms))
-            continue;
-        for (const char *name = NULL; (name = texts_next(job->rules->given.locks, name)) != NULL;)
-            ((struct lock *)must_have(lock_find(s, name)))->awaited_until_ms = s->fleet->restore_look_ms;
-    }
-}
-
-void fleet_follow_restore(struct scheduler *s, int64_t now_ms)
-{
-    struct fleet *fleet = s->fleet;
-    const struct known_host *host;
-    bool awaits_any = false;
-    if (fleet->restored_ms == 0 || (fleet->restored_ms <= now_ms && now_ms < fleet->restore_look_ms))
-        return;
-    fleet->restore_look_ms = now_ms + RESTORE_LOOK_EVERY_MS;
-    fleet->awaits_up_host = false;
-    for (uint32_t cursor = 0; (host = map_next(&fleet->hosts, &cursor)) != NULL;) {
-        awaits_any |= is_awaited(s, host, now_ms);
-        fleet->awaits_up_host |= host->through != NULL && is_awaited(s, host, now_ms);
-    }
-    if (awaits_any && fleet->restored_ms <= now_ms && s->now.feature_level >= LEVEL_POLICY)
-        hold_locks(s, now_ms);
-    else
-        fleet->restored_ms = 0;
-}
-
-/* The old cluster may have run an earlier due time. A later one waits only for `concurrency`, and never so long that
- * the job ignores it. */
-int64_t fleet_holds_due_time(const struct scheduler *s, const struct job *job, int64_t now_ms)
-{
-    const struct fleet *fleet = s->fleet;
-    if (fleet->restored_ms == 0 || job->next_ms <= s->restored_ms || job->next_ms > now_ms)
-        return 0;
-    const bool is_later = job->next_ms > fleet->restored_ms;
-    const bool is_urgent = job->missed_policy == MISSED_POLICY_IGNORE &&
-                           fleet->restore_look_ms - job->next_ms > s->config.misfire_threshold_ms / 2;
-    if (is_later && (job->concurrency == CONCURRENCY_ALLOW || is_urgent))
-        return 0;
-    return awaits_host(s, &job->rules->given, is_later, now_ms) ? fleet->restore_look_ms : 0;
-}
-
 /* --- hosts of a node that is gone --- */
 
 static bool is_overdue(const struct scheduler *s, const struct node_session *session, int64_t now_ms)
@@ -381,7 +322,7 @@ int64_t fleet_next_ms(const struct scheduler *s)
 {
     const int64_t step_ms = rollouts_next_ms(s), compare_ms = compare_at(s);
     int64_t next_ms = step_ms < compare_ms ? step_ms : compare_ms;
-    if (s->fleet->restored_ms != 0 && s->fleet->restore_look_ms < next_ms)
-        next_ms = s->fleet->restore_look_ms;
+    if (restore_next_ms(s) < next_ms)
+        next_ms = restore_next_ms(s);
     return !s->fleet->is_losing && s->fleet->sessions_ms < next_ms ? s->fleet->sessions_ms : next_ms;
 }

@@ -1,4 +1,4 @@
-/* The scheduler's view of hosts and rollouts, shared by hosts.c and rollouts.c. */
+/* The scheduler's view of hosts and rollouts, shared by the files that it names. */
 #ifndef CHRONOS_STATE_SCHEDULER_HOSTS_INTERNAL_H
 #define CHRONOS_STATE_SCHEDULER_HOSTS_INTERNAL_H
 
@@ -18,10 +18,16 @@ struct fleet {
     bool has_jobs;                  /* the leader has looked at a job with hosts */
     bool is_losing;                 /* a command about lost hosts is in flight */
     int64_t handover_late_ms;       /* from then on, jobs that wait for a handover are held */
-    int64_t restored_ms;            /* wall clock of a restore whose hosts are awaited; 0: none */
-    int64_t restore_look_ms;        /* when those hosts are looked at again */
-    bool awaits_up_host;            /* one of them is not lost */
+    int64_t restored_ms;            /* wall clock of the newest restore; 0: none */
+    uint32_t unreported;            /* hosts with restore_lacks_report */
+    int64_t restore_look_ms;        /* while jobs wait for them: when the leader looks again */
 };
+
+/* hosts.c */
+uint32_t fleet_find_host(const struct fleet *fleet, const char *name); /* its serial; 0: none, or the name is NULL */
+
+/* restore.c */
+int64_t restore_next_ms(const struct scheduler *s);
 
 /* notify.c; `kind` is HOSTS_LOST or HOSTS_BACK. */
 bool notifier_tells_of_hosts(const struct rules *notifier, enum job_event kind);
@@ -30,6 +36,7 @@ bool notifier_tells_of_hosts(const struct rules *notifier, enum job_event kind);
 void newer_change(struct fleet *fleet, const struct state_change *change); /* CHANGE_COPY */
 must_use enum status newer_load(struct fleet *fleet, struct state_view *view, struct error *err);
 bool newer_has_job(const struct fleet *fleet, const struct id *job);
+bool newer_is_elsewhere(const struct fleet *fleet, const struct id *job, uint32_t host); /* `host` 0: anywhere */
 
 /* rollouts.c */
 void rollout_put(struct fleet *fleet, const struct id *execution, const struct rollout_row *row);

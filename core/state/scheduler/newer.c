@@ -66,3 +66,9 @@ bool newer_has_job(const struct fleet *fleet, const struct id *job)
 {
     return find(fleet, job, 0) != NULL;
 }
+
+bool newer_is_elsewhere(const struct fleet *fleet, const struct id *job, uint32_t host)
+{
+    const struct newer *all = find(fleet, job, 0);
+    return all != NULL && (host == 0 || all->count > 1 || find(fleet, job, host) == NULL);
+}

@@ -187,7 +187,9 @@ static uint32_t placeable_nodes(const struct scheduler *s)
 static int choose(const struct scheduler *s, const struct asking *asking, enum reason *ret_reason)
 {
     if (asking->demand->head.is_on_hosts) { /* a command must name a node, and apply does not look at it */
-        *ret_reason = team_is_full(asking->demand) ? REASON_TEAM_LIMIT : REASON_NONE;
+        *ret_reason = team_is_full(asking->demand)        ? REASON_TEAM_LIMIT
+                      : restore_holds_runs(s, s->wall_ms) ? REASON_NOT_REPORTED
+                                                          : REASON_NONE;
         return *ret_reason == REASON_NONE && s->node_count > 0 ? 0 : -1;
     }
     const uint32_t nodes = asking->nodes & demand_nodes(s, asking->demand);

@@ -712,7 +712,7 @@ uint32_t scheduler_run(struct scheduler *s, int64_t now_ms, bool decide_due_time
     pauses_follow(s, now_ms);
     if (s->must_extend)
         extensions_propose(s);
-    fleet_follow_restore(s, now_ms);
+    restore_hold_locks(s, now_ms);
     runs_propose(s, now_ms);
     fleet_propose(s, now_ms);
     events_propose(s, now_ms);

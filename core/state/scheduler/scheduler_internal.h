@@ -580,16 +580,19 @@ bool hold_look(struct scheduler *s, struct watched *watched, struct holding *hol
 void holds_propose(struct scheduler *s, const struct holding *holding);
 void holds_follow_nodes(struct scheduler *s, int64_t now_ms);
 
+/* restore.c */
+bool restore_holds_runs(const struct scheduler *s, int64_t now_ms); /* of all jobs on hosts */
+bool restore_holds_due_times(const struct scheduler *s, const struct job *job, int64_t now_ms);
+bool restore_holds_retention(const struct scheduler *s, int64_t now_ms);
+void restore_hold_locks(struct scheduler *s, int64_t now_ms);
+enum { RESTORE_LOOK_EVERY_MS = 500 }; /* at what is held */
+
 /* hosts.c, rollouts.c */
 void fleet_init(struct scheduler *s);
 void fleet_deinit(struct scheduler *s);
 must_use enum status fleet_load(struct scheduler *s, struct state_view *view, struct error *err);
 void fleet_change(struct scheduler *s, const struct state_change *change); /* HOST, CENSUS or ROLLOUT */
 void fleet_propose(struct scheduler *s, int64_t now_ms);
-/* After a restore, hosts may run what the state lacks. Locks and due times wait until these hosts have reported. */
-void fleet_follow_restore(struct scheduler *s, int64_t now_ms);
-/* When to ask again; 0: the job's next due time need not wait. */
-int64_t fleet_holds_due_time(const struct scheduler *s, const struct job *job, int64_t now_ms);
 int64_t fleet_next_ms(const struct scheduler *s);
 void hosts_find_hold(struct scheduler *s, struct rules *rules, bool is_held, char why[ERROR_TEXT_SIZE]); /* or none */
 void handover_begins(struct scheduler *s);

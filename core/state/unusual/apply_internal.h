@@ -10,7 +10,7 @@ struct host_run;
 /* --- history.c --- */
 
 /* False: such runs do other work than the usual runs of their job. */
-bool usual_is_comparable(enum run_trigger trigger, struct bytes overrides);
+bool usual_is_comparable(enum run_trigger trigger, bool has_own_work);
 /* Judges a run on a node, or with pings, and adds it to the history. `ret`: the note, or "". The caller saves `marks`.
  */
 must_use enum status usual_judge_run(struct apply *a, const struct open_run *run, const struct run_end *end,

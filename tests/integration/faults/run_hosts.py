@@ -215,6 +215,7 @@ class Test:
         resumed_at = time.time()
         wait_for(lambda: any(t["job"] == "forbid" and t["begin"] > resumed_at for t in self.jobs.traces()), "a long rollout", PATIENCE_S)
         with self.node_fault(FAULTS["restore"]):
+            snapshot_at = time.time()
             self.autonomous.create_forgotten()
             run_for(self.rng.uniform(6, 12))
         restored_at = time.time()
@@ -229,7 +230,9 @@ class Test:
         self.judge_autonomous("autonomous-restored.json", ("decided by the agent",))
         runs = self.await_end(lambda run: run["status"] in OPEN)  # hosts stay unknown for good
         verdict = check_hosts.judge_restore(self.save_history(runs, "history-restored.json"))
-        self.conclude(verdict, runs, ("lost in the restore",))
+        verdict.counts["open in the snapshot"] = sum(instant(run["scheduled_time"]) < snapshot_at < instant(run["completed_at"])
+                                                     for some in runs.values() for run in some if run["status"] not in OPEN)
+        self.conclude(verdict, runs, ("open in the snapshot",))
 
     def restore_during_faults(self):
         """One restore for each operation, while hosts have faults. A restore forgets the operation if it follows the snapshot."""

@@ -371,7 +371,7 @@ static void deletion_and_restore_end_a_round(void **state)
     restore_encode(&(struct restore){.snapshot_ms = w->f->now_ms, .restored_ms = w->f->now_ms}, &restore);
     assert_int_equal(world_apply(w, &restore).status, STATUS_OK);
     world_elect(w);
-    world_pass(w, MINUTE);
+    world_pass(w, 3 * MINUTE); /* the run waits for its hosts */
     assert_ended(w->f, &open, RUN_LOST, "restored");
     const struct host_run last = host_run_of(w, &open, 6);
     assert_int_equal(host_run_status(&last), HOST_STATUS_UNKNOWN);

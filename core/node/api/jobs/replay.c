@@ -67,7 +67,7 @@ static enum status read_run(struct state_view *view, const struct id *run, struc
         return status;
     if (row.trigger == TRIGGER_NOTIFICATION)
         return error_set(err, STATUS_CONFLICT, "a notification cannot be replayed");
-    if (stray_check_values(row.overrides, err) != STATUS_OK)
+    if (stray_check_values(&row, err) != STATUS_OK)
         return err->code;
     ret->serial = row.serial;
     ret->has_succeeded = row.status == RUN_SUCCESS;

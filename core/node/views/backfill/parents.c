@@ -152,7 +152,7 @@ enum status past_parent_read(struct past_parent *parent, struct state_view *view
          at = run.previous) {
         struct past_result result = {.due_ms = run.scheduled_ms, .execution = at};
         bool counts = false;
-        if (run.status == RUN_PENDING || run.overrides.size > 0 || run.is_narrowed ||
+        if (run.status == RUN_PENDING || execution_has_own_work(&run) || run.is_narrowed ||
             run.scheduled_ms < plan->from_ms - margin_ms)
             continue;
         buffer_init(&result.params, ENTRY_SIZE_MAX);

@@ -40,7 +40,7 @@ enum status check_open_runs(struct retry_planner *p, const struct work_key *work
             status =
                 error_set(p->err, STATUS_CONFLICT, "the run %s is already doing this work; wait for its end", text);
         else if (!needs_own && run.scheduled_ms > work->due_ms && run.trigger != TRIGGER_CALL &&
-                 run.overrides.size == 0 && (run.extras.round_flags & STEP_IS_NARROWED) == 0 &&
+                 !run_has_own_work(&run) && (run.extras.round_flags & STEP_IS_NARROWED) == 0 &&
                  run.cancel == REASON_NONE)
             status = error_set_field(p->err, STATUS_CONFLICT, "/force",
                                      "the run %s of %s is already doing this work for a later time; wait for its end, "
@@ -152,7 +152,7 @@ enum status find_covering_round(struct retry_planner *p, const struct work_key *
         if ((status = history_read_run(p->view, &at, &run, p->err)) || is_before(&at, &run, work->due_ms))
             break;
         if (run.status != RUN_SUCCESS || run.scheduled_ms < work->due_ms || run.trigger == TRIGGER_CALL ||
-            run.overrides.size > 0 || run.is_narrowed || values_key(run.params) != work->values)
+            execution_has_own_work(&run) || run.is_narrowed || values_key(run.params) != work->values)
             continue;
         *ret = id_is_zero(&run.round) ? at : run.round;
         break;

@@ -349,7 +349,7 @@ static enum status plan_after_drain(struct retry_planner *p, uint64_t serial)
                                    .values = values_key(run.params),
                                    .due_ms = part.due_ms,
                                    .run = part.execution,
-                                   .has_overrides = run.overrides.size > 0};
+                                   .has_overrides = execution_has_own_work(&run)};
     if (!rollout.is_all || run.status != RUN_SUCCESS)
         return STATUS_NOT_FOUND;
     status = state_count_missing_hosts(p->view, &work, &hosts, p->err);
@@ -425,7 +425,7 @@ static enum status plan_named_round(struct retry_planner *p)
     if ((status = take_job(p, serial)) ||
         (status = or_absent(state_get_execution(p->view, &first.execution, &run, p->err))))
         return status;
-    const bool is_plain = run.overrides.size == 0 && run.only_hosts.size == 0;
+    const bool is_plain = !execution_has_own_work(&run) && run.only_hosts.size == 0;
     if (!is_visible || id_is_zero(&p->plan->job) || is_plain || step_status(&first) == RUN_SUCCESS)
         return plan_round(p, &r);
     const struct problem_part part = {.due_ms = first.scheduled_ms,

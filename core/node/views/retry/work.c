@@ -160,7 +160,7 @@ static enum status check_earlier_run(struct round_reader *r, uint64_t serial)
     enum status status = serial == (uint64_t)r->round.row.first
                              ? state_get_execution(r->view, &r->round.id, &run, r->err)
                              : STATUS_NOT_FOUND;
-    if (status || (status = stray_check_values(run.overrides, r->err)) || run.only_hosts.size == 0 || run.is_narrowed ||
+    if (status || (status = stray_check_values(&run, r->err)) || run.only_hosts.size == 0 || run.is_narrowed ||
         (status = state_get_spec(r->view, serial, &spec, r->err)) || !spec.rules.on_all_hosts)
         return or_absent(status);
     id_format(EXECUTION_ID_PREFIX, &r->round.id, id);
@@ -228,7 +228,7 @@ static enum status read_values(struct retry_planner *p, const struct missing_wor
         status = state_get_execution(p->view, &work->first_execution, &run, p->err);
     if (status == STATUS_NOT_FOUND && work->values != 0)
         return read_set(p, work, e);
-    if (status)
+    if (status || (status = stray_check_values(&run, p->err)))
         return or_absent(status);
     buffer_append(&e->params, run.params.data, run.params.size);
     buffer_append(&e->overrides, run.overrides.data, run.overrides.size);
@@ -411,8 +411,7 @@ static enum status choose(struct retry_planner *p, const struct missing_work *wo
 {
     bool resumes = false;
     enum status status = check_job(p->view, work->serial, p->err);
-    if (status || (status = read_values(p, work, e)) ||
-        (status = stray_check_values(buffer_bytes(&e->overrides), p->err)))
+    if (status || (status = read_values(p, work, e)))
         return status;
     const struct work_key key = {work->serial, values_key(buffer_bytes(&e->params)), work->part->due_ms};
     if ((status = check_open_runs(p, &key, false)) || (status = read_step(p, work, e)) ||

@@ -48,7 +48,7 @@ void copy_end(struct job_of_copies *j, struct copy_row *copy, int64_t last_due_m
 static bool was_moved_here(const struct job_of_copies *j, const struct copy_row *copy, const struct host_row *host)
 {
     return copy->stage == COPY_NEWER && j->exists && has_rule(j->a, RULE_NEWER_COPY_HOLDS) && !is_adopted(j) &&
-           !j->spec.rules.on_all_hosts && !host_matches(host, &j->spec);
+           !j->spec.rules.on_all_hosts && (job_named_host(&j->spec.rules) == NULL || !host_matches(host, &j->spec));
 }
 
 /* A copy that no node can have sent needs no confirmation. */

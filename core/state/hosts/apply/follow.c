@@ -212,11 +212,11 @@ static enum status await_stray(struct rollout *r, struct host_run *run, const st
     const enum status status = state_get_restores(&r->a->view, &restores, r->a->err);
     if (status)
         return status;
-    const int64_t restored_ms = restores_newest_ms(&restores) + (r->a->now_ms - r->a->wall_ms);
-    const int64_t until_ms = restore_awaits_until(restored_ms, restore_link_of(host));
+    const int64_t restored_ms = restores_newest_ms(&restores);
+    const int64_t until_ms = r->a->now_ms + (restored_ms + RESTORE_AWAIT_MAX_MS - r->a->wall_ms);
     if (host->is_draining || (host->is_ephemeral && !host->is_up))
         host_run_give_up(r, run, host_obstacle(host));
-    else if (until_ms > r->a->now_ms)
+    else if (restore_is_recent(restored_ms, r->a->wall_ms) && restore_lacks_report(restored_ms, host))
         set_phase(run, HOST_DELAYED, REASON_NOT_REPORTED, until_ms);
     else
         host_run_end(r, run, RUN_LOST, REASON_RESTORED);

@@ -166,7 +166,7 @@ static int64_t bounded_start(const struct rollout *r, const struct host_run *run
 {
     /* A host run that has ended does not keep the time of its assignment. */
     const int64_t stamp_ms = !host_run_is_sent(run) ? r->row.begun_ms : run->latest_start_ms - HOST_START_WITHIN_MS;
-    const int64_t earliest_ms = stamp_ms - (r->a->now_ms - r->a->wall_ms);
+    const int64_t earliest_ms = r->row.is_restored ? id_time_ms(&r->id) : stamp_ms - (r->a->now_ms - r->a->wall_ms);
     return started_ms > 0 && started_ms < earliest_ms ? earliest_ms : started_ms;
 }
 

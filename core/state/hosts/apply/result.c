@@ -4,7 +4,6 @@
 
 #include "state/hosts/missing.h"
 #include "state/problems/apply/problems_internal.h"
-#include "state/restore/strays.h"
 #include "state/results/apply/results_internal.h"
 #include "state/runs/apply/unstarted.h"
 
@@ -340,7 +339,7 @@ static enum status find_end(struct rollout *r, struct open_run *run, struct endi
     if (r->row.is_restored && run_status_is_failure(e->end.status) &&
         rollout_failed(&r->row) == count_unanswered(&r->row))
         e->end = plain_end(r->a, RUN_LOST, REASON_RESTORED);
-    if (e->end.status == RUN_SUCCESS && stray_lacks_values(run->overrides))
+    if (e->end.status == RUN_SUCCESS && run->extras.lacks_values)
         e->end.warning = "a restore has lost the values of this run, so it has started no dependent job";
     return status;
 }

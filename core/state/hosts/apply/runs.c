@@ -72,7 +72,7 @@ enum status rollout_create_again(struct apply *a, const struct job_spec *spec, s
         uint64_t values;
         status = run_work_values(a, run, &values);
         row.values = (int64_t)values;
-        row.has_overrides = run->overrides.size > 0;
+        row.has_overrides = run_has_own_work(run);
         row.step_key = run->extras.step_key;
     }
     row.has_only_hosts = run->extras.only_hosts.size > 0;
@@ -266,12 +266,11 @@ static bool show_restored(void *arg, const struct host_run *run)
     return true;
 }
 
-/* The command may still run. If some hosts are not selected yet, the results of the others would pass for all. */
-static bool outlives_restore(const struct rollout *r, const struct host_run *run)
+/* The old cluster may have started each host of the run, so the run waits for their reports. */
+static bool outlives_restore(const struct rollout *r)
 {
-    return has_rule(r->a, RULE_RESTORE_KEEPS_HOST_RUNS) && host_run_is_sent(run) && run->started_ms != 0 &&
-           (run->timer_ms == 0 || run->timer_ms > r->a->now_ms) && r->row.stage == ROLLOUT_SELECTED &&
-           !r->row.has_ended;
+    return has_rule(r->a, RULE_RESTORE_KEEPS_HOST_RUNS) && !r->row.has_ended &&
+           (r->row.is_all || r->row.stage == ROLLOUT_SELECTED);
 }
 
 /* The old cluster may have made further attempts, so this one makes none. A step shows the new counts. */
@@ -282,6 +281,24 @@ static enum status keep_running(struct rollout *r)
     r->plan.on_node_loss = NODE_LOSS_FAIL;
     const enum status status = apply_put(r->a, KEY(&rollout_plans_table, &r->id), &r->plan);
     return status ? status : rollout_flush(r);
+}
+
+/* No node may send the attempt again, because the old cluster may have moved or cancelled it. */
+static enum status keep_host_run(struct rollout *r, const struct host_run *before)
+{
+    struct host_run run = *before;
+    if (run.latest_start_ms > r->a->now_ms)
+        run.latest_start_ms = r->a->now_ms;
+    const enum status status = write_host_run(r, before, &run);
+    return status ? status : keep_running(r);
+}
+
+static enum status keep_selecting(struct apply *a, const struct row_key *key)
+{
+    const struct id execution = key_id(key, 1);
+    struct rollout r;
+    const enum status status = rollout_open(a, &execution, &r);
+    return status || !outlives_restore(&r) || r.row.has_copies ? or_absent(status) : keep_running(&r);
 }
 
 static enum status restore_host_run(struct apply *a, const struct row_key *lane)
@@ -295,8 +312,8 @@ static enum status restore_host_run(struct apply *a, const struct row_key *lane)
     if (status)
         return status == STATUS_NOT_FOUND ? apply_missing(a, KEY(&rollouts_table, &execution)) : status;
     status = need_host_run(&r, (uint32_t)key_number(lane, 0), &before);
-    if (status || outlives_restore(&r, &before))
-        return status ? status : keep_running(&r);
+    if (status || (outlives_restore(&r) && (host_run_is_sent(&before) || !r.row.has_copies)))
+        return status ? status : keep_host_run(&r, &before);
     struct host_run run = before;
     const int64_t stop = r.row.stop;
     r.row.stop = REASON_ROLLOUT_STOPPED; /* the hosts are not to blame, so the next round has no suspects */
@@ -321,6 +338,8 @@ static enum status restore_host_run(struct apply *a, const struct row_key *lane)
 
 enum status hosts_restore(struct apply *a)
 {
-    const enum status status = apply_delete_all(a, KEY(&node_addresses_table));
+    enum status status = apply_delete_all(a, KEY(&node_addresses_table));
+    if (!status)
+        status = apply_each_key(a, &selecting_rollouts_table, keep_selecting);
     return status ? status : apply_each_key(a, &lanes_table, restore_host_run);
 }

@@ -5,7 +5,8 @@ enum status rollout_is_unstarted(struct rollout *r, bool *ret)
 {
     const struct rollout_row *row = &r->row;
     struct host_run run;
-    *ret = (row->stop | row->cancel | row->is_paused | row->started_ms | row->has_ended | row->assigns_none) == 0;
+    *ret = (row->stop | row->cancel | row->is_paused | row->started_ms | row->has_ended | row->assigns_none |
+            row->is_restored) == 0;
     if (!*ret || row->stage == ROLLOUT_PENDING)
         return STATUS_OK;
     if (row->is_all || row->host == 0) { /* an agent may have decided a time that it can report */

@@ -30,7 +30,7 @@ static enum status read_run(struct apply *a, const struct id *execution, struct 
     if (status)
         return status;
     work->values = work->run_values = values_key(run.params);
-    work->overrides = overrides_key(run.overrides);
+    work->overrides = run.lacks_values ? problem_variant_of_lost_values(execution) : overrides_key(run.overrides);
     work->only_hosts = run.is_narrowed ? overrides_key(run.only_hosts) : 0;
     if (work->overrides != 0 && work->only_hosts != 0) /* no rows of hosts tell such runs apart */
         work->overrides = hash64(work->overrides, run.only_hosts.data, run.only_hosts.size) | 1;
@@ -95,7 +95,7 @@ static bool covers(const struct work *work, const struct job_result *result, con
                           (run->scheduled_ms == result->scheduled_ms && work->trigger == TRIGGER_REPLAY &&
                            (result->flags & ROUND_IS_REPAIR) == 0);
     if (run->status != RUN_SUCCESS || !is_later || is_earlier_trigger || run->trigger == TRIGGER_CALL ||
-        run->overrides.size > 0 || run->is_narrowed || values_key(run->params) != work->values)
+        execution_has_own_work(run) || run->is_narrowed || values_key(run->params) != work->values)
         return false;
     return work_end_of(&(struct step_end){.status = RUN_SUCCESS, .reason = ended_reason(run)}, true) == WORK_DONE;
 }

@@ -308,7 +308,7 @@ static enum status note_run(struct apply *a, struct step *step, const struct ope
 {
     step->row.newest_run = run->execution;
     step->row.flags |= run->extras.round_flags & (ROUND_WAITS | ROUND_OF_SET);
-    step->row.job_version = run->overrides.size > 0 ? 0 : run->job_version;
+    step->row.job_version = run_has_own_work(run) ? 0 : run->job_version;
     return run->extras.params.size == 0 ? STATUS_OK
                                         : round_put_values(a, &round_params_table, &step->round, step->serial,
                                                            &(struct values_row){.list = run->extras.params});

@@ -167,17 +167,12 @@ static enum status follow_dropped(struct apply *a, const struct job_spec *spec, 
     return status || (marks->flags & MARKS_HAS_DEPENDENTS) == 0 ? status : round_drop(a, spec, marks, dropped);
 }
 
-static enum status drop_range(struct apply *a, const struct job_spec *spec, struct job_marks *marks,
-                              const struct decision *decision, const struct decided_range *dropped)
+static enum status store_range(struct apply *a, uint64_t serial, const struct decision *decision,
+                               const struct decided_range *dropped)
 {
-    uint64_t serial = spec->serial;
     bool is_alone = decision->range_count == 1 && decision->due_time_count == 0, joined = false;
-    if (spec->rules.is_autonomous && reason_class(dropped->reason) == CLASS_PROBLEM && has_rule(a, RULE_PROBLEMS))
-        return problems_miss_below(a, serial, dropped);
-    enum status status = note_missed(a, spec, dropped);
-    if (!status && has_rule(a, RULE_ROUNDS))
-        status = follow_dropped(a, spec, marks, decision, dropped);
-    if (!status && is_alone && is_continued(dropped->reason))
+    enum status status = STATUS_OK;
+    if (is_alone && is_continued(dropped->reason))
         status = continue_range(a, serial, decision, dropped, &joined);
     if (status || joined)
         return status ? status : publish_dropped(a, serial, dropped);
@@ -193,6 +188,35 @@ static enum status drop_range(struct apply *a, const struct job_spec *spec, stru
     };
     status = put_range(a, &range);
     return status ? status : publish_dropped(a, serial, dropped);
+}
+
+static enum status drop_range(struct apply *a, const struct job_spec *spec, struct job_marks *marks,
+                              const struct decision *decision, const struct decided_range *dropped)
+{
+    if (spec->rules.is_autonomous && reason_class(dropped->reason) == CLASS_PROBLEM && has_rule(a, RULE_PROBLEMS))
+        return problems_miss_below(a, spec->serial, dropped);
+    enum status status = note_missed(a, spec, dropped);
+    if (!status && has_rule(a, RULE_ROUNDS))
+        status = follow_dropped(a, spec, marks, decision, dropped);
+    return status ? status : store_range(a, spec->serial, decision, dropped);
+}
+
+/* A catch-up has not missed the times that the old cluster has decided. The later run covers them, as usual. */
+static enum status drop_unless_done(struct apply *a, const struct job_spec *spec, struct job_marks *marks,
+                                    const struct decision *decision, struct decided_range range)
+{
+    bool is_decided = false;
+    if (job_runs_on_hosts(&spec->rules) && !spec->rules.is_autonomous && id_time_ms(&marks->newest) >= range.last_ms &&
+        reason_class(range.reason) == CLASS_PROBLEM && has_rule(a, RULE_RESTORE_KEEPS_HOST_RUNS)) {
+        const enum status status = strays_find_later(a, &spec->id, &marks->newest, range.last_ms, &is_decided);
+        if (status)
+            return status;
+    }
+    if (is_decided)
+        range.reason = REASON_RESTORED;
+    if (!is_decided || spec->rules.every_run_counts)
+        return drop_range(a, spec, marks, decision, &range);
+    return store_range(a, spec->serial, decision, &range);
 }
 
 /* Due times that max_runs leaves out of a decision; consecutive ones share a range. */
@@ -261,7 +285,8 @@ enum status run_decision(struct apply *a, struct decision_reader *decision, cons
     begin_runs_of_job(a);
     for (uint32_t i = 0; !status && i < decision->decision.range_count; i++) {
         struct decided_range range = take_range(&decision->ranges);
-        status = decision->ranges.failed ? apply_malformed(a) : drop_range(a, spec, marks, &decision->decision, &range);
+        status =
+            decision->ranges.failed ? apply_malformed(a) : drop_unless_done(a, spec, marks, &decision->decision, range);
     }
     while (!status && b.left > 0) {
         struct decided_due_time due_time = take_due_time(&b.due_times, node_count);

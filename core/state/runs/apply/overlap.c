@@ -488,7 +488,7 @@ static enum status compare_work(struct apply *a, const struct job_spec *spec, co
             continue;
         const bool is_triggered = run->trigger == TRIGGER_MANUAL;
         const bool is_same = values_key(other.extras.params) == values &&
-                             texts_equal(run->overrides, other.overrides) &&
+                             texts_equal(run->overrides, other.overrides) && !other.extras.lacks_values &&
                              texts_equal(run->extras.only_hosts, other.extras.only_hosts) &&
                              (replaces || !is_triggered || values_include(other.extras.params, run->extras.params));
         ret->has_same |= is_same && (replaces || run_stands_in(spec, run, &other));

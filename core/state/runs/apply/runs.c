@@ -105,6 +105,7 @@ static enum status put_execution(struct apply *a, const struct open_run *run, co
         .triggered_by = run->extras.triggered_by,
         .only_hosts = run->extras.only_hosts,
         .is_narrowed = (run->extras.round_flags & STEP_IS_NARROWED) != 0,
+        .lacks_values = run->extras.lacks_values != 0,
     };
     enum status status = apply_insert(a, KEY(&executions_table, &run->execution), &execution);
     state->work.executions_count++;

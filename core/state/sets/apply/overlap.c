@@ -42,7 +42,7 @@ static bool shares_lane(const struct open_run *run, const struct open_run *other
 
 static bool has_same_trigger_options(const struct open_run *run, const struct open_run *other)
 {
-    return texts_equal(run->overrides, other->overrides) &&
+    return texts_equal(run->overrides, other->overrides) && !other->extras.lacks_values &&
            texts_equal(run->extras.only_hosts, other->extras.only_hosts);
 }
 

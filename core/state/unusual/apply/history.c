@@ -62,17 +62,16 @@ static enum status judge(struct apply *a, struct subject s, const struct usual_r
 
 /* --- the begin of a history --- */
 
-bool usual_is_comparable(enum run_trigger trigger, struct bytes overrides)
+bool usual_is_comparable(enum run_trigger trigger, bool has_own_work)
 {
-    return trigger != TRIGGER_BACKFILL && trigger != TRIGGER_NOTIFICATION && trigger != TRIGGER_CALL &&
-           overrides.size == 0;
+    return trigger != TRIGGER_BACKFILL && trigger != TRIGGER_NOTIFICATION && trigger != TRIGGER_CALL && !has_own_work;
 }
 
 static bool read_earlier(const struct execution_row *row, struct usual_run *ret)
 {
     *ret = (struct usual_run){row->scheduled_ms, {ended_duration_ms(row), ended_output_bytes(row)}};
     return row->status == RUN_SUCCESS && row->trigger != TRIGGER_REPLAY &&
-           usual_is_comparable(row->trigger, row->overrides) && ended_reason(row) == REASON_NONE &&
+           usual_is_comparable(row->trigger, execution_has_own_work(row)) && ended_reason(row) == REASON_NONE &&
            !ended_was_retried(row);
 }
 
@@ -183,7 +182,7 @@ enum status usual_judge_run(struct apply *a, const struct open_run *run, const s
     struct usual_run now = {run->scheduled_ms, {end->duration_ms, (int64_t)(end->output_bytes & INT64_MAX)}};
     if ((is_new && usual_is_slight(&now)) || end->status != RUN_SUCCESS || end->reason != REASON_NONE ||
         marks->deleted || run->history_count == 0 || run_is_old(run) ||
-        !usual_is_comparable(run->trigger, run->overrides))
+        !usual_is_comparable(run->trigger, run_has_own_work(run)))
         return STATUS_OK;
     const struct attempt_record *last = &run->history[run->history_count - 1];
     if (run->history_count > 1) /* without the failed attempts and the waits */

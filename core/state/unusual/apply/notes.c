@@ -106,7 +106,7 @@ enum status unusual_note_end(struct apply *a, const struct open_run *run, struct
     text[0] = '\0';
     if (!run->extras.on_hosts && marks != NULL)
         status = usual_judge_run(a, run, end, marks, text);
-    else if (end->status == RUN_SUCCESS && usual_is_comparable(run->trigger, run->overrides))
+    else if (end->status == RUN_SUCCESS && usual_is_comparable(run->trigger, run_has_own_work(run)))
         status = describe_hosts(a, &run->execution, text);
     else if (marks == NULL)
         status = apply_drop(a, KEY(&unusual_notes_table, &run->execution));
