@@ -159,6 +159,32 @@ class Mixed(TestCase):
         self.assertEqual((problem["count"], instant(problem["since"]), problem["can_retry"]), (4, START + 60, False))
         self.assertEqual(problem["command"], f"chronosctl job backfill first --from {problem['since']} --to {problem['scheduled_time']} --include-done")
 
+    def fail_on_one_host_after_an_outage(self):
+        """The missed time is a problem of the whole job, so the trigger gets one of its own."""
+        fleet = self.hosts("web-1", "web-2")
+        fleet.job("job", schedule=EACH_MINUTE, missed_run_policy="ignore")
+        self.outage(5, 150)
+        fleet.fail("job", "web-2")
+        self.until(160)
+        run = self.node.trigger("job", hosts=["web-2"])["id"]
+        self.until(165)
+        self.assertEqual(len(self.problems()), 2)
+        return fleet, lambda: run in [problem["execution"] for problem in self.problems()]
+
+    def test_a_success_that_leaves_out_a_host_does_not_cover_a_trigger_there(self):
+        fleet, is_listed = self.fail_on_one_host_after_an_outage()
+        self.node.patch("/api/v1/hosts/web-2", {"draining": True})
+        self.until(185)
+        self.assertEqual((self.due_runs("job"), is_listed()), (["success"], True))
+        self.node.delete("/api/v1/hosts/web-2")
+        self.assertEqual(self.problems(), [])
+
+    def test_a_success_on_that_host_covers_it_although_another_one_fails(self):
+        fleet, is_listed = self.fail_on_one_host_after_an_outage()
+        fleet.fail("job", "web-1")
+        self.until(185)
+        self.assertEqual((self.due_runs("job"), is_listed()), (["failed"], False))
+
     def test_a_drained_host_that_is_replaced_has_missed_nothing(self):
         fleet = self.hosts("web-1", "web-2")
         fleet.job("job", schedule=EACH_MINUTE, autonomous=True)

@@ -348,6 +348,19 @@ enum status owing_hosts_ran_later(struct apply *a, const struct work *work, cons
     return status ? or_absent(status) : later.status;
 }
 
+enum status owing_host_judge(struct apply *a, const struct problem_key *problem, uint32_t host, int64_t due_ms,
+                             enum narrowed_work *ret)
+{
+    struct row_key key = hosts_of(problem->serial, problem->values);
+    struct host_health health;
+    const enum status status = apply_get_or_zeros(a, key_add(&key, host), &health);
+    if (status)
+        return status;
+    const bool is_done = health.status == RUN_SUCCESS && health.ran_ms >= due_ms;
+    *ret = is_done ? NARROWED_DONE : is_owing(&health) ? NARROWED_LACKS : NARROWED_UNKNOWN;
+    return STATUS_OK;
+}
+
 enum status owing_hosts_release(struct apply *a, uint64_t job, uint64_t values, int64_t until_ms)
 {
     const struct row_key prefix = hosts_of(job, values);

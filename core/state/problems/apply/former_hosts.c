@@ -15,7 +15,7 @@ struct pruning {
     enum status status;
 };
 
-static bool lacks_work(const struct host_run *run)
+bool host_run_lacks_work(const struct host_run *run)
 {
     return host_status_is_failure(host_run_status(run)) ||
            (run->outcome == RUN_SKIPPED && reason_class(run->reason) == CLASS_PROBLEM);
@@ -25,7 +25,7 @@ static bool count_host(void *arg, const struct host_run *run)
 {
     struct pruning *c = arg;
     c->budget--;
-    if (!lacks_work(run))
+    if (!host_run_lacks_work(run))
         return true;
     const enum status status = job_find_host(c->a, &c->spec, run->host);
     c->has_former |= status == STATUS_NOT_FOUND;
@@ -43,7 +43,7 @@ static enum status lacks_only_former(struct pruning *c, const struct id *executi
     enum status status = state_get_rollout(&a->view, execution, &rollout, a->err);
     if (status || !rollout.is_all || rollout.left_out > 0 ||
         (c->host != 0 &&
-         ((status = state_get_host_run(&a->view, execution, c->host, &run, a->err)) || !lacks_work(&run))))
+         ((status = state_get_host_run(&a->view, execution, c->host, &run, a->err)) || !host_run_lacks_work(&run))))
         return or_absent(status);
     status = state_walk_host_runs(&a->view, execution, 0, count_host, c, a->err);
     *ret = !status && !c->status && c->has_former && !c->has_present;

@@ -147,10 +147,21 @@ must_use enum status problems_rewind(struct apply *a, uint64_t serial, int64_t m
 
 /* --- former_hosts.c --- */
 
+struct host_run;
+bool host_run_lacks_work(const struct host_run *run);
 #define HOSTS_HAVE_LEFT "the hosts that lacked the work are removed, or the job does not run on them any more"
 /* Removes the single times that only hosts lack which have left the job. `host` 0: any of them; `serial` 0: all jobs.
  */
 must_use enum status times_follow_hosts(struct apply *a, uint64_t serial, uint32_t host);
+
+/* --- narrowed.c --- */
+
+/* What the hosts of a narrowed run have done since; the worst comes last. UNKNOWN also for any other problem. */
+enum narrowed_work { NARROWED_DONE /* or they have left the job */, NARROWED_UNKNOWN, NARROWED_LACKS };
+must_use enum status narrowed_judge(struct apply *a, const struct problem *problem, enum narrowed_work *ret);
+/* Closes the problems that are DONE: those with these values, or all of a job. `serial` 0: of all jobs. */
+must_use enum status narrowed_review(struct job_problems *p, uint64_t values);
+must_use enum status narrowed_follow_hosts(struct apply *a, uint64_t serial);
 
 /* --- stranded.c --- */
 
@@ -208,6 +219,9 @@ must_use enum status owing_hosts_undone(struct apply *a, uint64_t job, int64_t f
 /* Whether each host of the result's run, unless it succeeded there, has run a later time of the work. */
 must_use enum status owing_hosts_ran_later(struct apply *a, const struct work *work, const struct job_result *result,
                                            bool *ret);
+/* Whether the host has done the work of the problem for this time or a later one. */
+must_use enum status owing_host_judge(struct apply *a, const struct problem_key *problem, uint32_t host, int64_t due_ms,
+                                      enum narrowed_work *ret);
 /* They owe nothing up to this time. */
 must_use enum status owing_hosts_release(struct apply *a, uint64_t job, uint64_t values, int64_t until_ms);
 /* They have missed no time after this one. */

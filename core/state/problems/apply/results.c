@@ -202,6 +202,8 @@ static enum status count_end(struct job_problems *p, const struct job_marks *mar
         end = WORK_MISSED;
     if (!status)
         status = count_work(p, &work, marks, result, end, ret_is_added);
+    if (!status && work.has_hosts)
+        status = narrowed_review(p, work.values);
     if (!status && result->end.status == RUN_SUCCESS)
         status = slow_review(p, &result->execution);
     const bool may_be_blocked = end == WORK_BLOCKED || (p->health.troubles & TROUBLE_BLOCKED) != 0;
@@ -373,6 +375,8 @@ static enum status take_backlog(struct job_problems *p, const struct backlog_res
         status = problem_load(p, &key, &problem);
     if (!status && !problem_is_new(&problem))
         status = count_undone(p, &problem, &undone);
+    if (!status)
+        status = narrowed_review(p, 0);
     return status || !is_new ? status : problem_tell(p, &problem, EVENT_MISSED, GROWTH_NEW);
 }
 
@@ -454,12 +458,14 @@ enum status problems_note_success(struct apply *a, uint64_t serial, const struct
 enum status problems_follow_report(struct apply *a, uint64_t serial, uint64_t values)
 {
     struct job_problems p;
-    bool has_hosts = false;
-    enum status status = apply_exists(a, KEY(&host_problems_table, serial, values), &has_hosts);
-    if (status || !has_hosts)
+    bool has_problems = false;
+    enum status status = job_has_problems(a, serial, &has_problems);
+    if (status || !has_problems)
         return status;
     status = job_problems_open(a, serial, &p);
     p.recovery.error = texts_one("the hosts have reported late that they did the work");
+    if (!status)
+        status = narrowed_review(&p, values);
     return job_problems_close(&p, status ? status : follow_hosts(&p, values, false));
 }
 
@@ -487,12 +493,16 @@ static enum status prune_problems(struct apply *a, const struct row_key *prefix,
 
 enum status problems_follow_host(struct apply *a, uint32_t host)
 {
-    const enum status status = prune_problems(a, KEY(&host_problems_table), host);
+    enum status status = prune_problems(a, KEY(&host_problems_table), host);
+    if (!status)
+        status = narrowed_follow_hosts(a, 0);
     return status ? status : times_follow_hosts(a, 0, host);
 }
 
 enum status problems_follow_placement(struct apply *a, uint64_t serial)
 {
-    const enum status status = prune_problems(a, KEY(&host_problems_table, serial), 0);
+    enum status status = prune_problems(a, KEY(&host_problems_table, serial), 0);
+    if (!status)
+        status = narrowed_follow_hosts(a, serial);
     return status ? status : times_follow_hosts(a, serial, 0);
 }

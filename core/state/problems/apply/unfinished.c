@@ -239,6 +239,10 @@ static enum status cover_work(struct job_problems *p, struct problem *problem, c
         return problem->host_count > 0 ? problem_follow_hosts(p, problem, false) : STATUS_OK;
     if (problem->key.variant != variant && (variant != 0 || done->is_by_hand))
         return STATUS_OK;
+    enum narrowed_work on_hosts = NARROWED_UNKNOWN;
+    enum status status = problem->key.variant != variant ? narrowed_judge(p->a, problem, &on_hosts) : STATUS_OK;
+    if (status || on_hosts == NARROWED_LACKS) /* the success has left out such a host */
+        return status;
     const int64_t repeated = done->due_ms == problem->last_ms;
     if (!problem->is_triggered && !problem->is_inherited)
         p->recovery.not_repeated = problem->count - repeated;
@@ -246,8 +250,7 @@ static enum status cover_work(struct job_problems *p, struct problem *problem, c
         problem->whole_ms = 0;
     if (problem->host_count == 0)
         return problem->whole_ms == 0 ? problem_close(p, problem) : STATUS_OK;
-    enum status status =
-        done->is_by_hand ? owing_hosts_release(p->a, p->serial, work->values, done->due_ms) : STATUS_OK;
+    status = done->is_by_hand ? owing_hosts_release(p->a, p->serial, work->values, done->due_ms) : STATUS_OK;
     if (!status)
         status = problem_save(p, problem);
     return status ? status : problem_follow_hosts(p, problem, false);
