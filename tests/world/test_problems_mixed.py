@@ -185,6 +185,25 @@ class Mixed(TestCase):
         self.until(185)
         self.assertEqual((self.due_runs("job"), is_listed()), (["failed"], False))
 
+    def test_a_repair_that_fails_blocks_the_steps_that_a_cancel_had_skipped(self):
+        self.node.create(name="first", schedule="@manually", command="sleep 5; false")
+        self.node.create(name="middle", depends_on=["first"], command="true")
+        self.node.create(name="last", depends_on=["middle"], command="true")
+        self.node.post(f"/api/v1/executions/{self.node.trigger('first')['id']}/cancel")
+        self.until(10)
+        self.assertEqual(self.problems(), [])
+        self.node.trigger("first")
+        self.until(20)
+        self.assertEqual([problem["blocks"] for problem in self.problems()], [["middle", "last"]])
+
+    def test_the_backlog_of_one_host_does_not_cover_runs_that_hang_on_another(self):
+        self.hosts("web-1", "web-2").job("job", schedule=EACH_MINUTE, command='[ "$CHRONOS_NODE_ID" = web-2 ] || sleep 100', concurrency="replace", autonomous=True)
+        self.until(4 * 60 + 5)
+        [problem] = self.problems()
+        self.outage(4 * 60 + 6, 7 * 60 + 15)
+        self.until(8 * 60 + 5)
+        self.assertEqual([one["id"] for one in self.problems()], [problem["id"]])
+
     def test_a_drained_host_that_is_replaced_has_missed_nothing(self):
         fleet = self.hosts("web-1", "web-2")
         fleet.job("job", schedule=EACH_MINUTE, autonomous=True)

@@ -6,7 +6,7 @@ from harness import instant, rfc3339
 
 from work_law import calls, moves
 from work_law.journal import Span
-from work_law.law import ABOUT_WORK, is_about
+from work_law.law import ABOUT_WORK, MOMENT_S, is_about
 from work_law.ledger import MAYBE, NO, YES, Work
 from work_law.story import BEAT_S, EACH_HOST, HOSTS, OPERATE_AT_S
 
@@ -143,6 +143,10 @@ def dismiss(story):
     for work in (work for work in story.ledger.work if is_about(problem, work)):
         is_in_others = work in story.in_progress or sum(is_about(other, work) for other in story.problems) > 1
         work.dismissed = max(work.dismissed, MAYBE if is_in_others else YES)
+    story.look()
+    for work in (work for work in story.in_progress if work.job.id == problem["job_id"]):  # the problem may have grown since the list
+        if any(one.result == "failed" and one.ended.end > story.now - MOMENT_S for one in story.ledger.attempts(work)):
+            work.dismissed = max(work.dismissed, MAYBE)
     return problem["subject"]
 
 

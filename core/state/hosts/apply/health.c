@@ -295,6 +295,23 @@ enum status owing_hosts_sum(struct apply *a, uint64_t job, uint64_t values, stru
     return rows_end(&rows, status);
 }
 
+enum status hosts_have_all_run(struct apply *a, uint64_t job, int64_t due_ms, bool *ret)
+{
+    struct rows rows = apply_rows(a, KEY(&host_health_table, job));
+    struct host_health health;
+    struct host_row host;
+    enum status status = STATUS_OK;
+    *ret = true;
+    while (!status && *ret && rows_next(&rows, &health)) {
+        if (health.ran_ms >= due_ms)
+            continue;
+        status = state_get_host(&a->view, host_in(&rows.key), &host, a->err);
+        *ret = status || host.is_draining;
+        status = or_absent(status);
+    }
+    return rows_end(&rows, status);
+}
+
 enum status owing_hosts_undone(struct apply *a, uint64_t job, int64_t from_ms, struct undone_times *ret)
 {
     enum { LEDGERS_READ_MAX = 64 };

@@ -214,6 +214,8 @@ struct owing_hosts {
     char names[ERROR_TEXT_SIZE];
 };
 must_use enum status owing_hosts_sum(struct apply *a, uint64_t job, uint64_t values, struct owing_hosts *ret);
+/* Whether each host that is not drained has a result for this time or a later one. */
+must_use enum status hosts_have_all_run(struct apply *a, uint64_t job, int64_t due_ms, bool *ret);
 /* For an autonomous job: the counts of the host that lacks most, and the first time of any. */
 must_use enum status owing_hosts_undone(struct apply *a, uint64_t job, int64_t from_ms, struct undone_times *ret);
 /* Whether each host of the result's run, unless it succeeded there, has run a later time of the work. */

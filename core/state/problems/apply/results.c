@@ -361,9 +361,12 @@ static enum status take_backlog(struct job_problems *p, const struct backlog_res
     }
     if (!status)
         status = problem_load(p, &key, &problem);
+    bool has_run = hosts->ran_ms >= problem.whole_ms;
+    if (!status && has_run && problem.failed.reason == REASON_REPLACED) /* no row says where the runs hang */
+        status = hosts_have_all_run(p->a, p->serial, problem.whole_ms, &has_run);
     if (status)
         return status;
-    if (problem.whole_ms != 0 && (hosts->ran_ms >= problem.whole_ms || problem.missed.reason == REASON_NOT_REPORTED)) {
+    if (problem.whole_ms != 0 && (has_run || problem.missed.reason == REASON_NOT_REPORTED)) {
         problem.whole_ms = 0;
         status = problem_save(p, &problem);
     }

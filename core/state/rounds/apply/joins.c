@@ -2,6 +2,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "state/problems/classes.h"
 #include "state/rounds/apply/cleanups.h"
 #include "state/rounds/apply/offers.h"
 #include "state/rounds/apply/pipelines.h"
@@ -105,6 +106,17 @@ static enum status skip_for(struct apply *a, struct step *step, const struct par
     return step_skip(a, step, parent->verdict, above->serial, &above->row.end, &above->row.execution);
 }
 
+/* The step was skipped for a cancel or pause above it. A repair has asked for it again, and has failed. */
+static bool is_blocked_anew(const struct apply *a, const struct step *step, const struct parent *parent)
+{
+    const struct step_end *end = &step->row.end;
+    const struct step_end next = {.status = RUN_SKIPPED, .reason = REASON_PARENT, .cause = parent->step.row.end.cause};
+    return has_rule(a, RULE_PROBLEMS) && parent->has_arrived && parent->verdict == VERDICT_BLOCKED &&
+           (parent->step.row.flags & ROUND_IS_REPAIR) != 0 && step_has_result(&step->row) &&
+           end->reason == REASON_PARENT && work_end_of(end, false) == WORK_NOT_WANTED &&
+           work_end_of(&next, false) == WORK_BLOCKED;
+}
+
 /* --- `depends_match: all`, and jobs with one parent --- */
 
 /* Moves the cursor to the first parent that has not ended as asked, *ret. NOT_FOUND: all have. `runs` gets their runs.
@@ -162,7 +174,8 @@ static enum status arrive_at_all(struct apply *a, const struct step *arrived, st
         status = survey(a, arrived, step, &parent, &runs);
     if (status)
         return status == STATUS_NOT_FOUND ? start_join(a, step, &runs, parent_count) : status;
-    if (is_decided && (parent.has_arrived || step->row.end.status != RUN_SKIPPED)) {
+    if (is_decided && (parent.has_arrived || step->row.end.status != RUN_SKIPPED) &&
+        !is_blocked_anew(a, step, &parent)) {
         if (!parent.has_arrived && has_rule(a, RULE_JOIN_KEEPS_REPAIR))
             step->row.flags |= STEP_OWES_REPAIR;
         return save_step(a, step); /* the repair changes nothing yet */
@@ -213,7 +226,8 @@ static enum status arrive_at_any(struct apply *a, const struct step *arrived, st
     struct parent parent;
     bool has_more = false;
     enum status status = look_at_parent(a, arrived, arrived->serial, step->serial, &parent);
-    if (status || (parent.verdict != VERDICT_RUNS && !is_new && !step->row.is_waiting))
+    if (status ||
+        (parent.verdict != VERDICT_RUNS && !is_new && !step->row.is_waiting && !is_blocked_anew(a, step, &parent)))
         return status;
     step_reopen(&step->row);
     if (parent.verdict == VERDICT_RUNS)
