@@ -204,6 +204,20 @@ class Mixed(TestCase):
         self.until(8 * 60 + 5)
         self.assertEqual([one["id"] for one in self.problems()], [problem["id"]])
 
+    def test_a_late_success_on_one_host_does_not_reopen_the_dismissed_miss_of_another(self):
+        fleet = self.hosts("web-1", "web-2")
+        fleet.job("job", command="sleep 10", every_run_counts=True, rollout={"wait_for_absent": "0s"})
+        fleet.agents["web-1"].stop()
+        fleet.await_status("web-1", "lost")
+        run = self.node.trigger("job")["id"]
+        self.node.clock.step(1)
+        fleet.agents["web-2"].stop()
+        self.assertEqual(self.node.ended(run)["status"], "failed")
+        self.dismiss(*self.problems())
+        fleet.agents["web-2"].start()
+        self.node.clock.step(10)
+        self.assertEqual((self.node.ended(run)["status"], self.problems()), ("success", []))
+
     def test_a_drained_host_that_is_replaced_has_missed_nothing(self):
         fleet = self.hosts("web-1", "web-2")
         fleet.job("job", schedule=EACH_MINUTE, autonomous=True)

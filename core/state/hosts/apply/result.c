@@ -413,6 +413,7 @@ static enum status heal(struct apply *a, const struct open_run *run, const struc
     if (status || marks.deleted)
         return or_absent(status);
     struct job_result result = result_of(run, end);
+    result.is_late_success = true;
     if (run->scheduled_ms < marks.last_run_ms)
         result.flags |= ROUND_IS_OLD; /* it heals its own failure, and no later one */
     status = count_job_result(a, serial, &marks, &result);

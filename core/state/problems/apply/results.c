@@ -49,6 +49,15 @@ static enum status follow_hosts(struct job_problems *p, uint64_t values, bool ad
     return problem_follow_hosts(p, &problem, adds_misses);
 }
 
+static enum status is_listed(struct job_problems *p, uint64_t values, int64_t due_ms, bool *ret)
+{
+    struct problem problem = {.key = {.serial = p->serial, .values = values}};
+    enum status status = times_has(p, values, due_ms, ret);
+    for (bool is_first = true; !status && !*ret && !(status = problem_next(p, true, &is_first, &problem));)
+        *ret = problem.key.kind == PROBLEM_WORK && problem.since_ms <= due_ms;
+    return or_absent(status);
+}
+
 static enum status is_covered(struct job_problems *p, const struct work *work, const struct job_marks *marks,
                               const struct job_result *result, const struct gap *gap, bool *ret)
 {
@@ -99,8 +108,11 @@ static enum status count_gap(struct job_problems *p, const struct work *work, co
         status = correction_has_blocked(p->a, work, gap, &covered);
     if (status || covered)
         return status;
-    status = is_covered(p, work, marks, result, gap, &covered);
-    *ret_is_added = !status && !covered;
+    bool is_open = true; /* what a late success leaves missing was part of a failure, which may be dismissed */
+    status = result->is_late_success ? is_listed(p, work->values, result->scheduled_ms, &is_open) : STATUS_OK;
+    if (!status && is_open)
+        status = is_covered(p, work, marks, result, gap, &covered);
+    *ret_is_added = !status && is_open && !covered;
     if (*ret_is_added && gap->event == EVENT_BLOCKED && work->counts_each_time)
         status = add_blocked_range(p, work, *gap);
     if (!status && *ret_is_added)

@@ -146,7 +146,8 @@ struct job_result {
     struct id execution;
     const char *error, *nodes;
     bool is_message;
-    struct id backfill; /* of a run that has no step, with the number of its due times; zero: none */
+    bool is_late_success; /* the run has counted as a failure before */
+    struct id backfill;   /* of a run that has no step, with the number of its due times; zero: none */
     int64_t backfill_total;
 };
 void marks_set_last(struct job_marks *marks, const struct job_result *result);
