@@ -11,7 +11,7 @@ from laws.stage import MARKERS
 
 class World(Stage, world.World):
     """Real nodes check the laws 6 and 7, which are about chronosctl, and 10, which needs a second node."""
-    own_jobs = MARKERS
+    own_jobs, can_reboot = MARKERS, True
 
     def make_cluster(self, size, config, now):
         return super().make_cluster(1, config, now)

@@ -18,6 +18,7 @@ say start
 [ ! -e "gate-$key" ] || { say held; flock -s 9; } 9<"gate-$key"
 [ -z "$CHRONOS_OUTPUTS" ] || echo "made=$CHRONOS_EXECUTION_ID" >>"$CHRONOS_OUTPUTS"
 say $result
+[ "$fault" != guard ] || { say guard; exit 1; }
 echo "$key says $result"
 [ "$fault" != nothing ] || exit 3
 [ $result = success ]
@@ -38,6 +39,7 @@ class Attempt:
     end: float = math.inf
     result: str = None  # success or failed; None while it runs, and if it was killed
     was_held: bool = False
+    was_guarded: bool = False  # it has printed nothing
 
 
 class Commands:
@@ -53,7 +55,9 @@ class Commands:
         return f"cd {self.folder}; key={key}; . ./script"
 
     def set_fault(self, key, fault="always"):
-        """`fault` is always, nothing (to do: exit code 3), attempt-N, the name of a node, or None. It holds for attempts that start from now on."""
+        """`fault` is always, nothing (to do: exit code 3), guard (the same as `guarded` has it), attempt-N, the name of a node, or None.
+
+        It holds for attempts that start from now on."""
         self.faults[key] = fault
         (self.folder / f"fault-{key}").write_text(f"{fault or ''}\n")
 
@@ -84,6 +88,8 @@ class Commands:
                 newest[execution, attempt, node] = found[-1]
             elif word == "held":
                 newest[execution, attempt, node].was_held = True
+            elif word == "guard":
+                newest[execution, attempt, node].was_guarded = True
             else:
                 newest[execution, attempt, node].end, newest[execution, attempt, node].result = number, word
         return [attempt for attempt in found if key in (None, attempt.key)]

@@ -6,7 +6,7 @@ import itertools
 from dataclasses import dataclass
 from typing import Callable
 
-from harness import rfc3339
+from harness import instant, rfc3339
 
 from laws.clock import HOUR_S, MONDAY
 from laws.commands import HOSTS
@@ -14,6 +14,7 @@ from laws.hosts import LABELS, hosts_with, takers
 from laws.results import FAILED, counts_for_health, has_attempts, result_of, rounds_of
 from laws.world import ONCE, SCHEDULES
 
+REST_S = 2
 AUTOMATIC = ("schedule", "catchup", "dependency")
 ALL_HOSTS = {"hosts": ["host-*"], "all": True}
 ALL_MATCHING_HOSTS = (ALL_HOSTS, *({**ALL_HOSTS, label: value} for label, value in LABELS.items()))
@@ -91,7 +92,7 @@ def draw_parents(random, keys):
 @feature("outputs", 0)
 @feature("env", 0)
 @feature("skip_exit_codes", 0)
-@feature("guarded", 0)
+@feature("guarded", 0.15, True)
 @feature("approval", 0)
 def judged_by_other_laws(world, job, value):
     return ()
@@ -155,7 +156,8 @@ def it_runs_where_it_is_placed(world, job, placement):
 
 
 @feature("rollout", 0.12, {"at_once": 1}, {"at_once": "50%", "stop_after": 1}, {"first": 1}, {"at_once": 1, "spread": "1s"},
-         {"wait_for_absent": "0s"}, {"at_once": 1, "wait_for_absent": "0s"})
+         {"wait_for_absent": "0s"}, {"at_once": 1, "wait_for_absent": "0s"}, {"at_once": 1, "wait_between": f"{REST_S}s"},
+         {"at_once": 1, "reboots": True}, {"first": 1, "reboots": True, "wait_between": f"{REST_S}s"})
 def hosts_take_turns(world, job, rollout):
     """Law 4 sees that the waits end as `spread` and `wait_for_absent` say. The fault tests judge the offsets of `spread`."""
     for run in world.fresh(job.key):
@@ -169,6 +171,27 @@ def hosts_take_turns(world, job, rollout):
         is_last = not any(later.start > a.start and (later.execution, later.node) == (a.execution, a.node) for later in attempts)
         if rollout.keys() & {"stop_after", "first"} and a.execution == b.execution and a.result == "failed" and is_last and a.end < b.start:
             yield f"{b.node} started {b.execution} after it had failed on {a.node}"
+    for run in world.fresh(job.key):
+        if run["job_version"] == job.shown["version"]:
+            yield from hosts_reboot(world, run) if "reboots" in rollout else ()
+            yield from hosts_rest(run) if "wait_between" in rollout else ()
+
+
+def hosts_reboot(world, run):
+    """Each rollout with `reboots` has one host at a time, because there are two hosts."""
+    attempts = [attempt for attempt in world.commands.attempts() if attempt.execution == run["id"]]
+    for attempt in (one for one in attempts if one.result == "success" and not one.was_guarded and one.node in hosts_with(run, "status", "success")):
+        rebooted = next((start for host, start in world.reboots if host == attempt.node and start >= attempt.start), None)
+        if rebooted is None:
+            yield f"{attempt.node} has succeeded in {run['id']} without a reboot"
+        elif any(attempt.start < other.start <= rebooted for other in attempts):
+            yield f"{run['id']} went on before {attempt.node} was back"
+
+
+def hosts_rest(run):
+    for a, b in itertools.permutations((result for result in run["host_runs"] if result["started_at"] and result["completed_at"]), 2):
+        if a["started_at"] < b["started_at"] and 0 <= instant(b["started_at"]) - instant(a["completed_at"]) < REST_S - 0.001:
+            yield f"{b['host']} started {run['id']} at {b['started_at']}, after the end of {a['host']} at {a['completed_at']}"
 
 
 @feature("autonomous", 0.05, True)

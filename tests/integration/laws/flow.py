@@ -64,7 +64,7 @@ def outcome(world, one, job):
         return "failed", False
     if job.key == one.cancelled_at:
         return "cancelled", True
-    return {None: "success", "always": "failed", "nothing": "skips_rest"}[world.commands.faults.get(job.key)], True
+    return {None: "success", "always": "failed", "nothing": "skips_rest", "guard": "skips_rest"}[world.commands.faults.get(job.key)], True
 
 
 def follow(world, one, made):

@@ -269,6 +269,22 @@ def trigger(world, job):
     world.api("POST", f"/jobs/{job.id}/trigger")
 
 
+@operation(1.5)
+def nothing_to_do(world):
+    """The guards of the `guarded` jobs stop their commands. Law 9 has the jobs with dependents."""
+    jobs = [job for job in world.jobs.values() if "guarded" in job.fields and not any(job.key in other.parents for other in world.jobs.values())]
+    if not jobs:
+        raise NothingToDo
+    for job in jobs:
+        fault = world.commands.faults.get(job.key)
+        world.commands.set_fault(job.key, "guard")
+        run = world.api("POST", f"/jobs/{job.id}/trigger")["id"]
+        world.settle()
+        world.commands.set_fault(job.key, fault)
+        if has_attempts(world.runs[run]) and world.runs[run]["status"] != "success":
+            raise Violation(8, f"guarded of {job.name} has no effect: {run} is {world.runs[run]['status']}")
+
+
 @operation(0, 4)
 def cancel(world):
     """The runs that wait at a gate."""

@@ -24,7 +24,8 @@ def draw_pipeline_job(random, key, earlier):
     conditions = ["success"] * 6 + ["any"] * 2 + ["failed"] * 2 * (len(earlier) > 2)  # further up, `failed` would leave most steps out
     chances = {"params": (0.3, region(key)), "outputs": (0.8, ["made"]), "env": (0.9, [one for one in earlier if random.random() < 0.7]),
                "skip_exit_codes": (0.4, [NOTHING_TO_DO]), "approval": (0.25, True), "placement": (0.25, {"hosts": [HOSTS[0]]}),
-               "retry_policy": (0.2, {"max_attempts": 2, "initial_interval": "100ms"}), "notify": (0.5, ["pager"]), "tags": (0.8, {"team": "ops"})}
+               "retry_policy": (0.2, {"max_attempts": 2, "initial_interval": "100ms"}), "notify": (0.5, ["pager"]), "tags": (0.8, {"team": "ops"}),
+               "guarded": (0.3, True)}
     fields = {name: value for name, (chance, value) in chances.items() if random.random() < chance}
     fields |= {"concurrency": "allow", "depends_on": {parent: random.choice(conditions) for parent in sorted(parents)}}
     if not earlier:
@@ -72,7 +73,8 @@ def draw_way(random, keys):
 
 def set_faults(world, faults):
     for key, job in world.jobs.items():
-        world.commands.set_fault(key, None if faults.get(key) == "nothing" and "skip_exit_codes" not in job.fields else faults.get(key))
+        nothing = "guard" if "guarded" in job.fields else "nothing" if "skip_exit_codes" in job.fields else None
+        world.commands.set_fault(key, nothing if faults.get(key) == "nothing" else faults.get(key))
 
 
 def decide_all(world, but=lambda run: False):

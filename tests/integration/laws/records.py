@@ -23,7 +23,7 @@ def trends_count_each_run(world, job):
 
 
 def output_is_found(world, job):
-    ran = {attempt.execution for attempt in world.commands.attempts(job.key) if attempt.result == "success" and attempt.node != "elsewhere"}
+    ran = {attempt.execution for attempt in world.commands.attempts(job.key) if attempt.result == "success" and attempt.node != "elsewhere" and not attempt.was_guarded}
     wanted = {run["id"] for run in world.fresh(job.key) if run["status"] == "success"} & ran
     if not wanted:
         return

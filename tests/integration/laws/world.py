@@ -18,6 +18,7 @@ SCHEDULES = {"0 * * * *": (0,), "10 * * * *": (10,), "0,30 * * * *": (0, 30)}
 ONCE = f"@at {rfc3339(MONDAY + HOUR_S)}"
 CALENDARS = {"always": range(60), "of-ops": range(60), "half-past": range(30, 35)}  # minutes of each hour
 PING_REPETITION_S = 10
+REBOOT_AFTER_S = 3  # time for a rollout to go on by mistake
 
 
 class Violation(AssertionError):
@@ -91,6 +92,7 @@ class Tick:
 
 class World(Stage):
     own_jobs = (*MARKERS, detached.NAME)
+    can_reboot = False  # real agents have the boot id of this machine
 
     def __init__(self):
         super().__init__()
@@ -103,6 +105,7 @@ class World(Stage):
         self.hosts, self.hosts_before, self.agents = {name: Host(name) for name in HOSTS}, {}, {}
         self.given_up = set()  # ids of the runs that no longer wait for an absent host
         self.absent = set()  # hosts whose agents are stopped
+        self.reboots = []  # (host, the `start` of the newest attempt of any job then)
         self.holds_rollouts = False  # the test has paused some
         self.ticks = []
         self.step = 0
@@ -158,11 +161,12 @@ class World(Stage):
                 {"name": "half-past", "weekly": [period(hour, CALENDARS["half-past"]) for hour in range(24)]}]
 
     def document(self, job):
-        """The job as its user writes it. It drops the parents, outputs and notifiers that it can't have."""
+        """The job as its user writes it. It drops the parents, outputs, notifiers and reboots that it can't have."""
         fields = {**job.fields, "depends_on": {key: on for key, on in job.parents.items() if key in self.jobs and key < job.key},
                   "notify": [name for name in job.fields.get("notify") or () if name in self.notifiers]}
         above = {key for parent in fields["depends_on"] for key in {parent} | self.above(self.jobs[parent])}
         fields["env"] = [key for key in fields.get("env", ()) if key in above and "outputs" in self.jobs[key].fields]
+        fields["rollout"] = {name: value for name, value in (fields.get("rollout") or {}).items() if name != "reboots" or self.can_reboot}
         job.fields = fields = {name: value for name, value in fields.items() if value}
         document = {"name": job.name, **fields}
         if job.parents:
@@ -212,6 +216,8 @@ class World(Stage):
             return True
         if run["status"] == "pending" and "hosts" in run and self.commands.waiting() and self.waits_on_each_host(run):
             return True
+        if names := [name for name, result in (self.host_runs(run) if "hosts" in run else {}).items() if result["reason"] == "rebooting"]:
+            return not any([self.reboot(name) for name in names])
         if (self.absent or self.holds_rollouts) and self.is_held_up(run):
             return True
         if "hosts" in run and any(result["reason"] == "spread" for result in self.host_runs(run).values() if result["status"] == "pending"):
@@ -255,6 +261,17 @@ class World(Stage):
     def start_agent(self, name):
         self.agents[name].start()
         self.absent.remove(name)
+
+    def reboot(self, name):
+        """False: not yet. It would cut a command that waits at a gate, or start an agent that is to be absent."""
+        attempts = self.commands.attempts()
+        if name in self.absent or any(one.node == name and one.execution in self.commands.waiting() and not one.result for one in attempts):
+            return False
+        self.clock.step(REBOOT_AFTER_S)
+        self.reboots.append((name, self.commands.attempts()[-1].start))
+        assert self.agents[name].stop() == 0
+        self.agents[name].boot()
+        return True
 
     def send_ping(self, job, run):
         """Does the work of a job that runs elsewhere, once."""
