@@ -13,7 +13,8 @@ struct due_rollout {
     struct heap_node due; /* key: a stamp; not in the heap while it is in flight */
     uint64_t serial;
     int64_t due_ms, begun_ms;
-    int64_t caught_up_ms;       /* its due time, if it has `catches_up`; otherwise 0 */
+    int64_t scheduled_ms; /* of the wall clock */
+    bool catches_up;
     uint64_t hosts_version;     /* with which it began to look for a host */
     bool seeks_host;            /* it has found none, and looks again when hosts change */
     bool is_held, must_be_held; /* in the state; by the pauses, when the leader last looked */
@@ -73,7 +74,8 @@ void rollout_put(struct fleet *fleet, const struct id *execution, const struct r
     rollout->serial = (uint64_t)row->serial;
     rollout->due_ms = row->due_ms;
     rollout->begun_ms = row->knows_next_time ? 0 : row->begun_ms;
-    rollout->caught_up_ms = row->catches_up ? row->scheduled_ms : 0;
+    rollout->scheduled_ms = row->scheduled_ms;
+    rollout->catches_up = row->catches_up != 0;
     rollout->seeks_host = row->retry_ms != 0;
     requeue(fleet, rollout);
 }
@@ -135,9 +137,11 @@ static int64_t next_time(const struct scheduler *s, const struct due_rollout *ro
     int64_t next_ms;
     if (job == NULL || !job->enabled || job->schedule == NULL)
         return 0;
-    const bool has_next = rollout->caught_up_ms != 0
-                              ? find_catchup_end(job, rollout->caught_up_ms, &next_ms)
-                              : job_next_due_time(job, rollout->begun_ms - s->now.stamp_ahead_ms, &next_ms);
+    /* The distance to the stamps may have grown since it began, if only by rounding. */
+    const int64_t begun_ms = rollout->begun_ms - s->now.stamp_ahead_ms;
+    const int64_t after_ms = begun_ms > rollout->scheduled_ms ? begun_ms : rollout->scheduled_ms;
+    const bool has_next = rollout->catches_up ? find_catchup_end(job, rollout->scheduled_ms, &next_ms)
+                                              : job_next_due_time(job, after_ms, &next_ms);
     return has_next ? next_ms + s->now.stamp_ahead_ms : 0;
 }
 

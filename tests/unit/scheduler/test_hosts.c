@@ -1,5 +1,6 @@
 /* Hosts and rollouts, through the scheduler and the state. */
 #include "host_cases.h"
+#include "state/level.h"
 #include "state/health/rows.h"
 #include "state/hosts/match.h"
 #include "state/trends/trends.h"
@@ -192,6 +193,26 @@ static void absent_hosts_wait_until_the_next_due_time(void **state)
     assert_int_equal(rollout_of(w, &run).counts[RUN_SUCCESS], 4);
     assert_int_equal(host_run_of(w, &run, 2).reason, REASON_HOST_ABSENT);
     assert_int_equal(host_run_of(w, &run, 3).reason, REASON_HOST_DRAINING);
+}
+
+/* Stamps and the wall clock have whole milliseconds, so their distance changes by 1 ms from one look to the next. */
+static void a_rollout_does_not_take_its_own_due_time_for_the_next(void **state)
+{
+    struct world *w = *state;
+    struct job_spec spec = host_job("a", "*", true);
+    spec.schedules[0] = "*/10 * * * *";
+    (void)world_create(w, spec);
+    set_presence(w, 1, PRESENCE_LOST);
+    world_pass(w, 10 * MINUTE - w->f->now_ms % (10 * MINUTE) - 1);
+    w->f->now_ms++;
+    scheduler_follow_clock(w->scheduler,
+                           &(struct scheduler_clock){.stamp_ahead_ms = 1, .feature_level = FEATURE_LEVEL});
+    for (int i = 0; i < 10 && w->sent_count == 0; i++)
+        (void)world_turn(w);
+    assert_int_not_equal(w->sent_count, 0);
+    scheduler_follow_clock(w->scheduler, &(struct scheduler_clock){.feature_level = FEATURE_LEVEL});
+    world_pass(w, MINUTE);
+    assert_int_equal(host_run_of(w, &w->sent[0].execution, 1).phase, HOST_ABSENT);
 }
 
 static enum status end_link(struct world *w, uint32_t host, int64_t link, int64_t sent_until_ms)
@@ -390,6 +411,7 @@ int main(void)
         CASE(a_stopped_round_and_the_next),
         CASE(pause_and_cancel),
         CASE(absent_hosts_wait_until_the_next_due_time),
+        CASE(a_rollout_does_not_take_its_own_due_time_for_the_next),
         CASE(only_an_attempt_that_no_link_has_sent_waits_again),
         CASE(a_host_can_be_given_up_as_soon_as_it_is_shown_as_absent),
         CASE(a_late_result_corrects_the_history),
