@@ -218,6 +218,48 @@ class Mixed(TestCase):
         self.node.clock.step(10)
         self.assertEqual((self.node.ended(run)["status"], self.problems()), ("success", []))
 
+    def test_a_resume_does_not_run_a_paused_step_before_its_parent(self):
+        self.node.create(name="first", schedule="@manually", command="sleep 5; false")
+        self.node.create(name="step", depends_on=["first"], command="true")
+        self.node.post("/api/v1/pauses", {"jobs": ["step"]})
+        self.until(1)
+        run = self.node.trigger("first")["id"]
+        self.until(10)
+        self.node.trigger("first")
+        self.assertEqual(self.node.post(f"/api/v1/rounds/{run}/resume", {}).status, 409)
+        self.assertEqual(self.node.executions("step", status="success"), [])
+
+    def test_a_success_covers_the_failure_of_a_host_that_was_removed_during_a_run_with_values(self):
+        self.hosts("web-1", "web-2").job("job", command="sleep 10", params=REGION)
+        self.node.trigger("job", params={"region": "us"})
+        self.until(5)
+        self.node.delete("/api/v1/hosts/web-2")
+        self.until(20)
+        self.node.trigger("job", params={"region": "us"})
+        self.until(40)
+        self.assertEqual(self.problems(), [])
+
+    def test_a_second_backfill_does_not_cover_the_failure_of_a_drained_host(self):
+        fleet = self.hosts("web-1", "web-2")
+        fleet.job("job", schedule="@daily")
+        fleet.fail("job", "web-2")
+        for is_drained in (False, True):
+            self.node.patch("/api/v1/hosts/web-2", {"draining": is_drained})
+            self.node.post("/api/v1/jobs/job/backfill", {"from": rfc3339(START - 3600), "to": rfc3339(START)})
+            self.node.clock.step(5)
+        self.assertEqual(([run["status"] for run in self.node.executions("job")], len(self.problems())), (["success", "failed"], 1))
+
+    def test_a_problem_of_single_times_does_not_hide_a_step_that_lacks_a_later_time(self):
+        self.node.create(name="first", schedule=EACH_MINUTE, command="false", every_run_counts=True)
+        self.node.create(name="step", depends_on=["first"], command="true")
+        self.until(125)
+        self.node.patch("/api/v1/jobs/first", {"command": "true"})
+        self.node.post("/api/v1/pauses", {"jobs": ["step"]})
+        self.until(126)
+        self.node.post(f"/api/v1/rounds/{self.node.executions('first')[0]['id']}/retry", {})
+        self.until(130)
+        self.assertEqual(sorted(problem["job_name"] for problem in self.problems()), ["first", "step"])
+
     def test_a_drained_host_that_is_replaced_has_missed_nothing(self):
         fleet = self.hosts("web-1", "web-2")
         fleet.job("job", schedule=EACH_MINUTE, autonomous=True)

@@ -50,15 +50,6 @@ static void name_late_step(const struct writing *p, char cause[HEALTH_REASON_SIZ
                        outlook_cause(&outlook));
 }
 
-static int64_t newest_due_ms(const struct problem *problem)
-{
-    if (problem->key.kind == PROBLEM_WORK)
-        return problem->last_ms;
-    const int64_t failed_ms = problem->failed.due_ms, missed_ms = problem->missed.due_ms;
-    const int64_t own_ms = failed_ms > missed_ms ? failed_ms : missed_ms;
-    return own_ms > problem->blocked.due_ms ? own_ms : problem->blocked.due_ms;
-}
-
 /* "": each host lacks a time, or the job has none. */
 static const char *hosts_of(const struct problem *problem)
 {
@@ -347,7 +338,7 @@ enum status problem_write_json(const struct health_reader *reader, struct state_
     json_member_string(w, "job_state", switched != HEALTH_OK ? health_name(switched) : NULL);
     write_subject(&p);
     json_member_time(w, "since", problem->since_ms);
-    json_member_time(w, "scheduled_time", newest_due_ms(problem));
+    json_member_time(w, "scheduled_time", problem_newest_ms(problem));
     json_member_int(w, "count", problem->count);
     write_hosts(&p);
     enum status status = write_run(&p);

@@ -115,6 +115,7 @@ static inline bool problem_is_echo(const struct problem *problem)
 {
     return problem->key.kind == PROBLEM_DEADLINE && problem->failed.culprit != 0;
 }
+int64_t problem_newest_ms(const struct problem *problem); /* the newest due time that it still has */
 void problem_set_lost_hosts(struct problem *problem, int64_t count, const char *names);
 /* Its time is `since_ms`. `nonce` keeps apart the problems that one key has over time. */
 struct id problem_make_id(const struct problem_key *key, int64_t since_ms, uint64_t nonce);

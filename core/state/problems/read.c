@@ -209,7 +209,7 @@ static bool has_times_of(const struct problem *cause, const struct problem *effe
 {
     if (cause->is_inherited || (cause->key.kind == PROBLEM_WORK && effect->key.kind == PROBLEM_WORK))
         return true;
-    return cause->since_ms <= effect->since_ms && effect->blocked.due_ms <= cause->last_ms;
+    return cause->since_ms <= effect->since_ms && effect->blocked.due_ms <= problem_newest_ms(cause);
 }
 
 /* A problem from level 3 has no known values. */

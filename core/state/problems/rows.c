@@ -28,6 +28,15 @@ const struct problem_part *problem_shown_part(const struct problem *problem, enu
     return *ret_event == EVENT_MISSED ? missed : failed;
 }
 
+int64_t problem_newest_ms(const struct problem *problem)
+{
+    if (problem->key.kind == PROBLEM_WORK)
+        return problem->last_ms;
+    const int64_t failed_ms = problem->failed.due_ms, missed_ms = problem->missed.due_ms;
+    const int64_t own_ms = failed_ms > missed_ms ? failed_ms : missed_ms;
+    return own_ms > problem->blocked.due_ms ? own_ms : problem->blocked.due_ms;
+}
+
 void problem_set_lost_hosts(struct problem *problem, int64_t count, const char *names)
 {
     problem->count = problem->host_count = problem->failed.count = count;

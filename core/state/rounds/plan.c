@@ -156,17 +156,35 @@ static enum status plan_named(struct planner *p, uint64_t serial, enum resume_ac
     return STATUS_OK;
 }
 
+static bool is_obstacle(const struct node *parent, const struct link *link)
+{
+    return parent != NULL &&
+           (!has_result(parent) || step_verdict((enum link_on)link->row.on, &parent->end) == VERDICT_BLOCKED);
+}
+
 /* Whether a parent, as the job has them now, explains why the step was skipped. */
 static enum status is_blocked(struct planner *p, const struct node *node, bool *ret)
 {
     struct link link = {.other = 0};
     enum status status = STATUS_OK;
     *ret = (node->flags & STEP_IS_COLLECTED) != 0;
-    while (!*ret && !(status = next_link(p, &parents_table, node->planned.serial, &link))) {
-        const struct node *parent = find(p, link.other);
-        *ret = parent != NULL &&
-               (!has_result(parent) || step_verdict((enum link_on)link.row.on, &parent->end) == VERDICT_BLOCKED);
+    while (!*ret && !(status = next_link(p, &parents_table, node->planned.serial, &link)))
+        *ret = is_obstacle(find(p, link.other), &link);
+    return or_end(status);
+}
+
+/* A pause or a disable is the reason of a skipped step also if its parents would not have started it. */
+static enum status lacks_parents(struct planner *p, const struct node *node, bool needs_one, bool *ret)
+{
+    struct link link = {.other = 0};
+    uint32_t blocking = 0, others = 0;
+    enum status status;
+    while (!(status = next_link(p, &parents_table, node->planned.serial, &link))) {
+        const bool blocks = is_obstacle(find(p, link.other), &link);
+        blocking += blocks;
+        others += !blocks;
     }
+    *ret = blocking > 0 && !(needs_one && others > 0);
     return or_end(status);
 }
 
@@ -222,6 +240,10 @@ static enum status plan_if_broken(struct planner *p, struct node *node, enum rep
     }
     if (status || stays || (status = state_get_spec(p->view, node->planned.serial, &spec, p->err)))
         return or_end(status);
+    const bool was_off = node->end.reason == REASON_PAUSED || node->end.reason == REASON_DISABLED;
+    if (was_off && (node->flags & STEP_IS_COLLECTED) == 0 &&
+        ((status = lacks_parents(p, node, spec.rules.depends_any != 0, &stays)) || stays))
+        return status;
     if (spec.enabled || run_status_is_failure((enum run_status)node->status) || node->end.reason == REASON_USER ||
         is_partial(node))
         return plan_run(p, node, repeat);

@@ -5,7 +5,7 @@ from dataclasses import replace
 from harness import instant, rfc3339
 
 from work_law import calls, moves
-from work_law.ledger import MAYBE, NO, YES
+from work_law.ledger import MAYBE, YES
 
 ABOUT_WORK = ("work", "times", "calls")
 TOLD_AT_ONCE = 10  # problems of a job

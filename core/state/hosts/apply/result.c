@@ -387,6 +387,9 @@ static enum status end_run(struct rollout *r, struct open_run *run)
         status = rollout_flush(r);
     if (!status && (r->row.is_all || r->row.tracks_hosts) && !r->row.is_late)
         status = host_health_prune(a, run->serial, run->scheduled_ms);
+    bool has_left = false;
+    if (!status && r->row.tracks_hosts && r->row.values != 0) /* a host may have left during the run */
+        status = or_absent(owing_hosts_prune(a, run->serial, (uint64_t)r->row.values, 0, &has_left));
     if (!status)
         status = need_marks(a, run->serial, &marks);
     const uint64_t serial = run->serial;

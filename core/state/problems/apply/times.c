@@ -1,4 +1,5 @@
 /* The due times of a problem of the kind TIMES. Its parts count them, and show the newest of each sort. */
+#include "state/hosts/apply/hosts_internal.h"
 #include "state/problems/apply/problems_internal.h"
 
 #define TIME_KEY(problem, form, due_ms)                                                                                \
@@ -26,6 +27,37 @@ enum status times_has(struct job_problems *p, uint64_t values, int64_t due_ms, b
     const enum status status = find_time(p, values, due_ms, &key, &time);
     *ret = status == STATUS_OK;
     return or_absent(status);
+}
+
+struct left_out {
+    struct apply *a;
+    const struct id *success;
+    bool is_found;
+    enum status status;
+};
+
+static bool find_drained(void *arg, const struct host_run *earlier)
+{
+    struct left_out *left = arg;
+    struct host_run run;
+    if (!host_run_lacks_work(earlier))
+        return true;
+    const enum status status = state_get_host_run(&left->a->view, left->success, earlier->host, &run, left->a->err);
+    left->is_found = !status && run.outcome == RUN_SKIPPED && run.reason == REASON_HOST_DRAINING;
+    left->status = or_absent(status);
+    return !left->is_found && !left->status;
+}
+
+enum status times_is_left_out(struct job_problems *p, uint64_t values, const struct done *done, bool *ret)
+{
+    struct left_out left = {.a = p->a, .success = &done->execution};
+    struct problem_time time;
+    struct row_key key;
+    enum status status = done->is_by_hand ? STATUS_NOT_FOUND : find_time(p, values, done->due_ms, &key, &time);
+    if (!status && !id_is_zero(&time.part.execution))
+        status = state_walk_host_runs(&p->a->view, &time.part.execution, 0, find_drained, &left, p->a->err);
+    *ret = left.is_found;
+    return or_absent(status) ? status : left.status;
 }
 
 /* After the time that a part showed has left. */

@@ -260,7 +260,11 @@ static enum status cover_time(struct job_problems *p, struct problem *problem, c
                               const struct done *done)
 {
     const int64_t count = problem->count;
-    enum status status = work->overrides == 0 && !work->is_of_call ? times_remove(p, problem, done->due_ms) : STATUS_OK;
+    bool is_left_out = false;
+    enum status status = work->has_hosts ? times_is_left_out(p, work->values, done, &is_left_out) : STATUS_OK;
+    if (status || is_left_out)
+        return status;
+    status = work->overrides == 0 && !work->is_of_call ? times_remove(p, problem, done->due_ms) : STATUS_OK;
     if (!status && problem->count == count && ((done->flags & ROUND_IS_REPAIR) != 0 || work->is_of_call))
         status = times_remove_round(p, problem, &work->round); /* a trigger that repairs it gives it a new time */
     return status || problem->count == count ? status : problem_settle(p, problem);
