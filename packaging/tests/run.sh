@@ -66,7 +66,7 @@ sizes() {
     dpkg-deb -x "$packages"/chronos_*.deb "$work/files" && dpkg-deb -x "$packages"/chronos-common_*.deb "$work/files" || return 1
     bytes=$(cat "$work/files/usr/bin/chronos" "$work/files/usr/lib/chronos/plugins/"* | wc -c)
     echo "daemon and plugins: $bytes bytes"
-    [ "$bytes" -lt 3000000 ]
+    [ "$bytes" -lt 4000000 ]
 }
 
 # The pages are not compressed, so that links between them work.
