@@ -1,7 +1,7 @@
 #!/bin/sh
 # Checks that a module uses every constant of core/lib/base/limits.h, and that a test names it: the test that reaches the limit, or a comment
 # beside a test that must write the number itself (Python, tables of text). Only a reviewer can see whether the test really reaches the
-# limit.
+# limit. Each constant also needs an owner.
 #
 #   sh tests/lib/limits_check.sh [ROOT]
 set -u
@@ -13,6 +13,10 @@ if [ "$(echo "$names" | wc -l)" -ne "$(grep -cE '^ +[A-Za-z0-9_]+ *=' $header)" 
     echo "$header: a constant is not written as the others are, on a line of its own"
     failed=1
 fi
+for name in $(awk '/^$/ { owned = 0 } /Owner: / { owned = /Owner: (request|job|host|team|cluster)\./ } /^    [A-Z0-9_]+ = / && !owned { print $1 }' $header); do
+    echo "$name: it has no owner; the head of $header lists them"
+    failed=1
+done
 for name in $names; do
     if ! grep -rqw --include='*.c' --include='*.h' --exclude=limits.h "$name" core; then
         echo "$name: no module uses it; take it out of $header"

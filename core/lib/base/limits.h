@@ -1,10 +1,18 @@
 /* Every limit of the core, with its reason. A limit with a config key names it. A test hits each one. At a limit the
- * caller gets a clear error; nothing grows beyond it. */
+ * caller gets a clear error; nothing grows beyond it.
+ *
+ * Each limit has an owner, who alone can use it up. "Owner:" holds up to the next one, or to an empty line:
+ *
+ *   request   the size of one input or answer, or the work for it; nothing adds up
+ *   job       each job has it for itself, or each of its runs
+ *   host      each host has it for itself
+ *   team      tokens with a scope can use it up, so each scope has a share of it
+ *   cluster   only administrators and the nodes can use it up, or the oldest items make space */
 #ifndef CHRONOS_LIB_BASE_LIMITS_H
 #define CHRONOS_LIB_BASE_LIMITS_H
 
 enum {
-    /* JSON and YAML from users. Deeper nesting would only cost stack. */
+    /* JSON and YAML from users. Deeper nesting would only cost stack. Owner: request. */
     JSON_DEPTH_MAX = 32,
     JSON_MEMBERS_MAX = 4096, /* of one object in a request; the largest option of an executor takes as many */
     JSON_VALUES_MAX = 32768, /* in a request: the event loop reads and checks them within some ms */
@@ -15,7 +23,30 @@ enum {
     CONFIG_LIST_MAX = 64,     /* elements of one list: peers, plugins, executor groups */
     CONFIG_TEXT_MAX = 4095,   /* bytes of one typed value; as PATH_MAX */
 
-    /* Jobs. */
+    /* What all scopes use together. Owner: team. */
+    SCOPE_SHARES = 10, /* a scope gets this part of a stored limit, and as much is kept for tokens for all jobs */
+    JOBS_MAX = 1000000,
+    COPIES_MAX = 1000000, /* of all hosts: every member keeps a row for each */
+    CALENDARS_MAX = 1000,
+    VARIABLES_MAX = 10000,
+    LOCKS_MAX = 1000, /* with a capacity of their own */
+    NOTIFIERS_MAX = 100,
+    BACKFILLS_MAX = 1000,                /* of all jobs: the leader looks at each of them in every turn */
+    PAUSES_MAX = 1000,                   /* that have not ended: of administrators, and again of all others together */
+    PAUSES_ASSURED = 20,                 /* each scope may have these when others have used up PAUSES_MAX, */
+    PAUSES_SHARED_MAX = 3000,            /* up to this many together */
+    PAUSES_ENDED_MAX = 1000,             /* with so many, each new pause displaces one that has ended */
+    IDEMPOTENCY_ROWS_MAX = 1000000,      /* keys in the state */
+    IDEMPOTENCY_ROWS_OF_ONE_MAX = 10000, /* keys of one principal */
+    AUDIT_ROWS_MAX = 1000000,            /* beyond it the oldest ones are deleted, as with AUDIT_BYTES_MAX */
+    AUDIT_BYTES_MAX = 1 << 30,           /* of their JSON; every member keeps the log, and each snapshot has it */
+    OUTPUT_FOLLOWERS_MAX = 512,          /* answers that follow a run's output, of one node; beyond it OVERLOADED */
+    EVENT_LISTENERS_MAX = 5000,          /* of one node; beyond it OVERLOADED */
+    JOB_IMPORTS_MAX = 4,   /* at once, of one node; each keeps its lines in memory; beyond it OVERLOADED */
+    API_CHECKS_MAX = 1024, /* jobs that wait for the check of their executor; beyond it OVERLOADED */
+    SEARCHES_MAX = 4,      /* that one node answers at once; beyond it OVERLOADED */
+
+    /* Jobs. Owner: job. */
     JOB_NAME_MAX = 128, /* bytes; shown in tables, metrics and logs */
     JOB_DESCRIPTION_MAX = 4096,
     JOB_DOCUMENT_MAX = 256 * 1024, /* normalised JSON of one job; must fit in a log entry */
@@ -27,7 +58,7 @@ enum {
     JOB_VERSIONS_KEPT = 20,    /* older ones are deleted unless a run still uses them */
     JOB_CONCURRENT_MAX = 1000, /* upper bound of max_concurrent */
     JOB_WAITING_MAX = 1000,    /* waiting runs of one job */
-    JOBS_MAX = 1000000,
+    /* Owner: cluster. */
     NODE_NAME_MAX = 63, /* the limit of a DNS label */
     NODE_TAGS_MAX = 16, /* tags of a node, and tags that a job asks for */
     NODE_TAG_KEY_MAX = 63,
@@ -37,22 +68,25 @@ enum {
     /* Names of removed members in the state; beyond it the oldest one is dropped. */
     REMOVED_NODES_MAX = 256,
 
-    /* Hosts. */
+    /* Hosts. Owner: cluster. */
     HOSTS_MAX = 20000,
+    /* Owner: host. */
     HOST_NAME_BYTES_MAX = 253, /* the limit of a DNS name */
     HOST_TAGS_MAX = 32,        /* of a host, each as long as that of a node; its `for` has SCOPE_TAGS_MAX bytes */
     HOST_PATTERNS_MAX = 100,   /* in `hosts` of a job, and in a token: each is compared with every host */
+    HOST_FACT_LIST_MAX = 512,  /* bytes of the executors, and of the users, that a host reports */
+    /* Owner: cluster. */
     HOST_TOKENS_MAX = 1000,
-    HOST_FACT_LIST_MAX = 512,             /* bytes of the executors, and of the users, that a host reports */
-    HOST_ADDRESSES_MAX = 1024,            /* bytes of the addresses at which agents reach one node */
-    HOST_BATCH_MAX = 512,                 /* items of one command, and host runs that one step changes */
-    HOST_START_WITHIN_MS = 60000,         /* after its assignment; later an agent gives the attempt back */
-    HOST_GRACE_MS = 60000,                /* after latest start and timeout; then a run without a result is given up */
-    HOST_UNKNOWN_HOURS = 24,              /* the same for an unknown run without a timeout */
-    HOST_LEASE_MAX_MS = 30000,            /* of a movable run; also how long agents have to leave a dead node */
-    HOST_EPHEMERAL_MS = 3600000,          /* an ephemeral host is removed when it is lost for so long */
-    HOSTS_LOST_TOGETHER_MS = 15000,       /* hosts that are lost within it are one message */
-    HOSTS_COMPARED_MAX = 512,             /* a movable run goes to the least loaded of so many hosts */
+    HOST_ADDRESSES_MAX = 1024,      /* bytes of the addresses at which agents reach one node */
+    HOST_BATCH_MAX = 512,           /* items of one command, and host runs that one step changes */
+    HOST_START_WITHIN_MS = 60000,   /* after its assignment; later an agent gives the attempt back */
+    HOST_GRACE_MS = 60000,          /* after latest start and timeout; then a run without a result is given up */
+    HOST_UNKNOWN_HOURS = 24,        /* the same for an unknown run without a timeout */
+    HOST_LEASE_MAX_MS = 30000,      /* of a movable run; also how long agents have to leave a dead node */
+    HOST_EPHEMERAL_MS = 3600000,    /* an ephemeral host is removed when it is lost for so long */
+    HOSTS_LOST_TOGETHER_MS = 15000, /* hosts that are lost within it are one message */
+    HOSTS_COMPARED_MAX = 512,       /* a movable run goes to the least loaded of so many hosts */
+    /* Owner: job. */
     JOB_HOST_RUNS_MAX = 200000,           /* open ones of a job; beyond it further rounds wait for their hosts */
     ROLLOUT_WAIT_FOR_ABSENT_MS = 3600000, /* the default */
     ROLLOUT_GROUPS_MAX = 30000,           /* different outputs of one run */
@@ -62,15 +96,15 @@ enum {
     ROLLOUT_GROUPS_KEPT = 16,             /* outputs of successes */
     ROLLOUT_OUTPUT_BYTES_KEPT = 64 << 10, /* of these and of the outputs of failures */
 
-    /* Copies of autonomous jobs. */
+    /* Copies of autonomous jobs. Owner: host. */
     HOST_COPIES_MAX = 1000, /* of one host; also the autonomous jobs that name one host, with those that have `all` */
-    COPIES_MAX = 1000000,   /* of all hosts: every member keeps a row for each */
     COPY_TEXT_MAX = 255,    /* bytes of an agent's reason why a copy has failed or stands down */
     COPY_PATH_MAX = 511,    /* bytes of the path of a crontab that is adopted from */
     COPY_DROPPED_KEPT_DAYS = 30, /* a host may report on a copy at least so long after its drop */
+    /* Owner: cluster. */
     HOST_TOMBSTONES_MAX = 20000, /* keys of removed hosts; beyond it the oldest one is forgotten */
 
-    /* Log entries (docs/internals/formats.md, "Log"). */
+    /* Log entries (docs/internals/formats.md, "Log"). Owner: cluster. */
     ENTRY_SIZE_MAX = 1 << 20,
     DECISIONS_PER_ENTRY_MAX = 512,
     DECISION_ENTRY_BYTES_MAX = 128 * 1024,
@@ -93,7 +127,7 @@ enum {
     /* Election timeouts without a leader before "no quorum" is reported: an election may take some. */
     NO_QUORUM_ELECTIONS = 3,
 
-    /* Snapshots. Writing or reading one takes a few blocks of memory. */
+    /* Snapshots. Writing or reading one takes a few blocks of memory. Owner: cluster. */
     SNAPSHOTS_KEPT_MAX = 100, /* cluster.raft.retain_snapshots */
     /* Rows that are compressed, checked and loaded together; the last row may exceed it. */
     SNAPSHOT_BLOCK_BYTES = 1 << 20,
@@ -101,7 +135,7 @@ enum {
     CHECK_PROBLEMS_MAX = 100, /* that `chronos store check` shows; more do not help the reader */
     SNAPSHOT_CONF_MAX = 4096, /* bytes of an encoded cluster configuration; the largest has 3,315 */
 
-    /* Schedules. */
+    /* Schedules. Owner: job. */
     SCHEDULE_YEARS_MAX = 8,        /* a schedule without a run in so many years is refused */
     WALK_INSTANTS_PER_TURN = 1000, /* due times of one job that one turn of the event loop evaluates */
     /* Of one search for a due time that calendars allow: some milliseconds. 16 schedules that a calendar refuses on
@@ -118,8 +152,7 @@ enum {
     ZONE_FILE_MAX = 1 << 20,        /* bytes of one TZif file; the largest real one has under 4 KiB */
     ZONE_TRANSITIONS_MAX = 2048,    /* in one file; the largest real one has 310 */
 
-    /* Calendars. */
-    CALENDARS_MAX = 1000,
+    /* Calendars. Owner: request. */
     CALENDAR_DAYS_MAX = 10000,
     CALENDAR_WEEKLY_MAX = 64,
     CALENDAR_PERIODS_MAX = 1000,
@@ -129,7 +162,7 @@ enum {
     ICALENDAR_SECONDS_MAX = 2,          /* of processor time to read the whole file */
     JOB_CALENDARS_MAX = 8,              /* that one job names in `exclude`, and in `only` */
 
-    /* Rules of jobs. */
+    /* Rules of jobs. Owner: job. */
     JOB_LOCKS_MAX = 8,
     JOB_NOTIFIERS_MAX = 8,
     JOB_VARIABLES_MAX = 100, /* that one job names */
@@ -143,32 +176,25 @@ enum {
     JOB_VALUE_USES_MAX = 256, /* different parameters and outputs that the config of one job refers to */
     PARAM_CHOICES_MAX = 256,
     PARAM_PATTERN_MAX = 256, /* bytes */
-    VARIABLES_MAX = 10000,
+    /* Owner: cluster. */
     SECRET_KEYS_MAX = 8, /* in secrets.key_file; two are enough for key rotation */
-    LOCKS_MAX = 1000,    /* with a capacity of their own */
     LOCK_CAPACITY_MAX = 1000,
-    NOTIFIERS_MAX = 100,
-    /* An editor for some jobs creates this part of the calendars, locks, notifiers and variables. */
-    SCOPE_SHARES = 10,
     /* If more jobs name a notifier that no such editor has changed, its messages are in no scope. */
     NOTIFIER_USERS_CHECKED_MAX = 100,
     TEAM_DUE_TIMES_CHECKED = 200, /* of a schedule, for min_interval */
     TEAMS_MAX = 256,              /* the team of a job is found by comparing it with each */
-    PAUSES_MAX = 1000,            /* that have not ended: of administrators, and again of all others together */
-    PAUSES_ASSURED = 20,          /* each scope may have these when others have used up PAUSES_MAX, */
-    PAUSES_SHARED_MAX = 3000,     /* up to this many together */
-    PAUSES_ENDED_MAX = 1000,      /* with so many, each new pause displaces one that has ended */
     PAUSE_NAMES_CHECKED = 500,    /* for the pauses in one status of the cluster, with a token for some jobs */
     PAUSE_SLICE_JOBS = 1000,      /* whose max_silence the scheduler compares with the pauses in one turn */
     PAUSE_SLICE_RUNS = 1000,      /* open runs that the scheduler compares with the pauses in one turn */
     PAUSE_HOPS_MAX = 32,          /* pauses in a row that the search for a next run skips; then it skips all */
-    PAUSE_JOBS_MAX = 1000,        /* names in one pause */
+    /* Owner: request. */
+    PAUSE_JOBS_MAX = 1000, /* names in one pause */
     PAUSE_REASON_MAX = 1024,
-    PAUSE_KEPT_DAYS = 7,         /* after its end: due times that are decided late still obey it */
+    PAUSE_KEPT_DAYS = 7, /* after its end: due times that are decided late still obey it */
+    /* Owner: job. */
     DEPENDS_ON_MAX = 10000,      /* jobs that one waits for */
     DEPENDS_INLINE_MAX = 256,    /* of them that the event loop looks up itself; the thread pool takes longer lists */
     LINKS_FOLLOWED_MAX = 100000, /* by the search for a cycle */
-    BACKFILLS_MAX = 1000,        /* of all jobs: the leader looks at each of them in every turn */
     BACKFILL_DUE_TIMES_MAX = 100000,
     BACKFILL_PARALLEL_MAX = 100,
     CALL_KEY_MAX = 128, /* bytes, as the next two */
@@ -185,7 +211,7 @@ enum {
     MESSAGE_OUTPUT_LINES = 10, /* of a failed run in a message */
     MESSAGE_OUTPUT_MAX = 1000, /* bytes of these lines */
 
-    /* Warnings about the sandbox. */
+    /* Warnings about the sandbox. Owner: job. */
     COMMAND_WORDS_MAX = 1000,           /* of a command that are read */
     COMMAND_WORD_SIZE = 256,            /* a longer word counts as cut */
     SANDBOX_MOUNTS_BYTES_MAX = 1 << 20, /* of /proc/self/mountinfo */
@@ -193,7 +219,7 @@ enum {
     SANDBOX_OUTPUT_LINES = 10,          /* at the end of the output of a failed run that are read */
     SANDBOX_OUTPUT_BYTES = 4096,        /* of these lines */
 
-    /* Runs. */
+    /* Runs. Owner: job. */
     ATTEMPTS_MAX = 100,
     TAKEOVERS_MAX = 3,
     ATTEMPTS_KEPT = 10,          /* attempts in the history of one run; the middle ones are dropped */
@@ -215,6 +241,7 @@ enum {
     PLUGIN_JOBS_MAX = 3,         /* quarantined jobs of one version of a plugin; then that version is, too */
     PING_OUTPUT_MAX = 10 * 1024, /* kept of the beginning, and of the end, of what comes with the pings of a run */
     CAPTURED_OUTPUT_MAX = 64 << 20,
+    /* Owner: cluster. */
     RUN_QUEUE_MAX = 65536,       /* commands waiting for one dispatcher */
     RUN_DEFERRED_MAX = 32768,    /* attempts of one node that wait for a connection and take no place */
     INTERNAL_RUNS_MAX = 16,      /* runs at once of one notifier, or of the backups, on one node; they take no place */
@@ -224,12 +251,13 @@ enum {
     CAPTURED_TOTAL_MAX = 256 << 20, /* output of all attempts in memory; beyond it each keeps only a short end */
     JOB_CACHE_BYTES_MAX = 8 << 20,  /* jobs whose options a node keeps parsed, by the size of their documents */
 
-    /* The event loop (lib/base/turn.h). A longer turn, in processor time, is a stall: runs start noticeably late. */
+    /* The event loop (lib/base/turn.h). A longer turn, in processor time, is a stall: runs start noticeably late.
+     * Owner: cluster. */
     LOOP_STALL_MS = 100,
     LOOP_SLICE_MS = 5,             /* long work yields to the loop after so much processor time */
     LOOP_STALL_LOG_MS = 10 * 1000, /* between two log lines about stalls */
 
-    /* HTTP: what one client can make the server store. */
+    /* HTTP: what one client can make the server store. Owner: request. */
     HTTP_HEADER_BYTES_MAX = 16 * 1024,
     HTTP_HEADERS_MAX = 100,
     HTTP_TARGET_MAX = 8 * 1024,
@@ -239,8 +267,6 @@ enum {
     HTTP_CHUNK_EXTENSION_MAX = 256,
     HTTP_TRAILER_MAX = 4096,
     HTTP_OUTPUT_QUEUE_MAX = 256 * 1024,
-    /* Memory of responses that clients have not read yet; beyond it the server closes the slowest connections. */
-    HTTP_OUTPUT_TOTAL_MAX = 64 << 20,
     HTTP_PATH_SEGMENTS_MAX = 12, /* in the path of a route */
     HTTP_PIPELINE_MAX = 16 * 1024,
     /* Bytes of a response that the kernel takes before it can send them. It would take megabytes for each client. */
@@ -256,21 +282,23 @@ enum {
     HTTP_COMPRESS_MIN = 1024,      /* bytes; a smaller response fits one packet either way */
     /* Of response bodies that wait for their compression; beyond it they are sent as they are. */
     HTTP_COMPRESSING_MAX = 32 << 20,
-    HTTP_FILES_MAX = 16,                /* file downloads at once: each takes a descriptor and two pieces of memory */
     HTTP_STREAM_PIECE_MAX = 256 * 1024, /* bytes of one chunk of a response in pieces */
+    /* Owner: cluster. */
+    /* Memory of responses that clients have not read yet; beyond it the server closes the slowest connections. */
+    HTTP_OUTPUT_TOTAL_MAX = 64 << 20,
+    HTTP_FILES_MAX = 16,          /* file downloads at once: each takes a descriptor and two pieces of memory */
     HTTP_REFUSED_MAX = 64,        /* connections that get a 503 at once; further ones are closed without a response */
     METRICS_JOBS_MAX = 100000,    /* with metrics of their own */
     TRACE_SPANS_MAX = 10000,      /* that wait for the collector; beyond it the oldest ones are dropped */
-    OUTPUT_FOLLOWERS_MAX = 512,   /* answers that follow a run's output, of one node; beyond it OVERLOADED */
     EVENTS_KEPT_MAX = 10000,      /* events that a node keeps for listeners that reconnect */
     EVENTS_BYTES_MAX = 32 << 20,  /* memory of these events; beyond it a node keeps fewer */
-    EVENT_LISTENERS_MAX = 5000,   /* of one node; beyond it OVERLOADED */
     EVENT_UNSENT_MAX = 64 * 1024, /* bytes that wait for one listener; beyond it the connection is closed */
-    JOB_IMPORTS_MAX = 4,          /* at once, of one node; each keeps its lines in memory; beyond it OVERLOADED */
-    IMPORT_NAMELESS_MAX = 10000,  /* failed lines without a name; then the import ends: it is no list of jobs */
+    /* Owner: request. */
+    IMPORT_NAMELESS_MAX = 10000, /* failed lines without a name; then the import ends: it is no list of jobs */
     PAGE_DEFAULT = 100,
     PAGE_MAX = 1000,
-    SCAN_ROWS_MAX = 10000,        /* rows that one page may read for a filter without an index */
+    SCAN_ROWS_MAX = 10000, /* rows that one page may read for a filter without an index */
+    /* Owner: cluster. */
     TOKENS_MAX = 1000,            /* in auth.tokens_file; each request is compared with all of them */
     TOKENS_FILE_MAX = 256 * 1024, /* bytes of auth.tokens_file: TOKENS_MAX of the longest lines, and comments */
     WRONG_TOKENS_MAX = 10,        /* from one address in a minute; then it waits */
@@ -292,26 +320,21 @@ enum {
     SESSIONS_OF_ONE_MAX = 100, /* of one person; the next one ends the one that was unused longest */
     TOKEN_MIN = 32,            /* bytes of a token: a shorter one could be guessed */
     TOKEN_MAX = 512,
-    IDEMPOTENCY_KEY_MAX = 255,           /* bytes of an Idempotency-Key */
-    IDEMPOTENCY_KEPT_HOURS = 24,         /* hours of log time since the request that brought the key */
-    IDEMPOTENCY_ROWS_MAX = 1000000,      /* keys in the state */
-    IDEMPOTENCY_ROWS_OF_ONE_MAX = 10000, /* keys of one principal */
+    IDEMPOTENCY_KEY_MAX = 255,   /* bytes of an Idempotency-Key */
+    IDEMPOTENCY_KEPT_HOURS = 24, /* hours of log time since the request that brought the key */
     /* Expired keys that each new key deletes: more than one, so that their number falls. */
     IDEMPOTENCY_EXPIRE_MAX = 8,
-    AUDIT_ROWS_MAX = 1000000,     /* beyond it the oldest ones are deleted, as with AUDIT_BYTES_MAX */
-    AUDIT_BYTES_MAX = 1 << 30,    /* of their JSON; every member keeps the log, and each snapshot has it */
+    /* Owner: request. */
     AUDIT_VALUE_MAX = 4096,       /* bytes of one changed member; of a larger one the log has size and hash */
     AUDIT_CHANGE_MAX = 64 * 1024, /* bytes of all of them; beyond it the log has size and hash of all */
-    API_CHECKS_MAX = 1024,        /* jobs that wait for the check of their executor; beyond it OVERLOADED */
 
-    /* Search in output. */
-    SEARCHES_MAX = 4,      /* that one node answers at once; beyond it OVERLOADED */
+    /* Search in output. Owner: request. */
     SEARCH_TEXT_MAX = 256, /* bytes of the text to find */
     SEARCH_MATCHES_DEFAULT = 200,
     SEARCH_MATCHES_MAX = 100000, /* of one search */
     SEARCH_LINE_MAX = 400,       /* bytes of a line that a match shows */
 
-    /* Node links: what a peer or an unknown client can make a node store. */
+    /* Node links: what a peer or an unknown client can make a node store. Owner: cluster. */
     TRANSPORT_HELLO_MAX = 4096,    /* bytes of a frame before the sender has identified itself */
     TRANSPORT_FRAME_MAX = 4 << 20, /* bytes of any other frame */
     /* Bytes that wait for sending on one link; beyond it messages are dropped, which Raft tolerates. */
@@ -321,7 +344,7 @@ enum {
     TRANSPORT_KNOCKING_MAX = 64,
     TRANSPORT_PEERS_MAX = 64,
 
-    /* Plugins (chronos/plugin.h). */
+    /* Plugins (chronos/plugin.h). Owner: cluster. */
     PLUGIN_COMPONENTS_MAX = 64,        /* of one plugin */
     PLUGIN_OPTIONS_MAX = 256,          /* of one component */
     PLUGIN_OPTION_NAME_MAX = 127,      /* bytes, dots included */
