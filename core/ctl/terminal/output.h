@@ -1,6 +1,6 @@
 /* Makes the output of a run fit for a terminal. Colours, bold, faint, italic and underline stay if they are wanted; all
- * other escape sequences are dropped, and other control characters are escaped as in ctl/terminal/text.h. Each line and
- * each piece ends in the default colours. */
+ * other escape sequences are dropped, and other control characters are escaped as in lib/base/text/safe.h. Each line
+ * and each piece ends in the default colours. */
 #ifndef CHRONOS_CTL_TERMINAL_OUTPUT_H
 #define CHRONOS_CTL_TERMINAL_OUTPUT_H
 

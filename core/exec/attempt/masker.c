@@ -5,19 +5,27 @@
 #include <stdatomic.h>
 #include <stdlib.h>
 
+#include "exec/attempt/shown_match.h"
 #include "lib/base/limits.h"
 #include "lib/options/schema.h"
+
+/* A mask takes the escape sequences within its secret, and one of them may have ended a colour. */
+#define END_OF_COLOURS "\x1b[m"
 
 /* Positions count the bytes of the stream. */
 struct span {
     uint64_t begin, end;
+    bool has_sequence;
 };
 
 struct stream {
-    struct text_state state; /* its text is what is held back */
-    uint64_t size, written;  /* a mask can stand for bytes that are held back, too */
-    struct buffer spans;     /* secrets that may turn out to be within a longer one; in order, without overlaps */
-    size_t first;            /* bytes at the front of `spans` that are done */
+    struct text_state state;  /* the match in the bytes as they are */
+    struct shown_match shown; /* and in the text that readers see */
+    uint64_t size, written;   /* a mask can stand for bytes that are held back, too */
+    uint64_t masked;          /* the end of the last mask */
+    struct buffer held;       /* the end of the bytes before this pass; it has all that are not written */
+    struct buffer spans;      /* secrets that may turn out to be within a longer one; in order, without overlaps */
+    size_t first;             /* bytes at the front of `spans` that are done */
 };
 
 struct masker {
@@ -32,6 +40,17 @@ static void stream_init(struct stream *stream)
 {
     *stream = (struct stream){.size = 0};
     buffer_init(&stream->spans, RUN_SECRETS_BYTES_MAX * sizeof(struct span));
+    buffer_init(&stream->held, SIZE_MAX / 2); /* the longest secret and MASKER_HELD_MAX limit it */
+    shown_match_init(&stream->shown);
+}
+
+static void stream_deinit(struct stream *stream)
+{
+    if (stream->held.data != NULL)
+        explicit_bzero(stream->held.data, stream->held.capacity);
+    buffer_deinit(&stream->held);
+    buffer_deinit(&stream->spans);
+    shown_match_deinit(&stream->shown);
 }
 
 enum status masker_new(struct text_set *secrets, struct masker **ret, struct error *err)
@@ -73,7 +92,7 @@ void masker_unref(struct masker *masker)
     if (masker == NULL || atomic_fetch_sub(&masker->references, 1) != 1)
         return;
     for (size_t i = 0; i < MASKER_STREAMS; i++)
-        buffer_deinit(&masker->streams[i].spans);
+        stream_deinit(&masker->streams[i]);
     text_set_deinit(&masker->secrets);
     (void)pthread_mutex_destroy(&masker->lock);
     free(masker);
@@ -93,7 +112,7 @@ static struct pass pass_of(struct masker *masker, struct stream *stream, struct 
 {
     return (struct pass){.secrets = &masker->secrets,
                          .stream = stream,
-                         .held = text_set_begun(&masker->secrets, stream->state),
+                         .held = buffer_bytes(&stream->held),
                          .data = data,
                          .start = stream->size,
                          .out = out};
@@ -121,27 +140,37 @@ static struct span span_at(const struct stream *stream, size_t offset)
     return span;
 }
 
-/* The last `size` bytes of the stream are a secret. */
-static void add_span(const struct pass *pass, uint32_t size)
+/* The stream ends with a secret that begins at `begin`. */
+static void add_span(const struct pass *pass, uint64_t begin)
 {
     struct stream *stream = pass->stream;
-    struct span span = {stream->size - size, stream->size};
+    struct span span = {.begin = begin, .end = stream->size};
     for (; stream->spans.size > stream->first; stream->spans.size -= sizeof span) {
         struct span last = span_at(stream, stream->spans.size - sizeof span);
         if (last.end <= span.begin)
             break;
         span.begin = last.begin < span.begin ? last.begin : span.begin;
     }
+    span.has_sequence = stream->shown.sequence_end > span.begin;
     buffer_append(&stream->spans, &span, sizeof span);
     if (stream->spans.failed != STATUS_OK)
         pass->secrets->failed = STATUS_NO_MEMORY;
 }
 
-/* Writes what is certain: no further secret begins before the bytes that are held back. */
+/* No further secret begins before this position, unless it is longer than MASKER_HELD_MAX with its colours. */
+static uint64_t certain_end(const struct stream *stream)
+{
+    const uint64_t plain = stream->size - stream->state.size;
+    uint64_t shown = shown_match_begin(&stream->shown, shown_match_open_size(&stream->shown), stream->size);
+    if (stream->size - shown > MASKER_HELD_MAX)
+        shown = stream->size - MASKER_HELD_MAX;
+    return shown < plain ? shown : plain;
+}
+
 static void write_certain(const struct pass *pass)
 {
     struct stream *stream = pass->stream;
-    const uint64_t certain = stream->size - stream->state.size;
+    const uint64_t certain = certain_end(stream);
     if (pass->secrets->failed != STATUS_OK) {
         pass->out->failed = pass->secrets->failed;
         return;
@@ -151,9 +180,9 @@ static void write_certain(const struct pass *pass)
         if (span.begin > certain)
             break;
         write_plain(pass, span.begin);
-        if (span.begin == stream->written) /* otherwise it overlaps the last mask */
-            buffer_append_string(pass->out, PLUGIN_SECRET_MASK);
-        stream->written = span.end;
+        if (span.begin >= stream->masked) /* otherwise it overlaps the last mask */
+            buffer_append_string(pass->out, span.has_sequence ? PLUGIN_SECRET_MASK END_OF_COLOURS : PLUGIN_SECRET_MASK);
+        stream->written = stream->masked = span.end;
     }
     write_plain(pass, certain);
     if (stream->first > stream->spans.size / 2) {
@@ -162,29 +191,64 @@ static void write_certain(const struct pass *pass)
     }
 }
 
+/* Takes the byte that the stream has just grown by. */
+static void step(const struct pass *pass, uint8_t byte)
+{
+    struct stream *stream = pass->stream;
+    struct text_step plain = {.from = stream->state};
+    plain.found = text_set_step(pass->secrets, &stream->state, byte);
+    plain.to = stream->state;
+    const uint32_t shown = shown_match_step(&stream->shown, pass->secrets, byte, stream->size, &plain);
+    if (plain.found > 0)
+        add_span(pass, stream->size - plain.found);
+    if (shown > 0)
+        add_span(pass, shown_match_begin(&stream->shown, shown, stream->size));
+    if (plain.found > 0 || shown > 0)
+        write_certain(pass);
+}
+
 /* Takes the bytes of the pass before `end`. */
 static void scan(const struct pass *pass, size_t end)
 {
     struct stream *stream = pass->stream;
     const uint8_t *data = pass->data.data;
-    for (size_t at = (size_t)(stream->size - pass->start); at < end; at++) {
-        if (stream->state.size == 0 && !pass->secrets->begins[data[at]])
+    const bool *begins = pass->secrets->begins;
+    for (size_t at = (size_t)(stream->size - pass->start); at < end;) {
+        if (stream->state.size == 0 && !begins[data[at]] && shown_match_skip(&stream->shown, data[at])) {
+            while (at < end && !begins[data[at]])
+                at++;
             continue;
-        uint32_t found = text_set_step(pass->secrets, &stream->state, data[at]);
-        if (found == 0)
-            continue;
+        }
         stream->size = pass->start + at + 1;
-        add_span(pass, found);
-        write_certain(pass);
+        step(pass, data[at++]);
     }
     stream->size = pass->start + end;
     write_certain(pass);
 }
 
+/* Keeps the bytes that are not written for the next pass. */
+static void hold_rest(const struct pass *pass)
+{
+    struct stream *stream = pass->stream;
+    const size_t rest = (size_t)(stream->size - stream->written);
+    const size_t added = rest < pass->data.size ? rest : pass->data.size, kept = rest - added;
+    if (pass->secrets->failed != STATUS_OK)
+        return;
+    if (kept < stream->held.size - kept)
+        buffer_consume(&stream->held, stream->held.size - kept);
+    if (added > 0)
+        buffer_append(&stream->held, (const char *)pass->data.data + (pass->data.size - added), added);
+    if (stream->held.failed != STATUS_OK)
+        pass->out->failed = pass->secrets->failed = STATUS_NO_MEMORY;
+}
+
 static void mask_cut(const struct pass *pass)
 {
-    if (pass->stream->state.size >= RUN_SECRET_MIN)
-        add_span(pass, pass->stream->state.size);
+    const struct stream *stream = pass->stream;
+    if (stream->state.size >= RUN_SECRET_MIN)
+        add_span(pass, stream->size - stream->state.size);
+    if (stream->shown.state.size >= RUN_SECRET_MIN)
+        add_span(pass, shown_match_begin(&stream->shown, stream->shown.state.size, stream->size));
 }
 
 static void finish(const struct pass *pass, bool is_cut)
@@ -192,6 +256,7 @@ static void finish(const struct pass *pass, bool is_cut)
     if (is_cut)
         mask_cut(pass);
     pass->stream->state = (struct text_state){0, 0};
+    shown_match_reset(&pass->stream->shown);
     write_certain(pass);
 }
 
@@ -203,6 +268,7 @@ void masker_write(struct masker *masker, uint32_t stream, struct bytes data, str
     (void)pthread_mutex_lock(&masker->lock);
     const struct pass pass = pass_of(masker, &masker->streams[stream], data, out);
     scan(&pass, data.size);
+    hold_rest(&pass);
     (void)pthread_mutex_unlock(&masker->lock);
 }
 
@@ -240,7 +306,7 @@ static void mask_message(struct masker *masker, const char *text, struct buffer 
     scan(&pass, pass.data.size);
     finish(&pass, true);
     (void)pthread_mutex_unlock(&masker->lock);
-    buffer_deinit(&stream.spans);
+    stream_deinit(&stream);
 }
 
 void masker_clean(struct masker *masker, char *text, size_t capacity)
@@ -259,14 +325,19 @@ void masker_clean(struct masker *masker, char *text, size_t capacity)
 
 bool masker_finds(struct masker *masker, struct bytes text)
 {
-    struct text_state state = {0, 0};
-    bool is_found = false;
+    struct stream stream;
+    struct buffer out;
     if (masker == NULL)
         return false;
+    stream_init(&stream);
+    buffer_init(&out, SIZE_MAX / 2); /* the size of the text limits it */
     (void)pthread_mutex_lock(&masker->lock);
-    for (size_t at = 0; at < text.size && !is_found; at++)
-        is_found = text_set_step(&masker->secrets, &state, ((const uint8_t *)text.data)[at]) != 0;
-    is_found = is_found || masker->secrets.failed != STATUS_OK;
+    const struct pass pass = pass_of(masker, &stream, text, &out);
+    scan(&pass, text.size);
+    finish(&pass, false);
     (void)pthread_mutex_unlock(&masker->lock);
+    const bool is_found = stream.masked > 0 || out.failed != STATUS_OK;
+    buffer_deinit(&out);
+    stream_deinit(&stream);
     return is_found;
 }

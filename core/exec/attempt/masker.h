@@ -1,5 +1,6 @@
 /* Replaces the secrets of one attempt by PLUGIN_SECRET_MASK in its output and errors. Secrets that overlap get one
- * mask. If a text was cut after the first RUN_SECRET_MIN or more bytes of a secret, these get one too.
+ * mask. If a text was cut after the first RUN_SECRET_MIN or more bytes of a secret, these get one too. It also finds a
+ * secret that colours or other invisible bytes split (shown_match.h).
  *
  * Any thread. It has a lock of its own, and takes no other. The last reference frees it. */
 #ifndef CHRONOS_EXEC_ATTEMPT_MASKER_H
@@ -10,6 +11,8 @@
 
 /* Each stream has its own partial match, because streams can interleave at any byte. */
 enum { MASKER_STREAMS = 6 };
+/* Of a secret that its invisible bytes make longer than this, only the last so many bytes are masked. */
+enum { MASKER_HELD_MAX = 256 << 10 };
 
 struct masker;
 

@@ -5,6 +5,7 @@
 #include "lib/base/encoding.h"
 #include "lib/base/json.h"
 #include "lib/base/limits.h"
+#include "lib/base/escape.h"
 
 enum { ESCAPE_MAX = 6, BASE64_MAX = 1024 /* for passwords, as in "Authorization: Basic" */ };
 
@@ -136,9 +137,29 @@ static struct bytes without_space(struct bytes secret)
     return inner.size >= RUN_SECRET_MIN ? inner : secret;
 }
 
+/* As errors have a secret with escape sequences of its own. */
+static void add_without_sequences(struct text_set *set, struct bytes secret)
+{
+    enum escape_state escape = ESCAPE_NONE;
+    if (memchr(secret.data, ESCAPE, secret.size) == NULL)
+        return;
+    char *form = malloc(secret.size);
+    if (form == NULL) {
+        set->failed = STATUS_NO_MEMORY;
+        return;
+    }
+    const size_t size = escape_strip(&escape, secret.data, secret.size, form);
+    for (size_t at = 0; at < size; at++)
+        (void)put_error(form + at, (uint8_t)form[at]);
+    add(set, (struct bytes){form, size});
+    explicit_bzero(form, size);
+    free(form);
+}
+
 static void add_whole(struct text_set *set, struct bytes secret)
 {
     add(set, secret);
+    add_without_sequences(set, secret);
     add_escaped(set, secret);
     if (secret.size <= BASE64_MAX)
         add_base64(set, secret);

@@ -173,8 +173,3 @@ uint32_t text_set_step(struct text_set *set, struct text_state *state, uint8_t b
     *state = next;
     return next.size > 0 ? node_of(set, next)->found : 0;
 }
-
-struct bytes text_set_begun(const struct text_set *set, struct text_state state)
-{
-    return state.size > 0 ? (struct bytes){set->texts[state.index].data, state.size} : (struct bytes){"", 0};
-}

@@ -26,6 +26,5 @@ void text_set_seal(struct text_set *set);                   /* after the last ad
 
 /* Takes the next byte. Returns the size of the longest text that ends with it; 0: none. */
 uint32_t text_set_step(struct text_set *set, struct text_state *state, uint8_t byte);
-struct bytes text_set_begun(const struct text_set *set, struct text_state state);
 
 #endif

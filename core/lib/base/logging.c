@@ -17,6 +17,7 @@
 #include "lib/base/clock.h"
 #include "lib/base/limits.h"
 #include "lib/base/system_clock.h"
+#include "lib/base/text/safe.h"
 
 /* A pipe takes a write of at most PIPE_BUF completely or not at all (POSIX, write), so lines never mix. */
 enum { LINE_SIZE = PIPE_BUF, VALUE_MAX = 1024, TRAILER_ROOM = 32 };
@@ -143,9 +144,8 @@ static size_t escape_one(const char *at, size_t left, bool json, char out[8], si
         return (size_t)snprintf(out, 8, "\\%c", known[1]);
     if (c < 0x20 || c == 0x7F)
         return (size_t)snprintf(out, 8, json ? "\\u%04x" : "\\x%02x", (unsigned)c);
-    /* C1 control characters can control a terminal as C0 ones can. */
-    if (step == 2 && c == 0xC2 && (unsigned char)at[1] < 0xA0)
-        return (size_t)snprintf(out, 8, "\\u%04x", (unsigned)(unsigned char)at[1]);
+    if (step > 1 && text_is_unsafe(text_code(at, step)))
+        return (size_t)snprintf(out, 8, "\\u%04x", (unsigned)(uint16_t)text_code(at, step));
     memcpy(out, at, step);
     return step;
 }

@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "lib/base/json.h"
+#include "lib/base/escape.h"
 
 static enum status status_of(int32_t code)
 {
@@ -49,7 +50,13 @@ size_t plugin_text_clean(char *out, size_t out_size, const void *text, uint64_t 
     static const char replacement[] = "\xef\xbf\xbd";
     const char *at = text;
     size_t used = 0;
+    enum escape_state escape = ESCAPE_NONE;
     while (at && size > 0) {
+        if (escape_take(&escape, (uint8_t)*at)) { /* its rest would split a secret, which the masker then misses */
+            at++;
+            size--;
+            continue;
+        }
         size_t take = utf8_sequence_size(at, size < 4 ? (size_t)size : 4);
         const char *piece = take ? at : replacement;
         size_t piece_size = take ? take : sizeof replacement - 1;

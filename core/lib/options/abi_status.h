@@ -9,8 +9,8 @@
 /* Converts a negative ABI code to a status; unknown ones become INTERNAL. Copies err->msg as valid UTF-8 and cuts it if
  * necessary. */
 enum status plugin_status(int32_t code, const struct chronos_error *from, struct error *err);
-/* Writes bytes from a plugin as one line of UTF-8 to `out`: replaces invalid bytes by U+FFFD and control characters by
- * blanks, and cuts at out_size - 1 without splitting a sequence. Returns the length. */
+/* Writes bytes from a plugin as one line of UTF-8 to `out`: drops escape sequences, replaces invalid bytes by U+FFFD
+ * and control characters by blanks, and cuts at out_size - 1 without splitting a sequence. Returns the length. */
 size_t plugin_text_clean(char *out, size_t out_size, const void *text, uint64_t size);
 /* An error struct that can be passed to a plugin. */
 struct chronos_error plugin_error_ready(void);

@@ -116,9 +116,10 @@ static void excerpt_add(struct excerpt *excerpt, const char *at, const char *end
     for (size_t size; at < end; at += size) {
         size = utf8_sequence_size(at, (size_t)(end - at));
         size += size == 0;
-        if (((uint8_t)*at < ' ' && *at != '\t') || *at == 0x7f)
+        const bool is_blank = *at == '\t' || *at == '\b'; /* the masker joins no text at these */
+        if (((uint8_t)*at < ' ' && !is_blank) || *at == 0x7f)
             continue;
-        memcpy(excerpt->text + excerpt->size, *at == '\t' ? " " : at, size);
+        memcpy(excerpt->text + excerpt->size, is_blank ? " " : at, size);
         excerpt->size += size;
         excerpt->points++;
     }

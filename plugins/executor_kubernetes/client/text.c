@@ -37,7 +37,7 @@ bool text_why(char why[CLIENT_WHY_SIZE], const char *format, ...)
         why[end - 1] = '\0';
     }
     for (char *c = why; *c != '\0'; c++) {
-        *c = (unsigned char)*c < ' ' ? ' ' : *c;
+        *c = (unsigned char)*c < ' ' && *c != '\x1b' ? ' ' : *c; /* the host drops whole escape sequences */
     }
     return false;
 }

@@ -546,7 +546,7 @@ static void test_status(void **state)
 {
     (void)state;
     struct error err = {.message = "untouched"};
-    struct chronos_error from = {.struct_size = sizeof from, .sys_errno = 28, .msg = "disk\nfull \xff!"};
+    struct chronos_error from = {.struct_size = sizeof from, .sys_errno = 28, .msg = "disk\nfu\033[1mll \xff!"};
     assert_int_equal(plugin_status(CHRONOS_OK, &from, &err), STATUS_OK);
     assert_string_equal(err.message, "untouched");
     assert_int_equal(plugin_status(CHRONOS_NOSPACE, &from, &err), STATUS_NO_SPACE);

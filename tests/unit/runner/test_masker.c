@@ -233,6 +233,117 @@ static void test_messages(void **state)
     }
 }
 
+/* --- what readers drop --- */
+
+#define RESET "\033[m"
+
+/* With each size of pieces. */
+static void expect_masked(const char *secret, const char *text, const char *masked)
+{
+    for (size_t piece = 1, size = strlen(text); piece <= size; piece++) {
+        struct masker *masker = masker_for(secret);
+        struct buffer out;
+        out_init(&out);
+        for (size_t at = 0; at < size; at += piece)
+            masker_write(masker, 0, (struct bytes){text + at, size - at < piece ? size - at : piece}, &out);
+        masker_end(masker, 0, true, &out);
+        assert_string_equal(out.data, masked);
+        buffer_deinit(&out);
+        masker_unref(masker);
+    }
+}
+
+static void test_invisible_bytes_do_not_split_a_secret(void **state)
+{
+    static const char *const cases[][2] = {
+        {"a \033[01;31m\033[Kshop\033[m\033[K-pw1 b\n", "a \033[01;31m\033[K" MASK RESET " b\n"},
+        {"\033[31mshop-pw1\033[0m\n", "\033[31m" MASK "\033[0m\n"},
+        {"sh\033]8;;http://a\033\\op\033]8;;\a-p\033(Bw1.", MASK RESET "."},
+        {"sh\033]0;shop-pw1\aop-pw1.", MASK RESET "."},
+        {"\033]0;shop-pw1\a.", "\033]0;" MASK "\a."},
+        {"sh\aop\r-\177pw1.", MASK "."},
+        {"sh\302\2331mop-pw1.", MASK RESET "."},
+        {"sh\342\200\213op\342\201\246-\302\255pw1.", MASK "."},
+        {"s\bsh\bho\bop\bp-\b-p\bpw\bw1\b1.", "s\b" MASK "."},
+        {"_\bs_\bh_\bo_\bp_\b-_\bp_\bw_\b1.", "_\b" MASK "."},
+        {"sh\033[1mop\033[m-pw2 sh\033[1m\nop-pw1 sh\303\244op-pw1", NULL},
+        {"cut: sh\033[1mop-pw", "cut: " MASK RESET},
+    };
+    (void)state;
+    for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
+        const char *masked = cases[i][1] != NULL ? cases[i][1] : cases[i][0];
+        expect_masked("shop-pw1", cases[i][0], masked);
+    }
+    expect_masked("caf\303\251-pw", "caf\303\033[m\251-pw.", MASK RESET ".");
+    expect_masked("ab\033[1mcdefg", "ab\033[1mcdefg abcdefg.", MASK RESET " " MASK ".");
+    struct masker *masker = masker_for("shop-pw1");
+    assert_true(masker_finds(masker, bytes_of("a shop\033[m-pw1 b")));
+    assert_false(masker_finds(masker, bytes_of("a shop\033[m-pw")));
+    masker_unref(masker);
+}
+
+static void try_seed_with_colours(uint64_t seed)
+{
+    static const char *const hidden[] = {"\033[31m", "\033]0;x\a", "\a", "\r", "\342\200\256", "_\b"};
+    struct sample sample = {.secrets = {""}};
+    struct text_set set = {.count = 0};
+    struct buffer coloured, out, wanted;
+    out_init(&coloured);
+    out_init(&out);
+    out_init(&wanted);
+    for (uint32_t i = 0; i < SECRETS; i++) {
+        fill(&seed, &sample, i, sample.secrets[i], RUN_SECRET_MIN + draw(&seed, SECRET_SIZE - RUN_SECRET_MIN));
+        text_set_add(&set, bytes_of(sample.secrets[i]));
+    }
+    fill(&seed, &sample, SECRETS, sample.texts[0], TEXT_SIZE);
+    for (size_t at = 0; at < TEXT_SIZE; at++) {
+        while (draw(&seed, 4) == 0)
+            buffer_append_string(&coloured, hidden[draw(&seed, sizeof hidden / sizeof *hidden)]);
+        buffer_append_char(&coloured, sample.texts[0][at]);
+    }
+    struct masker *masker = masker_of(&set);
+    for (size_t at = 0, size; at < coloured.size; at += size) {
+        size = 1 + draw(&seed, 12);
+        size = size < coloured.size - at ? size : coloured.size - at;
+        masker_write(masker, 0, (struct bytes){coloured.data + at, size}, &out);
+    }
+    masker_end(masker, 0, true, &out);
+    size_t kept = 0; /* only letters and masks */
+    for (size_t at = 0; at < out.size; at++)
+        if (strchr("ab\xff*", out.data[at]) != NULL)
+            out.data[kept++] = out.data[at];
+    out.data[kept] = '\0';
+    mask_naively(&sample, sample.texts[0], TEXT_SIZE, TEXT_SIZE, &wanted);
+    assert_string_equal(out.data, wanted.data);
+    buffer_deinit(&coloured);
+    buffer_deinit(&out);
+    buffer_deinit(&wanted);
+    masker_unref(masker);
+}
+
+static void test_coloured_streams_get_the_masks_of_plain_ones(void **state)
+{
+    (void)state;
+    for (uint64_t seed = 1; seed <= 2000; seed++)
+        try_seed_with_colours(seed);
+}
+
+static void test_endless_colours_are_not_held_back(void **state)
+{
+    struct masker *masker = masker_for("shop-pw1");
+    struct buffer out;
+    (void)state;
+    out_init(&out);
+    masker_write(masker, 0, bytes_of("sh"), &out);
+    for (size_t i = 0; i < MASKER_HELD_MAX; i++)
+        masker_write(masker, 0, bytes_of(RESET), &out);
+    assert_int_equal(out.size, 2 + 2 * MASKER_HELD_MAX);
+    masker_write(masker, 0, bytes_of("op-pw1."), &out);
+    assert_string_equal(out.data + 2 + 2 * MASKER_HELD_MAX, MASK RESET ".");
+    buffer_deinit(&out);
+    masker_unref(masker);
+}
+
 /* --- limits --- */
 
 static char large[PLUGIN_SECRET_MAX];
@@ -282,6 +393,9 @@ int main(void)
         cmocka_unit_test(test_forms),
         cmocka_unit_test(test_a_beginning_is_masked_only_at_a_cut),
         cmocka_unit_test(test_messages),
+        cmocka_unit_test(test_invisible_bytes_do_not_split_a_secret),
+        cmocka_unit_test(test_coloured_streams_get_the_masks_of_plain_ones),
+        cmocka_unit_test(test_endless_colours_are_not_held_back),
         cmocka_unit_test(test_limits),
         cmocka_unit_test(test_time_is_linear),
     };
