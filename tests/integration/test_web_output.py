@@ -82,6 +82,18 @@ class Output(PageCase):
         page.press("copy")
         page.sees("Nothing found. Searched .* of 1 run")
 
+    def test_direction_characters_are_visible(self):
+        self.node.create(name="pay", schedule="@manually", params=["account"], description="a\u202eb https://example.org שלום",
+                         command='echo "to $CHRONOS_PARAM_ACCOUNT" # \u2066')
+        run = self.node.post("/api/v1/jobs/pay/trigger", {"params": {"account": "n-\u202e0001"}}).json["id"]
+        self.node.ended(run)
+        for view, text in ((f"runs/{run}", r"to n-\\u\{202e\}0001"), ("jobs/pay", r"a\\u\{202e\}b \S+ שלום"), ("search?q=0001", r"n-\\u\{202e\}0001")):
+            page = self.show(self.node, view)
+            page.sees(text)
+            self.assertNotRegex(page.script("return document.body.textContent"), "[\u202e\u2066]")
+        page = self.show(self.node, "jobs/pay/edit")
+        self.assertIn(r"# \u{2066}", page.until("return document.querySelector('textarea[data-invisible]')?.title"))
+
     def test_another_width_keeps_the_place(self):
         run = self.run_of("wide", "seq -f '%090g' 80; echo error; seq -f '%090g' 80")
         page = self.show(self.node, f"runs/{run}")

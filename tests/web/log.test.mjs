@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import {test} from "node:test";
-import {paint, strip} from "../../core/node/web/page/ansi.js";
+import {paint, strip, visible} from "../../core/node/web/page/ansi.js";
 import {Finder, highlight, isError, LINE_MAX, Log, markAt, MATCHES_MAX, patternOf, ROWS_MAX} from "../../core/node/web/page/log.js";
 import {ceiling, ticks} from "../../core/node/web/page/scale.js";
 
@@ -21,9 +21,15 @@ test("escapes set colours", () => {
 });
 
 test("no other escape shows or acts", () => {
-  for (const escape of ["\x1b[2J", "\x1b[?25l", "\x1b]0;title\x07", "\x1b]8;;http://x/\x1b\\", "\x1bPq#0\x1b\\", "\x1b(B", "\x1b7", "\x9b1A", "\x07", "\0", "\u202e", "\x1b[>4;1m"])
+  for (const escape of ["\x1b[2J", "\x1b[?25l", "\x1b]0;title\x07", "\x1b]8;;http://x/\x1b\\", "\x1bPq#0\x1b\\", "\x1b(B", "\x1b7", "\x9b1A", "\x07", "\0", "\x1b[ 1m", "\x1b[>4;1m"])
     assert.deepEqual(painted(`a${escape}b`), [":a", ":b"], JSON.stringify(escape));
   for (const unfinished of ["\x1b", "\x1b[", "\x1b[3", "\x1b]0;title"]) assert.equal(strip(`a${unfinished}\nb`), "a\nb");
+});
+
+test("control and direction characters become visible, and other scripts stay", () => {
+  assert.equal(visible("a\u202e1\u2066\u200f\x9b\x1b\x7f\rb"), "a\\u{202e}1\\u{2066}\\u{200f}\\u{009b}\\x1b\\x7f\\rb");
+  for (const text of ["a\tb\r\nc\n", "שלום עולם", "مرحبا", "می\u200cخواهم", "👩\u200d👩\u200d👧 ❤\ufe0f"]) assert.equal(visible(text), text);
+  assert.equal(strip("a\u202eb"), "a\u202eb"); // so that the page shows it
 });
 
 test("a progress bar shows its last state, or the one that is looked for", () => {

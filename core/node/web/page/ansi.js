@@ -1,11 +1,20 @@
 // Escape sequences in output. They set colours and bold, and all others are dropped. Pure functions: tests call them without a browser.
 
-// A control sequence, a string such as a title or a link, or any other escape: also an unfinished one. Then control characters, and those that
-// reorder text. None takes a line end.
-const ESCAPE = /(?:\x1b\[|\x9b)([0-?]*)[ -/]*([@-~]?)|\x1b[\]PX^_][^\x07\x1b\n]*\x07?|\x1b[ -/]*[0-~]?|[\0-\x08\x0b\x0c\x0e-\x1f\x7f-\x9f\u202a-\u202e\u2066-\u2069]/g;
+// A control sequence, a string such as a title or a link, or any other escape: also an unfinished one. Then control characters.
+// None takes a line end. The masker skips the same (core/exec/attempt/shown_match.h), so dropping them joins no secret.
+const ESCAPE = /(?:\x1b\[|\x9b)([ -?]*)([@-~]?)|\x1b[\]PX^_][^\x07\x1b\n]*\x07?|\x1b[ -/]*[0-~]?|[\0-\x08\x0b\x0c\x0e-\x1f\x7f-\x9f]/g;
+const UNSAFE = /[\0-\x08\x0b\x0c\x0e-\x1f\x7f-\x9f\u061c\u200e\u200f\u2028-\u202e\u2066-\u2069]|\r(?!\n)/g;
 const HUES = ["grey", "red", "green", "yellow", "blue", "magenta", "cyan", ""]; // white is the colour of text, also on white paper
 
 /** @typedef {{ink?: string, paper?: string, isBold?: boolean, isFaint?: boolean}} Style */
+
+function spell(character) {
+  const digits = character.charCodeAt(0).toString(16);
+  return character === "\r" ? "\\r" : character < "\x80" ? `\\x${digits.padStart(2, "0")}` : `\\u{${digits.padStart(4, "0")}}`;
+}
+
+/** Writes control characters, and those that reorder text, as chronosctl does (core/lib/base/text/safe.h). Line ends and tabs stay. */
+export const visible = (text) => text.replace(UNSAFE, spell);
 
 /** A backspace takes the character before it, within its line. */
 function erase(text) {

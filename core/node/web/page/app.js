@@ -1,5 +1,5 @@
 // Entry: which view an address shows, the head and the foot of the page, and the notices that concern all views.
-import {createRoot, Fragment, h, useEffect, useRef, useState} from "./h.js";
+import {createRoot, Fragment, h, setTitle, useEffect, useRef, useState} from "./h.js";
 import {askToSignIn, follow, isLost, learnCaller, may, server, signedIn, signOut, useApi, useServer} from "./api.js";
 import {useNow} from "./clock.js";
 import {capital, chooseZone, clock, deviceZone, duration, setAway, zone, zoneName} from "./words.js";
@@ -194,7 +194,7 @@ function App() {
   const name = readName(pattern.exec(path)[1]);
   useEffect(() => {
     const title = name && !path.startsWith("problems/") ? !name.startsWith("exec_") && name : path && capital(path.split("/")[0]); // runs and rounds name themselves
-    document.title = title ? `${title} · Chronos` : "Chronos";
+    setTitle(title);
   }, [name, path]);
   const asksWho = Boolean(server.signIn) || path.startsWith("sign-in/");
   return h(Fragment, null,

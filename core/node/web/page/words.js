@@ -1,4 +1,5 @@
 // Times, durations and results in words. Pure functions: tests call them without a browser.
+import {strip} from "./ansi.js";
 
 const SECOND = 1000,
   MINUTE = 60 * SECOND,
@@ -382,11 +383,7 @@ export const healthMark = ({state}) => ({ok: "good", disabled: "off", paused: "o
 export const healthWords = ({state, reason}) => (reason ? `${state}: ${reason}`.replace(/^failing: failed\b/, "failing") : state);
 
 /** A line of output as a terminal would leave it: without colours, and what a progress bar wrote last. */
-export const plain = (line) =>
-  line
-    .replace(/\u001b(?:\[[0-?]*[ -/]*[@-~]|\][^\u0007\u001b]*(?:\u0007|\u001b\\)|[@-Z\\-_])/g, "")
-    .replace(/\r+$/, "")
-    .replace(/^[^]*\r/, "");
+export const plain = (line) => strip(line).replace(/\r+$/, "").replace(/^[^]*\r/, "");
 
 /** A changed value of a job in a line: text as it is, all else as JSON. */
 export const value = (one) => (typeof one === "string" ? one : one === undefined || one === null ? "not set" : JSON.stringify(one));

@@ -1,8 +1,8 @@
 // The title of the browser's tab, for views whose address has only an id.
-import {useEffect} from "../h.js";
+import {setTitle, useEffect} from "../h.js";
 
 /** @param {string | null} text null: not known yet */
 export const useTitle = (text) =>
   useEffect(() => {
-    if (text) document.title = `${text} · Chronos`;
+    if (text) setTitle(text);
   }, [text]);
