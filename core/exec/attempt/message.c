@@ -14,11 +14,14 @@
 #include "state/problems/problems.h"
 #include "state/rows/record.h"
 #include "state/rows/rules.h"
+#include "lib/base/text/safe.h"
+#include "lib/base/escape.h"
 
 enum {
     TEXT_BYTES_MAX = 512 * 1024,
     JSON_BYTES_MAX = 4 << 20,
     ERROR_SHOWN_MAX = 200, /* bytes of a run's error in a line of the text */
+    GROWTH_MAX = 128,      /* bytes that escapes add to one text, so that a message stays within its limits */
     WHOLE_ITEMS = 5,       /* subject, text, total, json, notifier */
 };
 
@@ -48,16 +51,61 @@ static int number_of(const cJSON *object, const char *name)
     return cJSON_IsNumber(number) ? number->valueint : 0;
 }
 
+/* --- users' text --- */
+
+/* Drops escape sequences, and the "\r" at the end of a line. */
+static void drop_colours(char *text)
+{
+    enum escape_state escape = ESCAPE_NONE;
+    char *to = text;
+    text[escape_strip(&escape, text, strlen(text), text)] = '\0';
+    for (; *text != '\0'; text++) {
+        if (*text != '\r' || (text[1] != '\n' && text[1] != '\r' && text[1] != '\0'))
+            *to++ = *text;
+    }
+    *to = '\0';
+}
+
+static bool make_text_safe(cJSON *text)
+{
+    const bool is_output = text->string != NULL && strcmp(text->string, "output") == 0;
+    const size_t max = strlen(text->valuestring) + GROWTH_MAX;
+    struct buffer safe;
+    if (is_output)
+        drop_colours(text->valuestring);
+    buffer_init(&safe, JSON_BYTES_MAX);
+    text_append_safe(&safe, text->valuestring, strlen(text->valuestring), TEXT_KEEP_LINES);
+    if (safe.size > max && is_output) {
+        buffer_consume(&safe, safe.size - utf8_last(buffer_bytes(&safe), max).size);
+    } else if (safe.size > max) {
+        safe.size = utf8_cut(safe.data, safe.size, max);
+        buffer_append_string(&safe, "...");
+    }
+    const bool is_done = !safe.failed && (safe.size == 0 || cJSON_SetValuestring(text, safe.data) != NULL);
+    buffer_deinit(&safe);
+    return is_done;
+}
+
+/* Subject, text, JSON and the variables of templates are all made of the events, so no executor needs to do this. */
+static bool make_safe(cJSON *value)
+{
+    cJSON *member;
+    cJSON_ArrayForEach(member, value)
+        if (!make_safe(member)) /* recursion as deep as the parser allows */
+            return false;
+    return !cJSON_IsString(value) || make_text_safe(value);
+}
+
 /* --- words --- */
 
-/* One line: control characters and blanks become one blank. */
+/* One line: line ends, tabs and blanks become one blank. */
 static void append_line(struct buffer *out, const char *text, size_t max)
 {
     size_t size = utf8_cut(text, strlen(text), max);
     bool blank = false;
     for (size_t i = 0; i < size; i++) {
         unsigned char c = (unsigned char)text[i];
-        if (c <= ' ' || c == 0x7f) {
+        if (c <= ' ') {
             blank = true;
             continue;
         }
@@ -272,7 +320,7 @@ static bool add_urls(cJSON *events, struct bytes base)
     return true;
 }
 
-/* Each line after `indent`, without control characters. */
+/* Each line after `indent`. */
 static void append_output(struct buffer *out, const cJSON *event, const char *indent)
 {
     bool begins_line = true;
@@ -280,8 +328,7 @@ static void append_output(struct buffer *out, const cJSON *event, const char *in
         if (begins_line)
             buffer_append_string(out, indent);
         begins_line = *at == '\n';
-        if (begins_line || *at == '\t' || ((unsigned char)*at >= ' ' && *at != 0x7f))
-            buffer_append_char(out, *at);
+        buffer_append_char(out, *at);
     }
     if (!begins_line)
         buffer_append_char(out, '\n');
@@ -498,7 +545,7 @@ static enum status fill(struct run_message *message, const char *notifier, struc
         return error_set(err, STATUS_CORRUPT, "the message of this run has no events");
     drop_outdated(message->tree, events);
     const int total = number_of(message->tree, "total");
-    bool is_whole = sort_events(events) && add_summaries(events) && add_urls(events, public_url);
+    bool is_whole = make_safe(events) && sort_events(events) && add_summaries(events) && add_urls(events, public_url);
     if (is_whole && total <= 1)
         write_single(message, events->child);
     else if (is_whole)
