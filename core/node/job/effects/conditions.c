@@ -14,6 +14,7 @@
 #include "state/rounds/conditions.h"
 #include "state/rows/members.h"
 #include "state/values/outputs.h"
+#include "lib/options/secret_name.h"
 
 struct check {
     struct state_view view;
@@ -288,7 +289,31 @@ static void warn_of_users_below(struct check *c, const struct id *job, const cJS
                          is_in_scope(c, user.serial) ? user.name : "a job outside of your scope");
 }
 
-/* --- defaults of parameters --- */
+/* --- names and defaults of parameters --- */
+
+/* A choice, a boolean or a date is no secret, whatever its name. */
+static bool may_be_secret(const cJSON *declaration)
+{
+    const char *type = json_get_text(declaration, "type");
+    return json_get(declaration, "choices") == NULL && strcmp(type, "boolean") != 0 && strcmp(type, "date") != 0;
+}
+
+/* `field` has a list of names, or declarations by name. */
+static void warn_of_secret_names(const cJSON *input, const char *field, struct job_warnings *warnings)
+{
+    const cJSON *item;
+    cJSON_ArrayForEach(item, json_get(input, field)) {
+        const char *name = item->string != NULL ? item->string : cJSON_GetStringValue(item);
+        char pointer[ERROR_FIELD_SIZE] = "";
+        if (name == NULL || !secret_name(name, strlen(name)) || !may_be_secret(item))
+            continue;
+        pointer_append(pointer, sizeof pointer, field);
+        pointer_append(pointer, sizeof pointer, name);
+        job_warnings_add(warnings, pointer,
+                         "the name suggests a secret, but the value is not masked, and everybody who can read the run "
+                         "sees it; put a secret into a secret variable, and use ${var:NAME}");
+    }
+}
 
 static void warn_of_defaults(struct job_document *job)
 {
@@ -308,6 +333,8 @@ static void warn_of_defaults(struct job_document *job)
 void conditions_warn(const struct job_defaults *defaults, const cJSON *input, struct job_document *job)
 {
     const struct job_rules *rules = &job->spec.rules;
+    warn_of_secret_names(input, "params", &job->warnings);
+    warn_of_secret_names(input, "outputs", &job->warnings);
     warn_of_defaults(job);
     const bool has_conditions = job->depends.size + rules->skip_exit_codes.size + rules->outputs.size > 0;
     const bool is_guarded = json_has_true(input, "guarded");
