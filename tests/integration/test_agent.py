@@ -12,7 +12,7 @@ import unittest
 from pathlib import Path
 
 from agents import LISTENS, USER, Agent, Proxy, token
-from harness import BUILD, DEADLINE_S, Node, TestCase, wait_for
+from harness import BUILD, DEADLINE_S, Node, Receiver, TestCase, wait_for
 from members import Cluster, free_port
 
 IS_SANITIZED = bool(re.search(r"^CHRONOS_SANITIZE:STRING=.", (BUILD / "CMakeCache.txt").read_text(), re.MULTILINE))
@@ -307,6 +307,33 @@ class WithOneNode(AgentCase):
                 title = Path(f"/proc/{join.pid}/cmdline").read_text()
         self.assertRegex(title, "join\0x+\0--proxy\0x+\0")
         self.assertEqual(join.returncode, 69)
+
+    @unittest.skipUnless(os.geteuid() == 0, "needs root")
+    def test_a_webhook_of_a_team_runs_as_its_user(self):
+        agent = self.agent("of-teams", "--allow-user", "nobody", "--allow-executor", "http").start()
+        hook = self.enterContext(Receiver(lambda path, nth: (200, {}, b"")))
+        private = agent.work / "private"
+        private.touch(0o600)
+        private.write_text("only for root")
+        for team, user in (("allowed", "nobody"), ("refused", "daemon")):
+            self.assertEqual(self.node.request("PUT", f"/api/v1/teams/{team}", {"user": user}).status, 201)
+            self.addCleanup(self.node.request, "DELETE", f"/api/v1/teams/{team}")
+
+        def run(team, body, **fields):
+            name = f"job-{next(job_numbers)}"
+            self.node.create(name=name, executor="http", config={"url": hook.url, "method": "POST", "body": body}, tags={"team": team},
+                             placement={"hosts": ["of-teams"]}, retry_policy={"max_attempts": 1}, **{"schedule": "@manually", **fields})
+            if not fields:
+                return self.node.ended(self.node.trigger(name)["id"])
+            self.addCleanup(self.node.request, "DELETE", f"/api/v1/jobs/{name}")
+            return wait_for(lambda: [one for one in self.node.executions(name) if one["status"] in ("success", "failed")], "a result")[0]
+
+        self.assertEqual(run("allowed", "plain")["status"], "success")
+        self.assertIn("Permission denied", run("allowed", f"${{file:{private}}}")["error"])
+        self.assertIn("Permission denied", run("allowed", f"${{file:{private}}}", schedule="* * * * * *", autonomous=True)["error"])
+        self.assertIn('does not allow "daemon"', run("refused", "plain")["error"])
+        self.assertEqual(run("none", f"${{file:{private}}}")["status"], "success")
+        self.assertEqual([body for *_, body in hook.received], [b"plain", b"only for root"])
 
     @unittest.skipUnless(os.geteuid() == 0, "needs root")
     def test_the_network_process_has_no_privilege(self):

@@ -7,7 +7,7 @@ import unittest
 
 from agents import PROGRAM, USER, Agent
 from fleet import Fleet
-from harness import Node, TestCase, instant, wait_for
+from harness import Node, Receiver, TestCase, instant, wait_for
 from members import free_port
 from releases import NEW, NEWEST_RELEASE, build, take_snapshot
 
@@ -32,7 +32,7 @@ class OldFleet(Fleet):
         agent.tab.parent.mkdir(parents=True)
         agent.data_dir.mkdir(mode=0o700)
         (agent.data_dir / "agent.yaml").touch(0o600)
-        (agent.data_dir / "agent.yaml").write_text(f"users: [{USER}]\ncron_root: {agent.work}/root\nallow_adopt: true\n")
+        (agent.data_dir / "agent.yaml").write_text(f"users: [{USER}]\nexecutors: [shell, http]\ncron_root: {agent.work}/root\nallow_adopt: true\n")
         return agent
 
 
@@ -67,6 +67,21 @@ class OldAgents(TestCase):
             self.fail(self.api("GET", "problems"))
 
     # --- jobs of the cluster ---
+
+    @unittest.skipUnless(USER == "root", "needs root")
+    def test_a_webhook_of_a_team_does_not_run_as_root(self):
+        self.restart_node()
+        hook = self.enterContext(Receiver(lambda path, nth: (200, {}, b"")))
+        self.api("PUT", "teams/web", {"user": "nobody"})
+        job = {"executor": "http", "config": {"url": hook.url}, "placement": {"hosts": ["web-1"]}, "retry_policy": {"max_attempts": 1}}
+        saved = self.api("POST", "jobs", {**job, "name": "asked", "schedule": "@manually", "tags": {"team": "web"}})
+        self.assertIn("the agent of web-1 is too old", str(saved["warnings"]))
+        self.assertIn("as root", self.node.ended(self.node.trigger("asked")["id"])["error"])
+        self.api("POST", "jobs", {**job, **EACH_SECOND, "name": "alone", "autonomous": True, "tags": {"team": "web"}})
+        wait_for(lambda: "as root" in str(self.api("GET", "jobs/alone/hosts")), "the refusal of the copy")
+        self.assertEqual(hook.received, [])
+        self.api("POST", "jobs", {**job, "name": "of-nobody", "schedule": "@manually"})
+        self.assertEqual(self.node.ended(self.node.trigger("of-nobody")["id"])["status"], "success")
 
     def note(self, word):
         return f'echo "$CHRONOS_JOB_NAME {word} $CHRONOS_NODE_ID $CHRONOS_SCHEDULED_TIME" >>{self.fleet.folder}/notes'

@@ -144,10 +144,12 @@ static enum status prepare_command(const struct supervisor_host *host, const str
 
 /* A third-party plugin runs code when it is read, so that happens as the user. */
 static enum status prepare_other(const struct supervisor_host *host, const struct supervisor_executor *executor,
-                                 struct setup *setup, struct error *err)
+                                 const char *team_user, struct setup *setup, struct error *err)
 {
+    const bool is_of_team =
+        team_user[0] != '\0' && (executor->file != NULL || executor_takes_team_user(executor->name));
     struct account account;
-    if (account_choose(host, NULL, &account, err) != STATUS_OK ||
+    if (account_choose(host, is_of_team ? team_user : NULL, &account, err) != STATUS_OK ||
         (executor->file == NULL && load(host, executor, setup, err) != STATUS_OK) ||
         account_become(&account, err) != STATUS_OK)
         return err->code;
@@ -182,7 +184,7 @@ enum status setup_make(const struct supervisor_host *host, const struct run_assi
     if (read_config(assignment, &ret->config, err) != STATUS_OK)
         return err->code;
     if (strcmp(executor->name, "shell") != 0 || executor->file != NULL)
-        return prepare_other(host, executor, ret, err);
+        return prepare_other(host, executor, assignment->team_user, ret, err);
     enum status status = prepare_command(host, assignment, ret, err);
     return status == STATUS_OK ? load(host, executor, ret, err) : status;
 }

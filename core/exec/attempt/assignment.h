@@ -25,7 +25,7 @@ struct run_assignment {
     char job_name[JOB_NAME_TEXT_SIZE];
     char executor[EXECUTOR_TEXT_SIZE];
     char team[JOB_NAME_TEXT_SIZE];            /* "": none */
-    char team_user[RUN_ASSIGNMENT_USER_SIZE]; /* of a command that names no user; "": the default of the host */
+    char team_user[RUN_ASSIGNMENT_USER_SIZE]; /* unless a command names one; "": the default of the host */
     int64_t timeout_ms;                       /* 0: none */
     int64_t grace_ms;                         /* between a cancel and the forced end */
     int64_t lease_grace_ms;                   /* the same before the end of a lease */
@@ -49,6 +49,14 @@ enum assigned_variable {
 /* Appends the name, a NUL, the kind, the value and a NUL. */
 void run_assignment_add_variable(struct buffer *variables, const char *name, enum assigned_variable kind,
                                  const char *value);
+
+/* Whether an executor runs as the team's user in whole. `shell` changes the user of its command itself, and `container`
+ * needs the user that the host has released for its engine. */
+bool executor_takes_team_user(const char *executor);
+/* Whether it has such an executor, and its team has a user. An agent of 0.3.0 takes its default user instead. */
+bool run_assignment_needs_team_user(const struct run_assignment *assignment);
+#define RUN_ASSIGNMENT_AS_ROOT                                                                                         \
+    "the agent of this host would run the job as root, not as the team's user; upgrade the agent"
 
 /* Appends to `out`; check out->failed. */
 void run_assignment_encode(const struct run_assignment *assignment, struct buffer *out);

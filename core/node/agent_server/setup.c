@@ -234,7 +234,7 @@ void setup_encode(struct agent_server *server, struct outbox *outbox, struct buf
     bool needs_key =
         server->acceptor != NULL && (server->config.address != NULL || acceptor_wants_context(server->acceptor));
     (void)outbox_take(outbox);
-    if (cluster_feature_level(server->config.cluster) < PROTOCOL_LEVEL || agent_server_session(server) == 0) {
+    if (cluster_feature_level(server->config.cluster) < PROTOCOL_LEVEL_HOSTS || agent_server_session(server) == 0) {
         if (!needs_key)
             server_queue_leave(&server->setup); /* otherwise the outbox tries again */
         return;

@@ -10,6 +10,7 @@
 #include "state/hosts/match.h"
 #include "state/jobs/selection.h"
 #include "state/rows/members.h"
+#include "exec/attempt/assignment.h"
 
 enum {
     LOST_TOGETHER_MS = 60000, /* between one loss and the next */
@@ -225,6 +226,24 @@ static void warn_of_tags(const struct api *api, const struct scope *scope, const
         }
 }
 
+/* Of an executor that should run as the team's user. */
+static void warn_of_old_agents(const struct host_table *table, const struct scope *scope, const struct job_spec *spec,
+                               struct job_warnings *warnings)
+{
+    const struct host_entry *host;
+    if (!is_cheap_to_compare(table, &spec->rules))
+        return;
+    for (uint32_t cursor = 0; (host = map_next(&table->entries, &cursor)) != NULL;)
+        if (host->feature_level > 0 && host->feature_level < PROTOCOL_LEVEL_TEAM_USER &&
+            scope_sees_host(scope, host->scopes) && fit_of(host, spec, NULL) == FIT_ALL) {
+            job_warnings_add(warnings, "/executor",
+                             "the agent of %s is too old to run \"%s\" as the team's user, and takes its first user "
+                             "unless that is root; upgrade the agent",
+                             host->name, spec->executor);
+            return;
+        }
+}
+
 void hosts_warn(const struct api *api, const struct scope *scope, const struct job_document *job,
                 const struct team *team, struct job_warnings *warnings)
 {
@@ -236,15 +255,19 @@ void hosts_warn(const struct api *api, const struct scope *scope, const struct j
     cJSON *config =
         strcmp(spec->executor, "shell") == 0 ? document_member_parse(buffer_bytes(&job->text), "config") : NULL;
     const char *user = json_get_string(config, "user");
-    if (config != NULL && user == NULL && team != NULL && team->user[0] != '\0')
+    const bool takes_team_user = executor_takes_team_user(spec->executor);
+    if ((config != NULL || takes_team_user) && user == NULL && team != NULL && team->user[0] != '\0')
         user = team->user;
+    if (takes_team_user && user != NULL)
+        warn_of_old_agents(&api->indexes.hosts, scope, spec, warnings);
     const enum fit fit = best_fit(&api->indexes.hosts, spec, user);
     if (!warn_of_names(api, &spec->rules, warnings) && fit == FIT_NONE)
         job_warnings_add(warnings, "/placement", "no host matches; compare it with chronosctl host list");
     else if (fit == FIT_PLACEMENT)
         job_warnings_add(warnings, "/executor", "no matching host has \"%s\" in its agent.yaml", spec->executor);
     else if (fit == FIT_EXECUTOR)
-        job_warnings_add(warnings, "/config/user", "no matching host allows \"%s\" in its agent.yaml", user);
+        job_warnings_add(warnings, takes_team_user ? "/executor" : "/config/user",
+                         "no matching host allows \"%s\" in its agent.yaml", user);
     if (team != NULL && team->node_tag_count > 0)
         job_warnings_add(warnings, "/placement", "node_tags of the team \"%s\" have no effect on hosts", team->name);
     cJSON_Delete(config);
