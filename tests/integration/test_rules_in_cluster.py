@@ -57,16 +57,29 @@ class EachNodeTest(StageCase):
 
 
 class MailTest(StageCase):
-    def test_mail_is_repeated_for_an_address_that_was_put_off(self):
+    def add_notifier(self, *to):
         server = subprocess.Popen(["/usr/bin/python3", ROOT / "tests/unit/executors/smtp_server.py", self.stage.folder, "plain"], stdout=subprocess.PIPE)
         self.addCleanup(server.communicate)
         self.addCleanup(server.kill)
         self.api("PUT", "/notifiers/mail", {"executor": "smtp", "group_wait": "0s", "config": {
-            "host": "127.0.0.1", "port": int(server.stdout.readline()), "tls": "none", "from": "cron@example.com", "to": ["ops@example.com", "late@example.com"]}})
+            "host": "127.0.0.1", "port": int(server.stdout.readline()), "tls": "none", "from": "cron@example.com", "to": to}})
+
+    def sent(self):
+        self.stage.clock.step_until(lambda: self.stage.get("/notifiers/mail/executions?status=success")["executions"], "the message to be sent")
+        return (self.stage.folder / "mail").read_text()
+
+    def test_mail_is_repeated_for_an_address_that_was_put_off(self):
+        self.add_notifier("ops@example.com", "late@example.com")
         self.job("a")
         self.fail_once("a")
-        self.stage.clock.step_until(lambda: self.stage.get("/notifiers/mail/executions?status=success")["executions"], "the message to be sent")
-        self.assertIn("envelope: cron@example.com -> late@example.com\n", (self.stage.folder / "mail").read_text())
+        self.assertIn("envelope: cron@example.com -> late@example.com\n", self.sent())
+
+    def test_mail_shows_control_and_direction_characters(self):
+        self.add_notifier("ops@example.com")
+        self.api("POST", "/jobs", {"name": "pay", "schedule": "@manually", "command": "exit 3", "params": ["to"], "retry_policy": {"max_attempts": 1}})
+        self.api("POST", "/jobs/pay/trigger", {"params": {"to": "שלום\u202e1\x9b"}})
+        for part in self.sent().split("\n\n", 1):  # subject and body
+            self.assertIn(r"to=שלום\u{202e}1\u{009b}", part)
 
 
 class HealthTest(TestCase):
