@@ -1,11 +1,11 @@
 """Measures how long the largest requests occupy the event loop of a node. During that time it schedules nothing and sends no heartbeat.
 
-    python3 -B tests/bench/worst.py [--rounds 5] [name...]
+    python3 -B tests/bench/worst.py [--rounds 5] [--hosts 10000] [name...]
 
 Each request is as large as `server.http.max_body_bytes` or its own limits allow. Prints one line of JSON for each request: `ms` is the
 processor time of the loop's thread, and `ratio` compares it with the simplest body of the same size, a text that is refused. The two are
 measured alternately; both figures are medians of the rounds. The exit code says whether every request got its response, and does not depend
-on the times.
+on the times. For the cases of worst_products.py, `ms` is the longest turn of the loop.
 """
 import argparse
 import http.client
@@ -19,6 +19,7 @@ HERE = Path(__file__).resolve().parent
 sys.path.insert(0, str(HERE.parent / "integration"))
 os.environ.setdefault("CHRONOS_BUILD", str(HERE.parents[1] / "build"))
 
+import worst_products  # noqa: E402
 from harness import Node # noqa: E402
 
 SIZE = 1 << 20
@@ -120,16 +121,20 @@ def measure(loop, name, rounds):
 
 def main():
     parser = argparse.ArgumentParser(description="Measures the requests that cost most.")
-    parser.add_argument("names", nargs="*", metavar="name", help="; ".join(REQUESTS))
+    parser.add_argument("names", nargs="*", metavar="name", help="; ".join([*REQUESTS, *worst_products.PRODUCTS]))
     parser.add_argument("--rounds", type=int, default=5)
+    parser.add_argument("--hosts", type=int, default=10000, help="of the cases with hosts")
     options = parser.parse_args()
     node = Node()
     try:
         node.start()
         node.create(name="worst", schedule="@manually", command="true")
         loop = Loop(node)
-        for name in options.names or REQUESTS:
-            measure(loop, name, options.rounds)
+        for name in options.names or [*REQUESTS, *worst_products.PRODUCTS]:
+            if name in REQUESTS:
+                measure(loop, name, options.rounds)
+            else:
+                worst_products.measure(name, options.hosts)
     finally:
         node.close()
 

@@ -2,6 +2,7 @@
 
 #include <stdio.h>
 
+#include "lib/base/loop/budget.h"
 #include "lib/base/value_reference.h"
 #include "node/job/each/sets.h"
 #include "node/job/lineage.h"
@@ -56,6 +57,8 @@ static enum status take_from(struct taken *t, const struct job_spec *spec, bool 
     struct job_row row;
     if (spec->rules.param_names.size == 0)
         return STATUS_OK;
+    if (budget_is_spent())
+        return budget_refusal(err);
     if (!is_own)
         buffer_append(&t->set_names, spec->rules.set_names.data, spec->rules.set_names.size);
     const enum status status = state_get_job(t->above.view, &spec->id, &row, err);
@@ -113,8 +116,9 @@ static enum status pick_sets(const struct job_rules *rules, const struct params 
     const char *missing = NULL;
     struct buffer values;
     buffer_init(&values, 2 * RUN_PARAMS_BYTES_MAX);
+    size_t total = 0;
     given->set_count = 0;
-    for (struct value_set set = {.key = 0}; missing == NULL && sets_next(rules->sets, &set);) {
+    for (struct value_set set = {.key = 0}; missing == NULL && !budget_is_spent() && sets_next(rules->sets, &set);) {
         if (!set_is_picked(rules, &set, buffer_bytes(&given->params), &values))
             continue;
         given->set_count++;
@@ -123,9 +127,15 @@ static enum status pick_sets(const struct job_rules *rules, const struct params 
             return error_set_field(err, STATUS_INVALID, "/params", "are larger than %d KiB, together with a set",
                                    RUN_PARAMS_BYTES_MAX / 1024);
         }
+        total += values.size + rules->params.size;
         missing = params_missing(params, buffer_bytes(&values));
     }
     buffer_deinit(&values);
+    if (total > SETS_VALUES_BYTES_MAX)
+        return error_set_field(
+            err, STATUS_INVALID, "/params",
+            "are larger than %d MiB for all %u sets together; pick fewer sets, or give shorter values",
+            SETS_VALUES_BYTES_MAX >> 20, (unsigned)given->set_count);
     if (given->set_count == 0)
         missing = params_missing(params, buffer_bytes(&given->params));
     if (missing == NULL)
@@ -207,6 +217,8 @@ static enum status read_outputs(struct taken *t, const struct scope *scope, cons
     if (given != NULL && !cJSON_IsObject(given))
         return error_set_field(err, STATUS_INVALID, "/outputs", "must be an object: {\"JOB.NAME\": VALUE}");
     cJSON_ArrayForEach(member, given) {
+        if (budget_is_spent())
+            return budget_refusal(err);
         if (read_output(t, scope, member, out, err) == STATUS_OK)
             continue;
         (void)stpcpy(err->field, "/outputs");

@@ -21,11 +21,11 @@ static void on_closed(uv_handle_t *handle)
 void runner_close_handles(struct runner *runner, void (*closed)(void *arg), void *arg)
 {
     struct runner_handles *handles = runner->handles;
-    uv_handle_t *all[] = {(uv_handle_t *)&handles->wakeup, (uv_handle_t *)&handles->deadlines,
-                          (uv_handle_t *)&handles->retry,  (uv_handle_t *)&handles->watch,
-                          (uv_handle_t *)&handles->drain,  (uv_handle_t *)&handles->lease,
-                          (uv_handle_t *)&handles->starts, (uv_handle_t *)&handles->reports,
-                          (uv_handle_t *)&handles->outbox, (uv_handle_t *)&handles->sweep};
+    uv_handle_t *all[] = {
+        (uv_handle_t *)&handles->wakeup, (uv_handle_t *)&handles->deadlines, (uv_handle_t *)&handles->retry,
+        (uv_handle_t *)&handles->watch,  (uv_handle_t *)&handles->drain,     (uv_handle_t *)&handles->lease,
+        (uv_handle_t *)&handles->starts, (uv_handle_t *)&handles->reports,   (uv_handle_t *)&handles->outbox,
+        (uv_handle_t *)&handles->sweep,  (uv_handle_t *)&handles->postponed};
     attempts_stop_posting(&runner->attempts);
     runner->handles = NULL;
     handles->closed = closed;
@@ -183,8 +183,8 @@ void runner_drain(struct runner *runner, int64_t timeout_ms, void (*withdrawn)(v
     /* Before runs are given back, so that the leader does not assign them to this node again. */
     runner->announce_wanted = true;
     announce(runner);
-    if (!lease_is_held(runner))
-        starts_walk(runner); /* gives back the runs that waited for a lease */
+    if (!lease_is_held(runner) || runner->postponed.runs.count > 0)
+        starts_walk(runner); /* gives back the runs that waited for a lease or for their turn */
     instances_give_back_queues(runner, REASON_SHUTDOWN);
     detach_all(runner, REASON_SHUTDOWN);
     deferred_recall_reported(runner);

@@ -118,11 +118,11 @@ static enum status make_handles(struct runner *runner, struct error *err)
     struct runner_handles *handles = calloc(1, sizeof *handles);
     if (handles == NULL)
         return error_no_memory(err);
-    uv_handle_t *all[] = {(uv_handle_t *)&handles->wakeup, (uv_handle_t *)&handles->deadlines,
-                          (uv_handle_t *)&handles->retry,  (uv_handle_t *)&handles->watch,
-                          (uv_handle_t *)&handles->drain,  (uv_handle_t *)&handles->lease,
-                          (uv_handle_t *)&handles->starts, (uv_handle_t *)&handles->reports,
-                          (uv_handle_t *)&handles->outbox, (uv_handle_t *)&handles->sweep};
+    uv_handle_t *all[] = {
+        (uv_handle_t *)&handles->wakeup, (uv_handle_t *)&handles->deadlines, (uv_handle_t *)&handles->retry,
+        (uv_handle_t *)&handles->watch,  (uv_handle_t *)&handles->drain,     (uv_handle_t *)&handles->lease,
+        (uv_handle_t *)&handles->starts, (uv_handle_t *)&handles->reports,   (uv_handle_t *)&handles->outbox,
+        (uv_handle_t *)&handles->sweep,  (uv_handle_t *)&handles->postponed};
     int failed = uv_async_init(loop, &handles->wakeup, on_wakeup);
     if (failed != 0) {
         free(handles);
@@ -137,6 +137,7 @@ static enum status make_handles(struct runner *runner, struct error *err)
     (void)uv_timer_init(loop, &handles->starts);
     (void)uv_timer_init(loop, &handles->reports);
     (void)uv_timer_init(loop, &handles->outbox);
+    (void)uv_idle_init(loop, &handles->postponed);
     for (size_t i = 0; i < sizeof all / sizeof all[0]; i++) {
         all[i]->data = runner;
         uv_unref(all[i]); /* these handles must not keep the loop running */
@@ -313,6 +314,7 @@ void runner_free(struct runner *runner)
     if (!all_ended)
         return; /* a plugin may still call back, so everything that it can reach stays until the process ends */
     heap_deinit(&runner->deadlines);
+    postponed_clear(runner);
     drop_jobs(runner);
     host_outputs_deinit(&runner->host_outputs);
     attempts_deinit(&runner->attempts);

@@ -33,6 +33,7 @@ enum {
 struct runner_handles {
     uv_async_t wakeup;
     uv_timer_t deadlines, retry, watch, drain, lease, starts, reports, outbox, sweep;
+    uv_idle_t postponed;
     int open;
     void (*closed)(void *arg); /* NULL: no callback */
     void *arg;
@@ -110,6 +111,10 @@ struct runner {
     struct replay replay;
     struct strikes strikes;
     struct reattaching reattaching;
+    struct postponed {
+        struct map runs; /* by execution */
+        struct postponed_run *first, *last;
+    } postponed;
     /* announced_is_withdrawal: the NODE_UP in flight has capacity 0. */
     bool announce_wanted, announce_in_flight, announced_is_withdrawal;
     bool is_detaching_untold;   /* the feature level was too low to announce which executors detach */
@@ -151,6 +156,12 @@ void starts_apply(struct runner *runner, const struct state_changes *changes);
 void starts_follow(struct runner *runner, const struct open_run *run); /* as in the applied state */
 void starts_walk(struct runner *runner);                               /* checks all runs in the applied state */
 void starts_reload(void *arg);                                         /* a snapshot has replaced the state */
+
+/* postponed.c: a start checks the run's values, so many starts take several turns of the loop. */
+/* Copies the row, and calls starts_follow in a later turn. False: out of memory. */
+must_use bool postponed_add(struct runner *runner, const struct id *execution, struct bytes row);
+void postponed_forget(struct runner *runner, const struct id *execution); /* if it is there */
+void postponed_clear(struct runner *runner);
 
 /* lease.c */
 /* Whether a run may start. It reads the clock, because after a pause of the process the timer has not fired yet. */

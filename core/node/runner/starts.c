@@ -4,6 +4,7 @@
 
 #include "lib/base/encoding.h"
 #include "lib/base/logging.h"
+#include "lib/base/turn.h"
 #include "node/runner/runner_internal.h"
 #include "node/runner/values.h"
 #include "node/runner/variables.h"
@@ -140,6 +141,7 @@ void starts_follow(struct runner *runner, const struct open_run *run)
         ours ? attempts_find(&runner->attempts, &run->execution, run->attempt) : reattach_find(runner, run);
     if (is_outdated(attempt, run) && attempt->phase <= ATTEMPT_RUNNING)
         attempt = NULL;
+    postponed_forget(runner, &run->execution);
     disown_others(runner, &run->execution, attempt);
     if (attempt != NULL && run->cancel != REASON_NONE)
         attempt_cancel(runner, attempt, run->cancel);
@@ -151,7 +153,14 @@ void starts_follow(struct runner *runner, const struct open_run *run)
         detach_row_changed(runner, attempt, run);
 }
 
-static void open_changed(struct runner *runner, const struct state_change *change)
+/* Nothing but its start would follow from the row. */
+static bool may_wait(struct runner *runner, const struct open_run *run)
+{
+    return runner->stage == RUNNER_OPEN && is_ours(runner, run) && run->phase == PHASE_ASSIGNED && is_to_begin(run) &&
+           attempts_newest(&runner->attempts, &run->execution) == NULL;
+}
+
+static void open_changed(struct runner *runner, const struct state_change *change, struct turn_slice slice)
 {
     struct open_run run;
     struct error err;
@@ -159,7 +168,14 @@ static void open_changed(struct runner *runner, const struct state_change *chang
         LOG_ERROR("a changed run cannot be read", LOG_ERROR_FIELD(&err));
         return;
     }
-    starts_follow(runner, &run);
+    if (!may_wait(runner, &run) || !turn_slice_is_over(slice) || !postponed_add(runner, &run.execution, change->row))
+        starts_follow(runner, &run);
+}
+
+static void open_ended(struct runner *runner, const struct id *execution)
+{
+    postponed_forget(runner, execution);
+    disown_others(runner, execution, NULL);
 }
 
 /* --- the whole state --- */
@@ -167,9 +183,11 @@ static void open_changed(struct runner *runner, const struct state_change *chang
 static enum status start_open_runs(struct runner *runner, struct state_view *view, struct error *err)
 {
     struct rows rows = rows_of(view, KEY(&open_table), err);
+    const struct turn_slice slice = turn_slice_begin();
     while (rows_next_key(&rows))
         open_changed(runner,
-                     &(struct state_change){.kind = CHANGE_OPEN, .execution = key_id(&rows.key, 0), .row = rows.bytes});
+                     &(struct state_change){.kind = CHANGE_OPEN, .execution = key_id(&rows.key, 0), .row = rows.bytes},
+                     slice);
     return rows_end(&rows, STATUS_OK);
 }
 
@@ -205,6 +223,7 @@ void starts_reload(void *arg)
     struct error err;
     runner->has_teams = false;
     runner_pauses_forget(runner);
+    postponed_clear(runner);
     if (runner->stage >= RUNNER_FLUSHING)
         return;
     if (state_view_begin(cluster_state(runner->cluster), &view, &err) != STATUS_OK) {
@@ -236,12 +255,13 @@ static void node_changed(struct runner *runner, struct bytes row)
 
 void starts_apply(struct runner *runner, const struct state_changes *changes)
 {
+    const struct turn_slice slice = turn_slice_begin();
     for (uint32_t i = 0; i < changes->count; i++) {
         const struct state_change *change = &changes->items[i];
         if (change->kind == CHANGE_OPEN)
-            open_changed(runner, change);
+            open_changed(runner, change, slice);
         else if (change->kind == CHANGE_CLOSED && change->was_open)
-            disown_others(runner, &change->execution, NULL);
+            open_ended(runner, &change->execution);
         else if (change->kind == CHANGE_NODE)
             node_changed(runner, change->row);
         else if (change->kind == CHANGE_PLUGIN)

@@ -42,7 +42,7 @@ enum status values_read_job(struct job *job, struct bytes document, struct error
     job->has_references = value_reference_is_in(document);
     if (job->outputs.failed != STATUS_OK || job->skip_exit_codes.failed != STATUS_OK || job->expect.failed != STATUS_OK)
         return error_no_memory(err);
-    return params != NULL ? params_compile(params, &job->params, err) : STATUS_OK;
+    return params != NULL ? params_compile_stored(params, &job->params, err) : STATUS_OK;
 }
 
 /* --- whether a job above declares a value --- */

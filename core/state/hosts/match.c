@@ -23,41 +23,101 @@ bool host_name_is_valid(const char *name)
     return host_pattern_is_valid(name) && is_plain(name);
 }
 
-/* Only the newest "*" takes more, so the time is at most the product of both lengths. */
+/* --- patterns, in time proportional to their size --- */
+
+enum { WORDS_MAX = HOST_NAME_BYTES_MAX / 64 + 1, ASCII = 128 };
+
+/* A bit for each offset in a name, its end included. */
+struct offsets {
+    uint64_t words[WORDS_MAX];
+};
+
+struct subject {
+    const char *name;
+    size_t size;
+    bool has_index;
+    struct offsets of[ASCII]; /* where each character is; "?" is everywhere */
+};
+
+static void subject_init(struct subject *subject, const char *name)
+{
+    subject->name = name;
+    subject->size = strnlen(name, HOST_NAME_BYTES_MAX);
+    subject->has_index = false; /* most patterns need none */
+}
+
+static void index_subject(struct subject *subject)
+{
+    memset(subject->of, 0, sizeof subject->of);
+    for (size_t at = 0; at < subject->size; at++) {
+        const uint8_t c = (uint8_t)subject->name[at];
+        subject->of[c < ASCII ? c : '?'].words[at / 64] |= UINT64_C(1) << at % 64;
+        subject->of['?'].words[at / 64] |= UINT64_C(1) << at % 64;
+    }
+    subject->has_index = true;
+}
+
+/* Follows all offsets at which the rest of the pattern can begin, so nothing is tried twice. */
+static bool rest_matches(const char *pattern, const struct subject *subject, size_t from)
+{
+    const size_t count = subject->size / 64 + 1;
+    struct offsets reached = {{0}};
+    reached.words[from / 64] = UINT64_C(1) << from % 64;
+    for (uint8_t c; (c = (uint8_t)*pattern) != '\0'; pattern++) {
+        uint64_t carry = 0, any = 0;
+        for (size_t i = 0; i < count && c == '*'; i++) /* the lowest offset, and all above it */
+            any |= reached.words[i] = any != 0 ? UINT64_MAX : reached.words[i] | -reached.words[i];
+        for (size_t i = 0; i < count && c != '*' && c < ASCII; i++) {
+            const uint64_t bits = reached.words[i] & subject->of[c].words[i];
+            any |= reached.words[i] = bits << 1 | carry;
+            carry = bits >> 63;
+        }
+        if (any == 0)
+            return false;
+    }
+    return (reached.words[count - 1] >> subject->size % 64 & 1) != 0;
+}
+
+static bool subject_matches(const char *pattern, struct subject *subject)
+{
+    size_t at = 0;
+    for (pattern += host_pattern_excludes(pattern); *pattern != '*'; pattern++, at++) {
+        if (*pattern == '\0' || at == subject->size)
+            return *pattern == subject->name[at];
+        if (*pattern != '?' && *pattern != subject->name[at])
+            return false;
+    }
+    if (pattern[1] == '\0')
+        return true;
+    if (!subject->has_index)
+        index_subject(subject);
+    return rest_matches(pattern, subject, at);
+}
+
 bool host_pattern_matches(const char *pattern, const char *name)
 {
-    const char *after_star = NULL, *taken = NULL;
-    pattern += host_pattern_excludes(pattern);
-    while (*name != '\0') {
-        if (*pattern == '*') {
-            after_star = ++pattern;
-            taken = name;
-        } else if (*pattern == '?' || *pattern == *name) {
-            pattern++;
-            name++;
-        } else if (after_star != NULL) {
-            pattern = after_star;
-            name = ++taken;
-        } else {
-            return false;
-        }
-    }
-    return pattern[strspn(pattern, "*")] == '\0';
+    struct subject subject;
+    subject_init(&subject, name);
+    return subject_matches(pattern, &subject);
 }
 
 bool host_patterns_match(struct bytes patterns, const char *name)
 {
     bool is_included = false, only_excludes = patterns.size > 0;
+    struct subject subject;
+    subject_init(&subject, name);
     for (const char *pattern = NULL; (pattern = texts_next(patterns, pattern)) != NULL;) {
         if (!host_pattern_excludes(pattern)) {
             only_excludes = false;
-            is_included = is_included || host_pattern_matches(pattern, name);
-        } else if (host_pattern_matches(pattern, name)) {
+            is_included = is_included || subject_matches(pattern, &subject);
+        } else if (subject_matches(pattern, &subject)) {
             return false;
         }
     }
     return is_included || only_excludes;
 }
+
+/* --- scopes and jobs --- */
 
 static bool shares_value(struct bytes host_scopes, struct bytes scope_tags, const char *tag)
 {

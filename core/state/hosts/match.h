@@ -14,7 +14,8 @@ static inline bool host_pattern_excludes(const char *pattern)
     return pattern[0] == '!';
 }
 bool host_pattern_matches(const char *pattern, const char *name); /* ignores the "!" */
-/* Texts, in any order. No pattern with "!" matches, and one of the others does, if there are any. */
+/* Texts, in any order. No pattern with "!" matches, and one of the others does, if there are any. The largest list
+ * takes about 0.1 ms, so on the loop, a comparison with all hosts needs a budget (lib/base/loop/budget.h). */
 bool host_patterns_match(struct bytes patterns, const char *name);
 
 /* Whether a host with this `for` serves a scope with these tags (both texts, "key=value"): for each key that the host

@@ -72,6 +72,7 @@ enum rule {
     RULE_OTHER_WORK_WAITS = 4,
     /* Failures count with the other runs for the limit of a job, and retention notes nothing about what it deletes. */
     RULE_FAILURES_KEPT_APART = 4,
+    RULE_ALL_EXPIRES = 4, /* failed calls, the texts of problems and the histories of unusual runs stay for ever */
     /* A resume repeats a step on all its hosts and nodes, and gives it no default that a job above it has got since. A
      * trigger of a first job takes the values of a broken round. A backfill counts no failure of a later step. */
     RULE_RETRY = 4,
@@ -82,6 +83,7 @@ enum rule {
     RULE_STEPS_WAIT = 4,
     RULE_UNKNOWN_HOLDS_ROLLOUT = 4, /* a host whose result is unknown stops a rollout at once, as a failed one does */
     RULE_JITTER_OF_HOSTS = 4,       /* `jitter` delays a run on all hosts as a whole */
+    RULE_PATTERNS_COST = 4,         /* a step looks at as many hosts, however long the patterns of its job are */
     RULE_ONLY_HOSTS = 4,            /* a trigger cannot choose among the hosts of its job */
     /* A rebuilt host loses its adopted jobs. They follow neither a deleted line nor the host's time zone. */
     RULE_LINES_FOLLOW = 4,

@@ -82,6 +82,13 @@ void values_add(struct buffer *list, const char *name, enum value_kind kind, con
     list->data[list->size] = '\0';
 }
 
+void values_append(struct buffer *list, const char *name, enum value_kind kind, const char *text)
+{
+    buffer_append(list, name, strlen(name) + 1);
+    buffer_append_char(list, (char)kind);
+    buffer_append(list, text, strlen(text) + 1);
+}
+
 void values_merge(struct bytes first, struct bytes second, struct buffer *out)
 {
     struct value a = {.name = NULL}, b = {.name = NULL};

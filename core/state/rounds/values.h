@@ -17,6 +17,8 @@ struct value {
 /* Puts the value at its place, or replaces the one of that name. `name` is not empty; neither it nor `text` lies in the
  * list. The limit of the buffer limits the list: check `failed` after the last value. */
 void values_add(struct buffer *list, const char *name, enum value_kind kind, const char *text);
+/* The same for a name that sorts behind all those of the list. */
+void values_append(struct buffer *list, const char *name, enum value_kind kind, const char *text);
 /* Start with a zeroed *value. False: there is no further one. */
 bool values_next(struct bytes list, struct value *value);
 bool values_find(struct bytes list, const char *name, struct value *ret);

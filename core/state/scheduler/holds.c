@@ -10,7 +10,13 @@
 #include "state/problems/problems.h"
 #include "state/scheduler/scheduler_internal.h"
 
-enum { JOBS_PER_TURN = 4096, HOSTS_PER_TURN = 50000 };
+enum { JOBS_PER_TURN = 4096 };
+enum { WORK_PER_TURN = 512 * 1024 }; /* about the bytes of patterns and tags that are compared */
+
+bool holds_have_budget(const struct scheduler *s)
+{
+    return s->holds.work < WORK_PER_TURN;
+}
 
 uint64_t hold_hash(const char *why)
 {
@@ -108,14 +114,14 @@ static bool lacks_node(const struct scheduler *s, const struct job *job, bool is
     return true;
 }
 
-/* "": the job can run. */
-static void find_obstacle(struct scheduler *s, struct job *job, bool is_held, char why[ERROR_TEXT_SIZE])
+/* "": the job can run. False: that is not known yet. */
+static bool find_obstacle(struct scheduler *s, struct job *job, bool is_held, char why[ERROR_TEXT_SIZE])
 {
     const struct job_rules *rules = job->rules != NULL ? &job->rules->given : NULL;
     why[0] = '\0';
     if (job->schedule == NULL) {
         (void)snprintf(why, ERROR_TEXT_SIZE, "%s", scheduler_job_held(s, job->serial));
-        return;
+        return true;
     }
     const bool is_adopted = rules != NULL && rules->cron_entry.size > 0;
     if (job->awaits_handover && (is_held || handover_is_late(s, is_adopted))) {
@@ -123,38 +129,38 @@ static void find_obstacle(struct scheduler *s, struct job *job, bool is_held, ch
                        is_adopted
                            ? "not all hosts have marked the line; repeat chronosctl cron adopt, or release those hosts"
                            : "the hosts that had the job still run it, or have not answered");
-        return;
+        return true;
     }
     if (has_stuck_run(s, job, why))
-        return;
+        return true;
     if (rules != NULL && rules->ping_grace_ms > 0)
-        return; /* it runs elsewhere */
+        return true; /* it runs elsewhere */
     if (rules != NULL && rules->variables.size > 0 && s->config.lacks_key != NULL &&
         s->config.lacks_key(s->config.key_arg, rules->variables, why))
-        return;
-    if (rules != NULL && rules->hosts.size > 0) {
-        hosts_find_hold(s, job->rules, is_held, why);
-        return;
-    }
+        return true;
+    if (rules != NULL && rules->hosts.size > 0)
+        return hosts_find_hold(s, job->rules, is_held, why);
     (void)job_follow_teams(s, job);         /* the demand is current either way */
     (void)lacks_node(s, job, is_held, why); /* it writes the answer */
+    return true;
 }
 
-static void find_hold(struct scheduler *s, struct job *job, bool is_held, char why[ERROR_TEXT_SIZE])
+static bool find_hold(struct scheduler *s, struct job *job, bool is_held, char why[ERROR_TEXT_SIZE])
 {
-    find_obstacle(s, job, is_held, why);
+    if (!find_obstacle(s, job, is_held, why))
+        return false;
     if (why[0] == '\0' && has_long_queue(s, job))
         (void)snprintf(why, ERROR_TEXT_SIZE, "%s", STEPS_QUEUE_UP);
+    return true;
 }
 
 void hold_watch(struct scheduler *s, struct job *job)
 {
     char why[ERROR_TEXT_SIZE];
     struct watched *watched = watched_find(s, job->serial);
-    if (watched == NULL && s->leading && job->enabled && s->now.feature_level >= LEVEL_ROUNDS) {
-        find_hold(s, job, false, why);
-        watched = why[0] != '\0' ? watched_need(s, job->serial) : NULL;
-    }
+    if (watched == NULL && s->leading && job->enabled && s->now.feature_level >= LEVEL_ROUNDS &&
+        (!find_hold(s, job, false, why) || why[0] != '\0'))
+        watched = watched_need(s, job->serial);
     watched_look_at(s, watched, INT64_MIN);
 }
 
@@ -162,10 +168,11 @@ bool hold_look(struct scheduler *s, struct watched *watched, struct holding *hol
 {
     struct job *job = scheduler_job(s, watched->serial);
     struct hold *hold = &holding->items[holding->count];
+    watched->is_undecided = false;
     if (job == NULL || (!job->enabled && watched->hold == 0))
         return false;
-    find_hold(s, job, watched->hold != 0, hold->why);
-    if (hold_hash(hold->why) == watched->hold)
+    watched->is_undecided = !find_hold(s, job, watched->hold != 0, hold->why);
+    if (watched->is_undecided || hold_hash(hold->why) == watched->hold)
         return false;
     hold->serial = job->serial;
     holding->jobs[holding->count++] = watched;
@@ -207,8 +214,7 @@ static void scan_jobs(struct scheduler *s)
 {
     struct job *job = NULL;
     const int most = s->teams.count > 0 ? TEAM_LOOKUPS_PER_TURN : JOBS_PER_TURN;
-    for (int i = 0;
-         i < most && s->holds.work < HOSTS_PER_TURN && (job = job_table_next(&s->jobs, &s->holds.cursor)) != NULL; i++)
+    for (int i = 0; i < most && holds_have_budget(s) && (job = job_table_next(&s->jobs, &s->holds.cursor)) != NULL; i++)
         hold_watch(s, job);
     s->holds.is_scanning = job != NULL;
     s->again |= s->holds.is_scanning;
@@ -224,6 +230,7 @@ void holds_follow_nodes(struct scheduler *s, int64_t now_ms)
         watched_all_changed(s);
     if (is_new || before.is_scanning)
         scan_jobs(s);
+    s->holds.work = 0; /* so that a long scan does not starve the looks at single jobs */
 }
 
 void scheduler_keys_changed(struct scheduler *s)

@@ -2,6 +2,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 
+#include "lib/base/array.h"
 #include "state/hosts/match.h"
 #include "state/restore/rows.h"
 #include "state/scheduler/hosts_internal.h"
@@ -19,6 +20,7 @@ struct node_session {
 
 struct known_host {
     uint32_t serial;
+    uint64_t version;             /* its place in `changes` */
     struct node_session *through; /* NULL: it is lost */
     int64_t link, since_ms;
     int64_t link_ms;           /* restore_link_of */
@@ -52,6 +54,7 @@ void fleet_deinit(struct scheduler *s)
     free_values(&s->fleet->sessions);
     free_values(&s->fleet->rollouts);
     free_values(&s->fleet->newer);
+    free(s->fleet->changes);
     free(s->fleet);
 }
 
@@ -72,12 +75,35 @@ static struct node_session *session_ref(struct fleet *fleet, const struct host_r
     return session;
 }
 
+static uint32_t first_change_after(const struct fleet *fleet, uint64_t version)
+{
+    uint32_t at;
+    BINARY_SEARCH(at, 0, fleet->change_count, fleet->changes[at].version > version);
+    return at;
+}
+
+static void add_change(struct fleet *fleet, struct known_host *host)
+{
+    if (fleet->change_count > 2 * fleet->hosts.count) {
+        const uint32_t count = fleet->change_count;
+        fleet->change_count = 0;
+        for (uint32_t i = 0; i < count; i++)
+            if (fleet->changes[i].host != NULL)
+                fleet->changes[fleet->change_count++] = fleet->changes[i];
+    }
+    must_be(ARRAY_RESERVE(&fleet->changes, &fleet->change_capacity, fleet->change_count + 1) ? STATUS_OK
+                                                                                             : STATUS_NO_MEMORY);
+    host->version = fleet->version;
+    fleet->changes[fleet->change_count++] = (struct changed_host){host->version, host};
+}
+
 static void forget_host(struct fleet *fleet, uint32_t serial)
 {
     struct known_host *host = map_remove(&fleet->hosts, &serial, sizeof serial);
     fleet->version++;
     if (host == NULL)
         return;
+    fleet->changes[first_change_after(fleet, host->version - 1)].host = NULL;
     if (host->through != NULL && --host->through->hosts == 0)
         free(map_remove(&fleet->sessions, host->through, offsetof(struct node_session, hosts)));
     free(map_remove(&fleet->names, host->name, strlen(host->name)));
@@ -106,6 +132,7 @@ static void keep_host(struct fleet *fleet, const struct host_row *row)
     forget_host(fleet, row->serial);
     must_be(map_put(&fleet->hosts, &host->serial, sizeof host->serial, host, NULL));
     must_be(map_put(&fleet->names, host->name, name.size - 1, host, NULL));
+    add_change(fleet, host);
 }
 
 /* Lost hosts are the trouble of the job 0, so that notifiers owe messages about them as about a job. */
@@ -171,7 +198,12 @@ enum host_fit { FITS_NOT, FITS_BUT_IS_LOST, FITS };
 /* A held job stays held until one of its hosts is up. */
 static enum host_fit fit_of(struct scheduler *s, const struct rules *rules, const struct known_host *host, bool is_held)
 {
-    if (host == NULL || !host_patterns_match(rules->given.hosts, host->name) ||
+    enum { COST_OF_HOST = 32 };
+    const uint32_t tags = texts_count(rules->host_tags) + texts_count(rules->given.hosts_for);
+    if (host == NULL)
+        return FITS_NOT;
+    s->holds.work += COST_OF_HOST + rules->given.hosts.size + tags * (host->tags.size + host->scopes.size);
+    if (!host_patterns_match(rules->given.hosts, host->name) ||
         (rules->given.hosts_for.size > 0 && !host_serves_scope(host->scopes, rules->given.hosts_for)))
         return FITS_NOT;
     for (const char *tag = NULL; (tag = texts_next(rules->host_tags, tag)) != NULL;)
@@ -186,20 +218,40 @@ static enum host_fit fit_of(struct scheduler *s, const struct rules *rules, cons
     return FITS;
 }
 
-void hosts_find_hold(struct scheduler *s, struct rules *rules, bool is_held, char why[ERROR_TEXT_SIZE])
+/* A job without a host is compared only with the hosts that have changed since. False: the search is not complete. */
+static bool search_hosts(struct scheduler *s, struct rules *rules, bool is_held, enum host_fit *ret)
+{
+    const struct fleet *fleet = s->fleet;
+    struct host_search *search = &rules->search;
+    *ret = fit_of(s, rules, map_get(&fleet->hosts, &search->best, sizeof search->best), is_held);
+    if (*ret == FITS_NOT && search->best != 0)
+        *search = (struct host_search){.best = 0};
+    for (uint32_t at = first_change_after(fleet, search->seen); *ret != FITS && at < fleet->change_count; at++) {
+        if (!holds_have_budget(s))
+            return false;
+        const struct changed_host *change = &fleet->changes[at];
+        const enum host_fit fit = fit_of(s, rules, change->host, is_held);
+        search->seen = change->version;
+        if (fit > *ret) {
+            *ret = fit;
+            search->best = change->host->serial;
+        }
+    }
+    if (*ret == FITS)
+        search->seen = 0;
+    return true;
+}
+
+bool hosts_find_hold(struct scheduler *s, struct rules *rules, bool is_held, char why[ERROR_TEXT_SIZE])
 {
     struct fleet *fleet = s->fleet;
     const char *name = job_named_host(&rules->given);
-    const struct known_host *host = name != NULL ? map_get(&fleet->names, name, strlen(name))
-                                                 : map_get(&fleet->hosts, &rules->fitting_host, sizeof host->serial);
-    enum host_fit best = fit_of(s, rules, host, is_held);
+    enum host_fit best;
     fleet->has_jobs = true;
-    for (uint32_t cursor = 0; name == NULL && best != FITS && (host = map_next(&fleet->hosts, &cursor)) != NULL;) {
-        const enum host_fit fit = fit_of(s, rules, host, is_held);
-        best = fit > best ? fit : best;
-        rules->fitting_host = host->serial;
-        s->holds.work++;
-    }
+    if (name != NULL)
+        best = fit_of(s, rules, map_get(&fleet->names, name, strlen(name)), is_held);
+    else if (!search_hosts(s, rules, is_held, &best))
+        return false;
     if (newer_has_job(fleet, &rules->id))
         (void)snprintf(
             why, ERROR_TEXT_SIZE,
@@ -207,6 +259,7 @@ void hosts_find_hold(struct scheduler *s, struct rules *rules, bool is_held, cha
     else if (best != FITS)
         (void)snprintf(why, ERROR_TEXT_SIZE, "%s",
                        best == FITS_NOT ? "no host matches its placement" : "all hosts of its placement are lost");
+    return true;
 }
 
 /* The clock of a change is not known, so the next comparison begins the wait. */

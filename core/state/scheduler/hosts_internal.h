@@ -11,6 +11,11 @@ struct fleet {
     struct map rollouts;     /* by execution */
     struct map newer;        /* newer.c */
     struct heap steps;
+    struct changed_host {
+        uint64_t version;
+        struct known_host *host; /* NULL: it has changed again, or is removed */
+    } * changes;                 /* all hosts, by the version of their newest change */
+    uint32_t change_count, change_capacity;
     uint64_t version, seen_version; /* of the hosts; that which jobs and rollouts were compared with */
     int64_t seen_ms;                /* wall clock of that comparison */
     int64_t holds_ms;               /* when a further host is lost for long; INT64_MAX: none is */

@@ -91,6 +91,7 @@ enum status rules_set(struct scheduler *s, struct job *job, const struct job_spe
     }
     job->rules = rules;
     rules->job = job;
+    rules->search.seen = 0;
     rules->id = spec->id;
     memcpy(rules->name, spec->name, sizeof rules->name);
     leave_notifiers(s, rules);

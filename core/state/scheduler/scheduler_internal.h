@@ -149,7 +149,10 @@ struct rules {
     struct job_rules given; /* lists point into `texts` */
     char *texts;
     struct bytes host_tags; /* that a host must have; in `texts` */
-    uint32_t fitting_host;  /* serial of the host that hosts_find_hold tries first */
+    struct host_search {
+        uint32_t best; /* serial of the best host so far; 0: none matches */
+        uint64_t seen; /* no host that was changed up to this version of the fleet can run the job */
+    } search;          /* of hosts_find_hold */
     struct id id;
     struct job *job;
     char name[JOB_NAME_TEXT_SIZE];
@@ -287,7 +290,7 @@ struct holds {
     uint64_t nodes_version;
     uint32_t known, answering, long_lost;
     int64_t next_ms; /* when a further node is lost for long */
-    uint32_t work;   /* hosts that were compared with jobs in this turn */
+    uint32_t work;   /* of the comparisons of jobs with hosts; see holds_have_budget */
     uint32_t cursor;
     bool is_scanning;
 };
@@ -524,6 +527,7 @@ struct watched {
     int64_t untold;    /* see health_untold */
     uint64_t hold;     /* hold_hash of the reason in that row */
     bool has_problems; /* that row sums up problems */
+    bool is_undecided; /* the search for a host goes on */
     int64_t remind_ms; /* a stamp: when growth of its problems is told; 0: never */
     struct alert *alerts;
     struct pending_event *first, *last; /* messages, in the order of their keys */
@@ -578,6 +582,8 @@ void hold_watch(struct scheduler *s, struct job *job);                          
 bool hold_look(struct scheduler *s, struct watched *watched, struct holding *holding); /* true: it has added an item */
 void holds_propose(struct scheduler *s, const struct holding *holding);
 void holds_follow_nodes(struct scheduler *s, int64_t now_ms);
+/* False: comparisons of jobs with hosts have taken some milliseconds of this turn, and continue in the next one. */
+bool holds_have_budget(const struct scheduler *s);
 
 /* hosts.c, rollouts.c */
 void fleet_init(struct scheduler *s);
@@ -590,7 +596,8 @@ void fleet_follow_restore(struct scheduler *s, int64_t now_ms);
 /* When to ask again; 0: the job's next due time need not wait. */
 int64_t fleet_holds_due_time(const struct scheduler *s, const struct job *job, int64_t now_ms);
 int64_t fleet_next_ms(const struct scheduler *s);
-void hosts_find_hold(struct scheduler *s, struct rules *rules, bool is_held, char why[ERROR_TEXT_SIZE]); /* or none */
+/* Leaves `why` as it is if there is none. False: the budget has ended the search, which the next call continues. */
+bool hosts_find_hold(struct scheduler *s, struct rules *rules, bool is_held, char why[ERROR_TEXT_SIZE]);
 void handover_begins(struct scheduler *s);
 bool handover_is_late(struct scheduler *s, bool is_from_cron); /* otherwise holds are looked at again in time */
 void losses_clear_in_flight(struct scheduler *s);

@@ -37,7 +37,7 @@ void watched_look_at(struct scheduler *s, struct watched *watched, int64_t at_ms
 static bool forget_if_idle(struct scheduler *s, struct watched *watched)
 {
     if (watched->troubles != 0 || watched->has_problems || watched->alerts != NULL || watched->first != NULL ||
-        watched->in_flight > 0)
+        watched->in_flight > 0 || watched->is_undecided)
         return false;
     heap_remove(&s->looks, &watched->look);
     free(map_remove(&s->watched, &watched->serial, sizeof watched->serial));
@@ -123,13 +123,18 @@ void watched_propose(struct scheduler *s, int64_t now_ms)
     for (int i = 0; i < DECISIONS_PER_ENTRY_MAX && holding.count < HOLDS_PER_ENTRY_MAX &&
                     owing.count + NOTIFIERS_MAX < DECISIONS_PER_ENTRY_MAX;
          i++) {
-        if ((top = heap_peek(&s->looks)) == NULL || top->key > now_ms)
+        if ((top = heap_peek(&s->looks)) == NULL || top->key > now_ms || !holds_have_budget(s))
             break;
         struct watched *watched = (struct watched *)((char *)top - offsetof(struct watched, look));
         heap_remove(&s->looks, top);
-        if (watched->in_flight == 0 && !hold_look(s, watched, &holding) && !forget_if_idle(s, watched))
+        if (watched->in_flight > 0 || hold_look(s, watched, &holding) || forget_if_idle(s, watched))
+            continue;
+        if (watched->is_undecided)
+            watched_look_at(s, watched, now_ms); /* behind the others */
+        else
             alerts_look(s, watched, &owing, now_ms);
     }
+    s->again |= !holds_have_budget(s);
     holds_propose(s, &holding);
     alerts_propose(s, &owing);
 }

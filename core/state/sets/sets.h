@@ -17,6 +17,9 @@ enum {
     JOB_SETS_MAX = 1000,
     SETS_CONCURRENT_DEFAULT = 10, /* max_concurrent */
     SET_RUNS_MAX = 50000,         /* open runs of one job; `waiting` of its marks has 16 bits */
+    /* Of the values of all runs of one due time or trigger. One entry creates them, and one turn of the loop follows.
+     */
+    SETS_VALUES_BYTES_MAX = 2 << 20,
     SETS_DONE_BYTES_MAX = 64 * 1024,
 };
 

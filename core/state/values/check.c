@@ -2,6 +2,8 @@
 #include <stdio.h>
 #include <stdlib.h>
 
+#include "lib/base/array.h"
+#include "lib/base/loop/budget.h"
 #include "lib/base/clock.h"
 #include "lib/base/names.h"
 #include "lib/base/scalar.h"
@@ -73,29 +75,42 @@ static bool read_typed(enum param_type type, const char *given, struct buffer *t
     return fits;
 }
 
-static int compare(enum param_type type, const char *a, const char *b)
+struct comparable comparable_of(enum param_type type, const char *text)
 {
-    if (type != PARAM_NUMBER)
-        return strcmp(a, b);
-    const long double x = strtold(a, NULL),
-                      y = strtold(b, NULL); /* ids of 64 bits need more digits than a double has */
-    return (x > y) - (x < y);
+    return (struct comparable){(char *)(uintptr_t)text, type == PARAM_NUMBER ? strtold(text, NULL) : 0};
 }
 
-static enum status take_choice(const struct param *param, struct buffer *text, struct error *err)
+int comparable_compare(enum param_type type, const struct comparable *a, const struct comparable *b)
 {
-    const struct bytes choices = texts_of(&param->choices);
+    return type == PARAM_NUMBER ? (a->number > b->number) - (a->number < b->number) : strcmp(a->text, b->text);
+}
+
+enum verdict { BELOW_LEAST = -4, ABOVE_MOST, AGAINST_PATTERN, NO_CHOICE };
+
+/* The first rule that the text breaks. Otherwise its index in `sorted`, or 0 if the parameter has no choices. */
+static int judge(const void *arg, struct bytes text)
+{
+    const struct param *param = arg;
+    const struct comparable value = comparable_of(param->type, text.data);
+    uint32_t at;
+    if (param->least.text != NULL && comparable_compare(param->type, &value, &param->least) < 0)
+        return BELOW_LEAST;
+    if (param->most.text != NULL && comparable_compare(param->type, &value, &param->most) > 0)
+        return ABOVE_MOST;
+    if (param->pattern != NULL && !pattern_matches(param->pattern, text))
+        return AGAINST_PATTERN;
+    if (param->choice_count == 0)
+        return 0;
+    BINARY_SEARCH(at, 0, param->choice_count - 1, comparable_compare(param->type, &param->sorted[at], &value) >= 0);
+    return comparable_compare(param->type, &param->sorted[at], &value) == 0 ? (int)at : NO_CHOICE;
+}
+
+static enum status refuse_choice(const struct param *param, struct error *err)
+{
     char listed[LISTED_SIZE];
     struct names names;
-    for (const char *choice = NULL; (choice = texts_next(choices, choice)) != NULL;) {
-        if (compare(param->type, choice, text->data) != 0)
-            continue;
-        buffer_clear(text);
-        buffer_append_string(text, choice); /* 1 for 1.0 */
-        return STATUS_OK;
-    }
     names_init(&names);
-    for (const char *choice = NULL; (choice = texts_next(choices, choice)) != NULL;)
+    for (const char *choice = NULL; (choice = texts_next(texts_of(&param->choices), choice)) != NULL;)
         names_add(&names, choice, strlen(choice));
     names_list(&names, ", ", listed, sizeof listed);
     return error_set(err, STATUS_INVALID, "must be one of %s", listed);
@@ -103,13 +118,22 @@ static enum status take_choice(const struct param *param, struct buffer *text, s
 
 static enum status check_rules(const struct param *param, struct buffer *text, struct error *err)
 {
-    if (param->least.size > 0 && compare(param->type, text->data, param->least.data) < 0)
-        return error_set(err, STATUS_INVALID, "must be at least %s", param->least.data);
-    if (param->most.size > 0 && compare(param->type, text->data, param->most.data) > 0)
-        return error_set(err, STATUS_INVALID, "must be at most %s", param->most.data);
-    if (param->pattern != NULL && !pattern_matches(param->pattern, buffer_bytes(text)))
+    int verdict = 0;
+    if (param->rules != 0 && !budget_ask(param->rules, buffer_bytes(text), judge, param, &verdict))
+        return budget_refusal(err);
+    if (verdict == BELOW_LEAST)
+        return error_set(err, STATUS_INVALID, "must be at least %s", param->least.text);
+    if (verdict == ABOVE_MOST)
+        return error_set(err, STATUS_INVALID, "must be at most %s", param->most.text);
+    if (verdict == AGAINST_PATTERN)
         return error_set(err, STATUS_INVALID, "must match the pattern %s", param->pattern_text);
-    return param->choices.size > 0 ? take_choice(param, text, err) : STATUS_OK;
+    if (verdict == NO_CHOICE)
+        return refuse_choice(param, err);
+    if ((uint32_t)verdict < param->choice_count) {
+        buffer_clear(text);
+        buffer_append_string(text, param->sorted[verdict].text); /* 1 for 1.0 */
+    }
+    return STATUS_OK;
 }
 
 static enum status refuse_size(enum status failed, struct error *err)
@@ -149,12 +173,20 @@ enum status param_blame(struct error *err, const char *name, const char *member)
     return err->code;
 }
 
+uint32_t params_rank(const struct params *params, const char *name)
+{
+    uint32_t rank;
+    BINARY_SEARCH(rank, 0, params->count, value_names_compare(params->by_name[rank]->name, name) >= 0);
+    return rank;
+}
+
 static const struct param *find(const struct params *params, const char *name)
 {
-    for (uint32_t i = 0; params != NULL && i < params->count; i++)
-        if (value_names_compare(params->items[i].name, name) == 0)
-            return &params->items[i];
-    return NULL;
+    if (params == NULL)
+        return NULL;
+    const uint32_t rank = params_rank(params, name);
+    const struct param *param = rank < params->count ? params->by_name[rank] : NULL;
+    return param != NULL && value_names_compare(param->name, name) == 0 ? param : NULL;
 }
 
 static enum status refuse_unknown(const struct params *params, struct error *err)
@@ -170,76 +202,98 @@ static enum status refuse_unknown(const struct params *params, struct error *err
     return error_set(err, STATUS_INVALID, "unknown parameter; the job has %s", listed);
 }
 
-static enum status add(struct buffer *out, const char *name, enum value_kind kind, const char *text, struct error *err)
+static enum status check_size(const struct buffer *out, struct error *err)
 {
-    values_add(out, name, kind, text);
     return out->failed == STATUS_OK && out->size <= RUN_PARAMS_BYTES_MAX ? STATUS_OK : refuse_size(out->failed, err);
 }
 
-static enum status add_checked(const struct param *param, const cJSON *value, struct buffer *out, struct error *err)
+static enum status append_checked(const struct param *param, const cJSON *value, struct buffer *out, struct error *err)
 {
     struct buffer text;
     buffer_init(&text, RUN_PARAMS_BYTES_MAX);
-    enum status status = param_convert(param, value, &text, err);
+    const enum status status = param_convert(param, value, &text, err);
     if (status == STATUS_OK)
-        status = add(out, param->name, param_kind(param), text.data, err);
+        values_append(out, param->name, param_kind(param), text.data);
     buffer_deinit(&text);
-    return status;
+    return status ? status : check_size(out, err);
 }
 
+/* Both lists are sorted by name, so one pass does it. */
 const char *params_missing(const struct params *params, struct bytes values)
 {
-    struct value ignored;
-    for (uint32_t i = 0; params != NULL && i < params->count; i++)
-        if (!params->items[i].has_default && !values_find(values, params->items[i].name, &ignored))
-            return params->items[i].name;
-    return NULL;
+    const struct param *first = NULL;
+    struct value value = {.name = NULL};
+    bool has_value = values_next(values, &value);
+    for (uint32_t rank = 0; params != NULL && rank < params->count; rank++) {
+        const struct param *param = params->by_name[rank];
+        int order = 1;
+        if (param->default_text != NULL)
+            continue;
+        while (has_value && (order = value_names_compare(value.name, param->name)) < 0)
+            has_value = values_next(values, &value);
+        if (order != 0 && (first == NULL || param < first))
+            first = param;
+    }
+    return first != NULL ? first->name : NULL;
 }
 
-/* Apply adds the defaults, and the sum must fit. */
-static size_t size_with_defaults(const struct params *params, struct bytes values)
+/* `members`: the given one for each of `items`, or NULL. Apply adds the defaults, and the sum must fit. */
+static enum status read_members(const struct params *params, const cJSON *const *members, struct buffer *out,
+                                struct error *err)
 {
-    size_t size = values.size;
-    struct value value = {.name = NULL}, ignored;
-    if (size + params_defaults(params).size <= RUN_PARAMS_BYTES_MAX)
-        return size;
-    while (values_next(params_defaults(params), &value))
-        size += values_find(values, value.name, &ignored) ? 0 : strlen(value.name) + strlen(value.text) + 3;
-    return size;
+    size_t defaults_size = params->defaults.size;
+    for (uint32_t rank = 0; rank < params->count; rank++) {
+        const struct param *param = params->by_name[rank];
+        const cJSON *member = members[param - params->items];
+        if (member == NULL)
+            continue;
+        if (append_checked(param, member, out, err) != STATUS_OK)
+            return param_blame(err, member->string, NULL);
+        defaults_size -= param->default_size;
+    }
+    if (out->size + defaults_size <= RUN_PARAMS_BYTES_MAX)
+        return STATUS_OK;
+    (void)refuse_size(STATUS_TOO_LARGE, err); /* returned below */
+    return param_blame(err, "/", NULL);
+}
+
+static enum status read_object(const struct params *params, const cJSON *given, struct buffer *out, struct error *err)
+{
+    const cJSON *member, **members = calloc(params != NULL ? params->count : 1, sizeof *members);
+    enum status status = members != NULL ? STATUS_OK : error_no_memory(err);
+    for (member = given->child; member != NULL && status == STATUS_OK; member = member->next) {
+        const struct param *param = find(params, member->string);
+        if (param == NULL && refuse_unknown(params, err))
+            status = param_blame(err, member->string, NULL);
+        else if (!cJSON_IsNull(member))
+            members[param - params->items] = member;
+    }
+    if (status == STATUS_OK && params != NULL)
+        status = read_members(params, members, out, err);
+    free(members);
+    return status;
 }
 
 enum status params_read(const struct params *params, const cJSON *given, bool needs_all, struct buffer *out,
                         struct error *err)
 {
-    const cJSON *member;
     buffer_clear(out);
     if (given != NULL && !cJSON_IsNull(given) && !cJSON_IsObject(given))
         return error_set_field(err, STATUS_INVALID, "/params", "must be an object: {\"NAME\": VALUE}");
-    cJSON_ArrayForEach(member, given) {
-        const struct param *param = find(params, member->string);
-        const enum status status = param == NULL          ? refuse_unknown(params, err)
-                                   : cJSON_IsNull(member) ? STATUS_OK
-                                                          : add_checked(param, member, out, err);
-        if (status != STATUS_OK)
-            return param_blame(err, member->string, NULL);
-    }
-    if (size_with_defaults(params, buffer_bytes(out)) > RUN_PARAMS_BYTES_MAX) {
-        (void)refuse_size(STATUS_TOO_LARGE, err); /* returned below */
-        return param_blame(err, "/", NULL);
-    }
-    const char *missing = needs_all ? params_missing(params, buffer_bytes(out)) : NULL;
+    const enum status status = given != NULL ? read_object(params, given, out, err) : STATUS_OK;
+    const char *missing = !status && needs_all ? params_missing(params, buffer_bytes(out)) : NULL;
     if (missing == NULL)
-        return STATUS_OK;
+        return status;
     (void)error_set(err, STATUS_INVALID, "is required, because it has no default"); /* returned below */
     return param_blame(err, missing, NULL);
 }
 
 void params_mark_distinct(const struct params *params, struct buffer *values)
 {
-    for (struct value value = {.name = NULL}, standard; values_next(buffer_bytes(values), &value);) {
-        const bool is_default =
-            values_find(params_defaults(params), value.name, &standard) && strcmp(standard.text, value.text) == 0;
-        values_set_distinct(values, &value, !is_default && !find(params, value.name)->is_indistinct);
+    for (struct value value = {.name = NULL}; values_next(buffer_bytes(values), &value);) {
+        const struct param *param = find(params, value.name);
+        const bool is_default = param->default_text != NULL && strcmp(param->default_text, value.text) == 0;
+        values_set_distinct(values, &value, !is_default && !param->is_indistinct);
     }
 }
 
@@ -260,13 +314,16 @@ enum status params_accept(const struct params *params, struct bytes values, stru
     while (status == STATUS_OK && values_next(values, &value)) {
         const struct param *param = find(params, value.name);
         const cJSON text = {.type = cJSON_String, .valuestring = (char *)(uintptr_t)value.text};
-        status =
-            param != NULL ? add_checked(param, &text, out, err) : add(out, value.name, value.kind, value.text, err);
+        if (param == NULL)
+            values_append(out, value.name, value.kind, value.text);
+        status = param != NULL ? append_checked(param, &text, out, err) : check_size(out, err);
     }
     if (status == STATUS_OK)
         value = (struct value){.name = NULL};
-    while (status == STATUS_OK && values_next(params_defaults(params), &value))
+    while (status == STATUS_OK && values_next(params_defaults(params), &value)) {
         if (!values_find(values, value.name, &ignored))
-            status = add(out, value.name, value.kind, value.text, err);
+            values_add(out, value.name, value.kind, value.text);
+        status = check_size(out, err);
+    }
     return status == STATUS_OK ? status : error_wrap(err, "parameter \"%s\"", value.name);
 }

@@ -3,6 +3,8 @@
 
 #include <stdlib.h>
 
+#include "lib/base/array.h"
+#include "lib/base/codec.h"
 #include "lib/base/json_get.h"
 #include "lib/base/scalar.h"
 #include "state/jobs/selection.h"
@@ -56,7 +58,7 @@ static enum status read_type(struct declaring *d, const cJSON *value)
     return fail_invalid(d, "must be text, number, boolean, date or json");
 }
 
-static enum status read_limit(struct declaring *d, const cJSON *value, struct buffer *limit)
+static enum status read_limit(struct declaring *d, const cJSON *value, struct comparable *limit)
 {
     if (d->param->type != PARAM_NUMBER && d->param->type != PARAM_DATE)
         return fail_invalid(
@@ -64,8 +66,9 @@ static enum status read_limit(struct declaring *d, const cJSON *value, struct bu
     const enum status status = take_value(d, value);
     if (status != STATUS_OK)
         return status;
-    buffer_append(limit, d->text.data, d->text.size);
-    return check_memory(d, limit);
+    *limit = comparable_of(d->param->type, d->text.data);
+    limit->text = strdup(limit->text);
+    return limit->text != NULL ? STATUS_OK : error_no_memory(d->err);
 }
 
 static enum status read_min(struct declaring *d, const cJSON *value)
@@ -90,26 +93,42 @@ static enum status read_pattern(struct declaring *d, const cJSON *value)
     return pattern_compile(value->valuestring, &d->param->pattern, d->err);
 }
 
+/* Of equal numbers, such as 1 and 1.0, the first one counts. */
+static enum status sort_choices(struct declaring *d)
+{
+    struct param *param = d->param;
+    const struct bytes choices = texts_of(&param->choices);
+    if (!ARRAY_RESIZE(&param->sorted, texts_count(choices)))
+        return error_no_memory(d->err);
+    for (const char *text = NULL; (text = texts_next(choices, text)) != NULL;) {
+        const struct comparable choice = comparable_of(param->type, text);
+        uint32_t at;
+        BINARY_SEARCH(at, 0, param->choice_count, comparable_compare(param->type, &param->sorted[at], &choice) > 0);
+        if (at > 0 && strcmp(param->sorted[at - 1].text, text) == 0)
+            return fail_invalid(d, "has a value twice");
+        if (at > 0 && comparable_compare(param->type, &param->sorted[at - 1], &choice) == 0)
+            continue;
+        memmove(&param->sorted[at + 1], &param->sorted[at], (param->choice_count++ - at) * sizeof choice);
+        param->sorted[at] = choice;
+    }
+    return STATUS_OK;
+}
+
 static enum status read_choices(struct declaring *d, const cJSON *list)
 {
-    struct buffer choices = d->param->choices;
-    enum status status = STATUS_OK;
     if (d->param->type == PARAM_BOOLEAN || d->param->type == PARAM_JSON)
         return fail_invalid(d, "needs the type text, number or date");
     if (!cJSON_IsArray(list) || list->child == NULL || cJSON_GetArraySize(list) > PARAM_CHOICES_MAX)
         return error_set(d->err, STATUS_INVALID, "must be a list of 1 to %d values", PARAM_CHOICES_MAX);
     json_array_begin(d->w);
-    for (const cJSON *item = list->child; item != NULL && status == STATUS_OK; item = item->next) {
-        if ((status = take_value(d, item)) != STATUS_OK)
-            status = error_wrap(d->err, "a choice");
-        else if (texts_have(texts_of(&choices), d->text.data))
-            status = fail_invalid(d, "has a value twice");
-        else
-            buffer_append(&choices, d->text.data, d->text.size + 1);
+    for (const cJSON *item = list->child; item != NULL; item = item->next) {
+        if (take_value(d, item) != STATUS_OK)
+            return error_wrap(d->err, "a choice");
+        buffer_append(&d->param->choices, d->text.data, d->text.size + 1);
     }
     json_array_end(d->w);
-    d->param->choices = choices;
-    return status == STATUS_OK ? check_memory(d, &choices) : status;
+    const enum status status = check_memory(d, &d->param->choices);
+    return status ? status : sort_choices(d);
 }
 
 static enum status read_default(struct declaring *d, const cJSON *value)
@@ -117,8 +136,11 @@ static enum status read_default(struct declaring *d, const cJSON *value)
     const enum status status = take_value(d, value);
     if (status != STATUS_OK)
         return status;
-    d->param->has_default = true;
+    if ((d->param->default_text = strdup(d->text.data)) == NULL)
+        return error_no_memory(d->err);
+    const size_t before = d->params->defaults.size;
     values_add(&d->params->defaults, d->param->name, param_kind(d->param), d->text.data);
+    d->param->default_size = d->params->defaults.size - before;
     return check_memory(d, &d->params->defaults);
 }
 
@@ -145,6 +167,8 @@ static const char *const member_names[] = {"type",    "min",         "max",     
 static enum status (*const member_readers[])(struct declaring *d, const cJSON *value) = {
     read_type, read_min, read_max, read_pattern, read_choices, read_default, read_description, read_distinct};
 
+enum { FIRST_RULE = 1, LAST_RULE = 4 }; /* min to choices */
+
 static enum status check_members(const struct declaring *d, const cJSON *object)
 {
     const cJSON *member;
@@ -161,6 +185,13 @@ static enum status check_members(const struct declaring *d, const cJSON *object)
     return STATUS_OK;
 }
 
+/* Further values must keep the rules that are written from `begin` on. After a failed write, declare_all fails. */
+static void enforce_rules(struct declaring *d, size_t begin)
+{
+    const struct buffer *json = &d->params->json;
+    d->param->rules = json->failed ? 1 : hash64(0, json->data + begin, json->size - begin) | 1;
+}
+
 /* `declaration`: an object; a single value, which is the default of a text; null or NULL, for a required text. */
 static enum status read_members(struct declaring *d, const cJSON *declaration)
 {
@@ -168,6 +199,8 @@ static enum status read_members(struct declaring *d, const cJSON *declaration)
     if (cJSON_IsArray(declaration) ? fail_invalid(d, "must be an object; for a list of values, write {choices: [...]}")
                                    : check_members(d, declaration))
         return param_blame(d->err, d->param->name, NULL);
+    const size_t begin = d->params->json.size;
+    bool has_rules = false;
     json_key(d->w, d->param->name);
     json_object_begin(d->w);
     for (size_t i = 0; member_names[i] != NULL; i++) {
@@ -180,7 +213,12 @@ static enum status read_members(struct declaring *d, const cJSON *declaration)
         json_key(d->w, member_names[i]);
         if (member_readers[i](d, value) != STATUS_OK)
             return param_blame(d->err, d->param->name, is_short ? NULL : member_names[i]);
+        has_rules |= i >= FIRST_RULE && i <= LAST_RULE;
+        if (has_rules && !d->params->is_stored && i <= LAST_RULE)
+            enforce_rules(d, begin);
     }
+    if (has_rules)
+        enforce_rules(d, begin);
     json_object_end(d->w);
     return STATUS_OK;
 }
@@ -189,9 +227,9 @@ static enum status check_name(const struct declaring *d, const char *name)
 {
     if (!value_reference_is_name((struct bytes){name, strlen(name)}))
         return fail_invalid(d, "a name has 1 to 64 letters, digits and \"_\", and no digit first");
-    for (uint32_t i = 0; i < d->params->count; i++)
-        if (value_names_compare(d->params->items[i].name, name) == 0)
-            return fail_invalid(d, "is given twice; case does not count");
+    const uint32_t rank = params_rank(d->params, name);
+    if (rank < d->params->count && value_names_compare(d->params->by_name[rank]->name, name) == 0)
+        return fail_invalid(d, "is given twice; case does not count");
     return STATUS_OK;
 }
 
@@ -202,11 +240,12 @@ static enum status declare(struct declaring *d, const char *name, const cJSON *d
                                "must be a map such as {region: {default: eu}}, or a list of names");
     if (check_name(d, name) != STATUS_OK)
         return param_blame(d->err, name, NULL);
-    d->param = &d->params->items[d->params->count++];
+    const uint32_t rank = params_rank(d->params, name);
+    const struct param **by_name = d->params->by_name;
+    memmove(&by_name[rank + 1], &by_name[rank], (d->params->count - rank) * sizeof *by_name);
+    by_name[rank] = d->param = &d->params->items[d->params->count++];
     memcpy(d->param->name, name, strlen(name) + 1);
     buffer_init(&d->param->choices, JOB_DOCUMENT_MAX);
-    buffer_init(&d->param->least, JOB_DOCUMENT_MAX);
-    buffer_init(&d->param->most, JOB_DOCUMENT_MAX);
     return read_members(d, declaration);
 }
 
@@ -229,7 +268,7 @@ static enum status declare_all(struct params *params, const cJSON *declarations,
     return check_memory(&d, &params->json) == STATUS_OK ? STATUS_OK : param_blame(err, "/", NULL);
 }
 
-enum status params_compile(const cJSON *declarations, struct params **ret, struct error *err)
+static enum status compile(const cJSON *declarations, bool is_stored, struct params **ret, struct error *err)
 {
     const size_t count = (size_t)cJSON_GetArraySize(declarations);
     if (declarations == NULL || cJSON_IsNull(declarations) ||
@@ -242,12 +281,24 @@ enum status params_compile(const cJSON *declarations, struct params **ret, struc
         return error_no_memory(err);
     buffer_init(&params->json, JOB_DOCUMENT_MAX);
     buffer_init(&params->defaults, RUN_PARAMS_BYTES_MAX);
-    const enum status status = declare_all(params, declarations, err);
+    params->is_stored = is_stored;
+    params->by_name = calloc(count + 1, sizeof *params->by_name);
+    const enum status status = params->by_name != NULL ? declare_all(params, declarations, err) : error_no_memory(err);
     if (status == STATUS_OK)
         *ret = params;
     else
         params_free(params);
     return status;
+}
+
+enum status params_compile(const cJSON *declarations, struct params **ret, struct error *err)
+{
+    return compile(declarations, false, ret, err);
+}
+
+enum status params_compile_stored(const cJSON *declarations, struct params **ret, struct error *err)
+{
+    return compile(declarations, true, ret, err);
 }
 
 enum status params_of_document(struct bytes document, struct params **ret, struct error *err)
@@ -256,7 +307,7 @@ enum status params_of_document(struct bytes document, struct params **ret, struc
     cJSON *declarations = NULL;
     enum status status = text.size > 0 ? json_parse(text.data, text.size, &declarations, err) : STATUS_OK;
     if (status == STATUS_OK)
-        status = params_compile(declarations, ret, err);
+        status = params_compile_stored(declarations, ret, err);
     cJSON_Delete(declarations);
     return status;
 }
@@ -267,13 +318,16 @@ void params_free(struct params *params)
         return;
     for (struct param *param = params->items; param < params->items + params->count; param++) {
         buffer_deinit(&param->choices);
-        buffer_deinit(&param->least);
-        buffer_deinit(&param->most);
+        free(param->sorted);
+        free(param->least.text);
+        free(param->most.text);
+        free(param->default_text);
         free(param->pattern_text);
         free(param->pattern);
     }
     buffer_deinit(&params->json);
     buffer_deinit(&params->defaults);
+    free(params->by_name);
     free(params);
 }
 

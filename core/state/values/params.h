@@ -1,5 +1,6 @@
 /* The parameters that a job declares, and the check of values against them. Pure; a compiled set is read-only, so any
- * thread may use it. Lists of values are those of state/rounds/values.h. */
+ * thread may use it. Lists of values are those of state/rounds/values.h. In a step of a change, the check of a value
+ * also fails when the budget is spent (lib/base/loop/budget.h); the driver then repeats the step. */
 #ifndef CHRONOS_STATE_VALUES_PARAMS_H
 #define CHRONOS_STATE_VALUES_PARAMS_H
 
@@ -11,14 +12,17 @@ struct params;
  * "/params/region/default"; NO_MEMORY. `declarations` NULL or empty: *ret is NULL, which every function below takes for
  * a job without parameters. The caller limits their number. Compile once for a request, not once for each value. */
 must_use enum status params_compile(const cJSON *declarations, struct params **ret, struct error *err);
-/* The same for a stored job; parses only that member. */
+/* The same for a stored job, whose choices and defaults are checked already. The second one parses only that member. */
+must_use enum status params_compile_stored(const cJSON *declarations, struct params **ret, struct error *err);
 must_use enum status params_of_document(struct bytes document, struct params **ret, struct error *err);
 void params_free(struct params *params);
 
 /* The normalised declarations, as an object. */
 void params_write(const struct params *params, struct json_writer *w);
 const char *params_name(const struct params *params, uint32_t index); /* NULL: beyond the last one */
-struct bytes params_defaults(const struct params *params);            /* borrowed */
+/* The position of the name among the sorted names of the parameters, or where it would be. `params` is not NULL. */
+uint32_t params_rank(const struct params *params, const char *name);
+struct bytes params_defaults(const struct params *params); /* borrowed */
 /* The first parameter that has neither a default nor one of these values. NULL: there is none. */
 const char *params_missing(const struct params *params, struct bytes values);
 

@@ -19,6 +19,7 @@ struct part {
 
 struct pattern {
     struct part whole;
+    uint32_t count;                                 /* of positions */
     struct positions follow[PATTERN_POSITIONS_MAX]; /* those that can come after each position */
     struct positions ascii[ASCII];                  /* those whose class lists the character */
     struct positions negated;                       /* those that accept what their class does not list */
@@ -40,6 +41,15 @@ static void unite(struct positions *set, const struct positions *other)
         set->words[i] |= other->words[i];
 }
 
+static struct positions shifted(const struct positions *set, uint32_t by)
+{
+    struct positions result = {{0}};
+    for (uint32_t to = by / 64, from = 0; to < WORDS; to++, from++)
+        result.words[to] =
+            set->words[from] << by % 64 | (from > 0 && by % 64 != 0 ? set->words[from - 1] >> (64 - by % 64) : 0);
+    return result;
+}
+
 /* The character must be valid UTF-8 of this size. */
 static uint32_t decode(const char *text, size_t size)
 {
@@ -56,6 +66,8 @@ struct parser {
     const char *at, *end;
     uint32_t count;      /* of positions */
     const char *problem; /* the first one */
+    /* The position whose class each one has: itself, unless {n,m} has copied it. */
+    uint8_t origins[PATTERN_POSITIONS_MAX];
 };
 
 static void fail(struct parser *p, const char *problem)
@@ -141,13 +153,20 @@ static void take_class(struct parser *p)
     } while (p->problem == NULL && !take(p, ']'));
 }
 
+static bool has_positions(struct parser *p, uint32_t count)
+{
+    if (p->count + count <= PATTERN_POSITIONS_MAX)
+        return true;
+    fail(p, "stands for more than 256 characters; use + or * in place of a large {n,m}");
+    return false;
+}
+
 static struct part take_position(struct parser *p)
 {
     struct part part = {.matches_empty = false};
-    if (p->count == PATTERN_POSITIONS_MAX) {
-        fail(p, "stands for more than 256 characters; use + or * in place of a large {n,m}");
+    if (!has_positions(p, 1))
         return part;
-    }
+    p->origins[p->count] = (uint8_t)p->count;
     add(&part.first, p->count++);
     part.last = part.first;
     if (take(p, '[')) {
@@ -224,29 +243,36 @@ static void take_quantifier(struct parser *p, int32_t *ret_least, int32_t *ret_m
     (void)take(p, '?'); /* lazy or not makes no difference to a whole match */
 }
 
-/* Reads the atom again for each copy. Each copy adds a position, which limits the work. */
+/* Copies the newest `width` positions, which are `atom`. Nothing may follow them yet. */
+static struct part copy_atom(struct parser *p, const struct part *atom, uint32_t width)
+{
+    for (const uint32_t end = p->count + width; p->count < end; p->count++) {
+        p->pattern->follow[p->count] = shifted(&p->pattern->follow[p->count - width], width);
+        p->origins[p->count] = p->origins[p->count - width];
+    }
+    return (struct part){shifted(&atom->first, width), shifted(&atom->last, width), atom->matches_empty};
+}
+
+/* Each copy adds a position, which limits the work. */
 static struct part take_repetition(struct parser *p)
 {
-    const char *begin = p->at;
     const uint32_t before = p->count;
     struct part copy = take_atom(p), part = copy;
     struct positions ends = {{0}};
     int32_t least, most;
     take_quantifier(p, &least, &most);
-    const char *behind = p->at;
-    const int32_t copies = p->count == before ? 1 : most == UNLIMITED ? least : most;
-    for (int32_t done = 1; done < copies && p->problem == NULL; done++) {
+    const uint32_t width = p->count - before;
+    const int32_t copies = width == 0 ? 1 : most == UNLIMITED ? least : most;
+    for (int32_t done = 1; done < copies && p->problem == NULL && has_positions(p, width); done++) {
         if (done >= least)
             unite(&ends, &part.last);
-        p->at = begin;
-        copy = take_atom(p);
+        copy = copy_atom(p, &copy, width);
         append(p, &part, &copy);
     }
     if (most == UNLIMITED)
         link_parts(p, &copy, &copy);
     unite(&part.last, &ends);
     part.matches_empty = part.matches_empty || least == 0;
-    p->at = p->problem == NULL ? behind : p->end;
     return part;
 }
 
@@ -276,6 +302,27 @@ static struct part take_alternatives(struct parser *p, bool is_top)
     return part;
 }
 
+static void add_copies(struct positions *set, const struct positions *copies)
+{
+    const struct positions origins = *set;
+    for (uint32_t i = 0; i < WORDS; i++)
+        for (uint64_t bits = origins.words[i]; bits != 0; bits &= bits - 1)
+            unite(set, &copies[64 * i + (uint32_t)__builtin_ctzll(bits)]);
+}
+
+static void give_classes_to_copies(const struct parser *p)
+{
+    struct positions copies[PATTERN_POSITIONS_MAX];
+    memset(copies, 0, p->count * sizeof *copies);
+    for (uint32_t i = 0; i < p->count; i++)
+        add(&copies[p->origins[i]], i);
+    add_copies(&p->pattern->negated, copies);
+    for (uint32_t c = 0; c < ASCII; c++)
+        add_copies(&p->pattern->ascii[c], copies);
+    for (uint32_t i = 0; i < p->pattern->wide_count; i++)
+        add_copies(&p->pattern->wide[i].listed, copies);
+}
+
 enum status pattern_compile(const char *text, struct pattern **ret, struct error *err)
 {
     struct parser p = {.at = text, .end = text + strlen(text)};
@@ -290,6 +337,8 @@ enum status pattern_compile(const char *text, struct pattern **ret, struct error
         free(p.pattern);
         return error_set(err, STATUS_INVALID, "%s", p.problem);
     }
+    give_classes_to_copies(&p);
+    p.pattern->count = p.count;
     *ret = p.pattern;
     return STATUS_OK;
 }
@@ -307,24 +356,60 @@ static struct positions listing(const struct pattern *pattern, uint32_t c)
     return listed;
 }
 
+/* For each group of 4 positions, and each subset of it: the positions that can come next. With it, a character costs
+ * at most 64 steps. It is too large to keep with each pattern. */
+enum { GROUP = 4, SUBSETS = 1 << GROUP };
+struct successors {
+    struct positions of[PATTERN_POSITIONS_MAX / GROUP][SUBSETS];
+};
+
+static void list_successors(const struct pattern *pattern, struct successors *ret)
+{
+    for (uint32_t group = 0; group * GROUP < pattern->count; group++) {
+        struct positions *of = ret->of[group];
+        of[0] = (struct positions){{0}};
+        for (uint32_t subset = 1; subset < SUBSETS; subset++) {
+            of[subset] = of[subset & (subset - 1)];
+            unite(&of[subset], &pattern->follow[group * GROUP + (uint32_t)__builtin_ctz(subset)]);
+        }
+    }
+}
+
+static struct positions successors_of(const struct successors *successors, const struct positions *set)
+{
+    struct positions next = {{0}};
+    for (uint32_t i = 0; i < WORDS; i++) {
+        uint32_t group = i * (64 / GROUP);
+        for (uint64_t bits = set->words[i]; bits != 0; bits >>= GROUP)
+            unite(&next, &successors->of[group++][bits % SUBSETS]);
+    }
+    return next;
+}
+
 bool pattern_matches(const struct pattern *pattern, struct bytes value)
 {
     const char *text = value.data;
-    struct positions next = pattern->whole.first;
-    bool is_match = pattern->whole.matches_empty;
+    struct successors successors;
+    struct positions next = pattern->whole.first, reached = {{0}};
+    list_successors(pattern, &successors);
     for (size_t at = 0, size; at < value.size; at += size) {
         size = (uint8_t)text[at] < ASCII ? 1 : utf8_sequence_size(text + at, value.size - at);
         if (size == 0)
             return false;
-        const struct positions listed = listing(pattern, decode(text + at, size)), possible = next;
-        next = (struct positions){{0}};
-        is_match = false;
+        const struct positions listed = listing(pattern, decode(text + at, size));
+        uint64_t any = 0, changed = 0;
         for (uint32_t i = 0; i < WORDS; i++) {
-            uint64_t bits = possible.words[i] & (listed.words[i] ^ pattern->negated.words[i]);
-            is_match = is_match || (bits & pattern->whole.last.words[i]) != 0;
-            for (; bits != 0; bits &= bits - 1)
-                unite(&next, &pattern->follow[64 * i + (uint32_t)__builtin_ctzll(bits)]);
+            const uint64_t bits = next.words[i] & (listed.words[i] ^ pattern->negated.words[i]);
+            changed |= bits ^ reached.words[i];
+            any |= reached.words[i] = bits;
         }
+        if (any == 0)
+            return false;
+        if (changed != 0)
+            next = successors_of(&successors, &reached);
     }
-    return is_match;
+    for (uint32_t i = 0; i < WORDS; i++)
+        if ((reached.words[i] & pattern->whole.last.words[i]) != 0)
+            return true;
+    return value.size == 0 && pattern->whole.matches_empty;
 }

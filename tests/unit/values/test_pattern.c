@@ -138,6 +138,18 @@ static void test_agrees_with_libc(void **state)
     buffer_deinit(&text);
 }
 
+/* Their positions lie in several words of a set. */
+static void test_copies_keep_their_classes(void **state)
+{
+    char value[300] = "";
+    (void)state;
+    for (size_t count = 1; count <= 86; count++) {
+        memcpy(value + 3 * (count - 1), count % 2 ? "\xc3\xa9x" : "abx", 3);
+        assert_int_equal(matches("((a[^a]|\xc3\xa9)x){50,64}", value), count >= 50 && count <= 64);
+        assert_int_equal(matches("(((a[^a]|\xc3\xa9)x){21}){1,3}", value), count % 21 == 0 && count <= 63);
+    }
+}
+
 /* A search with backtracking would not end on these. */
 static void test_time_is_linear(void **state)
 {
@@ -155,8 +167,11 @@ static void test_time_is_linear(void **state)
 
 int main(void)
 {
-    const struct CMUnitTest tests[] = {cmocka_unit_test(test_syntax), cmocka_unit_test(test_refusals),
-                                       cmocka_unit_test(test_limits), cmocka_unit_test(test_agrees_with_libc),
+    const struct CMUnitTest tests[] = {cmocka_unit_test(test_syntax),
+                                       cmocka_unit_test(test_refusals),
+                                       cmocka_unit_test(test_limits),
+                                       cmocka_unit_test(test_agrees_with_libc),
+                                       cmocka_unit_test(test_copies_keep_their_classes),
                                        cmocka_unit_test(test_time_is_linear)};
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

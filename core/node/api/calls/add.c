@@ -217,11 +217,22 @@ static enum status read_calls(struct change *change, const struct http_request *
     return STATUS_OK;
 }
 
+static void forget_build(struct adding *adding)
+{
+    params_free(adding->declared);
+    adding->declared = NULL;
+    adding->count = adding->past_count = 0;
+    adding->has_older = false;
+    job_warnings_deinit(&adding->warnings);
+    job_warnings_init(&adding->warnings);
+}
+
 static enum status build_calls(struct change *change, struct state_view *view, struct error *err)
 {
     struct adding *adding = (struct adding *)change;
     char details[CALL_KEY_MAX + 64];
     struct called job;
+    forget_build(adding);
     enum status status = read_job(adding, view, &job, err);
     if (status)
         return status;

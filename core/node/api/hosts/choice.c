@@ -1,6 +1,7 @@
 /* The hosts that a trigger chooses among those of its job. The messages name no host that the caller has not named. */
 #include "node/api/hosts/hosts.h"
 
+#include "lib/base/loop/budget.h"
 #include "state/copies/read.h"
 #include "state/hosts/match.h"
 #include "state/hosts/read.h"
@@ -57,7 +58,7 @@ enum status hosts_check_choice(struct state_view *view, const struct job_spec *s
     enum status status = STATUS_OK;
     while (!status && rows_next(&rows, &host)) {
         bool is_of_job = false;
-        status = is_host_of_job(view, spec, &host, &is_of_job, err);
+        status = budget_is_spent() ? budget_refusal(err) : is_host_of_job(view, spec, &host, &is_of_job, err);
         if (is_of_job)
             add_host(&choice, host.name);
     }

@@ -21,7 +21,7 @@ void hosts_warn(const struct api *api, const struct scope *scope, const struct j
                 const struct team *team, struct job_warnings *warnings);
 
 /* Checks the `hosts` of a trigger. INVALID with a message: a pattern matches none of the job's hosts, or none is left.
- * `spec` must not borrow from the view. */
+ * `spec` must not borrow from the view. Any thread; it gives up when the budget is spent (lib/base/loop/budget.h). */
 must_use enum status hosts_check_choice(struct state_view *view, const struct job_spec *spec, struct bytes patterns,
                                         struct error *err);
 

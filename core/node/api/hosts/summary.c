@@ -7,6 +7,7 @@
 
 #include "exec/agent_protocol/message.h"
 #include "lib/base/json_get.h"
+#include "lib/base/turn.h"
 #include "state/hosts/match.h"
 #include "state/jobs/selection.h"
 #include "state/rows/members.h"
@@ -16,7 +17,6 @@ enum {
     LOST_TOGETHER_MS = 60000, /* between one loss and the next */
     LOST_ENTRIES_MAX = 20,
     NAMES_MAX = 10,
-    COMPARISONS_MAX = 100000, /* of names with patterns, for a warning */
 };
 
 void hosts_append_counts(const struct api *api, const struct scope *scope, struct buffer *out)
@@ -101,7 +101,7 @@ void hosts_append_paused_agents(const struct api *api, const struct scope *scope
     buffer_append_string(out, count > 0 ? "]" : "");
 }
 
-/* --- warnings of a job --- */
+/* --- warnings of a job. A search that outlasts its slice of the loop gives no warning --- */
 
 /* How near the best host comes to running the job. */
 enum fit { FIT_NONE, FIT_PLACEMENT, FIT_EXECUTOR, FIT_ALL };
@@ -111,13 +111,9 @@ static bool is_for(const struct job_rules *rules, struct bytes host_scopes)
     return rules->hosts_for.size == 0 || host_serves_scope(host_scopes, rules->hosts_for);
 }
 
-static bool is_cheap_to_compare(const struct host_table *table, const struct job_rules *rules)
-{
-    return (uint64_t)table->entries.count * texts_count(rules->hosts) <= COMPARISONS_MAX;
-}
-
 /* Also true if that cannot be found out. */
-static bool has_host(const struct api *api, struct state_view *view, const struct job_rules *rules, const char *pattern)
+static bool has_host(const struct api *api, struct state_view *view, const struct job_rules *rules, const char *pattern,
+                     struct turn_slice slice)
 {
     const struct host_entry *host;
     struct host_row row;
@@ -126,10 +122,8 @@ static bool has_host(const struct api *api, struct state_view *view, const struc
         const enum status status = state_find_host(view, pattern, &row, &ignored);
         return status == STATUS_OK ? is_for(rules, row.scopes) : status != STATUS_NOT_FOUND;
     }
-    if (!is_cheap_to_compare(&api->indexes.hosts, rules))
-        return true;
     for (uint32_t cursor = 0; (host = map_next(&api->indexes.hosts.entries, &cursor)) != NULL;)
-        if (host_pattern_matches(pattern, host->name) && is_for(rules, host->scopes))
+        if (turn_slice_is_over(slice) || (host_pattern_matches(pattern, host->name) && is_for(rules, host->scopes)))
             return true;
     return false;
 }
@@ -144,8 +138,9 @@ static bool warn_of_names(const struct api *api, const struct job_rules *rules, 
     uint32_t count = 0;
     if (state_view_begin(cluster_state(api->config.cluster), &view, &ignored) != STATUS_OK)
         return false;
+    const struct turn_slice slice = turn_slice_begin();
     for (const char *pattern = NULL; (pattern = texts_next(rules->hosts, pattern)) != NULL;)
-        if (!has_host(api, &view, rules, pattern) && count++ == 0)
+        if (!has_host(api, &view, rules, pattern, slice) && count++ == 0)
             first = pattern;
     state_view_end(&view);
     if (count > 1)
@@ -180,10 +175,9 @@ static enum fit best_fit(const struct host_table *table, const struct job_spec *
 {
     const struct host_entry *host;
     enum fit best = FIT_NONE;
-    if (!is_cheap_to_compare(table, &spec->rules))
-        return FIT_ALL;
+    const struct turn_slice slice = turn_slice_begin();
     for (uint32_t cursor = 0; best != FIT_ALL && (host = map_next(&table->entries, &cursor)) != NULL;) {
-        const enum fit fit = fit_of(host, spec, user);
+        const enum fit fit = turn_slice_is_over(slice) ? FIT_ALL : fit_of(host, spec, user);
         best = fit > best ? fit : best;
     }
     return best;
@@ -218,7 +212,9 @@ static void warn_of_tags(const struct api *api, const struct scope *scope, const
     const struct host_entry *host;
     if (spec->node_tag_count == 0 || api->indexes.hosts.entries.count == 0 || has_tagged_node(api, spec))
         return;
-    for (uint32_t cursor = 0; (host = map_next(&api->indexes.hosts.entries, &cursor)) != NULL;)
+    const struct turn_slice slice = turn_slice_begin();
+    for (uint32_t cursor = 0;
+         !turn_slice_is_over(slice) && (host = map_next(&api->indexes.hosts.entries, &cursor)) != NULL;)
         if (has_tags(host, spec) && scope_sees_host(scope, host->scopes)) {
             job_warnings_add(warnings, "/placement/tags",
                              "no node has these tags, but hosts do; add \"hosts\": [\"*\"] to placement (--hosts '*')");
@@ -231,9 +227,8 @@ static void warn_of_old_agents(const struct host_table *table, const struct scop
                                struct job_warnings *warnings)
 {
     const struct host_entry *host;
-    if (!is_cheap_to_compare(table, &spec->rules))
-        return;
-    for (uint32_t cursor = 0; (host = map_next(&table->entries, &cursor)) != NULL;)
+    const struct turn_slice slice = turn_slice_begin();
+    for (uint32_t cursor = 0; !turn_slice_is_over(slice) && (host = map_next(&table->entries, &cursor)) != NULL;)
         if (host->feature_level > 0 && host->feature_level < PROTOCOL_LEVEL_TEAM_USER &&
             scope_sees_host(scope, host->scopes) && fit_of(host, spec, NULL) == FIT_ALL) {
             job_warnings_add(warnings, "/executor",

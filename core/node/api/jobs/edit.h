@@ -55,6 +55,7 @@ struct edit {
     struct buffer overrides;   /* of a trigger; empty if there are none */
     struct buffer only_hosts;  /* of a trigger: texts; empty: all hosts of the job */
     struct given_values given; /* of a trigger */
+    uint64_t serial;           /* of the job of a trigger */
     struct {
         bool agreed;   /* the executor has accepted the config */
         struct id job; /* that was built from this version of this job; zero for a new job */

@@ -265,23 +265,6 @@ static enum status check_overrides(struct edit *edit, const struct job_current *
     return status;
 }
 
-/* A trigger of a job without parameters and parents reads nothing. */
-static enum status read_given(struct edit *edit, const struct job_current *present, struct error *err)
-{
-    const struct change *change = &edit->change;
-    const bool has_values = field_get(&change->body, "params") != NULL || field_get(&change->body, "outputs") != NULL;
-    struct state_view view;
-    if (present->spec.rules.param_names.size == 0 && present->depends.size == 0 && !has_values)
-        return STATUS_OK;
-    enum status status = state_view_begin(edit_state(edit), &view, err);
-    if (status)
-        return status;
-    status = given_read(&view, present->row.serial, &change->caller->scope, change->json,
-                        edit->overrides.size == 0 && !edit->no_dependents, &edit->given, err);
-    state_view_end(&view);
-    return status;
-}
-
 /* One run for each node, or one that waits for the first node. */
 static void name_homes(struct edit *edit, uint64_t serial, struct trigger_run *trigger)
 {
@@ -356,23 +339,41 @@ static enum status narrow_to_hosts(struct edit *edit, const struct job_spec *spe
     return STATUS_OK;
 }
 
-static enum status check_hosts(struct edit *edit, const struct job_current *present, struct error *err)
+static enum status check_hosts(struct edit *edit, struct state_view *view, struct error *err)
 {
-    struct state_view view;
     struct job_spec spec;
     struct buffer kept;
-    if (cluster_feature_level(edit->change.api->config.cluster) < LEVEL_POLICY)
-        return error_set_field(err, STATUS_INVALID, "/hosts", JOB_NEEDS_LEVEL_4);
-    enum status status = state_view_begin(edit_state(edit), &view, err);
+    buffer_init(&kept, ENTRY_SIZE_MAX);
+    enum status status = row_load(view, KEY(&sched_table, edit->serial), &kept, &spec, err);
+    if (status == STATUS_OK)
+        status = narrow_to_hosts(edit, &spec, view, err);
+    buffer_deinit(&kept);
+    return status;
+}
+
+/* Loop or thread pool. */
+static enum status read_inputs(void *data, struct state_view *view, struct buffer *out, struct error *err)
+{
+    struct edit *edit = data;
+    const enum status status = edit->only_hosts.size > 0 ? check_hosts(edit, view, err) : STATUS_OK;
+    (void)out;
     if (status)
         return status;
-    buffer_init(&kept, ENTRY_SIZE_MAX);
-    status = row_load(&view, KEY(&sched_table, present->row.serial), &kept, &spec, err);
-    if (status == STATUS_OK)
-        status = narrow_to_hosts(edit, &spec, &view, err);
-    buffer_deinit(&kept);
-    state_view_end(&view);
-    return status;
+    return given_read(view, edit->serial, &edit->change.caller->scope, edit->change.json,
+                      edit->overrides.size == 0 && !edit->no_dependents, &edit->given, err);
+}
+
+/* Most triggers have no hosts and no values, and read nothing. */
+static enum status check_inputs(struct edit *edit, const struct job_current *present, struct error *err)
+{
+    struct change *change = &edit->change;
+    const bool has_values = field_get(&change->body, "params") != NULL || field_get(&change->body, "outputs") != NULL;
+    if (edit->only_hosts.size + present->spec.rules.param_names.size + present->depends.size == 0 && !has_values)
+        return STATUS_OK;
+    if (edit->only_hosts.size > 0 && cluster_feature_level(change->api->config.cluster) < LEVEL_POLICY)
+        return error_set_field(err, STATUS_INVALID, "/hosts", JOB_NEEDS_LEVEL_4);
+    edit->serial = present->row.serial;
+    return change_compute(change, read_inputs, present->row.serial << 32 ^ present->row.version, err);
 }
 
 static enum status check_trigger(struct edit *edit, const struct job_current *present, struct error *err)
@@ -380,9 +381,7 @@ static enum status check_trigger(struct edit *edit, const struct job_current *pr
     if (present->row.disabled_reason == DISABLED_QUARANTINED)
         return error_set(err, STATUS_CONFLICT,
                          "the job is quarantined, because its runs crashed their executor; enable it to try again");
-    enum status status = edit->only_hosts.size > 0 ? check_hosts(edit, present, err) : STATUS_OK;
-    if (status == STATUS_OK)
-        status = read_given(edit, present, err);
+    enum status status = check_inputs(edit, present, err);
     if (status == STATUS_OK && present->spec.rules.set_count > 0 && edit->given.set_count == 0) {
         job_warnings_deinit(&edit->warnings);
         job_warnings_init(&edit->warnings);

@@ -14,6 +14,7 @@
 enum { NS_PER_MS = 1000000 };
 
 static void attempt(struct change *change);
+static void attempt_operation(struct operation *operation);
 
 struct waiter change_waiter(struct change *change, operation_step step)
 {
@@ -324,6 +325,24 @@ static bool awaits_level(const struct change *change)
     return level > 0 && cluster_feature_level(change->api->config.cluster) < level;
 }
 
+static void attempt_next_turn(struct change *change)
+{
+    operation_yield(change->operation, attempt_operation);
+}
+
+/* A step that gives up without getting further would do so for ever, so its next try has no budget. */
+static enum status build_within_budget(struct change *change, struct error *err)
+{
+    if (change->lacks_budget)
+        return call_step(change, change->type->build, err);
+    budget_enter(&change->budget);
+    const enum status status = call_step(change, change->type->build, err);
+    if (!budget_leave(&change->budget) || change->is_deferred)
+        return status;
+    change->lacks_budget = !change->budget.has_progress;
+    return change_defer(change, attempt_next_turn);
+}
+
 static enum status call_build(struct change *change, struct error *err)
 {
     change->command = api_scratch(change->api, ENTRY_SIZE_MAX);
@@ -334,7 +353,7 @@ static enum status call_build(struct change *change, struct error *err)
         return change_wait(change, err);
     enum status status = change_parse_body(change, err);
     if (status == STATUS_OK)
-        status = call_step(change, change->type->build, err);
+        status = build_within_budget(change, err);
     change_drop_body(change);
     return status;
 }
@@ -465,6 +484,39 @@ enum status change_scan(struct change *change, scan_read read)
 {
     change->scan = read;
     return change_defer(change, start_scan);
+}
+
+static enum status compute_on_pool(void *data, struct state_view *view, struct buffer *out, struct error *err)
+{
+    struct change *change = data;
+    enum status status = change_parse_body(change, err);
+    (void)out;
+    if (status == STATUS_OK)
+        status = change->compute(change, view, NULL, err);
+    change_drop_body(change);
+    change->is_computed = status == STATUS_OK;
+    return status;
+}
+
+enum status change_compute(struct change *change, scan_read read, uint64_t version, struct error *err)
+{
+    const bool is_computed = change->is_computed && change->computed_for == version;
+    struct budget budget = {.count = 0};
+    struct state_view view;
+    change->is_computed = false;
+    if (is_computed)
+        return STATUS_OK;
+    enum status status = state_view_begin(cluster_state(change->api->config.cluster), &view, err);
+    if (status)
+        return status;
+    budget_enter(&budget);
+    status = read(change, &view, NULL, err);
+    const bool has_given_up = budget_leave(&budget);
+    budget_deinit(&budget);
+    state_view_end(&view);
+    change->compute = read;
+    change->computed_for = version;
+    return has_given_up ? change_scan(change, compute_on_pool) : status;
 }
 
 /* --- the handler --- */

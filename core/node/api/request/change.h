@@ -2,10 +2,12 @@
  *
  * The driver reads query, If-Match, body and Idempotency-Key, calls `build`, proposes the command with its key and its
  * audit entry, and calls `answer`. A dry run ends after `build`. A request whose key has taken effect goes straight to
- * `answer`. Loop thread. */
+ * `answer`. `build` has a budget (lib/base/loop/budget.h), and runs again in a later turn if it spends that. Loop
+ * thread. */
 #ifndef CHRONOS_NODE_API_REQUEST_CHANGE_H
 #define CHRONOS_NODE_API_REQUEST_CHANGE_H
 
+#include "lib/base/loop/budget.h"
 #include "node/api/request/audit_entry.h"
 #include "node/api/request/scan.h"
 #include "node/job/read_member.h"
@@ -102,7 +104,10 @@ struct change {
     /* Private to the driver: */
     bool is_final, is_deferred, is_answering, is_body_taken, owes_key;
     void (*then)(struct change *change);
-    scan_read scan;
+    scan_read scan, compute;
+    uint64_t computed_for;
+    bool is_computed, lacks_budget;
+    struct budget budget;
     uint32_t tries;
     uint64_t tries_until_ns; /* monotonic */
 };
@@ -143,6 +148,10 @@ void change_move_answer(struct change *change, struct buffer *text);
 
 /* Runs `read` on the thread pool, with the change as its data. Then `build` runs again, or `answer` if that asked. */
 must_use enum status change_scan(struct change *change, scan_read read);
+/* For a `read` of the state and the body that is usually short, and asks budget_is_spent. Runs it at once, and defers
+ * only if it gives up: then it runs on the thread pool, and the next call of this function just returns OK, unless
+ * `version` has changed. `read` gets the change as its data, and no `out`. The caller has no open view. */
+must_use enum status change_compute(struct change *change, scan_read read, uint64_t version, struct error *err);
 /* Builds again after the next batch was applied. CONFLICT: see change_count_try. */
 must_use enum status change_wait(struct change *change, struct error *err);
 /* For `applied`: another change came first. Builds again from a state that has it. CONFLICT as above. */

@@ -72,6 +72,7 @@ void change_free(void *data)
     change->api->changes_bytes -= change->request.body.size;
     change_drop_body(change);
     change_drop_secret(change);
+    budget_deinit(&change->budget);
     free(change);
 }
 

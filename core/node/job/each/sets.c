@@ -66,8 +66,9 @@ struct reading {
     const struct params *params;
     bool needs_all;
     struct job_document *job;
-    struct buffer values;         /* of the present set */
-    uint64_t works[JOB_SETS_MAX]; /* values_key of each set, without the values that equal their defaults */
+    struct buffer values;          /* of the present set */
+    uint64_t works[JOB_SETS_MAX];  /* values_key of each set, without the values that equal their defaults */
+    bool is_named[JOB_PARAMS_MAX]; /* by params_rank: it is in `set_names` */
 };
 
 /* The pointer counts from 0, and the message from 1, as people do. */
@@ -93,6 +94,15 @@ static void refuse_repeat(struct reading *r, uint32_t index)
     refuse_set(r, index, "", message);
 }
 
+/* Whether an earlier set had it. Notes it. */
+static bool has_name(struct reading *r, const char *name)
+{
+    bool *is_named = &r->is_named[params_rank(r->params, name)];
+    const bool was_named = *is_named;
+    *is_named = true;
+    return was_named;
+}
+
 static enum status read_set(struct reading *r, const cJSON *set, uint32_t index)
 {
     struct buffer *names = &r->job->values.set_names;
@@ -107,7 +117,7 @@ static enum status read_set(struct reading *r, const cJSON *set, uint32_t index)
     refuse_repeat(r, index);
     params_mark_set(r->params, &r->values);
     for (struct value value = {.name = NULL}; values_next(buffer_bytes(&r->values), &value);)
-        if (value.is_distinct && !value_names_have(texts_of(names), value.name))
+        if (value.is_distinct && !has_name(r, value.name))
             texts_add(names, value.name);
     sets_add(&r->job->values.sets, buffer_bytes(&r->values));
     return STATUS_OK;
@@ -154,11 +164,15 @@ bool sets_read(const struct fields *document, const struct params *params, bool 
     buffer_init(&r.values, RUN_PARAMS_BYTES_MAX);
     buffer_init(&job->values.sets, JOB_DOCUMENT_MAX);
     buffer_init(&job->values.set_names, JOB_DOCUMENT_MAX);
-    for (const cJSON *set = list->child; set != NULL && status == STATUS_OK; set = set->next)
+    for (const cJSON *set = list->child; set != NULL && !status && !job->values.sets.failed; set = set->next)
         status = read_set(&r, set, (uint32_t)rules->set_count++);
     buffer_deinit(&r.values);
     if (job->values.sets.failed == STATUS_TOO_LARGE)
         field_refuse(document, "each", "is larger than %d KiB", JOB_DOCUMENT_MAX / 1024);
+    else if (job->values.sets.size + (size_t)rules->set_count * params_defaults(params).size > SETS_VALUES_BYTES_MAX)
+        field_refuse(document, "each",
+                     "is larger than %d MiB with the defaults of each set; move long defaults into the config",
+                     SETS_VALUES_BYTES_MAX >> 20);
     rules->sets = buffer_bytes(&job->values.sets);
     rules->set_names = texts_of(&job->values.set_names);
     sets_write(rules->sets, out);

@@ -5,6 +5,7 @@
 
 #include "lib/base/json_get.h"
 #include "lib/base/secret_reference.h"
+#include "lib/base/turn.h"
 #include "lib/base/value_reference.h"
 #include "node/job/dependencies.h"
 #include "node/job/scope.h"
@@ -20,9 +21,10 @@ struct check {
     struct state_view view;
     const struct scope *scope; /* NULL: all jobs */
     struct job_document *job;
-    const struct id *id; /* of that job; may be NULL for a new one */
-    uint64_t serial;     /* 0: the job is new */
-    struct error err;    /* after an error there is no warning */
+    const struct id *id;     /* of that job; may be NULL for a new one */
+    uint64_t serial;         /* 0: the job is new */
+    struct error err;        /* after an error there is no warning */
+    struct turn_slice slice; /* nor from a search among the hosts that outlasts it */
 };
 
 static bool is_in_scope(struct check *c, uint64_t serial)
@@ -143,7 +145,7 @@ static bool find_old_agent(struct check *c, const struct job_spec *spec, char re
     if (!job_runs_on_hosts(&spec->rules))
         return false;
     struct rows rows = rows_of(&c->view, KEY(&hosts_table), &c->err);
-    while (!is_found && rows_next(&rows, &host))
+    while (!is_found && !turn_slice_is_over(c->slice) && rows_next(&rows, &host))
         is_found = host_has_old_agent(&host) && host_matches(&host, spec) && has_line(c, spec, host.serial);
     if (is_found)
         memcpy(ret, host.name, HOST_NAME_TEXT_SIZE);
@@ -352,6 +354,7 @@ void conditions_warn(const struct job_defaults *defaults, const cJSON *input, st
         warn_of_any_below(&c);
     if (c.serial != 0 && outputs_have_optional(json_get(input, "outputs")))
         warn_of_users_below(&c, defaults->job, json_get(input, "outputs"));
+    c.slice = turn_slice_begin();
     warn_of_old_sources(&c);
     warn_of_own_agents(&c, defaults->job, input);
     warn_of_equal_jitter(&c);

@@ -69,6 +69,11 @@ enum status follow_named_host(struct job_of_copies *j)
     return status ? or_absent(status) : follow_pair(j, host.serial);
 }
 
+static int64_t cost_of_job(const struct job_of_copies *j)
+{
+    return cost_of_patterns(j->a, j->spec.rules.hosts.size);
+}
+
 static enum status walk_job(struct apply *a, const struct row_key *walk, int64_t *budget)
 {
     const struct id job = key_id(walk, 0);
@@ -80,7 +85,7 @@ static enum status walk_job(struct apply *a, const struct row_key *walk, int64_t
     status = copies_open(a, &job, &j);
     if (!status && at == 0)
         status = follow_named_host(&j);
-    for (*budget -= COST_OPEN; !status; *budget -= COST_LOOK) {
+    for (*budget -= COST_OPEN; !status; *budget -= COST_LOOK + cost_of_job(&j)) {
         status = next_host(&j, &at);
         if (!status)
             status = follow_pair(&j, at);
@@ -140,7 +145,7 @@ static enum status walk_host(struct apply *a, const struct row_key *found, int64
     if (status)
         return status;
     status = copy_follow(&j, serial, is_removed ? NULL : &host);
-    *budget -= j.changes * COST_CHANGE;
+    *budget -= j.changes * COST_CHANGE + cost_of_job(&j);
     return status ? status : copies_settle(&j);
 }
 

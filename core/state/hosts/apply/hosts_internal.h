@@ -12,6 +12,11 @@
 
 /* Work is counted in reads of a host; a change of a host run costs COST_CHANGE. */
 enum { COST_CHANGE = 16, STEP_BUDGET = HOST_BATCH_MAX * COST_CHANGE };
+/* What so many bytes of patterns add to the read of a host. */
+static inline int64_t cost_of_patterns(const struct apply *a, size_t size)
+{
+    return has_rule(a, RULE_PATTERNS_COST) ? (int64_t)(size / 512) : 0;
+}
 
 /* A rollout between rollout_open and rollout_close. Only one is open at a time. */
 struct rollout {

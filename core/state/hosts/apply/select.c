@@ -107,8 +107,10 @@ static bool collect(struct batch *b, const struct host_row *host)
     if (b->has_more)
         return false;
     r->row.cursor = host->serial;
-    r->budget--;
-    b->budget--;
+    const int64_t cost =
+        1 + cost_of_patterns(r->a, r->plan.rules.hosts.size + (r->row.has_only_hosts ? r->only_hosts.size : 0));
+    r->budget -= cost;
+    b->budget -= cost;
     if (!host_matches(host, &r->plan) || !is_chosen(r, host))
         return true;
     if (!r->row.is_all)
