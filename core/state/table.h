@@ -39,12 +39,16 @@ struct key_part {
 #define KEY_NAME(min, max)        {PART_NAME, 0, min, max}  /* without its NUL; only as the last part */
 /* clang-format on */
 
-/* What keeps a table from growing for ever; one or several. */
+/* What keeps a table from growing for ever; one or several. unit.state_tables checks the rules in these comments. */
 enum row_limit {
-    LIMIT_AGE = 1,
+    LIMIT_AGE = 1, /* state/retention/walks.c lists the table */
     LIMIT_BYTES = 2,
     LIMIT_COUNT = 4,
-    LIMIT_OWNER = 8, /* a row is deleted with the job, run or host that it belongs to, or when its work is done */
+    /* A row is deleted with its row of `owner`, at the latest. Alone, that limits a table only if its key has no more
+     * values than the key of `owner`: any number of rows could belong to one job. */
+    LIMIT_OWNER = 8,
+    LIMIT_INDEX = 16, /* with LIMIT_OWNER: one row for each row of `owner`, under a longer key */
+    LIMIT_WORK = 32,  /* a queue, which the leader empties without help */
 };
 
 enum { KEY_PARTS_MAX = 5, ROW_KEY_MAX = 255, ROW_STRUCT_MAX = 16384 };
@@ -57,6 +61,7 @@ struct row_table {
     struct {
         unsigned by; /* enum row_limit */
         const char *how;
+        const struct row_table *owner;
     } limit;
 
     /* The row: one of the ROW_ macros sets these. */

@@ -51,11 +51,11 @@
     X(tombstones_table) X(tombstone_order_table) X(copy_documents_table) \
     /* unusual/rows.c */ \
     X(usual_hours_table) X(usual_histories_table) X(usual_by_host_table) X(unusual_notes_table) \
-    X(unusual_hosts_table) X(unusual_events_table) X(usual_sets_table) \
+    X(unusual_hosts_table) X(unusual_events_table) X(usual_sets_table) X(usual_size_table) \
     /* sets/sets.c */ \
     X(set_runs_table) X(set_results_table) \
     /* retention/rows.c */ \
-    X(histories_table) \
+    X(histories_table) X(sweep_walks_table) \
     /* inventory/rows.c */ \
     X(inventories_table) X(inventory_notes_table) X(entries_table) X(entry_counts_table) X(entry_places_table) \
     X(entry_hosts_table) X(removed_inventories_table) \
@@ -63,7 +63,7 @@
     X(deleted_trends_table) X(trends_table) \
     /* calls/rows.c */ \
     X(call_counts_table) X(calls_by_key_table) X(call_groups_table) X(waiting_calls_table) X(call_turns_table) \
-    X(failed_calls_table) X(repeated_calls_table) X(started_calls_table) \
+    X(failed_calls_table) X(failed_call_runs_table) X(repeated_calls_table) X(started_calls_table) \
     /* differences/rows.c */ \
     X(differences_table) X(differing_hosts_table) \
     /* problems/rows.c */ \

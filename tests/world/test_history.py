@@ -56,6 +56,63 @@ class Retention(Later):
         self.come_back(MONTH_S)
         self.sweep(only)
 
+    def fail_calls(self, *keys):
+        self.node.post("/api/v1/jobs/mail/calls", {"calls": [{"key": key, "params": {"to": f"{key}@example.org"}} for key in keys]})
+        wait_for(lambda: set(keys) <= set(self.failed_calls()), "the calls to fail")
+
+    def failed_calls(self):
+        return [call["key"] for call in self.node.get("/api/v1/jobs/mail/calls?status=failed").json["calls"]]
+
+    def pass_a_month(self):
+        gone, = self.job("gone", [0])
+        self.node.delete("/api/v1/jobs/gone")
+        self.come_back(MONTH_S)
+        self.node.clock.step(3700)
+        self.assertEqual(self.node.get(f"/api/v1/executions/{gone}").status, 404)
+
+    def test_a_failed_call_goes_with_its_run_and_stays_a_problem(self):
+        self.begin("storage: {executions_kept: 0}\n")
+        self.node.create(name="mail", schedule="@manually", params=["to"], command="false")
+        self.fail_calls("old")
+        self.pass_a_month()
+        self.assertEqual(self.failed_calls(), [])
+        for path in ("problems", "jobs/mail", "overview"):
+            self.assertNotIn(b"old@", self.node.get(f"/api/v1/{path}").body)
+        self.assertIn("retention has deleted the failed calls", self.node.post("/api/v1/jobs/mail/retry", {}).json["detail"])
+        self.fail_calls("new")
+        self.node.post("/api/v1/jobs/mail/calls/drop", {})
+        problem, = self.node.get("/api/v1/problems").json["problems"]
+        self.assertIn("failed calls: 1, of which retention has deleted 1; add those again, and dismiss", problem["cause"])
+        self.node.post(f"/api/v1/problems/{problem['id']}/dismiss", {"comment": "sent by hand"})
+        self.fail_calls("newer")
+        self.node.post("/api/v1/jobs/mail/calls/drop", {})
+        self.assertEqual(self.node.get("/api/v1/problems").json["problems"], [])
+
+    def test_a_failed_call_stays_while_it_is_young_or_has_its_run(self):
+        self.begin("storage: {executions_kept: 1, executions_per_job: 1}\n")
+        self.node.create(name="mail", schedule="@manually", params=["to"], command="false")
+        for key in "abcde":
+            self.fail_calls(key)
+        self.node.clock.step(3700)
+        self.assertEqual((self.failed_calls(), len(self.ids("mail")) < 5), (list("abcde"), True))
+        self.pass_a_month()
+        self.assertEqual(self.failed_calls(), ["a", "e"])  # the first and the newest run of the problem
+
+    def test_a_problem_loses_the_values_of_its_deleted_run(self):
+        self.begin("storage: {executions_kept: 0}\n")
+        self.node.create(name="mail", schedule="@manually", params=["to"], command="false")
+        self.node.create(name="sync", schedule="@manually", each=[{"region": "eu"}], command="false")
+        self.node.ended(self.node.trigger("mail", params={"to": "old@example.org"})["id"])
+        self.node.ended(self.node.trigger("sync")["id"])
+        self.assertIn(b"old@", self.node.get("/api/v1/problems").body)
+        self.pass_a_month()
+        problems = self.node.get("/api/v1/problems")
+        self.assertEqual([text in problems.body for text in (b"old@", b"values deleted by retention", b"region=eu")], [False, True, True])
+        self.assertEqual(self.node.post("/api/v1/jobs/mail/retry", {}).status, 409)
+        self.node.patch("/api/v1/jobs/mail", {"config": {"command": "true"}})
+        self.node.ended(self.node.trigger("mail", params={"to": "old@example.org"})["id"])
+        self.assertEqual(len(self.node.get("/api/v1/problems").json["problems"]), 1)
+
     def test_failures_have_their_own_limit(self):
         self.begin("storage: {executions_per_job: 2}\n")
         self.node.create(name="poll", schedule="@manually", command=f"test ! -e {self.node.work}/broken", retry_policy={"max_attempts": 1})

@@ -285,7 +285,8 @@ const struct config_key config_keys[] = {
      AT(storage.trends_max_bytes),
      .minimum = 1 * MIB,
      .maximum = 1024 * TIB,
-     .help = "Largest size of the trends of all jobs together. Beyond it the oldest days are deleted."},
+     .help = "Largest size of the trends of all jobs together. Beyond it the oldest days are deleted. "
+             "The histories for unusual runs may take as much again."},
     {.path = "storage.*",
      .type = &config_type_backend_options,
      AT(storage.options),

@@ -6,6 +6,7 @@
 
 #include "lib/base/clock.h"
 #include "node/job/scope.h"
+#include "state/calls/calls.h"
 #include "state/jobs/selection.h"
 #include "state/rounds/rows.h"
 #include "state/rounds/values.h"
@@ -343,6 +344,21 @@ static void say_quarantine(char text[HEALTH_REASON_SIZE], struct state_view *vie
             spec.executor);
 }
 
+static void say_calls(char ret[HEALTH_REASON_SIZE], struct state_view *view, const struct problem *problem)
+{
+    const char *error = problem->failed.error, *newest = error[0] != '\0' ? ". The newest: " : "";
+    struct call_counts counts;
+    struct error ignored; /* the cause is right without them, too */
+    if (row_get(view, KEY(&call_counts_table, problem->key.serial), &counts, &ignored) || counts.expired == 0)
+        say(ret, "failed calls: %" PRId64 "; repeat or drop them%s%s", problem->count, newest, error);
+    else
+        say(ret,
+            "failed calls: %" PRId64 ", of which retention has deleted %" PRId64
+            "; add those again, %sand dismiss the problem%s%s",
+            problem->count, counts.expired, counts.expired < problem->count ? "repeat or drop the others, " : "",
+            newest, error);
+}
+
 void problem_cause(struct state_view *view, const struct problem_owner *owner, const struct problem *problem,
                    char ret[HEALTH_REASON_SIZE])
 {
@@ -355,8 +371,7 @@ void problem_cause(struct state_view *view, const struct problem_owner *owner, c
         say_work(ret, view, owner, problem);
         break;
     case PROBLEM_CALLS:
-        say(ret, "failed calls: %" PRId64 "; repeat or drop them%s%s", problem->count,
-            error[0] != '\0' ? ". The newest: " : "", error);
+        say_calls(ret, view, problem);
         break;
     case PROBLEM_SLOW:
         say(ret, "%s", error[0] != '\0' ? error : "a run takes longer than warn_after");

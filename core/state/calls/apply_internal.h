@@ -77,7 +77,7 @@ must_use enum status withdrawn_end(struct call_queue *q, enum reason reason, enu
 /* --- failed.c --- */
 
 int64_t queue_count_unfinished(const struct call_queue *q); /* the calls that the job's problem has */
-must_use enum status failed_add(struct call_queue *q, struct call *call);
+must_use enum status failed_add(struct call_queue *q, struct call *call, int64_t ended_ms);
 /* `at`: a key of failed_calls_table. NOT_FOUND. With `repeats`, it stays in the problem until repeat_end. */
 must_use enum status failed_remove(struct call_queue *q, const struct row_key *at, bool repeats, struct call *ret);
 /* A success covers the failed calls with its key that were added before it. */
@@ -86,6 +86,14 @@ must_use enum status failed_cover(struct call_queue *q, const struct call *call)
 must_use enum status repeat_end(struct call_queue *q, const struct call *call);
 /* The failed calls stay listed, but are no problem any more. */
 must_use enum status calls_dismiss(struct apply *a, uint64_t serial);
+
+/* --- expire.c (level 4) --- */
+
+/* Looks at the failed calls whose runs lie between sweep->from and *to, which is sweep_next of the result. Lowers *to
+ * if they are too many. */
+must_use enum status calls_sweep(struct apply *a, const struct sweep *sweep, struct id *to);
+/* For a walk through failed_calls_table: calls_sweep does not find the calls that have failed at level 3. */
+must_use enum status calls_expire_inherited(struct apply *a, const struct sweep *sweep, struct rows *rows);
 
 /* --- queue.c: groups --- */
 

@@ -1,5 +1,6 @@
 /* Calls (feature level 3): triggers for later, as small rows of the table `calls`. A call waits in the queue of its
- * group, becomes a run, and is gone when that has succeeded. While it runs, only its run has it. A failed call stays.
+ * group, becomes a run, and is gone when that has succeeded. While it runs, only its run has it. A failed call stays
+ * until retention deletes it.
  *
  * Apply chooses the calls that start. The leader only knows struct call_counts of each job, so that memory and start
  * time do not depend on the number of calls or groups. Times are those of the wall clock. */
@@ -40,6 +41,7 @@ struct call_counts {
     /* Level 4. The job's problem has the failed calls that are not dismissed, and those that are being repeated. */
     int64_t repeated;                /* rows of repeated_calls_table */
     int64_t dismissed, dismissed_ms; /* calls that had failed by this stamp */
+    int64_t expired; /* failed calls that retention has deleted; the problem has them until it is dismissed */
 };
 static inline bool call_is_dismissed(const struct call_counts *counts, const struct call *failed)
 {

@@ -43,6 +43,7 @@ static const struct member_field counts_fields[] = {
     INT(12, call_counts, dismissed),
     INT(13, call_counts, dismissed_ms),
     INT(14, call_counts, requeued),
+    INT(20, call_counts, expired),
 };
 static const struct member_field group_fields[] = {
     INT(1, call_group, running),
@@ -233,7 +234,7 @@ const struct row_table call_counts_table = {
     .store = STATE_CALLS,
     .key = {KEY_KIND(1), KEY_U64},
     ROW_FIELDS(call_counts, counts_fields),
-    .limit = {LIMIT_OWNER, "the last call of its job"},
+    .limit = {LIMIT_OWNER, "the last call of its job", &sched_table},
 };
 
 /* Key: key of a waiting call, and its id if it has had a run. Only these are written at random places. */
@@ -242,7 +243,7 @@ const struct row_table calls_by_key_table = {
     .store = STATE_CALLS,
     .key = {KEY_KIND(2), KEY_U64, KEY_TEXT(0, CALL_KEY_MAX), KEY_OPTIONAL_ID},
     ROW_CODEC(struct call_place, place),
-    .limit = {LIMIT_OWNER, "its waiting call"},
+    .limit = {LIMIT_OWNER, "its waiting call", &waiting_calls_table},
 };
 
 /* Key: group. The calls of the group follow its row. */
@@ -251,7 +252,7 @@ const struct row_table call_groups_table = {
     .store = STATE_CALLS,
     .key = {KEY_KIND(3), KEY_U64, KEY_TEXT(0, CALL_GROUP_MAX)},
     ROW_FIELDS(call_group, group_fields),
-    .limit = {LIMIT_OWNER, "the last call of the group, or the wait for its rate"},
+    .limit = {LIMIT_OWNER, "the last call of the group, or the wait for its rate", &waiting_calls_table},
 };
 
 /* Key: group, time, id: in the order in which they start. */
@@ -262,7 +263,7 @@ const struct row_table waiting_calls_table = {
     .row_size = sizeof(struct call),
     .fields = call_fields,
     .field_count = QUEUE_FIELDS,
-    .limit = {LIMIT_COUNT | LIMIT_OWNER, "CALLS_PER_JOB_MAX; its job"},
+    .limit = {LIMIT_COUNT | LIMIT_OWNER, "CALLS_PER_JOB_MAX; its job", &sched_table},
     .take_key = take_place,
     .is_valid = has_valid_params,
 };
@@ -273,7 +274,7 @@ const struct row_table call_turns_table = {
     .store = STATE_CALLS,
     .key = {KEY_KIND(4), KEY_U64, KEY_U64, KEY_U64},
     ROW_CODEC(struct call_turn, turn),
-    .limit = {LIMIT_OWNER, "its group"},
+    .limit = {LIMIT_INDEX | LIMIT_OWNER, "its group", &call_groups_table},
 };
 
 /* Key: key, id. A failed call that waits for another run, or has one. */
@@ -282,7 +283,8 @@ const struct row_table repeated_calls_table = {
     .store = STATE_COPIES,
     .key = {KEY_KIND(134), KEY_U64, KEY_TEXT(0, CALL_KEY_MAX), KEY_ID},
     ROW_EMPTY,
-    .limit = {LIMIT_OWNER, "the problem of its job, until the call ends"},
+    .limit = {LIMIT_COUNT | LIMIT_OWNER, "CALLS_PER_JOB_MAX; the problem of its job, until the call ends",
+              &sched_table},
     .needs = {&sched_table, {0}, NULL},
 };
 
@@ -294,7 +296,7 @@ const struct row_table started_calls_table = {
     .store = STATE_COPIES,
     .key = {KEY_KIND(170), KEY_U64, KEY_TEXT(0, CALL_KEY_MAX), KEY_ID},
     ROW_FIELDS(started_call, started_fields),
-    .limit = {LIMIT_OWNER, "its open run"},
+    .limit = {LIMIT_INDEX | LIMIT_OWNER, "its open run", &open_table},
 };
 
 /* Key: key, id. */
@@ -303,6 +305,19 @@ const struct row_table failed_calls_table = {
     .store = STATE_CALLS,
     .key = {KEY_KIND(5), KEY_U64, KEY_TEXT(0, CALL_KEY_MAX), KEY_ID},
     ROW_FIELDS(call, call_fields),
-    .limit = {LIMIT_OWNER, "its job, unless somebody repeats or drops it"},
+    .limit = {LIMIT_AGE | LIMIT_COUNT | LIMIT_OWNER, "SWEEP has the age; CALLS_PER_JOB_MAX; its job", &sched_table},
     .is_valid = has_valid_params,
+};
+
+static const struct member_field failed_run_fields[] = {INT(1, failed_call_run, serial),
+                                                        STRING(2, failed_call_run, key), ID(3, failed_call_run, id),
+                                                        INT(4, failed_call_run, ended_ms)};
+
+/* Key: the newest run of a call that has failed at level 4. The row outlives a deleted job. */
+const struct row_table failed_call_runs_table = {
+    .name = "failed_call_runs",
+    .store = STATE_COPIES,
+    .key = {KEY_KIND(231), KEY_ID},
+    ROW_FIELDS(failed_call_run, failed_run_fields),
+    .limit = {LIMIT_AGE | LIMIT_OWNER, "SWEEP has the age; its failed call", &failed_calls_table},
 };

@@ -16,6 +16,13 @@ struct call_place {
 struct started_call {
     struct id execution;
 };
+/* failed_call_runs_table: the key of a call in failed_calls_table, and the end of its run. */
+struct failed_call_run {
+    int64_t serial;
+    char key[CALL_KEY_MAX + 1];
+    struct id id;
+    int64_t ended_ms;
+};
 struct call_turn {
     char group[CALL_GROUP_MAX + 1];
 };

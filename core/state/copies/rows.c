@@ -196,7 +196,7 @@ const struct row_table job_copies_table = {
     .store = STATE_COPIES,
     .key = {KEY_KIND(2), KEY_ID},
     ROW_FIELDS(job_copies, job_fields),
-    .limit = {LIMIT_OWNER, "its autonomous job, or the last copy"},
+    .limit = {LIMIT_OWNER, "its autonomous job, or the last copy", &jobs_table},
 };
 
 /* Key: id of a job, host. */
@@ -205,7 +205,7 @@ const struct row_table copies_table = {
     .store = STATE_COPIES,
     .key = {KEY_KIND(3), KEY_ID, KEY_U32},
     ROW_FIELDS(copy_row, copy_fields),
-    .limit = {LIMIT_COUNT | LIMIT_OWNER, "COPIES_MAX; its host"},
+    .limit = {LIMIT_COUNT | LIMIT_OWNER, "COPIES_MAX; its host", &hosts_table},
     .take_key = take_copy_key,
     .is_possible = copy_is_possible,
     .needs = {&copies_by_host_table, {1, 0}, NULL},
@@ -217,7 +217,7 @@ const struct row_table copies_by_host_table = {
     .store = STATE_COPIES,
     .key = {KEY_KIND(4), KEY_U32, KEY_ID},
     ROW_NUMBER,
-    .limit = {LIMIT_OWNER, "its copy"},
+    .limit = {LIMIT_OWNER, "its copy", &copies_table},
     .needs = {&copies_table, {1, 0}, NULL},
 };
 
@@ -227,7 +227,7 @@ const struct row_table live_copies_table = {
     .store = STATE_COPIES,
     .key = {KEY_KIND(5), KEY_U32},
     ROW_NUMBER,
-    .limit = {LIMIT_OWNER, "the last live copy of its host"},
+    .limit = {LIMIT_OWNER, "the last live copy of its host", &hosts_table},
 };
 
 /* Key: group, id of an autonomous job that is not adopted. The row is 0. */
@@ -236,7 +236,7 @@ const struct row_table placed_jobs_table = {
     .store = STATE_COPIES,
     .key = {KEY_KIND(6), KEY_FIXED(COPIES_GROUP_SIZE), KEY_ID},
     ROW_NUMBER,
-    .limit = {LIMIT_OWNER, "its job"},
+    .limit = {LIMIT_INDEX | LIMIT_OWNER, "its job", &job_copies_table},
     .needs = {&job_copies_table, {1}, NULL},
 };
 
@@ -246,7 +246,7 @@ const struct row_table placed_counts_table = {
     .store = STATE_COPIES,
     .key = {KEY_KIND(7), KEY_FIXED(COPIES_GROUP_SIZE)},
     ROW_NUMBER,
-    .limit = {LIMIT_OWNER, "the last job of its group"},
+    .limit = {LIMIT_OWNER, "the last job of its group", &placed_jobs_table},
 };
 
 /* Key: group of a `cron_entry`, id of a job. The row is 0. */
@@ -255,7 +255,7 @@ const struct row_table adopted_jobs_table = {
     .store = STATE_COPIES,
     .key = {KEY_KIND(8), KEY_FIXED(COPIES_GROUP_SIZE), KEY_ID},
     ROW_NUMBER,
-    .limit = {LIMIT_OWNER, "its job"},
+    .limit = {LIMIT_INDEX | LIMIT_OWNER, "its job", &job_copies_table},
     .needs = {&job_copies_table, {1}, NULL},
 };
 
@@ -265,7 +265,7 @@ const struct row_table job_walks_table = {
     .store = STATE_COPIES,
     .key = {KEY_KIND(9), KEY_ID},
     ROW_NUMBER,
-    .limit = {LIMIT_OWNER, "the steps that look at the copies"},
+    .limit = {LIMIT_WORK, "the steps that look at the copies"},
 };
 
 /* Key: likewise of a host. */
@@ -274,7 +274,7 @@ const struct row_table host_walks_table = {
     .store = STATE_COPIES,
     .key = {KEY_KIND(10), KEY_U32},
     ROW_FIELDS(host_walk_row, walk_fields),
-    .limit = {LIMIT_OWNER, "the steps that look at the copies"},
+    .limit = {LIMIT_WORK, "the steps that look at the copies"},
     .is_possible = walk_is_possible,
 };
 
@@ -293,7 +293,7 @@ const struct row_table tombstone_order_table = {
     .store = STATE_COPIES,
     .key = {KEY_KIND(12), KEY_U32, KEY_FIXED(HOST_KEY_SIZE)},
     ROW_NUMBER,
-    .limit = {LIMIT_OWNER, "its tombstone"},
+    .limit = {LIMIT_INDEX | LIMIT_OWNER, "its tombstone", &tombstones_table},
     .needs = {&tombstones_table, {1}, NULL},
 };
 
@@ -303,5 +303,5 @@ const struct row_table copy_documents_table = {
     .store = STATE_COPIES,
     .key = {KEY_KIND(13), KEY_ID, KEY_U32},
     ROW_FIELDS(copy_document, document_fields),
-    .limit = {LIMIT_OWNER, "its copy, while it is unknown or newer"},
+    .limit = {LIMIT_OWNER, "its copy, while it is unknown or newer", &copies_table},
 };

@@ -85,7 +85,7 @@ const struct row_table deadlines_table = {
     .store = STATE_LINKS,
     .key = {KEY_KIND(8), KEY_ID, KEY_U64},
     ROW_FIELDS(deadline_row, row_fields),
-    .limit = {LIMIT_OWNER, "its round; SWEEP deletes it afterwards"},
+    .limit = {LIMIT_COUNT | LIMIT_OWNER, "one for each job of its round; SWEEP deletes it afterwards", &rounds_table},
     .is_possible = is_possible,
 };
 
@@ -95,7 +95,7 @@ const struct row_table deadline_alarms_table = {
     .store = STATE_LINKS,
     .key = {KEY_KIND(9), KEY_U64},
     ROW_FIELDS(deadline_row, row_fields),
-    .limit = {LIMIT_OWNER, "its job"},
+    .limit = {LIMIT_OWNER, "its job", &sched_table},
     .is_possible = is_possible,
 };
 
@@ -105,6 +105,6 @@ const struct row_table deadline_steps_table = {
     .store = STATE_LINKS,
     .key = {KEY_KIND(10), KEY_U64},
     ROW_FIELDS(deadline_row, row_fields),
-    .limit = {LIMIT_OWNER, "its job"},
+    .limit = {LIMIT_OWNER, "its job", &sched_table},
     .is_possible = is_possible,
 };

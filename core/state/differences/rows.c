@@ -13,7 +13,7 @@ const struct row_table differences_table = {
     .store = STATE_COPIES,
     .key = {KEY_KIND(211), KEY_U32, KEY_RANGE(1, 0, DIFFERENCE_KIND_COUNT - 1)},
     ROW_TEXT,
-    .limit = {LIMIT_OWNER, "its host"},
+    .limit = {LIMIT_COUNT | LIMIT_OWNER, "one for each sort of list of its host", &hosts_table},
     .needs = {&hosts_table, {0}, NULL},
 };
 
@@ -22,7 +22,7 @@ const struct row_table differing_hosts_table = {
     .store = STATE_COPIES,
     .key = {KEY_KIND(212), KEY_U64, KEY_U64, KEY_U32, KEY_U64},
     ROW_FIELDS(differing_host, differing_fields),
-    .limit = {LIMIT_OWNER, "its problem, and the list of its host"},
+    .limit = {LIMIT_COUNT | LIMIT_OWNER, "one for each item in the list of its host; its problem", &differences_table},
     .needs = {&hosts_table, {2}, NULL},
 };
 

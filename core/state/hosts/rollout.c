@@ -376,7 +376,7 @@ const struct row_table fleet_jobs_table = {
     .store = STATE_FLEET,
     .key = {KEY_KIND(7), KEY_U64},
     ROW_FIELDS(fleet_job, job_fields),
-    .limit = {LIMIT_OWNER, "the last rollout of its job"},
+    .limit = {LIMIT_OWNER, "the last rollout of its job", &rollouts_table},
 };
 
 /* Key: host, job, run: the host run has not ended. Row: enum lane_entry. */
@@ -385,7 +385,7 @@ const struct row_table lanes_table = {
     .store = STATE_FLEET,
     .key = {KEY_KIND(8), KEY_U32, KEY_U64, KEY_ID},
     ROW_NUMBER,
-    .limit = {LIMIT_OWNER, "its host run, until it ends"},
+    .limit = {LIMIT_INDEX | LIMIT_OWNER, "its host run, until it ends", &host_runs_table},
     .needs = {&host_runs_table, {2, 0}, NULL},
 };
 
@@ -395,7 +395,7 @@ const struct row_table visits_table = {
     .store = STATE_FLEET,
     .key = {KEY_KIND(9), KEY_U32, KEY_U64},
     ROW_CODEC(struct host_visit, visit),
-    .limit = {LIMIT_OWNER, "the steps that look at the host runs"},
+    .limit = {LIMIT_WORK, "the steps that look at the host runs"},
 };
 
 /* Key: job, run: rounds get their hosts in this order. The row is 0, as in the next four. */
@@ -404,7 +404,7 @@ const struct row_table selecting_rollouts_table = {
     .store = STATE_FLEET,
     .key = {KEY_KIND(10), KEY_U64, KEY_ID},
     ROW_NUMBER,
-    .limit = {LIMIT_OWNER, "its rollout"},
+    .limit = {LIMIT_INDEX | LIMIT_OWNER, "its rollout", &rollouts_table},
     .needs = {&rollouts_table, {1}, NULL},
 };
 
@@ -414,7 +414,7 @@ const struct row_table queued_rollouts_table = {
     .store = STATE_FLEET,
     .key = {KEY_KIND(11), KEY_U64, KEY_ID},
     ROW_NUMBER,
-    .limit = {LIMIT_OWNER, "its rollout"},
+    .limit = {LIMIT_INDEX | LIMIT_OWNER, "its rollout", &rollouts_table},
     .needs = {&rollouts_table, {1}, NULL},
 };
 
@@ -424,7 +424,7 @@ const struct row_table due_rollouts_table = {
     .store = STATE_FLEET,
     .key = {KEY_KIND(12), KEY_ID},
     ROW_NUMBER,
-    .limit = {LIMIT_OWNER, "its rollout"},
+    .limit = {LIMIT_OWNER, "its rollout", &rollouts_table},
     .needs = {&rollouts_table, {0}, NULL},
 };
 
@@ -434,7 +434,7 @@ const struct row_table all_rollouts_table = {
     .store = STATE_FLEET,
     .key = {KEY_KIND(13), KEY_ID},
     ROW_NUMBER,
-    .limit = {LIMIT_OWNER, "its rollout"},
+    .limit = {LIMIT_OWNER, "its rollout", &rollouts_table},
     .needs = {&rollouts_table, {0}, NULL},
 };
 
@@ -444,7 +444,7 @@ const struct row_table single_rollouts_table = {
     .store = STATE_FLEET,
     .key = {KEY_KIND(14), KEY_U32, KEY_ID},
     ROW_NUMBER,
-    .limit = {LIMIT_OWNER, "its rollout"},
+    .limit = {LIMIT_INDEX | LIMIT_OWNER, "its rollout", &rollouts_table},
     .needs = {&host_runs_table, {1, 0}, NULL},
 };
 
@@ -454,7 +454,7 @@ const struct row_table host_health_table = {
     .store = STATE_FLEET,
     .key = {KEY_KIND(15), KEY_U64, KEY_U32},
     ROW_CODEC(struct host_health, host_health),
-    .limit = {LIMIT_OWNER, "its job, while the host belongs to it"},
+    .limit = {LIMIT_COUNT | LIMIT_OWNER, "HOSTS_MAX for its job, while the host belongs to it", &sched_table},
     .needs = {&sched_table, {0}, NULL},
 };
 
@@ -464,7 +464,8 @@ const struct row_table owing_hosts_table = {
     .store = STATE_COPIES,
     .key = {KEY_KIND(130), KEY_U64, KEY_U64, KEY_U32},
     ROW_CODEC(struct host_health, host_health),
-    .limit = {LIMIT_OWNER, "its job, until the host has done the work or left the job"},
+    .limit = {LIMIT_COUNT | LIMIT_OWNER, "HOSTS_MAX for its problem, until the host has done the work or left the job",
+              &problems_table},
     .needs = {&sched_table, {0}, NULL},
 };
 
@@ -474,7 +475,7 @@ const struct row_table rollouts_table = {
     .store = STATE_ROLLOUTS,
     .key = {KEY_ID, KEY_KIND(1)},
     ROW_FIELDS(rollout_row, rollout_fields),
-    .limit = {LIMIT_OWNER, "its run"},
+    .limit = {LIMIT_OWNER, "its run", &executions_table},
     .is_possible = rollout_is_possible,
 };
 
@@ -484,7 +485,7 @@ const struct row_table rollout_plans_table = {
     .store = STATE_ROLLOUTS,
     .key = {KEY_ID, KEY_KIND(2)},
     ROW_CODEC(struct job_spec, plan),
-    .limit = {LIMIT_OWNER, "its rollout"},
+    .limit = {LIMIT_OWNER, "its rollout", &rollouts_table},
     .needs = {&rollouts_table, {0}, NULL},
 };
 
@@ -494,7 +495,7 @@ const struct row_table rollout_runs_table = {
     .store = STATE_ROLLOUTS,
     .key = {KEY_ID, KEY_KIND(3)},
     ROW_CODEC(struct open_run, open_run),
-    .limit = {LIMIT_OWNER, "its rollout"},
+    .limit = {LIMIT_OWNER, "its rollout", &rollouts_table},
     .needs = {&rollouts_table, {0}, NULL},
 };
 
@@ -504,7 +505,7 @@ const struct row_table host_timers_table = {
     .store = STATE_ROLLOUTS,
     .key = {KEY_ID, KEY_KIND(4), KEY_U64, KEY_U32},
     ROW_NUMBER,
-    .limit = {LIMIT_OWNER, "its host run"},
+    .limit = {LIMIT_INDEX | LIMIT_OWNER, "its host run", &host_runs_table},
     .needs = {&host_runs_table, {0, 2}, NULL},
 };
 
@@ -514,7 +515,7 @@ const struct row_table ready_hosts_table = {
     .store = STATE_ROLLOUTS,
     .key = {KEY_ID, KEY_KIND(5), KEY_U64, KEY_U32},
     ROW_NUMBER,
-    .limit = {LIMIT_OWNER, "its host run"},
+    .limit = {LIMIT_INDEX | LIMIT_OWNER, "its host run", &host_runs_table},
     .needs = {&host_runs_table, {0, 2}, NULL},
 };
 
@@ -524,7 +525,7 @@ const struct row_table output_digests_table = {
     .store = STATE_ROLLOUTS,
     .key = {KEY_ID, KEY_KIND(6), KEY_FIXED(8)},
     ROW_NUMBER,
-    .limit = {LIMIT_COUNT | LIMIT_OWNER, "ROLLOUT_GROUPS_MAX; its rollout"},
+    .limit = {LIMIT_COUNT | LIMIT_OWNER, "ROLLOUT_GROUPS_MAX; its rollout", &rollouts_table},
     .needs = {&rollouts_table, {0}, NULL},
 };
 
@@ -534,7 +535,7 @@ const struct row_table output_counts_table = {
     .store = STATE_ROLLOUTS,
     .key = {KEY_ID, KEY_KIND(7), KEY_U32},
     ROW_NUMBER,
-    .limit = {LIMIT_OWNER, "its row of output_groups"},
+    .limit = {LIMIT_OWNER, "its row of output_groups", &output_groups_table},
     .needs = {&rollouts_table, {0}, NULL},
 };
 
@@ -544,7 +545,8 @@ const struct row_table output_groups_table = {
     .store = STATE_ROLLOUTS,
     .key = {KEY_ID, KEY_KIND(8), KEY_U32},
     ROW_FIELDS(output_group, group_fields),
-    .limit = {LIMIT_BYTES | LIMIT_COUNT | LIMIT_OWNER, "ROLLOUT_OUTPUT_BYTES_MAX and ROLLOUT_GROUPS_MAX; its rollout"},
+    .limit = {LIMIT_BYTES | LIMIT_COUNT | LIMIT_OWNER, "ROLLOUT_OUTPUT_BYTES_MAX and ROLLOUT_GROUPS_MAX; its rollout",
+              &rollouts_table},
     .is_possible = group_is_possible,
     .needs = {&rollouts_table, {0}, NULL},
 };
@@ -555,7 +557,7 @@ const struct row_table packed_host_runs_table = {
     .store = STATE_ROLLOUTS,
     .key = {KEY_ID, KEY_KIND(9), KEY_U32},
     ROW_CODEC(struct bytes, packed),
-    .limit = {LIMIT_OWNER, "its rollout"},
+    .limit = {LIMIT_COUNT | LIMIT_OWNER, "HOSTS_MAX for its rollout", &rollouts_table},
     .needs = {&rollouts_table, {0}, NULL},
 };
 
@@ -565,6 +567,6 @@ const struct row_table host_runs_table = {
     .store = STATE_HOST_RUNS,
     .key = {KEY_ID, KEY_U32},
     ROW_CODEC(struct host_run, host_run),
-    .limit = {LIMIT_OWNER, "its rollout"},
+    .limit = {LIMIT_COUNT | LIMIT_OWNER, "HOSTS_MAX for its rollout", &rollouts_table},
     .needs = {&rollouts_table, {0}, NULL},
 };

@@ -138,7 +138,7 @@ const struct row_table host_names_table = {
     .store = STATE_FLEET,
     .key = {KEY_KIND(2), KEY_NAME(0, HOST_NAME_BYTES_MAX)},
     ROW_NUMBER,
-    .limit = {LIMIT_OWNER, "its host"},
+    .limit = {LIMIT_OWNER, "its host", &hosts_table},
 };
 
 /* Key: public key. Row: the serial of the host. */
@@ -147,7 +147,7 @@ const struct row_table host_keys_table = {
     .store = STATE_FLEET,
     .key = {KEY_KIND(3), KEY_FIXED(HOST_KEY_SIZE)},
     ROW_NUMBER,
-    .limit = {LIMIT_OWNER, "its host"},
+    .limit = {LIMIT_OWNER, "its host", &hosts_table},
 };
 
 /* Key: digest of the secret. */
@@ -173,5 +173,5 @@ const struct row_table node_addresses_table = {
     .store = STATE_FLEET,
     .key = {KEY_KIND(6), KEY_NAME(0, NODE_NAME_MAX)},
     ROW_CODEC(struct bytes, addresses),
-    .limit = {LIMIT_OWNER, "its node"},
+    .limit = {LIMIT_OWNER, "its node", &nodes_table},
 };

@@ -79,7 +79,7 @@ const struct row_table idempotency_by_time_table = {
     .store = STATE_IDEMPOTENCY_BY_TIME,
     .key = {KEY_U64, KEY_FIXED(IDEMPOTENCY_DIGEST_SIZE)},
     ROW_EMPTY,
-    .limit = {LIMIT_OWNER, "its row of idempotency"},
+    .limit = {LIMIT_INDEX | LIMIT_OWNER, "its row of idempotency", &idempotency_table},
     .is_valid = has_time,
     .needs = {&idempotency_table, {1}, "the row of idempotency that it lists is not there"},
 };
@@ -90,6 +90,6 @@ const struct row_table idempotency_counts_table = {
     .store = STATE_IDEMPOTENCY_COUNTS,
     .key = {KEY_RANGE(1, 0, TOKEN_NAME_MAX), KEY_NAME(0, TOKEN_NAME_MAX)},
     ROW_NUMBER,
-    .limit = {LIMIT_OWNER, "the last row of idempotency of its principal"},
+    .limit = {LIMIT_INDEX | LIMIT_OWNER, "the last row of idempotency of its principal", &idempotency_table},
     .is_valid = counts_a_principal,
 };

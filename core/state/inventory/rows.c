@@ -108,7 +108,7 @@ const struct row_table inventories_table = {
     .store = STATE_COPIES,
     .key = {KEY_KIND(64), KEY_U32},
     ROW_FIELDS(inventory_head, head_fields),
-    .limit = {LIMIT_OWNER, "its host"},
+    .limit = {LIMIT_OWNER, "its host", &hosts_table},
     .needs = {&hosts_table, {0}, NULL},
 };
 
@@ -118,7 +118,7 @@ const struct row_table inventory_notes_table = {
     .store = STATE_COPIES,
     .key = {KEY_KIND(65), KEY_U32},
     ROW_TEXT,
-    .limit = {LIMIT_OWNER, "its host"},
+    .limit = {LIMIT_OWNER, "its host", &hosts_table},
     .needs = {&inventories_table, {0}, NULL},
 };
 
@@ -128,7 +128,7 @@ const struct row_table entries_table = {
     .store = STATE_COPIES,
     .key = {KEY_KIND(66), KEY_ID},
     ROW_TEXT,
-    .limit = {LIMIT_OWNER, "the last host that has it"},
+    .limit = {LIMIT_OWNER, "the last host that has it", &entry_places_table},
     .needs = {&entry_counts_table, {0}, NULL},
 };
 
@@ -138,7 +138,7 @@ const struct row_table entry_counts_table = {
     .store = STATE_COPIES,
     .key = {KEY_KIND(67), KEY_ID},
     ROW_NUMBER,
-    .limit = {LIMIT_OWNER, "its entry"},
+    .limit = {LIMIT_OWNER, "its entry", &entries_table},
     .needs = {&entries_table, {0}, NULL},
 };
 
@@ -148,7 +148,7 @@ const struct row_table entry_places_table = {
     .store = STATE_COPIES,
     .key = {KEY_KIND(68), KEY_U32, KEY_ID},
     ROW_CODEC(struct entry_places, places),
-    .limit = {LIMIT_OWNER, "its host"},
+    .limit = {LIMIT_COUNT | LIMIT_OWNER, "INVENTORY_HOST_ITEMS_MAX for its host", &hosts_table},
     .needs = {&entry_counts_table, {1}, NULL},
 };
 
@@ -158,7 +158,7 @@ const struct row_table entry_hosts_table = {
     .store = STATE_COPIES,
     .key = {KEY_KIND(69), KEY_ID, KEY_U32},
     ROW_NUMBER,
-    .limit = {LIMIT_OWNER, "its row of entry_places"},
+    .limit = {LIMIT_OWNER, "its row of entry_places", &entry_places_table},
     .needs = {&entry_places_table, {1, 0}, NULL},
 };
 
@@ -168,5 +168,5 @@ const struct row_table removed_inventories_table = {
     .store = STATE_COPIES,
     .key = {KEY_KIND(70), KEY_U32},
     ROW_NUMBER,
-    .limit = {LIMIT_OWNER, "the steps that free the entries of the host"},
+    .limit = {LIMIT_WORK, "the steps that free the entries of the host"},
 };

@@ -355,7 +355,7 @@ const struct row_table names_table = {
     .store = STATE_NAMES,
     .key = {KEY_NAME(1, JOB_NAME_MAX)},
     ROW_CODEC(struct id, job_id),
-    .limit = {LIMIT_OWNER, "its job"},
+    .limit = {LIMIT_OWNER, "its job", &sched_table},
 };
 
 /* Key: serial of a job. */
@@ -364,7 +364,7 @@ const struct row_table sched_table = {
     .store = STATE_SCHED,
     .key = {KEY_U64},
     ROW_CODEC(struct job_spec, job_spec),
-    .limit = {LIMIT_OWNER, "its job"},
+    .limit = {LIMIT_OWNER, "its job", &jobs_table},
 };
 
 /* Key: serial of a job. */
@@ -373,7 +373,7 @@ const struct row_table marks_table = {
     .store = STATE_MARKS,
     .key = {KEY_U64},
     ROW_CODEC(struct job_marks, job_marks),
-    .limit = {LIMIT_OWNER, "its job, or the last open run of a deleted job"},
+    .limit = {LIMIT_OWNER, "its job, or the last open run of a deleted job", &sched_table},
 };
 
 /* Key: serial of a job, version; the row of `jobs` as it was. */
@@ -382,7 +382,7 @@ const struct row_table versions_table = {
     .store = STATE_VERSIONS,
     .key = {KEY_U64, KEY_U32},
     ROW_CODEC(struct job_row, job_row),
-    .limit = {LIMIT_COUNT | LIMIT_OWNER, "the newest ones of a job, and those that open runs use"},
+    .limit = {LIMIT_COUNT | LIMIT_OWNER, "the newest ones of a job, and those that open runs use", &sched_table},
     .is_valid = is_own_version,
     .needs = {&marks_table, {0}, "its job is not there"},
 };

@@ -161,7 +161,8 @@ const struct row_table problems_table = {
     .store = STATE_COPIES,
     .key = {KEY_KIND(128), KEY_U64, KEY_U64, KEY_RANGE(1, 0, PROBLEM_KIND_COUNT - 1), KEY_U64},
     ROW_FIELDS(problem, problem_fields),
-    .limit = {LIMIT_OWNER | LIMIT_COUNT, "its job, which has at most 1,000 of unfinished work, or 5,000 with sets"},
+    .limit = {LIMIT_OWNER | LIMIT_COUNT, "its job, which has at most 1,000 of unfinished work, or 5,000 with sets",
+              &sched_table},
     .take_key = take_problem_key,
     .is_possible = problem_is_possible,
 };
@@ -171,7 +172,7 @@ const struct row_table problem_times_table = {
     .store = STATE_COPIES,
     .key = {KEY_KIND(129), KEY_U64, KEY_U64, KEY_RANGE(1, TIME_SINGLE, TIME_RANGE), KEY_U64},
     ROW_FIELDS(problem_time, time_fields),
-    .limit = {LIMIT_OWNER | LIMIT_COUNT, "its problem, which has at most 10,000"},
+    .limit = {LIMIT_OWNER | LIMIT_COUNT, "its problem, which has at most 10,000", &problems_table},
     .is_possible = time_is_possible,
     .needs = {&sched_table, {0}, NULL},
 };
@@ -181,7 +182,7 @@ const struct row_table host_problems_table = {
     .store = STATE_COPIES,
     .key = {KEY_KIND(131), KEY_U64, KEY_U64},
     ROW_EMPTY,
-    .limit = {LIMIT_OWNER, "its problem"},
+    .limit = {LIMIT_OWNER, "its problem", &problems_table},
     .needs = {&sched_table, {0}, NULL},
 };
 
@@ -190,7 +191,7 @@ const struct row_table blocked_jobs_table = {
     .store = STATE_COPIES,
     .key = {KEY_KIND(132), KEY_U64, KEY_U64, KEY_U64},
     ROW_NUMBER,
-    .limit = {LIMIT_OWNER, "the problems of the blocked job"},
+    .limit = {LIMIT_OWNER, "the problems of the blocked job", &problems_table},
     .needs = {&sched_table, {2}, NULL},
 };
 
@@ -199,5 +200,5 @@ const struct row_table problem_rounds_table = {
     .store = STATE_COPIES,
     .key = {KEY_KIND(133), KEY_ID},
     ROW_NUMBER,
-    .limit = {LIMIT_OWNER, "the problems and sets that name it"},
+    .limit = {LIMIT_OWNER, "the problems and sets that name it", &problems_table},
 };

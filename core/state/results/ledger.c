@@ -208,6 +208,6 @@ const struct row_table ledgers_table = {
     .store = STATE_FLEET,
     .key = {KEY_KIND(16), KEY_U64, KEY_U32},
     ROW_CODEC(struct ledger, ledger),
-    .limit = {LIMIT_OWNER, "its job, or the copy on its host"},
+    .limit = {LIMIT_COUNT | LIMIT_OWNER, "HOSTS_MAX for its job; the copy on its host", &sched_table},
     .needs = {&sched_table, {0}, NULL},
 };

@@ -43,7 +43,7 @@ const struct row_table hosts_behind_table = {
     .store = STATE_FLEET,
     .key = {KEY_KIND(17), KEY_U64, KEY_U32},
     ROW_NUMBER,
-    .limit = {LIMIT_OWNER, "its job, until the backlog is counted"},
+    .limit = {LIMIT_COUNT | LIMIT_OWNER, "HOSTS_MAX for its job, until the backlog is counted", &sched_table},
     .needs = {&sched_table, {0}, NULL},
 };
 
@@ -53,7 +53,7 @@ const struct row_table rechecks_table = {
     .store = STATE_FLEET,
     .key = {KEY_KIND(18), KEY_U64, KEY_U32},
     ROW_CODEC(struct recheck_row, recheck),
-    .limit = {LIMIT_OWNER, "the steps that look at the rounds"},
+    .limit = {LIMIT_WORK, "the steps that look at the rounds"},
     .needs = {&sched_table, {0}, NULL},
 };
 
@@ -63,7 +63,7 @@ const struct row_table backlogs_table = {
     .store = STATE_FLEET,
     .key = {KEY_KIND(19), KEY_U64},
     ROW_FIELDS(backlog, backlog_fields),
-    .limit = {LIMIT_OWNER, "its job"},
+    .limit = {LIMIT_OWNER, "its job", &sched_table},
     .is_possible = backlog_is_possible,
     .needs = {&sched_table, {0}, NULL},
 };
@@ -74,7 +74,7 @@ const struct row_table reported_rollouts_table = {
     .store = STATE_FLEET,
     .key = {KEY_KIND(20), KEY_U64, KEY_ID},
     ROW_NUMBER,
-    .limit = {LIMIT_OWNER, "its rollout"},
+    .limit = {LIMIT_INDEX | LIMIT_OWNER, "its rollout", &rollouts_table},
     .needs = {&rollouts_table, {1}, NULL},
 };
 
@@ -84,6 +84,6 @@ const struct row_table late_rollouts_table = {
     .store = STATE_FLEET,
     .key = {KEY_KIND(21), KEY_U64, KEY_ID},
     ROW_NUMBER,
-    .limit = {LIMIT_OWNER, "its rollout, until it ends"},
+    .limit = {LIMIT_INDEX | LIMIT_OWNER, "its rollout, until it ends", &rollouts_table},
     .needs = {&rollouts_table, {1}, NULL},
 };

@@ -1,8 +1,8 @@
-/* SWEEP: deletes old runs, dropped ranges, idempotency keys, rows of `audit` and trends, oldest first, in limited
- * steps.
- */
+/* SWEEP: deletes old runs, failed calls, dropped ranges, idempotency keys, rows of `audit` and trends, oldest first, in
+ * limited steps. walks.c has the other tables. */
 #include <string.h>
 
+#include "state/calls/apply_internal.h"
 #include "state/deadlines/apply_internal.h"
 #include "state/problems/problems.h"
 #include "state/retention/apply_internal.h"
@@ -119,10 +119,16 @@ static enum status thin_out(struct apply *a, const struct id *id, const struct e
     return *ret_leaves && has_older ? relink_run(a, &place.next, &execution->previous) : STATUS_OK;
 }
 
-static uint32_t kept_per_job(const struct apply *a)
+uint32_t sweep_kept_per_job(const struct apply *a)
 {
     struct bytes count = a->own.values[COMMAND_FIELD_KEPT - COMMAND_FIELD_OWN];
     return count.size == 4 ? load_le32(count.data) : 0;
+}
+
+uint64_t sweep_trends_max_bytes(const struct apply *a)
+{
+    const struct bytes limit = a->own.values[COMMAND_FIELD_TRENDS - COMMAND_FIELD_OWN];
+    return limit.size == 8 ? load_le64(limit.data) : UINT64_MAX;
 }
 
 /* Whether its round keeps the run: it is open, has the newest failure of a job, or a problem names it. Without `kept`,
@@ -132,7 +138,7 @@ static enum status is_spared(struct apply *a, const struct sweep *sweep, const s
 {
     struct round_row round = {.active = 0};
     enum status status = has_rule(a, RULE_ROUNDS) ? load_round(a, round_of(id, execution), &round) : STATUS_OK;
-    const bool may_stay = kept_per_job(a) > 0 || execution->completed_ms >= sweep->before_ms;
+    const bool may_stay = sweep_kept_per_job(a) > 0 || execution->completed_ms >= sweep->before_ms;
     *ret = round.active > 0 || (round.failures > 0 && may_stay);
     if (or_absent(status) || *ret || !may_stay || !has_rule(a, RULE_PROBLEMS))
         return or_absent(status);
@@ -189,7 +195,7 @@ static enum status read_elders(struct apply *a, const struct sweep *sweep, const
 static enum status sweep_previous(struct apply *a, const struct sweep *sweep, const struct id *next, struct id id,
                                   struct job_marks *marks)
 {
-    const uint32_t young = kept_per_job(a) > 0 ? HISTORY_SEARCH_MAX : 0; /* thin_out decides about these */
+    const uint32_t young = sweep_kept_per_job(a) > 0 ? HISTORY_SEARCH_MAX : 0; /* thin_out decides about these */
     struct execution_row run;
     struct elders elders;
     struct peers peers;
@@ -228,7 +234,7 @@ static enum status must_leave(struct apply *a, const struct sweep *sweep, const 
     struct peers peers = {.count = 0};
     enum status status = has_job ? count_peers(a, sweep, execution, marks, &peers) : STATUS_OK;
     const bool is_too_much = is_beyond_bytes(a, sweep) || is_beyond_count(sweep, peers.count);
-    const uint32_t kept = has_job ? kept_per_job(a) : 0;
+    const uint32_t kept = has_job ? sweep_kept_per_job(a) : 0;
     const bool is_old = execution->completed_ms < sweep->before_ms && (kept == 0 || marks->executions > kept);
     bool stays = false;
     *ret = false;
@@ -335,10 +341,10 @@ static enum status sweep_audit(struct apply *a, bool *ret_more)
 }
 
 /* After the last execution, the sweep continues while there are expired keys, rows of deleted rounds, or rows of
- * `audit` or trends that are too old. */
-static enum status sweep_rest(struct apply *a)
+ * `audit` or trends that are too old, or while a walk goes on. */
+static enum status sweep_rest(struct apply *a, const struct sweep *sweep)
 {
-    bool more_keys, more_audit = false, more_rounds = false, more_trends = false;
+    bool more_keys, more_audit = false, more_rounds = false, more_trends = false, more_walks = false;
     struct id *next = &a->result->sweep_next;
     enum status status = idempotency_expire(a, SWEEP_DELETE_MAX, &more_keys);
     if (!status)
@@ -347,7 +353,11 @@ static enum status sweep_rest(struct apply *a)
         status = rounds_sweep(a, &more_rounds);
     if (!status)
         status = trends_sweep(a, &more_trends);
-    if (!status && (more_keys || more_audit || more_rounds || more_trends) && id_is_zero(next))
+    if (!status && has_rule(a, RULE_ALL_EXPIRES))
+        status = usual_follow_limit(a);
+    if (!status && has_rule(a, RULE_ALL_EXPIRES) && id_is_zero(next))
+        status = sweep_walks(a, sweep, &more_walks);
+    if (!status && (more_keys || more_audit || more_rounds || more_trends || more_walks) && id_is_zero(next))
         memset(next->bytes, 0xff, sizeof next->bytes);
     return status;
 }
@@ -358,9 +368,11 @@ enum status apply_sweep(struct apply *a)
     if (!reader_done(&a->body))
         return apply_malformed(a);
     enum status status = sweep_executions(a, &sweep);
+    if (!status && has_rule(a, RULE_ALL_EXPIRES))
+        status = calls_sweep(a, &sweep, &a->result->sweep_next);
     if (!status && has_rule(a, RULE_DEADLINES))
         status = deadlines_sweep(a, &sweep.from, &a->result->sweep_next);
     if (!status)
         status = sweep_ranges(a, &sweep);
-    return status ? status : sweep_rest(a);
+    return status ? status : sweep_rest(a, &sweep);
 }

@@ -1,9 +1,10 @@
-/* Keeps histories_table (history.h). Below feature level 4 these do nothing. Conventions: state/apply/apply_internal.h.
- */
+/* Retention in apply. Conventions: state/apply/apply_internal.h. */
 #ifndef CHRONOS_STATE_RETENTION_APPLY_INTERNAL_H
 #define CHRONOS_STATE_RETENTION_APPLY_INTERNAL_H
 
 #include "state/apply/apply_internal.h"
+
+/* --- counts.c keeps histories_table (history.h). Below feature level 4 these do nothing --- */
 
 /* The ended run has become a failure (+1), or is none any more (-1). */
 must_use enum status history_count_failure(struct apply *a, const struct open_run *run, int change);
@@ -12,5 +13,14 @@ must_use enum status history_count_failure(struct apply *a, const struct open_ru
 must_use enum status history_note_deletion(struct apply *a, const struct execution_row *run, const struct id *newest,
                                            const struct id *floor);
 must_use enum status history_forget_job(struct apply *a, uint64_t serial);
+
+/* --- for the entry SWEEP --- */
+
+uint32_t sweep_kept_per_job(const struct apply *a);     /* storage.executions_kept */
+uint64_t sweep_trends_max_bytes(const struct apply *a); /* storage.trends_max_bytes */
+/* Whether the run began before the age limit, and is deleted. A zero id: it is not. */
+must_use enum status sweep_has_deleted(struct apply *a, const struct sweep *sweep, const struct id *run, bool *ret);
+/* Level 4: one step through each table of walks.c. */
+must_use enum status sweep_walks(struct apply *a, const struct sweep *sweep, bool *ret_more);
 
 #endif

@@ -13,6 +13,15 @@ struct history_row {
         deleted_failure_ms; /* the newest due time of a deleted run, and of a deleted failure; 0: none */
     struct id floor;        /* all older ended runs are failures; zero: unknown */
 };
+
+/* sweep_walks_table (level 4), key = name of a table that is too large for one SWEEP. */
+struct sweep_walk {
+    struct bytes at;        /* the key at which the walk continues; empty: the first one. Borrowed */
+    int64_t rests_until_ms; /* a stamp */
+};
+struct row_table;
+bool sweep_has_table(const struct row_table *table); /* whether SWEEP enforces its age */
+
 /* The due time from which on retention has deleted no run of the job, or with `only_failures` no failure. Serial 0: of
  * any job. *ret_ms 0: it has deleted none, as far as the state knows. */
 must_use enum status history_complete_since(struct state_view *view, uint64_t serial, bool only_failures,

@@ -17,6 +17,16 @@ const struct row_table histories_table = {
     .store = STATE_COPIES,
     .key = {KEY_KIND(140), KEY_U64},
     ROW_FIELDS(history_row, history_fields),
-    .limit = {LIMIT_OWNER, "its job"},
+    .limit = {LIMIT_OWNER, "its job", &sched_table},
     .is_possible = is_possible,
+};
+
+static const struct member_field walk_fields[] = {BYTES(1, sweep_walk, at), INT(2, sweep_walk, rests_until_ms)};
+
+const struct row_table sweep_walks_table = {
+    .name = "sweep_walks",
+    .store = STATE_COPIES,
+    .key = {KEY_KIND(230), KEY_NAME(1, 63)},
+    ROW_FIELDS(sweep_walk, walk_fields),
+    .limit = {LIMIT_COUNT, "one row for each table"},
 };

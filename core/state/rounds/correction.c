@@ -24,7 +24,7 @@ const struct row_table corrections_table = {
     .store = STATE_COPIES,
     .key = {KEY_KIND(181), KEY_ID},
     ROW_FIELDS(correction, correction_fields),
-    .limit = {LIMIT_OWNER, "its round"},
+    .limit = {LIMIT_OWNER, "its round", &rounds_table},
     .needs = {&rounds_table, {0}, "its round is not there"},
 };
 

@@ -47,7 +47,8 @@ const struct row_table joined_ends_table = {
     .key = {KEY_KIND(180), KEY_U64, KEY_U64, KEY_U64},
     ROW_FIELDS(joined_end, end_fields),
     .take_key = end_take_key,
-    .limit = {LIMIT_COUNT | LIMIT_BYTES | LIMIT_OWNER, "a maximum for each parent and each join; its row of parents"},
+    .limit = {LIMIT_COUNT | LIMIT_BYTES | LIMIT_OWNER, "a maximum for each parent and each join; its row of parents",
+              &parents_table},
     .is_possible = end_is_possible,
     .needs = {&parents_table, {0, 1}, "the join has no such parent"},
 };

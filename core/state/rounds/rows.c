@@ -253,7 +253,7 @@ const struct row_table rounds_table = {
     .store = STATE_ROUNDS,
     .key = {KEY_KIND(1), KEY_ID, KEY_CONSTANT(8, 0)},
     ROW_FIELDS(round_row, round_fields),
-    .limit = {LIMIT_OWNER, "its last run"},
+    .limit = {LIMIT_OWNER, "its last run", &executions_table},
     .is_possible = round_is_possible,
 };
 
@@ -263,7 +263,7 @@ const struct row_table steps_table = {
     .store = STATE_ROUNDS,
     .key = {KEY_KIND(1), KEY_ID, KEY_RANGE(8, 1, 0)},
     ROW_FIELDS(step_row, step_fields),
-    .limit = {LIMIT_OWNER, "its round"},
+    .limit = {LIMIT_COUNT | LIMIT_OWNER, "one for each job of its round", &rounds_table},
     .is_possible = step_is_possible,
     .needs = {&rounds_table, {0}, "its round is not there"},
 };
@@ -274,7 +274,7 @@ const struct row_table waiting_steps_table = {
     .store = STATE_ROUNDS,
     .key = {KEY_KIND(2), KEY_U64, KEY_ID},
     ROW_EMPTY,
-    .limit = {LIMIT_OWNER, "its step, while it waits"},
+    .limit = {LIMIT_OWNER, "its step, while it waits", &steps_table},
     .needs = {&rounds_table, {1}, "its round is not there"},
 };
 
@@ -284,7 +284,7 @@ const struct row_table superseded_steps_table = {
     .store = STATE_COPIES,
     .key = {KEY_KIND(160), KEY_U64, KEY_ID, KEY_ID},
     ROW_EMPTY,
-    .limit = {LIMIT_OWNER, "its step, while it waits"},
+    .limit = {LIMIT_INDEX | LIMIT_OWNER, "its step, while it waits", &steps_table},
     .needs = {&rounds_table, {2}, "its round is not there"},
 };
 
@@ -294,7 +294,7 @@ const struct row_table listed_rounds_table = {
     .store = STATE_ROUNDS,
     .key = {KEY_KIND(3), KEY_U64, KEY_ID},
     ROW_EMPTY,
-    .limit = {LIMIT_OWNER, "its round"},
+    .limit = {LIMIT_COUNT | LIMIT_OWNER, "one for each job of its round", &rounds_table},
     .needs = {&rounds_table, {1}, "its round is not there"},
 };
 
@@ -304,7 +304,7 @@ const struct row_table round_params_table = {
     .store = STATE_ROUNDS,
     .key = {KEY_KIND(4), KEY_ID, KEY_U64},
     ROW_FIELDS(values_row, values_fields),
-    .limit = {LIMIT_OWNER, "its round"},
+    .limit = {LIMIT_COUNT | LIMIT_OWNER, "one for each job of its round", &rounds_table},
     .needs = {&rounds_table, {0}, "its round is not there"},
 };
 
@@ -314,7 +314,7 @@ const struct row_table round_outputs_table = {
     .store = STATE_ROUNDS,
     .key = {KEY_KIND(5), KEY_ID, KEY_U64},
     ROW_FIELDS(values_row, values_fields),
-    .limit = {LIMIT_OWNER, "its round"},
+    .limit = {LIMIT_COUNT | LIMIT_OWNER, "one for each job of its round", &rounds_table},
     .needs = {&rounds_table, {0}, "its round is not there"},
 };
 
@@ -324,7 +324,7 @@ const struct row_table newest_failures_table = {
     .store = STATE_ROUNDS,
     .key = {KEY_KIND(6), KEY_CONSTANT(8, 0), KEY_CONSTANT(8, 0), KEY_U64},
     ROW_FIELDS(values_row, values_fields),
-    .limit = {LIMIT_OWNER, "its job"},
+    .limit = {LIMIT_OWNER, "its job", &sched_table},
 };
 
 /* Key: id of a round that retention is deleting; the row is empty. */
@@ -333,7 +333,7 @@ const struct row_table deleted_rounds_table = {
     .store = STATE_ROUNDS,
     .key = {KEY_KIND(7), KEY_ID, KEY_CONSTANT(8, 0)},
     ROW_FIELDS(values_row, values_fields),
-    .limit = {LIMIT_OWNER, "its round, until SWEEP has deleted it"},
+    .limit = {LIMIT_OWNER, "its round, until SWEEP has deleted it", &rounds_table},
     .needs = {&rounds_table, {0}, "its round is not there"},
 };
 
@@ -343,7 +343,7 @@ const struct row_table health_table = {
     .store = STATE_HEALTH,
     .key = {KEY_U64},
     ROW_FIELDS(health_row, health_fields),
-    .limit = {LIMIT_OWNER, "its job, while it has a trouble"},
+    .limit = {LIMIT_OWNER, "its job, while it has a trouble", &sched_table},
     .is_possible = health_is_possible,
 };
 
@@ -353,7 +353,8 @@ const struct row_table alerts_table = {
     .store = STATE_ALERTS,
     .key = {KEY_U64, KEY_U64},
     ROW_FIELDS(alert_row, alert_fields),
-    .limit = {LIMIT_OWNER, "its notifier, or the message that closes the alert"},
+    .limit = {LIMIT_COUNT | LIMIT_OWNER, "one for each job and notifier, until the message that closes it",
+              &sched_table},
     .is_possible = alert_is_possible,
     .needs = {&sched_table, {0}, "its job is not there"},
 };

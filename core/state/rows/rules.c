@@ -404,7 +404,7 @@ const struct row_table resources_table = {
     .store = STATE_RESOURCES,
     .key = {KEY_RANGE(1, 0, RESOURCE_KIND_COUNT - 1), KEY_NAME(1, JOB_NAME_MAX)},
     ROW_FIELDS(resource_row, resource_fields),
-    .limit = {LIMIT_COUNT | LIMIT_OWNER, "a maximum for each kind; the last run of a deleted job"},
+    .limit = {LIMIT_COUNT | LIMIT_OWNER, "a maximum for each kind; the last run of a deleted job", &sched_table},
     .is_possible = resource_is_possible,
 };
 
@@ -414,7 +414,7 @@ const struct row_table tallies_table = {
     .store = STATE_TALLIES,
     .key = {KEY_U64},
     ROW_FIELDS(job_tally, tally_fields),
-    .limit = {LIMIT_OWNER, "its job"},
+    .limit = {LIMIT_OWNER, "its job", &sched_table},
     .needs = {&sched_table, {0}, "its job is not there"},
 };
 
@@ -424,7 +424,7 @@ const struct row_table parents_table = {
     .store = STATE_LINKS,
     .key = {KEY_KIND(1), KEY_U64, KEY_U64},
     ROW_FIELDS(link_row, link_fields),
-    .limit = {LIMIT_OWNER, "the job that has the parent"},
+    .limit = {LIMIT_COUNT | LIMIT_OWNER, "DEPENDS_ON_MAX for the job that has the parent", &sched_table},
     .is_possible = link_is_possible,
     .needs = {&children_table, {1, 0}, "the dependency is listed in one direction only"},
 };
@@ -435,7 +435,7 @@ const struct row_table children_table = {
     .store = STATE_LINKS,
     .key = {KEY_KIND(2), KEY_U64, KEY_U64},
     ROW_FIELDS(link_row, link_fields),
-    .limit = {LIMIT_OWNER, "its row of parents"},
+    .limit = {LIMIT_OWNER, "its row of parents", &parents_table},
     .is_possible = link_is_possible,
     .needs = {&parents_table, {1, 0}, "the dependency is listed in one direction only"},
 };
@@ -446,7 +446,7 @@ const struct row_table calendar_users_table = {
     .store = STATE_LINKS,
     .key = {KEY_KIND(3), KEY_TEXT(0, JOB_NAME_MAX), KEY_U64},
     ROW_FIELDS(link_row, link_fields),
-    .limit = {LIMIT_OWNER, "the job that names the calendar"},
+    .limit = {LIMIT_COUNT | LIMIT_OWNER, "twice JOB_CALENDARS_MAX for the job that names the calendar", &sched_table},
     .is_possible = link_is_possible,
 };
 
@@ -455,7 +455,7 @@ const struct row_table notifier_users_table = {
     .store = STATE_LINKS,
     .key = {KEY_KIND(4), KEY_TEXT(0, JOB_NAME_MAX), KEY_U64},
     ROW_FIELDS(link_row, link_fields),
-    .limit = {LIMIT_OWNER, "the job that names the notifier"},
+    .limit = {LIMIT_COUNT | LIMIT_OWNER, "JOB_NOTIFIERS_MAX for the job that names the notifier", &sched_table},
     .is_possible = link_is_possible,
 };
 
@@ -465,7 +465,7 @@ const struct row_table ping_keys_table = {
     .store = STATE_LINKS,
     .key = {KEY_KIND(5), KEY_NAME(1, PING_KEY_MAX)},
     ROW_FIELDS(link_row, link_fields),
-    .limit = {LIMIT_OWNER, "its job"},
+    .limit = {LIMIT_OWNER, "its job", &sched_table},
     .is_possible = link_is_possible,
 };
 
@@ -474,7 +474,7 @@ const struct row_table variable_users_table = {
     .store = STATE_LINKS,
     .key = {KEY_KIND(6), KEY_TEXT(0, JOB_NAME_MAX), KEY_U64},
     ROW_FIELDS(link_row, link_fields),
-    .limit = {LIMIT_OWNER, "the job that names the variable"},
+    .limit = {LIMIT_COUNT | LIMIT_OWNER, "JOB_VARIABLES_MAX for the job that names the variable", &sched_table},
     .is_possible = link_is_possible,
 };
 
@@ -484,7 +484,7 @@ const struct row_table approvals_table = {
     .store = STATE_LINKS,
     .key = {KEY_KIND(7), KEY_ID},
     ROW_FIELDS(link_row, link_fields),
-    .limit = {LIMIT_OWNER, "its run, while it waits"},
+    .limit = {LIMIT_OWNER, "its run, while it waits", &open_table},
     .is_possible = link_is_possible,
     .needs = {&open_table, {0}, "a run is listed for approval, and is not open"},
 };
@@ -495,7 +495,7 @@ const struct row_table events_table = {
     .store = STATE_EVENTS,
     .key = {KEY_U64, KEY_U32},
     ROW_FIELDS(event_row, event_fields),
-    .limit = {LIMIT_OWNER, "the leader's work on it"},
+    .limit = {LIMIT_WORK, "the leader's work on it"},
     .is_possible = event_is_possible,
 };
 
@@ -505,7 +505,7 @@ const struct row_table holders_table = {
     .store = STATE_HOLDERS,
     .key = {KEY_TEXT(1, JOB_NAME_MAX), KEY_ID},
     ROW_EMPTY,
-    .limit = {LIMIT_OWNER, "the attempt that holds the lock"},
+    .limit = {LIMIT_COUNT | LIMIT_OWNER, "JOB_LOCKS_MAX for the attempt that holds the lock", &open_table},
     .needs = {&open_table, {1}, "the run that holds the lock is not open"},
 };
 
@@ -515,7 +515,7 @@ const struct row_table backfills_table = {
     .store = STATE_BACKFILLS,
     .key = {KEY_U64, KEY_ID},
     ROW_FIELDS(backfill_row, backfill_fields),
-    .limit = {LIMIT_COUNT | LIMIT_OWNER, "BACKFILLS_MAX; its job"},
+    .limit = {LIMIT_COUNT | LIMIT_OWNER, "BACKFILLS_MAX; its job", &sched_table},
     .is_possible = backfill_is_possible,
     .needs = {&sched_table, {0}, "its job is not there"},
 };
@@ -526,7 +526,7 @@ const struct row_table job_strikes_table = {
     .store = STATE_STRIKES,
     .key = {KEY_KIND(1), KEY_U64},
     ROW_FIELDS(strike_row, strike_fields),
-    .limit = {LIMIT_OWNER, "its job"},
+    .limit = {LIMIT_OWNER, "its job", &sched_table},
     .is_possible = strikes_are_possible,
     .is_valid = has_crashes,
     .needs = {&sched_table, {0}, "its job is not there"},
@@ -538,7 +538,8 @@ const struct row_table plugin_strikes_table = {
     .store = STATE_STRIKES,
     .key = {KEY_KIND(2), KEY_TEXT(1, STRIKE_EXECUTOR_SIZE - 1), KEY_NAME(0, STRIKE_VERSION_SIZE - 1)},
     ROW_FIELDS(strike_row, strike_fields),
-    .limit = {LIMIT_OWNER, "its quarantined jobs, or its own quarantine until a release"},
+    .limit = {LIMIT_COUNT | LIMIT_OWNER,
+              "one for each version of a plugin, with its quarantined jobs or until a release", &job_strikes_table},
     .is_possible = strikes_are_possible,
     .is_valid = has_jobs,
 };

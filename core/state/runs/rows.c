@@ -385,7 +385,7 @@ const struct row_table open_table = {
     .store = STATE_OPEN,
     .key = {KEY_ID},
     ROW_CODEC(struct open_run, open_run),
-    .limit = {LIMIT_OWNER, "its run, until it ends"},
+    .limit = {LIMIT_COUNT, "JOB_CONCURRENT_MAX and JOB_WAITING_MAX, or SET_RUNS_MAX, for each job"},
 };
 
 /* Key: serial of a job, id of an open run. Row: the run's version of the job. */
@@ -394,7 +394,7 @@ const struct row_table open_by_job_table = {
     .store = STATE_OPEN_BY_JOB,
     .key = {KEY_U64, KEY_ID},
     ROW_NUMBER,
-    .limit = {LIMIT_OWNER, "its run, until it ends"},
+    .limit = {LIMIT_INDEX | LIMIT_OWNER, "its run, until it ends", &open_table},
     .needs = {&open_table, {1}, "the run that it lists is not open"},
 };
 
@@ -414,6 +414,6 @@ const struct row_table failed_table = {
     .store = STATE_FAILED,
     .key = {KEY_ID},
     ROW_CODEC(struct failed_row, failed_row),
-    .limit = {LIMIT_OWNER, "its run"},
+    .limit = {LIMIT_OWNER, "its run", &executions_table},
     .needs = {&executions_table, {0}, "its execution is not there"},
 };

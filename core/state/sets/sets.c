@@ -102,7 +102,7 @@ const struct row_table set_runs_table = {
     .store = STATE_COPIES,
     .key = {KEY_KIND(200), KEY_U64, KEY_U64, KEY_ID},
     ROW_EMPTY,
-    .limit = {LIMIT_OWNER, "its open run"},
+    .limit = {LIMIT_INDEX | LIMIT_OWNER, "its open run", &open_table},
     .needs = {&open_table, {2}, NULL},
 };
 
@@ -111,6 +111,6 @@ const struct row_table set_results_table = {
     .store = STATE_COPIES,
     .key = {KEY_KIND(201), KEY_U64, KEY_U64},
     ROW_FIELDS(set_result, result_fields),
-    .limit = {LIMIT_OWNER, "its set, of which a job has at most 1,000"},
+    .limit = {LIMIT_COUNT | LIMIT_OWNER, "JOB_SETS_MAX for its job", &sched_table},
     .needs = {&sched_table, {0}, NULL},
 };

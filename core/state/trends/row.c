@@ -167,7 +167,7 @@ const struct row_table deleted_trends_table = {
     .store = STATE_COPIES,
     .key = {KEY_KIND(96), KEY_CONSTANT(4, 0), KEY_U64},
     ROW_CODEC(struct trend_span, span),
-    .limit = {LIMIT_OWNER, "the days that it lists, until SWEEP has deleted them"},
+    .limit = {LIMIT_WORK, "the days that it lists, until SWEEP has deleted them"},
 };
 
 /* Key: day, serial of a job. So the rows that runs change are neighbours, and the oldest ones come first. */
@@ -176,5 +176,5 @@ const struct row_table trends_table = {
     .store = STATE_COPIES,
     .key = {KEY_KIND(96), KEY_RANGE(4, 1, 0), KEY_U64},
     ROW_CODEC(struct trend_row, trend_row),
-    .limit = {LIMIT_AGE | LIMIT_BYTES | LIMIT_OWNER, "TRENDS_DAYS_MAX; SWEEP has the bytes; its job"},
+    .limit = {LIMIT_AGE | LIMIT_BYTES | LIMIT_OWNER, "TRENDS_DAYS_MAX; SWEEP has the bytes; its job", &sched_table},
 };

@@ -20,6 +20,9 @@ must_use enum status usual_judge_host_run(struct rollout *r, const struct host_r
                                           const struct run_report *report);
 must_use enum status usual_forget_job(struct apply *a, uint64_t job);
 must_use enum status usual_forget_host(struct apply *a, uint32_t host);
+/* Level 4, in SWEEP. The second one is for its walk through usual_histories_table. */
+must_use enum status usual_follow_limit(struct apply *a);
+must_use enum status usual_expire(struct apply *a, const struct sweep *sweep, struct rows *rows);
 
 /* --- notes.c --- */
 

@@ -115,7 +115,7 @@ const struct row_table usual_hours_table = {
     .store = STATE_COPIES,
     .key = {KEY_KIND(48), KEY_U64, KEY_U32, KEY_RANGE(1, 0, 23)},
     ROW_CODEC(struct usual_hour, hour),
-    .limit = {LIMIT_OWNER, "its job, or its host"},
+    .limit = {LIMIT_COUNT | LIMIT_OWNER, "24 for its history", &usual_histories_table},
 };
 
 /* Key: job, host (0: the job as a whole). */
@@ -124,7 +124,18 @@ const struct row_table usual_histories_table = {
     .store = STATE_COPIES,
     .key = {KEY_KIND(48), KEY_U64, KEY_U32, KEY_KIND(24)},
     ROW_CODEC(struct usual_history, history),
-    .limit = {LIMIT_OWNER, "its job, or its host"},
+    .limit = {LIMIT_AGE | LIMIT_BYTES | LIMIT_OWNER,
+              "TRENDS_DAYS_MAX without a run; SWEEP has the bytes; its job, or its host", &sched_table},
+};
+
+static const struct member_field size_fields[] = {INT(1, usual_size, bytes), INT(2, usual_size, max_bytes)};
+
+const struct row_table usual_size_table = {
+    .name = "usual_size",
+    .store = STATE_COPIES,
+    .key = {KEY_KIND(232)},
+    ROW_FIELDS(usual_size, size_fields),
+    .limit = {LIMIT_COUNT, "one row"},
 };
 
 #define SET_FIELDS(i) INT(10 + 2 * i, usual_sets, items[i].values), INT(11 + 2 * i, usual_sets, items[i].uses)
@@ -147,7 +158,7 @@ const struct row_table usual_sets_table = {
     .store = STATE_COPIES,
     .key = {KEY_KIND(141), KEY_U64},
     ROW_FIELDS(usual_sets, sets_fields),
-    .limit = {LIMIT_OWNER, "its job"},
+    .limit = {LIMIT_OWNER, "its job", &sched_table},
 };
 
 /* Key: host, job: the host has a history of the job. The row is 0. */
@@ -156,7 +167,7 @@ const struct row_table usual_by_host_table = {
     .store = STATE_COPIES,
     .key = {KEY_KIND(49), KEY_U32, KEY_U64},
     ROW_NUMBER,
-    .limit = {LIMIT_OWNER, "its history"},
+    .limit = {LIMIT_OWNER, "its history", &usual_histories_table},
 };
 
 /* Key: run. */
@@ -165,7 +176,7 @@ const struct row_table unusual_notes_table = {
     .store = STATE_COPIES,
     .key = {KEY_KIND(50), KEY_ID},
     ROW_CODEC(struct unusual_note, note),
-    .limit = {LIMIT_OWNER, "its run"},
+    .limit = {LIMIT_OWNER, "its run", &executions_table},
 };
 
 /* Key: run. */
@@ -174,7 +185,7 @@ const struct row_table unusual_hosts_table = {
     .store = STATE_COPIES,
     .key = {KEY_KIND(51), KEY_ID},
     ROW_CODEC(struct unusual_hosts, unusual_hosts),
-    .limit = {LIMIT_OWNER, "its run"},
+    .limit = {LIMIT_OWNER, "its run", &executions_table},
 };
 
 /* Key: job. Row: the minute (by the stamps) of its newest event. */
@@ -183,5 +194,5 @@ const struct row_table unusual_events_table = {
     .store = STATE_COPIES,
     .key = {KEY_KIND(52), KEY_U64},
     ROW_NUMBER,
-    .limit = {LIMIT_OWNER, "its job"},
+    .limit = {LIMIT_OWNER, "its job", &sched_table},
 };

@@ -24,4 +24,10 @@ struct usual_sets {
     struct id newest;  /* run that was counted; it may end on many hosts */
 };
 
+/* Level 4: the histories of hosts and of sets of values. Those from before that level do not count. No row: 0 bytes. */
+struct usual_size {
+    int64_t bytes;
+    int64_t max_bytes; /* of the newest SWEEP; 0: none has said it yet */
+};
+
 #endif

@@ -1,7 +1,11 @@
 /* Hosts and rollouts, through the scheduler and the state. */
+#include <fnmatch.h>
+
 #include "host_cases.h"
 #include "state/health/rows.h"
 #include "state/hosts/match.h"
+#include "state/level.h"
+#include "state/tables.h"
 #include "state/trends/trends.h"
 
 static void patterns_and_scopes(void **state)
@@ -12,6 +16,34 @@ static void patterns_and_scopes(void **state)
     assert_true(host_serves_scope(TEXTS("team=a\0team=b"), TEXTS("env=x\0team=b")));
     assert_false(host_serves_scope(TEXTS("env=y\0team=b"), TEXTS("team=b")));
     assert_false(host_serves_scope((struct bytes){NULL, 0}, TEXTS("team=b")));
+}
+
+static uint32_t pick(uint32_t *seed, uint32_t count)
+{
+    *seed = *seed * 1103515245 + 12345;
+    return (*seed >> 16) % count;
+}
+
+/* Each pattern is made from its name, so that about half of them match. */
+static void patterns_agree_with_libc(void **state)
+{
+    uint32_t seed = 1, matches = 0;
+    (void)state;
+    for (uint32_t i = 0; i < 5000; i++) {
+        char name[HOST_NAME_BYTES_MAX + 1] = "", pattern[sizeof name] = "", *end = pattern;
+        const uint32_t size = 1 + i % HOST_NAME_BYTES_MAX;
+        for (uint32_t at = 0; at < size; at++)
+            name[at] = (char)('a' + pick(&seed, 2));
+        for (uint32_t at = 0; at < size; at++) {
+            const uint32_t kind = pick(&seed, size + 6);
+            *end++ = kind < 2 ? '*' : kind < 4 ? '?' : kind < 5 ? 'b' : name[at];
+            at += kind == 0 ? pick(&seed, 100) : kind == 2;
+        }
+        if (host_pattern_matches(pattern, name) != (fnmatch(pattern, name, 0) == 0))
+            fail_msg("%s on %s", pattern, name);
+        matches += host_pattern_matches(pattern, name);
+    }
+    assert_in_range(matches, 1000, 4000);
 }
 
 static void tokens_decide_who_joins(void **state)
@@ -117,6 +149,94 @@ static void no_host_is_no_success(void **state)
     set_presence(w, 3, PRESENCE_LOST);
     world_pass(w, HOLD_AFTER_MS + 2 * SECOND);
     assert_int_equal(troubles_of(w, job), TROUBLE_HELD);
+}
+
+static void raise_to_policy(struct world *w)
+{
+    struct buffer command = command_buffer();
+    feature_level_encode(LEVEL_POLICY, &command);
+    assert_int_equal(world_apply(w, &command).status, STATUS_OK);
+}
+
+/* One turn compares about 20 hosts with these patterns. */
+static void a_search_for_a_host_takes_several_turns(void **state)
+{
+    enum { HOSTS = 100 };
+    static char patterns[HOST_PATTERNS_MAX][HOST_NAME_BYTES_MAX];
+    struct world *w = world_new("lmdb", NULL, 1000);
+    struct job_spec spec = host_job("a", "*", true);
+    (void)state;
+    raise_to_policy(w);
+    world_add_hosts(w, HOSTS);
+    for (int i = 0; i < HOST_PATTERNS_MAX; i++)
+        memset(patterns[i], i == 0 ? '*' : '?', sizeof *patterns - 1);
+    spec.rules.hosts = (struct bytes){patterns, sizeof patterns};
+    spec.rules.hosts_for = TEXTS("team=a");
+    struct host_edit joins = {.host = HOSTS, .changes = HOST_SETS_SCOPES, .scopes = spec.rules.hosts_for};
+    assert_int_equal(world_edit_host(w, joins), STATUS_OK);
+    const uint64_t job = world_create(w, spec);
+    world_pass(w, 2 * SECOND);
+    assert_int_equal(troubles_of(w, job), 0);
+    assert_int_equal(world_edit_host(w, (struct host_edit){.host = HOSTS, .changes = HOST_SETS_SCOPES}), STATUS_OK);
+    world_pass(w, 2 * SECOND);
+    assert_int_equal(troubles_of(w, job), TROUBLE_HELD);
+    joins.host = 1;
+    assert_int_equal(world_edit_host(w, joins), STATUS_OK);
+    world_pass(w, 2 * SECOND);
+    assert_int_equal(troubles_of(w, job), 0);
+    const struct id run = world_trigger(w, job, NULL);
+    assert_int_equal(hosts_of(w, &run, "total"), 1);
+    world_free(w);
+}
+
+/* Returns the number of histories that remain. */
+static uint32_t sweep_histories(struct world *w, uint64_t max_bytes)
+{
+    struct id from = {{0}};
+    struct state_view view;
+    uint32_t count;
+    do {
+        struct buffer command = command_buffer();
+        sweep_encode(&(struct sweep){.from = from}, &command);
+        sweep_add_trends(&command, max_bytes);
+        from = world_apply(w, &command).sweep_next;
+    } while (!id_is_zero(&from));
+    OK(state_view_begin(w->f->state, &view, &failure));
+    OK(rows_count(&view, KEY(&usual_histories_table), UINT32_MAX, &count, &failure));
+    state_view_end(&view);
+    return count;
+}
+
+static void succeed_without_leader(struct world *w, uint64_t max_bytes)
+{
+    (void)sweep_histories(w, max_bytes);
+    while (w->sent_count > 0)
+        assert_int_equal(
+            world_report(w, 0, w->sent_count < 100 ? w->sent_count : 100, REPORT_FINISHED, RUN_SUCCESS, ""), STATUS_OK);
+}
+
+/* They are more than one entry of a sweep reads. */
+static void histories_of_hosts_have_a_size_and_an_age(void **state)
+{
+    enum { HOSTS = 1100, BYTES = 420 };
+    struct world *w = world_new("lmdb", NULL, HOSTS);
+    (void)state;
+    raise_to_policy(w);
+    world_add_hosts(w, HOSTS);
+    const uint64_t job = world_create(w, host_job("a", "*", true));
+    (void)world_trigger(w, job, NULL);
+    succeed_without_leader(w, 2 * HOSTS * BYTES);
+    assert_int_equal(sweep_histories(w, 2 * HOSTS * BYTES), HOSTS);
+    w->f->now_ms += HOUR;
+    assert_int_equal(sweep_histories(w, 1050 * BYTES), 1050);
+    (void)world_trigger(w, world_create(w, host_job("b", "*", true)), NULL);
+    succeed_without_leader(w, 1060 * BYTES);
+    assert_int_equal(sweep_histories(w, 2 * HOSTS * BYTES), 1060);
+    w->f->now_ms += (TRENDS_DAYS_MAX - 1) * 24 * (int64_t)HOUR;
+    assert_int_equal(sweep_histories(w, 2 * HOSTS * BYTES), 1060);
+    w->f->now_ms += 2 * 24 * HOUR;
+    assert_int_equal(sweep_histories(w, 2 * HOSTS * BYTES), 0);
+    world_free(w);
 }
 
 static void a_stopped_round_and_the_next(void **state)
@@ -387,6 +507,9 @@ int main(void)
         CASE(one_host_with_a_retry),
         CASE(a_host_cannot_backdate_its_run),
         CASE(no_host_is_no_success),
+        cmocka_unit_test(patterns_agree_with_libc),
+        cmocka_unit_test(histories_of_hosts_have_a_size_and_an_age),
+        cmocka_unit_test(a_search_for_a_host_takes_several_turns),
         CASE(a_stopped_round_and_the_next),
         CASE(pause_and_cancel),
         CASE(absent_hosts_wait_until_the_next_due_time),

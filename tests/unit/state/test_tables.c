@@ -3,6 +3,8 @@
 
 #include <string.h>
 
+#include "state/retention/history.h"
+
 static bool is_number(const struct key_part *part)
 {
     return part->type == PART_CONSTANT || part->type == PART_NUMBER;
@@ -56,12 +58,51 @@ static void an_overlap_is_found(void **state)
     assert_false(may_overlap(unused, inventories_table.key));
 }
 
-static void each_table_states_its_limit(void **state)
+static unsigned count_values(const struct row_table *table)
+{
+    unsigned count = 0;
+    for (const struct key_part *part = table->key; part->type != PART_NONE; part++)
+        count += part->type != PART_CONSTANT;
+    return count;
+}
+
+/* NULL: it has a limit. */
+static const char *find_lack(const struct row_table *table)
+{
+    const unsigned own = LIMIT_AGE | LIMIT_BYTES | LIMIT_COUNT | LIMIT_WORK, by = table->limit.by;
+    if (by == 0 || table->limit.how == NULL || table->limit.how[0] == '\0')
+        return "does not state what limits it";
+    if (((by & LIMIT_OWNER) != 0) != (table->limit.owner != NULL))
+        return "must name the table of its owner if, and only if, it has LIMIT_OWNER";
+    if ((by & LIMIT_AGE) != 0 && !sweep_has_table(table))
+        return "has an age, but is not in state/retention/walks.c";
+    if (by == LIMIT_OWNER && count_values(table) > count_values(table->limit.owner))
+        return "can have any number of rows for one owner; give it an age, a size or a count";
+    for (int depth = 0; table != NULL && depth < 10; depth++, table = table->limit.owner)
+        if ((table->limit.by & own) != 0)
+            return NULL;
+    return "has no owner with a limit";
+}
+
+static void each_table_has_a_limit(void **state)
 {
     (void)state;
     for (const struct row_table *const *table = row_tables; *table != NULL; table++)
-        if ((*table)->limit.by == 0 || (*table)->limit.how == NULL || (*table)->limit.how[0] == '\0')
-            fail_msg("%s does not state what limits it", (*table)->name);
+        if (find_lack(*table) != NULL)
+            fail_msg("%s %s", (*table)->name, find_lack(*table));
+}
+
+static void a_lacking_limit_is_found(void **state)
+{
+    struct row_table table = {.key = {KEY_U64, KEY_ID}, .limit = {LIMIT_OWNER, "its job", &sched_table}};
+    (void)state;
+    assert_non_null(strstr(find_lack(&table), "any number of rows"));
+    table.limit.by = LIMIT_OWNER | LIMIT_AGE;
+    assert_non_null(strstr(find_lack(&table), "walks.c"));
+    table.limit.by = LIMIT_OWNER | LIMIT_INDEX;
+    assert_null(find_lack(&table));
+    table.limit.owner = &table;
+    assert_non_null(strstr(find_lack(&table), "no owner with a limit"));
 }
 
 static const struct key_part *value_part(const struct row_table *table, unsigned index)
@@ -198,7 +239,8 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(key_spaces_do_not_overlap),
         cmocka_unit_test(an_overlap_is_found),
-        cmocka_unit_test(each_table_states_its_limit),
+        cmocka_unit_test(each_table_has_a_limit),
+        cmocka_unit_test(a_lacking_limit_is_found),
         cmocka_unit_test(each_description_is_complete),
         cmocka_unit_test(keys_have_the_stored_bytes),
         cmocka_unit_test_setup_teardown(rows_stay_within_their_prefix_and_table, fixture_setup, fixture_teardown),

@@ -199,6 +199,11 @@ static enum status plan_calls(struct retry_planner *p, const struct problem *pro
     enum status status = row_get_or_zeros(p->view, KEY(&call_counts_table, calls.serial), &calls.counts, p->err);
     if (status)
         return status;
+    if (calls.counts.of[CALL_FAILED] == calls.counts.dismissed && calls.counts.repeated == 0 &&
+        calls.counts.expired > 0)
+        return or_left_out(
+            p, error_set(p->err, STATUS_CONFLICT,
+                         "retention has deleted the failed calls of %s; add them again, and dismiss the problem", job));
     if (calls.counts.of[CALL_FAILED] == calls.counts.dismissed)
         return or_left_out(p, error_set(p->err, STATUS_CONFLICT, "%s is already repeating its failed calls", job));
     do

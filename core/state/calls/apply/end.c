@@ -53,7 +53,7 @@ static enum status settle_call(struct call_queue *q, const struct job_spec *spec
         return status ? status : queue_add(q, &call);
     status = repeat_end(q, &call);
     if (!status && fate == FATE_FAILED)
-        status = failed_add(q, &call);
+        status = failed_add(q, &call, end->completed_ms);
     if (!status && end->status == RUN_SUCCESS)
         status = failed_cover(q, &call);
     if (status || (fate == FATE_DONE && unfinished == queue_count_unfinished(q)))

@@ -3,16 +3,21 @@
 
 int64_t queue_count_unfinished(const struct call_queue *q)
 {
-    return q->counts.of[CALL_FAILED] - q->counts.dismissed + q->counts.repeated;
+    return q->counts.of[CALL_FAILED] - q->counts.dismissed + q->counts.repeated + q->counts.expired;
 }
 
-enum status failed_add(struct call_queue *q, struct call *call)
+enum status failed_add(struct call_queue *q, struct call *call, int64_t ended_ms)
 {
     struct apply *a = q->a;
+    struct failed_call_run run = {.serial = (int64_t)q->serial, .id = call->id, .ended_ms = ended_ms};
     if (has_rule(a, RULE_PROBLEMS))
         call->failed_ms = a->now_ms > q->counts.dismissed_ms ? a->now_ms : q->counts.dismissed_ms + 1;
     q->counts.of[CALL_FAILED]++;
-    return apply_put(a, KEY(&failed_calls_table, q->serial, call->key, &call->id), call);
+    const enum status status = apply_put(a, KEY(&failed_calls_table, q->serial, call->key, &call->id), call);
+    if (status || !has_rule(a, RULE_ALL_EXPIRES))
+        return status;
+    memcpy(run.key, call->key, sizeof run.key);
+    return apply_put(a, KEY(&failed_call_runs_table, &call->execution), &run);
 }
 
 enum status failed_remove(struct call_queue *q, const struct row_key *at, bool repeats, struct call *ret)
@@ -24,6 +29,8 @@ enum status failed_remove(struct call_queue *q, const struct row_key *at, bool r
     q->counts.dismissed -= is_dismissed;
     q->counts.of[CALL_FAILED]--;
     status = apply_delete(q->a, at);
+    if (!status && has_rule(q->a, RULE_ALL_EXPIRES))
+        status = apply_drop(q->a, KEY(&failed_call_runs_table, &ret->execution));
     if (status || !repeats || is_dismissed || !has_rule(q->a, RULE_PROBLEMS))
         return status;
     q->counts.repeated++;
@@ -68,6 +75,6 @@ enum status calls_dismiss(struct apply *a, uint64_t serial)
     status = queue_open(a, &spec, &q);
     q.counts.dismissed = q.counts.of[CALL_FAILED];
     q.counts.dismissed_ms = a->now_ms > q.counts.dismissed_ms ? a->now_ms : q.counts.dismissed_ms + 1;
-    q.counts.repeated = 0;
+    q.counts.repeated = q.counts.expired = 0;
     return queue_close(&q, status ? status : apply_delete_all(a, KEY(&repeated_calls_table, serial)));
 }

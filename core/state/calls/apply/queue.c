@@ -36,8 +36,8 @@ enum status queue_close(struct call_queue *q, enum status status)
     buffer_deinit(&q->row);
     if (status || (q->has_new_turns && (status = find_next_turn(q)) != STATUS_OK))
         return status;
-    const bool is_empty =
-        (counts->of[CALL_WAITING] | counts->of[CALL_RUNNING] | counts->of[CALL_FAILED] | counts->next_ms) == 0;
+    const bool is_empty = (counts->of[CALL_WAITING] | counts->of[CALL_RUNNING] | counts->of[CALL_FAILED] |
+                           counts->expired | counts->next_ms) == 0;
     status = is_empty ? apply_drop(a, key) : apply_put(a, key, counts);
     if (status)
         return status;

@@ -203,4 +203,9 @@ must_use enum status job_find_host(struct apply *a, const struct job_spec *spec,
 /* Forgets the host, or with 0 each host, if it is removed or does not match the job. *ret: one is forgotten. */
 must_use enum status owing_hosts_prune(struct apply *a, uint64_t job, uint64_t values, uint32_t host, bool *ret);
 
+/* --- expire.c: for the walks of SWEEP through problems_table and problem_times_table --- */
+
+must_use enum status problem_expire_texts(struct apply *a, const struct sweep *sweep, struct rows *rows);
+must_use enum status problem_time_expire_text(struct apply *a, const struct sweep *sweep, struct rows *rows);
+
 #endif

@@ -1,4 +1,5 @@
 /* Deletes rows of trends: those of deleted jobs, then the oldest days. */
+#include "state/retention/apply_internal.h"
 #include "state/trends/apply_internal.h"
 
 enum { YOUNG_DAYS_MAX = 3 }; /* JOB_DELETE itself looks at so many days */
@@ -68,8 +69,7 @@ static enum status delete_first(struct apply *a, uint64_t max_bytes, uint32_t *w
 
 enum status trends_sweep(struct apply *a, bool *ret_more)
 {
-    const struct bytes limit = a->own.values[COMMAND_FIELD_TRENDS - COMMAND_FIELD_OWN];
-    const uint64_t max_bytes = limit.size == 8 ? load_le64(limit.data) : UINT64_MAX;
+    const uint64_t max_bytes = sweep_trends_max_bytes(a);
     enum status status = STATUS_OK;
     uint32_t work = 0;
     while (has_rule(a, RULE_TRENDS) && !status && work < SWEEP_DELETE_MAX)

@@ -4,6 +4,7 @@
 
 #include "state/hosts/apply/hosts_internal.h"
 #include "state/jobs/selection.h"
+#include "state/retention/apply_internal.h"
 #include "state/rounds/values.h"
 #include "state/runs/ended.h"
 #include "state/unusual/apply_internal.h"
@@ -21,7 +22,56 @@ struct subject {
     bool has_hours;
 };
 
+/* --- the limit in bytes (level 4) --- */
+
+enum { HISTORY_BYTES = 420, HOUR_BYTES = 230 }; /* of the rows, with keys and index */
+
+/* The history of a job's defaults does not count, so that other jobs cannot take its place. */
+static bool counts_for_size(const struct apply *a, uint64_t job, uint32_t host)
+{
+    return has_rule(a, RULE_ALL_EXPIRES) && (host != 0 || job >> USUAL_SET_SHIFT != 0);
+}
+
+/* NOT_FOUND: they do not fit. */
+static enum status add_bytes(struct apply *a, uint64_t job, uint32_t host, int64_t bytes)
+{
+    struct usual_size size;
+    if (!counts_for_size(a, job, host))
+        return STATUS_OK;
+    const enum status status = apply_get_or_zeros(a, KEY(&usual_size_table), &size);
+    if (status)
+        return status;
+    size.bytes += bytes;
+    if (bytes > 0 && size.max_bytes > 0 && size.bytes > size.max_bytes)
+        return STATUS_NOT_FOUND;
+    return size.bytes > 0 ? apply_put(a, KEY(&usual_size_table), &size) : apply_drop(a, KEY(&usual_size_table));
+}
+
+enum status usual_follow_limit(struct apply *a)
+{
+    const uint64_t limit = sweep_trends_max_bytes(a);
+    const int64_t max_bytes = limit <= INT64_MAX ? (int64_t)limit : 0;
+    struct usual_size size;
+    const enum status status = apply_get(a, KEY(&usual_size_table), &size);
+    if (status || size.max_bytes == max_bytes)
+        return or_absent(status);
+    size.max_bytes = max_bytes;
+    return apply_put(a, KEY(&usual_size_table), &size);
+}
+
 /* --- one run --- */
+
+static enum status save_hour(struct apply *a, struct subject s, int64_t due_ms, const struct usual_hour *before,
+                             const struct usual_hour *hour)
+{
+    static const struct usual_hour none;
+    if (memcmp(before, hour, sizeof *hour) == 0)
+        return STATUS_OK;
+    const enum status status =
+        memcmp(before, &none, sizeof none) == 0 ? add_bytes(a, s.job, s.host, HOUR_BYTES) : STATUS_OK;
+    return status ? or_absent(status)
+                  : apply_put(a, KEY(&usual_hours_table, s.job, s.host, usual_hour_of(due_ms)), hour);
+}
 
 static enum status load_hours(struct apply *a, struct subject s, int64_t due_ms, struct usual_hours *ret)
 {
@@ -46,6 +96,8 @@ static enum status judge(struct apply *a, struct subject s, const struct usual_r
         return status;
     const bool has_hours = s.has_hours && !is_slight;
     struct usual_hours hours = {.own.days[0].day = 0};
+    if (history.runs_in_hour == 0 && (status = add_bytes(a, s.job, s.host, HISTORY_BYTES)))
+        return or_absent(status);
     if (s.host != 0 && history.runs_in_hour == 0)
         status = apply_put_key(a, KEY(&usual_by_host_table, s.host, s.job));
     if (status || (has_hours && (status = load_hours(a, s, run->due_ms, &hours))))
@@ -53,8 +105,8 @@ static enum status judge(struct apply *a, struct subject s, const struct usual_r
     const struct usual_hour before = hours.own;
     const struct usual_verdict verdict = usual_judge(&history, &hours, run);
     usual_describe(run, &verdict, ret);
-    if (has_hours && memcmp(&before, &hours.own, sizeof before) != 0)
-        status = apply_put(a, KEY(&usual_hours_table, s.job, s.host, usual_hour_of(run->due_ms)), &hours.own);
+    if (has_hours)
+        status = save_hour(a, s, run->due_ms, &before, &hours.own);
     if (status)
         return status;
     return apply_put(a, key, &history);
@@ -101,7 +153,11 @@ static enum status learn_earlier(struct apply *a, struct subject s, uint64_t val
 /* The prefix of the hours also covers the history. */
 static enum status forget(struct apply *a, uint64_t job, uint32_t host)
 {
-    enum status status = apply_delete_all(a, KEY(&usual_hours_table, job, host));
+    const struct row_key *prefix = KEY(&usual_hours_table, job, host);
+    uint64_t count = 0;
+    enum status status = apply_delete_range(a, prefix, prefix, UINT64_MAX, &count);
+    if (!status && count > 0)
+        status = add_bytes(a, job, host, -HISTORY_BYTES - (int64_t)(count - 1) * HOUR_BYTES);
     if (status)
         return status;
     return apply_drop(a, KEY(&usual_by_host_table, host, job));
@@ -115,6 +171,28 @@ static enum status forget_on_all_hosts(struct apply *a, uint64_t job)
     while (!status && rows_next_key(&rows))
         status = forget(a, job, (uint32_t)key_number(&rows.key, 1));
     return rows_end(&rows, status);
+}
+
+/* `hour` wraps after 7 years, and may be ahead of the clock. */
+static bool is_unused(const struct apply *a, const struct usual_history *history)
+{
+    const uint16_t hours = (uint16_t)(a->wall_ms / (3600 * 1000) - history->hour);
+    return hours > TRENDS_DAYS_MAX * 24 && hours <= INT16_MAX;
+}
+
+enum status usual_expire(struct apply *a, const struct sweep *sweep, struct rows *rows)
+{
+    const uint64_t job = key_number(&rows->key, 0);
+    const uint32_t host = (uint32_t)key_number(&rows->key, 1);
+    struct usual_history history;
+    struct usual_size size = {.bytes = 0};
+    (void)sweep;
+    if (!rows_decode(rows, &history))
+        return rows->status;
+    const enum status status =
+        counts_for_size(a, job, host) ? apply_get_or_zeros(a, KEY(&usual_size_table), &size) : STATUS_OK;
+    const bool is_too_much = size.max_bytes > 0 && size.bytes > size.max_bytes;
+    return status || !(is_too_much || is_unused(a, &history)) ? status : forget(a, job, host);
 }
 
 /* --- sets of values (level 4) --- */
