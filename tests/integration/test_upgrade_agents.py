@@ -68,20 +68,14 @@ class OldAgents(TestCase):
 
     # --- jobs of the cluster ---
 
-    @unittest.skipUnless(USER == "root", "needs root")
-    def test_a_webhook_of_a_team_does_not_run_as_root(self):
+    def test_a_webhook_of_a_team_still_runs_and_saving_it_warns(self):
         self.restart_node()
         hook = self.enterContext(Receiver(lambda path, nth: (200, {}, b"")))
         self.api("PUT", "teams/web", {"user": "nobody"})
         job = {"executor": "http", "config": {"url": hook.url}, "placement": {"hosts": ["web-1"]}, "retry_policy": {"max_attempts": 1}}
         saved = self.api("POST", "jobs", {**job, "name": "asked", "schedule": "@manually", "tags": {"team": "web"}})
         self.assertIn("the agent of web-1 is too old", str(saved["warnings"]))
-        self.assertIn("as root", self.node.ended(self.node.trigger("asked")["id"])["error"])
-        self.api("POST", "jobs", {**job, **EACH_SECOND, "name": "alone", "autonomous": True, "tags": {"team": "web"}})
-        wait_for(lambda: "as root" in str(self.api("GET", "jobs/alone/hosts")), "the refusal of the copy")
-        self.assertEqual(hook.received, [])
-        self.api("POST", "jobs", {**job, "name": "of-nobody", "schedule": "@manually"})
-        self.assertEqual(self.node.ended(self.node.trigger("of-nobody")["id"])["status"], "success")
+        self.assertEqual(self.node.ended(self.node.trigger("asked")["id"])["status"], "success")
 
     def note(self, word):
         return f'echo "$CHRONOS_JOB_NAME {word} $CHRONOS_NODE_ID $CHRONOS_SCHEDULED_TIME" >>{self.fleet.folder}/notes'

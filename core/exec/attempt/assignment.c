@@ -22,11 +22,6 @@ bool executor_takes_team_user(const char *executor)
     return strcmp(executor, "shell") != 0 && strcmp(executor, "container") != 0;
 }
 
-bool run_assignment_needs_team_user(const struct run_assignment *assignment)
-{
-    return assignment->team_user[0] != '\0' && executor_takes_team_user(assignment->executor);
-}
-
 void run_assignment_encode(const struct run_assignment *a, struct buffer *out)
 {
     buffer_append(out, a->execution.bytes, sizeof a->execution.bytes);

@@ -53,10 +53,6 @@ void run_assignment_add_variable(struct buffer *variables, const char *name, enu
 /* Whether an executor runs as the team's user in whole. `shell` changes the user of its command itself, and `container`
  * needs the user that the host has released for its engine. */
 bool executor_takes_team_user(const char *executor);
-/* Whether it has such an executor, and its team has a user. An agent of 0.3.0 takes its default user instead. */
-bool run_assignment_needs_team_user(const struct run_assignment *assignment);
-#define RUN_ASSIGNMENT_AS_ROOT                                                                                         \
-    "the agent of this host would run the job as root, not as the team's user; upgrade the agent"
 
 /* Appends to `out`; check out->failed. */
 void run_assignment_encode(const struct run_assignment *assignment, struct buffer *out);

@@ -175,14 +175,6 @@ void agent_send_welcome(struct agent_server *server, struct agent *agent, enum p
     agent_send(server, agent, type, &server->welcome);
 }
 
-bool agent_gives_teams_root(const struct agent *agent)
-{
-    const char *users = agent->facts.users;
-    const size_t size = strcspn(users, ",");
-    const bool is_root = (size == 4 && memcmp(users, "root", 4) == 0) || (size > 0 && strspn(users, "0") == size);
-    return agent->level < PROTOCOL_LEVEL_TEAM_USER && is_root;
-}
-
 static void propose_facts(struct agent_server *server, struct agent *agent)
 {
     if (agent->is_new_facts && agent->place.queue == NULL && agent_may_change(server, agent))

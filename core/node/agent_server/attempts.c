@@ -107,7 +107,6 @@ static enum status load_assignment(struct agent_server *server, const struct pro
         buffer_init(&cached->bytes, RUN_ASSIGNMENT_MAX);
         run_assignment_encode(&assignment, &cached->bytes);
         cached->lease_grace_ms = assignment.lease_grace_ms;
-        cached->needs_team_user = run_assignment_needs_team_user(&assignment);
         if (cached->bytes.failed == STATUS_OK)
             cached->id = *id;
         else
@@ -129,8 +128,6 @@ static bool assign(struct agent_server *server, struct assigned *assigned, const
     enum status status = load_assignment(server, &assigned->id, &err);
     if (status == STATUS_BUSY || status == STATUS_NO_MEMORY)
         return false;
-    if (status == STATUS_OK && server->assignment.needs_team_user && agent_gives_teams_root(agent))
-        status = error_set(&err, STATUS_INVALID, RUN_ASSIGNMENT_AS_ROOT);
     if (status != STATUS_OK) {
         reports_make(server, assigned, RUN_FAILED, status == STATUS_STALE ? NULL : err.message);
         return true;

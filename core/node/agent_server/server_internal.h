@@ -180,7 +180,6 @@ struct cached_assignment {
     struct protocol_attempt id;
     struct buffer bytes;
     int64_t lease_grace_ms;
-    bool needs_team_user; /* see run_assignment_needs_team_user */
 };
 
 struct agent_server {
@@ -263,8 +262,6 @@ void agent_wake(struct agent_server *server, struct agent *agent);
 void agent_work(struct agent_server *server, struct agent *agent);
 bool agent_may_change(const struct agent_server *server, struct agent *agent);        /* counts the change */
 int64_t agent_lease_ms(const struct agent_server *server, const struct agent *agent); /* after its last beat; 0: none */
-/* The agent is too old to run other executors than `shell` as a team's user, and its default user is root. */
-bool agent_gives_teams_root(const struct agent *agent);
 void agent_follow_row(struct agent_server *server, struct agent *agent,
                       const struct host_row *row); /* NULL: it is removed */
 void agents_host_changed(struct agent_server *server, uint32_t serial, struct bytes row);

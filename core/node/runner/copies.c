@@ -265,9 +265,6 @@ enum status runner_job_copy(struct runner *runner, struct state_view *view, uint
     }
     if (status == STATUS_OK)
         status = check_variables(runner, copy->assignment.variables, err);
-    if (status == STATUS_OK && copy->spec.enabled && recipient->gives_teams_root &&
-        run_assignment_needs_team_user(&copy->assignment))
-        status = error_set(err, STATUS_INVALID, RUN_ASSIGNMENT_AS_ROOT);
     if (status == STATUS_OK) {
         copy->misfire_threshold_ms = runner->config.misfire_threshold_ms;
         address_copy(copy, recipient);

@@ -232,8 +232,8 @@ static void warn_of_old_agents(const struct host_table *table, const struct scop
         if (host->feature_level > 0 && host->feature_level < PROTOCOL_LEVEL_TEAM_USER &&
             scope_sees_host(scope, host->scopes) && fit_of(host, spec, NULL) == FIT_ALL) {
             job_warnings_add(warnings, "/executor",
-                             "the agent of %s is too old to run \"%s\" as the team's user, and takes its first user "
-                             "unless that is root; upgrade the agent",
+                             "the agent of %s is too old to run \"%s\" as the team's user, and takes its first user; "
+                             "upgrade the agent",
                              host->name, spec->executor);
             return;
         }
