@@ -18,7 +18,7 @@ static int fold(char c)
 /* Not strcasecmp: the order is stored, so it must not depend on the locale. */
 int value_names_compare(const char *a, const char *b)
 {
-    for (; *a != '\0' && fold(*a) == fold(*b); a++)
+    for (; *a != '\0' && (*a == *b || fold(*a) == fold(*b)); a++)
         b++;
     return fold(*a) - fold(*b);
 }
