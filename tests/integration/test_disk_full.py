@@ -85,8 +85,8 @@ class LowDiskTest(DiskCase):
         for verb, path, body in (("POST", JOBS, {"name": "x", "schedule": "@manually",
                                                  "command": "true"}), ("PATCH", f"{JOBS}/before", {"description": "x"}),
                                  ("PUT", f"{JOBS}/before", {"name": "before", "schedule": "@manually",
-                                                            "command": "true"}), ("DELETE", f"{JOBS}/before", None),
-                                 ("POST", f"{JOBS}/before/trigger", None), ("POST", f"{JOBS}/before/disable", None)):
+                                                            "command": "true"}),
+                                 ("POST", f"{JOBS}/before/trigger", None)):
             with self.subTest(verb=verb, path=path):
                 answer = node.request(verb, path, body)
                 document = self.problem(answer, 503, "DISK_FULL", contains="free")
@@ -137,6 +137,24 @@ class LowDiskTest(DiskCase):
         self.disk_state(node, 1)
         self.assertEqual(node.post(f"{RUNS}/{run['id']}/cancel").status, 202)
         self.assertEqual(node.ended(run["id"])["status"], "cancelled")
+
+    def test_a_deletion_passes(self):
+        clock = self.enterContext(Clock())
+        node = self.small_disk("64m", clock=clock).start()
+        wait_for(lambda: node.put("/api/v1/locks/one", {"capacity": 1}).status == 201, "the feature level")
+        for name in ("low", "critical"):
+            node.create(name=name, schedule="* * * * * *", command="true", missed_run_policy="execute_all")
+        wait_for(lambda: node.post(f"{JOBS}/critical/calls", {"delay": "9h"}).status == 202, "the feature level of calls")
+        self.fill(node, 5 << 20)
+        self.disk_state(node, 1)
+        self.assertEqual([node.post(f"{JOBS}/low/disable").status, node.delete(f"{JOBS}/low").status], [200, 204])
+        self.fill(node, 1 << 20)
+        self.disk_state(node, 2)
+        clock.step(3600)  # more due times than a deletion can decide
+        self.assertEqual(node.delete("/api/v1/locks/one").status, 204)
+        before = node.get("/api/v1/cluster/status").json["applied_index"]
+        self.assertEqual(node.delete(f"{JOBS}/critical").status, 204)
+        wait_for(lambda: node.get("/api/v1/cluster/status").json["applied_index"] >= before + 2, "the entry that deletes its calls")
 
     def test_critical_decides_no_slots_and_makes_up_for_them(self):
         clock = self.enterContext(Clock())

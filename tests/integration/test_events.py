@@ -229,7 +229,7 @@ class Followed(TestCase):
             for connection in sockets:
                 connection.sendall(request)
                 self.assertIn(b" 200 ", connection.recv(4096))
-            self.problem(self.follow(node, run), 503, "OVERLOADED", "follows as much output as it can")
+            self.problem(self.follow(node, run), 503, "OVERLOADED", "has its 512 followers of output")
             for connection in sockets:
                 connection.close()
 

@@ -5,7 +5,7 @@ import unittest
 
 from harness import Node, TestCase, wait_for
 
-TRIALS_MAX = 4  # core/node/api/cluster/executor_try.c
+TRIALS_MAX = 4  # core/lib/base/limits.h
 TRIAL_MS_MAX = 60000
 
 

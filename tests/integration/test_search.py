@@ -13,7 +13,7 @@ from fleet import Fleet
 from harness import BUILD, DEADLINE_S, Node, TestCase, wait_for
 from members import QuickCluster
 
-SEARCHES_MAX, SEARCH_TEXT_MAX, SEARCH_MATCHES_DEFAULT, SEARCH_MATCHES_MAX = 4, 256, 200, 100000
+SEARCHES_MAX, SEARCH_TEXT_MAX, SEARCH_MATCHES_DEFAULT, SEARCH_MATCHES_MAX = 16, 256, 200, 100000
 LONG = "seq -f 'row %g.' 40000"  # more than a record and a window hold
 
 

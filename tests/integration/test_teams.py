@@ -54,6 +54,12 @@ class Teams(CtlCase):
         self.admin("team", "delete", "web")
         self.admin("team", "get", "web", code=NOT_FOUND)
 
+    def test_chronosctl_sets_single_shares(self):
+        self.admin("team", "set", "web", "--share", "backfills=300", "--share", "locks=5")
+        self.admin("team", "set", "web", "--share", "call_bytes=2GiB", "--share", "locks=none")
+        self.admin("team", "set", "web", "--max-jobs", "5")
+        self.assertEqual(self.node.get(f"{TEAMS}/web").json["shares"], {"backfills": 300, "call_bytes": 2 << 30})
+
     def test_wrong_documents(self):
         self.team("web")
         for document, field, text in (({"max_job": 1}, "/max_job", "max_jobs"), ({"min_interval": "5"}, "/min_interval", "5m"),

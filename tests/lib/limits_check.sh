@@ -13,9 +13,17 @@ if [ "$(echo "$names" | wc -l)" -ne "$(grep -cE '^ +[A-Za-z0-9_]+ *=' $header)" 
     echo "$header: a constant is not written as the others are, on a line of its own"
     failed=1
 fi
-for name in $(awk '/^$/ { owned = 0 } /Owner: / { owned = /Owner: (request|job|host|team|cluster)\./ } /^    [A-Z0-9_]+ = / && !owned { print $1 }' $header); do
+unowned=$(awk '/^$/ { owned = 0 } /Owner: / { owned = /Owner: (request|job|host|team|cluster)\./ } /^    [A-Z0-9_]+ = / && !owned { print $1 }' $header)
+for name in $unowned; do
     echo "$name: it has no owner; the head of $header lists them"
     failed=1
+done
+shared=$(awk '/^$/ { shared = 0 } /Owner: / { shared = /Owner: team/ } /^    [A-Z0-9_]+ = / && shared { print $1 }' $header)
+for name in $shared; do
+    if ! grep -qw "$name" core/state/resources/shares.h core/state/resources/shares.c; then
+        echo "$name: its owner is a team; give it a row in core/state/resources/shares.h"
+        failed=1
+    fi
 done
 for name in $names; do
     if ! grep -rqw --include='*.c' --include='*.h' --exclude=limits.h "$name" core; then

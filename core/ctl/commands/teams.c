@@ -58,6 +58,25 @@ static enum status put_tags(const struct arguments *arguments, const char *flag,
     return STATUS_OK;
 }
 
+/* Shares that the flag does not name stay. The server checks the values. */
+static enum status put_shares(const struct arguments *arguments, cJSON *team, struct error *err)
+{
+    cJSON *old = cJSON_DetachItemFromObjectCaseSensitive(team, "shares"), *share;
+    enum status status = job_flags_pairs(arguments, "share", team, "shares", err);
+    cJSON *shares = json_get(team, "shares");
+    cJSON_ArrayForEach(share, old)
+        if (status == STATUS_OK && !cJSON_HasObjectItem(shares, share->string) &&
+            cJSON_AddNumberToObject(shares, share->string, share->valuedouble) == NULL)
+            status = error_no_memory(err);
+    cJSON_Delete(old);
+    for (cJSON *next = shares != NULL ? shares->child : NULL; (share = next) != NULL;) {
+        next = share->next;
+        if (cJSON_IsString(share) && strcmp(share->valuestring, "none") == 0)
+            cJSON_Delete(cJSON_DetachItemViaPointer(shares, share));
+    }
+    return status;
+}
+
 static enum status fill(const struct arguments *arguments, cJSON *team, struct error *err)
 {
     static const char *const texts[][2] = {{"description", "description"},
@@ -73,6 +92,8 @@ static enum status fill(const struct arguments *arguments, cJSON *team, struct e
     if (!done)
         return error_no_memory(err);
     enum status status = put_tags(arguments, "tag", "tags", team, err);
+    if (status == STATUS_OK && arguments_has(arguments, "share"))
+        status = put_shares(arguments, team, err);
     return status == STATUS_OK ? put_tags(arguments, "node-tag", "node_tags", team, err) : status;
 }
 
@@ -123,6 +144,7 @@ static const struct flag team_flags[] = {
     {"max-jobs", 0, FLAG_TEXT, "N", "maximum number of jobs"},
     {"max-running", 0, FLAG_TEXT, "N", "maximum number of concurrent runs in the cluster"},
     {"max-pauses", 0, FLAG_TEXT, "N", "maximum number of current and future pauses"},
+    {"share", 0, FLAG_LIST, "NAME=N", "share of a limit that all teams use, such as call_bytes=2GiB; repeatable"},
     {"min-interval", 0, FLAG_TEXT, "DURATION", "shortest time between the due times of a job"},
     {"user", 0, FLAG_TEXT, "USER", "system user of the team's commands; must be in allowed_users of the nodes"},
     {"node-tag", 0, FLAG_LIST, "KEY=VALUE", "runs go only to nodes with this tag; repeatable"},

@@ -6,7 +6,7 @@
  *   request   the size of one input or answer, or the work for it; nothing adds up
  *   job       each job has it for itself, or each of its runs
  *   host      each host has it for itself
- *   team      tokens with a scope can use it up, so each scope has a share of it
+ *   team      tokens with a scope can use it up, so each scope has a share of it (state/resources/shares.h)
  *   cluster   only administrators and the nodes can use it up, or the oldest items make space */
 #ifndef CHRONOS_LIB_BASE_LIMITS_H
 #define CHRONOS_LIB_BASE_LIMITS_H
@@ -25,8 +25,11 @@ enum {
 
     /* What all scopes use together. Owner: team. */
     SCOPE_SHARES = 10, /* a scope gets this part of a stored limit, and as much is kept for tokens for all jobs */
+    SCOPE_SHARES_OF_NODE = 4,         /* and this part of a limit of one node, which requests hold only for a while */
+    SHARED_DISK_BYTES_MIN = 40 << 20, /* shares of the disk are parts of its free space, or of this */
     JOBS_MAX = 1000000,
-    COPIES_MAX = 1000000, /* of all hosts: every member keeps a row for each */
+    OPEN_RUNS_SHARED_MAX = 1000000, /* the base of the shares of triggers; due times do not ask */
+    COPIES_MAX = 1000000,           /* of all hosts: every member keeps a row for each */
     CALENDARS_MAX = 1000,
     VARIABLES_MAX = 10000,
     LOCKS_MAX = 1000, /* with a capacity of their own */
@@ -42,9 +45,13 @@ enum {
     AUDIT_BYTES_MAX = 1 << 30,           /* of their JSON; every member keeps the log, and each snapshot has it */
     OUTPUT_FOLLOWERS_MAX = 512,          /* answers that follow a run's output, of one node; beyond it OVERLOADED */
     EVENT_LISTENERS_MAX = 5000,          /* of one node; beyond it OVERLOADED */
+    API_OPERATIONS_MAX = 4096,           /* requests of one node that wait for a commit or a scan */
+    CHANGE_BYTES_MAX = 64 << 20,         /* of their bodies; a larger one than a share counts as a share */
+    SCANS_QUEUED_MAX = 256,              /* long reads that wait for the thread pool */
+    TRIALS_MAX = 4,                      /* tests of configs at once, of one node */
     JOB_IMPORTS_MAX = 4,   /* at once, of one node; each keeps its lines in memory; beyond it OVERLOADED */
     API_CHECKS_MAX = 1024, /* jobs that wait for the check of their executor; beyond it OVERLOADED */
-    SEARCHES_MAX = 4,      /* that one node answers at once; beyond it OVERLOADED */
+    SEARCHES_MAX = 16,     /* that one node answers at once; beyond it OVERLOADED */
 
     /* Jobs. Owner: job. */
     JOB_NAME_MAX = 128, /* bytes; shown in tables, metrics and logs */

@@ -48,6 +48,7 @@ void api_reloaded(struct api *api, struct state_position applied)
 {
     const struct state_changes none = {.count = 0};
     indexes_reload(&api->indexes);
+    shares_forget_counts(api->shares);
     monitoring_check_callers(api);
     api_changes(api, &none, applied);
     monitoring_reloaded(api);
@@ -364,7 +365,9 @@ static bool open_parts(struct api *api)
                          .metrics_jobs_max = config->config->metrics.enabled ? config->config->metrics.jobs_max : 0,
                          .ready = on_index_ready,
                          .arg = api};
-    if (!pending_open(api) || !indexes_open(&api->indexes) || !access_open(api) || !monitoring_open(api))
+    api->shares = shares_new(api);
+    if (api->shares == NULL || !pending_open(api) || !indexes_open(&api->indexes) || !access_open(api) ||
+        !monitoring_open(api))
         return false;
     api->followers = followers_new(api);
     api->imports = imports_new(api);
@@ -375,6 +378,7 @@ static bool open_parts(struct api *api)
 /* Frees what has no handle of the loop. */
 static void free_shared(struct api *api)
 {
+    shares_free(api->shares);
     router_free(api->router);
     map_deinit(&api->keys);
     limiter_free(api->wrong_tokens);

@@ -13,6 +13,7 @@
 #include "state/jobs/selection.h"
 #include "state/rows/members.h"
 #include "state/scheduler/offers.h"
+#include "state/calls/calls.h"
 
 static void on_changes(void *arg, const struct state_changes *changes, struct state_position applied)
 {
@@ -139,7 +140,9 @@ static void on_outcome(void *arg, uint64_t token, const struct outcome *outcome)
 static bool propose(struct leader *leader, const struct scheduler_command *command)
 {
     struct error err;
-    const bool frees_space = command_type_of(command->command) == COMMAND_SWEEP; /* so also on a critical disk */
+    /* These also pass on a critical disk. */
+    const bool frees_space =
+        command_type_of(command->command) == COMMAND_SWEEP || calls_take_is_purge(command->command);
     enum status status = cluster_propose(leader->cluster, frees_space ? PROPOSE_REPORT : PROPOSE_DECISION,
                                          command->command, (struct waiter){on_outcome, leader, command->token}, &err);
     if (status == STATUS_OK)

@@ -73,6 +73,8 @@ static enum status propose(struct membership *membership, uint64_t node, bool is
         status = error_no_memory(err);
     else
         status = forward_propose(membership->config.forward, PROPOSE_CLIENT, buffer_bytes(&command), waiter, err);
+    if (status == STATUS_DISK_FULL)
+        status = forward_propose(membership->config.forward, PROPOSE_REPORT, buffer_bytes(&command), waiter, err);
     buffer_deinit(&command);
     return status;
 }

@@ -50,6 +50,8 @@ struct call_queue {
 /* Call queue_close also after an error, with that status. It saves the counts if `status` is OK. */
 must_use enum status queue_open(struct apply *a, const struct job_spec *spec, struct call_queue *ret);
 must_use enum status queue_close(struct call_queue *q, enum status status);
+/* `step`: 1 for a call that begins to wait or has failed, -1 for one that leaves its row. */
+void queue_count_bytes(struct call_queue *q, const struct call *call, int step);
 must_use enum status queue_add(struct call_queue *q, const struct call *call);
 /* `at`: a key of calls_by_key_table. NOT_FOUND: there is no such call. */
 must_use enum status queue_load(struct call_queue *q, const struct row_key *at, struct call *ret);

@@ -41,7 +41,8 @@ struct call_counts {
     /* Level 4. The job's problem has the failed calls that are not dismissed, and those that are being repeated. */
     int64_t repeated;                /* rows of repeated_calls_table */
     int64_t dismissed, dismissed_ms; /* calls that had failed by this stamp */
-    int64_t expired; /* failed calls that retention has deleted; the problem has them until it is dismissed */
+    int64_t expired;      /* failed calls that retention has deleted; the problem has them until it is dismissed */
+    int64_t params_bytes; /* level 4: of the waiting and failed calls, without those of older levels */
 };
 static inline bool call_is_dismissed(const struct call_counts *counts, const struct call *failed)
 {
@@ -100,6 +101,7 @@ struct calls_take {
     } due_times[CALLS_TAKEN_MAX];
 };
 void calls_take_encode(const struct calls_take *take, struct buffer *out);
+bool calls_take_is_purge(struct bytes command); /* accepts any command; true: it is for a deleted job */
 
 /* --- reading, by the rules of state.h --- */
 

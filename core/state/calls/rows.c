@@ -44,6 +44,7 @@ static const struct member_field counts_fields[] = {
     INT(13, call_counts, dismissed_ms),
     INT(14, call_counts, requeued),
     INT(20, call_counts, expired),
+    INT(21, call_counts, params_bytes),
 };
 static const struct member_field group_fields[] = {
     INT(1, call_group, running),
@@ -224,6 +225,15 @@ void calls_take_encode(const struct calls_take *take, struct buffer *out)
         put_u8(out, take->due_times[i].reason);
     }
     end_command(out);
+}
+
+bool calls_take_is_purge(struct bytes command)
+{
+    if (command_type_of(command) != COMMAND_CALLS_TAKE)
+        return false;
+    struct reader body = command_body(command);
+    (void)take_u64(&body); /* the serial */
+    return take_u32(&body) == 0;
 }
 
 /* --- tables --- */

@@ -5,6 +5,7 @@
 #include <openssl/sha.h>
 
 #include "state/copies/keys_internal.h"
+#include "state/hosts/match.h"
 #include "state/tables.h"
 
 /* Tags are on disk: append only. */
@@ -178,6 +179,18 @@ struct row_key copies_group_key(const struct row_table *table, const char *text)
     uint8_t group[COPIES_GROUP_SIZE];
     SHA256((const unsigned char *)text, strlen(text), group);
     return *KEY(table, group);
+}
+
+const char *copies_group_of(const struct job_spec *spec)
+{
+    if (spec == NULL || !spec->rules.is_autonomous || spec->rules.cron_entry.size > 0)
+        return NULL;
+    return spec->rules.on_all_hosts ? "" : job_named_host(&spec->rules);
+}
+
+struct row_key copies_key_of_jobs_for_all(void)
+{
+    return copies_group_key(&placed_jobs_table, "");
 }
 
 /* --- tables --- */

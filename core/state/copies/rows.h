@@ -106,6 +106,12 @@ struct job_copies {
     int64_t is_last_ordered; /* 1: they are */
 };
 
+/* The host that an autonomous job names; "": it has `all`. NULL, also for NULL: its copies do not follow from a
+ * placement. */
+const char *copies_group_of(const struct job_spec *spec);
+/* The prefix in placed_jobs_table of the autonomous jobs with `all`. */
+struct row_key copies_key_of_jobs_for_all(void);
+
 /* Counts over all copies. */
 struct copy_census {
     int64_t counts[COPY_STAGE_COUNT];

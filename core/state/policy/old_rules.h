@@ -50,6 +50,7 @@ enum rule {
     RULE_WARNINGS = 4,          /* the warning of a success is its `error` */
     /* A call that has a run is not deleted, moved or replaced by its key. `forbid` does not hold calls. */
     RULE_CALLS_FOLLOW_KEY = 4,
+    RULE_CALL_BYTES = 4,              /* a job does not count the bytes of its calls */
     RULE_REPORT_AFTER_RESTORE = 4,    /* a run that a restore has ended ignores the result that its agent reports */
     RULE_RESTORE_KEEPS_HOST_RUNS = 4, /* a restore also ends the runs that hosts have started, and frees their locks */
     /* No problems: a job's newest result decides its health (state/health/apply/old_health.h). A run on all hosts or

@@ -44,11 +44,21 @@ static bool read_node_tags(const cJSON *document, struct team *team)
     return true;
 }
 
+static void read_shares(const cJSON *shares, struct team *team)
+{
+    for (int kind = 0; shares != NULL && kind < SHARE_COUNT; kind++) {
+        const cJSON *value = json_get(shares, share_types[kind].name);
+        if (cJSON_IsNumber(value) && value->valuedouble >= 1 && value->valuedouble <= (double)SHARE_MOST)
+            team->shares[kind] = (int64_t)value->valuedouble;
+    }
+}
+
 bool team_read(const cJSON *document, struct team *ret)
 {
     *ret = (struct team){.max_jobs = read_limit(document, "max_jobs"),
                          .max_running = read_limit(document, "max_running"),
                          .max_pauses = read_limit(document, "max_pauses")};
+    read_shares(json_get(document, "shares"), ret);
     return read_text(document, "name", ret->name, sizeof ret->name) && scope_read(document, &ret->scope) &&
            !scope_is_all(&ret->scope) && read_interval(document, &ret->min_interval_ms) &&
            read_text(document, "user", ret->user, sizeof ret->user) && read_node_tags(document, ret);

@@ -5,6 +5,7 @@
 #define CHRONOS_STATE_RESOURCES_TEAM_H
 
 #include "lib/base/scope.h"
+#include "state/resources/shares.h"
 #include "state/state.h"
 
 enum { TEAM_USER_SIZE = 64 };
@@ -15,7 +16,8 @@ struct team {
     /* 0: no limit */
     uint32_t max_jobs, max_running, max_pauses;
     int64_t min_interval_ms;
-    char user[TEAM_USER_SIZE]; /* of the commands of its jobs that name none; "": the jobs' user of the node */
+    int64_t shares[SHARE_COUNT]; /* 0: the default */
+    char user[TEAM_USER_SIZE];   /* of the commands of its jobs that name none; "": the jobs' user of the node */
     uint32_t node_tag_count;
     char node_tags[NODE_TAGS_MAX][NODE_TAG_TEXT_SIZE]; /* "key=value"; its runs go only to nodes with all of them */
 };

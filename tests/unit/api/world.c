@@ -329,7 +329,8 @@ void ask(enum http_method method, const char *path, const char *if_match, const 
 {
     send_request(method, path, if_match, body);
     play();
-    if (world.answer.count == 0) { /* lists are read, and some changes reviewed, on the thread pool */
+    /* The thread pool reads lists, reviews some changes, and counts shares. */
+    for (int round = 0; round < 3 && world.answer.count == 0; round++) {
         (void)uv_run(&world.loop, UV_RUN_DEFAULT);
         play();
     }

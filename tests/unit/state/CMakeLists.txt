@@ -40,3 +40,4 @@ if(TARGET storage_lmdb AND TARGET storage_sqlite)
   # The linker sends the steps of writing a snapshot through the test, which lets each one fail.
   target_link_options(test_state_snapshot PRIVATE -Wl,--wrap=write -Wl,--wrap=fsync -Wl,--wrap=rename)
 endif()
+chronos_unit_test(state_shares SOURCES test_shares.c USES chronos_state)

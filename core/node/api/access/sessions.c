@@ -299,6 +299,10 @@ static void handle_session_delete(void *arg, const struct http_request *request,
     enum status status = command.failed != STATUS_OK
                              ? error_no_memory(&err)
                              : operation_propose(operation, PROPOSE_CLIENT, buffer_bytes(&command), &err);
+    if (status == STATUS_DISK_FULL) {
+        session_audit(operation, "session.delete", session);
+        status = operation_propose(operation, PROPOSE_REPORT, buffer_bytes(&command), &err);
+    }
     buffer_deinit(&command);
     if (status != STATUS_OK)
         operation_refuse(operation, &err);

@@ -5,6 +5,7 @@
 #include "lib/base/json_get.h"
 #include "node/api/calls/calls_internal.h"
 #include "node/api/request/route.h"
+#include "node/api/request/share_use.h"
 #include "node/job/effects/unused.h"
 #include "state/level.h"
 #include "state/values/params.h"
@@ -244,6 +245,7 @@ static enum status build_calls(struct change *change, struct state_view *view, s
     warn_of_past(adding);
     if (change->command->failed == STATUS_TOO_LARGE || change->command->size > ENTRY_SIZE_MAX - ENTRY_RESERVE)
         return error_set(err, STATUS_TOO_LARGE, "the calls are too large for one request; send fewer at once");
+    change_use(change, SHARE_CALL_BYTES, (int64_t)change->command->size + (int64_t)adding->count * CALL_ROW_BYTES);
     const int size =
         snprintf(details, sizeof details, "{\"calls\":%u,\"first_key\":\"%s\"}", adding->count, adding->first_key);
     calls_audit(change, &job, (struct bytes){details, (size_t)size});

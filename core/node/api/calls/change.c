@@ -211,7 +211,7 @@ static enum status judge_deletion(struct change *change, struct state_view *view
     .size = sizeof(struct changing), .deinit = deinit
 
 static const struct change_type repeats = {SELECTION, .action = "call.repeat", .variant = CALLS_REPEAT};
-static const struct change_type drops = {SELECTION, .action = "call.drop", .variant = CALLS_DROP};
+static const struct change_type drops = {SELECTION, .action = "call.drop", .variant = CALLS_DROP, .is_removal = true};
 static const struct change_type deletes = {
     .action = "call.delete",
     .http_status = 204,

@@ -17,7 +17,6 @@
 
 enum {
     ANSWER_MAX = 4 << 20,
-    TRIALS_MAX = 4,       /* at once, of one node; beyond it OVERLOADED */
     TRIAL_MS_MAX = 60000, /* longest timeout */
 };
 
@@ -27,14 +26,14 @@ static const char *const known[] = {"config", "timeout", NULL};
 struct executor_trial {
     struct change change;
     struct job_document job;
-    bool is_counted; /* in api->trials */
+    struct share_hold hold;
 };
 
 static void deinit(struct change *change)
 {
     struct executor_trial *trial = (struct executor_trial *)change;
     job_document_deinit(&trial->job);
-    change->api->trials -= trial->is_counted;
+    share_release(&trial->hold);
 }
 
 /* --- the result --- */
@@ -237,12 +236,7 @@ static enum status read_trial(struct change *change, const struct http_request *
         status = team_check_node(api, teams_of_scope(&api->indexes.teams, &change->caller->scope), err);
     if (status)
         return status;
-    if (api->trials >= TRIALS_MAX)
-        return error_set(err, STATUS_OVERLOADED, "%d configs are being tested on this node already; try again later",
-                         TRIALS_MAX);
-    api->trials++;
-    trial->is_counted = true;
-    return STATUS_OK;
+    return share_take(api, change->caller, SHARE_TESTS, 1, &trial->hold, err);
 }
 
 static const struct change_type test = {

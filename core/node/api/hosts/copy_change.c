@@ -411,6 +411,7 @@ static const struct change_type handover = {
 };
 static const struct change_type drop = {
     .action = "job.drop_copy",
+    .is_removal = true,
     .fields = CHANGE_NAMES("job", "host", "keep_cron_line"),
     .http_status = 200,
     .level = LEVEL_ROUNDS,

@@ -607,6 +607,7 @@ static enum status build_begin(struct change *change, struct state_view *view, s
         change->http_status = 200;
         return STATUS_OK;
     }
+    change_use(change, SHARE_BACKFILLS, 1);
     filling->id = scheduler_new_id(change->api->config.scheduler, change->now_ms);
     const struct backfill command = {
         .step = BACKFILL_BEGIN, .job = filling->job_id, .id = filling->id, .row = row_of(filling)};

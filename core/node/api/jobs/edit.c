@@ -104,6 +104,8 @@ enum status edit_find_due(struct edit *edit, uint64_t serial, struct decision *d
     if (status != STATUS_BUSY)
         return error_set(err, status, "out of memory");
     cluster_status_get(config->cluster, &cluster);
+    if (cluster.disk == DISK_CRITICAL && edit->kind == EDIT_DELETE) /* it would cancel the runs of these times */
+        return STATUS_OK;
     if (cluster.disk == DISK_CRITICAL) /* the decision cannot be applied: say why */
         return error_set(err, STATUS_DISK_FULL, "the disk is full; free some space and try again");
     return change_wait(&edit->change, err);

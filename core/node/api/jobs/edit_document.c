@@ -191,6 +191,19 @@ static void warn_of_place(struct edit *edit, const struct job_current *present, 
                        &edit->warnings);
 }
 
+static void use_shares(struct change *change, const struct job_current *present, const struct job_document *job)
+{
+    const char *group = copies_group_of(&job->spec),
+               *old_group = present != NULL ? copies_group_of(&present->spec) : NULL;
+    change_use(change, SHARE_DOCUMENT_BYTES, (int64_t)job->text.size);
+    if (present == NULL)
+        change_use(change, SHARE_JOBS, 1);
+    if (job->spec.rules.is_autonomous && (present == NULL || !present->spec.rules.is_autonomous))
+        change_use(change, SHARE_COPIES, 1);
+    if (group != NULL && (old_group == NULL || strcmp(group, old_group) != 0))
+        change_use(change, group[0] == '\0' ? SHARE_AUTONOMOUS_JOBS : SHARE_JOBS_OF_HOST, 1);
+}
+
 /* `present` NULL: a new job. */
 static enum status check_team(struct edit *edit, const struct job_current *present, const struct job_document *job,
                               struct error *err)
@@ -208,6 +221,7 @@ static enum status check_team(struct edit *edit, const struct job_current *prese
         return change_wait(&edit->change, err);
     if (status)
         return status;
+    use_shares(&edit->change, present, job);
     warn_of_place(edit, present, job, team);
     if (edit->change.is_dry_run)
         (void)snprintf(edit->check.team, sizeof edit->check.team, "%s", team != NULL ? team->name : "");

@@ -123,7 +123,8 @@ static enum status build(struct change *change, struct state_view *view, struct 
     .has_old_key = true
 
 static const struct change_type enabling = {EDIT_TYPE(EDIT_ENABLE), SWITCH, .action = "job.enable"};
-static const struct change_type disabling = {EDIT_TYPE(EDIT_DISABLE), SWITCH, .action = "job.disable"};
+static const struct change_type disabling = {EDIT_TYPE(EDIT_DISABLE), SWITCH, .action = "job.disable",
+                                             .is_removal = true};
 static const struct change_type renewing = {EDIT_TYPE(EDIT_RENEW), SWITCH, .action = "job.renew_ping_url"};
 static const struct change_type deletion = {
     EDIT_TYPE(EDIT_DELETE), .action = "job.delete", .query = CHANGE_NAMES("cancel", "keep_cron_line"),

@@ -71,6 +71,7 @@ struct import {
     struct http_token token;
     struct caller caller;
     struct bearer bearer;
+    struct share_hold hold;
     char request_id[40];
     const char *route; /* for turn_switch */
     uint8_t peer[16];
@@ -114,6 +115,7 @@ static void end_import(struct import *import)
     if (all->turn == import)
         all->turn = import->next;
     all->count--;
+    share_release(&import->hold);
     import_order_deinit(&import->order);
     buffer_deinit(&import->text);
     buffer_deinit(&import->results);
@@ -655,9 +657,9 @@ static enum status read_request(const struct http_request *request, struct impor
         return status;
     if (body.size == 0)
         return error_set(err, STATUS_MALFORMED, "send one job a line, as GET /api/v1/jobs:export does");
-    if (import->all->count >= JOB_IMPORTS_MAX)
-        return error_set(err, STATUS_OVERLOADED, "%d imports run on this node already; try again later, or ask another",
-                         JOB_IMPORTS_MAX);
+    status = share_take(import->all->api, &import->caller, SHARE_IMPORTS, 1, &import->hold, err);
+    if (status != STATUS_OK)
+        return status;
     if (body.size >= sizeof mark - 1 && memcmp(body.data, mark, sizeof mark - 1) == 0)
         body = (struct bytes){(const char *)body.data + sizeof mark - 1, body.size - (sizeof mark - 1)};
     buffer_append(&import->text, body.data, body.size);

@@ -39,6 +39,7 @@ struct listener {
     struct group *group;
     struct http_token token;
     struct bearer bearer;
+    struct share_hold hold;
     bool is_behind;
     uint64_t next_event;         /* behind: number in the ring */
     struct event_position after; /* it has the events up to here; this node may not have them yet */
@@ -543,6 +544,7 @@ static void leave(struct listener *listener)
         group->listeners = listener->next;
     if (listener->next != NULL)
         listener->next->previous = listener->previous;
+    share_release(&listener->hold);
     free(listener);
     if (--events->listener_count == 0 && !events->is_closed)
         (void)uv_timer_stop(&events->timer); /* always 0 */
@@ -650,7 +652,6 @@ static void begin(struct api *api, const struct http_request *request, struct li
     struct http_stream stream = {
         .drained = on_drained, .closed = on_closed, .arg = listener, .unsent_max = EVENT_UNSENT_MAX};
     struct state_view view;
-    *listener = (struct listener){.events = events, .token = request->token};
     bearer_keep(api, request, &listener->bearer);
     begin_turn(events);
     bool has_view = view_begin(events, &view);
@@ -674,6 +675,7 @@ static void handle_events(void *arg, const struct http_request *request, const s
 {
     struct api *api = arg;
     struct event_filter filter;
+    struct share_hold hold;
     struct error err;
     (void)match;
     enum status status = event_filter_parse(request, &filter, &err);
@@ -681,21 +683,22 @@ static void handle_events(void *arg, const struct http_request *request, const s
         answer_error(api, request->token, request->request_id, &err);
         return;
     }
-    if (api->monitoring->events->listener_count >= EVENT_LISTENERS_MAX) {
+    if (share_take(api, &api->caller, SHARE_LISTENERS, 1, &hold, &err) != STATUS_OK) {
         event_filter_deinit(&filter);
-        answer_problem(api, request->token, request->request_id, STATUS_OVERLOADED,
-                       "this node has as many listeners as it can serve; ask another node", NULL);
+        answer_error(api, request->token, request->request_id, &err);
         return;
     }
     filter.scope = api->caller.scope;
     struct listener *listener = calloc(1, sizeof *listener);
     struct group *group = listener != NULL ? find_group(api->monitoring->events, &filter) : NULL;
     if (group != NULL) {
+        *listener = (struct listener){.events = api->monitoring->events, .token = request->token, .hold = hold};
         begin(api, request, listener, group);
         return;
     }
     if (listener == NULL)
         event_filter_deinit(&filter);
+    share_release(&hold);
     free(listener);
     answer_problem(api, request->token, request->request_id, STATUS_NO_MEMORY, "", NULL);
 }

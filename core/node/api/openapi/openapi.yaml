@@ -2175,6 +2175,7 @@ types:
     min_interval?: duration or null - between the due times of a job
     user?: text 1..63 or null - system user of its commands
     node_tags?: map of text - its runs go only to nodes with these tags
+    shares?: map of integer - of the limits that all scopes use, in place of the defaults; bytes may be a size such as 100MiB
   Team:
     name: text
     description: text
@@ -2186,6 +2187,7 @@ types:
     min_interval: duration or null
     user: text or null
     node_tags: map of text
+    shares?: map of integer
     warnings?: list of text - in the answer to a change
     version?: integer
     created_at?: time

@@ -9,12 +9,14 @@
 #include "node/api/request/consistent_read.h"
 #include "node/api/request/etag.h"
 #include "node/api/request/idempotency.h"
+#include "node/api/request/route.h"
 #include "state/level.h"
 
 enum { NS_PER_MS = 1000000 };
 
 static void attempt(struct change *change);
 static void attempt_operation(struct operation *operation);
+static void attempt_later(struct change *change);
 
 struct waiter change_waiter(struct change *change, operation_step step)
 {
@@ -81,6 +83,7 @@ static void on_confirmed(struct operation *operation, const struct outcome *outc
         return;
     }
     change->is_confirmed = true;
+    change->shares_index = 0;
     attempt(change);
 }
 
@@ -211,7 +214,8 @@ static void answer_replay(struct change *change, struct id resource, int http_st
 
 static enum status propose(struct change *change, operation_step step, struct error *err)
 {
-    const enum proposal_class class = change->type->works_on_full_disk ? PROPOSE_REPORT : PROPOSE_CLIENT;
+    const bool is_report = change->has_met_full_disk || (change->match.route->flags & ROUTE_WHILE_DRAINING) != 0;
+    const enum proposal_class class = is_report ? PROPOSE_REPORT : PROPOSE_CLIENT;
     if (change->has_key && !change->is_partial) {
         change->key.http_status = (uint16_t)change->http_status;
         command_add_idempotency(change->command, &change->key);
@@ -267,10 +271,30 @@ static enum status judge_result(struct change *change, struct error *err)
     return change_check_result(change, err);
 }
 
+/* True: the change is a removal, and is built again in a form that this refusal does not meet. It does not begin as a
+ * report, because a report has no deadline. */
+static bool insist(struct change *change, enum status refusal)
+{
+    if (!change_is_removal(change))
+        return false;
+    if (refusal == STATUS_DISK_FULL && !change->has_met_full_disk)
+        change->has_met_full_disk = true;
+    else if (refusal == STATUS_IDEMPOTENCY_KEYS_FULL && change->has_key)
+        change->has_key = change->owes_key = false;
+    else
+        return false;
+    attempt(change);
+    return true;
+}
+
 static void on_applied(struct operation *operation, const struct outcome *outcome)
 {
     struct change *change = operation->data;
     struct error err;
+    const enum status refusal = outcome->status != STATUS_OK ? outcome->status : outcome->result.status;
+    change_end_uses(change, refusal == STATUS_OK || refusal == STATUS_OUTCOME_UNKNOWN ? share_spend : share_release);
+    if (insist(change, refusal))
+        return;
     if (outcome->status != STATUS_OK) {
         operation_refuse_as(operation, outcome->status, outcome->message);
         return;
@@ -349,13 +373,19 @@ static enum status call_build(struct change *change, struct error *err)
     change->audit.action.size = 0;
     change->is_final = false;
     change->is_partial = false;
+    change_end_uses(change, share_release);
     if (awaits_level(change))
         return change_wait(change, err);
     enum status status = change_parse_body(change, err);
     if (status == STATUS_OK)
         status = build_within_budget(change, err);
     change_drop_body(change);
-    return status;
+    if (status || change->body.errors->count > 0) {
+        change->use_count = 0;
+        return status;
+    }
+    status = change_take_uses(change, err);
+    return status == STATUS_BUSY ? change_defer(change, attempt_later) : status;
 }
 
 static void build_and_propose(struct change *change)
@@ -381,7 +411,7 @@ static void build_and_propose(struct change *change)
         operation_end(operation);
     } else if (change->command->size == 0 && !change->command->failed) {
         finish(change);
-    } else if (propose(change, on_applied, &err) != STATUS_OK) {
+    } else if (propose(change, on_applied, &err) != STATUS_OK && !insist(change, err.code)) {
         operation_refuse(operation, &err);
     }
     buffer_deinit(&preview);
@@ -579,9 +609,4 @@ bool change_takes_key(const struct route *route)
 {
     const struct change_type *type = change_type_of(route);
     return type != NULL && type->perform == NULL;
-}
-
-const struct change *change_of(const struct operation *operation)
-{
-    return operation->used && operation->discard == change_free ? operation->data : NULL;
 }

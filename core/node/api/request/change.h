@@ -16,7 +16,7 @@ enum {
     /* After a conflict a change is built again this many times, and further times within CHANGE_RETRY_MS. */
     CHANGE_RETRIES_MAX = 30,
     CHANGE_RETRY_MS = 5000,
-    CHANGE_BYTES_MAX = 64 << 20, /* bodies of all changes on this node; a single one may exceed it */
+    CHANGE_USES_MAX = 8,
     CHANGE_HEADERS_SIZE = 512,
 };
 
@@ -66,7 +66,7 @@ struct change_type {
     bool is_optimistic;
     bool has_own_views; /* its steps get no view */
     bool has_old_key;   /* it takes a key below LEVEL_POLICY too; other routes ignore the key there */
-    bool works_on_full_disk;
+    bool is_removal;    /* as each DELETE is: it only ends or deletes something, so no share or full disk refuses it */
 };
 
 struct change {
@@ -102,7 +102,10 @@ struct change {
     char *secret;               /* see change_keep_secret; NULL in a replay */
 
     /* Private to the driver: */
-    bool is_final, is_deferred, is_answering, is_body_taken, owes_key;
+    bool is_final, is_deferred, is_answering, is_body_taken, owes_key, has_met_full_disk;
+    struct share_hold body_hold, uses[CHANGE_USES_MAX];
+    uint32_t use_count;
+    uint64_t shares_index; /* see share_take_stored; 0: not set yet */
     void (*then)(struct change *change);
     scan_read scan, compute;
     uint64_t computed_for;
@@ -114,7 +117,6 @@ struct change {
 
 void change_handle(void *arg, const struct http_request *request, const struct route_match *match);
 const struct change_type *change_type_of(const struct route *route); /* NULL: the route has another handler */
-const struct change *change_of(const struct operation *operation);   /* NULL: it is no change */
 bool change_takes_key(const struct route *route);
 
 /* --- for steps --- */
@@ -128,6 +130,10 @@ cJSON *change_take_body(struct change *change);
 enum status change_final(struct change *change, enum status status);
 /* The result of apply with the type's `refusal`; OK if the command took effect. */
 must_use enum status change_check_result(const struct change *change, struct error *err);
+
+/* For `build`: the command adds so much to a limit that scopes share, and the driver refuses it beyond the caller's
+ * share. The driver itself counts new runs, the key and the audit entry. */
+void change_use(struct change *change, enum share_kind kind, int64_t amount);
 
 /* These describe the command for the audit log. `before` or `after` NULL: there was or is nothing. */
 void change_audit(struct change *change, const struct audit_target *target, const struct audit_side *before,

@@ -16,4 +16,11 @@ must_use enum status change_parse_body(struct change *change, struct error *err)
 void change_drop_body(struct change *change);
 void change_drop_secret(struct change *change);
 
+/* --- change_shares.c --- */
+
+bool change_is_removal(const struct change *change);
+/* After `build`: holds all that the command uses, or nothing. Errors as in share_take_stored. */
+must_use enum status change_take_uses(struct change *change, struct error *err);
+void change_end_uses(struct change *change, void (*end)(struct share_hold *hold)); /* share_release or share_spend */
+
 #endif

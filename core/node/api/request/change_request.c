@@ -60,7 +60,6 @@ struct change *change_new(struct api *api, const struct http_request *request, c
     change->match = *match;
     for (size_t i = 0; i < match->param_count; i++)
         change->match.params[i] = keep(&at, match->params[i]);
-    api->changes_bytes += request->body.size;
     return change;
 }
 
@@ -69,7 +68,8 @@ void change_free(void *data)
     struct change *change = data;
     if (change->type->deinit != NULL)
         change->type->deinit(change);
-    change->api->changes_bytes -= change->request.body.size;
+    share_release(&change->body_hold);
+    change_end_uses(change, share_release);
     change_drop_body(change);
     change_drop_secret(change);
     budget_deinit(&change->budget);
@@ -207,15 +207,15 @@ static enum status check_level(const struct change *change, struct error *err)
 static enum status read_body(struct change *change, struct error *err)
 {
     const struct change_type *type = change->type;
-    const uint64_t size = change->request.body.size, all = change->api->changes_bytes;
+    const int64_t size = (int64_t)change->request.body.size, most = CHANGE_BYTES_MAX / SCOPE_SHARES_OF_NODE;
     if (size == 0 && type->needs_body)
         return error_set(err, STATUS_MALFORMED, "send the %s as a JSON object", type->noun);
     if (size == 0 || type->ignores_input)
         return STATUS_OK;
-    if (all > CHANGE_BYTES_MAX && all > size)
-        return error_set(err, STATUS_OVERLOADED, "changes of %d MiB are being processed already; try again in a second",
-                         CHANGE_BYTES_MAX >> 20);
-    const enum status status = change_parse_body(change, err);
+    enum status status = share_take(change->api, change->caller, SHARE_REQUEST_BYTES, size < most ? size : most,
+                                    &change->body_hold, err);
+    if (status == STATUS_OK)
+        status = change_parse_body(change, err);
     if (status)
         return status;
     if (!cJSON_IsObject(change->json))

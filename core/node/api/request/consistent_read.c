@@ -129,6 +129,8 @@ bool api_confirm_caller(struct api *api, const struct http_request *request, con
         return false;
     kept->again = again;
     struct operation *operation = operation_begin(api, request, on_caller_index, kept, discard_kept);
+    if (operation == NULL)
+        return true;
     if (cluster_read_index(api->config.cluster, (struct waiter){operation_outcome, api, operation_token(operation)},
                            &ignored) == STATUS_OK)
         return true;

@@ -9,6 +9,7 @@
 #include "lib/base/turn.h"
 #include "lib/http/router.h"
 #include "node/api/api.h"
+#include "node/api/request/shares.h"
 #include "node/api/request/subrequest.h"
 #include "node/index/indexes.h"
 #include "node/job/scope.h"
@@ -43,9 +44,8 @@ struct api {
     bool is_passed;                   /* it comes from another member: see node/api/jobs/delegate.h */
 
     /* Requests under way: */
-    struct map keys;        /* maps `key` to operations whose requests have an idempotency key */
-    uint64_t changes_bytes; /* of the bodies of all changes */
-    uint32_t trials;        /* configs that run without a job */
+    struct map keys; /* maps `key` to operations whose requests have an idempotency key */
+    struct shares *shares;
     struct subrequests subrequests;
 
     /* Private to their folders: */

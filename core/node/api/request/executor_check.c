@@ -17,6 +17,7 @@ enum { WORKER_PARAMS_MAX = 1024 };
 struct check {
     struct check *next;
     struct operation *operation; /* only this file ends it while a check has it */
+    struct share_hold hold;      /* while it waits */
     check_answered answered;
     const char *executor, *job_name, *team;
     struct plugin_params params;
@@ -81,7 +82,7 @@ static void take_waiting(struct api *api, struct check_worker *worker, const cha
         check->next = NULL;
         *to = check;
         to = &check->next;
-        api->pending->checks.waiting_count--;
+        share_release(&check->hold);
     }
     api->pending->checks.tail = at;
 }
@@ -147,8 +148,6 @@ enum status check_start_here(struct operation *operation, const char *executor, 
                              const char *job_name, const char *team, check_answered answered, struct error *err)
 {
     struct api *api = operation->api;
-    if (api->pending->checks.waiting_count == API_CHECKS_MAX)
-        return error_set(err, STATUS_OVERLOADED, "too many jobs are being checked already; try again in a second");
     struct check *check = malloc(sizeof *check);
     if (check == NULL)
         return error_no_memory(err);
@@ -158,10 +157,14 @@ enum status check_start_here(struct operation *operation, const char *executor, 
                             .job_name = job_name,
                             .team = team,
                             .params = *params};
+    const enum status status = share_take(api, &operation->caller, SHARE_CHECKS, 1, &check->hold, err);
+    if (status) {
+        free(check);
+        return status;
+    }
     *params = (struct plugin_params){.count = 0};
     *api->pending->checks.tail = check;
     api->pending->checks.tail = &check->next;
-    api->pending->checks.waiting_count++;
     (void)uv_prepare_start(&api->pending->checks.turn, on_turn); /* cannot fail with a callback */
     return STATUS_OK;
 }

@@ -28,11 +28,12 @@ static void on_yield_idle(uv_idle_t *idle);
 struct operation *operation_begin(struct api *api, const struct http_request *request, operation_step step, void *data,
                                   void (*discard)(void *data))
 {
-    if (api->pending->free_count == 0) {
+    struct share_hold hold;
+    struct error err;
+    if (share_take(api, &api->caller, SHARE_REQUESTS, 1, &hold, &err) != STATUS_OK) {
         if (discard != NULL)
             discard(data);
-        answer_problem(api, request->token, request->request_id, STATUS_OVERLOADED,
-                       "too many requests wait already; try again in a second", NULL);
+        answer_error(api, request->token, request->request_id, &err);
         return NULL;
     }
     uint32_t slot = api->pending->free_slots[--api->pending->free_count];
@@ -42,6 +43,7 @@ struct operation *operation_begin(struct api *api, const struct http_request *re
                                     .slot = slot,
                                     .generation = operation->generation + 1,
                                     .used = true,
+                                    .hold = hold,
                                     .step = step,
                                     .data = data,
                                     .discard = discard,
@@ -61,6 +63,7 @@ void operation_end(struct operation *operation)
     idempotency_release(operation);
     if (operation->discard != NULL)
         operation->discard(operation->data);
+    share_release(&operation->hold);
     operation->used = false;
     operation->data = NULL;
     api->pending->free_slots[api->pending->free_count++] = operation->slot;
@@ -285,6 +288,21 @@ bool operation_retry_cancel(struct operation *operation)
         return false;
     *at = operation->next_retry;
     return true;
+}
+
+/* In the order in which they began to wait, so that an import keeps the order of its lines. */
+void operations_wake(struct api *api)
+{
+    struct operation *oldest = NULL, *operation;
+    while ((operation = api->pending->retries) != NULL) {
+        api->pending->retries = operation->next_retry;
+        operation->next_retry = oldest;
+        oldest = operation;
+    }
+    while ((operation = oldest) != NULL) {
+        oldest = operation->next_retry;
+        operation_yield(operation, operation->again);
+    }
 }
 
 void operations_retry(struct api *api)

@@ -5,8 +5,6 @@
 #include "node/api/request/context.h"
 #include "node/job/field_errors.h"
 
-enum { API_OPERATIONS_MAX = 4096 }; /* requests that wait for a commit or a scan; beyond it OVERLOADED */
-
 struct operation;
 enum { ASKED_SIZE = 160 };
 /* `outcome` is borrowed for the call. The function must answer and call operation_end, or propose again. */
@@ -22,6 +20,7 @@ struct operation {
     const char *work;             /* its route, for turn_switch in later steps */
     uint32_t slot, generation;    /* slot and generation identify the operation in cluster_propose */
     bool used;
+    struct share_hold hold;
     operation_step step;
     void *data; /* data of the resource; `discard` frees it */
     void (*discard)(void *data);
@@ -53,13 +52,11 @@ void operation_yield(struct operation *operation, void (*again)(struct operation
 bool operation_retry_cancel(struct operation *operation);
 void operations_flush(struct api *api); /* hands over the outcomes that wait for a later turn */
 void operations_retry(struct api *api); /* call it after a batch was applied */
+void operations_wake(struct api *api);  /* as if they had yielded: something else that they wait for has happened */
 /* Discards the data and frees the slot; the answer must have been sent. */
 void operation_end(struct operation *operation);
 /* OK, or the error for the client. `what` is the message for a command that the cluster refused. */
 must_use enum status operation_check(const struct outcome *outcome, const char *what, struct error *err);
-
-/* `slot` is below API_OPERATIONS_MAX; see `used` of the result. */
-const struct operation *operation_at(const struct api *api, uint32_t slot);
 
 /* Returns an empty buffer with this limit; it is valid until the next call. It keeps its memory, so that usual commands
  * and answers need no allocation. */

@@ -54,8 +54,3 @@ void pending_free(struct api *api)
         buffer_deinit(&pending->audit[i]);
     free(pending);
 }
-
-const struct operation *operation_at(const struct api *api, uint32_t slot)
-{
-    return &api->pending->operations[slot];
-}

@@ -22,20 +22,20 @@ static bool is_known(const char *name, const char *const *known)
 
 static enum status bad_query(enum status status, const char *name, struct error *err)
 {
-    return error_set(
-        err, status == STATUS_TOO_LARGE ? STATUS_MALFORMED : status,
-        status == STATUS_TOO_LARGE ? "query parameter %s is too long" : "query parameter %s: bad percent-encoding",
-        name);
+    if (status == STATUS_TOO_LARGE)
+        return error_set(err, STATUS_MALFORMED, "query parameter %s is too long; a value has at most %d bytes", name,
+                         VALUE_SIZE - 1);
+    return error_set(err, status, "query parameter %s: bad percent-encoding", name);
 }
 
 enum status query_check(const struct http_request *request, const char *const *known, struct error *err)
 {
-    char name[NAME_SIZE], value[VALUE_SIZE];
+    char name[NAME_SIZE] = "", value[VALUE_SIZE];
     size_t cursor = 0;
     enum status status = STATUS_OK;
     while (http_query_next(request, &cursor, name, sizeof name, value, sizeof value, &status)) {
         if (status != STATUS_OK)
-            return bad_query(status, "", err);
+            return bad_query(status, name[0] != '\0' ? name : "with a wrong name", err);
         if (is_known(name, known))
             continue;
         const char *near = nearest_word(name, known);
@@ -43,7 +43,7 @@ enum status query_check(const struct http_request *request, const char *const *k
             return error_set(err, STATUS_MALFORMED, "unknown query parameter \"%s\"; did you mean \"%s\"?", name, near);
         return error_set(err, STATUS_MALFORMED, "unknown query parameter \"%s\"", name);
     }
-    return status == STATUS_OK ? STATUS_OK : bad_query(status, "", err);
+    return STATUS_OK;
 }
 
 bool query_bool(const struct http_request *request, const char *name, bool *ret, enum status *ret_status,

@@ -19,6 +19,7 @@ struct pending {
         uint32_t shown;
         uint64_t left_out;
     } refusals;
+    uint64_t unrecorded_log_ns; /* monotonic; no line about missing audit entries before it */
 
     uint32_t free_count, waiting;
     struct operation *retries; /* operations that wait to be called again */
@@ -30,6 +31,7 @@ struct pending {
     uint32_t scans_running;
     struct scan *scans_queued, **scans_tail;
     uint32_t scans_queued_count;
+    const struct share_account *scanned_last; /* only to compare */
     struct {
         uv_prepare_t turn; /* starts the waiting checks */
         struct check_worker {
@@ -37,7 +39,6 @@ struct pending {
             struct check *running; /* all of one executor; NULL: the worker is free */
         } workers[CHECK_WORKERS];
         struct check *waiting, **tail;
-        uint32_t waiting_count;
     } checks;
 
     uint32_t free_slots[API_OPERATIONS_MAX];

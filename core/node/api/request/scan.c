@@ -8,17 +8,13 @@
 #include "node/api/request/operation.h"
 #include "node/api/request/request_internal.h"
 
-enum {
-    SCANS_RUNNING_MAX = 3, /* of libuv's four threads; one stays free for executor_check.c and DNS lookups */
-    SCANS_QUEUED_MAX = 256,
-};
-
-static const char too_many[] = "too many lists are being read already; try again in a second";
+enum { SCANS_RUNNING_MAX = 3 }; /* of libuv's four threads; one stays free for executor_check.c and DNS lookups */
 
 struct scan {
     uv_work_t work;
     struct scan *next;
     struct api *api;
+    struct share_hold hold;    /* of a request, while it waits */
     const struct state *state; /* holds a reference */
     struct http_token token;
     char request_id[40];
@@ -87,15 +83,29 @@ static void on_scanned(uv_work_t *work, int cancelled)
     start_next(api);
 }
 
+/* No scope gets two turns in a row while another one waits. */
+static struct scan *take_next(struct pending *pending)
+{
+    struct scan **at = &pending->scans_queued;
+    while (*at != NULL && (*at)->hold.account == pending->scanned_last)
+        at = &(*at)->next;
+    if (*at == NULL)
+        at = &pending->scans_queued;
+    struct scan *scan = *at;
+    *at = scan->next;
+    if (*at == NULL)
+        pending->scans_tail = at;
+    pending->scans_queued_count--;
+    pending->scanned_last = scan->hold.account;
+    share_release(&scan->hold);
+    return scan;
+}
+
 static void start_next(struct api *api)
 {
     while (api->pending->scans_queued != NULL &&
            (api->server == NULL || api->pending->scans_running < SCANS_RUNNING_MAX)) {
-        struct scan *scan = api->pending->scans_queued;
-        api->pending->scans_queued = scan->next;
-        if (api->pending->scans_queued == NULL)
-            api->pending->scans_tail = &api->pending->scans_queued;
-        api->pending->scans_queued_count--;
+        struct scan *scan = take_next(api->pending);
         if (api->server == NULL) { /* closed in the meantime: nobody waits for the answer */
             end_scan(scan);
             continue;
@@ -124,13 +134,23 @@ static void queue_scan(struct api *api, struct scan *scan)
     start_next(api);
 }
 
+/* NULL: see `err`. */
+static struct scan *new_scan(struct api *api, const struct caller *caller, struct error *err)
+{
+    struct scan *scan = calloc(1, sizeof *scan);
+    if ((scan == NULL ? error_no_memory(err) : share_take(api, caller, SHARE_LISTS, 1, &scan->hold, err)) == STATUS_OK)
+        return scan;
+    free(scan);
+    return NULL;
+}
+
 void scan_for(struct operation *operation, scan_read read, scan_done done)
 {
     struct api *api = operation->api;
-    struct scan *scan = api->pending->scans_queued_count < SCANS_QUEUED_MAX ? calloc(1, sizeof *scan) : NULL;
+    struct error err;
+    struct scan *scan = new_scan(api, &operation->caller, &err);
     if (scan == NULL) {
-        struct error err;
-        done(operation, error_set(&err, STATUS_OVERLOADED, "%s", too_many), &err);
+        done(operation, err.code, &err);
         return;
     }
     scan->operation = operation;
@@ -157,10 +177,11 @@ bool scan_quietly(struct api *api, scan_read read, void *data, void (*done)(void
 void scan_start_finish(struct api *api, const struct http_request *request, scan_read read, scan_finish finish,
                        void *data, void (*discard)(void *data))
 {
-    struct scan *scan = api->pending->scans_queued_count < SCANS_QUEUED_MAX ? calloc(1, sizeof *scan) : NULL;
+    struct error err;
+    struct scan *scan = new_scan(api, &api->caller, &err);
     if (scan == NULL) {
         discard(data);
-        answer_problem(api, request->token, request->request_id, STATUS_OVERLOADED, too_many, NULL);
+        answer_error(api, request->token, request->request_id, &err);
         return;
     }
     scan->token = request->token;

@@ -177,20 +177,6 @@ static void describe(struct resource_edit *edit, const struct resource *present)
 
 /* --- the review --- */
 
-/* Requests that arrive together must not all find the same free place. */
-static uint32_t count_other_creations(const struct resource_edit *edit)
-{
-    uint32_t count = 0;
-    for (uint32_t i = 0; i < API_OPERATIONS_MAX; i++) {
-        const struct change *other = change_of(operation_at(edit->change.api, i));
-        if (other == NULL || other == &edit->change || other->type->data != edit->type)
-            continue;
-        count += ((const struct resource_edit *)other)->is_creating &&
-                 scopes_are_nested(&other->caller->scope, &edit->change.caller->scope);
-    }
-    return count;
-}
-
 static enum status review_on_pool(void *data, struct state_view *view, struct buffer *out, struct error *err)
 {
     struct resource_edit *edit = data;
@@ -205,8 +191,6 @@ static enum status review(struct resource_edit *edit)
 {
     if (!edit->change.is_confirmed)
         return change_defer(&edit->change, change_confirm);
-    edit->is_creating = (edit->reviews & REVIEW_SHARE) != 0 && !edit->change.is_dry_run;
-    edit->other_creations = edit->is_creating ? count_other_creations(edit) : 0;
     return change_scan(&edit->change, review_on_pool);
 }
 
@@ -263,8 +247,8 @@ static enum status build_with_tags(struct resource_edit *edit, struct state_view
         return build_read_only(edit, view, present, err);
     if (edit->changes_tags && resource_tags(edit->change.json) != NULL)
         edit->reviews |= REVIEW_TAGS;
-    if (present == NULL && !scope_is_all(&edit->change.caller->scope))
-        edit->reviews |= REVIEW_SHARE;
+    if (present == NULL)
+        change_use(&edit->change, edit->type->share, 1);
     return edit->type->build(edit, view, present, err);
 }
 
@@ -291,6 +275,9 @@ static enum status build_from(struct resource_edit *edit, struct state_view *vie
         return error_set(err, edit->written.failed, "the change does not fit into memory");
     if (change->command->size > 0 && (edit->reviews & ~edit->passed) != 0)
         return review(edit);
+    if (edit->type->has_tags && change->command->size > 0 &&
+        edit->written.size > (present != NULL ? present->row.document.size : 0))
+        change_use(change, SHARE_DOCUMENT_BYTES, (int64_t)edit->written.size);
     if (change->is_dry_run)
         return preview(edit, present, err);
     describe(edit, present);

@@ -92,9 +92,10 @@ static enum status check_team(const struct resource_edit *edit, const struct tea
             all->items[i]->until_ms > edit->change.now_ms && scope_is_within(&all->items[i]->owner.scope, &team->scope);
     if (count < team->max_pauses)
         return STATUS_OK;
-    return error_set(err, STATUS_TOO_MANY,
-                     "the team \"%s\" has %u pauses that have not ended, and its max_pauses is %u; end one first",
-                     team->name, count, team->max_pauses);
+    return error_set(
+        err, STATUS_TOO_MANY,
+        "the team \"%s\" has %u pauses that have not ended, and its max_pauses is %u; end one, or ask an administrator",
+        team->name, count, team->max_pauses);
 }
 
 static void copy_member(struct json_writer *w, struct bytes document, const char *key)

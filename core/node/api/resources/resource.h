@@ -30,8 +30,7 @@ enum resource_action { RESOURCE_CREATE, RESOURCE_REPLACE, RESOURCE_REMOVE };
 enum resource_review {
     REVIEW_TAGS = 1,    /* the jobs that name it have its tags */
     REVIEW_READERS = 2, /* no config with an option for administrators reads the variable */
-    REVIEW_SHARE = 4,   /* the caller's scope may have one more */
-    REVIEW_UNUSED = 8,  /* no job names it */
+    REVIEW_UNUSED = 4,  /* no job names it */
 };
 
 struct resource_edit {
@@ -49,8 +48,6 @@ struct resource_edit {
     bool is_read_only, changes_tags; /* the caller does not manage the present one; it gets other tags */
     unsigned reviews, passed;        /* enum resource_review: those that it needs, and those that it has passed */
     int64_t present_version;         /* for which it has passed them; 0: there was none */
-    bool is_creating;                /* it counts for the share of the caller's scope */
-    uint32_t other_creations;        /* that were under way when its review began */
 };
 
 struct resource_type {
@@ -64,6 +61,7 @@ struct resource_type {
     /* Its tags are its scope (node/job/resource_scope.h). Then `build` finds them checked in the body. */
     bool has_tags;
     enum resource_kind scoped_as;
+    enum share_kind share; /* that a new one uses */
 
     /* NOT_FOUND leaves err unchanged. Borrowed until the next read of the view. */
     enum status (*get)(struct state_view *view, const char *name, struct resource *ret, struct error *err);

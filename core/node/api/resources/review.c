@@ -1,5 +1,4 @@
-/* The checks of a change that read many rows: of the jobs that name the resource, and of the caller's share of a limit.
- * Those of resource_review run on the thread pool. */
+/* The checks of a change that read the jobs that name the resource. Those of resource_review run on the thread pool. */
 #include "node/api/resources/resource.h"
 
 #include <stdio.h>
@@ -13,7 +12,6 @@
 #include "node/job/notifier_scope.h"
 #include "node/job/resource_scope.h"
 #include "node/job/resource_users.h"
-#include "state/resources/team.h"
 #include "state/rows/members.h"
 #include "state/tables.h"
 
@@ -192,55 +190,6 @@ static enum status check_runs(const struct resource_edit *edit, struct state_vie
     return rows_end(&rows, status);
 }
 
-/* --- one scope leaves most of a limit to the others --- */
-
-/* A team with several tokens has one share. */
-static enum status find_owner(const struct resource_edit *edit, struct state_view *view, struct scope *ret,
-                              struct error *err)
-{
-    struct teams teams = {.items = NULL};
-    enum status status = teams_load(&teams, view, err);
-    const struct team *team = teams_of_scope(&teams, &edit->change.caller->scope);
-    *ret = team != NULL ? team->scope : edit->change.caller->scope;
-    teams_deinit(&teams);
-    return status;
-}
-
-static enum status count_all(const struct resource_edit *edit, struct state_view *view, uint32_t *ret_all,
-                             uint32_t *ret_own, struct error *err)
-{
-    struct resource_names names = {.names = NULL};
-    struct resource resource;
-    struct scope owner;
-    enum status status = find_owner(edit, view, &owner, err);
-    if (status == STATUS_OK)
-        status = resource_names_read(edit->type, view, (struct bytes){"", 0}, edit->type->most, &names, err);
-    *ret_all = names.count + edit->other_creations;
-    *ret_own = edit->other_creations;
-    for (uint32_t i = 0; i < names.count && status == STATUS_OK; i++) {
-        status = edit->type->get(view, names.names[i], &resource, err);
-        *ret_own += status == STATUS_OK &&
-                    state_document_has_tags(resource.row.document, (struct bytes){owner.tags, owner.tags_size});
-    }
-    resource_names_deinit(&names);
-    return status;
-}
-
-static enum status check_share(const struct resource_edit *edit, struct state_view *view, struct error *err)
-{
-    const uint32_t share = edit->type->most / SCOPE_SHARES;
-    uint32_t all = 0, own = 0;
-    enum status status = count_all(edit, view, &all, &own, err);
-    if (status == STATUS_OK && own >= share)
-        return error_set(err, STATUS_TOO_MANY,
-                         "your scope has its %u %s already; delete one, or ask for a token for all jobs", share,
-                         edit->type->list);
-    if (status == STATUS_OK && all >= edit->type->most - share)
-        return error_set(err, STATUS_TOO_MANY, "only a token for all jobs creates the last %u of the %u %s", share,
-                         edit->type->most, edit->type->list);
-    return status;
-}
-
 enum status resource_review(void *data, struct state_view *view, struct buffer *out, struct error *err)
 {
     const struct resource_edit *edit = data;
@@ -252,7 +201,5 @@ enum status resource_review(void *data, struct state_view *view, struct buffer *
         status = check_tags(edit, view, err);
     if ((edit->reviews & REVIEW_UNUSED) != 0 && status == STATUS_OK)
         status = resource_check_unused(view, edit->type->scoped_as, edit->name, &edit->change.caller->scope, err);
-    if ((edit->reviews & REVIEW_SHARE) != 0 && status == STATUS_OK)
-        status = check_share(edit, view, err);
     return status;
 }

@@ -54,6 +54,52 @@ static void copy_user(const struct fields *fields, struct json_writer *w)
     json_member_string(w, "user", user);
 }
 
+/* 0: it is no share of this kind. */
+static int64_t read_share(enum share_kind kind, cJSON *value)
+{
+    struct error ignored; /* the caller says more */
+    int64_t amount = 0;
+    scalar_make_number(value);
+    if (cJSON_IsNumber(value) && value->valuedouble >= 1 && value->valuedouble <= (double)SHARE_MOST &&
+        value->valuedouble == (double)(int64_t)value->valuedouble)
+        amount = (int64_t)value->valuedouble;
+    else if (!cJSON_IsString(value) || !share_has(kind, SHARE_IN_BYTES) ||
+             size_parse(value->valuestring, strlen(value->valuestring), &amount, &ignored) != STATUS_OK)
+        return 0;
+    return amount > 0 && amount <= share_types[kind].limit ? amount : 0;
+}
+
+static void copy_shares(const struct api *api, const struct fields *team, struct json_writer *w)
+{
+#define X(symbol, name, ...) name,
+    static const char *const known[] = {SHARE_TABLE(X) NULL}, *const nothing[] = {NULL};
+#undef X
+    const struct fields shares = {
+        .object = json_get_given(team->object, "shares"), .prefix = "/shares", .errors = team->errors};
+    if (shares.object != NULL && !cJSON_IsObject(shares.object))
+        field_refuse(team, "shares", "must be an object, such as {\"backfills\": 200}");
+    if (!cJSON_IsObject(shares.object) || shares.object->child == NULL)
+        return;
+    if (cluster_feature_level(api->config.cluster) < LEVEL_POLICY)
+        field_refuse(team, "shares", "needs feature level %d; upgrade all nodes", LEVEL_POLICY);
+    fields_check_known(&shares, known, nothing);
+    json_key(w, "shares");
+    json_object_begin(w);
+    for (enum share_kind kind = 0; kind < SHARE_COUNT; kind++) {
+        cJSON *value = json_get(shares.object, known[kind]);
+        if (value == NULL || cJSON_IsNull(value))
+            continue;
+        const int64_t amount = read_share(kind, value);
+        if (amount == 0)
+            field_refuse(
+                &shares, known[kind], "must be %s from 1 to %lld",
+                share_has(kind, SHARE_IN_BYTES) ? "a size such as \"100MiB\", or a number of bytes" : "a whole number",
+                (long long)share_types[kind].limit);
+        json_member_int(w, known[kind], amount);
+    }
+    json_object_end(w);
+}
+
 /* Without a scope, the team has the jobs with the tag team=NAME. False: out of memory. */
 static bool complete(cJSON *input, const char *name)
 {
@@ -81,8 +127,8 @@ static void check_distinct(const struct resource_edit *edit, const struct scope 
 
 static void write_document(struct resource_edit *edit, struct field_errors *errors)
 {
-    static const char *const known[] = {"description", "tags",         "name_prefix", "max_jobs",  "max_running",
-                                        "max_pauses",  "min_interval", "user",        "node_tags", NULL};
+    static const char *const known[] = {"description",  "tags", "name_prefix", "max_jobs", "max_running", "max_pauses",
+                                        "min_interval", "user", "node_tags",   "shares",   NULL};
     static const char *const nothing[] = {NULL};
     const struct fields fields = {.object = edit->change.json, .prefix = "", .errors = errors};
     const char *description = field_string(&fields, "description", "");
@@ -106,6 +152,7 @@ static void write_document(struct resource_edit *edit, struct field_errors *erro
     copy_interval(&fields, &w);
     copy_user(&fields, &w);
     node_tags_read(&fields, &w);
+    copy_shares(edit->change.api, &fields, &w);
     json_object_end(&w);
 }
 

@@ -258,7 +258,8 @@ static enum status answer_round(struct change *base, struct state_view *view, st
     .deinit = deinit, .has_own_views = true, .has_old_key = true
 
 static const struct change_type cancel = {
-    ROUND_CHANGE, .action = "round.cancel", .http_status = 200, .applied = judge_cancel, .variant = CANCELS,
+    ROUND_CHANGE,       .action = "round.cancel", .http_status = 200, .applied = judge_cancel,
+    .variant = CANCELS, .is_removal = true,
 };
 static const struct change_type resume = {
     ROUND_CHANGE,

@@ -100,7 +100,7 @@ static const struct change_type cancel = {
     .ignores_input = true,
     .is_optimistic = true,
     .has_old_key = true,
-    .works_on_full_disk = true,
+    .is_removal = true,
 };
 
 const struct route cancel_routes[] = {

@@ -23,6 +23,7 @@ struct follower {
     struct followers *all;
     struct http_token token;
     struct bearer bearer;
+    struct share_hold hold;
     struct scope scope; /* of the caller */
     uint64_t number;    /* for answers of other nodes, which may come after the end of the follower */
     struct id execution;
@@ -58,6 +59,7 @@ static void leave(struct follower *follower)
         all->first = follower->next;
     if (follower->next != NULL)
         follower->next->previous = follower->previous;
+    share_release(&follower->hold);
     reading_deinit(&follower->reading);
     free(follower);
     if (--all->count == 0 && !all->is_closed)
@@ -285,18 +287,20 @@ void output_follow(struct api *api, const struct http_request *request, const st
     struct followers *all = api->followers;
     struct http_response head = {
         .status = 200, .content_type = "text/plain; charset=utf-8", .headers = {headers, sizeof headers - 1}};
-    if (all->count >= OUTPUT_FOLLOWERS_MAX) {
-        answer_problem(api, request->token, request->request_id, STATUS_OVERLOADED,
-                       "this node follows as much output as it can; ask another node, or read without follow=true",
-                       NULL);
+    struct share_hold hold;
+    struct error err;
+    if (share_take(api, &api->caller, SHARE_FOLLOWERS, 1, &hold, &err) != STATUS_OK) {
+        answer_error(api, request->token, request->request_id, &err);
         return;
     }
     struct follower *follower = calloc(1, sizeof *follower);
     if (follower == NULL) {
+        share_release(&hold);
         answer_problem(api, request->token, request->request_id, STATUS_NO_MEMORY, "", NULL);
         return;
     }
     *follower = (struct follower){.all = all,
+                                  .hold = hold,
                                   .token = request->token,
                                   .scope = api->caller.scope,
                                   .number = ++all->numbers,

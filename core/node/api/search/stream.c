@@ -26,6 +26,7 @@ struct stream {
     uint64_t number; /* for answers, which may come after the end of the stream */
     struct http_token token;
     struct bearer bearer;
+    struct share_hold hold;
     struct scope scope;
     struct search *search;
     enum search_state state;
@@ -47,6 +48,7 @@ static void free_stream(struct stream *stream)
     stream->all->streams[stream->number % SEARCHES_MAX] = NULL;
     for (int i = 0; i < SEARCH_NODES_MAX; i++)
         buffer_deinit(&stream->asked[i].answer);
+    share_release(&stream->hold);
     buffer_deinit(&stream->text);
     search_free(stream->search);
     free(stream);
@@ -198,18 +200,21 @@ static enum status new_stream(struct api *api, const struct http_request *reques
                               struct stream **ret, struct error *err)
 {
     struct searches *all = api->searches;
+    struct share_hold hold;
     uint32_t place = 0;
-    while (place < SEARCHES_MAX && all->streams[place] != NULL)
+    const enum status status = share_take(api, &api->caller, SHARE_SEARCHES, 1, &hold, err);
+    if (status)
+        return status;
+    while (all->streams[place] != NULL)
         place++;
-    if (place == SEARCHES_MAX)
-        return error_set(err, STATUS_OVERLOADED,
-                         "this node answers %d searches already; try again, or ask another node", SEARCHES_MAX);
     struct stream *stream = calloc(1, sizeof *stream);
     if (stream == NULL || (stream->search = search_new(query)) == NULL) {
+        share_release(&hold);
         free(stream);
         return error_no_memory(err);
     }
     stream->all = all;
+    stream->hold = hold;
     stream->number = ++all->numbers * SEARCHES_MAX + place;
     stream->token = request->token;
     stream->scope = query->scope;

@@ -13,6 +13,7 @@ enum status failed_add(struct call_queue *q, struct call *call, int64_t ended_ms
     if (has_rule(a, RULE_PROBLEMS))
         call->failed_ms = a->now_ms > q->counts.dismissed_ms ? a->now_ms : q->counts.dismissed_ms + 1;
     q->counts.of[CALL_FAILED]++;
+    queue_count_bytes(q, call, 1);
     const enum status status = apply_put(a, KEY(&failed_calls_table, q->serial, call->key, &call->id), call);
     if (status || !has_rule(a, RULE_ALL_EXPIRES))
         return status;
@@ -28,6 +29,7 @@ enum status failed_remove(struct call_queue *q, const struct row_key *at, bool r
     const bool is_dismissed = call_is_dismissed(&q->counts, ret);
     q->counts.dismissed -= is_dismissed;
     q->counts.of[CALL_FAILED]--;
+    queue_count_bytes(q, ret, -1);
     status = apply_delete(q->a, at);
     if (!status && has_rule(q->a, RULE_ALL_EXPIRES))
         status = apply_drop(q->a, KEY(&failed_call_runs_table, &ret->execution));

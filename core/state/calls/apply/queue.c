@@ -127,6 +127,14 @@ enum status group_save(struct call_queue *q, const char *name, struct call_group
 
 /* --- calls --- */
 
+/* A call of an older level was not counted, so the sum stops at 0. */
+void queue_count_bytes(struct call_queue *q, const struct call *call, int step)
+{
+    const int64_t bytes = q->counts.params_bytes + step * (int64_t)call->params.size;
+    if (has_rule(q->a, RULE_CALL_BYTES))
+        q->counts.params_bytes = bytes > 0 ? bytes : 0;
+}
+
 enum status queue_add(struct call_queue *q, const struct call *call)
 {
     const struct row_key by_key = call_key_by_key(q->serial, call);
@@ -134,6 +142,7 @@ enum status queue_add(struct call_queue *q, const struct call *call)
     struct call_group group;
     memcpy(place.group, call->group, sizeof place.group);
     q->counts.of[CALL_WAITING]++;
+    queue_count_bytes(q, call, 1);
     q->counts.requeued |= !id_is_zero(&call->execution) && has_rule(q->a, RULE_CALLS_FOLLOW_KEY);
     enum status status =
         apply_put(q->a, KEY(&waiting_calls_table, q->serial, call->group, call->at_ms, &call->id), call);
@@ -151,6 +160,7 @@ enum status queue_add(struct call_queue *q, const struct call *call)
 enum status queue_delete_rows(struct call_queue *q, const struct call *call)
 {
     const struct row_key by_key = call_key_by_key(q->serial, call);
+    queue_count_bytes(q, call, -1);
     if (--q->counts.of[CALL_WAITING] == 0)
         q->counts.requeued = 0;
     enum status status = apply_delete(q->a, KEY(&waiting_calls_table, q->serial, call->group, call->at_ms, &call->id));

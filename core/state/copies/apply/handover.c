@@ -4,17 +4,9 @@
 
 /* --- the indexes of jobs --- */
 
-/* NULL: its copies do not follow from a placement. */
-static const char *group_of(const struct job_spec *spec)
-{
-    if (spec == NULL || !spec->rules.is_autonomous || spec->rules.cron_entry.size > 0)
-        return NULL;
-    return spec->rules.on_all_hosts ? "" : job_named_host(&spec->rules);
-}
-
 static enum status index_job(struct apply *a, const struct job_spec *spec, bool adds)
 {
-    const char *group = group_of(spec);
+    const char *group = copies_group_of(spec);
     uint32_t count;
     if (spec == NULL || (!spec->rules.is_autonomous && !job_runs_once(&spec->rules)))
         return STATUS_OK;
@@ -47,7 +39,7 @@ static enum status is_full(struct apply *a, const char *group, const struct id *
 
 enum status copies_judge_edit(struct apply *a, const struct job_spec *before, const struct job_spec *after)
 {
-    const char *group = group_of(after), *old_group = group_of(before);
+    const char *group = copies_group_of(after), *old_group = copies_group_of(before);
     bool is_refused = false;
     if (!job_may_be_autonomous(after) || (after->rules.is_autonomous && !has_rule(a, RULE_HOSTS)) ||
         (job_runs_once(&after->rules) && !has_rule(a, RULE_ADOPT_ONCE)) ||
@@ -96,7 +88,7 @@ static enum status pass_on_left_times(struct job_of_copies *j, struct job_marks 
 
 static bool is_single(const struct job_of_copies *j, const struct job_spec *before)
 {
-    const char *group = group_of(before);
+    const char *group = copies_group_of(before);
     const bool had_one = group != NULL && group[0] != '\0' && j->all.live == 1 && j->all.handover_ms == 0;
     return has_rule(j->a, RULE_LEFT_TIMES) && !j->spec.rules.on_all_hosts && !is_adopted(j) &&
            (j->all.is_single || j->all.live == 0 || had_one);

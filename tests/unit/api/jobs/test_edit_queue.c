@@ -157,7 +157,7 @@ static void no_more_bytes_than_fit(void **state)
     }
     send_request(METHOD_PATCH, PATH, NULL, body);
     assert_int_equal(world.answer.count, 1);
-    expect(503, "changes of 64 MiB are being processed already");
+    expect(503, "of waiting changes already");
     play();
     ask(METHOD_PATCH, PATH, NULL, body); /* all memory was released */
     expect(200, NULL);

@@ -42,6 +42,7 @@ const toBody = (draft) => ({
   ...Object.fromEntries(LIMITS.map(([field]) => [field, draft[field] ? Number(draft[field]) : null])),
   ...Object.fromEntries(TEXTS.map(([field]) => [field, draft[field] || null])),
   node_tags: readLabels(draft.nodes),
+  shares: readLabels(draft.shareLines, "/shares"),
 });
 
 /** @param {{name?: string}} props */
@@ -52,7 +53,7 @@ export const Team = ({name}) =>
     name,
     needs: "administrator",
     fresh: {name: ""},
-    toDraft: (team) => ({...team, nodes: labelLines(team.node_tags)}),
+    toDraft: (team) => ({...team, nodes: labelLines(team.node_tags), shareLines: labelLines(team.shares)}),
     toBody,
     unlabelled: "Without tags and a name prefix: the jobs with the tag team=NAME.",
     losing: ["Its jobs stay, without its limits.", "They run as the user of all jobs, on any node."],
@@ -61,6 +62,7 @@ export const Team = ({name}) =>
       return h(Fragment, null,
         LIMITS.map(([field, label]) => h(Field, {...bound(field), label, type: "number", min: 1, help: "Empty: no limit."})),
         h(Lines, {label: "Only on nodes with these tags, one a line", placeholder: "zone=a", value: draft.nodes, error: errorOf("node_tags"), onChange: (nodes) => set({nodes})}),
+        h(Lines, {label: "Shares of limits, one a line", help: "Empty: the default shares.", placeholder: "call_bytes=2GiB", value: draft.shareLines, error: errorOf("shares"), onChange: (shareLines) => set({shareLines})}),
         TEXTS.map(([field, label, help]) => h(Field, {...bound(field), label, help})),
       );
     },

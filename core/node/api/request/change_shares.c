@@ -1,0 +1,95 @@
+/* What a change adds to the limits that scopes share. The driver knows most of it from the command; `build` declares
+ * the rest with change_use. */
+#include "node/api/request/change_internal.h"
+
+#include <assert.h>
+#include <string.h>
+
+#include "lib/base/logging.h"
+#include "node/api/request/request_internal.h"
+#include "node/api/request/share_use.h"
+#include "state/level.h"
+
+enum { UNRECORDED_LOG_MS = 60000, NS_PER_MS = 1000000 };
+
+void change_use(struct change *change, enum share_kind kind, int64_t amount)
+{
+    assert(change->use_count < CHANGE_USES_MAX);
+    change->uses[change->use_count++] = (struct share_hold){.kind = kind, .amount = amount};
+}
+
+void change_end_uses(struct change *change, void (*end)(struct share_hold *hold))
+{
+    for (uint32_t i = 0; i < change->use_count; i++)
+        end(&change->uses[i]);
+    change->use_count = 0;
+}
+
+bool change_is_removal(const struct change *change)
+{
+    return change->request.method == METHOD_DELETE || change->type->is_removal;
+}
+
+static void add_uses_of_command(struct change *change)
+{
+    const struct audit_entry *audit = &change->audit;
+    const int64_t size = (int64_t)change->command->size;
+    const enum command_type type = command_type_of(buffer_bytes(change->command));
+    if (type == COMMAND_TRIGGER || type == COMMAND_ROUND_RESUME) {
+        change_use(change, SHARE_OPEN_RUNS, 1);
+        change_use(change, SHARE_RUN_BYTES, size);
+    }
+    if (change->has_key && !change->is_partial)
+        change_use(change, SHARE_KEYS, 1);
+    if (audit->action.size > 0)
+        change_use(change, share_of_audit_action(audit->action),
+                   AUDIT_ENTRY_BYTES_MIN + (int64_t)(audit->before.size + audit->after.size));
+}
+
+/* A refusal would stop the scope's work until its entries have expired. */
+static void leave_unrecorded(struct change *change, const struct error *why)
+{
+    struct pending *pending = change->api->pending;
+    const uint64_t now_ns = api_monotonic_ns(change->api);
+    change->audit = (struct audit_entry){.action = {NULL, 0}};
+    if (now_ns < pending->unrecorded_log_ns)
+        return;
+    pending->unrecorded_log_ns = now_ns + (uint64_t)UNRECORDED_LOG_MS * NS_PER_MS;
+    LOG_WARN("triggers and calls of a scope get no audit entries", LOG_STRING("principal", change->caller->name),
+             LOG_STRING("reason", why->message));
+}
+
+static enum status take(struct change *change, struct share_hold *use, struct error *err)
+{
+    const enum share_kind kind = use->kind;
+    if ((change_is_removal(change) && kind != SHARE_AUDIT_RUN_BYTES) ||
+        (!share_has(kind, SHARE_IS_OLD) && cluster_feature_level(change->api->config.cluster) < LEVEL_POLICY))
+        return STATUS_OK;
+    const enum status status =
+        share_take_stored(change->api, change->caller, kind, use->amount, change->shares_index, use, err);
+    if (status == STATUS_TOO_MANY && kind == SHARE_AUDIT_RUN_BYTES) {
+        leave_unrecorded(change, err);
+        return STATUS_OK;
+    }
+    if (status == STATUS_TOO_MANY && kind == SHARE_KEYS) /* clients then repeat the request without a key */
+        return err->code = STATUS_IDEMPOTENCY_KEYS_FULL;
+    return status;
+}
+
+enum status change_take_uses(struct change *change, struct error *err)
+{
+    enum status result = STATUS_OK;
+    if (change->shares_index == 0)
+        change->shares_index = change->api->applied_index;
+    if (!change->is_dry_run && change->command->size > 0 && !change->command->failed)
+        add_uses_of_command(change);
+    /* It goes on after BUSY, so that all counts begin together. */
+    for (uint32_t i = 0; i < change->use_count && (result == STATUS_OK || result == STATUS_BUSY); i++) {
+        const enum status status = take(change, &change->uses[i], err);
+        if (status)
+            result = status;
+    }
+    if (result)
+        change_end_uses(change, share_release);
+    return result;
+}

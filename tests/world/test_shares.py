@@ -1,0 +1,243 @@
+"""No team can use up the cluster. The OpenAPI document has each row of the route table, so a new route that a token with a scope may use
+fails here until it has its share or a reason."""
+import json
+import re
+import unittest
+
+from world import Fleet, Node, listens
+
+from harness import TestCase, rfc3339, wait_for
+from test_routes import DAY, DOCUMENTS, ROOT_TOKEN, Samples, changing_routes
+
+SCOPE_SHARES, SCOPE_SHARES_OF_NODE, BACKFILLS_MAX, HOST_COPIES_MAX, OUTPUT_FOLLOWERS_MAX = 10, 4, 1000, 1000, 512
+RUNS = ("open_runs", "run_bytes")
+# The shares that stop each creating route.
+CREATING = {
+    "createJob": ("jobs", "document_bytes", "audit_bytes", "idempotency_keys"),
+    "importJobs": ("jobs",),
+    **dict.fromkeys(("putJob", "patchJob", "rollbackJob"), ("document_bytes",)),
+    **dict.fromkeys(("triggerJob", "replayExecution", "resumeRound", "retryRound", "retryJob", "retryProblem", "testNotifier"), RUNS),
+    "backfillJob": ("backfills",),
+    "addCalls": ("call_bytes",),
+    "createPause": ("max_pauses",),
+    "putCalendar": ("calendars", "document_bytes"),
+    "putLock": ("locks",),
+    "putNotifier": ("notifiers",),
+    "putVariable": ("variables", "document_bytes"),
+}
+REMOVING = ("deleteJob", "disableJob", "endBackfill", "deleteCall", "dropCalls", "cancelExecution", "cancelJobExecution", "cancelRound", "endPause",
+            "deleteCalendar", "deleteLock", "deleteNotifier", "deleteVariable")
+# These change what exists, or store nothing. They use the shares of the audit log, of keys and of waiting requests, as each route does.
+OTHERS = ("enableJob", "renewPingUrl", "repeatCalls", "approveExecution", "refuseExecution", "dismissProblem", "pauseRollout", "resumeRollout",
+          "giveUpHost", "forceHandover", "validateSchedule", "testExecutor")
+STORED = ("jobs", "autonomous_jobs", "jobs_of_host", "copies", "backfills", "open_runs", "idempotency_keys", "calendars", "locks", "notifiers", "variables",
+          "document_bytes", "call_bytes", "run_bytes", "audit_bytes", "audit_run_bytes")
+
+
+class Team(Samples):
+    """The administrator prepares each sample in the scope of the team. Its runs stay open."""
+
+    def __init__(self, node, team):
+        super().__init__(node, None)
+        self.team, self.tags = team, {"team": team}
+        self.headers = {"Authorization": "Bearer " + self.done("POST", "tokens", {"name": team, "role": "editor", "tags": self.tags})["token"]}
+
+    def name(self):
+        return f"{self.team}_{super().name()}"
+
+    def job(self, **fields):
+        return super().job(tags=self.tags, **fields)
+
+    def resource(self, noun):
+        path = f"{noun}s/{self.name()}"
+        self.done("PUT", path, {**DOCUMENTS[noun], "tags": self.tags})
+        return path
+
+    def send(self, method, path, body=None, **headers):
+        return self.node.request(method, f"/api/v1/{path}", body, {**self.headers, **headers})
+
+    def limit(self, max_pauses=None, **shares):
+        self.done("PUT", f"teams/{self.team}", {"max_pauses": max_pauses, "shares": shares})
+
+    def createJob(self):
+        path, body = super().createJob()
+        return path, {**body, "tags": self.tags}
+
+    def putJob(self):
+        path, body = super().putJob()
+        return path, {**body, "tags": self.tags}
+
+    def importJobs(self):
+        return "jobs:import", json.dumps(self.createJob()[1])
+
+    def triggerJob(self):
+        return f"jobs/{self.job(command='sleep 100000')}/trigger", None
+
+    def retryJob(self):
+        return f"jobs/{self.node.execution(self.failed_round())['job_id']}/retry", None
+
+    def retryProblem(self):
+        job = self.node.execution(self.failed_round())["job_id"]
+        return f"problems/{self.done('GET', f'problems?job={job}')['problems'][0]['id']}/retry", None
+
+    def endPause(self):
+        return f"pauses/{self.send('POST', *self.createPause()).json['id']}", None
+
+
+class Shares(TestCase):
+    def setUp(self):
+        self.node = self.enterContext(Node(listens() + "executors: {max_concurrent: 1000}\n").require_token(ROOT_TOKEN))
+        self.a, self.b = Team(self.node, "a"), Team(self.node, "b")
+        self.methods = {operation["operationId"]: name.split()[0] for name, operation in changing_routes(self.node).items()}
+
+    def refusal(self, team, route, **headers):
+        """The text of the refusal; None: the request took effect."""
+        answer = team.send(self.methods[route], *getattr(team, route)(), **headers)
+        if route == "importJobs":
+            return None if b'"created"' in answer.body.splitlines()[0] else answer.body.decode()
+        self.assertIn(answer.status, (200, 201, 202, 204, 429), answer)
+        return answer.json["detail"] if answer.status == 429 else None
+
+    def check_works(self, team):
+        path, job = team.createJob()
+        self.assertEqual(team.send("POST", path, {**job, "command": "echo needle"}).status, 201)
+        run = team.send("POST", f"jobs/{job['name']}/trigger").json["id"]
+        self.assertEqual(self.node.ended(run)["status"], "success")
+        self.assertIn(run, team.send("GET", "search?q=needle&limit=1").body.decode())
+
+    def test_each_route_for_a_scope_is_listed(self):
+        routes = changing_routes(self.node).items()
+        allowed = {operation["operationId"] for name, operation in routes if "ping/" not in name and not name.endswith("/session")
+                   and self.a.send(name.split()[0], re.sub(r"\{\w+\}", "x", name.split()[1][1:]), {"zzzzzz": 1}).status != 403}
+        self.assertEqual(allowed, {*CREATING, *REMOVING, *OTHERS})
+
+    def test_a_team_at_its_limit_stops_no_other_one(self):
+        for _ in range(3):
+            self.a.open_run()
+        for route, names in CREATING.items():
+            for name in names:
+                with self.subTest(route=route, share=name):
+                    self.a.limit(**{name: 2})
+                    tries = (self.refusal(self.a, route, **{"Idempotency-Key": f"{name}{i}"}) for i in range(3))
+                    text = next(filter(None, tries), "")
+                    self.assertRegex(text, r"the team \\?\"a\\?\" has .*\d.*administrator")
+                    self.assertIn(name, text)
+                    self.assertIsNone(self.refusal(self.b, route))
+                    self.check_works(self.b)
+                    self.a.limit()
+                    self.assertIsNone(self.refusal(self.a, route))
+
+    def test_a_removal_passes_beyond_all_shares(self):
+        prepared = {route: getattr(self.a, route)() for route in REMOVING}
+        self.a.send("POST", *self.a.createJob(), **{"Idempotency-Key": "first"})
+        self.a.limit(**dict.fromkeys(STORED, 1))
+        for route, (path, body) in prepared.items():
+            self.assertLess(self.a.send(self.methods[route], path, body, **{"Idempotency-Key": route}).status, 300, route)
+
+    def test_defaults_need_no_team(self):
+        share = BACKFILLS_MAX // SCOPE_SHARES
+        path, _ = self.a.backfillJob()
+        self.a.done("POST", "pauses", {})
+        answers = [self.a.send("POST", path, dict.fromkeys(DAY, rfc3339((20000 + day) * 86400))) for day in range(share + 1)]
+        self.assertEqual([answer.status for answer in answers[:share]], [202] * share)
+        self.problem(answers[share], 429, "TOO_MANY", f"your scope has its {share} backfills already: it uses {share}")
+        self.assertIsNone(self.refusal(self.b, "backfillJob"))
+        self.assertEqual(self.a.send("DELETE", f"{path}s/{answers[0].json['id']}").status, 204)
+        self.assertIsNone(self.refusal(self.a, "backfillJob"))
+
+    def test_tokens_of_a_team_have_one_share_and_what_is_stored_stays(self):
+        jobs = [self.a.job() for _ in range(3)]
+        narrow = self.a.done("POST", "tokens", {"name": "narrow", "role": "editor", "tags": {"stage": "test", **self.a.tags}})["token"]
+        self.a.limit(jobs=2)
+        path, body = self.a.createJob()
+        body["tags"] = {"stage": "test", **self.a.tags}
+        for query in ("", "?dry_run=true"):
+            self.problem(self.a.send("POST", path + query, body, Authorization=f"Bearer {narrow}"), 429, "TOO_MANY", "it uses 3")
+        self.assertEqual(self.a.send("PATCH", f"jobs/{jobs[0]}", {"description": "new"}).status, 200)
+        self.a.job()  # the administrator has no share
+
+    def test_an_import_gets_exactly_the_share_of_autonomous_jobs(self):
+        share = HOST_COPIES_MAX // SCOPE_SHARES
+        fields = {"schedule": "@yearly", "autonomous": True, "placement": {"hosts": ["web-*"], "all": True}}
+        lines = "\n".join(json.dumps({**self.a.createJob()[1], **fields}) for _ in range(share + 5))
+        results = [json.loads(line) for line in self.a.send("POST", "jobs:import", lines).body.splitlines()]
+        self.assertEqual(sum("shares.autonomous_jobs" in json.dumps(result) for result in results), 5)
+        self.assertEqual(len(self.a.send("GET", "jobs?limit=1000").json["jobs"]), share)
+        self.assertEqual(self.b.send("POST", "jobs", {**self.b.createJob()[1], **fields}).status, 201)
+
+    def test_a_team_cannot_fill_the_host_of_another_one(self):
+        def create(team, host):
+            return team.send("POST", "jobs", {**team.createJob()[1], "schedule": "@yearly", "autonomous": True, "placement": {"hosts": [host]}})
+        for team in (self.a, self.b):
+            team.limit(jobs_of_host=2)
+        self.assertEqual([create(self.a, host).status for host in ("web-1", "web-2", "db", "db")], [201] * 4)
+        self.problem(create(self.a, "db"), 429, "TOO_MANY", "shares.jobs_of_host")
+        self.assertEqual(create(self.b, "db").status, 201)
+
+    def test_copies_count_for_the_scope_of_their_job(self):
+        fields = {"schedule": "@yearly", "autonomous": True, "placement": {"hosts": ["web-*"], "all": True}}
+        with Fleet(self.node) as fleet:
+            fleet.add("web-1", "web-2")
+            self.a.job(**fields)
+            wait_for(lambda: len(self.a.done("GET", "host-jobs")["copies"]) == 2, "the copies")
+            for team, status in ((self.a, 429), (self.b, 201)):
+                team.limit(copies=2)
+                self.assertEqual(team.send("POST", "jobs", {**team.createJob()[1], **fields}).status, status)
+
+    def test_calls_give_their_bytes_back(self):
+        job = self.a.job(params=["text"], command="false", retry_policy={"max_attempts": 1})
+        self.a.limit(call_bytes="25KiB")
+
+        def add(key, **more):
+            return self.a.send("POST", f"jobs/{job}/calls", {"key": key, "params": {"text": "x" * 10000}, **more}).status
+        self.assertEqual([add("waits", delay="9h"), add("fails")], [202, 202])
+        wait_for(lambda: self.a.done("GET", f"jobs/{job}")["call_counts"]["failed"], "the call to fail")
+        self.node.stop()
+        self.node.start()
+        for method, path in (("DELETE", "waits"), ("POST", "drop")):
+            self.assertEqual(add("more", delay="9h"), 429)
+            self.assertLess(self.a.send(method, f"jobs/{job}/calls/{path}").status, 300)
+            self.assertEqual(add(f"after-{path}", delay="9h"), 202)
+
+    def test_calls_beyond_the_share_of_the_audit_log_pass_without_an_entry(self):
+        self.a.limit(audit_run_bytes="4KiB")
+        path, body = self.a.addCalls()
+        self.assertEqual({self.a.send("POST", path, body).status for _ in range(10)}, {202})
+        self.assertIsNone(self.refusal(self.a, "createJob"))
+        self.assertIsNone(self.refusal(self.b, "addCalls"))
+        actions = [entry["action"] for entry in self.a.done("GET", "audit?principal=a")["entries"]]
+        self.assertEqual(actions, ["job.create", *["call.create"] * 3])
+        self.assertEqual(len(self.a.done("GET", "audit?principal=b")["entries"]), 1)
+        self.assertEqual(self.node.log().count("get no audit entries"), 1)
+
+    def hold(self, team, path):
+        connection = self.node.connect(None)
+        self.addCleanup(connection.close)
+        connection.request("GET", f"/api/v1/{path}", headers=team.headers)
+        answer = connection.getresponse()
+        self.addCleanup(answer.close)
+        return answer.status
+
+    def test_streams_have_shares_of_their_node(self):
+        follow = {team: f"executions/{team.open_run()}/output?follow=true" for team in (self.a, self.b)}
+        share = OUTPUT_FOLLOWERS_MAX // SCOPE_SHARES_OF_NODE
+        self.assertEqual({self.hold(self.a, follow[self.a]) for _ in range(share)}, {200})
+        self.problem(self.a.send("GET", follow[self.a]), 503, "OVERLOADED", "shares.followers")
+        self.a.limit(listeners=1)
+        self.assertEqual([self.hold(self.a, "events"), self.hold(self.b, "events"), self.hold(self.b, follow[self.b])], [200] * 3)
+        self.problem(self.a.send("GET", "events"), 503, "OVERLOADED", "shares.listeners")
+        self.check_works(self.b)
+
+    def test_shares_of_a_team_are_checked(self):
+        for shares, field in (({"bakfills": 1}, "/shares/bakfills"), ({"jobs": "1MiB"}, "/shares/jobs"), ({"locks": 1001}, "/shares/locks"),
+                              ({"call_bytes": 0}, "/shares/call_bytes"), ([1], "/shares")):
+            self.problem(self.node.put("/api/v1/teams/a", {"shares": shares}), 422, "INVALID", field=field)
+        self.assertEqual(self.a.done("PUT", "teams/a", {"shares": {"call_bytes": "1KiB", "jobs": "7"}})["shares"], {"jobs": 7, "call_bytes": 1024})
+
+    def test_a_refusal_names_a_query_parameter_that_is_too_long(self):
+        for path, name in (("search?q=x&", "host"), ("hosts?", "name")):
+            self.problem(self.a.send("GET", f"{path}{name}={'web-1,' * 200}db"), 400, "MALFORMED", f"query parameter {name} is")
+
+
+if __name__ == "__main__":
+    unittest.main()
