@@ -536,6 +536,8 @@ void trigger_cause_encode(const struct trigger_cause *cause, struct buffer *comm
     }
     if (cause->only_hosts.size > 0)
         command_add_field(command, COMMAND_FIELD_ONLY_HOSTS, cause->only_hosts);
+    if (!id_is_zero(&cause->given_in))
+        command_add_field(command, COMMAND_FIELD_GIVEN_IN, (struct bytes){cause->given_in.bytes, ID_SIZE});
 }
 
 static void end_without_fields(struct buffer *out)

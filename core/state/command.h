@@ -62,6 +62,8 @@ enum {
     COMMAND_FIELD_OUTPUTS = COMMAND_FIELD_OWN + 10,
     COMMAND_FIELD_PAUSED = COMMAND_FIELD_OWN + 12,
     COMMAND_FIELD_ONLY_HOSTS = COMMAND_FIELD_OWN + 13,
+    COMMAND_FIELD_GIVEN_IN = COMMAND_FIELD_OWN + 14,
+    COMMAND_FIELD_MASKED = COMMAND_FIELD_OWN + 15, /* level 4: the overrides with masks, for messages */
 };
 /* Adds a field of the command's type; in ascending order. A command of format 1 becomes one of format 2. */
 void command_add_field(struct buffer *command, uint16_t tag, struct bytes value);
@@ -229,6 +231,7 @@ struct trigger_cause {
     bool no_dependents;
     struct bytes link;         /* see struct run_extras; borrowed */
     struct id replayed;        /* REPLAY at level 3: the round of the run; zero: not given */
+    struct id given_in;        /* level 4, a retry on all nodes, which has no `replayed`: the round of its values */
     struct id failed_hosts_of; /* level 3, a job with `all` hosts: those that this run failed on or stopped before */
     enum repeat repeat;        /* level 4, REPLAY: it chooses the hosts, and `failed_hosts_of` may be zero */
     int64_t paused_ms;         /* level 4, a step with REASON_PAUSED: when the pause began; 0: not given */

@@ -424,6 +424,8 @@ bool take_trigger_cause(const struct command_own *own, struct trigger_cause *ret
         return false;
     if (own_value(own, COMMAND_FIELD_REPLAYED)->size == ID_SIZE)
         memcpy(ret->replayed.bytes, own_value(own, COMMAND_FIELD_REPLAYED)->data, ID_SIZE);
+    if (own_value(own, COMMAND_FIELD_GIVEN_IN)->size == ID_SIZE)
+        memcpy(ret->given_in.bytes, own_value(own, COMMAND_FIELD_GIVEN_IN)->data, ID_SIZE);
     if (own_value(own, COMMAND_FIELD_PAUSED)->size == 8)
         ret->paused_ms = (int64_t)load_le64(own_value(own, COMMAND_FIELD_PAUSED)->data);
     const struct bytes *hosts = own_value(own, COMMAND_FIELD_FAILED_HOSTS);

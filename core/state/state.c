@@ -429,6 +429,8 @@ static enum status new_state(struct store *store, bool may_found, struct state *
     buffer_init(&state->copied_row, ROW_BYTES_MAX);
     buffer_init(&state->params, ROW_BYTES_MAX);
     buffer_init(&state->people, ROW_BYTES_MAX);
+    buffer_init(&state->own_params, ROW_BYTES_MAX);
+    buffer_init(&state->inputs, ROW_BYTES_MAX);
     enum status status = open_state(state, may_found, err);
     if (status) {
         state_free(state);
@@ -466,6 +468,8 @@ void state_free(struct state *state)
     buffer_deinit(&state->copied_row);
     buffer_deinit(&state->params);
     buffer_deinit(&state->people);
+    buffer_deinit(&state->own_params);
+    buffer_deinit(&state->inputs);
     free(state->open_runs);
     free(state);
 }
@@ -523,6 +527,7 @@ enum status state_get_clock_behind(struct state_view *view, int64_t *ret_ms, str
 void state_view_end(struct state_view *view)
 {
     store_abort(&view->txn);
+    buffer_deinit(&view->completed);
 }
 
 /* --- tables --- */

@@ -139,7 +139,8 @@ struct state_view {
     const struct state *state;
     struct store_txn txn;
     struct state_position applied;
-    int64_t stamp_ms; /* the newest applied stamp */
+    int64_t stamp_ms;        /* the newest applied stamp */
+    struct buffer completed; /* the newest row that a read has completed (struct partial_rows) */
 };
 must_use enum status state_view_begin(const struct state *state, struct state_view *ret, struct error *err);
 void state_view_end(struct state_view *view); /* accepts a closed view */

@@ -80,6 +80,7 @@ struct state {
     struct buffer host_row, plan_row; /* likewise the newest loaded host, and the plan of the open rollout */
     struct buffer copied_row;         /* likewise the spec of the job whose copies are open */
     struct buffer params, people;     /* the run that is being created borrows from them */
+    struct buffer own_params, inputs; /* likewise */
     struct job_open_run *open_runs;
     uint32_t open_run_capacity;
 };

@@ -97,19 +97,35 @@ void row_encode_sized(const struct row_table *table, const void *row, size_t siz
 
 /* --- single rows --- */
 
-static inline enum status keep_and_decode(const struct row_key *key, struct bytes bytes, struct buffer *kept, void *ret,
-                                          struct error *err)
+static enum status keep_and_decode(const struct row_key *key, struct bytes bytes, struct buffer *kept, size_t spare,
+                                   void *ret, struct error *err)
 {
-    if (kept != NULL) {
-        buffer_clear(kept);
-        buffer_append(kept, bytes.data, bytes.size);
-        if (kept->failed)
-            return error_set(err, kept->failed, "no memory for a row of %s", key->table->name);
-        bytes = buffer_bytes(kept);
-    }
-    if (decode(key->table, key, bytes, ret, err))
-        return key_wrap_error(key, err);
-    return STATUS_OK;
+    buffer_clear(kept);
+    buffer_append(kept, bytes.data, bytes.size);
+    if (kept->failed || (spare > 0 && buffer_reserve(kept, spare) == NULL))
+        return error_set(err, kept->failed, "no memory for a row of %s", key->table->name);
+    return decode(key->table, key, buffer_bytes(kept), ret, err) ? key_wrap_error(key, err) : STATUS_OK;
+}
+
+/* A partial row needs a copy, because its completion reads the store. That goes to `kept`, or else to `completed`. */
+static inline enum status take_row(struct state_view *view, const struct row_key *key, struct bytes bytes,
+                                   struct buffer *kept, struct buffer *completed, void *ret, struct error *err)
+{
+    const struct partial_rows *partial = key->table->partial;
+    enum status status = STATUS_OK;
+    if (kept != NULL)
+        status = keep_and_decode(key, bytes, kept, 0, ret, err);
+    else if (decode(key->table, key, bytes, ret, err))
+        status = key_wrap_error(key, err);
+    if (status || partial == NULL || !partial->is_partial(ret))
+        return status;
+    if (kept == NULL && completed->limit == 0)
+        buffer_init(completed, STORE_VALUE_MIN + partial->size_max);
+    struct buffer *copy = kept != NULL ? kept : completed;
+    status = keep_and_decode(key, bytes, copy, partial->size_max, ret, err);
+    if (status)
+        return status;
+    return partial->complete(view, key, ret, copy, err) ? key_wrap_error(key, err) : STATUS_OK;
 }
 
 static inline enum status get(struct state_view *view, const struct row_key *key, struct bytes *ret, struct error *err)
@@ -133,7 +149,7 @@ enum status row_get_sized(struct state_view *view, const struct row_key *key, st
     enum status status = get(view, key, &bytes, err);
     if (status)
         return status;
-    return keep_and_decode(key, bytes, kept, ret, err);
+    return take_row(view, key, bytes, kept, &view->completed, ret, err);
 }
 
 enum status row_get_or_zeros_sized(struct state_view *view, const struct row_key *key, void *ret, size_t size,
@@ -243,13 +259,14 @@ bool rows_next_key(struct rows *rows)
 bool rows_decode_sized(struct rows *rows, void *ret, size_t size)
 {
     assert(size == rows->key.table->row_size);
-    rows->status = keep_and_decode(&rows->key, rows->bytes, rows->kept, ret, rows->err);
+    rows->status = take_row(rows->view, &rows->key, rows->bytes, rows->kept, &rows->completed, ret, rows->err);
     return rows->status == STATUS_OK;
 }
 
 enum status rows_end(struct rows *rows, enum status status)
 {
     store_cursor_close(&rows->cursor);
+    buffer_deinit(&rows->completed);
     if (status)
         return status;
     return or_absent(rows->status);

@@ -54,6 +54,15 @@ enum row_limit {
 enum { KEY_PARTS_MAX = 5, ROW_KEY_MAX = 255, ROW_STRUCT_MAX = 16384 };
 
 struct row_key;
+/* For rows that leave a part to another row. Each read of a view completes them, so readers see no difference. */
+struct partial_rows {
+    bool (*is_partial)(const void *row);
+    /* Appends the part to `out`, which has space for `size_max` more bytes, and lets the row borrow it. */
+    enum status (*complete)(struct state_view *view, const struct row_key *key, void *row, struct buffer *out,
+                            struct error *err);
+    size_t size_max;
+};
+
 struct row_table {
     const char *name;
     enum state_table store;
@@ -74,6 +83,7 @@ struct row_table {
     /* The following ones are optional. The first two are for ROW_FIELDS. */
     void (*take_key)(const struct row_key *key, void *row); /* sets the members that only the key has */
     bool (*is_possible)(const void *row);                   /* false: the row is damaged */
+    const struct partial_rows *partial;
     /* A further rule, only for rows that others wrote: in snapshots, and for `chronos store check`. */
     bool (*is_valid)(const struct row_key *key, const void *row);
     /* `chronos store check` reports a row without this other one. The key of that one has these values of this key. */
@@ -177,6 +187,7 @@ struct rows {
     const struct row_table *table;
     struct state_view *view;
     struct store_cursor cursor;
+    struct buffer completed;
     uint16_t prefix_size;
     int32_t move;       /* enum chronos_cursor_op: the next one */
     enum status status; /* NOT_FOUND: there is no further row */

@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "ctl/client/listing.h"
+#include "ctl/commands/round/inputs.h"
 #include "lib/base/json.h"
 #include "ctl/client/resolve.h"
 #include "ctl/client/rest.h"
@@ -44,12 +45,24 @@ static void cell_decisions(struct cell *cell)
         buffer_append_string(cell->text, "refuse");
 }
 
+/* A run from before feature level 4 has no record. */
+static void append_unrecorded(const cJSON *run, struct buffer *out)
+{
+    const cJSON *params = json_get(run, "params");
+    if (json_has_true(run, "has_own_config"))
+        buffer_append_string(out, params != NULL ? "(with --config) " : "(with --config)");
+    step_values_append(params, out);
+}
+
 static void cell_params(struct cell *cell)
 {
-    const cJSON *params = json_get(cell->object, "params");
-    if (json_has_true(cell->object, "has_own_config"))
-        buffer_append_string(cell->text, params != NULL ? "(with --config) " : "(with --config)");
-    step_values_append(params, cell->text);
+    const cJSON *inputs = run_inputs(cell->object), *input;
+    if (inputs == NULL)
+        append_unrecorded(cell->object, cell->text);
+    cJSON_ArrayForEach(input, inputs) {
+        buffer_append_string(cell->text, input == inputs->child ? "" : ", ");
+        run_input_append(cell->object, input, cell->text);
+    }
     const cJSON *hosts = json_get(cell->object, "only_hosts"), *pattern;
     cJSON_ArrayForEach(pattern, hosts) {
         const char *before = pattern != hosts->child ? "," : cell->text->size > 0 ? " (--hosts " : "(--hosts ";

@@ -6,6 +6,7 @@
 #include <string.h>
 #include <time.h>
 
+#include "ctl/commands/round/inputs.h"
 #include "lib/base/clock.h"
 #include "lib/base/json.h"
 #include "ctl/arguments/when.h"
@@ -442,22 +443,31 @@ static void append_attempts(struct invocation *invocation, const cJSON *attempts
     (void)listing_show(invocation, (struct layout){.columns = columns}, attempts); /* a lack of memory shows in `out` */
 }
 
-/* One line for each parameter or output. */
-static void append_values(struct invocation *invocation, const cJSON *values)
+/* A line of a list; only the first one has its name. */
+static void append_item(struct invocation *invocation, const cJSON *list, const cJSON *item, const struct buffer *text)
 {
     char no_name[] = "";
+    const size_t begin = invocation->out.size;
+    append_member(invocation, &(cJSON){.type = cJSON_String,
+                                       .valuestring = text->data,
+                                       .string = item == list->child ? list->string : no_name});
+    if (item != list->child && invocation->out.failed == STATUS_OK)
+        invocation->out.data[begin] = ' '; /* in place of the colon */
+}
+
+/* One line for each parameter, output or option. With `run`, the list has its inputs. */
+static void append_values(struct invocation *invocation, const cJSON *values, const cJSON *run)
+{
     const cJSON *value;
     struct buffer text;
     buffer_init(&text, BODY_MAX);
     cJSON_ArrayForEach(value, values) {
         buffer_clear(&text);
-        step_value_append(value, &text);
-        const size_t begin = invocation->out.size;
-        append_member(invocation, &(cJSON){.type = cJSON_String,
-                                           .valuestring = text.data,
-                                           .string = value == values->child ? values->string : no_name});
-        if (value != values->child && invocation->out.failed == STATUS_OK)
-            invocation->out.data[begin] = ' '; /* in place of the colon */
+        if (run != NULL)
+            run_input_append(run, value, &text);
+        else
+            step_value_append(value, &text);
+        append_item(invocation, values, value, &text);
     }
     buffer_deinit(&text);
 }
@@ -467,10 +477,12 @@ static void describe_execution(struct invocation *invocation, const cJSON *execu
     const cJSON *member, *attempts = json_get(execution, "attempts");
     const char *output = json_get_string(execution, "output");
     cJSON_ArrayForEach(member, execution)
-        if (strcmp(member->string, "params") == 0 || strcmp(member->string, "outputs") == 0)
-            append_values(invocation, member);
+        if (strcmp(member->string, "params") == 0 || strcmp(member->string, "outputs") == 0 ||
+            strcmp(member->string, "config") == 0)
+            append_values(invocation, member, NULL);
         else if (strcmp(member->string, "attempts") != 0 && strcmp(member->string, "output") != 0)
             append_member(invocation, member);
+    append_values(invocation, run_inputs(execution), execution);
     if (cJSON_GetArraySize(attempts) > 0) {
         buffer_append_char(&invocation->out, '\n');
         append_attempts(invocation, attempts);

@@ -321,10 +321,10 @@ static bool add_urls(cJSON *events, struct bytes base)
 }
 
 /* Each line after `indent`. */
-static void append_output(struct buffer *out, const cJSON *event, const char *indent)
+static void append_lines(struct buffer *out, const char *text, const char *indent)
 {
     bool begins_line = true;
-    for (const char *at = json_get_text(event, "output"); *at != '\0'; at++) {
+    for (const char *at = text; *at != '\0'; at++) {
         if (begins_line)
             buffer_append_string(out, indent);
         begins_line = *at == '\n';
@@ -376,7 +376,10 @@ static void write_single(struct run_message *message, const cJSON *event)
         buffer_appendf(out, "Link: %s\n", json_get_text(event, "url"));
     if (json_get_text(event, "output")[0] != '\0')
         buffer_append_string(out, "\nLast lines of output:\n");
-    append_output(out, event, "  ");
+    append_lines(out, json_get_text(event, "output"), "  ");
+    if (json_get_text(event, "inputs")[0] != '\0')
+        buffer_append_string(out, "\nIt will run with:\n");
+    append_lines(out, json_get_text(event, "inputs"), "  ");
     const bool has_not_run =
         strcmp(json_get_text(event, "event"), "missed") == 0 || strcmp(json_get_text(event, "status"), "skipped") == 0;
     if (strcmp(json_get_text(event, "event"), "approval") == 0)
@@ -422,7 +425,8 @@ static void write_group(struct run_message *message, const cJSON *events, int ki
         buffer_append_char(&message->text, '\n');
         if (json_get_text(event, "url")[0] != '\0')
             buffer_appendf(&message->text, "  %s\n", json_get_text(event, "url"));
-        append_output(&message->text, event, "    ");
+        append_lines(&message->text, json_get_text(event, "output"), "    ");
+        append_lines(&message->text, json_get_text(event, "inputs"), "    ");
     }
 }
 

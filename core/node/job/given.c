@@ -10,6 +10,7 @@
 #include "node/job/scope.h"
 #include "state/jobs/selection.h"
 #include "state/level.h"
+#include "state/rounds/inheritance.h"
 #include "state/rounds/read.h"
 #include "state/rows/members.h"
 #include "state/sets/sets.h"
@@ -41,15 +42,30 @@ struct taken {
     struct lineage above;
     cJSON *declarations; /* the job's own come first */
     int count, own_count;
-    struct buffer set_names;       /* texts: the parameters that tell the sets of a job above it apart */
-    const struct scope *names_for; /* not NULL: an inherited one gets "job", which is null outside of this scope */
+    struct buffer set_names;   /* texts: the parameters that tell the sets of a job above it apart */
+    const struct scope *scope; /* of the caller; NULL: all jobs */
+    bool names_jobs;           /* an inherited one gets "job", which is null outside of the caller's scope */
+    /* The caller learns nothing about a parameter of a job outside of its scope, unless this job gets it. */
+    struct scope inherited;
+    struct buffer uses, hidden_defaults;
 };
 
-static bool name_source(struct taken *t, cJSON *declaration, const struct job_spec *spec)
+static bool name_source(cJSON *declaration, const char *job, bool is_visible)
 {
-    if (scope_has_job(t->above.view, spec->serial, t->names_for))
-        return cJSON_AddStringToObject(declaration, "job", spec->name) != NULL;
-    return cJSON_AddNullToObject(declaration, "job") != NULL;
+    return (is_visible ? cJSON_AddStringToObject(declaration, "job", job)
+                       : cJSON_AddNullToObject(declaration, "job")) != NULL;
+}
+
+/* The jobs below may need them. */
+static enum status take_hidden_defaults(struct taken *t, uint64_t serial, struct error *err)
+{
+    struct job_spec spec;
+    struct value known;
+    const enum status status = state_get_spec(t->above.view, serial, &spec, err);
+    for (struct value value = {.name = NULL}; status == STATUS_OK && values_next(spec.rules.params, &value);)
+        if (!values_find(buffer_bytes(&t->hidden_defaults), value.name, &known))
+            values_add(&t->hidden_defaults, value.name, value.kind, value.text);
+    return status;
 }
 
 static enum status take_from(struct taken *t, const struct job_spec *spec, bool is_own, struct error *err)
@@ -61,18 +77,24 @@ static enum status take_from(struct taken *t, const struct job_spec *spec, bool 
         return budget_refusal(err);
     if (!is_own)
         buffer_append(&t->set_names, spec->rules.set_names.data, spec->rules.set_names.size);
-    const enum status status = state_get_job(t->above.view, &spec->id, &row, err);
-    if (status != STATUS_OK)
+    const bool is_visible = is_own || t->scope == NULL || scope_has_job(t->above.view, spec->serial, t->scope);
+    bool is_shown = is_visible;
+    enum status status =
+        is_shown ? STATUS_OK : state_is_inherited(t->above.view, &t->inherited, spec->serial, &is_shown, err);
+    if (status == STATUS_OK && !is_shown)
+        status = take_hidden_defaults(t, spec->serial, err);
+    if (status != STATUS_OK || (status = state_get_job(t->above.view, &spec->id, &row, err)) != STATUS_OK)
         return status;
     cJSON *declared = document_member_parse(row.document, "params");
     bool done = declared != NULL;
     for (cJSON *item = done ? declared->child : NULL; done && item != NULL && t->count < TAKEN_MAX; item = item->next) {
-        if (cJSON_GetObjectItem(t->declarations, item->string) != NULL) /* in any case */
+        if (cJSON_GetObjectItem(t->declarations, item->string) != NULL || /* in any case */
+            (!is_shown && !value_names_have(texts_of(&t->uses), item->string)))
             continue;
         cJSON *copy = cJSON_Duplicate(item, true);
         if (!(done = cJSON_AddItemToObject(t->declarations, item->string, copy)))
             cJSON_Delete(copy);
-        done = done && (is_own || t->names_for == NULL || name_source(t, copy, spec));
+        done = done && (is_own || !t->names_jobs || name_source(copy, spec->name, is_visible));
         t->count++;
     }
     cJSON_Delete(declared);
@@ -80,16 +102,23 @@ static enum status take_from(struct taken *t, const struct job_spec *spec, bool 
 }
 
 /* Call taken_deinit also after an error. */
-static enum status taken_init(struct taken *t, struct state_view *view, uint64_t serial, const struct scope *names_for,
-                              struct error *err)
+static enum status taken_init(struct taken *t, struct state_view *view, uint64_t serial, const struct scope *scope,
+                              bool names_jobs, struct error *err)
 {
     struct job_spec spec;
-    *t = (struct taken){.serial = serial, .declarations = cJSON_CreateObject(), .names_for = names_for};
+    *t = (struct taken){
+        .serial = serial, .declarations = cJSON_CreateObject(), .scope = scope, .names_jobs = names_jobs};
+    buffer_init(&t->uses, JOB_DOCUMENT_MAX);
+    buffer_init(&t->hidden_defaults, RUN_PARAMS_BYTES_MAX);
     buffer_init(&t->set_names, JOB_DOCUMENT_MAX);
     lineage_init(&t->above, view, &parents_table);
     enum status status = t->declarations != NULL ? state_get_spec(view, serial, &spec, err) : error_no_memory(err);
-    if (status == STATUS_OK)
-        status = take_from(t, &spec, true, err);
+    if (status == STATUS_OK) {
+        buffer_append(&t->uses, spec.rules.value_uses.data, spec.rules.value_uses.size);
+        status = t->uses.failed ? error_no_memory(err) : take_from(t, &spec, true, err);
+    }
+    if (status == STATUS_OK && spec.rules.depends_count > 0 && scope != NULL && !scope_is_all(scope))
+        status = state_get_inheritance(view, serial, &t->inherited, err);
     t->own_count = t->count;
     if (status == STATUS_OK && spec.rules.depends_count > 0)
         lineage_add_links(&t->above, serial);
@@ -105,6 +134,8 @@ static void taken_deinit(struct taken *t)
     lineage_deinit(&t->above);
     cJSON_Delete(t->declarations);
     buffer_deinit(&t->set_names);
+    buffer_deinit(&t->uses);
+    buffer_deinit(&t->hidden_defaults);
 }
 
 /* --- a request --- */
@@ -188,6 +219,9 @@ static enum status read_params(const struct taken *t, const cJSON *given, bool m
         else if (!has_default && i < t->own_count && !may_lack && !has_sets)
             status = error_set_field(err, STATUS_INVALID, field, "is required, because it has no default");
     }
+    for (struct value at = {.name = NULL}; values_next(buffer_bytes(&t->hidden_defaults), &at);)
+        if (!params_declare(params, at.name))
+            values_add(&ret->defaults, at.name, at.kind, at.text);
     params_free(params);
     return status == STATUS_OK && ret->defaults.failed != STATUS_OK ? error_no_memory(err) : status;
 }
@@ -247,7 +281,7 @@ enum status given_read(struct state_view *view, uint64_t serial, const struct sc
     const cJSON *params = field_get(&fields, "params"), *outputs = field_get(&fields, "outputs");
     struct taken taken;
     struct id broken;
-    enum status status = taken_init(&taken, view, serial, NULL, err);
+    enum status status = taken_init(&taken, view, serial, scope, false, err);
     if (status == STATUS_OK && may_repair && taken.count > 0)
         status = find_inheritance(view, serial, &ret->may_inherit, err);
     const bool repairs = status == STATUS_OK && ret->may_inherit && taken.own_count > 0 &&
@@ -283,7 +317,7 @@ enum status given_read_taken(struct state_view *view, uint64_t serial, const cJS
 {
     cJSON *given = cJSON_Duplicate(params, true);
     struct taken taken;
-    enum status status = taken_init(&taken, view, serial, NULL, err);
+    enum status status = taken_init(&taken, view, serial, NULL, false, err);
     if (status == STATUS_OK)
         status = given != NULL ? read_taken(&taken, given, ret, err) : error_no_memory(err);
     taken_deinit(&taken);
@@ -315,24 +349,20 @@ enum status given_describe(struct state_view *view, uint64_t serial, const struc
     struct json_writer w = json_writer_on(out);
     struct taken taken;
     struct job_spec spec;
-    struct buffer uses;
-    buffer_init(&uses, JOB_DOCUMENT_MAX);
-    enum status status = taken_init(&taken, view, serial, scope, err);
+    enum status status = taken_init(&taken, view, serial, scope, true, err);
     if (status == STATUS_OK)
         status = state_get_spec(view, serial, &spec, err);
     if (status == STATUS_OK) {
-        buffer_append(&uses, spec.rules.value_uses.data, spec.rules.value_uses.size);
         json_object_begin(&w);
         if (spec.rules.set_count > 0)
             sets_write(spec.rules.sets, &w);
         json_key(&w, "params");
         json_tree(&w, taken.declarations);
-        write_outputs(&taken, texts_of(&uses), &w);
+        write_outputs(&taken, texts_of(&taken.uses), &w);
         json_object_end(&w);
     }
-    if (status == STATUS_OK && (uses.failed != STATUS_OK || out->failed != STATUS_OK))
+    if (status == STATUS_OK && out->failed != STATUS_OK)
         status = error_no_memory(err);
-    buffer_deinit(&uses);
     taken_deinit(&taken);
     return status;
 }

@@ -17,8 +17,9 @@ void given_init(struct given_values *given);
 void given_deinit(struct given_values *given); /* accepts a zeroed one */
 
 /* Checks "params" and "outputs" of a request (may be NULL) for the job with this serial. It takes the parameters that
- * it or a job above it declares, by the nearest declaration, and the outputs of the jobs above it in `scope`.
- * `may_repair`: a trigger that gives nothing may take the parameters of a broken round. INVALID with a field. */
+ * it or a job above it declares, by the nearest declaration, and the outputs of the jobs above it in `scope`. Of a job
+ * outside of `scope` it takes only parameters that this job gets. `may_repair`: a trigger that gives nothing may take
+ * the parameters of a broken round. INVALID with a field. */
 must_use enum status given_read(struct state_view *view, uint64_t serial, const struct scope *scope,
                                 const cJSON *request, bool may_repair, struct given_values *ret, struct error *err);
 

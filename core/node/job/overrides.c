@@ -2,6 +2,7 @@
 
 #include <stdio.h>
 
+#include "lib/base/json_get.h"
 #include "node/job/masks.h"
 #include "exec/attempt/params.h"
 
@@ -38,4 +39,26 @@ enum status job_overrides_check(const struct plugin_component *executor, uint32_
         return STATUS_OK;
     plugin_params_deinit(ret);
     return status == STATUS_NO_MEMORY ? status : STATUS_INVALID;
+}
+
+void job_overrides_add_masked(const struct plugin_registry *registry, const char *executor, struct bytes overrides,
+                              struct buffer *command)
+{
+    enum { MASKED_BYTES_MAX = 64 * 1024 };
+    struct buffer text;
+    struct error ignored;
+    cJSON *config = NULL;
+    if (overrides.size == 0 || json_parse(overrides.data, overrides.size, &config, &ignored) != STATUS_OK)
+        return;
+    cJSON *document = cJSON_CreateObject();
+    buffer_init(&text, MASKED_BYTES_MAX);
+    if (!cJSON_AddItemToObject(document, "config", config))
+        cJSON_Delete(config);
+    else if (cJSON_AddStringToObject(document, "executor", executor) != NULL &&
+             masks_apply(registry, document, PLUGIN_READER_VIEWER))
+        json_print(&text, json_get(document, "config"));
+    if (text.size > 0 && text.failed == STATUS_OK)
+        command_add_field(command, COMMAND_FIELD_MASKED, buffer_bytes(&text));
+    buffer_deinit(&text);
+    cJSON_Delete(document);
 }

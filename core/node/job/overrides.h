@@ -14,4 +14,9 @@ must_use enum status job_overrides_check(const struct plugin_component *executor
                                          const cJSON *config, cJSON *overrides, struct plugin_params *ret,
                                          struct field_errors *errors);
 
+/* Feature level 4: adds the overrides with masks to a complete TRIGGER, for the message that asks for its approval.
+ * Apply knows no schema. Without overrides, for large ones, and without memory it adds nothing. */
+void job_overrides_add_masked(const struct plugin_registry *registry, const char *executor, struct bytes overrides,
+                              struct buffer *command);
+
 #endif

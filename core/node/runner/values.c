@@ -9,8 +9,10 @@
 #include "lib/base/json_get.h"
 #include "lib/base/map.h"
 #include "lib/options/value_places.h"
-#include "state/rounds/conditions.h"
+#include "state/rounds/read.h"
+#include "state/rounds/shared.h"
 #include "state/rounds/values.h"
+#include "state/runs/inputs.h"
 #include "state/values/outputs.h"
 #include "state/values/params.h"
 #include "state/tables.h"
@@ -52,6 +54,21 @@ struct search {
     struct buffer serials; /* in the order in which they were found */
 };
 
+static void search_init(struct search *s)
+{
+    map_init(&s->seen);
+    buffer_init(&s->serials, SIZE_MAX / 2); /* the number of jobs limits it */
+}
+
+static enum status search_end(struct search *s, enum status status, struct error *err)
+{
+    if (status == STATUS_OK && s->serials.failed != STATUS_OK)
+        status = error_no_memory(err);
+    map_deinit(&s->seen);
+    buffer_deinit(&s->serials);
+    return status;
+}
+
 static enum status add_parents(struct search *s, struct state_view *view, uint64_t child, struct error *err)
 {
     struct rows rows = rows_of(view, KEY(&parents_table, child), err);
@@ -71,8 +88,7 @@ static enum status inherits_values(struct state_view *view, uint64_t serial, boo
     struct search s;
     struct job_spec spec;
     enum status status = STATUS_OK;
-    map_init(&s.seen);
-    buffer_init(&s.serials, SIZE_MAX / 2); /* the number of jobs limits it */
+    search_init(&s);
     for (size_t at = 0; status == STATUS_OK && !*ret; at += sizeof serial) {
         status = add_parents(&s, view, serial, err);
         if (status != STATUS_OK || at == s.serials.size)
@@ -81,10 +97,56 @@ static enum status inherits_values(struct state_view *view, uint64_t serial, boo
         if ((status = state_get_spec(view, serial, &spec, err)) == STATUS_OK)
             *ret = spec.rules.param_names.size > 0 || spec.rules.outputs.size > 0;
     }
-    if (status == STATUS_OK && s.serials.failed != STATUS_OK)
-        status = error_no_memory(err);
-    map_deinit(&s.seen);
-    buffer_deinit(&s.serials);
+    return search_end(&s, status, err);
+}
+
+/* --- inherited parameters of a job with `user` --- */
+
+/* NOT_FOUND: the job does not declare it. */
+static enum status check_against(struct state_view *view, uint64_t serial, const struct value *value, struct error *err)
+{
+    struct params *params = NULL;
+    struct job_spec spec;
+    struct job_row job;
+    enum status status = state_get_spec(view, serial, &spec, err);
+    if (status || !value_names_have(spec.rules.param_names, value->name))
+        return status ? status : STATUS_NOT_FOUND;
+    if (!(status = state_get_job(view, &spec.id, &job, err)) &&
+        !(status = params_of_document(job.document, &params, err)))
+        status = params_check(params, value, err);
+    params_free(params);
+    return status;
+}
+
+/* On each way up the nearest declaration counts, and one of these must accept the value. */
+static enum status check_inherited_value(struct state_view *view, uint64_t serial, const struct value *value,
+                                         struct error *err)
+{
+    struct search s;
+    enum status verdict = STATUS_NOT_FOUND;
+    search_init(&s);
+    enum status status = add_parents(&s, view, serial, err);
+    for (size_t at = 0; status == STATUS_OK && verdict != STATUS_OK && at < s.serials.size; at += sizeof serial) {
+        memcpy(&serial, s.serials.data + at, sizeof serial);
+        status = check_against(view, serial, value, err);
+        if (status == STATUS_NOT_FOUND) {
+            status = add_parents(&s, view, serial, err);
+        } else if (status == STATUS_OK || status == STATUS_INVALID) {
+            verdict = status;
+            status = STATUS_OK;
+        }
+    }
+    return search_end(&s, status ? status : or_absent(verdict), err);
+}
+
+/* A value can pass the job that limits it: in a replay of its old version, past a mark, or with `on: any`. */
+static enum status check_inherited(struct state_view *view, const struct job *job, struct bytes values,
+                                   struct error *err)
+{
+    enum status status = STATUS_OK;
+    for (struct value value = {.name = NULL}; status == STATUS_OK && values_next(values, &value);)
+        if (!params_declare(job->params, value.name))
+            status = check_inherited_value(view, job->key.serial, &value, err);
     return status;
 }
 
@@ -96,16 +158,6 @@ struct taking {
     struct buffer used;
     struct error *err;
 };
-
-/* A reference that was saved while it was plain text has the name of the job. */
-static enum status find_job(struct taking *t, struct bytes job, struct job_row *ret)
-{
-    struct id id;
-    const enum status status = id_parse(JOB_ID_PREFIX, job.data, job.size, &id)
-                                   ? STATUS_OK
-                                   : state_find_job(&t->view, job.data, job.size, &id, t->err);
-    return status == STATUS_OK ? state_get_job(&t->view, &id, ret, t->err) : status;
-}
 
 static enum status say_missing(struct taking *t, const struct value_reference *reference, uint64_t serial)
 {
@@ -119,26 +171,22 @@ static enum status say_missing(struct taking *t, const struct value_reference *r
                      (const char *)reference->name.data);
 }
 
-/* NOT_FOUND: the run cannot have it. *ret_serial 0: the job is gone. */
-static enum status find_output(struct taking *t, const struct value_reference *reference, const char *name,
+/* An approval binds the outputs: what the round has got since does not count. As state_find_referred_output. */
+static enum status find_output(struct taking *t, const struct value_reference *reference, const char *key,
                                uint64_t *ret_serial, struct value *ret)
 {
-    const struct id *round = run_round(t->run);
-    struct job_row job;
-    struct bytes outputs;
-    bool is_hidden;
-    enum status status = find_job(t, reference->job, &job);
-    *ret_serial = status ? 0 : job.serial;
-    if (status || (status = state_hides_outputs(&t->view, round, job.serial, t->run->serial, &is_hidden, t->err)) ||
-        (status = state_get_outputs(&t->view, round, job.serial, &outputs, t->err)))
-        return status;
-    return !is_hidden && values_find(outputs, name, ret) ? STATUS_OK : STATUS_NOT_FOUND;
+    const struct bytes record = t->run->extras.approval.inputs;
+    if (inputs_find_output(record, key, ret))
+        return STATUS_OK;
+    const enum status status =
+        state_find_referred_output(&t->view, run_round(t->run), t->run->serial, reference, ret_serial, ret, t->err);
+    return status == STATUS_OK && record.size > 0 ? STATUS_NOT_FOUND : status;
 }
 
 static enum status take_output(struct taking *t, const struct value_reference *reference)
 {
     char key[RUN_VALUE_KEY_SIZE], fallback[VALUE_REFERENCE_DEFAULT_MAX + 1];
-    uint64_t serial;
+    uint64_t serial = 0;
     struct value value;
     if (reference->fallback.data != NULL) {
         run_values_default_key(reference, key);
@@ -149,7 +197,7 @@ static enum status take_output(struct taking *t, const struct value_reference *r
     (void)snprintf(key, sizeof key, "%.*s", (int)reference->key.size, (const char *)reference->key.data); /* fits */
     if (values_find(buffer_bytes(&t->used), key, &value))
         return STATUS_OK;
-    const enum status status = find_output(t, reference, key + reference->job.size + 1, &serial, &value);
+    const enum status status = find_output(t, reference, key, &serial, &value);
     if (status == STATUS_OK)
         values_add(&t->used, key, value.kind, value.text);
     if (status != STATUS_NOT_FOUND)
@@ -220,32 +268,49 @@ static enum status encode(const struct run_values *values, enum status used, str
  * parameter. */
 static enum status check_declared(const struct params *params, struct bytes values, struct error *err)
 {
-    for (struct value value = {.name = NULL}; values_next(values, &value);) {
-        const char *name = NULL;
-        for (uint32_t i = 0;
-             params != NULL && (name = params_name(params, i)) != NULL && value_names_compare(name, value.name) != 0;)
-            i++;
-        if (name == NULL)
+    for (struct value value = {.name = NULL}; values_next(values, &value);)
+        if (!params_declare(params, value.name))
             return error_set(err, STATUS_INVALID,
                              "the call has a value for parameter \"%s\", which the job does not declare", value.name);
-    }
     return STATUS_OK;
+}
+
+/* `run` may come from a change, which has no shared parameters. *ret may borrow from `kept`. */
+static enum status read_params(const struct state *state, const struct job *job, const struct open_run *run,
+                               struct buffer *kept, struct bytes *ret, struct error *err)
+{
+    const bool has_user = json_get(job->config, "user") != NULL;
+    struct state_view view;
+    *ret = run->extras.params;
+    if (run->extras.shared.number == 0 && (!has_user || ret->size == 0))
+        return STATUS_OK;
+    enum status status = state_view_begin(state, &view, err);
+    if (status != STATUS_OK)
+        return status;
+    if (ret->size == 0)
+        status = state_get_shared_params(&view, run, kept, ret, err);
+    if (status == STATUS_OK && has_user)
+        status = check_inherited(&view, job, *ret, err);
+    state_view_end(&view);
+    return status;
 }
 
 enum status values_take(const struct state *state, const struct job *job, const struct open_run *run,
                         struct buffer *out, struct error *err)
 {
     struct taking t = {.run = run, .err = err};
-    struct buffer accepted;
-    struct run_values values = {.params = run->extras.params,
-                                .declared = buffer_bytes(&job->outputs),
+    struct buffer shared, accepted;
+    struct run_values values = {.declared = buffer_bytes(&job->outputs),
                                 .skip_exit_codes = buffer_bytes(&job->skip_exit_codes),
                                 .expect = buffer_bytes(&job->expect),
                                 .is_guarded = job->is_guarded};
-    enum status status = run->trigger == TRIGGER_CALL ? check_declared(job->params, values.params, err) : STATUS_OK;
     buffer_init(out, RUN_VALUES_MAX);
     buffer_init(&t.used, RUN_VALUES_MAX);
+    buffer_init(&shared, RUN_PARAMS_BYTES_MAX);
     buffer_init(&accepted, RUN_VALUES_MAX);
+    enum status status = read_params(state, job, run, &shared, &values.params, err);
+    if (status == STATUS_OK && run->trigger == TRIGGER_CALL)
+        status = check_declared(job->params, values.params, err);
     if (status == STATUS_OK && job->params != NULL &&
         (status = params_accept(job->params, values.params, &accepted, err)) == STATUS_OK)
         values.params = buffer_bytes(&accepted);
@@ -256,6 +321,7 @@ enum status values_take(const struct state *state, const struct job *job, const 
         status = follow_references(state, job, &t, &values);
     if (status == STATUS_OK)
         status = encode(&values, t.used.failed, out, err);
+    buffer_deinit(&shared);
     buffer_deinit(&accepted);
     buffer_deinit(&t.used);
     return status;

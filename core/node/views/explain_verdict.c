@@ -203,15 +203,12 @@ static enum status explain_host(struct explain_context *e, const struct found_ru
 
 static enum status say_correction(struct explain_context *e, const struct id *round, struct verdict *verdict)
 {
-    char values[ERROR_TEXT_SIZE];
-    struct correction correction;
-    const enum status status = row_get(e->timetable.view, KEY(&corrections_table, round), &correction, e->err);
-    if (status != STATUS_OK)
-        return or_absent(status);
-    correction_describe(&correction, values);
-    verdict_say(verdict, "%s has corrected %s: %s.", correction.by[0] != '\0' ? correction.by : "Somebody", values,
-                correction.comment);
-    return STATUS_OK;
+    char text[CORRECTION_TEXT_SIZE];
+    const enum status status =
+        correction_tell(e->timetable.view, round, e->timetable.job.serial, "Somebody", text, e->err);
+    if (status == STATUS_OK)
+        verdict_say(verdict, "%s.", text);
+    return or_absent(status);
 }
 
 /* The result of the step, where it is not that of the run. */

@@ -5,6 +5,7 @@
 
 #include "lib/base/codec.h"
 #include "node/job/dependencies.h"
+#include "state/rounds/inheritance.h"
 #include "state/rounds/joined.h"
 
 enum { ROUNDS_SHOWN_MAX = 10, PARENTS_SHOWN_MAX = 100 };
@@ -126,13 +127,22 @@ static enum status write_parents(struct joining *j, const struct id *round, bool
     return status;
 }
 
+static enum status write_params(struct joining *j)
+{
+    struct params_split split;
+    const enum status status = params_split_init(&split, j->view, j->serial, 0, buffer_bytes(&j->set->params), j->err);
+    values_write(&j->w, "params", buffer_bytes(&split.kept));
+    params_split_deinit(&split);
+    return status;
+}
+
 static enum status write_round(struct joining *j, const struct id *round)
 {
     json_object_begin(&j->w);
     write_id(&j->w, "round", round);
-    if (j->set != NULL && j->set->values != 0)
-        values_write(&j->w, "params", buffer_bytes(&j->set->params));
-    enum status status = write_parents(j, round, true);
+    enum status status = j->set != NULL && j->set->values != 0 ? write_params(j) : STATUS_OK;
+    if (status == STATUS_OK)
+        status = write_parents(j, round, true);
     if (status == STATUS_OK)
         status = write_parents(j, round, false);
     json_object_end(&j->w);

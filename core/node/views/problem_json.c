@@ -7,6 +7,7 @@
 #include "node/views/problems.h"
 #include "state/deadlines/outlook.h"
 #include "state/hosts/rollout.h"
+#include "state/rounds/inheritance.h"
 #include "state/rounds/resume.h"
 #include "state/rounds/values.h"
 #include "state/runs/ended.h"
@@ -164,7 +165,7 @@ static enum status read_output_of_hosts(const struct writing *p, char **ret)
     return rows_end(&rows, status);
 }
 
-static void write_params(struct json_writer *w, struct bytes params)
+static void write_distinct(struct json_writer *w, struct bytes params)
 {
     json_key(w, "params");
     json_object_begin(w);
@@ -178,6 +179,16 @@ static void write_params(struct json_writer *w, struct bytes params)
             json_string(w, value.text);
     }
     json_object_end(w);
+}
+
+/* They may be those of the round's first job. */
+static void write_params(const struct writing *p, struct bytes params)
+{
+    struct params_split split;
+    struct error ignored; /* the subject has the values, too */
+    const enum status status = params_split_init(&split, p->view, p->problem->key.serial, 0, params, &ignored);
+    write_distinct(p->w, status ? (struct bytes){NULL, 0} : buffer_bytes(&split.kept));
+    params_split_deinit(&split);
 }
 
 /* For a problem whose newest time has no ended run of its own, or one with corrected values. Empty if they are gone:
@@ -209,14 +220,11 @@ static enum status write_run(const struct writing *p)
     enum status status = state_get_execution(p->view, &p->part->execution, &run, p->err);
     const bool has_others = (p->problem->key.kind <= PROBLEM_TIMES || status == STATUS_NOT_FOUND) &&
                             values_key(run.params) != p->problem->key.values;
-    if (!has_others)
-        write_params(p->w, run.params);
     if (status == STATUS_OK)
         status = ended_text(&run, ENDED_OUTPUT, &output, p->err);
     else if (status == STATUS_NOT_FOUND)
         status = row_exists(p->view, KEY(&open_table, &p->part->execution), &is_there, p->err);
-    if (has_others)
-        write_params(p->w, find_first_params(p));
+    write_params(p, has_others ? find_first_params(p) : run.params);
     if (status == STATUS_OK && output != NULL && output[0] == '\0') {
         free(output);
         output = NULL;

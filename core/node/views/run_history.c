@@ -5,7 +5,7 @@
 #include "node/job/json_slice.h"
 #include "state/runs/typical.h"
 
-enum { RUN_TEXT_MAX = 1 << 20, RECENT_RUNS = 20 };
+enum { RUN_TEXT_MAX = 8 << 20 /* JSON may have 6 bytes for one of a row */, RECENT_RUNS = 20 };
 
 enum status run_history_begin(struct run_history *history, struct state_view *view, uint64_t serial, struct error *err)
 {

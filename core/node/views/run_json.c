@@ -1,5 +1,7 @@
 #include "node/views/run_json.h"
 
+#include "state/runs/ended.h"
+
 enum status execution_missing(const struct id *execution, struct error *err)
 {
     char text[ID_TEXT_SIZE];
@@ -21,8 +23,10 @@ enum status execution_write(struct state_view *view, const struct id *execution,
     if (status != STATUS_NOT_FOUND)
         return status;
     status = state_get_execution(view, execution, &row, err);
-    if (status == STATUS_OK)
+    if (status == STATUS_OK) {
         buffer_append(out, row.json.data, row.json.size);
+        ended_append_params(&row, out);
+    }
     if (status != STATUS_NOT_FOUND)
         return status;
     return execution_missing(execution, err);

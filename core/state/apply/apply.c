@@ -161,6 +161,7 @@ enum status state_apply(struct state *state, const struct state_entry *entries, 
     if (status)
         return status;
     status = apply_all(&a, entries, count, results);
+    buffer_deinit(&a.view.completed);
     if (status)
         store_abort(&a.view.txn);
     else

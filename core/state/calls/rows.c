@@ -52,11 +52,15 @@ static const struct member_field group_fields[] = {
     INT(3, call_group, turn_ms),
     INT(4, call_group, ticket),
 };
-enum { QUEUE_FIELDS = 6 }; /* the others are in the key */
+/* The other members are in the key. */
+static const struct member_field queued_fields[] = {
+    STRING(1, call, key),   BYTES(2, call, params), INT(3, call, losses),       ID(4, call, execution),
+    INT(5, call, attempts), TEXTS(6, call, error),  STRING(20, call, added_by),
+};
 static const struct member_field call_fields[] = {
-    STRING(1, call, key),   BYTES(2, call, params),   INT(3, call, losses),   ID(4, call, execution),
-    INT(5, call, attempts), TEXTS(6, call, error),    STRING(7, call, group), INT(8, call, at_ms),
-    ID(9, call, id),        INT(10, call, failed_ms),
+    STRING(1, call, key),   BYTES(2, call, params),   INT(3, call, losses),       ID(4, call, execution),
+    INT(5, call, attempts), TEXTS(6, call, error),    STRING(7, call, group),     INT(8, call, at_ms),
+    ID(9, call, id),        INT(10, call, failed_ms), STRING(20, call, added_by),
 };
 
 static void take_place(const struct row_key *key, void *row)
@@ -147,6 +151,8 @@ void call_of_run(const struct open_run *run, struct call *ret)
                          .execution = run->execution,
                          .attempts = run->attempt,
                          .error = texts_one(run_error(run, NULL))};
+    if (run->extras.triggered_by.size > 0)
+        (void)snprintf(ret->added_by, sizeof ret->added_by, "%s", (const char *)run->extras.triggered_by.data);
     if (run->extras.call.size == 0)
         return;
     (void)snprintf(ret->key, sizeof ret->key, "%s", (const char *)run->extras.call.data);
@@ -270,9 +276,7 @@ const struct row_table waiting_calls_table = {
     .name = "waiting_calls",
     .store = STATE_CALLS,
     .key = {KEY_KIND(3), KEY_U64, KEY_TEXT(0, CALL_GROUP_MAX), KEY_U64, KEY_ID},
-    .row_size = sizeof(struct call),
-    .fields = call_fields,
-    .field_count = QUEUE_FIELDS,
+    ROW_FIELDS(call, queued_fields),
     .limit = {LIMIT_COUNT | LIMIT_OWNER, "CALLS_PER_JOB_MAX; its job", &sched_table},
     .take_key = take_place,
     .is_valid = has_valid_params,

@@ -18,10 +18,11 @@ static enum status read_set(struct apply *a, const struct deadline_row *row, str
 {
     struct value_set set;
     struct job_spec spec;
-    const enum status status = glance_spec(a, (uint64_t)row->set_of, &spec);
+    enum status status = glance_spec(a, (uint64_t)row->set_of, &spec);
     ret->key.values = (uint64_t)row->set;
     if (!status && sets_find(spec.rules.sets, ret->key.values, &set))
-        values_describe(set.values, true, ret->values, sizeof ret->values);
+        status =
+            params_describe_for(&a->view, ret->key.serial, set.values, true, ret->values, sizeof ret->values, a->err);
     return or_absent(status);
 }
 
@@ -42,9 +43,9 @@ static enum status read_subject(struct apply *a, const struct deadline_key *key,
     ret->round = key->round;
     ret->key.values = values_key(params);
     ret->key.variant = round.row.trigger == TRIGGER_CALL ? DEADLINE_PROBLEM_OF_CALLS : 0;
-    values_describe(params, true, ret->values, sizeof ret->values);
-    if (!round.row.is_corrected)
-        return STATUS_OK;
+    status = params_describe_for(&a->view, key->serial, params, true, ret->values, sizeof ret->values, a->err);
+    if (status || !round.row.is_corrected)
+        return status;
     struct correction correction;
     if (!(status = apply_need(a, KEY(&corrections_table, &round.id), &correction)))
         ret->key.values = (uint64_t)correction.round_values;

@@ -1,6 +1,7 @@
 #include "state/hosts/rollout.h"
 
 #include "state/hosts/keys_internal.h"
+#include "state/rounds/shared.h"
 #include "state/tables.h"
 
 /* Tags are on disk: append only. */
@@ -495,6 +496,7 @@ const struct row_table rollout_runs_table = {
     .store = STATE_ROLLOUTS,
     .key = {KEY_ID, KEY_KIND(3)},
     ROW_CODEC(struct open_run, open_run),
+    .partial = &partial_open_runs,
     .limit = {LIMIT_OWNER, "its rollout", &rollouts_table},
     .needs = {&rollouts_table, {0}, NULL},
 };

@@ -88,6 +88,9 @@ enum rule {
     RULE_ONLY_HOSTS = 4,            /* a trigger cannot choose among the hosts of its job */
     /* A rebuilt host loses its adopted jobs. They follow neither a deleted line nor the host's time zone. */
     RULE_LINES_FOLLOW = 4,
+    /* A step gets all parameters of its round, also those of another team, and stores a copy. Nobody notes who gave a
+     * value, and an approval binds no output. The people of other rounds may approve a join. */
+    RULE_INPUTS = 4,
 };
 
 static inline bool level_has_rule(uint32_t level, enum rule rule)

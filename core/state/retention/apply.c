@@ -76,6 +76,8 @@ static enum status delete_execution(struct apply *a, const struct id *id, const 
         status = rollout_expire(a, id);
     if (!status && has_rule(a, RULE_TRENDS) && (marks == NULL || (marks->flags & MARKS_HAS_USUAL) != 0))
         status = unusual_forget_run(a, id);
+    if (!status && execution->shared.number != 0)
+        status = round_count_sharing(a, round_of(id, execution), -1);
     if (!status && has_rule(a, RULE_ROUNDS))
         status = round_expire(a, round_of(id, execution), marks != NULL && !marks->deleted);
     if (status || !marks)

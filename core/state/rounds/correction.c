@@ -44,7 +44,46 @@ void correction_describe(const struct correction *correction, char ret[ERROR_TEX
     char before[ERROR_TEXT_SIZE / 4], after[ERROR_TEXT_SIZE / 4];
     values_describe(correction->before, false, before, sizeof before);
     values_describe(correction->after, false, after, sizeof after);
-    (void)snprintf(ret, ERROR_TEXT_SIZE, "%s to %s", before[0] != '\0' ? before : "no value", after);
+    if (after[0] == '\0')
+        (void)snprintf(ret, ERROR_TEXT_SIZE, "a parameter of another team");
+    else
+        (void)snprintf(ret, ERROR_TEXT_SIZE, "%s to %s", before[0] != '\0' ? before : "no value", after);
+}
+
+enum status shown_correction_init(struct shown_correction *ret, struct state_view *view, const struct id *round,
+                                  uint64_t serial, struct error *err)
+{
+    *ret = (struct shown_correction){.stored.size = 0};
+    buffer_init(&ret->stored, ENTRY_SIZE_MAX);
+    enum status status = row_load(view, KEY(&corrections_table, round), &ret->stored, &ret->row, err);
+    if (status || (status = params_split_init(&ret->before, view, serial, 0, ret->row.before, err)) ||
+        (status = params_split_init(&ret->after, view, serial, 0, ret->row.after, err)))
+        return status;
+    ret->row.before = buffer_bytes(&ret->before.kept);
+    ret->row.after = buffer_bytes(&ret->after.kept);
+    return STATUS_OK;
+}
+
+void shown_correction_deinit(struct shown_correction *correction)
+{
+    buffer_deinit(&correction->stored);
+    params_split_deinit(&correction->before);
+    params_split_deinit(&correction->after);
+}
+
+enum status correction_tell(struct state_view *view, const struct id *round, uint64_t serial, const char *nobody,
+                            char ret[CORRECTION_TEXT_SIZE], struct error *err)
+{
+    char values[ERROR_TEXT_SIZE];
+    struct shown_correction shown;
+    const enum status status = shown_correction_init(&shown, view, round, serial, err);
+    if (!status) {
+        correction_describe(&shown.row, values);
+        (void)snprintf(ret, CORRECTION_TEXT_SIZE, "%s has corrected %s: %s",
+                       shown.row.by[0] != '\0' ? shown.row.by : nobody, values, shown.row.comment);
+    }
+    shown_correction_deinit(&shown);
+    return status;
 }
 
 uint64_t step_work_values(const struct step_row *step, struct bytes params)

@@ -5,7 +5,7 @@
 #define CHRONOS_STATE_ROUNDS_CORRECTION_H
 
 #include "state/command.h"
-#include "state/rounds/rows.h"
+#include "state/rounds/inheritance.h"
 
 enum { COMMAND_FIELD_CORRECTION = COMMAND_FIELD_OWN /* of ROUND_RESUME: a row of corrections_table */ };
 enum { CORRECTION_COMMENT_MAX = 400 };
@@ -29,6 +29,20 @@ struct correction {
 void correction_encode(const struct correction *correction, struct buffer *command);
 /* "region=uss to region=us" */
 void correction_describe(const struct correction *correction, char ret[ERROR_TEXT_SIZE]);
+/* A correction with only the values that one job gets. */
+struct shown_correction {
+    struct correction row;
+    struct buffer stored;
+    struct params_split before, after;
+};
+/* `serial` 0: with all values. NOT_FOUND: the round has none. Call shown_correction_deinit also after an error. */
+must_use enum status shown_correction_init(struct shown_correction *ret, struct state_view *view,
+                                           const struct id *round, uint64_t serial, struct error *err);
+void shown_correction_deinit(struct shown_correction *correction);
+/* The same in words: "ann has corrected region=uss to region=us: a typo". `nobody` stands for a missing name. */
+enum { CORRECTION_TEXT_SIZE = 3 * ERROR_TEXT_SIZE };
+must_use enum status correction_tell(struct state_view *view, const struct id *round, uint64_t serial,
+                                     const char *nobody, char ret[CORRECTION_TEXT_SIZE], struct error *err);
 
 /* values_key of the work that the step stands for. `params`: its present ones. */
 uint64_t step_work_values(const struct step_row *step, struct bytes params);

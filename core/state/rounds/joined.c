@@ -96,16 +96,11 @@ enum status state_get_paired_params(struct state_view *view, const struct round 
                                     struct buffer *ret, struct error *err)
 {
     const uint64_t first = (uint64_t)round->row.first;
-    struct bytes params;
-    buffer_clear(ret);
-    enum status status = state_get_step_params(view, round, parent, &params, err);
-    if (!status && params.size == 0 && first != parent)
-        status = state_get_step_params(view, round, first, &params, err);
-    if (status || params.size == 0)
+    enum status status = state_get_passed_params(view, &round->id, parent, ret, err);
+    if (!status && ret->size == 0 && first != parent)
+        status = state_get_passed_params(view, &round->id, first, ret, err);
+    if (status || ret->size == 0)
         return status;
-    buffer_append(ret, params.data, params.size);
-    if (ret->failed)
-        return error_no_memory(err);
     status = drop_indistinct_of(view, parent, ret, err);
     return status || first == parent ? status : drop_indistinct_of(view, first, ret, err);
 }

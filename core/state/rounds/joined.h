@@ -68,7 +68,7 @@ enum { JOINED_RUNS_MAX = 1000, JOINED_BYTES_MAX = 256 * 1024 };
 struct joined_run {
     int64_t due_ms;
     struct bytes params;
-    struct bytes sources; /* for each parent that has a round: u64 serial, id of the round */
+    struct bytes sources; /* for each parent: u64 serial, id of its round or single run */
     struct bytes outputs; /* of the other parents, as in struct trigger_cause */
 };
 void joined_run_encode(const struct joined_run *run, struct buffer *out);

@@ -467,10 +467,7 @@ static enum status find_later_successes(const struct planner *p)
     for (struct node *node = p->first; node != NULL && !status; node = node->next) {
         struct bytes params;
         if (!node->has_step ||
-            (status = state_get_step_params(p->view, p->round, node->planned.serial, &params, p->err)))
-            continue;
-        if (params.size == 0 && /* a step without a run has the values of its round */
-            (status = state_get_step_params(p->view, p->round, (uint64_t)p->round->row.first, &params, p->err)))
+            (status = state_get_work_params(p->view, p->round, node->planned.serial, &params, p->err)))
             continue;
         const struct older_work work = {node->planned.serial, values_key(params), node->due_ms, p->round->id};
         status = state_find_later_success(p->view, &work, &node->planned.is_overtaken, p->err);

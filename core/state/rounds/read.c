@@ -5,6 +5,8 @@
 #include "lib/base/clock.h"
 #include "state/jobs/selection.h"
 #include "state/problems/classes.h"
+#include "state/rounds/conditions.h"
+#include "state/rounds/inheritance.h"
 #include "state/runs/ended.h"
 #include "state/state_internal.h"
 
@@ -155,6 +157,35 @@ enum status state_get_step_params(struct state_view *view, const struct round *r
     return status;
 }
 
+enum status state_get_work_params(struct state_view *view, const struct round *round, uint64_t serial,
+                                  struct bytes *ret, struct error *err)
+{
+    const uint64_t first = (uint64_t)round->row.first;
+    bool has_withheld = false;
+    enum status status = state_get_step_params(view, round, serial, ret, err);
+    if (status || ret->size > 0 || serial == first ||
+        (status = row_exists(view, KEY(&withheld_params_table, &round->id, serial), &has_withheld, err)))
+        return status;
+    return has_withheld ? STATUS_OK : state_get_step_params(view, round, first, ret, err);
+}
+
+enum status state_get_passed_params(struct state_view *view, const struct id *round, uint64_t serial,
+                                    struct buffer *ret, struct error *err)
+{
+    struct values_row row;
+    struct buffer withheld;
+    buffer_clear(ret);
+    buffer_init(&withheld, ENTRY_SIZE_MAX);
+    enum status status = row_get_or_zeros(view, KEY(&withheld_params_table, round, serial), &row, err);
+    buffer_append(&withheld, row.list.data, row.list.size);
+    if (!status && !(status = row_get_or_zeros(view, KEY(&round_params_table, round, serial), &row, err)))
+        values_merge(row.list, buffer_bytes(&withheld), ret);
+    if (!status && (withheld.failed || ret->failed))
+        status = error_no_memory(err);
+    buffer_deinit(&withheld);
+    return status;
+}
+
 /* Outputs of another round stand in only while the job has no step in this one. */
 enum status state_get_outputs(struct state_view *view, const struct id *round, uint64_t serial, struct bytes *ret,
                               struct error *err)
@@ -177,6 +208,41 @@ enum status state_find_output(struct state_view *view, const struct id *round, c
     if (!status)
         status = state_get_outputs(view, round, row.serial, &outputs, err);
     return status || values_find(outputs, name, ret) ? status : STATUS_NOT_FOUND;
+}
+
+/* A reference that was saved while it was plain text has the name of the job. Nobody has checked its author's scope, so
+ * it does not leave the reader's team. */
+static enum status find_referred_job(struct state_view *view, uint64_t reader, struct bytes job, struct job_row *ret,
+                                     struct error *err)
+{
+    struct scope team;
+    struct id id;
+    bool is_in_team = false;
+    if (id_parse(JOB_ID_PREFIX, job.data, job.size, &id))
+        return state_get_job(view, &id, ret, err);
+    enum status status = state_find_job(view, job.data, job.size, &id, err);
+    if (status || (status = state_get_job(view, &id, ret, err)) ||
+        (status = state_get_inheritance(view, reader, &team, err)) ||
+        (status = state_is_inherited(view, &team, ret->serial, &is_in_team, err)))
+        return status;
+    return is_in_team ? STATUS_OK : STATUS_NOT_FOUND;
+}
+
+enum status state_find_referred_output(struct state_view *view, const struct id *round, uint64_t reader,
+                                       const struct value_reference *reference, uint64_t *ret_serial, struct value *ret,
+                                       struct error *err)
+{
+    char name[VALUE_REFERENCE_NAME_MAX + 1];
+    struct job_row job;
+    struct bytes outputs;
+    bool is_hidden;
+    (void)snprintf(name, sizeof name, "%.*s", (int)reference->name.size, (const char *)reference->name.data); /* fits */
+    enum status status = find_referred_job(view, reader, reference->job, &job, err);
+    *ret_serial = status ? 0 : job.serial;
+    if (status || (status = state_hides_outputs(view, round, job.serial, reader, &is_hidden, err)) ||
+        (status = state_get_outputs(view, round, job.serial, &outputs, err)))
+        return status;
+    return !is_hidden && values_find(outputs, name, ret) ? STATUS_OK : STATUS_NOT_FOUND;
 }
 
 enum status state_round_was_asked_by(struct state_view *view, const struct round *round, const char *principal,

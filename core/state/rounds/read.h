@@ -2,6 +2,7 @@
 #ifndef CHRONOS_STATE_ROUNDS_READ_H
 #define CHRONOS_STATE_ROUNDS_READ_H
 
+#include "lib/base/value_reference.h"
 #include "state/rounds/values.h"
 #include "state/tables.h"
 
@@ -31,6 +32,12 @@ must_use enum status state_previous_round(struct state_view *view, uint64_t seri
 /* The lists are borrowed until the next read of the view; empty: there are none. */
 must_use enum status state_get_step_params(struct state_view *view, const struct round *round, uint64_t serial,
                                            struct bytes *ret, struct error *err);
+/* The same, but a step that had no run has the values of the first one. */
+must_use enum status state_get_work_params(struct state_view *view, const struct round *round, uint64_t serial,
+                                           struct bytes *ret, struct error *err);
+/* Replaces `ret` by the parameters that a step passes on: also those that are withheld from it. No view shows these. */
+must_use enum status state_get_passed_params(struct state_view *view, const struct id *round, uint64_t serial,
+                                             struct buffer *ret, struct error *err);
 /* The outputs of the job as the steps below it see them: those of its step, or else those that the trigger gave, that a
  * join has collected, or that the replayed round had. `round`: run_round of a run. */
 must_use enum status state_get_outputs(struct state_view *view, const struct id *round, uint64_t serial,
@@ -38,6 +45,12 @@ must_use enum status state_get_outputs(struct state_view *view, const struct id 
 /* One of them, by the id of the job. NOT_FOUND: the round lacks it. */
 must_use enum status state_find_output(struct state_view *view, const struct id *round, const struct id *job,
                                        const char *name, struct value *ret, struct error *err);
+
+/* The output that a reference in the config of the job `reader` names. NOT_FOUND: the run cannot have it; then
+ * *ret_serial is 0 if the job that it names is gone. */
+must_use enum status state_find_referred_output(struct state_view *view, const struct id *round, uint64_t reader,
+                                                const struct value_reference *reference, uint64_t *ret_serial,
+                                                struct value *ret, struct error *err);
 
 /* Whether this principal triggered, backfilled, replayed or resumed the round, as `approval.others_only` counts it. */
 must_use enum status state_round_was_asked_by(struct state_view *view, const struct round *round, const char *principal,

@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "state/health/alerts.h"
+#include "state/rounds/shared.h"
 #include "state/rows/members.h"
 #include "state/rows/record_internal.h"
 #include "state/tables.h"
@@ -30,6 +31,7 @@ static const struct member_field round_fields[] = {
     INT(47, round_row, counts[7]),       INT(48, round_row, counts[8]),
     INT(49, round_row, counts[9]),       INT(80, round_row, is_corrected),
     INT(81, round_row, repeated_ms),     INT(82, round_row, has_closed_problem),
+    INT(90, round_row, sharing_runs),
 };
 static const struct member_field step_fields[] = {
     INT(1, step_row, scheduled_ms), INT(2, step_row, origin),        INT(3, step_row, source),
@@ -46,7 +48,8 @@ static const struct member_field step_fields[] = {
 };
 static_assert(STEP_STATUS_COUNT == 10, "each count has a tag");
 static const struct member_field values_fields[] = {BYTES(1, values_row, list), ID(2, values_row, from),
-                                                    INT(3, values_row, is_of_failure)};
+                                                    INT(3, values_row, is_of_failure),
+                                                    INT(4, values_row, shared.number)};
 static const struct member_field health_fields[] = {
     INT(1, health_row, troubles),
     INT(2, health_row, failed.since_ms),
@@ -304,6 +307,7 @@ const struct row_table round_params_table = {
     .store = STATE_ROUNDS,
     .key = {KEY_KIND(4), KEY_ID, KEY_U64},
     ROW_FIELDS(values_row, values_fields),
+    .partial = &partial_values,
     .limit = {LIMIT_COUNT | LIMIT_OWNER, "one for each job of its round", &rounds_table},
     .needs = {&rounds_table, {0}, "its round is not there"},
 };
@@ -315,6 +319,37 @@ const struct row_table round_outputs_table = {
     .key = {KEY_KIND(5), KEY_ID, KEY_U64},
     ROW_FIELDS(values_row, values_fields),
     .limit = {LIMIT_COUNT | LIMIT_OWNER, "one for each job of its round", &rounds_table},
+    .needs = {&rounds_table, {0}, "its round is not there"},
+};
+
+/* Key: as in round_params_table. The parameters that the step passes on, and does not get itself. */
+const struct row_table withheld_params_table = {
+    .name = "withheld_params",
+    .store = STATE_ROUNDS,
+    .key = {KEY_KIND(8), KEY_ID, KEY_U64},
+    ROW_FIELDS(values_row, values_fields),
+    .partial = &partial_values,
+    .limit = {LIMIT_COUNT | LIMIT_OWNER, "one for each job of its round", &rounds_table},
+    .needs = {&rounds_table, {0}, "its round is not there"},
+};
+
+/* Key: id of a round, shared_params.number. A row never changes. */
+const struct row_table shared_params_table = {
+    .name = "shared_params",
+    .store = STATE_ROUNDS,
+    .key = {KEY_KIND(9), KEY_ID, KEY_U64},
+    ROW_FIELDS(values_row, values_fields),
+    .limit = {LIMIT_COUNT | LIMIT_OWNER, "SHARED_LISTS_MAX for each round", &rounds_table},
+    .needs = {&rounds_table, {0}, "its round is not there"},
+};
+
+/* Key: id of a round, 0. The names of the list are hashes of given values; its texts say who gave them. */
+const struct row_table round_givers_table = {
+    .name = "round_givers",
+    .store = STATE_ROUNDS,
+    .key = {KEY_KIND(10), KEY_ID, KEY_U64},
+    ROW_FIELDS(values_row, values_fields),
+    .limit = {LIMIT_COUNT | LIMIT_OWNER, "one for each round", &rounds_table},
     .needs = {&rounds_table, {0}, "its round is not there"},
 };
 

@@ -76,6 +76,7 @@ struct round_row {
     int64_t restarts;               /* resumes, repairs and cancels */
     int64_t is_cancelled;           /* enum round_cancel; 0 again once it has ended */
     int64_t runs;                   /* ended ones that retention has not deleted */
+    int64_t sharing_runs;           /* level 4: those of them that need its rows of shared_params_table */
     int64_t lost_parts;             /* 1: retention has deleted one */
     int64_t failures;               /* jobs whose newest failure is in it */
     int64_t is_deleted;             /* 1: see deleted_rounds_table; readers do not find it */
@@ -128,6 +129,7 @@ struct values_row {
     struct bytes list;     /* values.h; borrowed */
     struct id from;        /* of outputs: the round that they were copied from; zero: they are this round's */
     int64_t is_of_failure; /* level 4: 1: an attempt without a success wrote these outputs */
+    struct shared_params shared;
 };
 
 /* What the end of a parent means for a job that depends on it. */

@@ -104,6 +104,25 @@ void values_merge(struct bytes first, struct bytes second, struct buffer *out)
     }
 }
 
+struct bytes value_as_list(const struct value *value)
+{
+    return (struct bytes){value->name, size_of(value)};
+}
+
+bool values_subtract(struct bytes list, struct bytes base, struct buffer *out)
+{
+    struct value other = {.name = NULL};
+    bool has_other = values_next(base, &other);
+    for (struct value value = {.name = NULL}; values_next(list, &value);) {
+        const bool is_in_base = has_other && value_names_compare(value.name, other.name) == 0;
+        if (!is_in_base || !texts_equal(value_as_list(&value), value_as_list(&other)))
+            buffer_append(out, value.name, size_of(&value));
+        if (is_in_base)
+            has_other = values_next(base, &other);
+    }
+    return !has_other;
+}
+
 bool values_include(struct bytes all, struct bytes part)
 {
     for (struct value value = {.name = NULL}, other; values_next(part, &value);)

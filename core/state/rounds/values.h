@@ -24,6 +24,10 @@ bool values_next(struct bytes list, struct value *value);
 bool values_find(struct bytes list, const char *name, struct value *ret);
 /* Appends the values of both lists to the empty `out`, in which neither lies. `first` wins where both have a name. */
 void values_merge(struct bytes first, struct bytes second, struct buffer *out);
+/* Appends the values of `list` that `base` lacks or has otherwise, so that values_merge with `base` gives the list
+ * again. False: that is impossible, because `base` has a further name. */
+bool values_subtract(struct bytes list, struct bytes base, struct buffer *out);
+struct bytes value_as_list(const struct value *value); /* of one that was read from a list; borrowed */
 /* Whether each value of `part` is in `all`, with the same text. */
 bool values_include(struct bytes all, struct bytes part);
 /* For a list from outside: form, order, UTF-8, and the JSON of VALUE_JSON. */

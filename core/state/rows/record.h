@@ -336,9 +336,10 @@ bool run_keeps_turn(const struct open_run *run);
 bool run_delays_due_times(const struct open_run *run);
 void open_run_encode(const struct open_run *run, struct buffer *out);
 enum run_phase open_row_phase(struct bytes row); /* reads only the phase; 0: the row is damaged */
+/* Unlike the reads of a view, this and execution_row_decode leave shared parameters empty. */
 must_use enum status open_run_decode(const struct id *key, struct bytes row, struct open_run *ret, struct error *err);
 
-/* Table `executions`, key = execution id: an ended run. `json` is the complete response of the API. */
+/* Table `executions`, key = execution id: an ended run. `json` is the response of the API. */
 struct execution_row {
     enum run_status status;
     enum run_trigger trigger;
@@ -352,6 +353,7 @@ struct execution_row {
     struct bytes params, triggered_by; /* feature level 3: as in struct run_extras; borrowed */
     struct bytes only_hosts;           /* feature level 4, likewise */
     bool is_narrowed;                  /* feature level 4: STEP_IS_NARROWED */
+    struct shared_params shared;       /* feature level 4: with a number, `json` lacks "params"; see ended.h */
 };
 void execution_row_encode(const struct execution_row *row, struct buffer *out);
 must_use enum status execution_row_decode(struct bytes row, struct execution_row *ret, struct error *err);

@@ -95,6 +95,14 @@ struct run_approval {
     int64_t expires_ms, decided_ms; /* wall clock; 0: none */
     struct bytes askers;            /* texts: who triggered, resumed or replayed its round */
     struct bytes by, comment;       /* one text each; empty: none */
+    struct bytes inputs;            /* level 4: state/runs/inputs.h; empty: the run has no record */
+};
+
+/* Level 4: parameters that a row does not store whole, because its round has most of them (state/rounds/shared.h). */
+struct shared_params {
+    int64_t number;   /* of the round's list; 0: the row has all its values */
+    struct bytes own; /* the values that this list lacks, or has with another text */
+    int64_t key;      /* of an open run: values_key of all of them */
 };
 
 /* Level 3: an attempt that can outlive its node. The end of the attempt clears all of it. */
@@ -138,6 +146,7 @@ struct run_extras {
     struct run_approval approval;
     /* Values (values.h). Whoever calls begin_run sets the given ones, and that adds those of the round and the job. */
     struct bytes params;
+    struct shared_params shared;
     struct bytes triggered_by; /* one text: who asked for this very run; empty: nobody, or not known */
     struct run_attachment attachment;
     struct bytes causes; /* only inside the codec: `cause` and `is_output_lost` of the run's history */

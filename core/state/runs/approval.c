@@ -6,6 +6,7 @@
 #include "state/command_decode.h"
 #include "state/rows/members.h"
 #include "state/rows/record_internal.h"
+#include "state/runs/inputs.h"
 #include "state/tables.h"
 
 void approve_encode(const struct approve *command, struct buffer *out)
@@ -33,8 +34,9 @@ bool approval_is_shared(const struct open_run *a, const struct open_run *b)
     return a->phase == PHASE_APPROVAL && b->phase == PHASE_APPROVAL && approval_is_of_same_time(a, b);
 }
 
-void approval_write(struct json_writer *w, const struct run_approval *approval, bool has_ended)
+void approval_write(struct json_writer *w, const struct run_extras *extras, bool has_ended)
 {
+    const struct run_approval *approval = &extras->approval;
     static const char *const states[] = {"", "waiting", "approved", "refused", "timed_out"};
     static const char *const roles[] = {"none", "viewer", "operator", "editor", "administrator"}; /* enum role */
     if (approval->state <= APPROVAL_NONE || approval->state > APPROVAL_TIMED_OUT)
@@ -55,6 +57,7 @@ void approval_write(struct json_writer *w, const struct run_approval *approval, 
     json_member_string(w, "by", texts_next(approval->by, NULL));
     json_member_time(w, "at", approval->decided_ms);
     json_member_string(w, "comment", texts_next(approval->comment, NULL));
+    inputs_write(w, extras, has_ended);
     json_object_end(w);
 }
 

@@ -21,7 +21,7 @@ bool approval_bars(const struct run_approval *approval, const char *principal);
 bool approval_is_shared(const struct open_run *a, const struct open_run *b);
 bool approval_is_of_same_time(const struct open_run *a, const struct open_run *b); /* the same, in any phase */
 /* Writes the member "approval" of a run, if the run has one. */
-void approval_write(struct json_writer *w, const struct run_approval *approval, bool has_ended);
+void approval_write(struct json_writer *w, const struct run_extras *extras, bool has_ended);
 
 /* The oldest run that waits for approval and is newer than `after` (zero: any). NOT_FOUND: there is none. */
 must_use enum status state_next_approval(struct state_view *view, const struct id *after, struct id *ret_execution,

@@ -7,6 +7,7 @@
 #include "lib/base/clock.h"
 #include "lib/base/json.h"
 #include "state/jobs/selection.h"
+#include "state/rounds/values.h"
 
 /* -1: it is absent or null. */
 static int64_t number_of(struct bytes object, const char *key)
@@ -95,4 +96,15 @@ enum status ended_error(const struct execution_row *run, char ret[ERROR_TEXT_SIZ
     (void)snprintf(ret, ERROR_TEXT_SIZE, "%s", text != NULL ? text : "");
     free(text);
     return STATUS_OK;
+}
+
+void ended_append_params(const struct execution_row *run, struct buffer *out)
+{
+    struct json_writer w = json_writer_on(out);
+    if (run->shared.number == 0 || out->failed)
+        return;
+    out->size--; /* the closing brace */
+    buffer_append_string(out, ",\"params\":");
+    values_write_object(&w, run->params);
+    buffer_append_char(out, '}');
 }

@@ -19,4 +19,7 @@ must_use enum status ended_text(const struct execution_row *run, enum ended_text
 /* As ended_text, cut to the size of `ret`; "": none. */
 must_use enum status ended_error(const struct execution_row *run, char ret[ERROR_TEXT_SIZE], struct error *err);
 
+/* Completes the JSON of the run, with which `out` ends. The row was read from a view. */
+void ended_append_params(const struct execution_row *run, struct buffer *out);
+
 #endif

@@ -133,7 +133,7 @@ static void write_identity(struct json_writer *w, const struct open_run *run, en
 }
 
 /* Writes the cause of the run, if it has one: the runs of `depends_on`, or the events of a message. */
-static void write_cause(struct json_writer *w, const struct run_extras *extras)
+static void write_cause(struct json_writer *w, const struct run_extras *extras, bool with_params)
 {
     if (extras->parents.size > 0) {
         json_key(w, "parents");
@@ -148,7 +148,8 @@ static void write_cause(struct json_writer *w, const struct run_extras *extras)
         json_array_end(w);
     }
     call_write_of_run(w, extras);
-    values_write(w, "params", extras->params);
+    if (with_params)
+        values_write(w, "params", extras->params);
     if (extras->only_hosts.size > 0) {
         json_key(w, "only_hosts");
         json_array_begin(w);
@@ -209,8 +210,8 @@ void execution_json(const struct open_run *run, const struct run_end *end, struc
         json_member_string(&w, "unusual", end->unusual);
     if (end->names_round)
         member_id(&w, "round", EXECUTION_ID_PREFIX, run_round(run));
-    approval_write(&w, &run->extras.approval, true);
-    write_cause(&w, &run->extras);
+    approval_write(&w, &run->extras, true);
+    write_cause(&w, &run->extras, run->extras.shared.number == 0);
     values_write(&w, "outputs", end->outputs);
     json_object_end(&w);
 }
@@ -250,7 +251,7 @@ void open_run_json(const struct open_run *run, int64_t clock_behind_ms, struct b
     write_reported(&w, &run->extras);
     member_text(&w, "error", run_error(run, NULL));
     member_id(&w, "round", EXECUTION_ID_PREFIX, run_round(run));
-    approval_write(&w, &run->extras.approval, false);
-    write_cause(&w, &run->extras);
+    approval_write(&w, &run->extras, false);
+    write_cause(&w, &run->extras, true);
     json_object_end(&w);
 }

@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "state/rounds/rows.h"
+#include "state/rounds/shared.h"
 #include "state/state_internal.h"
 #include "state/runs/warning.h"
 
@@ -151,6 +152,8 @@ void open_run_encode(const struct open_run *run, struct buffer *out)
     uint8_t causes[CAUSES_SIZE_MAX], usages[USAGES_SIZE_MAX];
     struct run_extras extras = run->extras;
     extras.causes = extras.usages = (struct bytes){NULL, 0};
+    if (extras.shared.number != 0)
+        extras.params = extras.shared.own;
     if (run->history_count > 0) {
         extras.causes = pack_causes(run, causes);
         extras.usages = pack_usages(run, usages);
@@ -208,6 +211,15 @@ enum run_phase open_row_phase(struct bytes row)
     return r.failed ? (enum run_phase)0 : phase;
 }
 
+/* With a shared list, the row has only its own values. */
+static void split_params(struct bytes *params, struct shared_params *shared)
+{
+    if (shared->number == 0)
+        return;
+    shared->own = *params;
+    *params = (struct bytes){NULL, 0};
+}
+
 enum status open_run_decode(const struct id *key, struct bytes row, struct open_run *ret, struct error *err)
 {
     struct reader r = reader_of(row.data, row.size), fields;
@@ -250,6 +262,7 @@ enum status open_run_decode(const struct id *key, struct bytes row, struct open_
     status = row_close(&r, "open", err);
     if (status)
         return status;
+    split_params(&run.extras.params, &run.extras.shared);
     memcpy(ret, &run, offsetof(struct open_run, history) + run.history_count * sizeof *run.history);
     ret->extras = run.extras;
     return STATUS_OK;
@@ -263,13 +276,16 @@ enum {
     EXECUTION_FIELD_TRIGGERED_BY = 5,
     EXECUTION_FIELD_ONLY_HOSTS = 10,
     EXECUTION_FIELD_IS_NARROWED = 11, /* empty */
+    EXECUTION_FIELD_SHARED = 20,      /* u8 */
 };
 
 void execution_row_encode(const struct execution_row *row, struct buffer *out)
 {
+    const struct bytes params = row->shared.number != 0 ? row->shared.own : row->params;
     bool has_round = !id_is_zero(&row->round);
     bool is_tagged = row->trigger > TRIGGER_REPLAY || row->overrides.size > 0 || row->link.size > 0 || has_round ||
-                     row->params.size > 0 || row->triggered_by.size > 0 || row->only_hosts.size > 0;
+                     params.size > 0 || row->shared.number != 0 || row->triggered_by.size > 0 ||
+                     row->only_hosts.size > 0;
     put_u8(out, is_tagged ? ROW_FORMAT_TAGGED : ROW_FORMAT);
     put_u8(out, (uint8_t)row->status);
     put_u8(out, (uint8_t)row->trigger);
@@ -287,14 +303,16 @@ void execution_row_encode(const struct execution_row *row, struct buffer *out)
         put_field(out, EXECUTION_FIELD_LINK, row->link);
     if (has_round)
         put_field(out, EXECUTION_FIELD_ROUND, (struct bytes){row->round.bytes, ID_SIZE});
-    if (row->params.size > 0)
-        put_field(out, EXECUTION_FIELD_PARAMS, row->params);
+    if (params.size > 0)
+        put_field(out, EXECUTION_FIELD_PARAMS, params);
     if (row->triggered_by.size > 0)
         put_field(out, EXECUTION_FIELD_TRIGGERED_BY, row->triggered_by);
     if (row->only_hosts.size > 0)
         put_field(out, EXECUTION_FIELD_ONLY_HOSTS, row->only_hosts);
     if (row->is_narrowed)
         put_field(out, EXECUTION_FIELD_IS_NARROWED, (struct bytes){"", 0});
+    if (row->shared.number != 0)
+        put_field(out, EXECUTION_FIELD_SHARED, (struct bytes){&(uint8_t){(uint8_t)row->shared.number}, 1});
     fields_end(out, begin);
 }
 
@@ -335,6 +353,9 @@ enum status execution_row_decode(struct bytes bytes, struct execution_row *ret, 
             row.only_hosts = value;
         else if (tag == EXECUTION_FIELD_IS_NARROWED)
             row.is_narrowed = true;
+        else if (tag == EXECUTION_FIELD_SHARED && value.size == 1)
+            row.shared.number = *(const uint8_t *)value.data;
+    split_params(&row.params, &row.shared);
     r.failed |= fields.failed;
     status = row_close(&r, "executions", err);
     if (status)
@@ -385,6 +406,7 @@ const struct row_table open_table = {
     .store = STATE_OPEN,
     .key = {KEY_ID},
     ROW_CODEC(struct open_run, open_run),
+    .partial = &partial_open_runs,
     .limit = {LIMIT_COUNT, "JOB_CONCURRENT_MAX and JOB_WAITING_MAX, or SET_RUNS_MAX, for each job"},
 };
 
@@ -404,6 +426,7 @@ const struct row_table executions_table = {
     .store = STATE_EXECUTIONS,
     .key = {KEY_ID},
     ROW_CODEC(struct execution_row, execution_row),
+    .partial = &partial_executions,
     .limit = {LIMIT_AGE | LIMIT_BYTES | LIMIT_COUNT,
               "retention: SWEEP has the age, the bytes and the runs of each job"},
 };

@@ -9,6 +9,7 @@
 #include "state/policy/policy.h"
 #include "state/restore/rows.h"
 #include "state/rounds/rows.h"
+#include "state/rounds/shared.h"
 #include "state/rounds/values.h"
 #include "state/scheduler/deadlines.h"
 #include "state/scheduler/offers_internal.h"
@@ -262,7 +263,7 @@ static struct run *add_run(struct scheduler *s, const struct open_run *row)
     run->has_approval = row->extras.approval.state != APPROVAL_NONE;
     run->keeps_turn = policy_keeps_turn(CONCURRENCY_REPLACE, row->trigger) || run_keeps_turn(row);
     run->is_queued_step = (row->extras.round_flags & (RUN_QUEUES | ROUND_IS_OLD | ROUND_IS_REPAIR)) == RUN_QUEUES;
-    run->values = values_key(row->extras.params);
+    run->values = run_values_key(row);
     run->is_of_set = (row->extras.round_flags & ROUND_OF_SET) != 0;
     run->fills_set_queue = (row->extras.round_flags & RUN_FILLS_SET_QUEUE) != 0;
     run->is_queued_step &= !run->is_of_set || run->fills_set_queue;

@@ -303,6 +303,24 @@ void params_mark_set(const struct params *params, struct buffer *values)
         values_set_distinct(values, &value, !find(params, value.name)->is_indistinct);
 }
 
+bool params_declare(const struct params *params, const char *name)
+{
+    return find(params, name) != NULL;
+}
+
+enum status params_check(const struct params *params, const struct value *value, struct error *err)
+{
+    const struct param *param = find(params, value->name);
+    const cJSON text = {.type = cJSON_String, .valuestring = (char *)(uintptr_t)value->text};
+    struct buffer checked;
+    if (param == NULL)
+        return STATUS_NOT_FOUND;
+    buffer_init(&checked, 2 * RUN_PARAMS_BYTES_MAX);
+    const enum status status = append_checked(param, &text, &checked, err);
+    buffer_deinit(&checked);
+    return status == STATUS_OK ? status : error_wrap(err, "parameter \"%s\"", value->name);
+}
+
 enum status params_accept(const struct params *params, struct bytes values, struct buffer *out, struct error *err)
 {
     struct value value = {.name = NULL}, ignored;

@@ -7,6 +7,7 @@
 #include "lib/base/json.h"
 
 struct params;
+struct value;
 
 /* Compiles "params" of a job, as users write it. Messages name no value. INVALID with a field such as
  * "/params/region/default"; NO_MEMORY. `declarations` NULL or empty: *ret is NULL, which every function below takes for
@@ -36,6 +37,9 @@ must_use enum status params_read(const struct params *params, const cJSON *given
 void params_mark_distinct(const struct params *params, struct buffer *values);
 void params_mark_set(const struct params *params, struct buffer *values); /* also those that equal their defaults */
 bool params_use_distinct(const struct params *params);                    /* a declaration has that member */
+bool params_declare(const struct params *params, const char *name);
+/* Checks one value of a run, with the messages of params_accept. NOT_FOUND: it is not declared. */
+must_use enum status params_check(const struct params *params, const struct value *value, struct error *err);
 /* For the start of a run, whose values may come from other jobs or an older version: replaces `out` by `values`, in
  * which each declared one is checked and has the form of its type, and defaults fill the gaps. Undeclared ones stay.
  * INVALID: `parameter "region": must be one of eu, us`, or `parameter "user" has no value`. */

@@ -18,6 +18,12 @@ def check_pipeline(world):
     yield from calls_ran(world, attempts)
 
 
+def gets_region(world, job):
+    """A job of the team gets it only if a job of the team declares it."""
+    line = [job, *(world.jobs[key] for key in world.above(job))]
+    return "tags" not in job.fields or any({"tags", "params"} <= one.fields.keys() for one in line)
+
+
 def went_its_way(world, one, attempts):
     made = {attempt.key: attempt.execution for attempt in attempts}
     wanted = list(follow(world, one, made))
@@ -26,8 +32,9 @@ def went_its_way(world, one, attempts):
     for attempt in attempts:
         job = world.jobs[attempt.key]
         inputs = ",".join(str(one.round.outputs.get(key)) for key in job.fields.get("env", ())) or None
-        if (attempt.region, attempt.inputs) != (one.round.region, inputs):
-            yield f"{attempt.key} got {attempt.region} and {inputs and attempt.inputs}, and not {one.round.region} and {inputs}"
+        region = one.round.region if gets_region(world, job) else None
+        if (attempt.region, attempt.inputs) != (region, inputs):
+            yield f"{attempt.key} got {attempt.region} and {inputs and attempt.inputs}, and not {region} and {inputs}"
         if early := {other.key for other in attempts if other.key in world.above(job) and other.start > attempt.start}:
             yield f"{attempt.key} started before {sorted(early)}"
 

@@ -53,6 +53,13 @@ static void encode_cause(const struct edit *edit, struct trigger_cause *cause, s
         trigger_cause_encode(cause, command);
 }
 
+static void encode_masked(const struct edit *edit, const char *executor)
+{
+    const struct api_config *config = &edit->change.api->config;
+    if (cluster_feature_level(config->cluster) >= LEVEL_POLICY)
+        job_overrides_add_masked(config->registry, executor, buffer_bytes(&edit->overrides), edit->change.command);
+}
+
 static struct audit_entry describe_run(const struct edit *edit, const char *job_name, const char *executor)
 {
     const struct job_change audited = edit_audited(edit, job_name);
@@ -304,6 +311,7 @@ static void encode_trigger(struct edit *edit, const struct job_current *present)
                                          .outputs = buffer_bytes(&edit->given.outputs),
                                          .only_hosts = buffer_bytes(&edit->only_hosts)},
                  change->command);
+    encode_masked(edit, present->spec.executor);
     change->audit = describe_run(edit, present->spec.name, present->spec.executor);
 }
 
@@ -448,6 +456,7 @@ static void encode_replay(struct edit *edit, const struct job_replay *old)
     encode_cause(edit, &cause, command);
     if (!id_is_zero(&old->call))
         command_add_field(command, COMMAND_FIELD_CALL, (struct bytes){old->call.bytes, sizeof old->call.bytes});
+    encode_masked(edit, old->cause.executor);
     edit->change.audit = describe_run(edit, old->job_name, old->cause.executor);
 }
 

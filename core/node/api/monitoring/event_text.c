@@ -9,6 +9,7 @@
 #include "node/job/json_slice.h"
 #include "node/views/rounds/round.h"
 #include "node/views/run_json.h"
+#include "state/rounds/shared.h"
 
 enum { TEXT_MAX = 1 << 20 };
 
@@ -50,14 +51,19 @@ static enum status read_run(const struct event *event, struct state_view *view, 
 {
     static struct open_run open;
     struct error ignored; /* write_run() has another text for it */
+    struct buffer shared;
     int64_t clock_behind_ms = 0;
     if (event->row.data == NULL)
         return execution_write(view, &event->subject, out, &ignored);
     enum status status = open_run_decode(&event->subject, event->row, &open, &ignored);
     if (status == STATUS_OK)
         status = state_get_clock_behind(view, &clock_behind_ms, &ignored);
+    buffer_init(&shared, RUN_PARAMS_BYTES_MAX);
+    if (status == STATUS_OK)
+        status = state_get_shared_params(view, &open, &shared, &open.extras.params, &ignored);
     if (status == STATUS_OK)
         open_run_json(&open, clock_behind_ms, out);
+    buffer_deinit(&shared);
     return status;
 }
 

@@ -1530,6 +1530,7 @@ types:
     deadline?: Deadline - of its job, or else of the first job of its round
     context?: any - events of a notification
     approval?: RunApproval
+    config?: map of any - of one run with approval, and in the list of approvals; its version's config with the options of its trigger, with masks
     params?: map of any
     outputs?: map of any - those of a failure may be incomplete; `output` is the text that the run has printed
     call?: RunCall - with the trigger call
@@ -1563,11 +1564,18 @@ types:
     role: Role - the least one that may decide
     others_only: boolean
     triggered_by: text or null - the first of requested_by
-    requested_by: list of text - who triggered, resumed or replayed the round; others_only bars them
+    requested_by: list of text - who triggered, resumed or replayed the round, or gave it a value; others_only bars them
     expires_at: time or null
     by: text or null - who decided
     at: time or null
     comment: text or null
+    inputs?: list of RunInput - what the run gets; an ended run keeps the first 32 KiB
+  RunInput:
+    kind: param|output|config - config is an option that the trigger has replaced
+    name: text
+    job: text or null - that declares it; null for a parameter of another team
+    given_by: text or null - null if it is a default, or a job wrote it
+    value?: any - an option has it in `config` of the run; an ended run keeps values of up to 1 KiB
   Decision:
     comment?: text 0..APPROVAL_COMMENT_MAX
   WaitingExecution:

@@ -3,12 +3,14 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "lib/base/json_get.h"
 #include "node/api/request/answer.h"
 #include "node/api/request/change.h"
 #include "node/api/request/job_rights.h"
 #include "node/api/request/route.h"
 #include "node/api/request/team_rules.h"
 #include "node/api/rounds/rounds.h"
+#include "node/job/overrides.h"
 #include "node/views/retry/plan.h"
 #include "state/level.h"
 #include "state/rows/members.h"
@@ -205,6 +207,8 @@ static void encode_run(struct retrying *r, const struct retry_action *action)
     cause.only_hosts = buffer_bytes(&action->only_hosts);
     trigger_run_encode(&trigger, change->command);
     trigger_cause_encode(&cause, change->command);
+    job_overrides_add_masked(change->api->config.registry, json_get_text(action->document, "executor"),
+                             trigger.overrides, change->command);
 }
 
 static void describe_correction(struct retrying *r, const struct audit_target *target)

@@ -4,14 +4,20 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "exec/attempt/params.h"
+#include "lib/base/json_get.h"
 #include "node/api/request/answer.h"
 #include "node/api/request/list_filters.h"
 #include "node/api/request/pagination.h"
 #include "node/api/request/query.h"
 #include "node/api/request/route.h"
 #include "node/api/request/scan.h"
+#include "node/job/masks.h"
+#include "node/job/references.h"
 #include "node/views/run_json.h"
+#include "state/jobs/selection.h"
 #include "state/runs/approval.h"
+#include "state/runs/ended.h"
 
 enum { OVERVIEW_SHOWN = 10, CURSOR_KIND = 'V' };
 
@@ -23,9 +29,74 @@ enum status approval_check_caller(const struct run_approval *approval, const str
                          role_name((enum role)approval->role), role_name(caller->role));
     if (!approves || !approval_bars(approval, caller->name))
         return STATUS_OK;
-    return error_set(
-        err, STATUS_FORBIDDEN, "the job has approval.others_only, %s",
-        caller->name[0] == '\0' ? "which needs authentication" : "and you started this round; ask another person");
+    return error_set(err, STATUS_FORBIDDEN, "the job has approval.others_only, %s",
+                     caller->name[0] == '\0' ? "which needs authentication"
+                                             : "and you started this round or gave it a value; ask another person");
+}
+
+/* --- what will run --- */
+
+struct run_version {
+    uint64_t serial;
+    uint32_t version;
+    cJSON *overrides; /* NULL: none */
+};
+
+/* NOT_FOUND: the run has no approval. */
+static enum status read_run_version(struct state_view *view, const struct id *execution, struct run_version *ret,
+                                    struct error *err)
+{
+    static _Thread_local struct open_run open;
+    struct execution_row ended;
+    struct bytes overrides;
+    enum status status = state_get_open(view, execution, &open, err);
+    if (status == STATUS_OK && open.extras.approval.state != APPROVAL_NONE) {
+        *ret = (struct run_version){open.serial, open.job_version, NULL};
+        overrides = open.overrides;
+    } else if (status == STATUS_NOT_FOUND &&
+               (status = state_get_execution(view, execution, &ended, err)) == STATUS_OK &&
+               document_member(ended.json, "approval").size > 0) {
+        *ret = (struct run_version){ended.serial, ended_job_version(&ended), NULL};
+        overrides = ended.overrides;
+    } else {
+        return status ? status : STATUS_NOT_FOUND;
+    }
+    return overrides.size > 0 ? json_parse(overrides.data, overrides.size, &ret->overrides, err) : STATUS_OK;
+}
+
+static bool lay_over(cJSON *document, const cJSON *overrides)
+{
+    cJSON *merged = config_merge(json_get(document, "config"), overrides);
+    cJSON_DeleteItemFromObjectCaseSensitive(document, "config");
+    if (merged != NULL && cJSON_AddItemToObject(document, "config", merged))
+        return true;
+    cJSON_Delete(merged);
+    return false;
+}
+
+enum status approval_append_config(struct state_view *view, const struct id *execution,
+                                   const struct plugin_registry *registry, const struct caller *caller,
+                                   struct buffer *out, struct error *err)
+{
+    struct run_version run = {.overrides = NULL};
+    struct bytes text;
+    cJSON *document = NULL;
+    enum status status = read_run_version(view, execution, &run, err);
+    if (status == STATUS_OK && (status = state_get_version(view, run.serial, run.version, &text, err)) == STATUS_OK)
+        status = json_parse(text.data, text.size, &document, err);
+    if (status == STATUS_OK && ((run.overrides != NULL && !lay_over(document, run.overrides)) ||
+                                !masks_apply(registry, document, job_reader(caller))))
+        status = error_no_memory(err);
+    if (status == STATUS_OK && out->failed == STATUS_OK && json_get(document, "config") != NULL) {
+        const size_t begin = --out->size; /* the closing brace */
+        buffer_append_string(out, ",\"config\":");
+        json_print(out, json_get(document, "config"));
+        buffer_append_char(out, '}');
+        references_show_names(view, out, begin);
+    }
+    cJSON_Delete(run.overrides);
+    cJSON_Delete(document);
+    return or_absent(status); /* retention may have deleted the version of an ended run */
 }
 
 /* --- the walk --- */
@@ -107,19 +178,23 @@ enum status approvals_append(struct state_view *view, const struct scope *scope,
 /* --- GET /approvals --- */
 
 struct listing {
+    const struct plugin_registry *registry;
     struct caller caller;
     struct page page;
     struct query_tags tags;
     char job[JOB_NAME_TEXT_SIZE];
 };
 
-static enum status write_item(struct state_view *view, const struct open_run *run, const struct caller *caller,
+static enum status write_item(struct state_view *view, const struct open_run *run, const struct listing *listing,
                               struct buffer *out, struct error *err)
 {
+    const struct caller *caller = &listing->caller;
     const bool can_refuse = approval_check_caller(&run->extras.approval, caller, false, err) == STATUS_OK,
                can_approve = approval_check_caller(&run->extras.approval, caller, true, err) == STATUS_OK;
     const bool has_own_config = run->overrides.size > 0;
     enum status status = execution_write(view, &run->execution, out, err);
+    if (status == STATUS_OK)
+        status = approval_append_config(view, &run->execution, listing->registry, caller, out, err);
     if (status != STATUS_OK || out->failed != STATUS_OK)
         return status;
     out->size--; /* the closing brace */
@@ -155,7 +230,7 @@ static enum status read_list(void *data, struct state_view *view, struct buffer 
         if (count == listing->page.limit || out->size > API_PAGE_BYTES)
             break;
         buffer_append_string(out, count > 0 ? "," : "");
-        status = write_item(view, &walk.run, &listing->caller, out, err);
+        status = write_item(view, &walk.run, listing, out, err);
         last = walk.at;
     }
     if (pagination_next(
@@ -181,6 +256,7 @@ static void handle_approvals(void *arg, const struct http_request *request, cons
         query_tags_read(request, &listing->tags, &err) == STATUS_OK &&
         query_text(request, "job", listing->job, sizeof listing->job, &err) == STATUS_OK) {
         listing->caller = api->caller;
+        listing->registry = api->config.registry;
         scan_start(api, request, read_list, listing, free);
         return;
     }

@@ -2,6 +2,7 @@
 #ifndef CHRONOS_NODE_API_RUNS_APPROVALS_H
 #define CHRONOS_NODE_API_RUNS_APPROVALS_H
 
+#include "lib/plugin/registry.h"
 #include "node/job/scope.h"
 
 /* Appends `,"approvals":[...]` with the oldest ones of the scope; nothing if there is none. Any thread. */
@@ -10,5 +11,11 @@ must_use enum status approvals_append(struct state_view *view, const struct scop
 /* Whether the caller may make this decision about a run that waits. FORBIDDEN says why not. */
 must_use enum status approval_check_caller(const struct run_approval *approval, const struct caller *caller,
                                            bool approves, struct error *err);
+
+/* For a run with approval, with whose JSON `out` ends: adds "config", which is that of its version of the job with the
+ * overrides of its trigger, masked for the caller. Any thread. */
+must_use enum status approval_append_config(struct state_view *view, const struct id *execution,
+                                            const struct plugin_registry *registry, const struct caller *caller,
+                                            struct buffer *out, struct error *err);
 
 #endif

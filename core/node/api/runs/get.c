@@ -7,14 +7,13 @@
 #include "node/api/request/job_scope.h"
 #include "node/api/request/query.h"
 #include "node/api/request/route.h"
+#include "node/api/runs/approvals.h"
 #include "node/api/runs/runs.h"
 #include "node/views/deadlines.h"
 #include "node/views/lock_users.h"
 #include "node/views/run_in_front.h"
 #include "node/views/run_history.h"
 #include "node/views/run_json.h"
-
-enum { RUN_ANSWER_MAX = 1 << 20 };
 
 /* --- one --- */
 
@@ -98,7 +97,7 @@ static void handle_execution_get(void *arg, const struct http_request *request, 
     struct buffer body;
     struct error err;
     bool has_overview = false;
-    buffer_init(&body, RUN_ANSWER_MAX);
+    buffer_init(&body, API_ANSWER_MAX);
     enum status status = query_check(request, known, &err);
     if (status == STATUS_OK)
         (void)query_bool(request, "overview", &has_overview, &status, &err);
@@ -110,6 +109,8 @@ static void handle_execution_get(void *arg, const struct http_request *request, 
         status = execution_check_owner(&view, execution_job(match), &execution, &err);
         if (status == STATUS_OK)
             status = execution_write(&view, &execution, &body, &err);
+        if (status == STATUS_OK)
+            status = approval_append_config(&view, &execution, api->config.registry, &api->caller, &body, &err);
         if (status == STATUS_OK)
             status = lock_wait_append(&view, &execution, &api->caller.scope, &body, &err);
         if (status == STATUS_OK)

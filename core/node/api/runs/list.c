@@ -23,12 +23,11 @@
 #include "node/views/run_member.h"
 #include "state/retention/history.h"
 #include "state/rows/members.h"
+#include "state/runs/ended.h"
 #include "state/runs/typical.h"
 #include "state/tables.h"
 #include "state/trends/trends.h"
 #include "state/unusual/unusual.h"
-
-enum { RUN_ANSWER_MAX = 1 << 20 };
 
 enum { KIND_EXECUTIONS = 'e', KIND_JOB_EXECUTIONS = 'j' };
 
@@ -195,7 +194,7 @@ static enum status list_open(struct run_list_query *query, const struct open_run
     if (!wants(query, &facts))
         return STATUS_OK;
     struct buffer one;
-    buffer_init(&one, RUN_ANSWER_MAX);
+    buffer_init(&one, API_ANSWER_MAX);
     open_run_json(open, query->clock_behind_ms, &one);
     enum status status = facts.status == RUN_PENDING
                              ? lock_wait_append(query->view, &open->execution, &query->scope, &one, err)
@@ -224,8 +223,19 @@ static enum status list_finished(struct run_list_query *query, const struct id *
         facts.node = run_member(row->json, "node_id");
     if (query->call[0] != '\0' && row->trigger == TRIGGER_CALL)
         facts.call = run_member(row->json, RUN_MEMBER_CALL_KEY);
-    return wants(query, &facts) ? list_run(query, execution, false, row->serial, row->scheduled_ms, row->json, err)
-                                : STATUS_OK;
+    if (!wants(query, &facts))
+        return STATUS_OK;
+    if (row->shared.number == 0)
+        return list_run(query, execution, false, row->serial, row->scheduled_ms, row->json, err);
+    struct buffer one;
+    buffer_init(&one, API_ANSWER_MAX);
+    buffer_append(&one, row->json.data, row->json.size);
+    ended_append_params(row, &one);
+    const enum status status =
+        one.failed ? error_no_memory(err)
+                   : list_run(query, execution, false, row->serial, row->scheduled_ms, buffer_bytes(&one), err);
+    buffer_deinit(&one);
+    return status;
 }
 
 /* Stops the walk at the first row of the next page. */

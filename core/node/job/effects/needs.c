@@ -39,15 +39,17 @@ static enum status find_repaired(struct checking *c, struct error *err)
 {
     const struct given_values *given = c->trigger->given;
     const uint64_t serial = c->trigger->serial;
-    struct values_row params;
+    struct buffer params;
     struct value known;
     enum status status =
         c->trigger->may_repair ? state_find_broken_round(c->view, serial, &c->round, err) : STATUS_NOT_FOUND;
+    buffer_init(&params, ENTRY_SIZE_MAX);
     if (status == STATUS_OK)
-        status = row_get_or_zeros(c->view, KEY(&round_params_table, &c->round, serial), &params, err);
+        status = state_get_passed_params(c->view, &c->round, serial, &params, err);
+    bool fits = values_include(buffer_bytes(&params), buffer_bytes(&given->params));
+    buffer_deinit(&params);
     if (status)
-        return status == STATUS_NOT_FOUND ? STATUS_OK : status;
-    bool fits = values_include(params.list, buffer_bytes(&given->params));
+        return or_absent(status);
     for (struct value at = {.name = NULL}; fits && values_next(buffer_bytes(&given->outputs), &at);) {
         status = find_in_round(c, at.name, &known, err);
         if (status && status != STATUS_NOT_FOUND)

@@ -10,12 +10,14 @@
 #include "node/views/backfill/parents.h"
 #include "state/jobs/selection.h"
 #include "state/retention/history.h"
+#include "state/rounds/inheritance.h"
 #include "state/rounds/joined.h"
 
 enum { PARENTS_MAX = 100, LEFT_OUT_NAMED_MAX = 20 };
 
 struct planning {
     struct join_backfill *plan;
+    uint64_t serial; /* of the join */
     struct state_view *view;
     struct error *err;
     struct past_parent *parents; /* PARENTS_MAX */
@@ -163,12 +165,11 @@ static enum status add_run(struct planning *p, const struct pair *pair, int64_t 
     enum status status = STATUS_OK;
     for (uint32_t i = 0; i < p->parent_count && !status; i++) {
         const struct past_result *result = pair->items[i]->data;
-        if (id_is_zero(&result->round)) {
+        const bool has_round = !id_is_zero(&result->round);
+        if (!has_round)
             status = add_values_of_run(p, pair->items[i]->parent, &result->execution, values);
-            continue;
-        }
-        put_u64(&values->sources, pair->items[i]->parent);
-        buffer_append(&values->sources, result->round.bytes, sizeof result->round.bytes);
+        put_u64(&values->sources, pair->items[i]->parent); /* a single run gives only its people */
+        buffer_append(&values->sources, has_round ? result->round.bytes : result->execution.bytes, sizeof(struct id));
     }
     if (status)
         return status;
@@ -215,6 +216,13 @@ static uint32_t first_of_slot(const struct past_parent *parent, int64_t slot_ms)
     return at;
 }
 
+static void describe_values(struct planning *p, struct bytes params, char *ret, size_t size)
+{
+    struct error ignored;
+    if (params_describe_for(p->view, p->serial, params, false, ret, size, &ignored) != STATUS_OK)
+        ret[0] = '\0'; /* the warning says enough without them */
+}
+
 /* Says so if a parent has run for this time with these values, and has not succeeded. */
 static bool name_failure(struct planning *p, int64_t at_ms, const char *time, struct bytes params)
 {
@@ -227,7 +235,7 @@ static bool name_failure(struct planning *p, int64_t at_ms, const char *time, st
             if (result->failure == NULL || !values_agree(buffer_bytes(&result->params), params))
                 continue;
             time_format(slot_ms, slot);
-            values_describe(params, false, values, sizeof values);
+            describe_values(p, params, values, sizeof values);
             job_warnings_add(p->plan->warnings, "",
                              "%s is left out%s%s, because %s %s for %s; retry that, and then backfill this join again",
                              time, values[0] != '\0' ? " for " : "", values, parent->name, result->failure, slot);
@@ -249,10 +257,10 @@ static void leave_out(struct planning *p, int64_t due_ms, const struct past_pare
     if (name_failure(p, at_ms, time, params.size > 0 ? params : p->plan->params))
         return;
     time_format(slot_of(p, parent, at_ms), slot);
-    values_describe(params.size > 0 ? params : p->plan->params, false, values, sizeof values);
+    describe_values(p, params.size > 0 ? params : p->plan->params, values, sizeof values);
     if (params.size > 0)
         job_warnings_add(p->plan->warnings, "", "%s is left out for %s, because only %s has run with these values",
-                         time, values, parent->name);
+                         time, values[0] != '\0' ? values : "some values", parent->name);
     else
         job_warnings_add(p->plan->warnings, "",
                          "%s is left out, because %s has no run for %s%s%s that %s; backfill it first", time,
@@ -348,7 +356,8 @@ static enum status plan_times(struct planning *p)
 
 enum status join_backfill_plan(struct join_backfill *plan, struct state_view *view, uint64_t serial, struct error *err)
 {
-    struct planning p = {.plan = plan, .view = view, .err = err, .parents = calloc(PARENTS_MAX, sizeof *p.parents)};
+    struct planning p = {
+        .plan = plan, .serial = serial, .view = view, .err = err, .parents = calloc(PARENTS_MAX, sizeof *p.parents)};
     enum status status = p.parents != NULL ? read_parents(&p, serial) : error_no_memory(err);
     if (!status && !plan->with_done)
         status = read_done(&p, serial);

@@ -199,9 +199,7 @@ enum status plan_words_add_run(struct plan_words *words, struct state_view *view
 static enum status copy_params(struct round_reader *r, uint64_t serial, struct bytes corrected, struct buffer *ret)
 {
     struct bytes params;
-    enum status status = state_get_step_params(r->view, &r->round, serial, &params, r->err);
-    if (!status && params.size == 0)
-        status = state_get_step_params(r->view, &r->round, (uint64_t)r->round.row.first, &params, r->err);
+    const enum status status = state_get_work_params(r->view, &r->round, serial, &params, r->err);
     if (!status)
         values_merge(corrected, params, ret);
     return status;

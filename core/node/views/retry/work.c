@@ -304,6 +304,8 @@ static void take_round(const struct earlier *e, const struct job_spec *spec, str
                            (e->step.end.status == RUN_SUCCESS && (e->step.flags & STEP_IS_PARTIAL) == 0);
     if (spec->placement != PLACEMENT_ALL)
         cause->replayed = round->id;
+    else
+        cause->given_in = round->id;
 }
 
 static enum status add_run(struct retry_planner *p, const struct job_spec *spec, const struct earlier *e,

@@ -76,26 +76,30 @@ static void end_steps(struct json_writer *w, bool is_truncated)
 
 /* --- the round --- */
 
-/* Only a caller who sees a corrected step gets its values. */
+/* Only a caller who sees a corrected step gets its values. One without a scope gets those of all steps. */
 static enum status write_correction(struct round_reader *r, struct json_writer *w)
 {
-    struct correction correction;
+    struct shown_correction shown;
     struct step_row step;
     uint64_t serial = 0;
     enum status status;
     do
         status = state_next_step(r->view, &r->round, serial, &serial, &step, r->err);
     while (!status && (step.correction == CORRECTION_NONE || !scope_has_job(r->view, serial, r->scope)));
-    if (status || (status = row_get(r->view, KEY(&corrections_table, &r->round.id), &correction, r->err)))
+    if (status)
         return or_absent(status);
-    json_key(w, "correction");
-    json_object_begin(w);
-    values_write(w, "before", correction.before);
-    values_write(w, "after", correction.after);
-    json_member_string(w, "by", correction.by[0] != '\0' ? correction.by : NULL);
-    json_member_string(w, "comment", correction.comment);
-    json_object_end(w);
-    return STATUS_OK;
+    status = shown_correction_init(&shown, r->view, &r->round.id, scope_is_all(r->scope) ? 0 : serial, r->err);
+    if (!status && shown.row.after.size > 0) {
+        json_key(w, "correction");
+        json_object_begin(w);
+        values_write(w, "before", shown.row.before);
+        values_write(w, "after", shown.row.after);
+        json_member_string(w, "by", shown.row.by[0] != '\0' ? shown.row.by : NULL);
+        json_member_string(w, "comment", shown.row.comment);
+        json_object_end(w);
+    }
+    shown_correction_deinit(&shown);
+    return or_absent(status);
 }
 
 static enum status begin_round(struct round_reader *r, struct json_writer *w)

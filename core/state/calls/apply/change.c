@@ -96,6 +96,8 @@ static enum status change_calls(struct call_queue *q, enum calls_action action)
     while (!status && a->body.at < a->body.end) {
         struct call call;
         take_call(&a->body, &call);
+        if (action == CALLS_PUT && has_rule(a, RULE_INPUTS))
+            memcpy(call.added_by, a->origin.principal, sizeof call.added_by);
         status = action == CALLS_PUT      ? put_call(q, &call)
                  : action == CALLS_DELETE ? delete_calls(q, &call)
                                           : settle_failed(q, &call, action == CALLS_REPEAT);

@@ -55,6 +55,7 @@ static enum status start_call(struct taking *t, const struct call *call)
                            .scheduled_ms = call->at_ms,
                            .extras = {.no_dependents = !starts_dependents(t),
                                       .params = call->params,
+                                      .triggered_by = texts_one(call->added_by),
                                       .call = {names, (size_t)(end - names)},
                                       .call_id = call->id,
                                       .call_losses = call->losses}};

@@ -8,6 +8,7 @@
 #include "state/rounds/apply/rounds_internal.h"
 #include "state/rounds/values.h"
 #include "state/runs/ended.h"
+#include "state/runs/inputs.h"
 
 /* One member of "events" in a message's context, without its end. */
 static void write_event(struct json_writer *w, const struct event_row *event)
@@ -154,6 +155,24 @@ static enum status describe_run(struct apply *a, const struct event_row *event, 
     return or_absent(status);
 }
 
+static enum status write_inputs(struct apply *a, struct json_writer *w, const struct event_row *event)
+{
+    struct buffer *text = &a->state->scratch;
+    struct open_run run;
+    if (event->kind != EVENT_APPROVAL || event->executions.size != ID_SIZE)
+        return STATUS_OK;
+    const enum status status = apply_get(a, KEY(&open_table, event->executions), &run);
+    if (status)
+        return or_absent(status);
+    buffer_clear(text);
+    inputs_describe(&run.extras, text);
+    if (text->failed)
+        return apply_buffer_failed(a, text, "a list of inputs");
+    if (text->size > 0)
+        json_member_string(w, "inputs", text->data);
+    return STATUS_OK;
+}
+
 struct listing {
     struct buffer *text;
     int64_t shown, calls;
@@ -239,6 +258,8 @@ static enum status take_event(struct apply *a, struct json_writer *w, const stru
     if (index < EVENTS_LISTED_MAX) {
         write_event(w, &event);
         status = has_rule(a, RULE_PROBLEMS) ? write_problem(a, w, &event) : STATUS_OK;
+        if (!status && has_rule(a, RULE_INPUTS))
+            status = write_inputs(a, w, &event);
         if (!status && has_rule(a, RULE_HEALTH))
             status = write_alert(a, w, notifier, &event);
         json_object_end(w);

@@ -482,8 +482,9 @@ static enum status update_run(struct rollout *r, struct open_run *run)
     if (status)
         return status;
     open_run_encode(run, apply_new_row(r->a));
-    return texts_equal(buffer_bytes(&r->a->state->row), buffer_bytes(&r->a->state->open_row)) ? STATUS_OK
-                                                                                              : save_open(r->a, run);
+    struct bytes stored = buffer_bytes(&r->a->state->open_row);
+    stored.size -= run->extras.shared.number != 0 ? run->extras.params.size : 0; /* the read has appended them */
+    return texts_equal(buffer_bytes(&r->a->state->row), stored) ? STATUS_OK : save_open(r->a, run);
 }
 
 /* Many hosts can correct one round, so a step does that for all. While some are missing, it waits for them a little:

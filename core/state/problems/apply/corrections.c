@@ -24,15 +24,11 @@ static enum status unblock_below(struct job_problems *p, const struct work *work
 
 enum status correction_cover(struct job_problems *p, const struct work *work, const struct done *done)
 {
-    char values[ERROR_TEXT_SIZE], note[3 * ERROR_TEXT_SIZE];
-    struct correction correction;
+    char note[CORRECTION_TEXT_SIZE];
     struct work of_run = *work;
-    enum status status = apply_need(p->a, KEY(&corrections_table, &work->round), &correction);
+    enum status status = correction_tell(&p->a->view, &work->round, p->serial, "a user", note, p->a->err);
     if (status)
-        return status;
-    correction_describe(&correction, values);
-    (void)snprintf(note, sizeof note, "%s has corrected %s: %s", correction.by[0] != '\0' ? correction.by : "a user",
-                   values, correction.comment);
+        return status == STATUS_NOT_FOUND ? apply_missing(p->a, KEY(&corrections_table, &work->round)) : status;
     cut_error(p->note, note);
     p->recovery.error = texts_one(p->note);
     of_run.values = work->run_values;

@@ -31,7 +31,8 @@ enum status correction_begin(struct apply *a, const struct id *round)
         (status = apply_put(a, KEY(&corrections_table, round), &correction)))
         return status;
     row.is_corrected = 1;
-    return save_round(a, round, &row);
+    status = save_round(a, round, &row);
+    return status ? status : round_add_givers(a, round, GIVEN_PARAM, correction.after, correction.by);
 }
 
 static bool lacks_own_work(const struct step_row *step)
@@ -41,14 +42,18 @@ static bool lacks_own_work(const struct step_row *step)
            step->end.reason != REASON_PARENT;
 }
 
-/* The first step has the values of a step that had no run. */
-static enum status keep_params(struct apply *a, const struct step *step, uint64_t first, struct buffer *ret)
+/* The first step has the values of a step that had no run. *ret_key: values_key of those that the step gets. */
+static enum status keep_params(struct apply *a, const struct step *step, const struct round_row *row,
+                               struct buffer *ret, uint64_t *ret_key)
 {
-    struct values_row row;
-    enum status status = apply_get_or_zeros(a, KEY(&round_params_table, &step->round, step->serial), &row);
-    if (!status && row.list.size == 0)
-        status = apply_get_or_zeros(a, KEY(&round_params_table, &step->round, first), &row);
-    return status ? status : apply_keep(a, ret, row.list);
+    struct bytes params;
+    enum status status =
+        state_get_work_params(&a->view, &(struct round){.id = step->round, .row = *row}, step->serial, &params, a->err);
+    *ret_key = status ? 0 : values_key(params);
+    if (!status && !(status = state_get_passed_params(&a->view, &step->round, step->serial, ret, a->err)) &&
+        ret->size == 0)
+        status = state_get_passed_params(&a->view, &step->round, (uint64_t)row->first, ret, a->err);
+    return status;
 }
 
 enum status correction_give_values(struct apply *a, struct step *step)
@@ -57,22 +62,22 @@ enum status correction_give_values(struct apply *a, struct step *step)
     struct step_row *row = &step->row;
     struct correction correction;
     struct round_row round;
+    uint64_t old_key = 0;
     enum status status = need_round(a, &step->round, &round);
     if (status || !round.is_corrected)
         return status;
-    if ((status = keep_params(a, step, (uint64_t)round.first, old)) ||
+    if ((status = keep_params(a, step, &round, old, &old_key)) ||
         (status = apply_need(a, KEY(&corrections_table, &step->round), &correction)))
         return status;
     if (row->correction != CORRECTION_OPEN)
-        row->first_values = (int64_t)values_key(buffer_bytes(old));
+        row->first_values = (int64_t)old_key;
     const bool stays_open = row->correction == CORRECTION_OPEN && step_status(row) != RUN_SUCCESS;
     row->correction = stays_open || lacks_own_work(row) ? CORRECTION_OPEN : CORRECTION_TAKEN;
     buffer_clear(new);
     values_merge(correction.after, buffer_bytes(old), new);
     if (new->failed)
         return apply_buffer_failed(a, new, "the parameters of a step");
-    return round_put_values(a, &round_params_table, &step->round, step->serial,
-                            &(struct values_row){.list = buffer_bytes(new)});
+    return step_put_params(a, &step->round, step->serial, buffer_bytes(new));
 }
 
 enum status correction_add_approval(struct apply *a, const struct id *round, struct job_rules *rules)

@@ -138,8 +138,7 @@ enum status pairs_find_place(struct pairing *p, const struct joined_end *end, st
     }
     if (status || params.size > RUN_PARAMS_BYTES_MAX)
         return status;
-    return round_put_values(p->a, &round_params_table, &ret->step.round, p->serial,
-                            &(struct values_row){.list = params});
+    return step_put_params(p->a, &ret->step.round, p->serial, params);
 }
 
 /* The end in whose round the join has a step for this work; NULL: none. *ret_is_taken: another run does the work. */
@@ -149,14 +148,14 @@ static enum status find_step(struct taking *t, const struct pair *pair, const st
     struct apply *a = t->p.a;
     for (uint32_t i = 0; i < t->p.parent_count; i++) {
         const struct joined_end *end = end_of(pair, i);
-        struct values_row params;
+        struct buffer *params = &a->state->scratch;
         struct step step;
         enum status status = load_step(a, &end->link.of_round, t->p.serial, &step);
         if (!status)
-            status = apply_get_or_zeros(a, KEY(&round_params_table, &step.round, step.serial), &params);
+            status = state_get_passed_params(&a->view, &step.round, step.serial, params, a->err);
         if (or_absent(status))
             return status;
-        if (status || values_key(params.list) != pair->values)
+        if (status || values_key(buffer_bytes(params)) != pair->values)
             continue;
         const bool has_run = step.row.open > 0 || step.row.end.status == RUN_SUCCESS;
         *ret_is_taken |= (step.row.flags & STEP_IS_RESUMED) != 0 && step.row.is_waiting;
@@ -537,18 +536,18 @@ enum status pairs_find_used(struct apply *a, const struct step *step, uint64_t p
 {
     struct pairing p = {.a = a, .serial = step->serial};
     const struct joined_end *own = NULL;
-    struct values_row params;
+    struct buffer *params = &a->state->scratch;
     enum status status = ends_load(&p);
     for (uint32_t i = 0; i < p.count && !status; i++)
         if (id_compare(&p.ends[i].link.of_round, &step->round) == 0 && p.ends[i].used_ms != 0)
             own = &p.ends[i];
     if (!status)
-        status = own != NULL ? apply_get_or_zeros(a, KEY(&round_params_table, &step->round, step->serial), &params)
+        status = own != NULL ? state_get_passed_params(&a->view, &step->round, step->serial, params, a->err)
                              : STATUS_NOT_FOUND;
     *ret = (struct joined_end){.parent = 0};
     for (const struct joined_end *end = p.ends; !status && end < p.ends + p.count; end++)
         if (end->parent == parent && end->used_sum == own->used_sum && end->number > ret->number &&
-            values_agree(end->params, params.list))
+            values_agree(end->params, buffer_bytes(params)))
             *ret = *end;
     ret->params = NO_BYTES;
     ends_deinit(&p);

@@ -1,7 +1,86 @@
-/* Who triggered, replayed or resumed a round: `approval.others_only` bars them. */
+/* Who triggered, replayed or resumed a round, and who gave its values: `approval.others_only` bars them. */
+#include <inttypes.h>
+#include <stdio.h>
+
+#include "lib/base/codec.h"
 #include "state/rounds/apply/pipelines.h"
 
-enum { PEOPLE_KEPT = 64 }; /* the first one, and the newest ones */
+enum { PEOPLE_KEPT = 64 };                                      /* the first one, and the newest ones */
+enum { GIVERS_BYTES_MAX = 64 * 1024, GIVEN_KEY_SIZE = 16 + 1 }; /* later givers count only as people */
+
+/* --- givers --- */
+
+static void given_key(uint64_t owner, const char *name, struct bytes text, char ret[GIVEN_KEY_SIZE])
+{
+    uint64_t hash = hash64(owner, text.data, text.size);
+    for (const char *at = name; *at != '\0'; at++)
+        hash = hash64(hash, &(char){(char)(*at | 0x20)}, 1); /* case does not count */
+    (void)snprintf(ret, GIVEN_KEY_SIZE, "%016" PRIx64, hash);
+}
+
+void givers_add(struct buffer *givers, uint64_t owner, const char *name, struct bytes text, const char *by)
+{
+    char key[GIVEN_KEY_SIZE];
+    struct value known;
+    given_key(owner, name, text, key);
+    if (by[0] != '\0' && givers->size < GIVERS_BYTES_MAX && !values_find(buffer_bytes(givers), key, &known))
+        values_add(givers, key, VALUE_TEXT, by);
+}
+
+const char *givers_find(struct bytes givers, uint64_t owner, const char *name, struct bytes text)
+{
+    char key[GIVEN_KEY_SIZE];
+    struct value known;
+    given_key(owner, name, text, key);
+    return values_find(givers, key, &known) ? known.text : "";
+}
+
+enum status round_load_givers(struct apply *a, const struct id *round, struct buffer *ret)
+{
+    struct values_row row;
+    const enum status status = apply_get_or_zeros(a, KEY(&round_givers_table, round, 0), &row);
+    return status ? status : apply_keep(a, ret, row.list);
+}
+
+enum status round_save_givers(struct apply *a, const struct id *round, const struct buffer *givers)
+{
+    if (givers->failed)
+        return apply_buffer_failed(a, givers, "a list of names");
+    return round_put_values(a, &round_givers_table, round, 0, &(struct values_row){.list = buffer_bytes(givers)});
+}
+
+enum status round_add_givers(struct apply *a, const struct id *round, uint64_t owner, struct bytes values,
+                             const char *by)
+{
+    struct buffer givers;
+    if (!has_rule(a, RULE_INPUTS) || values.size == 0 || by[0] == '\0')
+        return STATUS_OK;
+    buffer_init(&givers, ENTRY_SIZE_MAX);
+    enum status status = round_load_givers(a, round, &givers);
+    for (struct value value = {.name = NULL}; values_next(values, &value);)
+        givers_add(&givers, owner, value.name, (struct bytes){value.text, strlen(value.text)}, by);
+    if (!status)
+        status = round_save_givers(a, round, &givers);
+    buffer_deinit(&givers);
+    return status;
+}
+
+static enum status copy_givers(struct apply *a, const struct id *round, const struct id *from)
+{
+    struct buffer *others = &a->state->people, merged;
+    struct values_row own;
+    enum status status = round_load_givers(a, from, others);
+    if (status || others->size == 0 || (status = apply_get_or_zeros(a, KEY(&round_givers_table, round, 0), &own)) ||
+        own.list.size >= GIVERS_BYTES_MAX)
+        return status;
+    buffer_init(&merged, ENTRY_SIZE_MAX);
+    values_merge(own.list, buffer_bytes(others), &merged);
+    status = round_save_givers(a, round, &merged);
+    buffer_deinit(&merged);
+    return status;
+}
+
+/* --- people --- */
 
 static void add_names(struct buffer *people, struct bytes names)
 {
@@ -27,14 +106,21 @@ static enum status add_names_of(struct apply *a, struct buffer *people, const st
     return status;
 }
 
-/* The same for a round of one run. */
+/* The same for a round of one run. That may be a retry of another such round. */
 static enum status add_name_of_run(struct apply *a, struct buffer *people, const struct id *execution)
 {
-    struct execution_row run;
-    enum status status = state_get_execution(&a->view, execution, &run, a->err);
-    if (!status)
+    enum status status = STATUS_OK;
+    struct id at = *execution;
+    for (int left = has_rule(a, RULE_INPUTS) ? RETRIES_FOLLOWED_MAX : 1; left > 0; left--) {
+        struct execution_row run;
+        if ((status = state_get_execution(&a->view, &at, &run, a->err)))
+            break;
         add_names(people, run.triggered_by);
-    return status == STATUS_NOT_FOUND ? STATUS_OK : status;
+        if (id_is_zero(&run.round) || id_compare(&run.round, &at) == 0)
+            break;
+        at = run.round;
+    }
+    return or_absent(status);
 }
 
 static enum status add_people(struct apply *a, const struct id *round, struct bytes names, const struct id *from)
@@ -57,7 +143,8 @@ enum status round_add_people(struct apply *a, const struct id *round, struct byt
 
 enum status round_copy_people(struct apply *a, const struct id *round, const struct id *from)
 {
-    return add_people(a, round, texts_one(""), from);
+    const enum status status = add_people(a, round, texts_one(""), from);
+    return status || !has_rule(a, RULE_INPUTS) ? status : copy_givers(a, round, from);
 }
 
 enum status run_fill_askers(struct apply *a, struct open_run *run)

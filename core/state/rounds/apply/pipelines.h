@@ -11,6 +11,8 @@
 /* Writes a row of values of a round that exists; an empty list deletes it. `row` does not borrow from the store. */
 must_use enum status round_put_values(struct apply *a, const struct row_table *table, const struct id *round,
                                       uint64_t serial, const struct values_row *row);
+/* The same for the parameters of a step, apart from those that are withheld from it (state/rounds/inheritance.h). */
+must_use enum status step_put_params(struct apply *a, const struct id *round, uint64_t serial, struct bytes params);
 enum { ANCESTORS_READ_MAX = 256 };
 struct ancestors {
     uint64_t serials[ANCESTORS_READ_MAX]; /* the nearest first; further ones are left out */
@@ -23,7 +25,8 @@ must_use enum status run_fill_params(struct apply *a, const struct job_spec *spe
 /* Whether a trigger gives no value that the step has otherwise. A trigger of the first job also gives the defaults. */
 must_use enum status step_fits_trigger(struct apply *a, const struct job_spec *spec, const struct step *step,
                                        const struct trigger_cause *cause, bool *ret);
-must_use enum status round_give_outputs(struct apply *a, const struct id *round, struct bytes outputs);
+/* `by`: the person who gives them; "": none. */
+must_use enum status round_give_outputs(struct apply *a, const struct id *round, struct bytes outputs, const char *by);
 /* For each report on an attempt. Below level 4 it removes the outputs of a failure. Otherwise the round keeps them at
  * once, because the run may end without a further report. */
 must_use enum status round_take_report(struct apply *a, const struct id *execution, struct run_report *report);
@@ -36,11 +39,36 @@ struct source {
  * `sources`: an array of struct source. */
 must_use enum status step_take_values(struct apply *a, const struct step *step, struct bytes sources);
 
-/* --- people.c: who triggered, replayed or resumed a round --- */
+/* shared.c: finds or writes the round's list for these parameters, if they are large. *ret borrows from `own`. */
+must_use enum status round_share_params(struct apply *a, const struct id *round, struct bytes params,
+                                        struct buffer *own, struct shared_params *ret);
 
+/* --- people.c: who triggered, replayed or resumed a round, and who gave which value --- */
+
+enum { RETRIES_FOLLOWED_MAX = 256 }; /* from a run without a step back to the trigger that gave its values */
 must_use enum status round_add_people(struct apply *a, const struct id *round, struct bytes names);
-must_use enum status round_copy_people(struct apply *a, const struct id *round, const struct id *from);
+must_use enum status round_copy_people(struct apply *a, const struct id *round, const struct id *from); /* and givers */
 must_use enum status run_fill_askers(struct apply *a, struct open_run *run);
+
+/* Level 4. A list of givers says who gave a value first. A value is known by its name, its text and its `owner`: the
+ * serial of the job whose output it is, or one of these. */
+#define GIVEN_PARAM UINT64_C(0)
+#define GIVEN_CONFIG UINT64_MAX
+void givers_add(struct buffer *givers, uint64_t owner, const char *name, struct bytes text, const char *by);
+const char *givers_find(struct bytes givers, uint64_t owner, const char *name, struct bytes text); /* "": nobody */
+/* Both need an initialised buffer. The first one replaces it. */
+must_use enum status round_load_givers(struct apply *a, const struct id *round, struct buffer *ret);
+must_use enum status round_save_givers(struct apply *a, const struct id *round, const struct buffer *givers);
+/* Adds a list of values, which does not borrow from the store. */
+must_use enum status round_add_givers(struct apply *a, const struct id *round, uint64_t owner, struct bytes values,
+                                      const char *by);
+
+/* --- inputs.c --- */
+
+/* Gives a new run its parameters, and with approval its askers and the record of state/runs/inputs.h. `step` NULL: it
+ * has none. */
+must_use enum status run_take_inputs(struct apply *a, const struct job_spec *spec, const struct step *step,
+                                     struct open_run *run);
 
 /* --- resume.c, cancel.c --- */
 

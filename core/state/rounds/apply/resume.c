@@ -362,16 +362,34 @@ static enum status give_rows(struct apply *a, struct round *round)
                             &(struct values_row){.list = buffer_bytes(params)});
 }
 
+/* The outputs of a step that keeps its result include those that it had. Nobody has given these. */
+static enum status put_mark(struct apply *a, const struct id *round, uint64_t serial, struct bytes outputs)
+{
+    struct buffer *given = &a->state->scratch;
+    struct bytes had;
+    enum status status = state_get_outputs(&a->view, round, serial, &had, a->err);
+    buffer_clear(given);
+    for (struct value value = {.name = NULL}; !status && values_next(outputs, &value);)
+        if (!values_include(had, value_as_list(&value)))
+            buffer_append(given, value.name, value_as_list(&value).size);
+    if (!status && given->failed)
+        status = apply_buffer_failed(a, given, "the outputs of a step");
+    if (!status)
+        status = round_add_givers(a, round, serial, buffer_bytes(given), a->origin.principal);
+    return status ? status
+                  : round_put_values(a, &round_outputs_table, round, serial, &(struct values_row){.list = outputs});
+}
+
 /* `round` NULL: only checks them. */
 static enum status take_marks(struct apply *a, struct reader marks, const struct id *round)
 {
     enum status status = STATUS_OK;
     for (uint32_t count = take_u32(&marks); count > 0 && !status && !marks.failed; count--) {
         const uint64_t serial = take_u64(&marks);
-        const struct values_row outputs = {.list = take_blob(&marks)};
+        const struct bytes outputs = take_blob(&marks);
         marks.failed |= serial == 0;
         if (round != NULL)
-            status = round_put_values(a, &round_outputs_table, round, serial, &outputs);
+            status = put_mark(a, round, serial, outputs);
     }
     return status || reader_done(&marks) ? status : apply_malformed(a);
 }

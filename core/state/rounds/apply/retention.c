@@ -20,10 +20,12 @@ static enum status delete_kind(struct apply *a, const struct row_table *table, c
 /* The round is gone if some of the budget is left. */
 static enum status delete_rows(struct apply *a, const struct id *round, uint32_t *budget)
 {
-    static const struct row_table *const tables[] = {&steps_table, &round_params_table, &round_outputs_table};
-    const struct row_key *const last[] = {KEY(&rounds_table, round), KEY(&round_params_table, round, 0),
+    static const struct row_table *const tables[] = {&steps_table, &round_params_table, &withheld_params_table,
+                                                     &round_outputs_table,
+                                                     &shared_params_table /* after the rows that need it */};
+    const struct row_key *const last[] = {KEY(&rounds_table, round),           KEY(&round_params_table, round, 0),
                                           KEY(&round_outputs_table, round, 0), KEY(&listed_rounds_table, 0, round),
-                                          KEY(&deleted_rounds_table, round)};
+                                          KEY(&deleted_rounds_table, round),   KEY(&round_givers_table, round, 0)};
     enum status status = STATUS_OK;
     for (size_t i = 0; i < COUNT(tables) && !status; i++)
         status = delete_kind(a, tables[i], round, budget);
@@ -70,7 +72,8 @@ enum status round_expire(struct apply *a, const struct id *round, bool is_missed
         return status == STATUS_NOT_FOUND ? STATUS_OK : status;
     row.runs -= row.runs > 0;
     row.lost_parts |= is_missed;
-    return row.active > 0 || row.runs > 0 ? save_round(a, round, &row) : round_delete(a, round, &row);
+    return row.active > 0 || row.runs + row.sharing_runs > 0 ? save_round(a, round, &row)
+                                                             : round_delete(a, round, &row);
 }
 
 static enum status count_failures(struct apply *a, const struct id *round, int64_t change)

@@ -242,8 +242,10 @@ static enum status begin_asked(struct apply *a, const struct job_spec *spec, con
     status = repairs ? repair(a, &step, first, count, &cause) : begin_with_step(a, first, spec->serial, count, &step);
     if (!status && takes_values && !(status = round_copy_people(a, &step.round, replayed)))
         status = step_take_values(a, &step, (struct bytes){&(struct source){0, *replayed}, sizeof(struct source)});
+    if (!status && !id_is_zero(&cause.given_in))
+        status = round_copy_people(a, &step.round, &cause.given_in);
     if (!status)
-        status = round_give_outputs(a, &step.round, cause.outputs);
+        status = round_give_outputs(a, &step.round, cause.outputs, a->origin.principal);
     return status ? status : save_step(a, &step);
 }
 
@@ -286,7 +288,7 @@ static enum status take_joined_values(struct apply *a, const struct step *step, 
     const enum status status = sources.failed ? apply_buffer_failed(a, &sources, "a list of rounds")
                                               : step_take_values(a, step, buffer_bytes(&sources));
     buffer_deinit(&sources);
-    return status ? status : round_give_outputs(a, &step->round, joined->outputs);
+    return status ? status : round_give_outputs(a, &step->round, joined->outputs, "");
 }
 
 enum status round_begin_joined(struct apply *a, uint64_t serial, const struct joined_run *joined,
@@ -343,11 +345,9 @@ enum status round_admit(struct apply *a, const struct job_spec *spec, const stru
                          : has_step ? begin_with_step(a, run, spec->serial, 1, &step)
                                     : STATUS_OK;
     if (!status)
-        status = run_fill_params(a, spec, has_step ? &step : NULL, run);
+        status = run_take_inputs(a, spec, has_step ? &step : NULL, run);
     if (spec->rules.set_count > 0)
         set_flag_run(spec, run);
-    if (!status && spec->rules.approval_role != 0)
-        status = run_fill_askers(a, run);
     if (!status && (spec->rules.deadline != 0 || (starts && run->trigger != TRIGGER_DEPENDENCY)))
         status = deadlines_begin(a, spec, run, starts && run->trigger != TRIGGER_DEPENDENCY);
     if (status || !has_step || (status = note_run(a, &step, run)) || (status = save_step(a, &step)))

@@ -79,6 +79,9 @@ must_use enum status round_end_run(struct apply *a, const struct open_run *run, 
 must_use enum status round_drop(struct apply *a, const struct job_spec *spec, struct job_marks *marks,
                                 const struct decided_range *range);
 
+/* shared.c: counts the ended runs whose parameters the round stores. */
+must_use enum status round_count_sharing(struct apply *a, const struct id *round, int64_t change);
+
 /* --- joins.c: what the result of a step means for the steps below it --- */
 
 /* A result on its way to the dependents. */

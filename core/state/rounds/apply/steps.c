@@ -109,7 +109,7 @@ static enum status end_round(struct apply *a, const struct id *round, struct rou
     row->has_closed_problem = 0;
     if (!status && !id_is_zero(&row->backfill))
         status = leave_backfill(a, round, row);
-    if (status || row->runs == 0 || !(row->is_kept || row->is_listed))
+    if (status || row->runs + row->sharing_runs == 0 || !(row->is_kept || row->is_listed))
         return status ? status : round_delete(a, round, row);
     const int64_t bytes = (1 + round_step_count(row)) * STEP_CHARGE_BYTES + row->value_bytes;
     a->state->work.executions_bytes += (uint64_t)(bytes - row->charged_bytes);

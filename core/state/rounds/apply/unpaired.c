@@ -3,6 +3,7 @@
 
 #include "lib/base/array.h"
 #include "state/rounds/apply/collect.h"
+#include "state/rounds/inheritance.h"
 #include "state/sets/sets.h"
 
 enum status unpaired_skip(struct pairing *p, const struct joined_end *end, struct survey *survey)
@@ -112,10 +113,15 @@ static enum status is_coming(struct apply *a, const struct joined_end *end, cons
     return status || *ret ? status : has_open_run(a, other->parent, end->params, ret);
 }
 
-static void describe_value(const struct value *value, char *ret, size_t size)
+/* A join does not show a value that it does not get. */
+static enum status describe_value(const struct pairing *p, const struct value *value, const char *withheld, char *ret,
+                                  size_t size)
 {
-    const struct bytes alone = {value->name, (size_t)(value->text - value->name) + strlen(value->text) + 1};
-    values_describe(alone, false, ret, size);
+    const enum status status =
+        params_describe_for(&p->a->view, p->serial, value_as_list(value), false, ret, size, p->a->err);
+    if (ret[0] == '\0')
+        (void)snprintf(ret, size, "%s", withheld);
+    return status;
 }
 
 static enum status skip_for_values(struct pairing *p, struct joined_end *end, struct joined_end *other)
@@ -127,10 +133,9 @@ static enum status skip_for_values(struct pairing *p, struct joined_end *end, st
     struct job_spec own_job, other_job;
     struct value own_value, other_value;
     (void)values_find_conflict(end->params, other->params, &own_value, &other_value);
-    describe_value(&own_value, own_text, sizeof own_text);
-    describe_value(&other_value, other_text, sizeof other_text);
-    enum status status = glance_spec(p->a, end->parent, &own_job);
-    if (status || (status = glance_spec(p->a, other->parent, &other_job)))
+    enum status status = describe_value(p, &own_value, "one value of a parameter", own_text, sizeof own_text);
+    if (status || (status = describe_value(p, &other_value, "another", other_text, sizeof other_text)) ||
+        (status = glance_spec(p->a, end->parent, &own_job)) || (status = glance_spec(p->a, other->parent, &other_job)))
         return status;
     const bool are_defaults = !own_value.is_distinct && !other_value.is_distinct;
     (void)snprintf(why, sizeof why, "%s has %s, but %s has %s; %s", own_job.name, own_text, other_job.name, other_text,

@@ -1,5 +1,33 @@
 /* How parameters and outputs get into a round, and from one step to the next. */
 #include "state/rounds/apply/pipelines.h"
+#include "state/rounds/inheritance.h"
+
+static bool has_params(const struct row_table *table, uint64_t serial)
+{
+    return (table == &round_params_table || table == &withheld_params_table) && serial != 0;
+}
+
+/* *ret_size: of the list that the row stores. */
+static enum status store_values(struct apply *a, const struct row_key *key, const struct values_row *row,
+                                size_t *ret_size)
+{
+    const struct id round = key_id(key, 0);
+    struct values_row stored = *row;
+    struct buffer own;
+    enum status status = STATUS_OK;
+    *ret_size = 0;
+    if (row->list.size == 0)
+        return apply_delete(a, key);
+    buffer_init(&own, ENTRY_SIZE_MAX);
+    if (has_params(key->table, key_number(key, 1)))
+        status = round_share_params(a, &round, row->list, &own, &stored.shared);
+    stored.list = stored.shared.number != 0 ? stored.shared.own : row->list;
+    *ret_size = stored.list.size;
+    if (!status)
+        status = apply_put(a, key, &stored);
+    buffer_deinit(&own);
+    return status;
+}
 
 enum status round_put_values(struct apply *a, const struct row_table *table, const struct id *round, uint64_t serial,
                              const struct values_row *row)
@@ -7,22 +35,47 @@ enum status round_put_values(struct apply *a, const struct row_table *table, con
     const struct row_key *key = KEY(table, round, serial);
     struct values_row old;
     struct round_row head;
+    size_t size = 0;
     enum status status = row_get_or_zeros(&a->view, key, &old, a->err);
-    const size_t old_size = old.list.size;
+    const size_t old_size = old.shared.number != 0 ? old.shared.own.size : old.list.size;
     if (status || (texts_equal(old.list, row->list) && id_compare(&old.from, &row->from) == 0 &&
                    old.is_of_failure == row->is_of_failure))
         return status;
-    status = row->list.size > 0 ? apply_put(a, key, row) : apply_delete(a, key);
-    if (status || (status = need_round(a, round, &head)))
+    if ((status = store_values(a, key, row, &size)) || (status = need_round(a, round, &head)))
         return status;
-    head.value_bytes += (int64_t)row->list.size - (int64_t)old_size;
-    head.has_params |= table == &round_params_table && serial != 0;
+    head.value_bytes += (int64_t)size - (int64_t)old_size;
+    head.has_params |= has_params(table, serial);
     head.has_people |= table == &round_params_table && serial == 0;
-    head.is_kept |= table == &round_outputs_table && (int64_t)serial != head.first;
+    head.is_kept |= table == &shared_params_table || (table == &round_outputs_table && (int64_t)serial != head.first);
     return save_round(a, round, &head);
 }
 
 /* --- parameters --- */
+
+static enum status put_split(struct apply *a, const struct id *round, uint64_t serial, const struct params_split *split)
+{
+    const enum status status = round_put_values(a, &round_params_table, round, serial,
+                                                &(struct values_row){.list = buffer_bytes(&split->kept)});
+    return status ? status
+                  : round_put_values(a, &withheld_params_table, round, serial,
+                                     &(struct values_row){.list = buffer_bytes(&split->withheld)});
+}
+
+enum status step_put_params(struct apply *a, const struct id *round, uint64_t serial, struct bytes params)
+{
+    struct params_split split;
+    struct round_row head;
+    if (!has_rule(a, RULE_INPUTS))
+        return round_put_values(a, &round_params_table, round, serial, &(struct values_row){.list = params});
+    enum status status = need_round(a, round, &head);
+    if (status)
+        return status;
+    status = params_split_init(&split, &a->view, serial, (uint64_t)head.first, params, a->err);
+    if (!status)
+        status = put_split(a, round, serial, &split);
+    params_split_deinit(&split);
+    return status;
+}
 
 /* Adds the values whose names `list` lacks. If they do not fit it adds none, and a run that needs one fails by name. */
 static enum status add_params(struct apply *a, struct buffer *list, struct bytes more)
@@ -37,11 +90,22 @@ static enum status add_params(struct apply *a, struct buffer *list, struct bytes
     return merged->size > RUN_PARAMS_BYTES_MAX ? STATUS_OK : apply_keep(a, list, buffer_bytes(merged));
 }
 
-static enum status add_params_of(struct apply *a, struct buffer *list, const struct id *round, uint64_t serial)
+static enum status add_row(struct apply *a, struct buffer *list, const struct row_key *key)
 {
     struct values_row row;
-    enum status status = row_get_or_zeros(&a->view, KEY(&round_params_table, round, serial), &row, a->err);
+    enum status status = row_get_or_zeros(&a->view, key, &row, a->err);
     return status ? status : add_params(a, list, row.list);
+}
+
+static enum status add_withheld_of(struct apply *a, struct buffer *list, const struct id *round, uint64_t serial)
+{
+    return has_rule(a, RULE_INPUTS) ? add_row(a, list, KEY(&withheld_params_table, round, serial)) : STATUS_OK;
+}
+
+static enum status add_params_of(struct apply *a, struct buffer *list, const struct id *round, uint64_t serial)
+{
+    const enum status status = add_row(a, list, KEY(&round_params_table, round, serial));
+    return status ? status : add_withheld_of(a, list, round, serial);
 }
 
 /* A job with `any` starts once for each parent, so it looks only at the parent that starts it, and at a few others. */
@@ -53,7 +117,9 @@ static enum status add_params_above(struct apply *a, const struct job_spec *spec
     if (spec->rules.depends_any && run->extras.parents.size >= ID_SIZE) {
         struct execution_row parent;
         status = state_get_execution(&a->view, run->extras.parents.data, &parent, a->err);
-        status = !status ? add_params(a, list, parent.params) : status == STATUS_NOT_FOUND ? STATUS_OK : status;
+        if (!status && !(status = add_params(a, list, parent.params)))
+            status = add_withheld_of(a, list, &step->round, parent.serial);
+        status = or_absent(status);
     }
     for (uint64_t parent = 0;
          !status && left-- > 0 && !(status = next_link(a, &parents_table, step->serial, parent, &parent));)
@@ -121,24 +187,53 @@ static enum status add_defaults_above(struct apply *a, uint64_t serial, struct b
     return status;
 }
 
+/* Leaves in `list` what the job gets. Its step keeps the rest for the jobs below. */
+static enum status withhold(struct apply *a, uint64_t serial, const struct open_run *run, struct buffer *list)
+{
+    const struct id *round = run_round(run);
+    struct params_split split;
+    struct values_row row;
+    if ((run->extras.round_flags & STEP_HAS_ROW) != 0) {
+        enum status status = step_put_params(a, round, serial, buffer_bytes(list));
+        if (status || (status = apply_get_or_zeros(a, KEY(&round_params_table, round, serial), &row)))
+            return status;
+        return apply_keep(a, list, row.list);
+    }
+    enum status status = params_split_init(&split, &a->view, serial, 0, buffer_bytes(list), a->err);
+    if (!status)
+        status = apply_keep(a, list, buffer_bytes(&split.kept));
+    params_split_deinit(&split);
+    return status;
+}
+
 enum status run_fill_params(struct apply *a, const struct job_spec *spec, const struct step *step, struct open_run *run)
 {
     static const struct bytes none;
     const bool is_asked_for = run->trigger == TRIGGER_MANUAL || run->trigger == TRIGGER_REPLAY;
+    const bool has_row = (run->extras.round_flags & STEP_HAS_ROW) != 0;
     const struct bytes inherited = is_asked_for ? a->own.values[COMMAND_FIELD_DEFAULTS - COMMAND_FIELD_OWN] : none;
     struct buffer *list = &a->state->params;
-    if (step == NULL && spec->rules.params.size + inherited.size == 0)
+    const bool may_inherit = has_rule(a, RULE_INPUTS) && spec->rules.depends_count > 0;
+    if (step == NULL && spec->rules.params.size + inherited.size == 0 && !may_inherit)
         return STATUS_OK;
     enum status status = apply_keep(a, list, run->extras.params);
     if (!status && step != NULL)
         status = add_params_of_round(a, spec, step, run, list);
+    else if (!status && has_row) /* it follows an edit */
+        status = add_withheld_of(a, list, run_round(run), spec->serial);
     if (!status && step != NULL && (step->row.flags & ROUND_IS_REPAIR) != 0 && has_rule(a, RULE_RETRY))
         status = add_defaults_above(a, step->serial, list);
     if (!status)
         status = add_params(a, list, spec->rules.params);
     if (!status)
         status = add_params(a, list, inherited);
+    if (!status && has_rule(a, RULE_INPUTS) && list->size > 0)
+        status = withhold(a, spec->serial, run, list);
     run->extras.params = buffer_bytes(list);
+    if (status || !has_row)
+        return status;
+    status = round_share_params(a, run_round(run), run->extras.params, &a->state->own_params, &run->extras.shared);
+    run->extras.shared.key = run->extras.shared.number != 0 ? (int64_t)values_key(run->extras.params) : 0;
     return status;
 }
 
@@ -200,11 +295,10 @@ enum status step_fits_trigger(struct apply *a, const struct job_spec *spec, cons
                               const struct trigger_cause *cause, bool *ret)
 {
     const bool gives_defaults = has_rule(a, RULE_RETRY) && spec->rules.depends_count == 0;
-    struct values_row params;
-    enum status status =
-        row_get_or_zeros(&a->view, KEY(&round_params_table, &step->round, step->serial), &params, a->err);
-    *ret = !status && values_include(params.list, cause->params) &&
-           (!gives_defaults || has_defaults(params.list, spec->rules.params, cause->params));
+    struct buffer *params = &a->state->scratch;
+    enum status status = state_get_passed_params(&a->view, &step->round, step->serial, params, a->err);
+    *ret = !status && values_include(buffer_bytes(params), cause->params) &&
+           (!gives_defaults || has_defaults(buffer_bytes(params), spec->rules.params, cause->params));
     for (struct value at = {.name = NULL}; *ret && values_next(cause->outputs, &at);) {
         struct value given = at, known;
         struct bytes outputs;
@@ -215,7 +309,7 @@ enum status step_fits_trigger(struct apply *a, const struct job_spec *spec, cons
     return status == STATUS_NOT_FOUND ? STATUS_OK : status;
 }
 
-enum status round_give_outputs(struct apply *a, const struct id *round, struct bytes outputs)
+enum status round_give_outputs(struct apply *a, const struct id *round, struct bytes outputs, const char *by)
 {
     struct buffer *list = &a->state->scratch;
     enum status status = STATUS_OK;
@@ -231,6 +325,8 @@ enum status round_give_outputs(struct apply *a, const struct id *round, struct b
         if (list->size <= RUN_PARAMS_BYTES_MAX) /* repeated triggers add to the row */
             status = round_put_values(a, &round_outputs_table, round, serial,
                                       &(struct values_row){.list = buffer_bytes(list)});
+        if (!status)
+            status = round_add_givers(a, round, serial, value_as_list(&given), by);
     }
     return status == STATUS_NOT_FOUND ? STATUS_OK : status;
 }
@@ -290,11 +386,14 @@ enum status step_take_values(struct apply *a, const struct step *step, struct by
     for (size_t i = 0; i < count && !status && items[i].parent != 0; i++)
         if (!(status = take_outputs(&t, &items[i].round, items[i].parent, &highest)))
             status = add_params_of(a, params, &items[i].round, items[i].parent);
-    for (size_t i = 0; i < count && !status; i++)
-        if (i == 0 || id_compare(&items[i].round, &items[i - 1].round) != 0)
-            status = take_all_outputs(&t, &items[i].round);
-    if (status || params->size == 0)
-        return status;
-    return round_put_values(a, &round_params_table, &step->round, step->serial,
-                            &(struct values_row){.list = buffer_bytes(params)});
+    if (!status && count > 0 && items[0].parent == 0)
+        status = add_withheld_of(a, params, &items[0].round, step->serial);
+    for (size_t i = 0; i < count && !status; i++) {
+        if (i > 0 && id_compare(&items[i].round, &items[i - 1].round) == 0)
+            continue;
+        status = take_all_outputs(&t, &items[i].round);
+        if (!status && has_rule(a, RULE_INPUTS) && id_compare(&items[i].round, &step->round) != 0)
+            status = round_copy_people(a, &step->round, &items[i].round);
+    }
+    return status || params->size == 0 ? status : step_put_params(a, &step->round, step->serial, buffer_bytes(params));
 }

@@ -105,11 +105,12 @@ static enum status put_execution(struct apply *a, const struct open_run *run, co
         .triggered_by = run->extras.triggered_by,
         .only_hosts = run->extras.only_hosts,
         .is_narrowed = (run->extras.round_flags & STEP_IS_NARROWED) != 0,
+        .shared = run->extras.shared,
     };
     enum status status = apply_insert(a, KEY(&executions_table, &run->execution), &execution);
     state->work.executions_count++;
     state->work.executions_bytes += ID_SIZE + apply_written(a).size;
-    return status;
+    return status || execution.shared.number == 0 ? status : round_count_sharing(a, run_round(run), +1);
 }
 
 static enum status put_failed(struct apply *a, const struct open_run *run, enum run_status status)
@@ -138,6 +139,8 @@ enum status rewrite_execution(struct apply *a, struct open_run *run, struct run_
     a->state->work.executions_count--;
     a->state->work.executions_bytes -= ID_SIZE + row.size;
     status = apply_delete(a, KEY(&executions_table, &run->execution));
+    if (!status && stored.shared.number != 0)
+        status = round_count_sharing(a, run_round(run), -1);
     if (!status && *ret_had_failed)
         status = apply_delete(a, KEY(&failed_table, &run->execution));
     if (!status && *ret_had_failed)

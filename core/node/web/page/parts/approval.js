@@ -10,7 +10,7 @@ const LISTED = 10; // in the overview
 /** Why the caller cannot decide; empty if the caller can. */
 function obstacle({role, others_only: isForOthers, requested_by: authors}) {
   if (!may(role)) return `It needs the role ${role}.`;
-  return isForOthers && authors?.includes(server.caller?.name) ? "You started it, so another person must approve it." : "";
+  return isForOthers && authors?.includes(server.caller?.name) ? "You started it or gave it a value, so another person must approve it." : "";
 }
 
 /** The request of a run, with the buttons for who may decide. `isNamed`: the view is not that of the run. */
@@ -25,6 +25,7 @@ export function Approval({run, isNamed = false, now}) {
       h("strong", null, isNamed ? h("a", {href: `#/runs/${run.id}`}, name) : "This run", " waits for approval. "),
       approval.triggered_by ? `Started by ${approval.triggered_by}. ` : `Due ${when(Date.parse(run.scheduled_time), now)}. `,
       approval.expires_at && `Without a decision it is refused ${distance(Date.parse(approval.expires_at), now)}. `,
+      approval.inputs?.some((input) => input.kind === "config") && "Its trigger has replaced options of the job. ",
       obstacle(approval),
     ),
     h("div", {className: "actions"}, !obstacle(approval) && button("approve", {primary: true}), button("refuse")),

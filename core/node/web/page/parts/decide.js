@@ -5,7 +5,7 @@ import {capital, when} from "../words.js";
 import {outputsAbove} from "../graph/steps.js";
 import {Ask, noted, say} from "./parts.js";
 import {pauseTerms, usePauses} from "./pauses.js";
-import {Values} from "./values.js";
+import {Inputs, Values} from "./values.js";
 
 const OUTPUTS = 20; // in the dialog
 
@@ -20,7 +20,9 @@ export function Decide({run, verb, now, onClose}) {
   const [comment, setComment] = useState("");
   const {data: job} = useApi(`jobs/${run.job_id}`, {topics: ["job"]});
   const {data: round} = useApi(run.round ? `rounds/${run.round}` : null, {topics: []});
-  const outputs = round ? outputsAbove(round.steps, run.job_id) : [];
+  const {data: whole} = useApi(run.config ? null : `executions/${run.id}`, {topics: []}); // a list of runs lacks the config
+  const isUsed = ([name]) => run.approval.inputs?.some((input) => input.kind === "output" && `${input.job}.${input.name}` === name);
+  const outputs = round ? outputsAbove(round.steps, run.job_id).filter((output) => !isUsed(output)) : [];
   const isYes = verb === "approve";
   const send = async () => {
     const answer = await call("POST", `executions/${run.id}/${verb}`, comment ? {comment} : {});
@@ -30,8 +32,8 @@ export function Decide({run, verb, now, onClose}) {
     h("p", null, `The run of ${when(Date.parse(run.scheduled_time), now)} ${isYes ? "may start" : "is cancelled, and the steps below it are blocked"}. The audit log records your decision.`),
     isYes && h(Paused, {job: run.job_id, now}),
     job?.version > run.job_version && h("p", {className: "notice"}, h("strong", null, "The job has changed since."), ` This run keeps version ${run.job_version}; the job has version ${job.version}.`),
-    h(Values, {title: "Parameters", of: run.params, level: "h3"}),
-    h(Values, {title: `Outputs of the steps before it${outputs.length > OUTPUTS ? `, ${OUTPUTS} of ${outputs.length}` : ""}`, of: Object.fromEntries(outputs.slice(0, OUTPUTS)), level: "h3"}),
+    (run.config || whole) && h(Inputs, {run: whole || run, level: "h3"}),
+    h(Values, {title: `Other outputs of the steps before it${outputs.length > OUTPUTS ? `, ${OUTPUTS} of ${outputs.length}` : ""}`, of: Object.fromEntries(outputs.slice(0, OUTPUTS)), level: "h3"}),
     h("label", {className: "comment"}, "Comment, if you like", h("input", {value: comment, autoComplete: "off", onChange: (event) => setComment(event.target.value)})),
   );
 }

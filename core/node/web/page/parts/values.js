@@ -19,3 +19,24 @@ export const Values = ({title, of = {}, level = "h2"}) =>
     h(level, null, title),
     h("dl", null, Object.entries(of).map(([name, one]) => h("div", {key: name}, h("dt", null, name), h("dd", null, h(Value, {text: valueText(one)}))))),
   );
+
+const inputName = ({kind, job, name}) => (kind === "output" ? `${job}.${name}` : name);
+
+/** The inputs of one kind in the record of a run's approval, by name and with who gave them. */
+export function inputsOf({approval, config}, kind) {
+  const shown = (input) => (kind === "config" ? (config?.[input.name] ?? null) : "value" in input ? input.value : "...");
+  const inputs = (approval?.inputs || []).filter((input) => input.kind === kind);
+  return Object.fromEntries(inputs.map((input) => [inputName(input) + (input.given_by ? ` (given by ${input.given_by})` : ""), shown(input)]));
+}
+
+/** What a run with approval gets. A run from before feature level 4 has no record. */
+export function Inputs({run, level}) {
+  const replaced = (run.approval.inputs || []).filter((input) => input.kind === "config").map((input) => input.name);
+  const isWaiting = run.approval.state === "waiting";
+  return [
+    h(Values, {key: "config", level, title: "Replaced by its trigger", of: inputsOf(run, "config")}),
+    h(Values, {key: "params", level, title: "Parameters", of: run.approval.inputs && isWaiting ? inputsOf(run, "param") : run.params}),
+    h(Values, {key: "outputs", level, title: "Outputs that it uses", of: inputsOf(run, "output")}),
+    isWaiting && h(Values, {key: "rest", level, title: "Config", of: Object.fromEntries(Object.entries(run.config || {}).filter(([name]) => !replaced.includes(name)))}),
+  ];
+}

@@ -11,7 +11,7 @@ import {Action, cancel, disable, Facts, joined, Mark, RunLinks, Title, Waiting} 
 import {Output} from "../parts/output-box.js";
 import {GiveUp, polling, Rollout, RolloutActions} from "../parts/rollout.js";
 import {Round} from "../parts/round.js";
-import {Values} from "../parts/values.js";
+import {Inputs, Values} from "../parts/values.js";
 
 const TRIGGERS = {manual: "Started by hand", backfill: "Backfill for", replay: "Repeated for", dependency: "Round of", call: "Called for"};
 
@@ -140,7 +140,7 @@ export function Run({name: id, query, now}) {
     h(DeadlineNotice, {of: run, now}),
     h(Facts, {of: facts(run, job, good, now)}),
     h(Approval, {run, now}),
-    h(Values, {title: "Parameters", of: run.params}),
+    run.approval ? h(Inputs, {run}) : h(Values, {title: "Parameters", of: run.params}),
     h(Values, {title: "Outputs", of: run.outputs}),
     run.hosts?.stopped && h("p", {className: "notice"}, "Too many hosts have failed, so the rollout has stopped: no further host starts."),
     run.hosts ? h(Rollout, {run, first: query.get("host"), now}) : h(Output, {run}),

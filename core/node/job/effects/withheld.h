@@ -1,0 +1,12 @@
+/* Warns of parameters that a job does not get, because their jobs are of another team (state/rounds/inheritance.h). */
+#ifndef CHRONOS_NODE_JOB_EFFECTS_WITHHELD_H
+#define CHRONOS_NODE_JOB_EFFECTS_WITHHELD_H
+
+#include "node/job/document.h"
+#include "state/resources/team.h"
+
+/* Only a caller without a scope gets their names. If it cannot read the state, there is none. */
+void withheld_warn(const struct job_defaults *defaults, const struct teams *teams, const struct job_document *job,
+                   struct job_warnings *warnings);
+
+#endif

@@ -1,0 +1,149 @@
+#include "state/runs/inputs.h"
+
+enum {
+    RECORD_FORMAT = 1,
+    ENDED_VALUE_MAX = 1024,
+    ENDED_LIST_MAX = 32 * 1024,
+    DESCRIBED_VALUE_MAX = 400,
+    DESCRIBED_LIST_MAX = 1200, /* one message can list EVENTS_LISTED_MAX runs */
+};
+
+static const char *const kind_names[INPUT_KIND_COUNT] = {"config", "param", "output"};
+
+/* --- the record: its format, and for each input its kind, the kind of its value, and five texts with their NUL --- */
+
+void inputs_begin(struct buffer *record)
+{
+    buffer_clear(record);
+    buffer_append_char(record, RECORD_FORMAT);
+}
+
+void inputs_add(struct buffer *record, const struct input *input)
+{
+    const char *const texts[] = {input->name, input->job, input->given_by, input->key, input->value};
+    const size_t begin = record->size;
+    buffer_append_char(record, (char)input->kind);
+    buffer_append_char(record, input->value_kind == VALUE_JSON ? VALUE_JSON : VALUE_TEXT);
+    for (size_t i = 0; i < sizeof texts / sizeof *texts; i++)
+        buffer_append(record, texts[i] != NULL ? texts[i] : "", texts[i] != NULL ? strlen(texts[i]) + 1 : 1);
+    if (record->size > INPUTS_BYTES_MAX)
+        record->size = begin;
+}
+
+/* A damaged record ends early. */
+bool inputs_next(struct bytes record, struct input *input)
+{
+    const char **const texts[] = {&input->name, &input->job, &input->given_by, &input->key, &input->value};
+    if (record.size == 0)
+        return false;
+    const char *end = (const char *)record.data + record.size;
+    const char *at = input->value == NULL ? (const char *)record.data + 1 : input->value + strlen(input->value) + 1;
+    if (end - at < 2 || end[-1] != '\0' || (uint8_t)at[0] >= INPUT_KIND_COUNT)
+        return false;
+    input->kind = (enum input_kind)at[0];
+    input->value_kind = at[1] == VALUE_JSON ? VALUE_JSON : VALUE_TEXT;
+    at += 2;
+    for (size_t i = 0; i < sizeof texts / sizeof *texts; i++) {
+        if (at == end)
+            return false;
+        *texts[i] = at;
+        at += strlen(at) + 1;
+    }
+    return true;
+}
+
+bool inputs_find_output(struct bytes record, const char *key, struct value *ret)
+{
+    for (struct input input = {.value = NULL}; inputs_next(record, &input);) {
+        if (input.kind == INPUT_OUTPUT && value_names_compare(input.key, key) == 0) {
+            *ret = (struct value){.name = input.name, .kind = input.value_kind, .text = input.value};
+            return true;
+        }
+    }
+    return false;
+}
+
+/* --- for people --- */
+
+static struct value value_of(const struct input *input, const struct run_extras *extras)
+{
+    struct value value = {.kind = input->value_kind, .text = input->value};
+    if (input->kind == INPUT_PARAM)
+        (void)values_find(extras->params, input->name, &value); /* an approval keeps them as they are */
+    return value;
+}
+
+static void write_input(struct json_writer *w, const struct input *input, const struct value *value, size_t value_max)
+{
+    json_object_begin(w);
+    json_member_string(w, "kind", kind_names[input->kind]);
+    json_member_string(w, "name", input->name);
+    json_member_string(w, "job", input->job[0] != '\0' ? input->job : NULL);
+    json_member_string(w, "given_by", input->given_by[0] != '\0' ? input->given_by : NULL);
+    if (input->kind != INPUT_CONFIG && strlen(value->text) <= value_max) {
+        json_key(w, "value");
+        if (value->kind == VALUE_JSON)
+            json_raw(w, value->text, strlen(value->text));
+        else
+            json_string(w, value->text);
+    }
+    json_object_end(w);
+}
+
+void inputs_write(struct json_writer *w, const struct run_extras *extras, bool has_ended)
+{
+    const size_t begin = w->out->size;
+    if (extras->approval.inputs.size == 0)
+        return;
+    json_key(w, "inputs");
+    json_array_begin(w);
+    for (struct input input = {.value = NULL}; inputs_next(extras->approval.inputs, &input);) {
+        const struct value value = value_of(&input, extras);
+        if (has_ended && w->out->size - begin > ENDED_LIST_MAX)
+            break;
+        write_input(w, &input, &value, has_ended ? ENDED_VALUE_MAX : SIZE_MAX);
+    }
+    json_array_end(w);
+}
+
+/* A line end in a value must not begin a line that looks like another input. */
+static void append_cut(struct buffer *out, const char *text)
+{
+    const size_t size = utf8_cut(text, strlen(text), DESCRIBED_VALUE_MAX);
+    for (size_t i = 0; i < size; i++) {
+        if (text[i] == '\n')
+            buffer_append_string(out, "\\n");
+        else
+            buffer_append_char(out, (uint8_t)text[i] < ' ' ? ' ' : text[i]);
+    }
+    buffer_append_string(out, text[size] != '\0' ? "..." : "");
+}
+
+static void describe_input(const struct input *input, const char *value, struct buffer *out)
+{
+    const bool is_output = input->kind == INPUT_OUTPUT;
+    buffer_appendf(out, "%s %s%s", kind_names[input->kind], is_output ? input->job : "", is_output ? "." : "");
+    append_cut(out, input->name);
+    buffer_append_char(out, '=');
+    append_cut(out, value);
+    if (input->given_by[0] != '\0')
+        buffer_appendf(out, " (given by %s)", input->given_by);
+    buffer_append_char(out, '\n');
+}
+
+/* What a person gave comes first, so that the cut takes the rest. */
+void inputs_describe(const struct run_extras *extras, struct buffer *out)
+{
+    const size_t begin = out->size;
+    for (int is_given = 1; is_given >= 0; is_given--) {
+        for (struct input input = {.value = NULL}; inputs_next(extras->approval.inputs, &input);) {
+            if ((input.given_by[0] != '\0' || input.kind == INPUT_CONFIG) != is_given)
+                continue;
+            if (out->size - begin > DESCRIBED_LIST_MAX) {
+                buffer_append_string(out, "...\n");
+                return;
+            }
+            describe_input(&input, value_of(&input, extras).text, out);
+        }
+    }
+}
