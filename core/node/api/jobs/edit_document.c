@@ -9,6 +9,7 @@
 #include "node/api/jobs/delegate.h"
 #include "node/api/jobs/edit.h"
 #include "node/api/jobs/finished.h"
+#include "node/api/jobs/protection.h"
 #include "node/api/request/job_rights.h"
 #include "node/api/request/query.h"
 #include "node/api/request/route.h"
@@ -16,6 +17,7 @@
 #include "node/job/autonomous.h"
 #include "node/job/calls.h"
 #include "node/job/effects/removals.h"
+#include "node/job/effects/withheld.h"
 #include "node/job/masks.h"
 #include "node/job/node_refusal.h"
 #include "node/job/patch.h"
@@ -180,12 +182,14 @@ static enum status check_team_limits(const struct edit *edit, const struct job_c
 static void warn_of_place(struct edit *edit, const struct job_current *present, const struct job_document *job,
                           const struct team *team)
 {
+    const struct job_defaults defaults = edit_defaults(edit);
     if (present != NULL && present->spec.rules.ping_grace_ms > 0 && job->spec.rules.ping_grace_ms > 0)
         ping_warn_of_move(&edit->change.api->indexes.teams, present->document, team, &edit->warnings);
     if (present != NULL)
         team_warn_of_move(edit->change.api, present->document, team, &edit->warnings);
     if (edit->check.refusal[0] != '\0')
         job_warnings_add(&edit->warnings, "", NODE_REFUSES_WORDS "%s", edit->check.refusal);
+    withheld_warn(&defaults, &edit->change.api->indexes.teams, job, &edit->warnings);
     hosts_warn(edit->change.api, &edit->change.caller->scope, job, team, &edit->warnings);
     copies_warn_of_job(edit->change.api, &edit->change.caller->scope, &edit->job, &job->spec, !id_is_zero(&edit->copy),
                        &edit->warnings);
@@ -498,6 +502,8 @@ static enum status replace(struct edit *edit, const struct job_current *present,
                                            &edit->warnings, err);
     if (status == STATUS_OK)
         status = check_rights(edit, &job, present->document, err);
+    if (status == STATUS_OK)
+        status = protection_check_edit(edit->change.api, edit->change.caller, present, &job, err);
     if (status == STATUS_OK)
         status = check_users(edit, present, input, &job, err);
     if (status == STATUS_OK)

@@ -1,5 +1,6 @@
 /* Changes that leave a job's document as it is: delete, enable, disable, and a new ping_url. */
 #include "node/api/jobs/edit.h"
+#include "node/api/jobs/protection.h"
 #include "node/api/request/query.h"
 #include "node/api/request/route.h"
 #include "node/job/autonomous.h"
@@ -37,7 +38,9 @@ static enum status write_deletion(struct edit *edit, const struct job_current *p
     if (is_adopted && change->caller->role != ROLE_ADMINISTRATOR)
         return error_set(err, STATUS_FORBIDDEN,
                          "deleting an adopted job changes crontabs, so only an administrator may do it");
-    enum status status = depends_check_none(edit_state(edit), present->row.serial, &change->caller->scope, err);
+    enum status status = protection_check_deletion(change->caller, present, err);
+    if (status == STATUS_OK)
+        status = depends_check_none(edit_state(edit), present->row.serial, &change->caller->scope, err);
     if (status == STATUS_OK)
         status = edit_find_due(edit, present->row.serial, &decision, &delete.due, err);
     if (status)

@@ -33,8 +33,7 @@ static const struct plugin_component *executor_of(const struct api *api, const c
     return id != NULL ? plugin_find(api->config.registry, CHRONOS_KIND_EXECUTOR, id) : NULL;
 }
 
-/* An option for administrators that the job has; NULL: none. Accepts NULL. */
-static const char *restricted_option(const struct api *api, const cJSON *document)
+const char *job_restricted_option(const struct api *api, const cJSON *document)
 {
     const struct plugin_component *executor = executor_of(api, document);
     const cJSON *config = json_get(document, "config");
@@ -91,14 +90,14 @@ enum status job_rights_check(const struct api *api, const struct caller *caller,
     enum status status = json_parse(text.data, text.size, &document, err);
     if (status != STATUS_OK)
         return status;
-    const char *option = restricted_option(api, document);
+    const char *option = job_restricted_option(api, document);
     status = check_new_scope(caller, document, err);
     if (status == STATUS_OK)
         status = host_rights_check(caller, stored, err);
     if (status == STATUS_OK)
         status = host_rights_check(caller, document, err);
     if (status == STATUS_OK)
-        status = check_unchanged(option != NULL ? option : restricted_option(api, stored), document, stored, err);
+        status = check_unchanged(option != NULL ? option : job_restricted_option(api, stored), document, stored, err);
     cJSON_Delete(document);
     return status;
 }
@@ -153,7 +152,7 @@ enum status job_rights_check_replay(const struct api *api, const struct caller *
         return error_wrap(err, "the run had another config or placement than the job has");
     if (executor_of(api, document) == NULL && !runs_the_same(document, present))
         return refuse_unknown_executor(err);
-    if (check_unchanged(restricted_option(api, document), document, present, err) != STATUS_OK)
+    if (check_unchanged(job_restricted_option(api, document), document, present, err) != STATUS_OK)
         return error_wrap(err, "the run had another version of the job");
     return overrides.size > 0 ? check_old_overrides(api, caller, document, overrides, err) : STATUS_OK;
 }

@@ -4,6 +4,8 @@
 
 #include "node/api/request/context.h"
 
+/* An option for administrators that the job has; NULL: none. Accepts NULL. */
+const char *job_restricted_option(const struct api *api, const cJSON *document);
 /* The job stays in the caller's scope. If its old or new config has an option for administrators, such as the `user` of
  * a shell job, all others must keep config and placement: a new command would have that user's rights, on machines that
  * they choose. Both documents pass host_rights_check. `text`: the normalised document; `stored`: the one that it

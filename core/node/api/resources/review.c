@@ -168,7 +168,12 @@ static enum status check_run(const struct resource_edit *edit, struct state_view
     if (status == STATUS_OK)
         status = state_get_version(view, run.serial, run.job_version, &text, err);
     reads = status == STATUS_OK && (reads || mentions(text, edit->name));
-    if (reads)
+    if (reads && run.extras.approval.role == ROLE_ADMINISTRATOR)
+        status = error_set(err, STATUS_FORBIDDEN,
+                           "only an administrator may change the variable \"%s\" now, because an open run reads it "
+                           "whose approval needs an administrator",
+                           edit->name);
+    else if (reads)
         status = json_parse(text.data, text.size, &job, err);
     if (reads && status == STATUS_OK && !cJSON_HasObjectItem(job, "ping"))
         status = check_config(edit, job, json_get(job, "config"), err);
