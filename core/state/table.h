@@ -39,17 +39,30 @@ struct key_part {
 #define KEY_NAME(min, max)        {PART_NAME, 0, min, max}  /* without its NUL; only as the last part */
 /* clang-format on */
 
-/* What keeps a table from growing for ever; one or several. */
+/* What keeps a table from growing for ever; one or several. unit.state_tables checks the rules in these comments. */
 enum row_limit {
-    LIMIT_AGE = 1,
+    LIMIT_AGE = 1, /* state/retention/walks.c lists the table */
     LIMIT_BYTES = 2,
     LIMIT_COUNT = 4,
-    LIMIT_OWNER = 8, /* a row is deleted with the job, run or host that it belongs to, or when its work is done */
+    /* A row is deleted with its row of `owner`, at the latest. Alone, that limits a table only if its key has no more
+     * values than the key of `owner`: any number of rows could belong to one job. */
+    LIMIT_OWNER = 8,
+    LIMIT_INDEX = 16, /* with LIMIT_OWNER: one row for each row of `owner`, under a longer key */
+    LIMIT_WORK = 32,  /* a queue, which the leader empties without help */
 };
 
 enum { KEY_PARTS_MAX = 5, ROW_KEY_MAX = 255, ROW_STRUCT_MAX = 16384 };
 
 struct row_key;
+/* For rows that leave a part to another row. Each read of a view completes them, so readers see no difference. */
+struct partial_rows {
+    bool (*is_partial)(const void *row);
+    /* Appends the part to `out`, which has space for `size_max` more bytes, and lets the row borrow it. */
+    enum status (*complete)(struct state_view *view, const struct row_key *key, void *row, struct buffer *out,
+                            struct error *err);
+    size_t size_max;
+};
+
 struct row_table {
     const char *name;
     enum state_table store;
@@ -57,6 +70,7 @@ struct row_table {
     struct {
         unsigned by; /* enum row_limit */
         const char *how;
+        const struct row_table *owner;
     } limit;
 
     /* The row: one of the ROW_ macros sets these. */
@@ -69,6 +83,7 @@ struct row_table {
     /* The following ones are optional. The first two are for ROW_FIELDS. */
     void (*take_key)(const struct row_key *key, void *row); /* sets the members that only the key has */
     bool (*is_possible)(const void *row);                   /* false: the row is damaged */
+    const struct partial_rows *partial;
     /* A further rule, only for rows that others wrote: in snapshots, and for `chronos store check`. */
     bool (*is_valid)(const struct row_key *key, const void *row);
     /* `chronos store check` reports a row without this other one. The key of that one has these values of this key. */
@@ -172,6 +187,7 @@ struct rows {
     const struct row_table *table;
     struct state_view *view;
     struct store_cursor cursor;
+    struct buffer completed;
     uint16_t prefix_size;
     int32_t move;       /* enum chronos_cursor_op: the next one */
     enum status status; /* NOT_FOUND: there is no further row */

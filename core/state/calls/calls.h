@@ -1,5 +1,6 @@
 /* Calls (feature level 3): triggers for later, as small rows of the table `calls`. A call waits in the queue of its
- * group, becomes a run, and is gone when that has succeeded. While it runs, only its run has it. A failed call stays.
+ * group, becomes a run, and is gone when that has succeeded. While it runs, only its run has it. A failed call stays
+ * until retention deletes it.
  *
  * Apply chooses the calls that start. The leader only knows struct call_counts of each job, so that memory and start
  * time do not depend on the number of calls or groups. Times are those of the wall clock. */
@@ -18,12 +19,13 @@ struct call {
     char key[CALL_KEY_MAX + 1];
     char group[CALL_GROUP_MAX + 1]; /* "": the group of the calls that name none */
     int64_t at_ms;
-    struct bytes params; /* values (state/rounds/values.h); borrowed */
-    int64_t losses;      /* runs that were lost */
-    struct id execution; /* its newest run; zero: none */
-    int64_t attempts;    /* of that run */
-    struct bytes error;  /* one text, or empty; borrowed */
-    int64_t failed_ms;   /* level 4, of a failed call: a stamp */
+    struct bytes params;                /* values (state/rounds/values.h); borrowed */
+    int64_t losses;                     /* runs that were lost */
+    struct id execution;                /* its newest run; zero: none */
+    int64_t attempts;                   /* of that run */
+    struct bytes error;                 /* one text, or empty; borrowed */
+    int64_t failed_ms;                  /* level 4, of a failed call: a stamp */
+    char added_by[PRINCIPAL_TEXT_SIZE]; /* level 4; "": not known */
 };
 
 /* A job without calls has no row. */
@@ -40,6 +42,8 @@ struct call_counts {
     /* Level 4. The job's problem has the failed calls that are not dismissed, and those that are being repeated. */
     int64_t repeated;                /* rows of repeated_calls_table */
     int64_t dismissed, dismissed_ms; /* calls that had failed by this stamp */
+    int64_t expired;      /* failed calls that retention has deleted; the problem has them until it is dismissed */
+    int64_t params_bytes; /* level 4: of the waiting and failed calls, without those of older levels */
 };
 static inline bool call_is_dismissed(const struct call_counts *counts, const struct call *failed)
 {
@@ -98,6 +102,7 @@ struct calls_take {
     } due_times[CALLS_TAKEN_MAX];
 };
 void calls_take_encode(const struct calls_take *take, struct buffer *out);
+bool calls_take_is_purge(struct bytes command); /* accepts any command; true: it is for a deleted job */
 
 /* --- reading, by the rules of state.h --- */
 

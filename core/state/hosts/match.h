@@ -14,7 +14,8 @@ static inline bool host_pattern_excludes(const char *pattern)
     return pattern[0] == '!';
 }
 bool host_pattern_matches(const char *pattern, const char *name); /* ignores the "!" */
-/* Texts, in any order. No pattern with "!" matches, and one of the others does, if there are any. */
+/* Texts, in any order. No pattern with "!" matches, and one of the others does, if there are any. The largest list
+ * takes about 0.1 ms, so on the loop, a comparison with all hosts needs a budget (lib/base/loop/budget.h). */
 bool host_patterns_match(struct bytes patterns, const char *name);
 
 /* The first names of some hosts, for a message: "web-1, web-2, ...". Start with zeros. */

@@ -47,7 +47,8 @@ const struct row_table joined_ends_table = {
     .key = {KEY_KIND(180), KEY_U64, KEY_U64, KEY_U64},
     ROW_FIELDS(joined_end, end_fields),
     .take_key = end_take_key,
-    .limit = {LIMIT_COUNT | LIMIT_BYTES | LIMIT_OWNER, "a maximum for each parent and each join; its row of parents"},
+    .limit = {LIMIT_COUNT | LIMIT_BYTES | LIMIT_OWNER, "a maximum for each parent and each join; its row of parents",
+              &parents_table},
     .is_possible = end_is_possible,
     .needs = {&parents_table, {0, 1}, "the join has no such parent"},
 };
@@ -95,16 +96,11 @@ enum status state_get_paired_params(struct state_view *view, const struct round 
                                     struct buffer *ret, struct error *err)
 {
     const uint64_t first = (uint64_t)round->row.first;
-    struct bytes params;
-    buffer_clear(ret);
-    enum status status = state_get_step_params(view, round, parent, &params, err);
-    if (!status && params.size == 0 && first != parent)
-        status = state_get_step_params(view, round, first, &params, err);
-    if (status || params.size == 0)
+    enum status status = state_get_passed_params(view, &round->id, parent, ret, err);
+    if (!status && ret->size == 0 && first != parent)
+        status = state_get_passed_params(view, &round->id, first, ret, err);
+    if (status || ret->size == 0)
         return status;
-    buffer_append(ret, params.data, params.size);
-    if (ret->failed)
-        return error_no_memory(err);
     status = drop_indistinct_of(view, parent, ret, err);
     return status || first == parent ? status : drop_indistinct_of(view, first, ret, err);
 }

@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "state/health/alerts.h"
+#include "state/rounds/shared.h"
 #include "state/rows/members.h"
 #include "state/rows/record_internal.h"
 #include "state/tables.h"
@@ -30,6 +31,7 @@ static const struct member_field round_fields[] = {
     INT(47, round_row, counts[7]),       INT(48, round_row, counts[8]),
     INT(49, round_row, counts[9]),       INT(80, round_row, is_corrected),
     INT(81, round_row, repeated_ms),     INT(82, round_row, has_closed_problem),
+    INT(90, round_row, sharing_runs),
 };
 static const struct member_field step_fields[] = {
     INT(1, step_row, scheduled_ms), INT(2, step_row, origin),        INT(3, step_row, source),
@@ -46,7 +48,8 @@ static const struct member_field step_fields[] = {
 };
 static_assert(STEP_STATUS_COUNT == 10, "each count has a tag");
 static const struct member_field values_fields[] = {BYTES(1, values_row, list), ID(2, values_row, from),
-                                                    INT(3, values_row, is_of_failure)};
+                                                    INT(3, values_row, is_of_failure),
+                                                    INT(4, values_row, shared.number)};
 static const struct member_field health_fields[] = {
     INT(1, health_row, troubles),
     INT(2, health_row, failed.since_ms),
@@ -253,7 +256,7 @@ const struct row_table rounds_table = {
     .store = STATE_ROUNDS,
     .key = {KEY_KIND(1), KEY_ID, KEY_CONSTANT(8, 0)},
     ROW_FIELDS(round_row, round_fields),
-    .limit = {LIMIT_OWNER, "its last run"},
+    .limit = {LIMIT_OWNER, "its last run", &executions_table},
     .is_possible = round_is_possible,
 };
 
@@ -263,7 +266,7 @@ const struct row_table steps_table = {
     .store = STATE_ROUNDS,
     .key = {KEY_KIND(1), KEY_ID, KEY_RANGE(8, 1, 0)},
     ROW_FIELDS(step_row, step_fields),
-    .limit = {LIMIT_OWNER, "its round"},
+    .limit = {LIMIT_COUNT | LIMIT_OWNER, "one for each job of its round", &rounds_table},
     .is_possible = step_is_possible,
     .needs = {&rounds_table, {0}, "its round is not there"},
 };
@@ -274,7 +277,7 @@ const struct row_table waiting_steps_table = {
     .store = STATE_ROUNDS,
     .key = {KEY_KIND(2), KEY_U64, KEY_ID},
     ROW_EMPTY,
-    .limit = {LIMIT_OWNER, "its step, while it waits"},
+    .limit = {LIMIT_OWNER, "its step, while it waits", &steps_table},
     .needs = {&rounds_table, {1}, "its round is not there"},
 };
 
@@ -284,7 +287,7 @@ const struct row_table superseded_steps_table = {
     .store = STATE_COPIES,
     .key = {KEY_KIND(160), KEY_U64, KEY_ID, KEY_ID},
     ROW_EMPTY,
-    .limit = {LIMIT_OWNER, "its step, while it waits"},
+    .limit = {LIMIT_INDEX | LIMIT_OWNER, "its step, while it waits", &steps_table},
     .needs = {&rounds_table, {2}, "its round is not there"},
 };
 
@@ -294,7 +297,7 @@ const struct row_table listed_rounds_table = {
     .store = STATE_ROUNDS,
     .key = {KEY_KIND(3), KEY_U64, KEY_ID},
     ROW_EMPTY,
-    .limit = {LIMIT_OWNER, "its round"},
+    .limit = {LIMIT_COUNT | LIMIT_OWNER, "one for each job of its round", &rounds_table},
     .needs = {&rounds_table, {1}, "its round is not there"},
 };
 
@@ -304,7 +307,8 @@ const struct row_table round_params_table = {
     .store = STATE_ROUNDS,
     .key = {KEY_KIND(4), KEY_ID, KEY_U64},
     ROW_FIELDS(values_row, values_fields),
-    .limit = {LIMIT_OWNER, "its round"},
+    .partial = &partial_values,
+    .limit = {LIMIT_COUNT | LIMIT_OWNER, "one for each job of its round", &rounds_table},
     .needs = {&rounds_table, {0}, "its round is not there"},
 };
 
@@ -314,7 +318,38 @@ const struct row_table round_outputs_table = {
     .store = STATE_ROUNDS,
     .key = {KEY_KIND(5), KEY_ID, KEY_U64},
     ROW_FIELDS(values_row, values_fields),
-    .limit = {LIMIT_OWNER, "its round"},
+    .limit = {LIMIT_COUNT | LIMIT_OWNER, "one for each job of its round", &rounds_table},
+    .needs = {&rounds_table, {0}, "its round is not there"},
+};
+
+/* Key: as in round_params_table. The parameters that the step passes on, and does not get itself. */
+const struct row_table withheld_params_table = {
+    .name = "withheld_params",
+    .store = STATE_ROUNDS,
+    .key = {KEY_KIND(8), KEY_ID, KEY_U64},
+    ROW_FIELDS(values_row, values_fields),
+    .partial = &partial_values,
+    .limit = {LIMIT_COUNT | LIMIT_OWNER, "one for each job of its round", &rounds_table},
+    .needs = {&rounds_table, {0}, "its round is not there"},
+};
+
+/* Key: id of a round, shared_params.number. A row never changes. */
+const struct row_table shared_params_table = {
+    .name = "shared_params",
+    .store = STATE_ROUNDS,
+    .key = {KEY_KIND(9), KEY_ID, KEY_U64},
+    ROW_FIELDS(values_row, values_fields),
+    .limit = {LIMIT_COUNT | LIMIT_OWNER, "SHARED_LISTS_MAX for each round", &rounds_table},
+    .needs = {&rounds_table, {0}, "its round is not there"},
+};
+
+/* Key: id of a round, 0. The names of the list are hashes of given values; its texts say who gave them. */
+const struct row_table round_givers_table = {
+    .name = "round_givers",
+    .store = STATE_ROUNDS,
+    .key = {KEY_KIND(10), KEY_ID, KEY_U64},
+    ROW_FIELDS(values_row, values_fields),
+    .limit = {LIMIT_COUNT | LIMIT_OWNER, "one for each round", &rounds_table},
     .needs = {&rounds_table, {0}, "its round is not there"},
 };
 
@@ -324,7 +359,7 @@ const struct row_table newest_failures_table = {
     .store = STATE_ROUNDS,
     .key = {KEY_KIND(6), KEY_CONSTANT(8, 0), KEY_CONSTANT(8, 0), KEY_U64},
     ROW_FIELDS(values_row, values_fields),
-    .limit = {LIMIT_OWNER, "its job"},
+    .limit = {LIMIT_OWNER, "its job", &sched_table},
 };
 
 /* Key: id of a round that retention is deleting; the row is empty. */
@@ -333,7 +368,7 @@ const struct row_table deleted_rounds_table = {
     .store = STATE_ROUNDS,
     .key = {KEY_KIND(7), KEY_ID, KEY_CONSTANT(8, 0)},
     ROW_FIELDS(values_row, values_fields),
-    .limit = {LIMIT_OWNER, "its round, until SWEEP has deleted it"},
+    .limit = {LIMIT_OWNER, "its round, until SWEEP has deleted it", &rounds_table},
     .needs = {&rounds_table, {0}, "its round is not there"},
 };
 
@@ -343,7 +378,7 @@ const struct row_table health_table = {
     .store = STATE_HEALTH,
     .key = {KEY_U64},
     ROW_FIELDS(health_row, health_fields),
-    .limit = {LIMIT_OWNER, "its job, while it has a trouble"},
+    .limit = {LIMIT_OWNER, "its job, while it has a trouble", &sched_table},
     .is_possible = health_is_possible,
 };
 
@@ -353,7 +388,8 @@ const struct row_table alerts_table = {
     .store = STATE_ALERTS,
     .key = {KEY_U64, KEY_U64},
     ROW_FIELDS(alert_row, alert_fields),
-    .limit = {LIMIT_OWNER, "its notifier, or the message that closes the alert"},
+    .limit = {LIMIT_COUNT | LIMIT_OWNER, "one for each job and notifier, until the message that closes it",
+              &sched_table},
     .is_possible = alert_is_possible,
     .needs = {&sched_table, {0}, "its job is not there"},
 };

@@ -18,7 +18,7 @@ static int fold(char c)
 /* Not strcasecmp: the order is stored, so it must not depend on the locale. */
 int value_names_compare(const char *a, const char *b)
 {
-    for (; *a != '\0' && fold(*a) == fold(*b); a++)
+    for (; *a != '\0' && (*a == *b || fold(*a) == fold(*b)); a++)
         b++;
     return fold(*a) - fold(*b);
 }
@@ -82,6 +82,13 @@ void values_add(struct buffer *list, const char *name, enum value_kind kind, con
     list->data[list->size] = '\0';
 }
 
+void values_append(struct buffer *list, const char *name, enum value_kind kind, const char *text)
+{
+    buffer_append(list, name, strlen(name) + 1);
+    buffer_append_char(list, (char)kind);
+    buffer_append(list, text, strlen(text) + 1);
+}
+
 void values_merge(struct bytes first, struct bytes second, struct buffer *out)
 {
     struct value a = {.name = NULL}, b = {.name = NULL};
@@ -95,6 +102,25 @@ void values_merge(struct bytes first, struct bytes second, struct buffer *out)
         if (order >= 0)
             has_b = values_next(second, &b);
     }
+}
+
+struct bytes value_as_list(const struct value *value)
+{
+    return (struct bytes){value->name, size_of(value)};
+}
+
+bool values_subtract(struct bytes list, struct bytes base, struct buffer *out)
+{
+    struct value other = {.name = NULL};
+    bool has_other = values_next(base, &other);
+    for (struct value value = {.name = NULL}; values_next(list, &value);) {
+        const bool is_in_base = has_other && value_names_compare(value.name, other.name) == 0;
+        if (!is_in_base || !texts_equal(value_as_list(&value), value_as_list(&other)))
+            buffer_append(out, value.name, size_of(&value));
+        if (is_in_base)
+            has_other = values_next(base, &other);
+    }
+    return !has_other;
 }
 
 bool values_include(struct bytes all, struct bytes part)

@@ -104,8 +104,11 @@ static const struct member_field extra_fields[] = {
     TEXTS(56, run_extras, approval.askers),
     TEXTS(57, run_extras, approval.by),
     TEXTS(58, run_extras, approval.comment),
+    BYTES(59, run_extras, approval.inputs),
     BYTES(70, run_extras, params),
     TEXTS(71, run_extras, triggered_by),
+    INT(72, run_extras, shared.number),
+    INT(73, run_extras, shared.key),
     BYTES(80, run_extras, attachment.handle),
     INT(81, run_extras, attachment.handle_version),
     INT(82, run_extras, attachment.number),
@@ -405,7 +408,7 @@ const struct row_table resources_table = {
     .store = STATE_RESOURCES,
     .key = {KEY_RANGE(1, 0, RESOURCE_KIND_COUNT - 1), KEY_NAME(1, JOB_NAME_MAX)},
     ROW_FIELDS(resource_row, resource_fields),
-    .limit = {LIMIT_COUNT | LIMIT_OWNER, "a maximum for each kind; the last run of a deleted job"},
+    .limit = {LIMIT_COUNT | LIMIT_OWNER, "a maximum for each kind; the last run of a deleted job", &sched_table},
     .is_possible = resource_is_possible,
 };
 
@@ -415,7 +418,7 @@ const struct row_table tallies_table = {
     .store = STATE_TALLIES,
     .key = {KEY_U64},
     ROW_FIELDS(job_tally, tally_fields),
-    .limit = {LIMIT_OWNER, "its job"},
+    .limit = {LIMIT_OWNER, "its job", &sched_table},
     .needs = {&sched_table, {0}, "its job is not there"},
 };
 
@@ -425,7 +428,7 @@ const struct row_table parents_table = {
     .store = STATE_LINKS,
     .key = {KEY_KIND(1), KEY_U64, KEY_U64},
     ROW_FIELDS(link_row, link_fields),
-    .limit = {LIMIT_OWNER, "the job that has the parent"},
+    .limit = {LIMIT_COUNT | LIMIT_OWNER, "DEPENDS_ON_MAX for the job that has the parent", &sched_table},
     .is_possible = link_is_possible,
     .needs = {&children_table, {1, 0}, "the dependency is listed in one direction only"},
 };
@@ -436,7 +439,7 @@ const struct row_table children_table = {
     .store = STATE_LINKS,
     .key = {KEY_KIND(2), KEY_U64, KEY_U64},
     ROW_FIELDS(link_row, link_fields),
-    .limit = {LIMIT_OWNER, "its row of parents"},
+    .limit = {LIMIT_OWNER, "its row of parents", &parents_table},
     .is_possible = link_is_possible,
     .needs = {&parents_table, {1, 0}, "the dependency is listed in one direction only"},
 };
@@ -447,7 +450,7 @@ const struct row_table calendar_users_table = {
     .store = STATE_LINKS,
     .key = {KEY_KIND(3), KEY_TEXT(0, JOB_NAME_MAX), KEY_U64},
     ROW_FIELDS(link_row, link_fields),
-    .limit = {LIMIT_OWNER, "the job that names the calendar"},
+    .limit = {LIMIT_COUNT | LIMIT_OWNER, "twice JOB_CALENDARS_MAX for the job that names the calendar", &sched_table},
     .is_possible = link_is_possible,
 };
 
@@ -456,7 +459,7 @@ const struct row_table notifier_users_table = {
     .store = STATE_LINKS,
     .key = {KEY_KIND(4), KEY_TEXT(0, JOB_NAME_MAX), KEY_U64},
     ROW_FIELDS(link_row, link_fields),
-    .limit = {LIMIT_OWNER, "the job that names the notifier"},
+    .limit = {LIMIT_COUNT | LIMIT_OWNER, "JOB_NOTIFIERS_MAX for the job that names the notifier", &sched_table},
     .is_possible = link_is_possible,
 };
 
@@ -466,7 +469,7 @@ const struct row_table ping_keys_table = {
     .store = STATE_LINKS,
     .key = {KEY_KIND(5), KEY_NAME(1, PING_KEY_MAX)},
     ROW_FIELDS(link_row, link_fields),
-    .limit = {LIMIT_OWNER, "its job"},
+    .limit = {LIMIT_OWNER, "its job", &sched_table},
     .is_possible = link_is_possible,
 };
 
@@ -475,7 +478,7 @@ const struct row_table variable_users_table = {
     .store = STATE_LINKS,
     .key = {KEY_KIND(6), KEY_TEXT(0, JOB_NAME_MAX), KEY_U64},
     ROW_FIELDS(link_row, link_fields),
-    .limit = {LIMIT_OWNER, "the job that names the variable"},
+    .limit = {LIMIT_COUNT | LIMIT_OWNER, "JOB_VARIABLES_MAX for the job that names the variable", &sched_table},
     .is_possible = link_is_possible,
 };
 
@@ -485,7 +488,7 @@ const struct row_table approvals_table = {
     .store = STATE_LINKS,
     .key = {KEY_KIND(7), KEY_ID},
     ROW_FIELDS(link_row, link_fields),
-    .limit = {LIMIT_OWNER, "its run, while it waits"},
+    .limit = {LIMIT_OWNER, "its run, while it waits", &open_table},
     .is_possible = link_is_possible,
     .needs = {&open_table, {0}, "a run is listed for approval, and is not open"},
 };
@@ -496,7 +499,7 @@ const struct row_table events_table = {
     .store = STATE_EVENTS,
     .key = {KEY_U64, KEY_U32},
     ROW_FIELDS(event_row, event_fields),
-    .limit = {LIMIT_OWNER, "the leader's work on it"},
+    .limit = {LIMIT_WORK, "the leader's work on it"},
     .is_possible = event_is_possible,
 };
 
@@ -506,7 +509,7 @@ const struct row_table holders_table = {
     .store = STATE_HOLDERS,
     .key = {KEY_TEXT(1, JOB_NAME_MAX), KEY_ID},
     ROW_EMPTY,
-    .limit = {LIMIT_OWNER, "the attempt that holds the lock"},
+    .limit = {LIMIT_COUNT | LIMIT_OWNER, "JOB_LOCKS_MAX for the attempt that holds the lock", &open_table},
     .needs = {&open_table, {1}, "the run that holds the lock is not open"},
 };
 
@@ -516,7 +519,7 @@ const struct row_table backfills_table = {
     .store = STATE_BACKFILLS,
     .key = {KEY_U64, KEY_ID},
     ROW_FIELDS(backfill_row, backfill_fields),
-    .limit = {LIMIT_COUNT | LIMIT_OWNER, "BACKFILLS_MAX; its job"},
+    .limit = {LIMIT_COUNT | LIMIT_OWNER, "BACKFILLS_MAX; its job", &sched_table},
     .is_possible = backfill_is_possible,
     .needs = {&sched_table, {0}, "its job is not there"},
 };
@@ -527,7 +530,7 @@ const struct row_table job_strikes_table = {
     .store = STATE_STRIKES,
     .key = {KEY_KIND(1), KEY_U64},
     ROW_FIELDS(strike_row, strike_fields),
-    .limit = {LIMIT_OWNER, "its job"},
+    .limit = {LIMIT_OWNER, "its job", &sched_table},
     .is_possible = strikes_are_possible,
     .is_valid = has_crashes,
     .needs = {&sched_table, {0}, "its job is not there"},
@@ -539,7 +542,8 @@ const struct row_table plugin_strikes_table = {
     .store = STATE_STRIKES,
     .key = {KEY_KIND(2), KEY_TEXT(1, STRIKE_EXECUTOR_SIZE - 1), KEY_NAME(0, STRIKE_VERSION_SIZE - 1)},
     ROW_FIELDS(strike_row, strike_fields),
-    .limit = {LIMIT_OWNER, "its quarantined jobs, or its own quarantine until a release"},
+    .limit = {LIMIT_COUNT | LIMIT_OWNER,
+              "one for each version of a plugin, with its quarantined jobs or until a release", &job_strikes_table},
     .is_possible = strikes_are_possible,
     .is_valid = has_jobs,
 };

@@ -7,15 +7,16 @@
 
 #include "exec/agent_protocol/message.h"
 #include "lib/base/json_get.h"
+#include "lib/base/turn.h"
 #include "state/hosts/match.h"
 #include "state/jobs/selection.h"
 #include "state/rows/members.h"
+#include "exec/attempt/assignment.h"
 
 enum {
     LOST_TOGETHER_MS = 60000, /* between one loss and the next */
     LOST_ENTRIES_MAX = 20,
     NAMES_MAX = 10,
-    COMPARISONS_MAX = 100000, /* of names with patterns, for a warning */
 };
 
 void hosts_append_counts(const struct api *api, const struct scope *scope, struct buffer *out)
@@ -100,7 +101,7 @@ void hosts_append_paused_agents(const struct api *api, const struct scope *scope
     buffer_append_string(out, count > 0 ? "]" : "");
 }
 
-/* --- warnings of a job --- */
+/* --- warnings of a job. A search that outlasts its slice of the loop gives no warning --- */
 
 /* How near the best host comes to running the job. */
 enum fit { FIT_NONE, FIT_PLACEMENT, FIT_EXECUTOR, FIT_ALL };
@@ -110,13 +111,9 @@ static bool is_for(const struct job_rules *rules, struct bytes host_scopes)
     return rules->hosts_for.size == 0 || host_serves_scope(host_scopes, rules->hosts_for);
 }
 
-static bool is_cheap_to_compare(const struct host_table *table, const struct job_rules *rules)
-{
-    return (uint64_t)table->entries.count * texts_count(rules->hosts) <= COMPARISONS_MAX;
-}
-
 /* Also true if that cannot be found out. */
-static bool has_host(const struct api *api, struct state_view *view, const struct job_rules *rules, const char *pattern)
+static bool has_host(const struct api *api, struct state_view *view, const struct job_rules *rules, const char *pattern,
+                     struct turn_slice slice)
 {
     const struct host_entry *host;
     struct host_row row;
@@ -125,10 +122,8 @@ static bool has_host(const struct api *api, struct state_view *view, const struc
         const enum status status = state_find_host(view, pattern, &row, &ignored);
         return status == STATUS_OK ? is_for(rules, row.scopes) : status != STATUS_NOT_FOUND;
     }
-    if (!is_cheap_to_compare(&api->indexes.hosts, rules))
-        return true;
     for (uint32_t cursor = 0; (host = map_next(&api->indexes.hosts.entries, &cursor)) != NULL;)
-        if (host_pattern_matches(pattern, host->name) && is_for(rules, host->scopes))
+        if (turn_slice_is_over(slice) || (host_pattern_matches(pattern, host->name) && is_for(rules, host->scopes)))
             return true;
     return false;
 }
@@ -143,8 +138,9 @@ static bool warn_of_names(const struct api *api, const struct job_rules *rules, 
     uint32_t count = 0;
     if (state_view_begin(cluster_state(api->config.cluster), &view, &ignored) != STATUS_OK)
         return false;
+    const struct turn_slice slice = turn_slice_begin();
     for (const char *pattern = NULL; (pattern = texts_next(rules->hosts, pattern)) != NULL;)
-        if (!has_host(api, &view, rules, pattern) && count++ == 0)
+        if (!has_host(api, &view, rules, pattern, slice) && count++ == 0)
             first = pattern;
     state_view_end(&view);
     if (count > 1)
@@ -179,10 +175,9 @@ static enum fit best_fit(const struct host_table *table, const struct job_spec *
 {
     const struct host_entry *host;
     enum fit best = FIT_NONE;
-    if (!is_cheap_to_compare(table, &spec->rules))
-        return FIT_ALL;
+    const struct turn_slice slice = turn_slice_begin();
     for (uint32_t cursor = 0; best != FIT_ALL && (host = map_next(&table->entries, &cursor)) != NULL;) {
-        const enum fit fit = fit_of(host, spec, user);
+        const enum fit fit = turn_slice_is_over(slice) ? FIT_ALL : fit_of(host, spec, user);
         best = fit > best ? fit : best;
     }
     return best;
@@ -217,10 +212,29 @@ static void warn_of_tags(const struct api *api, const struct scope *scope, const
     const struct host_entry *host;
     if (spec->node_tag_count == 0 || api->indexes.hosts.entries.count == 0 || has_tagged_node(api, spec))
         return;
-    for (uint32_t cursor = 0; (host = map_next(&api->indexes.hosts.entries, &cursor)) != NULL;)
+    const struct turn_slice slice = turn_slice_begin();
+    for (uint32_t cursor = 0;
+         !turn_slice_is_over(slice) && (host = map_next(&api->indexes.hosts.entries, &cursor)) != NULL;)
         if (has_tags(host, spec) && scope_sees_host(scope, host->scopes)) {
             job_warnings_add(warnings, "/placement/tags",
                              "no node has these tags, but hosts do; add \"hosts\": [\"*\"] to placement (--hosts '*')");
+            return;
+        }
+}
+
+/* Of an executor that should run as the team's user. */
+static void warn_of_old_agents(const struct host_table *table, const struct scope *scope, const struct job_spec *spec,
+                               struct job_warnings *warnings)
+{
+    const struct host_entry *host;
+    const struct turn_slice slice = turn_slice_begin();
+    for (uint32_t cursor = 0; !turn_slice_is_over(slice) && (host = map_next(&table->entries, &cursor)) != NULL;)
+        if (host->feature_level > 0 && host->feature_level < PROTOCOL_LEVEL_TEAM_USER &&
+            scope_sees_host(scope, host->scopes) && fit_of(host, spec, NULL) == FIT_ALL) {
+            job_warnings_add(warnings, "/executor",
+                             "the agent of %s is too old to run \"%s\" as the team's user, and takes its first user; "
+                             "upgrade the agent",
+                             host->name, spec->executor);
             return;
         }
 }
@@ -236,15 +250,19 @@ void hosts_warn(const struct api *api, const struct scope *scope, const struct j
     cJSON *config =
         strcmp(spec->executor, "shell") == 0 ? document_member_parse(buffer_bytes(&job->text), "config") : NULL;
     const char *user = json_get_string(config, "user");
-    if (config != NULL && user == NULL && team != NULL && team->user[0] != '\0')
+    const bool takes_team_user = executor_takes_team_user(spec->executor);
+    if ((config != NULL || takes_team_user) && user == NULL && team != NULL && team->user[0] != '\0')
         user = team->user;
+    if (takes_team_user && user != NULL)
+        warn_of_old_agents(&api->indexes.hosts, scope, spec, warnings);
     const enum fit fit = best_fit(&api->indexes.hosts, spec, user);
     if (!warn_of_names(api, &spec->rules, warnings) && fit == FIT_NONE)
         job_warnings_add(warnings, "/placement", "no host matches; compare it with chronosctl host list");
     else if (fit == FIT_PLACEMENT)
         job_warnings_add(warnings, "/executor", "no matching host has \"%s\" in its agent.yaml", spec->executor);
     else if (fit == FIT_EXECUTOR)
-        job_warnings_add(warnings, "/config/user", "no matching host allows \"%s\" in its agent.yaml", user);
+        job_warnings_add(warnings, takes_team_user ? "/executor" : "/config/user",
+                         "no matching host allows \"%s\" in its agent.yaml", user);
     if (team != NULL && team->node_tag_count > 0)
         job_warnings_add(warnings, "/placement", "node_tags of the team \"%s\" have no effect on hosts", team->name);
     cJSON_Delete(config);

@@ -9,11 +9,14 @@
 #include "node/api/request/consistent_read.h"
 #include "node/api/request/etag.h"
 #include "node/api/request/idempotency.h"
+#include "node/api/request/route.h"
 #include "state/level.h"
 
 enum { NS_PER_MS = 1000000 };
 
 static void attempt(struct change *change);
+static void attempt_operation(struct operation *operation);
+static void attempt_later(struct change *change);
 
 struct waiter change_waiter(struct change *change, operation_step step)
 {
@@ -80,6 +83,7 @@ static void on_confirmed(struct operation *operation, const struct outcome *outc
         return;
     }
     change->is_confirmed = true;
+    change->shares_index = 0;
     attempt(change);
 }
 
@@ -210,7 +214,8 @@ static void answer_replay(struct change *change, struct id resource, int http_st
 
 static enum status propose(struct change *change, operation_step step, struct error *err)
 {
-    const enum proposal_class class = change->type->works_on_full_disk ? PROPOSE_REPORT : PROPOSE_CLIENT;
+    const bool is_report = change->has_met_full_disk || (change->match.route->flags & ROUTE_WHILE_DRAINING) != 0;
+    const enum proposal_class class = is_report ? PROPOSE_REPORT : PROPOSE_CLIENT;
     if (change->has_key && !change->is_partial) {
         change->key.http_status = (uint16_t)change->http_status;
         command_add_idempotency(change->command, &change->key);
@@ -266,10 +271,30 @@ static enum status judge_result(struct change *change, struct error *err)
     return change_check_result(change, err);
 }
 
+/* True: the change is a removal, and is built again in a form that this refusal does not meet. It does not begin as a
+ * report, because a report has no deadline. */
+static bool insist(struct change *change, enum status refusal)
+{
+    if (!change_is_removal(change))
+        return false;
+    if (refusal == STATUS_DISK_FULL && !change->has_met_full_disk)
+        change->has_met_full_disk = true;
+    else if (refusal == STATUS_IDEMPOTENCY_KEYS_FULL && change->has_key)
+        change->has_key = change->owes_key = false;
+    else
+        return false;
+    attempt(change);
+    return true;
+}
+
 static void on_applied(struct operation *operation, const struct outcome *outcome)
 {
     struct change *change = operation->data;
     struct error err;
+    const enum status refusal = outcome->status != STATUS_OK ? outcome->status : outcome->result.status;
+    change_end_uses(change, refusal == STATUS_OK || refusal == STATUS_OUTCOME_UNKNOWN ? share_spend : share_release);
+    if (insist(change, refusal))
+        return;
     if (outcome->status != STATUS_OK) {
         operation_refuse_as(operation, outcome->status, outcome->message);
         return;
@@ -324,19 +349,43 @@ static bool awaits_level(const struct change *change)
     return level > 0 && cluster_feature_level(change->api->config.cluster) < level;
 }
 
+static void attempt_next_turn(struct change *change)
+{
+    operation_yield(change->operation, attempt_operation);
+}
+
+/* A step that gives up without getting further would do so for ever, so its next try has no budget. */
+static enum status build_within_budget(struct change *change, struct error *err)
+{
+    if (change->lacks_budget)
+        return call_step(change, change->type->build, err);
+    budget_enter(&change->budget);
+    const enum status status = call_step(change, change->type->build, err);
+    if (!budget_leave(&change->budget) || change->is_deferred)
+        return status;
+    change->lacks_budget = !change->budget.has_progress;
+    return change_defer(change, attempt_next_turn);
+}
+
 static enum status call_build(struct change *change, struct error *err)
 {
     change->command = api_scratch(change->api, ENTRY_SIZE_MAX);
     change->audit.action.size = 0;
     change->is_final = false;
     change->is_partial = false;
+    change_end_uses(change, share_release);
     if (awaits_level(change))
         return change_wait(change, err);
     enum status status = change_parse_body(change, err);
     if (status == STATUS_OK)
-        status = call_step(change, change->type->build, err);
+        status = build_within_budget(change, err);
     change_drop_body(change);
-    return status;
+    if (status || change->body.errors->count > 0) {
+        change->use_count = 0;
+        return status;
+    }
+    status = change_take_uses(change, err);
+    return status == STATUS_BUSY ? change_defer(change, attempt_later) : status;
 }
 
 static void build_and_propose(struct change *change)
@@ -362,7 +411,7 @@ static void build_and_propose(struct change *change)
         operation_end(operation);
     } else if (change->command->size == 0 && !change->command->failed) {
         finish(change);
-    } else if (propose(change, on_applied, &err) != STATUS_OK) {
+    } else if (propose(change, on_applied, &err) != STATUS_OK && !insist(change, err.code)) {
         operation_refuse(operation, &err);
     }
     buffer_deinit(&preview);
@@ -467,6 +516,39 @@ enum status change_scan(struct change *change, scan_read read)
     return change_defer(change, start_scan);
 }
 
+static enum status compute_on_pool(void *data, struct state_view *view, struct buffer *out, struct error *err)
+{
+    struct change *change = data;
+    enum status status = change_parse_body(change, err);
+    (void)out;
+    if (status == STATUS_OK)
+        status = change->compute(change, view, NULL, err);
+    change_drop_body(change);
+    change->is_computed = status == STATUS_OK;
+    return status;
+}
+
+enum status change_compute(struct change *change, scan_read read, uint64_t version, struct error *err)
+{
+    const bool is_computed = change->is_computed && change->computed_for == version;
+    struct budget budget = {.count = 0};
+    struct state_view view;
+    change->is_computed = false;
+    if (is_computed)
+        return STATUS_OK;
+    enum status status = state_view_begin(cluster_state(change->api->config.cluster), &view, err);
+    if (status)
+        return status;
+    budget_enter(&budget);
+    status = read(change, &view, NULL, err);
+    const bool has_given_up = budget_leave(&budget);
+    budget_deinit(&budget);
+    state_view_end(&view);
+    change->compute = read;
+    change->computed_for = version;
+    return has_given_up ? change_scan(change, compute_on_pool) : status;
+}
+
 /* --- the handler --- */
 
 /* False: an answer was sent, or follows. */
@@ -527,9 +609,4 @@ bool change_takes_key(const struct route *route)
 {
     const struct change_type *type = change_type_of(route);
     return type != NULL && type->perform == NULL;
-}
-
-const struct change *change_of(const struct operation *operation)
-{
-    return operation->used && operation->discard == change_free ? operation->data : NULL;
 }

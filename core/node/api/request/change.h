@@ -2,10 +2,12 @@
  *
  * The driver reads query, If-Match, body and Idempotency-Key, calls `build`, proposes the command with its key and its
  * audit entry, and calls `answer`. A dry run ends after `build`. A request whose key has taken effect goes straight to
- * `answer`. Loop thread. */
+ * `answer`. `build` has a budget (lib/base/loop/budget.h), and runs again in a later turn if it spends that. Loop
+ * thread. */
 #ifndef CHRONOS_NODE_API_REQUEST_CHANGE_H
 #define CHRONOS_NODE_API_REQUEST_CHANGE_H
 
+#include "lib/base/loop/budget.h"
 #include "node/api/request/audit_entry.h"
 #include "node/api/request/scan.h"
 #include "node/job/read_member.h"
@@ -14,7 +16,7 @@ enum {
     /* After a conflict a change is built again this many times, and further times within CHANGE_RETRY_MS. */
     CHANGE_RETRIES_MAX = 30,
     CHANGE_RETRY_MS = 5000,
-    CHANGE_BYTES_MAX = 64 << 20, /* bodies of all changes on this node; a single one may exceed it */
+    CHANGE_USES_MAX = 8,
     CHANGE_HEADERS_SIZE = 512,
 };
 
@@ -64,7 +66,7 @@ struct change_type {
     bool is_optimistic;
     bool has_own_views; /* its steps get no view */
     bool has_old_key;   /* it takes a key below LEVEL_POLICY too; other routes ignore the key there */
-    bool works_on_full_disk;
+    bool is_removal;    /* as each DELETE is: it only ends or deletes something, so no share or full disk refuses it */
 };
 
 struct change {
@@ -100,16 +102,21 @@ struct change {
     char *secret;               /* see change_keep_secret; NULL in a replay */
 
     /* Private to the driver: */
-    bool is_final, is_deferred, is_answering, is_body_taken, owes_key;
+    bool is_final, is_deferred, is_answering, is_body_taken, owes_key, has_met_full_disk;
+    struct share_hold body_hold, uses[CHANGE_USES_MAX];
+    uint32_t use_count;
+    uint64_t shares_index; /* see share_take_stored; 0: not set yet */
     void (*then)(struct change *change);
-    scan_read scan;
+    scan_read scan, compute;
+    uint64_t computed_for;
+    bool is_computed, lacks_budget;
+    struct budget budget;
     uint32_t tries;
     uint64_t tries_until_ns; /* monotonic */
 };
 
 void change_handle(void *arg, const struct http_request *request, const struct route_match *match);
 const struct change_type *change_type_of(const struct route *route); /* NULL: the route has another handler */
-const struct change *change_of(const struct operation *operation);   /* NULL: it is no change */
 bool change_takes_key(const struct route *route);
 
 /* --- for steps --- */
@@ -123,6 +130,10 @@ cJSON *change_take_body(struct change *change);
 enum status change_final(struct change *change, enum status status);
 /* The result of apply with the type's `refusal`; OK if the command took effect. */
 must_use enum status change_check_result(const struct change *change, struct error *err);
+
+/* For `build`: the command adds so much to a limit that scopes share, and the driver refuses it beyond the caller's
+ * share. The driver itself counts new runs, the key and the audit entry. */
+void change_use(struct change *change, enum share_kind kind, int64_t amount);
 
 /* These describe the command for the audit log. `before` or `after` NULL: there was or is nothing. */
 void change_audit(struct change *change, const struct audit_target *target, const struct audit_side *before,
@@ -143,6 +154,10 @@ void change_move_answer(struct change *change, struct buffer *text);
 
 /* Runs `read` on the thread pool, with the change as its data. Then `build` runs again, or `answer` if that asked. */
 must_use enum status change_scan(struct change *change, scan_read read);
+/* For a `read` of the state and the body that is usually short, and asks budget_is_spent. Runs it at once, and defers
+ * only if it gives up: then it runs on the thread pool, and the next call of this function just returns OK, unless
+ * `version` has changed. `read` gets the change as its data, and no `out`. The caller has no open view. */
+must_use enum status change_compute(struct change *change, scan_read read, uint64_t version, struct error *err);
 /* Builds again after the next batch was applied. CONFLICT: see change_count_try. */
 must_use enum status change_wait(struct change *change, struct error *err);
 /* For `applied`: another change came first. Builds again from a state that has it. CONFLICT as above. */

@@ -5,6 +5,7 @@
 
 #include "lib/base/json_get.h"
 #include "lib/base/secret_reference.h"
+#include "lib/base/turn.h"
 #include "lib/base/value_reference.h"
 #include "node/job/dependencies.h"
 #include "node/job/scope.h"
@@ -14,14 +15,16 @@
 #include "state/rounds/conditions.h"
 #include "state/rows/members.h"
 #include "state/values/outputs.h"
+#include "lib/options/secret_name.h"
 
 struct check {
     struct state_view view;
     const struct scope *scope; /* NULL: all jobs */
     struct job_document *job;
-    const struct id *id; /* of that job; may be NULL for a new one */
-    uint64_t serial;     /* 0: the job is new */
-    struct error err;    /* after an error there is no warning */
+    const struct id *id;     /* of that job; may be NULL for a new one */
+    uint64_t serial;         /* 0: the job is new */
+    struct error err;        /* after an error there is no warning */
+    struct turn_slice slice; /* nor from a search among the hosts that outlasts it */
 };
 
 static bool is_in_scope(struct check *c, uint64_t serial)
@@ -142,7 +145,7 @@ static bool find_old_agent(struct check *c, const struct job_spec *spec, char re
     if (!job_runs_on_hosts(&spec->rules))
         return false;
     struct rows rows = rows_of(&c->view, KEY(&hosts_table), &c->err);
-    while (!is_found && rows_next(&rows, &host))
+    while (!is_found && !turn_slice_is_over(c->slice) && rows_next(&rows, &host))
         is_found = host_has_old_agent(&host) && host_matches(&host, spec) && has_line(c, spec, host.serial);
     if (is_found)
         memcpy(ret, host.name, HOST_NAME_TEXT_SIZE);
@@ -288,7 +291,31 @@ static void warn_of_users_below(struct check *c, const struct id *job, const cJS
                          is_in_scope(c, user.serial) ? user.name : "a job outside of your scope");
 }
 
-/* --- defaults of parameters --- */
+/* --- names and defaults of parameters --- */
+
+/* A choice, a boolean or a date is no secret, whatever its name. */
+static bool may_be_secret(const cJSON *declaration)
+{
+    const char *type = json_get_text(declaration, "type");
+    return json_get(declaration, "choices") == NULL && strcmp(type, "boolean") != 0 && strcmp(type, "date") != 0;
+}
+
+/* `field` has a list of names, or declarations by name. */
+static void warn_of_secret_names(const cJSON *input, const char *field, struct job_warnings *warnings)
+{
+    const cJSON *item;
+    cJSON_ArrayForEach(item, json_get(input, field)) {
+        const char *name = item->string != NULL ? item->string : cJSON_GetStringValue(item);
+        char pointer[ERROR_FIELD_SIZE] = "";
+        if (name == NULL || !secret_name(name, strlen(name)) || !may_be_secret(item))
+            continue;
+        pointer_append(pointer, sizeof pointer, field);
+        pointer_append(pointer, sizeof pointer, name);
+        job_warnings_add(warnings, pointer,
+                         "the name suggests a secret, but the value is not masked, and everybody who can read the run "
+                         "sees it; put a secret into a secret variable, and use ${var:NAME}");
+    }
+}
 
 static void warn_of_defaults(struct job_document *job)
 {
@@ -308,6 +335,8 @@ static void warn_of_defaults(struct job_document *job)
 void conditions_warn(const struct job_defaults *defaults, const cJSON *input, struct job_document *job)
 {
     const struct job_rules *rules = &job->spec.rules;
+    warn_of_secret_names(input, "params", &job->warnings);
+    warn_of_secret_names(input, "outputs", &job->warnings);
     warn_of_defaults(job);
     const bool has_conditions = job->depends.size + rules->skip_exit_codes.size + rules->outputs.size > 0;
     const bool is_guarded = json_has_true(input, "guarded");
@@ -325,6 +354,7 @@ void conditions_warn(const struct job_defaults *defaults, const cJSON *input, st
         warn_of_any_below(&c);
     if (c.serial != 0 && outputs_have_optional(json_get(input, "outputs")))
         warn_of_users_below(&c, defaults->job, json_get(input, "outputs"));
+    c.slice = turn_slice_begin();
     warn_of_old_sources(&c);
     warn_of_own_agents(&c, defaults->job, input);
     warn_of_equal_jitter(&c);
