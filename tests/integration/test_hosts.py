@@ -232,7 +232,7 @@ class LifeTest(TestCase):
             fleet.node.arguments = ["--restore-snapshot", snapshot]
             with fleet.node:
                 self.assertEqual(fleet.run("after")["status"], "success")
-                lost = fleet.node.execution(asked)
+                lost = fleet.node.ended(asked)
                 self.assertEqual((lost["status"], lost["reason"], lost["approval"]["state"]), ("lost", "restored", "withdrawn"))
                 self.assertEqual(fleet.node.post(f"/api/v1/rounds/{asked}/resume", {}).status, 202)
                 (again,) = wait_for(lambda: fleet.node.get("/api/v1/approvals").json["approvals"], "the run to ask again")

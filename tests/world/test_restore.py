@@ -99,6 +99,137 @@ class Restore(Hosts):
         self.node.clock.step(2 * MINUTE_S)
         self.assertEqual(([self.node.execution(one)["status"] for one in (run, other)], len(self.starts())), (["success"] * 2, 2))
 
+    def start_waiting_runs_after_snapshot(self, rest):
+        """Each run waits in the snapshot, and then starts. The lock of each job has its name."""
+        jobs = {"locked": {}, "any": {"hosts": ("web-*",)}, "all": {"hosts": ("web-*",), "is_all": True}, "moved": {"hosts": ("web-2",)},
+                "approved": {"approval": {"others_only": False}}, "queued": {"concurrency": "queue"}}
+        self.noting("first", "sleep 20", locks=["locked", "any", "all", "moved"])
+        for name, fields in jobs.items():
+            self.noting(name, f"mkdir {self.folder}/queued && exec sleep 20; {rest}" if name == "queued" else rest, locks=[name], **fields)
+            self.job(f"beside-{name}", locks=[name])
+        self.trigger("first")
+        self.trigger("queued")
+        runs = {name: self.trigger(name) for name in jobs}
+        file = self.snapshot()
+        self.assertEqual(len(self.starts()), 2)
+        self.api("PATCH", "/jobs/moved", {"placement": {"hosts": ["web-1"]}})
+        self.api("POST", f"/executions/{runs['approved']}/approve", {})
+        self.node.clock.step(30)
+        self.assertEqual(len(self.starts()), 9)
+        return file, runs
+
+    def statuses(self, runs):
+        return {name: self.node.execution(run)["status"] for name, run in runs.items()}
+
+    def test_a_run_that_waited_in_the_snapshot_finishes_and_holds_its_lock(self):
+        file, runs = self.start_waiting_runs_after_snapshot("sleep 120")
+        self.restore(file)
+        others = {name: self.trigger(f"beside-{name}") for name in runs}
+        self.node.clock.step(MINUTE_S)
+        self.assertEqual((self.statuses(runs), self.statuses(others)), (dict.fromkeys(runs, "running"), dict.fromkeys(runs, "pending")))
+        self.node.clock.step(MINUTE_S)
+        self.assertEqual([self.statuses(runs), self.statuses(others)], [dict.fromkeys(runs, "success")] * 2)
+        self.assertEqual((len(self.starts()), self.problems(), self.told()), (9, [], ["approval"]))
+        self.assertEqual(self.node.execution(runs["approved"])["approval"]["state"], "approved")
+
+    def test_a_run_that_waited_in_the_snapshot_gets_the_result_that_the_old_cluster_had(self):
+        file, runs = self.start_waiting_runs_after_snapshot("exit 3")
+        self.restore(file)
+        self.node.clock.step(MINUTE_S)
+        self.assertEqual((self.statuses(runs), len(self.starts())), (dict.fromkeys(runs, "failed"), 9))
+
+    def test_a_host_that_returns_late_corrects_its_lost_runs(self):
+        file, runs = self.start_waiting_runs_after_snapshot("sleep 300")
+        for agent in self.fleet.agents.values():
+            agent.stop()
+        self.restore(file)
+        self.node.clock.step(3 * MINUTE_S)
+        self.assertEqual(self.statuses(runs), dict.fromkeys(runs, "lost"))
+        for agent in self.fleet.agents.values():
+            agent.start()
+        self.node.clock.step(3 * MINUTE_S)
+        del runs["any"]  # it ends with the lease of its host
+        self.assertEqual((self.statuses(runs), len(self.starts())), (dict.fromkeys(runs, "success"), 9))
+
+    def test_a_run_that_waited_in_the_snapshot_keeps_its_place(self):
+        self.noting("job", "sleep 100", concurrency="queue")
+        self.trigger("job")
+        run = self.trigger("job")
+        file = self.snapshot()
+        self.node.clock.step(110)
+        self.restore(file)
+        runs = [run, self.trigger("job")]
+        self.node.clock.step(MINUTE_S)
+        self.assertEqual(([self.node.execution(one)["status"] for one in runs], len(self.starts())), (["running", "pending"], 2))
+
+    def test_a_waiting_run_that_no_host_reports_is_lost_and_drops_no_trigger(self):
+        self.node.create(name="first", schedule="@manually", command="sleep 600", locks=["db"])
+        jobs = {"named": {}, "any": {"hosts": ("web-*",)}, "all": {"hosts": ("web-*",), "is_all": True}}
+        for name, fields in jobs.items():
+            self.noting(name, locks=["db"], concurrency="forbid", **fields)
+        self.noting("asks", approval=True)
+        self.trigger("first")
+        runs = {name: self.trigger(name) for name in (*jobs, "asks")}
+        file = self.snapshot()
+        self.fleet.agents["web-2"].stop()
+        self.restore(file)
+        later = {name: self.trigger(name) for name in jobs}
+        self.node.clock.step(10)
+        self.assertEqual(self.node.execution(runs["any"])["reason"], "not_reported")
+        self.fleet.agents["web-2"].start()
+        self.node.clock.step(20)
+        self.assertEqual({(run["status"], run["reason"]) for run in map(self.node.execution, runs.values())}, {("lost", "restored")})
+        self.assertEqual((self.statuses(later), len(self.starts())), (dict.fromkeys(jobs, "success"), 4))
+
+    def test_sets_and_steps_that_waited_in_the_snapshot_end_also_in_a_pause(self):
+        self.noting("sets", "sleep 40", schedule="36 0 * * *", each=[{"who": who} for who in ("eu", "us", "cn")], max_concurrent=1)
+        self.noting("above", "sleep 5")
+        self.noting("below", depends_on=["above"])
+        self.trigger("above")
+        self.node.clock.step(1)
+        self.api("POST", "/pauses", {"jobs": ["below"]})
+        wait_for(lambda: len(self.starts()) == 2, "the first set")
+        file = self.snapshot()
+        wait_for(lambda: len(self.starts()) == 3, "the second set")
+        self.fleet.agents["web-2"].stop()
+        self.restore(file)
+        self.node.clock.step(3 * MINUTE_S)
+        results = [sorted(run["status"] for run in self.node.executions(name)) for name in ("sets", "below")]
+        self.assertEqual((results, len(self.starts())), ([["lost", "success", "success"], ["lost"]], 3))
+
+    def test_a_run_that_was_moved_off_a_dead_host_finishes(self):
+        self.noting("job", "sleep 100", hosts=("web-2",))
+        self.fleet.agents["web-2"].stop()
+        self.node.clock.step(2 * MINUTE_S)
+        run = self.trigger("job")
+        file = self.snapshot()
+        self.api("PATCH", "/jobs/job", {"placement": {"hosts": ["web-1"]}})
+        wait_for(self.starts, "the run")
+        self.restore(file)
+        self.node.clock.step(3 * MINUTE_S)
+        self.assertEqual((self.node.execution(run)["status"], self.node.execution(run)["host"], len(self.starts())), ("success", "web-1", 1))
+
+    def test_a_job_that_was_moved_from_nodes_counts_once_its_host_reports(self):
+        jobs = {"any": {}, "each": {"placement": "all"}, "locks": {"locks": ["db"]}}
+        for name, fields in jobs.items():
+            self.node.create(name=name, schedule="@manually", command="sleep 200", concurrency="queue", **fields)
+        self.node.create(name="early", schedule="@manually", command="sleep 30", locks=["db"])
+        self.job("other", locks=["db"])
+        file = self.snapshot()
+        for name in jobs:
+            self.api("PATCH", f"/jobs/{name}", {"placement": {"hosts": ["web-1"]}})
+        runs = {name: self.trigger(name) for name in jobs}
+        self.fleet.agents["web-1"].stop()
+        self.restore(file)
+        self.assertEqual(self.node.execution(self.trigger("early"))["status"], "running")
+        self.fleet.agents["web-1"].start()
+        self.node.clock.step(10)
+        later = {name: self.trigger(name) for name in ("any", "each", "other")}
+        self.node.clock.step(2 * MINUTE_S)
+        self.assertEqual((self.statuses(later), self.statuses(runs)), (dict.fromkeys(later, "pending"), dict.fromkeys(runs, "running")))
+        self.node.clock.step(5 * MINUTE_S)
+        self.assertEqual((self.statuses(later), self.statuses(runs)), (dict.fromkeys(later, "success"), dict.fromkeys(runs, "success")))
+
     def test_an_assigned_attempt_gets_its_result_and_is_not_sent_again(self):
         """The snapshot has the assignments, and no start. One assignment has not reached its host."""
         for name in "sent", "unsent":

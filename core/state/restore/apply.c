@@ -1,9 +1,9 @@
-/* RESTORE: ends what was running in the old cluster, so that the new one does not continue it. Only runs that have
- * their hosts stay open, for the reports of these. */
+/* RESTORE: ends what was running in the old cluster, so that the new one does not continue it. Only runs on hosts
+ * stay open, for the reports of these. */
 #include <string.h>
 
-#include "state/hosts/read.h"
 #include "state/level.h"
+#include "state/restore/kept.h"
 #include "state/rounds/apply/rounds_internal.h"
 
 static enum status end_run(struct apply *a, const struct row_key *key)
@@ -14,11 +14,13 @@ static enum status end_run(struct apply *a, const struct row_key *key)
     enum status status = load_open(a, &execution, &run);
     if (status == STATUS_NOT_FOUND)
         return STATUS_OK; /* the failure of an earlier run has disabled its job */
-    struct rollout_row rollout = {.is_restored = 0};
+    bool is_kept = false;
     if (!status && run.extras.on_hosts)
-        status = or_absent(state_get_rollout(&a->view, &execution, &rollout, a->err));
-    if (status || rollout.is_restored || (status = need_marks(a, run.serial, &marks)))
+        status = rollout_outlive_restore(a, &execution, &is_kept);
+    if (status || (status = need_marks(a, run.serial, &marks)))
         return status;
+    if (is_kept)
+        return rollout_has_begun(&run) ? STATUS_OK : run_stop_waiting(a, &run, &marks);
     struct run_end end = plain_end(a, RUN_LOST, REASON_RESTORED);
     status = finish_run(a, &run, true, &marks, &end);
     return status ? status : store_marks(a, run.serial, &marks);

@@ -1,5 +1,6 @@
 #include "state/restore/strays.h"
 
+#include "state/restore/kept.h"
 #include "state/restore/rows.h"
 #include "state/results/apply/results_internal.h"
 #include "state/retention/history.h"
@@ -46,7 +47,7 @@ static enum status check_time(struct apply *a, const struct stray *stray)
     return at_ms > last->snapshot_ms - LATE_START_MS && at_ms <= last->restored_ms ? STATUS_OK : STATUS_NOT_FOUND;
 }
 
-/* An edit that the snapshot lacks may have moved the job to any host that serves its scope. */
+/* An edit that the snapshot lacks may have moved the job, also from nodes, to any host that serves its scope. */
 static bool may_have_moved(const struct job_spec *spec, const struct host_row *host)
 {
     return !spec->rules.on_all_hosts && spec->rules.cron_entry.size == 0 &&
@@ -63,9 +64,10 @@ static enum status find_plan(struct apply *a, struct stray *stray, const struct 
         status = apply_get(a, KEY(&jobs_table, &id), &job);
     if (!status)
         status = load_spec(a, job.serial, ret);
-    if (status || !job_runs_on_hosts(&ret->rules) || !(host_matches(host, ret) || may_have_moved(ret, host)))
+    const bool is_placed = !status && job_runs_on_hosts(&ret->rules) && host_matches(host, ret);
+    if (status || !(is_placed || may_have_moved(ret, host)))
         return status ? status : STATUS_NOT_FOUND;
-    if (!host_matches(host, ret))
+    if (!is_placed)
         stray->work = 0;
     if (stray->is_recalled)
         ret->rules.reboots = 0; /* nobody knows the boot id before it */
@@ -135,7 +137,6 @@ static enum status create_run(struct apply *a, const struct stray *stray, struct
         .execution = stray->execution, .trigger = TRIGGER_MANUAL, .scheduled_ms = id_time_ms(&stray->execution)};
     const struct id shared = due_run_id(&plan->id, run.scheduled_ms);
     struct job_marks marks;
-    bool has_locks;
     if (id_compare(&shared, &run.execution) == 0) {
         run.scheduled_ms++; /* no copy decides it */
     } else if (stray->due_ms > 0 && stray->due_ms <= run.scheduled_ms) {
@@ -150,7 +151,7 @@ static enum status create_run(struct apply *a, const struct stray *stray, struct
     if (!status)
         status = find_values(a, stray, plan, &run);
     if (!status)
-        status = take_locks(a, plan, &run, &has_locks);
+        status = hold_locks(a, plan, &run);
     plan->rules.locks.size = 0;
     begin_runs_of_job(a);
     if (!status)
@@ -160,32 +161,75 @@ static enum status create_run(struct apply *a, const struct stray *stray, struct
     return status ? status : save_marks(a, plan->serial, &marks);
 }
 
-/* Further hosts and later attempts join a run while it is open. NOT_FOUND: it does not take the attempt. */
-static enum status attach(struct apply *a, const struct stray *stray, uint64_t job, bool is_new)
+/* A run of the snapshot has no locks if it waited then. */
+static enum status lock_kept_run(struct apply *a, const struct id *execution, const struct job_spec *plan)
+{
+    struct open_run run;
+    enum status status = plan->rules.locks.size > 0 ? need_open(a, execution, &run) : STATUS_NOT_FOUND;
+    if (status || run.extras.locks.size > 0)
+        return or_absent(status);
+    status = hold_locks(a, plan, &run);
+    return status ? status : save_open(a, &run);
+}
+
+/* An open run takes further hosts, and a later attempt than the one that it has. One that has ended takes an attempt
+ * only where the restore has left it without a result. `before` NULL: it has no such host run. */
+static bool takes_attempt(const struct rollout_row *row, const struct host_run *before, uint32_t attempt)
+{
+    if (before == NULL)
+        return row->is_all ? !row->has_ended : row->is_restored != 0;
+    return row->is_restored && before->attempt < attempt && (!row->has_ended || before->reason == REASON_RESTORED);
+}
+
+static void describe_stray(struct rollout *r, const struct stray *stray, const struct host_row *host,
+                           struct host_run *ret)
+{
+    *ret = (struct host_run){.execution = r->id,
+                             .host = stray->host,
+                             .phase = HOST_DELAYED,
+                             .duration_ms = -1,
+                             .exit_code = -1,
+                             .status_code = -1};
+    memcpy(ret->name, host->name, sizeof ret->name);
+    if (r->row.has_ended) { /* its result will correct the run */
+        host_run_end(r, ret, RUN_LOST, REASON_RESTORED);
+        ret->is_unanswered = true;
+    } else {
+        host_run_assign(r, ret, host);
+        host_run_move(ret, HOST_RUNNING, REASON_NONE); /* so no node sends it again */
+        ret->timer_ms = host_run_deadline(r, ret, host);
+    }
+    ret->attempt = stray->attempt;
+}
+
+/* A run on one host moves to the host of the attempt. NOT_FOUND: the run does not take the attempt. */
+static enum status attach(struct apply *a, const struct stray *stray, const struct job_spec *plan, bool is_new)
 {
     struct rollout r;
     struct host_row host;
-    struct host_run before;
+    struct host_run before, run;
     enum status status = rollout_open(a, &stray->execution, &r);
-    if (status || r.row.has_ended || (uint64_t)r.row.serial != job ||
-        !(is_new || r.row.is_all || r.row.host == stray->host) || (status = load_host(a, stray->host, &host)))
+    if (status || r.row.is_deleted || (uint64_t)r.row.serial != plan->serial)
         return status ? status : STATUS_NOT_FOUND;
-    status = state_get_host_run(&a->view, &r.id, stray->host, &before, a->err);
-    const bool exists = status == STATUS_OK;
-    const bool is_awaited = exists && r.row.is_restored && before.attempt < stray->attempt;
-    if (or_absent(status) || (exists && !is_new && !is_awaited))
-        return status ? status : STATUS_NOT_FOUND;
-    struct host_run run = {.execution = r.id, .host = stray->host, .phase = HOST_DELAYED};
-    memcpy(run.name, host.name, sizeof run.name);
+    status = state_get_host_run(&a->view, &r.id, r.row.is_all ? stray->host : (uint32_t)r.row.host, &before, a->err);
+    const bool exists = status == STATUS_OK, moves = exists && before.host != stray->host;
+    if (or_absent(status))
+        return status;
+    if (is_new ? r.row.has_ended : !takes_attempt(&r.row, exists ? &before : NULL, stray->attempt))
+        return STATUS_NOT_FOUND;
+    status = moves ? write_host_run(&r, &before, NULL) : STATUS_OK;
+    if (!status && !is_new && !r.row.has_ended && r.row.is_restored)
+        status = lock_kept_run(a, &r.id, plan);
+    if (status || (status = load_host(a, stray->host, &host)))
+        return status;
     r.row.is_restored |= r.row.is_all || stray->is_recalled;
-    if (!r.row.is_all && r.row.stage != ROLLOUT_SELECTED)
+    if (!r.row.is_all && r.row.stage != ROLLOUT_SELECTED) {
         rollout_move(&r.row, ROLLOUT_SELECTED);
+        r.row.cursor = r.row.retry_ms = 0;
+    }
     r.row.host = r.row.is_all ? 0 : stray->host;
-    host_run_assign(&r, &run, &host);
-    run.attempt = stray->attempt;
-    host_run_move(&run, HOST_RUNNING, REASON_NONE); /* so no node sends it again */
-    run.timer_ms = host_run_deadline(&r, &run, &host);
-    status = write_host_run(&r, exists ? &before : NULL, &run);
+    describe_stray(&r, stray, &host, &run);
+    status = write_host_run(&r, exists && !moves ? &before : NULL, &run);
     return status ? status : rollout_close(&r);
 }
 
@@ -203,7 +247,7 @@ static enum status take_one(struct apply *a, struct stray *stray)
         status = create_run(a, stray, &plan);
     if (status)
         return status;
-    status = attach(a, stray, plan.serial, is_new);
+    status = attach(a, stray, &plan, is_new);
     return is_new ? or_absent(status) : status;
 }
 

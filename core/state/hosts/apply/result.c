@@ -24,7 +24,8 @@ static void show_counts(const struct rollout_row *row, struct open_run *run, str
     store_le32(at, (row->is_paused || row->is_held) && !row->has_ended);
     store_le32(at + 4, row->stop == REASON_ROLLOUT_STOPPED);
     run->extras.host_counts = (struct bytes){texts->counts, sizeof texts->counts};
-    const bool only_awaits = row->is_autonomous && row->counts[RUN_RUNNING] == 0 && row->counts[RUN_PENDING] > 0;
+    const bool only_awaits = (row->is_autonomous && row->counts[RUN_RUNNING] == 0 && row->counts[RUN_PENDING] > 0) ||
+                             (row->is_restored && row->started_ms == 0);
     const bool is_delayed = row->jitter_ms > 0 && row->begun == 0 && !row->is_paused && !row->is_held;
     run_move(run, row->started_ms != 0 && !only_awaits ? PHASE_RUNNING : PHASE_ASSIGNED,
              only_awaits  ? REASON_NOT_REPORTED
@@ -35,8 +36,12 @@ static void show_counts(const struct rollout_row *row, struct open_run *run, str
 enum status rollout_show(struct rollout *r, struct open_run *run, struct shown_texts *texts)
 {
     struct host_run *one = &texts->one;
-    *one = (struct host_run){.reason = r->row.retry_ms != 0 ? REASON_HOST_ABSENT : REASON_NONE};
+    *one = (struct host_run){.reason = r->row.is_restored     ? REASON_NOT_REPORTED
+                                       : r->row.retry_ms != 0 ? REASON_HOST_ABSENT
+                                                              : REASON_NONE};
     run->started_ms = r->row.started_ms;
+    if (r->row.is_restored && run->started_ms != 0 && run->extras.approval.state == APPROVAL_WAITING)
+        run->extras.approval.state = APPROVAL_APPROVED; /* in the old cluster */
     if (r->row.is_all) {
         show_counts(&r->row, run, texts);
         return STATUS_OK;
@@ -330,14 +335,20 @@ static enum status end_of_one(struct rollout *r, struct open_run *run, struct en
     return one->group != 0 ? take_output(r, one->group, &e->end) : STATUS_OK;
 }
 
+/* A restore has kept the run, and no host has reported it. */
+static bool lacks_host(const struct rollout_row *row)
+{
+    return row->is_restored && rollout_total(row) == 0 && row->cancel == REASON_NONE;
+}
+
 static enum status find_end(struct rollout *r, struct open_run *run, struct ending *e)
 {
     e->end = plain_end(r->a, RUN_SKIPPED, REASON_NONE);
     enum status status = rollout_show(r, run, &e->texts);
     if (!status)
         status = e->texts.one.host != 0 ? end_of_one(r, run, e) : end_of_round(r, run, e);
-    if (r->row.is_restored && run_status_is_failure(e->end.status) &&
-        rollout_failed(&r->row) == count_unanswered(&r->row))
+    if (lacks_host(&r->row) || (r->row.is_restored && run_status_is_failure(e->end.status) &&
+                                rollout_failed(&r->row) == count_unanswered(&r->row)))
         e->end = plain_end(r->a, RUN_LOST, REASON_RESTORED);
     if (e->end.status == RUN_SUCCESS && run->extras.lacks_values)
         e->end.warning = "a restore has lost the values of this run, so it has started no dependent job";
@@ -367,7 +378,7 @@ static enum status end_run(struct rollout *r, struct open_run *run)
     struct job_marks marks;
     struct ending e = {.error = ""};
     enum status status = STATUS_OK;
-    if (r->row.counts[HOST_STATUS_UNKNOWN] + r->row.counts[RUN_LOST] > 0 || r->row.has_copies)
+    if (r->row.counts[HOST_STATUS_UNKNOWN] + r->row.counts[RUN_LOST] > 0 || r->row.has_copies || lacks_host(&r->row))
         status = rollout_keep_run(r, run);
     r->row.has_ended = 1;
     r->row.is_held = 0;

@@ -112,7 +112,7 @@ void rollout_judge_failures(struct rollout *r)
 enum status rollout_may_select(struct rollout *r, bool *ret)
 {
     struct row_key first;
-    *ret = r->row.stage == ROLLOUT_SELECTING && (r->row.is_all || !r->row.is_held);
+    *ret = r->row.stage == ROLLOUT_SELECTING && (r->row.is_all || !r->row.is_held || r->row.is_restored);
     if (!*ret || !r->row.is_all || r->row.cursor != 0 || r->row.cancel != REASON_NONE)
         return STATUS_OK;
     enum status status = apply_first_key(r->a, KEY(&selecting_rollouts_table, (uint64_t)r->row.serial), &first);
@@ -158,7 +158,8 @@ static enum status set_due(struct rollout *r)
     enum status status = look_at_queue(r, &can_start);
     if (!status)
         status = rollout_may_select(r, &can_select);
-    row->due_ms = row->is_held ? INT64_MAX / 2 : row->retry_ms; /* a new leader finds a held one among those due */
+    const bool rests = row->is_held && !(row->is_restored && row->retry_ms != 0);
+    row->due_ms = rests ? INT64_MAX / 2 : row->retry_ms; /* a new leader finds a held one among those due */
     if (row->correct_ms != 0)
         row->due_ms = row->correct_ms;
     if (can_start || (can_select && row->retry_ms == 0) || row->sweep != 0 || tidies)

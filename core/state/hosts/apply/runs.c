@@ -3,6 +3,7 @@
 
 #include "lib/base/clock.h"
 #include "state/jobs/selection.h"
+#include "state/restore/kept.h"
 #include "state/results/apply/results_internal.h"
 #include "state/rounds/apply/correction.h"
 #include "state/rounds/values.h"
@@ -270,7 +271,7 @@ static bool show_restored(void *arg, const struct host_run *run)
 static bool outlives_restore(const struct rollout *r)
 {
     return has_rule(r->a, RULE_RESTORE_KEEPS_HOST_RUNS) && !r->row.has_ended &&
-           (r->row.is_all || r->row.stage == ROLLOUT_SELECTED);
+           (r->row.is_all || r->row.stage == ROLLOUT_SELECTED || !r->row.has_copies);
 }
 
 /* The old cluster may have made further attempts, so this one makes none. A step shows the new counts. */
@@ -293,12 +294,17 @@ static enum status keep_host_run(struct rollout *r, const struct host_run *befor
     return status ? status : keep_running(r);
 }
 
-static enum status keep_selecting(struct apply *a, const struct row_key *key)
+enum status rollout_outlive_restore(struct apply *a, const struct id *execution, bool *ret)
 {
-    const struct id execution = key_id(key, 1);
     struct rollout r;
-    const enum status status = rollout_open(a, &execution, &r);
-    return status || !outlives_restore(&r) || r.row.has_copies ? or_absent(status) : keep_running(&r);
+    const enum status status = rollout_open(a, execution, &r);
+    *ret = !status && r.row.is_restored;
+    if (status || !outlives_restore(&r) || r.row.has_copies)
+        return or_absent(status);
+    *ret = true;
+    if (!r.row.is_all) /* its search for a host ends */
+        r.row.cursor = r.row.retry_ms = 0;
+    return keep_running(&r);
 }
 
 static enum status restore_host_run(struct apply *a, const struct row_key *lane)
@@ -338,8 +344,6 @@ static enum status restore_host_run(struct apply *a, const struct row_key *lane)
 
 enum status hosts_restore(struct apply *a)
 {
-    enum status status = apply_delete_all(a, KEY(&node_addresses_table));
-    if (!status)
-        status = apply_each_key(a, &selecting_rollouts_table, keep_selecting);
+    const enum status status = apply_delete_all(a, KEY(&node_addresses_table));
     return status ? status : apply_each_key(a, &lanes_table, restore_host_run);
 }

@@ -1,5 +1,6 @@
 /* Gives a rollout its hosts: the named one, all that match, or the least loaded one. */
 #include "state/hosts/missing.h"
+#include "state/restore/rows.h"
 #include "state/results/apply/results_internal.h"
 
 static struct host_run new_host_run(const struct rollout *r, const struct host_row *host)
@@ -341,6 +342,28 @@ static enum status select_least_loaded(struct rollout *r)
     return status;
 }
 
+/* The old cluster may have given the run to any host. The hosts up to the cursor have reported. */
+static enum status await_reports(struct rollout *r)
+{
+    struct restores restores;
+    struct host_row host;
+    const enum status status = state_get_restores(&r->a->view, &restores, r->a->err);
+    if (status)
+        return status;
+    const int64_t restored_ms = restores_newest_ms(&restores);
+    const bool waits = r->row.host == 0 && restore_is_recent(restored_ms, r->a->wall_ms);
+    struct rows rows = rows_after(&r->a->view, KEY(&hosts_table), KEY(&hosts_table, r->row.cursor), r->a->err);
+    bool has_more;
+    while ((has_more = waits && rows_next(&rows, &host)) && !restore_lacks_report(restored_ms, &host) &&
+           r->budget-- > 0)
+        r->row.cursor = host.serial;
+    if (has_more)
+        r->row.retry_ms = r->budget < 0 ? 0 : r->a->now_ms + (restored_ms + RESTORE_AWAIT_MAX_MS - r->a->wall_ms);
+    else
+        end_selection(r);
+    return rows_end(&rows, STATUS_OK);
+}
+
 static bool is_called_off(const struct rollout_row *row)
 {
     if (row->is_all)
@@ -354,6 +377,8 @@ static enum status select_hosts(struct rollout *r)
 {
     if (r->row.is_all)
         return select_all(r);
+    if (r->row.is_restored)
+        return await_reports(r);
     return r->row.is_movable ? select_least_loaded(r) : select_named(r, job_named_host(&r->plan.rules));
 }
 

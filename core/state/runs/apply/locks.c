@@ -3,6 +3,7 @@
 
 #include "lib/base/json.h"
 #include "lib/base/json_get.h"
+#include "state/restore/kept.h"
 #include "state/apply/apply_internal.h"
 #include "state/rows/members.h"
 
@@ -44,8 +45,12 @@ enum status take_locks(struct apply *a, const struct job_spec *spec, struct open
             status = capacity_of(a, lock, &capacity);
         *ret = !status && held < capacity;
     }
-    if (status || !*ret)
-        return status;
+    return status || !*ret ? status : hold_locks(a, spec, run);
+}
+
+enum status hold_locks(struct apply *a, const struct job_spec *spec, struct open_run *run)
+{
+    enum status status = STATUS_OK;
     for (const char *lock = NULL; !status && (lock = texts_next(spec->rules.locks, lock)) != NULL;)
         status = apply_insert_key(a, KEY(&holders_table, lock, &run->execution));
     run->extras.locks = spec->rules.locks;

@@ -468,6 +468,8 @@ bool run_stands_in(const struct job_spec *spec, const struct open_run *run, cons
         return true;
     if (other->phase == PHASE_ASSIGNED && (other->reason == REASON_NONE || other->reason == REASON_WAITING))
         return true; /* it is about to start */
+    if (other->phase == PHASE_ASSIGNED && other->reason == REASON_NOT_REPORTED && !spec->rules.is_autonomous)
+        return false; /* after a restore, it starts nothing */
     return run->trigger != TRIGGER_DEPENDENCY && (run->trigger != TRIGGER_MANUAL || other->trigger == TRIGGER_MANUAL);
 }
 

@@ -2,6 +2,7 @@
 #include <string.h>
 
 #include "state/calls/apply_internal.h"
+#include "state/restore/kept.h"
 #include "state/retention/apply_internal.h"
 #include "state/rounds/apply/rounds_internal.h"
 #include "state/runs/apply/approval.h"
@@ -345,6 +346,16 @@ static enum status assign(struct apply *a, struct open_run *run, struct job_mark
     if (id_compare(&marks->waiting_run, &run->execution) == 0)
         marks->waiting_run = (struct id){{0}};
     return save_marks(a, run->serial, marks);
+}
+
+enum status run_stop_waiting(struct apply *a, struct open_run *run, struct job_marks *marks)
+{
+    enum status status = STATUS_OK;
+    if (run->phase == PHASE_APPROVAL) {
+        status = approval_end_wait(a, run, marks);
+        run_move(run, PHASE_WAITING, REASON_WAITING);
+    }
+    return status ? status : assign(a, run, marks, NULL);
 }
 
 static enum status assign_one(struct apply *a, const struct assignment *item, const struct placement_node *node)
