@@ -260,6 +260,18 @@ class Mixed(TestCase):
         self.until(130)
         self.assertEqual(sorted(problem["job_name"] for problem in self.problems()), ["first", "step"])
 
+    def test_the_retry_of_a_missed_time_leaves_it_open_for_a_drained_host(self):
+        self.hosts("web-1", "web-2").job("job", schedule=EACH_MINUTE, missed_run_policy="ignore", every_run_counts=True)
+        self.outage(5, 90)
+        for is_drained, until_s, causes in ((True, 100, ["1 due time had no run: drained hosts still lack it"]), (False, 105, [])):
+            self.until(until_s)
+            self.node.patch("/api/v1/hosts/web-2", {"draining": is_drained})
+            plan = self.node.post("/api/v1/jobs/job/retry", {}).json["plan"]
+            self.node.clock.step(1)
+            self.assertEqual([problem["cause"] for problem in self.problems()], causes)
+            self.assertEqual(self.node.post("/api/v1/jobs/job/retry", {}).status, 409)
+        self.assertRegex(plan[0], "runs on 1 host: web-2$")
+
     def test_a_drained_host_that_is_replaced_has_missed_nothing(self):
         fleet = self.hosts("web-1", "web-2")
         fleet.job("job", schedule=EACH_MINUTE, autonomous=True)

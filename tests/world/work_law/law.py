@@ -130,6 +130,6 @@ def alerts_match(story, problems):
         is_reported = any(problem["kind"] in ABOUT_WORK and (problem["health"] != "blocked" or tells_blocked) for problem in own)
         if is_reported and True not in is_open:
             yield f"a job with a problem has no open alert: {job.key}"
-        is_on_its_way = any(work.job is job and is_resumed(story, work) for work in story.in_progress)
+        is_on_its_way = any(work.job is job and (is_resumed(story, work) or (work.repairs and story.ledger.attempts(work))) for work in story.in_progress)
         if is_open == {True} and not own and not is_on_its_way and not any(job.name in problem["blocks"] for problem in problems):
             yield f"a job without a problem has an open alert: {job.key}"

@@ -19,6 +19,7 @@ struct retry_planner {
         struct id backfill;
         int64_t at_ms, count; /* its due times up to this one */
     } walk;                   /* where check_backfills goes on */
+    bool awaits_drained;      /* the present work is missing only on the hosts that its run has left out */
 };
 
 static inline enum repeat repeat_of(const struct retry_planner *p)

@@ -97,7 +97,8 @@ static enum status find_drained(struct retry_planner *p, const struct host_work 
     struct host_work of_problem = *work;
     struct host_row host;
     enum status status = STATUS_OK;
-    of_problem.run = (struct id){{0}};
+    if (!p->awaits_drained)
+        of_problem.run = (struct id){{0}};
     while (!status && rows_next(&rows, &host)) {
         enum host_need need = HOST_OWES_NOTHING;
         if (!host.is_draining || !host_matches(&host, spec))
@@ -360,8 +361,10 @@ static enum status plan_run(struct retry_planner *p, const struct missing_work *
     enum status status = state_get_spec(p->view, work->serial, &spec, p->err);
     if (!status)
         status = check_params(&spec, buffer_bytes(&e->params), p->err);
+    p->awaits_drained = work->part->status == RUN_SUCCESS && work->part->reason == REASON_HOST_DRAINING;
     if (!status && spec.rules.on_all_hosts)
         status = find_hosts(p, work, e, &cause, &hosts);
+    p->awaits_drained = false;
     if (status || (status = check_open_runs(p, &key, true)) || (status = check_backfills(p, &key, work->serial)))
         return status;
     if (hosts.done > 0 && hosts.lacking.count + hosts.lost.count == 0)

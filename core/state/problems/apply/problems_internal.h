@@ -129,8 +129,9 @@ must_use enum status problems_unblock(struct job_problems *p, const struct work 
 /* --- times.c --- */
 
 must_use enum status times_has(struct job_problems *p, uint64_t values, int64_t due_ms, bool *ret);
-/* Whether the success has left out a drained host that lacks its time. */
-must_use enum status times_is_left_out(struct job_problems *p, uint64_t values, const struct done *done, bool *ret);
+/* *ret: the time stays, because the success has left out a drained host that lacks it. */
+must_use enum status times_keep_for_drained(struct job_problems *p, struct problem *problem, const struct done *done,
+                                            bool *ret);
 /* TOO_MANY: nothing has changed. */
 must_use enum status times_add(struct job_problems *p, struct problem *problem, const struct gap *gap);
 must_use enum status times_remove(struct job_problems *p, struct problem *problem, int64_t due_ms);

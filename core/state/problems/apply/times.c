@@ -29,37 +29,6 @@ enum status times_has(struct job_problems *p, uint64_t values, int64_t due_ms, b
     return or_absent(status);
 }
 
-struct left_out {
-    struct apply *a;
-    const struct id *success;
-    bool is_found;
-    enum status status;
-};
-
-static bool find_drained(void *arg, const struct host_run *earlier)
-{
-    struct left_out *left = arg;
-    struct host_run run;
-    if (!host_run_lacks_work(earlier))
-        return true;
-    const enum status status = state_get_host_run(&left->a->view, left->success, earlier->host, &run, left->a->err);
-    left->is_found = !status && run.outcome == RUN_SKIPPED && run.reason == REASON_HOST_DRAINING;
-    left->status = or_absent(status);
-    return !left->is_found && !left->status;
-}
-
-enum status times_is_left_out(struct job_problems *p, uint64_t values, const struct done *done, bool *ret)
-{
-    struct left_out left = {.a = p->a, .success = &done->execution};
-    struct problem_time time;
-    struct row_key key;
-    enum status status = done->is_by_hand ? STATUS_NOT_FOUND : find_time(p, values, done->due_ms, &key, &time);
-    if (!status && !id_is_zero(&time.part.execution))
-        status = state_walk_host_runs(&p->a->view, &time.part.execution, 0, find_drained, &left, p->a->err);
-    *ret = left.is_found;
-    return or_absent(status) ? status : left.status;
-}
-
 /* After the time that a part showed has left. */
 static enum status show_newest(struct job_problems *p, struct problem *problem, enum job_event event)
 {
@@ -205,4 +174,61 @@ enum status times_cut(struct job_problems *p, struct problem *problem, int64_t m
     problem->last_ms =
         problem->failed.due_ms > problem->missed.due_ms ? problem->failed.due_ms : problem->missed.due_ms;
     return status;
+}
+
+/* --- a success that has left out drained hosts --- */
+
+struct left_out {
+    struct apply *a;
+    const struct id *success;
+    bool counts_drained; /* the hosts that the earlier run has left out lack the time, too */
+    bool is_found;
+    enum status status;
+};
+
+static bool was_drained(const struct host_run *run)
+{
+    return run->outcome == RUN_SKIPPED && run->reason == REASON_HOST_DRAINING;
+}
+
+static bool find_drained(void *arg, const struct host_run *earlier)
+{
+    struct left_out *left = arg;
+    struct host_run run;
+    if (!host_run_lacks_work(earlier) && !(left->counts_drained && was_drained(earlier)))
+        return true;
+    const enum status status = state_get_host_run(&left->a->view, left->success, earlier->host, &run, left->a->err);
+    left->is_found = !status && was_drained(&run);
+    left->status = or_absent(status);
+    return !left->is_found && !left->status;
+}
+
+/* Each host lacks a time that had no run. The success becomes its run, so that a retry goes only to the rest. */
+enum status times_keep_for_drained(struct job_problems *p, struct problem *problem, const struct done *done, bool *ret)
+{
+    struct problem_time time;
+    struct row_key key;
+    *ret = false;
+    enum status status =
+        done->is_by_hand ? STATUS_NOT_FOUND : find_time(p, problem->key.values, done->due_ms, &key, &time);
+    if (status)
+        return or_absent(status);
+    const bool had_run = !id_is_zero(&time.part.execution);
+    struct left_out left = {
+        .a = p->a, .success = &done->execution, .counts_drained = !had_run || time.part.reason == REASON_HOST_DRAINING};
+    status = state_walk_host_runs(&p->a->view, had_run ? &time.part.execution : &done->execution, 0, find_drained,
+                                  &left, p->a->err);
+    *ret = left.is_found;
+    if (or_absent(status) || had_run || !left.is_found)
+        return or_absent(status) ? status : left.status;
+    const struct gap gap = {.event = EVENT_MISSED,
+                            .first_ms = done->due_ms,
+                            .part = {.count = 1,
+                                     .due_ms = done->due_ms,
+                                     .status = RUN_SUCCESS,
+                                     .reason = REASON_HOST_DRAINING,
+                                     .execution = done->execution,
+                                     .error = "drained hosts still lack it"}};
+    status = times_add(p, problem, &gap);
+    return status && status != STATUS_TOO_MANY ? status : problem_settle(p, problem);
 }

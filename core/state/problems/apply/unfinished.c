@@ -261,7 +261,7 @@ static enum status cover_time(struct job_problems *p, struct problem *problem, c
 {
     const int64_t count = problem->count;
     bool is_left_out = false;
-    enum status status = work->has_hosts ? times_is_left_out(p, work->values, done, &is_left_out) : STATUS_OK;
+    enum status status = work->has_hosts ? times_keep_for_drained(p, problem, done, &is_left_out) : STATUS_OK;
     if (status || is_left_out)
         return status;
     status = work->overrides == 0 && !work->is_of_call ? times_remove(p, problem, done->due_ms) : STATUS_OK;
