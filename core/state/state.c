@@ -538,5 +538,5 @@ const struct row_table meta_table = {
     .store = STATE_META,
     .key = {KEY_NAME(1, REMOVED_KEY_MAX)},
     ROW_CODEC(struct bytes, meta_row),
-    .limit = {LIMIT_COUNT, "one row of each kind, and REMOVED_NODES_MAX names"},
+    .limit = {LIMIT_COUNT, "one row of each kind, and REMOVED_NODES_MAX names", NULL},
 };

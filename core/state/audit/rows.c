@@ -129,5 +129,5 @@ const struct row_table audit_table = {
     .store = STATE_AUDIT,
     .key = {KEY_U64},
     ROW_CODEC(struct audit_row, audit_row),
-    .limit = {LIMIT_AGE | LIMIT_BYTES | LIMIT_COUNT, "SWEEP has the age; AUDIT_BYTES_MAX and AUDIT_ROWS_MAX"},
+    .limit = {LIMIT_AGE | LIMIT_BYTES | LIMIT_COUNT, "SWEEP has the age; AUDIT_BYTES_MAX and AUDIT_ROWS_MAX", NULL},
 };

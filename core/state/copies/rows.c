@@ -200,7 +200,7 @@ const struct row_table copy_census_table = {
     .store = STATE_COPIES,
     .key = {KEY_KIND(1)},
     ROW_FIELDS(copy_census, census_fields),
-    .limit = {LIMIT_COUNT, "one row"},
+    .limit = {LIMIT_COUNT, "one row", NULL},
 };
 
 /* Key: id of a job. */
@@ -278,7 +278,7 @@ const struct row_table job_walks_table = {
     .store = STATE_COPIES,
     .key = {KEY_KIND(9), KEY_ID},
     ROW_NUMBER,
-    .limit = {LIMIT_WORK, "the steps that look at the copies"},
+    .limit = {LIMIT_WORK, "the steps that look at the copies", NULL},
 };
 
 /* Key: likewise of a host. */
@@ -287,7 +287,7 @@ const struct row_table host_walks_table = {
     .store = STATE_COPIES,
     .key = {KEY_KIND(10), KEY_U32},
     ROW_FIELDS(host_walk_row, walk_fields),
-    .limit = {LIMIT_WORK, "the steps that look at the copies"},
+    .limit = {LIMIT_WORK, "the steps that look at the copies", NULL},
     .is_possible = walk_is_possible,
 };
 
@@ -297,7 +297,7 @@ const struct row_table tombstones_table = {
     .store = STATE_COPIES,
     .key = {KEY_KIND(11), KEY_FIXED(HOST_KEY_SIZE)},
     ROW_NUMBER,
-    .limit = {LIMIT_COUNT, "HOST_TOMBSTONES_MAX"},
+    .limit = {LIMIT_COUNT, "HOST_TOMBSTONES_MAX", NULL},
 };
 
 /* Key: that number, public key. The row is 0. */

@@ -396,7 +396,7 @@ const struct row_table visits_table = {
     .store = STATE_FLEET,
     .key = {KEY_KIND(9), KEY_U32, KEY_U64},
     ROW_CODEC(struct host_visit, visit),
-    .limit = {LIMIT_WORK, "the steps that look at the host runs"},
+    .limit = {LIMIT_WORK, "the steps that look at the host runs", NULL},
 };
 
 /* Key: job, run: rounds get their hosts in this order. The row is 0, as in the next four. */

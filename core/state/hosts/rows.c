@@ -120,7 +120,7 @@ const struct row_table hosts_table = {
     .store = STATE_HOSTS,
     .key = {KEY_U32},
     ROW_FIELDS(host_row, host_fields),
-    .limit = {LIMIT_COUNT, "HOSTS_MAX"},
+    .limit = {LIMIT_COUNT, "HOSTS_MAX", NULL},
     .take_key = take_host_key,
     .is_possible = host_is_possible,
 };
@@ -130,7 +130,7 @@ const struct row_table host_census_table = {
     .store = STATE_FLEET,
     .key = {KEY_KIND(1)},
     ROW_FIELDS(host_census, census_fields),
-    .limit = {LIMIT_COUNT, "one row"},
+    .limit = {LIMIT_COUNT, "one row", NULL},
     .is_possible = census_is_possible,
 };
 
@@ -158,7 +158,7 @@ const struct row_table host_tokens_table = {
     .store = STATE_FLEET,
     .key = {KEY_KIND(4), KEY_FIXED(HOST_DIGEST_SIZE)},
     ROW_FIELDS(host_token, token_fields),
-    .limit = {LIMIT_COUNT, "HOST_TOKENS_MAX"},
+    .limit = {LIMIT_COUNT, "HOST_TOKENS_MAX", NULL},
 };
 
 const struct row_table cluster_key_table = {
@@ -166,7 +166,7 @@ const struct row_table cluster_key_table = {
     .store = STATE_FLEET,
     .key = {KEY_KIND(5)},
     ROW_FIELDS(cluster_key_row, key_fields),
-    .limit = {LIMIT_COUNT, "one row"},
+    .limit = {LIMIT_COUNT, "one row", NULL},
 };
 
 /* Key: name of a node. Row: texts. */

@@ -70,7 +70,7 @@ const struct row_table idempotency_table = {
     .key = {KEY_FIXED(IDEMPOTENCY_DIGEST_SIZE)},
     ROW_CODEC(struct idempotency_row, idempotency_row),
     .limit = {LIMIT_AGE | LIMIT_COUNT,
-              "24 hours; IDEMPOTENCY_ROWS_MAX, and IDEMPOTENCY_ROWS_OF_ONE_MAX for each principal"},
+              "24 hours; IDEMPOTENCY_ROWS_MAX, and IDEMPOTENCY_ROWS_OF_ONE_MAX for each principal", NULL},
 };
 
 /* Key: creation time, digest. */

@@ -168,5 +168,5 @@ const struct row_table removed_inventories_table = {
     .store = STATE_COPIES,
     .key = {KEY_KIND(70), KEY_U32},
     ROW_NUMBER,
-    .limit = {LIMIT_WORK, "the steps that free the entries of the host"},
+    .limit = {LIMIT_WORK, "the steps that free the entries of the host", NULL},
 };

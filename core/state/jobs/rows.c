@@ -346,7 +346,7 @@ const struct row_table jobs_table = {
     .store = STATE_JOBS,
     .key = {KEY_ID},
     ROW_CODEC(struct job_row, job_row),
-    .limit = {LIMIT_COUNT, "JOBS_MAX"},
+    .limit = {LIMIT_COUNT, "JOBS_MAX", NULL},
 };
 
 /* Key: name of a job; the row is its id. */

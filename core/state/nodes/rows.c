@@ -89,6 +89,6 @@ const struct row_table nodes_table = {
     .store = STATE_NODES,
     .key = {KEY_NAME(1, NODE_NAME_MAX)},
     ROW_CODEC(struct node_row, node_row),
-    .limit = {LIMIT_COUNT, "one for each member of the cluster"},
+    .limit = {LIMIT_COUNT, "one for each member of the cluster", NULL},
     .is_valid = is_own_node,
 };

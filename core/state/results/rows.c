@@ -53,7 +53,7 @@ const struct row_table rechecks_table = {
     .store = STATE_FLEET,
     .key = {KEY_KIND(18), KEY_U64, KEY_U32},
     ROW_CODEC(struct recheck_row, recheck),
-    .limit = {LIMIT_WORK, "the steps that look at the rounds"},
+    .limit = {LIMIT_WORK, "the steps that look at the rounds", NULL},
     .needs = {&sched_table, {0}, NULL},
 };
 

@@ -28,5 +28,5 @@ const struct row_table sweep_walks_table = {
     .store = STATE_COPIES,
     .key = {KEY_KIND(230), KEY_NAME(1, 63)},
     ROW_FIELDS(sweep_walk, walk_fields),
-    .limit = {LIMIT_COUNT, "one row for each table"},
+    .limit = {LIMIT_COUNT, "one row for each table", NULL},
 };

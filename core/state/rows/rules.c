@@ -499,7 +499,7 @@ const struct row_table events_table = {
     .store = STATE_EVENTS,
     .key = {KEY_U64, KEY_U32},
     ROW_FIELDS(event_row, event_fields),
-    .limit = {LIMIT_WORK, "the leader's work on it"},
+    .limit = {LIMIT_WORK, "the leader's work on it", NULL},
     .is_possible = event_is_possible,
 };
 

@@ -58,5 +58,5 @@ const struct row_table ranges_table = {
     .store = STATE_RANGES,
     .key = {KEY_U64, KEY_U64},
     ROW_CODEC(struct dropped_range, dropped_range),
-    .limit = {LIMIT_AGE, "retention: SWEEP has the age"},
+    .limit = {LIMIT_AGE, "retention: SWEEP has the age", NULL},
 };

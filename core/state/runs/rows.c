@@ -412,7 +412,7 @@ const struct row_table open_table = {
     .key = {KEY_ID},
     ROW_CODEC(struct open_run, open_run),
     .partial = &partial_open_runs,
-    .limit = {LIMIT_COUNT, "JOB_CONCURRENT_MAX and JOB_WAITING_MAX, or SET_RUNS_MAX, for each job"},
+    .limit = {LIMIT_COUNT, "JOB_CONCURRENT_MAX and JOB_WAITING_MAX, or SET_RUNS_MAX, for each job", NULL},
 };
 
 /* Key: serial of a job, id of an open run. Row: the run's version of the job. */
@@ -432,8 +432,8 @@ const struct row_table executions_table = {
     .key = {KEY_ID},
     ROW_CODEC(struct execution_row, execution_row),
     .partial = &partial_executions,
-    .limit = {LIMIT_AGE | LIMIT_BYTES | LIMIT_COUNT,
-              "retention: SWEEP has the age, the bytes and the runs of each job"},
+    .limit = {LIMIT_AGE | LIMIT_BYTES | LIMIT_COUNT, "retention: SWEEP has the age, the bytes and the runs of each job",
+              NULL},
 };
 
 /* Key: id of a run that failed. */

@@ -167,7 +167,7 @@ const struct row_table deleted_trends_table = {
     .store = STATE_COPIES,
     .key = {KEY_KIND(96), KEY_CONSTANT(4, 0), KEY_U64},
     ROW_CODEC(struct trend_span, span),
-    .limit = {LIMIT_WORK, "the days that it lists, until SWEEP has deleted them"},
+    .limit = {LIMIT_WORK, "the days that it lists, until SWEEP has deleted them", NULL},
 };
 
 /* Key: day, serial of a job. So the rows that runs change are neighbours, and the oldest ones come first. */

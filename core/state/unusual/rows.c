@@ -135,7 +135,7 @@ const struct row_table usual_size_table = {
     .store = STATE_COPIES,
     .key = {KEY_KIND(232)},
     ROW_FIELDS(usual_size, size_fields),
-    .limit = {LIMIT_COUNT, "one row"},
+    .limit = {LIMIT_COUNT, "one row", NULL},
 };
 
 #define SET_FIELDS(i) INT(10 + 2 * i, usual_sets, items[i].values), INT(11 + 2 * i, usual_sets, items[i].uses)
