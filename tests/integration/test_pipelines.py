@@ -283,7 +283,7 @@ class Pipelines(CtlCase):
             rounds.append(self.node.trigger("top", **body)["id"])
             self.await_states(rounds[-1], side="success", gate="pending")
         self.node.trigger("gate", config={"command": "true"}, params={"p": "us"}, dependents=False)
-        self.assertRegex(self.out("run", "approvals"), r"p=eu\n.*p=eu\n.*\(with --config\) p=us\n")
+        self.assertRegex(self.out("run", "approvals"), r"p=eu\n.*p=eu\n.*p=us \(given by root\), --config command=true \(given by root\)\n")
         for one, status in zip(rounds, ("running", "pending")):
             self.out("run", "approve", self.round(one)["steps"][2]["execution_id"])
             wait_for(lambda: (last := self.round(one)["steps"][3]).get("execution_id") and last["status"] == status, status)
