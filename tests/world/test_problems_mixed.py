@@ -218,6 +218,35 @@ class Mixed(TestCase):
         self.node.clock.step(10)
         self.assertEqual((self.node.ended(run)["status"], self.problems()), ("success", []))
 
+    def test_a_host_that_returns_does_not_reopen_its_dismissed_times(self):
+        fleet = self.hosts("web-1", "web-2")
+        fleet.job("job", schedule=EACH_MINUTE, autonomous=True)
+        fleet.fail("job", "web-1")
+        self.until(5)
+        fleet.agents["web-2"].stop()
+        self.until(185)
+        self.node.patch("/api/v1/hosts/web-2", {"draining": True})
+        self.until(195)
+        [problem] = self.problems()
+        self.assertEqual((problem["hosts"], instant(problem["scheduled_time"])), (["web-1", "web-2"], START + 180))
+        self.dismiss(problem)
+        self.until(220)
+        fleet.agents["web-2"].start()
+        self.until(235)
+        self.assertEqual((self.problems(), [event for job, event in self.inbox.events("chat") if job == "job"][-1]), ([], "recovered"))
+
+    def test_a_time_that_it_misses_after_the_dismissal_is_a_new_problem(self):
+        fleet = self.hosts("web-1", "web-2")
+        fleet.job("job", schedule=EACH_MINUTE, autonomous=True, missed_run_policy="ignore")
+        self.until(5)
+        fleet.agents["web-2"].stop()
+        self.until(195)
+        self.dismiss(*self.problems())
+        self.until(280)
+        fleet.agents["web-2"].start()
+        self.until(295)
+        self.assertEqual([(problem["hosts"], instant(problem["scheduled_time"])) for problem in self.problems()], [(["web-2"], START + 240)])
+
     def test_a_resume_does_not_run_a_paused_step_before_its_parent(self):
         self.node.create(name="first", schedule="@manually", command="sleep 5; false")
         self.node.create(name="step", depends_on=["first"], command="true")

@@ -71,6 +71,8 @@ static enum status ask_problems(struct state_view *view, const struct host_work 
 {
     struct host_health health;
     const enum status status = get_health(view, work, host, &health, err);
+    if (!status && health.missed_for == REASON_USER) /* dismissed */
+        health.missed_ms = 0;
     if (status || health.ran_ms > work->due_ms || health.missed_ms > work->due_ms)
         return status;
     if (health.missed_ms > health.ran_ms)

@@ -19,9 +19,15 @@ static uint32_t host_in(const struct row_key *key)
     return (uint32_t)key_number(key, key->table == &host_health_table ? 1 : 2);
 }
 
+/* `missed_for` USER: the times up to `missed_ms` are dismissed; see owing_hosts_release. */
+static bool has_miss(const struct host_health *health)
+{
+    return health->missed_ms > health->ran_ms && health->missed_for != REASON_USER;
+}
+
 static bool is_owing(const struct host_health *health)
 {
-    return host_status_is_failure(health->status) || health->missed_ms > health->ran_ms;
+    return host_status_is_failure(health->status) || has_miss(health);
 }
 
 /* --- results --- */
@@ -38,8 +44,9 @@ static enum status load_or_begin(struct apply *a, uint64_t job, const struct row
     return status || job_tracks_hosts(&spec.rules) ? status : STATUS_NOT_FOUND;
 }
 
-/* A time in the future is from a clock that was ahead, and hides nothing. */
-static void take_result(struct host_health *health, const struct host_result *result, int64_t wall_ms)
+/* A time in the future is from a clock that was ahead, and hides nothing. `is_report`: an agent tells of a time that
+ * the cluster may have counted as missed already. */
+static void take_result(struct host_health *health, const struct host_result *result, bool is_report, int64_t wall_ms)
 {
     if (health->missed_ms > wall_ms)
         health->missed_ms = 0;
@@ -60,13 +67,15 @@ static void take_result(struct host_health *health, const struct host_result *re
         health->status = RUN_PENDING;
         health->ran_ms--;
     }
-    if (result->due_ms >= health->missed_ms) {
+    const bool is_dismissed = health->missed_for == REASON_USER;
+    if (is_dismissed ? !is_report || result->due_ms > health->missed_ms : result->due_ms >= health->missed_ms) {
         health->missed_ms = result->due_ms;
         health->missed_for = result->reason;
     }
 }
 
-enum status host_health_note(struct apply *a, uint64_t job, uint32_t host, const struct host_result *result)
+static enum status note_result(struct apply *a, uint64_t job, uint32_t host, const struct host_result *result,
+                               bool is_report)
 {
     struct row_key prefix = hosts_of(job, result->values);
     const struct row_key *key = key_add(&prefix, host);
@@ -74,8 +83,13 @@ enum status host_health_note(struct apply *a, uint64_t job, uint32_t host, const
     enum status status = load_or_begin(a, job, key, &health);
     if (status)
         return or_absent(status);
-    take_result(&health, result, a->wall_ms);
+    take_result(&health, result, is_report, a->wall_ms);
     return apply_put(a, key, &health);
+}
+
+enum status host_health_note(struct apply *a, uint64_t job, uint32_t host, const struct host_result *result)
+{
+    return note_result(a, job, host, result, false);
 }
 
 static bool agent_has_missed(const struct apply *a, enum reason reason)
@@ -92,7 +106,7 @@ enum status host_health_report(struct apply *a, uint64_t job, uint32_t host, con
     struct host_result noted = *result;
     if (noted.status == RUN_SKIPPED && !agent_has_missed(a, noted.reason))
         noted.status = RUN_CANCELLED;
-    return host_health_note(a, job, host, &noted);
+    return note_result(a, job, host, &noted, true);
 }
 
 /* While the clock stays ahead, each report continues the times before it. */
@@ -165,6 +179,8 @@ enum status host_health_follow(struct rollout *r, const struct host_run *run)
     } else if (result.status != RUN_SUCCESS && !host_status_is_failure(result.status)) {
         return STATUS_OK;
     }
+    if (run->is_autonomous && r->row.has_ended)
+        return note_result(r->a, (uint64_t)r->row.serial, run->host, &result, true);
     return host_health_note(r->a, (uint64_t)r->row.serial, run->host, &result);
 }
 
@@ -179,7 +195,7 @@ struct scan {
 
 static void count_host(struct scan *s, uint32_t host, struct host_health health)
 {
-    const bool has_failed = host_status_is_failure(health.status), has_missed = health.missed_ms > health.ran_ms;
+    const bool has_failed = host_status_is_failure(health.status), has_missed = has_miss(&health);
     s->troubles.has_hosts = true;
     s->troubles.has_failure |= has_failed;
     s->troubles.has_failure_then |= has_failed && health.ran_ms == s->due_ms;
@@ -280,9 +296,9 @@ enum status owing_hosts_sum(struct apply *a, uint64_t job, uint64_t values, stru
         if (!is_owing(&health))
             continue;
         ret->failed += host_status_is_failure(health.status);
-        ret->missed += health.missed_ms > health.ran_ms;
+        ret->missed += has_miss(&health);
         ret->count++;
-        if (health.missed_ms > health.ran_ms && health.missed_ms > ret->missed_ms) {
+        if (has_miss(&health) && health.missed_ms > ret->missed_ms) {
             ret->missed_ms = health.missed_ms;
             ret->missed_for = health.missed_for;
         }
@@ -378,15 +394,19 @@ enum status owing_host_judge(struct apply *a, const struct problem_key *problem,
     return STATUS_OK;
 }
 
+/* An agent that is away may still report that it has missed these times, so its row remembers them. Autonomous jobs run
+ * with the default values. */
 enum status owing_hosts_release(struct apply *a, uint64_t job, uint64_t values, int64_t until_ms)
 {
+    const struct host_health released = {
+        .status = RUN_PENDING, .missed_ms = until_ms < a->wall_ms ? until_ms : a->wall_ms, .missed_for = REASON_USER};
     const struct row_key prefix = hosts_of(job, values);
     struct rows rows = apply_rows(a, &prefix);
     struct host_health health;
     enum status status = STATUS_OK;
     while (!status && rows_next(&rows, &health))
-        if (is_owing(&health) && health.ran_ms <= until_ms && health.missed_ms <= until_ms)
-            status = apply_delete(a, &rows.key);
+        if (is_owing(&health) && health.ran_ms <= until_ms && (!has_miss(&health) || health.missed_ms <= until_ms))
+            status = values == 0 ? apply_put(a, &rows.key, &released) : apply_delete(a, &rows.key);
     return rows_end(&rows, status);
 }
 
