@@ -80,7 +80,7 @@ class Pipelines(PageCase):
         node.patch("/api/v1/jobs/publish", {"command": "true # edited"})
         pause = node.post("/api/v1/pauses", {"jobs": ["publish"], "reason": "audit"}).json
         self.visit("", ben).press("Approve publish")
-        page.sees(r"(?s)Approve publish\?.*publish is paused.*changed since. This run keeps version 1.*region\s+us.*dump.file\s+<img")
+        page.sees(r"(?s)Approve publish\?.*publish is paused.*changed since. This run keeps version 1.*region \(given by \w+\)\s+us.*dump.file\s+<img")
         page.write("Comment", MARKUP)
         page.press("Approve it")
         page.sees("publish is approved. Note: .*changed")
