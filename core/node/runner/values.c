@@ -1,6 +1,7 @@
 #include "node/runner/values.h"
 
 #include <stdio.h>
+#include <stdlib.h>
 
 #include "exec/attempt/expectation.h"
 #include "exec/attempt/params.h"
@@ -64,6 +65,9 @@ static enum status search_end(struct search *s, enum status status, struct error
 {
     if (status == STATUS_OK && s->serials.failed != STATUS_OK)
         status = error_no_memory(err);
+    uint32_t cursor = 0;
+    for (void *key; (key = map_next(&s->seen, &cursor)) != NULL;)
+        free(key);
     map_deinit(&s->seen);
     buffer_deinit(&s->serials);
     return status;
@@ -77,8 +81,13 @@ static enum status add_parents(struct search *s, struct state_view *view, uint64
         if (map_get(&s->seen, &serial, sizeof serial) != NULL)
             continue;
         buffer_append(&s->serials, &serial, sizeof serial);
-        if (map_put(&s->seen, &serial, sizeof serial, s, NULL) != STATUS_OK)
+        uint64_t *key = malloc(sizeof *key); /* the map keeps the pointer */
+        if (key != NULL)
+            *key = serial;
+        if (key == NULL || map_put(&s->seen, key, sizeof *key, key, NULL) != STATUS_OK) {
+            free(key);
             s->serials.failed = STATUS_NO_MEMORY;
+        }
     }
     return rows_end(&rows, STATUS_OK);
 }
@@ -118,7 +127,8 @@ static enum status check_against(struct state_view *view, uint64_t serial, const
     return status;
 }
 
-/* On each way up the nearest declaration counts, and one of these must accept the value. */
+/* On each way up the nearest declaration counts, and one of these must accept the value. NOT_FOUND: there
+ * is none. */
 static enum status check_inherited_value(struct state_view *view, uint64_t serial, const struct value *value,
                                          struct error *err)
 {
@@ -136,18 +146,29 @@ static enum status check_inherited_value(struct state_view *view, uint64_t seria
             status = STATUS_OK;
         }
     }
-    return search_end(&s, status ? status : or_absent(verdict), err);
+    return search_end(&s, status ? status : verdict, err);
 }
 
-/* A value can pass the job that limits it: in a replay of its old version, past a mark, or with `on: any`. */
-static enum status check_inherited(struct state_view *view, const struct job *job, struct bytes values,
-                                   struct error *err)
+/* A value can pass the job that limits it: in a replay of its old version, past a mark, or with `on: any`. One
+ * that no job declares any more has no limits, so it is left out, as in a new round. *values then borrows `kept`. */
+static enum status check_inherited(struct state_view *view, const struct job *job, struct buffer *kept,
+                                   struct bytes *values, struct error *err)
 {
     enum status status = STATUS_OK;
-    for (struct value value = {.name = NULL}; status == STATUS_OK && values_next(values, &value);)
+    struct buffer checked;
+    buffer_init(&checked, RUN_VALUES_MAX);
+    for (struct value value = {.name = NULL}; status == STATUS_OK && values_next(*values, &value);) {
+        const struct bytes one = value_as_list(&value);
         if (!params_declare(job->params, value.name))
             status = check_inherited_value(view, job->key.serial, &value, err);
-    return status;
+        if (status == STATUS_OK)
+            buffer_append(&checked, one.data, one.size);
+        status = or_absent(status);
+    }
+    buffer_deinit(kept);
+    *kept = checked;
+    *values = buffer_bytes(kept);
+    return status == STATUS_OK && kept->failed ? error_no_memory(err) : status;
 }
 
 /* --- outputs of the jobs above --- */
@@ -290,7 +311,7 @@ static enum status read_params(const struct state *state, const struct job *job,
     if (ret->size == 0)
         status = state_get_shared_params(&view, run, kept, ret, err);
     if (status == STATUS_OK && has_user)
-        status = check_inherited(&view, job, *ret, err);
+        status = check_inherited(&view, job, kept, ret, err);
     state_view_end(&view);
     return status;
 }
