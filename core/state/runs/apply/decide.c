@@ -402,6 +402,20 @@ static enum status begin_round(struct apply *a, struct triggering *t, struct ope
     return status;
 }
 
+/* A trigger that repairs a corrected step, and a replay of one, have the new values. So they ask as its resume does. */
+static enum status begin_asked_run(struct apply *a, const struct triggering *t, struct open_run *run,
+                                   const struct placement_node *node)
+{
+    const struct id round = id_is_zero(&t->cause.replayed) ? *run_round(run) : t->cause.replayed;
+    const bool repeats = (run->extras.round_flags & STEP_HAS_ROW) != 0 && id_is_zero(&t->start.round);
+    struct step step = {.row.correction = CORRECTION_NONE};
+    struct job_spec spec = *t->spec;
+    enum status status = repeats ? or_absent(load_step(a, &round, spec.serial, &step)) : STATUS_OK;
+    if (!status && step.row.correction != CORRECTION_NONE)
+        status = correction_add_approval(a, &round, &spec.rules);
+    return status ? status : begin_run(a, &spec, t->marks, run, t->command->force, node);
+}
+
 /* `node` NULL: no node yet. */
 static enum status trigger_one(struct apply *a, struct triggering *t, struct open_run *run,
                                const struct placement_node *node)
@@ -423,7 +437,7 @@ static enum status trigger_one(struct apply *a, struct triggering *t, struct ope
         return skip_run(a, t->spec, t->marks, run, t->skipped_as, t->error);
     if ((t->marks->flags & MARKS_IS_QUARANTINED) != 0)
         return skip_run(a, t->spec, t->marks, run, REASON_QUARANTINED, NULL);
-    return begin_run(a, t->spec, t->marks, run, t->command->force, node);
+    return begin_asked_run(a, t, run, node);
 }
 
 static enum status trigger_on_any(struct apply *a, struct triggering *t)
