@@ -83,6 +83,26 @@ class Record(Case):
         self.assertEqual(self.must("bob", "GET", "approvals")["approvals"][0]["config"]["command"], "echo bad")
         self.assertIn("command=echo bad", "".join(self.ctl("run", "get", run)))
 
+    def test_the_list_says_that_the_job_has_changed(self):
+        self.make("load", approval=True, command="echo bad")
+        self.post("eve", "jobs/load/trigger")
+        self.assertNotIn("has changed", "".join(self.ctl("run", "approvals")))
+        self.must("eve", "PATCH", "jobs/load", {"command": "echo good"})
+        self.assertIn("the job has changed", "".join(self.ctl("run", "approvals")))
+
+    def test_a_refused_correction_asks_again_in_a_trigger_and_a_replay(self):
+        self.make("gate", params={"amount": "0"}, approval=OTHERS_ONLY)
+        self.make("pay", "gate", command="false")
+        first = self.post("ann", "jobs/gate/trigger")["id"]
+        self.post("bob", f"executions/{first}/approve")
+        self.ended_round(first)
+        self.post("cy", "jobs/pay/retry", {"params": {"amount": "999"}, "comment": "typo"})
+        for path in ("jobs/pay/trigger", "executions/{}/replay", None):
+            run = self.waits("pay", ("param", "gate", "amount", "999", "cy"))
+            self.post("bob", f"executions/{run}/refuse")
+            if path:
+                self.post("eve", path.format(run))
+
     def test_an_output_that_comes_later_does_not_reach_the_run(self):
         self.make("extract", outputs=["file?"])
         self.make("load", "extract", approval=True, **USES_FILE)
@@ -297,6 +317,41 @@ class Protection(Case):
         self.post("root", f"executions/{run}/refuse")
         self.must("eve", "PUT", "variables/target", {"value": "prod"})
 
+    def test_a_variable_of_a_run_that_waits_for_a_second_person(self):
+        self.must("eve", "PUT", "variables/account", {"value": "theirs"})
+        self.make("pay", approval=OTHERS_ONLY, env={"A": "${var:account}"})
+        run = self.post("eve", "jobs/pay/trigger")["id"]
+        self.refused("PUT", "variables/account", {"value": "mine"})
+        self.node.ended(self.post("bob", f"executions/{run}/approve")["id"])
+        self.must("eve", "PUT", "variables/account", {"value": "mine"})
+
+    def test_the_hosts_of_a_run_that_waits_for_an_administrator(self):
+        place = {"hosts": ["test"], "for": {"team": "a"}}
+        self.make("wipe", team="a", approval={"role": "administrator"}, placement=place)
+        run = self.post("eve", "jobs/wipe/trigger")["id"]
+        self.refused("PATCH", "jobs/wipe", {"placement": {"hosts": ["prod"]}})
+        self.post("root", f"executions/{run}/refuse")
+        self.must("eve", "PATCH", "jobs/wipe", {"placement": {"hosts": ["prod"]}})
+
+    def test_the_links_from_an_approval_by_administrators(self):
+        self.make("first")
+        self.make("side")
+        self.make("gate", "first", approval={"role": "administrator"})
+        self.make("middle", "gate")
+        self.make("drop", "middle", user="nobody")
+        for job, patch in (("drop", {"depends_on": ["first"]}), ("middle", {"depends_on": [{"job": "gate", "on": "any"}]}),
+                           ("drop", {"depends_on": ["middle", "side"], "depends_match": "any"})):
+            self.refused("PATCH", f"jobs/{job}", patch)
+        self.must("eve", "PATCH", "jobs/drop", {"depends_on": ["middle", "side"]})
+
+    def test_a_value_without_a_declaration_is_left_out(self):
+        self.make("first", params={**self.DB, "extra": "e"})
+        old = self.node.ended(self.post("eve", "jobs/first/trigger", {"params": {"extra": "chosen"}})["id"])["id"]
+        self.must("root", "PATCH", "jobs/first", {"params": {"extra": None}})
+        self.make("drop", "first", user="nobody", command='echo "$CHRONOS_PARAM_DB [$CHRONOS_PARAM_EXTRA]"')
+        self.post("ann", f"executions/{old}/replay")
+        self.assertEqual(self.last("drop")["output"], "eu []\n")
+
     def test_what_reaches_a_job_with_a_user(self):
         self.make("first", team="a", params=self.DB)
         self.make("middle", "first", team="a")
@@ -309,7 +364,8 @@ class Protection(Case):
                            ("drop", {"depends_on": [{"job": "middle", "on": "any"}]}), ("drop", {"approval": None}), ("drop", {"tags": {"team": "b"}})):
             with self.subTest(job=job, patch=patch):
                 self.refused("PATCH", f"jobs/{job}", patch)
-        for job, patch in (("first", {"schedule": "@daily", "command": "date"}), ("drop", {"depends_on": ["middle", "plain"]}), ("mine", {"params": {"db": "y"}})):
+        for job, patch in (("first", {"schedule": "@daily", "command": "date"}), ("drop", {"depends_on": ["middle", "plain"]}), ("mine", {"params": {"db": "y"}}),
+                           ("first", {"params": {"db": {"description": "the database"}}})):
             self.must("eve", "PATCH", f"jobs/{job}", patch)
         self.must("root", "PATCH", "jobs/drop", {"params": self.DB})
         self.must("eve", "PATCH", "jobs/first", {"params": {"db": {"choices": None}}})
@@ -327,6 +383,69 @@ class Protection(Case):
         self.make("drop", "first", user="nobody")
         self.post("ann", f"executions/{old}/replay")
         self.assertIn('parameter "db": must be one of eu, us', self.last("drop")["error"])
+
+
+class ProtectedOutputs(Case):
+    def setUp(self):
+        super().setUp()
+        self.must("eve", "PUT", "variables/folder", {"value": "/srv"})
+        self.make("start", team="a", params={"day": "mon"})
+        self.make("list", "start", team="a", outputs=["name"], command="echo name=day >>$CHRONOS_OUTPUTS")
+        self.make("extract", "list", team="a", outputs=["file?", "note?"], env={"N": "${output:list.name:-x}", "F": "${var:folder}"})
+        self.make("middle", "extract", team="a")
+
+    def protect(self, **fields):
+        self.make("drop", "middle", user="nobody", params={"day": "mon"}, **USES_FILE, **fields)
+
+    def refused(self, who, method, path, body=None):
+        problem = self.problem(self.ask(who, method, path, body), 403, "FORBIDDEN", "only an administrator")
+        self.assertIn('the job "drop", which has "user"', problem["detail"])
+
+    def test_edits(self):
+        edits = (("extract", {"command": "date"}), ("extract", {"params": {"more": "x"}}), ("extract", {"outputs": ["file?", "x?"]}),
+                 ("extract", {"tags": {"team": "b"}}), ("list", {"command": "date"}), ("start", {"params": {"day": "tue"}}),
+                 ("middle", {"depends_on": ["list"], "changing": ["drop"]}), ("middle", {"depends_on": [{"job": "extract", "on": "any"}]}))
+        self.make("plain", "middle", **USES_FILE)
+        self.must("eve", "PATCH", "jobs/extract", {"command": "echo"})
+        self.protect()
+        for job, patch in edits:
+            with self.subTest(job=job, patch=patch):
+                self.refused("eve", "PATCH", f"jobs/{job}", patch)
+        self.refused("eve", "POST", "jobs/extract/rollback/1")
+        self.refused("eve", "PUT", "variables/folder", {"value": "/etc"})
+        self.assertEqual(self.ask("eve", "DELETE", "jobs/extract").status, 409)
+        hidden = self.ask("a", "PATCH", "jobs/extract", {"command": "date"})
+        self.assertEqual((hidden.status, "drop" in json.dumps(hidden.json)), (403, False))
+        for job, patch in (("extract", {"name": "export", "timeout": "1h", "tags": {"stage": "prod"}}), ("start", {"schedule": "@daily", "command": "date"}),
+                           ("middle", {"command": "date", "outputs": ["other?"]}), ("middle", {"command": "echo"})):
+            self.must("eve", "PATCH", f"jobs/{job}", patch)
+        self.must("root", "PATCH", "jobs/export", {"command": "date"})
+
+    def test_other_configs(self):
+        old = self.node.ended(self.post("eve", "jobs/extract/trigger", {"dependents": False})["id"])["id"]
+        own = self.node.ended(self.post("eve", "jobs/extract/trigger", {"config": {"command": "false"}})["id"])["id"]
+        self.must("root", "PATCH", "jobs/extract", {"command": "date"})
+        self.protect()
+        self.refused("eve", "POST", "jobs/extract/trigger", {"config": {"command": "echo"}})
+        for path in (f"executions/{old}/replay", f"executions/{own}/replay", "jobs/extract/retry"):
+            self.refused("eve", "POST", path)
+        present = self.node.ended(self.post("ann", "jobs/extract/trigger")["id"])["id"]
+        self.post("ann", f"executions/{present}/replay")
+        self.post("root", f"executions/{old}/replay")
+
+    def test_outputs_by_hand(self):
+        self.must("root", "PATCH", "jobs/extract", {"command": "false"})
+        self.protect(approval=True)
+        first = self.ended_round(self.post("ann", "jobs/start/trigger")["id"])["id"]
+        for job, output in (("drop", "extract.file"), ("middle", "extract.file"), ("extract", "list.name")):
+            self.refused("ann", "POST", f"jobs/{job}/trigger", {"outputs": {output: "x"}})
+        mark = {"mark_done": [{"job": "extract", "outputs": {"file": "/etc"}}]}
+        self.refused("ann", "POST", f"rounds/{first}/resume", mark)
+        self.post("root", f"rounds/{first}/resume?dry_run=true", mark)
+        self.post("ann", f"rounds/{first}/resume", {"mark_done": [{"job": "extract", "outputs": {"note": "free"}}]})
+        self.post("root", f"executions/{self.node.await_approvals('drop')[0]['id']}/refuse")
+        self.refused("ann", "POST", f"rounds/{first}/resume", {"from": ["drop"], "outputs": {"extract.file": "/etc"}})
+        self.post("root", "jobs/drop/trigger", {"outputs": {"extract.file": "x"}})
 
 
 if __name__ == "__main__":

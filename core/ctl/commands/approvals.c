@@ -69,6 +69,9 @@ static void cell_params(struct cell *cell)
         buffer_appendf(cell->text, "%s%s%s", before, cJSON_IsString(pattern) ? pattern->valuestring : "",
                        pattern->next == NULL ? ")" : "");
     }
+    if (json_has_true(cell->object, "has_old_version"))
+        buffer_appendf(cell->text, "%s(the job has changed; run get shows what will run)",
+                       cell->text->size > 0 ? " " : "");
 }
 
 static int show_approvals(struct invocation *invocation, const cJSON *runs)

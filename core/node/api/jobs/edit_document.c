@@ -503,7 +503,9 @@ static enum status replace(struct edit *edit, const struct job_current *present,
     if (status == STATUS_OK)
         status = check_rights(edit, &job, present->document, err);
     if (status == STATUS_OK)
-        status = protection_check_edit(edit->change.api, edit->change.caller, present, &job, err);
+        status = keep_written(edit, &job, err);
+    if (status == STATUS_OK)
+        status = protection_check_edit(edit, present, &job, err);
     if (status == STATUS_OK)
         status = check_users(edit, present, input, &job, err);
     if (status == STATUS_OK)

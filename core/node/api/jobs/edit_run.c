@@ -4,6 +4,7 @@
 
 #include "exec/trace/context.h"
 #include "lib/base/json_get.h"
+#include "lib/base/json_members.h"
 #include "lib/options/value_places.h"
 #include "node/api/hosts/hosts.h"
 #include "node/api/jobs/edit.h"
@@ -11,6 +12,7 @@
 #include "node/api/request/host_rights.h"
 #include "node/api/request/job_rights.h"
 #include "node/api/request/job_scope.h"
+#include "node/api/request/output_rights.h"
 #include "node/api/request/route.h"
 #include "node/api/request/team_rules.h"
 #include "node/api/runs/answer.h"
@@ -360,22 +362,35 @@ static enum status check_hosts(struct edit *edit, struct state_view *view, struc
 }
 
 /* Loop or thread pool. */
+static enum status check_producer(void *data, struct state_view *view, struct buffer *out, struct error *err)
+{
+    const struct edit *edit = data;
+    (void)out;
+    return output_rights_check_config(edit->change.api, edit->change.caller, view, edit->serial, err);
+}
+
+/* Loop or thread pool. */
 static enum status read_inputs(void *data, struct state_view *view, struct buffer *out, struct error *err)
 {
     struct edit *edit = data;
-    const enum status status = edit->only_hosts.size > 0 ? check_hosts(edit, view, err) : STATUS_OK;
-    (void)out;
+    const struct change *change = &edit->change;
+    enum status status = edit->only_hosts.size > 0 ? check_hosts(edit, view, err) : STATUS_OK;
+    if (!status && edit->overrides.size > 0)
+        status = check_producer(edit, view, out, err);
+    if (!status)
+        status = given_read(view, edit->serial, &change->caller->scope, change->json,
+                            edit->overrides.size == 0 && !edit->no_dependents, &edit->given, err);
     if (status)
         return status;
-    return given_read(view, edit->serial, &edit->change.caller->scope, edit->change.json,
-                      edit->overrides.size == 0 && !edit->no_dependents, &edit->given, err);
+    return output_rights_check_given(change->api, change->caller, view, buffer_bytes(&edit->given.outputs), err);
 }
 
 /* Most triggers have no hosts and no values, and read nothing. */
 static enum status check_inputs(struct edit *edit, const struct job_current *present, struct error *err)
 {
     struct change *change = &edit->change;
-    const bool has_values = field_get(&change->body, "params") != NULL || field_get(&change->body, "outputs") != NULL;
+    const bool has_values = field_get(&change->body, "params") != NULL || field_get(&change->body, "outputs") != NULL ||
+                            (edit->overrides.size > 0 && present->spec.rules.outputs.size > 0);
     if (edit->only_hosts.size + present->spec.rules.param_names.size + present->depends.size == 0 && !has_values)
         return STATUS_OK;
     if (edit->only_hosts.size > 0 && cluster_feature_level(change->api->config.cluster) < LEVEL_POLICY)
@@ -523,6 +538,18 @@ static enum status read_old_run(struct edit *edit, struct state_view *view, stru
     return status;
 }
 
+/* Whether the old run could write other outputs than the job does. */
+static bool produces_otherwise(const struct job_replay *old, struct bytes overrides)
+{
+    static const char *const members[] = {"executor", "config", "outputs", "params"};
+    bool differs = overrides.size > 0;
+    for (size_t i = 0; i < sizeof members / sizeof *members && !differs; i++) {
+        const cJSON *then = json_get(old->document, members[i]), *now = json_get(old->present, members[i]);
+        differs = then != now && !json_equal(then, now);
+    }
+    return differs && json_get(old->document, "outputs") != NULL;
+}
+
 static enum status write_replay(struct edit *edit, const struct job_replay *old, struct error *err)
 {
     const struct change *change = &edit->change;
@@ -531,6 +558,9 @@ static enum status write_replay(struct edit *edit, const struct job_replay *old,
         job_rights_check_replay(change->api, change->caller, old->document, old->present, overrides, err);
     if (status == STATUS_OK && (overrides.size > 0 || old->cause.job_version != old->present_version))
         status = team_check_author(change->api, &change->caller->scope, old->present, err);
+    edit->serial = old->serial;
+    if (status == STATUS_OK && produces_otherwise(old, overrides))
+        status = change_compute(&edit->change, check_producer, old->serial << 32 ^ old->present_version, err);
     if (status)
         return status;
     if (!change->is_dry_run) {

@@ -1583,6 +1583,7 @@ types:
     can_approve: boolean - for the caller
     can_refuse: boolean
     has_own_config: boolean - its trigger has replaced options of the job
+    has_old_version: boolean - the job has changed since the run was created; `config` is what will run
   ApprovalPage:
     approvals: list of WaitingExecution
     next_cursor: text or null

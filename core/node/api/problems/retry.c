@@ -7,6 +7,7 @@
 #include "node/api/request/answer.h"
 #include "node/api/request/change.h"
 #include "node/api/request/job_rights.h"
+#include "node/api/request/output_rights.h"
 #include "node/api/request/route.h"
 #include "node/api/request/team_rules.h"
 #include "node/api/rounds/rounds.h"
@@ -82,7 +83,15 @@ static enum status make_plan(void *data, struct state_view *view, struct buffer 
     struct retrying *r = data;
     (void)unused;
     retry_plan_deinit(&r->plan);
-    const enum status status = retry_plan_init(&r->plan, view, &r->request, err);
+    enum status status = retry_plan_init(&r->plan, view, &r->request, err);
+    uint64_t checked = 0;
+    for (uint32_t i = 0; !status && i < r->plan.count; i++) {
+        const struct retry_action *action = &r->plan.actions[i];
+        if (action->document == NULL || action->serial == checked)
+            continue;
+        checked = action->serial;
+        status = output_rights_check_config(r->change.api, r->change.caller, view, checked, err);
+    }
     r->is_planned = status == STATUS_OK;
     return status;
 }

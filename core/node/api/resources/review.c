@@ -9,6 +9,7 @@
 #include "node/api/request/answer.h"
 #include "node/api/request/host_rights.h"
 #include "node/api/request/job_scope.h"
+#include "node/api/request/output_rights.h"
 #include "node/job/notifier_scope.h"
 #include "node/job/resource_scope.h"
 #include "node/job/resource_users.h"
@@ -132,6 +133,29 @@ static enum status check_config(const struct resource_edit *edit, const cJSON *j
                      edit->name, option);
 }
 
+static enum status check_producers(const struct resource_edit *edit, struct state_view *view,
+                                   const struct resource_users *users, struct error *err)
+{
+    char action[sizeof "change the variable \"\" for the job that produces an output" + sizeof edit->name];
+    struct output_rights rights;
+    struct job_spec spec;
+    enum status status = STATUS_OK;
+    (void)snprintf(action, sizeof action, "change the variable \"%s\" for the job that produces an output", edit->name);
+    output_rights_init(&rights, edit->change.api, edit->change.caller, view);
+    for (uint32_t i = 0; i < users->count && status == STATUS_OK; i++)
+        if ((status = state_get_spec(view, users->serials[i], &spec, err)) == STATUS_OK && spec.rules.outputs.size > 0)
+            output_rights_add(&rights, users->serials[i]);
+    if (status == STATUS_OK)
+        status = output_rights_find(&rights, err);
+    for (uint32_t i = 0; i < users->count && status == STATUS_OK; i++) {
+        const struct guarded_job *producer = output_rights_get(&rights, users->serials[i], "");
+        if (producer != NULL)
+            status = output_rights_refuse(&rights, producer, "", action, err);
+    }
+    output_rights_deinit(&rights);
+    return status;
+}
+
 static enum status check_jobs(const struct resource_edit *edit, struct state_view *view, struct error *err)
 {
     struct resource_users users;
@@ -143,6 +167,8 @@ static enum status check_jobs(const struct resource_edit *edit, struct state_vie
             status = check_config(edit, job, json_get(job, "config"), err);
         cJSON_Delete(job);
     }
+    if (status == STATUS_OK)
+        status = check_producers(edit, view, &users, err);
     resource_users_deinit(&users);
     return status;
 }
@@ -168,11 +194,11 @@ static enum status check_run(const struct resource_edit *edit, struct state_view
     if (status == STATUS_OK)
         status = state_get_version(view, run.serial, run.job_version, &text, err);
     reads = status == STATUS_OK && (reads || mentions(text, edit->name));
-    if (reads && run.extras.approval.role == ROLE_ADMINISTRATOR)
+    if (reads && (run.extras.approval.role == ROLE_ADMINISTRATOR || run.extras.approval.others_only))
         status = error_set(err, STATUS_FORBIDDEN,
                            "only an administrator may change the variable \"%s\" now, because an open run reads it "
-                           "whose approval needs an administrator",
-                           edit->name);
+                           "whose approval needs %s",
+                           edit->name, run.extras.approval.others_only ? "a second person" : "an administrator");
     else if (reads)
         status = json_parse(text.data, text.size, &job, err);
     if (reads && status == STATUS_OK && !cJSON_HasObjectItem(job, "ping"))

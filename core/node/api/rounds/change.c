@@ -1,6 +1,7 @@
 /* Cancel and resume of a round. The thread pool prepares the command, and later writes the answer. */
 #include "node/api/request/answer.h"
 #include "node/api/request/change.h"
+#include "node/api/request/output_rights.h"
 #include "node/api/request/route.h"
 #include "node/api/rounds/resume_body.h"
 #include "node/api/rounds/rounds.h"
@@ -73,6 +74,36 @@ static enum status check_marks(const struct round_change *change, struct round_r
     return status;
 }
 
+/* The entry of a step that keeps its result also has the outputs that the round has. */
+static enum status check_outputs_of(const struct output_rights *rights, const struct resume_mark *mark,
+                                    struct round_reader *r)
+{
+    enum status status = STATUS_OK;
+    for (struct value value = {.name = NULL}, old; !status && values_next(mark->outputs, &value);) {
+        struct bytes known = {NULL, 0};
+        if (mark->is_kept)
+            status = state_get_outputs(r->view, &r->round.id, mark->serial, &known, r->err);
+        if (!status && !values_find(known, value.name, &old))
+            status = output_rights_check_one(rights, mark->serial, value.name, r->err);
+    }
+    return status;
+}
+
+static enum status check_outputs(const struct round_change *change, struct round_reader *r)
+{
+    const struct resume_request *request = &change->body.request;
+    struct output_rights rights;
+    output_rights_init(&rights, change->change.api, change->change.caller, r->view);
+    for (uint32_t i = 0; i < request->mark_count; i++)
+        if (request->marks[i].outputs.size > 0)
+            output_rights_add(&rights, request->marks[i].serial);
+    enum status status = output_rights_find(&rights, r->err);
+    for (uint32_t i = 0; i < request->mark_count && !status; i++)
+        status = check_outputs_of(&rights, &request->marks[i], r);
+    output_rights_deinit(&rights);
+    return status;
+}
+
 /* A person who names the round asks for its lost work too. */
 static enum status read_request(struct round_change *change, struct round_reader *r)
 {
@@ -95,6 +126,8 @@ static enum status prepare_resume(struct round_change *change, struct round_read
     status = retry_plan_resume(r, request, change->change.is_dry_run, graph, &plan);
     if (status == STATUS_OK)
         status = check_marks(change, r);
+    if (status == STATUS_OK)
+        status = check_outputs(change, r);
     if (status == STATUS_OK)
         status = plan_words_add_resume(&change->words, r, &plan, NULL);
     if (status == STATUS_OK && change->change.is_dry_run)

@@ -16,6 +16,7 @@
 #include "node/job/references.h"
 #include "node/views/run_json.h"
 #include "state/jobs/selection.h"
+#include "state/rounds/resume.h"
 #include "state/runs/approval.h"
 #include "state/runs/ended.h"
 
@@ -192,14 +193,18 @@ static enum status write_item(struct state_view *view, const struct open_run *ru
     const bool can_refuse = approval_check_caller(&run->extras.approval, caller, false, err) == STATUS_OK,
                can_approve = approval_check_caller(&run->extras.approval, caller, true, err) == STATUS_OK;
     const bool has_own_config = run->overrides.size > 0;
-    enum status status = execution_write(view, &run->execution, out, err);
+    bool has_changed = false;
+    enum status status = state_job_has_changed(view, run->serial, run->job_version, &has_changed, err);
+    if (status == STATUS_OK)
+        status = execution_write(view, &run->execution, out, err);
     if (status == STATUS_OK)
         status = approval_append_config(view, &run->execution, listing->registry, caller, out, err);
     if (status != STATUS_OK || out->failed != STATUS_OK)
         return status;
     out->size--; /* the closing brace */
-    buffer_appendf(out, ",\"can_approve\":%s,\"can_refuse\":%s,\"has_own_config\":%s}", can_approve ? "true" : "false",
-                   can_refuse ? "true" : "false", has_own_config ? "true" : "false");
+    buffer_appendf(out, ",\"can_approve\":%s,\"can_refuse\":%s,\"has_own_config\":%s,\"has_old_version\":%s}",
+                   can_approve ? "true" : "false", can_refuse ? "true" : "false", has_own_config ? "true" : "false",
+                   has_changed ? "true" : "false");
     return STATUS_OK;
 }
 
