@@ -237,6 +237,16 @@ class Teams(Case):
         self.assertEqual(self.last("spy")["output"], "none\n")
         self.assert_hidden("spy")
 
+    def test_a_new_tag_or_team_warns_of_what_it_takes_away(self):
+        self.make("middle", "export", team="b", params={"customer": "own"})
+        self.make("last", "middle", team="b")
+        self.make("web-last", "export")
+        self.assertNotIn("warnings", self.must("eve", "PATCH", "jobs/export", {"tags": {"stage": "prod"}}))
+        self.assertNotIn("warnings", self.must("root", "PUT", "teams/b", {}))
+        self.assertIn("web-last stops inheriting parameters such as customer", self.must("root", "PUT", "teams/web", {"name_prefix": "web-"})["warnings"][0])
+        self.assertNotIn("warnings", self.must("root", "PUT", "teams/web", {"name_prefix": "web-", "max_jobs": 9}))
+        self.assertIn("last stops inheriting", "".join(self.must("eve", "PATCH", "jobs/middle", {"tags": {"team": "c"}})["warnings"]))
+
     def test_a_team_by_prefix(self):
         self.must("root", "PUT", "teams/web", {"name_prefix": "web-"})
         self.make("web-first", "export", params={"own": "1"}, command=PRINTS)

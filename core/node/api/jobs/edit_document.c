@@ -190,6 +190,8 @@ static void warn_of_place(struct edit *edit, const struct job_current *present, 
     if (edit->check.refusal[0] != '\0')
         job_warnings_add(&edit->warnings, "", NODE_REFUSES_WORDS "%s", edit->check.refusal);
     withheld_warn(&defaults, &edit->change.api->indexes.teams, job, &edit->warnings);
+    if (present != NULL)
+        withheld_warn_of_move(&defaults, &edit->change.api->indexes.teams, present->row.serial, job, &edit->warnings);
     hosts_warn(edit->change.api, &edit->change.caller->scope, job, team, &edit->warnings);
     copies_warn_of_job(edit->change.api, &edit->change.caller->scope, &edit->job, &job->spec, !id_is_zero(&edit->copy),
                        &edit->warnings);

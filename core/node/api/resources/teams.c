@@ -9,6 +9,7 @@
 #include "node/api/request/route.h"
 #include "node/api/resources/resource.h"
 #include "node/job/document.h"
+#include "node/job/effects/withheld.h"
 #include "node/job/field_errors.h"
 #include "node/job/resource_document.h"
 #include "node/job/tags.h"
@@ -233,6 +234,8 @@ static void warn_of_effects(struct resource_edit *edit, struct state_view *view)
                          "\"%s\" is not in executors.shell.allowed_users of this node, so the team's commands fail "
                          "here; add it on each node of the team, and restart the node",
                          team.user);
+    if (is_read && cluster_feature_level(edit->change.api->config.cluster) >= LEVEL_POLICY)
+        withheld_warn_of_team(view, &edit->change.api->indexes.teams, &team, &edit->warnings);
     if (is_read && team.max_running > 0)
         warn_of_autonomous(edit, view, &team);
     if (is_read && team.node_tag_count > 0 && !has_member(edit->change.api, view, &team))
