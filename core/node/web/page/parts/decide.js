@@ -21,8 +21,8 @@ export function Decide({run, verb, now, onClose}) {
   const {data: job} = useApi(`jobs/${run.job_id}`, {topics: ["job"]});
   const {data: round} = useApi(run.round ? `rounds/${run.round}` : null, {topics: []});
   const {data: whole} = useApi(run.config ? null : `executions/${run.id}`, {topics: []}); // a list of runs lacks the config
-  const isUsed = ([name]) => run.approval.inputs?.some((input) => input.kind === "output" && `${input.job}.${input.name}` === name);
-  const outputs = round ? outputsAbove(round.steps, run.job_id).filter((output) => !isUsed(output)) : [];
+  const isUsed = (name) => run.approval.inputs?.some((input) => input.kind === "output" && `${input.job}.${input.name}` === name);
+  const outputs = round ? outputsAbove(round.steps, run.job_id).filter(([name]) => !isUsed(name)) : [];
   const isYes = verb === "approve";
   const send = async () => {
     const answer = await call("POST", `executions/${run.id}/${verb}`, comment ? {comment} : {});
