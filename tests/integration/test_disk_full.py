@@ -147,6 +147,7 @@ class LowDiskTest(DiskCase):
         wait_for(lambda: node.post(f"{JOBS}/critical/calls", {"delay": "9h"}).status == 202, "the feature level of calls")
         self.fill(node, 5 << 20)
         self.disk_state(node, 1)
+        self.assertEqual(node.post("/api/v1/pauses", {"jobs": ["low"]}).status, 201)
         self.assertEqual([node.post(f"{JOBS}/low/disable").status, node.delete(f"{JOBS}/low").status], [200, 204])
         self.fill(node, 1 << 20)
         self.disk_state(node, 2)

@@ -26,9 +26,10 @@ CREATING = {
     "putVariable": ("variables", "document_bytes"),
 }
 REMOVING = ("deleteJob", "disableJob", "endBackfill", "deleteCall", "dropCalls", "cancelExecution", "cancelJobExecution", "cancelRound", "endPause",
+            "refuseExecution", "createPause", "pauseRollout",
             "deleteCalendar", "deleteLock", "deleteNotifier", "deleteVariable")
 # These change what exists, or store nothing. They use the shares of the audit log, of keys and of waiting requests, as each route does.
-OTHERS = ("enableJob", "renewPingUrl", "repeatCalls", "approveExecution", "refuseExecution", "dismissProblem", "pauseRollout", "resumeRollout",
+OTHERS = ("enableJob", "renewPingUrl", "repeatCalls", "approveExecution", "dismissProblem", "resumeRollout",
           "giveUpHost", "forceHandover", "validateSchedule", "testExecutor")
 STORED = ("jobs", "autonomous_jobs", "jobs_of_host", "copies", "backfills", "open_runs", "idempotency_keys", "calendars", "locks", "notifiers", "variables",
           "document_bytes", "call_bytes", "run_bytes", "audit_bytes", "audit_run_bytes")
@@ -66,6 +67,11 @@ class Team(Samples):
     def putJob(self):
         path, body = super().putJob()
         return path, {**body, "tags": self.tags}
+
+    def rollbackJob(self):
+        job = self.job(description="old")
+        self.done("PATCH", f"jobs/{job}", {"description": None})
+        return f"jobs/{job}/rollback/1", None
 
     def importJobs(self):
         return "jobs:import", json.dumps(self.createJob()[1])
@@ -127,12 +133,19 @@ class Shares(TestCase):
                     self.a.limit()
                     self.assertIsNone(self.refusal(self.a, route))
 
-    def test_a_removal_passes_beyond_all_shares(self):
+    def audited(self):
+        return [entry["action"] for entry in self.a.done("GET", "audit?principal=a")["entries"]]
+
+    def test_what_stops_work_passes_beyond_all_shares_with_an_entry(self):
+        self.a.fleet = self.enterContext(Fleet(self.node))
         prepared = {route: getattr(self.a, route)() for route in REMOVING}
+        prepared["patchJob"] = f"jobs/{self.a.job()}", {"enabled": False}
         self.a.send("POST", *self.a.createJob(), **{"Idempotency-Key": "first"})
         self.a.limit(**dict.fromkeys(STORED, 1))
         for route, (path, body) in prepared.items():
+            count = len(self.audited())
             self.assertLess(self.a.send(self.methods[route], path, body, **{"Idempotency-Key": route}).status, 300, route)
+            self.assertEqual(len(self.audited()), count + 1, route)
 
     def test_defaults_need_no_team(self):
         share = BACKFILLS_MAX // SCOPE_SHARES
@@ -205,10 +218,70 @@ class Shares(TestCase):
         self.assertEqual({self.a.send("POST", path, body).status for _ in range(10)}, {202})
         self.assertIsNone(self.refusal(self.a, "createJob"))
         self.assertIsNone(self.refusal(self.b, "addCalls"))
-        actions = [entry["action"] for entry in self.a.done("GET", "audit?principal=a")["entries"]]
-        self.assertEqual(actions, ["job.create", *["call.create"] * 3])
+        self.assertEqual(self.audited(), ["job.create", *["call.create"] * 3])
         self.assertEqual(len(self.a.done("GET", "audit?principal=b")["entries"]), 1)
         self.assertEqual(self.node.log().count("get no audit entries"), 1)
+
+    def test_a_run_with_inputs_is_recorded_or_refused(self):
+        trigger = f"jobs/{self.a.job(params={'day': {'default': 'monday'}}, concurrency='allow')}/trigger"
+        requests = [(trigger, body) for body in ({"config": {"command": "echo other"}}, {"params": {"day": "friday"}}, {"force": True}, {"dependents": False})]
+        requests += [self.a.replayExecution(), self.a.repeatCalls()]
+        self.a.limit(audit_run_bytes="2KiB")
+        self.assertEqual({self.a.send("POST", trigger, body).status for body in (None, {}, {"force": False}) * 2}, {202})
+        self.assertEqual(self.audited(), ["job.trigger"])
+        for path, body in requests:
+            self.problem(self.a.send("POST", path, body), 429, "TOO_MANY", "Wait until old entries expire")
+        self.a.limit()
+        for path, body in requests:
+            self.assertLess(self.a.send("POST", path, body).status, 300)
+        self.assertEqual(len(self.audited()), 1 + len(requests))
+
+    def test_only_the_growth_of_documents_is_refused(self):
+        self.a.limit(document_bytes="8KiB")
+        job = f"jobs/{self.a.job(description='x' * 3000)}"
+
+        def describe(size):
+            return self.a.send("PATCH", job, {"description": "x" * size})
+        for action in ("disable", "enable") * 15:
+            self.assertEqual(self.a.send("POST", f"{job}/{action}").status, 200)
+        self.assertEqual(describe(4000).status, 200)
+        self.a.limit(document_bytes="1KiB")
+        self.problem(describe(4001), 429, "TOO_MANY", "and this request needs 1 B")
+        self.assertEqual([describe(4000).status, describe(1).status], [200, 200])
+        self.problem(describe(2), 429, "TOO_MANY", "it uses 3.")  # the old versions
+
+    def test_only_the_growth_of_calls_is_refused(self):
+        path = f"jobs/{self.a.job(params=['text'])}/calls"
+        self.a.limit(call_bytes="1KiB")
+
+        def add(*keys, text="xx"):
+            return self.a.send("POST", path, {"calls": [{"key": key, "delay": "9h", "params": {"text": text}} for key in keys]})
+        self.problem(add(*"abcdefgh"), 429, "TOO_MANY", "has a share of 1.0 KiB of calls: it uses 0 B, and this request needs 2.1 KiB. Send less")
+        self.assertEqual(add(*"abc").status, 202)
+        self.a.limit(call_bytes=1)
+        self.assertEqual([answer.status for answer in (add(*"abc"), add("a", text="x"), add("b", text="xxx"), add("a", "d"))], [202, 202, 429, 429])
+
+    def test_calls_that_begin_rounds_need_open_runs(self):
+        first = self.a.job(calls={"dependents": True})
+        self.a.job(schedule=None, depends_on=[first], approval=True)
+        self.a.limit(open_runs=2)
+
+        def add(*calls):
+            return self.a.send("POST", f"jobs/{first}/calls", {"calls": calls}).status
+        self.assertEqual([add({}, {}, {}), add({"key": "later", "delay": "9h"}), add({}, {})], [429, 202, 202])
+        wait_for(lambda: len(self.a.done("GET", "approvals")["approvals"]) == 2, "the steps")
+        self.assertEqual([add({}), add({"key": "later", "delay": "10h"})], [429, 202])
+        self.assertIsNone(self.refusal(self.a, "addCalls"))
+
+    def test_steps_in_the_rounds_of_another_team_use_no_share(self):
+        first = self.b.job()
+        self.a.job(schedule=None, depends_on=[first], approval=True)
+        for team in (self.a, self.b):
+            team.limit(open_runs=2, run_bytes="2KiB")
+        for _ in range(20):
+            self.node.ended(self.b.send("POST", f"jobs/{first}/trigger").json["id"])
+        self.assertEqual(len(self.a.done("GET", "approvals")["approvals"]), 20)
+        self.assertEqual([self.refusal(self.a, "triggerJob") is None for _ in range(3)], [True, True, False])
 
     def hold(self, team, path):
         connection = self.node.connect(None)

@@ -14,6 +14,8 @@ struct share share_of(enum share_kind kind, int64_t given, int64_t free_bytes)
         share.limit = space;
     if (!share.is_given)
         share.most = share.limit / (share_has(kind, SHARE_OF_NODE) ? SCOPE_SHARES_OF_NODE : SCOPE_SHARES);
+    if (!share.is_given && kind == SHARE_DOCUMENT_BYTES) /* old versions take up to JOB_VERSIONS_KEPT times as much */
+        share.most /= SCOPE_SHARES;
     return share;
 }
 

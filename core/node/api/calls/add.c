@@ -23,7 +23,10 @@ struct adding {
     struct params *declared;
     struct buffer params;
     struct job_warnings warnings;
-    uint32_t count, past_count;
+    struct state_view *view; /* this and the next: during `build` */
+    uint64_t serial;
+    uint32_t count, past_count, new_count;
+    int64_t added_bytes;
     int64_t earliest_ms; /* of the given times; a call without one counts as now */
     bool has_older;      /* the only call is for later, and a call with its key has a run */
     char first_key[CALL_KEY_MAX + 1];
@@ -79,6 +82,29 @@ static void note_time(struct adding *adding, int64_t at_ms)
         adding->earliest_ms = at_ms;
 }
 
+/* A call that has had a run is not replaced. */
+static bool note_replaced(void *arg, const struct call *call)
+{
+    if (call->attempts > 0 || !id_is_zero(&call->execution))
+        return true;
+    *(int64_t *)arg = CALL_ROW_BYTES + (int64_t)call->params.size;
+    return false;
+}
+
+/* A smaller call frees nothing for the other ones, because a request may repeat its key. */
+static enum status note_growth(struct adding *adding, const struct call *call, bool has_key, struct error *err)
+{
+    struct call_query query = {.serial = adding->serial, .status = CALL_WAITING, .key = call->key};
+    const int64_t size = CALL_ROW_BYTES + (int64_t)call->params.size;
+    int64_t replaced = 0;
+    enum status status = STATUS_OK;
+    if (has_key && !scope_is_all(&adding->change.caller->scope))
+        status = state_list_calls(adding->view, &query, note_replaced, &replaced, err);
+    adding->new_count += replaced == 0;
+    adding->added_bytes += size > replaced ? size - replaced : 0;
+    return status;
+}
+
 static enum status add_call(struct adding *adding, const cJSON *object, struct error *err)
 {
     const cJSON *group = json_get_given(object, "group");
@@ -101,7 +127,7 @@ static enum status add_call(struct adding *adding, const cJSON *object, struct e
     note_time(adding, call.at_ms != 0 ? call.at_ms : adding->change.now_ms);
     if (adding->count++ == 0)
         memcpy(adding->first_key, call.key, sizeof call.key);
-    return STATUS_OK;
+    return note_growth(adding, &call, json_get_given(object, "key") != NULL, err);
 }
 
 /* --- the request --- */
@@ -222,7 +248,8 @@ static void forget_build(struct adding *adding)
 {
     params_free(adding->declared);
     adding->declared = NULL;
-    adding->count = adding->past_count = 0;
+    adding->count = adding->past_count = adding->new_count = 0;
+    adding->added_bytes = 0;
     adding->has_older = false;
     job_warnings_deinit(&adding->warnings);
     job_warnings_init(&adding->warnings);
@@ -237,6 +264,8 @@ static enum status build_calls(struct change *change, struct state_view *view, s
     enum status status = read_job(adding, view, &job, err);
     if (status)
         return status;
+    adding->view = view;
+    adding->serial = job.serial;
     calls_begin(change->command, CALLS_PUT, job.serial);
     status = add_calls(adding, err);
     if (status || (status = find_older(adding, view, job.serial, err)))
@@ -245,7 +274,9 @@ static enum status build_calls(struct change *change, struct state_view *view, s
     warn_of_past(adding);
     if (change->command->failed == STATUS_TOO_LARGE || change->command->size > ENTRY_SIZE_MAX - ENTRY_RESERVE)
         return error_set(err, STATUS_TOO_LARGE, "the calls are too large for one request; send fewer at once");
-    change_use(change, SHARE_CALL_BYTES, (int64_t)change->command->size + (int64_t)adding->count * CALL_ROW_BYTES);
+    change_use(change, SHARE_CALL_BYTES, adding->added_bytes);
+    if (job.starts_rounds)
+        change_use(change, SHARE_OPEN_RUNS, adding->new_count);
     const int size =
         snprintf(details, sizeof details, "{\"calls\":%u,\"first_key\":\"%s\"}", adding->count, adding->first_key);
     calls_audit(change, &job, (struct bytes){details, (size_t)size});

@@ -9,6 +9,7 @@ struct called {
     struct id id;
     uint64_t serial;
     bool has_calls;
+    bool starts_rounds; /* calls.dependents: its calls leave open runs, without waiting for them */
     char name[JOB_NAME_TEXT_SIZE];
 };
 /* The job in the path. `ret_spec` is borrowed from the view. NOT_FOUND with a message. */

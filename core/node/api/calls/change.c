@@ -118,6 +118,8 @@ static enum status build_selection(struct change *change, struct state_view *vie
         return STATUS_OK;
     buffer_append(change->command, c->command.data, c->command.size);
     change->is_partial = !c->is_complete;
+    if (c->job.starts_rounds && c->changed == 0) /* a refusal of a later command would hide the earlier ones */
+        change_use(change, SHARE_OPEN_RUNS, c->listed);
     if (c->changed == 0) /* one audit entry for all commands */
         describe_selection(c);
     return STATUS_OK;

@@ -15,6 +15,7 @@ static enum status find_job(const struct api *api, const struct scope *scope, st
         return status;
     ret->serial = job.serial;
     ret->has_calls = scheduler_job_calls(api->config.scheduler, job.serial) != NULL;
+    ret->starts_rounds = ret_spec->rules.calls_dependents != 0;
     memcpy(ret->name, ret_spec->name, sizeof ret->name);
     return STATUS_OK;
 }

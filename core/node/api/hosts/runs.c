@@ -411,6 +411,7 @@ static const struct change_type pausing = {
     .action = "execution.pause",
     .refusal = "the run has already ended",
     .variant = ROLLOUT_PAUSE,
+    .is_removal = true,
 };
 static const struct change_type resuming = {
     CONTROL,

@@ -201,7 +201,8 @@ static void use_shares(struct change *change, const struct job_current *present,
 {
     const char *group = copies_group_of(&job->spec),
                *old_group = present != NULL ? copies_group_of(&present->spec) : NULL;
-    change_use(change, SHARE_DOCUMENT_BYTES, (int64_t)job->text.size);
+    change_use(change, SHARE_DOCUMENT_BYTES,
+               (int64_t)job->text.size - (present != NULL ? (int64_t)present->row.document.size : 0));
     if (present == NULL)
         change_use(change, SHARE_JOBS, 1);
     if (job->spec.rules.is_autonomous && (present == NULL || !present->spec.rules.is_autonomous))

@@ -14,6 +14,8 @@ enum { UNRECORDED_LOG_MS = 60000, NS_PER_MS = 1000000 };
 
 void change_use(struct change *change, enum share_kind kind, int64_t amount)
 {
+    if (amount <= 0) /* only growth is refused */
+        return;
     assert(change->use_count < CHANGE_USES_MAX);
     change->uses[change->use_count++] = (struct share_hold){.kind = kind, .amount = amount};
 }
@@ -46,6 +48,25 @@ static void add_uses_of_command(struct change *change)
                    AUDIT_ENTRY_BYTES_MIN + (int64_t)(audit->before.size + audit->after.size));
 }
 
+static bool is_text(struct bytes bytes, const char *text)
+{
+    return bytes.size == strlen(text) && memcmp(bytes.data, text, bytes.size) == 0;
+}
+
+/* It adds calls, or runs a job as it is: the entry of a trigger has each value, override and option. */
+static bool is_routine(const struct audit_entry *entry)
+{
+    return is_text(entry->action, "call.create") ||
+           (is_text(entry->action, "job.trigger") && is_text(entry->after, "{}"));
+}
+
+/* The entry of an edit has only the members that differ. */
+static bool only_disables(const struct audit_entry *entry)
+{
+    return is_text(entry->action, "job.update") && is_text(entry->before, "{\"enabled\":true}") &&
+           is_text(entry->after, "{\"enabled\":false}");
+}
+
 /* A refusal would stop the scope's work until its entries have expired. */
 static void leave_unrecorded(struct change *change, const struct error *why)
 {
@@ -55,19 +76,19 @@ static void leave_unrecorded(struct change *change, const struct error *why)
     if (now_ns < pending->unrecorded_log_ns)
         return;
     pending->unrecorded_log_ns = now_ns + (uint64_t)UNRECORDED_LOG_MS * NS_PER_MS;
-    LOG_WARN("triggers and calls of a scope get no audit entries", LOG_STRING("principal", change->caller->name),
+    LOG_WARN("plain triggers and calls of a scope get no audit entries", LOG_STRING("principal", change->caller->name),
              LOG_STRING("reason", why->message));
 }
 
 static enum status take(struct change *change, struct share_hold *use, struct error *err)
 {
     const enum share_kind kind = use->kind;
-    if ((change_is_removal(change) && kind != SHARE_AUDIT_RUN_BYTES) ||
+    if (change_is_removal(change) || only_disables(&change->audit) ||
         (!share_has(kind, SHARE_IS_OLD) && cluster_feature_level(change->api->config.cluster) < LEVEL_POLICY))
         return STATUS_OK;
     const enum status status =
         share_take_stored(change->api, change->caller, kind, use->amount, change->shares_index, use, err);
-    if (status == STATUS_TOO_MANY && kind == SHARE_AUDIT_RUN_BYTES) {
+    if (status == STATUS_TOO_MANY && kind == SHARE_AUDIT_RUN_BYTES && is_routine(&change->audit)) {
         leave_unrecorded(change, err);
         return STATUS_OK;
     }

@@ -153,7 +153,9 @@ static enum status judge_stored(const struct claim *claim, uint64_t index, struc
 {
     const struct count *count = &claim->balance->count;
     if (!count->is_there)
-        return refresh_count(claim, err);
+        return share_judge(&claim->share, (struct share_use){0, 0}, claim->amount) == SHARE_FITS
+                   ? refresh_count(claim, err)
+                   : await_count(claim, true, err);
     const bool is_current = count->index >= index;
     if (share_judge(&claim->share, count->tally.use, claim->amount) != SHARE_FITS)
         return judge_excess(claim, is_current, err);

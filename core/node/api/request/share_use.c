@@ -8,6 +8,7 @@
 #include "state/audit/rows.h"
 #include "state/calls/calls.h"
 #include "state/copies/read.h"
+#include "state/rounds/read.h"
 #include "state/tables.h"
 
 struct counter {
@@ -28,13 +29,18 @@ static void add(struct counter *c, bool is_own, int64_t amount)
     c->tally.use.own += is_own || !c->tally.is_exact ? amount : 0;
 }
 
-static void add_for_job(struct counter *c, uint64_t serial, int64_t amount)
+static bool has_job(struct counter *c, uint64_t serial)
 {
     if (c->tally.is_exact && serial != c->serial) {
         c->serial = serial;
         c->has_serial = scope_has_job(c->view, serial, c->query->scope);
     }
-    add(c, c->has_serial, amount);
+    return c->has_serial;
+}
+
+static void add_for_job(struct counter *c, uint64_t serial, int64_t amount)
+{
+    add(c, has_job(c, serial), amount);
 }
 
 static void add_for_document(struct counter *c, struct bytes document, int64_t amount)
@@ -60,26 +66,22 @@ static bool has_principal(const struct counter *c, struct bytes name)
 
 /* --- jobs and their work --- */
 
+/* One for each row of a table whose keys begin with the serial of a job. */
+static enum status count_rows_of_jobs(struct counter *c, const struct row_table *table)
+{
+    struct rows rows = rows_of(c->view, KEY(table), c->err);
+    while (rows_next_key(&rows))
+        add_for_job(c, key_number(&rows.key, 0), 1);
+    return rows_end(&rows, STATUS_OK);
+}
+
 static enum status count_jobs(struct counter *c)
 {
     if (!c->tally.is_exact) {
         add(c, true, (int64_t)state_count_jobs(c->view));
         return STATUS_OK;
     }
-    struct rows rows = rows_of(c->view, KEY(&sched_table), c->err);
-    while (rows_next_key(&rows))
-        add_for_job(c, key_number(&rows.key, 0), 1);
-    return rows_end(&rows, STATUS_OK);
-}
-
-/* One for each row of a table whose keys begin with the serial of a job, or its size. */
-static enum status count_rows_of_jobs(struct counter *c, const struct row_table *table)
-{
-    const bool is_in_bytes = share_has(c->query->kind, SHARE_IN_BYTES);
-    struct rows rows = rows_of(c->view, KEY(table), c->err);
-    while (rows_next_key(&rows))
-        add_for_job(c, key_number(&rows.key, 0), is_in_bytes ? (int64_t)rows.bytes.size : 1);
-    return rows_end(&rows, STATUS_OK);
+    return count_rows_of_jobs(c, &sched_table);
 }
 
 /* `group`: a prefix of placed_jobs_table. */
@@ -140,16 +142,36 @@ static enum status count_call_bytes(struct counter *c)
     return rows_end(&rows, STATUS_OK);
 }
 
-static enum status count_run_bytes(struct counter *c)
+/* A scope has no control over the rounds that begin outside of it, so their steps use no share. JOB_WAITING_MAX limits
+ * them. */
+static enum status add_run(struct counter *c, uint64_t serial, const struct id *execution)
+{
+    struct round_row round = {.first = 0};
+    struct open_run run;
+    struct bytes row;
+    bool is_own = has_job(c, serial);
+    enum status status = row_get_bytes(c->view, KEY(&open_table, execution), &row, c->err);
+    if (status || (is_own && (status = open_run_decode(execution, row, &run, c->err))))
+        return status;
+    if (is_own && id_compare(run_round(&run), execution) != 0)
+        status = or_absent(state_get_round(c->view, run_round(&run), &round, c->err));
+    if (round.first != 0)
+        is_own = scope_has_job(c->view, (uint64_t)round.first, c->query->scope);
+    add(c, is_own, c->query->kind == SHARE_RUN_BYTES ? (int64_t)row.size : 1);
+    return status;
+}
+
+static enum status count_runs(struct counter *c)
 {
     struct rows rows = rows_of(c->view, KEY(&open_by_job_table), c->err);
-    struct bytes row;
     enum status status = STATUS_OK;
     while (!status && rows_next_key(&rows)) {
+        const uint64_t serial = key_number(&rows.key, 0);
         const struct id execution = key_id(&rows.key, 1);
-        if ((status = row_get_bytes(c->view, KEY(&open_table, &execution), &row, c->err)) == STATUS_OK)
-            add_for_job(c, key_number(&rows.key, 0), (int64_t)row.size);
-        status = or_absent(status);
+        if (c->query->kind == SHARE_RUN_BYTES || has_job(c, serial))
+            status = or_absent(add_run(c, serial, &execution));
+        else
+            add(c, false, 1);
     }
     return rows_end(&rows, status);
 }
@@ -180,15 +202,31 @@ static enum status count_notifiers(struct counter *c)
     return rows_end(&rows, status);
 }
 
-static enum status count_document_bytes(struct counter *c)
+static enum status count_job_documents(struct counter *c, const struct row_table *table)
 {
-    struct rows rows = rows_of(c->view, KEY(&jobs_table), c->err);
+    struct rows rows = rows_of(c->view, KEY(table), c->err);
     struct job_row job;
     while (rows_next(&rows, &job))
         add_for_job(c, job.serial, (int64_t)job.document.size);
-    enum status status = rows_end(&rows, STATUS_OK);
+    return rows_end(&rows, STATUS_OK);
+}
+
+static int64_t bytes_of_jobs(int64_t present, int64_t old_versions)
+{
+    return present > old_versions / JOB_VERSIONS_KEPT ? present : old_versions / JOB_VERSIONS_KEPT;
+}
+
+/* Each edit and each disable keeps a version, and nobody can delete one. So old versions count only if they are larger
+ * than all that the present documents can leave behind. */
+static enum status count_document_bytes(struct counter *c)
+{
+    enum status status = count_job_documents(c, &versions_table);
+    const struct share_use old = c->tally.use;
+    c->tally.use = (struct share_use){0, 0};
     if (!status)
-        status = count_rows_of_jobs(c, &versions_table);
+        status = count_job_documents(c, &jobs_table);
+    c->tally.use =
+        (struct share_use){bytes_of_jobs(c->tally.use.own, old.own), bytes_of_jobs(c->tally.use.all, old.all)};
     if (!status)
         status = count_resources(c, RESOURCE_CALENDAR);
     return status ? status : count_resources(c, RESOURCE_VARIABLE);
@@ -268,7 +306,8 @@ static enum status count(struct counter *c)
     case SHARE_BACKFILLS:
         return count_rows_of_jobs(c, &backfills_table);
     case SHARE_OPEN_RUNS:
-        return count_rows_of_jobs(c, &open_by_job_table);
+    case SHARE_RUN_BYTES:
+        return count_runs(c);
     case SHARE_KEYS:
         return count_keys(c);
     case SHARE_CALENDARS:
@@ -283,8 +322,6 @@ static enum status count(struct counter *c)
         return count_document_bytes(c);
     case SHARE_CALL_BYTES:
         return count_call_bytes(c);
-    case SHARE_RUN_BYTES:
-        return count_run_bytes(c);
     default:
         assert(share_has(c->query->kind, SHARE_OF_LOG));
         return count_audit_bytes(c);

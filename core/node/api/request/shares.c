@@ -10,6 +10,7 @@
 #include "node/api/request/context.h"
 #include "node/api/request/shares_internal.h"
 
+enum { KIB = 1024 };
 enum { ACCOUNTS_KEPT = 1024 }; /* beyond it a new account deletes the idle ones */
 
 /* --- accounts --- */
@@ -147,11 +148,24 @@ bool claim_init(struct api *api, const struct caller *caller, enum share_kind ki
 
 static const char *amount_text(enum share_kind kind, int64_t amount, char out[DURATION_TEXT_SIZE])
 {
-    if (share_has(kind, SHARE_IN_BYTES))
+    const bool is_in_bytes = share_has(kind, SHARE_IN_BYTES);
+    if (is_in_bytes && amount >= KIB)
         size_round(amount, out);
     else
-        (void)snprintf(out, DURATION_TEXT_SIZE, "%lld", (long long)amount); /* fits */
+        (void)snprintf(out, DURATION_TEXT_SIZE, "%lld%s", (long long)amount, is_in_bytes ? " B" : ""); /* fits */
     return out;
+}
+
+static const char *advice_for(const struct claim *claim)
+{
+    const enum share_kind kind = claim->share.kind;
+    if (claim->amount > claim->share.most)
+        return "Send less";
+    if (share_has(kind, SHARE_OF_LOG))
+        return "Wait until old entries expire";
+    if (kind == SHARE_OPEN_RUNS || kind == SHARE_RUN_BYTES)
+        return "Wait until some runs end, cancel some";
+    return share_has(kind, SHARE_OF_NODE) || share_has(kind, SHARE_IS_URGENT) ? "Try again later" : "Delete some";
 }
 
 enum status claim_refuse(const struct claim *claim, struct share_use use, struct error *err)
@@ -159,6 +173,7 @@ enum status claim_refuse(const struct claim *claim, struct share_use use, struct
     const struct share *share = &claim->share;
     const enum share_kind kind = share->kind;
     const bool is_of_node = share_has(kind, SHARE_OF_NODE);
+    const bool is_full = use.own >= share->most;
     const enum status code = is_of_node ? STATUS_OVERLOADED : STATUS_TOO_MANY;
     const char *place = is_of_node ? " on this node" : "";
     char owner[JOB_NAME_TEXT_SIZE + 16] = "your scope", most[DURATION_TEXT_SIZE], used[DURATION_TEXT_SIZE],
@@ -172,11 +187,11 @@ enum status claim_refuse(const struct claim *claim, struct share_use use, struct
     if (claim->team != NULL)
         (void)snprintf(owner, sizeof owner, "the team \"%s\"", claim->team->name); /* fits */
     return error_set(err, code,
-                     "%s has its %s %s%s already: it uses %s, and this request needs %s. %s, or ask an administrator "
+                     "%s has %s %s %s%s%s: it uses %s, and this request needs %s. %s, or ask an administrator "
                      "to %sraise shares.%s of the team",
-                     owner, amount_text(kind, share->most, most), share_types[kind].words, place,
-                     amount_text(kind, use.own, used), amount_text(kind, claim->amount, other),
-                     is_of_node || share_has(kind, SHARE_IS_URGENT) ? "Try again later" : "Delete some",
+                     owner, is_full ? "its" : "a share of", amount_text(kind, share->most, most),
+                     share_types[kind].words, place, is_full ? " already" : "", amount_text(kind, use.own, used),
+                     amount_text(kind, claim->amount, other), advice_for(claim),
                      claim->team != NULL ? "" : "make the scope a team and ", share_types[kind].name);
 }
 

@@ -275,9 +275,9 @@ static enum status build_from(struct resource_edit *edit, struct state_view *vie
         return error_set(err, edit->written.failed, "the change does not fit into memory");
     if (change->command->size > 0 && (edit->reviews & ~edit->passed) != 0)
         return review(edit);
-    if (edit->type->has_tags && change->command->size > 0 &&
-        edit->written.size > (present != NULL ? present->row.document.size : 0))
-        change_use(change, SHARE_DOCUMENT_BYTES, (int64_t)edit->written.size);
+    if (edit->type->has_tags && change->command->size > 0)
+        change_use(change, SHARE_DOCUMENT_BYTES,
+                   (int64_t)edit->written.size - (present != NULL ? (int64_t)present->row.document.size : 0));
     if (change->is_dry_run)
         return preview(edit, present, err);
     describe(edit, present);

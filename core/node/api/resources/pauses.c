@@ -220,7 +220,7 @@ static const struct resource_type pauses = {.noun = "pause",
 
 /* --- requests --- */
 
-static const struct change_type creation = {RESOURCE_POST(&pauses, "pause"), .has_old_key = true};
+static const struct change_type creation = {RESOURCE_POST(&pauses, "pause"), .has_old_key = true, .is_removal = true};
 
 const struct route pause_routes[] = {
     {METHOD_GET, "/api/v1/pauses", resource_list, ROLE_VIEWER, &pauses},

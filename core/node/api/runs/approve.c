@@ -153,7 +153,7 @@ static enum status answer_approval(struct change *change, struct state_view *vie
 static const struct change_type approval = {DECISION, .action = "execution.approve", .answer = answer_approval,
                                             .variant = APPROVES};
 static const struct change_type refusal = {DECISION, .action = "execution.refuse", .answer = run_answer_of_path,
-                                           .variant = REFUSES};
+                                           .variant = REFUSES, .is_removal = true};
 
 const struct route approve_routes[] = {
     {METHOD_POST, "/api/v1/executions/:execution/approve", change_handle, ROLE_OPERATOR, &approval},
