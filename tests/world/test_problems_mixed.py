@@ -247,6 +247,20 @@ class Mixed(TestCase):
         self.until(295)
         self.assertEqual([(problem["hosts"], instant(problem["scheduled_time"])) for problem in self.problems()], [(["web-2"], START + 240)])
 
+    def test_hosts_cover_a_time_that_all_missed_one_by_one(self):
+        fleet = self.hosts("web-1", "web-2")
+        fleet.job("job", schedule=EACH_MINUTE, missed_run_policy="ignore")
+        fleet.fail("job", "web-1")
+        self.outage(5, 90)
+        self.until(125)
+        fleet.fail("job")
+        self.node.trigger("job", hosts=["web-2"])
+        self.until(130)
+        self.assertEqual([instant(problem["since"]) for problem in self.problems()], [START + 60])
+        self.node.trigger("job", hosts=["web-1"])
+        self.until(135)
+        self.assertEqual(self.problems(), [])
+
     def test_a_resume_does_not_run_a_paused_step_before_its_parent(self):
         self.node.create(name="first", schedule="@manually", command="sleep 5; false")
         self.node.create(name="step", depends_on=["first"], command="true")

@@ -186,14 +186,40 @@ static bool has_same_hosts(const struct problem *x, const struct problem *y)
            x->missed.count == y->missed.count && x->blocked.count == y->blocked.count;
 }
 
+static bool has_done_or_lacks(void *arg, const struct host_run *run)
+{
+    bool *has_all = arg;
+    *has_all = host_run_status(run) == RUN_SUCCESS || host_run_lacks_work(run);
+    return *has_all;
+}
+
+/* Whether the newest failure is a run on all hosts, later than the time that all of them lack, and has left no host
+ * out. Then the rows of the hosts say who still lacks that time. */
+static enum status rows_have_whole(struct apply *a, const struct problem *problem, bool *ret)
+{
+    const struct problem_part *failed = &problem->failed;
+    struct rollout_row rollout;
+    *ret = false;
+    if (failed->count == 0 || failed->due_ms <= problem->whole_ms)
+        return STATUS_OK;
+    const enum status status = apply_get(a, KEY(&rollouts_table, &failed->execution), &rollout);
+    if (status || !rollout.is_all || rollout.has_only_hosts ||
+        (rollout.round_flags & (ROUND_IS_OLD | STEP_IS_OLD_VERSION | STEP_ONLY_MISSING)) != 0)
+        return or_absent(status);
+    return or_absent(state_walk_host_runs(&a->view, &failed->execution, 0, has_done_or_lacks, ret, a->err));
+}
+
 enum status problem_follow_hosts(struct job_problems *p, struct problem *problem, bool adds_misses)
 {
     const struct problem before = *problem;
     struct owing_hosts hosts;
-    const enum status status = take_hosts(p, problem, &hosts);
+    bool is_only_of_hosts = problem->whole_ms == 0;
+    enum status status = take_hosts(p, problem, &hosts);
+    if (!status && !is_only_of_hosts && before.host_count > 0 && problem->host_count == 0)
+        status = rows_have_whole(p->a, problem, &is_only_of_hosts);
     if (status)
         return status;
-    if (problem->whole_ms == 0 && problem->host_count == 0)
+    if (is_only_of_hosts && problem->host_count == 0)
         return problem_close(p, &before);
     const bool lacks_miss =
         problem->missed.count == 0 && (adds_misses || problem->failed.count > 0) && hosts.failed == 0;
