@@ -243,9 +243,10 @@ class Teams(Case):
         self.make("web-last", "export")
         self.assertNotIn("warnings", self.must("eve", "PATCH", "jobs/export", {"tags": {"stage": "prod"}}))
         self.assertNotIn("warnings", self.must("root", "PUT", "teams/b", {}))
-        self.assertIn("web-last stops inheriting parameters such as customer", self.must("root", "PUT", "teams/web", {"name_prefix": "web-"})["warnings"][0])
+        self.assertIn('"web-last" stops inheriting', self.must("root", "PUT", "teams/web", {"name_prefix": "web-"})["warnings"][0])
         self.assertNotIn("warnings", self.must("root", "PUT", "teams/web", {"name_prefix": "web-", "max_jobs": 9}))
-        self.assertIn("last stops inheriting", "".join(self.must("eve", "PATCH", "jobs/middle", {"tags": {"team": "c"}})["warnings"]))
+        self.assertNotIn("stops inheriting", str(self.must("eve", "PATCH", "jobs/middle", {"tags": {"team": "c"}})))  # export still declares it
+        self.assertIn('"last" stops inheriting', "".join(self.must("eve", "PATCH", "jobs/export", {"tags": {"team": "c"}})["warnings"]))
 
     def test_a_team_by_prefix(self):
         self.must("root", "PUT", "teams/web", {"name_prefix": "web-"})

@@ -48,12 +48,20 @@ struct taken {
     /* The caller learns nothing about a parameter of a job outside of its scope, unless this job gets it. */
     struct scope inherited;
     struct buffer uses, hidden_defaults;
+    struct buffer private_names; /* texts: it takes them, but the caller may not learn their rules and defaults */
 };
 
+/* Of a declaration outside of the caller's scope only the type remains. */
 static bool name_source(cJSON *declaration, const char *job, bool is_visible)
 {
-    return (is_visible ? cJSON_AddStringToObject(declaration, "job", job)
-                       : cJSON_AddNullToObject(declaration, "job")) != NULL;
+    if (is_visible)
+        return cJSON_AddStringToObject(declaration, "job", job) != NULL;
+    for (cJSON *item = declaration->child, *next; item != NULL; item = next) {
+        next = item->next;
+        if (strcmp(item->string, "type") != 0)
+            cJSON_Delete(cJSON_DetachItemViaPointer(declaration, item));
+    }
+    return cJSON_AddNullToObject(declaration, "job") != NULL;
 }
 
 /* The jobs below may need them. */
@@ -95,10 +103,12 @@ static enum status take_from(struct taken *t, const struct job_spec *spec, bool 
         if (!(done = cJSON_AddItemToObject(t->declarations, item->string, copy)))
             cJSON_Delete(copy);
         done = done && (is_own || !t->names_jobs || name_source(copy, spec->name, is_visible));
+        if (!is_visible)
+            texts_add(&t->private_names, item->string);
         t->count++;
     }
     cJSON_Delete(declared);
-    return done ? STATUS_OK : error_no_memory(err);
+    return done && !t->private_names.failed ? STATUS_OK : error_no_memory(err);
 }
 
 /* Call taken_deinit also after an error. */
@@ -109,6 +119,7 @@ static enum status taken_init(struct taken *t, struct state_view *view, uint64_t
     *t = (struct taken){
         .serial = serial, .declarations = cJSON_CreateObject(), .scope = scope, .names_jobs = names_jobs};
     buffer_init(&t->uses, JOB_DOCUMENT_MAX);
+    buffer_init(&t->private_names, JOB_DOCUMENT_MAX);
     buffer_init(&t->hidden_defaults, RUN_PARAMS_BYTES_MAX);
     buffer_init(&t->set_names, JOB_DOCUMENT_MAX);
     lineage_init(&t->above, view, &parents_table);
@@ -135,10 +146,24 @@ static void taken_deinit(struct taken *t)
     cJSON_Delete(t->declarations);
     buffer_deinit(&t->set_names);
     buffer_deinit(&t->uses);
+    buffer_deinit(&t->private_names);
     buffer_deinit(&t->hidden_defaults);
 }
 
 /* --- a request --- */
+
+/* As params_read, whose messages quote the rules. */
+static enum status read_values(const struct taken *t, const struct params *params, const cJSON *given,
+                               struct buffer *out, struct error *err)
+{
+    static const char prefix[] = "/params/";
+    const enum status status = params_read(params, given, false, out, err);
+    if (status == STATUS_INVALID && strncmp(err->field, prefix, sizeof prefix - 1) == 0 &&
+        value_names_have(texts_of(&t->private_names), err->field + sizeof prefix - 1))
+        (void)snprintf(err->message, sizeof err->message,
+                       "is refused by the job that declares it, which is outside of your scope");
+    return status;
+}
 
 /* Counts the sets that the values pick. Each of those needs the parameters that have no default. */
 static enum status pick_sets(const struct job_rules *rules, const struct params *params, struct given_values *given,
@@ -198,7 +223,7 @@ static enum status read_params(const struct taken *t, const cJSON *given, bool m
     uint32_t level = 0;
     enum status status = params_compile(t->declarations, &params, err);
     if (status == STATUS_OK)
-        status = params_read(params, given, false, &ret->params, err);
+        status = read_values(t, params, given, &ret->params, err);
     if (status == STATUS_OK && ret->params.size > 0)
         status = state_get_feature_level(t->above.view, &level, err);
     if (status == STATUS_OK && level >= LEVEL_POLICY)
@@ -305,19 +330,19 @@ static enum status read_taken(const struct taken *t, cJSON *given, struct buffer
     }
     enum status status = params_compile(t->declarations, &params, err);
     if (status == STATUS_OK)
-        status = params_read(params, given, false, ret, err);
+        status = read_values(t, params, given, ret, err);
     if (status == STATUS_OK)
         params_mark_distinct(params, ret);
     params_free(params);
     return status;
 }
 
-enum status given_read_taken(struct state_view *view, uint64_t serial, const cJSON *params, struct buffer *ret,
-                             struct error *err)
+enum status given_read_taken(struct state_view *view, uint64_t serial, const struct scope *scope, const cJSON *params,
+                             struct buffer *ret, struct error *err)
 {
     cJSON *given = cJSON_Duplicate(params, true);
     struct taken taken;
-    enum status status = taken_init(&taken, view, serial, NULL, false, err);
+    enum status status = taken_init(&taken, view, serial, scope, false, err);
     if (status == STATUS_OK)
         status = given != NULL ? read_taken(&taken, given, ret, err) : error_no_memory(err);
     taken_deinit(&taken);

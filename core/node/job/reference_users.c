@@ -14,6 +14,7 @@ struct search {
     const struct job_document *after;
     const cJSON *input;
     const struct scope *scope; /* NULL: all jobs */
+    struct job_warnings *warnings;
     struct lineage below;
     struct lineage before, then; /* the job and those above it, before and after the edit */
     struct buffer kept;          /* texts: parameters that the edit does not take away */
@@ -97,11 +98,16 @@ static bool check_user(struct search *s, uint64_t user, struct field_errors *err
         return true;
     buffer_clear(&s->uses);
     buffer_append(&s->uses, spec.rules.value_uses.data, spec.rules.value_uses.size);
-    for (const char *use = NULL; (use = texts_next(texts_of(&s->uses), use)) != NULL;)
-        if (is_taken_away(s, use) && !keeps(s, user, use)) {
+    for (const char *use = NULL; (use = texts_next(texts_of(&s->uses), use)) != NULL;) {
+        if (!is_taken_away(s, use) || keeps(s, user, use))
+            continue;
+        if (strchr(use, '.') != NULL || is_in_scope(s, user)) {
             add_in_use_error(s, user, use, errors);
             return false;
         }
+        job_warnings_add(s->warnings, "",
+                         "a job outside of your scope uses the parameter \"%s\", and will fail without it", use);
+    }
     return true;
 }
 
@@ -143,9 +149,11 @@ static bool check_users(struct search *s, const struct id *job, struct field_err
 
 /* Beyond the limit of links the edit passes: a run whose value is missing fails by name. */
 bool reference_users_check(const struct job_defaults *defaults, const struct job_spec *before, struct bytes depends,
-                           const cJSON *input, const struct job_document *after, struct field_errors *errors)
+                           const cJSON *input, const struct job_document *after, struct job_warnings *warnings,
+                           struct field_errors *errors)
 {
-    struct search s = {.serial = before->serial, .after = after, .input = input, .scope = defaults->scope};
+    struct search s = {
+        .serial = before->serial, .after = after, .input = input, .scope = defaults->scope, .warnings = warnings};
     struct error err;
     if (!may_break(&before->rules, depends, after))
         return true;

@@ -92,11 +92,13 @@ static enum status add_parents(struct search *s, struct state_view *view, uint64
     return rows_end(&rows, STATUS_OK);
 }
 
+/* A saved reference does not become plain text when the job above removes its last declaration. */
 static enum status inherits_values(struct state_view *view, uint64_t serial, bool *ret, struct error *err)
 {
     struct search s;
-    struct job_spec spec;
-    enum status status = STATUS_OK;
+    struct job_spec spec = {.serial = 0};
+    enum status status = or_absent(state_get_spec(view, serial, &spec, err));
+    *ret = spec.rules.value_uses.size > 0;
     search_init(&s);
     for (size_t at = 0; status == STATUS_OK && !*ret; at += sizeof serial) {
         status = add_parents(&s, view, serial, err);

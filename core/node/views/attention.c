@@ -2,6 +2,7 @@
 
 #include <string.h>
 
+#include "node/views/private_params.h"
 #include "node/views/quarantine.h"
 #include "node/job/lookup.h"
 #include "lib/base/json.h"
@@ -92,8 +93,8 @@ static void write_last_line(struct json_writer *w, struct bytes run)
     cJSON_Delete(text);
 }
 
-static enum status write_run(struct json_writer *w, struct state_view *view, const struct id *execution, bool has_error,
-                             struct error *err)
+static enum status write_run(struct json_writer *w, struct state_view *view, const struct scope *scope,
+                             const struct id *execution, bool has_error, struct error *err)
 {
     static const char *const left_out[] = {"output", NULL};
     struct buffer text;
@@ -101,6 +102,7 @@ static enum status write_run(struct json_writer *w, struct state_view *view, con
     buffer_init(&text, RUN_TEXT_MAX);
     if (!id_is_zero(execution))
         status = execution_write(view, execution, &text, err);
+    private_params_hide_in_run(view, scope, &text, 0);
     json_key(w, "execution");
     if (status == STATUS_OK && text.size > 0 && text.failed == STATUS_OK) {
         struct buffer shown;
@@ -220,7 +222,7 @@ enum status attention_write(const struct attention_reader *reader, struct state_
         health.since_ms = findings.since_ms;
     *ret = (struct attention){true, attention_urgency(&health), health.since_ms};
     write_head(&w, &spec, &findings, &health);
-    status = write_run(&w, view, &health.execution, health.state == HEALTH_FAILING, err);
+    status = write_run(&w, view, reader->health.scope, &health.execution, health.state == HEALTH_FAILING, err);
     write_id(&w, "running_again", EXECUTION_ID_PREFIX,
              health.state == HEALTH_SLOW ? &(struct id){{0}} : &findings.running);
     if (status == STATUS_OK)

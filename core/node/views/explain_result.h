@@ -2,6 +2,7 @@
 #ifndef CHRONOS_NODE_VIEWS_EXPLAIN_RESULT_H
 #define CHRONOS_NODE_VIEWS_EXPLAIN_RESULT_H
 
+#include "lib/base/scope.h"
 #include "lib/schedule/schedule.h"
 #include "state/state.h"
 
@@ -35,6 +36,7 @@ const char *not_due_name(enum not_due reason);
 
 enum { EXPLAIN_ANSWERS_MAX = 100, EXPLAIN_AT_SIZE = 48 };
 struct explain_query {
+    struct scope scope; /* of the caller */
     struct zone_loader zones;
     char job[JOB_NAME_MAX + 1];
     char at[EXPLAIN_AT_SIZE]; /* a time with an offset, or a local one of the job's zone; without seconds: the minute */

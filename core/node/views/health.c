@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "node/job/scope.h"
+#include "node/views/private_params.h"
 #include "node/views/problems.h"
 #include "node/views/quarantine.h"
 
@@ -115,8 +116,8 @@ static enum status name_parent(const struct health_reader *reader, struct state_
     return status == STATUS_NOT_FOUND ? STATUS_OK : status;
 }
 
-static void describe(struct state_view *view, const struct problem_owner *owner, const struct problem *problem,
-                     struct job_health *health)
+static void describe(struct state_view *view, const struct scope *scope, const struct problem_owner *owner,
+                     const struct problem *problem, struct job_health *health)
 {
     enum job_event event;
     const struct problem_part *part = problem_shown_part(problem, &event);
@@ -131,9 +132,14 @@ static void describe(struct state_view *view, const struct problem_owner *owner,
     if (health->state == HEALTH_FAILING)
         memcpy(health->nodes, problem->nodes, sizeof health->nodes);
     problem_cause(view, owner, problem, health->reason);
+    const struct param_reader reader = {view, scope, problem->key.serial};
+    char values[sizeof problem->values];
+    memcpy(values, problem->values, sizeof values);
+    private_params_cut_list(reader, values);
+    private_params_cut_text(reader, health->reason);
     const size_t size = strlen(health->reason);
-    if (problem->key.kind <= PROBLEM_TIMES && problem->values[0] != '\0')
-        (void)snprintf(health->reason + size, sizeof health->reason - size, " (%s)", problem->values);
+    if (problem->key.kind <= PROBLEM_TIMES && values[0] != '\0')
+        (void)snprintf(health->reason + size, sizeof health->reason - size, " (%s)", values);
     health->is_quarantined = problem->key.kind == PROBLEM_STOPPED && part->reason == REASON_QUARANTINED;
     if (health->is_quarantined) {
         health->since_ms = quarantine_since(view, owner->serial);
@@ -159,7 +165,7 @@ enum status job_health_walk(const struct health_reader *reader, struct state_vie
     }
     if (status != STATUS_OK || !worst.is_there)
         return status;
-    describe(view, owner, &worst.problem, ret);
+    describe(view, reader->scope, owner, &worst.problem, ret);
     if (ret->state != HEALTH_BLOCKED)
         return STATUS_OK;
     return name_parent(reader, view, (uint64_t)worst.problem.blocked.culprit, ret, err);

@@ -5,6 +5,7 @@
 
 #include "lib/base/codec.h"
 #include "node/job/dependencies.h"
+#include "node/views/private_params.h"
 #include "state/rounds/inheritance.h"
 #include "state/rounds/joined.h"
 
@@ -12,6 +13,7 @@ enum { ROUNDS_SHOWN_MAX = 10, PARENTS_SHOWN_MAX = 100 };
 
 struct joining {
     struct state_view *view;
+    const struct scope *scope; /* of the caller */
     struct json_writer w;
     struct link_list parents;
     int64_t collection; /* `round` of the job's tally */
@@ -131,7 +133,8 @@ static enum status write_params(struct joining *j)
 {
     struct params_split split;
     const enum status status = params_split_init(&split, j->view, j->serial, 0, buffer_bytes(&j->set->params), j->err);
-    values_write(&j->w, "params", buffer_bytes(&split.kept));
+    visible_params_write((struct param_reader){j->view, j->scope, j->serial}, &j->w, "params",
+                         buffer_bytes(&split.kept));
     params_split_deinit(&split);
     return status;
 }
@@ -166,14 +169,15 @@ static enum status write_join(struct joining *j, const struct job_tally *tally, 
     return status;
 }
 
-enum status job_join_append(struct state_view *view, uint64_t serial, struct buffer *out, struct error *err)
+enum status job_join_append(struct state_view *view, uint64_t serial, const struct scope *scope, struct buffer *out,
+                            struct error *err)
 {
     struct job_tally tally = {.collected = 0};
     struct job_spec spec;
     enum status status = state_get_spec(view, serial, &spec, err);
     if (status != STATUS_OK || spec.rules.depends_count < 2 || spec.rules.depends_any)
         return status;
-    struct joining j = {.view = view, .w = json_writer_on(out), .serial = serial, .err = err};
+    struct joining j = {.view = view, .scope = scope, .w = json_writer_on(out), .serial = serial, .err = err};
     status = state_get_tally(view, serial, &tally, err);
     if (status == STATUS_OK && (status = collect_rounds(&j, serial)) == STATUS_OK)
         status = collect_sets(&j);

@@ -2,9 +2,11 @@
 #ifndef CHRONOS_NODE_VIEWS_JOIN_H
 #define CHRONOS_NODE_VIEWS_JOIN_H
 
+#include "lib/base/scope.h"
 #include "state/state.h"
 
 /* Appends the member `join` after a comma, if the job is a join that has the end of a parent. */
-must_use enum status job_join_append(struct state_view *view, uint64_t serial, struct buffer *out, struct error *err);
+must_use enum status job_join_append(struct state_view *view, uint64_t serial, const struct scope *scope,
+                                     struct buffer *out, struct error *err);
 
 #endif

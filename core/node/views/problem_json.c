@@ -5,6 +5,7 @@
 
 #include "lib/base/clock.h"
 #include "node/job/scope.h"
+#include "node/views/private_params.h"
 #include "node/views/problems.h"
 #include "state/deadlines/outlook.h"
 #include "state/hosts/rollout.h"
@@ -57,6 +58,11 @@ static const char *hosts_of(const struct problem *problem)
     return problem->key.kind == PROBLEM_WORK && problem->whole_ms != 0 ? "" : problem->hosts;
 }
 
+static struct param_reader param_reader_of(const struct writing *p)
+{
+    return (struct param_reader){p->view, p->reader->scope, p->problem->key.serial};
+}
+
 static void write_subject(const struct writing *p)
 {
     const struct problem *problem = p->problem;
@@ -64,6 +70,7 @@ static void write_subject(const struct writing *p)
     struct buffer subject;
     buffer_init(&subject, TEXT_MAX);
     problem_about(problem, p->part->due_ms, !p->owner->is_notifier, about);
+    private_params_cut_list(param_reader_of(p), about);
     if (p->owner->is_notifier)
         buffer_append_string(&subject, "notifier ");
     if (!problem_serial_is_job(problem->key.serial))
@@ -74,6 +81,7 @@ static void write_subject(const struct writing *p)
                        subject.failed == STATUS_OK && subject.size > 0 ? subject.data : p->owner->name);
     buffer_deinit(&subject);
     problem_cause(p->view, p->owner, problem, cause);
+    private_params_cut_text(param_reader_of(p), cause);
     if (problem->key.kind == PROBLEM_DEADLINE)
         name_late_step(p, cause);
     json_member_string(p->w, "cause", cause);
@@ -177,9 +185,14 @@ static void write_distinct(struct json_writer *w, struct bytes params)
 static void write_params(const struct writing *p, struct bytes params)
 {
     struct params_split split;
+    struct buffer visible;
     struct error ignored; /* the subject has the values, too */
     const enum status status = params_split_init(&split, p->view, p->problem->key.serial, 0, params, &ignored);
-    write_distinct(p->w, status ? (struct bytes){NULL, 0} : buffer_bytes(&split.kept));
+    buffer_init(&visible, ENTRY_SIZE_MAX);
+    if (!status)
+        visible_params_append(param_reader_of(p), buffer_bytes(&split.kept), &visible);
+    write_distinct(p->w, buffer_bytes(&visible));
+    buffer_deinit(&visible);
     params_split_deinit(&split);
 }
 

@@ -9,6 +9,7 @@
 #include "lib/base/json_get.h"
 #include "state/jobs/selection.h"
 #include "state/resources/rows.h"
+#include "state/resources/team_preview.h"
 #include "state/rows/members.h"
 #include "state/tables.h"
 
@@ -120,6 +121,17 @@ static enum status add_row(struct teams *teams, const char *name, struct bytes r
     cJSON_Delete(document);
     return is_read ? insert(teams, &team, err)
                    : error_set(err, STATUS_CORRUPT, "the stored team \"%s\" is damaged", name);
+}
+
+enum status teams_preview(struct teams *ret, const struct teams *teams, const struct team *team, struct error *err)
+{
+    *ret = (struct teams){.count = 0};
+    if (!ARRAY_RESIZE(&ret->items, teams->count + 1))
+        return error_no_memory(err);
+    for (uint32_t i = 0; i < teams->count; i++)
+        if (strcmp(teams->items[i].name, team->name) != 0)
+            ret->items[ret->count++] = teams->items[i];
+    return insert(ret, team, err);
 }
 
 struct following {

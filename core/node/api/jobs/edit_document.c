@@ -191,7 +191,7 @@ static void warn_of_place(struct edit *edit, const struct job_current *present, 
         job_warnings_add(&edit->warnings, "", NODE_REFUSES_WORDS "%s", edit->check.refusal);
     withheld_warn(&defaults, &edit->change.api->indexes.teams, job, &edit->warnings);
     if (present != NULL)
-        withheld_warn_of_move(&defaults, &edit->change.api->indexes.teams, present->row.serial, job, &edit->warnings);
+        withheld_warn_below(&defaults, &edit->change.api->indexes.teams, present->row.serial, job, &edit->warnings);
     hosts_warn(edit->change.api, &edit->change.caller->scope, job, team, &edit->warnings);
     copies_warn_of_job(edit->change.api, &edit->change.caller->scope, &edit->job, &job->spec, !id_is_zero(&edit->copy),
                        &edit->warnings);
@@ -480,7 +480,7 @@ static enum status check_users(struct edit *edit, const struct job_current *pres
                                const struct job_document *job, struct error *err)
 {
     const struct job_defaults defaults = edit_defaults(edit);
-    if (reference_users_check(&defaults, &present->spec, buffer_bytes(&present->depends), input, job,
+    if (reference_users_check(&defaults, &present->spec, buffer_bytes(&present->depends), input, job, &edit->warnings,
                               edit->change.body.errors))
         return STATUS_OK;
     return edit_reject_fields(edit, false, STATUS_INVALID, err);

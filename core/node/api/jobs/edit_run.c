@@ -21,6 +21,7 @@
 #include "node/job/overrides.h"
 #include "node/job/references.h"
 #include "node/job/variables.h"
+#include "node/views/private_params.h"
 #include "node/views/retry/words.h"
 #include "node/views/run_json.h"
 #include "state/level.h"
@@ -119,11 +120,13 @@ static enum status warn_of_repair(struct edit *edit, struct state_view *view, st
     if (status || round.row.restarts == 0 || (status = state_get_job(view, &edit->job, &job, err)) ||
         (status = state_get_step_params(view, &round, job.serial, &params, err)) || params.size == 0)
         return or_absent(status);
-    values_describe(params, false, values, sizeof values);
+    visible_params_describe((struct param_reader){view, &edit->change.caller->scope, job.serial}, params, values,
+                            sizeof values);
     id_format(EXECUTION_ID_PREFIX, &round.id, id);
     job_warnings_deinit(&edit->warnings);
     job_warnings_init(&edit->warnings);
-    job_warnings_add(&edit->warnings, "", "the run repairs the round %s, and has its values: %s", id, values);
+    job_warnings_add(&edit->warnings, "", "the run repairs the round %s, and has its values%s%s", id,
+                     values[0] != '\0' ? ": " : "", values);
     return STATUS_OK;
 }
 
@@ -567,8 +570,13 @@ static enum status write_replay(struct edit *edit, const struct job_replay *old,
         encode_replay(edit, old);
         return STATUS_OK;
     }
+    struct state_view view;
+    if ((status = state_view_begin(edit_state(edit), &view, err)))
+        return status;
     buffer_clear(&edit->written.document);
     job_replay_preview(old, overrides, &edit->written.document);
+    private_params_hide_in_run(&view, &change->caller->scope, &edit->written.document, 0);
+    state_view_end(&view);
     return edit_preview(edit, NULL, err);
 }
 

@@ -14,6 +14,7 @@
 #include "node/views/explain_verdict.h"
 #include "lib/schedule/local_time.h"
 #include "node/views/host_runs.h"
+#include "node/views/private_params.h"
 
 enum { KEY_SIZE = 32 };
 #define MINUTE_MS INT64_C(60000)
@@ -27,8 +28,9 @@ struct window {
 struct explaining {
     struct explain_context context;
     struct window window;
-    struct found_runs runs;  /* of the window */
-    struct found_runs above; /* times in it at which a job above this one ran or was due */
+    struct found_runs runs;    /* of the window */
+    struct found_runs above;   /* times in it at which a job above this one ran or was due */
+    const struct scope *scope; /* of the caller */
     uint32_t budget;
     struct json_writer w;
 };
@@ -99,6 +101,10 @@ static void write_runs(struct explaining *e, int64_t due_time_ms, const struct f
 
 static void write_verdict(struct explaining *e, const struct verdict *verdict)
 {
+    const struct timetable *timetable = &e->context.timetable;
+    if (verdict->detail.size > 0)
+        private_params_cut_text((struct param_reader){timetable->view, e->scope, timetable->job.serial},
+                                verdict->detail.data);
     json_member_string(&e->w, "result", explain_result_name(verdict->result));
     json_member_string(&e->w, "reason", verdict->reason);
     json_member_string(&e->w, "detail", verdict->detail.data);
@@ -297,6 +303,7 @@ enum status explain_write(const struct explain_query *query, struct state_view *
                           struct error *err)
 {
     struct explaining e = {.context = {.now_ms = query->now_ms, .zones = query->zones, .err = err},
+                           .scope = &query->scope,
                            .w = json_writer_on(out)};
     e.context.budget = &e.budget;
     e.context.host = query->host[0] != '\0' ? query->host : NULL;
@@ -347,6 +354,7 @@ static void handle_job_explain(void *arg, const struct http_request *request, co
     memcpy(query->job, job.data, job.size);
     query->zones = scheduler_zone_loader(api->config.scheduler);
     query->now_ms = cluster_wall_ms(api->config.cluster);
+    query->scope = api->caller.scope;
     scan_start(api, request, read_query, query, free);
 }
 

@@ -227,7 +227,7 @@ static enum status write_for(struct api *api, const struct caller *caller, struc
     if (status == STATUS_OK && has_health)
         status = append_health(api, caller, view, serial, row->enabled, out, err);
     if (status == STATUS_OK && has_health && view != NULL)
-        status = job_join_append(view, serial, out, err);
+        status = job_join_append(view, serial, &caller->scope, out, err);
     if (status == STATUS_OK && has_health && view != NULL)
         status = copies_append_of_job(api, view, &caller->scope, id, is_autonomous, out, err);
     if (status != STATUS_OK)

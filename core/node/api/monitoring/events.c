@@ -20,6 +20,7 @@
 #include "node/api/request/bearer.h"
 #include "node/api/request/route.h"
 #include "lib/base/timer.h"
+#include "node/views/private_params.h"
 #include "state/scheduler/pause_table.h"
 #include "state/restore/rows.h"
 
@@ -209,9 +210,12 @@ static uint64_t write_piece(struct events *events, const struct group *group, st
     while (events->text.size < PIECE_SIZE &&
            (event = next_selected(events, group, &range, group->filter.topics, view)) != NULL) {
         struct bytes text = event_text(&events->ring, event, view);
+        const size_t begin = events->text.size;
         buffer_append(&events->text, text.data, text.size);
         if (text.size == 0)
             events->text.failed = STATUS_NO_MEMORY;
+        else if (event->topic == TOPIC_RUN) /* all groups share the text */
+            private_params_hide_in_run(view, &group->filter.scope, &events->text, begin + strcspn(text.data, "{"));
     }
     return range.from;
 }

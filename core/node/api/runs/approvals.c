@@ -14,6 +14,7 @@
 #include "node/api/request/scan.h"
 #include "node/job/masks.h"
 #include "node/job/references.h"
+#include "node/views/private_params.h"
 #include "node/views/run_json.h"
 #include "state/jobs/selection.h"
 #include "state/rounds/resume.h"
@@ -193,10 +194,12 @@ static enum status write_item(struct state_view *view, const struct open_run *ru
     const bool can_refuse = approval_check_caller(&run->extras.approval, caller, false, err) == STATUS_OK,
                can_approve = approval_check_caller(&run->extras.approval, caller, true, err) == STATUS_OK;
     const bool has_own_config = run->overrides.size > 0;
+    const size_t begin = out->size;
     bool has_changed = false;
     enum status status = state_job_has_changed(view, run->serial, run->job_version, &has_changed, err);
     if (status == STATUS_OK)
         status = execution_write(view, &run->execution, out, err);
+    private_params_hide_in_run(view, &caller->scope, out, begin);
     if (status == STATUS_OK)
         status = approval_append_config(view, &run->execution, listing->registry, caller, out, err);
     if (status != STATUS_OK || out->failed != STATUS_OK)

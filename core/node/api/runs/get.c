@@ -11,6 +11,7 @@
 #include "node/api/runs/runs.h"
 #include "node/views/deadlines.h"
 #include "node/views/lock_users.h"
+#include "node/views/private_params.h"
 #include "node/views/run_in_front.h"
 #include "node/views/run_history.h"
 #include "node/views/run_json.h"
@@ -109,6 +110,7 @@ static void handle_execution_get(void *arg, const struct http_request *request, 
         status = execution_check_owner(&view, execution_job(match), &execution, &err);
         if (status == STATUS_OK)
             status = execution_write(&view, &execution, &body, &err);
+        private_params_hide_in_run(&view, &api->caller.scope, &body, 0);
         if (status == STATUS_OK)
             status = approval_append_config(&view, &execution, api->config.registry, &api->caller, &body, &err);
         if (status == STATUS_OK)

@@ -18,6 +18,7 @@
 #include "node/api/runs/runs.h"
 #include "node/views/deadlines.h"
 #include "node/views/lock_users.h"
+#include "node/views/private_params.h"
 #include "node/views/run_in_front.h"
 #include "node/views/run_history.h"
 #include "node/views/run_member.h"
@@ -196,6 +197,7 @@ static enum status list_open(struct run_list_query *query, const struct open_run
     struct buffer one;
     buffer_init(&one, API_ANSWER_MAX);
     open_run_json(open, query->clock_behind_ms, &one);
+    private_params_hide_in_run(&query->jobs, &query->scope, &one, 0);
     enum status status = facts.status == RUN_PENDING
                              ? lock_wait_append(query->view, &open->execution, &query->scope, &one, err)
                              : STATUS_OK;
@@ -225,12 +227,13 @@ static enum status list_finished(struct run_list_query *query, const struct id *
         facts.call = run_member(row->json, RUN_MEMBER_CALL_KEY);
     if (!wants(query, &facts))
         return STATUS_OK;
-    if (row->shared.number == 0)
+    if (row->shared.number == 0 && scope_is_all(&query->scope))
         return list_run(query, execution, false, row->serial, row->scheduled_ms, row->json, err);
     struct buffer one;
     buffer_init(&one, API_ANSWER_MAX);
     buffer_append(&one, row->json.data, row->json.size);
     ended_append_params(row, &one);
+    private_params_hide_in_run(&query->jobs, &query->scope, &one, 0);
     const enum status status =
         one.failed ? error_no_memory(err)
                    : list_run(query, execution, false, row->serial, row->scheduled_ms, buffer_bytes(&one), err);

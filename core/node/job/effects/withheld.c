@@ -1,9 +1,9 @@
 #include "node/job/effects/withheld.h"
 
-#include "lib/base/json_members.h"
 #include "node/job/lineage.h"
 #include "node/job/scope.h"
 #include "state/level.h"
+#include "state/resources/team_preview.h"
 #include "state/rounds/inheritance.h"
 
 #define REMEDY "to get one, declare it in params, or write ${param:NAME} into env"
@@ -72,132 +72,175 @@ void withheld_warn(const struct job_defaults *defaults, const struct teams *team
     state_view_end(&view);
 }
 
-/* --- a change that takes parameters from other jobs --- */
+/* --- changes that end the inheritance of other jobs --- */
 
-enum { JOBS_READ_MAX = 2000 }; /* beyond them, it warns in any case */
+enum { BEFORE, AFTER, SIDES };
+enum { NAMED_MAX = 10, READS_MAX = 5000 /* of jobs and links, on the loop */ };
 
-struct loss {
+struct comparison {
     struct state_view *view;
-    const struct scope *caller; /* NULL: all jobs */
+    const struct teams *teams[SIDES];
+    uint64_t moved; /* the job that gets `label`; 0: none */
+    struct job_label label;
+    const struct scope *scope; /* of the caller; NULL: all jobs */
     struct job_warnings *warnings;
-    uint32_t read;
-    bool is_told;
+    uint32_t reads, named, others;
 };
 
-static void tell_in_general(struct loss *loss)
+/* Adds the parameters of a job above to those of each side on which they are inherited. */
+static void add_inherited(struct comparison *c, struct lineage *above, uint64_t serial,
+                          const struct scope scopes[SIDES], struct buffer names[SIDES])
 {
-    if (!loss->is_told)
-        job_warnings_add(loss->warnings, "/tags",
-                         "jobs may stop inheriting the parameters of jobs outside of their team; " REMEDY);
-    loss->is_told = true;
-}
-
-static bool goes_on(struct loss *loss)
-{
-    if (loss->read++ == JOBS_READ_MAX)
-        tell_in_general(loss);
-    return !loss->is_told;
-}
-
-/* `names` must not borrow from the view. */
-static void tell_loss(struct loss *loss, uint64_t heir, struct bytes names)
-{
-    const bool is_named = loss->caller == NULL || scope_has_job(loss->view, heir, loss->caller);
     struct job_spec spec;
-    struct error ignored;
-    if (state_get_spec(loss->view, heir, &spec, &ignored) != STATUS_OK)
+    struct job_label stored;
+    if (!lineage_read(above, serial, &spec) || spec.rules.param_names.size == 0)
         return;
-    for (const char *name = NULL; !loss->is_told && (name = texts_next(names, name)) != NULL;) {
-        loss->is_told = !rules_name_param(&spec.rules, name);
-        if (loss->is_told)
-            job_warnings_add(loss->warnings, "/tags",
-                             "%.100s stops inheriting parameters such as %s, whose job is outside of its team; " REMEDY,
-                             is_named ? spec.name : "a job outside of your scope", name);
+    state_get_label(c->view, serial, &stored);
+    const bool is_read = lineage_read(above, serial, &spec); /* what it had borrowed is gone */
+    for (int side = BEFORE; is_read && side < SIDES; side++) {
+        const struct job_label *label = side == AFTER && serial == c->moved ? &c->label : &stored;
+        if (!scope_matches(&scopes[side], label->name, label->tags))
+            continue;
+        for (const char *name = NULL; (name = texts_next(spec.rules.param_names, name)) != NULL; c->reads++)
+            if (!value_names_have(texts_of(&names[side]), name))
+                texts_add(&names[side], name);
     }
+    job_label_deinit(&stored);
 }
 
-void withheld_warn_of_move(const struct job_defaults *defaults, const struct teams *teams, uint64_t serial,
-                           const struct job_document *job, struct job_warnings *warnings)
+static void name_losses(struct comparison *c, uint64_t serial, const struct buffer names[SIDES])
+{
+    struct job_spec spec;
+    struct buffer list;
+    struct error ignored; /* then there is no warning */
+    const bool is_named = c->named < NAMED_MAX && (c->scope == NULL || scope_has_job(c->view, serial, c->scope));
+    if (state_get_spec(c->view, serial, &spec, &ignored) != STATUS_OK)
+        return;
+    buffer_init(&list, ERROR_MESSAGE_SIZE); /* a long one is cut */
+    for (const char *name = NULL; (name = texts_next(texts_of(&names[BEFORE]), name)) != NULL;)
+        if (!value_names_have(texts_of(&names[AFTER]), name) && !rules_name_param(&spec.rules, name))
+            buffer_appendf(&list, "%s%s", list.size > 0 ? ", " : "", name);
+    if (list.size > 0 && is_named)
+        job_warnings_add(c->warnings, "",
+                         "the job \"%s\" stops inheriting these parameters of jobs outside of its team: %s; " REMEDY,
+                         spec.name, list.data);
+    *(is_named ? &c->named : &c->others) += list.size > 0;
+    buffer_deinit(&list);
+}
+
+static void compare_job(struct comparison *c, uint64_t serial)
+{
+    struct scope scopes[SIDES];
+    struct buffer names[SIDES];
+    struct job_label label;
+    struct lineage above;
+    c->reads++;
+    state_get_label(c->view, serial, &label);
+    for (int side = BEFORE; side < SIDES; side++)
+        inheritance_scope(c->teams[side], &label, &scopes[side]);
+    job_label_deinit(&label);
+    if (c->moved != 0 ? scope_matches(&scopes[AFTER], c->label.name, c->label.tags)
+                      : scope_is_within(&scopes[BEFORE], &scopes[AFTER]))
+        return;
+    for (int side = BEFORE; side < SIDES; side++)
+        buffer_init(&names[side], RUN_PARAMS_BYTES_MAX);
+    lineage_init(&above, c->view, &parents_table);
+    lineage_add_links(&above, serial);
+    for (const struct relative *at = NULL;
+         c->reads + above.followed < READS_MAX && (at = lineage_next(&above, at)) != NULL;)
+        add_inherited(c, &above, at->serial, scopes, names);
+    c->reads += above.followed;
+    if (c->reads < READS_MAX)
+        name_losses(c, serial, names);
+    lineage_deinit(&above);
+    for (int side = BEFORE; side < SIDES; side++)
+        buffer_deinit(&names[side]);
+}
+
+static void warn_of_rest(const struct comparison *c)
+{
+    if (c->others > 0)
+        job_warnings_add(c->warnings, "", "%u %s%s inheriting parameters of jobs outside of %s team; " REMEDY,
+                         c->others, c->named > 0 ? "more " : "", c->others == 1 ? "job stops" : "jobs stop",
+                         c->others == 1 ? "its" : "their");
+    if (c->reads >= READS_MAX)
+        job_warnings_add(c->warnings, "",
+                         "there are too many dependencies to check all; a job that this change separates from the "
+                         "team of a job above it stops inheriting its parameters; " REMEDY);
+}
+
+static bool is_moved(const struct comparison *c)
+{
+    struct job_spec spec;
+    struct job_label stored;
+    struct error ignored; /* then there is no warning */
+    if (state_get_spec(c->view, c->moved, &spec, &ignored) != STATUS_OK || spec.rules.param_names.size == 0)
+        return false;
+    state_get_label(c->view, c->moved, &stored);
+    const bool is_same = strcmp(stored.name, c->label.name) == 0 &&
+                         (stored.tags == c->label.tags || cJSON_Compare(stored.tags, c->label.tags, true));
+    job_label_deinit(&stored);
+    return !is_same;
+}
+
+void withheld_warn_below(const struct job_defaults *defaults, const struct teams *teams, uint64_t serial,
+                         const struct job_document *job, struct job_warnings *warnings)
 {
     struct state_view view;
-    struct loss loss = {.view = &view, .caller = defaults->scope, .warnings = warnings};
-    struct job_label before, after, heir;
     struct lineage below;
-    struct scope inherited;
     struct error ignored;
+    struct comparison c = {
+        .view = &view, .teams = {teams, teams}, .moved = serial, .scope = defaults->scope, .warnings = warnings};
     if (job->spec.rules.param_names.size == 0 || defaults->feature_level < LEVEL_POLICY ||
         state_view_begin(defaults->state, &view, &ignored) != STATUS_OK)
         return;
-    state_get_label(&view, serial, &before);
-    job_label_of_document(buffer_bytes(&job->text), &after);
+    job_label_of_document(buffer_bytes(&job->text), &c.label);
     lineage_init(&below, &view, &children_table);
-    if (strcmp(before.name, after.name) != 0 || (before.tags != after.tags && !json_equal(before.tags, after.tags)))
+    if (is_moved(&c))
         lineage_add_links(&below, serial);
-    for (const struct relative *at = NULL; (at = lineage_next(&below, at)) != NULL && goes_on(&loss);) {
-        state_get_label(&view, at->serial, &heir);
-        inheritance_scope(teams, &heir, &inherited);
-        job_label_deinit(&heir);
-        if (scope_matches(&inherited, before.name, before.tags) && !scope_matches(&inherited, after.name, after.tags))
-            tell_loss(&loss, at->serial, job->spec.rules.param_names);
-    }
+    for (const struct relative *at = NULL; c.reads < READS_MAX && (at = lineage_next(&below, at)) != NULL;)
+        compare_job(&c, at->serial);
+    warn_of_rest(&c);
     lineage_deinit(&below);
-    job_label_deinit(&before);
-    job_label_deinit(&after);
+    job_label_deinit(&c.label);
     state_view_end(&view);
 }
 
-static void look_above(struct loss *loss, uint64_t heir, const struct scope *before, const struct scope *after)
+/* Appends the serials of jobs that have parents. False: there are more. */
+static bool list_steps(struct comparison *c, struct buffer *ret)
 {
-    struct lineage above;
-    struct job_spec spec;
-    struct buffer names;
-    buffer_init(&names, JOB_DOCUMENT_MAX);
-    lineage_init(&above, loss->view, &parents_table);
-    lineage_add_links(&above, heir);
-    for (const struct relative *at = NULL; (at = lineage_next(&above, at)) != NULL && goes_on(loss);) {
-        if (!lineage_read(&above, at->serial, &spec) || spec.rules.param_names.size == 0)
-            continue;
-        buffer_clear(&names);
-        buffer_append(&names, spec.rules.param_names.data, spec.rules.param_names.size);
-        if (scope_has_job(loss->view, at->serial, before) && !scope_has_job(loss->view, at->serial, after))
-            tell_loss(loss, heir, texts_of(&names));
+    struct error ignored; /* the warning says that the check is incomplete */
+    struct rows rows = rows_of(c->view, KEY(&parents_table), &ignored);
+    uint32_t links = 0;
+    for (uint64_t last = 0; links < READS_MAX && rows_next_key(&rows); links++) {
+        const uint64_t serial = key_number(&rows.key, 0);
+        if (serial != last)
+            buffer_append(ret, &serial, sizeof serial);
+        last = serial;
     }
-    lineage_deinit(&above);
-    buffer_deinit(&names);
+    return rows_end(&rows, STATUS_OK) == STATUS_OK && links < READS_MAX && !ret->failed;
 }
 
-static void look_at_member(struct loss *loss, const struct teams *teams, struct team *team, uint64_t serial)
-{
-    struct job_label job;
-    struct scope before, after;
-    state_get_label(loss->view, serial, &job);
-    const struct team *present = teams_find(teams, job.name, job.tags);
-    const bool stays =
-        present != NULL && strcmp(present->name, team->name) != 0 && scope_is_within(&present->scope, &team->scope);
-    const bool joins = !stays && team_matches(team, job.name, job.tags);
-    inheritance_scope(teams, &job, &before);
-    inheritance_scope(&(struct teams){team, 1}, &job, &after);
-    job_label_deinit(&job);
-    if (joins && !scope_equals(&before, &after))
-        look_above(loss, serial, &before, &after);
-}
-
-void withheld_warn_of_team(struct state_view *view, const struct teams *teams, struct team *team,
+void withheld_warn_of_team(struct state_view *view, const struct teams *teams, const struct team *team,
                            struct job_warnings *warnings)
 {
-    const struct team *present = teams_get(teams, team->name);
-    struct loss loss = {.view = view, .warnings = warnings};
-    struct error ignored;
-    uint64_t child = 0;
-    if (present != NULL && scope_equals(&present->scope, &team->scope))
+    const struct team *stored = teams_get(teams, team->name);
+    struct teams after;
+    struct buffer steps;
+    struct error ignored; /* as in list_steps */
+    struct comparison c = {.view = view, .teams = {teams, &after}, .warnings = warnings};
+    uint64_t serial;
+    if (stored != NULL && scope_equals(&stored->scope, &team->scope))
         return;
-    struct rows rows = rows_of(view, KEY(&parents_table), &ignored);
-    while (rows_next_key(&rows) && goes_on(&loss)) {
-        if (key_number(&rows.key, 0) == child)
-            continue;
-        child = key_number(&rows.key, 0);
-        look_at_member(&loss, teams, team, child);
+    buffer_init(&steps, READS_MAX * sizeof serial);
+    const bool has_all = teams_preview(&after, teams, team, &ignored) == STATUS_OK && list_steps(&c, &steps);
+    for (size_t at = 0; at < steps.size && c.reads < READS_MAX; at += sizeof serial) {
+        memcpy(&serial, steps.data + at, sizeof serial);
+        compare_job(&c, serial);
     }
-    if (rows_end(&rows, STATUS_OK) != STATUS_OK)
-        tell_in_general(&loss);
+    if (!has_all)
+        c.reads = READS_MAX;
+    warn_of_rest(&c);
+    buffer_deinit(&steps);
+    teams_deinit(&after);
 }

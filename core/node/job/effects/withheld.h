@@ -8,11 +8,13 @@
 /* Only a caller without a scope gets their names. If it cannot read the state, there is none. */
 void withheld_warn(const struct job_defaults *defaults, const struct teams *teams, const struct job_document *job,
                    struct job_warnings *warnings);
-/* The edit gives the stored job `serial` other tags or another name, so that a job below it loses a parameter. */
-void withheld_warn_of_move(const struct job_defaults *defaults, const struct teams *teams, uint64_t serial,
-                           const struct job_document *job, struct job_warnings *warnings);
-/* A job loses a parameter, because it joins `team`, which is not in `teams` yet or has another scope there. */
-void withheld_warn_of_team(struct state_view *view, const struct teams *teams, struct team *team,
+
+/* These name the jobs that stop inheriting a parameter. Those outside of the caller's scope are only counted. */
+/* The stored job `serial` gets the name and tags of `job`. */
+void withheld_warn_below(const struct job_defaults *defaults, const struct teams *teams, uint64_t serial,
+                         const struct job_document *job, struct job_warnings *warnings);
+/* An administrator stores `team`. */
+void withheld_warn_of_team(struct state_view *view, const struct teams *teams, const struct team *team,
                            struct job_warnings *warnings);
 
 #endif

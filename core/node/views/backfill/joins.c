@@ -8,6 +8,7 @@
 #include "lib/base/clock.h"
 #include "lib/base/codec.h"
 #include "node/views/backfill/parents.h"
+#include "node/views/private_params.h"
 #include "state/jobs/selection.h"
 #include "state/retention/history.h"
 #include "state/rounds/inheritance.h"
@@ -221,6 +222,7 @@ static void describe_values(struct planning *p, struct bytes params, char *ret, 
     struct error ignored;
     if (params_describe_for(p->view, p->serial, params, false, ret, size, &ignored) != STATUS_OK)
         ret[0] = '\0'; /* the warning says enough without them */
+    private_params_cut_list((struct param_reader){p->view, p->plan->scope, p->serial}, ret);
 }
 
 /* Says so if a parent has run for this time with these values, and has not succeeded. */

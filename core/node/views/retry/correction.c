@@ -4,6 +4,7 @@
 #include "node/job/given.h"
 #include "node/job/lineage.h"
 #include "node/job/read_member.h"
+#include "node/views/private_params.h"
 #include "node/views/retry/plan_internal.h"
 #include "state/jobs/selection.h"
 
@@ -50,7 +51,7 @@ static enum status read_for_step(struct retry_planner *p, uint64_t serial, struc
     if (status || (!declares_one(&spec, params) && find_unknown(params, buffer_bytes(values)) == NULL))
         return or_absent(status);
     buffer_init(&taken, RUN_PARAMS_BYTES_MAX);
-    status = given_read_taken(p->view, serial, params, &taken, p->err);
+    status = given_read_taken(p->view, serial, p->request->reader->scope, params, &taken, p->err);
     if (!status)
         add_missing(values, buffer_bytes(&taken));
     buffer_deinit(&taken);
@@ -234,6 +235,9 @@ enum status plan_correction(struct retry_planner *p, struct round_reader *r, con
     if (p->plan->count == 0)
         buffer_append(&p->plan->corrected, ret->before.data, ret->before.size);
     correction_describe(&ret->row, values);
+    for (const struct resume_step *step = plan->steps; step < plan->steps + plan->count; step++)
+        if (step->action == RESUME_RUN)
+            private_params_cut_text((struct param_reader){p->view, r->scope, step->serial}, values);
     job_warnings_add(&p->plan->words.lines, "", "corrects %s; a success closes the problem", values);
     return warn_of_kept(p, r, plan, ret->row.after);
 }

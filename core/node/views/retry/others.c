@@ -1,4 +1,5 @@
 /* What other runs of a job, and its backfills, mean for a piece of its work. */
+#include "node/views/private_params.h"
 #include "node/views/retry/plan_internal.h"
 #include "node/views/timetable.h"
 #include "state/retention/history.h"
@@ -181,7 +182,8 @@ static enum status refuse_double(struct retry_planner *p, uint64_t serial, struc
 {
     char values[PROBLEM_VALUES_SIZE];
     struct job_label label;
-    values_describe(params, false, values, sizeof values);
+    visible_params_describe((struct param_reader){p->view, p->request->reader->scope, serial}, params, values,
+                            sizeof values);
     state_get_label(p->view, serial, &label);
     job_label_deinit(&label);
     if (!p->request->force)

@@ -3,6 +3,7 @@
 #include "node/job/lineage.h"
 #include "node/job/scope.h"
 #include "node/views/backfill/joins.h"
+#include "node/views/private_params.h"
 #include "state/problems/problems.h"
 #include "state/restore/rows.h"
 #include "state/rounds/conditions.h"
@@ -182,17 +183,18 @@ static void add_change(struct plan_words *words, const struct job_spec *spec)
                      spec->version);
 }
 
-enum status plan_words_add_run(struct plan_words *words, struct state_view *view, const struct repeated_work *work,
-                               struct error *err)
+enum status plan_words_add_run(struct plan_words *words, struct state_view *view, const struct scope *scope,
+                               const struct repeated_work *work, struct error *err)
 {
     struct problem problem = {.key.kind = PROBLEM_WORK};
     char about[PROBLEM_ABOUT_SIZE];
     struct buffer subject, rest;
     struct job_spec spec;
+    visible_params_describe((struct param_reader){view, scope, work->serial}, work->params, problem.values,
+                            sizeof problem.values);
     enum status status = state_get_spec(view, work->serial, &spec, err);
     if (status)
         return or_absent(status);
-    values_describe(work->params, false, problem.values, sizeof problem.values);
     problem_about(&problem, work->due_ms, true, about);
     buffer_init(&subject, LINE_MAX_BYTES);
     buffer_init(&rest, LINE_MAX_BYTES);
@@ -259,7 +261,7 @@ static enum status add_running_step(struct plan_words *words, struct round_reade
                                        .is_changed = planned->is_changed,
                                        .is_overtaken = planned->is_overtaken};
     if (!status)
-        status = plan_words_add_run(words, r->view, &work, r->err);
+        status = plan_words_add_run(words, r->view, r->scope, &work, r->err);
     buffer_deinit(&params);
     return status;
 }

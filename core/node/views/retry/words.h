@@ -34,7 +34,7 @@ struct repeated_work {
     struct id execution;               /* its newest run; zero: none */
     bool is_lost, is_changed, is_overtaken;
 };
-must_use enum status plan_words_add_run(struct plan_words *words, struct state_view *view,
+must_use enum status plan_words_add_run(struct plan_words *words, struct state_view *view, const struct scope *scope,
                                         const struct repeated_work *work, struct error *err);
 /* `correction` NULL: the resume has none, and uses that of the round. */
 must_use enum status plan_words_add_resume(struct plan_words *words, struct round_reader *r,

@@ -390,7 +390,8 @@ static enum status plan_run(struct retry_planner *p, const struct missing_work *
     take_round(e, &spec, &cause);
     if ((status = compare_with_present(p, e->version, &shown)) || (status = add_run(p, &spec, e, &cause, work->nodes)))
         return status;
-    if ((status = plan_words_add_run(&p->plan->words, p->view, &shown, p->err)) || cause.no_dependents)
+    if ((status = plan_words_add_run(&p->plan->words, p->view, p->request->reader->scope, &shown, p->err)) ||
+        cause.no_dependents)
         return status;
     return plan_words_add_disabled_steps(&p->plan->words, p->view, work->serial, p->err);
 }

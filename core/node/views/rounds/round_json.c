@@ -7,6 +7,7 @@
 #include "lib/base/value_reference.h"
 #include "node/job/json_slice.h"
 #include "node/job/scope.h"
+#include "node/views/private_params.h"
 #include "state/jobs/selection.h"
 #include "state/rounds/correction.h"
 #include "state/rows/members.h"
@@ -80,6 +81,7 @@ static void end_steps(struct json_writer *w, bool is_truncated)
 static enum status write_correction(struct round_reader *r, struct json_writer *w)
 {
     struct shown_correction shown;
+    struct buffer after;
     struct step_row step;
     uint64_t serial = 0;
     enum status status;
@@ -89,15 +91,20 @@ static enum status write_correction(struct round_reader *r, struct json_writer *
     if (status)
         return or_absent(status);
     status = shown_correction_init(&shown, r->view, &r->round.id, scope_is_all(r->scope) ? 0 : serial, r->err);
-    if (!status && shown.row.after.size > 0) {
+    const struct param_reader reader = {r->view, r->scope, serial};
+    buffer_init(&after, ENTRY_SIZE_MAX);
+    if (!status)
+        visible_params_append(reader, shown.row.after, &after);
+    if (after.size > 0) {
         json_key(w, "correction");
         json_object_begin(w);
-        values_write(w, "before", shown.row.before);
-        values_write(w, "after", shown.row.after);
+        visible_params_write(reader, w, "before", shown.row.before);
+        values_write(w, "after", buffer_bytes(&after));
         json_member_string(w, "by", shown.row.by[0] != '\0' ? shown.row.by : NULL);
         json_member_string(w, "comment", shown.row.comment);
         json_object_end(w);
     }
+    buffer_deinit(&after);
     shown_correction_deinit(&shown);
     return or_absent(status);
 }
@@ -131,7 +138,7 @@ static enum status begin_round(struct round_reader *r, struct json_writer *w)
     json_member_bool(w, "lost_parts", row->lost_parts != 0);
     enum status status =
         is_visible ? state_get_step_params(r->view, &r->round, (uint64_t)row->first, &params, r->err) : STATUS_OK;
-    values_write(w, "params", params);
+    visible_params_write((struct param_reader){r->view, r->scope, (uint64_t)row->first}, w, "params", params);
     if (status == STATUS_OK && row->is_corrected)
         status = write_correction(r, w);
     if (r->deadlines.scope == NULL)
