@@ -58,11 +58,11 @@ class Record(Case):
 
     def test_each_view_shows_all_inputs_and_no_secret(self):
         self.make("extract", params={"day": "mon", "region": "eu"}, **WRITES_FILE)
-        self.make("load", "extract", approval=OTHERS_ONLY, **USES_FILE)
+        self.make("load", "extract", approval=OTHERS_ONLY, **{**USES_FILE, "env": {**USES_FILE["env"], "DB_PASSWORD": "hunter2"}})
         with Receiver() as hook:
             self.node.put("/api/v1/notifiers/ops", {"webhook": hook.url, "group_wait": "0s"})
             self.post("eve", "jobs/load/trigger", {"params": {"region": "us"}, "outputs": {"extract.file": "/srv/chosen\nparam x=y"},
-                                                   "config": {"command": "echo replaced", "env": {"DB_PASSWORD": "hunter2"}}})
+                                                   "config": {"command": "echo replaced", "env": {"DB_NAME": "other"}}})
             run = self.waits("load", ("param", "extract", "day", "mon", None), ("param", "extract", "region", "us", "eve"),
                              ("output", "extract", "file", "/srv/chosen\nparam x=y", "eve"),
                              ("config", "load", "command", None, "eve"), ("config", "load", "env", None, "eve"))
@@ -71,7 +71,7 @@ class Record(Case):
         views = [message, *(json.dumps(self.must("bob", "GET", path)) for path in ("approvals", f"executions/{run}")),
                  *("".join(self.ctl(*words)) for words in (("run", "approvals"), ("run", "get", run)))]
         for view in views:
-            self.assertEqual([word in view for word in ("/srv/chosen", "echo replaced", "DB_PASSWORD", "hunter2")], [True, True, True, False], view)
+            self.assertEqual([word in view for word in ("/srv/chosen", "echo replaced", "DB_NAME", "hunter2")], [True, True, True, False], view)
         self.post("bob", f"executions/{run}/approve")
         ended = self.node.ended(run)
         self.assertEqual((ended["output"], len(ended["approval"]["inputs"]), ended["config"]["command"]), ("replaced\n", 5, "echo replaced"))

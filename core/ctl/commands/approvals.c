@@ -57,10 +57,14 @@ static void append_unrecorded(const cJSON *run, struct buffer *out)
 static void cell_params(struct cell *cell)
 {
     const cJSON *inputs = run_inputs(cell->object), *input;
+    const int64_t revision = json_get_int(json_get(cell->object, "approval"), "revision", 0);
+    if (revision != 0)
+        buffer_appendf(cell->text, "(moved: --revision %lld)", (long long)revision);
+    run_changes_append(cell->object, cell->text);
     if (inputs == NULL)
         append_unrecorded(cell->object, cell->text);
     cJSON_ArrayForEach(input, inputs) {
-        buffer_append_string(cell->text, input == inputs->child ? "" : ", ");
+        buffer_append_string(cell->text, cell->text->size == 0 ? "" : ", ");
         run_input_append(cell->object, input, cell->text);
     }
     const cJSON *hosts = json_get(cell->object, "only_hosts"), *pattern;
@@ -69,7 +73,8 @@ static void cell_params(struct cell *cell)
         buffer_appendf(cell->text, "%s%s%s", before, cJSON_IsString(pattern) ? pattern->valuestring : "",
                        pattern->next == NULL ? ")" : "");
     }
-    if (json_has_true(cell->object, "has_old_version"))
+    if (json_has_true(cell->object, "has_old_version") &&
+        cJSON_GetArraySize(json_get(cell->object, "changed_options")) == 0)
         buffer_appendf(cell->text, "%s(the job has changed; run get shows what will run)",
                        cell->text->size > 0 ? " " : "");
 }
@@ -84,6 +89,7 @@ static int show_approvals(struct invocation *invocation, const cJSON *runs)
         {"ROLE", .within = "approval", .member = "role"},
         {"EXPIRES", .within = "approval", .member = "expires_at", .write = cell_time},
         {"YOU CAN", .write = cell_decisions},
+        {"COMMAND", .within = "config", .member = "command", .shown = SHOWN_IF_WIDE},
         {"PARAMETERS", .write = cell_params},
         END_OF_COLUMNS,
     };
@@ -165,6 +171,8 @@ static int decide(struct invocation *invocation)
     struct json_writer w = json_writer_on(&body);
     json_object_begin(&w);
     json_member_string(&w, "comment", comment != NULL ? comment : "");
+    if (approves && arguments_has(&invocation->arguments, "revision"))
+        json_member_int(&w, "revision", arguments_number(&invocation->arguments, "revision", 0));
     json_object_end(&w);
     for (size_t i = 0; i < invocation->arguments.operand_count; i++) {
         int one = decide_one(invocation, invocation->arguments.operands[i], &body, approves);
@@ -183,6 +191,8 @@ static const struct flag list_flags[] = {
     {"job", 'j', FLAG_TEXT, "JOB", "only runs of this job"}, RUN_TAG_FLAG, END_OF_FLAGS};
 static const struct flag decision_flags[] = {
     {"comment", 'm', FLAG_TEXT, "TEXT", "the reason; the run and the audit log keep it"},
+    {"revision", 0, FLAG_NUMBER, "N",
+     "for a run that an edit has moved to other hosts: the revision that you have read"},
     {"tag", 0, FLAG_LIST, "KEY=VALUE", "all waiting runs of jobs with this tag; repeatable, all must match"},
     END_OF_FLAGS,
 };

@@ -480,7 +480,8 @@ static void describe_execution(struct invocation *invocation, const cJSON *execu
         if (strcmp(member->string, "params") == 0 || strcmp(member->string, "outputs") == 0 ||
             strcmp(member->string, "config") == 0)
             append_values(invocation, member, NULL);
-        else if (strcmp(member->string, "attempts") != 0 && strcmp(member->string, "output") != 0)
+        else if (strcmp(member->string, "attempts") != 0 && strcmp(member->string, "output") != 0 &&
+                 strcmp(member->string, "variables") != 0) /* the inputs have them */
             append_member(invocation, member);
     append_values(invocation, run_inputs(execution), execution);
     if (cJSON_GetArraySize(attempts) > 0) {

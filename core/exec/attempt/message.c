@@ -389,7 +389,10 @@ static void write_single(struct run_message *message, const cJSON *event)
     append_lines(out, json_get_text(event, "inputs"), "  ");
     const bool has_not_run =
         strcmp(json_get_text(event, "event"), "missed") == 0 || strcmp(json_get_text(event, "status"), "skipped") == 0;
-    if (strcmp(json_get_text(event, "event"), "approval") == 0)
+    if (number_of(event, "revision") > 0)
+        buffer_appendf(out, "\nAn edit has moved it. To decide: chronosctl run approve %s --revision %d (or refuse)\n",
+                       json_get_text(event, "execution"), number_of(event, "revision"));
+    else if (strcmp(json_get_text(event, "event"), "approval") == 0)
         buffer_appendf(out, "\nTo decide: chronosctl run approve %s (or refuse)\n", json_get_text(event, "execution"));
     else if (is_about_deadline(event) && json_get_text(event, "execution")[0] != '\0')
         buffer_appendf(out, "\nTo see the round: chronosctl round get %s\n", json_get_text(event, "execution"));

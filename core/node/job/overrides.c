@@ -41,6 +41,27 @@ enum status job_overrides_check(const struct plugin_component *executor, uint32_
     return status == STATUS_NO_MEMORY ? status : STATUS_INVALID;
 }
 
+enum status job_overrides_check_visible(const struct plugin_component *executor, const cJSON *overrides,
+                                        struct field_errors *errors)
+{
+    cJSON *masked = plugin_schema_mask(executor->schema, overrides, PLUGIN_READER_KNOWN);
+    const cJSON *option;
+    if (masked == NULL) {
+        add_problem(errors, "", "out of memory");
+        return STATUS_NO_MEMORY;
+    }
+    cJSON_ArrayForEach(option, overrides) {
+        char field[ERROR_FIELD_SIZE];
+        (void)snprintf(field, sizeof field, "/%s", option->string);
+        if (!cJSON_Compare(option, json_get(masked, option->string), true))
+            add_problem(errors, field,
+                        "has a value that counts as a secret, so the approver could not read it; put it into a "
+                        "variable, secret if need be, and give ${var:NAME}");
+    }
+    cJSON_Delete(masked);
+    return errors->count > 0 ? STATUS_INVALID : STATUS_OK;
+}
+
 void job_overrides_add_masked(const struct plugin_registry *registry, const char *executor, struct bytes overrides,
                               struct buffer *command)
 {

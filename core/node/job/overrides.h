@@ -14,6 +14,10 @@ must_use enum status job_overrides_check(const struct plugin_component *executor
                                          const cJSON *config, cJSON *overrides, struct plugin_params *ret,
                                          struct field_errors *errors);
 
+/* For a run that needs approval: INVALID if its approver would see a mask in place of one of these overrides. */
+must_use enum status job_overrides_check_visible(const struct plugin_component *executor, const cJSON *overrides,
+                                                 struct field_errors *errors);
+
 /* Feature level 4: adds the overrides with masks to a complete TRIGGER, for the message that asks for its approval.
  * Apply knows no schema. Without overrides, for large ones, and without memory it adds nothing. */
 void job_overrides_add_masked(const struct plugin_registry *registry, const char *executor, struct bytes overrides,

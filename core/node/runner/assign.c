@@ -45,12 +45,13 @@ static struct run_assignment describe(const struct runner *runner, const struct 
     return assignment;
 }
 
-static enum status add_variables(struct runner *runner, const struct job *job, struct bytes overrides,
+static enum status add_variables(struct runner *runner, const struct job *job, const struct open_run *run,
                                  struct buffer *out, struct error *err)
 {
     const struct state *state = cluster_state(runner->cluster);
     struct buffer rows;
-    enum status status = variables_take(state, buffer_bytes(&job->variables), overrides, &rows, err);
+    enum status status =
+        variables_take(state, buffer_bytes(&job->variables), run->overrides, run->extras.approval.inputs, &rows, err);
     if (status == STATUS_OK) {
         variables_withhold(&rows, &(struct variables_user){.state = state, .job = job});
         variables_assign(&(struct variables){.rows = buffer_bytes(&rows), .keys = runner->config.keys}, out);
@@ -95,7 +96,7 @@ static enum status add_texts(struct runner *runner, const struct job *job, const
     buffer_append(memory, encoded.data, encoded.size);
     buffer_deinit(&encoded);
     const size_t variables_at = memory->size;
-    if (add_variables(runner, job, overrides, memory, err) != STATUS_OK)
+    if (add_variables(runner, job, run, memory, err) != STATUS_OK)
         return err->code;
     if (memory->failed != STATUS_OK)
         return error_set(err, memory->failed, "config, values and variables of a run on a host must fit into 1 MiB");

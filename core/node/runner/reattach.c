@@ -91,7 +91,8 @@ static bool ask(struct asking *asking, struct instance *instance, const struct o
     enum status status = job_cache_get(&runner->jobs, state, open->serial, attempt->job_version, &attempt->job, &err);
     if (status == STATUS_OK)
         status = variables_take(state, buffer_bytes(&attempt->job->variables),
-                                (struct bytes){attempt->overrides, attempt->overrides_size}, &attempt->variables, &err);
+                                (struct bytes){attempt->overrides, attempt->overrides_size},
+                                open->extras.approval.inputs, &attempt->variables, &err);
     if (status == STATUS_OK)
         status = values_take(state, attempt->job, open, &attempt->values, &err);
     if (status == STATUS_OK)

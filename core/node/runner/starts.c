@@ -46,8 +46,8 @@ static void start(struct runner *runner, struct attempt *attempt, const struct o
         return;
     }
     if (variables_take(cluster_state(runner->cluster), buffer_bytes(&attempt->job->variables),
-                       (struct bytes){attempt->overrides, attempt->overrides_size}, &attempt->variables,
-                       &err) != STATUS_OK) {
+                       (struct bytes){attempt->overrides, attempt->overrides_size}, run->extras.approval.inputs,
+                       &attempt->variables, &err) != STATUS_OK) {
         cannot_start(runner, attempt, err.message);
         return;
     }

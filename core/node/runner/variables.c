@@ -1,8 +1,10 @@
 #include "node/runner/variables.h"
 
+#include <stdlib.h>
 #include <string.h>
 
 #include "state/rows/members.h"
+#include "state/runs/inputs.h"
 
 /* --- names --- */
 
@@ -39,22 +41,30 @@ enum status variables_find(struct bytes json, struct buffer *names, struct error
 
 /* --- rows: texts, a name and its document in turn --- */
 
-static enum status take_row(struct state_view *view, const char *name, struct buffer *rows, struct error *err)
+static enum status take_row(struct state_view *view, const char *name, struct bytes record, struct buffer *rows,
+                            struct error *err)
 {
     struct resource_row row;
+    struct input bound = {.key = "", .value = ""};
     enum status status = state_get_resource(view, RESOURCE_VARIABLE, name, &row, err);
     if (status == STATUS_NOT_FOUND) /* the dispatcher says so, if it is needed */
         return STATUS_OK;
     if (status != STATUS_OK)
         return status;
+    (void)inputs_find(record, INPUT_VARIABLE, name, &bound);
+    if (bound.value[0] != '\0')
+        row.document = (struct bytes){bound.value, strlen(bound.value)};
+    else if (bound.key[0] != '\0' && strtoll(bound.key, NULL, 10) != row.version)
+        return error_set(err, STATUS_CONFLICT,
+                         "the variable \"%s\" has changed since the run asked for approval; retry the job", name);
     texts_add(rows, name);
     buffer_append(rows, row.document.data, row.document.size);
     buffer_append_char(rows, '\0');
     return rows->failed == STATUS_OK ? STATUS_OK : error_set(err, rows->failed, "its variables do not fit");
 }
 
-enum status variables_take(const struct state *state, struct bytes names, struct bytes more, struct buffer *ret_rows,
-                           struct error *err)
+enum status variables_take(const struct state *state, struct bytes names, struct bytes more, struct bytes record,
+                           struct buffer *ret_rows, struct error *err)
 {
     struct buffer all;
     struct state_view view;
@@ -64,7 +74,7 @@ enum status variables_take(const struct state *state, struct bytes names, struct
     enum status status = variables_find(more, &all, err);
     if (status == STATUS_OK && all.size > 0 && (status = state_view_begin(state, &view, err)) == STATUS_OK) {
         for (const char *name = NULL; status == STATUS_OK && (name = texts_next(texts_of(&all), name)) != NULL;)
-            status = take_row(&view, name, ret_rows, err);
+            status = take_row(&view, name, record, ret_rows, err);
         state_view_end(&view);
     }
     buffer_deinit(&all);

@@ -39,6 +39,21 @@ void correction_encode(const struct correction *correction, struct buffer *comma
     buffer_deinit(&row);
 }
 
+enum status correction_add_approval(struct state_view *view, const struct id *round, struct job_rules *rules,
+                                    struct error *err)
+{
+    struct correction correction;
+    const enum status status = row_get_or_zeros(view, KEY(&corrections_table, round), &correction, err);
+    if (status || correction.approval_role == 0)
+        return status;
+    if (rules->approval_role == 0)
+        rules->approval_timeout_ms = correction.approval_timeout_ms;
+    if (rules->approval_role < correction.approval_role)
+        rules->approval_role = correction.approval_role;
+    rules->approval_others_only |= correction.approval_others_only;
+    return STATUS_OK;
+}
+
 void correction_describe(const struct correction *correction, char ret[ERROR_TEXT_SIZE])
 {
     char before[ERROR_TEXT_SIZE / 4], after[ERROR_TEXT_SIZE / 4];

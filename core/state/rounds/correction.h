@@ -17,7 +17,8 @@ enum step_correction {
     CORRECTION_TAKEN, /* it has the new values, and lacked no work of its own */
 };
 
-/* The row of corrections_table: all corrections of a round together. */
+/* The row of corrections_table: all corrections of a round together. A round that replays corrected work has one
+ * without values, for the approval. */
 struct correction {
     struct bytes before, after; /* values; borrowed */
     char comment[CORRECTION_COMMENT_MAX + 1], by[PRINCIPAL_TEXT_SIZE];
@@ -27,6 +28,9 @@ struct correction {
 };
 /* Adds it to a complete ROUND_RESUME. */
 void correction_encode(const struct correction *correction, struct buffer *command);
+/* Adds the approval that the correction of this round needs, if any, to the rules of one of its steps. */
+must_use enum status correction_add_approval(struct state_view *view, const struct id *round, struct job_rules *rules,
+                                             struct error *err);
 /* "region=uss to region=us" */
 void correction_describe(const struct correction *correction, char ret[ERROR_TEXT_SIZE]);
 /* A correction with only the values that one job gets. */

@@ -7,13 +7,16 @@
 #include "state/state.h"
 
 /* APPROVE: approves or refuses a run in the name of the command's principal. The proposer checks the role. NOT_FOUND:
- * the run is not open. CONFLICT: it does not wait for approval, or its timeout is over. FORBIDDEN: approval_bars. */
+ * the run is not open. CONFLICT: it does not wait for approval, its timeout is over, or it has another
+ * revision. FORBIDDEN: approval_bars. */
 struct approve {
     struct id execution;
     bool is_approved;
     const char *comment; /* at most APPROVAL_COMMENT_MAX bytes; "": none */
 };
-void approve_encode(const struct approve *command, struct buffer *out);
+void approve_encode(const struct approve *command, struct buffer *out); /* for revision 0 */
+/* `revision`: inputs_revision of the record that the person has seen. */
+void approve_encode_revision(const struct approve *command, uint32_t revision, struct buffer *out);
 
 /* Whether `others_only` keeps this principal from approving. It also bars "", which is anybody. */
 bool approval_bars(const struct run_approval *approval, const char *principal);

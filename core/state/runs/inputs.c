@@ -1,5 +1,9 @@
 #include "state/runs/inputs.h"
 
+#include <stdlib.h>
+
+#include "state/jobs/selection.h"
+
 enum {
     RECORD_FORMAT = 1,
     ENDED_VALUE_MAX = 1024,
@@ -8,7 +12,7 @@ enum {
     DESCRIBED_LIST_MAX = 1200, /* one message can list EVENTS_LISTED_MAX runs */
 };
 
-static const char *const kind_names[INPUT_KIND_COUNT] = {"config", "param", "output"};
+static const char *const kind_names[INPUT_KIND_COUNT] = {"config", "param", "output", "placement", "variable"};
 
 /* --- the record: its format, and for each input its kind, the kind of its value, and five texts with their NUL --- */
 
@@ -63,6 +67,26 @@ bool inputs_find_output(struct bytes record, const char *key, struct value *ret)
     return false;
 }
 
+bool inputs_find(struct bytes record, enum input_kind kind, const char *name, struct input *ret)
+{
+    for (struct input input = {.value = NULL}; inputs_next(record, &input);) {
+        if (input.kind == kind && strcmp(input.name, name) == 0) {
+            *ret = input;
+            return true;
+        }
+    }
+    return false;
+}
+
+uint32_t inputs_revision(struct bytes record, const char **ret_by)
+{
+    struct input placement = {.given_by = "", .key = ""};
+    (void)inputs_find(record, INPUT_PLACEMENT, "placement", &placement);
+    if (ret_by != NULL)
+        *ret_by = placement.given_by;
+    return (uint32_t)strtoul(placement.key, NULL, 10);
+}
+
 /* --- for people --- */
 
 static struct value value_of(const struct input *input, const struct run_extras *extras)
@@ -80,7 +104,7 @@ static void write_input(struct json_writer *w, const struct input *input, const 
     json_member_string(w, "name", input->name);
     json_member_string(w, "job", input->job[0] != '\0' ? input->job : NULL);
     json_member_string(w, "given_by", input->given_by[0] != '\0' ? input->given_by : NULL);
-    if (input->kind != INPUT_CONFIG && strlen(value->text) <= value_max) {
+    if (input->kind != INPUT_CONFIG && input->kind != INPUT_VARIABLE && strlen(value->text) <= value_max) {
         json_key(w, "value");
         if (value->kind == VALUE_JSON)
             json_raw(w, value->text, strlen(value->text));
@@ -107,27 +131,48 @@ void inputs_write(struct json_writer *w, const struct run_extras *extras, bool h
 }
 
 /* A line end in a value must not begin a line that looks like another input. */
-static void append_cut(struct buffer *out, const char *text)
+static void append_cut(struct buffer *out, struct bytes whole)
 {
-    const size_t size = utf8_cut(text, strlen(text), DESCRIBED_VALUE_MAX);
+    const char *text = whole.data;
+    const size_t size = utf8_cut(text, whole.size, DESCRIBED_VALUE_MAX);
     for (size_t i = 0; i < size; i++) {
         if (text[i] == '\n')
             buffer_append_string(out, "\\n");
         else
             buffer_append_char(out, (uint8_t)text[i] < ' ' ? ' ' : text[i]);
     }
-    buffer_append_string(out, text[size] != '\0' ? "..." : "");
+    buffer_append_string(out, size < whole.size ? "..." : "");
+}
+
+static struct bytes text_of(const char *text)
+{
+    return (struct bytes){text, strlen(text)};
+}
+
+static struct bytes value_of_variable(const struct input *input)
+{
+    if (input->value[0] == '\0')
+        return text_of(input->key[0] == '\0' ? "(secret)" : "...");
+    return document_member(text_of(input->value), "value");
 }
 
 static void describe_input(const struct input *input, const char *value, struct buffer *out)
 {
     const bool is_output = input->kind == INPUT_OUTPUT;
-    buffer_appendf(out, "%s %s%s", kind_names[input->kind], is_output ? input->job : "", is_output ? "." : "");
-    append_cut(out, input->name);
+    if (input->kind != INPUT_PLACEMENT)
+        buffer_appendf(out, "%s %s%s", kind_names[input->kind], is_output ? input->job : "", is_output ? "." : "");
+    append_cut(out, text_of(input->name));
     buffer_append_char(out, '=');
-    append_cut(out, value);
+    append_cut(out, input->kind == INPUT_VARIABLE ? value_of_variable(input) : text_of(value));
     if (input->given_by[0] != '\0')
         buffer_appendf(out, " (given by %s)", input->given_by);
+    buffer_append_char(out, '\n');
+}
+
+void inputs_describe_text(const char *name, struct bytes text, struct buffer *out)
+{
+    buffer_appendf(out, "%s=", name);
+    append_cut(out, text);
     buffer_append_char(out, '\n');
 }
 

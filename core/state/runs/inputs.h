@@ -1,14 +1,16 @@
-/* The record of what a run with approval will get (feature level 4): each parameter, each output that it refers to, and
- * each option that its trigger has replaced. Apply writes it when the run is created. Approvers see it, `others_only`
- * bars its givers, and the run takes its outputs from it. Pure. */
+/* The record of what a run with approval will get (feature level 4): each parameter, each output and variable that it
+ * refers to, each option that its trigger has replaced, and its hosts. Apply writes it when the run is created; only
+ * the hosts can change later. Approvers see it, `others_only` bars its givers, and the run takes its outputs and
+ * variables from it. Pure. */
 #ifndef CHRONOS_STATE_RUNS_INPUTS_H
 #define CHRONOS_STATE_RUNS_INPUTS_H
 
 #include "state/rounds/values.h"
 #include "state/rows/rules.h"
 
-enum input_kind { INPUT_CONFIG, INPUT_PARAM, INPUT_OUTPUT, INPUT_KIND_COUNT }; /* numbers are on disk */
-enum { INPUTS_BYTES_MAX = 512 * 1024 };                                        /* the rest of the row needs space */
+/* Numbers are on disk. */
+enum input_kind { INPUT_CONFIG, INPUT_PARAM, INPUT_OUTPUT, INPUT_PLACEMENT, INPUT_VARIABLE, INPUT_KIND_COUNT };
+enum { INPUTS_BYTES_MAX = 512 * 1024 }; /* the rest of the row needs space */
 
 /* All texts are borrowed. */
 struct input {
@@ -16,8 +18,11 @@ struct input {
     const char *name;
     const char *job;      /* that declares it; "": none, or for a parameter one of another team */
     const char *given_by; /* "": a job, or not known */
-    const char *key;      /* of an output: "JOB.NAME" as the config has it */
-    /* Of a parameter: "", because the run has it. Of an option: masked and cut, for messages. */
+    /* Of an output: "JOB.NAME" as the config has it. Of a variable: its version; "": it is secret, and not bound. Of
+     * the placement: the version of the job that has moved the run; "": none has. */
+    const char *key;
+    /* Of a parameter: "", because the run has it. Of an option: masked and cut, for messages. Of a variable: its
+     * stored document; "" for a secret or large one. */
     enum value_kind value_kind;
     const char *value;
 };
@@ -27,12 +32,16 @@ void inputs_add(struct buffer *record, const struct input *input); /* leaves out
 /* Start with a zeroed *input. False: there is no further one. */
 bool inputs_next(struct bytes record, struct input *input);
 bool inputs_find_output(struct bytes record, const char *key, struct value *ret);
+bool inputs_find(struct bytes record, enum input_kind kind, const char *name, struct input *ret);
+/* Changes when an edit moves the run to other hosts; 0: none has. *ret_by: who made that edit; "": not known. */
+uint32_t inputs_revision(struct bytes record, const char **ret_by);
 
-/* Writes the member "inputs", if the run has a record. Options have no values, because masks depend on the reader. An
- * ended run keeps only short ones. */
+/* Writes the member "inputs", if the run has a record. Options and variables have no values, because masks depend on
+ * the reader. An ended run keeps only short ones. */
 void inputs_write(struct json_writer *w, const struct run_extras *extras, bool has_ended);
 /* Appends a line for each input, such as "output extract.file=/srv/a.csv (given by ann)". Long values and long lists
  * are cut, and end with "...". */
 void inputs_describe(const struct run_extras *extras, struct buffer *out);
+void inputs_describe_text(const char *name, struct bytes text, struct buffer *out); /* a line "name=text", cut alike */
 
 #endif

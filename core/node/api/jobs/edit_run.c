@@ -272,7 +272,10 @@ static enum status check_overrides(struct edit *edit, const struct job_current *
                                  &params, change->body.errors);
     if (status)
         return edit_reject_fields(edit, false, status, err);
-    status = check_merged(edit, present, executor, overrides, &params, err);
+    if (present->spec.rules.approval_role != 0 && cluster_feature_level(config->cluster) >= LEVEL_POLICY)
+        status = job_overrides_check_visible(executor, overrides, change->body.errors);
+    status = status ? edit_reject_fields(edit, false, status, err)
+                    : check_merged(edit, present, executor, overrides, &params, err);
     plugin_params_deinit(&params); /* frees parameters that were not taken */
     return status;
 }

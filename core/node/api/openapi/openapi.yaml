@@ -1531,6 +1531,8 @@ types:
     context?: any - events of a notification
     approval?: RunApproval
     config?: map of any - of one run with approval, and in the list of approvals; its version's config with the options of its trigger, with masks
+    changed_options?: list of text - with config, if the job has a newer version; the options in which that differs
+    variables?: map of text - with config, while the run is open; the values that it gets, up to 4 KiB each, with masks
     params?: map of any
     outputs?: map of any - those of a failure may be incomplete; `output` is the text that the run has printed
     call?: RunCall - with the trigger call
@@ -1569,15 +1571,17 @@ types:
     by: text or null - who decided
     at: time or null
     comment: text or null
+    revision?: integer - if an edit has moved the run to other hosts; an approval must name it
     inputs?: list of RunInput - what the run gets; an ended run keeps the first 32 KiB
   RunInput:
-    kind: param|output|config - config is an option that the trigger has replaced
+    kind: param|output|config|placement|variable - config is an option that the trigger has replaced
     name: text
-    job: text or null - that declares it; null for a parameter of another team
-    given_by: text or null - null if it is a default, or a job wrote it
-    value?: any - an option has it in `config` of the run; an ended run keeps values of up to 1 KiB
+    job: text or null - that declares it; null for a variable, and for a parameter of another team
+    given_by: text or null - null if the job has had it from the start, or a job wrote it
+    value?: any - an option has it in `config` of the run, a variable in `variables`; an ended run keeps values of up to 1 KiB
   Decision:
     comment?: text 0..APPROVAL_COMMENT_MAX
+    revision?: integer - `approval.revision` of the run as you have read it; a refusal needs none
   WaitingExecution:
     like: Execution
     can_approve: boolean - for the caller

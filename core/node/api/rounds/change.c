@@ -8,6 +8,7 @@
 #include "node/api/runs/approvals.h"
 #include "node/views/retry/plan.h"
 #include "state/level.h"
+#include "state/rounds/correction.h"
 #include "state/rows/members.h"
 
 enum { CANCELS, RESUMES };
@@ -65,6 +66,8 @@ static enum status check_marks(const struct round_change *change, struct round_r
             status = status == STATUS_NOT_FOUND ? STATUS_OK : status; /* the job is deleted */
             continue;
         }
+        if ((status = correction_add_approval(r->view, &r->round.id, &spec.rules, r->err)) != STATUS_OK)
+            break;
         const struct run_approval approval = {.role = spec.rules.approval_role,
                                               .others_only = spec.rules.approval_others_only,
                                               .askers = texts_one(has_asked ? change->change.caller->name : "")};

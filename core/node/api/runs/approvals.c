@@ -20,6 +20,7 @@
 #include "state/rounds/resume.h"
 #include "state/runs/approval.h"
 #include "state/runs/ended.h"
+#include "state/runs/inputs.h"
 
 enum { OVERVIEW_SHOWN = 10, CURSOR_KIND = 'V' };
 
@@ -76,6 +77,52 @@ static bool lay_over(cJSON *document, const cJSON *overrides)
     return false;
 }
 
+/* Appends "variables" for an open run: the values that its record binds. */
+static enum status append_variables(struct state_view *view, const struct id *execution, const struct caller *caller,
+                                    struct buffer *out, struct error *err)
+{
+    static _Thread_local struct open_run run;
+    const enum status status = state_get_open(view, execution, &run, err);
+    uint32_t count = 0;
+    for (struct input input = {.value = NULL}; !status && inputs_next(run.extras.approval.inputs, &input);) {
+        const bool is_masked = input.key[0] == '\0' || job_reader(caller) == PLUGIN_READER_ANYBODY;
+        if (input.kind != INPUT_VARIABLE || (!is_masked && input.value[0] == '\0'))
+            continue;
+        const struct bytes value = is_masked
+                                       ? (struct bytes){"\"" PLUGIN_SECRET_MASK "\"", sizeof PLUGIN_SECRET_MASK + 1}
+                                       : document_member((struct bytes){input.value, strlen(input.value)}, "value");
+        buffer_appendf(out, "%s\"%s\":", count++ > 0 ? "," : ",\"variables\":{", input.name); /* it needs no escapes */
+        buffer_append(out, value.data, value.size);
+    }
+    buffer_append_string(out, count > 0 ? "}" : "");
+    return or_absent(status);
+}
+
+/* Appends "changed_options". `kept`: the config of the run's version. */
+static enum status append_changed(struct state_view *view, const struct run_version *run, const cJSON *kept,
+                                  struct buffer *out, struct error *err)
+{
+    struct job_spec spec;
+    struct job_row job;
+    enum status status = state_get_spec(view, run->serial, &spec, err);
+    if (status || spec.version == run->version || (status = state_get_job(view, &spec.id, &job, err)))
+        return or_absent(status);
+    cJSON *present = document_member_parse(job.document, "config");
+    const cJSON *option;
+    buffer_append_string(out, ",\"changed_options\":");
+    struct json_writer w = json_writer_on(out);
+    json_array_begin(&w);
+    cJSON_ArrayForEach(option, kept)
+        if (!cJSON_Compare(option, json_get(present, option->string), true))
+            json_string(&w, option->string);
+    cJSON_ArrayForEach(option, present)
+        if (json_get(kept, option->string) == NULL)
+            json_string(&w, option->string);
+    json_array_end(&w);
+    cJSON_Delete(present);
+    return STATUS_OK;
+}
+
 enum status approval_append_config(struct state_view *view, const struct id *execution,
                                    const struct plugin_registry *registry, const struct caller *caller,
                                    struct buffer *out, struct error *err)
@@ -86,6 +133,12 @@ enum status approval_append_config(struct state_view *view, const struct id *exe
     enum status status = read_run_version(view, execution, &run, err);
     if (status == STATUS_OK && (status = state_get_version(view, run.serial, run.version, &text, err)) == STATUS_OK)
         status = json_parse(text.data, text.size, &document, err);
+    if (status == STATUS_OK && out->failed == STATUS_OK) {
+        out->size--; /* the closing brace */
+        if ((status = append_changed(view, &run, json_get(document, "config"), out, err)) == STATUS_OK)
+            status = append_variables(view, execution, caller, out, err);
+        buffer_append_char(out, '}');
+    }
     if (status == STATUS_OK && ((run.overrides != NULL && !lay_over(document, run.overrides)) ||
                                 !masks_apply(registry, document, job_reader(caller))))
         status = error_no_memory(err);

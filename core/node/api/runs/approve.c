@@ -1,6 +1,7 @@
 /* POST /executions/{execution}/approve and /refuse. */
 #include <string.h>
 
+#include "lib/base/json_get.h"
 #include "node/api/request/answer.h"
 #include "node/api/request/job_scope.h"
 #include "node/api/request/route.h"
@@ -11,9 +12,11 @@
 #include "state/jobs/selection.h"
 #include "state/runs/approval.h"
 #include "state/runs/ended.h"
+#include "state/runs/inputs.h"
 #include "state/tables.h"
 
 enum { REFUSES, APPROVES };
+enum { PLACEMENT_SHOWN_MAX = 200 };
 
 /* CONFLICT with what has become of the run, or NOT_FOUND. */
 static enum status explain_conflict(struct state_view *view, const struct id *execution, struct error *err)
@@ -26,10 +29,14 @@ static enum status explain_conflict(struct state_view *view, const struct id *ex
         const struct bytes none = {NULL, 0}, state = approval.size > 0 ? document_member_text(approval, "state") : none,
                            by = approval.size > 0 ? document_member_text(approval, "by") : none;
         const char *word = state.size > 0 ? state.data : "";
+        const bool is_waiting = strncmp(word, "waiting", strlen("waiting")) == 0;
         if (by.size > 0)
             status = error_set(err, STATUS_CONFLICT, "%.*s has already %.*s the run", (int)by.size,
                                (const char *)by.data, (int)state.size, word);
-        else if (strncmp(word, "waiting", strlen("waiting")) == 0 || word[0] == 't')
+        else if (is_waiting && document_member(approval, "revision").size > 0)
+            status =
+                error_set(err, STATUS_CONFLICT, "the run has just moved to other hosts, or timed out; read it again");
+        else if (is_waiting || word[0] == 't')
             status = error_set(err, STATUS_CONFLICT, "the approval of the run has timed out; replay or resume it");
         else
             status = error_set(err, STATUS_CONFLICT, "the run does not wait for approval");
@@ -47,6 +54,25 @@ static void describe(struct change *change, const struct approve *command, const
                  command->comment[0] != '\0' ? &after : NULL);
 }
 
+/* A request without a revision is for the record as it was first asked. Who has moved the run knows of it. */
+static enum status check_revision(const struct change *change, const struct run_approval *approval, struct error *err)
+{
+    const char *by;
+    const uint32_t revision = inputs_revision(approval->inputs, &by);
+    const int64_t seen = json_get_int(change->json, "revision", strcmp(by, change->caller->name) == 0 ? revision : 0);
+    struct input placement = {.value = ""};
+    if (seen == revision)
+        return STATUS_OK;
+    if (revision == 0)
+        return error_set(err, STATUS_CONFLICT, "the approval of this run has no revision; leave it out");
+    (void)inputs_find(approval->inputs, INPUT_PLACEMENT, "placement", &placement);
+    return error_set(err, STATUS_CONFLICT,
+                     "%s has moved the run since it asked; to approve it on these hosts, give the revision %u "
+                     "(chronosctl run approve --revision): %.*s",
+                     by[0] != '\0' ? by : "an edit", revision,
+                     (int)utf8_cut(placement.value, strlen(placement.value), PLACEMENT_SHOWN_MAX), placement.value);
+}
+
 static enum status build_decision(struct change *change, struct state_view *view, struct error *err)
 {
     static struct open_run run; /* large; only the loop comes here */
@@ -54,6 +80,9 @@ static enum status build_decision(struct change *change, struct state_view *view
                               .comment = field_string(&change->body, "comment", "")};
     if (strlen(command.comment) > APPROVAL_COMMENT_MAX)
         field_refuse(&change->body, "comment", "must have at most %d bytes", APPROVAL_COMMENT_MAX);
+    const cJSON *revision = field_get(&change->body, "revision");
+    if (revision != NULL && !cJSON_IsNumber(revision))
+        field_refuse(&change->body, "revision", "must be a number");
     if (change->body.errors->count > 0)
         return STATUS_INVALID;
     enum status status = execution_parse(&change->match, &command.execution, err);
@@ -66,9 +95,11 @@ static enum status build_decision(struct change *change, struct state_view *view
         return explain_conflict(view, &command.execution, err);
     if (status == STATUS_OK)
         status = approval_check_caller(&run.extras.approval, change->caller, command.is_approved, err);
+    if (status == STATUS_OK && command.is_approved)
+        status = check_revision(change, &run.extras.approval, err);
     if (status)
         return status;
-    approve_encode(&command, change->command);
+    approve_encode_revision(&command, inputs_revision(run.extras.approval.inputs, NULL), change->command);
     describe(change, &command, &run);
     return STATUS_OK;
 }
@@ -147,8 +178,8 @@ static enum status answer_approval(struct change *change, struct state_view *vie
 }
 
 #define DECISION                                                                                                       \
-    .fields = CHANGE_NAMES("comment"), .http_status = 200, .build = build_decision, .applied = judge_decision,         \
-    .refusal = "the cluster has refused the decision", .has_old_key = true
+    .fields = CHANGE_NAMES("comment", "revision"), .http_status = 200, .build = build_decision,                        \
+    .applied = judge_decision, .refusal = "the cluster has refused the decision", .has_old_key = true
 
 static const struct change_type approval = {DECISION, .action = "execution.approve", .answer = answer_approval,
                                             .variant = APPROVES};

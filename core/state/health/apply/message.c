@@ -3,7 +3,9 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "lib/base/codec.h"
 #include "lib/base/json.h"
+#include "state/jobs/selection.h"
 #include "state/problems/problems.h"
 #include "state/rounds/apply/rounds_internal.h"
 #include "state/rounds/values.h"
@@ -158,17 +160,51 @@ static enum status describe_run(struct apply *a, const struct event_row *event, 
     return or_absent(status);
 }
 
+/* The command, and whether the job still has this config. Other options may need masks, which apply does not know. */
+static enum status describe_config(struct apply *a, const struct open_run *run, struct buffer *out)
+{
+    static const char *const commands[] = {"command", "argv"};
+    struct job_row job;
+    struct input replaced;
+    enum status status = apply_get(a, KEY(&jobs_table, &run->job), &job);
+    if (status)
+        return or_absent(status);
+    const struct bytes present = document_member(job.document, "config");
+    const uint64_t present_hash = hash64(0, present.data, present.size);
+    if (job.version != run->job_version &&
+        (status = apply_get(a, KEY(&versions_table, run->serial, run->job_version), &job)))
+        return or_absent(status);
+    const struct bytes config = document_member(job.document, "config");
+    if (hash64(0, config.data, config.size) != present_hash)
+        buffer_appendf(out, "the config of version %u%s%s; the job has changed since\n", run->job_version,
+                       job.updated_by.size > 0 ? ", saved by " : "",
+                       job.updated_by.size > 0 ? (const char *)job.updated_by.data : "");
+    for (size_t i = 0; i < sizeof commands / sizeof *commands && strcmp(run->executor, "shell") == 0; i++) {
+        const struct bytes text = config.size > 0 ? document_member(config, commands[i]) : NO_BYTES;
+        if (text.size > 0 && !inputs_find(run->extras.approval.inputs, INPUT_CONFIG, commands[i], &replaced))
+            inputs_describe_text(commands[i], text, out);
+    }
+    return STATUS_OK;
+}
+
 static enum status write_inputs(struct apply *a, struct json_writer *w, const struct event_row *event)
 {
     struct buffer *text = &a->state->scratch;
     struct open_run run;
     if (event->kind != EVENT_APPROVAL || event->executions.size != ID_SIZE)
         return STATUS_OK;
-    const enum status status = apply_get(a, KEY(&open_table, event->executions), &run);
+    const struct row_key *key = KEY(&open_table, event->executions);
+    struct buffer row;
+    buffer_init(&row, ENTRY_SIZE_MAX);
+    buffer_clear(text);
+    enum status status = row_load(&a->view, key, &row, &run, a->err);
+    if (!status && !(status = describe_config(a, &run, text)))
+        inputs_describe(&run.extras, text);
+    if (!status && inputs_revision(run.extras.approval.inputs, NULL) != 0)
+        json_member_int(w, "revision", inputs_revision(run.extras.approval.inputs, NULL));
+    buffer_deinit(&row);
     if (status)
         return or_absent(status);
-    buffer_clear(text);
-    inputs_describe(&run.extras, text);
     if (text->failed)
         return apply_buffer_failed(a, text, "a list of inputs");
     if (text->size > 0)

@@ -80,18 +80,27 @@ enum status correction_give_values(struct apply *a, struct step *step)
     return step_put_params(a, &step->round, step->serial, buffer_bytes(new));
 }
 
-enum status correction_add_approval(struct apply *a, const struct id *round, struct job_rules *rules)
+static bool has_old_values(struct bytes params, struct bytes after)
+{
+    struct value had;
+    for (struct value at = {.name = NULL}; values_next(after, &at);)
+        if (!values_find(params, at.name, &had) || strcmp(had.text, at.text) == 0)
+            return false;
+    return after.size > 0;
+}
+
+enum status correction_pass_on(struct apply *a, const struct id *round, const struct id *from, struct bytes params)
 {
     struct correction correction;
-    const enum status status = apply_need(a, KEY(&corrections_table, round), &correction);
-    if (status || correction.approval_role == 0)
+    struct round_row row;
+    enum status status = apply_get_or_zeros(a, KEY(&corrections_table, from), &correction);
+    if (status || correction.approval_role == 0 || has_old_values(params, correction.after))
         return status;
-    if (rules->approval_role == 0)
-        rules->approval_timeout_ms = correction.approval_timeout_ms;
-    if (rules->approval_role < correction.approval_role)
-        rules->approval_role = correction.approval_role;
-    rules->approval_others_only |= correction.approval_others_only;
-    return STATUS_OK;
+    correction.before = correction.after = NO_BYTES;
+    if ((status = apply_put(a, KEY(&corrections_table, round), &correction)) || (status = need_round(a, round, &row)))
+        return status;
+    row.is_kept = 1; /* for a replay of this replay */
+    return save_round(a, round, &row);
 }
 
 enum status run_work_values(struct apply *a, const struct open_run *run, uint64_t *ret)

@@ -10,8 +10,10 @@
 must_use enum status correction_begin(struct apply *a, const struct id *round);
 /* For a step that a resume is about to repeat. The caller saves the step. */
 must_use enum status correction_give_values(struct apply *a, struct step *step);
-/* Adds the approval that the correction of this round needs to the rules of a repeated step. */
-must_use enum status correction_add_approval(struct apply *a, const struct id *round, struct job_rules *rules);
+/* A new round repeats work of the round `from` with these parameters. It needs the same approval, unless they are those
+ * from before the correction. */
+must_use enum status correction_pass_on(struct apply *a, const struct id *round, const struct id *from,
+                                        struct bytes params);
 /* step_work_values, for a new run. */
 must_use enum status run_work_values(struct apply *a, const struct open_run *run, uint64_t *ret);
 

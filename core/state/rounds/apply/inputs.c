@@ -5,6 +5,7 @@
 
 #include "lib/base/json_get.h"
 #include "state/rounds/apply/pipelines.h"
+#include "state/rounds/apply/settings.h"
 #include "state/rounds/conditions.h"
 #include "state/rounds/inheritance.h"
 
@@ -175,6 +176,8 @@ static enum status record_params(struct recording *r)
     struct scope scope;
     enum status status =
         params.size > 0 ? state_get_inheritance(&r->a->view, r->spec->serial, &scope, r->a->err) : STATUS_OK;
+    if (!status && params.size > 0)
+        status = settings_add_givers(r->a, r->spec->serial, &r->givers);
     for (struct value value = {.name = NULL}; !status && values_next(params, &value);) {
         const bool is_own = value_names_have(r->spec->rules.param_names, value.name);
         const char *by = givers_find(buffer_bytes(&r->givers), GIVEN_PARAM, value.name, text_of(&value));
@@ -231,24 +234,30 @@ static enum status record_outputs_in(struct recording *r, struct bytes text)
 }
 
 /* A replay has the references of its version, and overrides can add some. */
-static enum status record_outputs(struct recording *r)
+static enum status record_config_and_references(struct recording *r)
 {
-    struct buffer config;
+    struct buffer text;
     struct bytes document;
-    buffer_init(&config, ENTRY_SIZE_MAX);
+    buffer_init(&text, 2 * ENTRY_SIZE_MAX);
     enum status status = state_get_version(&r->a->view, r->spec->serial, r->run->job_version, &document, r->a->err);
-    if (!status && !(status = apply_keep(r->a, &config, document_member(document, "config"))))
-        status = record_outputs_in(r, buffer_bytes(&config));
-    buffer_deinit(&config);
-    return or_absent(status) ? status : record_outputs_in(r, r->run->overrides);
+    status = status ? or_absent(status) : apply_keep(r->a, &text, document_member(document, "config"));
+    buffer_append(&text, r->run->overrides.data, r->run->overrides.size);
+    if (!status && text.failed)
+        status = apply_buffer_failed(r->a, &text, "a config");
+    if (!status && !(status = record_outputs_in(r, buffer_bytes(&text))))
+        status = record_config(r);
+    if (!status && text.size > 0)
+        status = settings_record_variables(r->a, r->spec->serial, text.data);
+    buffer_deinit(&text);
+    return status;
 }
 
 static enum status record_inputs(struct recording *r)
 {
     struct buffer *inputs = &r->a->state->inputs, *people = &r->a->state->people;
     inputs_begin(inputs);
-    enum status status = record_params(r);
-    if (status || (status = record_outputs(r)) || (status = record_config(r)))
+    enum status status = settings_record_placement(r->a, r->spec, r->run);
+    if (status || (status = record_params(r)) || (status = record_config_and_references(r)))
         return status;
     if (inputs->failed || people->failed)
         return apply_buffer_failed(r->a, inputs->failed ? inputs : people, "the inputs of a run");

@@ -38,7 +38,7 @@ enum status round_delete(struct apply *a, const struct id *round, struct round_r
 {
     uint32_t budget = DELETED_AT_ONCE;
     a->state->work.executions_bytes -= (uint64_t)row->charged_bytes;
-    enum status status = row->is_corrected ? apply_drop(a, KEY(&corrections_table, round)) : STATUS_OK;
+    enum status status = apply_drop(a, KEY(&corrections_table, round));
     if (status || (status = delete_rows(a, round, &budget)) || budget > 0)
         return status;
     status = save_round(a, round, &(struct round_row){.is_deleted = 1});

@@ -5,6 +5,7 @@
 #include "lib/base/codec.h"
 #include "state/deadlines/apply_internal.h"
 #include "state/problems/classes.h"
+#include "state/rounds/apply/correction.h"
 #include "state/rounds/apply/cleanups.h"
 #include "state/rounds/apply/pairs.h"
 #include "state/rounds/apply/waits.h"
@@ -242,8 +243,12 @@ static enum status begin_asked(struct apply *a, const struct job_spec *spec, con
     status = repairs ? repair(a, &step, first, count, &cause) : begin_with_step(a, first, spec->serial, count, &step);
     if (!status && takes_values && !(status = round_copy_people(a, &step.round, replayed)))
         status = step_take_values(a, &step, (struct bytes){&(struct source){0, *replayed}, sizeof(struct source)});
+    if (!status && takes_values)
+        status = correction_pass_on(a, &step.round, replayed, cause.params);
     if (!status && !id_is_zero(&cause.given_in))
         status = round_copy_people(a, &step.round, &cause.given_in);
+    if (!status && !repairs && !id_is_zero(&cause.given_in))
+        status = correction_pass_on(a, &step.round, &cause.given_in, cause.params);
     if (!status)
         status = round_give_outputs(a, &step.round, cause.outputs, a->origin.principal);
     return status ? status : save_step(a, &step);

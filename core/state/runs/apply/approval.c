@@ -3,8 +3,10 @@
 
 #include <string.h>
 
+#include "state/rounds/apply/settings.h"
 #include "state/rows/members.h"
 #include "state/runs/approval.h"
+#include "state/runs/inputs.h"
 
 /* --- asking --- */
 
@@ -47,6 +49,13 @@ enum status approval_ask(struct apply *a, const struct job_spec *spec, struct op
     if (!status)
         status = apply_put(a, key, &(struct link_row){.on = (int64_t)run->serial});
     return status || !notifies ? status : notify(a, run);
+}
+
+enum status approval_follow_move(struct apply *a, const struct job_spec *spec, struct open_run *run)
+{
+    bool differs = false;
+    const enum status status = run->phase == PHASE_APPROVAL ? settings_record_move(a, spec, run, &differs) : STATUS_OK;
+    return status || !differs ? status : notify(a, run);
 }
 
 /* --- the end of the wait --- */
@@ -155,6 +164,7 @@ enum status apply_approve(struct apply *a)
     struct open_run run;
     command.is_approved = take_bool(&a->body);
     take_string(&a->body, comment, sizeof comment);
+    const uint32_t revision = has_rule(a, RULE_INPUTS) && a->body.at < a->body.end ? take_u32(&a->body) : 0;
     if (!reader_done(&a->body))
         return apply_malformed(a);
     a->result->id = command.execution;
@@ -162,6 +172,8 @@ enum status apply_approve(struct apply *a)
     if (status)
         return status == STATUS_NOT_FOUND ? apply_refuse(a, status) : status;
     if (run.phase != PHASE_APPROVAL || approval_is_overdue(a, &run))
+        return apply_refuse(a, STATUS_CONFLICT);
+    if (command.is_approved && revision != inputs_revision(run.extras.approval.inputs, NULL))
         return apply_refuse(a, STATUS_CONFLICT);
     if (command.is_approved && approval_bars(&run.extras.approval, a->origin.principal))
         return apply_refuse(a, STATUS_FORBIDDEN);

@@ -8,6 +8,8 @@
 must_use enum status approval_is_asked(struct apply *a, const struct open_run *run, bool *ret);
 /* Writes the new run in PHASE_APPROVAL. `notifies`: with an event for the notifiers. */
 must_use enum status approval_ask(struct apply *a, const struct job_spec *spec, struct open_run *run, bool notifies);
+/* An edit has moved the run. If it waits for approval, the approvers are asked anew. The caller saves it. */
+must_use enum status approval_follow_move(struct apply *a, const struct job_spec *spec, struct open_run *run);
 /* The run leaves PHASE_APPROVAL, for whatever reason. */
 must_use enum status approval_end_wait(struct apply *a, const struct open_run *run, struct job_marks *marks);
 bool approval_is_overdue(const struct apply *a, const struct open_run *run);

@@ -388,7 +388,6 @@ struct triggering {
     enum reason skipped_as; /* NONE: it runs */
     int64_t asked_ms;       /* round_asked_ms */
     bool waits_for_pause;   /* that has begun since; any pause, if no later run covers the step */
-    bool is_corrected;      /* its round */
     char error[ERROR_TEXT_SIZE];
 };
 
@@ -402,17 +401,14 @@ static enum status begin_round(struct apply *a, struct triggering *t, struct ope
     return status;
 }
 
-/* A trigger that repairs a corrected step, and a replay of one, have the new values. So they ask as its resume does. */
-static enum status begin_asked_run(struct apply *a, const struct triggering *t, struct open_run *run,
-                                   const struct placement_node *node)
+/* In a corrected round, a resume, a replay and a trigger that repairs a step all need its approval. */
+static enum status begin_triggered_run(struct apply *a, const struct triggering *t, struct open_run *run,
+                                       const struct placement_node *node)
 {
-    const struct id round = id_is_zero(&t->cause.replayed) ? *run_round(run) : t->cause.replayed;
-    const bool repeats = (run->extras.round_flags & STEP_HAS_ROW) != 0 && id_is_zero(&t->start.round);
-    struct step step = {.row.correction = CORRECTION_NONE};
+    if ((run->trigger != TRIGGER_MANUAL && run->trigger != TRIGGER_REPLAY) || !has_rule(a, RULE_RETRY))
+        return begin_run(a, t->spec, t->marks, run, t->command->force, node);
     struct job_spec spec = *t->spec;
-    enum status status = repeats ? or_absent(load_step(a, &round, spec.serial, &step)) : STATUS_OK;
-    if (!status && step.row.correction != CORRECTION_NONE)
-        status = correction_add_approval(a, &round, &spec.rules);
+    const enum status status = correction_add_approval(&a->view, run_round(run), &spec.rules, a->err);
     return status ? status : begin_run(a, &spec, t->marks, run, t->command->force, node);
 }
 
@@ -437,7 +433,7 @@ static enum status trigger_one(struct apply *a, struct triggering *t, struct ope
         return skip_run(a, t->spec, t->marks, run, t->skipped_as, t->error);
     if ((t->marks->flags & MARKS_IS_QUARANTINED) != 0)
         return skip_run(a, t->spec, t->marks, run, REASON_QUARANTINED, NULL);
-    return begin_asked_run(a, t, run, node);
+    return begin_triggered_run(a, t, run, node);
 }
 
 static enum status trigger_on_any(struct apply *a, struct triggering *t)
@@ -492,7 +488,6 @@ static enum status take_step(struct apply *a, struct triggering *t, const struct
     t->asked_ms = round_asked_ms(&start->round, &round);
     const bool needs_own_run = step_needs_own_run(round.trigger, &t->spec->rules);
     t->waits_for_pause = has_rule(a, RULE_STEPS_WAIT) && t->cause.paused_ms > (needs_own_run ? 0 : t->asked_ms);
-    t->is_corrected = round.is_corrected != 0;
     if (round.is_restored && t->skipped_as == REASON_NONE)
         t->skipped_as = REASON_RESTORED;
     if (round.is_cancelled >= (t->spec->rules.is_cleanup ? CANCEL_CLEANUPS : CANCEL_STEPS) &&
@@ -652,15 +647,6 @@ static enum status refuse_second_retry(struct apply *a, const struct triggering 
     return rows_end(&rows, status);
 }
 
-static enum status create_corrected_runs(struct apply *a, const struct triggering *t)
-{
-    struct job_spec spec = *t->spec;
-    struct triggering corrected = *t;
-    corrected.spec = &spec;
-    const enum status status = correction_add_approval(a, &t->start.round, &spec.rules);
-    return status ? status : create_runs(a, &corrected);
-}
-
 /* A resumed step goes to no other hosts than its trigger chose. */
 static enum status create_repeated_runs(struct apply *a, struct triggering *t)
 {
@@ -676,7 +662,7 @@ static enum status create_repeated_runs(struct apply *a, struct triggering *t)
         status = take_only_hosts(a, t);
     }
     if (!status)
-        status = t->is_corrected ? create_corrected_runs(a, t) : create_runs(a, t);
+        status = create_runs(a, t);
     buffer_deinit(&only_hosts);
     return status;
 }

@@ -2,6 +2,7 @@
 
 #include "state/hosts/apply/hosts_internal.h"
 #include "state/rounds/apply/pipelines.h"
+#include "state/runs/apply/approval.h"
 
 enum { MOVED_HOST_RUNS_MAX = 8 * HOST_BATCH_MAX }; /* of one entry; further runs on all hosts count as begun */
 
@@ -132,6 +133,8 @@ static enum status move(struct following *f, struct rollout *r)
     forget_place(run);
     if (job_runs_on_hosts(&f->spec.rules))
         status = rollout_create_again(f->a, &f->spec, run, &r->row);
+    if (!status)
+        status = approval_follow_move(f->a, &f->spec, run);
     if (!status && needs_turn)
         status = join_queue(f->a, run);
     return status ? status : save_open(f->a, run);

@@ -16,7 +16,8 @@ export function Paused({job: id, now}) {
   return pause ? h("p", {className: "notice"}, h("strong", null, `${job.name} is paused`), ` ${pauseTerms(pause, now)}. An approved run starts when the pause ends.`) : null;
 }
 
-export function Decide({run, verb, now, onClose}) {
+export function Decide({run: live, verb, now, onClose}) {
+  const [run] = useState(live); // the decision is about what the person has read
   const [comment, setComment] = useState("");
   const {data: job} = useApi(`jobs/${run.job_id}`, {topics: ["job"]});
   const {data: round} = useApi(run.round ? `rounds/${run.round}` : null, {topics: []});
@@ -25,7 +26,7 @@ export function Decide({run, verb, now, onClose}) {
   const outputs = round ? outputsAbove(round.steps, run.job_id).filter(([name]) => !isUsed(name)) : [];
   const isYes = verb === "approve";
   const send = async () => {
-    const answer = await call("POST", `executions/${run.id}/${verb}`, comment ? {comment} : {});
+    const answer = await call("POST", `executions/${run.id}/${verb}`, {comment: comment || undefined, revision: run.approval.revision ?? 0});
     say(`${run.job_name} is ${verb}d.${isYes ? noted(answer) : ""}`, {href: `#/runs/${run.id}`, text: "See the run"});
   };
   return h(Ask, {title: `${capital(verb)} ${run.job_name}?`, action: `${capital(verb)} it`, onConfirm: send, onClose},

@@ -23,8 +23,8 @@ export const Values = ({title, of = {}, level = "h2"}) =>
 const inputName = ({kind, job, name}) => (kind === "output" ? `${job}.${name}` : name);
 
 /** The inputs of one kind in the record of a run's approval, by name and with who gave them. */
-export function inputsOf({approval, config}, kind) {
-  const shown = (input) => (kind === "config" ? (config?.[input.name] ?? null) : "value" in input ? input.value : "...");
+export function inputsOf({approval, config, variables}, kind) {
+  const shown = (input) => (kind === "config" ? (config?.[input.name] ?? null) : kind === "variable" ? (variables?.[input.name] ?? "...") : "value" in input ? input.value : "...");
   const inputs = (approval?.inputs || []).filter((input) => input.kind === kind);
   return Object.fromEntries(inputs.map((input) => [inputName(input) + (input.given_by ? ` (given by ${input.given_by})` : ""), shown(input)]));
 }
@@ -37,6 +37,8 @@ export function Inputs({run, level}) {
     h(Values, {key: "config", level, title: "Replaced by its trigger", of: inputsOf(run, "config")}),
     h(Values, {key: "params", level, title: "Parameters", of: run.approval.inputs && isWaiting ? inputsOf(run, "param") : run.params}),
     h(Values, {key: "outputs", level, title: "Outputs that it uses", of: inputsOf(run, "output")}),
+    isWaiting && h(Values, {key: "variables", level, title: "Variables", of: inputsOf(run, "variable")}),
+    isWaiting && h(Values, {key: "hosts", level, title: run.approval.revision ? "Hosts, changed since it asked" : "Hosts", of: inputsOf(run, "placement")}),
     isWaiting && h(Values, {key: "rest", level, title: "Config", of: Object.fromEntries(Object.entries(run.config || {}).filter(([name]) => !replaced.includes(name)))}),
   ];
 }
