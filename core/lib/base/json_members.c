@@ -83,3 +83,9 @@ bool json_equal(const cJSON *a, const cJSON *b)
         return arrays_equal(a, b);
     return cJSON_Compare(a, b, true);
 }
+
+bool json_members_equal(const cJSON *a, const cJSON *b, const char *name)
+{
+    const cJSON *left = json_get(a, name), *right = json_get(b, name);
+    return left == right || json_equal(left, right);
+}

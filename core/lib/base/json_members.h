@@ -23,5 +23,7 @@ cJSON *json_finder_get(struct json_finder *finder, const char *name); /* NULL: t
 
 /* The order of members does not matter. NULL equals nothing. */
 bool json_equal(const cJSON *a, const cJSON *b);
+/* Compares the members of this name. Two absent ones are equal. */
+bool json_members_equal(const cJSON *a, const cJSON *b, const char *name);
 
 #endif

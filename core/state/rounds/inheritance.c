@@ -8,10 +8,10 @@ enum { FOREIGN_SEARCH_MAX = 256 };
 
 /* --- scopes --- */
 
-void inheritance_scope(const struct teams *teams, const struct job_label *job, struct scope *ret)
+void inheritance_scope(const struct teams *teams, const char *job_name, const cJSON *tags, struct scope *ret)
 {
-    const struct team *team = teams_find(teams, job->name, job->tags);
-    const char *tag = json_get_string(job->tags, "team");
+    const struct team *team = teams_find(teams, job_name, tags);
+    const char *tag = json_get_string(tags, "team");
     *ret = team != NULL ? team->scope : (struct scope){.tags_size = 0};
     if (tag != NULL && !scope_add_tag(ret, "team", tag))
         return; /* the team has so many tags that they decide alone */
@@ -38,7 +38,7 @@ enum status state_get_inheritance(struct state_view *view, uint64_t serial, stru
     *ret = (struct scope){.tags_size = 0};
     enum status status = read_label(view, serial, &job, err);
     if (!status && !(status = teams_load(&teams, view, err)))
-        inheritance_scope(&teams, &job, ret);
+        inheritance_scope(&teams, job.name, job.tags, ret);
     teams_deinit(&teams);
     job_label_deinit(&job);
     return or_absent(status);

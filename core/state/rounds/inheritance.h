@@ -11,7 +11,7 @@
 
 /* The jobs whose parameters this one inherits: those in the scope of its team that have its tag `team`. All jobs, if it
  * has neither. */
-void inheritance_scope(const struct teams *teams, const struct job_label *job, struct scope *ret);
+void inheritance_scope(const struct teams *teams, const char *job_name, const cJSON *tags, struct scope *ret);
 /* The same for a stored job. A deleted one has all jobs. */
 must_use enum status state_get_inheritance(struct state_view *view, uint64_t serial, struct scope *ret,
                                            struct error *err);

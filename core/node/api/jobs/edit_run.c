@@ -549,10 +549,8 @@ static bool produces_otherwise(const struct job_replay *old, struct bytes overri
 {
     static const char *const members[] = {"executor", "config", "outputs", "params"};
     bool differs = overrides.size > 0;
-    for (size_t i = 0; i < sizeof members / sizeof *members && !differs; i++) {
-        const cJSON *then = json_get(old->document, members[i]), *now = json_get(old->present, members[i]);
-        differs = then != now && !json_equal(then, now);
-    }
+    for (size_t i = 0; i < sizeof members / sizeof *members && !differs; i++)
+        differs = !json_members_equal(old->document, old->present, members[i]);
     return differs && json_get(old->document, "outputs") != NULL;
 }
 

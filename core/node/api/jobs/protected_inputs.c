@@ -1,7 +1,5 @@
 #include "node/api/jobs/protected_inputs.h"
 
-#include <stdio.h>
-
 #include "lib/base/json_get.h"
 #include "lib/base/json_members.h"
 #include "lib/base/loop/budget.h"
@@ -32,15 +30,9 @@ struct review {
     struct error *err;
 };
 
-/* Two absent ones are the same. */
-static bool is_same(const cJSON *a, const cJSON *b)
-{
-    return a == b || json_equal(a, b);
-}
-
 static bool differ(const struct review *r, const char *member)
 {
-    return !is_same(json_get(r->before.document, member), json_get(r->after.document, member));
+    return !json_members_equal(r->before.document, r->after.document, member);
 }
 
 bool protected_inputs_may_change(const cJSON *before, const cJSON *after)
@@ -49,19 +41,17 @@ bool protected_inputs_may_change(const cJSON *before, const cJSON *after)
     static const char *const with_values[] = {"name", "tags", "executor", "config", "placement", "outputs", NULL};
     const bool has_values = json_get(before, "params") != NULL || json_get(before, "outputs") != NULL;
     for (const char *const *member = always; *member != NULL; member++)
-        if (!is_same(json_get(before, *member), json_get(after, *member)))
+        if (!json_members_equal(before, after, *member))
             return true;
     for (const char *const *member = with_values; has_values && *member != NULL; member++)
-        if (!is_same(json_get(before, *member), json_get(after, *member)))
+        if (!json_members_equal(before, after, *member))
             return true;
     return false;
 }
 
 static void scope_of(const struct review *r, const cJSON *document, struct scope *ret)
 {
-    struct job_label label = {.tags = json_get(document, "tags")}; /* borrowed */
-    (void)snprintf(label.name, sizeof label.name, "%s", json_get_text(document, "name"));
-    inheritance_scope(&r->teams, &label, ret);
+    inheritance_scope(&r->teams, json_get_text(document, "name"), json_get(document, "tags"), ret);
 }
 
 static bool is_in(const struct scope *scope, const cJSON *document)
@@ -75,9 +65,9 @@ static bool keeps_rules(const cJSON *param, const cJSON *counterpart)
 {
     const cJSON *rule;
     if (!cJSON_IsObject(param) || !cJSON_IsObject(counterpart))
-        return is_same(param, counterpart);
+        return json_equal(param, counterpart);
     cJSON_ArrayForEach(rule, param)
-        if (strcmp(rule->string, "description") != 0 && !is_same(rule, json_get(counterpart, rule->string)))
+        if (strcmp(rule->string, "description") != 0 && !json_equal(rule, json_get(counterpart, rule->string)))
             return false;
     return true;
 }

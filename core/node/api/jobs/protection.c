@@ -24,21 +24,12 @@ struct review {
 
 static bool differ(const struct review *r, const char *member)
 {
-    const cJSON *before = json_get(r->before.document, member), *after = json_get(r->after.document, member);
-    return before != after && !json_equal(before, after);
-}
-
-static struct job_label label_of(const cJSON *document)
-{
-    struct job_label label = {.tags = json_get(document, "tags")}; /* borrowed */
-    (void)snprintf(label.name, sizeof label.name, "%s", json_get_text(document, "name"));
-    return label;
+    return !json_members_equal(r->before.document, r->after.document, member);
 }
 
 static void scope_of(const struct review *r, const cJSON *document, struct scope *ret)
 {
-    const struct job_label label = label_of(document);
-    inheritance_scope(&r->api->indexes.teams, &label, ret);
+    inheritance_scope(&r->api->indexes.teams, json_get_text(document, "name"), json_get(document, "tags"), ret);
 }
 
 /* --- the job itself --- */

@@ -14,16 +14,9 @@ static enum status refuse_option(const char *option, struct error *err)
                      option);
 }
 
-/* Two absent members are the same. */
-static bool is_same(const cJSON *a, const cJSON *b, const char *member)
-{
-    const cJSON *x = json_get(a, member), *y = json_get(b, member);
-    return x == y || json_equal(x, y);
-}
-
 static bool runs_the_same(const cJSON *a, const cJSON *b)
 {
-    return is_same(a, b, "config") && is_same(a, b, "executor");
+    return json_members_equal(a, b, "config") && json_members_equal(a, b, "executor");
 }
 
 /* NULL: it reports by ping, or this node does not have it. */
@@ -47,13 +40,13 @@ static enum status check_unchanged(const char *option, const cJSON *document, co
         return STATUS_OK;
     if (!runs_the_same(document, stored))
         return refuse_option(option, err);
-    if (!is_same(document, stored, "placement"))
+    if (!json_members_equal(document, stored, "placement"))
         return error_set_field(err, STATUS_FORBIDDEN, "/placement",
                                "only an administrator may change the placement of a job that has \"%s\"", option);
-    if (!is_same(document, stored, "params"))
+    if (!json_members_equal(document, stored, "params"))
         return error_set_field(err, STATUS_FORBIDDEN, "/params",
                                "only an administrator may change the parameters of a job that has \"%s\"", option);
-    if (!is_same(document, stored, "each"))
+    if (!json_members_equal(document, stored, "each"))
         return error_set_field(err, STATUS_FORBIDDEN, "/each",
                                "only an administrator may change the sets of a job that has \"%s\"", option);
     return STATUS_OK;
@@ -146,7 +139,7 @@ enum status job_rights_check_replay(const struct api *api, const struct caller *
     if (status != STATUS_OK)
         return status;
     const bool is_other =
-        overrides.size > 0 || !runs_the_same(document, present) || !is_same(document, present, "placement");
+        overrides.size > 0 || !runs_the_same(document, present) || !json_members_equal(document, present, "placement");
     if (is_other &&
         (host_rights_check(caller, document, err) != STATUS_OK || host_rights_check(caller, present, err) != STATUS_OK))
         return error_wrap(err, "the run had another config or placement than the job has");

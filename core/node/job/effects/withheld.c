@@ -55,7 +55,7 @@ void withheld_warn(const struct job_defaults *defaults, const struct teams *team
     if (job->depends.size == 0 || defaults->feature_level < LEVEL_POLICY)
         return;
     job_label_of_document(buffer_bytes(&job->text), &label);
-    inheritance_scope(teams, &label, &s.inherited);
+    inheritance_scope(teams, label.name, label.tags, &s.inherited);
     job_label_deinit(&label);
     if (scope_is_all(&s.inherited) || state_view_begin(defaults->state, &view, &ignored) != STATUS_OK)
         return;
@@ -137,7 +137,7 @@ static void compare_job(struct comparison *c, uint64_t serial)
     c->reads++;
     state_get_label(c->view, serial, &label);
     for (int side = BEFORE; side < SIDES; side++)
-        inheritance_scope(c->teams[side], &label, &scopes[side]);
+        inheritance_scope(c->teams[side], label.name, label.tags, &scopes[side]);
     job_label_deinit(&label);
     if (c->moved != 0 ? scope_matches(&scopes[AFTER], c->label.name, c->label.tags)
                       : scope_is_within(&scopes[BEFORE], &scopes[AFTER]))
