@@ -24,11 +24,6 @@ static struct bytes text_of(const struct value *value)
     return (struct bytes){value->text, strlen(value->text)};
 }
 
-static void copy_name(struct bytes texts, char ret[PRINCIPAL_TEXT_SIZE])
-{
-    (void)snprintf(ret, PRINCIPAL_TEXT_SIZE, "%s", texts.size > 0 ? (const char *)texts.data : "");
-}
-
 /* --- givers --- */
 
 static void add_params(struct recording *r, struct bytes params, bool only_distinct, const char *by)
@@ -59,7 +54,7 @@ static enum status add_givers_of_replay(struct recording *r)
     const enum status status = find_first_run(r, &first);
     if (status || first.serial != r->spec->serial)
         return or_absent(status);
-    copy_name(first.triggered_by, by);
+    principal_copy(first.triggered_by, by);
     if (r->spec->rules.set_count == 0)
         add_params(r, first.params, true, by);
     if (first.overrides.size > 0)
@@ -72,7 +67,7 @@ static enum status add_givers_of_run(struct recording *r)
 {
     const struct open_run *run = r->run;
     char by[PRINCIPAL_TEXT_SIZE];
-    copy_name(run->extras.triggered_by, by);
+    principal_copy(run->extras.triggered_by, by);
     if (run->trigger == TRIGGER_REPLAY)
         return add_givers_of_replay(r);
     if (run->trigger == TRIGGER_MANUAL)
@@ -100,20 +95,8 @@ static enum status find_givers(struct recording *r)
 /* The list of a round's people is limited, so it may lack a giver. */
 static void add_input(struct recording *r, const struct input *input)
 {
-    struct buffer *people = &r->a->state->people;
     inputs_add(&r->a->state->inputs, input);
-    if (input->given_by[0] != '\0' && !texts_have(texts_of(people), input->given_by))
-        texts_add(people, input->given_by);
-}
-
-/* *ret NULL: there is no such object. */
-static enum status parse_object(struct apply *a, struct bytes text, cJSON **ret)
-{
-    struct error err;
-    *ret = NULL;
-    if (text.size == 0 || json_parse(text.data, text.size, ret, &err) != STATUS_NO_MEMORY)
-        return STATUS_OK;
-    return error_no_memory(a->err);
+    record_bar(r->a, input->given_by);
 }
 
 static enum status record_option(struct recording *r, const char *name, const cJSON *masked)
@@ -140,9 +123,9 @@ static enum status record_config(struct recording *r)
 {
     cJSON *overrides = NULL, *masked = NULL;
     const cJSON *option;
-    enum status status = parse_object(r->a, r->run->overrides, &overrides);
+    enum status status = record_parse(r->a, r->run->overrides, &overrides);
     if (!status && overrides != NULL)
-        status = parse_object(r->a, r->a->own.values[COMMAND_FIELD_MASKED - COMMAND_FIELD_OWN], &masked);
+        status = record_parse(r->a, r->a->own.values[COMMAND_FIELD_MASKED - COMMAND_FIELD_OWN], &masked);
     cJSON_ArrayForEach(option, overrides)
         if (!status && option->string != NULL)
             status = record_option(r, option->string, json_get(masked, option->string));
@@ -197,7 +180,7 @@ static enum status find_overrider(struct recording *r, uint64_t serial, char ret
     enum status status = load_step(r->a, run_round(r->run), serial, &step);
     if (!status && !(status = state_get_execution(&r->a->view, &step.row.execution, &run, r->a->err)) &&
         run.overrides.size > 0)
-        copy_name(run.triggered_by, ret);
+        principal_copy(run.triggered_by, ret);
     return or_absent(status);
 }
 
@@ -254,16 +237,11 @@ static enum status record_config_and_references(struct recording *r)
 
 static enum status record_inputs(struct recording *r)
 {
-    struct buffer *inputs = &r->a->state->inputs, *people = &r->a->state->people;
-    inputs_begin(inputs);
+    inputs_begin(&r->a->state->inputs);
     enum status status = settings_record_placement(r->a, r->spec, r->run);
     if (status || (status = record_params(r)) || (status = record_config_and_references(r)))
         return status;
-    if (inputs->failed || people->failed)
-        return apply_buffer_failed(r->a, inputs->failed ? inputs : people, "the inputs of a run");
-    r->run->extras.approval.inputs = buffer_bytes(inputs);
-    r->run->extras.approval.askers = texts_of(people);
-    return STATUS_OK;
+    return record_finish(r->a, &r->run->extras.approval);
 }
 
 enum status run_take_inputs(struct apply *a, const struct job_spec *spec, const struct step *step, struct open_run *run)

@@ -14,15 +14,34 @@
 enum { VARIABLE_KEPT_MAX = 4096 }; /* each waiting run has a copy; a larger one is bound by its version */
 enum { VERSION_TEXT_SIZE = 20 + 1 };
 
-static void bar(struct apply *a, const char *person)
+void record_bar(struct apply *a, const char *person)
 {
     if (person[0] != '\0' && !texts_have(texts_of(&a->state->people), person))
         texts_add(&a->state->people, person);
 }
 
-static void copy_name(struct bytes text, char ret[PRINCIPAL_TEXT_SIZE])
+void principal_copy(struct bytes text, char ret[PRINCIPAL_TEXT_SIZE])
 {
     (void)snprintf(ret, PRINCIPAL_TEXT_SIZE, "%s", text.size > 0 ? (const char *)text.data : "");
+}
+
+enum status record_parse(struct apply *a, struct bytes text, cJSON **ret)
+{
+    struct error err;
+    *ret = NULL;
+    if (text.size == 0 || json_parse(text.data, text.size, ret, &err) != STATUS_NO_MEMORY)
+        return STATUS_OK;
+    return error_no_memory(a->err);
+}
+
+enum status record_finish(struct apply *a, struct run_approval *approval)
+{
+    const struct buffer *inputs = &a->state->inputs, *people = &a->state->people;
+    if (inputs->failed || people->failed)
+        return apply_buffer_failed(a, inputs->failed ? inputs : people, "the inputs of a run");
+    approval->inputs = buffer_bytes(inputs);
+    approval->askers = texts_of(people);
+    return STATUS_OK;
 }
 
 /* --- the edits of one member of a job, from the newest to the oldest --- */
@@ -43,7 +62,7 @@ static enum status edits_read(struct edits *e, const struct row_key *key)
     if (status)
         return status;
     e->version = job.version;
-    copy_name(job.updated_by, e->earlier_by);
+    principal_copy(job.updated_by, e->earlier_by);
     return apply_keep(e->a, &e->before, document_member(job.document, e->member));
 }
 
@@ -75,16 +94,6 @@ static enum status edits_next(struct edits *e, uint32_t oldest)
     return status;
 }
 
-/* *ret NULL: the text is empty. */
-static enum status parse(struct apply *a, struct bytes text, cJSON **ret)
-{
-    struct error err;
-    *ret = NULL;
-    if (text.size == 0 || json_parse(text.data, text.size, ret, &err) != STATUS_NO_MEMORY)
-        return STATUS_OK;
-    return error_no_memory(a->err);
-}
-
 /* --- defaults --- */
 
 static const cJSON *default_of(const cJSON *declaration)
@@ -97,9 +106,9 @@ static enum status add_changed_defaults(const struct edits *e, struct buffer *gi
     struct buffer *text = &e->a->state->scratch;
     cJSON *before = NULL, *after = NULL;
     const cJSON *param;
-    enum status status = parse(e->a, buffer_bytes(&e->before), &before);
+    enum status status = record_parse(e->a, buffer_bytes(&e->before), &before);
     if (!status)
-        status = parse(e->a, buffer_bytes(&e->after), &after);
+        status = record_parse(e->a, buffer_bytes(&e->after), &after);
     cJSON_ArrayForEach(param, after) {
         const cJSON *value = default_of(param);
         if (status || value == NULL || param->string == NULL ||
@@ -153,7 +162,7 @@ static void add_placement(struct apply *a, const struct job_spec *spec, const st
 {
     inputs_add(&a->state->inputs,
                &(struct input){INPUT_PLACEMENT, "placement", spec->name, by, revision, VALUE_JSON, placement->data});
-    bar(a, by);
+    record_bar(a, by);
 }
 
 /* A replay has an older version, and the present hosts. */
@@ -185,11 +194,7 @@ static enum status replace_placement(struct apply *a, const struct job_spec *spe
     for (struct input input = {.value = NULL}; inputs_next(approval->inputs, &input);)
         if (input.kind != INPUT_PLACEMENT)
             inputs_add(inputs, &input);
-    if (inputs->failed || people->failed)
-        return apply_buffer_failed(a, inputs->failed ? inputs : people, "the inputs of a run");
-    approval->inputs = buffer_bytes(inputs);
-    approval->askers = texts_of(people);
-    return STATUS_OK;
+    return record_finish(a, approval);
 }
 
 enum status settings_record_move(struct apply *a, const struct job_spec *spec, struct open_run *run, bool *ret_differs)
@@ -229,8 +234,9 @@ static enum status record_variable(struct apply *a, uint64_t serial, const char 
     enum status status = state_get_resource(&a->view, RESOURCE_VARIABLE, name, &row, a->err);
     if (status)
         return or_absent(status);
-    copy_name(row.updated_by, by);
-    if ((status = apply_keep(a, document, row.document)) || (status = parse(a, buffer_bytes(document), &variable)))
+    principal_copy(row.updated_by, by);
+    if ((status = apply_keep(a, document, row.document)) ||
+        (status = record_parse(a, buffer_bytes(document), &variable)))
         return status;
     if (variable != NULL && serves_job(a, variable, serial)) {
         const bool is_bound = !json_has_true(variable, "secret");
@@ -239,7 +245,7 @@ static enum status record_variable(struct apply *a, uint64_t serial, const char 
             (void)snprintf(version, sizeof version, "%" PRId64, row.version);
         inputs_add(inputs,
                    &(struct input){INPUT_VARIABLE, name, "", by, version, VALUE_JSON, is_kept ? document->data : ""});
-        bar(a, is_bound && row.version > 1 ? by : "");
+        record_bar(a, is_bound && row.version > 1 ? by : "");
     }
     cJSON_Delete(variable);
     return STATUS_OK;
