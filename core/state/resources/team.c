@@ -9,7 +9,6 @@
 #include "lib/base/json_get.h"
 #include "state/jobs/selection.h"
 #include "state/resources/rows.h"
-#include "state/resources/team_preview.h"
 #include "state/rows/members.h"
 #include "state/tables.h"
 

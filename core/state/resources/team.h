@@ -41,6 +41,9 @@ void teams_deinit(struct teams *teams);
 must_use enum status teams_load(struct teams *teams, struct state_view *view, struct error *err);
 /* Takes the row of any CHANGE_RESOURCE. `*ret_is_team` says whether it was that of a team. */
 must_use enum status teams_change(struct teams *teams, struct bytes change, bool *ret_is_team, struct error *err);
+/* The teams as they would be with `team`, which may replace one of its name. Call teams_deinit also after an error. */
+must_use enum status teams_preview(struct teams *ret, const struct teams *teams, const struct team *team,
+                                   struct error *err);
 
 /* All of these return NULL for none. */
 const struct team *teams_get(const struct teams *teams, const char *name);

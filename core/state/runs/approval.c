@@ -11,17 +11,12 @@
 
 void approve_encode(const struct approve *command, struct buffer *out)
 {
-    approve_encode_revision(command, 0, out);
-}
-
-void approve_encode_revision(const struct approve *command, uint32_t revision, struct buffer *out)
-{
     put_tagged_header(out, COMMAND_APPROVE);
     put_id(out, &command->execution);
     put_u8(out, command->is_approved);
     put_string(out, command->comment);
-    if (revision != 0)
-        put_u32(out, revision);
+    if (command->revision != 0)
+        put_u32(out, command->revision);
     fields_end(out, fields_begin(out));
 }
 
@@ -64,8 +59,9 @@ void approval_write(struct json_writer *w, const struct run_extras *extras, bool
     json_member_string(w, "by", texts_next(approval->by, NULL));
     json_member_time(w, "at", approval->decided_ms);
     json_member_string(w, "comment", texts_next(approval->comment, NULL));
-    if (inputs_revision(approval->inputs, NULL) != 0)
-        json_member_int(w, "revision", inputs_revision(approval->inputs, NULL));
+    const uint32_t revision = inputs_revision(approval->inputs, NULL);
+    if (revision != 0)
+        json_member_int(w, "revision", revision);
     inputs_write(w, extras, has_ended);
     json_object_end(w);
 }

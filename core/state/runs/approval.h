@@ -13,10 +13,9 @@ struct approve {
     struct id execution;
     bool is_approved;
     const char *comment; /* at most APPROVAL_COMMENT_MAX bytes; "": none */
+    uint32_t revision;   /* inputs_revision of the record that the person has seen */
 };
-void approve_encode(const struct approve *command, struct buffer *out); /* for revision 0 */
-/* `revision`: inputs_revision of the record that the person has seen. */
-void approve_encode_revision(const struct approve *command, uint32_t revision, struct buffer *out);
+void approve_encode(const struct approve *command, struct buffer *out);
 
 /* Whether `others_only` keeps this principal from approving. It also bars "", which is anybody. */
 bool approval_bars(const struct run_approval *approval, const char *principal);

@@ -12,7 +12,7 @@ static struct job_spec asking(const char *name, bool on_all)
 static void approve(struct world *w, const struct id *run)
 {
     struct buffer command = command_buffer();
-    approve_encode(&(struct approve){*run, true, ""}, &command);
+    approve_encode(&(struct approve){*run, true, "", 0}, &command);
     assert_int_equal(world_apply(w, &command).status, STATUS_OK);
     world_pass(w, SECOND);
 }

@@ -518,7 +518,7 @@ static void gen_decision(struct world *w, struct buffer *out)
     if (chance(w, 20))
         close_encode(&(struct close_attempt){run.execution, run.attempt, 0, REASON_APPROVAL_TIMEOUT}, 1, out);
     else
-        approve_encode(&(struct approve){run.execution, chance(w, 80), "why"}, out);
+        approve_encode(&(struct approve){run.execution, chance(w, 80), "why", 0}, out);
 }
 
 static void generate_tagged(struct world *w, struct buffer *out)

@@ -99,7 +99,8 @@ static enum status build_decision(struct change *change, struct state_view *view
         status = check_revision(change, &run.extras.approval, err);
     if (status)
         return status;
-    approve_encode_revision(&command, inputs_revision(run.extras.approval.inputs, NULL), change->command);
+    command.revision = inputs_revision(run.extras.approval.inputs, NULL);
+    approve_encode(&command, change->command);
     describe(change, &command, &run);
     return STATUS_OK;
 }

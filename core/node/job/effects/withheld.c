@@ -3,7 +3,6 @@
 #include "node/job/lineage.h"
 #include "node/job/scope.h"
 #include "state/level.h"
-#include "state/resources/team_preview.h"
 #include "state/rounds/inheritance.h"
 
 #define REMEDY "to get one, declare it in params, or write ${param:NAME} into env"

@@ -164,7 +164,7 @@ enum status apply_approve(struct apply *a)
     struct open_run run;
     command.is_approved = take_bool(&a->body);
     take_string(&a->body, comment, sizeof comment);
-    const uint32_t revision = has_rule(a, RULE_INPUTS) && a->body.at < a->body.end ? take_u32(&a->body) : 0;
+    command.revision = has_rule(a, RULE_INPUTS) && a->body.at < a->body.end ? take_u32(&a->body) : 0;
     if (!reader_done(&a->body))
         return apply_malformed(a);
     a->result->id = command.execution;
@@ -173,7 +173,7 @@ enum status apply_approve(struct apply *a)
         return status == STATUS_NOT_FOUND ? apply_refuse(a, status) : status;
     if (run.phase != PHASE_APPROVAL || approval_is_overdue(a, &run))
         return apply_refuse(a, STATUS_CONFLICT);
-    if (command.is_approved && revision != inputs_revision(run.extras.approval.inputs, NULL))
+    if (command.is_approved && command.revision != inputs_revision(run.extras.approval.inputs, NULL))
         return apply_refuse(a, STATUS_CONFLICT);
     if (command.is_approved && approval_bars(&run.extras.approval, a->origin.principal))
         return apply_refuse(a, STATUS_FORBIDDEN);

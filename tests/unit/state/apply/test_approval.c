@@ -26,7 +26,7 @@ static enum status decide_as(struct fixture *f, const char *principal, const str
     struct command_origin origin = {.principal = ""};
     struct buffer command = command_buffer();
     (void)snprintf(origin.principal, sizeof origin.principal, "%s", principal);
-    approve_encode(&(struct approve){*run, is_approved, "because"}, &command);
+    approve_encode(&(struct approve){*run, is_approved, "because", 0}, &command);
     command_sign(&command, &origin);
     return fixture_apply(f, &command).status;
 }
