@@ -19,7 +19,6 @@ struct retry_planner {
         struct id backfill;
         int64_t at_ms, count; /* its due times up to this one */
     } walk;                   /* where check_backfills goes on */
-    bool awaits_drained;      /* the present work is missing only on the hosts that its run has left out */
 };
 
 static inline enum repeat repeat_of(const struct retry_planner *p)
@@ -43,9 +42,10 @@ must_use enum status plan_round(struct retry_planner *p, struct round_reader *r)
 
 /* Marks a step as done, and repeats none below it. */
 must_use enum status plan_completion(struct retry_planner *p, struct round_reader *r, uint64_t serial);
-/* CONFLICT: only drained hosts lack the work. Warns if others do, too. */
+/* CONFLICT: only drained hosts lack the work. Warns if others do, too. `awaits_drained`: the work is missing
+ * only on the hosts that its run has left out. */
 must_use enum status check_drained(struct retry_planner *p, const struct host_work *work,
-                                   const struct missing_hosts *hosts);
+                                   const struct missing_hosts *hosts, bool awaits_drained);
 
 /* --- correction.c --- */
 

@@ -55,7 +55,7 @@ static enum status survey_hosts(struct survey *s, uint64_t serial)
     struct host_work work = {.serial = serial, .values = key.values, .due_ms = key.due_ms};
     if ((!lacks && hosts.done == 0) || (status = state_find_run_with_hosts(r->view, &step, &work.run, r->err)))
         return status;
-    status = check_drained(s->p, &work, &hosts);
+    status = check_drained(s->p, &work, &hosts, false);
     if (status == STATUS_CONFLICT) {
         s->drained = s->drained.code == STATUS_OK ? *r->err : s->drained;
         s->drained_runs += lacks;

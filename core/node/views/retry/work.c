@@ -91,13 +91,13 @@ static enum status check_outputs(struct round_reader *r, const struct resume_req
 
 /* A host that an earlier retry has skipped for its drain is not among `hosts`, but its problem still has it. */
 static enum status find_drained(struct retry_planner *p, const struct host_work *work, const struct job_spec *spec,
-                                uint32_t *ret_counted, char ret_name[HOST_NAME_TEXT_SIZE])
+                                bool awaits_drained, uint32_t *ret_counted, char ret_name[HOST_NAME_TEXT_SIZE])
 {
     struct rows rows = rows_of(p->view, KEY(&hosts_table), p->err);
     struct host_work of_problem = *work;
     struct host_row host;
     enum status status = STATUS_OK;
-    if (!p->awaits_drained)
+    if (!awaits_drained)
         of_problem.run = (struct id){{0}};
     while (!status && rows_next(&rows, &host)) {
         enum host_need need = HOST_OWES_NOTHING;
@@ -114,7 +114,8 @@ static enum status find_drained(struct retry_planner *p, const struct host_work 
     return rows_end(&rows, status);
 }
 
-enum status check_drained(struct retry_planner *p, const struct host_work *work, const struct missing_hosts *hosts)
+enum status check_drained(struct retry_planner *p, const struct host_work *work, const struct missing_hosts *hosts,
+                          bool awaits_drained)
 {
     char name[HOST_NAME_TEXT_SIZE] = "";
     uint32_t counted = 0;
@@ -123,7 +124,7 @@ enum status check_drained(struct retry_planner *p, const struct host_work *work,
     buffer_init(&kept, ENTRY_SIZE_MAX);
     enum status status = row_load(p->view, KEY(&sched_table, work->serial), &kept, &spec, p->err);
     if (!status)
-        status = find_drained(p, work, &spec, &counted, name);
+        status = find_drained(p, work, &spec, awaits_drained, &counted, name);
     if (!status && name[0] != '\0' && counted == hosts->lacking.count + hosts->lost.count)
         status = error_set(p->err, STATUS_CONFLICT,
                            "each host that lacks the work of %s is drained, such as %s; end the drain (host drain "
@@ -288,7 +289,8 @@ static enum status find_hosts(struct retry_planner *p, const struct missing_work
     if (status || (id_is_zero(&on_hosts.run) && !work->is_of_hosts) || (status = follow_retries(p, &on_hosts)) ||
         (status = state_count_missing_hosts(p->view, &on_hosts, ret, p->err)))
         return status;
-    if ((status = check_drained(p, &on_hosts, ret)) || ret->lacking.count + ret->lost.count == 0)
+    const bool awaits_drained = work->part->status == RUN_SUCCESS && work->part->reason == REASON_HOST_DRAINING;
+    if ((status = check_drained(p, &on_hosts, ret, awaits_drained)) || ret->lacking.count + ret->lost.count == 0)
         return status;
     cause->repeat = repeat_of(p);
     cause->failed_hosts_of = on_hosts.run;
@@ -363,10 +365,8 @@ static enum status plan_run(struct retry_planner *p, const struct missing_work *
     enum status status = state_get_spec(p->view, work->serial, &spec, p->err);
     if (!status)
         status = check_params(&spec, buffer_bytes(&e->params), p->err);
-    p->awaits_drained = work->part->status == RUN_SUCCESS && work->part->reason == REASON_HOST_DRAINING;
     if (!status && spec.rules.on_all_hosts)
         status = find_hosts(p, work, e, &cause, &hosts);
-    p->awaits_drained = false;
     if (status || (status = check_open_runs(p, &key, true)) || (status = check_backfills(p, &key, work->serial)))
         return status;
     if (hosts.done > 0 && hosts.lacking.count + hosts.lost.count == 0)
