@@ -129,8 +129,8 @@ static enum status check_against(struct state_view *view, uint64_t serial, const
     return status;
 }
 
-/* On each way up the nearest declaration counts, and one of these must accept the value. NOT_FOUND: there
- * is none. */
+/* On each way up the nearest declaration counts, and one of these must accept the value. NOT_FOUND: no
+ * job declares it. */
 static enum status check_inherited_value(struct state_view *view, uint64_t serial, const struct value *value,
                                          struct error *err)
 {
@@ -152,7 +152,7 @@ static enum status check_inherited_value(struct state_view *view, uint64_t seria
 }
 
 /* A value can pass the job that limits it: in a replay of its old version, past a mark, or with `on: any`. One
- * that no job declares any more has no limits, so it is left out, as in a new round. *values then borrows `kept`. */
+ * without a declaration has no limits, so it is left out, as in a new round. *values then borrows `kept`. */
 static enum status check_inherited(struct state_view *view, const struct job *job, struct buffer *kept,
                                    struct bytes *values, struct error *err)
 {

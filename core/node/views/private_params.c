@@ -120,7 +120,7 @@ void visible_params_describe(struct param_reader reader, struct bytes params, ch
 
 /* --- texts --- */
 
-/* NULL: there is none. */
+/* The first private "NAME=" in the text, or NULL. */
 static char *find_private(struct filter *f, char *text, bool needs_declaration)
 {
     char name[VALUE_REFERENCE_NAME_MAX + 1];

@@ -115,7 +115,7 @@ static enum status look_above(struct splitting *s, uint64_t serial)
     return link_walk_end(&walk, status);
 }
 
-/* A value that no job declares any more belongs to the first one. */
+/* A value without a declaration belongs to the first job. */
 static enum status find_origins(struct splitting *s, uint64_t serial, uint64_t first)
 {
     struct job_spec spec = {.serial = 0};

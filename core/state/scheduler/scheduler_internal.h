@@ -600,7 +600,7 @@ must_use enum status fleet_load(struct scheduler *s, struct state_view *view, st
 void fleet_change(struct scheduler *s, const struct state_change *change); /* HOST, CENSUS or ROLLOUT */
 void fleet_propose(struct scheduler *s, int64_t now_ms);
 int64_t fleet_next_ms(const struct scheduler *s);
-/* Leaves `why` as it is if there is none. False: the budget has ended the search, which the next call continues. */
+/* Writes `why` only for a held job. False: the budget has ended the search, which the next call continues. */
 bool hosts_find_hold(struct scheduler *s, struct rules *rules, bool is_held, char why[ERROR_TEXT_SIZE]);
 void handover_begins(struct scheduler *s);
 bool handover_is_late(struct scheduler *s, bool is_from_cron); /* otherwise holds are looked at again in time */

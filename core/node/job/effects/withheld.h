@@ -5,7 +5,7 @@
 #include "node/job/document.h"
 #include "state/resources/team.h"
 
-/* Only a caller without a scope gets their names. If it cannot read the state, there is none. */
+/* Only a caller without a scope gets their names. If it cannot read the state, it gives no warning. */
 void withheld_warn(const struct job_defaults *defaults, const struct teams *teams, const struct job_document *job,
                    struct job_warnings *warnings);
 
