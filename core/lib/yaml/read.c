@@ -212,13 +212,45 @@ static void refuse_second(struct reader *reader, const yaml_mark_t *mark, const 
         (void)yaml_fault(reader, STATUS_MALFORMED, mark, "the key is repeated, first in line %u", first->line);
 }
 
+static bool add_member(struct reader *reader, struct tree *mapping, char *key, const yaml_mark_t *mark,
+                       struct tree *value);
+
+/* Keys, or nothing yet. `{}` is a value: it says that there are none. */
+static bool is_section(const struct tree *value)
+{
+    return value->kind == TREE_MAPPING ? value->count > 0 : tree_is_empty(value);
+}
+
+/* Moves the members of `second` to `first`. The packaged file names each section, and people append examples to it. */
+static bool continue_section(struct reader *reader, struct tree *first, struct tree *second)
+{
+    bool is_added = true;
+    if (first->kind != TREE_MAPPING && second->kind == TREE_MAPPING) {
+        free(first->text);
+        *first = (struct tree){.kind = TREE_MAPPING,
+                               .line = second->line,
+                               .value_line = second->value_line,
+                               .key = first->key,
+                               .next = first->next};
+    }
+    for (struct tree *member; is_added && (member = tree_take_first(second)) != NULL;) {
+        const size_t before = key_path_push(&reader->path, member->key);
+        is_added = add_member(reader, first, member->key, &(yaml_mark_t){.line = member->line - 1}, member);
+        key_path_cut(&reader->path, before);
+    }
+    tree_free(second);
+    return is_added;
+}
+
 /* Takes ownership of `value` and `key`. */
 static bool add_member(struct reader *reader, struct tree *mapping, char *key, const yaml_mark_t *mark,
                        struct tree *value)
 {
     value->key = key;
     value->line = (uint32_t)mark->line + 1;
-    const struct tree *first = tree_member(mapping, key);
+    struct tree *first = tree_member(mapping, key);
+    if (first && reader->use == YAML_CONFIGURATION && is_section(first) && is_section(value))
+        return continue_section(reader, first, value);
     if (first)
         refuse_second(reader, mark, key, first);
     else if (tree_add_member(mapping, value))
