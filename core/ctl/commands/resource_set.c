@@ -542,7 +542,7 @@ const struct command command_notifier_set = {
         "  chronosctl notifier set ops --on failed,missed --slack https://hooks.slack.com/services/...\n"
         "  chronosctl notifier set mail --email ops@example.com --config '{\"host\": \"mail\", \"from\": \"cron@example.com\"}'\n"
         "  chronosctl notifier set backend --tag team=backend --command 'notify-team \"$CHRONOS_EVENT\"'\n"
-        "  chronosctl notifier set chat --tag team=db --job backup --slack '${file:/etc/chronos/slack}' --test\n",
+        "  chronosctl notifier set chat --job backup --slack '${file:/etc/chronos/secrets/slack}' --test\n",
 };
 
 static const struct flag test_flags[] = {WAIT_FLAG, END_OF_FLAGS};

@@ -28,7 +28,7 @@ const NOTES = ["approval"]; // no incidents: nothing resolves them
 const FRESH = {name: "", description: "", executor: "http", config: TYPES[FORMS[0].name].config, on: USUAL, repeat: false, output: false};
 const UNTAGGED = "Empty: for all jobs. A job can also choose it itself, unless it is a team's.";
 const toBody = ({config, description, executor, on, repeat, output, group_wait}) => ({description, executor, config: filled(config), on, repeat, output: output || undefined, group_wait});
-const SHARED = "This is a secret. Put it into a file on each node, and write ${file:/etc/chronos/NAME}.";
+const SHARED = "This is a secret. Put it into a file on each node, and write ${file:/etc/chronos/secrets/NAME}.";
 // Members of the config with a field of their own: label, help, whether it may be empty.
 const FIELDS = {
   ...Object.fromEntries(FORMS.map(({name, member, addressLabel}) => [name, [[member, addressLabel, SHARED]]])),
@@ -37,7 +37,7 @@ const FIELDS = {
     ["from", "From"],
     ["host", "Mail server"],
     ["user", "User name there", "Empty: the server asks for none.", true],
-    ["password", "Password there", "${file:/etc/chronos/mail-password} reads it from a file, which all nodes need.", true],
+    ["password", "Password there", "${file:/etc/chronos/secrets/mail-password} reads it from a file, which all nodes need.", true],
   ],
   http: [["url", "URL", "It gets a POST with JSON."]],
   shell: [["command", "Command", "It runs on one of the nodes. $CHRONOS_EVENT_SUBJECT has the message."]],
