@@ -48,7 +48,7 @@ endforeach()
 install(FILES docs/man/chronosctl.1 docs/man/chronos-plugin-check.1 DESTINATION ${CMAKE_INSTALL_MANDIR}/man1)
 install(FILES docs/man/chronos.yaml.5 DESTINATION ${CMAKE_INSTALL_MANDIR}/man5)
 install(FILES docs/man/chronos-plugins.7 DESTINATION ${CMAKE_INSTALL_MANDIR}/man7)
-install(FILES docs/man/chronos.8 docs/man/chronos-agent.8 DESTINATION ${CMAKE_INSTALL_MANDIR}/man8)
+install(FILES docs/man/chronos.8 docs/man/chronos-agent.8 docs/man/chronos-setup.8 DESTINATION ${CMAKE_INSTALL_MANDIR}/man8)
 add_subdirectory(packaging)
 
 # Keeps the directories of the sources, so that the links between the pages work.

@@ -22,7 +22,23 @@ install_configured(FILE systemd/chronos-agent.service.in chronos-agent.service "
 install_configured(FILE systemd/chronos-agent-runs.service.in chronos-agent-runs.service "${unit_dir}")
 install_configured(FILE systemd/run-as.conf.in run-as.conf share/chronos/systemd)
 install_configured(FILE systemd/webhook-only.conf.in webhook-only.conf share/chronos/systemd)
-install_configured(PROGRAM setup.in setup lib/chronos)
+install_configured(PROGRAM setup.in chronos-setup "${bindir}")
+
+# Services start from libexec, because SELinux confines a program that systemd starts from lib. Scripts and drop-ins of users name these paths.
+# install_link(<path below the prefix> <target>)
+function(install_link path target)
+  get_filename_component(path "${path}" ABSOLUTE BASE_DIR "${CMAKE_INSTALL_PREFIX}")
+  get_filename_component(target "${target}" ABSOLUTE BASE_DIR "${CMAKE_INSTALL_PREFIX}")
+  get_filename_component(folder "${path}" DIRECTORY)
+  file(RELATIVE_PATH target "${folder}" "${target}")
+  file(MAKE_DIRECTORY "$ENV{DESTDIR}${folder}")
+  file(CREATE_LINK "${target}" "$ENV{DESTDIR}${path}" SYMBOLIC)
+  set(CMAKE_INSTALL_MANIFEST_FILES ${CMAKE_INSTALL_MANIFEST_FILES} "${path}" PARENT_SCOPE)
+endfunction()
+install_link(lib/chronos/chronos-agent libexec/chronos/chronos-agent)
+install_link(lib/chronos/plugins/chronos-shell-guardian libexec/chronos/chronos-shell-guardian)
+install_link(lib/chronos/prepare-runs-cgroup libexec/chronos/prepare-runs-cgroup)
+install_link(lib/chronos/setup "${bindir}/chronos-setup")
 
 # Keeps an existing chronos.yaml, because the administrator may have edited it.
 if(NOT EXISTS "$ENV{DESTDIR}${CMAKE_INSTALL_FULL_SYSCONFDIR}/chronos/chronos.yaml")

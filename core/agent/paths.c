@@ -22,20 +22,21 @@ static bool join(char out[AGENT_PATH_SIZE], const char *folder, const char *name
     return snprintf(out, AGENT_PATH_SIZE, "%s/%s", folder, name) < AGENT_PATH_SIZE;
 }
 
-/* The program is in PREFIX/lib/chronos. Its settings are in PREFIX/etc, or in /etc for the prefix /usr. */
+/* The program is in PREFIX/libexec/chronos, or in lib/chronos of a build. Its settings are in PREFIX/etc, or in /etc
+ * for the prefix /usr. */
 static bool find_installation(struct paths *paths)
 {
     char folder[AGENT_PATH_SIZE];
     ssize_t size = readlink("/proc/self/exe", folder, sizeof folder - 1);
     folder[size > 0 ? size : 0] = '\0';
     cut_last_name(folder);
-    if (!join(paths->plugins, folder, "plugins"))
+    cut_last_name(folder);
+    cut_last_name(folder);
+    if (!join(paths->plugins, folder, "lib/chronos/plugins"))
         return false;
 #ifdef CHRONOS_SYSCONFDIR
     return join(paths->settings, CHRONOS_SYSCONFDIR, "chronos/agent.yaml");
 #else
-    cut_last_name(folder);
-    cut_last_name(folder);
     return join(paths->settings, strcmp(folder, "/usr") == 0 ? "" : folder, "etc/chronos/agent.yaml");
 #endif
 }

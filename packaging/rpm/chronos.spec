@@ -4,6 +4,7 @@
 # No debug symbols. To get them, build the commit again without this line and without --strip below.
 %define debug_package %{nil}
 %define state_dir /var/lib/chronos
+%define helpers /usr/libexec/chronos
 %define agent_drop_ins /run/systemd/system/chronos-agent.service.d
 # Plugins are not libraries for other packages.
 %define __provides_exclude_from ^/usr/lib/chronos/plugins/.*$
@@ -26,6 +27,9 @@ Requires:       chronos-common = %{version}-%{release}
 Requires:       libcurl-full
 Requires:       tzdata
 Requires(pre):  shadow-utils
+Requires(post): chronos-common, coreutils, grep, systemd, util-linux
+Requires(preun): systemd
+Requires(postun): systemd
 Recommends:     chronosctl = %{version}-%{release}, ca-certificates
 
 %description
@@ -42,6 +46,10 @@ Group:          System Environment/Daemons
 Requires:       chronos-common = %{version}-%{release}
 Requires:       pam
 Requires(pre):  shadow-utils
+Requires(post): chronos-common, coreutils, systemd
+Requires(preun): coreutils, findutils, grep, systemd
+Requires(postun): grep, systemd
+Requires(posttrans): coreutils, systemd
 Recommends:     ca-certificates
 
 %description agent
@@ -140,11 +148,7 @@ getent passwd chronos-jobs >/dev/null || \
 exit 0
 
 %post
-if [ "$1" -eq 1 ]; then /usr/lib/chronos/setup first; else /usr/lib/chronos/setup upgrade; fi
-# rpm does not fail if the service does not start after the upgrade, so this prints the errors.
-if [ "$1" -gt 1 ] && ! env -i PATH="$PATH" runuser -u chronos -- chronos config validate -f /etc/chronos/chronos.yaml >/dev/null; then
-  echo "chronos: with this configuration the service may not start; correct it, then: systemctl restart chronos" >&2
-fi
+if [ "$1" -eq 1 ]; then chronos-setup first; else chronos-setup upgrade || [ $? = 78 ]; fi
 [ "$1" -ne 1 ] || systemctl --no-reload preset chronos.service || :
 [ ! -d /run/systemd/system ] || systemctl daemon-reload || :
 
@@ -170,25 +174,18 @@ getent passwd chronos-jobs >/dev/null || \
 exit 0
 
 %post agent
-[ -e %{state_dir}-jobs ] || install -d -m 0750 -o chronos-jobs -g chronos-jobs %{state_dir}-jobs
+%{helpers}/agent-setup folders
 [ "$1" -ne 1 ] || systemctl --no-reload preset chronos-agent.service || :
-# rpm shows a mistake in agent.yaml. Version 0.3.0 has kept no good settings: the new agent would not start, and no adopted line would run.
 # The restart is in a scriptlet of the old package, so systemd must refuse it until the end of the transaction.
-if [ "$1" -ne 1 ] && [ -d /run/systemd/system ] && [ -e %{state_dir}-agent/identity ]; then
-  /usr/lib/chronos/chronos-agent reload >&2 || code=$?
-  if [ "${code:-}" = 78 ] && [ ! -e %{state_dir}-agent/settings.good ]; then
-    mkdir -p %{agent_drop_ins} && printf '[Unit]\nRefuseManualStop=yes\n' >%{agent_drop_ins}/keep-old-agent.conf
-  fi
+if [ "$1" -ne 1 ] && ! %{helpers}/agent-setup check; then
+  mkdir -p %{agent_drop_ins} && printf '[Unit]\nRefuseManualStop=yes\n' >%{agent_drop_ins}/keep-old-agent.conf
 fi
 [ ! -d /run/systemd/system ] || systemctl daemon-reload || :
 
 %preun agent
 if [ "$1" -eq 0 ]; then
-  # While the agent runs, so that no minute is lost; and again for a line that it has adopted meanwhile.
-  /usr/lib/chronos/chronos-agent release --all || exit 1
-  [ ! -d /run/systemd/system ] || systemctl --no-reload disable --now chronos-agent.service || :
-  /usr/lib/chronos/chronos-agent release --all >/dev/null || exit 1
-  /usr/lib/chronos/end-runs || :
+  %{helpers}/agent-setup remove || exit 1
+  systemctl --no-reload disable chronos-agent.service || :
 fi
 
 %postun agent
@@ -206,7 +203,6 @@ fi
 if [ -e %{agent_drop_ins}/keep-old-agent.conf ]; then
   rm %{agent_drop_ins}/keep-old-agent.conf
   systemctl daemon-reload || :
-  echo "chronos-agent: the new version cannot start; correct agent.yaml, then: systemctl restart chronos-agent" >&2
 fi
 
 %files
@@ -214,20 +210,25 @@ fi
 %doc %{_docdir}/chronos
 %config(noreplace) /etc/chronos/chronos.yaml
 %dir /etc/chronos
+%{_bindir}/chronos-setup
 /usr/lib/chronos/setup
 %{_unitdir}/chronos.service
 /usr/lib/sysusers.d/chronos.conf
 %dir %{_datadir}/chronos
 %{_datadir}/chronos/systemd
 %{_mandir}/man5/chronos.yaml.5*
+%{_mandir}/man8/chronos-setup.8*
 %attr(0750,chronos,chronos) %dir %{state_dir}
 
 %files agent
 %license LICENSE
 %config(noreplace) /etc/pam.d/chronos
 %dir /etc/chronos
-/usr/lib/chronos/chronos-agent*
-/usr/lib/chronos/end-runs
+%{helpers}/agent-setup
+%{helpers}/chronos-agent
+%{helpers}/end-runs
+%{helpers}/prepare-runs-cgroup
+/usr/lib/chronos/chronos-agent
 /usr/lib/chronos/prepare-runs-cgroup
 %{_unitdir}/chronos-agent*.service
 /usr/lib/sysusers.d/chronos-agent.conf
@@ -237,6 +238,8 @@ fi
 %files common
 %license LICENSE packaging/debian/copyright
 %{_bindir}/chronos
+%dir %{helpers}
+%{helpers}/chronos-shell-guardian
 %dir /usr/lib/chronos
 /usr/lib/chronos/chronos-plugin-host
 %dir /usr/lib/chronos/plugins

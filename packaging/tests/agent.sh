@@ -53,7 +53,7 @@ agent_alone() {
 join_with_token() {
     # shellcheck disable=SC2086 # a list
     apt_get install $installed && inside useradd --create-home --shell /bin/sh anna &&
-        inside sh -c 'echo CHRONOS_AGENTS_ADDRESS=127.0.0.1:7100 >>/etc/chronos/service.env' && restart && until_true 30 says :7100 ctl host key get &&
+        inside chronos-setup agents 127.0.0.1 >/dev/null && until_true 30 says :7100 ctl host key get &&
         says "sudo chronos agent join" ctl host token create web --names 'web-*' && line=$(grep ^sudo "$work/said") &&
         says Joined inside sh -c "$line --name web-1 --allow-user root --allow-user anna" && is_connected &&
         [ "$(inside stat -c '%a %U' /var/lib/chronos-agent)" = "700 root" ] &&
@@ -144,7 +144,7 @@ mistaken_settings() {
         inside cp -p /root/agent.yaml /etc/chronos/ && inside systemctl reload chronos-agent && until_true 30 has_no_problem_of_settings
 }
 
-agent_is_gone() { ! inside systemctl is-active -q chronos-agent chronos-agent-runs && ! inside test -e /usr/lib/chronos/chronos-agent; }
+agent_is_gone() { ! inside systemctl is-active -q chronos-agent chronos-agent-runs && ! inside test -e /usr/libexec/chronos/chronos-agent; }
 
 # remove ends running commands, but no program of an ended run; that can still write. The host keeps its key, so it needs no second token.
 agent_removed() {
@@ -161,7 +161,7 @@ agent_purged() {
 
 # The node has no port for agents, and keeps its sandbox.
 join_locally() {
-    inside sed -i /CHRONOS_AGENTS_ADDRESS/d /etc/chronos/service.env && restart && dpkg_ --install '/packages/chronos-agent_*.deb' &&
+    inside sed -i /^agents:/d /etc/chronos/installation.yaml && restart && dpkg_ --install '/packages/chronos-agent_*.deb' &&
         says Joined inside chronos agent join --local --name here --allow-user root && is_connected &&
         on_host here local 'touch /etc/local' --user root >/dev/null && inside test -e /etc/local &&
         ctl job create --name inside --schedule @manually --command '! ls /home/anna' >/dev/null 2>&1 && ctl job trigger inside --wait >/dev/null && exposure 22

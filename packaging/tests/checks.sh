@@ -258,7 +258,7 @@ one_node_upgraded() {
 # Version 0.1.0 has no tokens. An upgrade adds none, but names the command.
 as_open_as_before() {
     [ "${older_is_release:-}" ] || return 0
-    ! inside test -e /etc/chronos/admin.token && says "/usr/lib/chronos/setup tokens && systemctl restart chronos" cat "$work/apt.log" &&
+    ! inside test -e /etc/chronos/admin.token && says "chronos-setup tokens && systemctl restart chronos" cat "$work/apt.log" &&
         as visitor chronosctl job list >/dev/null && says "insecure: every account of this machine can run commands" journal
 }
 # The same program under an older version accepts the data. Version 0.1.0 refuses it.

@@ -10,8 +10,8 @@ install_from_source() {
 }
 
 service_from_source() {
-    inside systemd-sysusers /opt/chronos/lib/sysusers.d/chronos.conf && inside /opt/chronos/lib/chronos/setup tokens &&
-        inside /opt/chronos/lib/chronos/setup jobs-user &&
+    inside systemd-sysusers /opt/chronos/lib/sysusers.d/chronos.conf && inside /opt/chronos/bin/chronos-setup tokens &&
+        inside /opt/chronos/bin/chronos-setup jobs-user &&
         inside systemctl enable -q --now /opt/chronos/lib/systemd/system/chronos.service &&
         inside /opt/chronos/bin/chronosctl job create --name hello --schedule @manually --command 'id -un' >/dev/null &&
         says "ended: success" inside /opt/chronos/bin/chronosctl job trigger hello --wait &&
@@ -21,7 +21,8 @@ service_from_source() {
 
 agent_from_source() {
     units=/opt/chronos/lib/systemd/system
-    inside systemd-sysusers /opt/chronos/lib/sysusers.d/chronos-agent.conf && inside sh -c 'cat >/etc/pam.d/chronos' <packaging/pam/debian/chronos &&
+    inside systemd-sysusers /opt/chronos/lib/sysusers.d/chronos-agent.conf && inside /opt/chronos/libexec/chronos/agent-setup folders &&
+        inside sh -c 'cat >/etc/pam.d/chronos' <packaging/pam/debian/chronos &&
         inside systemctl link -q $units/chronos-agent.service $units/chronos-agent-runs.service &&
         inside /opt/chronos/bin/chronos agent join --local --name here >/dev/null &&
         inside /opt/chronos/bin/chronosctl job create --name there --schedule @manually --hosts here --command 'cat /proc/self/cgroup' >/dev/null &&

@@ -9,7 +9,7 @@ target_link_options(chronos-shell-guardian PRIVATE -pie)
 set_target_properties(chronos-shell-guardian PROPERTIES
   POSITION_INDEPENDENT_CODE ON RUNTIME_OUTPUT_DIRECTORY ${CHRONOS_PLUGIN_OUTPUT_DIRECTORY})
 add_dependencies(executor_shell chronos-shell-guardian)
-install(TARGETS chronos-shell-guardian RUNTIME DESTINATION lib/chronos/plugins)
+install(TARGETS chronos-shell-guardian RUNTIME DESTINATION libexec/chronos) # packaging/install.cmake makes the link beside the plugin
 
 if(CHRONOS_TESTS AND TARGET chronos_plugin_check)
   add_test(NAME conformance.shell COMMAND chronos_plugin_check ${CHRONOS_CHECK_ARGUMENTS} --strict --job [[{"command": "echo done"}]]

@@ -16,7 +16,7 @@ from harness import DEADLINE_S, ROOT, Node, TestCase, wait_for
 from hosts import install, own_cgroups
 
 REBOOTS = 133  # the exit code of systemd-nspawn
-AGENT = "/usr/lib/chronos/chronos-agent"
+AGENT = "/usr/libexec/chronos/chronos-agent"
 
 
 def install_agent(usr):

@@ -25,22 +25,23 @@ FIRST_BOOT = f"""
 systemd-sysusers chronos.conf
 mkdir /etc/chronos
 echo {TOKEN} | install -m 0640 -g chronos-admin /dev/stdin /etc/chronos/admin.token
-/usr/lib/chronos/setup first
-install -d -m 0750 -o chronos -g chronos /var/lib/chronos
+chronos-setup first
 """
 
 
 def install(usr):
     """What `cmake --install` does; that writes into the build folder, which other tests install from at the same time."""
     shutil.copytree(BUILD / "lib" / "chronos", usr / "lib" / "chronos")
-    for folder in ("bin", "lib/systemd/system", "lib/sysusers.d", "share/chronos/systemd"):
+    for folder in ("bin", "libexec/chronos", "lib/systemd/system", "lib/sysusers.d", "share/chronos/systemd"):
         (usr / folder).mkdir(parents=True)
+    for link in (usr / "lib/chronos/chronos-agent", usr / "lib/chronos/plugins/chronos-shell-guardian"):
+        link.symlink_to(os.path.relpath(link.rename(usr / "libexec/chronos" / link.name), link.parent))
     for name in ("chronos", "chronosctl"):
         shutil.copy(BUILD / "bin" / name, usr / "bin")
-    for source, target in (("systemd/chronos.service.in", "lib/systemd/system/chronos.service"), ("setup.in", "lib/chronos/setup"),
+    for source, target in (("systemd/chronos.service.in", "lib/systemd/system/chronos.service"), ("setup.in", "bin/chronos-setup"),
                            ("systemd/sysusers.conf", "lib/sysusers.d/chronos.conf"), ("systemd/run-as.conf.in", "share/chronos/systemd/run-as.conf")):
         (usr / target).write_text(re.sub(r"@CMAKE_\w+@", lambda found: PLACES[found[0]], (ROOT / "packaging" / source).read_text()))
-    (usr / "lib/chronos/setup").chmod(0o755)
+    (usr / "bin/chronos-setup").chmod(0o755)
     for name, lines in TARGETS.items():
         (usr / "lib/systemd/system" / name).write_text(f"[Unit]\nDefaultDependencies=no\n{lines}\n")
         for hidden in (f"{name}.wants", f"{name}.requires"):  # a file hides the folder of the lower layer

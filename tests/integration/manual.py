@@ -14,7 +14,7 @@ from harness import ENDED, ROOT, TestCase, instant, wait_for
 from hosts import Hosts
 
 BLOCK = re.compile(r"^( *)```(\w*)\n(.*?)^\1```$", re.M | re.S)
-COMMAND = re.compile(r"(chronos|chronosctl|systemctl|journalctl|runuser|curl|openssl|chown|chmod|install|mkdir|cp|mv|rm|du|df|ss|/usr/\S+) .*|timedatectl")
+COMMAND = re.compile(r"(chronos|chronosctl|chronos-setup|systemctl|journalctl|runuser|curl|openssl|chown|chmod|install|mkdir|cp|mv|rm|du|df|ss|/usr/\S+) .*|timedatectl")
 EXAMPLE = "/srv/backup/snapshot-2027-01-15"
 TICKS = "/var/lib/chronos-jobs/ticks"
 # A run whose node is lost is not repeated, so that no line of the file may come twice.

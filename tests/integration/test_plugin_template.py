@@ -52,7 +52,8 @@ class TemplateTest(TestCase):
     def test_what_is_installed(self):
         for path in ("bin/chronos", "bin/chronosctl", "bin/chronos-plugin-check", "include/chronos/plugin.h",
                      "include/chronos/executor.h", "include/chronos/storage.h", "include/chronos/host.h",
-                     "share/pkgconfig/chronos-plugin.pc", "lib/chronos/chronos-plugin-host", "lib/chronos/plugins/storage_lmdb.so",
+                     "share/pkgconfig/chronos-plugin.pc", "lib/chronos/chronos-plugin-host", "lib/chronos/chronos-agent", "lib/chronos/setup",
+                     "lib/chronos/plugins/chronos-shell-guardian", "libexec/chronos/chronos-agent", "lib/chronos/plugins/storage_lmdb.so",
                      "lib/chronos/plugins/storage_sqlite.so", "lib/chronos/plugins/executor_shell.so",
                      "lib/chronos/plugins/executor_http.so", "share/chronos/templates/executor/executor_hello.c",
                      "share/chronos/templates/executor_cpp/executor_hello.cpp",

@@ -24,20 +24,29 @@ extern char **environ;
 
 /* --- start --- */
 
-/* chronos-plugin-host lies in ../lib/chronos of this program. */
+static bool cut_suffix(char *path, const char *suffix)
+{
+    const size_t size = strlen(path), tail = strlen(suffix);
+    if (size < tail || strcmp(path + size - tail, suffix) != 0)
+        return false;
+    path[size - tail] = '\0';
+    return true;
+}
+
+/* chronos-plugin-host lies in PREFIX/lib/chronos. The agent lies in PREFIX/libexec/chronos, or beside it in a build.
+ * Other programs lie one folder below PREFIX. */
 static enum status find_program(char out[PATH_MAX], struct error *err)
 {
-    static const char below[] = "/../lib/chronos/chronos-plugin-host", library[] = "/lib/chronos";
-    ssize_t size = readlink("/proc/self/exe", out, PATH_MAX - sizeof below);
+    static const char up[] = "/..", below[] = "/lib/chronos/chronos-plugin-host";
+    ssize_t size = readlink("/proc/self/exe", out, PATH_MAX - sizeof up - sizeof below);
     if (size <= 0)
         return error_set_errno(err, STATUS_IO, errno, "find the directory of this program");
     out[size] = '\0';
     char *slash = strrchr(out, '/');
-    const size_t tail = strlen(library);
-    if (slash != NULL && (size_t)(slash - out) >= tail && memcmp(slash - tail, library, tail) == 0)
-        memcpy(slash - tail, below + strlen("/.."), sizeof below - strlen("/..")); /* the agent is beside it */
-    else
-        memcpy(slash != NULL ? slash : out, below, sizeof below);
+    *(slash != NULL ? slash : out) = '\0';
+    if (!cut_suffix(out, "/libexec/chronos") && !cut_suffix(out, "/lib/chronos"))
+        strcat(out, up);
+    strcat(out, below);
     return STATUS_OK;
 }
 
