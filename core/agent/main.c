@@ -47,7 +47,9 @@ int main(int argc, char **argv)
     (void)signal(SIGCHLD, SIG_DFL);
     if (argc == 2 && strcmp(argv[1], "network") == 0)
         return network_main();
-    if (agent_arguments_parse(argc, argv, &arguments, &err) != STATUS_OK)
+    /* In the agent's archive, bin/chronos is this program. */
+    const int skipped = argc > 1 && strcmp(argv[1], "agent") == 0;
+    if (agent_arguments_parse(argc - skipped, argv + skipped, &arguments, &err) != STATUS_OK)
         return complain(AGENT_EXIT_USAGE, "%s", err.message);
     if (arguments.command != AGENT_HELP && arguments.command != AGENT_VERSION)
         return run_command(&arguments);
