@@ -140,6 +140,8 @@ static bool is_finite_number(const char *text, size_t size)
     char copy[NUMBER_TEXT_MAX + 1];
     memcpy(copy, text, size);
     copy[size] = '\0';
+    if (strpbrk(copy, "eE") == NULL) /* too short to overflow */
+        return true;
     char *point = strchr(copy, '.');
     if (point)
         *point = localeconv()->decimal_point[0];

@@ -166,7 +166,7 @@ static struct bytes next_number(struct numbers *numbers)
     while (*at != '-' && !is_digit(*at))
         at = *at == '"' ? string_end(at) : at + 1;
     const char *begin = at;
-    while (at < numbers->end && strchr("+-.eE0123456789", *at) != NULL)
+    while (at < numbers->end && (is_digit(*at) || strchr("+-.eE", *at) != NULL))
         at++;
     numbers->at = at;
     return (struct bytes){begin, (size_t)(at - begin)};

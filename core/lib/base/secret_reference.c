@@ -11,14 +11,18 @@ static bool begins_with(const char *text, const char *begin)
     return strncmp(text, begin, strlen(begin)) == 0;
 }
 
+static bool is_letter(char c)
+{
+    return (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z');
+}
+
 /* Of an environment variable or a shared one. */
 static size_t variable_name_size(const char *name)
 {
     size_t size = 0;
     for (; size <= PLUGIN_REFERENCE_MAX; size++) {
         char c = name[size];
-        bool is_letter = (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || c == '_';
-        if (!is_letter && !(size > 0 && c >= '0' && c <= '9'))
+        if (!is_letter(c) && c != '_' && !(size > 0 && c >= '0' && c <= '9'))
             break;
     }
     return size;
@@ -165,7 +169,9 @@ static bool is_swapped(const char *word, size_t size, const char *kind)
 static size_t nearly_kind_size(const char *at)
 {
     static const char *const kinds[] = {"env", "var", "file"};
-    size_t size = strspn(at + 2, "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ");
+    size_t size = 0;
+    while (is_letter(at[2 + size]))
+        size++;
     for (size_t i = 0; i < sizeof kinds / sizeof *kinds && at[2 + size] == ':'; i++)
         if (edit_distance(at + 2, size, kinds[i], strlen(kinds[i])) <= 1 || is_swapped(at + 2, size, kinds[i]))
             return size + 3;
@@ -178,7 +184,7 @@ bool secret_text_has_near_miss(const char *text)
         size_t size = nearly_kind_size(at);
         bool is_escaped = at > text && at[-1] == '$';
         char c = size > 0 && !is_escaped ? at[size] : '-';
-        bool is_name = (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || c == '_' || c == '.' || c == '/' || c == '}';
+        bool is_name = is_letter(c) || c == '_' || c == '.' || c == '/' || c == '}';
         if (is_name && secret_reference_size(at) == 0)
             return true;
     }

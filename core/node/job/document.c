@@ -376,6 +376,18 @@ static void check_config(struct parsing *p, const struct plugin_component *compo
     plugin_schema_check_level(component->schema, config, p->defaults->feature_level, report_config, p);
 }
 
+static void warn_of_config(struct parsing *p, const struct plugin_component *component, const cJSON *config)
+{
+    config_warn_references(config, job_has_hosts(p->input), &p->job->warnings);
+    if (field_get(&p->fields, "params") != NULL || field_get(&p->fields, "depends_on") != NULL)
+        references_warn_of_typos(config, &p->job->warnings);
+    config_warn_url(config, &p->job->warnings);
+    if (component->shorthand != NULL && strcmp(component->shorthand, "command") == 0) {
+        config_warn_interpreter(config, &p->job->warnings);
+        command_warn_of_lookalike(config, &p->job->warnings);
+    }
+}
+
 static void read_executor(struct parsing *p)
 {
     if (refuse_absent_shorthands(p) || p->form.is_refused)
@@ -402,14 +414,9 @@ static void read_executor(struct parsing *p)
         p->config = config;
         json_member_string(&p->out, "executor", component->id);
         write_tree(p, "config", config);
-        config_warn_references(config, job_has_hosts(p->input), &p->job->warnings);
-        if (field_get(&p->fields, "params") != NULL || field_get(&p->fields, "depends_on") != NULL)
-            references_warn_of_typos(config, &p->job->warnings);
-        config_warn_url(config, &p->job->warnings);
-        if (component->shorthand != NULL && strcmp(component->shorthand, "command") == 0) {
-            config_warn_interpreter(config, &p->job->warnings);
-            command_warn_of_lookalike(config, &p->job->warnings);
-        }
+        /* A refusal has no warnings, and finding them in a job that is too large would take long. */
+        if (p->fields.errors->count == 0 && p->job->text.failed == STATUS_OK)
+            warn_of_config(p, component, config);
     }
 }
 
