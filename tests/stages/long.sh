@@ -14,15 +14,18 @@ part_release() { # the tests that the gate runs with sanitizers, as the packages
     suite build -j $((3 * jobs)) -L 'sanitized|long' -LE faults
 }
 
-part_scale() { # the stated sizes, such as 10,000 hosts; the large cases of other tests
+part_scale() { # the stated sizes, such as 10,000 hosts
     check "copies of 10,000 hosts" full build/tests/test_scheduler_copies
     check "masks of 64 MiB" env CHRONOS_TEST_OUTPUT_MIB=64 build/tests/test_run_masker
     check "cost of pauses" full python3 -B tests/integration/test_pauses_of_teams.py Cost
     check "a host with 10,000 crontab lines" full python3 -B tests/integration/test_cron_fleet.py -k full
+    check "1,000 autonomous jobs in one second" env CHRONOS_TEST_COPIES=1000 python3 -B tests/integration/test_autonomous.py -k many
+}
+
+part_cases() { # all cases of the tests of which the gate runs a choice
     for name in openapi web_views plugin_extensions shell_cgroups; do
         check "all of test_$name.py" full /usr/bin/python3 -B tests/integration/test_$name.py
     done
-    check "1,000 autonomous jobs in one second" env CHRONOS_TEST_COPIES=1000 python3 -B tests/integration/test_autonomous.py -k many
 }
 
 part_requests() { # the largest input of each route, on a node with 100,000 jobs and 1,000,000 runs
@@ -79,8 +82,12 @@ part_chart() { # the Helm chart on a real Kubernetes
     peers tests/kubernetes/test_chart.py
 }
 
-part_compilers() { # musl, the oldest supported libraries, and dnf
-    counted sh packaging/tests/platforms.sh musl oldest dnf
+part_compilers() { # musl, and the oldest supported libraries
+    counted sh packaging/tests/platforms.sh musl oldest
+}
+
+part_dnf() { # the libraries as dnf installs them
+    counted sh packaging/tests/platforms.sh dnf
 }
 
 part_arm64() { # a cross build under qemu, and a cluster of two architectures
