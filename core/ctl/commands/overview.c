@@ -129,12 +129,14 @@ static void read_lines(struct invocation *invocation, struct overview *overview)
 
 static int read_problems(struct invocation *invocation, int64_t limit, struct overview *overview, char *message)
 {
-    const int64_t count = json_get_int(json_get(overview->attention, "counts"), "problems", -1);
+    cJSON *worst = json_get(overview->attention, "worst");
+    const int count = cJSON_GetArraySize(json_get(worst, "problems"));
     char path[64];
     (void)snprintf(path, sizeof path, "/api/v1/problems?limit=%" PRId64, limit);
-    if (count >= 0)
-        return count > 0 ? get(invocation, path, &overview->problems, message) : EXIT_CODE_OK;
-    overview->problems = problems_of_old_node(overview->attention);
+    if (count < limit && count < json_get_int(worst, "total", 0))
+        return get(invocation, path, &overview->problems, message);
+    overview->problems = worst != NULL ? cJSON_DetachItemViaPointer(overview->attention, worst)
+                                       : problems_of_old_node(overview->attention);
     return overview->problems != NULL ? EXIT_CODE_OK : complain_no_memory();
 }
 

@@ -6,6 +6,7 @@
 #include "node/api/hosts/hosts.h"
 #include "node/api/jobs/jobs.h"
 #include "node/api/monitoring/unusual.h"
+#include "node/api/problems/problems.h"
 #include "node/api/request/answer.h"
 #include "node/api/request/query.h"
 #include "node/api/request/route.h"
@@ -16,7 +17,7 @@
 #include "node/views/notifier_health.h"
 #include "node/views/run_history.h"
 
-enum { LIMIT_DEFAULT = 100 };
+enum { LIMIT_DEFAULT = 100, PROBLEMS_MAX = 10 };
 
 struct item {
     uint64_t serial;
@@ -53,6 +54,15 @@ static int by_urgency(const void *a, const void *b)
     return (x->attention.since_ms > y->attention.since_ms) - (x->attention.since_ms < y->attention.since_ms);
 }
 
+/* The scan has found them anyway, so `chronosctl status` needs no second one. */
+static enum status append_problems(struct overview *overview, struct state_view *view, struct buffer *out,
+                                   struct error *err)
+{
+    const struct page first = {.limit = overview->limit < PROBLEMS_MAX ? overview->limit : PROBLEMS_MAX};
+    buffer_append_string(out, ",\"worst\":");
+    return problems_write_page(&overview->scan, &first, view, out, err);
+}
+
 static enum status read_attention(void *data, struct state_view *view, struct buffer *out, struct error *err)
 {
     struct overview *overview = data;
@@ -79,6 +89,8 @@ static enum status read_attention(void *data, struct state_view *view, struct bu
         status = unusual_append(view, &scan->caller.scope, scan->reader.health.now_ms, out, err);
     if (status == STATUS_OK)
         status = deadlines_append(view, &scan->caller.scope, scan->reader.health.now_ms, out, err);
+    if (status == STATUS_OK)
+        status = append_problems(overview, view, out, err);
     return status == STATUS_OK ? hosts_append_paused(view, &scan->caller.scope, out, err) : status;
 }
 

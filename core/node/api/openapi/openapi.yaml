@@ -2403,6 +2403,7 @@ types:
     approvals?: list of AskedApproval - the oldest 10
     unusual?: list 0..20 of UnusualRun - the newest of each job in the last 36 hours
     deadlines: list of LateDeadline - at risk or missed, one for each job; at most 50
+    worst: ProblemList - the first page of the problems, at most 10
     paused_rollouts?: list of PausedRollout - the oldest 20
     lost_hosts?: list of LostHosts - newest first
     paused_hosts?: list of text - at most 10

@@ -55,22 +55,23 @@ static enum status find_of_job(struct listing *listing, struct state_view *view,
     return status;
 }
 
-static enum status write_page(const struct listing *listing, struct state_view *view, struct buffer *out,
-                              struct error *err)
+enum status problems_write_page(struct attention_scan *scan, const struct page *page, struct state_view *view,
+                                struct buffer *out, struct error *err)
 {
-    const struct problem_list *list = &listing->scan.problems;
-    const struct health_reader *reader = &listing->scan.reader.health;
-    const struct page *page = &listing->page;
+    const struct problem_list *list = &scan->problems;
+    const struct health_reader *reader = &scan->reader.health;
+    const size_t size_max = out->size + API_PAGE_BYTES;
     struct json_writer w = json_writer_on(out);
     enum status status = STATUS_OK;
     uint32_t at = 0;
+    problem_list_sort(&scan->problems);
     while (page->cursor_size > 0 && at < list->count &&
            memcmp(&list->places[at], page->cursor, sizeof *list->places) < 0)
         at++;
     json_object_begin(&w);
     json_key(&w, "problems");
     json_array_begin(&w);
-    for (const uint32_t end = at + page->limit; at < list->count && at < end && out->size < API_PAGE_BYTES; at++) {
+    for (const uint32_t end = at + page->limit; at < list->count && at < end && out->size < size_max; at++) {
         const struct id id = problem_place_id(&list->places[at]);
         struct problem_owner owner;
         struct problem problem;
@@ -94,8 +95,7 @@ static enum status read_list(void *data, struct state_view *view, struct buffer 
     struct listing *listing = data;
     const enum status status = listing->operand[0] != '\0' ? find_of_job(listing, view, err)
                                                            : attention_scan_problems(&listing->scan, view, err);
-    problem_list_sort(&listing->scan.problems);
-    return status == STATUS_OK ? write_page(listing, view, out, err) : status;
+    return status == STATUS_OK ? problems_write_page(&listing->scan, &listing->page, view, out, err) : status;
 }
 
 static enum status read_one(void *data, struct state_view *view, struct buffer *out, struct error *err)

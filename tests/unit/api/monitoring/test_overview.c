@@ -46,6 +46,13 @@ static void run(const struct id *job, enum run_status status, const char *output
     publish();
 }
 
+/* Whether the text is in the answer, before the problems. */
+static bool jobs_have(const char *text)
+{
+    const char *found = strstr(world.answer.body, text);
+    return found != NULL && found < strstr(world.answer.body, "\"worst\":");
+}
+
 static void failing_jobs(void **state)
 {
     (void)state;
@@ -53,7 +60,7 @@ static void failing_jobs(void **state)
     ask(METHOD_GET, ATTENTION, NULL, NULL);
     expect(
         200,
-        "{\"attention\":[],\"notifiers\":[],\"unusual\":[],\"deadlines\":[],\"counts\":{\"jobs\":2,\"enabled\":2,\"running\":0,\"attention\":0,\"health\":{");
+        "{\"attention\":[],\"notifiers\":[],\"unusual\":[],\"deadlines\":[],\"worst\":{\"problems\":[],\"total\":0,\"next_cursor\":null},\"counts\":{\"jobs\":2,\"enabled\":2,\"running\":0,\"attention\":0,\"health\":{");
     run(&a, RUN_SUCCESS, "");
     run(&a, RUN_FAILED, "first\n");
     run(&b, RUN_FAILED, "");
@@ -67,10 +74,10 @@ static void failing_jobs(void **state)
     expect(200, "\"last_error\":\"FATAL: \\\"no\\\" clients\",\"running_again\":null,\"changed_before\":null");
     expect(200, "\"job_name\":\"b\",\"executor\":\"shell\",\"typical_ms\":null");
     expect(200, "\"counts\":{\"jobs\":2,\"enabled\":2,\"running\":0,\"attention\":2,\"health\":{");
-    assert_null(strstr(world.answer.body, "\"output\""));
+    assert_false(jobs_have("\"output\""));
     ask(METHOD_GET, ATTENTION "?limit=1", NULL, NULL);
     expect(200, "\"attention\":2,\"health\":{");
-    assert_null(strstr(world.answer.body, "\"job_name\":\"b\""));
+    assert_false(jobs_have("\"job_name\":\"b\""));
     struct id again = start_run(&a);
     ask(METHOD_GET, "/api/v1/jobs/a/attention", NULL, NULL);
     expect(200, "\"running_again\":\"exec_");
@@ -83,7 +90,7 @@ static void failing_jobs(void **state)
     ask(METHOD_GET, ATTENTION, NULL, NULL);
     expect(
         200,
-        "{\"attention\":[],\"notifiers\":[],\"unusual\":[],\"deadlines\":[],\"counts\":{\"jobs\":2,\"enabled\":1,\"running\":0,\"attention\":0,\"health\":{");
+        "{\"attention\":[],\"notifiers\":[],\"unusual\":[],\"deadlines\":[],\"worst\":{\"problems\":[],\"total\":0,\"next_cursor\":null},\"counts\":{\"jobs\":2,\"enabled\":1,\"running\":0,\"attention\":0,\"health\":{");
 }
 
 /* The same after a start, when the index does not know the first failure. */
