@@ -192,6 +192,8 @@ agents:
   # For `chronos agent join --local`. The service of the package sets it.
   #socket: /run/chronos/agents.sock
   #max_connections: 16384
+  # install.sh and the agent archives of a release, for `chronosctl host token create --install`.
+  #install_directory: /usr/share/chronos/agents
 
 secrets:
   # Encrypts secret variables of jobs; the same file on all nodes. `openssl rand -hex 32` makes a key.

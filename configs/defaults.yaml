@@ -2,8 +2,8 @@
 # chronos.yaml: configs/chronos.yaml is a sample, docs/reference/configuration.md explains every key.
 #
 # These defaults depend on the machine or on other keys: cluster.node_id (the host's name), cluster.raft.advertise (its address),
-# cluster.raft.bootstrap (true without peers), storage.log_dir (in data_dir), plugins.directory (beside the program), auth.enabled
-# (true with tokens_file, users or oidc), auth.oidc.redirect_uri (the address in the browser).
+# cluster.raft.bootstrap (true without peers), storage.log_dir (in data_dir), plugins.directory and agents.install_directory
+# (beside the program), auth.enabled (true with tokens_file, users or oidc), auth.oidc.redirect_uri (the address in the browser).
 
 cluster:
   data_dir: ./chronos-data

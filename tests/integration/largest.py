@@ -364,7 +364,7 @@ def hosts(c, admin):
         c.ask("POST", f"hosts/{name}-1/replace")
         c.ask("DELETE", f"hosts/{name}-1")
         c.ask("POST", "host-tokens", {**fields, "name": "unused"})
-        c.get("host-tokens?limit=1000", f"host-tokens/{name}", "host-key")
+        c.get("host-tokens?limit=1000", f"host-tokens/{name}", "host-key", "host-installer")
         c.ask("POST", "host-key/rotate")
         for caller in (c, admin):
             caller.ask("DELETE", f"host-tokens/{name}?remove_hosts=true", status=(200, 404))

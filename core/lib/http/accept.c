@@ -111,6 +111,7 @@ static struct connection *connection_new(struct http_server *server, bool is_pip
         return NULL;
     connection->server = server;
     connection->is_pipe = is_pipe;
+    connection->accepted_ms = connection_now(connection);
     if (!server_slot_take(server, connection)) {
         free(connection);
         return NULL;
@@ -203,10 +204,8 @@ static bool accept_is_hopeless(const struct http_server *server)
 }
 
 /* `why` NULL: refuse the connection only if there are too many. */
-static void take(struct listener *listener, int fd, const struct request_reject *why)
+static void take(struct http_server *server, int fd, bool is_pipe, const struct request_reject *why)
 {
-    struct http_server *server = listener->server;
-    bool is_pipe = listener->unix_path != NULL;
     struct connection *connection = connection_new(server, is_pipe);
     if (connection == NULL) {
         server->stats.connections_refused++;
@@ -238,6 +237,11 @@ static void take(struct listener *listener, int fd, const struct request_reject 
         connection_begin(connection, why);
 }
 
+void http_server_take(struct http_server *server, int fd)
+{
+    take(server, fd, false, NULL);
+}
+
 static int accept_next(const struct listener *listener)
 {
     return accept4(listener->fd, NULL, NULL, SOCK_NONBLOCK | SOCK_CLOEXEC);
@@ -257,7 +261,7 @@ static bool accept_with_spare(struct listener *listener)
         listener_pause(listener);
         return false;
     }
-    take(listener, fd, &no_descriptor);
+    take(server, fd, listener->unix_path != NULL, &no_descriptor);
     return true;
 }
 
@@ -266,7 +270,7 @@ static bool accept_one(struct listener *listener)
 {
     int fd = accept_next(listener);
     if (fd >= 0) {
-        take(listener, fd, NULL);
+        take(listener->server, fd, listener->unix_path != NULL, NULL);
         return true;
     }
     switch (errno) {

@@ -104,7 +104,7 @@ bool file_body_begin(struct connection *connection, int fd, uint64_t size, bool 
 {
     struct http_server *server = connection->server;
     assert(connection->file == NULL);
-    struct file_body *file = server->files_open < HTTP_FILES_MAX ? calloc(1, sizeof *file) : NULL;
+    struct file_body *file = server->files_open < server->config.limits.max_files ? calloc(1, sizeof *file) : NULL;
     if (file == NULL)
         return false;
     *file = (struct file_body){.server = server, .connection = connection, .fd = fd, .left = size, .keep = keep};

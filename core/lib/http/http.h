@@ -72,7 +72,7 @@ struct http_response {
     /* Instead of a body: the first `file_size` bytes of an open file. The server reads them on libuv's thread pool as
      * the client receives them, and closes the descriptor in every case. If the file is shorter or cannot be read, the
      * server closes the connection, so that the client notices the missing bytes. The client gets a 503 while
-     * HTTP_FILES_MAX files are being sent. */
+     * `max_files` files are being sent. */
     bool has_file;
     int file;
     uint64_t file_size;
@@ -87,6 +87,8 @@ struct http_response {
 struct http_limits {
     int64_t header_timeout_ms, body_timeout_ms, idle_timeout_ms, write_timeout_ms;
     int64_t handshake_timeout_ms; /* needed only for TLS */
+    int64_t lifetime_ms;          /* then a connection is closed in any state; 0: never */
+    uint32_t max_files;           /* that are being sent at once; 0: HTTP_FILES_MAX */
     uint32_t max_connections;     /* further connections are accepted, answered with 503 and closed */
     uint32_t max_connections_per_ip;
     uint64_t max_body_bytes;
@@ -140,6 +142,8 @@ void http_server_set_tls(struct http_server *server, struct tls_context *tls);
 must_use enum status http_server_listen(struct http_server *server, const char *address, int *ret_port,
                                         struct error *err);
 must_use enum status http_server_listen_unix(struct http_server *server, const char *path, struct error *err);
+/* Takes a TCP connection that the caller has accepted, and closes it in every case. */
+void http_server_take(struct http_server *server, int fd);
 /* Stops accepting connections. Idle connections close, others after their response (with Connection: close); see
  * also http_stream. */
 void http_server_drain(struct http_server *server);

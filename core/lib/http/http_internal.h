@@ -72,6 +72,7 @@ struct connection {
     struct list write_link;                  /* in server->write_deadlines while output is queued */
     struct list ready_link;                  /* in server->ready */
     uint64_t deadline_ms, write_deadline_ms; /* timer_now_ms() */
+    uint64_t accepted_ms;                    /* the same */
     size_t write_left_seen;                  /* size of the queue when write_deadline_ms was set */
     size_t queued_bytes;                     /* given to uv_write and not sent yet, and plain_bytes */
     size_t plain_bytes;                      /* not encrypted yet; 0 without TLS */
@@ -239,7 +240,7 @@ void secure_receive(struct connection *connection, const char *data, size_t size
 void secure_write(struct connection *connection, struct bytes head, struct bytes body, char *owned);
 
 /* --- file.c --- */
-/* The connection takes ownership of `fd`. False: HTTP_FILES_MAX files are being sent already, or out of memory; the
+/* The connection takes ownership of `fd`. False: `max_files` files are being sent already, or out of memory; the
  * caller keeps `fd`. */
 must_use bool file_body_begin(struct connection *connection, int fd, uint64_t size, bool keep);
 void file_body_go_on(struct connection *connection); /* the output may have space again */

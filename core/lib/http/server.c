@@ -142,6 +142,16 @@ static void expire_writes(struct http_server *server, uint64_t now)
     }
 }
 
+static void expire_lifetimes(struct http_server *server, uint64_t now)
+{
+    const uint64_t lifetime_ms = (uint64_t)server->config.limits.lifetime_ms;
+    for (uint32_t i = 0; lifetime_ms > 0 && i < server->slot_count; i++) {
+        struct connection *connection = server->slots[i].connection;
+        if (connection != NULL && now - connection->accepted_ms >= lifetime_ms)
+            connection_close(connection);
+    }
+}
+
 static void tick(uv_timer_t *timer)
 {
     struct http_server *server = timer->data;
@@ -154,6 +164,7 @@ static void tick(uv_timer_t *timer)
     expire_in_order(server, CONNECTION_DRAINING, now);
     expire_bodies(server, now);
     expire_writes(server, now);
+    expire_lifetimes(server, now);
 }
 
 void server_start_tick(struct http_server *server)
@@ -265,6 +276,8 @@ static void server_init(struct http_server *server, const struct http_server_con
     static const uint64_t time_bounds_us[] = {500,    1000,   2500,    5000,    10000,   25000,    50000,        100000,
                                               250000, 500000, 1000000, 2500000, 5000000, 10000000, HISTOGRAM_END};
     server->config = *config;
+    if (config->limits.max_files == 0)
+        server->config.limits.max_files = HTTP_FILES_MAX;
     for (int i = 0; i < CONNECTION_STATE_COUNT; i++)
         list_init(&server->deadlines[i]);
     list_init(&server->write_deadlines);

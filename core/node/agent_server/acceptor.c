@@ -35,7 +35,7 @@ struct pending {
     int64_t step_ms; /* since when it is the caller's turn; single bytes do not change it */
     uint32_t steps;
     size_t received;
-    bool is_late;
+    bool is_late, is_tcp;
 };
 
 struct acceptor {
@@ -103,6 +103,7 @@ static bool accept_one(struct acceptor *a, int listener)
     }
     pending.step_ms = pending.accepted_ms - queued_ms(pending.arrival.fd);
     pending.is_late = pending.accepted_ms - pending.step_ms >= LATE_MS;
+    pending.is_tcp = name.ss_family != AF_UNIX;
     a->has_unseen = true;
     describe_peer(&pending.arrival, &name, size);
     buffer_init(&pending.arrival.input, FRAME_HEADER_SIZE + PROTOCOL_AGENT_FRAME_MAX + 2 * READ_SIZE);
@@ -116,6 +117,14 @@ static bool accept_one(struct acceptor *a, int listener)
     return true;
 }
 
+/* A method of HTTP begins with a capital letter, and a handshake of TLS with the byte 22. */
+static bool begins_like_http(const struct pending *pending)
+{
+    char first;
+    return pending->is_tcp && pending->received == 0 && recv(pending->arrival.fd, &first, 1, MSG_PEEK) == 1 &&
+           first >= 'A' && first <= 'Z';
+}
+
 static enum frame_found advance(struct pending *pending)
 {
     char data[READ_SIZE];
@@ -125,6 +134,11 @@ static enum frame_found advance(struct pending *pending)
     struct frame frame;
     size_t frame_size;
     bool has_ended;
+    if (begins_like_http(pending)) {
+        protocol_session_free(arrival->session);
+        *arrival = (struct arrival){.fd = arrival->fd, .is_download = true}; /* `input` has no memory yet */
+        return FRAME_COMPLETE;
+    }
     ssize_t size = recv(arrival->fd, data, sizeof data, 0);
     if (size < 0 && (errno == EAGAIN || errno == EINTR))
         return FRAME_PARTIAL;

@@ -11,13 +11,14 @@ enum {
     ACCEPTOR_PEER_SIZE = 48,
 };
 
-/* A connection whose agent has proved its key. */
+/* A connection whose agent has proved its key, or a download. */
 struct arrival {
     int fd;
     struct protocol_session *session;
     struct buffer input;           /* decrypted; begins with a whole frame */
     char peer[ACCEPTOR_PEER_SIZE]; /* IP address, or "local" */
     bool is_privileged;            /* on the Unix socket, as root or as the node's user */
+    bool is_download;              /* it begins like HTTP; nothing was read, and only `fd` needs to be released */
 };
 
 struct acceptor_config {

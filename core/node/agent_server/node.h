@@ -16,6 +16,7 @@ struct agent_server_config {
     struct runner *runner;
     const struct keyring *keys;
     const char *address, *socket; /* NULL: not used */
+    const char *install_directory;
     const char *const *public_addresses;
     uint32_t public_address_count;
     const char *raft_advertise; /* gives the host of a wildcard address; NULL: the name of the machine does */

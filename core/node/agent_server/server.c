@@ -11,6 +11,7 @@
 #include "lib/base/clock.h"
 #include "lib/base/logging.h"
 #include "lib/base/timer.h"
+#include "node/agent_server/downloads.h"
 #include "node/agent_server/listen.h"
 #include "node/agent_server/server_internal.h"
 #include "replication/cluster/members.h"
@@ -75,6 +76,10 @@ static void take_arrivals(struct agent_server *server, struct turn_slice slice)
 {
     struct arrival arrival;
     while (server->acceptor != NULL && !turn_slice_is_over(slice) && acceptor_take(server->acceptor, &arrival)) {
+        if (arrival.is_download) {
+            downloads_take(server->downloads, arrival.fd);
+            continue;
+        }
         if (protocol_session_is_resumed(arrival.session))
             server->stats.handshakes_resumed++;
         else
@@ -352,7 +357,9 @@ static enum status open_listeners(struct agent_server *server, struct error *err
     find_own_addresses(server, port);
     LOG_INFO("agents can connect", LOG_STRING("address", config->address),
              LOG_STRING("public_address", server->own_addresses));
-    return STATUS_OK;
+    const uint32_t downloads = config->max_connections / 16 + 2;
+    return downloads_new(config->loop, config->install_directory, downloads < DOWNLOADS_MAX ? downloads : DOWNLOADS_MAX,
+                         &server->downloads, err);
 }
 
 enum status agent_server_listen(struct agent_server *server, struct error *err)
@@ -383,6 +390,7 @@ void agent_server_stop(struct agent_server *server)
     server->is_stopped = true;
     acceptor_free(server->acceptor);
     server->acceptor = NULL;
+    downloads_stop(server->downloads);
     if (server->listeners[1] >= 0)
         (void)unlink(server->config.socket); /* otherwise the next start replaces it */
     for (int i = 0; i < ACCEPTOR_LISTENERS_MAX; i++)
@@ -409,6 +417,7 @@ void agent_server_free(struct agent_server *server)
         agent_free(server, OWNER_OF(server->agents.first, agent, all));
     if (server->channels.epoll_fd >= 0)
         (void)close(server->channels.epoll_fd);
+    downloads_free(server->downloads);
     map_deinit(&server->by_number);
     map_deinit(&server->by_serial);
     map_deinit(&server->copied_jobs);
@@ -421,6 +430,11 @@ bool agent_server_is_starting(const struct agent_server *server)
 {
     return server != NULL && server->config.address != NULL && !server->is_published &&
            clock_read_monotonic_ms(server->config.clock) - server->first_led_ms < STARTING_MAX_MS;
+}
+
+const char *agent_server_addresses(const struct agent_server *server)
+{
+    return server != NULL && !server->is_stopped ? server->own_addresses : "";
 }
 
 void agent_server_stats_get(const struct agent_server *server, struct agent_server_stats *ret)

@@ -18,6 +18,12 @@ must_use enum status agent_server_key_command(struct agent_server *server, bool 
  * incomplete. True for at most two seconds after the first leader. Accepts NULL. */
 bool agent_server_is_starting(const struct agent_server *server);
 
+/* Where agents reach this node, with commas; "": nowhere. Accepts NULL. */
+const char *agent_server_addresses(const struct agent_server *server);
+
+#define AGENTS_ARE_OFF                                                                                                 \
+    "no node listens for agents; set agents.address on the nodes: `sudo chronos-setup agents` does it for the service"
+
 /* Makes a new secret. The text is for the user, the digest for the state. CONFLICT with a sentence: no node has
  * agents.address. NOT_READY: the cluster key does not exist yet. */
 must_use enum status agent_server_token_new(const struct agent_server *server, char ret_text[PROTOCOL_TOKEN_TEXT_SIZE],

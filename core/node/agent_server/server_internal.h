@@ -195,7 +195,8 @@ struct agent_server {
     uv_idle_t work;
     uv_timer_t tick, pause; /* pause: between two batches of backlogs */
     uv_poll_t poll;
-    struct acceptor *acceptor; /* NULL: it does not listen */
+    struct acceptor *acceptor;   /* NULL: it does not listen */
+    struct downloads *downloads; /* NULL: it has no port */
     int listeners[ACCEPTOR_LISTENERS_MAX];
     struct channels channels;
     bool is_stopped;

@@ -270,7 +270,7 @@ static enum status read_token(const struct agent_server *server, struct protocol
     if (status == STATUS_OK && ret->addresses[0] == '\0')
         memcpy(ret->addresses, server->own_addresses, sizeof server->own_addresses);
     if (status == STATUS_OK && ret->addresses[0] == '\0')
-        status = error_set(err, STATUS_CONFLICT, "no node listens for agents; set agents.address on the nodes");
+        status = error_set(err, STATUS_CONFLICT, AGENTS_ARE_OFF);
     if (status == STATUS_OK)
         status = state_get_cluster_key(&view, &row, err);
     if (status == STATUS_OK)

@@ -157,6 +157,7 @@ struct config {
         uint32_t public_address_count;
         char *socket; /* NULL: not used */
         uint32_t max_connections;
+        char *install_directory; /* default: beside the program, ../share/chronos/agents */
     } agents;
     bool security_strict;
 };

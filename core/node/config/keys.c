@@ -626,6 +626,14 @@ const struct config_key config_keys[] = {
      .minimum = 1,
      .maximum = 100000,
      .help = "Largest number of agents on this node. They get at most half of the limit of open files."},
+    {.path = "agents.install_directory",
+     .type = &config_type_path,
+     AT(agents.install_directory),
+     .flags = KEY_OPTIONAL,
+     .maximum = CONFIG_TEXT_MAX,
+     .computed = "`../share/chronos/agents` from the program",
+     .help = "Folder with `install.sh` and `chronos-agent-*.tar.gz` of a release. Anybody who reaches `agents.address` "
+             "can download these files, but no others."},
 
     {.path = "secrets.key_file",
      .type = &config_type_path,

@@ -242,6 +242,8 @@ static void compute_defaults(struct loader *loader, const char *program_director
     bool good = set_formatted(loader, &config->cluster.node_id, "", label);
     good = good && set_formatted(loader, &config->plugins.directory, program_directory ? program_directory : "",
                                  "../lib/chronos/plugins");
+    good = good && set_formatted(loader, &config->agents.install_directory, program_directory ? program_directory : "",
+                                 "../share/chronos/agents");
     /* A missing data_dir was reported already. */
     if (good && config->cluster.data_dir)
         (void)set_formatted(loader, &config->storage.log_dir, config->cluster.data_dir, "log");

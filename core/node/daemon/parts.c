@@ -224,6 +224,7 @@ static enum status open_agent_server(struct node *node, struct error *err)
         .keys = node->keys,
         .address = config->agents.address,
         .socket = config->agents.socket,
+        .install_directory = config->agents.install_directory,
         .public_addresses = (const char *const *)config->agents.public_addresses,
         .public_address_count = config->agents.public_address_count,
         .raft_advertise = config->cluster_raft.advertise,

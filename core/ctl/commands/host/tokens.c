@@ -36,6 +36,31 @@ static void describe_token(struct invocation *invocation, const cJSON *token, st
                    uses == 1 ? "the" : "each");
 }
 
+/* With --install it comes before the token, so that a refusal leaves the token's name free. */
+static int get_installer(struct invocation *invocation, cJSON **ret)
+{
+    if (!arguments_switch(&invocation->arguments, "install", false))
+        return EXIT_CODE_OK;
+    const int code =
+        rest_json(invocation, NULL, &(struct request){.method = "GET", .path = "/api/v1/host-installer"}, ret, NULL);
+    if (code != EXIT_CODE_OK || json_get_string(*ret, "command") != NULL)
+        return code;
+    complain(NULL, "%s", json_get_text(*ret, "reason"));
+    return EXIT_CODE_REFUSED;
+}
+
+/* `echo` is a part of the shell, so the token is no argument of a process. */
+static bool use_installer(cJSON *token, const cJSON *installer)
+{
+    struct buffer line;
+    buffer_init(&line, TEXT_MAX);
+    buffer_appendf(&line, "echo %s | %s", json_get_text(token, "token"), json_get_text(installer, "command"));
+    cJSON_DeleteItemFromObjectCaseSensitive(token, "command");
+    const bool is_set = line.failed == STATUS_OK && cJSON_AddStringToObject(token, "command", line.data) != NULL;
+    buffer_deinit(&line);
+    return is_set;
+}
+
 /* A file or pipe gets only the command. */
 static int show_token(struct invocation *invocation, const cJSON *token)
 {
@@ -84,10 +109,16 @@ static int fill_token(const struct arguments *arguments, cJSON *body)
 /* It is not repeated, because a replayed answer has no secret. */
 static int request_token(struct invocation *invocation, const struct buffer *path, const cJSON *body)
 {
-    cJSON *token = NULL;
-    int code = send_job(invocation, NULL, &(struct request){.method = "POST", .path = path->data}, body, &token, NULL);
+    cJSON *token = NULL, *installer = NULL;
+    int code = get_installer(invocation, &installer);
+    if (code == EXIT_CODE_OK)
+        code = send_job(invocation, NULL, &(struct request){.method = "POST", .path = path->data}, body, &token, NULL);
+    if (code == EXIT_CODE_OK && installer != NULL && json_get_string(token, "token") != NULL &&
+        !use_installer(token, installer))
+        code = complain_no_memory();
     if (code == EXIT_CODE_OK)
         code = show_token(invocation, token);
+    cJSON_Delete(installer);
     cJSON_Delete(token);
     return code;
 }
@@ -257,6 +288,7 @@ static int run_key_rotate(struct invocation *invocation)
 
 /* clang-format off */
 #define EXPIRES_FLAG {"expires-in", 0, FLAG_DURATION, "DURATION", "lifetime of the token, from 1s to 3650d (default 1h)"}
+#define INSTALL_FLAG {"install", 0, FLAG_SWITCH, NULL, "print a command that first installs the agent from the nodes"}
 /* clang-format on */
 
 static const struct flag token_create_flags[] = {
@@ -266,6 +298,7 @@ static const struct flag token_create_flags[] = {
     {"for", 0, FLAG_LIST, "KEY=VALUE", "scope that may place jobs on the hosts, besides administrators; repeatable"},
     EXPIRES_FLAG,
     {"ephemeral", 0, FLAG_SWITCH, NULL, "remove each host an hour after it is lost"},
+    INSTALL_FLAG,
     END_OF_FLAGS,
 };
 
@@ -279,9 +312,11 @@ const struct command command_host_token_create = {
     .run = run_token_create,
     .summary = "Create a token for new hosts, and print the command that joins one",
     .details = "A node needs agents.address. A file or a pipe gets only the command; -o name prints only the token.\n"
+               "The command of --install needs curl or wget, and sha256sum; a node needs agents.install_directory.\n"
                "\n"
                "Examples:\n"
                "  chronosctl host token create web --names 'web-*' --tag role=web --uses 50\n"
+               "  chronosctl host token create db --install\n"
                "  chronosctl host token create workers --uses 10000 --expires-in 90d --ephemeral -o name\n",
 };
 
@@ -316,7 +351,7 @@ const struct command command_host_token_revoke = {
                "  chronosctl host token revoke web --remove-hosts\n",
 };
 
-static const struct flag replace_flags[] = {EXPIRES_FLAG, END_OF_FLAGS};
+static const struct flag replace_flags[] = {EXPIRES_FLAG, INSTALL_FLAG, END_OF_FLAGS};
 
 const struct command command_host_replace = {
     .group = "host",

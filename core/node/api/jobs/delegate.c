@@ -3,6 +3,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "node/api/hosts/installer.h"
 #include "node/api/request/answer.h"
 #include "node/api/request/consistent_read.h"
 #include "node/api/request/operation.h"
@@ -260,6 +261,10 @@ void api_passed(void *arg, uint64_t node, uint64_t id, struct bytes message)
     struct passed_request request;
     if (*(const uint8_t *)message.data == SEARCH_PART_MARK) {
         search_part_serve(api, node, id, message);
+        return;
+    }
+    if (*(const uint8_t *)message.data == INSTALLER_MARK) {
+        installer_serve(api, node, id);
         return;
     }
     struct passed *passed = malloc(sizeof *passed);

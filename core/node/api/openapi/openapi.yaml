@@ -709,6 +709,10 @@ routes:
     query:
       remove_hosts: boolean - true also removes the hosts that joined with it
     "200": RevokedHostToken
+  GET /api/v1/host-installer:
+    id: getHostInstaller
+    summary: The shell command that installs the agent from the nodes, and joins with the host token on its standard input
+    "200": HostInstaller
   GET /api/v1/host-key:
     id: getHostKey
     summary: The key that agents pin
@@ -1965,6 +1969,10 @@ types:
   RevokedHostToken:
     removed_hosts: integer
     hosts: integer - that stay
+  HostInstaller:
+    command: text or null - null if no node serves the agent
+    reason: text or null - why none does, and what to do
+    archives: list of text - names of the files that these nodes serve
   HostKey:
     digest: text or null
     created_at: time or null

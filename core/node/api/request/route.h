@@ -43,6 +43,7 @@ enum route_flags {
     X(quarantine_routes)                                                                                               \
     X(host_routes)                                                                                                     \
     X(host_token_routes)                                                                                               \
+    X(installer_routes)                                                                                                \
     X(host_run_routes)                                                                                                 \
     X(copy_list_routes)                                                                                                \
     X(copy_change_routes)                                                                                              \

@@ -17,6 +17,21 @@ export const readScope = (lines) => readLabels(lines, "/for");
 export const BackToHosts = ({to = "", text = ""}) =>
   h("p", {className: "back"}, h("a", {href: "#/hosts"}, "Hosts"), to && h(Fragment, null, " / ", h("a", {href: `#/${to}`}, text)));
 
+function InstallLine({token}) {
+  const line = useRef(null);
+  const {data} = useApi("host-installer", {topics: []});
+  return data && h(Fragment, null,
+    h("h2", null, "On a machine without the agent"),
+    data.command
+      ? h(Fragment, null,
+          h("p", {className: "quiet"}, "This line downloads the agent from the nodes, checks it, installs it and joins. It needs curl or wget."),
+          h("pre", {className: "code form", ref: line}, `echo ${token.token} | ${data.command}`),
+          h("p", {className: "further"}, h(Button, {onClick: () => copy(line.current)}, "Copy this line")),
+        )
+      : h("p", {className: "quiet"}, `Install the package chronos-agent there first. The nodes cannot serve it: ${data.reason}.`),
+  );
+}
+
 export function JoinLine({token, now}) {
   const line = useRef(null);
   return h(Fragment, null,
@@ -26,6 +41,7 @@ export function JoinLine({token, now}) {
     h("pre", {className: "code form", ref: line}, token.command),
     h("p", {className: "quiet"}, "Jobs run as ", h("code", null, "chronos-jobs"), ". With ", h("code", null, "--allow-user root"), ", the cluster has root on that machine."),
     h("p", {className: "further"}, h(Button, {primary: true, onClick: () => copy(line.current)}, "Copy")),
+    h(InstallLine, {token}),
   );
 }
 
