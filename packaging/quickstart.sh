@@ -1,7 +1,7 @@
 #!/bin/sh
 # From a bare machine to jobs that run: `sh packaging/quickstart.sh`.
 #
-# Installs the tools, builds Chronos into build/, starts a node without a configuration file, creates a shell job and a webhook job that run
+# Installs the tools, builds what it shows, starts a node without a configuration file, creates a shell job and a webhook job that run
 # every few seconds, and shows their runs. Ctrl-C ends it. `--check` ends after at most 20 seconds, with 0 if all jobs ran as scheduled.
 # `--agents 3` also starts three agents on this machine, and a job that runs on each of them.
 set -eu
@@ -26,19 +26,42 @@ done
 say() { printf '\n\033[1m%s\033[0m\n' "$*"; }
 [ -t 1 ] || say() { printf '\n%s\n' "$*"; }
 
-say "1. Install what Chronos needs"
-sh packaging/install-dependencies.sh build
+say "1. Install what is missing"
+sh packaging/install-dependencies.sh quickstart
 
-say "2. Build (build/bin/chronos, build/bin/chronosctl): two minutes the first time, on two cores"
+# Without optimisation and debug information, the compiler needs a third of the time. A build that exists in build/ is quicker still.
+build=$root/build
+[ -f build/build.ninja ] || build=$root/build-quickstart
+plugins="storage_lmdb executor_shell executor_http executor_smtp"
+targets="chronos chronosctl $plugins"
+[ "$agents" = 0 ] || targets="$targets chronos-agent"
+
+compile() {
+    [ -f "$build/build.ninja" ] || cmake -G Ninja -S . -B "$build" -DCMAKE_BUILD_TYPE=Debug -DCMAKE_C_FLAGS_DEBUG="-O0 -pipe" -DCHRONOS_TESTS=OFF \
+        -DCHRONOS_PLUGINS="$(echo "$plugins" | tr ' ' ';')" || return
+    # shellcheck disable=SC2086 # a list
+    NINJA_STATUS='step %f %t ' ninja -C "$build" $targets
+}
+
+show_progress() {
+    shown=0
+    while read -r word made all _; do
+        [ "$word" = step ] && [ "$all" -ge 10 ] && [ $((made * 10 / all)) -gt "$shown" ] || continue
+        shown=$((made * 10 / all))
+        echo "${shown}0%, after $(($(date +%s) - began)) s"
+    done
+}
+
+say "2. Build the node and chronosctl, in ${build#"$root"/}/"
 log=$(mktemp)
-# An existing build keeps its settings; other flags would compile everything again.
-if ! { { [ -f build/build.ninja ] || cmake -G Ninja --preset release; } &&
-    cmake --build build --target product; } >"$log" 2>&1; then
+began=$(date +%s)
+{ compile 2>&1 && echo built; } | tee "$log" | show_progress
+if [ "$(tail -1 "$log")" != built ]; then
     tail -40 "$log"
     echo "The build failed; the whole log is $log" >&2
     exit 1
 fi
-rm -f "$log"
+rm "$log"
 
 work=$(mktemp -d "${TMPDIR:-/tmp}/chronos-quickstart.XXXXXX")
 node=""
@@ -62,12 +85,12 @@ say "3. Start a node (embedded defaults, data in $work/chronos-data)"
 cd "$work"
 agents_address=""
 [ "$agents" = 0 ] || agents_address=CHRONOS_AGENTS_ADDRESS=${CHRONOS_AGENTS_ADDRESS:-127.0.0.1:7100}
-env ${agents_address:+"$agents_address"} "$root/build/bin/chronos" 2>"$work/chronos.log" &
+env ${agents_address:+"$agents_address"} "$build/bin/chronos" 2>"$work/chronos.log" &
 node=$!
 cd "$root"
 server=${CHRONOS_SERVER_HTTP_ADDRESS:-127.0.0.1:8080}
 url=http://$server
-ctl() { "$root/build/bin/chronosctl" --server "$url" "$@"; }
+ctl() { "$build/bin/chronosctl" --server "$url" "$@"; }
 
 waited=0
 until curl -fsS "$url/ready" >/dev/null 2>&1 && [ -s "$work/port" ]; do
@@ -90,7 +113,7 @@ if ! grep -q "became leader" "$work/chronos.log"; then
     echo "Something else answers on $server." >&2
     exit 1
 fi
-grep -E "became leader|listening" "$work/chronos.log"
+grep -E "became leader|web page" "$work/chronos.log"
 
 say "4. Create two jobs"
 ctl job create --name hello --schedule '*/3 * * * * *' --command 'echo "Hello from $CHRONOS_JOB_NAME, scheduled for $CHRONOS_SCHEDULED_TIME"'
@@ -98,8 +121,8 @@ ctl job create --name ping --schedule '@every 4s' --webhook "http://127.0.0.1:$(
 
 # Each agent has its own folder, and runs jobs as the user of this script.
 start_agent() { # NAME
-    "$root/build/bin/chronos" agent join "$work/token" --data-dir "$work/$1" --name "$1" --allow-user "$(id -un)"
-    "$root/build/bin/chronos" agent run --data-dir "$work/$1" 2>"$work/$1.log" &
+    "$build/bin/chronos" agent join "$work/token" --data-dir "$work/$1" --name "$1" --allow-user "$(id -un)"
+    "$build/bin/chronos" agent run --data-dir "$work/$1" 2>"$work/$1.log" &
     keepers="$keepers $!"
 }
 
@@ -134,7 +157,7 @@ if [ "$check" = yes ]; then
     say "All jobs ran as scheduled."
     exit 0
 fi
-shown="$root/build/bin/chronosctl --server $url"
+shown="$build/bin/chronosctl --server $url"
 cat <<END
 In a browser: $url/
 The API:      $url/api/v1/jobs
