@@ -157,6 +157,8 @@ auth:
   #anonymous: none
   # Root and the daemon's user need no token on the Unix socket.
   #local_administrator: false
+  # While a node has no peers, tokens or data, each start logs a link that signs in once.
+  #first_sign_in: false
   # Age at which a row of the audit log is deleted.
   #audit_retention: 90d
   # People who sign in with a password; `chronosctl token password NAME` makes a line. After a change: `systemctl reload chronos`.

@@ -98,6 +98,7 @@ auth:
   tokens_file: ""           # none: the API needs no token
   anonymous: none
   local_administrator: false
+  first_sign_in: false
   audit_retention: 90d
   users: {}
   oidc:

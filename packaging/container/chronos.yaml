@@ -11,8 +11,10 @@ server:
     address: 0.0.0.0:8080
 
 auth:
-  # The node does not start without this file. packaging/container/README.md says how to make it.
+  # A node with peers does not start without this file. packaging/container/README.md says how to make it.
   tokens_file: /etc/chronos/tokens/tokens
+  # Without that file and with an empty volume, each start logs a link that signs in once.
+  first_sign_in: true
 
 security:
   strict: true

@@ -57,6 +57,8 @@ void api_reloaded(struct api *api, struct state_position applied);
 /* Call these regularly on the leader: they delete tokens that ended a day ago, and sessions that have ended. */
 void api_forget_tokens(struct api *api);
 void api_forget_sessions(struct api *api);
+/* Call it regularly on the leader. Once, it logs the link of auth.first_sign_in, if that is needed. */
+void api_offer_first_sign_in(struct api *api, const char *page_url);
 /* The node stops after its runs have ended. Until then /ready and every write answer 503 SHUTTING_DOWN; clients can
  * read and cancel runs. */
 void api_drain(struct api *api);

@@ -126,6 +126,7 @@ struct config {
         char *tokens_file; /* NULL: not used */
         enum auth_anonymous anonymous;
         bool local_administrator;
+        bool first_sign_in;
         int64_t audit_retention_ms;
         struct user *users; /* user_count people who sign in with a password */
         uint32_t user_count;
@@ -194,6 +195,8 @@ void config_show(const struct config *config, struct json_writer *w);
 
 /* server.public_url without slashes at its end; empty if it is not set. Borrowed. */
 struct bytes config_public_url(const struct config *config);
+/* True if auth.first_sign_in is set, and the node has no peers. */
+bool config_has_first_sign_in(const struct config *config);
 /* True if only this machine can reach server.http.address. */
 bool config_http_is_loopback(const struct config *config);
 /* True if other machines can reach the HTTP API and it needs no token. */

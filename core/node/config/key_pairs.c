@@ -190,6 +190,7 @@ static void settle_auth(struct loader *loader)
     struct config *config = loader->config;
     bool is_said = origin_of(loader, enabled)->place.label != NULL;
     bool has_callers = config->auth.tokens_file != NULL || config->auth.user_count > 0 || config->oidc.issuer != NULL;
+    has_callers |= config->auth.first_sign_in && (is_said || origin_of(loader, file)->place.label == NULL);
     if (!is_said)
         config->auth.enabled = has_callers;
     if (has_callers || origin_of(loader, file)->refused || origin_of(loader, "auth.users")->refused ||

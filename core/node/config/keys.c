@@ -499,6 +499,11 @@ const struct config_key config_keys[] = {
      .type = &config_type_bool,
      AT(auth.local_administrator),
      .help = "Root and the user of the daemon need no token on `server.http.unix_socket`."},
+    {.path = "auth.first_sign_in",
+     .type = &config_type_bool,
+     AT(auth.first_sign_in),
+     .help = "Require tokens, and let a node without peers start without `tokens_file`. While it has no "
+             "tokens, users, `oidc` or data, each start logs a link that signs in once, within 15 minutes."},
     {.path = "auth.audit_retention",
      .type = &config_type_duration,
      AT(auth.audit_retention_ms),

@@ -339,6 +339,11 @@ enum status config_load_text(const struct config_sources *sources, const char *t
     return load(sources, true, text, size, report, arg, ret, err);
 }
 
+bool config_has_first_sign_in(const struct config *config)
+{
+    return config->auth.first_sign_in && config->cluster_raft.peer_count == 0;
+}
+
 /* Addresses are IP literals. True for 127.0.0.0/8 and ::1. */
 static bool is_loopback(const char *address)
 {

@@ -20,6 +20,7 @@
 #include "node/daemon/startup_checks.h"
 #include "node/daemon/warnings.h"
 #include "node/runner/runner.h"
+#include "node/web/web.h"
 #include "replication/cluster/cluster.h"
 #include "replication/cluster/members.h"
 
@@ -278,6 +279,8 @@ enum status daemon_run(const struct config *config, const struct config_sources 
     warn_at_start(config);
     LOG_INFO("chronos started", LOG_STRING("version", CHRONOS_VERSION), LOG_STRING("node_id", config->cluster.node_id),
              LOG_STRING("data_dir", config->cluster.data_dir), LOG_STRING("backend", config->storage.backend));
+    if (web_files[0].path != NULL && node.page_url[0] != '\0')
+        LOG_INFO("web page", LOG_STRING("url", node.page_url));
     turn_watch_start(&node.turn_watch, &node.loop);
     timer_run_loop(&node.loop);
     *ret_end = node.end;

@@ -73,7 +73,10 @@ void key_files_read(const struct config *config, enum key_files_kind kind, struc
 
 void key_files_use(struct node *node, enum key_files_kind kind, struct key_files *read)
 {
-    if (kind == KEY_FILES_TOKENS) {
+    if (kind == KEY_FILES_TOKENS && tokens_count(read->tokens) == 0) { /* auth.first_sign_in allows it */
+        LOG_WARN("auth.tokens_file does not exist; the tokens stay as they are");
+        tokens_free(read->tokens);
+    } else if (kind == KEY_FILES_TOKENS) {
         LOG_INFO("tokens reloaded", LOG_INT("count", tokens_count(read->tokens)));
         api_set_tokens(node->api, read->tokens);
     } else if (kind == KEY_FILES_SECRET_KEYS) {

@@ -273,6 +273,7 @@ static bool on_watch(void *arg)
     forget_nodes(leader);
     api_forget_tokens(leader->api);
     api_forget_sessions(leader->api);
+    api_offer_first_sign_in(leader->api, leader->page_url);
     return count > 0;
 }
 

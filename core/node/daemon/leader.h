@@ -15,6 +15,7 @@ struct leader {
     struct scheduler *scheduler; /* borrowed */
     struct cluster *cluster;     /* set when it is open */
     struct api *api;             /* gets the changes after the scheduler */
+    const char *page_url;        /* borrowed */
     struct trace *trace;         /* NULL: no traces are sent */
     const struct keyring *keys;
     bool leads;

@@ -20,6 +20,8 @@
 #include "node/agent_server/node.h"
 #include "exec/trace/trace.h"
 
+enum { PAGE_URL_SIZE = 512 };
+
 /* The parts start in the order of these members and stop in reverse order. */
 struct node {
     const struct config *config;
@@ -40,6 +42,7 @@ struct node {
     struct agent_server *agent_server;
     struct api *api;
     struct http_server *server;
+    char page_url[PAGE_URL_SIZE]; /* ends with "/"; "": the node has no port */
     uv_signal_t terminate, interrupt, hangup;
     uv_timer_t insecure, drill;
     struct service service;

@@ -17,7 +17,7 @@
 #include "replication/cluster/members.h"
 #include "state/scheduler/scheduler.h"
 
-enum { LOCAL_AGENTS_MAX = 64 };
+enum { LOCAL_AGENTS_MAX = 64, URL_SIZE = ADDRESS_HOST_SIZE + 32 };
 
 /* Agents get at most half of the descriptors; on the Unix socket alone, a few. */
 static uint32_t agents_at_most(const struct config *config)
@@ -322,18 +322,33 @@ enum status parts_open(struct node *node, const struct parts_endings *endings, s
     return open_beside_scheduler(node, err);
 }
 
+/* `any_host` stands for an address that only says "listen everywhere". */
+static void format_url(const struct config *config, const char *any_host, int port, char out[URL_SIZE])
+{
+    struct address address;
+    bool has_host = address_split(config->server.http_address, &address) == NULL && address.kind != ADDRESS_NO_HOST &&
+                    strcmp(address.host, "0.0.0.0") != 0 && strcmp(address.host, "::") != 0;
+    (void)snprintf(out, URL_SIZE, has_host && address.kind == ADDRESS_IPV6 ? "%s://[%s]:%d" : "%s://%s:%d",
+                   config->server.tls_cert_file != NULL ? "https" : "http", has_host ? address.host : any_host, port);
+}
+
 /* Other nodes show it, so that a page of a node that is cut off can link to them. */
 static void publish_http(const struct node *node, int port)
 {
-    const struct config *config = node->config;
-    struct address address;
-    char text[ADDRESS_HOST_SIZE + 32];
-    bool has_host = address_split(config->server.http_address, &address) == NULL && address.kind != ADDRESS_NO_HOST &&
-                    strcmp(address.host, "0.0.0.0") != 0 && strcmp(address.host, "::") != 0;
-    (void)snprintf(text, sizeof text, address.kind == ADDRESS_IPV6 && has_host ? "%s://[%s]:%d" : "%s://%s:%d",
-                   config->server.tls_cert_file != NULL ? "https" : "http", has_host ? address.host : "", port);
+    char text[URL_SIZE];
+    format_url(node->config, "", port, text);
     if (strlen(text) <= NODE_ADDRESS_MAX)
         cluster_publish_http(node->cluster, text);
+}
+
+static void find_page(struct node *node, int port)
+{
+    char text[URL_SIZE];
+    format_url(node->config, "127.0.0.1", port, text);
+    struct bytes url = config_public_url(node->config);
+    if (url.size == 0)
+        url = (struct bytes){text, strlen(text)};
+    (void)snprintf(node->page_url, sizeof node->page_url, "%.*s/", (int)url.size, (const char *)url.data);
 }
 
 static enum status listen_http(struct node *node, struct error *err)
@@ -345,6 +360,8 @@ static enum status listen_http(struct node *node, struct error *err)
     if (status != STATUS_OK)
         return error_wrap(err, "server.http.address");
     publish_http(node, port);
+    if (has_port)
+        find_page(node, port);
     if (node->config->server.unix_socket != NULL) {
         status = http_server_listen_unix(node->server, node->config->server.unix_socket, err);
         if (status != STATUS_OK)
@@ -380,6 +397,7 @@ static enum status read_output(void *arg, const struct output_range *range, stru
 void parts_attach(struct node *node)
 {
     node->leader.api = node->api;
+    node->leader.page_url = node->page_url;
     cluster_attach(node->cluster, leader_ops(&node->leader), agent_server_runner_ops(node->agent_server));
     cluster_attach_output(node->cluster, read_output, node->runner);
     cluster_attach_passed(node->cluster, api_passed, node->api);

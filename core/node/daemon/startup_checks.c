@@ -20,12 +20,14 @@ static void add_place(const struct config *config, const char *key, struct error
 
 enum status checks_read_tokens(const struct config *config, struct tokens **ret, struct error *err)
 {
-    *ret = config->auth.enabled && config->auth.tokens_file == NULL ? tokens_none() : NULL;
-    if (*ret == NULL && config->auth.enabled && config->auth.tokens_file == NULL)
-        return error_no_memory(err);
-    if (*ret != NULL || !config->auth.enabled || tokens_load(config->auth.tokens_file, ret, err) == STATUS_OK)
+    const char *file = config->auth.tokens_file;
+    *ret = NULL;
+    if (!config->auth.enabled || (file != NULL && tokens_load(file, ret, err) == STATUS_OK))
         return STATUS_OK;
-    return error_wrap(err, "auth.tokens_file");
+    if (file != NULL && (err->code != STATUS_NOT_FOUND || !config_has_first_sign_in(config)))
+        return error_wrap(err, "auth.tokens_file");
+    *ret = tokens_none();
+    return *ret != NULL ? STATUS_OK : error_no_memory(err);
 }
 
 enum status checks_tokens(const struct config *config, config_report report, void *arg, struct tokens **ret,

@@ -9,7 +9,7 @@
 #include "state/resources/rows.h"
 #include "state/tables.h"
 
-static const char *const kind_names[SESSION_KIND_COUNT] = {"password", "oidc", "code"};
+static const char *const kind_names[SESSION_KIND_COUNT] = {"password", "oidc", "code", "first"};
 
 void session_table_init(struct session_table *table)
 {

@@ -2,11 +2,12 @@
 #ifndef CHRONOS_NODE_API_ACCESS_ACCESS_INTERNAL_H
 #define CHRONOS_NODE_API_ACCESS_ACCESS_INTERNAL_H
 
-#include "node/api/request/context.h"
+#include "node/api/access/first_sign_in.h"
 
 struct access {
     int64_t users_since_ms;           /* when the configuration of the users was read */
     struct provider_calls *providers; /* NULL: none was made yet */
+    struct first_sign_in first;
     struct {
         struct password *waiting, **tail;
         uint32_t waiting_count, running;

@@ -94,7 +94,7 @@ static void sign_in_with_password(struct api *api, const struct http_request *re
         operation_refuse(operation, &err);
 }
 
-/* --- with the code of an identity provider's answer --- */
+/* --- with the code of an identity provider's answer, or of the first link --- */
 
 static void on_code_taken(struct operation *operation, const struct outcome *outcome)
 {
@@ -146,6 +146,23 @@ static void on_current(struct operation *operation, const struct outcome *outcom
         operation_refuse(operation, &err);
 }
 
+/* True: the code is that of the first link; an answer was sent or follows, and `sign_in` is taken. */
+static bool sign_in_first(struct api *api, const struct http_request *request, struct sign_in *sign_in)
+{
+    struct error err;
+    const enum status status = first_sign_in_take(api, sign_in->session.digest, &err);
+    if (status == STATUS_NOT_FOUND)
+        return false;
+    sign_in->session.kind = SESSION_FIRST;
+    memcpy(sign_in->session.name, FIRST_SIGN_IN_NAME, sizeof FIRST_SIGN_IN_NAME);
+    struct operation *operation = operation_begin(api, request, NULL, sign_in, sign_in_free);
+    if (operation != NULL && status == STATUS_OK)
+        session_begin(operation);
+    else if (operation != NULL)
+        operation_refuse(operation, &err);
+    return true;
+}
+
 /* The callback may have reached another node a moment ago. */
 static void sign_in_with_code(struct api *api, const struct http_request *request, const char *code)
 {
@@ -159,6 +176,8 @@ static void sign_in_with_code(struct api *api, const struct http_request *reques
         answer_problem(api, request->token, request->request_id, STATUS_NO_MEMORY, "", NULL);
         return;
     }
+    if (sign_in_first(api, request, sign_in))
+        return;
     const struct session *present = session_table_find(&api->indexes.sessions, sign_in->session.digest);
     uint64_t wait_ns = present == NULL ? limiter_take_wrong(api->wrong_tokens, &address, api_monotonic_ns(api)) : 0;
     if (wait_ns > 0) {

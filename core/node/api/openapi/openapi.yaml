@@ -1011,7 +1011,7 @@ routes:
   # --- sessions ---
   POST /api/v1/session:
     id: signIn
-    summary: Sign in with a name and a password, or with the code from single sign-on
+    summary: Sign in with a name and a password, or with the code from single sign-on or from the link of auth.first_sign_in
     body: SignIn
     "201": Session
   GET /api/v1/session:
@@ -2175,7 +2175,7 @@ types:
   StoredSession:
     id: text - SHA-256 of the token
     name: text - of the person
-    kind: password|oidc|code - a code becomes a session within a minute
+    kind: password|oidc|code|first - first is from the link of auth.first_sign_in; a code becomes a session within a minute
     account?: map of any - claims from the identity provider
     state: valid|expired
     expires_at: time

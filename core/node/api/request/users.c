@@ -71,6 +71,8 @@ bool users_caller(const struct api *api, const struct session *session, struct c
         users_mark(user, mark);
         caller.role = mark[0] != '\0' && strcmp(mark, session->mark) == 0 ? user->role : ROLE_NONE;
         caller.scope = user->scope;
+    } else if (session->kind == SESSION_FIRST) {
+        caller.role = users_config(api)->auth.first_sign_in ? ROLE_ADMINISTRATOR : ROLE_NONE;
     } else if (users_config(api)->oidc.issuer != NULL) {
         caller.role = users_role(api, session->account);
     }

@@ -9,7 +9,7 @@ import {Overview} from "./views/overview.js";
 import {Jobs} from "./views/jobs.js";
 import {Job} from "./views/job.js";
 import {Problem} from "./views/problem.js";
-import {SignIn} from "./views/signin.js";
+import {FirstSignIn, SignIn} from "./views/signin.js";
 
 /**
  * Addresses, their views, and the role that a view needs if that is not "viewer".
@@ -126,6 +126,13 @@ function Notice({now, nodes}) {
   return h("p", {className: "notice", role: "alert"}, h("strong", null, shown), ` Nothing can be changed here until ${server.node} reaches a majority of the nodes again.`, h(Others, {nodes}));
 }
 
+/** Until the first sign-in has made an administrator's token. */
+function FirstToken() {
+  const {data} = useApi("tokens", {topics: []});
+  return data && !data.tokens.some((token) => token.role === "administrator" && token.state === "valid") &&
+    h("p", {className: "notice going"}, "To sign in again, and for chronosctl, you need a token.", h("a", {className: "button", href: "#/new/token?name=admin&role=administrator"}, "Make a token"));
+}
+
 function Head({path, now}) {
   const tab = (to, text, isHere) => h("a", {href: `#/${to}`, "aria-current": isHere ? "page" : undefined}, text);
   return h("header", null,
@@ -197,12 +204,14 @@ function App() {
     setTitle(title);
   }, [name, path]);
   const asksWho = Boolean(server.signIn) || path.startsWith("sign-in/");
+  const firstCode = /^sign-in\/first\/(.+)$/.exec(path)?.[1];
   return h(Fragment, null,
-    asksWho && h(SignIn),
+    asksWho && (firstCode ? h(FirstSignIn, {key: firstCode, code: firstCode}) : h(SignIn)),
     h("div", {className: "all", hidden: asksWho}, // not taken away: forms keep their text
       h("a", {className: "skip", href: "#main", onClick: toContent}, "Skip to the content"),
       h(Head, {path, now}),
       h(Notice, {now, nodes}),
+      server.caller?.is_session && server.caller.name === "first-sign-in" && path !== "new/token" && h(FirstToken),
       h("main", {id: "main", tabIndex: -1}, h(Guard, {key: visit}, may(role) ? h(View, {name, query, now}) : h(Refused, {role}))),
       h(Foot, {onChange: () => again((n) => n + 1)}),
       h(Said),

@@ -1,16 +1,25 @@
-// What a new installation shows: three ways to the first job.
+// What a new installation shows: the ways to the first job.
 import {h, useRef} from "../h.js";
 import {zone} from "../words.js";
-import {Button, copy} from "../parts/parts.js";
+import {act, Action, Button, copy} from "../parts/parts.js";
 
-const STARTS = [
-  [
-    "Back up a database every night",
-    "name=backup-database&schedule=0 4 * * *&command=pg_dump --format=custom orders > /srv/backup/orders.dump",
-  ],
-  ["Call a URL every 10 minutes", "name=ping&schedule=*/10 * * * *&webhook=https://example.com/hook"],
-  ["Renew certificates every Monday", "name=certificate-renewal&schedule=0 6 * * 1&command=certbot renew --quiet"],
+// They need only a shell, so they run on each machine and in the container image.
+const EXAMPLES = [
+  {name: "hello", description: "Say hello every minute", schedule: "* * * * *", command: 'echo "Hello from $CHRONOS_NODE_ID"'},
+  {name: "disk-space", description: "Show the free disk space every hour", schedule: "0 * * * *", command: "df -h /"},
+  {name: "steps", description: "Work in three steps every night at 04:00", schedule: "0 4 * * *", command: 'for n in 1 2 3; do echo "step $n of 3"; sleep 1; done'},
 ];
+
+async function createAndRun(example) {
+  const run = (await act("POST", "jobs", {...example, timezone: zone()})) && (await act("POST", `jobs/${example.name}/trigger`));
+  if (run) location.hash = `#/runs/${run.id}`;
+}
+
+const Example = ({example}) =>
+  h("li", null,
+    h("div", null, example.description, h("code", {className: "quiet"}, example.command)),
+    h(Action, {needs: "editor", "aria-label": `Create and run ${example.name}`, onClick: () => createAndRun(example)}, "Create and run"),
+  );
 
 export function FirstStart() {
   const line = useRef(null);
@@ -19,9 +28,7 @@ export function FirstStart() {
     h("p", {className: "lead"}, "A job is a command or a web request, and the times when it runs."),
     h("p", {className: "starts"}, h("a", {className: "button primary", href: "#/new"}, "Write a job")),
     h("h2", null, "Or begin with an example"),
-    h("ul", null,
-      STARTS.map(([text, query]) => h("li", {key: text}, h("a", {href: `#/new?${encodeURI(query)}`}, text))),
-    ),
+    h("ul", {className: "examples"}, EXAMPLES.map((example) => h(Example, {key: example.name, example}))),
     h("h2", null, "From a terminal"),
     h("pre", {className: "code", ref: line},
       `chronosctl job create \\\n  --name nightly \\\n  --schedule '0 4 * * *' \\\n  --timezone ${zone()} \\\n  --command 'echo backup done'`,

@@ -31,6 +31,22 @@ function useCode(onProblem) {
   }, [onProblem]);
 }
 
+/** The link in the log of a new node. Only the button uses it up, so a preview that runs scripts does not. */
+export function FirstSignIn({code}) {
+  const [problem, setProblem] = useState(null);
+  const use = () =>
+    call("POST", "session", {code})
+      .then((session) => signIn(session.token, true)) // a closed tab must not end the only access
+      .then(() => leave(), setProblem);
+  return h("main", {className: "signin"},
+    h("h1", null, "Welcome to Chronos"),
+    h("p", null, "This link signs you in as the administrator. It works once, for 15 minutes."),
+    h(Button, {primary: true, onClick: use}, "Sign in"),
+    problem && h("p", {className: "problem", role: "alert"}, problem.status === 401 ? "This link was used or has ended. A node without data logs a new one at each start." : problem.message),
+    problem && h("p", null, h("a", {href: "#/"}, "Use a token")),
+  );
+}
+
 export function SignIn() {
   const ways = server.signIn || ["token"];
   const [name, setName] = useState("");

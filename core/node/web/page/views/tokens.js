@@ -70,13 +70,13 @@ function Made({made}) {
     h("h1", null, `The token ${made.name}`),
     h("p", {className: "lead", role: "status"}, "Copy it now: it is shown only once."),
     h("pre", {className: "code form", ref: secret}, made.token),
-    h("p", {className: "quiet hint"}, "It signs in at ", h("code", null, new URL(".", document.baseURI).href), ", and works for ", h("code", null, "chronosctl"), " and the API."),
+    h("p", {className: "quiet hint"}, "It signs in at ", h("code", null, new URL(".", document.baseURI).href), ", and works for ", h("code", null, "chronosctl"), " (as ", h("code", null, "CHRONOS_TOKEN"), ") and the API."),
     h("div", {className: "actions"}, h(Button, {primary: true, onClick: () => copy(secret.current)}, "Copy"), h("a", {className: "button", href: "#/settings/tokens"}, "All tokens")),
   );
 }
 
-export function NewToken() {
-  const [draft, setDraft] = useState({name: "", role: "viewer", labels: [], prefix: "", ends: "90d"});
+export function NewToken({query}) {
+  const [draft, setDraft] = useState({name: query.get("name") || "", role: query.get("role") || "viewer", labels: [], prefix: "", ends: "90d"});
   const [problem, setProblem] = useState(null);
   const [made, setMade] = useState(null);
   const set = (name) => (value) => setDraft({...draft, [name]: value});

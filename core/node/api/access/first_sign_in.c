@@ -1,0 +1,110 @@
+#include "node/api/access/first_sign_in.h"
+
+#include <stdio.h>
+#include <string.h>
+
+#include "lib/base/logging.h"
+#include "node/api/access/access_internal.h"
+#include "node/api/request/users.h"
+#include "state/level.h"
+#include "state/resources/rows.h"
+
+#define NS_PER_MINUTE UINT64_C(60000000000)
+enum { LINK_SIZE = 1024 };
+
+static bool has_administrator(const struct api *api)
+{
+    const struct config *config = users_config(api);
+    const struct issued_token *token;
+    if (api->tokens == NULL || tokens_count(api->tokens) > 0 || config->auth.user_count > 0 ||
+        config->oidc.issuer != NULL)
+        return true;
+    for (uint32_t cursor = 0; (token = map_next(&api->indexes.issued.by_digest, &cursor)) != NULL;)
+        if (token->caller.role == ROLE_ADMINISTRATOR && token->end_ms > cluster_wall_ms(api->config.cluster))
+            return true;
+    return false;
+}
+
+static bool is_wanted(const struct api *api)
+{
+    struct cluster_status cluster;
+    cluster_status_get(api->config.cluster, &cluster);
+    return config_has_first_sign_in(users_config(api)) && cluster.member_count == 1 && !api->config.is_drill &&
+           !has_administrator(api);
+}
+
+static enum status refuse_row(void *arg, struct bytes key, struct bytes row, struct error *err)
+{
+    (void)arg;
+    (void)key;
+    (void)row;
+    return error_set(err, STATUS_CONFLICT, "the node has data");
+}
+
+/* Readers of the log must not get at jobs or secrets because a token has expired or a file is not mounted. Sessions and
+ * the job of the backups do not count. False also if the state cannot be read. */
+static bool is_empty(const struct api *api)
+{
+    struct state_view view;
+    struct id id;
+    struct error ignored;
+    if (api->indexes.hosts.entries.count > 0 ||
+        state_view_begin(cluster_state(api->config.cluster), &view, &ignored) != STATUS_OK)
+        return false;
+    const bool has_backups = state_find_job(&view, BACKUP_JOB, strlen(BACKUP_JOB), &id, &ignored) == STATUS_OK;
+    bool has_data = state_count_jobs(&view) > (has_backups ? 1 : 0);
+    for (enum resource_kind kind = 0; kind < RESOURCE_KIND_COUNT && !has_data; kind++)
+        has_data = kind != RESOURCE_SESSION && resource_rows_load(&view, kind, refuse_row, NULL, &ignored) != STATUS_OK;
+    state_view_end(&view);
+    return !has_data;
+}
+
+/* The code is in the fragment, which browsers and link previews do not send. Each logging.level shows the line. */
+static void log_link(const char *page_url, const char *code)
+{
+    char link[LINK_SIZE];
+    (void)snprintf(link, sizeof link, "%s#/sign-in/first/%s", page_url, code);
+    const struct log_field fields[] = {{.key = "open this link to sign in as the administrator; it works once"},
+                                       LOG_INT("minutes", FIRST_SIGN_IN_MINUTES),
+                                       LOG_STRING("link", link),
+                                       {.key = NULL}};
+    log_write(LOG_LEVEL_INFO, fields);
+}
+
+void api_offer_first_sign_in(struct api *api, const char *page_url)
+{
+    struct first_sign_in *first = &api->access->first;
+    char token[TOKEN_TEXT_SIZE];
+    struct error ignored; /* the next start tries again */
+    if (first->is_decided || cluster_feature_level(api->config.cluster) < LEVEL_POLICY)
+        return;
+    first->is_decided = true;
+    if (!is_wanted(api))
+        return;
+    if (!is_empty(api)) {
+        LOG_WARN("the node has no administrator's token, and only a node without data logs a link that signs in",
+                 LOG_HINT("put a token into auth.tokens_file; `chronosctl token generate NAME` makes one"));
+        return;
+    }
+    token_generate(token);
+    const char *code = strchr(token, '_') + 1; /* it must not look like a token */
+    first->end_ns = api_monotonic_ns(api) + FIRST_SIGN_IN_MINUTES * NS_PER_MINUTE;
+    first->is_made = token_digest((struct bytes){code, strlen(code)}, first->digest, &ignored) == STATUS_OK;
+    if (first->is_made)
+        log_link(page_url, code);
+    explicit_bzero(token, sizeof token);
+}
+
+enum status first_sign_in_take(struct api *api, const uint8_t digest[TOKEN_DIGEST_SIZE], struct error *err)
+{
+    struct first_sign_in *first = &api->access->first;
+    if (!first->is_made || memcmp(digest, first->digest, sizeof first->digest) != 0)
+        return STATUS_NOT_FOUND;
+    if (!is_wanted(api))
+        return error_set(err, STATUS_UNAUTHENTICATED, "this link has ended; sign in with an administrator's token");
+    if (api_monotonic_ns(api) >= first->end_ns)
+        return error_set(err, STATUS_UNAUTHENTICATED, "this link %s; a node without data logs a new one at each start",
+                         first->end_ns == 0 ? "was used" : "has expired");
+    first->end_ns = 0;
+    return STATUS_OK;
+}
