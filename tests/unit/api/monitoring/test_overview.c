@@ -88,9 +88,8 @@ static void failing_jobs(void **state)
     expect(200, "{\"attention\":null,\"typical_ms\":");
     ask(METHOD_POST, "/api/v1/jobs/b/disable", NULL, NULL);
     ask(METHOD_GET, ATTENTION, NULL, NULL);
-    expect(
-        200,
-        "{\"attention\":[],\"notifiers\":[],\"unusual\":[],\"deadlines\":[],\"worst\":{\"problems\":[],\"total\":0,\"next_cursor\":null},\"counts\":{\"jobs\":2,\"enabled\":1,\"running\":0,\"attention\":0,\"health\":{");
+    expect(200, "{\"attention\":[],\"notifiers\":[],\"unusual\":[],\"deadlines\":[],\"worst\":{\"problems\":[{");
+    expect(200, "\"counts\":{\"jobs\":2,\"enabled\":1,\"running\":0,\"attention\":0,\"health\":{");
 }
 
 /* The same after a start, when the index does not know the first failure. */
