@@ -151,7 +151,7 @@ static void add_span(const struct pass *pass, uint64_t begin)
             break;
         span.begin = last.begin < span.begin ? last.begin : span.begin;
     }
-    span.has_sequence = stream->shown.sequence_end > span.begin;
+    span.has_sequence = stream->shown.sequence_end > span.begin && stream->shown.escape == ESCAPE_NONE;
     buffer_append(&stream->spans, &span, sizeof span);
     if (stream->spans.failed != STATUS_OK)
         pass->secrets->failed = STATUS_NO_MEMORY;
@@ -207,15 +207,28 @@ static void step(const struct pass *pass, uint8_t byte)
         write_certain(pass);
 }
 
+/* No backspace takes back the bytes from `at` up to this position, not even one in the next pass. *ret_until: the
+ * result holds for each `at` up to there. */
+static size_t find_calm_end(const struct pass *pass, size_t at, size_t *ret_until)
+{
+    const char *data = pass->data.data, *backspace = memchr(data + at, '\b', pass->data.size - at);
+    *ret_until = backspace != NULL ? (size_t)(backspace - data) : pass->data.size;
+    return *ret_until > SHOWN_ERASABLE_MAX ? *ret_until - SHOWN_ERASABLE_MAX : 0;
+}
+
 /* Takes the bytes of the pass before `end`. */
 static void scan(const struct pass *pass, size_t end)
 {
     struct stream *stream = pass->stream;
     const uint8_t *data = pass->data.data;
     const bool *begins = pass->secrets->begins;
-    for (size_t at = (size_t)(stream->size - pass->start); at < end;) {
-        if (stream->state.size == 0 && !begins[data[at]] && shown_match_skip(&stream->shown, data[at])) {
-            while (at < end && !begins[data[at]])
+    for (size_t at = (size_t)(stream->size - pass->start), calm_end = 0, until = 0; at < end;) {
+        if (at >= until)
+            calm_end = find_calm_end(pass, at, &until);
+        if (at < calm_end && stream->state.size == 0 && !begins[data[at]] &&
+            shown_match_skip(&stream->shown, data[at])) {
+            const size_t stop = calm_end < end ? calm_end : end;
+            while (at < stop && !begins[data[at]])
                 at++;
             continue;
         }

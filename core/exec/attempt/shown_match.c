@@ -62,9 +62,10 @@ uint64_t shown_match_begin(const struct shown_match *match, uint32_t size, uint6
 static void hide(struct shown_match *match, struct text_set *set, uint32_t size, uint64_t end)
 {
     const uint64_t shown = end - match->hidden - size;
-    const uint32_t open = match->state.size > match->before.size + match->character_size
-                              ? match->state.size
-                              : match->before.size + match->character_size;
+    const struct shown_character *oldest =
+        match->earlier_count > 0 ? &match->earlier[match->earlier_first] : &match->last;
+    const uint32_t erasable = oldest->before.size + match->earlier_size + match->last.size;
+    const uint32_t open = match->state.size > erasable ? match->state.size : erasable;
     if (open == 0) {
         match->gaps.size = 0;
         match->hidden += size;
@@ -91,7 +92,7 @@ static uint32_t size_by_first(uint8_t byte)
 
 static bool is_incomplete(const struct shown_match *match)
 {
-    return match->character_size > 0 && match->character_size < size_by_first(match->character[0]);
+    return match->last.size > 0 && match->last.size < size_by_first(match->last.bytes[0]);
 }
 
 static bool is_invisible(uint32_t code)
@@ -100,29 +101,48 @@ static bool is_invisible(uint32_t code)
     return has_no_width || (text_is_unsafe(code) && code != '\n' && code != '\t');
 }
 
+static void begin_character(struct shown_match *match)
+{
+    if (match->earlier_count == SHOWN_ERASABLE_MAX) {
+        match->earlier_size -= match->earlier[match->earlier_first].size;
+        match->earlier_first = (match->earlier_first + 1) % SHOWN_ERASABLE_MAX;
+        match->earlier_count--;
+    }
+    match->earlier[(match->earlier_first + match->earlier_count++) % SHOWN_ERASABLE_MAX] = match->last;
+    match->earlier_size += match->last.size;
+    match->last = (struct shown_character){.before = match->state};
+}
+
+/* After take_back: the next backspace takes the character before. */
+static void step_back(struct shown_match *match)
+{
+    if (match->earlier_count == 0)
+        return;
+    match->last = match->earlier[(match->earlier_first + --match->earlier_count) % SHOWN_ERASABLE_MAX];
+    match->earlier_size -= match->last.size;
+}
+
 /* Drops the last character, and `more` bytes behind it. */
 static void take_back(struct shown_match *match, struct text_set *set, uint32_t more, uint64_t end)
 {
-    const uint32_t size = match->character_size + more;
-    match->state = match->before;
-    match->character_size = 0;
+    const uint32_t size = match->last.size + more;
+    match->state = match->last.before;
+    match->last.size = 0;
     hide(match, set, size, end);
 }
 
 uint32_t shown_match_open_size(const struct shown_match *match)
 {
     /* Programs underline a character with "_" and a backspace before it. */
-    const bool may_vanish = is_incomplete(match) || (match->character_size == 1 && match->character[0] == '_');
-    return may_vanish && match->before.size > 0 ? match->before.size + match->character_size : match->state.size;
+    const bool may_vanish = is_incomplete(match) || (match->last.size == 1 && match->last.bytes[0] == '_');
+    return may_vanish && match->last.before.size > 0 ? match->last.before.size + match->last.size : match->state.size;
 }
 
 static uint32_t take_shown(struct shown_match *match, struct text_set *set, uint8_t byte, const struct text_step *known)
 {
-    if ((byte & 0xc0) != 0x80 || !is_incomplete(match)) {
-        match->before = match->state;
-        match->character_size = 0;
-    }
-    match->character[match->character_size++] = byte;
+    if ((byte & 0xc0) != 0x80 || !is_incomplete(match))
+        begin_character(match);
+    match->last.bytes[match->last.size++] = byte;
     if (match->state.size != known->from.size || match->state.index != known->from.index)
         return text_set_step(set, &match->state, byte);
     match->state = known->to;
@@ -139,16 +159,18 @@ uint32_t shown_match_step(struct shown_match *match, struct text_set *set, uint8
         hide(match, set, 1, end);
     } else if (byte == '\b') {
         take_back(match, set, 1, end);
+        step_back(match);
     } else if (byte < 0x80 && is_invisible(byte)) {
         hide(match, set, 1, end);
     } else {
         const uint32_t found = take_shown(match, set, byte, known);
-        const uint32_t code = is_incomplete(match) || match->character_size == 1
-                                  ? ' '
-                                  : text_code(match->character, match->character_size);
+        const uint32_t code =
+            is_incomplete(match) || match->last.size == 1 ? ' ' : text_code(match->last.bytes, match->last.size);
         if (!is_invisible(code))
             return found;
         take_back(match, set, 0, end);
+        if (code < 0xa0) /* the page drops C1 before it erases */
+            step_back(match);
         match->escape = code == CONTROL_SEQUENCE ? ESCAPE_CONTROL : ESCAPE_NONE;
     }
     return 0;

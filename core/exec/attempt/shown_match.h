@@ -9,11 +9,19 @@
 #include "exec/attempt/text_set.h"
 #include "lib/base/escape.h"
 
+enum { SHOWN_ERASABLE_MAX = 128 }; /* bytes that backspaces can take back */
+
+struct shown_character {
+    struct text_state before;
+    uint8_t bytes[4];
+    uint8_t size; /* so far; 0: it is dropped */
+};
+
 struct shown_match {
     struct text_state state;
-    struct text_state before; /* the last character, which may turn out to be invisible or erased */
-    uint8_t character[4];     /* its bytes so far */
-    uint8_t character_size;
+    struct shown_character last;                         /* it may turn out to be invisible or erased */
+    struct shown_character earlier[SHOWN_ERASABLE_MAX];  /* a ring */
+    uint32_t earlier_first, earlier_count, earlier_size; /* the size is the sum of theirs */
     enum escape_state escape;
     uint64_t sequence_end; /* the position behind the last byte of an escape sequence */
     uint64_t hidden;       /* bytes of the stream that it has dropped */
@@ -39,14 +47,14 @@ uint32_t shown_match_open_size(const struct shown_match *match);
 uint64_t shown_match_begin(const struct shown_match *match, uint32_t size, uint64_t end);
 
 /* True: the caller need not pass `byte` and the following ones, up to the first that begins a text. Escape sequences
- * matter only within a match, and each begins anew with its ESC. */
+ * matter only within a match, and each begins anew with its ESC. No backspace takes back what is before a skip. */
 static inline bool shown_match_skip(struct shown_match *match, uint8_t byte)
 {
-    const bool may_take_back = match->before.size > 0 && (byte < ' ' || byte > '~');
+    const bool may_take_back = match->last.before.size > 0 && (byte < ' ' || byte > '~');
     if (match->state.size > 0 || match->escape != ESCAPE_NONE || may_take_back)
         return false;
-    match->before = match->state;
-    match->character_size = 0;
+    match->last = (struct shown_character){.before = match->state};
+    match->earlier_count = match->earlier_size = 0;
     return true;
 }
 

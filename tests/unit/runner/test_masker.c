@@ -9,6 +9,7 @@
 #include <cmocka.h>
 
 #include "exec/attempt/masker.h"
+#include "exec/attempt/shown_match.h"
 #include "exec/attempt/secret_forms.h"
 #include "lib/base/limits.h"
 
@@ -279,7 +280,31 @@ static void test_invisible_bytes_do_not_split_a_secret(void **state)
     struct masker *masker = masker_for("shop-pw1");
     assert_true(masker_finds(masker, bytes_of("a shop\033[m-pw1 b")));
     assert_false(masker_finds(masker, bytes_of("a shop\033[m-pw")));
+    assert_true(masker_finds(masker, bytes_of("a shop-10%\b\b\b2\303\244\033[m\b\bpw1 b")));
+    assert_false(masker_finds(masker, bytes_of("a shop-10%\b\b\b\bpw1 b")));
     masker_unref(masker);
+}
+
+/* A part that is written already stays, but no reader can join the rest to it. */
+static void test_backspaces_do_not_join_a_secret(void **state)
+{
+    char text[2 * SHOWN_ERASABLE_MAX + 32] = "a shop-";
+    (void)state;
+    memset(text + strlen(text), 'x', SHOWN_ERASABLE_MAX);
+    memset(text + strlen(text), '\b', SHOWN_ERASABLE_MAX);
+    strcat(text, "pw1 b");
+    for (size_t piece = 1, size = strlen(text); piece <= size; piece++) {
+        struct masker *masker = masker_for("shop-pw1");
+        struct buffer out;
+        out_init(&out);
+        for (size_t at = 0; at < size; at += piece)
+            masker_write(masker, 0, (struct bytes){text + at, size - at < piece ? size - at : piece}, &out);
+        masker_end(masker, 0, false, &out);
+        assert_non_null(strstr(out.data, MASK " b"));
+        assert_null(strstr(out.data, "pw1"));
+        buffer_deinit(&out);
+        masker_unref(masker);
+    }
 }
 
 static void try_seed_with_colours(uint64_t seed)
@@ -394,6 +419,7 @@ int main(void)
         cmocka_unit_test(test_a_beginning_is_masked_only_at_a_cut),
         cmocka_unit_test(test_messages),
         cmocka_unit_test(test_invisible_bytes_do_not_split_a_secret),
+        cmocka_unit_test(test_backspaces_do_not_join_a_secret),
         cmocka_unit_test(test_coloured_streams_get_the_masks_of_plain_ones),
         cmocka_unit_test(test_endless_colours_are_not_held_back),
         cmocka_unit_test(test_limits),
