@@ -4,6 +4,7 @@
 
 #include "lib/base/json.h"
 #include "lib/base/json_get.h"
+#include "lib/base/text/safe.h"
 
 static const char *const run_columns[] = {"id",           "job_id",      "job_name", "job_version", "scheduled_time",
                                           "trigger",      "status",      "reason",   "node_id",     "started_at",
@@ -47,12 +48,19 @@ static size_t control_size(const char *at)
     return first < 0x20 || first == 0x7f ? 1 : 0;
 }
 
+/* Bytes of the character here that reorders or breaks the line; 0: it is none. */
+static size_t reordering_size(const char *at)
+{
+    const size_t size = utf8_sequence_size(at, strnlen(at, 4));
+    return size > 1 && control_size(at) == 0 && text_is_unsafe(text_code(at, size)) ? size : 0;
+}
+
 static void append_text(struct buffer *out, const char *text)
 {
     bool is_first = true; /* of a cell, apart from spaces and quotes */
     buffer_append_char(out, '"');
     for (const char *at = text; *at != '\0'; at++) {
-        size_t control = control_size(at);
+        const size_t control = control_size(at), reordering = reordering_size(at);
         if (is_first && begins_formula(at))
             buffer_append_char(out, '\'');
         if (is_separator(*at))
@@ -61,8 +69,11 @@ static void append_text(struct buffer *out, const char *text)
             is_first = false;
         if (*at == '"')
             buffer_append_char(out, '"');
-        buffer_append_char(out, control > 0 ? ' ' : *at);
-        at += control > 1;
+        if (reordering > 0)
+            text_append_safe(out, at, reordering, TEXT_ONE_LINE);
+        else
+            buffer_append_char(out, control > 0 ? ' ' : *at);
+        at += reordering > 0 ? reordering - 1 : control > 1;
     }
     buffer_append_char(out, '"');
 }

@@ -45,6 +45,9 @@ static void test_cells(void **state)
          "\"a b \""},
         {"x=y a-b", "\"x=y a-b\""},
         {"f\xc3\xbcr", "\"f\xc3\xbcr\""},
+        {"a\xe2\x80\xae"
+         "b\xe2\x80\xa8",
+         "\"a\\u{202e}b\\u{2028}\""},
         /* formulas */
         {"=1+1", "\"'=1+1\""},
         {"+1", "\"'+1\""},
