@@ -142,12 +142,14 @@ class LowDiskTest(DiskCase):
         clock = self.enterContext(Clock())
         node = self.small_disk("64m", clock=clock).start()
         wait_for(lambda: node.put("/api/v1/locks/one", {"capacity": 1}).status == 201, "the feature level")
-        for name in ("low", "critical"):
+        for name in ("low", "critical", "edited"):
             node.create(name=name, schedule="* * * * * *", command="true", missed_run_policy="execute_all")
         wait_for(lambda: node.post(f"{JOBS}/critical/calls", {"delay": "9h"}).status == 202, "the feature level of calls")
         self.fill(node, 5 << 20)
         self.disk_state(node, 1)
         self.assertEqual(node.post("/api/v1/pauses", {"jobs": ["low"]}).status, 201)
+        edits = ({"enabled": False, "description": "more"}, {"enabled": False})
+        self.assertEqual([node.request("PATCH", f"{JOBS}/edited", edit).status for edit in edits], [503, 200])
         self.assertEqual([node.post(f"{JOBS}/low/disable").status, node.delete(f"{JOBS}/low").status], [200, 204])
         self.fill(node, 1 << 20)
         self.disk_state(node, 2)

@@ -14,7 +14,7 @@ RUNS = ("open_runs", "run_bytes")
 # The shares that stop each creating route.
 CREATING = {
     "createJob": ("jobs", "document_bytes", "audit_bytes", "idempotency_keys"),
-    "importJobs": ("jobs",),
+    "importJobs": ("jobs", "document_bytes"),
     **dict.fromkeys(("putJob", "patchJob", "rollbackJob"), ("document_bytes",)),
     **dict.fromkeys(("triggerJob", "replayExecution", "resumeRound", "retryRound", "retryJob", "retryProblem", "testNotifier"), RUNS),
     "backfillJob": ("backfills",),
@@ -146,6 +146,37 @@ class Shares(TestCase):
             count = len(self.audited())
             self.assertLess(self.a.send(self.methods[route], path, body, **{"Idempotency-Key": route}).status, 300, route)
             self.assertEqual(len(self.audited()), count + 1, route)
+
+    def test_each_way_to_a_job_needs_its_shares(self):
+        autonomous = {"schedule": "@yearly", "autonomous": True, "placement": {"hosts": ["web-*"], "all": True, "for": self.a.tags}}
+        plain, former = self.a.job(), self.a.job(**autonomous)
+        self.a.done("PATCH", f"jobs/{former}", {"autonomous": None})
+        self.a.job(**autonomous)
+        self.a.limit(autonomous_jobs=1)
+        whole = {**self.a.createJob()[1], **autonomous, "name": plain}
+        for request in (("PUT", f"jobs/{plain}", whole), ("PATCH", f"jobs/{plain}", autonomous), ("POST", f"jobs/{former}/rollback/1")):
+            self.problem(self.a.send(*request), 429, "TOO_MANY", "shares.autonomous_jobs")
+        self.a.limit(jobs=1)
+        new = self.a.createJob()[1]
+        self.assertIn(self.a.send("PUT", f"jobs/{new['name']}", new).status, (404, 429))
+        self.check_works(self.b)
+
+    def test_no_loop_fills_the_audit_log(self):
+        job, other = self.a.job(approval=True), self.a.job()
+        self.a.limit(audit_bytes=1, audit_run_bytes=1)
+
+        def loop(count):
+            for _ in range(count):
+                run = self.a.send("POST", f"jobs/{job}/trigger").json["id"]
+                pause = self.a.send("POST", "pauses", {"jobs": [job]}).json["id"]
+                for request in (("POST", f"executions/{run}/cancel"), ("DELETE", f"pauses/{pause}"), ("POST", f"jobs/{job}/disable")):
+                    self.assertLess(self.a.send(*request).status, 300, request)
+            return len(self.a.done("GET", "audit?principal=a&limit=1000")["entries"])
+        count = loop(70)
+        self.assertEqual(loop(5), count)
+        self.assertEqual([self.a.send("PATCH", f"jobs/{other}", {"enabled": False}).status, self.a.send("DELETE", f"jobs/{other}").status], [200, 204])
+        self.assertEqual(self.audited()[:2], ["job.delete", "job.update"])
+
 
     def test_defaults_need_no_team(self):
         share = BACKFILLS_MAX // SCOPE_SHARES

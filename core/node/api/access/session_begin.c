@@ -8,6 +8,8 @@
 #include "node/api/request/answer.h"
 #include "node/api/request/audit_entry.h"
 #include "node/api/request/operation.h"
+#include "node/api/request/share_use.h"
+#include "node/api/request/shares.h"
 #include "node/api/request/users.h"
 
 struct sign_in *sign_in_new(void)
@@ -100,7 +102,11 @@ bool session_propose(struct api *api, const struct session *session, struct byte
 void session_audit(struct operation *operation, const char *action, const struct session *session)
 {
     struct audit_side account = {NULL, NULL};
+    struct caller caller = {.role = ROLE_NONE};
     memcpy(operation->origin.principal, session->name, sizeof session->name);
+    if (users_caller(operation->api, session, &caller) &&
+        !share_takes_entry(operation->api, &caller, SHARE_AUDIT_BYTES, AUDIT_ENTRY_BYTES_MIN))
+        return;
     if (session->account != NULL)
         account = audit_side_of(cJSON_Duplicate(session->account, true));
     operation->origin.audit =

@@ -102,7 +102,7 @@ struct change {
     char *secret;               /* see change_keep_secret; NULL in a replay */
 
     /* Private to the driver: */
-    bool is_final, is_deferred, is_answering, is_body_taken, owes_key, has_met_full_disk;
+    bool is_final, is_deferred, is_answering, is_body_taken, owes_key, has_met_full_disk, only_disables;
     struct share_hold body_hold, uses[CHANGE_USES_MAX];
     uint32_t use_count;
     uint64_t shares_index; /* see share_take_stored; 0: not set yet */

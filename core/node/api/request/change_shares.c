@@ -5,12 +5,9 @@
 #include <assert.h>
 #include <string.h>
 
-#include "lib/base/logging.h"
 #include "node/api/request/request_internal.h"
 #include "node/api/request/share_use.h"
 #include "state/level.h"
-
-enum { UNRECORDED_LOG_MS = 60000, NS_PER_MS = 1000000 };
 
 void change_use(struct change *change, enum share_kind kind, int64_t amount)
 {
@@ -29,7 +26,7 @@ void change_end_uses(struct change *change, void (*end)(struct share_hold *hold)
 
 bool change_is_removal(const struct change *change)
 {
-    return change->request.method == METHOD_DELETE || change->type->is_removal;
+    return change->request.method == METHOD_DELETE || change->type->is_removal || change->only_disables;
 }
 
 static void add_uses_of_command(struct change *change)
@@ -61,35 +58,40 @@ static bool is_routine(const struct audit_entry *entry)
 }
 
 /* The entry of an edit has only the members that differ. */
-static bool only_disables(const struct audit_entry *entry)
+static bool disables(const struct audit_entry *entry)
 {
-    return is_text(entry->action, "job.update") && is_text(entry->before, "{\"enabled\":true}") &&
-           is_text(entry->after, "{\"enabled\":false}");
+    return is_text(entry->before, "{\"enabled\":true}") && is_text(entry->after, "{\"enabled\":false}");
 }
 
-/* A refusal would stop the scope's work until its entries have expired. */
-static void leave_unrecorded(struct change *change, const struct error *why)
+/* It undoes a change that needs the share, so no loop can repeat it. Pauses need none. */
+static bool is_bounded(const struct change *change, enum share_kind kind)
 {
-    struct pending *pending = change->api->pending;
-    const uint64_t now_ns = api_monotonic_ns(change->api);
+    static const char of_pauses[] = "pause.";
+    return change->only_disables || (change->request.method == METHOD_DELETE && kind == SHARE_AUDIT_BYTES &&
+                                     strncmp(change->action, of_pauses, strlen(of_pauses)) != 0);
+}
+
+static void leave_unrecorded(struct change *change)
+{
     change->audit = (struct audit_entry){.action = {NULL, 0}};
-    if (now_ns < pending->unrecorded_log_ns)
-        return;
-    pending->unrecorded_log_ns = now_ns + (uint64_t)UNRECORDED_LOG_MS * NS_PER_MS;
-    LOG_WARN("plain triggers and calls of a scope get no audit entries", LOG_STRING("principal", change->caller->name),
-             LOG_STRING("reason", why->message));
 }
 
 static enum status take(struct change *change, struct share_hold *use, struct error *err)
 {
     const enum share_kind kind = use->kind;
-    if (change_is_removal(change) || only_disables(&change->audit) ||
-        (!share_has(kind, SHARE_IS_OLD) && cluster_feature_level(change->api->config.cluster) < LEVEL_POLICY))
+    if (change_is_removal(change)) {
+        if (share_has(kind, SHARE_OF_LOG) && !is_bounded(change, kind) &&
+            !share_takes_entry(change->api, change->caller, kind, use->amount))
+            leave_unrecorded(change);
+        return STATUS_OK;
+    }
+    if (!share_has(kind, SHARE_IS_OLD) && cluster_feature_level(change->api->config.cluster) < LEVEL_POLICY)
         return STATUS_OK;
     const enum status status =
         share_take_stored(change->api, change->caller, kind, use->amount, change->shares_index, use, err);
     if (status == STATUS_TOO_MANY && kind == SHARE_AUDIT_RUN_BYTES && is_routine(&change->audit)) {
-        leave_unrecorded(change, err);
+        share_note_unrecorded(change->api, change->caller, kind); /* a refusal would stop its work for weeks */
+        leave_unrecorded(change);
         return STATUS_OK;
     }
     if (status == STATUS_TOO_MANY && kind == SHARE_KEYS) /* clients then repeat the request without a key */
@@ -102,6 +104,7 @@ enum status change_take_uses(struct change *change, struct error *err)
     enum status result = STATUS_OK;
     if (change->shares_index == 0)
         change->shares_index = change->api->applied_index;
+    change->only_disables = change->audit.action.size > 0 && disables(&change->audit);
     if (!change->is_dry_run && change->command->size > 0 && !change->command->failed)
         add_uses_of_command(change);
     /* It goes on after BUSY, so that all counts begin together. */

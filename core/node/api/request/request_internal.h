@@ -19,7 +19,6 @@ struct pending {
         uint32_t shown;
         uint64_t left_out;
     } refusals;
-    uint64_t unrecorded_log_ns; /* monotonic; no line about missing audit entries before it */
 
     uint32_t free_count, waiting;
     struct operation *retries; /* operations that wait to be called again */

@@ -4,8 +4,10 @@
 #include <string.h>
 
 #include "lib/base/array.h"
+#include "lib/base/logging.h"
 #include "node/api/request/scan.h"
 #include "node/api/request/shares_internal.h"
+#include "state/level.h"
 
 enum {
     PRINCIPALS_MAX = 256, /* of one account */
@@ -16,6 +18,9 @@ enum {
     /* The node counts again when it has granted this part of a share. Each further node can exceed a share by it. */
     PARTS_PER_COUNT = 100,
     PARTS_PER_SLOW_COUNT = 10,
+    ENTRY_MARGIN_BYTES = 64 * 1024, /* and a tenth of the share; see share_takes_entry */
+    EXCESS_STANDS_MS = 10 * 60 * 1000,
+    UNRECORDED_LOG_MS = 60000,
     NS_PER_MS = 1000000,
 };
 
@@ -133,12 +138,17 @@ static enum status refresh_count(const struct claim *claim, struct error *err)
     return STATUS_OK;
 }
 
+static uint64_t count_age_ms(const struct claim *claim)
+{
+    return (api_monotonic_ns(claim->account->shares->api) - claim->balance->count.at_ns) / NS_PER_MS;
+}
+
 /* The count says that the amount does not fit. A slow count stands for a while, so that refused requests cannot keep
  * the pool busy. */
 static enum status judge_excess(const struct claim *claim, bool is_current, struct error *err)
 {
     const struct count *count = &claim->balance->count;
-    const uint64_t age_ms = (api_monotonic_ns(claim->account->shares->api) - count->at_ns) / NS_PER_MS;
+    const uint64_t age_ms = count_age_ms(claim);
     const uint64_t rest_ms = count->tally.rows >= SLOW_ROWS ? count->tally.rows / ROWS_PER_MS : 0;
     if (!count->tally.is_exact || (!is_current && age_ms >= 2 * rest_ms))
         return await_count(claim, true, err);
@@ -187,4 +197,37 @@ enum status share_take_stored(struct api *api, const struct caller *caller, enum
     note_principal(claim.account, caller->name);
     const enum status status = judge_stored(&claim, index, err);
     return status ? status : share_grant(claim.account, kind, amount, ret);
+}
+
+/* While a new count runs, the one before it decides. */
+bool share_takes_entry(struct api *api, const struct caller *caller, enum share_kind kind, int64_t amount)
+{
+    struct share_hold hold;
+    struct claim claim;
+    struct error ignored; /* a count that fails costs no entry */
+    assert(share_has(kind, SHARE_OF_LOG));
+    if (scope_is_all(&caller->scope) || cluster_feature_level(api->config.cluster) < LEVEL_POLICY ||
+        !claim_init(api, caller, kind, amount, &claim))
+        return true;
+    note_principal(claim.account, caller->name);
+    claim.share.most += claim.share.most / SCOPE_SHARES + ENTRY_MARGIN_BYTES;
+    const struct count *count = &claim.balance->count;
+    if (judge_stored(&claim, api->applied_index, &ignored) != STATUS_OK && count->is_there && count->tally.is_exact &&
+        count_age_ms(&claim) < EXCESS_STANDS_MS && share_judge(&claim.share, count->tally.use, amount) != SHARE_FITS) {
+        share_note_unrecorded(api, caller, kind);
+        return false;
+    }
+    (void)share_grant(claim.account, kind, amount, &hold); /* it does not fail */
+    share_spend(&hold);
+    return true;
+}
+
+void share_note_unrecorded(struct api *api, const struct caller *caller, enum share_kind kind)
+{
+    const uint64_t now_ns = api_monotonic_ns(api);
+    if (now_ns < api->shares->unrecorded_log_ns)
+        return;
+    api->shares->unrecorded_log_ns = now_ns + (uint64_t)UNRECORDED_LOG_MS * NS_PER_MS;
+    LOG_WARN("requests of a scope get no audit entries, because its share is used up",
+             LOG_STRING("principal", caller->name), LOG_STRING("share", share_types[kind].name));
 }

@@ -26,6 +26,10 @@ must_use enum status share_take(struct api *api, const struct caller *caller, en
  * entry `index`. BUSY: ask again in operation_retry_later. */
 must_use enum status share_take_stored(struct api *api, const struct caller *caller, enum share_kind kind,
                                        int64_t amount, uint64_t index, struct share_hold *ret, struct error *err);
+/* For the audit entry of a request that must neither wait nor be refused. Such entries may exceed the share by a
+ * margin. False: that is used up, too, and the request passes without an entry. */
+must_use bool share_takes_entry(struct api *api, const struct caller *caller, enum share_kind kind, int64_t amount);
+void share_note_unrecorded(struct api *api, const struct caller *caller, enum share_kind kind); /* in the node's log */
 /* Both accept a hold that holds nothing. After the second one the state has the amount, or may have it. */
 void share_release(struct share_hold *hold);
 void share_spend(struct share_hold *hold);

@@ -37,6 +37,7 @@ struct shares {
     struct map accounts;
     struct share_account unscoped;
     int64_t held[SHARE_COUNT], spent[SHARE_COUNT]; /* of all accounts */
+    uint64_t unrecorded_log_ns;                    /* monotonic: share_note_unrecorded is silent until then */
 };
 
 /* A request of a caller with a scope. */
