@@ -4,6 +4,8 @@ import unittest
 
 from test_inputs import PRINTS, Case
 
+from harness import Receiver
+
 CHOICES = {"customer": {"choices": ["first-of-y", "second-of-y"], "default": "first-of-y"}}
 
 
@@ -135,6 +137,15 @@ class Views(Scopes):
         for path in ("jobs/x-step/retry", f"rounds/{first['id']}/resume"):
             self.assertNotIn("-of-y", json.dumps(self.post("x", path + "?dry_run=true")))
 
+    def test_a_backfill_does_not_show_them(self):
+        self.make("x-step", "y-first", schedule="@daily", params={"own": "1"})
+        self.post("root", "pauses", {})
+        days = {"from": "2020-01-01T00:00:00Z", "to": "2020-01-09T00:00:00Z"}
+        begun = self.post("root", "jobs/x-step/backfill", {**days, "params": {"customer": "second-of-y", "own": "2"}})
+        self.assertEqual(begun["params"], {"customer": "second-of-y", "own": "2"})
+        self.assertEqual(self.must("x", "GET", f"jobs/x-step/backfills/{begun['id']}")["params"], {"own": "2"})
+        self.assert_hidden("x-step", "jobs/x-step/backfills")
+
     def test_a_join_does_not_show_them(self):
         self.make("y-other", params={"customer": "third-of-y"})
         self.make("x-join", "y-first", "y-other")
@@ -144,6 +155,29 @@ class Views(Scopes):
         self.ended_round(self.begin())
         self.assertIn("second-of-y", json.dumps(self.must("root", "GET", "jobs/x-join")["join"]))
         self.assert_hidden("x-join")
+
+
+class Messages(Scopes):
+    def test_a_notifier_shows_what_a_token_with_its_tags_sees(self):
+        own = {"tags": {"site": "x"}}
+        self.make("first", params={**CHOICES, "day": "mon"})
+        self.make("other", params={"customer": "third-of-y"})
+        self.make("fails", "first", command="false", **own)
+        self.make("asks", "first", approval=True, env={"D": "${param:day}"}, **own)
+        self.make("join", "first", "other", **own)
+        with Receiver() as of_x, Receiver() as shared:
+            for name, hook, more in (("of-x", of_x, own), ("shared", shared, {})):
+                self.must("root", "PUT", f"notifiers/{name}", {"webhook": hook.url, "group_wait": "0s", **more})
+            self.post("root", "jobs/other/trigger")
+            for customer in ("second-of-y", "first-of-y"):
+                self.post("root", "jobs/first/trigger", {"params": {"customer": customer}})
+                self.node.clock.step(5)
+            hidden, whole = (b"".join(body for *_, body in hook.received).decode() for hook in (of_x, shared))
+        for text in ("fails (customer=second-of-y) failed", "param customer=second-of-y", "third-of-y"):
+            self.assertIn(text, whole)
+        for text in ("fails failed", "param customer=(hidden)", "param day=mon", '"join"'):
+            self.assertIn(text, hidden)
+        self.assertNotIn("-of-y", hidden)
 
 
 class Declarations(Scopes):

@@ -1,7 +1,4 @@
-/* Which parameters of a job a caller sees. A job can get more (state/rounds/inheritance.h), because tokens never change
- * what runs. Below a job outside of its scope, the caller sees those that the job declares or refers to, and those that
- * a job of its scope above it declares. The others are private, and so are all that cannot be looked up.
- *
+/* Hides parameters from a caller with a scope, by the rule of state/rounds/param_filter.h.
  * For a caller without a scope these functions change nothing. They read the view; the thread of the view. */
 #ifndef CHRONOS_NODE_VIEWS_PRIVATE_PARAMS_H
 #define CHRONOS_NODE_VIEWS_PRIVATE_PARAMS_H

@@ -92,8 +92,8 @@ uint32_t inputs_revision(struct bytes record, const char **ret_by)
 static struct value value_of(const struct input *input, const struct run_extras *extras)
 {
     struct value value = {.kind = input->value_kind, .text = input->value};
-    if (input->kind == INPUT_PARAM)
-        (void)values_find(extras->params, input->name, &value); /* an approval keeps them as they are */
+    if (input->kind == INPUT_PARAM && !values_find(extras->params, input->name, &value))
+        value = (struct value){.kind = VALUE_TEXT, .text = "(hidden)"}; /* the caller has taken it out */
     return value;
 }
 

@@ -20,6 +20,7 @@
 #include "node/job/given.h"
 #include "node/job/read_member.h"
 #include "node/views/backfill/joins.h"
+#include "node/views/private_params.h"
 #include "state/level.h"
 #include "state/rounds/joined.h"
 #include "state/tables.h"
@@ -47,6 +48,7 @@ struct filling {
     struct given_values given;
     struct backfill_sets sets;
     struct buffer defaults, wanted; /* parameters: of the job, and of the new runs */
+    uint64_t serial;                /* of the job, if the request has parameters */
     bool has_other_params;          /* than the defaults */
     struct failed_round {
         struct id id;
@@ -481,9 +483,10 @@ static enum status read_params(struct filling *filling, struct state_view *view,
     struct job_row row;
     given_init(&filling->given);
     const enum status status = state_get_job(view, job, &row, err);
-    return status == STATUS_OK ? given_read(view, row.serial, &filling->change.caller->scope, filling->body, false,
-                                            &filling->given, err)
-                               : status;
+    if (status != STATUS_OK)
+        return status;
+    filling->serial = row.serial;
+    return given_read(view, row.serial, &filling->change.caller->scope, filling->body, false, &filling->given, err);
 }
 
 static enum status look(void *data, struct state_view *view, struct buffer *out, struct error *err)
@@ -528,7 +531,7 @@ static void write_stop(struct json_writer *w, const struct backfill_row *row)
 
 /* `begun` NULL: it is not the answer to its request. */
 static void write_backfill(struct json_writer *w, const struct id *id, const struct backfill_row *row,
-                           const struct filling *begun)
+                           struct param_reader reader, const struct filling *begun)
 {
     char text[ID_TEXT_SIZE];
     id_format(BACKFILL_ID_PREFIX, id, text);
@@ -542,7 +545,7 @@ static void write_backfill(struct json_writer *w, const struct id *id, const str
     json_member_int(w, "active", row->active);
     json_member_int(w, "ended", row->ended);
     json_member_int(w, "failed", row->failed);
-    values_write(w, "params", row->params);
+    visible_params_write(reader, w, "params", row->params);
     write_failed(w, begun);
     if (row->stopped_ms != 0)
         write_stop(w, row);
@@ -634,13 +637,13 @@ static enum status answer_begun(struct change *change, struct state_view *view, 
     const struct filling *filling = (struct filling *)change;
     struct json_writer w = json_writer_on(change->out);
     struct backfill_row row = row_of(filling);
-    (void)view;
     (void)err;
     row.created_ms = cluster_wall_ms(change->api->config.cluster);
     if (change->is_replay)
         answer_write_id(BACKFILL_ID_PREFIX, &change->result.id, change->out);
     else
-        write_backfill(&w, &filling->id, &row, filling);
+        write_backfill(&w, &filling->id, &row, (struct param_reader){view, &change->caller->scope, filling->serial},
+                       filling);
     if (!change->is_replay && !job_warnings_empty(&filling->warnings))
         job_warnings_append(&filling->warnings, change->out);
     return STATUS_OK;
@@ -648,29 +651,28 @@ static enum status answer_begun(struct change *change, struct state_view *view, 
 
 /* --- list, read --- */
 
-static enum status write_one_backfill(struct state_view *view, uint64_t serial, const struct id *id,
-                                      struct json_writer *w, struct error *err)
+static enum status write_one_backfill(struct param_reader reader, const struct id *id, struct json_writer *w,
+                                      struct error *err)
 {
     struct backfill_row row;
-    enum status status = row_get(view, KEY(&backfills_table, serial, id), &row, err);
+    enum status status = row_get(reader.view, KEY(&backfills_table, reader.serial, id), &row, err);
     if (status == STATUS_NOT_FOUND)
         return error_set(err, status, "%s", no_backfill);
     if (status == STATUS_OK)
-        write_backfill(w, id, &row, NULL);
+        write_backfill(w, id, &row, reader, NULL);
     return status;
 }
 
-static enum status write_all_backfills(struct state_view *view, uint64_t serial, struct json_writer *w,
-                                       struct error *err)
+static enum status write_all_backfills(struct param_reader reader, struct json_writer *w, struct error *err)
 {
-    struct rows rows = rows_of(view, KEY(&backfills_table, serial), err);
+    struct rows rows = rows_of(reader.view, KEY(&backfills_table, reader.serial), err);
     struct backfill_row row;
     json_object_begin(w);
     json_key(w, "backfills");
     json_array_begin(w);
     while (rows_next(&rows, &row)) {
         const struct id id = key_id(&rows.key, 1);
-        write_backfill(w, &id, &row, NULL);
+        write_backfill(w, &id, &row, reader, NULL);
     }
     json_array_end(w);
     json_member_null(w, "next_cursor");
@@ -679,8 +681,8 @@ static enum status write_all_backfills(struct state_view *view, uint64_t serial,
 }
 
 /* `id` NULL: all of the job. */
-static enum status write_backfills(struct state_view *view, struct bytes reference, const struct id *id,
-                                   struct buffer *out, struct error *err)
+static enum status write_backfills(struct state_view *view, const struct scope *scope, struct bytes reference,
+                                   const struct id *id, struct buffer *out, struct error *err)
 {
     struct json_writer w = json_writer_on(out);
     struct job_row job;
@@ -690,9 +692,8 @@ static enum status write_backfills(struct state_view *view, struct bytes referen
         status = state_get_job(view, &job_id, &job, err);
     if (status != STATUS_OK)
         return status;
-    if (id != NULL)
-        return write_one_backfill(view, job.serial, id, &w, err);
-    return write_all_backfills(view, job.serial, &w, err);
+    const struct param_reader reader = {view, scope, job.serial};
+    return id != NULL ? write_one_backfill(reader, id, &w, err) : write_all_backfills(reader, &w, err);
 }
 
 static enum status parse_id(const struct route_match *match, struct id *ret, struct error *err)
@@ -719,7 +720,7 @@ static void answer_backfills(struct api *api, const struct http_request *request
     if (status == STATUS_OK)
         status = state_view_begin(cluster_state(api->config.cluster), &view, &err);
     if (status == STATUS_OK) {
-        status = write_backfills(&view, match->params[0], is_one ? &id : NULL, &body, &err);
+        status = write_backfills(&view, &api->caller.scope, match->params[0], is_one ? &id : NULL, &body, &err);
         state_view_end(&view);
     }
     if (status == STATUS_OK) {

@@ -1,5 +1,6 @@
 /* The context of a notification: its events as JSON. The node that sends it makes the words (exec/attempt/message.c).
  */
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -8,6 +9,7 @@
 #include "state/jobs/selection.h"
 #include "state/problems/problems.h"
 #include "state/rounds/apply/rounds_internal.h"
+#include "state/rounds/param_filter.h"
 #include "state/rounds/values.h"
 #include "state/runs/ended.h"
 #include "state/runs/inputs.h"
@@ -187,7 +189,21 @@ static enum status describe_config(struct apply *a, const struct open_run *run, 
     return STATUS_OK;
 }
 
-static enum status write_inputs(struct apply *a, struct json_writer *w, const struct event_row *event)
+static enum status describe_inputs(struct apply *a, struct param_filter *filter, struct run_extras extras,
+                                   struct buffer *out)
+{
+    struct buffer visible;
+    buffer_init(&visible, ENTRY_SIZE_MAX);
+    param_filter_append(filter, extras.params, &visible);
+    extras.params = buffer_bytes(&visible);
+    inputs_describe(&extras, out);
+    const enum status status = visible.failed ? apply_buffer_failed(a, &visible, "a list of values") : STATUS_OK;
+    buffer_deinit(&visible);
+    return status;
+}
+
+static enum status write_inputs(struct apply *a, struct json_writer *w, const struct event_row *event,
+                                struct param_filter *filter)
 {
     struct buffer *text = &a->state->scratch;
     struct open_run run;
@@ -199,7 +215,7 @@ static enum status write_inputs(struct apply *a, struct json_writer *w, const st
     buffer_clear(text);
     enum status status = row_load(&a->view, key, &row, &run, a->err);
     if (!status && !(status = describe_config(a, &run, text)))
-        inputs_describe(&run.extras, text);
+        status = describe_inputs(a, filter, run.extras, text);
     if (!status && inputs_revision(run.extras.approval.inputs, NULL) != 0)
         json_member_int(w, "revision", inputs_revision(run.extras.approval.inputs, NULL));
     buffer_deinit(&row);
@@ -214,6 +230,7 @@ static enum status write_inputs(struct apply *a, struct json_writer *w, const st
 
 struct listing {
     struct buffer *text;
+    struct param_filter *filter;
     int64_t shown, calls;
 };
 
@@ -226,6 +243,7 @@ static bool list_problem(void *arg, const struct problem *problem)
     if (problem->is_dismissed || problem_is_echo(problem))
         return true;
     problem_about(problem, problem->last_ms, problem->values[0] == '\0', about);
+    param_filter_cut_list(listing->filter, about);
     const bool is_named =
         about[0] != '\0' && (problem->key.kind <= PROBLEM_TIMES || problem_is_difference(problem->key.kind));
     buffer_appendf(listing->text, "%s%s", listing->shown > 0 ? "; " : "",
@@ -233,9 +251,10 @@ static bool list_problem(void *arg, const struct problem *problem)
     return ++listing->shown < PROBLEMS_TOLD_AT_ONCE;
 }
 
-static enum status write_problems_of_job(struct apply *a, struct json_writer *w, uint64_t serial)
+static enum status write_problems_of_job(struct apply *a, struct json_writer *w, uint64_t serial,
+                                         struct param_filter *filter)
 {
-    struct listing listing = {.text = &a->state->scratch};
+    struct listing listing = {.text = &a->state->scratch, .filter = filter};
     struct health_row health;
     buffer_clear(listing.text);
     enum status status = load_health(a, serial, &health);
@@ -266,13 +285,16 @@ static enum status write_difference(struct apply *a, struct json_writer *w, cons
     return STATUS_OK;
 }
 
-static enum status write_problem(struct apply *a, struct json_writer *w, const struct event_row *event)
+static enum status write_problem(struct apply *a, struct json_writer *w, const struct event_row *event,
+                                 struct param_filter *filter)
 {
-    char id[ID_TEXT_SIZE], values[PROBLEM_VALUES_SIZE] = "";
-    const enum status status = id_is_zero(&event->problem) ? describe_run(a, event, values)
+    char id[ID_TEXT_SIZE], about[PROBLEM_ABOUT_SIZE] = "";
+    const enum status status = id_is_zero(&event->problem) ? describe_run(a, event, about)
                                : event->kind == EVENT_HELD ? write_difference(a, w, &event->problem)
                                                            : STATUS_OK;
-    const char *about = event->about.size > 0 ? event->about.data : values;
+    if (event->about.size > 0)
+        (void)snprintf(about, sizeof about, "%s", (const char *)event->about.data);
+    param_filter_cut_list(filter, about);
     if (about[0] != '\0')
         json_member_string(w, "about", about);
     if (event->not_repeated > 0)
@@ -282,11 +304,47 @@ static enum status write_problem(struct apply *a, struct json_writer *w, const s
     id_format(PROBLEM_ID_PREFIX, &event->problem, id);
     json_member_string(w, "problem", id);
     const bool is_open = event->kind != EVENT_RECOVERED && event->serial != 0;
-    return is_open ? write_problems_of_job(a, w, (uint64_t)event->serial) : STATUS_OK;
+    return is_open ? write_problems_of_job(a, w, (uint64_t)event->serial, filter) : STATUS_OK;
 }
 
-static enum status take_event(struct apply *a, struct json_writer *w, const struct job_spec *notifier, uint32_t index,
-                              uint32_t counts[EVENT_COUNT])
+/* The event without its end, and without the parameters that `scope` does not see. */
+static enum status write_for_scope(struct apply *a, struct json_writer *w, struct event_row event,
+                                   const struct scope *scope)
+{
+    struct param_filter filter;
+    char *error = NULL;
+    if (event.error.size > 0 && (error = strdup(event.error.data)) == NULL)
+        return error_no_memory(a->err);
+    param_filter_init(&filter, &a->view, scope, (uint64_t)event.serial);
+    filter.has_outsider = filter.is_deleted; /* its parents are not known any more */
+    if (error != NULL) {
+        (event.reason == REASON_VALUES_DIFFER ? param_filter_cut_list : param_filter_cut_text)(&filter, error);
+        event.error = texts_one(error);
+    }
+    write_event(w, &event);
+    enum status status = write_problem(a, w, &event, &filter);
+    if (!status)
+        status = write_inputs(a, w, &event, &filter);
+    free(error);
+    const enum status read = param_filter_end(&filter, status ? NULL : a->err);
+    return status ? status : read;
+}
+
+/* A token with the tags of a notifier can read its messages. No token has more tags than a scope holds. */
+static void scope_of_notifier(const struct job_spec *notifier, struct scope *ret)
+{
+    *ret = (struct scope){.tags_size = 0};
+    for (const char *tag = NULL; (tag = texts_next(notifier->rules.tells_of, tag)) != NULL;) {
+        const size_t size = strlen(tag) + 1;
+        if (size > sizeof ret->tags - ret->tags_size)
+            continue;
+        memcpy(ret->tags + ret->tags_size, tag, size);
+        ret->tags_size += (uint32_t)size;
+    }
+}
+
+static enum status take_event(struct apply *a, struct json_writer *w, const struct job_spec *notifier,
+                              const struct scope *scope, uint32_t index, uint32_t counts[EVENT_COUNT])
 {
     struct caused_event item = caused_event_at(&a->own, index);
     struct event_row event;
@@ -295,10 +353,10 @@ static enum status take_event(struct apply *a, struct json_writer *w, const stru
         return status;
     counts[event.kind]++;
     if (index < EVENTS_LISTED_MAX) {
-        write_event(w, &event);
-        status = has_rule(a, RULE_PROBLEMS) ? write_problem(a, w, &event) : STATUS_OK;
-        if (!status && has_rule(a, RULE_INPUTS))
-            status = write_inputs(a, w, &event);
+        if (has_rule(a, RULE_PROBLEMS))
+            status = write_for_scope(a, w, event, scope);
+        else
+            write_event(w, &event);
         if (!status && has_rule(a, RULE_HEALTH))
             status = write_alert(a, w, notifier, &event);
         json_object_end(w);
@@ -311,7 +369,9 @@ enum status take_message(struct apply *a, const struct trigger_cause *cause, con
 {
     struct buffer *context = &a->state->context, *alerted = &a->state->alerted;
     uint32_t counts[EVENT_COUNT] = {0};
+    struct scope scope;
     enum status status = STATUS_OK;
+    scope_of_notifier(notifier, &scope);
     buffer_clear(context);
     buffer_clear(alerted);
     struct json_writer w = json_writer_on(context);
@@ -322,7 +382,7 @@ enum status take_message(struct apply *a, const struct trigger_cause *cause, con
     if (cause->event_count == 0)
         write_sample(a, &w);
     for (uint32_t i = 0; i < cause->event_count && !status; i++)
-        status = take_event(a, &w, notifier, i, counts);
+        status = take_event(a, &w, notifier, &scope, i, counts);
     json_array_end(&w);
     write_counts(&w, counts);
     json_object_end(&w);
