@@ -391,9 +391,11 @@ class Protection(Case):
         self.make("first", params={"db": "eu"})
         old = self.node.ended(self.post("eve", "jobs/first/trigger", {"params": {"db": "billing"}})["id"])["id"]
         self.must("root", "PATCH", "jobs/first", {"params": self.DB})
-        self.make("drop", "first", user="nobody")
+        jobs = {"drop": {"user": "nobody"}, "urgent": {"config": {"nice": -1}}}
+        for name, option in jobs.items():
+            self.make(name, "first", **option)
         self.post("ann", f"executions/{old}/replay")
-        self.assertIn('parameter "db": must be one of eu, us', self.last("drop")["error"])
+        self.assertEqual({self.last(name)["error"] for name in jobs}, {'parameter "db": the job above that declares it refuses its value'})
 
 
 class ProtectedOutputs(Case):

@@ -84,7 +84,7 @@ static enum status add_texts(struct runner *runner, const struct job *job, const
 {
     const struct bytes overrides = run->overrides;
     struct buffer encoded;
-    if (values_take(cluster_state(runner->cluster), job, run, &encoded, err) != STATUS_OK) {
+    if (values_take(runner, job, run, &encoded, err) != STATUS_OK) {
         buffer_deinit(&encoded);
         return err->code;
     }

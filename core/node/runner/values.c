@@ -10,6 +10,7 @@
 #include "lib/base/json_get.h"
 #include "lib/base/map.h"
 #include "lib/options/value_places.h"
+#include "node/runner/runner_internal.h"
 #include "state/rounds/read.h"
 #include "state/rounds/shared.h"
 #include "state/rounds/values.h"
@@ -111,7 +112,7 @@ static enum status inherits_values(struct state_view *view, uint64_t serial, boo
     return search_end(&s, status, err);
 }
 
-/* --- inherited parameters of a job with `user` --- */
+/* --- inherited parameters of a job with an option for administrators, such as `user` --- */
 
 /* NOT_FOUND: the job does not declare it. */
 static enum status check_against(struct state_view *view, uint64_t serial, const struct value *value, struct error *err)
@@ -148,6 +149,9 @@ static enum status check_inherited_value(struct state_view *view, uint64_t seria
             status = STATUS_OK;
         }
     }
+    if (status == STATUS_OK && verdict == STATUS_INVALID) /* readers of this run may not see the rules of that job */
+        status =
+            error_set(err, verdict, "parameter \"%s\": the job above that declares it refuses its value", value->name);
     return search_end(&s, status ? status : verdict, err);
 }
 
@@ -298,27 +302,35 @@ static enum status check_declared(const struct params *params, struct bytes valu
     return STATUS_OK;
 }
 
+/* A job on hosts may have an executor that this node lacks, and any of its options may be one. */
+static bool is_protected(const struct runner *runner, const struct job *job)
+{
+    const struct instance *instance = instance_find(runner, job->executor);
+    return instance == NULL ||
+           plugin_schema_find_restricted(dispatcher_component(instance->dispatcher)->schema, job->config) != NULL;
+}
+
 /* `run` may come from a change, which has no shared parameters. *ret may borrow from `kept`. */
-static enum status read_params(const struct state *state, const struct job *job, const struct open_run *run,
+static enum status read_params(const struct runner *runner, const struct job *job, const struct open_run *run,
                                struct buffer *kept, struct bytes *ret, struct error *err)
 {
-    const bool has_user = json_get(job->config, "user") != NULL;
     struct state_view view;
     *ret = run->extras.params;
-    if (run->extras.shared.number == 0 && (!has_user || ret->size == 0))
+    const bool checks = (ret->size > 0 || run->extras.shared.number != 0) && is_protected(runner, job);
+    if (run->extras.shared.number == 0 && !checks)
         return STATUS_OK;
-    enum status status = state_view_begin(state, &view, err);
+    enum status status = state_view_begin(cluster_state(runner->cluster), &view, err);
     if (status != STATUS_OK)
         return status;
     if (ret->size == 0)
         status = state_get_shared_params(&view, run, kept, ret, err);
-    if (status == STATUS_OK && has_user)
+    if (status == STATUS_OK && checks)
         status = check_inherited(&view, job, kept, ret, err);
     state_view_end(&view);
     return status;
 }
 
-enum status values_take(const struct state *state, const struct job *job, const struct open_run *run,
+enum status values_take(const struct runner *runner, const struct job *job, const struct open_run *run,
                         struct buffer *out, struct error *err)
 {
     struct taking t = {.run = run, .err = err};
@@ -331,7 +343,7 @@ enum status values_take(const struct state *state, const struct job *job, const 
     buffer_init(&t.used, RUN_VALUES_MAX);
     buffer_init(&shared, RUN_PARAMS_BYTES_MAX);
     buffer_init(&accepted, RUN_VALUES_MAX);
-    enum status status = read_params(state, job, run, &shared, &values.params, err);
+    enum status status = read_params(runner, job, run, &shared, &values.params, err);
     if (status == STATUS_OK && run->trigger == TRIGGER_CALL)
         status = check_declared(job->params, values.params, err);
     if (status == STATUS_OK && job->params != NULL &&
@@ -341,7 +353,7 @@ enum status values_take(const struct state *state, const struct job *job, const 
         !run_values_digest(values.params, params_defaults(job->params), &values.params_digest))
         status = error_no_memory(err);
     if (status == STATUS_OK && (job->has_references || value_reference_is_in(run->overrides)))
-        status = follow_references(state, job, &t, &values);
+        status = follow_references(cluster_state(runner->cluster), job, &t, &values);
     if (status == STATUS_OK)
         status = encode(&values, t.used.failed, out, err);
     buffer_deinit(&shared);

@@ -5,12 +5,14 @@
 #include "exec/attempt/job.h"
 #include "state/state.h"
 
+struct runner;
+
 /* Reads what a job's document says about values, before the cache drops those members. CORRUPT, NO_MEMORY. */
 must_use enum status values_read_job(struct job *job, struct bytes document, struct error *err);
 
 /* Initialises `out`, and writes the values of the run to it (exec/attempt/run_values.h). INVALID names a parameter that
  * the job refuses or lacks, or an output that the round lacks; TOO_LARGE; errors of the state. */
-must_use enum status values_take(const struct state *state, const struct job *job, const struct open_run *run,
+must_use enum status values_take(const struct runner *runner, const struct job *job, const struct open_run *run,
                                  struct buffer *out, struct error *err);
 
 #endif

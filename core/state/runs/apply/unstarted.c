@@ -21,28 +21,36 @@ bool run_is_retry(const struct open_run *run)
 
 /* --- which runs follow --- */
 
-static enum status hash_user(struct apply *a, const struct row_key *key, uint64_t *ret)
+/* The options of the bundled executors that need an administrator. Apply knows no schemas. */
+static uint64_t hash_rights(struct bytes config)
+{
+    static const char *const options[] = {"user", "volumes", "nice"};
+    uint64_t hash = 0;
+    for (size_t i = 0; i < sizeof options / sizeof *options && config.size > 0; i++) {
+        const struct bytes value = document_member(config, options[i]);
+        if (value.size > 0 && (strcmp(options[i], "nice") != 0 || memchr(value.data, '-', value.size) != NULL))
+            hash = hash64(hash + i, value.data, value.size);
+    }
+    return hash;
+}
+
+static enum status hash_rights_of(struct apply *a, const struct row_key *key, uint64_t *ret)
 {
     struct job_row job;
     const enum status status = apply_need(a, key, &job);
-    if (status)
-        return status;
-    const struct bytes config = document_member(job.document, "config");
-    const struct bytes user = config.size > 0 ? document_member(config, "user") : NO_BYTES;
-    *ret = user.size > 0 ? hash64(0, user.data, user.size) : 0;
-    return STATUS_OK;
+    if (!status)
+        *ret = hash_rights(document_member(job.document, "config"));
+    return status;
 }
 
-/* Only an administrator chooses where a `user` runs, and an editor can move a job that has none. */
-static enum status has_user_of_job(struct following *f, bool *ret)
+/* Only an administrator chooses where such an option takes effect, and an editor can move a job that has none. */
+static enum status has_rights_of_job(struct following *f, bool *ret)
 {
-    static const char member[] = "\"user\"";
-    const struct bytes overrides = f->run.overrides;
     uint64_t kept = 0, present = 0;
-    enum status status = hash_user(f->a, KEY(&versions_table, f->run.serial, f->run.job_version), &kept);
+    enum status status = hash_rights_of(f->a, KEY(&versions_table, f->run.serial, f->run.job_version), &kept);
     if (!status)
-        status = hash_user(f->a, KEY(&jobs_table, &f->spec.id), &present);
-    *ret = kept == present && (overrides.size == 0 || !memmem(overrides.data, overrides.size, member, strlen(member)));
+        status = hash_rights_of(f->a, KEY(&jobs_table, &f->spec.id), &present);
+    *ret = kept == present && hash_rights(f->run.overrides) == 0;
     return status;
 }
 
@@ -61,7 +69,7 @@ static enum status may_follow(struct following *f, bool *ret)
     if (!*ret || !f->keeps_version)
         return STATUS_OK;
     *ret = run->extras.on_hosts && job_runs_on_hosts(rules);
-    return *ret ? has_user_of_job(f, ret) : STATUS_OK;
+    return *ret ? has_rights_of_job(f, ret) : STATUS_OK;
 }
 
 /* --- the change --- */
