@@ -2,10 +2,10 @@
 import json
 import unittest
 
-from world import Fleet
+from world import Fleet, Node
 
 from harness import Receiver, wait_for
-from test_inputs import OTHERS_ONLY, Case
+from test_inputs import OTHERS_ONLY, ROOT_TOKEN, Case
 
 TEAM = {"for": {"team": "a"}}
 
@@ -157,6 +157,59 @@ class ApprovedWork(Case):
         self.approve("bob", run)
         self.post("ann", "jobs/order/trigger", {"params": {"amount": "0", "count": 2}})
         self.assertEqual(self.approve("eve", self.waiting("pay"))["status"], "success")
+
+
+class NodesAndSecrets(Case):
+    def new_node(self):
+        node = Node()
+        self.keys = node.work / "keys"
+        self.write_keys(1)
+        node.config = f"cluster: {{tags: {{disk: ssd}}}}\nsecrets: {{key_file: {self.keys}}}\n"
+        return node.require_token(ROOT_TOKEN)
+
+    def write_keys(self, *numbers):
+        self.keys.write_text("".join(f"{number:064x}\n" for number in numbers))
+        self.keys.chmod(0o600)
+
+    def restart(self):
+        self.node.stop()
+        self.node.start()
+
+    def test_a_run_keeps_the_tags_of_its_node(self):
+        here, elsewhere, runs = {"tags": {"disk": "ssd"}}, {"tags": {"disk": "tape"}}, {}
+        for name, before, after in (("stays", here, elsewhere), ("free", "any", elsewhere), ("waits", elsewhere, here)):
+            self.make(name, approval=True, placement=before)
+            run = runs[name] = self.post("ann", f"jobs/{name}/trigger")["id"]
+            self.must("eve", "PATCH", f"jobs/{name}", {"placement": after})
+            self.assertEqual([one["value"] for one in self.node.execution(run)["approval"]["inputs"]], [before] * (before != "any"))
+            if name == "stays":
+                self.restart()
+            self.post("bob", f"executions/{run}/approve")
+        self.node.clock.step(5)
+        self.assertEqual([self.node.execution(run)["status"] for run in runs.values()], ["success", "success", "pending"])
+
+    def test_a_secret_is_bound_by_its_value(self):
+        self.must("eve", "PUT", "variables/TARGET", {"value": "the-test-server", "secret": True})
+        self.make("wipe", approval=True, env={"T": "${var:TARGET}"}, command='test "$T" = the-test-server')
+        first, second = (self.post("ann", "jobs/wipe/trigger")["id"] for _ in range(2))
+        self.write_keys(2, 1)
+        self.restart()
+        rotated = self.must("root", "PUT", "variables/TARGET", {"value": "********"})
+        self.assertEqual((rotated["version"], "value_version" in rotated), (2, False))
+        self.assertEqual(self.node.execution(first)["variables"], {"TARGET": "********"})
+        self.assertEqual(self.node.ended(self.post("bob", f"executions/{first}/approve")["id"])["status"], "success")
+        self.must("eve", "PUT", "variables/TARGET", {"value": "the-real-server"})
+        self.assertIn('"TARGET" has changed since', self.node.ended(self.post("bob", f"executions/{second}/approve")["id"])["error"])
+
+    def test_a_secret_that_is_created_again_has_changed(self):
+        self.must("eve", "PUT", "variables/TARGET", {"value": "the-test-server", "secret": True})
+        self.make("wipe", approval=True, env={"T": "${var:TARGET}"})
+        run = self.post("ann", "jobs/wipe/trigger")["id"]
+        self.must("eve", "PATCH", "jobs/wipe", {"config": {"env": None}})
+        self.must("eve", "DELETE", "variables/TARGET")
+        self.node.clock.step(1)
+        self.must("eve", "PUT", "variables/TARGET", {"value": "the-real-server", "secret": True})
+        self.assertIn('"TARGET" has changed since', self.node.ended(self.post("bob", f"executions/{run}/approve")["id"])["error"])
 
 
 if __name__ == "__main__":

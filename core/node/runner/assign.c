@@ -50,8 +50,8 @@ static enum status add_variables(struct runner *runner, const struct job *job, c
 {
     const struct state *state = cluster_state(runner->cluster);
     struct buffer rows;
-    enum status status =
-        variables_take(state, buffer_bytes(&job->variables), run->overrides, run->extras.approval.inputs, &rows, err);
+    enum status status = variables_take(state, buffer_bytes(&job->variables), run->overrides,
+                                        run->extras.approval.inputs, false, &rows, err);
     if (status == STATUS_OK) {
         variables_withhold(&rows, &(struct variables_user){.state = state, .job = job});
         variables_assign(&(struct variables){.rows = buffer_bytes(&rows), .keys = runner->config.keys}, out);

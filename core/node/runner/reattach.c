@@ -92,7 +92,7 @@ static bool ask(struct asking *asking, struct instance *instance, const struct o
     if (status == STATUS_OK)
         status = variables_take(state, buffer_bytes(&attempt->job->variables),
                                 (struct bytes){attempt->overrides, attempt->overrides_size},
-                                open->extras.approval.inputs, &attempt->variables, &err);
+                                open->extras.approval.inputs, true, &attempt->variables, &err);
     if (status == STATUS_OK)
         status = values_take(runner, attempt->job, open, &attempt->values, &err);
     if (status == STATUS_OK)

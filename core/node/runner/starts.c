@@ -46,7 +46,7 @@ static void start(struct runner *runner, struct attempt *attempt, const struct o
         return;
     }
     if (variables_take(cluster_state(runner->cluster), buffer_bytes(&attempt->job->variables),
-                       (struct bytes){attempt->overrides, attempt->overrides_size}, run->extras.approval.inputs,
+                       (struct bytes){attempt->overrides, attempt->overrides_size}, run->extras.approval.inputs, false,
                        &attempt->variables, &err) != STATUS_OK) {
         cannot_start(runner, attempt, err.message);
         return;

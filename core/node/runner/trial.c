@@ -66,7 +66,7 @@ enum status runner_try(struct runner *runner, const struct trial *trial, struct 
         status = error_set(err, STATUS_NOT_READY, "the executor \"%s\" does not work on this node", job->executor);
     if (status == STATUS_OK)
         status = variables_take(cluster_state(runner->cluster), buffer_bytes(&job->variables), (struct bytes){NULL, 0},
-                                (struct bytes){NULL, 0}, &variables, err);
+                                (struct bytes){NULL, 0}, false, &variables, err);
     if (status == STATUS_OK)
         status = add(runner, trial, &attempt, err);
     if (status != STATUS_OK) {

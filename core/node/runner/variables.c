@@ -41,9 +41,10 @@ enum status variables_find(struct bytes json, struct buffer *names, struct error
 
 /* --- rows: texts, a name and its document in turn --- */
 
-static enum status take_row(struct state_view *view, const char *name, struct bytes record, struct buffer *rows,
-                            struct error *err)
+static enum status take_row(struct state_view *view, const char *name, struct bytes record, bool has_started,
+                            struct buffer *rows, struct error *err)
 {
+    char key[VARIABLE_KEY_SIZE];
     struct resource_row row;
     struct input bound = {.key = "", .value = ""};
     enum status status = state_get_resource(view, RESOURCE_VARIABLE, name, &row, err);
@@ -52,9 +53,10 @@ static enum status take_row(struct state_view *view, const char *name, struct by
     if (status != STATUS_OK)
         return status;
     (void)inputs_find(record, INPUT_VARIABLE, name, &bound);
+    variable_value_key(&row, key);
     if (bound.value[0] != '\0')
         row.document = (struct bytes){bound.value, strlen(bound.value)};
-    else if (bound.key[0] != '\0' && strtoll(bound.key, NULL, 10) != row.version)
+    else if (bound.key[0] != '\0' && !has_started && strcmp(bound.key, key) != 0)
         return error_set(err, STATUS_CONFLICT,
                          "the variable \"%s\" has changed since the run asked for approval; retry the job", name);
     texts_add(rows, name);
@@ -64,7 +66,7 @@ static enum status take_row(struct state_view *view, const char *name, struct by
 }
 
 enum status variables_take(const struct state *state, struct bytes names, struct bytes more, struct bytes record,
-                           struct buffer *ret_rows, struct error *err)
+                           bool has_started, struct buffer *ret_rows, struct error *err)
 {
     struct buffer all;
     struct state_view view;
@@ -74,7 +76,7 @@ enum status variables_take(const struct state *state, struct bytes names, struct
     enum status status = variables_find(more, &all, err);
     if (status == STATUS_OK && all.size > 0 && (status = state_view_begin(state, &view, err)) == STATUS_OK) {
         for (const char *name = NULL; status == STATUS_OK && (name = texts_next(texts_of(&all), name)) != NULL;)
-            status = take_row(&view, name, record, ret_rows, err);
+            status = take_row(&view, name, record, has_started, ret_rows, err);
         state_view_end(&view);
     }
     buffer_deinit(&all);

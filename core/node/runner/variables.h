@@ -12,9 +12,10 @@
  * not references. TOO_MANY: more than JOB_VARIABLES_MAX. */
 must_use enum status variables_find(struct bytes json, struct buffer *names, struct error *err);
 /* Copies name and row of each variable that there is. `more`: the run's overrides; size 0: none. `record`: the
- * inputs of its approval, whose variables it gets as they were; CONFLICT if a large one has changed. [loop] */
+ * inputs of its approval, whose variables it gets as they were; CONFLICT if a large or secret one has changed, unless
+ * the attempt `has_started`. [loop] */
 must_use enum status variables_take(const struct state *state, struct bytes names, struct bytes more,
-                                    struct bytes record, struct buffer *ret_rows, struct error *err);
+                                    struct bytes record, bool has_started, struct buffer *ret_rows, struct error *err);
 
 /* A job, or the caller who tests a config without one. */
 struct variables_user {

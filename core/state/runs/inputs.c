@@ -1,7 +1,9 @@
 #include "state/runs/inputs.h"
 
+#include <stdio.h>
 #include <stdlib.h>
 
+#include "lib/base/json_get.h"
 #include "state/jobs/selection.h"
 
 enum {
@@ -78,6 +80,41 @@ bool inputs_find(struct bytes record, enum input_kind kind, const char *name, st
     return false;
 }
 
+int64_t variable_value_version(struct bytes document, int64_t row_version)
+{
+    const struct bytes since = document_member(document, VARIABLE_VALUE_VERSION);
+    return since.size > 0 ? strtoll(since.data, NULL, 10) : row_version; /* a comma or a brace follows */
+}
+
+void variable_value_key(const struct resource_row *row, char ret[VARIABLE_KEY_SIZE])
+{
+    (void)snprintf(ret, VARIABLE_KEY_SIZE, "%lld.%lld", (long long)row->created_ms,
+                   (long long)variable_value_version(row->document, row->version));
+}
+
+/* A stored placement is a word, or an object with "tags". */
+enum status inputs_find_nodes(struct bytes record, struct bound_nodes *ret)
+{
+    struct input input = {.value = "null"};
+    struct error err;
+    cJSON *placement = NULL;
+    const cJSON *tag;
+    if (record.size == 0)
+        return STATUS_NOT_FOUND;
+    (void)inputs_find(record, INPUT_PLACEMENT, "placement", &input);
+    const enum status status = json_parse(input.value, strlen(input.value), &placement, &err);
+    if (status)
+        return status;
+    ret->needs_leader =
+        cJSON_IsString(placement) && strcmp(placement->valuestring, placement_name(PLACEMENT_LEADER)) == 0;
+    ret->tag_count = 0;
+    cJSON_ArrayForEach(tag, json_get(placement, "tags"))
+        if (cJSON_IsString(tag) && tag->string != NULL && ret->tag_count < NODE_TAGS_MAX)
+            (void)snprintf(ret->tags[ret->tag_count++], sizeof *ret->tags, "%s=%s", tag->string, tag->valuestring);
+    cJSON_Delete(placement);
+    return STATUS_OK;
+}
+
 uint32_t inputs_revision(struct bytes record, const char **ret_by)
 {
     struct input placement = {.given_by = "", .key = ""};
@@ -152,7 +189,7 @@ static struct bytes text_of(const char *text)
 static struct bytes value_of_variable(const struct input *input)
 {
     if (input->value[0] == '\0')
-        return text_of(input->key[0] == '\0' ? "(secret)" : "...");
+        return text_of(input_is_secret(input) ? "(secret)" : "...");
     return document_member(text_of(input->value), "value");
 }
 

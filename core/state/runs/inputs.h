@@ -1,11 +1,12 @@
 /* The record of what a run with approval will get (feature level 4): each parameter, each output and variable that it
- * refers to, each option that its trigger has replaced, and its hosts. Apply writes it when the run is created; only
- * the hosts can change later. Approvers see it, `others_only` bars its givers, and the run takes its outputs and
+ * refers to, each option that its trigger has replaced, and its placement. Apply writes it when the run is created;
+ * only the hosts can change later. Approvers see it, `others_only` bars its givers, and the run takes its outputs and
  * variables from it. Pure. */
 #ifndef CHRONOS_STATE_RUNS_INPUTS_H
 #define CHRONOS_STATE_RUNS_INPUTS_H
 
 #include "state/rounds/values.h"
+#include "state/rows/record.h"
 #include "state/rows/rules.h"
 
 /* Numbers are on disk. */
@@ -18,12 +19,12 @@ struct input {
     const char *name;
     const char *job;      /* that declares it; "": none, or for a parameter one of another team */
     const char *given_by; /* "": a job, or not known */
-    /* Of an output: "JOB.NAME" as the config has it. Of a variable: its version; "": it is secret, and not bound. Of
+    /* Of an output: "JOB.NAME" as the config has it. Of a variable: variable_value_key. Of
      * the placement: the version of the job that has moved the run; "": none has. */
     const char *key;
     /* Of a parameter: "", because the run has it. Of an option: masked and cut, for messages. Of a variable: its
      * stored document; "" for a secret or large one. */
-    enum value_kind value_kind;
+    enum value_kind value_kind; /* of a secret variable: VALUE_TEXT */
     const char *value;
 };
 
@@ -33,6 +34,25 @@ void inputs_add(struct buffer *record, const struct input *input); /* leaves out
 bool inputs_next(struct bytes record, struct input *input);
 bool inputs_find_output(struct bytes record, const char *key, struct value *ret);
 bool inputs_find(struct bytes record, enum input_kind kind, const char *name, struct input *ret);
+static inline bool input_is_secret(const struct input *input)
+{
+    return input->kind == INPUT_VARIABLE && input->value_kind == VALUE_TEXT;
+}
+/* The version of the row, or the earlier one since which a secret has had its value. */
+int64_t variable_value_version(struct bytes document, int64_t row_version);
+/* Differs for each value, also if the variable is deleted and created again. */
+enum { VARIABLE_KEY_SIZE = 2 * (20 + 1) };
+void variable_value_key(const struct resource_row *row, char ret[VARIABLE_KEY_SIZE]);
+#define VARIABLE_VALUE_VERSION "value_version" /* a member of the stored document that no answer has */
+
+/* Where a run on nodes may start. A record without a placement allows each node. */
+struct bound_nodes {
+    bool needs_leader;
+    uint32_t tag_count;
+    char tags[NODE_TAGS_MAX][NODE_TAG_TEXT_SIZE]; /* "key=value" */
+};
+/* NOT_FOUND: the run has no record. NO_MEMORY. */
+must_use enum status inputs_find_nodes(struct bytes record, struct bound_nodes *ret);
 /* Changes when an edit moves the run to other hosts; 0: none has. *ret_by: who made that edit; "": not known. */
 uint32_t inputs_revision(struct bytes record, const char **ret_by);
 

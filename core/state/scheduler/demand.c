@@ -5,6 +5,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "state/runs/inputs.h"
 #include "state/scheduler/scheduler_internal.h"
 
 void demands_init(struct scheduler *s)
@@ -146,17 +147,49 @@ void demand_describe(const struct demand *demand, char *out, size_t size)
 }
 
 /* A pinned run stays on its node, whatever the job's placement is. Only the team can keep it from there. */
-struct demand *demand_of_run(struct scheduler *s, const struct job *job, const char *executor, const char *node,
-                             bool is_on_hosts)
+static void key_begin_for_run(struct demand_key *key, const struct job *job, struct demand_head wanted,
+                              const char *node, const char *executor)
+{
+    struct demand_head head = job != NULL ? job->demand->head : (struct demand_head){.placement = PLACEMENT_ANY};
+    head.is_on_hosts = wanted.is_on_hosts;
+    head.is_bound = wanted.is_bound;
+    if (node[0] != '\0')
+        head.placement = PLACEMENT_ANY;
+    else if (wanted.is_bound)
+        head.placement = wanted.placement;
+    key_begin(key, head, job != NULL ? job->demand->team->name : "", node, executor);
+}
+
+/* The demand of a run that has had `before`. */
+static struct demand *demand_again(struct scheduler *s, const struct job *job, const struct demand *before,
+                                   const char *executor, const char *node, bool is_on_hosts)
 {
     struct demand_key key;
-    struct demand_head head = job != NULL ? job->demand->head : (struct demand_head){.placement = PLACEMENT_ANY};
-    const bool is_free = job != NULL && node[0] == '\0';
-    head.is_on_hosts = is_on_hosts;
-    if (!is_free)
-        head.placement = PLACEMENT_ANY;
-    key_begin(&key, head, job != NULL ? job->demand->team->name : "", node, executor);
-    if (is_free)
+    struct demand_head wanted = before->head;
+    wanted.is_on_hosts = is_on_hosts;
+    key_begin_for_run(&key, job, wanted, node, executor);
+    if (node[0] == '\0' && (wanted.is_bound || job != NULL))
+        key_add_tags(&key, wanted.is_bound ? before : job->demand);
+    return demand_ref(s, &key);
+}
+
+struct demand *demand_of_run(struct scheduler *s, const struct job *job, const struct open_run *row)
+{
+    const char *node = row->pinned ? row->node : "";
+    struct demand_head wanted = {.is_on_hosts = row->extras.on_hosts != 0};
+    struct bound_nodes bound;
+    struct demand_key key;
+    const enum status status =
+        wanted.is_on_hosts ? STATUS_NOT_FOUND : inputs_find_nodes(row->extras.approval.inputs, &bound);
+    if (status == STATUS_NO_MEMORY)
+        return NULL;
+    if (status == STATUS_OK)
+        wanted =
+            (struct demand_head){.placement = bound.needs_leader ? PLACEMENT_LEADER : PLACEMENT_ANY, .is_bound = true};
+    key_begin_for_run(&key, job, wanted, node, row->executor);
+    for (uint32_t i = 0; node[0] == '\0' && wanted.is_bound && i < bound.tag_count; i++)
+        key_add_text(&key, bound.tags[i]);
+    if (node[0] == '\0' && !wanted.is_bound && job != NULL)
         key_add_tags(&key, job->demand);
     return demand_ref(s, &key);
 }
@@ -181,7 +214,7 @@ enum status run_pin(struct scheduler *s, struct run *run, const char *node)
 {
     if (strcmp(node_of(run->demand), node) == 0)
         return STATUS_OK;
-    struct demand *demand = demand_of_run(s, run->job, executor_of(run->demand), node, false);
+    struct demand *demand = demand_again(s, run->job, run->demand, executor_of(run->demand), node, false);
     if (demand == NULL)
         return STATUS_NO_MEMORY;
     ask_for(s, run, demand);
@@ -193,7 +226,7 @@ enum status run_follow_edit(struct scheduler *s, struct run *run, const struct o
     const bool is_on_hosts = row->extras.on_hosts != 0;
     if (run->demand->head.is_on_hosts == is_on_hosts && strcmp(executor_of(run->demand), row->executor) == 0)
         return STATUS_OK;
-    struct demand *demand = demand_of_run(s, run->job, row->executor, node_of(run->demand), is_on_hosts);
+    struct demand *demand = demand_again(s, run->job, run->demand, row->executor, node_of(run->demand), is_on_hosts);
     if (demand == NULL)
         return STATUS_NO_MEMORY;
     run_count(s, run, -1);
@@ -210,8 +243,8 @@ static enum status replace_demand(struct scheduler *s, struct job *job, struct d
         return STATUS_NO_MEMORY;
     job->demand = demand;
     for (struct run *run = demand != before ? job_oldest_run(job) : NULL; run != NULL; run = run->job_previous) {
-        struct demand *changed =
-            demand_of_run(s, job, executor_of(run->demand), node_of(run->demand), run->demand->head.is_on_hosts);
+        struct demand *changed = demand_again(s, job, run->demand, executor_of(run->demand), node_of(run->demand),
+                                              run->demand->head.is_on_hosts);
         if (changed == NULL)
             return STATUS_NO_MEMORY;
         node_vacate(s, run);

@@ -267,7 +267,7 @@ static struct run *add_run(struct scheduler *s, const struct open_run *row)
     run->is_of_set = (row->extras.round_flags & ROUND_OF_SET) != 0;
     run->fills_set_queue = (row->extras.round_flags & RUN_FILLS_SET_QUEUE) != 0;
     run->is_queued_step &= !run->is_of_set || run->fills_set_queue;
-    run->demand = demand_of_run(s, run->job, row->executor, run->pinned ? row->node : "", row->extras.on_hosts != 0);
+    run->demand = demand_of_run(s, run->job, row);
     if (run->demand == NULL ||
         map_put(&s->runs, run->execution.bytes, sizeof run->execution.bytes, run, NULL) != STATUS_OK) {
         demand_unref(s, run->demand);

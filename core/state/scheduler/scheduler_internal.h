@@ -70,8 +70,9 @@ struct place {
 struct demand_head {
     uint32_t teams_version; /* by which the team was found */
     uint16_t placement;
-    uint8_t is_internal; /* 1: of a notifier or the backups */
-    uint8_t is_on_hosts; /* 1: it needs no node, so only its team can keep it waiting */
+    uint8_t is_internal : 1; /* of a notifier or the backups */
+    uint8_t is_bound : 7;    /* placement and tags are those of an approval, and follow no edit */
+    uint8_t is_on_hosts;     /* 1: it needs no node, so only its team can keep it waiting */
 };
 
 /* What runs need from a node: an executor, a placement, and what their team allows. Equal demands are stored once,
@@ -689,8 +690,7 @@ void run_count(struct scheduler *s, const struct run *run, int sign);
 void demands_init(struct scheduler *s);
 void demands_deinit(struct scheduler *s); /* also frees what refers to demands: call it only with all jobs and runs */
 /* A new reference; NULL: no memory. job NULL: deleted. */
-struct demand *demand_of_run(struct scheduler *s, const struct job *job, const char *executor, const char *node,
-                             bool is_on_hosts);
+struct demand *demand_of_run(struct scheduler *s, const struct job *job, const struct open_run *row);
 bool demand_is_for_all(const struct demand *demand);
 void demand_describe(const struct demand *demand, char *out,
                      size_t size); /* the executor "shell" and the tag gpu=yes */

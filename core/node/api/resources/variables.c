@@ -13,6 +13,8 @@
 #include "node/job/field_errors.h"
 #include "node/job/read_member.h"
 #include "node/job/resource_scope.h"
+#include "state/level.h"
+#include "state/runs/inputs.h"
 
 static enum status get_variable(struct state_view *view, const char *name, struct resource *ret, struct error *err)
 {
@@ -80,6 +82,16 @@ static void warn_of_value(struct resource_edit *edit, const char *value, bool is
                          "file and use ${file:/path} in the job");
 }
 
+/* An approval binds the version of a secret's value, which another key or tag does not change. */
+static void keep_value_version(struct resource_edit *edit, const struct resource *present)
+{
+    if (edit->written.failed || cluster_feature_level(edit->change.api->config.cluster) < LEVEL_POLICY)
+        return;
+    edit->written.size--; /* the closing brace */
+    buffer_appendf(&edit->written, ",\"" VARIABLE_VALUE_VERSION "\":%lld}",
+                   (long long)variable_value_version(present->row.document, present->row.version));
+}
+
 static enum status write_wanted(struct resource_edit *edit, const struct resource *present, const struct wanted *wanted,
                                 struct error *err)
 {
@@ -109,6 +121,8 @@ static enum status write_wanted(struct resource_edit *edit, const struct resourc
     } else if (status == STATUS_OK || !wanted->keeps_value) { /* a new value replaces one that this node cannot read */
         status = variable_write(keys, edit->name, wanted->keeps_value ? value.data : wanted->value, wanted->is_secret,
                                 &edit->written, err);
+        if (status == STATUS_OK && has_same_value && before.is_secret && wanted->is_secret)
+            keep_value_version(edit, present);
         if (status == STATUS_OK)
             resource_append_tags(edit);
     }
@@ -157,6 +171,7 @@ static enum status show_variable(const struct api *api, struct bytes document, e
     enum status status = json_parse(document.data, document.size, &json, err);
     if (status != STATUS_OK)
         return error_wrap(err, "a stored variable");
+    cJSON_DeleteItemFromObjectCaseSensitive(json, VARIABLE_VALUE_VERSION);
     cJSON *value = json_get(json, "value");
     bool is_hidden = reader == PLUGIN_READER_ANYBODY || json_has_true(json, "secret");
     if (is_hidden && (!cJSON_IsString(value) || cJSON_SetValuestring(value, PLUGIN_SECRET_MASK) == NULL))

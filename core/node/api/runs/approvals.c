@@ -85,7 +85,7 @@ static enum status append_variables(struct state_view *view, const struct id *ex
     const enum status status = state_get_open(view, execution, &run, err);
     uint32_t count = 0;
     for (struct input input = {.value = NULL}; !status && inputs_next(run.extras.approval.inputs, &input);) {
-        const bool is_masked = input.key[0] == '\0' || job_reader(caller) == PLUGIN_READER_ANYBODY;
+        const bool is_masked = input_is_secret(&input) || job_reader(caller) == PLUGIN_READER_ANYBODY;
         if (input.kind != INPUT_VARIABLE || (!is_masked && input.value[0] == '\0'))
             continue;
         const struct bytes value = is_masked

@@ -155,7 +155,7 @@ enum status settings_add_givers(struct apply *a, uint64_t serial, struct buffer 
     return status || !givers->failed ? status : apply_buffer_failed(a, givers, "a list of names");
 }
 
-/* --- hosts --- */
+/* --- the placement --- */
 
 static void add_placement(struct apply *a, const struct job_spec *spec, const struct buffer *placement, const char *by,
                           const char *revision)
@@ -165,11 +165,11 @@ static void add_placement(struct apply *a, const struct job_spec *spec, const st
     record_bar(a, by);
 }
 
-/* A replay has an older version, and the present hosts. */
+/* A replay has an older version, and the present placement. */
 enum status settings_record_placement(struct apply *a, const struct job_spec *spec, const struct open_run *run)
 {
     struct edits edits;
-    if (!job_runs_on_hosts(&spec->rules))
+    if (!job_runs_on_hosts(&spec->rules) && spec->node_tag_count == 0 && spec->placement != PLACEMENT_LEADER)
         return STATUS_OK;
     enum status status = edits_init(&edits, a, spec, "placement");
     if (!status)
@@ -221,11 +221,12 @@ static bool serves_job(struct apply *a, const cJSON *variable, uint64_t serial)
             state_selects_job(&a->view, serial, NO_BYTES, (struct bytes){scope.tags, scope.tags_size}));
 }
 
-/* As with a default, only a change bars its author. A secret is not bound, so that it can be replaced at any time. */
+/* As with a default, only a change bars its author. A secret bars nobody: whoever rotates it would never approve again.
+ * The record has no copy of it, which would outlive the secret and its key. */
 static enum status record_variable(struct apply *a, uint64_t serial, const char *name)
 {
     struct buffer *document = &a->state->scratch, *inputs = &a->state->inputs;
-    char by[PRINCIPAL_TEXT_SIZE], version[VERSION_TEXT_SIZE] = "";
+    char by[PRINCIPAL_TEXT_SIZE], key[VARIABLE_KEY_SIZE];
     struct resource_row row;
     struct input known;
     cJSON *variable = NULL;
@@ -235,17 +236,16 @@ static enum status record_variable(struct apply *a, uint64_t serial, const char 
     if (status)
         return or_absent(status);
     principal_copy(row.updated_by, by);
+    variable_value_key(&row, key);
     if ((status = apply_keep(a, document, row.document)) ||
         (status = record_parse(a, buffer_bytes(document), &variable)))
         return status;
     if (variable != NULL && serves_job(a, variable, serial)) {
-        const bool is_bound = !json_has_true(variable, "secret");
-        const bool is_kept = is_bound && document->size <= VARIABLE_KEPT_MAX;
-        if (is_bound)
-            (void)snprintf(version, sizeof version, "%" PRId64, row.version);
-        inputs_add(inputs,
-                   &(struct input){INPUT_VARIABLE, name, "", by, version, VALUE_JSON, is_kept ? document->data : ""});
-        record_bar(a, is_bound && row.version > 1 ? by : "");
+        const bool is_secret = json_has_true(variable, "secret");
+        const bool is_kept = !is_secret && document->size <= VARIABLE_KEPT_MAX;
+        inputs_add(inputs, &(struct input){INPUT_VARIABLE, name, "", by, key, is_secret ? VALUE_TEXT : VALUE_JSON,
+                                           is_kept ? document->data : ""});
+        record_bar(a, !is_secret && row.version > 1 ? by : "");
     }
     cJSON_Delete(variable);
     return STATUS_OK;

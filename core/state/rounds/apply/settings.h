@@ -1,4 +1,4 @@
-/* The inputs of a run with approval that editors set, and no trigger: defaults, variables and hosts. Conventions:
+/* The inputs of a run with approval that editors set, and no trigger: defaults, variables and placement. Conventions:
  * state/rounds/apply/rounds_internal.h. */
 #ifndef CHRONOS_STATE_ROUNDS_APPLY_SETTINGS_H
 #define CHRONOS_STATE_ROUNDS_APPLY_SETTINGS_H

@@ -266,6 +266,8 @@ enum status run_fits_node(struct apply *a, const struct open_run *run, const cha
     struct job_spec spec;
     enum status status = apply_get(a, KEY(&nodes_table, name), &node);
     *ret = !status && has_text(run->executor, node.executors, sizeof node.executors[0], node.executor_count);
+    if (run->extras.approval.inputs.size > 0) /* it keeps its placement, so no edit concerns it */
+        return or_absent(status);
     if (!*ret || run->pinned || (status = glance_spec(a, run->serial, &spec)) || job_runs_on_hosts(&spec.rules))
         return or_absent(status);
     for (uint32_t i = 0; i < spec.node_tag_count && *ret; i++)

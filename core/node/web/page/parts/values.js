@@ -38,7 +38,7 @@ export function Inputs({run, level}) {
     h(Values, {key: "params", level, title: "Parameters", of: run.approval.inputs && isWaiting ? inputsOf(run, "param") : run.params}),
     h(Values, {key: "outputs", level, title: "Outputs that it uses", of: inputsOf(run, "output")}),
     isWaiting && h(Values, {key: "variables", level, title: "Variables", of: inputsOf(run, "variable")}),
-    isWaiting && h(Values, {key: "hosts", level, title: run.approval.revision ? "Hosts, changed since it asked" : "Hosts", of: inputsOf(run, "placement")}),
+    isWaiting && h(Values, {key: "hosts", level, title: run.approval.revision ? "Placement, changed since it asked" : "Placement", of: inputsOf(run, "placement")}),
     isWaiting && h(Values, {key: "rest", level, title: "Config", of: Object.fromEntries(Object.entries(run.config || {}).filter(([name]) => !replaced.includes(name)))}),
   ];
 }
