@@ -177,6 +177,19 @@ class Shares(TestCase):
         self.assertEqual([self.a.send("PATCH", f"jobs/{other}", {"enabled": False}).status, self.a.send("DELETE", f"jobs/{other}").status], [200, 204])
         self.assertEqual(self.audited()[:2], ["job.delete", "job.update"])
 
+    def test_accepted_calls_wait_for_open_runs(self):
+        first, jobs = self.b.job(), [self.a.job(command="sleep 100") for _ in range(2)]
+        self.a.job(schedule=None, depends_on=[first], approval=True)
+        self.a.limit(open_runs=3)
+        for _ in range(3):
+            self.node.ended(self.b.send("POST", f"jobs/{first}/trigger").json["id"])  # its steps use no share
+        for job in jobs:
+            self.assertEqual(self.a.send("POST", f"jobs/{job}/calls", {"calls": [{"delay": "5s"}] * 4}).status, 202)
+        for seconds, running in ((10, 3), (100, 3), (100, 2), (100, 0)):
+            self.node.clock.step(seconds)
+            self.assertEqual(sum(len(self.node.executions(job, status="running")) for job in jobs), running)
+        self.assertEqual(sum(len(self.node.executions(job, status="success")) for job in jobs), 8)
+
 
     def test_defaults_need_no_team(self):
         share = BACKFILLS_MAX // SCOPE_SHARES

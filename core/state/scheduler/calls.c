@@ -21,6 +21,7 @@ struct called_job {
     struct call_counts counts;
     uint32_t offer; /* runs in the next command; it doubles while calls remain due, because each one reserves a place */
     uint32_t version; /* of the job, in the newest command */
+    uint32_t offered; /* runs in that command */
     bool in_flight, has_changed;
 };
 
@@ -172,6 +173,40 @@ static int64_t room_in_locks(struct scheduler *s, const struct job *job)
     return room;
 }
 
+static int64_t count_offered(const struct scheduler *s, const struct team_share *team)
+{
+    int64_t count = 0;
+    for (const struct flight *flight = s->flights; flight < s->flights + FLIGHTS_MAX; flight++) {
+        if (!flight->used || flight->type != COMMAND_CALLS_TAKE || flight->count == 0)
+            continue;
+        const struct called_job *called = find(s, flight->items[0].serial);
+        const struct job *job = scheduler_job(s, flight->items[0].serial);
+        count += called != NULL && job != NULL && job->demand->team == team ? called->offered : 0;
+    }
+    return count;
+}
+
+/* How many more runs fit into shares.open_runs of the job's team. The jobs without a team have one share together. They
+ * may be of several scopes, so each of them can still have one run. */
+static int64_t room_in_share(struct scheduler *s, struct job *job)
+{
+    if (s->now.feature_level < LEVEL_POLICY)
+        return INT64_MAX;
+    (void)job_follow_teams(s, job); /* the demand is current either way */
+    const struct team_share *team = job->demand->team;
+    const int64_t most =
+        share_of(SHARE_OPEN_RUNS, team->team != NULL ? team->team->shares[SHARE_OPEN_RUNS] : 0, 0).most;
+    const int64_t room = s->runs_lack_teams ? 0 : most - team->open_runs - count_offered(s, team);
+    return room <= 0 && team->team == NULL && job->runs == NULL ? 1 : room;
+}
+
+/* The limits whose end no change of the job announces. */
+static int64_t room_among_others(struct scheduler *s, struct job *job)
+{
+    const int64_t in_locks = room_in_locks(s, job), in_share = room_in_share(s, job);
+    return in_locks < in_share ? in_locks : in_share;
+}
+
 static void offer_runs(struct scheduler *s, struct flight *flight, struct job *job, int64_t count,
                        struct calls_take *take)
 {
@@ -202,13 +237,12 @@ static bool propose(struct scheduler *s, struct called_job *called, struct job *
     must_be(flight_add(flight, (union flight_item){.serial = called->serial}) ? STATUS_OK : STATUS_NO_MEMORY);
     if (job != NULL) {
         take.job_version = called->version = job->version;
-        const int64_t in_locks = room_in_locks(s, job);
-        room = in_locks < room ? in_locks : room;
         offer_runs(s, flight, job, room < most ? room : most, &take);
     }
     nodes_encode(s, take.nodes);
     calls_take_encode(&take, &s->arena);
     flight_end(s, flight);
+    called->offered = take.due_time_count;
     called->in_flight = true;
     called->has_changed = false;
     look_at(s, called, 0);
@@ -221,15 +255,16 @@ void calls_propose(struct scheduler *s, int64_t now_ms)
     while ((first = heap_peek(&s->call_turns)) != NULL && first->key <= now_ms) {
         struct called_job *called = (struct called_job *)first;
         struct job *job = scheduler_job(s, called->serial);
-        int64_t ignored, room = job != NULL ? room_of(called, job) : 1;
+        int64_t ignored, among_others = 1, room = job != NULL ? room_of(called, job) : 1;
         if (room <= 0)
             look_at(s, called, 0);
         else if (job != NULL && called->counts.next_ms > now_ms)
             follow(s, called);
-        else if (job != NULL && (count_unplaced(s, job->serial) >= UNPLACED_MAX || room_in_locks(s, job) <= 0 ||
-                                 (s->pauses != NULL && job_is_paused(s, job->serial, now_ms, &ignored))))
+        else if (job != NULL &&
+                 (count_unplaced(s, job->serial) >= UNPLACED_MAX || (among_others = room_among_others(s, job)) <= 0 ||
+                  (s->pauses != NULL && job_is_paused(s, job->serial, now_ms, &ignored))))
             look_at(s, called, now_ms + LOOK_AGAIN_MS);
-        else if (!propose(s, called, job, room))
+        else if (!propose(s, called, job, room < among_others ? room : among_others))
             return;
     }
 }

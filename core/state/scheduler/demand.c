@@ -205,9 +205,14 @@ void demand_unref(struct scheduler *s, struct demand *demand)
 
 static void ask_for(struct scheduler *s, struct run *run, struct demand *demand)
 {
+    const bool changes_team = demand->team != run->demand->team;
     run_unlist(s, run);
+    if (changes_team)
+        run_leave_team(run);
     demand_unref(s, run->demand);
     run->demand = demand;
+    if (changes_team)
+        run_join_team(s, run);
 }
 
 enum status run_pin(struct scheduler *s, struct run *run, const char *node)

@@ -275,6 +275,8 @@ static struct run *add_run(struct scheduler *s, const struct open_run *row)
         return NULL;
     }
     run->share = job_share_ref(s, run->serial);
+    run->is_step = id_compare(run_round(row), &row->execution) != 0;
+    run_join_team(s, run);
     run_count(s, run, +1);
     pause_pass_add(s, run);
     if (run->job != NULL) {
@@ -355,6 +357,7 @@ static void close_run(struct scheduler *s, const struct id *execution)
         scheduler_attend(s, run->job);
     (void)map_remove(&s->runs, run->execution.bytes, sizeof run->execution.bytes);
     ruled_forget(s, run);
+    run_leave_team(run);
     demand_unref(s, run->demand);
     job_share_unref(s, run->share);
     free(run);

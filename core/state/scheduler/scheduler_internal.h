@@ -42,7 +42,8 @@ struct run_queue {
 /* What the runs of a team use. Jobs in no team share the one with the name "". */
 struct team_share {
     uint32_t references;
-    uint32_t running; /* towards max_running */
+    uint32_t running;   /* towards max_running */
+    uint32_t open_runs; /* towards shares.open_runs */
     uint32_t places[COMMAND_NODES_MAX];
     int64_t served;          /* ticket of its newest place */
     const struct team *team; /* NULL: none, or deleted */
@@ -208,6 +209,8 @@ struct run {
     bool is_queued_step : 1;  /* it counts for the job's limit of waiting steps (holds.c) */
     bool is_ruled : 1;        /* has a struct ruled_run */
     bool lacks_place : 1;     /* in the last pass of the gate its locks were free, but no place was */
+    bool is_step : 1;         /* another run has begun its round */
+    bool is_guest : 1;        /* a job outside of its team has, so it uses no share */
     /* detached.c */
     bool is_detached : 1; /* no node has it; `node` is -1 unless it is pinned */
     bool has_handle : 1;
@@ -714,6 +717,9 @@ void run_unlist(struct scheduler *s, struct run *run);                  /* remov
 
 /* teams.c */
 void shares_init(struct scheduler *s);
+/* Count an open run for the team of its demand. */
+void run_join_team(const struct scheduler *s, struct run *run);
+void run_leave_team(const struct run *run);
 void shares_deinit(struct scheduler *s); /* after demands_deinit */
 struct team_share *team_share_ref(struct scheduler *s, const char *name);
 void team_share_unref(struct scheduler *s, struct team_share *share);

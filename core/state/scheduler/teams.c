@@ -3,6 +3,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "state/rounds/read.h"
 #include "state/scheduler/scheduler_internal.h"
 
 void shares_init(struct scheduler *s)
@@ -76,6 +77,43 @@ void job_share_unref(struct scheduler *s, struct job_share *share)
 {
     if (--share->references == 0)
         free(map_remove(&s->job_shares, &share->serial, sizeof share->serial));
+}
+
+/* --- open runs --- */
+
+/* The job that has begun the round of a step. 0: not known. */
+static uint64_t find_first_job(const struct scheduler *s, const struct run *step)
+{
+    static _Thread_local struct open_run open;
+    struct round_row round;
+    struct state_view view;
+    struct error ignored; /* the step then counts for its own team */
+    if (s->config.begin_view == NULL || !s->config.begin_view(s->config.arg, &view))
+        return 0;
+    const bool is_known = state_get_open(&view, &step->execution, &open, &ignored) == STATUS_OK &&
+                          state_get_round(&view, run_round(&open), &round, &ignored) == STATUS_OK;
+    state_view_end(&view);
+    return is_known ? (uint64_t)round.first : 0;
+}
+
+static const char *team_name_of(const struct scheduler *s, uint64_t serial)
+{
+    const struct job *job = scheduler_job(s, serial);
+    const bool is_current = job != NULL && job->demand->head.teams_version == s->teams_version;
+    return is_current ? job->demand->team->name : job_find_team(s, serial).team;
+}
+
+void run_join_team(const struct scheduler *s, struct run *run)
+{
+    struct team_share *share = run->demand->team;
+    const uint64_t first = run->is_step && share->team != NULL ? find_first_job(s, run) : 0;
+    run->is_guest = first != 0 && strcmp(team_name_of(s, first), share->name) != 0;
+    share->open_runs += !run->is_guest;
+}
+
+void run_leave_team(const struct run *run)
+{
+    run->demand->team->open_runs -= !run->is_guest;
 }
 
 /* --- changes --- */
