@@ -46,6 +46,7 @@ enum {
     COMMAND_FIELD_AUDIT = COMMAND_FIELD_OWN,       /* of SWEEP: i64, deletes rows of `audit` that are older */
     COMMAND_FIELD_KEPT = COMMAND_FIELD_OWN + 1,    /* of SWEEP: u32, see sweep_add_kept */
     COMMAND_FIELD_TRENDS = COMMAND_FIELD_OWN + 2,  /* of SWEEP: u64, see sweep_add_trends */
+    COMMAND_FIELD_OWNER = COMMAND_FIELD_OWN + 3,   /* of SWEEP: see sweep_add_owner */
     COMMAND_FIELD_TAIL = COMMAND_FIELD_OWN,        /* of PING: ping.tail */
     COMMAND_FIELD_RID = COMMAND_FIELD_OWN + 1,     /* of PING: i64, ping.rid */
     COMMAND_FIELD_TIMES = COMMAND_FIELD_OWN,       /* of FOLLOW: struct source_times for each event */

@@ -24,7 +24,7 @@
     X(CANCEL,           9, apply_cancel,          1,  0, ANY_NODE, RUN_REPORTS) \
     X(CLOSE,           10, apply_close,           1,  0, ANY_NODE, RUN_REPORTS) \
     X(NODE_UP,         11, apply_node_up,         1,  1, ANY_NODE, INTERNAL) \
-    X(SWEEP,           12, apply_sweep,           1,  3, ANY_NODE, INTERNAL) \
+    X(SWEEP,           12, apply_sweep,           1,  4, ANY_NODE, INTERNAL) \
     X(RESTORE,         13, apply_restore,         1,  0, LEADER,   INTERNAL) \
     X(FEATURE_LEVEL,   14, apply_feature_level,   1,  0, LEADER,   INTERNAL) \
     X(NODE_GONE,       15, apply_node_gone,       1,  0, LEADER,   INTERNAL) \

@@ -190,6 +190,21 @@ class Shares(TestCase):
             self.assertEqual(sum(len(self.node.executions(job, status="running")) for job in jobs), running)
         self.assertEqual(sum(len(self.node.executions(job, status="success")) for job in jobs), 8)
 
+    def test_output_beyond_the_share_keeps_its_beginning_and_end(self):
+        def is_whole(team, **fields):
+            run = self.node.ended(self.node.trigger(team.job(command="seq 10000", **fields))["id"])
+            self.assertEqual(run["status"], "success")
+            output = self.node.get(f"/api/v1/executions/{run['id']}/output").body
+            self.assertTrue(output.startswith(b"1\n2\n") and output.endswith(b"\n10000\n"), output[:200])
+            return b"\n5000\n" in output
+        self.a.limit(output_bytes="120KiB")
+        with Fleet(self.node) as fleet:
+            fleet.add("db")
+            on_host = {"placement": {"hosts": ["db"]}}
+            self.assertEqual([is_whole(team, **more) for team in (self.a, self.a, self.b) for more in ({}, on_host)], [True, True, False, False, True, True])
+            jobs = [team.job(command="seq 10000", schedule="* * * * *", autonomous=True, **on_host) for team in (self.a, self.b)]
+            runs = [wait_for(lambda job=job: self.node.executions(job, status="success"), "a run of the agent")[0]["id"] for job in jobs]
+            self.assertEqual([b"\n5000\n" in self.node.get(f"/api/v1/executions/{run}/output").body for run in runs], [False, True])
 
     def test_defaults_need_no_team(self):
         share = BACKFILLS_MAX // SCOPE_SHARES
@@ -354,6 +369,19 @@ class Shares(TestCase):
     def test_a_refusal_names_a_query_parameter_that_is_too_long(self):
         for path, name in (("search?q=x&", "host"), ("hosts?", "name")):
             self.problem(self.a.send("GET", f"{path}{name}={'web-1,' * 200}db"), 400, "MALFORMED", f"query parameter {name} is")
+
+
+class History(TestCase):
+    def test_a_team_pushes_out_only_its_own_runs(self):
+        node = self.enterContext(Node("storage: {executions_max_bytes: 1MiB}\n"))
+        for team in "ab":
+            node.create(name=team, schedule="@manually", command="true", params={"text": ""}, tags={"team": team})
+        old = node.ended(node.trigger("b")["id"])["id"]
+        for i in range(40):
+            node.ended(node.post("/api/v1/jobs/a/trigger", {"params": {"text": str(i) + "x" * 60_000}}).json["id"])
+            node.clock.step(2)
+        self.assertIn(len(node.executions("a")), range(6, 18))
+        self.assertEqual([run["id"] for run in node.executions("b")], [old])
 
 
 if __name__ == "__main__":

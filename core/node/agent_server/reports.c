@@ -128,6 +128,11 @@ void reports_store(struct agent_server *server, struct assigned *assigned)
                               server->now_ms - assigned->progress_ms < FETCH_PATIENCE_MS))
         return;
     agent->outputs -= assigned->has_output;
+    if (assigned->has_output && !runner_take_output_share(server->config.runner, &assigned->id.run, &assigned->due.job,
+                                                          assigned->output_size)) {
+        runner_host_output_drop(server->config.runner, &id, assigned->id.number);
+        assigned->has_output = false;
+    }
     agent->is_storing =
         assigned->has_output && runner_host_output_store(server->config.runner, &id, assigned->id.number, on_stored,
                                                          server, (uint64_t)agent->number, &ignored) == STATUS_OK;

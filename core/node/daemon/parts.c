@@ -200,6 +200,7 @@ static enum status open_runner(struct node *node, struct error *err)
         .replicated_output_bytes = config->output.replicated_bytes,
         .captured_output_bytes = config->output.captured_bytes,
         .output_retention_ms = config->output.retention_ms,
+        .min_free_bytes = config->storage.min_free_bytes,
         .keeps_newest_output = config->storage.executions_kept > 0,
         .trace_sample_rate = node->trace != NULL ? config->tracing.sample_rate_thousandths : 0,
         .keys = node->keys,

@@ -96,7 +96,8 @@ static void keep_output(struct runner *runner, struct attempt *attempt)
      * one. */
     bool may_be_followed = attempt->report.outcome != RUN_SUCCESS && capture_total(capture) > 0;
     bool takes = attempt->tried == NULL && capture_total(capture) > 0;
-    bool stored = takes && (more || may_be_followed) && may_store(runner, attempt, capture);
+    bool stored = takes && (more || may_be_followed) && may_store(runner, attempt, capture) &&
+                  runner_take_output_share(runner, &attempt->execution, &attempt->job_id, capture_kept(capture).size);
     capture_report(capture, replicated, stored, &attempt->report);
     struct local_key key = local_key(&attempt->execution, attempt->number);
     if (stored)

@@ -268,6 +268,7 @@ enum status runner_new(const struct runner_config *config, struct runner **ret, 
     attempts_init(&runner->attempts, config->clock, &runner->budget, (size_t)config->captured_output_bytes,
                   config->replicated_output_bytes, wake_loop, &runner->handles->wakeup);
     host_outputs_init(&runner->host_outputs);
+    map_init(&runner->output_uses);
     job_cache_init(&runner->jobs);
     runner->sandbox = node_sandbox_new(config);
     heap_init(&runner->deadlines);
@@ -321,6 +322,7 @@ void runner_free(struct runner *runner)
     job_cache_deinit(&runner->jobs);
     node_sandbox_free(runner->sandbox);
     teams_deinit(&runner->teams);
+    output_shares_deinit(runner);
     runner_pauses_forget(runner);
     reports_deinit(&runner->reports);
     free(runner->replay.window);

@@ -38,6 +38,7 @@ struct runner_config {
     uint32_t replicated_output_bytes;
     int64_t captured_output_bytes;
     int64_t output_retention_ms;
+    int64_t min_free_bytes;     /* storage.min_free */
     bool keeps_newest_output;   /* of each job's newest success and failure, at any age */
     uint32_t trace_sample_rate; /* see trace_is_sampled; 0: no traces are sent */
     const struct keyring *keys; /* of secret variables; borrowed until runner_free; NULL: none */
@@ -103,6 +104,10 @@ void runner_assignment_deinit(struct buffer *memory); /* wipes it */
  * store what there is. */
 must_use enum status runner_host_output_append(struct runner *runner, const struct id *id, uint32_t attempt,
                                                uint64_t offset, struct bytes data, struct error *err);
+/* Before output of the run is stored. False: shares.output_bytes of its team is used up; do not store it. `job` counts
+ * if the state lacks the run, as with one that an agent has decided. */
+must_use bool runner_take_output_share(struct runner *runner, const struct id *run, const struct id *job,
+                                       uint64_t size);
 /* Ends the output and stores it in local/. Calls `done` once, on the loop, not during this call, and at the latest
  * before `drained`. is_stored: it is durable. If not (a full disk), zero the output_digest of a truncated report.
  * After an error `done` is not called, and the output is dropped. NOT_FOUND: it is not open. NO_SPACE. SHUTTING_DOWN:

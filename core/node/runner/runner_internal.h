@@ -103,6 +103,7 @@ struct runner {
     struct job_cache jobs;
     struct node_sandbox *sandbox; /* NULL: none */
     struct teams teams;
+    struct map output_uses;     /* by owner */
     bool has_teams;             /* false: the next attempt loads them */
     struct pause_table *pauses; /* NULL: the next copy loads them */
     struct heap deadlines;
@@ -149,6 +150,9 @@ struct runner {
 
 int64_t runner_now_ms(const struct runner *runner); /* monotonic */
 uint64_t runner_draw_session(void);
+
+must_use enum status runner_load_teams(struct runner *runner, struct error *err); /* unless it has them */
+void output_shares_deinit(struct runner *runner);
 
 /* starts.c: carries out the applied state. */
 void starts_apply(struct runner *runner, const struct state_changes *changes);

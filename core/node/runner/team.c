@@ -13,9 +13,11 @@ void runner_teams_change(struct runner *runner, struct bytes change)
         runner->has_teams = teams_change(&runner->teams, change, &is_team, &ignored) == STATUS_OK;
 }
 
-static enum status load_teams(struct runner *runner, struct error *err)
+enum status runner_load_teams(struct runner *runner, struct error *err)
 {
     struct state_view view;
+    if (runner->has_teams)
+        return STATUS_OK;
     enum status status = state_view_begin(cluster_state(runner->cluster), &view, err);
     if (status != STATUS_OK)
         return status;
@@ -97,7 +99,7 @@ enum status attempt_join_team(struct attempt *attempt, const struct team *team, 
 
 enum status runner_find_team(struct runner *runner, const struct job *job, const struct team **ret, struct error *err)
 {
-    enum status status = runner->has_teams ? STATUS_OK : load_teams(runner, err);
+    enum status status = runner_load_teams(runner, err);
     if (status == STATUS_OK && runner->teams.count > 0)
         return find_team(runner, job, ret, err);
     if (status == STATUS_OK)

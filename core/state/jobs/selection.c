@@ -63,10 +63,15 @@ struct bytes document_member_text(struct bytes document, const char *key)
 
 /* --- labels --- */
 
-void job_label_of_document(struct bytes document, struct job_label *ret)
+static void take_name(struct bytes document, struct job_label *ret)
 {
     const struct bytes name = document_member_text(document, "name");
     (void)snprintf(ret->name, sizeof ret->name, "%.*s", (int)name.size, (const char *)name.data); /* a name fits */
+}
+
+void job_label_of_document(struct bytes document, struct job_label *ret)
+{
+    take_name(document, ret);
     ret->tags = document_member_parse(document, "tags");
 }
 
@@ -75,23 +80,44 @@ void deleted_job_name(uint64_t serial, char out[JOB_NAME_TEXT_SIZE])
     (void)snprintf(out, JOB_NAME_TEXT_SIZE, "%" PRIu64, serial); /* fits */
 }
 
-void state_get_label(struct state_view *view, uint64_t serial, struct job_label *ret)
+static enum status read_tags(struct bytes document, struct job_label *ret, struct error *err)
+{
+    const struct bytes tags = document_member(document, "tags");
+    return tags.size > 0 ? json_parse(tags.data, tags.size, &ret->tags, err) : STATUS_OK;
+}
+
+enum status state_read_label(struct state_view *view, uint64_t serial, struct job_label *ret, struct error *err)
+{
+    struct job_spec spec;
+    struct job_row job;
+    *ret = (struct job_label){.tags = NULL};
+    enum status status = state_get_spec(view, serial, &spec, err);
+    if (status)
+        return status;
+    memcpy(ret->name, spec.name, sizeof ret->name);
+    status = state_get_job(view, &spec.id, &job, err);
+    return status ? status : read_tags(job.document, ret, err);
+}
+
+enum status state_read_last_label(struct state_view *view, uint64_t serial, struct job_label *ret, struct error *err)
 {
     char name[JOB_NAME_TEXT_SIZE];
-    struct job_spec spec;
-    struct job_row row;
     struct resource_row deleted;
-    struct error ignored; /* a damaged row is reported by whoever needs it */
-    *ret = (struct job_label){.tags = NULL};
-    if (state_get_spec(view, serial, &spec, &ignored) == STATUS_OK) {
-        memcpy(ret->name, spec.name, sizeof ret->name);
-        if (state_get_job(view, &spec.id, &row, &ignored) == STATUS_OK)
-            ret->tags = document_member_parse(row.document, "tags");
-        return;
-    }
+    enum status status = state_read_label(view, serial, ret, err);
+    if (status != STATUS_NOT_FOUND)
+        return status;
     deleted_job_name(serial, name);
-    if (state_get_resource(view, RESOURCE_DELETED_JOB, name, &deleted, &ignored) == STATUS_OK)
-        job_label_of_document(deleted.document, ret);
+    if ((status = state_get_resource(view, RESOURCE_DELETED_JOB, name, &deleted, err)))
+        return status;
+    take_name(deleted.document, ret);
+    return read_tags(deleted.document, ret, err);
+}
+
+void state_get_label(struct state_view *view, uint64_t serial, struct job_label *ret)
+{
+    struct error ignored; /* a damaged row is reported by whoever needs it */
+    if (state_read_last_label(view, serial, ret, &ignored))
+        ret->tags = NULL;
 }
 
 void job_label_deinit(struct job_label *label)

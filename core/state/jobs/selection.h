@@ -23,6 +23,12 @@ struct job_label {
 void job_label_of_document(struct bytes document, struct job_label *ret);
 /* A deleted job keeps its last name and tags for as long as it has runs (feature level 3). */
 void state_get_label(struct state_view *view, uint64_t serial, struct job_label *ret);
+/* For apply, which must have the same result on each node: they report errors. The first takes a deleted job for
+ * NOT_FOUND. After an error the label has no tags. */
+must_use enum status state_read_label(struct state_view *view, uint64_t serial, struct job_label *ret,
+                                      struct error *err);
+must_use enum status state_read_last_label(struct state_view *view, uint64_t serial, struct job_label *ret,
+                                           struct error *err);
 void job_label_deinit(struct job_label *label);
 
 /* The name of the resource that has the name and tags of a deleted job. */

@@ -1,6 +1,8 @@
 /* The limits that all scopes use together, and the share of each scope (docs/reference/shares.md). A row here and a
  * measure in node/api/request/share_use.c give a limit its shares, its refusal, and its entry in `shares` of a team.
  *
+ * No request adds output or history, so node/runner/output_shares.c and state/retention/excess.c measure those.
+ *
  * Apply itself divides PAUSES_MAX, with PAUSES_ASSURED, PAUSES_SHARED_MAX and PAUSES_ENDED_MAX, and gives each token
  * IDEMPOTENCY_ROWS_OF_ONE_MAX: those results belong to released feature levels. */
 #ifndef CHRONOS_STATE_RESOURCES_SHARES_H
@@ -41,6 +43,8 @@ enum share_flags {
     X(DOCUMENT_BYTES,  "document_bytes",   "of jobs and other documents", SHARE_MOST,           SHARE_DISK_BYTES) \
     X(CALL_BYTES,      "call_bytes",       "of calls",                    SHARE_MOST,           SHARE_DISK_BYTES) \
     X(RUN_BYTES,       "run_bytes",        "of open runs",                SHARE_MOST,           SHARE_DISK_BYTES | SHARE_IS_URGENT) \
+    X(OUTPUT_BYTES,    "output_bytes",     "of output",                   SHARE_MOST,           SHARE_DISK_BYTES) \
+    X(HISTORY_BYTES,   "history_bytes",    "of ended runs",               SHARE_MOST,           SHARE_DISK_BYTES) \
     X(AUDIT_BYTES,     "audit_bytes",      "of the audit log",            AUDIT_BYTES_MAX,      SHARE_AUDIT) \
     X(AUDIT_RUN_BYTES, "audit_run_bytes",  "of audit entries about runs", AUDIT_BYTES_MAX,      SHARE_AUDIT) \
     X(REQUESTS,        "requests",         "waiting requests",            API_OPERATIONS_MAX,   SHARE_OF_NODE) \

@@ -6,6 +6,7 @@
 #include "state/deadlines/apply_internal.h"
 #include "state/problems/problems.h"
 #include "state/retention/apply_internal.h"
+#include "state/retention/excess.h"
 #include "state/retention/history.h"
 #include "state/rounds/apply/pipelines.h"
 #include "state/trends/apply_internal.h"
@@ -14,6 +15,24 @@
 static bool is_beyond_bytes(const struct apply *a, const struct sweep *sweep)
 {
     return sweep->max_bytes > 0 && a->state->work.executions_bytes > sweep->max_bytes;
+}
+
+/* Empty: the size limit takes the runs of any job. */
+static struct bytes owner_field(const struct apply *a)
+{
+    return has_rule(a, RULE_HISTORY_SHARES) ? a->own.values[COMMAND_FIELD_OWNER - COMMAND_FIELD_OWN] : NO_BYTES;
+}
+
+static enum status must_free_bytes(struct apply *a, const struct sweep *sweep, const struct teams *teams,
+                                   uint64_t serial, bool *ret)
+{
+    struct history_owner owner;
+    *ret = is_beyond_bytes(a, sweep);
+    if (!*ret || owner_field(a).size == 0)
+        return STATUS_OK;
+    const enum status status = history_owner_find(&a->view, teams, serial, &owner, a->err);
+    *ret = !status && sweep_owner_is(owner_field(a), &owner.scope);
+    return status;
 }
 
 static bool is_beyond_count(const struct sweep *sweep, uint64_t count)
@@ -229,30 +248,31 @@ static enum status sweep_previous(struct apply *a, const struct sweep *sweep, co
 
 /* `marks` NULL: the job is deleted. */
 static enum status must_leave(struct apply *a, const struct sweep *sweep, const struct id *id,
-                              const struct execution_row *execution, const struct job_marks *marks, bool *ret,
-                              bool *ret_has_older)
+                              const struct execution_row *execution, const struct job_marks *marks, bool frees_bytes,
+                              bool *ret, bool *ret_has_older)
 {
     const bool has_job = marks && !marks->deleted;
     struct peers peers = {.count = 0};
     enum status status = has_job ? count_peers(a, sweep, execution, marks, &peers) : STATUS_OK;
-    const bool is_too_much = is_beyond_bytes(a, sweep) || is_beyond_count(sweep, peers.count);
+    const bool is_too_much = frees_bytes || is_beyond_count(sweep, peers.count);
     const uint32_t kept = has_job ? sweep_kept_per_job(a) : 0;
     const bool is_old = execution->completed_ms < sweep->before_ms && (kept == 0 || marks->executions > kept);
     bool stays = false;
     *ret = false;
     if (status || (!is_too_much && !is_old))
         return status;
-    status = is_beyond_bytes(a, sweep) ? STATUS_OK : is_spared(a, sweep, id, execution, &stays);
+    status = frees_bytes ? STATUS_OK : is_spared(a, sweep, id, execution, &stays);
     if (status || stays || (status = look_for_older(a, execution, ret_has_older)))
         return status;
     const bool has_older = *ret_has_older;
-    if (kept > 0 && (has_older ? is_old && !is_beyond_bytes(a, sweep) : !is_too_much))
+    if (kept > 0 && (has_older ? is_old && !frees_bytes : !is_too_much))
         return thin_out(a, id, execution, marks, kept, has_older, ret);
     *ret = !has_older;
     return STATUS_OK;
 }
 
-static enum status sweep_execution(struct apply *a, const struct sweep *sweep, struct rows *rows)
+static enum status sweep_execution(struct apply *a, const struct sweep *sweep, const struct teams *teams,
+                                   struct rows *rows)
 {
     const struct id id = key_id(&rows->key, 0);
     struct execution_row execution;
@@ -265,8 +285,10 @@ static enum status sweep_execution(struct apply *a, const struct sweep *sweep, s
         return status;
     struct job_marks *of_job = status == STATUS_OK ? &marks : NULL;
     const uint64_t size = ID_SIZE + rows->bytes.size;
-    bool leaves, has_older = false;
-    status = must_leave(a, sweep, &id, &execution, of_job, &leaves, &has_older);
+    bool frees_bytes, leaves = false, has_older = false;
+    status = must_free_bytes(a, sweep, teams, execution.serial, &frees_bytes);
+    if (!status)
+        status = must_leave(a, sweep, &id, &execution, of_job, frees_bytes, &leaves, &has_older);
     if (!status && leaves)
         status = history_note_deletion(a, &execution, has_older && of_job ? &marks.newest : NULL, NULL);
     if (status || leaves)
@@ -280,16 +302,18 @@ static enum status sweep_executions(struct apply *a, const struct sweep *sweep)
 {
     struct rows rows = rows_from(&a->view, KEY(&executions_table), KEY(&executions_table, &sweep->from), a->err);
     struct apply_result *result = a->result;
-    enum status status = STATUS_OK;
+    struct teams teams = {.items = NULL};
+    enum status status = owner_field(a).size > 0 ? teams_load(&teams, &a->view, a->err) : STATUS_OK;
     while (!status && rows_next_key(&rows)) {
         if (result->sweep_examined >= SWEEP_EXAMINE_MAX || result->sweep_deleted == SWEEP_DELETE_MAX) {
             result->sweep_next = key_id(&rows.key, 0);
             break;
         }
-        status = sweep_execution(a, sweep, &rows);
+        status = sweep_execution(a, sweep, &teams, &rows);
     }
+    teams_deinit(&teams);
     if ((status == STATUS_NOT_FOUND || rows.status == STATUS_NOT_FOUND) && has_rule(a, RULE_TAGGED_ROWS) &&
-        is_beyond_bytes(a, sweep))
+        is_beyond_bytes(a, sweep) && owner_field(a).size == 0)
         result->sweep_next.bytes[ID_SIZE - 1] = 1; /* again from the beginning */
     return or_absent(rows_end(&rows, status));
 }

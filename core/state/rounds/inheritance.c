@@ -17,26 +17,12 @@ void inheritance_scope(const struct teams *teams, const char *job_name, const cJ
         return; /* the team has so many tags that they decide alone */
 }
 
-/* Unlike state_get_label it reports errors, because apply must have the same result on each node. */
-static enum status read_label(struct state_view *view, uint64_t serial, struct job_label *ret, struct error *err)
-{
-    struct job_spec spec;
-    struct job_row job;
-    *ret = (struct job_label){.tags = NULL};
-    enum status status = state_get_spec(view, serial, &spec, err);
-    if (status || (status = state_get_job(view, &spec.id, &job, err)))
-        return status;
-    memcpy(ret->name, spec.name, sizeof ret->name);
-    const struct bytes tags = document_member(job.document, "tags");
-    return tags.size > 0 ? json_parse(tags.data, tags.size, &ret->tags, err) : STATUS_OK;
-}
-
 enum status state_get_inheritance(struct state_view *view, uint64_t serial, struct scope *ret, struct error *err)
 {
     struct teams teams = {.items = NULL};
     struct job_label job;
     *ret = (struct scope){.tags_size = 0};
-    enum status status = read_label(view, serial, &job, err);
+    enum status status = state_read_label(view, serial, &job, err);
     if (!status && !(status = teams_load(&teams, view, err)))
         inheritance_scope(&teams, job.name, job.tags, ret);
     teams_deinit(&teams);
@@ -51,7 +37,7 @@ enum status state_is_inherited(struct state_view *view, const struct scope *scop
     *ret = scope_is_all(scope);
     if (*ret)
         return STATUS_OK;
-    const enum status status = read_label(view, serial, &job, err);
+    const enum status status = state_read_label(view, serial, &job, err);
     *ret = !status && scope_matches(scope, job.name, job.tags);
     job_label_deinit(&job);
     return or_absent(status);

@@ -671,6 +671,7 @@ void scheduler_free(struct scheduler *s)
     if (s == NULL)
         return;
     drop_rows(s);
+    excess_search_free(s->excess_search);
     for (uint32_t i = 0; i < FLIGHTS_MAX; i++) {
         free(s->flights[i].items);
         free(s->flights[i].places);

@@ -10,6 +10,7 @@
 #include "lib/schedule/walk.h"
 #include "state/health/alerts.h"
 #include "state/level.h"
+#include "state/retention/excess.h"
 #include "state/rows/members.h"
 #include "state/scheduler/scheduler.h"
 
@@ -397,6 +398,9 @@ struct scheduler {
     /* Retention. */
     bool sweeping, sweep_in_flight;
     struct id sweep_from;
+    struct excess_search *excess_search;      /* before a pass; NULL: there is none */
+    struct history_excess excess;             /* of the pass; max_bytes 0: it deletes nothing for its size */
+    bool has_excess_owner, has_swept_nothing; /* of the pass, or the last one */
     uint64_t executions, ended_since_sweep;
     int64_t next_sweep_ms;
     struct scheduler_stats stats;
