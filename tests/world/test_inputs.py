@@ -1,5 +1,6 @@
 """The inputs of a run: what an approver sees, whom it bars, what crosses teams, and how often a round stores it."""
 import json
+import os
 import unittest
 
 from world import CtlCase, Fleet, Node, listens
@@ -281,6 +282,18 @@ class Storage(Case):
         run, params = self.last("step-1", 2), {"day": "mon", "own0": "0", "own1": "1", "text": self.LARGE}
         self.assertEqual([run["params"], self.node.executions("step-1")[0]["params"]], [params, params])
         self.assertEqual(self.node.ended(self.post("ann", f"executions/{run['id']}/replay")["id"])["params"], params)
+
+    def test_further_steps_and_a_resume_add_no_copy(self):
+        self.make("first", params={"text": ""})
+        for i in range(1000 if os.environ.get("CHRONOS_TEST_SCALE") == "full" else self.STEPS):
+            self.make(f"step-{i}", "first")
+        sizes = []
+        for text in ("", "", self.LARGE):
+            first = self.ended_round(self.post("ann", "jobs/first/trigger", {"params": {"text": text}})["id"])["id"]
+            self.post("ann", f"rounds/{first}/resume", {"from": ["first"]})
+            self.assertEqual(self.ended_round(first)["status"], "success")
+            sizes.append(self.stored_bytes())
+        self.assertLess((sizes[2] - sizes[1]) - (sizes[1] - sizes[0]), 10 * len(self.LARGE), sizes)  # the file keeps the pages of old transactions
 
     def test_the_last_run_keeps_them(self):
         self.make("first", params={"text": ""})

@@ -2,6 +2,7 @@
 from dataclasses import dataclass, field
 
 FIRST = "a"
+CALLED = "f"  # a job beside the pipeline
 NOTHING_TO_DO = 3  # an exit code
 
 
@@ -43,6 +44,8 @@ class Pipeline:
     rounds: list = field(default_factory=list)
     passes: list = field(default_factory=list)  # of this step
     calls: list = field(default_factory=list)
+    shared_since: int = None  # how many attempts had started when CALLED got a share of one open run
+    shown_inputs: dict = field(default_factory=dict)  # by the id of the run: `approval.inputs` when it was approved
     approvals: dict = field(default_factory=dict)  # by the id of the run: how many attempts of any job had started before
 
 

@@ -386,10 +386,11 @@ def failover(world, is_crash):
 
 @operation(1, 1, a_job(exists=[True, True, False]))
 def team(world, job, exists):
-    """A team whose limits no job reaches changes nothing, also while runs wait or go on."""
+    """A team whose limits no job reaches changes nothing, also while runs wait or go on. `history_bytes` binds only in a full history."""
     if exists:
         running = {} if "autonomous" in job.fields else {"max_running": 100}  # such a team could not import the job
-        world.api("PUT", f"/teams/{job.key}", {"name_prefix": job.key, "max_jobs": 10, "max_pauses": 100, "min_interval": "1s", **running})
+        world.api("PUT", f"/teams/{job.key}", {"name_prefix": job.key, "max_jobs": 10, "max_pauses": 100, "min_interval": "1s", **running,
+                                               "shares": {"open_runs": 1000, "output_bytes": "10MiB", "history_bytes": 1}})
     else:
         unless_refused((404,), world, "DELETE", f"/teams/{job.key}")
 

@@ -4,13 +4,12 @@ import copy
 from harness import rfc3339
 
 from laws.commands import HOSTS
-from laws.flow import FIRST, NOTHING_TO_DO, Call, Pass, Pipeline, Round, follow, is_met, steps_of
+from laws.flow import CALLED, FIRST, NOTHING_TO_DO, Call, Pass, Pipeline, Round, follow, is_met, steps_of
 from laws.operations import KEYS, OPERATIONS, NothingToDo, edit, operation, perform, tick
 from laws.pipelines import runs_of_call
 
 SHARED = {"rename": 3, "export_and_import": 1, "failover": 0.5, "restart": 0.5, "restore": 0.7}  # other operations, with their weights
 MEANWHILE = {"rename": 2, "failover": 2, "restart": 1, "cancel_round": 4, "overtake": 3, "change_default": 1}
-CALLED = KEYS[-1]  # a job beside the pipeline
 STEPS = 16
 
 
@@ -36,7 +35,7 @@ def draw_pipeline_job(random, key, earlier):
 def draw_pipeline(random):
     keys = list(KEYS[:random.randint(4, len(KEYS) - 1)])
     steps = [{"do": "pipeline"}, *(draw_pipeline_job(random, key, keys[:keys.index(key)]) for key in keys), draw_pipeline_job(random, CALLED, [])]
-    weights = {**SHARED, "begin_round": 5, "resume_round": 9, "change_default": 1, "add_calls": 3, "repeat_calls": 1}
+    weights = {**SHARED, "begin_round": 5, "resume_round": 9, "change_default": 1, "add_calls": 3, "repeat_calls": 1, "share_one_run": 1.5}
     names = ["begin_round", *random.choices(list(weights), weights.values(), k=STEPS)]
     return steps + [{"do": name, **OPERATIONS[name].draw(random, keys)} for name in names] + [{"do": "begin_round", "by": "schedule"}]
 
@@ -86,6 +85,7 @@ def decide_all(world, but=lambda run: False):
                 world.api("POST", f"/executions/{run['id']}/refuse")
             else:
                 world.pipeline.approvals[run["id"]] = len(world.commands.attempts())
+                world.pipeline.shown_inputs[run["id"]] = world.get(f"/executions/{run['id']}")["approval"]["inputs"]
                 world.api("POST", f"/executions/{run['id']}/approve")
         world.settle()
 
@@ -204,6 +204,16 @@ def add_calls(world, key, fails, fates):
             world.pipeline.calls.append(Call(job.id, job.key, name, value, time, is_deleted=fate == "deleted" or value != name))
         if fate == "deleted":
             world.api("DELETE", f"/jobs/{job.id}/calls/{name}")
+
+
+@operation(0)
+def share_one_run(world):
+    """From now on the calls of CALLED wait for each other. The first ones come at once."""
+    need_pipeline(world)
+    world.api("PUT", f"/teams/{CALLED}", {"name_prefix": CALLED, "shares": {"open_runs": 1}})
+    if world.pipeline.shared_since is None:
+        world.pipeline.shared_since = len(world.commands.attempts())
+    add_calls(world, CALLED, False, ("now", "later", "later", "later"))
 
 
 @operation(0)

@@ -1,5 +1,7 @@
-"""Law 9: each step runs once, with the values of its round, and not without its approval. Each call runs once, and not early."""
-from laws.flow import follow
+"""Law 9: each step runs once, with the values of its round, and only as it was approved. Each call runs once, not early, and within its share."""
+from laws.commands import HOSTS
+from laws.features import overlaps
+from laws.flow import CALLED, follow
 
 SHOWN = {"success": ("success",), "skips_rest": ("success",), "failed": ("failed",), "cancelled": ("cancelled", "skipped"), None: ("skipped", "not_planned")}
 
@@ -55,6 +57,18 @@ def were_approved(world, attempts):
     for number, attempt in enumerate(attempts):
         if "approval" in world.jobs[attempt.key].fields and world.pipeline.approvals.get(attempt.execution, number + 1) > number:
             yield f"{attempt.execution} of {attempt.key} started without its approval"
+        elif (inputs := world.pipeline.shown_inputs.get(attempt.execution)) is not None:
+            yield from (f"{attempt.execution} of {attempt.key} {text}, but its approver saw {inputs}" for text in differences(attempt, inputs))
+
+
+def differences(attempt, inputs):
+    shown = {kind: [one.get("value") for one in inputs if one["kind"] == kind] for kind in ("param", "output", "placement")}
+    if shown["param"] != [attempt.region] * bool(attempt.region):
+        yield f"got the parameter {attempt.region}"
+    if set(shown["output"]) != set(attempt.inputs.split(",") if attempt.inputs else ()):
+        yield f"got the outputs {attempt.inputs}"
+    if [placement["hosts"] for placement in shown["placement"]] != [[attempt.node]] * (attempt.node in HOSTS):
+        yield f"ran on {attempt.node}"
 
 
 def runs_of_call(call, attempts):
@@ -68,6 +82,9 @@ def calls_ran(world, attempts):
         wanted = 0 if call.is_deleted or call.time > world.clock.now() else 1 + call.repeats
         if (count := len(runs_of_call(call, attempts))) != wanted:
             yield f"{call} ran {count} times, and not {wanted}"
+    if (since := world.pipeline.shared_since) is not None:
+        for a, b in overlaps([attempt for attempt in attempts[since:] if attempt.key == CALLED]):
+            yield f"{a.execution} and {b.execution} were open together, beyond the share of their team"
     for job in world.jobs.values():
         results = [runs_of_call(call, attempts)[-1:] for call in world.pipeline.calls if call.job == job.id and not call.is_deleted]
         counts = {"waiting": results.count([]), "running": 0, "failed": results.count(["failed"])}
