@@ -1,12 +1,14 @@
-"""Measures how long the work of one team takes while another team keeps asking beyond its default shares.
+"""Measures how long the work of one team takes while another team keeps asking beyond its shares.
 
-    python3 -B tests/bench/teams.py [--rounds 50] [--fill-seconds 120] [NAME...]
+    python3 -B tests/bench/teams.py [--rounds 50] [--fill-seconds 20] [NAME...]
 
-For each NAME, four clients of team a repeat one creating request until it is refused, or for --fill-seconds, and then go on asking. Team a
+For each NAME, four clients of team a repeat one creating request until it is refused, and then go on asking. A share that takes
+minutes to fill is lowered (SHARES); the benchmark fails if one is not reached within --fill-seconds. Team a
 also holds all its searches. Meanwhile team b saves a job, triggers it and searches, and one of its jobs is due each second. Prints one line
 of JSON for each NAME, with the worst times of team b in milliseconds. The target is 100 ms.
 """
 import argparse
+import collections
 import hashlib
 import http.client
 import itertools
@@ -46,6 +48,8 @@ REQUESTS = {
     "notifiers": lambda n: ("PUT", f"notifiers/a{n}", {"command": "true"}),
     "variables": lambda n: ("PUT", f"variables/a{n}", {"value": "x" * 1000}),
 }
+
+SHARES = {"jobs": {"jobs": 2000}, "calls": {"call_bytes": "20MiB"}, "triggers": {"open_runs": 2000}}
 
 
 def send(node, token, method, path, body=None):
@@ -95,19 +99,21 @@ def work(node, token, name):
 
 def measure(node, name, options):
     a, b = prepare(node)
+    if name in SHARES:
+        assert node.put("/api/v1/teams/a", {"shares": SHARES[name]}).status == 201
     numbers, is_refused, is_over, statuses = itertools.count(), threading.Event(), threading.Event(), []
 
     def ask():
         while not is_over.is_set():
             statuses.append(send(node, a, *REQUESTS[name](next(numbers)))[0])
-            if statuses[-1] >= 400:
+            if statuses[-1] == 429:
                 is_refused.set()
     searches = hold_searches(node, a)
     clients = [threading.Thread(target=ask) for _ in range(CLIENTS)]
     for client in clients:
         client.start()
     try:
-        is_refused.wait(options.fill_seconds)
+        assert is_refused.wait(options.fill_seconds), f"{name} has not reached its share: {collections.Counter(statuses)}"
         node.create(**job("tick", "b", schedule="* * * * * *"))
         times = [work(node, b, f"b{n}") for n in range(options.rounds)]
         ticks = wait_for(lambda: len(runs := node.executions("tick", status="success")) >= 3 and runs, "three due times")
@@ -124,7 +130,7 @@ def measure(node, name, options):
 def main():
     parser = argparse.ArgumentParser(description="Measures the work of one team beside another one at its limits.")
     parser.add_argument("--rounds", type=int, default=50)
-    parser.add_argument("--fill-seconds", type=float, default=120)
+    parser.add_argument("--fill-seconds", type=float, default=20)
     parser.add_argument("names", nargs="*", metavar="NAME", help=", ".join(REQUESTS))
     options = parser.parse_args()
     for name in options.names or REQUESTS:
@@ -133,9 +139,6 @@ def main():
         tokens.write_text(f"root:{hashlib.sha256(ROOT_TOKEN.encode()).hexdigest()}\n")
         tokens.chmod(0o600)
         node.config, node.headers = f"auth: {{tokens_file: {tokens}}}\nagents: {{address: '127.0.0.1:0'}}\n", {"Authorization": f"Bearer {ROOT_TOKEN}"}
-        if name == "calls":  # leaves 1 GiB, so that the share is small on any disk
-            disk = os.statvfs(node.work)
-            node.config += f"storage: {{min_free: {max(disk.f_bavail * disk.f_frsize // 2**20 - 1024, 1)}MiB}}\n"
         with node:
             print(json.dumps(measure(node, name, options)), flush=True)
 
