@@ -77,7 +77,7 @@ choose_archive() {
     [ "$role" = node ] || archive=chronos-agent-$version-linux-$architecture
 }
 
-# The checksum proves the file, so the certificate of the server does not matter. That of a node's port for agents has no public CA.
+# The checksum proves the file, so the certificate of the server does not matter.
 download() { # URL FILE
     if has curl; then
         curl --fail --silent --show-error --location --insecure --connect-timeout 30 --speed-limit 1 --speed-time 60 --output "$2" "$1"
@@ -335,7 +335,7 @@ while [ "$left" -gt 0 ]; do
         --from) from=${1%/} ;;
         --prefix) prefix=${1%/} ;;
         --join) token=$1 ;;
-        --proxy) export https_proxy="$1" && set -- "$@" --proxy "$1" ;;
+        --proxy) export http_proxy="$1" https_proxy="$1" && set -- "$@" --proxy "$1" ;;
         esac
         left=$((left - 1))
         shift
