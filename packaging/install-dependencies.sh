@@ -66,6 +66,7 @@ apt_update() {
         wait_s=$((wait_s - 5))
         sleep 5
     done
+    has_updated=yes
 }
 
 # Prints the first of the alternatives that apt can install.
@@ -115,11 +116,29 @@ dnf_install() {
             "  dnf install epel-release && /usr/bin/crb enable     (RHEL: install epel-release as the documentation of EPEL says)"
 }
 
+has_web_modules_in() {
+    grep -qsE '"version": *"(1[89]|[2-9][0-9])\.' "$1/react-dom/package.json" && [ -e "$1/dagre/package.json" ]
+}
+
 # The build takes all modules from one folder: the first that has React.
 has_web_modules() {
     modules=$WEB_PREFIX/node_modules
     [ -e "$modules/react-dom/package.json" ] || modules=/usr/share/nodejs
-    grep -qsE '"version": *"(1[89]|[2-9][0-9])\.' "$modules/react-dom/package.json" && [ -e "$modules/dagre/package.json" ]
+    has_web_modules_in "$modules"
+}
+
+# These packages depend on more than 200 others, but the build needs only their files. quickstart.sh looks in this folder.
+unpack_web_modules() {
+    folder=$here/../build-quickstart/web
+    has_web_modules_in "$folder/usr/share/nodejs" && return
+    echo "Unpacking React and dagre into build-quickstart/web"
+    [ "${has_updated:-}" ] || apt_update
+    mkdir -p "$folder" && (
+        cd "$folder" && apt-get download -qq node-react node-react-dom node-scheduler node-dagre-layout node-graphlibrary || exit
+        for package in *.deb; do dpkg-deb -x "$package" . || exit; done
+    ) && has_web_modules_in "$folder/usr/share/nodejs" && return
+    rm -rf "$folder"
+    return 1
 }
 
 # Fedora and RHEL have no packages of React and dagre, and Ubuntu 22.04 has React 17.
@@ -155,7 +174,7 @@ else
 fi
 # shellcheck disable=SC2046 # a list
 "${manager}_install" $(listed "$column")
-has_web_modules || install_web_from_npm
+has_web_modules || { [ "$what:$manager" = quickstart:apt ] && unpack_web_modules; } || install_web_from_npm
 if [ "$what" = test ]; then
     pids=""
     for tools in openapi identity web lib; do

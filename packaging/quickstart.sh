@@ -29,16 +29,19 @@ say() { printf '\n\033[1m%s\033[0m\n' "$*"; }
 say "1. Install what is missing"
 sh packaging/install-dependencies.sh quickstart
 
-# Without optimisation and debug information, the compiler needs a third of the time. A build that exists in build/ is quicker still.
+# Without optimisation and debug information, the compiler needs less than half of the time. A build that exists in build/ is quicker still.
 build=$root/build
 [ -f build/build.ninja ] || build=$root/build-quickstart
 plugins="storage_lmdb executor_shell executor_http executor_smtp"
 targets="chronos chronosctl $plugins"
 [ "$agents" = 0 ] || targets="$targets chronos-agent"
 
+modules=$build/web/usr/share/nodejs
+[ -d "$modules" ] || modules=""
+
 compile() {
     [ -f "$build/build.ninja" ] || cmake -G Ninja -S . -B "$build" -DCMAKE_BUILD_TYPE=Debug -DCMAKE_C_FLAGS_DEBUG="-O0 -pipe" -DCHRONOS_TESTS=OFF \
-        -DCHRONOS_PLUGINS="$(echo "$plugins" | tr ' ' ';')" || return
+        -DCHRONOS_PLUGINS="$(echo "$plugins" | tr ' ' ';')" ${modules:+"-DCHRONOS_WEB_MODULES=$modules"} || return
     # shellcheck disable=SC2086 # a list
     NINJA_STATUS='step %f %t ' ninja -C "$build" $targets
 }
