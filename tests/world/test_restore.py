@@ -20,6 +20,10 @@ class Restore(Hosts):
         self.node.arguments = ["--restore-snapshot", str(file), *flags]
         self.node.start()
 
+    def check_store(self):
+        self.node.stop()
+        self.assertEqual(self.node.run("node", "store", "check", self.node.data_dir).wait(), 0, self.node.log()[-2000:])
+
     def test_a_command_finishes_and_keeps_its_lock(self):
         self.noting("long", "sleep 120", hosts=("web-1", "web-2"), is_all=True, locks=["db"])
         self.noting("other", locks=["db"])
@@ -138,7 +142,7 @@ class Restore(Hosts):
         self.node.clock.step(MINUTE_S)
         self.assertEqual((self.statuses(runs), len(self.starts())), (dict.fromkeys(runs, "failed"), 9))
 
-    def test_a_host_that_returns_late_corrects_its_lost_runs(self):
+    def test_a_host_that_returns_late_opens_its_lost_runs_again(self):
         file, runs = self.start_waiting_runs_after_snapshot("sleep 300")
         for agent in self.fleet.agents.values():
             agent.stop()
@@ -147,9 +151,17 @@ class Restore(Hosts):
         self.assertEqual(self.statuses(runs), dict.fromkeys(runs, "lost"))
         for agent in self.fleet.agents.values():
             agent.start()
-        self.node.clock.step(3 * MINUTE_S)
+        self.node.clock.step(10)
         del runs["any"]  # it ends with the lease of its host
-        self.assertEqual((self.statuses(runs), len(self.starts())), (dict.fromkeys(runs, "success"), 9))
+        others = {name: self.trigger(f"beside-{name}") for name in runs}
+        self.assertEqual((self.statuses(runs), self.statuses(others)), (dict.fromkeys(runs, "running"), dict.fromkeys(runs, "pending")))
+        self.restore(self.snapshot())
+        others = {name: self.trigger(f"beside-{name}") for name in runs}
+        self.assertEqual(self.statuses(others), dict.fromkeys(runs, "pending"))
+        self.node.clock.step(3 * MINUTE_S)
+        self.assertEqual((self.statuses(runs), self.statuses(others), len(self.starts())), (*[dict.fromkeys(runs, "success")] * 2, 9))
+        self.assertEqual(self.problems("job_name"), [("any",)])
+        self.check_store()
 
     def test_a_run_that_waited_in_the_snapshot_keeps_its_place(self):
         self.noting("job", "sleep 100", concurrency="queue")
@@ -229,6 +241,89 @@ class Restore(Hosts):
         self.assertEqual((self.statuses(later), self.statuses(runs)), (dict.fromkeys(later, "pending"), dict.fromkeys(runs, "running")))
         self.node.clock.step(5 * MINUTE_S)
         self.assertEqual((self.statuses(later), self.statuses(runs)), (dict.fromkeys(later, "success"), dict.fromkeys(runs, "success")))
+
+    def move(self, name, *hosts, is_all=False):
+        self.api("PATCH", f"/jobs/{name}", {"placement": {"hosts": list(hosts), "all": is_all}})
+
+    def on_nodes(self, name, rest="true", **fields):
+        self.noting(name, rest, **fields)
+        self.api("PATCH", f"/jobs/{name}", {"placement": None})
+
+    def test_a_job_that_was_moved_to_all_hosts_records_each_of_them(self):
+        """The hosts report one after the other. Only the last one fails, or still runs."""
+        self.fleet.add("web-3")
+        is_last = "[ $CHRONOS_NODE_ID = web-3 ]"
+        self.on_nodes("runs", f"sleep 40; ! {is_last} || sleep 100", locks=["db"])
+        self.on_nodes("fails", f"sleep 5; ! {is_last}")
+        self.noting("named", f"sleep 5; ! {is_last}")
+        self.job("other", locks=["db"])
+        file = self.snapshot()
+        runs = {}
+        for name in "runs", "fails", "named":
+            self.move(name, "web-*", is_all=True)
+            runs[name] = self.trigger(name)
+        for name in "web-2", "web-3":
+            self.fleet.agents[name].stop()
+        self.restore(file, "--restore-catch-up")
+        for name in "web-2", "web-3":
+            self.node.clock.step(30)
+            self.fleet.agents[name].start()
+        self.node.clock.step(10)
+        other = self.trigger("other")
+        self.assertEqual(self.statuses(runs | {"other": other}), {"runs": "running", "fails": "failed", "named": "failed", "other": "pending"})
+        self.node.clock.step(2 * MINUTE_S)
+        self.assertEqual([[status for status, _ in self.fleet.results(run).values()] for run in runs.values()],
+                         [["success"] * 3, *[["success", "success", "failed"]] * 2])
+        self.assertEqual((sorted(self.problems("job_name")), self.node.execution(other)["status"]), ([("fails",), ("named",)], "success"))
+        self.check_store()
+
+    def test_a_catch_up_leaves_out_a_job_that_was_moved_from_nodes(self):
+        for name in "one", "all", "each", "stays":
+            self.on_nodes(name, schedule="30 36 0 * * *" if name == "stays" else "36 0 * * *")
+        self.api("PATCH", "/jobs/each", {"placement": "all"})
+        self.on_nodes("later", schedule="38 0 * * *")
+        file = self.snapshot()
+        for name in "one", "all", "each":
+            self.move(name, "web-*", is_all=name == "all")
+        wait_for(lambda: len(self.starts()) == 4, "the runs")
+        self.node.stop()
+        for agent in self.fleet.agents.values():
+            agent.stop()
+        self.node.clock.set(START + 170)
+        self.restore(file, "--restore-catch-up")
+        self.node.clock.step(20)
+        self.assertEqual([name for name, _, _ in self.starts()[4:]], ["later"])
+        for agent in self.fleet.agents.values():
+            agent.start()
+        self.node.clock.step(20)
+        self.assertEqual(([name for name, _, _ in self.starts()[4:]], self.problems()), (["later", "stays"], []))
+        self.assertEqual([run["status"] for name in ("one", "all", "each") for run in self.node.executions(name)], ["success"] * 3)
+
+    def test_a_run_that_waited_for_a_node_and_was_moved_gets_its_result(self):
+        self.node.create(name="first", schedule="@manually", command="sleep 20", locks=["db"])
+        jobs = {"ends": "true", "fails": "false", "runs": "sleep 100", "all": "sleep 100", "call": "sleep 100", "stays": "true"}
+        for name, rest in jobs.items():
+            self.on_nodes(name, rest, locks=[name], params={"who": "eu"}, retry_policy={"max_attempts": 1})
+        self.api("PATCH", "/jobs/first", {"locks": list(jobs)})
+        self.job("other", locks=["runs"])
+        self.trigger("first")
+        self.api("POST", "/jobs/call/calls", {})
+        runs = {name: self.trigger(name, who="us") for name in jobs if name != "call"}
+        file = self.snapshot()
+        for name in jobs.keys() - {"stays"}:
+            self.move(name, "web-*", is_all=name == "all")
+        self.node.clock.step(30)
+        self.restore(file)
+        self.node.clock.step(20)
+        other = self.trigger("other")
+        self.assertEqual(self.statuses(runs | {"other": other}),
+                         {"ends": "success", "fails": "failed", "runs": "running", "all": "running", "stays": "lost", "other": "pending"})
+        self.node.clock.step(2 * MINUTE_S)
+        self.assertEqual(self.statuses(runs | {"other": other}), dict.fromkeys([*runs, "other"], "success") | {"fails": "failed", "stays": "lost"})
+        self.assertEqual(sorted(self.problems("job_name")), [("fails",), ("first",), ("stays",)])
+        self.assertEqual(sorted(name for name, _, _ in self.starts() if name != "call"), ["all", "all", "ends", "fails", "runs", "stays"])
+        self.assertIn(("success", "web-1"), [(run["status"], run.get("host")) for run in self.node.executions("call")])
+        self.check_store()
 
     def test_an_assigned_attempt_gets_its_result_and_is_not_sent_again(self):
         """The snapshot has the assignments, and no start. One assignment has not reached its host."""

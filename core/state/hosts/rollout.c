@@ -80,6 +80,8 @@ static const struct member_field rollout_fields[] = {
     INT(85, rollout_row, has_only_hosts),
     INT(86, rollout_row, jitter_ms),
     INT(90, rollout_row, is_restored),
+    INT(91, rollout_row, has_strays),
+    INT(92, rollout_row, reopened_from),
     INT(95, rollout_row, has_former_hosts),
 };
 static_assert(HOST_STATUS_COUNT == 9 && ROLLOUT_ROUNDS_KEPT == 3, "each has a tag");
@@ -283,7 +285,8 @@ static bool is_reason(int64_t number)
 static bool rollout_is_possible(const void *decoded)
 {
     const struct rollout_row *row = decoded;
-    return row->serial > 0 && is_reason(row->stop) && is_reason(row->cancel) && is_reason(row->skipped_for);
+    return row->serial > 0 && is_reason(row->stop) && is_reason(row->cancel) && is_reason(row->skipped_for) &&
+           (uint64_t)row->reopened_from < RUN_STATUS_COUNT;
 }
 
 static void host_health_encode(const struct host_health *health, struct buffer *out)

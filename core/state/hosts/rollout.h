@@ -140,6 +140,8 @@ struct rollout_row {
     int64_t catches_up;       /* level 4: by `execute_all`, it waits for an absent host beyond the next due time */
     int64_t may_repeat;       /* level 4: a retry, or a call that was lost: a late success may make it needless */
     int64_t is_restored;      /* level 4: it only takes the attempts of the cluster before a restore */
+    int64_t has_strays;       /* level 4: it has taken such an attempt, and further hosts may report one */
+    int64_t reopened_from;    /* level 4: the enum run_status that the run had before such a report; PENDING: none */
     int64_t has_former_hosts; /* level 4: an edit has changed the placement, and its plan has the old one */
     struct id failed_of;      /* it goes only to the hosts that failed in this run, or that its stop left out */
     struct id suspects_of;    /* the hosts that failed in this run go first */

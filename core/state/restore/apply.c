@@ -22,7 +22,9 @@ static enum status end_run(struct apply *a, const struct row_key *key)
     if (is_kept)
         return rollout_has_begun(&run) ? STATUS_OK : run_stop_waiting(a, &run, &marks);
     struct run_end end = plain_end(a, RUN_LOST, REASON_RESTORED);
-    status = finish_run(a, &run, true, &marks, &end);
+    status = rollout_await_move(a, &run);
+    if (!status)
+        status = finish_run(a, &run, true, &marks, &end);
     return status ? status : store_marks(a, run.serial, &marks);
 }
 

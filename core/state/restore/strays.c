@@ -172,13 +172,20 @@ static enum status lock_kept_run(struct apply *a, const struct id *execution, co
     return status ? status : save_open(a, &run);
 }
 
-/* An open run takes further hosts, and a later attempt than the one that it has. One that has ended takes an attempt
- * only where the restore has left it without a result. `before` NULL: it has no such host run. */
-static bool takes_attempt(const struct rollout_row *row, const struct host_run *before, uint32_t attempt)
+/* Only a run on all hosts gives two hosts the same number. */
+static bool is_further_host(const struct rollout_row *row, const struct host_run *before, const struct stray *stray)
+{
+    return row->has_strays && before->host != stray->host && before->attempt == stray->attempt;
+}
+
+/* A run takes further hosts, and a later attempt than the one that it has. One that has ended takes that only where the
+ * restore has left it without a result. `before` NULL: it has no such host run. */
+static bool takes_attempt(const struct rollout_row *row, const struct host_run *before, const struct stray *stray)
 {
     if (before == NULL)
-        return row->is_all ? !row->has_ended : row->is_restored != 0;
-    return row->is_restored && before->attempt < attempt && (!row->has_ended || before->reason == REASON_RESTORED);
+        return row->is_all ? !row->has_ended || row->has_strays : row->is_restored != 0;
+    return is_further_host(row, before, stray) || (row->is_restored && before->attempt < stray->attempt &&
+                                                   (!row->has_ended || before->reason == REASON_RESTORED));
 }
 
 static void describe_stray(struct rollout *r, const struct stray *stray, const struct host_row *host,
@@ -191,15 +198,25 @@ static void describe_stray(struct rollout *r, const struct stray *stray, const s
                              .exit_code = -1,
                              .status_code = -1};
     memcpy(ret->name, host->name, sizeof ret->name);
-    if (r->row.has_ended) { /* its result will correct the run */
-        host_run_end(r, ret, RUN_LOST, REASON_RESTORED);
-        ret->is_unanswered = true;
-    } else {
-        host_run_assign(r, ret, host);
-        host_run_move(ret, HOST_RUNNING, REASON_NONE); /* so no node sends it again */
-        ret->timer_ms = host_run_deadline(r, ret, host);
-    }
+    host_run_assign(r, ret, host);
+    host_run_move(ret, HOST_RUNNING, REASON_NONE); /* so no node sends it again */
+    ret->timer_ms = host_run_deadline(r, ret, host);
     ret->attempt = stray->attempt;
+}
+
+/* So the command holds the locks of its job, and counts for `concurrency`. */
+static enum status reopen(struct rollout *r, const struct job_spec *plan)
+{
+    const struct id execution = r->id;
+    struct apply *a = r->a;
+    struct job_marks marks;
+    enum status status = need_marks(a, plan->serial, &marks);
+    if (status || marks.active >= JOB_CONCURRENT_MAX)
+        return status ? status : STATUS_NOT_FOUND;
+    if ((status = rollout_reopen(a, &execution, plan, &marks)) || (status = take_turns_back(a, plan, &marks)) ||
+        (status = save_marks(a, plan->serial, &marks)))
+        return status;
+    return rollout_open(a, &execution, r);
 }
 
 /* A run on one host moves to the host of the attempt. NOT_FOUND: the run does not take the attempt. */
@@ -212,24 +229,27 @@ static enum status attach(struct apply *a, const struct stray *stray, const stru
     if (status || r.row.is_deleted || (uint64_t)r.row.serial != plan->serial)
         return status ? status : STATUS_NOT_FOUND;
     status = state_get_host_run(&a->view, &r.id, r.row.is_all ? stray->host : (uint32_t)r.row.host, &before, a->err);
-    const bool exists = status == STATUS_OK, moves = exists && before.host != stray->host;
+    const bool exists = status == STATUS_OK, stays = exists && before.host == stray->host;
     if (or_absent(status))
         return status;
-    if (is_new ? r.row.has_ended : !takes_attempt(&r.row, exists ? &before : NULL, stray->attempt))
+    if (is_new ? r.row.has_ended : !takes_attempt(&r.row, exists ? &before : NULL, stray))
         return STATUS_NOT_FOUND;
-    status = moves ? write_host_run(&r, &before, NULL) : STATUS_OK;
-    if (!status && !is_new && !r.row.has_ended && r.row.is_restored)
+    status = r.row.has_ended ? reopen(&r, plan) : STATUS_OK;
+    if (!status && exists && !stays)
+        status = is_further_host(&r.row, &before, stray) ? rollout_widen(&r) : write_host_run(&r, &before, NULL);
+    if (!status && !is_new && r.row.is_restored)
         status = lock_kept_run(a, &r.id, plan);
     if (status || (status = load_host(a, stray->host, &host)))
         return status;
     r.row.is_restored |= r.row.is_all || stray->is_recalled;
+    r.row.has_strays = 1;
     if (!r.row.is_all && r.row.stage != ROLLOUT_SELECTED) {
         rollout_move(&r.row, ROLLOUT_SELECTED);
         r.row.cursor = r.row.retry_ms = 0;
     }
     r.row.host = r.row.is_all ? 0 : stray->host;
     describe_stray(&r, stray, &host, &run);
-    status = write_host_run(&r, exists && !moves ? &before : NULL, &run);
+    status = write_host_run(&r, stays ? &before : NULL, &run);
     return status ? status : rollout_close(&r);
 }
 
@@ -308,10 +328,12 @@ static enum status read_values_key(struct apply *a, const struct id *id, const s
 }
 
 /* A run that agents may report is none, because it may only have waited for them. */
-static bool is_of_due_time(const struct id *job, const struct id *id, const struct execution_row *run)
+static enum status is_of_due_time(struct apply *a, const struct id *job, const struct id *id,
+                                  const struct execution_row *run, bool *ret)
 {
     const struct id of_agents = due_run_id(job, run->scheduled_ms);
-    return id_compare(id, &of_agents) != 0 && (run->trigger == TRIGGER_SCHEDULE || run->trigger == TRIGGER_CATCHUP);
+    *ret = id_compare(id, &of_agents) != 0 && (run->trigger == TRIGGER_SCHEDULE || run->trigger == TRIGGER_CATCHUP);
+    return *ret ? apply_exists(a, KEY(&rollouts_table, id), ret) : STATUS_OK;
 }
 
 enum status strays_find_later(struct apply *a, const struct id *job, const struct id *newest_run, int64_t due_ms,
@@ -325,7 +347,7 @@ enum status strays_find_later(struct apply *a, const struct id *job, const struc
     for (int i = 0; i < JOB_CONCURRENT_MAX && !status && !*ret && id_time_ms(&at) >= due_ms; i++, at = run.previous) {
         if ((status = history_read_run(&a->view, &at, &run, a->err)))
             break;
-        *ret = run.scheduled_ms >= due_ms && is_of_due_time(job, &at, &run);
+        status = run.scheduled_ms >= due_ms ? is_of_due_time(a, job, &at, &run, ret) : STATUS_OK;
     }
     return or_absent(status);
 }
@@ -341,7 +363,9 @@ enum status strays_find_done(struct apply *a, const struct id *job, const struct
     for (int i = 0; i < JOB_CONCURRENT_MAX && !status && id_time_ms(&at) >= due_ms; i++, at = run.previous) {
         if ((status = history_read_run(&a->view, &at, &run, a->err)))
             break;
-        if (run.scheduled_ms == due_ms && is_of_due_time(job, &at, &run))
+        bool is_done = false;
+        status = run.scheduled_ms == due_ms ? is_of_due_time(a, job, &at, &run, &is_done) : STATUS_OK;
+        if (!status && is_done)
             status = read_values_key(a, &at, &run, &keys[count++]);
     }
     if (count > 0)

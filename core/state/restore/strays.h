@@ -33,8 +33,9 @@ struct stray {
  * locks see it. The run is not retried. It gets the defaults or the set of the job whose digest is `work`. Otherwise,
  * and on a host outside the job's placement, it has `lacks_values`, covers no work, and starts no dependent job. With a
  * `due_ms` it is the run of that due time. The other hosts of a job with `all` are unknown unless they report an
- * attempt, too. An item is void if the job is unknown or may not use the host, the run has this attempt or a result,
- * or it did not begin between the snapshot and the restore. At most HOST_BATCH_MAX items. */
+ * attempt, too. A run that has ended without this attempt is open again until its result. An item is void if the job is
+ * unknown or may not use the host, the run has this attempt or a result, or it did not begin between the snapshot and
+ * the restore. At most HOST_BATCH_MAX items. */
 void strays_command_encode(const struct stray *items, uint32_t count, struct buffer *out);
 
 /* CONFLICT for a run with `lacks_values`, with a sentence for the user who wants to repeat it. */

@@ -1,6 +1,6 @@
 /* After a restore, each host of the snapshot may run or have run any job, by edits that the snapshot lacks. So until
  * all have reported, for at most RESTORE_AWAIT_MAX_MS, no run of a job on hosts starts, none of its due times is
- * decided, and no other job gets its locks. */
+ * decided, no other job gets its locks, and no job on nodes catches up. */
 #include "state/hosts/match.h"
 #include "state/restore/rows.h"
 #include "state/scheduler/hosts_internal.h"
@@ -10,12 +10,21 @@ bool restore_holds_runs(const struct scheduler *s, int64_t now_ms)
     return s->fleet->unreported > 0 && restore_is_recent(s->fleet->restored_ms, now_ms);
 }
 
+/* The old cluster may have moved the job to hosts, and run these times there. */
+static bool catches_up(const struct scheduler *s, const struct job *job)
+{
+    return s->restored_ms < s->fleet->restored_ms && job->next_ms <= s->fleet->restored_ms &&
+           job->missed_policy != MISSED_POLICY_IGNORE;
+}
+
 /* Agents decide the due times of an autonomous job. A newer copy decides them, too: on a host that would get the run
  * anyway, the run takes its result (state/results/apply/await.c), but beside any other one it would double the work. */
 bool restore_holds_due_times(const struct scheduler *s, const struct job *job, int64_t now_ms)
 {
     const struct job_rules *rules = job->rules != NULL ? &job->rules->given : NULL;
-    if (rules == NULL || !job_runs_on_hosts(rules) || rules->is_autonomous)
+    if (rules == NULL || !job_runs_on_hosts(rules))
+        return restore_holds_runs(s, now_ms) && catches_up(s, job);
+    if (rules->is_autonomous)
         return false;
     if (restore_holds_runs(s, now_ms))
         return true;

@@ -196,8 +196,8 @@ static enum status report_one(struct rollout *r, const struct host_report *item,
         status = finish(r, &run, &report);
     else
         host_run_release(r, &run);
-    *ret_is_late_success =
-        r->row.has_ended && run.phase == HOST_ENDED && run.outcome == RUN_SUCCESS && has_rule(r->a, RULE_LATE_SUCCESS);
+    *ret_is_late_success = (r->row.has_ended || r->row.reopened_from != RUN_PENDING) && run.phase == HOST_ENDED &&
+                           run.outcome == RUN_SUCCESS && has_rule(r->a, RULE_LATE_SUCCESS);
     if (before.phase < HOST_ASSIGNED) { /* the search for another host ends */
         rollout_move(&r->row, ROLLOUT_SELECTED);
         r->row.retry_ms = r->row.cursor = 0;

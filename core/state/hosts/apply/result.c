@@ -4,6 +4,7 @@
 
 #include "state/hosts/missing.h"
 #include "state/problems/apply/problems_internal.h"
+#include "state/restore/kept.h"
 #include "state/results/apply/results_internal.h"
 #include "state/runs/apply/unstarted.h"
 
@@ -378,7 +379,8 @@ static enum status end_run(struct rollout *r, struct open_run *run)
     struct job_marks marks;
     struct ending e = {.error = ""};
     enum status status = STATUS_OK;
-    if (r->row.counts[HOST_STATUS_UNKNOWN] + r->row.counts[RUN_LOST] > 0 || r->row.has_copies || lacks_host(&r->row))
+    if (r->row.counts[HOST_STATUS_UNKNOWN] + r->row.counts[RUN_LOST] > 0 || r->row.has_copies || r->row.has_strays ||
+        lacks_host(&r->row))
         status = rollout_keep_run(r, run);
     r->row.has_ended = 1;
     r->row.is_held = 0;
@@ -418,8 +420,8 @@ static enum status end_run(struct rollout *r, struct open_run *run)
 
 /* --- late results --- */
 
-/* The job recovers, and no dependent job starts. */
-static enum status heal(struct apply *a, const struct open_run *run, const struct run_end *end)
+/* The job recovers or fails, and no dependent job starts. */
+static enum status count_late(struct apply *a, const struct open_run *run, const struct run_end *end)
 {
     struct job_marks marks;
     const uint64_t serial = run->serial;
@@ -427,11 +429,26 @@ static enum status heal(struct apply *a, const struct open_run *run, const struc
     if (status || marks.deleted)
         return or_absent(status);
     struct job_result result = result_of(run, end);
-    result.is_late_success = true;
+    result.is_late_success = end->status == RUN_SUCCESS;
+    result.error = result.is_late_success ? result.error : run_error(run, end);
     if (run->scheduled_ms < marks.last_run_ms)
         result.flags |= ROUND_IS_OLD; /* it heals its own failure, and no later one */
     status = count_job_result(a, serial, &marks, &result);
     return status ? status : save_marks(a, serial, &marks);
+}
+
+static enum status count_correction(struct rollout *r, const struct open_run *run, const struct run_end *end,
+                                    bool had_failed)
+{
+    struct apply *a = r->a;
+    if (has_rule(a, RULE_PROBLEMS) && !r->row.has_copies && end->status != RUN_SUCCESS)
+        return problems_follow_report(a, run->serial, (uint64_t)r->row.values);
+    if (!had_failed || end->status != RUN_SUCCESS)
+        return STATUS_OK;
+    if (!has_rule(a, RULE_LATE_SUCCESS))
+        return count_late(a, run, end);
+    const enum status status = late_success_count(a, run, end);
+    return status || run->trigger == TRIGGER_CALL ? status : count_late(a, run, end);
 }
 
 static enum status correct_run(struct rollout *r)
@@ -450,14 +467,24 @@ static enum status correct_run(struct rollout *r)
         const struct job_result result = result_of(&run, &e.end);
         status = due_run_repair(r, &result);
     }
-    if (!status && has_rule(a, RULE_PROBLEMS) && !r->row.has_copies && e.end.status != RUN_SUCCESS)
-        return problems_follow_report(a, run.serial, (uint64_t)r->row.values);
-    if (status || !has_failed || e.end.status != RUN_SUCCESS)
-        return or_absent(status);
-    if (!has_rule(a, RULE_LATE_SUCCESS))
-        return heal(a, &run, &e.end);
-    status = late_success_count(a, &run, &e.end);
-    return status || run.trigger == TRIGGER_CALL ? status : heal(a, &run, &e.end);
+    return status ? or_absent(status) : count_correction(r, &run, &e.end, has_failed);
+}
+
+static enum status end_again(struct rollout *r, struct open_run *run)
+{
+    const enum run_status before = (enum run_status)r->row.reopened_from;
+    struct ending e = {.error = ""};
+    enum status status = rollout_keep_run(r, run);
+    r->row.has_ended = 1;
+    r->row.is_held = r->row.reopened_from = 0;
+    if (status || (status = find_end(r, run, &e)))
+        return status;
+    r->row.has_failed = e.end.status != RUN_SUCCESS;
+    if ((status = rollout_flush(r)) || (status = run_end_again(r->a, run, &e.end, before)))
+        return status;
+    if (!run_status_is_failure(before) && run_status_is_failure(e.end.status))
+        return count_late(r->a, run, &e.end);
+    return count_correction(r, run, &e.end, run_status_is_failure(before));
 }
 
 /* Unknown host runs count as failed at once, but they keep the locks of the run, and a movable one may yet move. A host
@@ -525,7 +552,7 @@ enum status rollout_close(struct rollout *r)
     bool is_over = false;
     enum status status = need_open(r->a, &r->id, &run);
     if (status || (status = find_if_over(r, &run, &is_over)) || is_over)
-        return status ? status : end_run(r, &run);
+        return status ? status : r->row.reopened_from != RUN_PENDING ? end_again(r, &run) : end_run(r, &run);
     status = update_run(r, &run);
     return status || !r->row.is_outdated ? status : run_follow_job(r->a, &r->id);
 }

@@ -97,8 +97,7 @@ static enum status begin_due_time(struct apply *a, const struct job_spec *spec, 
 static enum status begin_unless_done(struct apply *a, const struct job_spec *spec, struct job_marks *marks,
                                      const struct decided_due_time *due_time, struct beginning *b, bool *ret_begun)
 {
-    if (!job_runs_on_hosts(&spec->rules) || id_time_ms(&marks->newest) < due_time->scheduled_ms ||
-        !has_rule(a, RULE_RESTORE_KEEPS_HOST_RUNS))
+    if (id_time_ms(&marks->newest) < due_time->scheduled_ms || !has_rule(a, RULE_RESTORE_KEEPS_HOST_RUNS))
         return begin_due_time(a, spec, marks, due_time, b, ret_begun);
     struct buffer done;
     buffer_init(&done, ENTRY_SIZE_MAX);
@@ -206,7 +205,7 @@ static enum status drop_unless_done(struct apply *a, const struct job_spec *spec
                                     const struct decision *decision, struct decided_range range)
 {
     bool is_decided = false;
-    if (job_runs_on_hosts(&spec->rules) && !spec->rules.is_autonomous && id_time_ms(&marks->newest) >= range.last_ms &&
+    if (!spec->rules.is_autonomous && id_time_ms(&marks->newest) >= range.last_ms &&
         reason_class(range.reason) == CLASS_PROBLEM && has_rule(a, RULE_RESTORE_KEEPS_HOST_RUNS)) {
         const enum status status = strays_find_later(a, &spec->id, &marks->newest, range.last_ms, &is_decided);
         if (status)

@@ -124,7 +124,8 @@ static enum status put_failed(struct apply *a, const struct open_run *run, enum 
     return put ? put : history_count_failure(a, run, +1);
 }
 
-enum status rewrite_execution(struct apply *a, struct open_run *run, struct run_end *end, bool *ret_had_failed)
+/* The opposite of put_execution and put_failed. The run gets its present place in the history. */
+static enum status take_execution(struct apply *a, struct open_run *run, enum run_status *ret_status)
 {
     struct execution_row stored;
     struct bytes row;
@@ -135,27 +136,39 @@ enum status rewrite_execution(struct apply *a, struct open_run *run, struct run_
     if (status)
         return status;
     run->previous = stored.previous;
-    end->completed_ms = later(end->completed_ms, run->started_ms);
-    end->names_round = true;
-    *ret_had_failed = run_status_is_failure(stored.status);
+    *ret_status = stored.status;
     a->state->work.executions_count--;
     a->state->work.executions_bytes -= ID_SIZE + row.size;
-    status = apply_delete(a, KEY(&executions_table, &run->execution));
+    status = apply_delete(a, key);
     if (!status && stored.shared.number != 0)
         status = round_count_sharing(a, run_round(run), -1);
-    if (!status && *ret_had_failed)
-        status = apply_delete(a, KEY(&failed_table, &run->execution));
-    if (!status && *ret_had_failed)
-        status = history_count_failure(a, run, -1);
+    if (status || !run_status_is_failure(stored.status))
+        return status;
+    status = apply_delete(a, KEY(&failed_table, &run->execution));
+    return status ? status : history_count_failure(a, run, -1);
+}
+
+static enum status put_other_end(struct apply *a, const struct open_run *run, struct run_end *end,
+                                 enum run_status before)
+{
     char unusual[ERROR_TEXT_SIZE];
+    end->completed_ms = later(end->completed_ms, run->started_ms);
+    end->names_round = true;
     struct run_end noted = *end;
-    if (!status)
-        status = unusual_note_end(a, run, &noted, NULL, unusual);
+    enum status status = unusual_note_end(a, run, &noted, NULL, unusual);
     if (!status)
         status = put_execution(a, run, &noted);
     if (!status)
-        status = trends_recount_run(a, run, &noted, stored.status);
+        status = trends_recount_run(a, run, &noted, before);
     return status ? status : put_failed(a, run, end->status);
+}
+
+enum status rewrite_execution(struct apply *a, struct open_run *run, struct run_end *end, bool *ret_had_failed)
+{
+    enum run_status before = RUN_PENDING;
+    const enum status status = take_execution(a, run, &before);
+    *ret_had_failed = run_status_is_failure(before);
+    return status ? status : put_other_end(a, run, end, before);
 }
 
 static enum status publish_closed(struct apply *a, const struct open_run *run, bool was_open, const struct run_end *end)
@@ -210,6 +223,39 @@ enum status finish_run(struct apply *a, const struct open_run *run, bool was_ope
     count_end(marks, run, end->status);
     status = note_end(a, run, end, marks, failures);
     return status ? status : settle_end(a, run, marks, end);
+}
+
+/* --- an ended run whose command goes on --- */
+
+/* Its round has ended and may be deleted, so the run needs no row of that. */
+enum status run_reopen(struct apply *a, struct open_run *run, struct job_marks *marks, enum run_status *ret_before)
+{
+    const enum status status = take_execution(a, run, ret_before);
+    if (status)
+        return status;
+    run->extras.shared = (struct shared_params){.number = 0};
+    run->extras.round_flags &= ~(int64_t)STEP_HAS_ROW;
+    run->extras.locks = NO_BYTES;
+    run->extras.is_warned = 0;
+    if (run->phase != PHASE_RUNNING)
+        run_move(run, PHASE_ASSIGNED, REASON_NONE);
+    marks->active++;
+    marks->executions--;
+    marks->flags |= MARKS_HAS_USUAL;
+    return insert_open(a, run);
+}
+
+enum status run_end_again(struct apply *a, struct open_run *run, struct run_end *end, enum run_status before)
+{
+    struct job_marks marks;
+    enum status status = need_marks(a, run->serial, &marks);
+    if (status || (status = leave_open(a, run, &marks)) || (status = put_other_end(a, run, end, before)) ||
+        (status = publish_closed(a, run, true, end)) || (status = free_locks(a, run)))
+        return status;
+    marks.executions++;
+    if (run->extras.is_warned == WARNED_AS_SLOW && !marks.deleted)
+        status = health_end_slow(a, run, end);
+    return status ? status : save_marks(a, run->serial, &marks);
 }
 
 /* --- nodes --- */
