@@ -114,6 +114,18 @@ class OneNode(CtlCase):
         first, second = (self.node.post(CALLS, {"delay": "1h"}, headers={"Idempotency-Key": "once"}) for _ in range(2))
         self.assertEqual((second.status, second.json, self.counts()["waiting"]), (202, {"keys": first.json["keys"]}, 1))
 
+    def test_a_repeat_warns_as_a_retry_does(self):
+        self.remind(command='sleep "$CHRONOS_PARAM_USER"; false', params={"user": {"default": 0}}, retry_policy={"max_attempts": 1})
+        self.add({"key": "a"}, {"key": "b"}, {"key": "c"})
+        self.wait_counts(failed=3)
+        self.add({"key": "a", "delay": "1h"}, {"key": "b", "params": {"user": 100}})
+        self.wait_counts(waiting=1, running=1, failed=3)
+        self.node.post("/api/v1/jobs/remind/disable")
+        self.assertEqual(self.node.post(f"{CALLS}/drop", {"keys": ["c"]}).json, {"count": 1})
+        warnings = self.node.post("/api/v1/jobs/remind/retry?dry_run=true", {}).json["warnings"]
+        self.assertEqual(len(warnings), 3, warnings)
+        self.assertEqual([line.partition("warning: ")[2] for line in self.ctl("call", "repeat", "remind", "--all")[1].splitlines()], warnings)
+
     def test_overdue_calls_are_seen(self):
         self.remind(command="true", enabled=False)
         self.add({"group": "a", "delay": "1h"}, {"key": "late", "group": "b"}, {"group": "b", "delay": "1h"})

@@ -439,6 +439,7 @@ static int run_call_settle(struct invocation *invocation)
     else if (code == EXIT_CODE_OK)
         buffer_appendf(&invocation->out, "failed calls %s: %" PRId64 "\n", drops ? "dropped" : "repeated",
                        json_get_int(answer, "count", 0));
+    show_warnings(NULL, json_get(answer, "warnings"));
     const int64_t keys = (int64_t)arguments->operand_count - 1,
                   named = keys > 0 ? keys : arguments_has(arguments, "group");
     if (code == EXIT_CODE_OK && json_get_int(answer, "count", 0) < named) {

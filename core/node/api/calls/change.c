@@ -4,6 +4,7 @@
 #include "lib/base/json_get.h"
 #include "node/api/calls/calls_internal.h"
 #include "node/api/request/route.h"
+#include "node/views/retry/words.h"
 
 /* --- failed calls --- */
 
@@ -14,11 +15,13 @@ struct changing {
     const cJSON *key; /* of `keys`: the one whose calls come next */
     struct call_query query;
     char group[CALL_GROUP_MAX + 1];
-    bool is_listed;   /* `command` has the next calls */
-    bool is_complete; /* it has the last ones */
-    uint32_t listed;  /* in the command */
-    int64_t changed;
-    struct buffer command;
+    bool is_listed;              /* `command` has the next calls */
+    bool is_complete;            /* it has the last ones */
+    uint32_t listed;             /* in the command */
+    int64_t changed, lost;       /* the second: listed calls whose result is unknown */
+    struct buffer command, keys; /* `keys`: texts, of the calls in the command */
+    struct health_reader reader;
+    struct plan_words words;
 };
 
 static void deinit(struct change *change)
@@ -26,6 +29,9 @@ static void deinit(struct change *change)
     struct changing *c = (struct changing *)change;
     cJSON_Delete(c->body);
     buffer_deinit(&c->command);
+    buffer_deinit(&c->keys);
+    plan_words_deinit(&c->words);
+    health_reader_deinit(&c->reader);
 }
 
 static bool list_call(void *arg, const struct call *call)
@@ -35,6 +41,8 @@ static bool list_call(void *arg, const struct call *call)
     if (c->listed == CALLS_PER_REQUEST_MAX)
         return false;
     c->listed++;
+    c->lost += call->losses > 0;
+    texts_add(&c->keys, call->key);
     named.params.size = 0;
     calls_add(&c->command, &named);
     return true;
@@ -50,6 +58,7 @@ static enum status list_failed(void *data, struct state_view *view, struct buffe
     c->listed = 0;
     c->query.serial = c->job.serial;
     buffer_clear(&c->command);
+    buffer_clear(&c->keys);
     calls_begin(&c->command, (enum calls_action)c->change.type->variant, c->job.serial);
     do {
         c->query.key = c->key != NULL ? c->key->valuestring : NULL;
@@ -57,7 +66,9 @@ static enum status list_failed(void *data, struct state_view *view, struct buffe
     } while (!status && c->query.cursor_size == 0 && c->key != NULL && (c->key = c->key->next) != NULL);
     c->is_complete = c->query.cursor_size == 0;
     calls_end(&c->command);
-    return status;
+    if (status || c->listed == 0 || c->change.type->variant != CALLS_REPEAT)
+        return status;
+    return or_absent(plan_words_add_calls(&c->words, view, c->job.serial, texts_of(&c->keys), err));
 }
 
 static enum status read_selection(struct change *change, const struct http_request *request, struct error *err)
@@ -67,6 +78,9 @@ static enum status read_selection(struct change *change, const struct http_reque
     (void)request;
     c->body = change_take_body(change);
     buffer_init(&c->command, ENTRY_SIZE_MAX);
+    buffer_init(&c->keys, ENTRY_SIZE_MAX);
+    plan_words_init(&c->words);
+    c->words.reader = &c->reader;
     const cJSON *keys = json_get(c->body, "keys");
     const cJSON *group = json_get(c->body, "group");
     const int count = cJSON_IsArray(keys) ? cJSON_GetArraySize(keys) : 0;
@@ -110,6 +124,9 @@ static enum status build_selection(struct change *change, struct state_view *vie
     struct job_spec spec;
     if (c->job.serial == 0 && called_find(change, view, &c->job, &spec, err) != STATUS_OK)
         return err->code;
+    if (c->reader.scope == NULL &&
+        !health_reader_init(&c->reader, change->api->config.scheduler, change->now_ms, &change->caller->scope))
+        return error_no_memory(err);
     if (!c->is_listed || (c->listed == 0 && !c->is_complete))
         return change_scan(change, list_failed);
     if (c->command.failed)
@@ -139,9 +156,15 @@ static enum status judge_selection(struct change *change, struct state_view *vie
 
 static enum status answer_count(struct change *change, struct state_view *view, struct error *err)
 {
+    struct changing *c = (struct changing *)change;
     (void)view;
     (void)err;
-    buffer_appendf(change->out, "{\"count\":%lld}", (long long)((struct changing *)change)->changed);
+    buffer_appendf(change->out, "{\"count\":%lld}", (long long)c->changed);
+    if (c->lost > 0 && change->type->variant == CALLS_REPEAT)
+        job_warnings_add(&c->words.warnings, "", "%lld call%s had a lost attempt, which may have done the work",
+                         (long long)c->lost, c->lost == 1 ? "" : "s");
+    if (!job_warnings_empty(&c->words.warnings))
+        job_warnings_append(&c->words.warnings, change->out);
     return STATUS_OK;
 }
 

@@ -1484,6 +1484,7 @@ types:
     group?: text
   CallCount:
     count: integer
+    warnings?: list of text - of a repeat; for people
   CallCounts:
     waiting: integer
     running: integer

@@ -169,42 +169,6 @@ static bool add_call(void *arg, const struct call *call)
     return true;
 }
 
-static bool note_call(void *arg, const struct call *call)
-{
-    *(bool *)arg = id_is_zero(&call->execution);
-    return !*(bool *)arg;
-}
-
-/* Looks only at the keys that the plan shows. */
-static enum status warn_of_newer_calls(struct retry_planner *p, uint64_t serial)
-{
-    enum status status = STATUS_OK;
-    for (const char *key = NULL; !status && (key = texts_next(texts_of(&p->plan->call_keys), key)) != NULL;) {
-        struct call_query query = {.serial = serial, .status = CALL_WAITING, .key = key};
-        bool waits = false;
-        status = state_list_calls(p->view, &query, note_call, &waits, p->err);
-        if (waits)
-            job_warnings_add(&p->plan->words.warnings, "",
-                             "a newer call with the key %s waits; this repeats the failed one, with its old values",
-                             key);
-    }
-    return status;
-}
-
-static enum status warn_of_switches(struct retry_planner *p, uint64_t serial)
-{
-    struct problem_owner owner;
-    struct job_spec spec;
-    enum status status = problem_owner_read(p->request->reader, p->view, serial, &owner, p->err);
-    if (status || (status = state_get_spec(p->view, serial, &spec, p->err)))
-        return status;
-    if (!spec.enabled || owner.switched.state == HEALTH_PAUSED)
-        job_warnings_add(&p->plan->words.warnings, "", "%s is %s, so its calls wait", spec.name,
-                         spec.enabled ? "paused" : "disabled");
-    return spec.rules.calls_dependents ? plan_words_add_disabled_steps(&p->plan->words, p->view, serial, p->err)
-                                       : STATUS_OK;
-}
-
 static enum status plan_calls(struct retry_planner *p, const struct problem *problem, const char *job)
 {
     struct listed_calls calls = {.planner = p, .serial = problem->key.serial};
@@ -233,9 +197,9 @@ static enum status plan_calls(struct retry_planner *p, const struct problem *pro
     if (query.cursor_size > 0)
         job_warnings_add(&p->plan->words.warnings, "", "%s has more failed calls; retry again, or use call repeat",
                          job);
-    if (calls.count > 0 && (status = warn_of_switches(p, calls.serial)))
-        return status;
-    if ((status = warn_of_newer_calls(p, calls.serial)) || calls.lost == 0)
+    if (calls.count > 0)
+        status = plan_words_add_calls(&p->plan->words, p->view, calls.serial, texts_of(&p->plan->call_keys), p->err);
+    if (status || calls.lost == 0)
         return status;
     return or_left_out(p, error_set_field(p->err, STATUS_CONFLICT, "/include_lost", "%u call%s: %s", calls.lost,
                                           calls.lost == 1 ? "" : "s", lost_work_refusal));

@@ -4,7 +4,8 @@
 #include "node/job/scope.h"
 #include "node/views/backfill/joins.h"
 #include "node/views/private_params.h"
-#include "state/problems/problems.h"
+#include "node/views/problems.h"
+#include "state/calls/calls.h"
 #include "state/restore/rows.h"
 #include "state/rounds/conditions.h"
 
@@ -16,7 +17,7 @@ void plan_words_init(struct plan_words *words)
     job_warnings_init(&words->warnings);
     words->line_count = 0;
     words->reader = NULL;
-    words->backfilled = 0;
+    words->backfilled = words->followed = 0;
 }
 
 void plan_words_deinit(struct plan_words *words)
@@ -220,6 +221,57 @@ enum status plan_words_add_run(struct plan_words *words, struct state_view *view
         status = warn_of_restore(&words->warnings, view, spec.name, found_ms, err);
     buffer_deinit(&subject);
     buffer_deinit(&rest);
+    return status;
+}
+
+/* --- failed calls --- */
+
+static bool note_call(void *arg, const struct call *call)
+{
+    *(bool *)arg = id_is_zero(&call->execution);
+    return !*(bool *)arg;
+}
+
+struct repeated_calls {
+    struct job_warnings *warnings;
+    struct bytes keys;
+};
+
+static bool warn_of_running_call(void *arg, const struct call *call)
+{
+    const struct repeated_calls *repeated = arg;
+    if (texts_have(repeated->keys, call->key))
+        job_warnings_add(repeated->warnings, "",
+                         "another call with the key %s has started; this repeats the failed one, with its old values",
+                         call->key);
+    return true;
+}
+
+enum status plan_words_add_calls(struct plan_words *words, struct state_view *view, uint64_t serial, struct bytes keys,
+                                 struct error *err)
+{
+    struct problem_owner owner;
+    struct job_spec spec;
+    enum status status = problem_owner_read(words->reader, view, serial, &owner, err);
+    if (status || (status = state_get_spec(view, serial, &spec, err)))
+        return status;
+    if (!spec.enabled || owner.switched.state == HEALTH_PAUSED)
+        job_warnings_add(&words->warnings, "", "%s is %s, so its calls wait", spec.name,
+                         spec.enabled ? "paused" : "disabled");
+    if (spec.rules.calls_dependents)
+        status = plan_words_add_disabled_steps(words, view, serial, err);
+    if (!status)
+        status = state_list_calls(view, &(struct call_query){.serial = serial, .status = CALL_RUNNING},
+                                  warn_of_running_call, &(struct repeated_calls){&words->warnings, keys}, err);
+    for (const char *key = NULL; !status && (key = texts_next(keys, key)) != NULL;) {
+        struct call_query query = {.serial = serial, .status = CALL_WAITING, .key = key};
+        bool waits = false;
+        status = state_list_calls(view, &query, note_call, &waits, err);
+        if (waits)
+            job_warnings_add(&words->warnings, "",
+                             "a newer call with the key %s waits; this repeats the failed one, with its old values",
+                             key);
+    }
     return status;
 }
 

@@ -48,6 +48,9 @@ must_use enum status find_skipping_state(const struct health_reader *reader, str
 /* For a new round of the job; plan_words_add_resume has its own warnings. Needs `reader`. */
 must_use enum status plan_words_add_disabled_steps(struct plan_words *words, struct state_view *view, uint64_t serial,
                                                    struct error *err);
+/* Warns of what a repeat of failed calls meets. `keys`: texts, of some or all of these calls. Needs `reader`. */
+must_use enum status plan_words_add_calls(struct plan_words *words, struct state_view *view, uint64_t serial,
+                                          struct bytes keys, struct error *err);
 /* Warns if the cluster was restored since this work was found to be missing. */
 must_use enum status warn_of_restore(struct job_warnings *warnings, struct state_view *view, const char *job,
                                      int64_t found_ms, struct error *err);

@@ -3,7 +3,7 @@ import {Fragment, h, useState} from "../h.js";
 import {exactly, when} from "../words.js";
 import {mayChange, Resume} from "../graph/resume.js";
 import {isOpen} from "../graph/steps.js";
-import {act, Action, Confirm, runNow, say, sayStarted} from "./parts.js";
+import {act, Action, Confirm, noted, runNow, say, sayStarted} from "./parts.js";
 import {yaml} from "../yaml.js";
 
 /** The step of a run that did not succeed, and what has become of it since. */
@@ -38,7 +38,7 @@ function Repeat({run, plan, now, onClose}) {
 function Main({run, cause, onResume}) {
   const primary = !run.hosts;
   if (run.idempotency_key) {
-    const repeat = () => act("POST", `jobs/${run.job_id}/calls/repeat`, {keys: [run.call.key]}, (answer) => say(answer.count ? "The call will run again." : "The call is no longer failed."));
+    const repeat = () => act("POST", `jobs/${run.job_id}/calls/repeat`, {keys: [run.call.key]}, (answer) => say(answer.count ? `The call will run again.${noted(answer)}` : "The call is no longer failed."));
     return run.call && hasFailedCall(run, cause.data) && h(Action, {primary, onClick: repeat}, "Repeat the call");
   }
   const round = cause.data;
