@@ -2,7 +2,7 @@
 import shutil
 import unittest
 
-from world import START, Fleet
+from world import START, Fleet, Node, listens
 
 from harness import instant, wait_for
 from test_problems import DAY_S, MINUTE_S, Case
@@ -123,6 +123,28 @@ class Clocks(Hosts):
         self.node.clock.step(62 * MINUTE_S)
         self.assertEqual(self.problems("subject", "cause"), [])
         self.assertEqual([instant(time) - START for name, _, time in self.starts() if name == "each"], [25 * MINUTE_S, 85 * MINUTE_S])
+
+
+class Scopes(unittest.TestCase):
+    def test_a_scope_sees_the_differences_of_its_own_hosts(self):
+        with Node(listens()).require_token("r" * 40) as node, Fleet(node) as fleet:
+            fleet.add("db-1", **{"for": {"team": "db"}})
+            fleet.add("web-1", **{"for": {"team": "web"}})
+            fleet.add("other-1", "other-2", "other-3")
+            tokens = {team: node.post("/api/v1/tokens", {"name": team, "role": "operator", "tags": {"team": team}}).json["token"] for team in ("web", "mail")}
+            web, mail = ({"Authorization": f"Bearer {token}"} for token in tokens.values())
+            for name in "db-1", "web-1":
+                fleet.agents[name].skew(-20)
+            node.clock.step(MINUTE_S)
+            whole, = node.get("/api/v1/problems").json["problems"]
+            own, = node.get("/api/v1/problems", headers=web).json["problems"]
+            self.assertEqual((whole["hosts"], own["id"], own["hosts"], own["count"]), (["db-1", "web-1"], whole["id"], ["web-1"], 1))
+            self.assertNotIn("db-1", str(own))
+            self.assertEqual([node.get("/api/v1/attention", headers=team).json["counts"]["problems"] for team in (web, mail)], [1, 0])
+            path = f"/api/v1/problems/{own['id']}"
+            self.assertEqual([node.get(path, headers=team).status for team in (web, mail)], [200, 404])
+            self.assertEqual([node.post(f"{path}/{action}", body, headers=web).status for action, body in (("dismiss", {"comment": "no"}), ("retry", {}))],
+                             [403, 409])
 
 
 class Clones(Hosts):

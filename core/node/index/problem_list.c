@@ -54,9 +54,9 @@ static bool is_part_of_file(struct adding *a, const struct problem *problem)
     return exists;
 }
 
-static bool is_of_other_scopes(struct adding *a, const struct problem *lost_hosts)
+static bool is_of_other_scopes(struct adding *a, const struct problem *of_hosts)
 {
-    struct problem seen = *lost_hosts;
+    struct problem seen = *of_hosts;
     const enum status status = problem_fit_scope(a->view, a->reader->scope, &seen, a->err);
     a->status = or_absent(status);
     return status == STATUS_NOT_FOUND;
@@ -67,7 +67,7 @@ static bool add_problem(void *arg, const struct problem *problem)
     struct adding *a = arg;
     struct problem_list *list = a->list;
     bool is_effect = false;
-    if (problem->key.kind == PROBLEM_HOSTS_LOST && is_of_other_scopes(a, problem))
+    if (!problem_serial_is_job(problem->key.serial) && is_of_other_scopes(a, problem))
         return true;
     if (!a->has_effects && is_part_of_file(a, problem))
         return true;
@@ -117,7 +117,7 @@ enum status problem_list_add_others(struct problem_list *list, const struct heal
     struct job_row row;
     struct id id;
     enum status status = problem_list_add_job(list, reader, view, 0, true, err);
-    if (status == STATUS_OK && scope_is_all(reader->scope))
+    if (status == STATUS_OK)
         status = problem_list_add_job(list, reader, view, HOSTS_SERIAL, true, err);
     while (status == STATUS_OK && rows_next(&notifiers, &id)) {
         status = state_get_job(view, &id, &row, err);

@@ -193,7 +193,7 @@ enum status problem_find(const struct health_reader *reader, struct state_view *
     const uint64_t serial = problem_id_serial(id);
     struct search search = {.id = id, .ret = ret};
     char text[ID_TEXT_SIZE];
-    enum status status = serial == 0 || scope_has_job(view, serial, reader->scope)
+    enum status status = !problem_serial_is_job(serial) || scope_has_job(view, serial, reader->scope)
                              ? problem_owner_read(reader, view, serial, ret_owner, err)
                              : STATUS_NOT_FOUND;
     if (status == STATUS_OK)

@@ -32,7 +32,7 @@ bool problem_is_derived(const struct problem *problem); /* no row has it */
 must_use enum status job_health_walk(const struct health_reader *reader, struct state_view *view,
                                      struct problem_owner *owner, problem_visit visit, void *arg,
                                      struct job_health *ret, struct error *err);
-/* lost_hosts.c: leaves only the lost hosts that the scope sees in the problem. NOT_FOUND: it sees none. */
+/* host_problems.c: leaves only the hosts that the scope sees in a problem without a job. NOT_FOUND: it sees none. */
 must_use enum status problem_fit_scope(struct state_view *view, const struct scope *scope, struct problem *problem,
                                        struct error *err);
 

@@ -1,6 +1,4 @@
 /* HOST_DIFFERENCES: compares the new list of a host with its old one, and keeps the problems. */
-#include <stdio.h>
-
 #include "state/copies/read.h"
 #include "state/differences/rows.h"
 #include "state/hosts/apply/hosts_internal.h"
@@ -23,7 +21,6 @@ static struct row_key member_of(const struct problem_key *key, uint32_t host, co
 
 /* --- problems --- */
 
-/* The first host speaks for all. */
 static enum status describe(struct apply *a, struct problem *problem)
 {
     struct rows rows = apply_rows(a, KEY(&differing_hosts_table, problem->key.serial, problem->key.variant));
@@ -36,10 +33,8 @@ static enum status describe(struct apply *a, struct problem *problem)
             continue;
         if ((status = apply_need(a, KEY(&hosts_table, key_number(&rows.key, 2)), &host)))
             break;
-        if (names.count == 0) {
-            (void)snprintf(problem->failed.error, sizeof problem->failed.error, "%s: %s", host.name, member.text);
-            memcpy(problem->remedy, member.remedy, sizeof problem->remedy);
-        }
+        if (names.count == 0)
+            difference_speak_for(problem, host.name, &member);
         host_names_add(&names, host.name);
     }
     memcpy(problem->hosts, names.text, sizeof names.text);

@@ -13,7 +13,7 @@
  *   DIFFERENCES_PATIENCE_MS after the link is up. So make a complete check of each kind at the start.
  * - A difference with a job is a problem of that job, with the health and the event `held`, also while the job is
  *   disabled. It goes with its job. Without a job, or if the host has no copy of it, it is a problem of the hosts:
- *   only tokens for all jobs see it, and notifiers without `tags` report it.
+ *   notifiers without `tags` report it, and problem_fit_scope says what a token with a scope sees of it.
  * - Hosts with the same kind, job and file share one problem. It ends when none of them has the difference, or all are
  *   removed. A lost host keeps its differences. A dismissal holds for each host until its difference has ended once.
  * - Texts are cut to their sizes, and control characters are replaced. They must have no secret.

@@ -1,7 +1,11 @@
 /* The tables and the command of differences. */
 #include "state/differences/rows.h"
 
+#include <stdio.h>
+#include <string.h>
+
 #include "state/hosts/keys_internal.h"
+#include "state/problems/problems.h"
 #include "state/tables.h"
 
 /* Tags are on disk: append only. */
@@ -25,6 +29,12 @@ const struct row_table differing_hosts_table = {
     .limit = {LIMIT_COUNT | LIMIT_OWNER, "one for each item in the list of its host; its problem", &differences_table},
     .needs = {&hosts_table, {2}, NULL},
 };
+
+void difference_speak_for(struct problem *problem, const char *host, const struct differing_host *member)
+{
+    (void)snprintf(problem->failed.error, sizeof problem->failed.error, "%s: %s", host, member->text);
+    memcpy(problem->remedy, member->remedy, sizeof problem->remedy);
+}
 
 enum status state_get_differences(struct state_view *view, uint32_t host, enum difference_kind kind, struct bytes *ret,
                                   struct error *err)

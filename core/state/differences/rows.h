@@ -19,6 +19,10 @@ must_use enum status state_get_differences(struct state_view *view, uint32_t hos
 
 uint64_t difference_hash(const struct difference *item); /* the variant of its problem */
 
+/* The problem gets the text and the remedy of this host, which is its first one. */
+struct problem;
+void difference_speak_for(struct problem *problem, const char *host, const struct differing_host *member);
+
 /* --- apply.c --- */
 
 struct apply;

@@ -62,9 +62,9 @@ static enum status check_scope(const struct change *change, struct error *err)
     const struct bytes text = change->match.params[0];
     struct id id;
     if (scope_is_all(&change->caller->scope) || !id_parse(PROBLEM_ID_PREFIX, text.data, text.size, &id) ||
-        problem_id_serial(&id) != 0)
+        problem_serial_is_job(problem_id_serial(&id)))
         return STATUS_OK;
-    return error_set(err, STATUS_FORBIDDEN, "only an operator without a scope can dismiss lost hosts");
+    return error_set(err, STATUS_FORBIDDEN, "only an operator without a scope can dismiss a problem of hosts");
 }
 
 static enum status build_dismissal(struct change *change, struct state_view *view, struct error *err)
